@@ -5,12 +5,12 @@
  */
 import type { Json } from '../src/history/operation.ts'
 
-export type Column = Uint8Array | Uint16Array | Int32Array | Float64Array
+export type NumberArray = Uint8Array | Uint16Array | Int32Array | Float64Array
 
 /** All columns grow by the same factor, so columns that start with equal length keep equal length. */
 const GROWTH = 16
 
-export function grown<C extends Column>(column: C): C {
+export function grown<C extends NumberArray>(column: C): C {
   const larger = new (column.constructor as new (length: number) => C)(GROWTH * column.length)
   larger.set(column)
   return larger

@@ -4,7 +4,7 @@
 import type { ColumnarTrace } from '../src/trace/columnar-trace.ts'
 import { appendedBatches, isSameBatch } from '../src/trace/timeline/same-batch.ts'
 import type { BatchCell, PartitionTimeline, Timeline } from '../src/trace/timeline/timeline.ts'
-import type { LogCell, PartitionSection, ReplicaLog } from './report-model.ts'
+import type { LogCell, PartitionSection, ReportedReplicaLog } from './report-model.ts'
 
 const MAX_DIVERGENCES = 8
 
@@ -37,7 +37,7 @@ function electionReasons({ events }: Timeline, trace: ColumnarTrace): ReadonlyMa
   return reasons
 }
 
-function replicaLogs(replicas: PartitionTimeline['replicas']): ReplicaLog[] {
+function replicaLogs(replicas: PartitionTimeline['replicas']): ReportedReplicaLog[] {
   return Object.entries(replicas).map(([host, { batches, highWatermark, logStart }]) => {
     const start = logStart.at(-1)?.[1] ?? 0
     // Batches that were truncated or lost do not count for the end of the log.

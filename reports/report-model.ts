@@ -157,7 +157,7 @@ export interface LogCell {
   readonly appendedAt: number
 }
 
-export interface ReplicaLog {
+export interface ReportedReplicaLog {
   readonly host: string
   readonly logStart: number
   readonly end: number
@@ -167,7 +167,7 @@ export interface ReplicaLog {
 
 export interface PartitionSection {
   readonly key: string
-  readonly replicas: readonly ReplicaLog[]
+  readonly replicas: readonly ReportedReplicaLog[]
   readonly leaders: readonly {
     readonly time: number
     readonly leader: string

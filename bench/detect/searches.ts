@@ -10,7 +10,7 @@ import { buildId } from '../../src/trial/build-id.ts'
 import { detect } from '../../src/campaign/detect.ts'
 import type { WorkerPool } from '../../src/campaign/executors/worker-pool.ts'
 import type { Search } from '../../src/campaign/search/blocks.ts'
-import type { Failure } from '../../src/trial/shrink-failure.ts'
+import type { ShrunkFailure } from '../../src/trial/shrink-failure.ts'
 import { processorSeconds, sumOf } from './processor-time.ts'
 import type { SavedResults } from './saved-results.ts'
 
@@ -77,7 +77,7 @@ export function isSettled(saved: SearchResult, { trials, timeMs, jobs }: Effort)
 }
 
 /** Writes the plan to a file, because the seed of a varied plan does not draw it again. */
-function keepUnrelated({ plan, finding }: Failure, folder: string): void {
+function keepUnrelated({ plan, finding }: ShrunkFailure, folder: string): void {
   const path = join(folder, `unrelated-${plan.seed}.trial.json`)
   writeWhole(path, toJson({ format: PLAN_FORMAT, build: buildId(), plan: { ...plan, defects: [] } }))
   console.error(

@@ -17,7 +17,7 @@ import type { EventTable } from '../event-table.ts'
 import { FindingCollector } from '../finding-collector.ts'
 import { oneByOne } from '../one-by-one.ts'
 import { show } from '../show.ts'
-import { type Message, QueueHistory } from './queue-history.ts'
+import { type QueueMessage, QueueHistory } from './queue-history.ts'
 
 export interface QueueOptions {
   /** At-least-once delivery: a message may come out more than once. */
@@ -62,7 +62,7 @@ function judgeMessages(
 }
 
 /** Judges whether a message may have come out as often as it did, and not too early. */
-function judgeTaken(message: Message, duplicates: QueueOptions['duplicates'], report: QueueReport): void {
+function judgeTaken(message: QueueMessage, duplicates: QueueOptions['duplicates'], report: QueueReport): void {
   const { attempts, acknowledged, taken } = message
   // The message came out for the nth time before its nth enqueue had begun.
   const early = taken.filter((at, nth) => attempts[nth] !== undefined && attempts[nth] > at)
@@ -105,7 +105,7 @@ class QueueReport {
   }
 
   /** `firstTaken`: the place where the message came out although it cannot have been in the queue. */
-  addUnexpected({ value, failed, taken }: Message, firstTaken: number): void {
+  addUnexpected({ value, failed, taken }: QueueMessage, firstTaken: number): void {
     this.found.add('unexpected-message', () => {
       const name = show(value)
       return {
@@ -123,7 +123,7 @@ class QueueReport {
     })
   }
 
-  addDuplicate({ value, attempts, taken }: Message, isAllowed: boolean): void {
+  addDuplicate({ value, attempts, taken }: QueueMessage, isAllowed: boolean): void {
     this.found.add(
       'duplicate-message',
       () => {
@@ -142,7 +142,7 @@ class QueueReport {
     )
   }
 
-  addRecovered({ value, attempts, taken }: Message): void {
+  addRecovered({ value, attempts, taken }: QueueMessage): void {
     this.found.add('recovered-message', () => {
       const name = show(value)
       return {
@@ -157,7 +157,7 @@ class QueueReport {
     })
   }
 
-  addLost({ value, acknowledged, taken }: Message): void {
+  addLost({ value, acknowledged, taken }: QueueMessage): void {
     this.found.add('lost-message', () => {
       const name = show(value)
       return {

@@ -9,7 +9,7 @@ import { ValueTable } from '../value-table.ts'
 import { elementsOf, unknownFunction } from './recorded-values.ts'
 
 /** One message, with the events that concern it. */
-export interface Message {
+export interface QueueMessage {
   readonly value: Json
   /** Invocations of enqueues that did not fail, in order. */
   readonly attempts: readonly number[]
@@ -81,7 +81,7 @@ export class QueueHistory {
     return attempted !== -1 && attempted < taken && this.acknowledged.only(number) !== -1
   }
 
-  message(number: number): Message {
+  message(number: number): QueueMessage {
     return {
       value: this.values.at(number),
       // Each attempt was added when it completed, not when it was invoked.

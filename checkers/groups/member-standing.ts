@@ -30,7 +30,7 @@ export interface MemberSettings {
   readonly rebalanceTimeoutMs: number
 }
 
-export interface SentRequest {
+export interface MemberRequest {
   readonly operation: Operation
   readonly generation: number
   /** The value of `MemberStanding#endings` when it was sent. */
@@ -89,7 +89,7 @@ export class MemberStanding {
     return this.standing !== undefined && this.standing.generation >= (other.standing?.generation ?? Infinity)
   }
 
-  send(operation: Operation, generation: number): SentRequest {
+  send(operation: Operation, generation: number): MemberRequest {
     const { standing } = this
     // A classic member that joins in its generation is still the same member, and may keep its partitions.
     const staysMember = this.settings.isClassic && generation === standing?.generation
@@ -101,7 +101,7 @@ export class MemberStanding {
   }
 
   /** Returns the proof of good standing if the completion contradicts it: the member was removed without cause. */
-  complete(request: SentRequest, completion: Operation): Operation | undefined {
+  complete(request: MemberRequest, completion: Operation): Operation | undefined {
     const { f } = request.operation
     // A late classic request other than JoinGroup names an old generation or member id, and changes nothing.
     if (completion.type === 'info') this.hasStrayRequest ||= f === 'join-group' || !this.settings.isClassic
@@ -111,7 +111,7 @@ export class MemberStanding {
     return undefined
   }
 
-  private accept(request: SentRequest, { time, value }: Operation): void {
+  private accept(request: MemberRequest, { time, value }: Operation): void {
     const { operation, generation } = request
     const isUnbroken = this.isUnbrokenAt(time)
     this.hasJoined ||= operation.f === 'join-group'
@@ -129,12 +129,12 @@ export class MemberStanding {
   }
 
   /** The request from which the session counts when `request` begins a standing. */
-  private renewalBefore({ operation, generation }: SentRequest): Operation | undefined {
+  private renewalBefore({ operation, generation }: MemberRequest): Operation | undefined {
     if (!this.settings.isClassic) return operation
     return generation === this.standing?.generation ? this.standing.renewal : this.timelyJoin
   }
 
-  private reject(request: SentRequest, { time, error }: Operation): Operation | undefined {
+  private reject(request: MemberRequest, { time, error }: Operation): Operation | undefined {
     const { standing } = this
     if (standing === undefined) return undefined
     if (error !== 'FENCED_INSTANCE_ID' && !REMOVED.includes(String(error))) {
@@ -149,7 +149,7 @@ export class MemberStanding {
     return proof
   }
 
-  private isOfStanding({ generation }: SentRequest): boolean {
+  private isOfStanding({ generation }: MemberRequest): boolean {
     return !this.settings.isClassic || generation === this.standing?.generation
   }
 

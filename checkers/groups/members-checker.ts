@@ -14,7 +14,7 @@ import type { History, Json, Operation, Process } from '../../src/history/operat
 import type { Checker, CheckContext, CheckResult, ExplanationStep } from '../contract.ts'
 import { FindingCollector } from '../finding-collector.ts'
 import { fieldsOf, numberOf, textOf, wrongShape } from '../collections/fields.ts'
-import { MemberStanding, type SentRequest } from './member-standing.ts'
+import { MemberStanding, type MemberRequest } from './member-standing.ts'
 
 const REQUESTS: readonly string[] = ['join-group', 'sync-group', 'heartbeat', 'leave-group']
 const FUNCTIONS: readonly string[] = ['start-member', 'assign', 'revoke', ...REQUESTS]
@@ -48,7 +48,7 @@ class Members {
   private readonly found: FindingCollector
   /** The newest instance of each member, by group and name. */
   private readonly members = new Map<string, Member>()
-  private readonly open = new Map<Process, { readonly member: Member; readonly request: SentRequest }>()
+  private readonly open = new Map<Process, { readonly member: Member; readonly request: MemberRequest }>()
   private readonly deletedTopics = new Set<string>()
 
   constructor(found: FindingCollector) {

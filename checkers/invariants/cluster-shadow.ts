@@ -12,10 +12,10 @@ import type { MetadataMode, ServerSpec } from '../../src/config/cluster.ts'
 import type { Observation, ObservationOf } from '../../src/env/observation.ts'
 import {
   Commit,
-  type Moment,
+  type ObservedStep,
   PartitionShadow,
   type Registration,
-  type ProducerBatch,
+  type ShadowProducerBatch,
   type ReplicaShadow,
 } from './partition-shadow.ts'
 import type { Mismatch } from './shadow-log.ts'
@@ -50,7 +50,7 @@ export class ClusterShadow {
   /** Set while an event is handled: true if the event moved the end of the committed log. */
   advanced = false
   /** Set while a `log-append` is handled: the producer's previous batch in that log. */
-  previousProducerBatch: ProducerBatch | undefined = undefined
+  previousProducerBatch: ShadowProducerBatch | undefined = undefined
   /** The observation that is being handled, with its host and time; undefined once the trial has settled. */
   private event: Observation | undefined = undefined
   private host = ''
@@ -99,13 +99,13 @@ export class ClusterShadow {
   }
 
   /** Tells what the current observation shows. */
-  moment(text: string): Moment {
+  moment(text: string): ObservedStep {
     const { event, host, time } = this
     return { text, time, observed: event === undefined ? undefined : { kind: event.kind, host } }
   }
 
   /** Tells how the controller registered the partition. `details` ends the sentence. */
-  registrationMoment({ key }: PartitionShadow, registration: Registration, details: string): Moment {
+  registrationMoment({ key }: PartitionShadow, registration: Registration, details: string): ObservedStep {
     const { leader, leaderEpoch, time, observed } = registration
     return {
       text: `The controller registers ${key}: leader ${this.hostsOf(leader)} in epoch ${leaderEpoch}${details}.`,

@@ -9,7 +9,7 @@ import type { ObservationOf } from '../../src/env/observation.ts'
 import type { ClusterShadow } from './cluster-shadow.ts'
 import { InvariantMonitor, type MonitorContext, type Observed } from './invariant-monitor.ts'
 import type { PartitionShadow } from './partition-shadow.ts'
-import type { StateChange } from './zookeeper/kafka-znodes.ts'
+import type { StateZnodeChange } from './zookeeper/kafka-znodes.ts'
 
 interface Vote {
   readonly epoch: number
@@ -165,7 +165,7 @@ export class EpochRegression extends InvariantMonitor {
   }
 
   /** In ZooKeeper mode, by topic id and whoever wrote it. */
-  private checkState({ state, previous }: StateChange, node: string, time: number): void {
+  private checkState({ state, previous }: StateZnodeChange, node: string, time: number): void {
     if (previous === undefined) return
     const partition = this.cluster.partitionOf(state)
     for (const [what, from, to] of [

@@ -1,7 +1,7 @@
 /**
- * Two invariants. `CoordinatorState`: the committed state of a coordinator equals a replay of its log, whichever broker
- * replays it and whatever compaction has removed. `SingleOwner`: a partition of a group belongs to one member at a
- * time.
+ * Two invariants. `CoordinatorStateMonitor`: the committed state of a coordinator equals a replay of its log, whichever
+ * broker replays it and whatever compaction has removed. `SingleOwner`: a partition of a group belongs to one member at
+ * a time.
  *
  * `SingleOwner` judges the assignments of one coordinator in one epoch. A KIP-848 member owns a partition until it has
  * acknowledged the revocation. In the classic protocol the group leader's assignment names each partition once in a
@@ -12,15 +12,15 @@ import { partitionName } from '../../src/base/partition-name.ts'
 import type { ObservationOf } from '../../src/env/observation.ts'
 import type { ClusterShadow } from './cluster-shadow.ts'
 import { InvariantMonitor, type MonitorContext, type Observed } from './invariant-monitor.ts'
-import type { Moment } from './partition-shadow.ts'
+import type { ObservedStep } from './partition-shadow.ts'
 
 interface Replayed {
   readonly digest: number
   readonly node: string
-  readonly moment: Moment
+  readonly moment: ObservedStep
 }
 
-export class CoordinatorState extends InvariantMonitor {
+export class CoordinatorStateMonitor extends InvariantMonitor {
   override readonly kinds = ['transaction-state', 'coordinator-state'] as const
   /** By `topic-partition offset`: the first state that a coordinator reported there. */
   private readonly replayed = new Map<string, Replayed>()
@@ -30,7 +30,7 @@ export class CoordinatorState extends InvariantMonitor {
     super('coordinator-state', context, cluster)
   }
 
-  observe(event: Observed<CoordinatorState>, node: string, _incarnation: number, time: number): void {
+  observe(event: Observed<CoordinatorStateMonitor>, node: string, _incarnation: number, time: number): void {
     if (event.kind === 'transaction-state') return this.checkTransaction(event, node, time)
     if (event.kind !== 'coordinator-state') return
     const { topic, partition, offset, digest, coordinatorEpoch } = event
@@ -94,12 +94,12 @@ interface AcknowledgedTransaction {
   readonly coordinatorEpoch: number
   readonly offset: number
   readonly content: string
-  readonly moment: Moment
+  readonly moment: ObservedStep
 }
 
 interface Owned {
   readonly memberId: string
-  readonly moment: Moment
+  readonly moment: ObservedStep
 }
 
 interface Owners {

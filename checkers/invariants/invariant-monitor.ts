@@ -11,7 +11,7 @@ import { FindingCollector } from '../finding-collector.ts'
 import type { GuaranteeId, GuaranteeSet } from '../guarantees.ts'
 import type { ClusterShadow, MonitoredServer } from './cluster-shadow.ts'
 import type { Setting } from './rules/watch.ts'
-import type { Moment, PartitionShadow } from './partition-shadow.ts'
+import type { ObservedStep, PartitionShadow } from './partition-shadow.ts'
 
 export interface MonitorContext {
   readonly guarantees: GuaranteeSet
@@ -32,7 +32,7 @@ export interface Violation {
   readonly title: string
   readonly evidence: { readonly [key: string]: Json }
   /** Earlier events that led to the violation, without the event itself. */
-  readonly before?: readonly (Moment | undefined)[]
+  readonly before?: readonly (ObservedStep | undefined)[]
   /** The event that broke the invariant. */
   readonly event: string
   readonly contradiction: string
@@ -112,7 +112,7 @@ export abstract class InvariantMonitor implements Monitor {
   }
 }
 
-function stepOf({ text, time, observed }: Moment): ExplanationStep {
+function stepOf({ text, time, observed }: ObservedStep): ExplanationStep {
   return { text, time, ...(observed === undefined ? {} : { event: observed }) }
 }
 

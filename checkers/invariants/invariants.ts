@@ -16,21 +16,21 @@ import { Compaction } from './compaction.ts'
 import { Convergence, differences } from './convergence.ts'
 import { EpochRegression } from './epoch-regression.ts'
 import { Fencing } from './fencing.ts'
-import { CoordinatorState, SingleOwner } from './groups.ts'
+import { CoordinatorStateMonitor, SingleOwner } from './groups.ts'
 import { HighWatermarkRegression } from './high-watermark-regression.ts'
 import { LogDivergence } from './log-divergence.ts'
 import { LogStart } from './log-start.ts'
 import { MetadataRegression } from './metadata-regression.ts'
-import { MetadataSnapshots, VoterChanges } from './metadata-snapshots.ts'
-import { ProducerState } from './producer-state.ts'
+import { MetadataSnapshots, VoterChangesMonitor } from './metadata-snapshots.ts'
+import { ProducerStateMonitor } from './producer-state.ts'
 import { Refusals } from './refusals.ts'
 import { RULE_BOOKS } from './rules/rule-books.ts'
 import { RuleMonitor } from './rules/rule-monitor.ts'
 import { Watch } from './rules/watch.ts'
 import { SingleHolder } from './share-records.ts'
-import { TimeIndex } from './time-index.ts'
+import { TimeIndexMonitor } from './time-index.ts'
 import { TransactionAgreement } from './transaction-agreement.ts'
-import { ControlPlane, disagreements } from './zookeeper/control-plane.ts'
+import { ControlPlaneMonitor, disagreements } from './zookeeper/control-plane.ts'
 import { EnsembleAgreement } from './zookeeper/ensemble-agreement.ts'
 import { PartitionStates } from './zookeeper/partition-states.ts'
 
@@ -95,7 +95,7 @@ const STATE_MONITORS: readonly MonitorKind[] = [
     name: 'voter-changes',
     only: 'kraft',
     describes: 'voters of the quorum change one at a time',
-    create: (context, cluster) => new VoterChanges(context, cluster),
+    create: (context, cluster) => new VoterChangesMonitor(context, cluster),
   },
   {
     name: 'epoch-regression',
@@ -115,12 +115,12 @@ const STATE_MONITORS: readonly MonitorKind[] = [
   {
     name: 'time-index',
     describes: 'a search by timestamp returns the first record with at least this timestamp',
-    create: (context, cluster) => new TimeIndex(context, cluster),
+    create: (context, cluster) => new TimeIndexMonitor(context, cluster),
   },
   {
     name: 'producer-state',
     describes: 'the producer state of a replica equals a replay of its log',
-    create: (context, cluster) => new ProducerState(context, cluster),
+    create: (context, cluster) => new ProducerStateMonitor(context, cluster),
   },
   {
     name: 'transaction-agreement',
@@ -135,7 +135,7 @@ const STATE_MONITORS: readonly MonitorKind[] = [
   {
     name: 'coordinator-state',
     describes: 'every coordinator that replays the same log has the same state',
-    create: (context, cluster) => new CoordinatorState(context, cluster),
+    create: (context, cluster) => new CoordinatorStateMonitor(context, cluster),
   },
   {
     name: 'single-owner',
@@ -174,7 +174,7 @@ const STATE_MONITORS: readonly MonitorKind[] = [
     name: 'control-plane',
     only: 'zookeeper',
     describes: 'after recovery, every broker is registered, and its roles and metadata cache agree with ZooKeeper',
-    create: (context, cluster) => new ControlPlane(context, cluster),
+    create: (context, cluster) => new ControlPlaneMonitor(context, cluster),
   },
 ]
 

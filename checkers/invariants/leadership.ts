@@ -6,7 +6,7 @@
  */
 import type { ClusterShadow } from './cluster-shadow.ts'
 import { InvariantMonitor, type MonitorContext, type Observed } from './invariant-monitor.ts'
-import type { Moment, PartitionShadow } from './partition-shadow.ts'
+import type { ObservedStep, PartitionShadow } from './partition-shadow.ts'
 
 export class QuorumSuperset extends InvariantMonitor {
   override readonly kinds = ['high-watermark'] as const
@@ -58,7 +58,7 @@ interface Leadership {
 
 interface FirstLeader {
   readonly node: string
-  readonly moment: Moment
+  readonly moment: ObservedStep
 }
 
 export class TwoLeadersOneEpoch extends InvariantMonitor {

@@ -9,7 +9,7 @@
 import type { ObservationOf } from '../../src/env/observation.ts'
 import type { ClusterShadow } from './cluster-shadow.ts'
 import { InvariantMonitor, type MonitorContext, type Observed } from './invariant-monitor.ts'
-import type { Moment } from './partition-shadow.ts'
+import type { ObservedStep } from './partition-shadow.ts'
 import { CommittedLog, type Mismatch, ShadowLog } from './shadow-log.ts'
 
 interface Participant {
@@ -39,7 +39,7 @@ export class MetadataRegression extends InvariantMonitor {
   private readonly committed = new CommittedLog()
   private readonly participants = new Map<string, Participant>()
   private readonly commitEpochs: CommitEpoch[] = []
-  private committedBy: Moment | undefined = undefined
+  private committedBy: ObservedStep | undefined = undefined
   private leaderEpoch = -1
 
   constructor(context: MonitorContext, cluster: ClusterShadow) {

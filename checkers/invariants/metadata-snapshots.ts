@@ -6,12 +6,12 @@
 import type { ObservationOf } from '../../src/env/observation.ts'
 import type { ClusterShadow } from './cluster-shadow.ts'
 import { InvariantMonitor, type MonitorContext, type Violation, type Observed } from './invariant-monitor.ts'
-import type { Moment } from './partition-shadow.ts'
+import type { ObservedStep } from './partition-shadow.ts'
 
 interface Written {
   readonly crc: number
   readonly node: string
-  readonly moment: Moment
+  readonly moment: ObservedStep
 }
 
 export class MetadataSnapshots extends InvariantMonitor {
@@ -20,7 +20,7 @@ export class MetadataSnapshots extends InvariantMonitor {
   private readonly written = new Map<string, Written>()
   /** The highest high watermark that a leader of the quorum has had. */
   private committedEnd = 0
-  private committedBy: Moment | undefined = undefined
+  private committedBy: ObservedStep | undefined = undefined
 
   constructor(context: MonitorContext, cluster: ClusterShadow) {
     super('metadata-snapshots', context, cluster)
@@ -80,14 +80,14 @@ export class MetadataSnapshots extends InvariantMonitor {
   }
 }
 
-export class VoterChanges extends InvariantMonitor {
+export class VoterChangesMonitor extends InvariantMonitor {
   override readonly kinds = ['raft-voters'] as const
 
   constructor(context: MonitorContext, cluster: ClusterShadow) {
     super('voter-changes', context, cluster)
   }
 
-  observe(event: Observed<VoterChanges>, node: string, _incarnation: number, time: number): void {
+  observe(event: Observed<VoterChangesMonitor>, node: string, _incarnation: number, time: number): void {
     if (!this.isNew(undefined, node, `${event.offset} ${event.epoch}`)) return
     const { offset, epoch, voters, previous, previousOffset, highWatermark } = event
     const changed = [

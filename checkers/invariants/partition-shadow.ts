@@ -4,7 +4,7 @@ import type { ObservedEvent } from '../contract.ts'
 import { CommittedLog, ShadowLog } from './shadow-log.ts'
 
 /** What was observed at a time, as a step of findings. */
-export interface Moment {
+export interface ObservedStep {
   readonly time: number
   readonly text: string
   /** The observed event; undefined for what the checks at the end of the trial find, which belongs to no event. */
@@ -12,7 +12,7 @@ export interface Moment {
 }
 
 /** A move of the high watermark. Builds its text only for a finding, because the high watermark moves all the time. */
-export class Commit implements Moment {
+export class Commit implements ObservedStep {
   readonly time: number
   private readonly node: string
   private readonly event: ObservationOf<'high-watermark'>
@@ -33,7 +33,7 @@ export class Commit implements Moment {
   }
 }
 
-export interface ProducerBatch {
+export interface ShadowProducerBatch {
   readonly epoch: number
   readonly lastOffset: number
 }
@@ -42,11 +42,11 @@ export class ReplicaShadow {
   readonly node: string
   readonly log = new ShadowLog()
   /** By producer: its last batch. */
-  readonly producers = new Map<number, ProducerBatch>()
+  readonly producers = new Map<number, ShadowProducerBatch>()
   /** By producer: the end of the log when the replica last dropped its state, after expiry or retention. */
   private readonly forgottenAt = new Map<number, number>()
   /** The last event in which the replica may have lost records: a truncation or a restart. */
-  lastLoss: Moment | undefined = undefined
+  lastLoss: ObservedStep | undefined = undefined
 
   constructor(node: string) {
     this.node = node
@@ -96,7 +96,7 @@ export class PartitionShadow {
   readonly replicas = new Map<string, ReplicaShadow>()
   readonly committed = new CommittedLog()
   /** The last move of the high watermark that committed further records. */
-  committedBy: Moment | undefined = undefined
+  committedBy: ObservedStep | undefined = undefined
   /** The largest leader epoch in which a broker has led, and that broker. */
   leaderEpoch = -1
   leader: string | undefined = undefined

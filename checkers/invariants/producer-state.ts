@@ -39,14 +39,14 @@ interface Difference {
   readonly logged: Logged | undefined
 }
 
-export class ProducerState extends InvariantMonitor {
+export class ProducerStateMonitor extends InvariantMonitor {
   override readonly kinds = ['producer-state'] as const
 
   constructor(context: MonitorContext, cluster: ClusterShadow) {
     super('producer-state', context, cluster)
   }
 
-  observe(event: Observed<ProducerState>, node: string, _incarnation: number, time: number): void {
+  observe(event: Observed<ProducerStateMonitor>, node: string, _incarnation: number, time: number): void {
     const partition = this.cluster.partitionOf(event)
     if (partition === undefined) return
     const replica = partition.replica(node)

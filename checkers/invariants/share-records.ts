@@ -8,13 +8,13 @@
 import type { ObservationOf } from '../../src/env/observation.ts'
 import type { ClusterShadow } from './cluster-shadow.ts'
 import { InvariantMonitor, type MonitorContext, type Observed } from './invariant-monitor.ts'
-import type { Moment } from './partition-shadow.ts'
+import type { ObservedStep } from './partition-shadow.ts'
 
 type ShareRecords = ObservationOf<'share-records'>
 
 interface Held {
   readonly memberId: string
-  readonly moment: Moment
+  readonly moment: ObservedStep
 }
 
 interface SharePartition {
@@ -22,7 +22,7 @@ interface SharePartition {
   /** By offset: the member that has acquired the record in this leader epoch. */
   readonly held: Map<number, Held>
   /** By offset: when the final outcome of the record was first persisted, in any leader epoch. */
-  readonly decided: Map<number, Moment>
+  readonly decided: Map<number, ObservedStep>
 }
 
 export class SingleHolder extends InvariantMonitor {
@@ -72,7 +72,7 @@ export class SingleHolder extends InvariantMonitor {
     event: ShareRecords,
     offset: number,
     node: string,
-    moment: Moment,
+    moment: ObservedStep,
   ): void {
     const { groupId, topic, partition, leaderEpoch, memberId } = event
     const evidence = { groupId, topic, partition, offset, leaderEpoch, memberId }

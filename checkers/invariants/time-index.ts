@@ -10,14 +10,14 @@ import type { ClusterShadow } from './cluster-shadow.ts'
 import { InvariantMonitor, type MonitorContext, type Observed } from './invariant-monitor.ts'
 import type { PartitionShadow } from './partition-shadow.ts'
 
-export class TimeIndex extends InvariantMonitor {
+export class TimeIndexMonitor extends InvariantMonitor {
   override readonly kinds = ['offset-for-timestamp'] as const
 
   constructor(context: MonitorContext, cluster: ClusterShadow) {
     super('time-index', context, cluster)
   }
 
-  observe(event: Observed<TimeIndex>, node: string, _incarnation: number, time: number): void {
+  observe(event: Observed<TimeIndexMonitor>, node: string, _incarnation: number, time: number): void {
     const partition = this.cluster.partitionOf(event)
     const log = partition?.replicas.get(node)?.log
     if (partition === undefined || log === undefined) return

@@ -19,20 +19,20 @@ import type { ObservationOf } from '../../src/env/observation.ts'
 import { OperatorAborts } from '../operator-aborts.ts'
 import type { ClusterShadow } from './cluster-shadow.ts'
 import { InvariantMonitor, type MonitorContext, type Observed } from './invariant-monitor.ts'
-import type { Moment, PartitionShadow } from './partition-shadow.ts'
+import type { ObservedStep, PartitionShadow } from './partition-shadow.ts'
 
 type State = ObservationOf<'transaction-state'>
 
-interface Coordinated extends Moment {
+interface Coordinated extends ObservedStep {
   readonly event: State
 }
 
-interface Open extends Moment {
+interface Open extends ObservedStep {
   readonly producerEpoch: number
   readonly firstOffset: number
 }
 
-interface Outcome extends Moment {
+interface Outcome extends ObservedStep {
   readonly commit: boolean
   readonly key: string
 }

@@ -35,7 +35,7 @@ import {
   ANY_PATH,
   type Automaton,
   type Cycle,
-  type Edge,
+  type GraphEdge,
   NONADJACENT,
   PathSearch,
   type Region,
@@ -280,7 +280,7 @@ class Classifier {
    * Data edges to a transaction that was invoked earlier. Every cycle has one, because process and realtime edges point
    * forward.
    */
-  private backward(mask: number, wanted: EdgeTest): Edge[] {
+  private backward(mask: number, wanted: EdgeTest): GraphEdge[] {
     return this.edges(mask, (from, to) => to < from && wanted(from, to))
   }
 
@@ -289,14 +289,14 @@ class Classifier {
    * edges has such an edge. Components are numbered against the edges, so an edge against the order leads to a larger
    * number. Edges into junctions (dependency-graph.ts) always count, because no other edges order the junctions.
    */
-  private against({ of }: Components, wanted: EdgeTest): Edge[] {
+  private against({ of }: Components, wanted: EdgeTest): GraphEdge[] {
     const { transactions } = this.graph
     return this.edges(RW, (from, to) => (to >= transactions || of[to]! >= of[from]!) && wanted(from, to))
   }
 
-  private edges(mask: number, wanted: EdgeTest): Edge[] {
+  private edges(mask: number, wanted: EdgeTest): GraphEdge[] {
     const { offsets, targets, kinds, transactions } = this.graph
-    const found: Edge[] = []
+    const found: GraphEdge[] = []
     for (let from = 0; from < transactions; from++) {
       for (let at = offsets[from]!; at < offsets[from + 1]!; at++) {
         const kind = kinds[at]!
@@ -313,13 +313,13 @@ class Classifier {
    */
   private shortest(
     anomaly: string,
-    starts: readonly Edge[],
+    starts: readonly GraphEdge[],
     region: Region,
     automaton: Automaton,
     readsOnly = false,
-  ): Edge[] {
-    const through: Edge[] = []
-    const byComponent = new Map<number, Edge[]>()
+  ): GraphEdge[] {
+    const through: GraphEdge[] = []
+    const byComponent = new Map<number, GraphEdge[]>()
     for (const edge of starts) {
       const component = region.component[edge.from]!
       const edges = byComponent.get(component)

@@ -37,7 +37,7 @@ export const NONADJACENT: Automaton = {
 export const ADJACENT: Automaton = { states: 3, next: [0, 1, 0, 2, 2, 2], accepts: [false, true, true], start: 1 }
 
 /** One edge; `kind` is its bit in the masks of dependency-graph.ts. */
-export interface Edge {
+export interface GraphEdge {
   readonly from: number
   readonly to: number
   readonly kind: number
@@ -100,7 +100,7 @@ export class PathSearch {
    * The shortest cycle that begins with the edge and has at most `longest` edges. Undefined if there is none, or if the
    * shortest such walk visits a transaction twice.
    */
-  cycle({ from, to, kind }: Edge, region: Region, automaton: Automaton, longest: number): Cycle | undefined {
+  cycle({ from, to, kind }: GraphEdge, region: Region, automaton: Automaton, longest: number): Cycle | undefined {
     const { states } = automaton
     this.automaton = automaton
     this.target = from

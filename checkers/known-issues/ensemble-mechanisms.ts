@@ -4,7 +4,7 @@
  * damage of a server's files that no checksum covers.
  */
 import type { Observation } from '../../src/env/observation.ts'
-import { describeWrite, type Write, WriteHistory } from '../invariants/zookeeper/write-history.ts'
+import { describeWrite, type ObservedWrite, WriteHistory } from '../invariants/zookeeper/write-history.ts'
 import { onDamage } from './dependence.ts'
 import { harm, LOSS_OF_ZNODES } from './harms.ts'
 import { type Detection, type Detectors, END_OF_RUN } from './detector.ts'
@@ -62,7 +62,7 @@ export function ensembleMechanisms(registrations: PartitionRegistrations): Detec
   }
 }
 
-function subjectsOf(lost: readonly Write[], registrations: PartitionRegistrations): ReadonlySet<string> {
+function subjectsOf(lost: readonly ObservedWrite[], registrations: PartitionRegistrations): ReadonlySet<string> {
   const paths = lost.flatMap(({ changes }) => changes.map(({ path }) => path))
   const partitions = paths.some(path => OF_WHOLE_CLUSTER.test(path))
     ? registrations.keys()

@@ -8,13 +8,13 @@
  */
 import type { Json, Operation } from '../../src/history/operation.ts'
 import { decideAll, NOTHING_DECIDED } from './decide-all.ts'
-import { type Decision, decidePartition, type Engine } from './decide-partition.ts'
+import { type PartitionVerdict, decidePartition, type Engine } from './decide-partition.ts'
 import { InitialValues } from './initial-values.ts'
 import type { Model } from './model.ts'
 import { OperationTable } from './operation-table.ts'
-import { type Partition, partitionsOf } from './partition.ts'
+import { type KeyHistory, partitionsOf } from './partition.ts'
 import { infosOf, type LinearizabilityResult, type Witness, witnessOf } from './result.ts'
-import type { Limits } from './search-result.ts'
+import type { LinearizabilityLimits } from './search-result.ts'
 import { Transitions } from './transitions.ts'
 
 /** The model, and the limits of the search. */
@@ -169,8 +169,8 @@ export class LinearizabilityCheck {
 
 /** Where the check ended: the first key without a verdict. */
 function stoppedAt(
-  partitions: readonly Partition[],
-  decisions: readonly (Decision | undefined)[],
+  partitions: readonly KeyHistory[],
+  decisions: readonly (PartitionVerdict | undefined)[],
 ): LinearizabilityResult['explored']['stoppedAt'] {
   const at = decisions.findIndex(one => one?.verdict === 'unknown')
   if (at === -1) return null
@@ -180,9 +180,9 @@ function stoppedAt(
 
 /** Finds an order for `explain`: some monitors decide a partition without one. */
 function searched(
-  partition: Partition,
+  partition: KeyHistory,
   buildTransitions: () => Transitions,
-  limits: Limits,
+  limits: LinearizabilityLimits,
 ): (() => Int32Array) | undefined {
   const { verdict, order } = decidePartition(partition, buildTransitions, 'search', limits)
   return verdict === 'valid' ? order : undefined

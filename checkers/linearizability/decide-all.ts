@@ -3,10 +3,10 @@
  * first gets a small share, so that a hard partition does not hide a violation in another. Undecided partitions are
  * then searched again with larger shares.
  */
-import { type Decision, decidePartition, type Engine } from './decide-partition.ts'
-import type { Partition } from './partition.ts'
+import { type PartitionVerdict, decidePartition, type Engine } from './decide-partition.ts'
+import type { KeyHistory } from './partition.ts'
 import type { LinearizabilityResult } from './result.ts'
-import type { Limits } from './search-result.ts'
+import type { LinearizabilityLimits } from './search-result.ts'
 import type { Transitions } from './transitions.ts'
 
 /** Steps for each partition in the first round. */
@@ -16,7 +16,7 @@ const GROWTH = 8
 
 export interface Decisions {
   /** By partition; undefined: the time was up before its first turn. */
-  readonly decisions: readonly (Decision | undefined)[]
+  readonly decisions: readonly (PartitionVerdict | undefined)[]
   /** Of all searches together; see SearchResult. */
   readonly steps: number
   readonly configurations: number
@@ -27,12 +27,12 @@ export interface Decisions {
 export const NOTHING_DECIDED: Decisions = { decisions: [], steps: 0, configurations: 0, exhausted: null }
 
 export function decideAll(
-  partitions: readonly Partition[],
+  partitions: readonly KeyHistory[],
   buildTransitions: () => Transitions,
   engine: Engine,
-  { budget, deadline }: Limits,
+  { budget, deadline }: LinearizabilityLimits,
 ): Decisions {
-  const decisions = partitions.map((): Decision | undefined => undefined)
+  const decisions = partitions.map((): PartitionVerdict | undefined => undefined)
   let [steps, configurations] = [0, 0]
   const answer = (exhausted: Decisions['exhausted']): Decisions => ({ decisions, steps, configurations, exhausted })
   let waiting = [...partitions.keys()]

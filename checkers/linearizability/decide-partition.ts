@@ -5,17 +5,17 @@
  */
 import { describeState } from './model.ts'
 import { type OperationTable, NEVER } from './operation-table.ts'
-import type { Partition } from './partition.ts'
+import type { KeyHistory } from './partition.ts'
 import { type Counterexample, indicesOf, infoOf } from './result.ts'
 import { search } from './search.ts'
 import { searchProblem } from './search-problem.ts'
-import type { Limits, SearchResult } from './search-result.ts'
-import type { Monitor, MonitorVerdict, ShippedModel } from './shipped-model.ts'
+import type { LinearizabilityLimits, SearchResult } from './search-result.ts'
+import type { ModelMonitor, MonitorVerdict, ShippedModel } from './shipped-model.ts'
 import { Transitions } from './transitions.ts'
 
 export type Engine = 'auto' | 'search' | 'monitor'
 
-export interface Decision {
+export interface PartitionVerdict {
   readonly verdict: 'valid' | 'invalid' | 'unknown'
   readonly engine: 'search' | 'monitor'
   /** Only with `unknown`: the limit that the search reached; `monitor`: no monitor can decide, and no search ran. */
@@ -36,11 +36,11 @@ export interface Decision {
 const PREFIX_BUDGET = 20_000
 
 export function decidePartition(
-  partition: Partition,
+  partition: KeyHistory,
   buildTransitions: () => Transitions,
   engine: Engine,
-  limits: Limits,
-): Decision {
+  limits: LinearizabilityLimits,
+): PartitionVerdict {
   const { monitor } = partition.table.model as ShippedModel
   if (engine !== 'search' && monitor !== undefined) {
     // NEVER: up to the end of the history.
@@ -61,7 +61,7 @@ export function decidePartition(
   const transitions = buildTransitions()
   const result = search(searchProblem(partition, transitions, NEVER), transitions, limits)
   const { verdict, exhausted, steps, configurations, order } = result
-  const decision: Decision = {
+  const decision: PartitionVerdict = {
     verdict,
     engine: 'search',
     ...(exhausted === undefined ? {} : { exhausted }),
@@ -87,12 +87,12 @@ export function decidePartition(
 }
 
 function byMonitor(
-  partition: Partition,
+  partition: KeyHistory,
   buildTransitions: () => Transitions,
-  monitor: Monitor,
+  monitor: ModelMonitor,
   verdict: MonitorVerdict & { readonly valid: false },
-  limits: Limits,
-): Decision {
+  limits: LinearizabilityLimits,
+): PartitionVerdict {
   const { table } = partition
   const exact = verdict.first ? verdict : firstOf(partition, monitor, verdict)
   const until = table.returns[exact.impossible]!
@@ -124,7 +124,7 @@ function byMonitor(
   return { verdict: 'invalid', engine: 'monitor', steps, configurations: 0, explained: 0, counterexample }
 }
 
-function orderBefore(partition: Partition, monitor: Monitor, until: number): (() => Int32Array) | undefined {
+function orderBefore(partition: KeyHistory, monitor: ModelMonitor, until: number): (() => Int32Array) | undefined {
   const verdict = monitor(partition, until)
   return verdict?.valid === true ? verdict.order : undefined
 }
@@ -134,8 +134,8 @@ function orderBefore(partition: Partition, monitor: Monitor, until: number): (()
  * Returns `whole` if the monitor cannot judge a part of the history.
  */
 function firstOf(
-  partition: Partition,
-  monitor: Monitor,
+  partition: KeyHistory,
+  monitor: ModelMonitor,
   whole: MonitorVerdict & { readonly valid: false },
 ): MonitorVerdict & { readonly valid: false } {
   const { returned, table } = partition
@@ -157,7 +157,7 @@ function firstOf(
 
 /** The fields that do not depend on an order of the operations before the violation. */
 function common(
-  partition: Partition,
+  partition: KeyHistory,
   impossible: number,
   first: boolean,
   why: string,
@@ -174,7 +174,7 @@ function common(
 }
 
 function found(
-  partition: Partition,
+  partition: KeyHistory,
   transitions: Transitions,
   { order, states }: SearchResult,
 ): Pick<Counterexample, 'prefix' | 'states'> {

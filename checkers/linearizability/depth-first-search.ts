@@ -13,7 +13,7 @@
  * - A configuration is not entered twice, nor is a dominated configuration (configurations.ts).
  */
 import type { SearchProblem } from './search-problem.ts'
-import type { Limits, PassResult } from './search-result.ts'
+import type { LinearizabilityLimits, PassResult } from './search-result.ts'
 import type { SearchSpace } from './search-space.ts'
 import { ILLEGAL, type Transitions } from './transitions.ts'
 
@@ -79,11 +79,11 @@ export class DepthFirstSearch {
     this.space.configurations.begin(problem.words, counting ? problem.optional.length : 0)
   }
 
-  run(limits: Limits): PassResult {
+  run(limits: LinearizabilityLimits): PassResult {
     return this.resultOf(this.search(limits))
   }
 
-  private search({ budget, deadline }: Limits): Ending {
+  private search({ budget, deadline }: LinearizabilityLimits): Ending {
     let nextLook = 0
     for (;;) {
       this.takeReads()

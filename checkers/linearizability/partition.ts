@@ -1,7 +1,7 @@
 /** The operations of one key, which are judged separately (P-compositionality, Horn and Kroening 2015). */
 import type { OperationTable } from './operation-table.ts'
 
-export class Partition {
+export class KeyHistory {
   readonly table: OperationTable
   /** Code of the key in `table.keys`. */
   readonly key: number
@@ -28,15 +28,15 @@ export class Partition {
 }
 
 /** Keys are in order of appearance. Call only once, because it reorders the rows of the table. */
-export function partitionsOf(table: OperationTable): Partition[] {
+export function partitionsOf(table: OperationTable): KeyHistory[] {
   const keys = table.keys.size
   const { rows, returned } = table.arrange()
-  const partitions: Partition[] = []
+  const partitions: KeyHistory[] = []
   for (let key = 0; key < keys; key++) {
     // Key 0 is null. Without other keys there is always one partition, even for an empty history.
     if (rows[key + 1]! > rows[key]! || keys === 1)
       partitions.push(
-        new Partition(
+        new KeyHistory(
           table,
           key,
           rows[key]!,

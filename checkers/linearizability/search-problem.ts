@@ -7,7 +7,7 @@
  * called later is left out.
  */
 import { NEVER, type OperationTable } from './operation-table.ts'
-import type { Partition } from './partition.ts'
+import type { KeyHistory } from './partition.ts'
 import { canReach } from './reachable-effects.ts'
 import type { Transitions } from './transitions.ts'
 
@@ -44,7 +44,7 @@ export interface SearchProblem {
   readonly optionalCount: number
 }
 
-export function searchProblem(partition: Partition, transitions: Transitions, until: number): SearchProblem {
+export function searchProblem(partition: KeyHistory, transitions: Transitions, until: number): SearchProblem {
   const { table } = partition
   transitions.classify(partition)
   const count = countBefore(partition, until)
@@ -74,7 +74,7 @@ export function searchProblem(partition: Partition, transitions: Transitions, un
 }
 
 /** The number of operations that return before `until`. */
-function countBefore({ returned, table: { returns } }: Partition, until: number): number {
+function countBefore({ returned, table: { returns } }: KeyHistory, until: number): number {
   let count = returned.length
   while (count > 0 && returns[returned[count - 1]!]! >= until) count--
   return count
@@ -84,7 +84,7 @@ function countBefore({ returned, table: { returns } }: Partition, until: number)
  * Puts the rows that return before `until` into `required`. Returns the rows that may take effect and change the state.
  */
 function splitRows(
-  { first, end, table: { calls, returns } }: Partition,
+  { first, end, table: { calls, returns } }: KeyHistory,
   until: number,
   required: Int32Array,
   transitions: Transitions,

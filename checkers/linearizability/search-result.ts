@@ -1,6 +1,6 @@
 /** The limits of a search, and what it found. */
 
-export interface Limits {
+export interface LinearizabilityLimits {
   /** The number of steps; each places one operation. The same history always uses up a budget at the same place. */
   readonly budget: number
   /** Called regularly; true: the time is up. */

@@ -8,13 +8,13 @@
  */
 import { DepthFirstSearch } from './depth-first-search.ts'
 import type { SearchProblem } from './search-problem.ts'
-import type { Limits, SearchResult } from './search-result.ts'
+import type { LinearizabilityLimits, SearchResult } from './search-result.ts'
 import type { Transitions } from './transitions.ts'
 
 /** Steps for finding the longest correct part when the verdict is already known. */
 const EXPLAINING_BUDGET = 20_000
 
-export function search(problem: SearchProblem, transitions: Transitions, limits: Limits): SearchResult {
+export function search(problem: SearchProblem, transitions: Transitions, limits: LinearizabilityLimits): SearchResult {
   const { budget } = limits
   if (problem.optional.length === 0 || !transitions.isOneValue)
     // `true`: count the operations of unknown outcome, as in the second pass.

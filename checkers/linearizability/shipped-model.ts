@@ -5,7 +5,7 @@
 import type { Encoding } from './encoding.ts'
 import type { Call, Model } from './model.ts'
 import type { OperationTable } from './operation-table.ts'
-import type { Partition } from './partition.ts'
+import type { KeyHistory } from './partition.ts'
 import type { EffectOf } from './reachable-effects.ts'
 
 export interface ShippedModel<State = any> extends Model<State> {
@@ -13,7 +13,7 @@ export interface ShippedModel<State = any> extends Model<State> {
   /** What is wrong with a call that no history of this model can contain, or undefined. */
   readonly refuses?: (call: Call) => string | undefined
   readonly effect?: EffectOf
-  readonly monitor?: Monitor
+  readonly monitor?: ModelMonitor
   /** The state after these rows, precise enough for a description, without a step for every row. */
   readonly stateAfter?: (table: OperationTable, order: Int32Array) => State
 }
@@ -23,7 +23,7 @@ export interface ShippedModel<State = any> extends Model<State> {
  * taken effect or not. `undefined`: the history does not meet the conditions of the monitor's theory, and a search must
  * decide.
  */
-export type Monitor = (partition: Partition, until: number) => MonitorVerdict | undefined
+export type ModelMonitor = (partition: KeyHistory, until: number) => MonitorVerdict | undefined
 
 export type MonitorVerdict =
   | {

@@ -6,7 +6,7 @@ import type { Json } from '../../src/history/operation.ts'
 import type { Model } from './model.ts'
 import { canonicalText } from './model.ts'
 import type { OperationTable } from './operation-table.ts'
-import type { Partition } from './partition.ts'
+import type { KeyHistory } from './partition.ts'
 import { SearchSpace } from './search-space.ts'
 import type { ShippedModel } from './shipped-model.ts'
 
@@ -64,7 +64,7 @@ export class Transitions {
     return this.sample.length
   }
 
-  classify(partition: Partition): void {
+  classify(partition: KeyHistory): void {
     this.number(partition)
     // In a separate loop, so that the loop over all rows stays small: few rows are the first of their class.
     while (this.changing.length < this.sample.length) this.learn(this.sample[this.changing.length]!)
@@ -81,7 +81,7 @@ export class Transitions {
     return cls < DENSE_CLASSES && state < DENSE_STATES ? this.computeDense(state, cls) : this.nextSparse(state, cls)
   }
 
-  private number({ first, end }: Partition): void {
+  private number({ first, end }: KeyHistory): void {
     const {
       classes,
       classCodes,

@@ -3,7 +3,7 @@
  * dependency differ in stroke as well as in colour.
  */
 import { escapeHtml } from '../html/escape.ts'
-import type { Cycle } from './cycle.ts'
+import type { ReportedCycle } from './cycle.ts'
 
 const BOX = { width: 250, height: 52 }
 const LONGEST = 36
@@ -20,7 +20,7 @@ function sine(turn: number): number {
   return t < 0.5 ? value : -value
 }
 
-export function cycleSvg({ anomaly, transactions, edges, omitted }: Cycle): string {
+export function cycleSvg({ anomaly, transactions, edges, omitted }: ReportedCycle): string {
   const count = transactions.length
   const radiusX = Math.min(500, Math.max(250, count * 62))
   const radiusY = count === 2 ? 0 : Math.max(120, count * 40)

@@ -11,7 +11,7 @@ interface CycleEdge {
   readonly because: string
 }
 
-export interface Cycle {
+export interface ReportedCycle {
   readonly anomaly: string
   readonly transactions: readonly CycleTransaction[]
   readonly edges: readonly CycleEdge[]
@@ -40,7 +40,7 @@ interface CycleEvidence {
 }
 
 /** Null for a finding about anything else. */
-export function cycleOf({ anomaly, evidence }: Finding): Cycle | null {
+export function cycleOf({ anomaly, evidence }: Finding): ReportedCycle | null {
   const cycle = evidence as unknown as Partial<CycleEvidence> | null
   if (!Array.isArray(cycle?.transactions) || !Array.isArray(cycle.steps) || cycle.transactions.length < 2) return null
   const { transactions, steps } = cycle as CycleEvidence

@@ -3,7 +3,7 @@ import { findAnomaly } from '../../checkers/anomalies.ts'
 import type { ExplanationStep, Finding } from '../../checkers/contract.ts'
 import { escapeHtml, link } from '../html/escape.ts'
 import type { PageOperation } from '../page/page-data.ts'
-import { type Cycle, cycleOf } from './cycle.ts'
+import { type ReportedCycle, cycleOf } from './cycle.ts'
 import { cycleSvg } from './cycle-svg.ts'
 import { drawnOperations } from './drawn-operations.ts'
 import { operationsSvg } from './operations-svg.ts'
@@ -43,7 +43,7 @@ export function pictureHtml(finding: Finding, operations: readonly PageOperation
 <p class="legend">${has(one => one.order !== null, '① an order that explains the responses before')}${has(({ part }) => part === 'impossible', '✗ no order explains it')}${has(({ part }) => part === 'evidence', '! the finding names it')}${has(({ outcome }) => outcome === 'info', 'dashed: outcome unknown, it may take effect at any later time')}<span>${drawn.length} of ${total} operations are drawn</span></p>`
 }
 
-function cycleHtml(cycle: Cycle): string {
+function cycleHtml(cycle: ReportedCycle): string {
   const transactions = cycle.transactions.map(({ name, process, operation, text }) => {
     const place = operation === null ? '' : `, <a href="#t=${operation}">#${operation}</a>`
     return `<tr><th scope="row">${escapeHtml(name)}, process ${escapeHtml(process)}${place}</th><td><code>${escapeHtml(text)}</code></td></tr>`

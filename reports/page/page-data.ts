@@ -33,15 +33,15 @@ export interface InvolvedParts {
 
 export interface UserPart {
   readonly code: CodeExcerpts
-  readonly log: Output
-  readonly rows: Output
+  readonly log: PageOutput
+  readonly rows: PageOutput
   /** Partition -> offset -> id of the record that the trial has fed; null: several records had that offset. */
   readonly ids: { readonly [partition: string]: RecordIds }
 }
 
 export type RecordIds = { readonly [offset: number]: number | null }
 
-export interface Output {
+export interface PageOutput {
   /** By time. */
   readonly lines: readonly OutputLine[]
   readonly omitted: number

@@ -5,7 +5,7 @@ import { causeLines } from '../../reports/text/cause-lines.ts'
 import { terminalDigest } from '../../reports/text/terminal-digest.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import type { Repetition } from '../base/pass.ts'
-import type { Failure } from '../trial/shrink-failure.ts'
+import type { ShrunkFailure } from '../trial/shrink-failure.ts'
 import { type ReportRequest, traceRun } from './failure-report.ts'
 import { homeOf, type Home, reproduceLines } from './reproduce-lines.ts'
 import { runWhatIf } from './what-if.ts'
@@ -66,7 +66,7 @@ export interface FailureReport {
 
 /** Runs the reduced plan once more with the trace on. @throws TrialError('determinism' | 'usage') */
 export async function reportFailure(
-  failure: Failure,
+  failure: ShrunkFailure,
   workload: Workload,
   options: ReportOptions,
 ): Promise<FailureReport> {
@@ -111,7 +111,7 @@ export async function reportFailure(
 
 /** The output for a failure without a report. */
 export function withoutReport(
-  failure: Failure,
+  failure: ShrunkFailure,
   workload: Workload,
   home = homeOf(workload, undefined),
 ): ReportedFailure {
@@ -133,7 +133,12 @@ export function withoutReport(
 export const wordFor = ({ isClusterBug }: Pick<ReportedFailure, 'isClusterBug'>): string =>
   isClusterBug === true ? NOT_YOUR_CODE : 'FAIL'
 
-function summaryOf({ token, finding, plan, result }: Failure): Omit<ReportedFailure, 'report' | 'command' | 'text'> {
+function summaryOf({
+  token,
+  finding,
+  plan,
+  result,
+}: ShrunkFailure): Omit<ReportedFailure, 'report' | 'command' | 'text'> {
   const clusterNote = clusterNoteOf(finding, result.findings, plan)
   return {
     token: token ?? null,

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { conditionOf, type Mark, readMark } from './run-folder.ts'
 
 /** What decides between two reports of the same name. */
-export interface Candidate extends Pick<Mark, 'run' | 'tested'> {
+export interface ReportCandidate extends Pick<Mark, 'run' | 'tested'> {
   /** Token, or another name for the run. */
   readonly name: string
   /** The run came from `trial replay`, not from a search. */
@@ -18,7 +18,7 @@ export interface Candidate extends Pick<Mark, 'run' | 'tested'> {
   readonly files: readonly string[]
 }
 
-export interface Place {
+export interface ReportLocation {
   readonly folder: string
   /** Set if the new report replaces an existing report: the list of files that was written with that report. */
   readonly old?: Mark
@@ -31,7 +31,7 @@ export interface Place {
   readonly isSame?: boolean
 }
 
-export function placeFor(out: string, report: Candidate): Place {
+export function placeFor(out: string, report: ReportCandidate): ReportLocation {
   for (let attempt = 0; ; attempt++) {
     const folder = join(out, nameOf(report, attempt))
     if (lstatSync(folder, { throwIfNoEntry: false }) === undefined) return { folder }
@@ -52,7 +52,7 @@ export function placeFor(out: string, report: Candidate): Place {
 }
 
 /** `NAME`, `NAME-2`, `NAME-3`; for a replay `NAME`, `NAME-replay`, `NAME-replay-2`. */
-function nameOf({ name, isReplay }: Candidate, attempt: number): string {
+function nameOf({ name, isReplay }: ReportCandidate, attempt: number): string {
   if (attempt === 0) return name
   if (!isReplay) return `${name}-${attempt + 1}`
   return attempt === 1 ? `${name}-replay` : `${name}-replay-${attempt}`

@@ -21,7 +21,7 @@ import { failurePage } from './failure-page.ts'
 import { PLAN_FILE, reportIn, type TracedRun } from './failure-report.ts'
 import type { Content } from './descriptors.ts'
 import { jsonParts } from './json-parts.ts'
-import { type Place, placeFor } from './report-place.ts'
+import { type ReportLocation, placeFor } from './report-place.ts'
 import { checksumOf, type NewRun, writeRun } from './run-folder.ts'
 import { traceLines } from '../trace/trace-lines.ts'
 import { isSystemError, reasonOf, writeWhole } from './write-file.ts'
@@ -92,7 +92,7 @@ function makeFolders(folder: string): void {
   }
 }
 
-export interface ReportOptions {
+export interface ArtifactOptions {
   /** Write the trace beside the report. */
   readonly trace: boolean
   /** The run is a replay. Its report has fewer details than that of the search, and must not replace it. */
@@ -114,7 +114,7 @@ export interface PreparedReport {
   readonly write: (whatIf?: WhatIf) => string | undefined
 }
 
-export function prepareReport(run: TracedRun, out: string, options: ReportOptions): PreparedReport {
+export function prepareReport(run: TracedRun, out: string, options: ArtifactOptions): PreparedReport {
   const { trace, isReplay = false, isRenewed = false } = options
   const ownTests = run.model.story.remaining.filter(({ without }) => without !== 'not tested').length
   // The checksum includes the findings, because a user's own check may have changed since.
@@ -192,7 +192,7 @@ export function seedInName({ seed }: Plan): string {
   return seed.replace(/[^\w.-]+/g, '_').slice(0, 100)
 }
 
-function writeAt({ folder, old, isKept }: Place, run: () => Omit<NewRun, 'old'>): void {
+function writeAt({ folder, old, isKept }: ReportLocation, run: () => Omit<NewRun, 'old'>): void {
   try {
     if (isKept !== true) writeRun(folder, { ...run(), old })
     nameLatest(folder)

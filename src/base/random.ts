@@ -37,10 +37,16 @@ export function mixBytes(state: number, bytes: Uint8Array, start = 0, end = byte
   return h
 }
 
-export type Cause = string | number
+export type RandomCause = string | number
 
 /** A uniform 32-bit unsigned draw for a cause. */
-export function draw32(key: RootKey, a: Cause, b: Cause = 0, c: Cause = 0, d: Cause = 0): number {
+export function draw32(
+  key: RootKey,
+  a: RandomCause,
+  b: RandomCause = 0,
+  c: RandomCause = 0,
+  d: RandomCause = 0,
+): number {
   let h = mix(key, 0x9e3779b9)
   h = typeof a === 'string' ? mixString(h, a) : mixNumber(h, a)
   h = typeof b === 'string' ? mixString(h, b) : mixNumber(h, b)

@@ -2,14 +2,14 @@
  * Checks of values that come from a file: type guards that can also find the part that is wrong. They combine:
  * `isShaped({ id: isCount, name: isText })`.
  */
-export interface Check<T> {
+export interface ValueCheck<T> {
   (value: unknown): value is T
   /** What it accepts, in words that follow `must be`. */
   readonly accepted: string
   /** The first part of a list or object that does not fit; undefined: the value as a whole does not. */
   readonly wrongPart?: (value: unknown) => WrongValue | undefined
 }
-export type Checked<C> = C extends Check<infer T> ? T : never
+export type Checked<C> = C extends ValueCheck<infer T> ? T : never
 
 export interface WrongValue {
   /** Where it is, below the checked value: `.topics[0].name`. Empty: the checked value itself. */
@@ -24,55 +24,55 @@ export type Fields = Readonly<Record<string, unknown>>
 export const check = <T>(
   accepted: string,
   accepts: (value: unknown) => boolean,
-  wrongPart?: Check<T>['wrongPart'],
-): Check<T> =>
+  wrongPart?: ValueCheck<T>['wrongPart'],
+): ValueCheck<T> =>
   Object.assign((value: unknown): value is T => accepts(value), {
     accepted,
     ...(wrongPart === undefined ? {} : { wrongPart }),
   })
 
-export function findWrongValue(value: unknown, expected: Check<unknown>): WrongValue | undefined {
+export function findWrongValue(value: unknown, expected: ValueCheck<unknown>): WrongValue | undefined {
   if (expected(value)) return undefined
   return expected.wrongPart?.(value) ?? { place: '', value, accepted: expected.accepted }
 }
 
-export const isFields: Check<Fields> = check(
+export const isFields: ValueCheck<Fields> = check(
   'an object',
   value => typeof value === 'object' && value !== null && !Array.isArray(value),
 )
 /** May be empty. */
-export const isString: Check<string> = check('a text', value => typeof value === 'string')
-export const isText: Check<string> = check(
+export const isString: ValueCheck<string> = check('a text', value => typeof value === 'string')
+export const isText: ValueCheck<string> = check(
   'a text that is not empty',
   value => typeof value === 'string' && value !== '',
 )
-export const isFlag: Check<boolean> = check('true or false', value => typeof value === 'boolean')
-export const isNumber: Check<number> = check('a number', Number.isFinite)
-export const isWholeNumber: Check<number> = check('a whole number', Number.isSafeInteger)
+export const isFlag: ValueCheck<boolean> = check('true or false', value => typeof value === 'boolean')
+export const isNumber: ValueCheck<number> = check('a number', Number.isFinite)
+export const isWholeNumber: ValueCheck<number> = check('a whole number', Number.isSafeInteger)
 
 const withinWords = (least: number, most: number): string =>
   most === Number.MAX_SAFE_INTEGER ? `of at least ${least}` : `from ${least} to ${most}`
 
-export const isWholeWithin = (least: number, most: number = Number.MAX_SAFE_INTEGER): Check<number> =>
+export const isWholeWithin = (least: number, most: number = Number.MAX_SAFE_INTEGER): ValueCheck<number> =>
   check(`a whole number ${withinWords(least, most)}`, value => isWholeNumber(value) && value >= least && value <= most)
-export const isNumberWithin = (least: number, most: number): Check<number> =>
+export const isNumberWithin = (least: number, most: number): ValueCheck<number> =>
   check(`a number ${withinWords(least, most)}`, value => isNumber(value) && value >= least && value <= most)
 /** A whole number from 0 on. */
 export const isCount = isWholeWithin(0)
 
-export const isOneOf = <const V extends readonly unknown[]>(...values: V): Check<V[number]> => {
+export const isOneOf = <const V extends readonly unknown[]>(...values: V): ValueCheck<V[number]> => {
   const names = values.filter(value => value !== undefined).map(String)
   return check(names.length < 3 ? names.join(' or ') : `one of ${names.join(', ')}`, value => values.includes(value))
 }
 
-export const isNullOr = <T>(expected: Check<T>): Check<T | null> =>
+export const isNullOr = <T>(expected: ValueCheck<T>): ValueCheck<T | null> =>
   check(`null or ${expected.accepted}`, value => value === null || expected(value), expected.wrongPart)
 
 /** For a field that may be missing. */
-export const isOptional = <T>(expected: Check<T>): Check<T | undefined> =>
+export const isOptional = <T>(expected: ValueCheck<T>): ValueCheck<T | undefined> =>
   check(expected.accepted, value => value === undefined || expected(value), expected.wrongPart)
 
-export const isListOf = <T>(expected: Check<T>): Check<readonly T[]> =>
+export const isListOf = <T>(expected: ValueCheck<T>): ValueCheck<readonly T[]> =>
   check(
     'a list',
     value => Array.isArray(value) && value.every(expected),
@@ -83,9 +83,9 @@ export const isListOf = <T>(expected: Check<T>): Check<readonly T[]> =>
   )
 
 /** Accepts an object if the named fields pass their checks; further fields are left alone. */
-export const isShaped = (shape: Readonly<Record<string, Check<unknown>>>): Check<Fields> => {
+export const isShaped = (shape: Readonly<Record<string, ValueCheck<unknown>>>): ValueCheck<Fields> => {
   const fields = Object.entries(shape)
-  const wrongField = (value: Fields): [string, Check<unknown>] | undefined =>
+  const wrongField = (value: Fields): [string, ValueCheck<unknown>] | undefined =>
     fields.find(([field, expected]) => !expected(value[field]))
   return check(
     isFields.accepted,
@@ -98,14 +98,14 @@ export const isShaped = (shape: Readonly<Record<string, Check<unknown>>>): Check
 }
 
 /** An object with fields that depend on what it holds, such as its `kind`. */
-export const isShapedBy = <T>(shapeOf: (value: Fields) => Check<unknown>): Check<T> =>
+export const isShapedBy = <T>(shapeOf: (value: Fields) => ValueCheck<unknown>): ValueCheck<T> =>
   check(
     isFields.accepted,
     value => isFields(value) && shapeOf(value)(value),
     value => (isFields(value) ? findWrongValue(value, shapeOf(value)) : undefined),
   )
 
-function partOf(place: string, value: unknown, expected: Check<unknown>): WrongValue | undefined {
+function partOf(place: string, value: unknown, expected: ValueCheck<unknown>): WrongValue | undefined {
   const wrong = findWrongValue(value, expected)
   return wrong === undefined ? undefined : { ...wrong, place: `${place}${wrong.place}` }
 }

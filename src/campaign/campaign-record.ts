@@ -10,7 +10,7 @@ import { TrialError } from '../base/trial-error.ts'
 import type { CampaignJob, TrialSummary } from './campaign.ts'
 import { missedThresholds } from '../trial/coverage/coverage.ts'
 import { reasonOf } from '../trial/same-failure.ts'
-import type { Failure } from '../trial/shrink-failure.ts'
+import type { ShrunkFailure } from '../trial/shrink-failure.ts'
 import { type ExitCode, exitCodeOf } from '../base/exit-code.ts'
 import type { CampaignOutcome } from './campaign-outcome.ts'
 import {
@@ -182,7 +182,7 @@ export class CampaignRecord {
   private async keepFailing(
     trial: TrialRecord,
     field: 'failure' | 'clusterBug',
-    failed: Failure,
+    failed: ShrunkFailure,
     isRepeated: boolean,
     reported?: ReportedFailure,
   ): Promise<void> {
@@ -198,14 +198,17 @@ export class CampaignRecord {
    * Describes a failure without a report: an earlier failure for the same reason has one, or the report could not be
    * made.
    */
-  private brief(failed: Failure, workloadName: string): ReportedFailure {
+  private brief(failed: ShrunkFailure, workloadName: string): ReportedFailure {
     const { workloads, configFile } = this.request
     const workload = workloads.find(({ name }) => name === workloadName)!
     return withoutReport(failed, workload, homeOf(workload, configFile))
   }
 
   /** Runs a failing plan once more for its report. The text goes to the reporters before the files are written. */
-  private async report(failed: Failure, workloadName: string): Promise<Omit<FoundFailure, 'reason' | 'isRepeated'>> {
+  private async report(
+    failed: ShrunkFailure,
+    workloadName: string,
+  ): Promise<Omit<FoundFailure, 'reason' | 'isRepeated'>> {
     const { out, configFile, workloads, checkers, writesReports, keepsTraces } = this.request
     const workload = workloads.find(({ name }) => name === workloadName)!
     let error: ExitCode | undefined

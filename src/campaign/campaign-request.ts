@@ -6,7 +6,7 @@ import { buildId } from '../trial/build-id.ts'
 import type { MarkCounts } from '../trial/coverage/coverage.ts'
 import type { WorkerOptions } from './campaign.ts'
 import type { StoredCampaign, StoredRequest } from './campaign-state.ts'
-import { type Search, type Shard, trialsOfShard, WHOLE } from './search/blocks.ts'
+import { type Search, type CampaignShard, trialsOfShard, WHOLE } from './search/blocks.ts'
 import type { Recipe } from './search/knowledge.ts'
 import type { CampaignName } from './trial-record.ts'
 
@@ -23,7 +23,7 @@ export interface CampaignRequest {
   /** 0: no limit. */
   readonly maxFailures: number
   readonly baseSeed: string
-  readonly shard: Shard | undefined
+  readonly shard: CampaignShard | undefined
   readonly search: Search
   /** The plans of `--corpus` that belong to the workloads of this campaign. */
   readonly corpus: readonly Recipe[]

@@ -18,7 +18,7 @@ import { loadConfiguredWorkloads } from '../trial/input/load-config.ts'
 import { notesOf } from '../trial/users/notes.ts'
 import { placeCountsOf } from '../trial/users/place-counts.ts'
 import { runTrial } from '../trial/run-plan.ts'
-import type { Failure } from '../trial/shrink-failure.ts'
+import type { ShrunkFailure } from '../trial/shrink-failure.ts'
 import { firstBad, type TrialResult } from '../trial/trial-result.ts'
 
 /** Callbacks from a running trial to its campaign. */
@@ -97,11 +97,11 @@ async function runJob(
 ): Promise<TrialSummary> {
   const started = performance.now()
   let isRepeated = false
-  const failing = (result: TrialResult, failure: Failure): Partial<TrialSummary> => {
+  const failing = (result: TrialResult, failure: ShrunkFailure): Partial<TrialSummary> => {
     const beside = options.failOnClusterBug === true ? undefined : besideClusterBugs(result)
     return beside === undefined ? { failure } : { ...beside, clusterBug: failure }
   }
-  const mayShrink = async (result: TrialResult, failure: Failure): Promise<boolean> => {
+  const mayShrink = async (result: TrialResult, failure: ShrunkFailure): Promise<boolean> => {
     const summary = summaryOf(result, performance.now() - started)
     isRepeated = !(await host.onFailure({ ...job, ...summary, ...failing(result, failure) }))
     return !isRepeated

@@ -18,10 +18,10 @@ import { faultsAtWorkIn } from '../trial/coverage/faults-at-work.ts'
 import type { Pace } from '../trial/follow/follow-pace.ts'
 import { addNotes, type CampaignNote } from '../trial/users/notes.ts'
 import { addPlaceCounts } from '../trial/users/place-counts.ts'
-import type { Search, Shard } from './search/blocks.ts'
+import type { Search, CampaignShard } from './search/blocks.ts'
 import type { Recipe } from './search/knowledge.ts'
 import type { Reached } from '../trial/coverage/situations.ts'
-import type { Failure } from '../trial/shrink-failure.ts'
+import type { ShrunkFailure } from '../trial/shrink-failure.ts'
 import type { CampaignHost, Executor } from './executors/executor.ts'
 import { inProcessExecutor } from './executors/in-process-executor.ts'
 import { threadExecutor } from './executors/thread-executor.ts'
@@ -94,9 +94,9 @@ export interface TrialSummary extends CampaignJob {
   readonly pass?: Pass
   /** Why the verdict is `unknown`. */
   readonly reason?: string
-  readonly failure?: Failure
+  readonly failure?: ShrunkFailure
   /** In the place of `failure`: only the simulated servers broke a rule. `verdict` is that of the user's code. */
-  readonly clusterBug?: Failure
+  readonly clusterBug?: ShrunkFailure
   /** The failure as the worker has reported it; absent: the campaign makes the report. */
   readonly reported?: ReportedFailure
   /** As in `CheckResult`: the campaign stops. */
@@ -129,7 +129,7 @@ export interface CampaignOptions extends WorkerOptions {
   /** Trials alternate between these workloads; absent: the workload of `generate`. */
   readonly workloads?: readonly string[]
   /** This process takes every `of`-th trial, or block of trials, beginning with `index`. */
-  readonly shard?: Shard
+  readonly shard?: CampaignShard
   /** Plans with which the search that learns begins. */
   readonly corpus?: readonly Recipe[]
   /** Called at the end of a search that learns, with the corpus for a later campaign. */

@@ -12,7 +12,7 @@ import type { Search } from './search/blocks.ts'
 import { nextStageEnd, type Pace, paceAfter } from '../trial/follow/follow-pace.ts'
 import { type CampaignOptions, type EarlierTrial, runCampaign, type TrialSummary } from './campaign.ts'
 import { runAttributed } from '../trial/attribution/attribute-findings.ts'
-import type { Failure } from '../trial/shrink-failure.ts'
+import type { ShrunkFailure } from '../trial/shrink-failure.ts'
 import type { WorkerPool } from './executors/worker-pool.ts'
 
 /**
@@ -46,18 +46,18 @@ export interface DetectOptions {
   readonly onTrial?: (trials: number) => void
 }
 
-export interface Detection {
+export interface DefectDetection {
   /** Trials and follow-ups up to the first that fails because of the defect; undefined: none did. */
   readonly trials: number | undefined
   /** Number of trials and follow-ups that ran. */
   readonly tried: number
   readonly anomaly: string | undefined
-  readonly failure: Failure | undefined
+  readonly failure: ShrunkFailure | undefined
   /**
    * Earlier failures that the same plan shows without the defect. They are violations of the correct build and prove
    * nothing here.
    */
-  readonly unrelated: readonly Failure[]
+  readonly unrelated: readonly ShrunkFailure[]
   /** Wall time of the trials themselves, summed over workers. */
   readonly busyMs: number
 }
@@ -69,10 +69,10 @@ type Ended = EarlierTrial & Pick<TrialSummary, 'followUps' | 'guided' | 'failure
 const executionsOf = (trials: readonly Ended[]): number =>
   trials.reduce((sum, { followUps = 0 }) => sum + 1 + followUps, 0)
 
-export async function detect(defect: DefectId, options: DetectOptions): Promise<Detection> {
+export async function detect(defect: DefectId, options: DetectOptions): Promise<DefectDetection> {
   const began = Date.now()
   const isGuided = options.without !== 'follow-ups' && selectCheckers(options.checkers).monitors.length === 0
-  const unrelated: Failure[] = []
+  const unrelated: ShrunkFailure[] = []
   let [busyMs, tried] = [0, 0]
   let ended: Ended[] = []
   let stage: Stage = isGuided ? { end: nextStageEnd(0), pace: {} } : { end: Infinity }

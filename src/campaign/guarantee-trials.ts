@@ -1,6 +1,6 @@
 /** Runs the trials of one row of `trial guarantees`, and keeps what they have shown. */
 import { DEFAULT_GENERATE_OPTIONS, type GenerateOptions } from '../plan/generate-options.ts'
-import type { Failure } from '../trial/shrink-failure.ts'
+import type { ShrunkFailure } from '../trial/shrink-failure.ts'
 import { addToTotals, type CampaignTotals, emptyTotals, runCampaign, type TrialSummary } from './campaign.ts'
 import type { WorkerPool } from './executors/worker-pool.ts'
 import type { GuaranteeRow } from './guarantee-rows.ts'
@@ -25,7 +25,7 @@ export interface Lane {
   readonly onTrial: (row: GuaranteeRow) => void
 }
 
-export interface Batch {
+export interface GuaranteeBatch {
   /** Part of the base seed; absent in the first batch of a row. */
   readonly name?: string
   /** The batch ends at its first failure, when it has `enough`, or after this many trials. */
@@ -42,7 +42,7 @@ export interface Batch {
 export class RowTrials {
   readonly row: GuaranteeRow
   readonly totals = emptyTotals()
-  readonly failures: Failure[] = []
+  readonly failures: ShrunkFailure[] = []
   private readonly issues = new Map<string, KnownIssueOfRow>()
 
   constructor(row: GuaranteeRow) {
@@ -56,7 +56,7 @@ export class RowTrials {
 
   async run(
     lane: Lane,
-    { name, maxTrials, enough, shrinkBudget, witnesses, checkers, ...batch }: Batch,
+    { name, maxTrials, enough, shrinkBudget, witnesses, checkers, ...batch }: GuaranteeBatch,
   ): Promise<void> {
     const { row } = this
     const generate: GenerateOptions = {

@@ -9,7 +9,7 @@ import { count } from '../base/words.ts'
 import type { MetadataMode } from '../config/cluster.ts'
 import { losesData } from '../nemesis/fault.ts'
 import type { Plan } from '../plan/plan.ts'
-import type { Failure } from '../trial/shrink-failure.ts'
+import type { ShrunkFailure } from '../trial/shrink-failure.ts'
 import type { CampaignTotals } from './campaign.ts'
 import { WorkerPool } from './executors/worker-pool.ts'
 import { GUARANTEE_ROWS, type GuaranteeRow } from './guarantee-rows.ts'
@@ -49,7 +49,7 @@ export interface RowOutcome {
   readonly verdict: RowVerdict
   readonly totals: CampaignTotals
   /** The witness, or the failure that breaks the row. */
-  readonly witness: Failure | undefined
+  readonly witness: ShrunkFailure | undefined
   readonly knownIssues: readonly KnownIssueOfRow[]
   /** Required marks that were not reached. */
   readonly missedMarks: readonly string[]
@@ -168,7 +168,7 @@ async function witnessRow(trials: RowTrials, lane: Lane, maxTrials: number): Pro
   const witnesses = knownIssue === undefined ? row.witnesses : [...row.witnesses, knownIssue]
   await trials.run(lane, { maxTrials, witnesses, generate: search, shrinkBudget: WITNESS_SHRINK_BUDGET })
   // With `mayBreak`, the witness itself is a broken guarantee: the workload needs more than the row guarantees.
-  const breaksGuarantee = ({ finding, plan }: Failure): boolean =>
+  const breaksGuarantee = ({ finding, plan }: ShrunkFailure): boolean =>
     (finding.status === 'bad' && !(row.mayBreak === true && witnesses.includes(finding.anomaly))) ||
     (row.onlyByLossyCrash === true && !hasLossyCrash(plan))
   let violation = failures.find(breaksGuarantee)

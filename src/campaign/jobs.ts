@@ -6,7 +6,7 @@ import type { WorkloadGenerator } from '../plan/plan-basis.ts'
 import { trialSeed } from '../plan/seed-random.ts'
 import { variedPlan } from '../plan/vary-plan.ts'
 import type { SearchOptions } from './search/block-search.ts'
-import { indexInCampaign, type Search, type Shard, WHOLE } from './search/blocks.ts'
+import { indexInCampaign, type Search, type CampaignShard, WHOLE } from './search/blocks.ts'
 import { LearningSearch } from './search/learning-search.ts'
 import type { CampaignJob } from './campaign.ts'
 
@@ -33,7 +33,7 @@ export function jobOf(
 interface Campaign extends SearchOptions {
   readonly trials: number
   readonly search: Search
-  readonly shard: Shard | undefined
+  readonly shard: CampaignShard | undefined
 }
 
 /** The jobs of a shard, as far as they are known before any trial has run. */

@@ -9,7 +9,7 @@ import { openKafka } from '../backend/kafka/jvm/open-kafka.ts'
 import { runDrawnPlan, secondOpinion } from '../trial/confirm/drawn-trial.ts'
 import type { KafkaRun } from '../trial/confirm/run-on-kafka.ts'
 import type { Plan } from '../plan/plan.ts'
-import { type Failure, unshrunk } from '../trial/shrink-failure.ts'
+import { type ShrunkFailure, unshrunk } from '../trial/shrink-failure.ts'
 import { firstBad, whyUnknown } from '../trial/trial-result.ts'
 import type { CampaignJob, TrialSummary, WorkerOptions } from './campaign.ts'
 import type { TrialHost } from './campaign-trial.ts'
@@ -62,7 +62,7 @@ async function report(
   const prepared = reports?.write === true ? prepareReport(traced, reports.out, reports) : undefined
   const page = prepared !== undefined && isWritten(prepared.write) ? prepared.report : null
   if (finding === undefined) return page === null ? {} : { reason: `${whyUnknown(result)}; see ${page}` }
-  const failure: Failure = { ...unshrunk({ plan, workload, result, finding }), token: undefined }
+  const failure: ShrunkFailure = { ...unshrunk({ plan, workload, result, finding }), token: undefined }
   const model = page === null ? traced.model : prepared!.model
   const { whatHappened, whyImpossible, whichFaults } = model.verdict
   const reported: ReportedFailure = {

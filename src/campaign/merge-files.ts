@@ -7,7 +7,7 @@ import { isSystemError, reasonOf } from '../artifacts/write-file.ts'
 import { decodeParts } from '../base/file-text.ts'
 import { TrialError } from '../base/trial-error.ts'
 import { trialsOfShard } from './search/blocks.ts'
-import { type CampaignName, type EndRecord, HINT, isEnd, readRecord, type ReadRecord } from './trial-record.ts'
+import { type CampaignName, type EndRecord, HINT, isEnd, readRecord, type ParsedTrialRecord } from './trial-record.ts'
 import { count } from '../base/words.ts'
 
 /** One shard, or a whole campaign. */
@@ -34,7 +34,7 @@ export class MergedFiles {
   }
 
   /** The trials of a file, except those that an earlier file contains. @throws TrialError('input') for other files */
-  *trialsIn(path: string): Generator<ReadRecord> {
+  *trialsIn(path: string): Generator<ParsedTrialRecord> {
     let count = 0
     for (const { value, where } of valuesIn(path)) {
       count++
@@ -105,7 +105,7 @@ export class MergedFiles {
     return shard
   }
 
-  private isNew({ trial, campaign }: ReadRecord): boolean {
+  private isNew({ trial, campaign }: ParsedTrialRecord): boolean {
     const { index, seed, workload, digest } = trial
     const name = `${index} ${seed} ${workload} ${digest}`
     const isKnown = campaign === undefined ? this.unnamed.has(name) : this.shardOf(campaign).finished.has(index)

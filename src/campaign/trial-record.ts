@@ -54,7 +54,7 @@ export interface EndRecord {
   readonly campaign: CampaignName
 }
 
-export interface ReadRecord {
+export interface ParsedTrialRecord {
   readonly trial: TrialRecord
   /** Undefined in files of older versions. */
   readonly campaign: CampaignName | undefined
@@ -78,7 +78,7 @@ export function isEnd(value: unknown): value is EndRecord {
 }
 
 /** Reads a line, and fills in what older versions did not write. @throws TrialError('input') if it is no trial */
-export function readRecord(value: unknown, where: string): ReadRecord {
+export function readRecord(value: unknown, where: string): ParsedTrialRecord {
   const { campaign, failure, ...line } = (value ?? {}) as Partial<TrialRecord> & { readonly campaign?: CampaignName }
   const { index, seed, workload, verdict } = line
   const isTrial =

@@ -5,14 +5,14 @@
 import type { Workload } from '../../workloads/contract.ts'
 import { reportFailure, type ReportedFailure } from '../artifacts/report-failure.ts'
 import { homeOf } from '../artifacts/reproduce-lines.ts'
-import type { Failure } from '../trial/shrink-failure.ts'
+import type { ShrunkFailure } from '../trial/shrink-failure.ts'
 import type { WorkerOptions } from './campaign.ts'
 
 const PROGRESS_EVERY_MS = 1_000
 
 /** @returns undefined if the campaign has to make the report */
 export async function reportInWorker(
-  failed: Failure,
+  failed: ShrunkFailure,
   workload: Workload,
   { reports, configFile, checkers }: WorkerOptions,
   onProgress = (): void => {},

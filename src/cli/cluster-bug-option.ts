@@ -4,7 +4,7 @@ import type { TrialResult } from '../trial/trial-result.ts'
 import { besideClusterBugs } from '../trial/attribution/cluster-bugs.ts'
 import type { Verdict } from '../../checkers/contract.ts'
 import { NOT_FAILING } from '../campaign/campaign-outcome.ts'
-import type { Output } from './output.ts'
+import type { CliOutput } from './output.ts'
 
 export interface ClusterBugFlags {
   readonly failOnClusterBug?: boolean
@@ -14,7 +14,7 @@ export const clusterBugOption = (): Option =>
   new Option('--fail-on-cluster-bug', 'fail when the simulated servers break a rule beside your own code, too')
 
 /** The verdict that decides the exit code of a single run. Says so if that is not the verdict of the run. */
-export function decidingVerdict(result: TrialResult, failsOnClusterBug: boolean, output: Output): Verdict {
+export function decidingVerdict(result: TrialResult, failsOnClusterBug: boolean, output: CliOutput): Verdict {
   const beside = failsOnClusterBug ? undefined : besideClusterBugs(result)
   if (beside === undefined) return result.verdict
   output.line(`${beside.verdict}: ${beside.reason ?? 'nothing else was found'}; ${NOT_FAILING}`)

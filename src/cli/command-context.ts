@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { type Command, Option } from 'commander'
 import { PACKAGE } from '../base/package-folder.ts'
 import { type ExitCode, exitCodeOf } from '../base/exit-code.ts'
-import { Output } from './output.ts'
+import { CliOutput } from './output.ts'
 import type { TypedService } from './service-flags.ts'
 
 export interface CommonFlags {
@@ -41,9 +41,9 @@ export function withCommonFlags(command: Command): Command {
 /** Runs an action. The exit code of the process is its result, or the code of the error that it threw. */
 export function runAction<F extends CommonFlags>(
   flags: F,
-  action: (output: Output) => Promise<ExitCode>,
+  action: (output: CliOutput) => Promise<ExitCode>,
 ): Promise<void> {
-  const output = new Output(flags)
+  const output = new CliOutput(flags)
   return action(output).then(
     code => {
       output.clearProgress()

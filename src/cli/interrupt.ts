@@ -3,7 +3,7 @@
  * signal ends the process at once.
  */
 import { ExitCode } from '../base/exit-code.ts'
-import type { Output } from './output.ts'
+import type { CliOutput } from './output.ts'
 
 /**
  * A second signal within this time belongs to the same Ctrl-C: the terminal signals all of its processes, and npx or
@@ -20,7 +20,7 @@ export interface Interrupt {
 
 /** `note`: printed after the first signal; empty: nothing is printed. */
 export function onInterrupt(
-  output: Output,
+  output: CliOutput,
   note = 'interrupted: finishing the trials that run; once more to stop at once',
 ): Interrupt {
   const controller = new AbortController()

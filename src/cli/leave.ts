@@ -6,7 +6,7 @@ import { thrownAt } from '../../workloads/user/scripts/thrown-at.ts'
 import { isStartedByUser } from '../artifacts/shell-command.ts'
 import { TrialError } from '../base/trial-error.ts'
 import { ExitCode } from '../base/exit-code.ts'
-import { Output } from './output.ts'
+import { CliOutput } from './output.ts'
 
 /** Exits once the readers of standard output and error have taken everything, however slow they are. */
 export async function leave(): Promise<void> {
@@ -36,7 +36,7 @@ export function reportStrayErrors(): void {
         `(${place})`,
       'look for a timer, or a promise without `await`, in the config file and what it imports',
     )
-    new Output().error(place === undefined ? error : mistake, process.argv.includes('--verbose'))
+    new CliOutput().error(place === undefined ? error : mistake, process.argv.includes('--verbose'))
     process.exitCode = place === undefined ? ExitCode.Internal : ExitCode.Usage
     void Promise.all([process.stdout, process.stderr].map(isWritten)).then(() => process.exit())
   })

@@ -4,7 +4,7 @@ import { storedRun, tokenIn } from '../artifacts/stored-runs.ts'
 import { DEFAULT_OUT } from '../artifacts/write-artifacts.ts'
 import type { TrialConfig } from '../trial/input/load-config.ts'
 import { isToken } from '../base/token-form.ts'
-import type { Output } from './output.ts'
+import type { CliOutput } from './output.ts'
 
 /**
  * The token of a stored run, or its folder when it has no token. Tokens stay as they are, and so do paths, except
@@ -24,7 +24,7 @@ export function foldersOfRuns(out: string | undefined, config: TrialConfig): str
 }
 
 /** Commands that repeat a run do so in the simulation, whatever it ran on. */
-export function noteSimulated({ name, realKafka }: Reproduction, output: Output): void {
+export function noteSimulated({ name, realKafka }: Reproduction, output: CliOutput): void {
   if (realKafka === undefined) return
   output.warn(`${name} ran on Kafka ${realKafka.version}; what follows is another run, the simulation of its plan`)
 }

@@ -52,7 +52,7 @@ export function finalExitCode(code: ExitCode): ExitCode {
   return final
 }
 
-export class Output {
+export class CliOutput {
   /** The width of the terminal at which a person reads the output; undefined for pipes, files and CI. */
   readonly columns: number | undefined
   private readonly colour: boolean

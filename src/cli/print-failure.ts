@@ -8,7 +8,7 @@ import { terminalDigest } from '../../reports/text/terminal-digest.ts'
 import type { ReportedFailure } from '../artifacts/report-failure.ts'
 import { commandName, pathHere, trialCommand } from '../artifacts/shell-command.ts'
 import { DEFAULT_OUT } from '../artifacts/write-artifacts.ts'
-import type { Output, Style } from './output.ts'
+import type { CliOutput, Style } from './output.ts'
 import { wrapped } from './wrap.ts'
 
 export type PrintedFailure = Pick<ReportedFailure, 'text' | 'token' | 'report'>
@@ -20,7 +20,7 @@ const LABEL = /^ {2}(?:\d+\. |[a-z]+ {2,})/
 /** Commands and paths stay on one line, so that they can be copied. */
 const COPIED = /^ {2}(?:repro|report|token) /
 
-export function printFailure(failure: PrintedFailure, output: Output): void {
+export function printFailure(failure: PrintedFailure, output: CliOutput): void {
   const { columns } = output
   const [headline = '', ...details] = (columns === undefined ? failure.text : withRunId(failure)).split('\n')
   const width = columns === undefined ? Number.POSITIVE_INFINITY : Math.min(columns, MAX_COLUMNS)
@@ -33,7 +33,7 @@ export function printFailure(failure: PrintedFailure, output: Output): void {
 }
 
 /** @param report the path of the page; null: none is written */
-export function printVerdict(model: ReportModel, report: string | null, output: Output): void {
+export function printVerdict(model: ReportModel, report: string | null, output: CliOutput): void {
   printFailure({ text: terminalDigest(model, report ?? '(not written)'), token: model.reproduce.token, report }, output)
 }
 

@@ -8,7 +8,7 @@ import type { CommonFlags } from './command-context.ts'
 import { onInterrupt } from './interrupt.ts'
 import type { IsolationFlags } from './isolation-flags.ts'
 import { loadWorkloads } from './load-workloads.ts'
-import type { Output } from './output.ts'
+import type { CliOutput } from './output.ts'
 import { printFailure } from './print-failure.ts'
 import { runCommand } from './run/run-commands.ts'
 import { isSwitchedOn } from './settings.ts'
@@ -28,7 +28,7 @@ const NEED_RECORDING = {
   markdown: 'markdown',
 }
 
-export async function replayRound(token: string, flags: Flags, output: Output): Promise<ExitCode> {
+export async function replayRound(token: string, flags: Flags, output: CliOutput): Promise<ExitCode> {
   const { workload: name, anomaly, ...only } = readRoundToken(token)
   for (const [field, flag] of Object.entries(NEED_RECORDING))
     if (Reflect.get(flags, field) !== undefined)

@@ -13,7 +13,7 @@ import { sizeOf } from '../trial/shrink-failure.ts'
 import type { CommonFlags } from './command-context.ts'
 import { loadWorkloads } from './load-workloads.ts'
 import { noteSimulated, runNamed } from './named-run.ts'
-import type { Output } from './output.ts'
+import type { CliOutput } from './output.ts'
 
 export interface Rerun {
   readonly reproduction: Reproduction
@@ -31,7 +31,7 @@ interface RerunOptions {
 export async function rerun(
   name: string,
   flags: CommonFlags & { readonly out: string },
-  output: Output,
+  output: CliOutput,
   { fixes = [], prepare }: RerunOptions = {},
 ): Promise<Rerun> {
   const { workloads, file: configFile, config } = await loadWorkloads(flags)

@@ -6,7 +6,7 @@ import type { TrialResult } from '../trial/trial-result.ts'
 import type { CommonFlags } from './command-context.ts'
 import { loadWorkloads } from './load-workloads.ts'
 import { noteSimulated, runNamed } from './named-run.ts'
-import type { Output } from './output.ts'
+import type { CliOutput } from './output.ts'
 
 export interface NamedTrace {
   readonly trace: ColumnarTrace
@@ -17,7 +17,7 @@ export interface NamedTrace {
 export async function traceRuns(
   names: readonly string[],
   flags: CommonFlags & { readonly out: string },
-  output: Output,
+  output: CliOutput,
 ): Promise<NamedTrace[]> {
   const { workloads, config } = await loadWorkloads(flags)
   const runs: NamedTrace[] = []

@@ -5,7 +5,7 @@
 import { COMPRESSION_TYPES } from '../base/compression-type.ts'
 import { shownValue } from '../base/shown-value.ts'
 import {
-  type Check,
+  type ValueCheck,
   check,
   isFlag,
   isNullOr,
@@ -17,14 +17,14 @@ import {
 } from '../base/value-checks.ts'
 import type { AdminConfig, ConsumerConfig, ProducerConfig } from './client.ts'
 
-const atLeast = (least: number): Check<number> => isWholeWithin(least)
+const atLeast = (least: number): ValueCheck<number> => isWholeWithin(least)
 const nameOrNull = isNullOr(isText)
 
 type AnyClientConfig = ProducerConfig & ConsumerConfig & AdminConfig
 
 const STRATEGIES = ['range', 'roundrobin', 'sticky', 'cooperative-sticky']
 
-const RANGES: Readonly<Partial<Record<keyof AnyClientConfig, Check<unknown>>>> = Object.freeze({
+const RANGES: Readonly<Partial<Record<keyof AnyClientConfig, ValueCheck<unknown>>>> = Object.freeze({
   metadataMaxAgeMs: atLeast(0),
   requestTimeoutMs: atLeast(0),
   retryBackoffMs: atLeast(0),

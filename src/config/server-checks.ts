@@ -3,7 +3,7 @@
  * smaller segments of plans.
  */
 import {
-  type Check,
+  type ValueCheck,
   isCount,
   isFlag,
   isNumberWithin,
@@ -16,7 +16,7 @@ import { DEFAULT_SERVER_CONFIG, type ServerConfig } from './cluster.ts'
 import { DEFAULT_SHARE_SETTINGS, type ShareSettings } from './share.ts'
 import { DEFAULT_ZOOKEEPER_SETTINGS } from './zookeeper.ts'
 
-type Ranges<C> = { readonly [N in keyof C]?: Check<unknown> }
+type Ranges<C> = { readonly [N in keyof C]?: ValueCheck<unknown> }
 
 const isPositive = isWholeWithin(1)
 /** -1: unlimited. */
@@ -100,7 +100,7 @@ const SHARE_RANGES: Ranges<ShareSettings> = {
   shareCoordinatorWriteTimeoutMs: isPositive,
 }
 
-function checksOf<C extends object>(defaults: C, ranges: Ranges<C>): Record<string, Check<unknown>> {
+function checksOf<C extends object>(defaults: C, ranges: Ranges<C>): Record<string, ValueCheck<unknown>> {
   return Object.fromEntries(
     Object.entries(defaults).map(([name, standard]) => [
       name,
@@ -109,14 +109,14 @@ function checksOf<C extends object>(defaults: C, ranges: Ranges<C>): Record<stri
   )
 }
 
-const optional = (checks: Readonly<Record<string, Check<unknown>>>): Record<string, Check<unknown>> =>
+const optional = (checks: Readonly<Record<string, ValueCheck<unknown>>>): Record<string, ValueCheck<unknown>> =>
   Object.fromEntries(Object.entries(checks).map(([name, expected]) => [name, isOptional(expected)]))
 
 /** By field. */
 export const SHARE_CHECKS = checksOf(DEFAULT_SHARE_SETTINGS, SHARE_RANGES)
 
 /** By field. With 0 for any other, a wait is over before it has begun, or nothing may be sent. */
-export const ZOOKEEPER_CHECKS: Readonly<Record<string, Check<unknown>>> = {
+export const ZOOKEEPER_CHECKS: Readonly<Record<string, ValueCheck<unknown>>> = {
   ...Object.fromEntries(Object.keys(DEFAULT_ZOOKEEPER_SETTINGS).map(name => [name, isPositive])),
   snapCount: isWholeWithin(2),
   controlledShutdownMaxRetries: isCount,
@@ -205,9 +205,9 @@ export const isServerConfig = isShaped({
     ]),
   ),
   ...OPTIONAL,
-}) as Check<unknown> as Check<ServerConfig>
+}) as ValueCheck<unknown> as ValueCheck<ServerConfig>
 
 /** For servers that restart with other settings. */
-export const isPartOfServerConfig = isShaped({ ...optional(CHECKS), ...OPTIONAL }) as Check<unknown> as Check<
+export const isPartOfServerConfig = isShaped({ ...optional(CHECKS), ...OPTIONAL }) as ValueCheck<unknown> as ValueCheck<
   Partial<ServerConfig>
 >

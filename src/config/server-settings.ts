@@ -4,7 +4,7 @@
  */
 import { closest } from '../base/closest.ts'
 import { TrialError } from '../base/trial-error.ts'
-import type { Check } from '../base/value-checks.ts'
+import type { ValueCheck } from '../base/value-checks.ts'
 import type { MetadataMode, ServerConfig } from './cluster.ts'
 import { MODE_NAMES } from './metadata-modes.ts'
 import { SERVER_CHECKS, SHARE_CHECKS, ZOOKEEPER_CHECKS } from './server-checks.ts'
@@ -108,7 +108,7 @@ interface Setting {
   readonly field: Field
   /** The field of ServerConfig that holds it; undefined: ServerConfig itself. */
   readonly part: 'share' | 'zookeeper' | undefined
-  readonly accepts: Check<unknown>
+  readonly accepts: ValueCheck<unknown>
 }
 
 /** Further names of settings, with the unit that they take. */

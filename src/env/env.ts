@@ -3,7 +3,7 @@
  * not know that it is simulated. An Env belongs to one incarnation of one process. When the process dies, its tasks,
  * timers and connections end, and the Env must not be used again.
  */
-import type { Cause } from '../base/random.ts'
+import type { RandomCause } from '../base/random.ts'
 import type { Future, Task } from '../base/task.ts'
 import type { Micros, Millis } from '../base/time.ts'
 import type { Buggify } from '../config/buggify.ts'
@@ -81,7 +81,7 @@ export interface Env {
    * Draws a uniform unsigned 32-bit number. It depends only on the plan's root key, this node and the arguments, not on
    * how many numbers were drawn before.
    */
-  draw(purpose: string, a?: Cause, b?: Cause): number
+  draw(purpose: string, a?: RandomCause, b?: RandomCause): number
   /**
    * Publishes an observation. Trace, white-box invariants, coverage and fault triggers depend on it. Returns its row in
    * the trace, for `cause`; -1 without a trace.

@@ -23,16 +23,16 @@ export const OPERATIONS = {
   'store-write': 'write',
   'store-commit': 'commit',
 } as const
-export type Operation = keyof typeof OPERATIONS
+export type DependencyOperation = keyof typeof OPERATIONS
 
 interface ErrorKind {
   /** For which a real server returns it. */
-  readonly operations: readonly Operation[]
+  readonly operations: readonly DependencyOperation[]
   /** Follows `gets`. */
   readonly text: string
 }
 
-const kind = (text: string, ...operations: Operation[]): ErrorKind => ({ text, operations })
+const kind = (text: string, ...operations: DependencyOperation[]): ErrorKind => ({ text, operations })
 
 export const SQL_ERRORS = {
   deadlock: kind('40P01 (deadlock detected)', 'write'),
@@ -85,7 +85,7 @@ export const INJECTED_ERRORS = { ...SQL_ERRORS, ...STORE_ERRORS, ...HTTP_ERRORS,
 export type InjectedErrorName = keyof typeof INJECTED_ERRORS
 
 export interface InjectedError {
-  readonly operation: Operation
+  readonly operation: DependencyOperation
   readonly error: InjectedErrorName
   /** False: each such operation fails until the fault ends. */
   readonly once: boolean
@@ -109,7 +109,11 @@ export class InjectedErrors {
    * @param scope a host or a topic: an error that lasts stays with the first, so a dead-letter topic works
    * @param impossible the real server never returns it for this statement, so it waits for another
    */
-  take(operations: readonly Operation[], scope: string, impossible?: InjectedErrorName): InjectedError | undefined {
+  take(
+    operations: readonly DependencyOperation[],
+    scope: string,
+    impossible?: InjectedErrorName,
+  ): InjectedError | undefined {
     for (const [error, first = scope] of this.active) {
       if (first !== scope || !operations.includes(error.operation) || error.error === impossible) continue
       if (error.once) this.active.delete(error)

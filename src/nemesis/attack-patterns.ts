@@ -4,12 +4,12 @@
  * skips some steps, and draws the fault and the moment of each step from those that the step lists. `FaultChoices` in
  * situation.ts explains the durations `long`, `brief` and `any`.
  */
-import { type Choice, choice, type FaultChoices, type Step, weighted } from './situation.ts'
+import { type Choice, choice, type FaultChoices, type SituationStep, weighted } from './situation.ts'
 
 export interface AttackPattern {
   readonly name: string
   readonly weight: number
-  readonly steps: readonly Step[]
+  readonly steps: readonly SituationStep[]
 }
 
 /** Ends the leadership. The crash is listed twice, so it is drawn twice as often as each other fault. */
@@ -32,7 +32,7 @@ const silenceLeader = (faults: FaultChoices): readonly Choice[] => [
 ]
 
 /** The replica that joins the ISR copies nothing more: its fetch requests or their responses are held up. */
-const starveNewcomer: Step = {
+const starveNewcomer: SituationStep = {
   isAtOnce: true,
   moments: ['expanding'],
   choices: faults => [

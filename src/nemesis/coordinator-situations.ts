@@ -4,12 +4,12 @@
  */
 import fc from 'fast-check'
 import { target } from './draw-fields.ts'
-import type { Moment } from './moments.ts'
+import type { TriggerPoint } from './moments.ts'
 import { choice, type Situation, weighted } from './situation.ts'
 import { PARTITION_SITUATIONS, rarely } from './situations.ts'
 import type { Role } from './target.ts'
 
-const REQUESTS: readonly Moment[] = weighted({
+const REQUESTS: readonly TriggerPoint[] = weighted({
   'end-requested': 3,
   'partitions-requested': 1,
   'id-requested': 1,

@@ -44,7 +44,7 @@ export interface FaultBounds extends FieldBounds {
 }
 
 /** A fault without its id. */
-export type Draft = Omit<Fault, 'id'>
+export type FaultDraft = Omit<Fault, 'id'>
 
 /** `focus`: the partition that roles refer to. `roles`: replaces the usual roles of targets. */
 export function drawAction(

@@ -1,14 +1,14 @@
 /** A run of faults that begins at a given time: the moment at which an earlier trial has reached something rare. */
 import fc, { type Arbitrary } from 'fast-check'
 import type { Micros } from '../base/time.ts'
-import { type Draft, type FaultBounds, focusOf } from './draw-action.ts'
+import { type FaultDraft, type FaultBounds, focusOf } from './draw-action.ts'
 import { drawRun } from './draw-runs.ts'
 import type { FaultAction } from './fault.ts'
 import { eventDelay } from './moments.ts'
 import { choice, FaultChoices } from './situation.ts'
 
 /** @param server where the rare thing has happened: in half of the runs the first fault aims at this server */
-export function drawBranch(bounds: FaultBounds, atUs: Micros, server: string | undefined): Arbitrary<Draft[]> {
+export function drawBranch(bounds: FaultBounds, atUs: Micros, server: string | undefined): Arbitrary<FaultDraft[]> {
   const none = fc.constant(undefined)
   const aimed = server === undefined ? none : fc.oneof(none, faultAt(server, bounds))
   return fc.tuple(drawRun(bounds), aimed, eventDelay).map(([drafts, first, delayUs]) =>

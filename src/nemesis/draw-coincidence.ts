@@ -9,7 +9,7 @@
 import fc, { type Arbitrary } from 'fast-check'
 import { type PointNeed, pointsThatNeed, type StallPoint } from '../env/pause-points.ts'
 import { ApiKey, type ApiName } from '../kafka/protocol/api-keys.ts'
-import type { Draft, FaultBounds } from './draw-action.ts'
+import type { FaultDraft, FaultBounds } from './draw-action.ts'
 import { type Focus, micros, target } from './draw-fields.ts'
 import { definitionOf, type Fault, type FaultAction, type FaultFamily } from './fault.ts'
 import { eventDelay, eventOf, mayHappen, MOMENTS } from './moments.ts'
@@ -88,7 +88,7 @@ export function drawCoincidence(bounds: CoincidenceBounds, firstId: number): Arb
       .map(({ window: { on, nth, action, opened }, since, meanwhile: [second, ...later], after, end }): Fault[] => {
         const isHeld = action.kind === 'stall' || action.kind === 'hold-message'
         const until = end && { ...end.event, after: end.after, since: firstId + 1 }
-        const drafts: Draft[] = [
+        const drafts: FaultDraft[] = [
           {
             when: { on, nth, after: 0, ...(since === undefined ? {} : { since }) },
             action,
@@ -178,12 +178,12 @@ function allowed({ families }: CoincidenceBounds, choices: readonly Choice[]): A
 }
 
 /** The second fault, and those that follow it. */
-type Meanwhile = readonly [FaultAction, ...Draft[]]
+type Meanwhile = readonly [FaultAction, ...FaultDraft[]]
 
 function meanwhile(bounds: CoincidenceBounds, faults: FaultChoices, focus: Focus, since: number): Arbitrary<Meanwhile> {
   const alone = (choices: readonly Choice[]) => allowed(bounds, choices).map((action): Meanwhile => [action])
   const [, away] = choice('move-leader', { target: target(['isr-follower'], focus), scope: fc.constant('all') })
-  const back = micros(0, 150).map((after): Draft => ({
+  const back = micros(0, 150).map((after): FaultDraft => ({
     when: { on: { kind: 'became-leader' }, nth: 1, after, since },
     action: { kind: 'move-leader', target: { role: 'struck', pick: 0 }, scope: 'all' },
   }))

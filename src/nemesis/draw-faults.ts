@@ -7,7 +7,7 @@
 import fc, { type Arbitrary } from 'fast-check'
 import { type Micros, US_PER_MS } from '../base/time.ts'
 import { ApiKey } from '../kafka/protocol/api-keys.ts'
-import { type Draft, drawAction, type FaultBounds, focusOf } from './draw-action.ts'
+import { type FaultDraft, drawAction, type FaultBounds, focusOf } from './draw-action.ts'
 import { type Focus, micros } from './draw-fields.ts'
 import { drawRun } from './draw-runs.ts'
 import { definitionOf, type Fault } from './fault.ts'
@@ -32,7 +32,7 @@ export function faultSchedule(bounds: FaultBounds): Arbitrary<readonly Fault[]> 
     )
 }
 
-function singleFault(bounds: FaultBounds): Arbitrary<Draft[]> {
+function singleFault(bounds: FaultBounds): Arbitrary<FaultDraft[]> {
   const kinds = bounds.kinds.map(kind => ({ weight: definitionOf(kind).weight, arbitrary: fc.constant(kind) }))
   return fc
     .tuple(fc.oneof(...kinds), focusOf(bounds))
@@ -96,7 +96,7 @@ function anyNth({ kind, apiKey }: TriggerEvent): Arbitrary<number> {
 }
 
 /** Crashes and pauses of users' code, at any moment, in addition to other faults: that code has to survive them. */
-function stopsOfCodeUnderTest({ underTest, kinds: allowed, chaosUs }: FaultBounds): Arbitrary<Draft[]> {
+function stopsOfCodeUnderTest({ underTest, kinds: allowed, chaosUs }: FaultBounds): Arbitrary<FaultDraft[]> {
   const kinds = (['crash', 'pause'] as const).filter(kind => allowed.includes(kind))
   if (underTest.length === 0 || kinds.length === 0) return fc.constant([])
   const stop = fc
@@ -106,7 +106,7 @@ function stopsOfCodeUnderTest({ underTest, kinds: allowed, chaosUs }: FaultBound
       at: micros(0, chaosUs / US_PER_MS),
       durationUs: micros(1, 500),
     })
-    .map(({ kind, host, at, durationUs }): Draft => {
+    .map(({ kind, host, at, durationUs }): FaultDraft => {
       const target = { host }
       const action = kind === 'crash' ? { kind, machine: false, target, durationUs } : { kind, target, durationUs }
       return { when: { at }, action }
@@ -115,18 +115,18 @@ function stopsOfCodeUnderTest({ underTest, kinds: allowed, chaosUs }: FaultBound
 }
 
 /** One of the expendable hosts, without which the other servers suffice, stays down permanently. */
-function departure({ expendable, chaosUs }: FaultBounds): Arbitrary<Draft[]> {
+function departure({ expendable, chaosUs }: FaultBounds): Arbitrary<FaultDraft[]> {
   if (expendable.length === 0) return fc.constant([])
   return fc
     .record({ host: fc.constantFrom(...expendable), at: micros(0, chaosUs / US_PER_MS) })
-    .map(({ host, at }): Draft[] => [
+    .map(({ host, at }): FaultDraft[] => [
       { when: { at }, action: { kind: 'crash', machine: false, target: { host }, durationUs: 0 }, permanent: true },
     ])
 }
 
 /** All faults in one list. Within a run `since` is an index of the run; here it becomes an index of the list. */
-function numbered(groups: readonly (readonly Draft[])[]): Draft[] {
-  const all: Draft[] = []
+function numbered(groups: readonly (readonly FaultDraft[])[]): FaultDraft[] {
+  const all: FaultDraft[] = []
   for (const group of groups) {
     const first = all.length
     for (const draft of group) {
@@ -139,7 +139,7 @@ function numbered(groups: readonly (readonly Draft[])[]): Draft[] {
 }
 
 /** The clocks of some hosts are minutes off for most of the trial. */
-export function clockSkews(hosts: readonly string[], chaosUs: Micros): Arbitrary<readonly Draft[]> {
+export function clockSkews(hosts: readonly string[], chaosUs: Micros): Arbitrary<readonly FaultDraft[]> {
   const skew = fc.record({
     host: fc.constantFrom(...hosts),
     at: fc.integer({ min: 0, max: Math.floor(chaosUs / 4) }),
@@ -148,7 +148,7 @@ export function clockSkews(hosts: readonly string[], chaosUs: Micros): Arbitrary
   })
   const skews = fc.uniqueArray(skew, { minLength: 1, maxLength: 4, selector: ({ host }) => host, size: 'max' })
   return skews.map(drawn =>
-    drawn.map(({ host, at, stepMs, isBehind }): Draft => ({
+    drawn.map(({ host, at, stepMs, isBehind }): FaultDraft => ({
       when: { at },
       action: { kind: 'clock-step', target: { host }, stepMs: isBehind ? -stepMs : stepMs, durationUs: chaosUs },
     })),

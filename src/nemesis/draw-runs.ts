@@ -9,11 +9,11 @@ import fc, { type Arbitrary } from 'fast-check'
 import { type Micros, US_PER_MS } from '../base/time.ts'
 import { type AttackPattern, PARTITION_PATTERNS, QUORUM_PATTERNS } from './attack-patterns.ts'
 import { COORDINATOR_SITUATIONS } from './coordinator-situations.ts'
-import { type Draft, drawAction, type FaultBounds, focusOf } from './draw-action.ts'
+import { type FaultDraft, drawAction, type FaultBounds, focusOf } from './draw-action.ts'
 import { type Focus, micros, pick } from './draw-fields.ts'
 import { type FaultAction, retarget } from './fault.ts'
 import { laterThan, mayHappen, onMoment } from './moments.ts'
-import { FaultChoices, type Situation, type Step } from './situation.ts'
+import { FaultChoices, type Situation, type SituationStep } from './situation.ts'
 import { PARTITION_SITUATIONS, QUORUM_SITUATIONS } from './situations.ts'
 import type { Trigger } from './trigger.ts'
 
@@ -32,7 +32,7 @@ interface Outline {
 }
 
 /** In the result, `since` of a trigger is the index of a fault within this run; draw-faults.ts turns it into an id. */
-export function drawRun(bounds: FaultBounds): Arbitrary<Draft[]> {
+export function drawRun(bounds: FaultBounds): Arbitrary<FaultDraft[]> {
   return outlineOf(bounds).chain(outline => {
     const situations = possibleSituations(bounds, outline)
     if (situations.length === 0) return oneFault(bounds, outline)
@@ -70,7 +70,7 @@ function pickingAlike(action: FaultAction, chosen: number | undefined): FaultAct
  * the coordinator, if the run is around one.
  */
 function actionOf(
-  { choices }: Step,
+  { choices }: SituationStep,
   bounds: FaultBounds,
   focus: Focus,
   state = focus,
@@ -98,7 +98,7 @@ function possibleSituations(bounds: FaultBounds, { focus, isQuorum, coordinator 
  * A run of one fault, if no situation has a fault of an allowed kind: for example if only faults of clocks are allowed,
  * or only faults of disks in a run around the quorum.
  */
-function oneFault(bounds: FaultBounds, { focus, begin }: Outline): Arbitrary<Draft[]> {
+function oneFault(bounds: FaultBounds, { focus, begin }: Outline): Arbitrary<FaultDraft[]> {
   const action = fc.constantFrom(...bounds.kinds).chain(kind => drawAction(kind, bounds, focus))
   return action.map(drawn => [{ when: { at: begin }, action: drawn }])
 }
@@ -120,7 +120,7 @@ class SituationChain {
     this.longestGapMs = Math.floor((bounds.maxOutageUs * 0.75) / US_PER_MS)
   }
 
-  from(index: number, after: Context): Arbitrary<Draft[]> {
+  from(index: number, after: Context): Arbitrary<FaultDraft[]> {
     if (index === this.outline.length) return fc.constant([])
     const weights = this.possible.map(candidate => ({
       weight: candidate.situation.weight[CONTEXTS.indexOf(after)]!,
@@ -164,7 +164,7 @@ const KEPT = 9
 const MAX_STEPS = 8
 
 /** Undefined for a run around a coordinator, and when too few of the kinds that patterns need are allowed. */
-function drawPattern(bounds: FaultBounds, outline: Outline): Arbitrary<Draft[]> | undefined {
+function drawPattern(bounds: FaultBounds, outline: Outline): Arbitrary<FaultDraft[]> | undefined {
   const { focus, isQuorum, coordinator } = outline
   if (coordinator !== undefined) return undefined
   const possible = (isQuorum ? QUORUM_PATTERNS : PARTITION_PATTERNS).flatMap(({ weight, steps }: AttackPattern) => {

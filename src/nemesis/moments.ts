@@ -75,7 +75,7 @@ const GROUP_MOMENTS = {
 /** Events at the partition with the state of a coordinator. */
 const COORDINATOR_MOMENTS = { loaded: { kind: 'coordinator-loaded' } } as const satisfies Events
 
-export type Moment =
+export type TriggerPoint =
   | keyof typeof PARTITION_MOMENTS
   | keyof typeof CLUSTER_MOMENTS
   | keyof typeof TRANSACTION_MOMENTS
@@ -87,16 +87,16 @@ const OF_PARTITION: Events = { ...PARTITION_MOMENTS, ...PARTICIPANT_MOMENTS }
 const OF_COORDINATOR: Events = COORDINATOR_MOMENTS
 const ANYWHERE: Events = { ...CLUSTER_MOMENTS, ...TRANSACTION_MOMENTS, ...GROUP_MOMENTS }
 
-export const MOMENTS = Object.keys({ ...OF_PARTITION, ...OF_COORDINATOR, ...ANYWHERE }) as readonly Moment[]
+export const MOMENTS = Object.keys({ ...OF_PARTITION, ...OF_COORDINATOR, ...ANYWHERE }) as readonly TriggerPoint[]
 
 /** `coordinator`: the partition with the state of the coordinator; only `loaded` refers to it. */
-export function eventOf(moment: Moment, focus: Focus, coordinator: Focus = focus): TriggerEvent {
+export function eventOf(moment: TriggerPoint, focus: Focus, coordinator: Focus = focus): TriggerEvent {
   if (moment in OF_PARTITION) return { ...OF_PARTITION[moment]!, ...focus }
   return moment in OF_COORDINATOR ? { ...OF_COORDINATOR[moment]!, ...coordinator } : ANYWHERE[moment]!
 }
 
 /** Can the moment occur in a trial with these coordinators? */
-export function mayHappen(moment: Moment, { transactions, groups }: Coordinators): boolean {
+export function mayHappen(moment: TriggerPoint, { transactions, groups }: Coordinators): boolean {
   if (moment in TRANSACTION_MOMENTS || moment in PARTICIPANT_MOMENTS) return transactions.length > 0
   return moment in GROUP_MOMENTS ? groups.length > 0 : true
 }
@@ -110,7 +110,7 @@ export const eventDelay: Arbitrary<number> = fc.oneof(
 )
 
 interface MomentChoice {
-  readonly moments: readonly Moment[]
+  readonly moments: readonly TriggerPoint[]
   readonly focus: Focus
   readonly coordinator?: Focus | undefined
   /** The longest wait. After that, the fault fires without the event. */

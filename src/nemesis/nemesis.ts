@@ -9,13 +9,13 @@ import { describeAction } from './describe-fault.ts'
 import { EventWaits, type Happening, type Wait } from './event-waits.ts'
 import { Exposure } from './exposure.ts'
 import { actionOf, definitionOf, eventsOf, type Fault, type FaultAction, losesData } from './fault.ts'
-import { type Outcome, Refusal, refuse, InjectionContext } from './faults/injection.ts'
+import { type FaultOutcome, Refusal, refuse, InjectionContext } from './faults/injection.ts'
 import type { Capability, ClusterView, WorldPort } from './ports.ts'
 import { recordedText } from './recorded-text.ts'
 import { reportedWorld } from './reported-world.ts'
 import { type FiredFault, InjectedFaults } from './injected-faults.ts'
 import { Survival, type SurvivalBudget } from './survival.ts'
-import type { Cause, Scene } from './target.ts'
+import type { Cause, TargetContext } from './target.ts'
 
 export type { SurvivalBudget } from './survival.ts'
 
@@ -176,7 +176,7 @@ export class Nemesis implements Observer {
     const missing = definitionOf(action.kind).needs.find(need => !world.capabilities.includes(need))
     if (missing !== undefined) refuse(`the backend lacks the capability '${missing}'`)
     const followed = 'at' in when ? undefined : when.since
-    const scene: Scene = {
+    const scene: TargetContext = {
       view,
       hosts: world.hosts,
       clients: world.clients,
@@ -205,7 +205,7 @@ export class Nemesis implements Observer {
     if ('durationUs' in action) world.schedule(action.durationUs, () => this.heal(id))
   }
 
-  private report(fault: Fault, cause: Cause | undefined, outcome: Outcome, isPermanent: boolean): void {
+  private report(fault: Fault, cause: Cause | undefined, outcome: FaultOutcome, isPermanent: boolean): void {
     const { id, action } = fault
     const { hosts, name = hosts[0] ?? '', recordedName = hosts.join(', ') } = outcome
     const sentence = describeAction(action, { affected: name, isPermanent })

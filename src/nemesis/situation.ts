@@ -8,34 +8,34 @@ import { type Micros, US_PER_MS } from '../base/time.ts'
 import { actionWith, drawAction, type DrawnAction, type FaultBounds } from './draw-action.ts'
 import { type Focus, micros, target } from './draw-fields.ts'
 import { FAULT_FAMILIES, type FaultAction, type FaultKind } from './fault.ts'
-import type { Moment } from './moments.ts'
+import type { TriggerPoint } from './moments.ts'
 import type { Direction, PartitionShape } from './partition-shapes.ts'
 import type { Role, Target } from './target.ts'
 
 export type Choice = readonly [FaultKind, Arbitrary<FaultAction>]
 
-export interface Step {
+export interface SituationStep {
   /** The events at which these faults do most harm. */
-  readonly moments: readonly Moment[]
+  readonly moments: readonly TriggerPoint[]
   /** Fires without delay, before the message arrives that the moment has caused. */
   readonly isAtOnce?: boolean
   /** The faults to choose from; only allowed kinds are drawn. */
   readonly choices: (faults: FaultChoices) => readonly Choice[]
 }
 
-export interface Situation extends Step {
+export interface Situation extends SituationStep {
   readonly name: string
   /** How often it is drawn: first in a run, after a situation that cuts hosts off, after one that stops a leader. */
   readonly weight: readonly [first: number, afterCut: number, afterStop: number]
   /** Replaces `moments` if the previous situation has stopped a leader. */
-  readonly momentsAfterStop?: readonly Moment[]
+  readonly momentsAfterStop?: readonly TriggerPoint[]
   /** Does it usually end a leadership? Otherwise it counts as a situation that only cuts hosts off. */
   readonly isStop?: boolean
 }
 
 /** A list with each moment as many times as its weight, because a run draws each element equally often. */
-export function weighted(weights: { readonly [M in Moment]?: number }): readonly Moment[] {
-  return Object.entries(weights).flatMap(([moment, weight]) => Array<Moment>(weight).fill(moment as Moment))
+export function weighted(weights: { readonly [M in TriggerPoint]?: number }): readonly TriggerPoint[] {
+  return Object.entries(weights).flatMap(([moment, weight]) => Array<TriggerPoint>(weight).fill(moment as TriggerPoint))
 }
 
 type Roles = readonly Role[]

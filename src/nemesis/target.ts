@@ -7,7 +7,7 @@ import type { ClusterView } from './ports.ts'
 import type { TriggerEvent } from './trigger.ts'
 
 /** The state of the trial when a fault fires. */
-export interface Scene {
+export interface TargetContext {
   readonly view: ClusterView
   /** The servers. */
   readonly hosts: readonly string[]
@@ -27,7 +27,7 @@ export interface Cause {
   readonly other: string | undefined
 }
 
-interface Search extends Scene {
+interface Search extends TargetContext {
   readonly topic: string
   readonly partition: number
   readonly namesPartition: boolean
@@ -159,7 +159,7 @@ export function partitionOf(target: Target, view: ClusterView): { readonly topic
 }
 
 /** The host that a target stands for now; undefined when no host has the role. */
-export function findTarget(target: Target, scene: Scene): string | undefined {
+export function findTarget(target: Target, scene: TargetContext): string | undefined {
   const { view, hosts, clients } = scene
   if ('host' in target) return [...hosts, ...clients].includes(target.host) ? target.host : undefined
   const { topic, partition } = partitionOf(target, view)

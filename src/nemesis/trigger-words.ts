@@ -1,5 +1,5 @@
 /** Triggers in words: `0.19 s after the second ISR change of accounts-1`. */
-import { type Operation, OPERATIONS } from '../env/injected-errors.ts'
+import { type DependencyOperation, OPERATIONS } from '../env/injected-errors.ts'
 import { apiName } from '../kafka/protocol/api-keys.ts'
 import type { Occurrence, Trigger, TriggerEvent } from './trigger.ts'
 import { duration, ordinal } from '../base/words.ts'
@@ -103,7 +103,10 @@ const EVENTS: { readonly [K in TriggerEvent['kind']]?: (details: Details) => Eve
       ? words('HTTP request that a service accepts', 'accepted an HTTP request')
       : words('HTTP response of a service', 'responded to an HTTP request'),
   'dependency-used': ({ name }) =>
-    words(`${OPERATIONS[name as Operation] ?? 'use of a dependency'} for a record`, 'come to work on a record'),
+    words(
+      `${OPERATIONS[name as DependencyOperation] ?? 'use of a dependency'} for a record`,
+      'come to work on a record',
+    ),
   'transaction-state': ({ state }) => words(`transaction in state ${state}`, `moved a transaction to state ${state}`),
   'transaction-decided': () => words('decision of a transaction', 'decided a transaction'),
   'group-state': () => words('change of a consumer group', 'changed the state of a consumer group'),

@@ -3,7 +3,7 @@
  * request. A plan that contains it runs again without sockets, and gives the same digests.
  */
 import type { Micros, Millis } from '../base/time.ts'
-import { check, type Check, isCount, isListOf, isText, isWholeNumber } from '../base/value-checks.ts'
+import { check, type ValueCheck, isCount, isListOf, isText, isWholeNumber } from '../base/value-checks.ts'
 import { type Fault, type FaultAction, isAction, isFault } from '../nemesis/fault.ts'
 
 /** `at`: virtual time since the cluster began to serve. `connection`: its number, from 1 on. */
@@ -45,7 +45,7 @@ export interface ServedSession {
 const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/
 const isBytes = check<string>('bytes in base64', value => typeof value === 'string' && BASE64.test(value))
 
-const REST: { readonly [W in SessionInput[1]]: readonly Check<unknown>[] } = {
+const REST: { readonly [W in SessionInput[1]]: readonly ValueCheck<unknown>[] } = {
   open: [isCount, isText],
   data: [isCount, isBytes],
   close: [isCount],

@@ -6,7 +6,7 @@
 import type { Random } from 'fast-check'
 import type { Micros } from '../base/time.ts'
 import { isCount, isListOf, isOneOf, isShaped, isShapedBy, isWholeWithin } from '../base/value-checks.ts'
-import type { Draft, FaultBounds } from '../nemesis/draw-action.ts'
+import type { FaultDraft, FaultBounds } from '../nemesis/draw-action.ts'
 import { drawBranch } from '../nemesis/draw-branch.ts'
 import { faultSchedule } from '../nemesis/draw-faults.ts'
 import { FAULT_FAMILIES, type Fault } from '../nemesis/fault.ts'
@@ -100,7 +100,7 @@ function branch(parent: Varied, moment: Branch, bounds: FaultBounds, random: Ran
 }
 
 /** Replaces the free faults, except those with an id in `staying`. `since` of a draft is an index of `drafts`. */
-function replaced({ plan, free }: Varied, staying: readonly number[], drafts: readonly Draft[]): Varied {
+function replaced({ plan, free }: Varied, staying: readonly number[], drafts: readonly FaultDraft[]): Varied {
   const kept = withPredecessors(plan.faults, ({ id }) => !free.has(id) || staying.includes(id))
   const firstId = Math.max(-1, ...plan.faults.map(({ id }) => id)) + 1
   const added = drafts.map((draft, index) => faultFor(plan.cluster, numbered(draft, index, firstId)))
@@ -116,7 +116,7 @@ export function withPredecessors(faults: readonly Fault[], isChosen: (fault: Fau
   return faults.filter(({ id }) => ids.has(id))
 }
 
-function numbered(draft: Draft, index: number, firstId: number): Fault {
+function numbered(draft: FaultDraft, index: number, firstId: number): Fault {
   const { when } = draft
   const isFirst = 'at' in when || when.since === undefined
   return { ...draft, id: firstId + index, when: isFirst ? when : { ...when, since: firstId + when.since } }

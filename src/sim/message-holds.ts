@@ -15,10 +15,10 @@ export interface Hold {
 }
 
 /** Sees each request that is sent. */
-export type Tap = (request: Frame, from: string, to: { readonly host: string; readonly port: number }) => void
+export type RequestTap = (request: Frame, from: string, to: { readonly host: string; readonly port: number }) => void
 
 export class MessageHolds {
-  readonly taps = new Set<Tap>()
+  readonly taps = new Set<RequestTap>()
   /** Holds that have no frame yet. */
   private readonly waiting: Hold[] = []
 

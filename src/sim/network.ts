@@ -9,7 +9,7 @@ import type { Endpoint } from './endpoint.ts'
 import type { Kernel } from './kernel.ts'
 import { Link } from './link.ts'
 import type { EndOfProcess, Machine, NetworkOfMachine } from './machine.ts'
-import { MessageHolds, type Tap } from './message-holds.ts'
+import { MessageHolds, type RequestTap } from './message-holds.ts'
 import { Path } from './path.ts'
 import type { Process } from './process.ts'
 import { PacketKind } from './stream.ts'
@@ -84,7 +84,7 @@ export class SimNetwork implements NetworkOfMachine {
   }
 
   /** Shows every request to `tap`, until the returned function is called. */
-  tap(tap: Tap): () => void {
+  tap(tap: RequestTap): () => void {
     this.holds.taps.add(tap)
     return () => void this.holds.taps.delete(tap)
   }

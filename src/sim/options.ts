@@ -71,7 +71,7 @@ export interface FiredChoice {
  * Converts a sent frame into what the receiver gets: a complete, independent message, with its size on the wire and a
  * hash of its content. Called exactly once per frame, when it is sent.
  */
-export interface FrameCodec {
+export interface FrameTransfer {
   transfer(frame: Frame): { readonly body: object; readonly size: number; readonly hash: number }
 }
 
@@ -92,7 +92,7 @@ export interface ProcessCrash {
 export interface SimulationOptions {
   /** The seed of all draws. */
   readonly rootKey: RootKey
-  readonly codec: FrameCodec
+  readonly codec: FrameTransfer
   readonly network: NetworkModel
   readonly disk: DiskModel
   readonly interleaving: InterleavingModel

@@ -2,7 +2,7 @@
  * One incarnation of a process: the `Env` for node code. When it dies, its tasks, timers, connections and listeners end
  * with it. An error that node code does not catch ends the process, but not the machine.
  */
-import type { Cause } from '../base/random.ts'
+import type { RandomCause } from '../base/random.ts'
 import { Future, type Task } from '../base/task.ts'
 import type { Micros, Millis } from '../base/time.ts'
 import { type Buggify, NO_BUGGIFY } from '../config/buggify.ts'
@@ -160,7 +160,7 @@ export class Process implements Env {
     return this.machine.stalls?.find(label) !== undefined
   }
 
-  draw(purpose: string, a: Cause = 0, b: Cause = 0): number {
+  draw(purpose: string, a: RandomCause = 0, b: RandomCause = 0): number {
     return this.kernel.draw(this.machine.drawKey, purpose, a, b)
   }
 

@@ -4,16 +4,16 @@
  */
 import { type Micros, US_PER_MS, US_PER_SECOND } from '../base/time.ts'
 
-export interface Repetition {
+export interface RepeatedTimeout {
   readonly firstUs: Micros
   readonly longestUs: Micros
   readonly times: number
 }
 
 /** tcp_syn_retries */
-export const OF_HANDSHAKES: Repetition = { firstUs: US_PER_SECOND, longestUs: 64 * US_PER_SECOND, times: 6 }
+export const OF_HANDSHAKES: RepeatedTimeout = { firstUs: US_PER_SECOND, longestUs: 64 * US_PER_SECOND, times: 6 }
 /** tcp_retries2: a connection ends after 924.6 s. */
-export const OF_DATA: Repetition = { firstUs: 200 * US_PER_MS, longestUs: 120 * US_PER_SECOND, times: 15 }
+export const OF_DATA: RepeatedTimeout = { firstUs: 200 * US_PER_MS, longestUs: 120 * US_PER_SECOND, times: 15 }
 /** A connect fails after this time: the sum of all waits. */
 export const HANDSHAKE_US = 127 * US_PER_SECOND
 /** tcp_keepalive_time: an idle connection is probed. */
@@ -24,6 +24,6 @@ export const PROBES_US = 9 * 75 * US_PER_SECOND
 export const SHORT_PROBES_US = 10 * US_PER_SECOND
 
 /** The wait after the packet was sent `sent` times. */
-export function waitUs({ firstUs, longestUs }: Repetition, sent: number): Micros {
+export function waitUs({ firstUs, longestUs }: RepeatedTimeout, sent: number): Micros {
   return Math.min(longestUs, firstUs * 2 ** (sent - 1))
 }

@@ -10,8 +10,14 @@ import { leaveOut, type Means, withinCapabilities } from '../plan/leave-out.ts'
 import type { Plan } from '../plan/plan.ts'
 import { runAttributed } from './attribution/attribute-findings.ts'
 import { isDue, type Pace } from './follow/follow-pace.ts'
-import { type FinishedTrial, type Followed, followViolations, violationsOf } from './follow/follow-violation.ts'
-import { type FailedTrial, type Failure, shrinkFailure, type ShrinkFailureOptions, unshrunk } from './shrink-failure.ts'
+import { type CheckedPlan, type Followed, followViolations, violationsOf } from './follow/follow-violation.ts'
+import {
+  type FailedTrial,
+  type ShrunkFailure,
+  shrinkFailure,
+  type ShrinkFailureOptions,
+  unshrunk,
+} from './shrink-failure.ts'
 import { firstBad, type TrialResult } from './trial-result.ts'
 
 export interface JudgeOptions extends ShrinkFailureOptions {
@@ -26,12 +32,12 @@ export interface JudgeOptions extends ShrinkFailureOptions {
   /** True: a cluster bug (cluster-bugs.ts) is followed like any violation. */
   readonly failOnClusterBug?: boolean
   /** Called with a failure before it is followed and shrunk. Returns false when it is to stay as it is. */
-  readonly mayShrink?: (result: TrialResult, failure: Failure) => Promise<boolean>
+  readonly mayShrink?: (result: TrialResult, failure: ShrunkFailure) => Promise<boolean>
 }
 
 export interface Judged {
   readonly result: TrialResult
-  readonly failure: Failure | undefined
+  readonly failure: ShrunkFailure | undefined
   /** Number of follow-ups that ran. */
   readonly followUps: number
 }
@@ -61,7 +67,7 @@ export async function judgePlan(drawn: Plan, workload: Workload, judge: JudgeOpt
   return { result, failure, followUps }
 }
 
-async function follow(trial: FinishedTrial, violations: readonly Finding[], judge: JudgeOptions): Promise<Followed> {
+async function follow(trial: CheckedPlan, violations: readonly Finding[], judge: JudgeOptions): Promise<Followed> {
   const { followWithin: bounds } = judge
   if (bounds === undefined || !canVaryPlans(backendOf(trial.plan, judge))) return { executions: 0, failed: undefined }
   return followViolations(trial, violations, { ...judge, bounds })

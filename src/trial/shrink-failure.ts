@@ -28,7 +28,7 @@ export interface FailedTrial {
 }
 
 /** A failing trial with its smallest plan. Plain data, because worker threads send it to the main thread. */
-export interface Failure {
+export interface ShrunkFailure {
   /** Undefined when it would be too long to copy. */
   readonly token: string | undefined
   readonly finding: Finding
@@ -83,7 +83,11 @@ export function sizeOf(plan: Plan, virtualUs: number): PlanSize {
 type Run = (plan: Plan, workload: Workload, options: RunOptions) => Promise<TrialResult>
 
 /** The failure with its whole plan. `executions`: the number of runs after which shrinking found no smaller plan. */
-export function unshrunk({ plan, result, finding, followed }: FailedTrial, executions = 0, cutShort = false): Failure {
+export function unshrunk(
+  { plan, result, finding, followed }: FailedTrial,
+  executions = 0,
+  cutShort = false,
+): ShrunkFailure {
   const size = sizeBefore({ plan, result })
   return {
     token: tokenOf(plan, result.digests, finding),
@@ -104,7 +108,7 @@ function sizeBefore({ plan, result }: Pick<FailedTrial, 'plan' | 'result'>): Pla
   return { ...sizeOf(plan, result.virtualUs), faults: plan.faults.length + result.choicesFired.length }
 }
 
-export async function shrinkFailure(failed: FailedTrial, options: ShrinkFailureOptions): Promise<Failure> {
+export async function shrinkFailure(failed: FailedTrial, options: ShrinkFailureOptions): Promise<ShrunkFailure> {
   if (!canVaryPlans(backendOf(failed.plan, options))) return unshrunk(failed)
   const { finding, followed } = failed
   const before = sizeBefore(failed)
@@ -159,7 +163,7 @@ class ShrinkAttempt {
   }
 
   /** @returns undefined when the smallest plan does not show the same failure */
-  async shrink(budget: number): Promise<Omit<Failure, 'before' | 'executions'> | undefined> {
+  async shrink(budget: number): Promise<Omit<ShrunkFailure, 'before' | 'executions'> | undefined> {
     if (budget <= 0) return undefined
     const explicit = await this.explicitPlan()
     if (explicit === undefined) return undefined

@@ -31,7 +31,7 @@ import { isMinor } from '../campaign/seed-queue.ts'
 import { besideClusterBugs } from '../trial/attribution/cluster-bugs.ts'
 import { missedThresholds } from '../trial/coverage/coverage.ts'
 import { loadConfiguredWorkloads } from '../trial/input/load-config.ts'
-import { type Failure, sizeOf } from '../trial/shrink-failure.ts'
+import { type ShrunkFailure, sizeOf } from '../trial/shrink-failure.ts'
 import type { TrialResult } from '../trial/trial-result.ts'
 import { withRealTimers } from './real-timers.ts'
 
@@ -165,7 +165,7 @@ async function runUntilFailure(options: RunTrialsOptions): Promise<CampaignTotal
         troubles.push(`seed ${summary.seed}: ${summary.crash ?? summary.reason ?? 'undecided'}`)
     },
   })
-  const textOf = async (found: Failure, { seed, index }: TrialSummary): Promise<string> => {
+  const textOf = async (found: ShrunkFailure, { seed, index }: TrialSummary): Promise<string> => {
     prepareOut(out)
     const { failure, write } = await reportFailure(found, workload, {
       out,

@@ -6,7 +6,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
-import { Output } from '../../src/cli/output.ts'
+import { CliOutput } from '../../src/cli/output.ts'
 import { createReporters, REPORTER_NAMES } from '../../src/cli/reporters/index.ts'
 import { progressLine } from '../../src/campaign/progress-line.ts'
 import { CampaignTally } from '../../src/campaign/campaign-tally.ts'
@@ -63,7 +63,7 @@ function written(): Readonly<Record<string, string>> {
   const tally = new CampaignTally(true)
   const reporters = createReporters(
     REPORTER_NAMES.map(name => `${name}=${join(folder, name)}`),
-    new Output({ quiet: true }),
+    new CliOutput({ quiet: true }),
   )
   for (const trial of all) {
     tally.add(trial)

@@ -1,7 +1,7 @@
 /** A session in which only the simulated servers break a rule fails on request only. */
 import { afterAll, expect, it } from 'vitest'
 import { ExitCode } from '../../src/base/exit-code.ts'
-import { Output } from '../../src/cli/output.ts'
+import { CliOutput } from '../../src/cli/output.ts'
 import { reportSession } from '../../src/cli/serve/report-session.ts'
 import type { ServeRequest } from '../../src/cli/serve/serve-request.ts'
 import { ApiKey } from '../../src/kafka/protocol/api-keys.ts'
@@ -22,7 +22,7 @@ it('tells a cluster bug apart in a session', async () => {
   })
   const lines: string[] = []
   const print = (line: string): void => void lines.push(line)
-  const output = Object.assign(new Output({ color: 'never' }), { line: print, note: print, attempt: () => false })
+  const output = Object.assign(new CliOutput({ color: 'never' }), { line: print, note: print, attempt: () => false })
   const session = { plan: result.plan, result, trace: new LimitedTrace({ events: 1, bytes: 1 }) }
   const codes = [false, true].map(failsOnClusterBug => {
     const request = { out: emptyFolder(), isStrict: false, failsOnClusterBug } as ServeRequest

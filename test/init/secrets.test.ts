@@ -1,6 +1,6 @@
 /** Tests that `trial init` copies no confidential value of a `.env`, and keeps the harmless ones. */
 import { afterEach, expect, it } from 'vitest'
-import type { Output } from '../../src/cli/output.ts'
+import type { CliOutput } from '../../src/cli/output.ts'
 import { assumptionsOf, tellLacks } from '../../src/cli/init/tell-service.ts'
 import { configText } from '../../src/init/config-text.ts'
 import { surmiseService } from '../../src/init/learn-service.ts'
@@ -37,7 +37,7 @@ it('keeps the name of a local host', () => {
 it('masks the values in a line to write, but not the names of its fields', () => {
   initWith({ FOLDER: 'migrations' })
   const lines: string[] = []
-  const output = { line: (text: string) => void lines.push(text) } as Output
+  const output = { line: (text: string) => void lines.push(text) } as CliOutput
   tellLacks(output, ["  postgres: { migrations: './migrations' },", 'no migrations'])
   expect(lines).toEqual(["  postgres: { migrations: './[FOLDER]' },", 'no [FOLDER]'])
 })

@@ -9,12 +9,12 @@ import { DEFAULT_GENERATE_OPTIONS, type GenerateOptions } from '../../src/plan/g
 import { trialSeed } from '../../src/plan/seed-random.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'
 import { judgePlan } from '../../src/trial/judge-trial.ts'
-import type { Failure } from '../../src/trial/shrink-failure.ts'
+import type { ShrunkFailure } from '../../src/trial/shrink-failure.ts'
 import type { TrialResult } from '../../src/trial/trial-result.ts'
 import { findWorkload } from '../../workloads/index.ts'
 
 export interface FailingTrial {
-  readonly failure: Failure
+  readonly failure: ShrunkFailure
   readonly run: TracedRun
 }
 

@@ -3,10 +3,10 @@ import { mixString } from '../../src/base/random.ts'
 import type { Env } from '../../src/env/env.ts'
 import type { Connection, Frame } from '../../src/env/network.ts'
 import type { Observation, Observer } from '../../src/env/observation.ts'
-import type { FrameCodec, SimulationOptions } from '../../src/sim/options.ts'
+import type { FrameTransfer, SimulationOptions } from '../../src/sim/options.ts'
 import { Simulation } from '../../src/sim/simulation.ts'
 
-const CODEC: FrameCodec = {
+const CODEC: FrameTransfer = {
   transfer(frame) {
     const text = textOf(frame)
     return { body: { text }, size: text.length, hash: mixString(0, text) }

@@ -9,7 +9,7 @@ import type { Fault } from '../../src/nemesis/fault.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'
 import { runAttributed } from '../../src/trial/attribution/attribute-findings.ts'
-import { type Failure, shrinkFailure } from '../../src/trial/shrink-failure.ts'
+import { type ShrunkFailure, shrinkFailure } from '../../src/trial/shrink-failure.ts'
 import { sameReason, shapeOf } from '../../src/trial/same-failure.ts'
 import { firstBad } from '../../src/trial/trial-result.ts'
 import { LONG } from '../long.ts'
@@ -27,7 +27,7 @@ const PAUSE: Fault = {
 }
 
 /** Shrinks the failure of a plan in which the client crashes a second after its start. */
-async function shrunk(workload: Workload): Promise<Failure> {
+async function shrunk(workload: Workload): Promise<ShrunkFailure> {
   const drawn = generatePlan(
     'x',
     { ...DEFAULT_GENERATE_OPTIONS, families: [], chaosMs: 4_000, brokers: 3, workload: workload.name },

@@ -3,7 +3,7 @@ import type { Database as SqliteDatabase } from 'node-sqlite3-wasm'
 import { shownValue } from '../../src/base/shown-value.ts'
 
 /** First the values of the key, then those of the shown columns. */
-export type Row = readonly [key: readonly unknown[], values: readonly unknown[]]
+export type FollowedRow = readonly [key: readonly unknown[], values: readonly unknown[]]
 
 /** Only so many columns are shown: the text of a row is too short for more. */
 const MAX_COLUMNS = 30
@@ -30,12 +30,12 @@ export class FollowedTable {
     return names.map(({ name }) => new FollowedTable(database, String(name)))
   }
 
-  /** An SQL expression for a `Row` as JSON. `row`: alias of the row in SQL, such as `NEW`. */
+  /** An SQL expression for a `FollowedRow` as JSON. `row`: alias of the row in SQL, such as `NEW`. */
   expression(row: string): string {
     return `json_array(${listOf(row, this.key)}, ${listOf(row, this.columns)})`
   }
 
-  shown([key, values]: Row): { readonly key: string; readonly value: string } {
+  shown([key, values]: FollowedRow): { readonly key: string; readonly value: string } {
     const row = Object.fromEntries(this.columns.map((column, place) => [column, values[place]]))
     // A rowid is no id of the user's: `bills/7` would look like the bill of order 7.
     const name = this.key[0] === 'rowid' ? `rowid ${key.join('/')}` : key.join('/')
@@ -43,7 +43,8 @@ export class FollowedTable {
   }
 }
 
-export const rowIn = (json: unknown): Row | null => (json === null ? null : (JSON.parse(String(json)) as Row))
+export const rowIn = (json: unknown): FollowedRow | null =>
+  json === null ? null : (JSON.parse(String(json)) as FollowedRow)
 
 export const quoted = (name: string): string => `"${name.replaceAll('"', '""')}"`
 

@@ -7,7 +7,7 @@
  */
 import type { Database as SqliteDatabase } from 'node-sqlite3-wasm'
 import type { ObservationOf } from '../../src/env/observation.ts'
-import { FollowedTable, quoted, type Row, rowIn } from './followed-tables.ts'
+import { FollowedTable, quoted, type FollowedRow, rowIn } from './followed-tables.ts'
 
 type ChangedRow = ObservationOf<'database-written'>['rows'][number]
 
@@ -36,7 +36,7 @@ export class RowChanges {
    * Number of a table -> its rows that have the same key, or the same values in unique columns, as the row that is
    * about to be written. `OR REPLACE` deletes these rows without calling a trigger.
    */
-  private readonly inTheWay = new Map<number, readonly Row[]>()
+  private readonly inTheWay = new Map<number, readonly FollowedRow[]>()
   private ofStatement: Change[] = []
   /** Of the current transaction. */
   private statements: ChangingStatement[] = []
@@ -45,7 +45,7 @@ export class RowChanges {
   constructor(database: SqliteDatabase) {
     this.database = database
     database.function('trial_in_the_way', (table, rows) => {
-      this.inTheWay.set(Number(table), JSON.parse(String(rows)) as Row[])
+      this.inTheWay.set(Number(table), JSON.parse(String(rows)) as FollowedRow[])
       return null
     })
     database.function('trial_changed', (table, before, after) => {
@@ -105,7 +105,7 @@ export class RowChanges {
     while ((this.statements.at(-1)?.number ?? 0) > latest) this.statements.pop()
   }
 
-  private changed(table: number, before: Row | null, after: Row | null): void {
+  private changed(table: number, before: FollowedRow | null, after: FollowedRow | null): void {
     const removed = before === null ? [] : [before]
     if (after !== null) {
       removed.unshift(...(this.inTheWay.get(table) ?? []))

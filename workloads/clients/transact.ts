@@ -68,7 +68,7 @@ export interface Transacted {
   readonly headers: readonly RecordHeader[]
 }
 
-export interface Transaction {
+export interface PlannedTransaction {
   readonly sends: readonly Transacted[]
   readonly end: TransactOperation['end']
   /** Pause before the transaction ends; 0: none. */
@@ -155,7 +155,7 @@ export class TransactionalInstance {
 export function* transact(
   { env, recorder, stop, topics }: ClientContext,
   instance: TransactionalInstance,
-  { sends, end, openUs, late = 0 }: Transaction,
+  { sends, end, openUs, late = 0 }: PlannedTransaction,
   payload: PayloadOf,
 ): Task<'ok' | 'fail' | 'info'> {
   const { producer } = instance

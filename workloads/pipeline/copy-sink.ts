@@ -15,7 +15,7 @@ import { DEFAULT_PRODUCER_CONFIG } from '../../src/config/client.ts'
 import type { Json } from '../../src/history/operation.ts'
 import type { OpenOperation } from '../contract.ts'
 import type { GroupMember } from '../clients/group-member.ts'
-import { type Instance, positionsAfter, recordOutputs, type Sink, type Step, work } from './pipeline.ts'
+import { type Instance, positionsAfter, recordOutputs, type Sink, type PipelineStep, work } from './pipeline.ts'
 import { recordIfFenced, recordInit } from '../clients/recorded-fencing.ts'
 import { encodeRecord, type PayloadOf } from '../clients/records.ts'
 import { type Outside, OutsideKey } from '../outside.ts'
@@ -94,7 +94,7 @@ export class CopySink implements Sink {
     this.producer = new Producer(instance.env, { ...DEFAULT_PRODUCER_CONFIG, ...instance.producer })
   }
 
-  *open(): Task<Step> {
+  *open(): Task<PipelineStep> {
     const { env, recorder, name, producer: config } = this.instance
     const invoked = recordInit(recorder, name, config)
     for (let left = RETRIES; ; left--) {
@@ -111,7 +111,7 @@ export class CopySink implements Sink {
     }
   }
 
-  *process(records: readonly ConsumerRecord[], member: GroupMember): Task<Step> {
+  *process(records: readonly ConsumerRecord[], member: GroupMember): Task<PipelineStep> {
     const { recorder, name, outside } = this.instance
     const { topic, partitions } = this.output
     const copies = records.map((record): CopiedRecord => ({
@@ -178,7 +178,7 @@ export class CopySink implements Sink {
   }
 
   /** Completes the operations of a failed transaction, as unknown if it `mayBeCommitted`, and aborts it if possible. */
-  private *giveUp(operations: readonly OpenOperation[], failure: Failure, mayBeCommitted: boolean): Task<Step> {
+  private *giveUp(operations: readonly OpenOperation[], failure: Failure, mayBeCommitted: boolean): Task<PipelineStep> {
     const { recorder, name, producer: config } = this.instance
     for (const operation of operations) {
       if (mayBeCommitted) operation.info(failure.error)

@@ -13,7 +13,7 @@ import type { OffsetToCommit } from '../../src/kafka/client/group/group-metadata
 import type { TopicPartition } from '../../src/kafka/client/topic-partition.ts'
 import type { Json } from '../../src/history/operation.ts'
 import { commitRecorded, type GroupMember } from '../clients/group-member.ts'
-import { type Instance, positionsAfter, recordOutputs, type Sink, type Step, work } from './pipeline.ts'
+import { type Instance, positionsAfter, recordOutputs, type Sink, type PipelineStep, work } from './pipeline.ts'
 import { SqlDatabase, type SqlTransaction } from '../clients/sql-database.ts'
 import { OutsideKey } from '../outside.ts'
 
@@ -88,7 +88,7 @@ export function databaseSink(instance: Instance, ordering: Ordering): Sink {
           },
         }),
 
-    *process(records: readonly ConsumerRecord[], member: GroupMember): Task<Step> {
+    *process(records: readonly ConsumerRecord[], member: GroupMember): Task<PipelineStep> {
       if (ordering === 'in-database') return (yield* write(records)) ? 'on' : 'rewind'
       const offsets = positionsAfter(records)
       if (ordering === 'commit-after') {

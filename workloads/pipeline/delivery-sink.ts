@@ -12,7 +12,15 @@ import type { Task } from '../../src/base/task.ts'
 import type { ConsumerRecord } from '../../src/kafka/client/completed-fetch.ts'
 import type { Json } from '../../src/history/operation.ts'
 import { commitRecorded, type GroupMember } from '../clients/group-member.ts'
-import { inputKey, type Instance, positionsAfter, recordOutputs, type Sink, type Step, work } from './pipeline.ts'
+import {
+  inputKey,
+  type Instance,
+  positionsAfter,
+  recordOutputs,
+  type Sink,
+  type PipelineStep,
+  work,
+} from './pipeline.ts'
 import { OutsideKey } from '../outside.ts'
 
 /** Processed records in order, with repetitions. They are kept in `outside`, which outlives a crash of the instance. */
@@ -30,7 +38,7 @@ export function deliverySink(instance: Instance): Sink {
     for (const one of opened) one.ok(null)
   }
   return {
-    *process(records: readonly ConsumerRecord[], member: GroupMember): Task<Step> {
+    *process(records: readonly ConsumerRecord[], member: GroupMember): Task<PipelineStep> {
       if (instance.commitsEach) {
         for (const record of records) {
           yield* workOn([record])

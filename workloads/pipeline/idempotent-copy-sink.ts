@@ -9,7 +9,7 @@ import { Producer } from '../../src/kafka/client/producer.ts'
 import { DEFAULT_PRODUCER_CONFIG } from '../../src/config/client.ts'
 import { encodeOutput, nextOutputId } from './copy-sink.ts'
 import { commitRecorded, type GroupMember } from '../clients/group-member.ts'
-import { type Instance, positionsAfter, recordOutputs, type Sink, type Step, work } from './pipeline.ts'
+import { type Instance, positionsAfter, recordOutputs, type Sink, type PipelineStep, work } from './pipeline.ts'
 
 export function idempotentCopySink(
   instance: Instance,
@@ -18,7 +18,7 @@ export function idempotentCopySink(
   const { env, recorder, name, outside, payload } = instance
   const producer = new Producer(env, { ...DEFAULT_PRODUCER_CONFIG, ...instance.producer })
   return {
-    *process(records: readonly ConsumerRecord[], member: GroupMember): Task<Step> {
+    *process(records: readonly ConsumerRecord[], member: GroupMember): Task<PipelineStep> {
       const opened = recordOutputs(recorder, records)
       const sent = records.map(record => {
         const id = nextOutputId(outside)

@@ -60,15 +60,15 @@ export interface Instance {
  * The next step of an instance. `on`: continue. `rewind`: the polled records are not processed, so return to the
  * stored positions. `restart`: replace the instance.
  */
-export type Step = 'on' | 'rewind' | 'restart'
+export type PipelineStep = 'on' | 'rewind' | 'restart'
 
 export interface Sink {
   /** Called before the first poll. */
-  open?(): Task<Step>
+  open?(): Task<PipelineStep>
   /** Start positions of newly assigned partitions; absent: the group's committed offsets. */
   positions?(partitions: readonly TopicPartition[]): Task<readonly OffsetToCommit[]>
   /** Writes the outputs of these records, in order, and stores the new positions. */
-  process(records: readonly ConsumerRecord[], member: GroupMember): Task<Step>
+  process(records: readonly ConsumerRecord[], member: GroupMember): Task<PipelineStep>
   /** Stores positions of revoked partitions that are not stored yet. */
   revoked?(partitions: readonly TopicPartition[], member: GroupMember): Task<void>
   close?(): Task<void>
@@ -130,7 +130,7 @@ function* runOnce(
   const { env, recorder, name, consumer: config, input, alsoSubscribes, payload } = instance
   const topics = alsoSubscribes === undefined ? [input] : [input, alsoSubscribes]
   const sink = makeSink(instance)
-  let step: Step = sink.open === undefined ? 'on' : yield* sink.open()
+  let step: PipelineStep = sink.open === undefined ? 'on' : yield* sink.open()
   const member: GroupMember = new GroupMember(env, recorder, {
     name,
     config,

@@ -26,7 +26,7 @@ const LETS_THREADS_RUN: ReadonlySet<string> = new Set([
 ])
 const KEEPS_FILES: ReadonlySet<string> = new Set([...LETS_THREADS_RUN, 'pause', 'stall'])
 
-export interface Faults {
+export interface ObservedFaults {
   hasAny: boolean
   /** Files may differ from what their process wrote, even without a power failure. */
   mayHaveHarmedFiles: boolean
@@ -37,10 +37,10 @@ export interface Faults {
 /** More than a preemption lasts at each of the few pause points between a timer and its effect. */
 const PREEMPTIONS_US = 300 * US_PER_MS
 
-export function faultsView(watch: Watch): Faults {
+export function faultsView(watch: Watch): ObservedFaults {
   const holding = new Set<number>()
   let heldUntil = -1
-  const faults: Faults = {
+  const faults: ObservedFaults = {
     hasAny: false,
     mayHaveHarmedFiles: false,
     // Periodic checks find a timeout up to half of it late.

@@ -21,7 +21,7 @@ const evidenceOf = ({ groupId, topic, partition }: Records) => ({ groupId, topic
 const offsetsOf = ({ firstOffset, lastOffset }: { firstOffset: number; lastOffset: number }): number[] =>
   Array.from({ length: lastOffset - firstOffset + 1 }, (_, index) => firstOffset + index)
 
-export interface Acknowledgement {
+export interface SentAcknowledgement {
   readonly key: string
   readonly topicId: string
   readonly partition: number
@@ -30,8 +30,8 @@ export interface Acknowledgement {
 }
 
 /** One for each offset. */
-export function acknowledgementsOf({ request }: Asked<'ShareFetch' | 'ShareAcknowledge'>): Acknowledgement[] {
-  const all: Acknowledgement[] = []
+export function acknowledgementsOf({ request }: Asked<'ShareFetch' | 'ShareAcknowledge'>): SentAcknowledgement[] {
+  const all: SentAcknowledgement[] = []
   for (const { topicId, partitions } of request.topics)
     for (const { partitionIndex: partition, acknowledgementBatches } of partitions)
       for (const batch of acknowledgementBatches)

@@ -3,7 +3,7 @@ import { partitionName } from '../../../src/base/partition-name.ts'
 import type { Observation, ObservationOf } from '../../../src/env/observation.ts'
 import type { Replica } from '../../../src/env/observations/replica.ts'
 
-export interface Role {
+export interface ReplicaRole {
   readonly leaderEpoch: number
   /** Absent for a follower. */
   readonly partitionEpoch?: number
@@ -13,7 +13,7 @@ export interface Role {
 
 export class BrokerView {
   /** By topic id and partition. */
-  private readonly roles = new Map<string, Role>()
+  private readonly roles = new Map<string, ReplicaRole>()
   /** By name of the partition: what the last UpdateMetadata said of it. */
   readonly cache = new Map<string, { readonly leader: number; readonly leaderEpoch: number }>()
   /** By name of the partition: when a StopReplica asked for its deletion, unless a LeaderAndIsr has followed. */
@@ -21,7 +21,7 @@ export class BrokerView {
   /** Replicas in a failed log directory have no role, and cannot be deleted. */
   hasFailedDirectory = false
 
-  roleOf({ topicId, partition }: Replica): Role | undefined {
+  roleOf({ topicId, partition }: Replica): ReplicaRole | undefined {
     return this.roles.get(partitionName(topicId, partition))
   }
 
@@ -44,7 +44,7 @@ export class BrokerView {
     }
   }
 
-  private setRole({ topicId, partition }: Replica, role: Role): void {
+  private setRole({ topicId, partition }: Replica, role: ReplicaRole): void {
     this.roles.set(partitionName(topicId, partition), role)
   }
 

@@ -14,7 +14,7 @@ import { InvariantMonitor, type MonitorContext, type Violation } from '../invari
 import type { PartitionShadow } from '../partition-shadow.ts'
 import type { BrokerView } from './broker-views.ts'
 import { proposal } from './ensemble-agreement.ts'
-import { brokerPath, type PartitionState } from './kafka-znodes.ts'
+import { brokerPath, type StateZnodeVersion } from './kafka-znodes.ts'
 
 interface Disagreement extends Pick<Violation, 'evidence' | 'before'> {
   readonly anomaly: AnomalyId
@@ -31,7 +31,7 @@ interface Broker {
   readonly view: BrokerView
 }
 
-export class ControlPlane extends InvariantMonitor {
+export class ControlPlaneMonitor extends InvariantMonitor {
   constructor(context: MonitorContext, cluster: ClusterShadow) {
     super('control-plane', context, cluster)
   }
@@ -124,7 +124,7 @@ function* aboutPartition(
     for (const found of aboutBroker(cluster, broker, state, replicas)) yield { ...about, node: broker.host, ...found }
 }
 
-function leadersDifference(cluster: ClusterShadow, { view }: Broker, state: PartitionState): string | undefined {
+function leadersDifference(cluster: ClusterShadow, { view }: Broker, state: StateZnodeVersion): string | undefined {
   const role = view.roleOf(state)
   if (role?.partitionEpoch === undefined || role.leaderEpoch !== state.leaderEpoch)
     return `does not know that it leads in epoch ${state.leaderEpoch}`
@@ -136,7 +136,7 @@ function leadersDifference(cluster: ClusterShadow, { view }: Broker, state: Part
 function* aboutBroker(
   cluster: ClusterShadow,
   { id, host, view }: Broker,
-  state: PartitionState,
+  state: StateZnodeVersion,
   replicas: readonly number[],
 ): Generator<Omit<Disagreement, 'node'>> {
   const key = partitionName(state.topic, state.partition)

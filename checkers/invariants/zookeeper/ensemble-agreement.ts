@@ -5,8 +5,8 @@
 import type { Observation, ObservationOf } from '../../../src/env/observation.ts'
 import type { ClusterShadow } from '../cluster-shadow.ts'
 import { InvariantMonitor, type MonitorContext } from '../invariant-monitor.ts'
-import type { Moment } from '../partition-shadow.ts'
-import { describeWrite, type Write, zxidText } from './write-history.ts'
+import type { ObservedStep } from '../partition-shadow.ts'
+import { describeWrite, type ObservedWrite, zxidText } from './write-history.ts'
 
 /** ZooKeeper creates these without a write. */
 const BUILT_IN = /^\/(zookeeper(\/|$)|$)/
@@ -23,7 +23,7 @@ export class EnsembleAgreement extends InvariantMonitor {
     if (event.kind === 'zk-tree') this.checkTree(event, node, time)
   }
 
-  private reportLoss(lost: readonly Write[], isNewLeader: boolean, node: string, time: number): void {
+  private reportLoss(lost: readonly ObservedWrite[], isNewLeader: boolean, node: string, time: number): void {
     const first = lost.find(({ changes }) => changes.length > 0) ?? lost[0]!
     const write = describeWrite(first)
     const leader = isNewLeader ? node : 'the next leader'
@@ -39,7 +39,7 @@ export class EnsembleAgreement extends InvariantMonitor {
     })
   }
 
-  private reportReuse(earlier: Write, node: string, time: number): void {
+  private reportReuse(earlier: ObservedWrite, node: string, time: number): void {
     const zxid = zxidText(earlier.zxid)
     this.report('divergent-znodes', undefined, node, time, {
       title: `Two writes to ZooKeeper have the zxid ${zxid}.`,
@@ -89,7 +89,7 @@ export class EnsembleAgreement extends InvariantMonitor {
   }
 }
 
-export function proposal(write: Write): Moment {
+export function proposal(write: ObservedWrite): ObservedStep {
   const { host, time } = write
   return { time, text: `${host} proposes ${describeWrite(write)}.`, observed: { kind: 'zk-proposed', host } }
 }

@@ -5,27 +5,27 @@
 import { partitionName } from '../../../src/base/partition-name.ts'
 import type { Observation } from '../../../src/env/observation.ts'
 import type { Replica } from '../../../src/env/observations/replica.ts'
-import { type Write, WriteHistory, type Znode } from './write-history.ts'
+import { type ObservedWrite, WriteHistory, type Znode } from './write-history.ts'
 
 /** One version of the `state` znode of a partition. */
-export interface PartitionState extends Replica {
+export interface StateZnodeVersion extends Replica {
   readonly leader: number
   readonly leaderEpoch: number
   readonly partitionEpoch: number
   readonly isr: readonly number[]
   readonly controllerEpoch: number
-  readonly write: Write
+  readonly write: ObservedWrite
 }
 
-export interface Topic {
+export interface ObservedTopic {
   readonly topicId: string
   /** By partition. */
   readonly replicas: { readonly [partition: string]: readonly number[] }
 }
 
-export interface StateChange {
-  readonly state: PartitionState
-  readonly previous: PartitionState | undefined
+export interface StateZnodeChange {
+  readonly state: StateZnodeVersion
+  readonly previous: StateZnodeVersion | undefined
 }
 
 interface StateJson {
@@ -43,14 +43,14 @@ export const brokerPath = (brokerId: number): string => `/brokers/ids/${brokerId
 export class KafkaZnodes {
   readonly history = new WriteHistory((path, znode) => this.follow(path, znode))
   /** By name. */
-  readonly topics = new Map<string, Topic>()
+  readonly topics = new Map<string, ObservedTopic>()
   /** Set while an event is handled: the states that it has committed. */
-  readonly changedStates: StateChange[] = []
+  readonly changedStates: StateZnodeChange[] = []
   /** Set while an event is handled: the partitions whose state, replicas or existence it has changed. */
   readonly changedPartitions: Replica[] = []
   /** By topic id and partition: every state that was ever committed, and the one that exists now. */
-  private readonly versions = new Map<string, PartitionState[]>()
-  private readonly states = new Map<string, PartitionState>()
+  private readonly versions = new Map<string, StateZnodeVersion[]>()
+  private readonly states = new Map<string, StateZnodeVersion>()
   /** The hosts of the sessions whose processes still run. */
   private readonly sessions = new Map<number, string>()
 
@@ -78,11 +78,11 @@ export class KafkaZnodes {
     return this.runningAuthorOf(this.history.znodes.get(path)?.created.zxid)
   }
 
-  stateOf({ topicId, partition }: Replica): PartitionState | undefined {
+  stateOf({ topicId, partition }: Replica): StateZnodeVersion | undefined {
     return this.states.get(partitionName(topicId, partition))
   }
 
-  versionsOf({ topicId, partition }: Replica): readonly PartitionState[] {
+  versionsOf({ topicId, partition }: Replica): readonly StateZnodeVersion[] {
     return this.versions.get(partitionName(topicId, partition)) ?? []
   }
 
@@ -112,7 +112,7 @@ export class KafkaZnodes {
     this.changedPartitions.push(...this.partitionsOf(topic))
     // The creation of a missing parent leaves a znode without data.
     if (znode === undefined || znode.data === null) return void this.topics.delete(topic)
-    const json = JSON.parse(znode.data) as { topic_id?: string; partitions: Topic['replicas'] }
+    const json = JSON.parse(znode.data) as { topic_id?: string; partitions: ObservedTopic['replicas'] }
     this.topics.set(topic, { topicId: json.topic_id ?? '', replicas: json.partitions })
     this.changedPartitions.push(...this.partitionsOf(topic))
   }

@@ -7,7 +7,7 @@ import type { Observation, ObservationOf } from '../../../src/env/observation.ts
 import type { ClusterShadow } from '../cluster-shadow.ts'
 import { InvariantMonitor, type MonitorContext } from '../invariant-monitor.ts'
 import { proposal } from './ensemble-agreement.ts'
-import { brokerPath, type PartitionState, type StateChange } from './kafka-znodes.ts'
+import { brokerPath, type StateZnodeVersion, type StateZnodeChange } from './kafka-znodes.ts'
 
 type RoleEvent = ObservationOf<'became-leader' | 'became-follower' | 'isr-committed'>
 
@@ -44,7 +44,7 @@ export class PartitionStates extends InvariantMonitor {
     }
   }
 
-  private checkWrite({ state, previous }: StateChange, node: string, time: number): void {
+  private checkWrite({ state, previous }: StateZnodeChange, node: string, time: number): void {
     const partition = this.cluster.partitionOf(state)!
     const { key } = partition
     const { controllerEpoch } = this.cluster.znodes
@@ -101,7 +101,7 @@ export class PartitionStates extends InvariantMonitor {
   private checkRole(event: RoleEvent, node: string, time: number): void {
     const { leaderEpoch } = event
     const versions = this.cluster.znodes.versionsOf(event)
-    const isHeld = (state: PartitionState): boolean =>
+    const isHeld = (state: StateZnodeVersion): boolean =>
       state.leaderEpoch === leaderEpoch &&
       (event.kind === 'became-follower'
         ? state.leader === event.leader
@@ -163,7 +163,7 @@ export class PartitionStates extends InvariantMonitor {
     }
   }
 
-  private describe({ leader, leaderEpoch, isr, partitionEpoch }: PartitionState): string {
+  private describe({ leader, leaderEpoch, isr, partitionEpoch }: StateZnodeVersion): string {
     const { cluster } = this
     return `leader ${cluster.hostsOf(leader)} in epoch ${leaderEpoch}, ISR ${cluster.hostsOf(...isr)}, partition epoch ${partitionEpoch}`
   }

@@ -7,13 +7,13 @@ import type { Observation, ObservationOf } from '../../../src/env/observation.ts
 
 type Change = ObservationOf<'zk-proposed'>['changes'][number]
 
-export interface Write {
+export interface ObservedWrite {
   readonly zxid: number
   readonly sessionId: number
   readonly changes: readonly Change[]
   /** The leader's hash of this write and of all before it. */
   readonly history: number
-  readonly previous: Write | undefined
+  readonly previous: ObservedWrite | undefined
   /** When it was proposed, and by which leader. */
   readonly time: number
   readonly host: string
@@ -22,8 +22,8 @@ export interface Write {
 export interface Znode {
   readonly data: string | null
   readonly version: number
-  readonly created: Write
-  readonly modified: Write
+  readonly created: ObservedWrite
+  readonly modified: ObservedWrite
 }
 
 export type Znodes = ReadonlyMap<string, Znode>
@@ -38,14 +38,14 @@ export const zxidText = (zxid: number): string => `0x${zxid.toString(16)}`
 
 export class WriteHistory {
   /** Set while an event is handled: committed writes that the current leader lacks, oldest first. */
-  lost: readonly Write[] = NOTHING
+  lost: readonly ObservedWrite[] = NOTHING
   /** Set while a proposal is handled: an earlier write with its zxid. */
-  reused: Write | undefined = undefined
+  reused: ObservedWrite | undefined = undefined
   private readonly tree = new Map<string, Znode>()
-  private readonly writes = new Map<number, Write>()
+  private readonly writes = new Map<number, ObservedWrite>()
   /** By leader: the last write of its history. */
-  private readonly tips = new Map<string, Write | undefined>()
-  private committed: Write | undefined = undefined
+  private readonly tips = new Map<string, ObservedWrite | undefined>()
+  private committed: ObservedWrite | undefined = undefined
   private epoch = -1
   private readonly onChange: (path: string, znode: Znode | undefined) => void
 
@@ -58,7 +58,7 @@ export class WriteHistory {
     return this.tree
   }
 
-  writeAt(zxid: number): Write | undefined {
+  writeAt(zxid: number): ObservedWrite | undefined {
     return this.writes.get(zxid)
   }
 
@@ -95,7 +95,7 @@ export class WriteHistory {
     else this.lost = branches(write, this.committed)[0]
   }
 
-  private moveTo(tip: Write | undefined): void {
+  private moveTo(tip: ObservedWrite | undefined): void {
     const [lost, gained] = branches(this.committed, tip)
     this.committed = tip
     if (lost.length === 0) {
@@ -116,8 +116,11 @@ export class WriteHistory {
 }
 
 /** The writes that only one of two histories has, oldest first. */
-function branches(left: Write | undefined, right: Write | undefined): readonly [Write[], Write[]] {
-  const [ofLeft, ofRight]: [Write[], Write[]] = [[], []]
+function branches(
+  left: ObservedWrite | undefined,
+  right: ObservedWrite | undefined,
+): readonly [ObservedWrite[], ObservedWrite[]] {
+  const [ofLeft, ofRight]: [ObservedWrite[], ObservedWrite[]] = [[], []]
   while (left !== right) {
     if (left !== undefined && (right === undefined || left.zxid >= right.zxid)) {
       ofLeft.push(left)
@@ -130,13 +133,13 @@ function branches(left: Write | undefined, right: Write | undefined): readonly [
   return [ofLeft.reverse(), ofRight.reverse()]
 }
 
-function replay(tip: Write | undefined): Map<string, Znode> {
+function replay(tip: ObservedWrite | undefined): Map<string, Znode> {
   const tree = new Map<string, Znode>()
   for (const write of branches(tip, undefined)[0]) for (const change of write.changes) apply(tree, change, write)
   return tree
 }
 
-function apply(tree: Map<string, Znode>, change: Change, write: Write): Znode | undefined {
+function apply(tree: Map<string, Znode>, change: Change, write: ObservedWrite): Znode | undefined {
   if (change.op === 'delete') return void tree.delete(change.path)
   const before = change.op === 'create' ? undefined : tree.get(change.path)
   const version = before === undefined ? 0 : before.version + 1
@@ -146,7 +149,7 @@ function apply(tree: Map<string, Znode>, change: Change, write: Write): Znode | 
 }
 
 /** `the write 0x100000007 (setData /controller_epoch)` */
-export function describeWrite({ zxid, changes }: Write): string {
+export function describeWrite({ zxid, changes }: ObservedWrite): string {
   const [first] = changes
   const more = changes.length > 1 ? `, and ${changes.length - 1} more` : ''
   return `the write ${zxidText(zxid)}${first === undefined ? '' : ` (${first.op} ${first.path}${more})`}`

@@ -9,13 +9,13 @@
  * matching of intervals, solved by earliest deadline first.
  */
 import { NEVER } from '../operation-table.ts'
-import type { Partition } from '../partition.ts'
+import type { KeyHistory } from '../partition.ts'
 import type { MonitorVerdict } from '../shipped-model.ts'
 import type { Amount } from '../../amount.ts'
 import type { Json } from '../../../src/history/operation.ts'
 
 export function counterMonitor(
-  partition: Partition,
+  partition: KeyHistory,
   until: number,
   deltaOf: (f: string, value: Json) => Amount | undefined,
 ): MonitorVerdict | undefined {

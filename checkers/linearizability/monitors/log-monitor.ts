@@ -13,7 +13,7 @@
  */
 import { FETCH, APPEND, END, type LogEncoding } from '../log-encoding.ts'
 import { NEVER, type OperationTable } from '../operation-table.ts'
-import type { Partition } from '../partition.ts'
+import type { KeyHistory } from '../partition.ts'
 import type { MonitorVerdict } from '../shipped-model.ts'
 import { orderOfLog } from './log-order.ts'
 
@@ -37,7 +37,7 @@ interface Scratch {
 
 const kept = new WeakMap<OperationTable, Scratch>()
 
-export function logMonitor(partition: Partition, until: number): MonitorVerdict | undefined {
+export function logMonitor(partition: KeyHistory, until: number): MonitorVerdict | undefined {
   const scratch = scratchOf(partition.table)
   const appends = new Appends()
   return appends.noteWriters(partition, until, scratch.writer)
@@ -53,7 +53,7 @@ class Appends {
 
   /** Notes in `writer` which row appended each value. False if two appends have the same value. */
   noteWriters(
-    { first, end, table: { f, input, output, calls, returns } }: Partition,
+    { first, end, table: { f, input, output, calls, returns } }: KeyHistory,
     until: number,
     writer: Int32Array,
   ): boolean {
@@ -75,7 +75,7 @@ class Appends {
 }
 
 class Sweep {
-  private readonly partition: Partition
+  private readonly partition: KeyHistory
   private readonly until: number
   private readonly scratch: Scratch
   private readonly stop: number
@@ -111,7 +111,7 @@ class Sweep {
   /** Why the return at which the sweep ended cannot be explained. */
   private why = ''
 
-  constructor(partition: Partition, until: number, scratch: Scratch, { count, acknowledged, stop }: Appends) {
+  constructor(partition: KeyHistory, until: number, scratch: Scratch, { count, acknowledged, stop }: Appends) {
     this.partition = partition
     this.until = until
     this.scratch = scratch

@@ -10,12 +10,12 @@
  * unknown outcome may have taken any value. So if the history is wrong without this dequeue, a search must decide.
  */
 import { NEVER, type OperationTable, UNKNOWN } from '../operation-table.ts'
-import type { Partition } from '../partition.ts'
+import type { KeyHistory } from '../partition.ts'
 import type { MonitorVerdict } from '../shipped-model.ts'
 
 const ENQUEUE = 0
 
-export function queueMonitor(partition: Partition, until: number, ordered: boolean): MonitorVerdict | undefined {
+export function queueMonitor(partition: KeyHistory, until: number, ordered: boolean): MonitorVerdict | undefined {
   const monitor = new QueueMonitor(partition, until)
   return monitor.readEnqueues(partition.rows) ? monitor.judge(ordered) : undefined
 }
@@ -51,7 +51,7 @@ class QueueMonitor {
   private readonly empties: number[] = []
   private hasUnknownDequeues = false
 
-  constructor({ table, returned }: Partition, until: number) {
+  constructor({ table, returned }: KeyHistory, until: number) {
     this.table = table
     this.returned = returned
     this.until = until

@@ -16,7 +16,7 @@
  * A write of unknown outcome belongs to a cluster if its value was read; otherwise it did not happen.
  */
 import type { OperationTable } from '../operation-table.ts'
-import type { Partition } from '../partition.ts'
+import type { KeyHistory } from '../partition.ts'
 import type { MonitorVerdict } from '../shipped-model.ts'
 
 const READ = 0
@@ -27,13 +27,13 @@ const NOWHERE = -1
 // log-monitor.ts).
 
 /** See `Monitor` for `until`, the event up to which the history is judged. */
-export function registerMonitor(partition: Partition, until: number): MonitorVerdict | undefined {
+export function registerMonitor(partition: KeyHistory, until: number): MonitorVerdict | undefined {
   const scratch = scratchOf(partition.table)
   return nameWrites(partition, scratch) ? new Sweep(partition, until, scratch).judge() : undefined
 }
 
 /** False if a read does not identify its write: the initial value (0) is written, or one value is written twice. */
-function nameWrites({ first, end, table: { f, input } }: Partition, { writer, rank }: Scratch): boolean {
+function nameWrites({ first, end, table: { f, input } }: KeyHistory, { writer, rank }: Scratch): boolean {
   for (let row = first; row < end; row++) {
     if (f[row] === READ) continue
     const value = input[row]!
@@ -45,7 +45,7 @@ function nameWrites({ first, end, table: { f, input } }: Partition, { writer, ra
 }
 
 class Sweep {
-  private readonly partition: Partition
+  private readonly partition: KeyHistory
   private readonly until: number
   private readonly scratch: Scratch
   /**
@@ -58,7 +58,7 @@ class Sweep {
   private why = ''
   private against: readonly number[] = []
 
-  constructor(partition: Partition, until: number, scratch: Scratch) {
+  constructor(partition: KeyHistory, until: number, scratch: Scratch) {
     this.partition = partition
     this.until = until
     this.scratch = scratch
@@ -181,7 +181,7 @@ function earliestReaching(last: Int32Array, before: number, beyond: number): num
 }
 
 /** Rows that were called or returned at one of these events. */
-function rowsAt({ table: { calls, returns }, first, end }: Partition, events: readonly number[]): number[] {
+function rowsAt({ table: { calls, returns }, first, end }: KeyHistory, events: readonly number[]): number[] {
   const rows: number[] = []
   for (let row = first; row < end; row++)
     if (events.includes(calls[row]!) || events.includes(returns[row]!)) rows.push(row)
@@ -194,7 +194,7 @@ function rowsAt({ table: { calls, returns }, first, end }: Partition, events: re
  *
  * The content of each cluster is computed again from `place`, because other partitions overwrite everything else.
  */
-function orderOf(partition: Partition, until: number, active: number, scratch: Scratch): Int32Array {
+function orderOf(partition: KeyHistory, until: number, active: number, scratch: Scratch): Int32Array {
   const { first: begin, reach: clusters, activeAtLast: next } = scratch
   placeWrites(partition, scratch)
   next.fill(0, 0, active)
@@ -208,7 +208,7 @@ function orderOf(partition: Partition, until: number, active: number, scratch: S
   return order
 }
 
-function placeWrites({ first, end, table: { f, calls } }: Partition, { place, write, last }: Scratch): void {
+function placeWrites({ first, end, table: { f, calls } }: KeyHistory, { place, write, last }: Scratch): void {
   for (let row = first; row < end; row++) {
     const r = place[row]!
     if (f[row] === READ || r < 0) continue
@@ -219,7 +219,7 @@ function placeWrites({ first, end, table: { f, calls } }: Partition, { place, wr
 
 /** Returns the number of all reads, and puts the number for each cluster into `activeAtLast`. */
 function countReads(
-  { returned, table: { f, calls, returns } }: Partition,
+  { returned, table: { f, calls, returns } }: KeyHistory,
   until: number,
   { place, first, last, activeAtLast: count }: Scratch,
 ): number {
@@ -259,7 +259,7 @@ function orderWrites(active: number, { write, reach: clusters, activeAtLast: nex
 }
 
 function orderReads(
-  { returned, table: { f, returns } }: Partition,
+  { returned, table: { f, returns } }: KeyHistory,
   until: number,
   { place, activeAtLast: next }: Scratch,
   order: Int32Array,

@@ -10,11 +10,11 @@
  */
 import { ADD, READ, type SetEncoding } from '../set-encoding.ts'
 import { NEVER, type OperationTable } from '../operation-table.ts'
-import type { Partition } from '../partition.ts'
+import type { KeyHistory } from '../partition.ts'
 import type { MonitorVerdict } from '../shipped-model.ts'
 
 /** See `Monitor` for `until`, the event up to which the history is judged. */
-export function setMonitor(partition: Partition, until: number): MonitorVerdict | undefined {
+export function setMonitor(partition: KeyHistory, until: number): MonitorVerdict | undefined {
   const { table, rows } = partition
   // With `remove` or `contains` in the history, a search must decide.
   for (const row of rows) if (table.f[row]! > READ) return undefined
@@ -36,7 +36,7 @@ class SetMonitor {
   /** By row: the largest place of the operations that returned before its call. */
   private readonly passedAtCall: Int32Array
 
-  constructor({ table, returned }: Partition, rows: Int32Array, until: number) {
+  constructor({ table, returned }: KeyHistory, rows: Int32Array, until: number) {
     this.table = table
     this.returned = returned
     this.rows = rows

@@ -1,9 +1,9 @@
 /** Ids are unique if no two results are equal; the order of the calls does not matter. */
-import type { Partition } from '../partition.ts'
+import type { KeyHistory } from '../partition.ts'
 import type { MonitorVerdict } from '../shipped-model.ts'
 
 /** See `Monitor` for `until`, the event up to which the history is judged. */
-export function uniqueIdsMonitor({ table, returned }: Partition, until: number): MonitorVerdict {
+export function uniqueIdsMonitor({ table, returned }: KeyHistory, until: number): MonitorVerdict {
   const { output, returns } = table
   /** By id: the row that returned it. */
   const owner = new Map<number, number>()

@@ -3,7 +3,7 @@ import type { PartitionTimeline } from '../../../src/trace/timeline/timeline.ts'
 import { valueAt } from '../../../src/trace/timeline/track.ts'
 import { type ExplorerState, REPLICAS } from './explorer-state.ts'
 import { hostStatus } from './host-status.ts'
-import { changedOffset, logBounds, type LogCell, type LogTable, logTable } from './replica-logs.ts'
+import { changedOffset, logBounds, type OffsetCell, type LogTable, logTable } from './replica-logs.ts'
 
 interface Props {
   readonly state: ExplorerState
@@ -160,7 +160,7 @@ function LogRows({ state, name, table, width }: Props & { table: LogTable; width
   )
 }
 
-function Cell({ cell, isLastCommitted }: { cell: LogCell; isLastCommitted: boolean }) {
+function Cell({ cell, isLastCommitted }: { cell: OffsetCell; isLastCommitted: boolean }) {
   const { kind, text, epoch, isNew, title } = cell
   const isGone = kind === 'missing' || kind === 'empty'
   return (

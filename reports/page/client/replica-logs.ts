@@ -7,7 +7,7 @@ import { shownTime } from '../shown-time.ts'
 import { idIn, withoutPayload } from './record-names.ts'
 import { indexOf, type ReplicaIndex } from './replica-index.ts'
 
-export interface LogCell {
+export interface OffsetCell {
   readonly offset: number
   /** `missing`: it was committed, and a replica in the ISR lacks it. `differs`: the leader holds another record. */
   readonly kind: 'record' | 'marker' | 'empty' | 'missing' | 'differs'
@@ -25,7 +25,7 @@ interface LogRow {
   readonly isInSync: boolean
   readonly highWatermark: number
   readonly end: number
-  readonly cells: readonly LogCell[]
+  readonly cells: readonly OffsetCell[]
 }
 
 export interface LogTable {
@@ -87,7 +87,7 @@ export function logTable(
   )
   const context = { partition, registered, committed, time, ids, replicas: index.replicas }
   const rows = shown.map(([host, replica]): LogRow => {
-    const cells: LogCell[] = []
+    const cells: OffsetCell[] = []
     for (let offset = from; offset < to; offset++) cells.push(cellAt(context, host, replica, offset))
     return {
       host,
@@ -110,7 +110,7 @@ interface Context {
   readonly replicas: ReadonlyMap<string, ReplicaIndex>
 }
 
-function cellAt(context: Context, host: string, replica: ReplicaIndex, offset: number): LogCell {
+function cellAt(context: Context, host: string, replica: ReplicaIndex, offset: number): OffsetCell {
   const { partition, time } = context
   const batch = replica.held(offset, time)
   if (batch === undefined) return emptyCell(context, host, replica, offset)
@@ -131,7 +131,7 @@ function cellAt(context: Context, host: string, replica: ReplicaIndex, offset: n
   }
 }
 
-function emptyCell(context: Context, host: string, replica: ReplicaIndex, offset: number): LogCell {
+function emptyCell(context: Context, host: string, replica: ReplicaIndex, offset: number): OffsetCell {
   const { committed, registered, time, replicas } = context
   const left = replica.left(offset, time)
   const isExpected = offset >= (valueAt(replica.replica.logStart, time) ?? 0)

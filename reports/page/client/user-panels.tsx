@@ -1,7 +1,7 @@
 /** The user's code at the cursor: the line that it has reached, the rows that it has written, and its log. */
 import { Component, createRef } from 'preact'
 import { frameOf, placeOf } from '../code-frame.ts'
-import type { Output, UserPart } from '../page-data.ts'
+import type { PageOutput, UserPart } from '../page-data.ts'
 import { lastAtMost } from '../search-sorted.ts'
 import { shownTime } from '../shown-time.ts'
 import type { ExplorerState } from './explorer-state.ts'
@@ -53,7 +53,7 @@ function Code({ state: { run, cursor }, user: { code } }: { state: ExplorerState
   )
 }
 
-class OutputList extends Component<{ readonly title: string; readonly output: Output; readonly cursor: number }> {
+class OutputList extends Component<{ readonly title: string; readonly output: PageOutput; readonly cursor: number }> {
   readonly #list = createRef<HTMLOListElement>()
   readonly #times = Float64Array.from(this.props.output.lines, ({ time }) => time)
 

@@ -27,7 +27,7 @@ import { RealServer } from './real-server.ts'
 import { readFrames } from './relay.ts'
 import { clientIdOf } from './relayed-frames.ts'
 import { formatFlagsOf, type Listener, listenersOf, settingsOf } from './server-settings.ts'
-import { fitCreation, type Placement, refusalIn } from './topic-creation.ts'
+import { fitCreation, type LearnedPlacement, refusalIn } from './topic-creation.ts'
 import { setupOf } from './warm-up.ts'
 
 export class KafkaBackend implements Backend {
@@ -46,7 +46,7 @@ export class KafkaBackend implements Backend {
   private hasBegun = false
 
   /** @param plan one that fits Kafka (fit-plan.ts). Call `close` afterwards. */
-  static async open(plan: Plan, group: JvmGroup, placement: Placement): Promise<KafkaBackend> {
+  static async open(plan: Plan, group: JvmGroup, placement: LearnedPlacement): Promise<KafkaBackend> {
     const listeners = new Map<string, readonly Listener[]>()
     for (const spec of plan.cluster.servers) listeners.set(spec.host, listenersOf(spec, await reservePorts(4)))
     const backend = new KafkaBackend(plan, listeners)
@@ -122,7 +122,7 @@ export class KafkaBackend implements Backend {
     return settingsOf(cluster, spec, host => this.listeners.get(host)!)
   }
 
-  private async add(spec: ServerSpec, group: JvmGroup, placement: Placement, metadata: { endOffset: number }) {
+  private async add(spec: ServerSpec, group: JvmGroup, placement: LearnedPlacement, metadata: { endOffset: number }) {
     const { cluster } = this.plan
     const { host, nodeId } = spec
     const listeners = this.listeners.get(host)!

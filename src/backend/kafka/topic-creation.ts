@@ -15,7 +15,7 @@ const INTERNAL_SEGMENT_BYTES = 'internal.segment.bytes'
 type NewTopic = RequestOf<typeof ApiKey.CreateTopics>['topics'][number]
 
 /** Learns from a simulated run where each partition was first placed. */
-export class Placement implements Observer {
+export class LearnedPlacement implements Observer {
   private readonly topics = new Map<string, (readonly number[])[]>()
 
   wants(kind: ObservationKind): boolean {
@@ -38,7 +38,7 @@ export class Placement implements Observer {
 }
 
 /** @param segmentBytes `log.segment.bytes` of the plan */
-export function fitCreation(request: Frame, placement: Placement, segmentBytes: number): Frame {
+export function fitCreation(request: Frame, placement: LearnedPlacement, segmentBytes: number): Frame {
   if (!isRequest(request, ApiKey.CreateTopics)) return request
   const topics = request.body.topics.map((topic): NewTopic => {
     const assignments = placement.of(topic)

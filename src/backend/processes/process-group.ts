@@ -39,7 +39,7 @@ export interface CommandOptions {
   readonly isSingle?: boolean
 }
 
-export interface ProcessEnd {
+export interface ProcessExit {
   /** `exit code 1`, `SIGKILL` */
   readonly reason: string
   /** The command could not be started at all. */
@@ -107,7 +107,7 @@ export class Processes {
 
 export class ProcessGroup {
   /** Resolves when all of its processes are gone and their output has been read. Never rejects. */
-  readonly ended: Promise<ProcessEnd>
+  readonly ended: Promise<ProcessExit>
   /** Its own, and those that its descendants have made. */
   groups: ReadonlySet<number> = new Set()
   private readonly onGroups: () => void
@@ -141,7 +141,7 @@ export class ProcessGroup {
     this.input?.write(text)
   }
 
-  private async run(options: CommandOptions): Promise<ProcessEnd> {
+  private async run(options: CommandOptions): Promise<ProcessExit> {
     const { command, wrapper = [], cwd, env, onLine = () => {}, hasInput = false } = options
     if (wrapper.length > 0) checkProgram(options)
     const [program = '', ...args] = [...wrapper, ...command]

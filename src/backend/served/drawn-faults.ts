@@ -43,7 +43,7 @@ export const USUAL_FAMILIES = DRAWN_FAMILIES.filter(family => family !== 'clock'
 /** Length of a part of the session. */
 export const partUs = ({ brokerSessionTimeoutMs }: ServerConfig): Micros => LENGTH * brokerSessionTimeoutMs * US_PER_MS
 
-export interface Situation {
+export interface ServedTopology {
   readonly server: ServerConfig
   readonly voters: number
   readonly topics: readonly { readonly name: string; readonly partitions: number }[]
@@ -53,7 +53,7 @@ export interface Situation {
 export function drawFaults(
   { families, rate, seed }: DrawnFaults,
   part: number,
-  { server, voters, topics }: Situation,
+  { server, voters, topics }: ServedTopology,
 ): readonly Fault[] {
   const kinds = families.flatMap(kindsOf)
   if (kinds.length === 0) throw new TrialError('usage', `no faults are generated from ${families.join(', ')}`)

@@ -6,7 +6,7 @@ import { closeSync, mkdirSync, openSync, rmSync, writeFileSync, writeSync } from
 import { join } from 'node:path'
 import type { Plan } from '../../plan/plan.ts'
 import type { SessionInput } from '../../plan/served-session.ts'
-import { StoredSession } from './stored-session.ts'
+import { StoredRecording } from './stored-session.ts'
 
 /** Bytes of inputs that are written at once. */
 const PART = 1 << 16
@@ -15,7 +15,7 @@ const DELAY_MS = 500
 
 export class SessionRecorder {
   readonly folder: string
-  readonly session: StoredSession
+  readonly session: StoredRecording
   private readonly descriptor: number
   private readonly timer: NodeJS.Timeout
   private lines: string[] = []
@@ -31,7 +31,7 @@ export class SessionRecorder {
   constructor(folder: string, plan: Plan, planFile: (plan: Plan) => readonly [name: string, text: string]) {
     this.folder = folder
     mkdirSync(folder)
-    this.session = new StoredSession(join(folder, 'session.jsonl'))
+    this.session = new StoredRecording(join(folder, 'session.jsonl'))
     try {
       const [name, text] = planFile({ ...plan, served: { ...plan.served!, inputs: this.session } })
       writeFileSync(join(folder, name), text, { flag: 'wx' })

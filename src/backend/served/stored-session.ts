@@ -13,7 +13,7 @@ export const SESSION_FILE = 'session.jsonl.gz'
 const PART = 1 << 20
 const NEW_LINE = 10
 
-export class StoredSession implements Iterable<SessionInput> {
+export class StoredRecording implements Iterable<SessionInput> {
   /** Private, so that two copies of a session count as the same plan. */
   readonly #path: string
 

@@ -6,7 +6,7 @@ import type { Env } from '../../env/env.ts'
 import type { AdminPort, LeaderMove, VoterChange } from '../../nemesis/ports.ts'
 import type { Simulation } from '../../sim/simulation.ts'
 import { CONFIG_HOST, ELECTION_HOST, OPERATOR_HOST, RELEASE_HOST, SHELL_HOST } from '../reserved-hosts.ts'
-import { alterConfigs, type ConfigChange } from './config-operator.ts'
+import { alterConfigs, type PlannedConfigChange } from './config-operator.ts'
 import { deleteControllerZnode } from './controller-operator.ts'
 import { LeaderOperator } from './leader-operator.ts'
 import { changeVoters, updateMetadataVersion } from './voter-operator.ts'
@@ -18,9 +18,9 @@ export class Administrator implements AdminPort {
   /** The machines that were added, each with whether its operator is at work. */
   private readonly isBusy = new Map<string, boolean>()
   /** Changes of topics, quotas and replicas that the administrator has yet to request. */
-  private readonly configChanges: ConfigChange[] = []
+  private readonly configChanges: PlannedConfigChange[] = []
   /** Requested quotas, each with its latest value. */
-  private readonly quotas = new Map<string, ConfigChange>()
+  private readonly quotas = new Map<string, PlannedConfigChange>()
   private leaderOperator: LeaderOperator | undefined = undefined
 
   constructor(simulation: Simulation, cluster: ClusterConfig) {
@@ -87,7 +87,7 @@ export class Administrator implements AdminPort {
     }
   }
 
-  private ask(change: ConfigChange): void {
+  private ask(change: PlannedConfigChange): void {
     this.configChanges.push(change)
     this.alterConfigs()
   }

@@ -14,13 +14,17 @@ const BACKOFF_MS = 50
 const MAX_ATTEMPTS = 200
 
 /** A null value restores the default. */
-export type ConfigChange =
+export type PlannedConfigChange =
   | { readonly topic: string; readonly name: string; readonly value: string | null }
   | { readonly clientId: string | null; readonly name: string; readonly value: number | null }
   | ReplicaMove
 
 /** Takes changes from `changes` until it is empty. The caller may add changes meanwhile. */
-export function* alterConfigs(env: Env, bootstrapServers: readonly string[], changes: ConfigChange[]): Task<void> {
+export function* alterConfigs(
+  env: Env,
+  bootstrapServers: readonly string[],
+  changes: PlannedConfigChange[],
+): Task<void> {
   const admin = new Admin(env, {
     ...DEFAULT_ADMIN_CONFIG,
     clientId: 'operator',

@@ -25,7 +25,7 @@ const RPC_CONFIG = {
   reconnectBackoffMaxMs: BACKOFF_MS,
 }
 
-export interface VoterChange {
+export interface PendingVoterChange {
   readonly how: 'add' | 'remove'
   readonly id: number
   readonly host: string
@@ -60,7 +60,7 @@ export function* changeVoters(
   env: Env,
   controllers: readonly string[],
   clusterId: string,
-  changes: readonly VoterChange[],
+  changes: readonly PendingVoterChange[],
 ): Task<void> {
   const rpc = new RpcClient(env, RPC_CONFIG)
   for (const { how, id, host, directoryId } of changes) {

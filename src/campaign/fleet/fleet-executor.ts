@@ -8,7 +8,7 @@ import { without } from '../../base/without.ts'
 import type { CampaignJob, TrialSummary, WorkerOptions } from '../campaign.ts'
 import type { CampaignHost, Executor } from '../executors/executor.ts'
 import { lostTrial } from '../executors/thread-executor.ts'
-import { type Batch, MAX_BATCH_TRIALS, sharedOptions } from './messages.ts'
+import { type TrialBatch, MAX_BATCH_TRIALS, sharedOptions } from './messages.ts'
 import { readSummaries } from './result-checks.ts'
 
 /** What the executor needs of the queues. */
@@ -18,7 +18,7 @@ export interface JobQueue {
   /** From now on the queue calls `listener`. */
   open(listener: JobListener): void
   /** The job runs at least once. `isUrgent`: before those that wait. */
-  add(id: string, batch: Batch, isUrgent: boolean): void
+  add(id: string, batch: TrialBatch, isUrgent: boolean): void
   close(): void
 }
 

@@ -13,7 +13,7 @@ import {
   LOOK_EVERY_MS,
 } from './campaign-queues.ts'
 import { differenceOf, type Fingerprint, hashOf, storedFingerprint } from './fingerprint.ts'
-import { type Message, readBatch } from './messages.ts'
+import { type FleetMessage, readBatch } from './messages.ts'
 import { pack } from './packing.ts'
 import type { RedisConnection } from './redis.ts'
 import type { BatchRunner } from './trial-processes.ts'
@@ -134,12 +134,17 @@ class Membership {
 
   private greet(threads: number): Promise<unknown> {
     const { name: worker, refusal } = this
-    const heartbeat: Message = { kind: 'heartbeat', worker, threads, ...(refusal === undefined ? {} : { refusal }) }
+    const heartbeat: FleetMessage = {
+      kind: 'heartbeat',
+      worker,
+      threads,
+      ...(refusal === undefined ? {} : { refusal }),
+    }
     return this.send(heartbeat, `heartbeat-${worker.replaceAll(':', '-')}-${threads}`)
   }
 
   /** BullMQ drops a job whose id it has, so messages do not pile up while the starter is away. */
-  private send(message: Message, jobId: string): Promise<unknown> {
+  private send(message: FleetMessage, jobId: string): Promise<unknown> {
     return this.queues.results.add(message.kind, message, { jobId })
   }
 
@@ -153,7 +158,7 @@ class Membership {
       toldAt = Date.now()
       this.send({ kind: 'shrinking', job: id, executions }, `shrinking-${id}`).catch(redis.report)
     }
-    let results: Message
+    let results: FleetMessage
     try {
       const summaries = await runner.run(readBatch(job.data), signal, onShrinking)
       const wallMs = summaries.reduce((sum, summary) => sum + summary.wallMs, 0)

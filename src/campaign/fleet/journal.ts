@@ -7,7 +7,7 @@ import { check, isCount, isFields, isListOf, isShaped, isText } from '../../base
 import { without } from '../../base/without.ts'
 import { shapeOf } from '../../trial/same-failure.ts'
 import { addSums, emptySums, type FoldedTrials, foldTrial, type Sums } from '../folded-trials.ts'
-import { BLOCK_TRIALS, placeInShard, type Search, type Shard } from '../search/blocks.ts'
+import { BLOCK_TRIALS, placeInShard, type Search, type CampaignShard } from '../search/blocks.ts'
 import type { Recipe } from '../search/knowledge.ts'
 import { firstDistinct } from '../search/learning-search.ts'
 import type { TrialRecord } from '../trial-record.ts'
@@ -75,7 +75,7 @@ export class Journal {
   /** Fields that have changed since `changes`. */
   private readonly changed = new Set(['folded', 'examples'])
 
-  constructor(search: Search, shard: Shard, earlier?: JournalContent) {
+  constructor(search: Search, shard: CampaignShard, earlier?: JournalContent) {
     this.segmentOf = index => Math.floor(placeInShard(index, search, shard) / SEGMENT_TRIALS)
     this.folded = structuredClone(earlier?.folded) ?? { ...emptySums(), count: 0, best: [] }
     for (const trial of earlier?.trials ?? []) {

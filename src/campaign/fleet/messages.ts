@@ -24,7 +24,7 @@ export const MAX_BATCH_TRIALS = 200
 const MAX_THREADS = 1_024
 
 /** The data of a job for a worker. */
-export interface Batch {
+export interface TrialBatch {
   readonly options: WorkerOptions
   readonly trials: readonly CampaignJob[]
   /** True: a failure is followed and shrunk. The starter asks for this once it knows that the failure is new. */
@@ -32,7 +32,7 @@ export interface Batch {
 }
 
 /** The data of a job for the starter. `job`: the id of a batch. */
-export type Message =
+export type FleetMessage =
   /** `summaries`: one for each trial, packed, in base64. `wallMs`: their sum. */
   | { readonly kind: 'results'; readonly job: string; readonly summaries: string; readonly wallMs: number }
   | { readonly kind: 'shrinking'; readonly job: string; readonly executions: number }
@@ -45,8 +45,8 @@ const MESSAGES = {
   heartbeat: { worker: isText, threads: isWholeWithin(0, MAX_THREADS), refusal: isOptional(isString) },
 }
 
-export const isMessage = isShapedBy<Message>(({ kind }) =>
-  isShaped({ kind: isOneOf(...Object.keys(MESSAGES)), ...MESSAGES[kind as Message['kind']] }),
+export const isMessage = isShapedBy<FleetMessage>(({ kind }) =>
+  isShaped({ kind: isOneOf(...Object.keys(MESSAGES)), ...MESSAGES[kind as FleetMessage['kind']] }),
 )
 
 export const DESCENT = { seed: isText, variations: isListOf(isVariation) }
@@ -87,7 +87,7 @@ const fieldsOf = <T extends object>(value: T, shape: object): T =>
 export const sharedOptions = (options: WorkerOptions): WorkerOptions => fieldsOf(options, OPTIONS)
 
 /** @throws Error with the first problem */
-export function readBatch(data: unknown): Batch {
-  const { options, trials, shrinks } = checked<Batch>(data, isBatch)
+export function readBatch(data: unknown): TrialBatch {
+  const { options, trials, shrinks } = checked<TrialBatch>(data, isBatch)
   return { options: sharedOptions(options), trials: trials.map(trial => fieldsOf(trial, JOB)), shrinks }
 }

@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { count } from '../../base/words.ts'
 import { type Announcement, CampaignQueues, HEARTBEAT_EVERY_MS, LOOK_EVERY_MS } from './campaign-queues.ts'
 import type { JobListener, JobQueue } from './fleet-executor.ts'
-import { type Batch, isMessage, type Message } from './messages.ts'
+import { type TrialBatch, isMessage, type FleetMessage } from './messages.ts'
 import type { RedisConnection } from './redis.ts'
 
 const TICK_MS = 1_000
@@ -32,7 +32,7 @@ export class StarterQueue implements JobQueue {
   private readonly campaign: Omit<Announcement, 'beat'>
   private readonly hooks: StarterHooks
   /** Jobs without results, by id. */
-  private readonly batches = new Map<string, Batch>()
+  private readonly batches = new Map<string, TrialBatch>()
   private readonly workers = new Map<string, { threads: number; refusal?: string; seenAt: number }>()
   private readonly refusals = new Set<string>()
   private listener: JobListener | undefined
@@ -64,7 +64,7 @@ export class StarterQueue implements JobQueue {
     })()
   }
 
-  add(id: string, batch: Batch, isUrgent: boolean): void {
+  add(id: string, batch: TrialBatch, isUrgent: boolean): void {
     this.batches.set(id, batch)
     this.queues.trials.add('trials', batch, { jobId: id, lifo: isUrgent }).catch(this.redis.report)
   }
@@ -83,7 +83,7 @@ export class StarterQueue implements JobQueue {
     await this.queues.remove()
   }
 
-  private receive(message: Message): void {
+  private receive(message: FleetMessage): void {
     if (message.kind === 'shrinking') return this.listener?.onShrinking(message.job, message.executions)
     if (message.kind === 'results') {
       this.batches.delete(message.job)

@@ -2,11 +2,11 @@
  * A child process of `trial worker`: runs one trial at a time on the thread executor, which stops trials that hang. A
  * trial that kills this process leaves the worker alive.
  */
-import type { Failure } from '../../trial/shrink-failure.ts'
+import type { ShrunkFailure } from '../../trial/shrink-failure.ts'
 import type { CampaignJob, TrialSummary, WorkerOptions } from '../campaign.ts'
 import { threadExecutor } from '../executors/thread-executor.ts'
 import { WorkerPool } from '../executors/worker-pool.ts'
-import type { Batch } from './messages.ts'
+import type { TrialBatch } from './messages.ts'
 
 export type FromProcess =
   | { readonly result: TrialSummary }
@@ -17,12 +17,12 @@ export type FromProcess =
 const pool = new WorkerPool()
 const send = (message: FromProcess): void => void process.send?.(message, undefined, {}, () => {})
 
-let batch: Batch | undefined
+let batch: TrialBatch | undefined
 let waiting: CampaignJob[] = []
 let wake = (): void => {}
 
 /** The starter runs the plan again for its report, so it needs no history. */
-function withoutHistory(failure: Failure): Failure {
+function withoutHistory(failure: ShrunkFailure): ShrunkFailure {
   const { result } = failure
   const findings = result.findings.filter(({ isClusterBug }) => isClusterBug === true)
   return { ...failure, result: { ...result, findings, results: [], history: [], checkpoints: [], choicesFired: [] } }
@@ -53,7 +53,7 @@ function runWith(options: WorkerOptions): Promise<void> {
   })
 }
 
-process.on('message', (message: Batch) => {
+process.on('message', (message: TrialBatch) => {
   batch = message
   waiting = [...message.trials]
   wake()

@@ -6,7 +6,7 @@ import { type ChildProcess, fork } from 'node:child_process'
 import { programFile } from '../../base/package-folder.ts'
 import type { TrialSummary } from '../campaign.ts'
 import { lostTrial } from '../executors/thread-executor.ts'
-import type { Batch } from './messages.ts'
+import type { TrialBatch } from './messages.ts'
 import type { FromProcess } from './trial-process.ts'
 
 const SCRIPT = programFile('src/campaign/fleet/trial-process.js')
@@ -15,7 +15,11 @@ const MAX_DEATHS = 3
 export interface BatchRunner {
   readonly threads: number
   /** Rejects when `signal` is aborted, or when no trial can run. */
-  run(batch: Batch, signal: AbortSignal, onShrinking: (executions: number) => void): Promise<readonly TrialSummary[]>
+  run(
+    batch: TrialBatch,
+    signal: AbortSignal,
+    onShrinking: (executions: number) => void,
+  ): Promise<readonly TrialSummary[]>
   close(): void
 }
 
@@ -37,7 +41,11 @@ export class TrialProcesses implements BatchRunner {
     this.free = [...this.slots]
   }
 
-  async run(batch: Batch, signal: AbortSignal, onShrinking: (executions: number) => void): Promise<TrialSummary[]> {
+  async run(
+    batch: TrialBatch,
+    signal: AbortSignal,
+    onShrinking: (executions: number) => void,
+  ): Promise<TrialSummary[]> {
     const { configFile } = this
     const options = { ...batch.options, ...(configFile === undefined ? {} : { configFile }) }
     const slot = this.free.pop() ?? (await new Promise<Slot>(resolve => this.waiting.push(resolve)))
@@ -86,7 +94,7 @@ function start(slot: Slot): ChildProcess {
 /** @returns how the process died; undefined: all trials have run */
 function runIn(
   slot: Slot,
-  batch: Batch,
+  batch: TrialBatch,
   onResult: (summary: TrialSummary) => void,
   onShrinking: (executions: number) => void,
 ): Promise<string | undefined> {

@@ -14,7 +14,7 @@ import { isCloseUpSeed } from '../../plan/swarm.ts'
 import { rootOf, trialSeed } from '../../plan/seed-random.ts'
 import type { Variation } from '../../plan/vary-plan.ts'
 import { BLOCK_TRIALS } from './blocks.ts'
-import { Knowledge, type KnownPlan, type Outcome, type Recipe, type Turn } from './knowledge.ts'
+import { Knowledge, type KnownPlan, type SearchFeedback, type Recipe, type SearchTurn } from './knowledge.ts'
 
 export interface SearchOptions {
   readonly baseSeed: string
@@ -39,12 +39,12 @@ export class BlockSearch {
   private readonly options: SearchOptions
   private readonly first: number
   private readonly key: number
-  private readonly turns: readonly Turn[]
+  private readonly turns: readonly SearchTurn[]
   private readonly corpus: Recipe[]
   private readonly knowledge = new Knowledge()
   /** By place in the block. */
   private readonly chosen: Recipe[] = []
-  private readonly outcomes = new Map<number, Outcome>()
+  private readonly outcomes = new Map<number, SearchFeedback>()
   /** Number of trials in `knowledge`. */
   private learned = 0
   private plainTrials: number
@@ -70,7 +70,7 @@ export class BlockSearch {
     return this.chosen[place]
   }
 
-  end(index: number, outcome: Outcome): void {
+  end(index: number, outcome: SearchFeedback): void {
     this.outcomes.set(index - this.first, outcome)
   }
 
@@ -145,7 +145,7 @@ export class BlockSearch {
 }
 
 /** Draws seeds until one gives a plan of the wanted size. */
-function freshOf({ workload, isCloseUp }: Turn, first: string): Recipe {
+function freshOf({ workload, isCloseUp }: SearchTurn, first: string): Recipe {
   let seed = first
   for (let attempt = 0; isCloseUpSeed(seed, workload) !== isCloseUp; attempt++) seed = trialSeed(first, attempt)
   return { workload, seed, variations: [] }

@@ -7,29 +7,29 @@ export type Search = (typeof SEARCHES)[number]
 
 export const BLOCK_TRIALS = 500
 
-export interface Shard {
+export interface CampaignShard {
   /** From 0. */
   readonly index: number
   readonly of: number
 }
 
-export const WHOLE: Shard = { index: 0, of: 1 }
+export const WHOLE: CampaignShard = { index: 0, of: 1 }
 
 const unitOf = (search: Search): number => (search === 'learning' ? BLOCK_TRIALS : 1)
 
 /** The index in the campaign of the n-th trial of a shard, from 0. */
-export function indexInCampaign(nth: number, search: Search, { index, of }: Shard): number {
+export function indexInCampaign(nth: number, search: Search, { index, of }: CampaignShard): number {
   const unit = unitOf(search)
   return (Math.floor(nth / unit) * of + index) * unit + (nth % unit)
 }
 
 /** The inverse of `indexInCampaign`. */
-export function placeInShard(index: number, search: Search, { of }: Shard): number {
+export function placeInShard(index: number, search: Search, { of }: CampaignShard): number {
   const unit = unitOf(search)
   return Math.floor(index / (unit * of)) * unit + (index % unit)
 }
 
-export function trialsOfShard(trials: number, search: Search, { index, of }: Shard): number {
+export function trialsOfShard(trials: number, search: Search, { index, of }: CampaignShard): number {
   const unit = unitOf(search)
   const turns = Math.floor(trials / (unit * of))
   const rest = trials - turns * unit * of

@@ -4,7 +4,7 @@
  * differs from machine to machine.
  */
 import type { Descent } from '../../plan/vary-plan.ts'
-import { isPair, type Reached, type Situation, situationsOf } from '../../trial/coverage/situations.ts'
+import { isPair, type Reached, type CoveredSituation, situationsOf } from '../../trial/coverage/situations.ts'
 
 /** A plan, as far as the search needs it to draw it again. */
 export interface Recipe extends Descent {
@@ -12,12 +12,12 @@ export interface Recipe extends Descent {
 }
 
 /** Workloads and sizes of plans take turns in fresh draws. */
-export interface Turn {
+export interface SearchTurn {
   readonly workload: string
   readonly isCloseUp: boolean
 }
 
-export interface Outcome {
+export interface SearchFeedback {
   readonly events: number
   /** Undefined: the trial has no result. */
   readonly reached: Reached | undefined
@@ -27,10 +27,10 @@ export interface Outcome {
 
 export interface KnownPlan {
   readonly recipe: Recipe
-  readonly situations: readonly Situation[]
+  readonly situations: readonly CoveredSituation[]
   readonly struck: Reached['struck']
   readonly cost: number
-  readonly turn: Turn
+  readonly turn: SearchTurn
   /** Sum of the rarities of its situations; `Knowledge#rate` updates it. */
   worth: number
   /** Number of its variations. */
@@ -49,7 +49,7 @@ export class Knowledge {
   /** By the id of a situation: the number of trials. */
   private readonly counts = new Map<number, number>()
 
-  add(recipe: Recipe, turn: Turn, { events, reached, isValid }: Outcome): void {
+  add(recipe: Recipe, turn: SearchTurn, { events, reached, isValid }: SearchFeedback): void {
     if (reached === undefined) return
     const situations = situationsOf(reached)
     for (const { id } of situations) this.counts.set(id, (this.counts.get(id) ?? 0) + 1)
@@ -58,7 +58,7 @@ export class Knowledge {
   }
 
   /** Falls with the number of trials that have reached the situation, and faster for a pair. */
-  rarityOf(situation: Situation): number {
+  rarityOf(situation: CoveredSituation): number {
     const count = this.counts.get(situation.id) ?? 1
     return isPair(situation) ? PAIR_WORTH / (count * count) : 1 / (count * Math.sqrt(count))
   }
@@ -69,7 +69,7 @@ export class Knowledge {
   }
 
   /** For each turn: the worth of its freshly drawn plans for each event that they have cost. */
-  yieldsOf(turns: readonly Turn[]): number[] {
+  yieldsOf(turns: readonly SearchTurn[]): number[] {
     const fresh = this.plans.filter(({ recipe }) => recipe.variations.length === 0)
     const all = sumsOf(fresh)
     if (all.worth === 0) return turns.map(() => 1)

@@ -1,7 +1,7 @@
 /** The search that learns, over a whole campaign: one search for each block, and the best plans of all for a corpus. */
 import { BlockSearch, type SearchOptions } from './block-search.ts'
 import { BLOCK_TRIALS } from './blocks.ts'
-import type { Outcome, Recipe } from './knowledge.ts'
+import type { SearchFeedback, Recipe } from './knowledge.ts'
 
 /** Limits of the corpus: plans from each block, and plans in all. */
 const BEST_OF_BLOCK = 24
@@ -25,7 +25,7 @@ export class LearningSearch {
   }
 
   /** Call after `recipeOf` has given the recipe of this trial. @returns the best plans if its block is over */
-  end(index: number, outcome: Outcome): readonly Recipe[] | undefined {
+  end(index: number, outcome: SearchFeedback): readonly Recipe[] | undefined {
     const search = this.searchOf(index)
     search.end(index, outcome)
     if (!search.isOver) return undefined

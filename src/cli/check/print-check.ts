@@ -3,13 +3,13 @@ import type { CheckResult, ExplanationStep } from '../../../checkers/contract.ts
 import { elleName } from '../../../checkers/isolation/elle-names.ts'
 import { show } from '../../../checkers/show.ts'
 import { guaranteesFor } from '../../../checkers/guarantees.ts'
-import type { Output } from '../output.ts'
+import type { CliOutput } from '../output.ts'
 import type { CheckOutcome, CheckRequest } from './check-request.ts'
 import { count } from '../../base/words.ts'
 
 const CUT = { time: 'the time was up', interrupt: 'it was interrupted', memory: 'memory ran out' } as const
 
-export function printCheck(request: CheckRequest, outcome: CheckOutcome, json: boolean, output: Output): void {
+export function printCheck(request: CheckRequest, outcome: CheckOutcome, json: boolean, output: CliOutput): void {
   const { verdict, operations, notes = [], results, cut } = outcome
   const ofKafka = request.checkers.some(name => name.startsWith('kafka'))
   const owed = results.find(result => result.owed !== undefined)?.owed ?? [...guaranteesFor(request.guarantees).owed]
@@ -62,7 +62,7 @@ function orderLines({ checker, verdict, orders }: CheckResult): readonly string[
 const stepLine = ({ text, operation }: ExplanationStep, index: number): string =>
   `  ${index + 1}. ${text}${operation === undefined ? '' : ` (operation ${operation})`}`
 
-function printResult(result: CheckResult, output: Output): void {
+function printResult(result: CheckResult, output: CliOutput): void {
   if (result.reason !== undefined) output.line(`  unknown: ${result.reason}`)
   for (const [anomaly, count] of Object.entries(result.counts)) {
     if (count === 0) continue

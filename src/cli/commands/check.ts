@@ -21,7 +21,7 @@ import { checkerNames, DEFAULT_CHECKER, selectCheckers } from '../check/select-c
 import { type CommonFlags, runAction } from '../command-context.ts'
 import { ExitCode } from '../../base/exit-code.ts'
 import { onInterrupt } from '../interrupt.ts'
-import type { Output } from '../output.ts'
+import type { CliOutput } from '../output.ts'
 import { amongNames, ValueOption } from '../value-option.ts'
 import { duration, oneOf, wholeNumber } from '../suggest.ts'
 
@@ -111,7 +111,7 @@ export function defineCheck(command: Command): void {
     .action((path: string, flags: CheckFlags) => runAction(flags, output => check(path, flags, output)))
 }
 
-async function check(path: string, flags: CheckFlags, output: Output): Promise<ExitCode> {
+async function check(path: string, flags: CheckFlags, output: CliOutput): Promise<ExitCode> {
   const request = requestOf(path, flags)
   // Report unknown names before reading the file. Whether its keys are independent (`false`) does not matter for that.
   for (const { make } of selectCheckers(request)) make(false)

@@ -10,19 +10,19 @@ import { findKafka, type InstallOptions } from '../../backend/kafka/jvm/kafka-in
 import { openKafka } from '../../backend/kafka/jvm/open-kafka.ts'
 import { ExitCode } from '../../base/exit-code.ts'
 import { TrialError } from '../../base/trial-error.ts'
-import { type Answer, askKafka, type Confirmation, MAX_TRIES } from '../../trial/confirm/confirm.ts'
+import { type ConfirmVerdict, askKafka, type Confirmation, MAX_TRIES } from '../../trial/confirm/confirm.ts'
 import type { Hardened } from '../../trial/confirm/harden.ts'
 import { asItIs, findingToConfirm, obstacleOf, prepare } from '../../trial/confirm/prepare.ts'
 import { REHEARSALS } from '../../trial/confirm/rehearse.ts'
 import { runOnKafka } from '../../trial/confirm/run-on-kafka.ts'
-import type { Wanted } from '../../trial/confirm/same-finding.ts'
+import type { WantedFinding } from '../../trial/confirm/same-finding.ts'
 import { runAttributed } from '../../trial/attribution/attribute-findings.ts'
 import { takesRuns } from '../arrange-words.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
 import { type Interrupt, onInterrupt } from '../interrupt.ts'
 import { loadWorkloads } from '../load-workloads.ts'
 import { runNamed } from '../named-run.ts'
-import type { Output } from '../output.ts'
+import type { CliOutput } from '../output.ts'
 import { printVerdict } from '../print-failure.ts'
 import { KAFKA_HOME_HELP } from '../run/kafka-request.ts'
 import { wholeNumber } from '../suggest.ts'
@@ -35,7 +35,7 @@ interface ConfirmFlags extends CommonFlags {
   readonly json?: boolean
 }
 
-const EXIT_CODES: Readonly<Record<Answer, ExitCode>> = {
+const EXIT_CODES: Readonly<Record<ConfirmVerdict, ExitCode>> = {
   seen: ExitCode.Invalid,
   'not seen': ExitCode.Valid,
   unknown: ExitCode.Unknown,
@@ -69,7 +69,7 @@ export function defineConfirm(command: Command): void {
 
 interface Subject {
   readonly reproduction: Reproduction
-  readonly wanted: Wanted
+  readonly wanted: WantedFinding
   readonly home: Home
 }
 
@@ -77,11 +77,11 @@ type Ready = Omit<Hardened, 'failures'>
 
 class Confirming {
   private readonly flags: ConfirmFlags
-  private readonly output: Output
+  private readonly output: CliOutput
   private readonly interrupt: Interrupt
   private readonly tries: number
 
-  constructor(flags: ConfirmFlags, output: Output, interrupt: Interrupt) {
+  constructor(flags: ConfirmFlags, output: CliOutput, interrupt: Interrupt) {
     this.flags = flags
     this.output = output
     this.interrupt = interrupt
@@ -141,7 +141,12 @@ class Confirming {
     return prepared
   }
 
-  private async ask(ready: Ready, workload: Workload, wanted: Wanted, install: InstallOptions): Promise<Confirmation> {
+  private async ask(
+    ready: Ready,
+    workload: Workload,
+    wanted: WantedFinding,
+    install: InstallOptions,
+  ): Promise<Confirmation> {
     const { output, tries } = this
     const group = await openKafka(install)
     try {
@@ -204,4 +209,4 @@ class Confirming {
   }
 }
 
-const nameOf = ({ anomaly, key }: Wanted): string => (key === undefined ? anomaly : `${anomaly} on ${key}`)
+const nameOf = ({ anomaly, key }: WantedFinding): string => (key === undefined ? anomaly : `${anomaly} on ${key}`)

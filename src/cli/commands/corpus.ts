@@ -21,7 +21,7 @@ import { type CommonFlags, runAction, withCommonFlags } from '../command-context
 import { loadWorkloads } from '../load-workloads.ts'
 import { runNamed } from '../named-run.ts'
 import { ExitCode, strongest } from '../../base/exit-code.ts'
-import type { Output } from '../output.ts'
+import type { CliOutput } from '../output.ts'
 import { findReproduction, type Reproduction } from '../../artifacts/reproduction.ts'
 
 const DEFAULT_CORPUS = 'test/corpus'
@@ -51,7 +51,7 @@ export function defineCorpus(corpus: Command): void {
     .action((flags: CorpusFlags) => runAction(flags, output => prune(flags, output)))
 }
 
-async function add(input: string, flags: CorpusFlags, output: Output): Promise<ExitCode> {
+async function add(input: string, flags: CorpusFlags, output: CliOutput): Promise<ExitCode> {
   const { workloads, config } = await loadWorkloads(flags)
   const { plan, workload } = await findReproduction(runNamed(input, flags.out, config), workloads)
   const name = flags.name ?? `${plan.workload}-${seedInName(plan)}`
@@ -78,7 +78,7 @@ async function add(input: string, flags: CorpusFlags, output: Output): Promise<E
   return ExitCode.Valid
 }
 
-async function runAll(names: readonly string[], flags: CorpusFlags, output: Output): Promise<ExitCode> {
+async function runAll(names: readonly string[], flags: CorpusFlags, output: CliOutput): Promise<ExitCode> {
   const { workloads } = await loadWorkloads(flags)
   const paths =
     names.length > 0
@@ -136,7 +136,7 @@ async function noteOf(
   }
 }
 
-async function prune(flags: CorpusFlags, output: Output): Promise<ExitCode> {
+async function prune(flags: CorpusFlags, output: CliOutput): Promise<ExitCode> {
   const { workloads } = await loadWorkloads(flags)
   for (const path of corpusFiles(flags.dir)) {
     try {

@@ -13,7 +13,7 @@ import type { TrialResult } from '../../trial/trial-result.ts'
 import { takesRuns } from '../arrange-words.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
 import { ExitCode } from '../../base/exit-code.ts'
-import type { Output } from '../output.ts'
+import type { CliOutput } from '../output.ts'
 import { wholeNumber } from '../suggest.ts'
 import { type NamedTrace, traceRuns } from '../traced-run.ts'
 import { count } from '../../base/words.ts'
@@ -31,7 +31,7 @@ export function defineDiff(command: Command): void {
     .action((a: string, b: string, flags: DiffFlags) => runAction(flags, output => diff(a, b, flags, output)))
 }
 
-async function diff(a: string, b: string, flags: DiffFlags, output: Output): Promise<ExitCode> {
+async function diff(a: string, b: string, flags: DiffFlags, output: CliOutput): Promise<ExitCode> {
   const context = wholeNumber('--context', flags.context, 0, 1_000)
   const [left, right] = (await traceRuns([a, b], flags, output)) as [NamedTrace, NamedTrace]
   output.line(

@@ -30,7 +30,7 @@ import { RowProgress } from '../guarantees/row-progress.ts'
 import { RowReports } from '../guarantees/row-reports.ts'
 import { onInterrupt } from '../interrupt.ts'
 import { metadataOption, metadataSetting } from '../metadata-option.ts'
-import type { Output } from '../output.ts'
+import type { CliOutput } from '../output.ts'
 import { runArguments } from '../print-failure.ts'
 import { duration, oneOf, wholeNumber } from '../suggest.ts'
 import { wrapped } from '../wrap.ts'
@@ -70,7 +70,7 @@ export function defineGuarantees(command: Command): void {
     .action((flags: GuaranteesFlags) => runAction(flags, output => guarantees(flags, output)))
 }
 
-async function guarantees(flags: GuaranteesFlags, output: Output): Promise<ExitCode> {
+async function guarantees(flags: GuaranteesFlags, output: CliOutput): Promise<ExitCode> {
   const timeMs = flags.time === undefined ? 0 : duration('--time', flags.time)
   const withoutMechanism = flags.withoutMechanism === true
   const mode = metadataSetting(flags.metadata) ?? 'kraft'
@@ -135,7 +135,7 @@ function rowIdsOf({ row = [] }: GuaranteesFlags, mode: MetadataMode): readonly s
 }
 
 /** The table needs no folder, so only one that the user has named must be writable. @throws TrialError('usage') */
-function usableOut(out: string, output: Output): string | undefined {
+function usableOut(out: string, output: CliOutput): string | undefined {
   try {
     prepareOut(out)
     return out
@@ -205,7 +205,7 @@ function printDetails(
   outcomes: readonly RowOutcome[],
   reports: RowReports,
   withoutMechanism: boolean,
-  output: Output,
+  output: CliOutput,
 ): void {
   for (const outcome of outcomes) {
     const page = reports.pageOf(outcome.row)
@@ -221,7 +221,7 @@ function printDetails(
 function printPage(
   { rows, legend, summary, commands }: GuaranteesPage,
   path: string | undefined,
-  output: Output,
+  output: CliOutput,
 ): void {
   output.line()
   for (const line of tableLines(rows, output)) output.line(line)

@@ -16,7 +16,7 @@ import { ExitCode } from '../../base/exit-code.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { initService } from '../init/init-service.ts'
 import { realServersOption } from '../isolation-flags.ts'
-import type { Output } from '../output.ts'
+import type { CliOutput } from '../output.ts'
 
 interface InitFlags extends CommonFlags {
   readonly workflow?: boolean
@@ -41,7 +41,7 @@ export function defineInit(command: Command): void {
     .action((flags: InitFlags) => runAction(flags, output => init(flags, output)))
 }
 
-async function init(flags: InitFlags, output: Output): Promise<ExitCode> {
+async function init(flags: InitFlags, output: CliOutput): Promise<ExitCode> {
   const { config, workflow, service, try: isTried, allowRealServers } = flags
   const file = config ?? CONFIG_FILES.find(name => existsSync(name)) ?? CONFIG_FILES[0]!
   const isInstalled = hasOwnPackage(file)
@@ -68,7 +68,7 @@ async function init(flags: InitFlags, output: Output): Promise<ExitCode> {
 
 const example = (name: string): string => readFileSync(join(PACKAGE, 'examples', name), 'utf8')
 
-function write(file: string, text: string, output: Output): void {
+function write(file: string, text: string, output: CliOutput): void {
   if (existsSync(file)) return output.line(`${file} exists and stays as it is`)
   prepareOut(dirname(file))
   writeWhole(file, text)

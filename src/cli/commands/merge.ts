@@ -5,7 +5,7 @@ import { missedThresholds } from '../../trial/coverage/coverage.ts'
 import { type ClusterBugFlags, clusterBugOption } from '../cluster-bug-option.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
 import type { ExitCode } from '../../base/exit-code.ts'
-import type { Output } from '../output.ts'
+import type { CliOutput } from '../output.ts'
 import { createReporters, isReporter, REPORTER_NAMES } from '../reporters/index.ts'
 import type { CampaignOutcome } from '../../campaign/campaign-outcome.ts'
 import { readThresholds, UNKNOWN_MEANINGS } from '../run/run-request.ts'
@@ -52,7 +52,7 @@ export function defineMerge(command: Command): void {
     .action((files: string[], flags: MergeFlags) => runAction(flags, output => merge(files, flags, output)))
 }
 
-async function merge(files: readonly string[], flags: MergeFlags, output: Output): Promise<ExitCode> {
+async function merge(files: readonly string[], flags: MergeFlags, output: CliOutput): Promise<ExitCode> {
   const unknown = oneOf('meaning of unknown', flags.unknown, UNKNOWN_MEANINGS)
   const thresholds = flags.requireMarks === undefined ? {} : readThresholds(flags.requireMarks)
   const reporters = createReporters(flags.reporter, output)

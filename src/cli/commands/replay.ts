@@ -20,7 +20,7 @@ import { type ClusterBugFlags, clusterBugOption, decidingVerdict } from '../clus
 import { type CommonFlags, runAction } from '../command-context.ts'
 import { ExitCode } from '../../base/exit-code.ts'
 import { knownIssueIds, fixOption } from '../generate-flags.ts'
-import type { Output } from '../output.ts'
+import type { CliOutput } from '../output.ts'
 import { rerun } from '../rerun.ts'
 import { isRoundToken } from '../../base/token-form.ts'
 import { type ServiceFlags, typedService, withServiceFlags, wordsBehindDashes } from '../service-flags.ts'
@@ -74,7 +74,7 @@ export function defineReplay(command: Command): void {
     )
 }
 
-async function replay(name: string, flags: ReplayFlags, output: Output): Promise<ExitCode> {
+async function replay(name: string, flags: ReplayFlags, output: CliOutput): Promise<ExitCode> {
   const fixes: readonly KnownIssueId[] = knownIssueIds(flags.mend ?? [])
   const file = flags.write
   const isLook = flags.until !== undefined || flags.step === true
@@ -133,7 +133,7 @@ async function replay(name: string, flags: ReplayFlags, output: Output): Promise
   return diverged ? ExitCode.Determinism : verdict
 }
 
-function printResult(run: Awaited<ReturnType<typeof rerun>>['run'], output: Output): void {
+function printResult(run: Awaited<ReturnType<typeof rerun>>['run'], output: CliOutput): void {
   const { plan, result } = run
   output.note(
     `${plan.workload}, seed ${plan.seed}: ${result.verdict}; event digest ${result.digests.events}, history digest ` +
@@ -160,7 +160,7 @@ const budgetOf = (runs: number | undefined): WhatIfBudget =>
  * Prints how the run compares with the recorded run. Returns true if the plan is not deterministic: the same build gave
  * other digests than before, or two runs of the same code differ.
  */
-async function hasDiverged(expected: Reproduction, result: TrialResult, output: Output): Promise<boolean> {
+async function hasDiverged(expected: Reproduction, result: TrialResult, output: CliOutput): Promise<boolean> {
   const { digests, checkpoints } = result
   for (const difference of expected.workload.differences?.(expected.plan.operations) ?? []) output.line(difference)
   switch (await compareRun(expected, result)) {

@@ -18,7 +18,7 @@ import { type CommonFlags, runAction } from '../command-context.ts'
 import { ExitCode } from '../../base/exit-code.ts'
 import { foldersOfRuns } from '../named-run.ts'
 import { openPage } from '../open-page.ts'
-import type { Output } from '../output.ts'
+import type { CliOutput } from '../output.ts'
 import { isToken } from '../../base/token-form.ts'
 import { oneOf } from '../suggest.ts'
 
@@ -53,7 +53,7 @@ export function defineReport(command: Command): void {
 }
 
 /** Without a browser it prints the path of the page. @throws TrialError('input') */
-async function showPage(path: string, output: Output): Promise<ExitCode> {
+async function showPage(path: string, output: CliOutput): Promise<ExitCode> {
   if (!existsSync(path))
     throw new TrialError('input', `there is no page '${path}'`, '`trial report --format html --write FILE` makes one')
   const page = resolve(path)

@@ -16,7 +16,7 @@ import { runAction } from '../command-context.ts'
 import type { ExitCode } from '../../base/exit-code.ts'
 import { withGenerateFlags } from '../generate-flags.ts'
 import { onInterrupt } from '../interrupt.ts'
-import type { Output } from '../output.ts'
+import type { CliOutput } from '../output.ts'
 import { createReporters, isReporter, REPORTER_NAMES } from '../reporters/index.ts'
 import type { Reporter } from '../reporters/reporter.ts'
 import { CampaignRecord } from '../../campaign/campaign-record.ts'
@@ -150,7 +150,7 @@ async function withService(words: readonly string[], flags: RunFlags): Promise<[
   return [[service.workload.name], { ...flags, ownService: service }]
 }
 
-async function run(command: Command, words: readonly string[], typed: RunFlags, output: Output): Promise<ExitCode> {
+async function run(command: Command, words: readonly string[], typed: RunFlags, output: CliOutput): Promise<ExitCode> {
   const [names, given] = await withService(words, typed)
   // True in a process that `--watch` has started.
   const isWatched = seedOfWatch() !== undefined
@@ -178,7 +178,7 @@ async function run(command: Command, words: readonly string[], typed: RunFlags, 
   return runAndReport(request, reporters, output).finally(() => request.starter?.close())
 }
 
-async function runAndReport(request: RunRequest, reporters: readonly Reporter[], output: Output): Promise<ExitCode> {
+async function runAndReport(request: RunRequest, reporters: readonly Reporter[], output: CliOutput): Promise<ExitCode> {
   const { flags, writesReports, starter } = request
   const fleet = await starter?.start(request)
   const record = new CampaignRecord(request, reporters, output, flags.verbose === true, fleet?.keeper)
@@ -218,7 +218,7 @@ async function runCommands(
   request: RunRequest,
   record: CampaignRecord,
   signal: AbortSignal,
-  output: Output,
+  output: CliOutput,
 ): Promise<void> {
   const { flags, workloads, baseSeed: seed } = request
   const real = workloads.filter(workload => !isSimulated(workload))

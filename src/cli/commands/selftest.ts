@@ -16,7 +16,7 @@ import { ExitCode, strongest } from '../../base/exit-code.ts'
 import { defectIds } from '../generate-flags.ts'
 import { checkMetadata, metadataOf } from '../../plan/metadata-mode.ts'
 import { metadataOption, metadataSetting } from '../metadata-option.ts'
-import type { Output } from '../output.ts'
+import type { CliOutput } from '../output.ts'
 import { duration, wholeNumber } from '../suggest.ts'
 import { count } from '../../base/words.ts'
 
@@ -42,7 +42,7 @@ export function defineSelftest(command: Command): void {
     .action((flags: SelftestFlags) => runAction(flags, output => selftest(flags, output)))
 }
 
-async function selftest(flags: SelftestFlags, output: Output): Promise<ExitCode> {
+async function selftest(flags: SelftestFlags, output: CliOutput): Promise<ExitCode> {
   const timeMs = duration('--time', flags.time)
   const jobs = flags.jobs === undefined ? defaultJobs() : wholeNumber('--jobs', flags.jobs, 1, 1_024)
   const clean = wholeNumber('--clean', flags.clean, 1, 1_000_000)

@@ -13,7 +13,7 @@ import { runAction } from '../command-context.ts'
 import { loadWorkloads } from '../load-workloads.ts'
 import { metadataOption, metadataSetting } from '../metadata-option.ts'
 import type { ExitCode } from '../../base/exit-code.ts'
-import type { Output } from '../output.ts'
+import type { CliOutput } from '../output.ts'
 import { runSession } from '../serve/run-session.ts'
 import { type ServeFlags, serveRequestOf } from '../serve/serve-request.ts'
 
@@ -67,7 +67,7 @@ Exit code: that of the command. 1: the command succeeded, but an acknowledged re
     .action((words: string[], flags: ServeFlags) => runAction(flags, output => serve(words, flags, output)))
 }
 
-async function serve(words: readonly string[], flags: ServeFlags, output: Output): Promise<ExitCode> {
+async function serve(words: readonly string[], flags: ServeFlags, output: CliOutput): Promise<ExitCode> {
   const metadata = metadataSetting(flags.metadata, (await loadWorkloads(flags)).config)
   const request = serveRequestOf(words, flags, metadata)
   const plan = servedPlan(request.cluster, Date.now())

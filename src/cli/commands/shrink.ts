@@ -21,7 +21,7 @@ import { type CommonFlags, runAction } from '../command-context.ts'
 import { loadWorkloads } from '../load-workloads.ts'
 import { runNamed } from '../named-run.ts'
 import { ExitCode } from '../../base/exit-code.ts'
-import type { Output } from '../output.ts'
+import type { CliOutput } from '../output.ts'
 import { findReproduction, reportedViolation } from '../../artifacts/reproduction.ts'
 import { wholeNumber } from '../suggest.ts'
 import { count } from '../../base/words.ts'
@@ -46,7 +46,7 @@ export function defineShrink(command: Command): void {
 }
 
 /** A follow-up that fails for clients, or else the trial itself. Plans do not keep `--faults`, so all are allowed. */
-async function followed(trial: FailedTrial, output: Output): Promise<FailedTrial> {
+async function followed(trial: FailedTrial, output: CliOutput): Promise<FailedTrial> {
   const violations = violationsOf(trial.result)
   const { failed, executions } = await followViolations(trial, violations, {
     bounds: boundsOf(DEFAULT_GENERATE_OPTIONS),
@@ -60,7 +60,7 @@ async function followed(trial: FailedTrial, output: Output): Promise<FailedTrial
   return failed ?? trial
 }
 
-async function shrinkPlan(input: string, flags: ShrinkFlags, output: Output): Promise<ExitCode> {
+async function shrinkPlan(input: string, flags: ShrinkFlags, output: CliOutput): Promise<ExitCode> {
   const shrinkBudget = wholeNumber('--shrink-budget', flags.shrinkBudget, 1, 1_000_000)
   const { workloads, file: configFile, config } = await loadWorkloads(flags)
   const reproduction = await findReproduction(runNamed(input, flags.out, config), workloads)

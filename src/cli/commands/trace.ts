@@ -12,9 +12,9 @@ import { namesOf } from '../../trace/words/known-names.ts'
 import { takesRuns } from '../arrange-words.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
 import { ExitCode } from '../../base/exit-code.ts'
-import type { Output } from '../output.ts'
+import type { CliOutput } from '../output.ts'
 import { oneOf, virtualTime } from '../suggest.ts'
-import { selectEvents, type Selection, type Wanted } from '../trace/select-events.ts'
+import { selectEvents, type Selection, type EventSelection } from '../trace/select-events.ts'
 import { traceRuns } from '../traced-run.ts'
 import { amongNames, ValueOption } from '../value-option.ts'
 import { count } from '../../base/words.ts'
@@ -63,7 +63,7 @@ Exit code 0: the events are printed, whatever the verdict of the run is.
     .action((input: string, flags: TraceFlags) => runAction(flags, output => printTrace(input, flags, output)))
 }
 
-async function printTrace(input: string, flags: TraceFlags, output: Output): Promise<ExitCode> {
+async function printTrace(input: string, flags: TraceFlags, output: CliOutput): Promise<ExitCode> {
   const wanted = wantedBy(flags)
   const [run] = await traceRuns([input], flags, output)
   const { trace, result } = run!
@@ -84,7 +84,7 @@ async function printTrace(input: string, flags: TraceFlags, output: Output): Pro
 }
 
 /** @throws TrialError('usage') */
-function wantedBy({ host, from, to, about, kind, messages = false, all = false }: TraceFlags): Wanted {
+function wantedBy({ host, from, to, about, kind, messages = false, all = false }: TraceFlags): EventSelection {
   const kinds = (kind ?? [])
     .flatMap(text => text.split(','))
     .map(text => text.trim())
@@ -131,8 +131,8 @@ function* take<T>(from: Generator<T>, most: number): Generator<T> {
 
 function tellWhatIsLeftOut(
   { rows, total, end }: Selection,
-  { leastWeight, messages, from }: Wanted,
-  output: Output,
+  { leastWeight, messages, from }: EventSelection,
+  output: CliOutput,
 ): void {
   if (leastWeight === 2)
     output.warn(

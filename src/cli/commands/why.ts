@@ -12,7 +12,7 @@ import type { Timeline, TimelineEvent } from '../../trace/timeline/timeline.ts'
 import { takesRuns } from '../arrange-words.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
 import { ExitCode } from '../../base/exit-code.ts'
-import type { Output } from '../output.ts'
+import type { CliOutput } from '../output.ts'
 import { rerun } from '../rerun.ts'
 import { virtualTime } from '../suggest.ts'
 
@@ -29,7 +29,7 @@ export function defineWhy(command: Command): void {
     .action((name: string, flags: WhyFlags) => runAction(flags, output => why(name, flags, output)))
 }
 
-async function why(name: string, flags: WhyFlags, output: Output): Promise<ExitCode> {
+async function why(name: string, flags: WhyFlags, output: CliOutput): Promise<ExitCode> {
   const at = flags.event === undefined ? undefined : virtualTime('--event', flags.event)
   const { run } = await rerun(name, flags, output)
   const finding = run.finding ?? run.result.findings[0]

@@ -12,7 +12,7 @@ import { type CommonFlags, packageVersion, runAction } from '../command-context.
 import { fingerprintOf } from '../fleet/project-fingerprint.ts'
 import { onInterrupt } from '../interrupt.ts'
 import { loadWorkloads } from '../load-workloads.ts'
-import type { Output } from '../output.ts'
+import type { CliOutput } from '../output.ts'
 import { jobsOf } from '../run/run-request.ts'
 
 interface WorkerFlags extends CommonFlags {
@@ -28,7 +28,7 @@ export function defineWorker(command: Command): void {
     .action((flags: WorkerFlags) => runAction(flags, output => work(flags, output)))
 }
 
-async function work(flags: WorkerFlags, output: Output): Promise<ExitCode> {
+async function work(flags: WorkerFlags, output: CliOutput): Promise<ExitCode> {
   const { file, config } = await loadWorkloads(flags)
   const url = flags.redis ?? process.env['TRIAL_REDIS'] ?? String(config.run?.['redis'] ?? '')
   if (url === '') throw new TrialError('usage', 'a worker needs a Redis', 'give --redis URL, or set TRIAL_REDIS')

@@ -23,7 +23,7 @@ import { StarterQueue } from '../../campaign/fleet/starter-queue.ts'
 import { isMeant } from '../../campaign/resume.ts'
 import { WHOLE } from '../../campaign/search/blocks.ts'
 import type { LoadedConfig } from '../load-workloads.ts'
-import type { Output } from '../output.ts'
+import type { CliOutput } from '../output.ts'
 import { fingerprintOf } from './project-fingerprint.ts'
 import { isShared, localFlags, removeLocalFlags, sharedFlags, writeLocalFlags } from './stored-flags.ts'
 
@@ -46,12 +46,12 @@ export class Starter {
   readonly shown: string
   private readonly address: RedisAddress
   private readonly fingerprint: Fingerprint
-  private readonly output: Output
+  private readonly output: CliOutput
   private connection: RedisConnection | undefined
   private id = randomBytes(6).toString('hex')
 
   /** Does not connect yet. @throws TrialError('usage') */
-  constructor(url: string, { file, config }: LoadedConfig, output: Output) {
+  constructor(url: string, { file, config }: LoadedConfig, output: CliOutput) {
     this.address = parseRedisUrl(url, process.env)
     this.shown = this.address.shown
     this.fingerprint = fingerprintOf(file, config.workloads ?? [])

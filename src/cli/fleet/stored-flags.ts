@@ -5,13 +5,13 @@
 import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { writeWhole } from '../../artifacts/write-file.ts'
-import { type Check, check, isFlag, isListOf, isOptional, isShaped, isString } from '../../base/value-checks.ts'
+import { type ValueCheck, check, isFlag, isListOf, isOptional, isShaped, isString } from '../../base/value-checks.ts'
 import { checked, parsed } from '../../campaign/fleet/packing.ts'
 
 type Flags = Readonly<Record<string, unknown>>
-type Shape = Readonly<Record<string, Check<unknown>>>
+type Shape = Readonly<Record<string, ValueCheck<unknown>>>
 
-const all = (expected: Check<unknown>, names: string): Shape =>
+const all = (expected: ValueCheck<unknown>, names: string): Shape =>
   Object.fromEntries(names.split(' ').map(name => [name, isOptional(expected)]))
 
 const SHARED: Shape = {

@@ -2,7 +2,7 @@
 import type { MatrixRow, MatrixVerdict } from '../../../reports/html/guarantees-html.ts'
 import { count, listed, timeSpan } from '../../base/words.ts'
 import type { RowOutcome } from '../../campaign/guarantees.ts'
-import type { Output, Style } from '../output.ts'
+import type { CliOutput, Style } from '../output.ts'
 import { wrapped } from '../wrap.ts'
 
 const MAX_COLUMNS = 120
@@ -17,7 +17,7 @@ const STYLES: Readonly<Record<MatrixVerdict['tone'], Style>> = {
   bad: 'red',
 }
 
-type Screen = Pick<Output, 'style' | 'columns'>
+type Screen = Pick<CliOutput, 'style' | 'columns'>
 
 export const widthOf = ({ columns = MAX_COLUMNS }: Screen): number => Math.min(columns, MAX_COLUMNS)
 

@@ -1,13 +1,13 @@
 /** The progress of `trial guarantees`: a line that changes on a terminal, and at most a few lines in a log. */
 import { count, timeSpan } from '../../base/words.ts'
 import type { GuaranteeRow } from '../../campaign/guarantee-rows.ts'
-import type { Output } from '../output.ts'
+import type { CliOutput } from '../output.ts'
 
 /** A log gets a line after each of these parts of the rows but the last, and then of the time. */
 const PARTS = 4
 const BAR_COLUMNS = 20
 
-type Screen = Pick<Output, 'replacesProgress'> & { progress(text: string, force?: boolean): void }
+type Screen = Pick<CliOutput, 'replacesProgress'> & { progress(text: string, force?: boolean): void }
 
 export class RowProgress {
   private readonly rows: number

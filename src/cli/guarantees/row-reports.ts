@@ -9,18 +9,18 @@ import type { KnownIssueOfRow } from '../../campaign/guarantee-trials.ts'
 import type { RowOutcome } from '../../campaign/guarantees.ts'
 import { generatePlan } from '../../plan/generate-plan.ts'
 import { sizeOf } from '../../trial/shrink-failure.ts'
-import type { Output } from '../output.ts'
+import type { CliOutput } from '../output.ts'
 
 const keyOf = (row: GuaranteeRow, issue = ''): string => `${row.id} ${issue}`
 
 export class RowReports {
   /** Undefined: nothing is written. */
   private readonly out: string | undefined
-  private readonly output: Output
+  private readonly output: CliOutput
   /** Paths of the pages; undefined for one that could not be written. */
   private readonly pages = new Map<string, string | undefined>()
 
-  constructor(out: string | undefined, output: Output) {
+  constructor(out: string | undefined, output: CliOutput) {
     this.out = out
     this.output = output
   }

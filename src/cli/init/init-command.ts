@@ -20,7 +20,7 @@ import { networkAbilities, surveyCommand } from '../../service/injection/survey-
 import { STORES } from '../../service/definition/stores.ts'
 import { evaluateConfig } from '../../trial/input/load-config.ts'
 import { lastLinesOf } from '../../trial/service-log.ts'
-import type { Output } from '../output.ts'
+import type { CliOutput } from '../output.ts'
 import type { PlacedRequest } from './service-request.ts'
 import { factLine, logLines, tell, tellLacks } from './tell-service.ts'
 
@@ -36,7 +36,7 @@ const NOT_GENERATED =
 export async function initCommand(
   candidates: readonly FoundCommand[],
   request: PlacedRequest,
-  output: Output,
+  output: CliOutput,
 ): Promise<ExitCode> {
   const { file, isTried, place } = request
   const refuse = ({ name, main }: FoundCommand, why: string): ExitCode => {
@@ -94,7 +94,7 @@ function lackOf({ build }: FoundCommand, words: string): string | undefined {
   return / needs the (?:program|package) /.test(words) ? `${words}, ${AGAIN}` : undefined
 }
 
-function tries({ name }: FoundCommand, { place, allowRealServers }: PlacedRequest, output: Output): TryCommand {
+function tries({ name }: FoundCommand, { place, allowRealServers }: PlacedRequest, output: CliOutput): TryCommand {
   const { file, root, here } = place
   const told = new Set<string>()
   const warn = (sentence: string): void => {

@@ -20,7 +20,7 @@ import { findServices, type FoundService, NATIVE_CLIENT, serviceOfFile } from '.
 import { type ConfigPlace, tryDraft } from '../../init/try-draft.ts'
 import { tryService } from '../../init/try-service.ts'
 import { placeLines } from '../../trial/users/place-counts.ts'
-import type { Output } from '../output.ts'
+import type { CliOutput } from '../output.ts'
 import { initCommand } from './init-command.ts'
 import type { PlacedRequest, ServiceRequest } from './service-request.ts'
 import { assumptionsOf, evidenceOf, listOf, logLines, tell, tellLacks } from './tell-service.ts'
@@ -33,7 +33,7 @@ const COST =
 const way = (from: string, to: string): string => relative(from, to).replaceAll(sep, '/')
 
 /** @returns undefined for a project without a Kafka client */
-export async function initService(request: ServiceRequest, output: Output): Promise<ExitCode | undefined> {
+export async function initService(request: ServiceRequest, output: CliOutput): Promise<ExitCode | undefined> {
   const { file, wanted } = request
   const repository = repositoryOf('.')
   const below = way(repository, '.')
@@ -96,7 +96,7 @@ export async function initService(request: ServiceRequest, output: Output): Prom
   return writeAndTell(learned, { ...request, isTried, place, tellOthers }, output)
 }
 
-async function writeAndTell(learned: LearnedService, request: PlacedRequest, output: Output): Promise<ExitCode> {
+async function writeAndTell(learned: LearnedService, request: PlacedRequest, output: CliOutput): Promise<ExitCode> {
   const { file, isTried, place, tellOthers } = request
   const { service, draft } = learned
   request.write(configText(draft, place.root, place.here))
@@ -124,7 +124,7 @@ async function bestOf(
   candidates: readonly FoundService[],
   programs: readonly FoundService[],
   place: ConfigPlace,
-  output: Output,
+  output: CliOutput,
 ): Promise<LearnedService> {
   // Paths in the config begin at its folder.
   prepareOut(dirname(place.file))
@@ -163,7 +163,7 @@ function isWorthMore(one: LearnedService, other: LearnedService): boolean {
 }
 
 /** One whole trial without faults, from the file as it is written. */
-async function confirmed(file: string, inputs: string, output: Output): Promise<boolean> {
+async function confirmed(file: string, inputs: string, output: CliOutput): Promise<boolean> {
   output.progress('a whole trial without faults', true)
   const { verdict, records, sideEffects, finding, reason, log } = await tryService(file)
   const start = 'tried it once, without faults'

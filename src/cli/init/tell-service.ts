@@ -6,7 +6,7 @@ import { migrationText } from '../../init/learners/tables-learner.ts'
 import { wordsOf } from '../../init/progress.ts'
 import { placeText } from '../../init/project.ts'
 import { lastLinesOf } from '../../trial/service-log.ts'
-import type { Output } from '../output.ts'
+import type { CliOutput } from '../output.ts'
 
 const WIDTH = 10
 /** Of a printed error: its first line says enough. */
@@ -14,12 +14,12 @@ const FIELD = /^\s+\w+: (?:undefined|'?[\w.]*'?),?$|^\s*[}\]],?$/
 const LINE_TO_WRITE = /^ {2}(?:\w+|\{ name): .*,$/
 
 /** All that is printed may come from the service, and so hold its secrets. */
-export function tell(output: Output, lines: readonly string[]): void {
+export function tell(output: CliOutput, lines: readonly string[]): void {
   for (const line of lines) output.line(masked(line))
 }
 
 /** The names of fields in a line to write are our words, even if a `.env` has one of them as a value. */
-export function tellLacks(output: Output, lines: readonly string[]): void {
+export function tellLacks(output: CliOutput, lines: readonly string[]): void {
   for (const line of lines) output.line(LINE_TO_WRITE.test(line) ? line.replace(/(['`]).*?\1/g, masked) : masked(line))
 }
 

@@ -4,7 +4,7 @@
  */
 import { checkWritable } from '../../artifacts/write-file.ts'
 import { TrialError } from '../../base/trial-error.ts'
-import type { Output } from '../output.ts'
+import type { CliOutput } from '../output.ts'
 import { oneOf } from '../suggest.ts'
 import { amongNames } from '../value-option.ts'
 import { AGENT } from './agent-reporter.ts'
@@ -32,12 +32,12 @@ export const REPORTER_NAMES: readonly string[] = REPORTERS.map(({ name }) => nam
 export const isReporter = (word: string): boolean => word.includes('=') || amongNames(REPORTER_NAMES)(word)
 
 /** Reporters of lists such as `pretty,junit=results.xml`. @throws TrialError('usage') */
-export function createReporters(lists: readonly string[], output: Output): Reporter[] {
+export function createReporters(lists: readonly string[], output: CliOutput): Reporter[] {
   return lists.flatMap(list => list.split(',')).map(spec => createReporter(spec, output))
 }
 
 /** `name` or `name=path`. */
-function createReporter(spec: string, output: Output): Reporter {
+function createReporter(spec: string, output: CliOutput): Reporter {
   const at = spec.indexOf('=')
   const name = oneOf('reporter', at < 0 ? spec : spec.slice(0, at), REPORTER_NAMES)
   const path = at < 0 ? undefined : spec.slice(at + 1)

@@ -5,7 +5,7 @@ import { toJson } from '../../artifacts/write-artifacts.ts'
 import { LineFile } from '../../artifacts/write-file.ts'
 import { allProblems, type CampaignOutcome, type DistinctFailure } from '../../campaign/campaign-outcome.ts'
 import { type EndRecord, valueOf } from '../../campaign/trial-record.ts'
-import { type Destination, type Reporter, type ReporterDefinition, textReporter } from './reporter.ts'
+import { type ReporterDestination, type Reporter, type ReporterDefinition, textReporter } from './reporter.ts'
 
 export const JSON_OBJECT = textReporter('json', outcome => toJson(jsonOf(outcome)))
 
@@ -69,7 +69,7 @@ function failureJson(failure: DistinctFailure): object {
  * Writes one line for each trial as it ends, and a last one when the campaign ends before all of its trials have run.
  * After a write error the file keeps its earlier lines and gets no more.
  */
-function jsonLines({ output, path }: Destination): Reporter {
+function jsonLines({ output, path }: ReporterDestination): Reporter {
   let file: LineFile | undefined
   let isGivenUp = false
   const attempt = (use: (file: LineFile) => void): void => {

@@ -1,17 +1,17 @@
 /** The interface of the reporters of a campaign. `index.ts` lists all reporters. */
 import { writeWhole } from '../../artifacts/write-file.ts'
-import type { Output } from '../output.ts'
+import type { CliOutput } from '../output.ts'
 import type { CampaignOutcome } from '../../campaign/campaign-outcome.ts'
 import type { TrialListener } from '../../campaign/campaign-record.ts'
 
 export interface ReporterDefinition {
   /** As in `--reporter NAME` or `--reporter NAME=PATH`. */
   readonly name: string
-  readonly create: (destination: Destination) => Reporter
+  readonly create: (destination: ReporterDestination) => Reporter
 }
 
-export interface Destination {
-  readonly output: Output
+export interface ReporterDestination {
+  readonly output: CliOutput
   /** The file to write; undefined: standard output. */
   readonly path: string | undefined
 }
@@ -42,6 +42,6 @@ export function textReporter(name: string, textOf: TextOf, isData = true): Repor
   }
 }
 
-export function fileReporter(output: Output, path: string, textOf: TextOf): Reporter {
+export function fileReporter(output: CliOutput, path: string, textOf: TextOf): Reporter {
   return { isFile: true, onEnd: outcome => void output.attempt(() => writeWhole(path, textOf(outcome, path))) }
 }

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import { type ReportedFailure, wordFor } from '../../artifacts/report-failure.ts'
 import { plainText } from '../../base/plain-text.ts'
-import type { Output } from '../output.ts'
+import type { CliOutput } from '../output.ts'
 import {
   allFound,
   allProblems,
@@ -30,7 +30,7 @@ export const PRETTY: ReporterDefinition = {
       : prettyPrinter(output),
 }
 
-function prettyPrinter(output: Output): Reporter {
+function prettyPrinter(output: CliOutput): Reporter {
   const printed = new Set<string>()
   const print = (failure: ReportedFailure): void => {
     printed.add(failure.seed)

@@ -10,12 +10,12 @@ import { coreMarksOf, type MarkCounts } from '../../trial/coverage/coverage.ts'
 import { FAULT_EVENTS, firedMark, isFaultMark, underMark } from '../../trial/coverage/fault-coverage.ts'
 import { noteText } from '../../trial/users/notes.ts'
 import { placeLines } from '../../trial/users/place-counts.ts'
-import type { Output } from '../output.ts'
+import type { CliOutput } from '../output.ts'
 import { type CampaignOutcome, clusterBugLines } from '../../campaign/campaign-outcome.ts'
 import { table } from '../table.ts'
 import { count, timeSpan } from '../../base/words.ts'
 
-export function summarise(outcome: CampaignOutcome, showsMarks: boolean, output: Output): void {
+export function summarise(outcome: CampaignOutcome, showsMarks: boolean, output: CliOutput): void {
   const { totals, known, unlistedKnown = {}, problems } = outcome
   if (showsMarks) for (const line of marksOf(totals.marks)) output.line(line)
   if ((totals.marks[DELIVERY_TIMEOUT_RAISED] ?? 0) > 0)

@@ -3,7 +3,7 @@ import { resolve } from 'node:path'
 import { selectCheckers } from '../../../checkers/index.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { metadataOf } from '../../plan/metadata-mode.ts'
-import type { Output } from '../output.ts'
+import type { CliOutput } from '../output.ts'
 import { oneOf } from '../suggest.ts'
 import type { RunRequest } from './run-request.ts'
 
@@ -47,7 +47,7 @@ function problemOf(request: RunRequest): readonly [sentence: string, hint: strin
 }
 
 /** Fetches and checks all that the trials need, so that what is missing is asked for once. @throws TrialError */
-export async function prepareKafka({ kafka }: Pick<RunRequest, 'kafka'>, output: Output): Promise<void> {
+export async function prepareKafka({ kafka }: Pick<RunRequest, 'kafka'>, output: CliOutput): Promise<void> {
   const { openKafka } = await import('../../backend/kafka/jvm/open-kafka.ts')
   const group = await openKafka({ home: kafka?.home, note: text => output.note(text) })
   await group.close()

@@ -4,7 +4,7 @@
  */
 import { appendFileSync, fstatSync, statSync } from 'node:fs'
 import { reasonOf } from '../../artifacts/write-file.ts'
-import type { Output } from '../output.ts'
+import type { CliOutput } from '../output.ts'
 import { markdownOf } from '../reporters/ci-reporters.ts'
 import type { Reporter } from '../reporters/reporter.ts'
 import type { CampaignOutcome } from '../../campaign/campaign-outcome.ts'
@@ -17,7 +17,7 @@ export function printOutcome(
   outcome: CampaignOutcome,
   showsMarks: boolean,
   reporters: readonly Reporter[],
-  output: Output,
+  output: CliOutput,
 ): void {
   for (const reporter of reporters) if (reporter.isFile !== true) reporter.onEnd?.(outcome)
   summarise(outcome, showsMarks, output)
@@ -30,7 +30,7 @@ export function printOutcome(
 }
 
 /** A container may have the variable but not the file, so a failure to write changes no exit code. */
-function addStepSummary(path: string, outcome: CampaignOutcome, output: Output): void {
+function addStepSummary(path: string, outcome: CampaignOutcome, output: CliOutput): void {
   try {
     // With `--reporter markdown >> $GITHUB_STEP_SUMMARY`, standard output is this file and already has the summary.
     if (!isStandardOutput(path)) appendFileSync(path, cut(markdownOf(outcome), MAX_BYTES - (sizeOf(path) ?? 0)))

@@ -9,7 +9,7 @@ import { releaseOfBuild } from '../../trial/released/releases.ts'
 import { BLOCK_TRIALS } from '../../campaign/search/blocks.ts'
 import { packageVersion } from '../command-context.ts'
 import { ExitCode } from '../../base/exit-code.ts'
-import type { Output } from '../output.ts'
+import type { CliOutput } from '../output.ts'
 import { earlierTrials, isShardWithoutBlock } from '../../campaign/campaign-request.ts'
 import type { RunRequest } from './run-request.ts'
 import { count, timeSpan } from '../../base/words.ts'
@@ -17,7 +17,7 @@ import { count, timeSpan } from '../../base/words.ts'
 const MAX_LISTED = 1_000
 
 /** `--print-config`. */
-export function printConfig(request: RunRequest, output: Output): ExitCode {
+export function printConfig(request: RunRequest, output: CliOutput): ExitCode {
   const { workloads, baseSeed, trials, timeMs, jobs, shard, checkers, shrinkBudget, verifyEvery, generate } = request
   const settings = {
     workloads: workloads.map(({ name }) => name),
@@ -41,7 +41,7 @@ export function printConfig(request: RunRequest, output: Output): ExitCode {
 }
 
 /** `--list`. */
-export function listTrials(request: RunRequest, output: Output): ExitCode {
+export function listTrials(request: RunRequest, output: CliOutput): ExitCode {
   const { workloads, generate, search } = request
   let listed = 0
   for (const job of plannedJobs({ ...request, workloads: workloads.map(({ name }) => name) })) {
@@ -64,7 +64,7 @@ export function listTrials(request: RunRequest, output: Output): ExitCode {
 }
 
 /** The lines above a campaign: what is needed to run the same one again. */
-export function printHeader(request: RunRequest, output: Output): void {
+export function printHeader(request: RunRequest, output: CliOutput): void {
   const { baseSeed, trials, workloads, isOwn, jobs, shard, generate, configFile, flags, stored } = request
   const planned = Number.isFinite(trials) ? count(trials, 'trial') : 'trials'
   const names = workloads.map(({ name }) => name).join(', ')
@@ -112,7 +112,7 @@ export function printHeader(request: RunRequest, output: Output): void {
     )
 }
 
-function printSearch(request: RunRequest, output: Output): void {
+function printSearch(request: RunRequest, output: CliOutput): void {
   const { corpus, flags } = request
   const start =
     flags.corpus === undefined ? '' : `, beginning with ${count(corpus.length, 'plan')} of '${flags.corpus}'`

@@ -17,9 +17,9 @@ import type { Session } from '../../service/injection/run-session.ts'
 import { commandOf } from '../../service/workload/command-workload.ts'
 import { ROUND_STATE } from '../../service/workload/round-state.ts'
 import { findConfigFile } from '../../trial/input/load-config.ts'
-import { type Failure, unshrunk } from '../../trial/shrink-failure.ts'
+import { type ShrunkFailure, unshrunk } from '../../trial/shrink-failure.ts'
 import { addPlaceCounts } from '../../trial/users/place-counts.ts'
-import type { Output } from '../output.ts'
+import type { CliOutput } from '../output.ts'
 
 export interface CommandRun extends Omit<PassOptions, 'note' | 'warn' | 'onRound'> {
   readonly out: string
@@ -37,7 +37,7 @@ const SHOWN_LINES = 15
 export async function runCommand(
   workload: Workload,
   run: CommandRun,
-  output: Output,
+  output: CliOutput,
 ): Promise<Omit<TrialSummary, 'index'>> {
   const began = performance.now()
   const { name } = workload
@@ -69,7 +69,7 @@ export async function runCommand(
   }
 }
 
-function explainUnknown(workload: Workload, { sessions, pass }: PassResult, output: Output): void {
+function explainUnknown(workload: Workload, { sessions, pass }: PassResult, output: CliOutput): void {
   const last = sessions.findLast(({ result }) => result.verdict !== 'valid')
   for (const line of last?.output.slice(-SHOWN_LINES) ?? []) output.note(`  | ${line}`)
   const hasFed = last !== undefined && ROUND_STATE.in(last.outside).stored.size > 0
@@ -102,9 +102,9 @@ function sumOf({ sessions }: PassResult) {
 }
 
 /** A recording is too long for a token. */
-const recorded = (failed: Parameters<typeof unshrunk>[0]): Failure => ({ ...unshrunk(failed), token: undefined })
+const recorded = (failed: Parameters<typeof unshrunk>[0]): ShrunkFailure => ({ ...unshrunk(failed), token: undefined })
 
-function clusterBugOf(sessions: readonly Session[], workload: Workload): Failure | undefined {
+function clusterBugOf(sessions: readonly Session[], workload: Workload): ShrunkFailure | undefined {
   for (const { plan, result } of sessions) {
     const finding = result.findings.find(({ status, isClusterBug }) => status === 'bad' && isClusterBug === true)
     if (finding !== undefined) return recorded({ plan, result, finding, workload })
@@ -117,8 +117,8 @@ async function report(
   confirmed: Confirmed,
   workload: Workload,
   run: CommandRun,
-  output: Output,
-): Promise<{ readonly failure: Failure; readonly reported: ReportedFailure }> {
+  output: CliOutput,
+): Promise<{ readonly failure: ShrunkFailure; readonly reported: ReportedFailure }> {
   const { session, finding, rounds, instances, failed } = confirmed
   const { out, configFile, words } = run
   const token = roundToken({ workload: workload.name, anomaly: finding.anomaly, instances, rounds })
@@ -148,7 +148,8 @@ async function report(
           : `${repetition.faults === 1 ? 'One fault' : `${repetition.faults} faults`}: ${repetition.round}.`,
       howFound:
         `With ${count(instances, 'real process', 'real processes')}, it failed again in ${failed} of ` +
-        `${count(repetition.runs, 'run')}. The token repeats that experiment; the folder of the report replays this run exactly.`,
+        `${count(repetition.runs, 'run')}. The token repeats that experiment; ` +
+        'the folder of the report replays this run exactly.',
     },
   })
   const isWritten = output.attempt(write)

@@ -14,13 +14,13 @@ import { defaultJobs } from '../../campaign/campaign.ts'
 import { belongsTo } from '../../config/metadata-modes.ts'
 import { checkMetadata, metadataOf } from '../../plan/metadata-mode.ts'
 import type { MarkCounts } from '../../trial/coverage/coverage.ts'
-import { type Search, SEARCHES, type Shard } from '../../campaign/search/blocks.ts'
+import { type Search, SEARCHES, type CampaignShard } from '../../campaign/search/blocks.ts'
 import type { ClusterBugFlags } from '../cluster-bug-option.ts'
 import type { CommonFlags } from '../command-context.ts'
 import { type LoadedConfig, loadWorkloads } from '../load-workloads.ts'
 import { type GenerateFlags, generateOptionsOf } from '../generate-flags.ts'
 import type { Starter } from '../fleet/starter.ts'
-import type { Output } from '../output.ts'
+import type { CliOutput } from '../output.ts'
 import { chooseWorkloads } from './choose-workloads.ts'
 import { readCorpus } from '../../campaign/corpus-file.ts'
 import { seedOfWatch } from './watch-runs.ts'
@@ -83,7 +83,7 @@ export async function runRequestOf(
   command: Command,
   names: readonly string[],
   given: RunFlags,
-  output: Output,
+  output: CliOutput,
 ): Promise<RunRequest> {
   const loaded = await loadWorkloads(given)
   const { redis = '', ...merged } = mergeSettings(command, given, loaded.config, process.env)
@@ -220,7 +220,7 @@ function currentCommit(): string {
   }
 }
 
-function shardOf(text: string | undefined): Shard | undefined {
+function shardOf(text: string | undefined): CampaignShard | undefined {
   if (text === undefined) return undefined
   const match = /^(\d+)\/(\d+)$/.exec(text)
   const [index, of] = [Number(match?.[1]), Number(match?.[2])]

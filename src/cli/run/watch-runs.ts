@@ -12,7 +12,7 @@ import { pathHere } from '../../artifacts/shell-command.ts'
 import { CONFIG_FILES, findConfigFile } from '../../trial/input/load-config.ts'
 import type { ExitCode } from '../../base/exit-code.ts'
 import { onInterrupt } from '../interrupt.ts'
-import type { Output } from '../output.ts'
+import type { CliOutput } from '../output.ts'
 import { withImports } from './imported-files.ts'
 
 /** Environment variable that gives the runs their common base seed, for a campaign that names none. */
@@ -23,7 +23,7 @@ const MAX_LISTED = 4
 export const seedOfWatch = (): string | undefined => process.env[WATCHED]
 
 /** @param config the value of `--config` */
-export async function watchRuns(config: string | undefined, output: Output): Promise<ExitCode> {
+export async function watchRuns(config: string | undefined, output: CliOutput): Promise<ExitCode> {
   // '': prints nothing, because the campaign itself reports that it was interrupted.
   const interrupt = onInterrupt(output, '')
   const env = { ...process.env, [WATCHED]: randomBytes(6).toString('hex') }

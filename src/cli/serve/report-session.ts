@@ -10,7 +10,7 @@ import { sizeOf } from '../../trial/shrink-failure.ts'
 import { type TrialResult, whyUnknown } from '../../trial/trial-result.ts'
 import { decidingVerdict } from '../cluster-bug-option.ts'
 import { ExitCode } from '../../base/exit-code.ts'
-import type { Output } from '../output.ts'
+import type { CliOutput } from '../output.ts'
 import type { ServeRequest } from './serve-request.ts'
 import { count } from '../../base/words.ts'
 import { printVerdict } from '../print-failure.ts'
@@ -34,7 +34,7 @@ export interface Reported {
 export function reportSession(
   { plan, result, trace }: Session,
   { out, isStrict, failsOnClusterBug }: ServeRequest,
-  output: Output,
+  output: CliOutput,
 ): Reported {
   const size = sizeOf(plan, result.virtualUs)
   const run = describeRun(

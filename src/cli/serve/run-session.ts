@@ -19,7 +19,7 @@ import { runServed } from '../../trial/run-plan.ts'
 import type { RunningTrial } from '../../trial/running-trial.ts'
 import { ExitCode } from '../../base/exit-code.ts'
 import { onInterrupt, SAME_KEY_MS } from '../interrupt.ts'
-import type { Output } from '../output.ts'
+import type { CliOutput } from '../output.ts'
 import { recordSession } from './record-session.ts'
 import { reportSession } from './report-session.ts'
 import type { ServeRequest } from './serve-request.ts'
@@ -32,11 +32,11 @@ const TOLD_SLIP_US = US_PER_SECOND
 const MAX_TRACE = { events: 1_000_000, bytes: 32 << 20 }
 
 /** With the ports that were free. */
-export interface SessionRequest extends ServeRequest {
+export interface ServeSettings extends ServeRequest {
   readonly controlPort: number
 }
 
-export async function runSession(request: SessionRequest, plan: Plan, output: Output): Promise<ExitCode> {
+export async function runSession(request: ServeSettings, plan: Plan, output: CliOutput): Promise<ExitCode> {
   const recorder = recordSession(request.out, plan)
   const mechanisms = new MechanismRecorder()
   const trace = new LimitedTrace(MAX_TRACE)
@@ -76,9 +76,9 @@ export async function runSession(request: SessionRequest, plan: Plan, output: Ou
 /** Serves until the command has ended, or until Ctrl-C. Returns the exit code of the command. */
 async function serveClients(
   trial: RunningTrial,
-  { words, port, users, faults, controlPort }: SessionRequest,
+  { words, port, users, faults, controlPort }: ServeSettings,
   recorder: SessionRecorder,
-  output: Output,
+  output: CliOutput,
 ): Promise<number> {
   let onError: (error: unknown) => void = () => {}
   const failure = new Promise<never>((_, reject) => {
@@ -119,7 +119,7 @@ async function serveClients(
 async function commandEnd(
   words: readonly string[],
   environment: Readonly<Record<string, string>>,
-  output: Output,
+  output: CliOutput,
 ): Promise<number> {
   const { code, signal } = await runCommand(words, environment)
   if (signal !== undefined) output.warn(`${signal} ended '${words.join(' ')}'`)

@@ -3,13 +3,13 @@ import { createInterface } from 'node:readline'
 import { formatTime } from '../../base/time.ts'
 import { describeState, subjectsOf } from '../../trace/timeline/state/describe-state.ts'
 import type { Timeline } from '../../trace/timeline/timeline.ts'
-import type { Output } from '../output.ts'
+import type { CliOutput } from '../output.ts'
 import { eventLine, lastEvents } from './event-lines.ts'
 import { Stepper } from './stepper.ts'
 
 const EVENTS_BEFORE = 10
 
-export function showUntil(timeline: Timeline, until: number, output: Output): void {
+export function showUntil(timeline: Timeline, until: number, output: CliOutput): void {
   const { end } = timeline
   const time = Math.min(until, end)
   for (const event of lastEvents(timeline, time, EVENTS_BEFORE)) output.line(eventLine(event))
@@ -19,7 +19,7 @@ export function showUntil(timeline: Timeline, until: number, output: Output): vo
 }
 
 /** Reads commands until `q` or the end of the input. */
-export async function stepThrough(timeline: Timeline, from: number | undefined, output: Output): Promise<void> {
+export async function stepThrough(timeline: Timeline, from: number | undefined, output: CliOutput): Promise<void> {
   const stepper = new Stepper(timeline, from)
   const { stdin, stdout } = process
   const isTerminal = stdin.isTTY === true && stdout.isTTY === true

@@ -5,7 +5,7 @@ import type { ColumnarTrace, TraceEvent } from '../../trace/columnar-trace.ts'
 import { describeEvent, hostsOf } from '../../trace/words/describe-event.ts'
 import type { EventKind, EventWords, Names, Weight } from '../../trace/words/event-words.ts'
 
-export interface Wanted {
+export interface EventSelection {
   readonly host?: string | undefined
   /** Virtual microseconds; both ends are included. */
   readonly from: number
@@ -29,7 +29,7 @@ export interface Selection {
 }
 
 /** @throws TrialError('usage') when nothing in the run has the name of the wanted host or subject */
-export function selectEvents(trace: ColumnarTrace, names: Names, wanted: Wanted): Selection {
+export function selectEvents(trace: ColumnarTrace, names: Names, wanted: EventSelection): Selection {
   const rows: number[] = []
   const seen = { hosts: new Set<string>(), subjects: new Set<string>() }
   let total = 0
@@ -52,7 +52,7 @@ export function selectEvents(trace: ColumnarTrace, names: Names, wanted: Wanted)
   return { rows, total, end: trace.length === 0 ? 0 : trace.at(trace.length - 1).time }
 }
 
-function isWanted(event: TraceEvent, words: EventWords, hosts: readonly string[], wanted: Wanted): boolean {
+function isWanted(event: TraceEvent, words: EventWords, hosts: readonly string[], wanted: EventSelection): boolean {
   const { host, about, kinds } = wanted
   return (
     words.weight >= wanted.leastWeight &&

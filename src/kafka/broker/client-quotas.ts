@@ -9,7 +9,7 @@
 import type { Millis } from '../../base/time.ts'
 import type { Env } from '../../env/env.ts'
 import { ANONYMOUS, quotaFor, unlimitedKeyFor } from '../metadata/client-quota-image.ts'
-import type { AppliedQuota, ClientQuotas as QuotaImage } from '../metadata/client-quota-image.ts'
+import type { AppliedQuota, ClientQuotasImage as QuotaImage } from '../metadata/client-quota-image.ts'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
 import { Rate } from '../quota/rate.ts'
 import type { RateWindows } from '../quota/rate.ts'

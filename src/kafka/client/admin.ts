@@ -60,7 +60,7 @@ import {
 import { TransactionAdmin } from './transaction-admin.ts'
 import type {
   ClusterDescription,
-  ConfigEntry,
+  TopicConfigEntry,
   CreatedTopic,
   ListedOffset,
   NewTopic,
@@ -130,7 +130,7 @@ export class Admin {
   }
 
   /** Effective configuration of each topic; the broker returns null for values that it hides. */
-  *describeConfigs(topics: readonly string[]): Task<AdminResult<ReadonlyMap<string, ConfigEntry>>[]> {
+  *describeConfigs(topics: readonly string[]): Task<AdminResult<ReadonlyMap<string, TopicConfigEntry>>[]> {
     return yield* this.caller.run(describeConfigsCall(this.metadata), topics)
   }
 

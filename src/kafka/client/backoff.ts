@@ -5,7 +5,7 @@
  * Unlike Kafka, the jitter is a keyed draw: the same cause and count of failures always give the same delay.
  */
 import { unit } from '../../base/random.ts'
-import type { Cause } from '../../base/random.ts'
+import type { RandomCause } from '../../base/random.ts'
 import { msToUs } from '../../base/time.ts'
 import type { Micros, Millis } from '../../base/time.ts'
 import type { Env } from '../../env/env.ts'
@@ -26,7 +26,7 @@ export class Backoff {
   }
 
   /** Microseconds to wait after a failure that followed `failures` others in a row (0: the first failure). */
-  delay(failures: number, cause: Cause): Micros {
+  delay(failures: number, cause: RandomCause): Micros {
     // The limit keeps the shift in range; 2^30 times the smallest delay is above any sensible maximum.
     const term = Math.min(this.initialUs * (1 << Math.min(failures, 30)), this.maxUs)
     const factor = 1 - JITTER + 2 * JITTER * unit(this.env.draw(this.purpose, cause, failures))

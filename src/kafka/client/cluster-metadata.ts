@@ -33,7 +33,7 @@ export interface BrokerNode {
   readonly rack: string | null
 }
 
-export interface LeaderAndEpoch {
+export interface PartitionLeaderAndEpoch {
   /** undefined: the partition has no leader, or the leader's address is not known. */
   readonly node: BrokerNode | undefined
   /** -1: not known. */
@@ -187,7 +187,7 @@ export class ClusterMetadata {
   }
 
   /** The leader in the last metadata, even if a newer leader epoch is known; see `currentLeader`. */
-  leader(topic: string, partition: number): LeaderAndEpoch {
+  leader(topic: string, partition: number): PartitionLeaderAndEpoch {
     const known = this.partition(topic, partition)
     if (known === undefined) return { node: undefined, epoch: this.topics.lastSeenEpoch(topic, partition) ?? -1 }
     return { node: known.leaderId < 0 ? undefined : this.nodesById.get(known.leaderId), epoch: known.leaderEpoch }
@@ -197,7 +197,7 @@ export class ClusterMetadata {
    * The leader to read from: no node while an epoch newer than that of the metadata is known
    * (Metadata#currentLeader).
    */
-  currentLeader(topic: string, partition: number): LeaderAndEpoch {
+  currentLeader(topic: string, partition: number): PartitionLeaderAndEpoch {
     const known = this.leader(topic, partition)
     const lastSeen = this.topics.lastSeenEpoch(topic, partition) ?? -1
     return lastSeen > known.epoch ? { node: undefined, epoch: lastSeen } : known

@@ -44,7 +44,7 @@ export interface FetchedPartition {
   readonly fetchOffset: number
 }
 
-export interface ReadOptions {
+export interface FetchReadOptions {
   /** The broker that sent the response. */
   readonly nodeId: number
   readonly checkCrcs: boolean
@@ -91,7 +91,7 @@ export class CompletedFetch {
   isConsumed = false
   isInitialized = false
 
-  private readonly options: ReadOptions
+  private readonly options: FetchReadOptions
   private readonly bytes: Uint8Array
   /** Aborted transactions by first offset. The first `abortedBegun` of them begin at or below the current batch. */
   private readonly aborted: readonly { readonly producerId: number; readonly firstOffset: number }[]
@@ -108,7 +108,7 @@ export class CompletedFetch {
     { topic, key, fetchOffset }: FetchedPartition,
     topicId: string,
     data: FetchResponsePartitionData,
-    options: ReadOptions,
+    options: FetchReadOptions,
   ) {
     this.topic = topic
     this.topicId = topicId

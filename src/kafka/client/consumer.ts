@@ -21,7 +21,7 @@ import type { FetchState, PositionReset } from './fetch-state.ts'
 import { Fetcher } from './fetcher.ts'
 import type { Collected } from './fetcher.ts'
 import { partitionName } from '../../base/partition-name.ts'
-import { Assignment } from './group/assignment.ts'
+import { AssignedPartitions } from './group/assignment.ts'
 import type { CommittedOffset } from './group/committed-offsets.ts'
 import { GroupConsumer } from './group/group-consumer.ts'
 import type { GroupMetadata, OffsetToCommit } from './group/group-metadata.ts'
@@ -65,7 +65,7 @@ export class Consumer {
   private readonly client: PollingClient
   private readonly positions: PositionResolver
   private readonly fetcher: Fetcher
-  private readonly assigned: Assignment
+  private readonly assigned: AssignedPartitions
   private readonly states: ReadonlyMap<string, FetchState>
   private readonly group: GroupConsumer | undefined
   private resets: PositionReset[] = []
@@ -95,7 +95,7 @@ export class Consumer {
     }
     this.positions = new PositionResolver(context, reset => this.resets.push(reset))
     this.fetcher = new Fetcher(context, this.positions)
-    this.assigned = new Assignment(config.groupId !== null, () => this.fetcher.retain(this.states))
+    this.assigned = new AssignedPartitions(config.groupId !== null, () => this.fetcher.retain(this.states))
     this.states = this.assigned.states
     this.group = config.groupId === null ? undefined : new GroupConsumer(context, config.groupId, this.assigned)
     this.metadata.onUpdate(() => this.wakeup.wake())

@@ -10,14 +10,14 @@
  * (KIP-320). A position without a known epoch cannot be validated, and is fetched from at once.
  */
 import type { Micros } from '../../base/time.ts'
-import type { LeaderAndEpoch } from './cluster-metadata.ts'
+import type { PartitionLeaderAndEpoch } from './cluster-metadata.ts'
 import { partitionName } from '../../base/partition-name.ts'
 
 export interface FetchPosition {
   readonly offset: number
   /** Leader epoch of the record before `offset`; -1: unknown, as before the first record. */
   readonly offsetEpoch: number
-  readonly leader: LeaderAndEpoch
+  readonly leader: PartitionLeaderAndEpoch
 }
 
 type ResetReason = 'out-of-range' | 'truncation' | 'initial'
@@ -109,7 +109,7 @@ export class FetchState {
   }
 
   /** Takes the partition's current leader from the metadata. A new leader or epoch starts a validation. */
-  observeLeader(leader: LeaderAndEpoch): void {
+  observeLeader(leader: PartitionLeaderAndEpoch): void {
     const position = this.position
     if (this.phase === 'await-reset' || leader.node === undefined || position === undefined) return
     if (position.leader.node?.id === leader.node.id && position.leader.epoch === leader.epoch) return

@@ -23,13 +23,13 @@ import { ErrorCode, errorName } from '../protocol/errors.ts'
 import type { FetchRequest, FetchResponse } from '../protocol/generated/types.ts'
 import { ZERO_UUID } from '../protocol/uuid.ts'
 import { FetchSessionHandler } from '../rpc/fetch-session-handler.ts'
-import type { FetchTarget } from '../rpc/fetch-session-handler.ts'
+import type { FetchSessionTarget } from '../rpc/fetch-session-handler.ts'
 import type { RpcResult } from '../rpc/rpc-client.ts'
 import type { PollingClient } from './polling-client.ts'
 import type { BrokerRpc } from './broker-rpc.ts'
 import type { BrokerNode, ClusterMetadata } from './cluster-metadata.ts'
 import { CompletedFetch, CorruptBatchError } from './completed-fetch.ts'
-import type { ConsumerRecord, EpochChange, ReadOptions } from './completed-fetch.ts'
+import type { ConsumerRecord, EpochChange, FetchReadOptions } from './completed-fetch.ts'
 import type { ConsumerContext } from './consumer-context.ts'
 import type { FetchState } from './fetch-state.ts'
 import type { PositionResolver } from './position-resolver.ts'
@@ -74,7 +74,7 @@ export class Fetcher {
     const buffered = new Set<string>()
     for (const fetch of this.buffer) buffered.add(fetch.key)
     // Keyed by id: partitions may hold different objects for one broker, from metadata or from an error response.
-    const byNode = new Map<number, { readonly node: BrokerNode; readonly targets: FetchTarget[] }>()
+    const byNode = new Map<number, { readonly node: BrokerNode; readonly targets: FetchSessionTarget[] }>()
     for (const state of states.values()) {
       if (!state.isFetchable || buffered.has(state.key)) continue
       const position = state.position!
@@ -94,7 +94,7 @@ export class Fetcher {
         continue
       }
       const { topic, partition, key } = state
-      const target: FetchTarget = {
+      const target: FetchSessionTarget = {
         key,
         topic,
         partition,
@@ -176,7 +176,11 @@ export class Fetcher {
     return leader
   }
 
-  private send(node: BrokerNode, targets: readonly FetchTarget[], states: ReadonlyMap<string, FetchState>): void {
+  private send(
+    node: BrokerNode,
+    targets: readonly FetchSessionTarget[],
+    states: ReadonlyMap<string, FetchState>,
+  ): void {
     let session = this.sessions.get(node.id)
     if (session === undefined) this.sessions.set(node.id, (session = new FetchSessionHandler()))
     const { sessionId, sessionEpoch, topics, forgottenTopicsData } = session.request(
@@ -227,7 +231,7 @@ export class Fetcher {
     for (const target of session.targets()) names.set(target.topicId, target.topic)
     const fetches: CompletedFetch[] = []
     const keys: string[] = []
-    const options: ReadOptions = {
+    const options: FetchReadOptions = {
       nodeId: node.id,
       checkCrcs: this.config.checkCrcs,
       readCommitted: this.config.isolationLevel === 'read_committed',

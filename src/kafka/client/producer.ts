@@ -30,7 +30,7 @@ import { Sender } from './sender.ts'
 import type { PartitionChoices } from './sticky-partitioner.ts'
 import { DONE, PendingOutcome } from './transaction/transaction-outcome.ts'
 import type { TransactionOutcome } from './transaction/transaction-outcome.ts'
-import { Transactions } from './transaction/transactions.ts'
+import { TransactionManager } from './transaction/transactions.ts'
 import { Wakeup } from './wakeup.ts'
 
 export interface ProducerRecord {
@@ -86,7 +86,7 @@ export class Producer {
   private readonly rpc: BrokerRpc
   private readonly metadata: ClusterMetadata
   private readonly accumulator: RecordAccumulator
-  private readonly transactions: Transactions | undefined
+  private readonly transactions: TransactionManager | undefined
   private readonly sender: Sender
   private readonly senderWakeup: Wakeup
   private readonly appenderWakeup: Wakeup
@@ -111,7 +111,9 @@ export class Producer {
     this.appenderWakeup = new Wakeup(env)
     const { transactionalId, transactionTimeoutMs } = config
     this.transactions =
-      transactionalId === null ? undefined : new Transactions(env, transactionalId, transactionTimeoutMs, this.rpc)
+      transactionalId === null
+        ? undefined
+        : new TransactionManager(env, transactionalId, transactionTimeoutMs, this.rpc)
     const idempotent =
       config.enableIdempotence && this.transactions === undefined
         ? new IdempotentState(env, batch => this.sender.abandon(batch))
@@ -239,7 +241,7 @@ export class Producer {
     return pending.future.result()
   }
 
-  private transactional(call: string): Transactions {
+  private transactional(call: string): TransactionManager {
     // Unreached: only code of users makes this mistake.
     if (this.transactions === undefined)
       throw new TrialError('usage', `${call} needs a producer with a transactional.id.`)

@@ -31,7 +31,7 @@ import type { ProducerSequences } from './producer-sequences.ts'
 import type { RecordAccumulator } from './record-accumulator.ts'
 import { refusesBeforeAppend } from './send-result.ts'
 import { TransactionSender } from './transaction/transaction-sender.ts'
-import { Transactions } from './transaction/transactions.ts'
+import { TransactionManager } from './transaction/transactions.ts'
 import { Turns } from './turns.ts'
 import type { Wakeup } from './wakeup.ts'
 
@@ -43,7 +43,7 @@ export interface SenderContext {
   readonly metadata: ClusterMetadata
   readonly accumulator: RecordAccumulator
   /** undefined without idempotence. */
-  readonly identity: IdempotentState | Transactions | undefined
+  readonly identity: IdempotentState | TransactionManager | undefined
   readonly wakeup: Wakeup
   /** Runs when batches are done and memory may be free. */
   readonly onRelease: () => void
@@ -79,13 +79,15 @@ export class Sender {
     this.keepsOrderByMuting = config.maxInFlightRequestsPerConnection === 1
     this.inFlight = new InFlightBatches(config.deliveryTimeoutMs)
     this.client = new PollingClient(rpc, wakeup)
-    this.sequences = identity instanceof Transactions ? identity.sequences : identity
+    this.sequences = identity instanceof TransactionManager ? identity.sequences : identity
     this.idRequest =
       identity instanceof IdempotentState
         ? new ProducerIdRequest(env, config, metadata, this.client, identity)
         : undefined
     this.transactions =
-      identity instanceof Transactions ? new TransactionSender(env, config, metadata, this.client, identity) : undefined
+      identity instanceof TransactionManager
+        ? new TransactionSender(env, config, metadata, this.client, identity)
+        : undefined
   }
 
   *run(): Task<void> {

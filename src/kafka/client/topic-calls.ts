@@ -135,7 +135,7 @@ export function deleteTopicsByIdCall(metadata: ClusterMetadata): AdminCall<'Dele
   }
 }
 
-export interface ConfigEntry {
+export interface TopicConfigEntry {
   readonly value: string | null
   /**
    * Set for the topic itself. Otherwise the value comes from the broker that responded, and may differ on other
@@ -148,7 +148,7 @@ const DYNAMIC_TOPIC_CONFIG = 1
 
 export function describeConfigsCall(
   metadata: ClusterMetadata,
-): AdminCall<'DescribeConfigs', string, ReadonlyMap<string, ConfigEntry>> {
+): AdminCall<'DescribeConfigs', string, ReadonlyMap<string, TopicConfigEntry>> {
   return {
     apiKey: ApiKey.DescribeConfigs,
     isChange: false,

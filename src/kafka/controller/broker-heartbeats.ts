@@ -18,7 +18,7 @@ import type { Micros } from '../../base/time.ts'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
 import type { BrokerHeartbeatRequest } from '../protocol/generated/types.ts'
 
-export type BrokerState = 'fenced' | 'unfenced' | 'controlled-shutdown' | 'shutdown-now'
+export type BrokerControlState = 'fenced' | 'unfenced' | 'controlled-shutdown' | 'shutdown-now'
 
 interface Tracked {
   fenced: boolean
@@ -107,7 +107,7 @@ export class BrokerHeartbeats {
     }
   }
 
-  stateOf(brokerId: number): BrokerState {
+  stateOf(brokerId: number): BrokerControlState {
     const broker = this.tracked(brokerId)
     if (broker.controlledShutdownOffset >= 0) return 'controlled-shutdown'
     return broker.fenced ? 'fenced' : 'unfenced'
@@ -117,7 +117,11 @@ export class BrokerHeartbeats {
    * The next state by the table above. `registrationOffset`: a broker is caught up when it has read the metadata log
    * up to its own registration.
    */
-  nextState(request: BrokerHeartbeatRequest, registrationOffset: number, hasLeaderships: () => boolean): BrokerState {
+  nextState(
+    request: BrokerHeartbeatRequest,
+    registrationOffset: number,
+    hasLeaderships: () => boolean,
+  ): BrokerControlState {
     const state = this.stateOf(request.brokerId)
     switch (state) {
       case 'fenced':

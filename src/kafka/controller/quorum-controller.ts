@@ -32,7 +32,7 @@ import type { MetadataImage } from '../metadata/metadata-image.ts'
 import { ApiError } from '../protocol/api-error.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 import type { MetadataRecord } from '../protocol/metadata-records.ts'
-import type { MetadataBatch, MetadataSnapshot } from '../raft/raft-client.ts'
+import type { RaftMetadataBatch, RaftMetadataSnapshot } from '../raft/raft-client.ts'
 import type { SnapshotGenerator } from '../raft/snapshot-generator.ts'
 import { BrokerHeartbeats } from './broker-heartbeats.ts'
 import { ControllerState } from './controller-state.ts'
@@ -55,8 +55,8 @@ export interface ControllerRaft {
   /** Gives up leadership of `epoch`. No effect in another epoch. */
   resign(epoch: number): void
   register(listener: {
-    handleLoadSnapshot(snapshot: MetadataSnapshot): void
-    handleCommit(batches: readonly MetadataBatch[]): void
+    handleLoadSnapshot(snapshot: RaftMetadataSnapshot): void
+    handleCommit(batches: readonly RaftMetadataBatch[]): void
     handleLeaderChange(leader: { readonly leaderId: number; readonly epoch: number }): void
   }): void
 }
@@ -76,7 +76,7 @@ export interface QuorumControllerOptions {
   readonly published?: (image: MetadataImage) => void
 }
 
-export type Operation<R> = (state: ControllerState, context: ControllerContext) => Decision<R>
+export type ControllerOperation<R> = (state: ControllerState, context: ControllerContext) => Decision<R>
 
 /** The default of `chargePartitions`: no quota. For a client with a quota, `startController` replaces it. */
 const UNLIMITED = (): void => {}
@@ -125,7 +125,7 @@ export class QuorumController {
    * operation, or with NOT_CONTROLLER when this node is not the active controller. If it loses that role in the
    * meantime, the records may or may not be committed.
    */
-  submit<R>(operation: Operation<R>): Future<R> {
+  submit<R>(operation: ControllerOperation<R>): Future<R> {
     const future = new Future<R>()
     this.enqueue(() => this.perform(operation, future))
     return future
@@ -155,7 +155,7 @@ export class QuorumController {
     this.wake.notifyAll()
   }
 
-  private handleLoadSnapshot(snapshot: MetadataSnapshot): void {
+  private handleLoadSnapshot(snapshot: RaftMetadataSnapshot): void {
     // Only a replica that is behind the log loads a snapshot, so this node is no longer the leader.
     if (this.claim !== undefined) this.renounce(this.claim)
     this.committed = ControllerState.ofSnapshot(snapshot)
@@ -163,7 +163,7 @@ export class QuorumController {
     this.options.published?.(this.committed.image)
   }
 
-  private handleCommit(batches: readonly MetadataBatch[]): void {
+  private handleCommit(batches: readonly RaftMetadataBatch[]): void {
     let bytes = 0
     for (const batch of batches) {
       // Raft reports the lost leadership first. As a safeguard, a batch of another leader must not complete pending
@@ -221,7 +221,7 @@ export class QuorumController {
   /**
    * Runs one operation on the uncommitted state and appends its records. `future` completes when they are committed.
    */
-  private perform<R>(operation: Operation<R>, future: Future<R>): void {
+  private perform<R>(operation: ControllerOperation<R>, future: Future<R>): void {
     const { claim } = this
     const { raft } = this.options
     if (claim === undefined) {

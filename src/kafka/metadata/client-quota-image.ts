@@ -22,9 +22,9 @@ export interface ClientQuota {
   readonly values: ReadonlyMap<string, number>
 }
 
-export type ClientQuotas = ReadonlyMap<string, ClientQuota>
+export type ClientQuotasImage = ReadonlyMap<string, ClientQuota>
 
-/** Key of an entity in `ClientQuotas`, independent of the order of its parts. */
+/** Key of an entity in `ClientQuotasImage`, independent of the order of its parts. */
 export function quotaEntityKey(entity: readonly QuotaEntityPart[]): string {
   return JSON.stringify(
     [...entity]
@@ -34,7 +34,10 @@ export function quotaEntityKey(entity: readonly QuotaEntityPart[]): string {
 }
 
 /** Returns the quotas after a record, without changing `before`. */
-export function withQuotaRecord(before: ClientQuotas, { entity, key, value, remove }: ClientQuotaRecord): ClientQuotas {
+export function withQuotaRecord(
+  before: ClientQuotasImage,
+  { entity, key, value, remove }: ClientQuotaRecord,
+): ClientQuotasImage {
   const quotas = new Map(before)
   const id = quotaEntityKey(entity)
   const values = new Map(quotas.get(id)?.values)
@@ -52,7 +55,7 @@ export interface AppliedQuota {
 }
 
 /** Allowed connections per second from an address; undefined: unlimited. */
-export function connectionRateOf(quotas: ClientQuotas, address: string): number | undefined {
+export function connectionRateOf(quotas: ClientQuotasImage, address: string): number | undefined {
   if (quotas.size === 0) return undefined
   const limitOf = (entityName: string | null): number | undefined =>
     quotas.get(quotaEntityKey([{ entityType: IP, entityName }]))?.values.get('connection_creation_rate')
@@ -81,7 +84,12 @@ const PRECEDENCE: readonly {
  * The quota that applies to a user's client. If it is defined for users without a client id, all clients of the user
  * share it. Any other quota applies to each client id separately.
  */
-export function quotaFor(quotas: ClientQuotas, key: string, user: string, clientId: string): AppliedQuota | undefined {
+export function quotaFor(
+  quotas: ClientQuotasImage,
+  key: string,
+  user: string,
+  clientId: string,
+): AppliedQuota | undefined {
   for (const level of PRECEDENCE) {
     const entity: QuotaEntityPart[] = []
     if (level.user !== undefined) entity.push({ entityType: USER, entityName: level.user === 'own' ? user : null })
@@ -102,7 +110,12 @@ export function quotaFor(quotas: ClientQuotas, key: string, user: string, client
  * if no quota of this kind exists, and nothing is measured. The key names the same parts as the existing quotas if
  * they all agree in that, and otherwise the client id (DefaultQuotaCallback#quotaMetricTags).
  */
-export function unlimitedKeyFor(quotas: ClientQuotas, key: string, user: string, clientId: string): string | undefined {
+export function unlimitedKeyFor(
+  quotas: ClientQuotasImage,
+  key: string,
+  user: string,
+  clientId: string,
+): string | undefined {
   const entities = [...quotas.values()].filter(({ values }) => values.has(key)).map(({ entity }) => entity)
   if (entities.length === 0) return undefined
   const naming = (type: string): number =>

@@ -12,7 +12,7 @@
 import { InvariantError, defined, invariant } from '../../base/assert.ts'
 import { isOnlineDirectory } from '../protocol/directory-id.ts'
 import type { MetadataRecord, MetadataRecordData } from '../protocol/metadata-records.ts'
-import { type ClientQuotas, withQuotaRecord } from './client-quota-image.ts'
+import { type ClientQuotasImage, withQuotaRecord } from './client-quota-image.ts'
 import { brokerFromRecord, mergeBroker } from './broker-registration.ts'
 import type { BrokerRegistration } from './broker-registration.ts'
 import { controllerFromRecord } from './controller-registration.ts'
@@ -75,7 +75,7 @@ export class MetadataImage {
   /** By `resourceKey`; the inner maps are replaced on change. */
   readonly configs = new Map<string, ReadonlyMap<string, string>>()
   /** By entity key. Replaced whenever a quota changes. */
-  quotas: ClientQuotas = new Map()
+  quotas: ClientQuotasImage = new Map()
   scramCredentials: ScramCredentials = new Map()
   /** Finalized feature levels. */
   readonly features = new Map<string, number>()

@@ -13,14 +13,14 @@ import type { Millis } from '../../base/time.ts'
 import type { ServerConfig } from '../../config/cluster.ts'
 import type { Env } from '../../env/env.ts'
 import { connectionRateOf } from '../metadata/client-quota-image.ts'
-import type { ClientQuotas } from '../metadata/client-quota-image.ts'
+import type { ClientQuotasImage } from '../metadata/client-quota-image.ts'
 import type { Acceptor, ArrivingConnection } from '../rpc/rpc-server.ts'
 import { quotaWindows, Rate } from './rate.ts'
 import type { RateWindows } from './rate.ts'
 
 export class ConnectionQuotas implements Acceptor {
   private readonly env: Env
-  private readonly quotas: () => ClientQuotas
+  private readonly quotas: () => ClientQuotasImage
   private readonly windows: RateWindows
   private readonly server: ServerConfig
   private readonly serverRate: Rate
@@ -28,7 +28,7 @@ export class ConnectionQuotas implements Acceptor {
   private readonly arrivals: ArrivingConnection[] = []
   private isBlocked = false
 
-  constructor(env: Env, server: ServerConfig, quotas: () => ClientQuotas) {
+  constructor(env: Env, server: ServerConfig, quotas: () => ClientQuotasImage) {
     this.env = env
     this.quotas = quotas
     this.windows = quotaWindows(server)

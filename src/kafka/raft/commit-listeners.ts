@@ -1,7 +1,7 @@
 /**
  * Passes committed metadata and leader changes to the registered listeners; each listener has its own next offset.
  */
-import type { MetadataBatch, MetadataSnapshot } from './metadata-batches.ts'
+import type { RaftMetadataBatch, RaftMetadataSnapshot } from './metadata-batches.ts'
 import type { Quorum } from './quorum.ts'
 
 export interface LeaderAndEpoch {
@@ -15,12 +15,12 @@ export interface RaftListener {
    * Receives a complete state, which replaces everything that the listener received before. Later commits follow the
    * end offset of the snapshot.
    */
-  handleLoadSnapshot(snapshot: MetadataSnapshot): void
+  handleLoadSnapshot(snapshot: RaftMetadataSnapshot): void
   /**
    * Receives committed batches in order, each at most once: `handleLoadSnapshot` replaces the batches that a snapshot
    * covers.
    */
-  handleCommit(batches: readonly MetadataBatch[]): void
+  handleCommit(batches: readonly RaftMetadataBatch[]): void
   /**
    * Receives the leader and the epoch after either has changed. If this node becomes the leader, the listener first
    * receives all records before the new epoch, so that it starts with the complete state (KAFKA-15345). If this node

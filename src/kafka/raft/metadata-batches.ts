@@ -17,7 +17,7 @@ import type { SnapshotId } from './snapshot-content.ts'
 /**
  * A committed batch of metadata records, as listeners receive it. Control batches are not passed to listeners.
  */
-export interface MetadataBatch {
+export interface RaftMetadataBatch {
   readonly baseOffset: number
   readonly lastOffset: number
   readonly epoch: number
@@ -27,13 +27,13 @@ export interface MetadataBatch {
 }
 
 /** The state in a snapshot, as listeners receive it. */
-export interface MetadataSnapshot extends SnapshotId {
+export interface RaftMetadataSnapshot extends SnapshotId {
   readonly lastContainedLogTimestamp: number
   readonly records: readonly MetadataRecord[]
 }
 
 /** Decodes the batch at byte `at`, which must not be a control batch. */
-export function decodeMetadataBatch(bytes: Uint8Array, at: number): MetadataBatch {
+export function decodeMetadataBatch(bytes: Uint8Array, at: number): RaftMetadataBatch {
   return {
     baseOffset: baseOffsetOf(bytes, at),
     lastOffset: lastOffsetOf(bytes, at),

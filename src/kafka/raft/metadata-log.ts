@@ -27,8 +27,8 @@ import { METADATA_TOPIC_ID } from '../protocol/uuid.ts'
 import { Log } from '../storage/log.ts'
 import {
   decodeMetadataBatch,
-  type MetadataBatch,
-  type MetadataSnapshot,
+  type RaftMetadataBatch,
+  type RaftMetadataSnapshot,
   observeAppended,
   observeRecovered,
 } from './metadata-batches.ts'
@@ -304,7 +304,7 @@ export class MetadataLog {
   }
 
   /** The state of the latest snapshot; undefined when there is none. */
-  latestState(): MetadataSnapshot | undefined {
+  latestState(): RaftMetadataSnapshot | undefined {
     const { latest } = this.snapshots
     const bytes = latest === undefined ? undefined : this.snapshots.read(latest)
     if (latest === undefined || bytes === undefined) return undefined
@@ -370,8 +370,8 @@ export class MetadataLog {
   }
 
   /** Decodes the batches in [from, to), except control batches. `next`: the offset to continue from. */
-  committedBatches(from: number, to: number): { readonly batches: MetadataBatch[]; readonly next: number } {
-    const batches: MetadataBatch[] = []
+  committedBatches(from: number, to: number): { readonly batches: RaftMetadataBatch[]; readonly next: number } {
+    const batches: RaftMetadataBatch[] = []
     let next = from
     while (next < to) {
       const bytes = this.log.read(next, READ_BYTES, to, true)

@@ -21,7 +21,7 @@ import { ErrorCode } from '../protocol/errors.ts'
 import type { MetadataRecord } from '../protocol/metadata-records.ts'
 import type { AnyRequest } from '../rpc/rpc-server.ts'
 import type { LeaderAndEpoch, RaftListener } from './commit-listeners.ts'
-import type { MetadataBatch, MetadataSnapshot } from './metadata-batches.ts'
+import type { RaftMetadataBatch, RaftMetadataSnapshot } from './metadata-batches.ts'
 import type { LeaderProgress } from './leader-progress.ts'
 import { Elections } from './elections.ts'
 import { EpochAnnouncements } from './epoch-announcements.ts'
@@ -33,7 +33,7 @@ import { handleFetchSnapshot } from './snapshot-serving.ts'
 import { VoterChanges } from './voter-changes.ts'
 
 export type { LeaderAndEpoch, RaftListener } from './commit-listeners.ts'
-export type { MetadataBatch, MetadataSnapshot } from './metadata-batches.ts'
+export type { RaftMetadataBatch, RaftMetadataSnapshot } from './metadata-batches.ts'
 
 export class RaftClient {
   private readonly quorum: Quorum
@@ -139,8 +139,8 @@ export class RaftClient {
 
   /** The latest snapshot and the batches after it up to `endOffset`, as read from disk. */
   historyBefore(endOffset: number): {
-    readonly snapshot: MetadataSnapshot | undefined
-    readonly batches: readonly MetadataBatch[]
+    readonly snapshot: RaftMetadataSnapshot | undefined
+    readonly batches: readonly RaftMetadataBatch[]
   } {
     const snapshot = this.quorum.log.latestState()
     return { snapshot, batches: this.quorum.log.committedBatches(snapshot?.endOffset ?? 0, endOffset).batches }

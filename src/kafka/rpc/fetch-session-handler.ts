@@ -7,7 +7,7 @@ import type { Draft } from '../protocol/codec.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 import type { FetchRequest, FetchResponse } from '../protocol/generated/types.ts'
 
-export interface FetchTarget {
+export interface FetchSessionTarget {
   /** Identifies the partition in this session; `accept` gets the same keys. */
   readonly key: string
   readonly topic: string
@@ -21,7 +21,7 @@ export interface FetchTarget {
   readonly logStartOffset: number
 }
 
-function sameTarget(a: FetchTarget, b: FetchTarget): boolean {
+function sameTarget(a: FetchSessionTarget, b: FetchSessionTarget): boolean {
   return (
     a.fetchOffset === b.fetchOffset &&
     a.currentLeaderEpoch === b.currentLeaderEpoch &&
@@ -38,25 +38,25 @@ export class FetchSessionHandler {
   private sessionId = 0
   /** 0: the next request is a full request. */
   private epoch = 0
-  private readonly partitions = new Map<string, FetchTarget>()
+  private readonly partitions = new Map<string, FetchSessionTarget>()
 
   /** The last fetch position requested for a partition in this session. */
-  target(key: string): FetchTarget | undefined {
+  target(key: string): FetchSessionTarget | undefined {
     return this.partitions.get(key)
   }
 
-  targets(): Iterable<FetchTarget> {
+  targets(): Iterable<FetchSessionTarget> {
     return this.partitions.values()
   }
 
   /** Returns the session fields of the next request, which fetches exactly `wanted`. */
   request(
-    wanted: readonly FetchTarget[],
+    wanted: readonly FetchSessionTarget[],
     partitionMaxBytes: number,
   ): Required<Pick<Draft<FetchRequest>, 'sessionId' | 'sessionEpoch' | 'topics' | 'forgottenTopicsData'>> {
     const isFull = this.epoch === 0
-    const send: FetchTarget[] = []
-    const forget: FetchTarget[] = []
+    const send: FetchSessionTarget[] = []
+    const forget: FetchSessionTarget[] = []
     for (const target of wanted) {
       const before = this.partitions.get(target.key)
       if (isFull || before === undefined || !sameTarget(before, target)) send.push(target)
@@ -81,7 +81,7 @@ export class FetchSessionHandler {
     }
   }
 
-  private dropOthers(wanted: readonly FetchTarget[], forget: FetchTarget[]): void {
+  private dropOthers(wanted: readonly FetchSessionTarget[], forget: FetchSessionTarget[]): void {
     const keys = new Set<string>()
     for (const { key } of wanted) keys.add(key)
     for (const [key, target] of this.partitions) {
@@ -134,8 +134,8 @@ export class FetchSessionHandler {
 }
 
 function groupByTopic<T>(
-  targets: readonly FetchTarget[],
-  each: (target: FetchTarget) => T,
+  targets: readonly FetchSessionTarget[],
+  each: (target: FetchSessionTarget) => T,
 ): { topic: string; topicId: string; partitions: T[] }[] {
   if (targets.length === 0) return []
   const groups = new Map<string, { topic: string; topicId: string; partitions: T[] }>()

@@ -27,12 +27,12 @@ import {
 } from '../protocol/records/record-batch.ts'
 import { DecodeError } from '../protocol/wire.ts'
 import type { EndMarker } from './producer-append.ts'
-import type { ProducerBatch } from './producer-entry.ts'
+import type { ProducerBatchFields } from './producer-entry.ts'
 
 export const NO_PRODUCER_ID = -1
 
 /** Passed to observers without conversion, because it contains all fields of BatchSummary. */
-export interface BatchHeader extends ProducerBatch, BatchSummary {
+export interface BatchHeader extends ProducerBatchFields, BatchSummary {
   /** First byte of the batch in the bytes from which the header was read. */
   readonly position: number
   readonly sizeInBytes: number

@@ -2,7 +2,7 @@
  * The `Env` of code that works in one log directory: the broker's `Env` with another disk. If the directory fails, its
  * running tasks and timers end silently. In Kafka, KafkaScheduler logs and ignores such exceptions.
  */
-import type { Cause } from '../../base/random.ts'
+import type { RandomCause } from '../../base/random.ts'
 import type { Future, Task } from '../../base/task.ts'
 import type { Micros, Millis } from '../../base/time.ts'
 import type { Buggify } from '../../config/buggify.ts'
@@ -86,7 +86,7 @@ export class LogDirectoryEnv implements Env {
     return this.env.pause(label)
   }
 
-  draw(purpose: string, a?: Cause, b?: Cause): number {
+  draw(purpose: string, a?: RandomCause, b?: RandomCause): number {
     return this.env.draw(purpose, a, b)
   }
 

@@ -17,7 +17,7 @@ import { ApiError } from '../protocol/api-error.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 import { incrementSequence } from '../protocol/records/record-batch.ts'
 import { NO_EPOCH, NO_OFFSET, ProducerEntry } from './producer-entry.ts'
-import type { ProducerBatch, RememberedBatch } from './producer-entry.ts'
+import type { ProducerBatchFields, RememberedBatch } from './producer-entry.ts'
 import { followsSequence, NO_SEQUENCE } from './sequence.ts'
 import type { VerificationEntry } from './verification.ts'
 
@@ -90,7 +90,7 @@ export class ProducerAppend {
     this.updated.currentTxnFirstOffset = current.currentTxnFirstOffset
   }
 
-  data(batch: ProducerBatch): void {
+  data(batch: ProducerBatchFields): void {
     this.checkEpoch(batch.producerEpoch)
     if (this.origin === 'client') this.checkSequence(batch.producerEpoch, batch.baseSequence)
     const { updated } = this

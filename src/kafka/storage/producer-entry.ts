@@ -22,7 +22,7 @@ export interface RememberedBatch {
 }
 
 /** The producer-related fields of a batch. */
-export interface ProducerBatch {
+export interface ProducerBatchFields {
   readonly producerId: number
   readonly producerEpoch: number
   readonly baseSequence: number
@@ -60,7 +60,7 @@ export class ProducerEntry {
   }
 
   /** Finds the remembered batch with the same epoch and the same sequences, of which `batch` is a retry. */
-  findDuplicate(batch: ProducerBatch): RememberedBatch | undefined {
+  findDuplicate(batch: ProducerBatchFields): RememberedBatch | undefined {
     if (batch.producerEpoch !== this.epoch) return undefined
     return this.batches.find(
       remembered =>

@@ -19,7 +19,7 @@ import type { DiskPort } from '../ports.ts'
 import { isTarget, partitionOf, type Target } from '../target.ts'
 import { duration } from '../../base/words.ts'
 import { defineFault, ONE_LOSS } from './define-fault.ts'
-import { type Outcome, refuse, type InjectionContext } from './injection.ts'
+import { type FaultOutcome, refuse, type InjectionContext } from './injection.ts'
 
 const RETRY_US = 10_000
 
@@ -119,7 +119,7 @@ function damageDisk(
   action: Action,
   isNoticed: boolean,
   damageOf: (stored: Stored) => Damage | undefined,
-): Outcome {
+): FaultOutcome {
   const { world, survival } = context
   const host = context.runningHost(action.target)
   if (context.view.voters.has(host)) refuse('a quorum voter keeps its disk')

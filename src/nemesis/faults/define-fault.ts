@@ -6,11 +6,11 @@
  */
 import type { Arbitrary } from 'fast-check'
 import type { Micros } from '../../base/time.ts'
-import type { Check, Checked } from '../../base/value-checks.ts'
+import type { ValueCheck, Checked } from '../../base/value-checks.ts'
 import type { FieldSources } from '../draw-fields.ts'
 import type { Capability } from '../ports.ts'
 import type { Target } from '../target.ts'
-import type { Outcome, InjectionContext } from './injection.ts'
+import type { FaultOutcome, InjectionContext } from './injection.ts'
 
 /** Groups of kinds, for `--faults`. What a seed draws depends on the order: add at the end only. */
 export const CLUSTER_FAMILIES = [
@@ -29,7 +29,7 @@ export const FAMILIES = [...CLUSTER_FAMILIES, ...SERVICE_FAMILIES] as const
 export type FaultFamily = (typeof FAMILIES)[number]
 
 /** The fields of an action beside its kind, each with its check. A field is optional if its check accepts undefined. */
-export type FieldChecks = Readonly<Record<string, Check<unknown>>>
+export type FieldChecks = Readonly<Record<string, ValueCheck<unknown>>>
 
 type OptionalNames<F extends FieldChecks> = {
   [N in keyof F]: undefined extends Checked<F[N]> ? N : never
@@ -94,7 +94,7 @@ interface Rules<K extends string, F extends FieldChecks, C extends Capability = 
    */
   draw(sources: FieldSources): DrawnFields<F>
   /** Applies the fault to the world, and returns how to undo it. */
-  inject(context: InjectionContext<NoInfer<C>>, action: ActionFor<K, F>): Outcome
+  inject(context: InjectionContext<NoInfer<C>>, action: ActionFor<K, F>): FaultOutcome
   cost(action: ActionFor<K, F>): Cost
 }
 

@@ -8,7 +8,7 @@ import type { DiskPort } from '../ports.ts'
 import { isTarget, type Target } from '../target.ts'
 import { duration } from '../../base/words.ts'
 import { defineFault, HARMLESS, ONE_CRASH } from './define-fault.ts'
-import { type Outcome, refuse, type InjectionContext } from './injection.ts'
+import { type FaultOutcome, refuse, type InjectionContext } from './injection.ts'
 
 const fields = { target: isTarget, durationUs: isCount }
 
@@ -61,7 +61,11 @@ export const diskSlow = defineFault('disk-slow', slowFields, {
   cost: () => HARMLESS,
 })
 
-function failDisk(context: InjectionContext<'disks'>, at: Target, set: (disk: DiskPort, on: boolean) => void): Outcome {
+function failDisk(
+  context: InjectionContext<'disks'>,
+  at: Target,
+  set: (disk: DiskPort, on: boolean) => void,
+): FaultOutcome {
   const { world, survival } = context
   const host = context.runningHost(at)
   if (!world.hosts.includes(host)) refuse('a client keeps nothing on its disk')

@@ -5,9 +5,9 @@
  */
 import type { Capability, ClusterView, WorldPort } from '../ports.ts'
 import type { Survival, UncleanBroker } from '../survival.ts'
-import { findTarget, type Scene, type Target } from '../target.ts'
+import { findTarget, type TargetContext, type Target } from '../target.ts'
 
-export interface Outcome {
+export interface FaultOutcome {
   /** The affected hosts. */
   readonly hosts: readonly string[]
   /** Name of the affected part in sentences; absent: the first host. */
@@ -44,10 +44,10 @@ export class InjectionContext<C extends Capability> {
   readonly isOver: () => boolean
   /** May a fault of the plan take a host away permanently, now or later? */
   readonly hasPermanentFaults: boolean
-  private readonly scene: Scene
+  private readonly scene: TargetContext
   private readonly losesData: boolean
 
-  constructor(world: WorldPort<C>, scene: Scene, rules: InjectionRules) {
+  constructor(world: WorldPort<C>, scene: TargetContext, rules: InjectionRules) {
     this.world = world
     this.view = scene.view
     this.scene = scene

@@ -8,7 +8,7 @@ import { pick } from '../draw-fields.ts'
 import type { DiskPort, ProcessPort } from '../ports.ts'
 import { isTarget, partitionOf, type Target } from '../target.ts'
 import { defineFault, ONE_CRASH, ONE_LOSS } from './define-fault.ts'
-import { type Outcome, refuse, type InjectionContext } from './injection.ts'
+import { type FaultOutcome, refuse, type InjectionContext } from './injection.ts'
 
 const fields = { target: isTarget, pick: isCount, durationUs: isCount }
 
@@ -71,7 +71,7 @@ function failLogDir(
   context: InjectionContext<'process' | 'disks'>,
   action: LogDirAction,
   set: (disk: DiskPort, isOn: boolean) => void,
-): Outcome {
+): FaultOutcome {
   const { host, machine, slot } = findLogDir(context, action)
   context.requireBudget([host])
   // Nothing is lost, but the next start of the broker counts as one after a crash.
@@ -114,7 +114,7 @@ export function slotOf(disks: readonly DiskPort[], topic: string, partition: num
   return disks.findIndex(disk => disk.files().some(path => path.includes(`/${topic}-${partition}/`)))
 }
 
-const namesOf = (host: string, slot: number): Pick<Outcome, 'name' | 'recordedName'> => ({
+const namesOf = (host: string, slot: number): Pick<FaultOutcome, 'name' | 'recordedName'> => ({
   name: `log directory ${slot + 1} of ${host}`,
   recordedName: `${host}, log directory ${slot + 1}`,
 })

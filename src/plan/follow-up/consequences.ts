@@ -14,13 +14,13 @@ export interface Lead {
   readonly partition?: { readonly topic: string; readonly partition: number }
 }
 
-export interface Step extends Omit<Fault, 'id' | 'when'> {
+export interface FollowUpStep extends Omit<Fault, 'id' | 'when'> {
   /** A time after the violation, or an event after the previous step. */
   readonly when: Micros | Omit<Occurrence, 'since'>
 }
 
 interface Course {
-  readonly steps: readonly Step[]
+  readonly steps: readonly FollowUpStep[]
   /** Time from the violation until the steps have had their effect. */
   readonly forUs: Micros
 }
@@ -74,7 +74,7 @@ const leaveAlone: Follow = ({ host }, plan) => {
 const handOver: Follow = ({ host }, plan) => {
   if (!isBroker(host, plan) || isCombined(plan)) return undefined
   const durationUs = sessionUs(plan)
-  const shutdowns = otherBrokers(host, plan).map((other): Step => ({
+  const shutdowns = otherBrokers(host, plan).map((other): FollowUpStep => ({
     when: 0,
     action: { kind: 'restart', target: { host: other }, durationUs },
   }))
@@ -90,7 +90,7 @@ const handOver: Follow = ({ host }, plan) => {
  */
 const killOthers: Follow = ({ host }, plan) => {
   if (!isBroker(host, plan)) return undefined
-  const steps = otherBrokers(host, plan).map((other): Step => ({ when: 0, action: kill(other, DOWN_US) }))
+  const steps = otherBrokers(host, plan).map((other): FollowUpStep => ({ when: 0, action: kill(other, DOWN_US) }))
   return { steps, forUs: 2 * sessionUs(plan) }
 }
 

@@ -9,7 +9,7 @@ import { actionOf, definitionOf, type Fault, type FaultFamily } from '../../neme
 import { faultFor } from '../../nemesis/in-zookeeper-mode.ts'
 import type { Plan } from '../plan.ts'
 import { withPredecessors } from '../vary-plan.ts'
-import { type Consequence, CONSEQUENCES, type Lead, type Step } from './consequences.ts'
+import { type Consequence, CONSEQUENCES, type Lead, type FollowUpStep } from './consequences.ts'
 
 /** What the options of a campaign allow. */
 export interface FollowUpBounds {
@@ -71,7 +71,7 @@ function faultsUntil({ plan, struck }: Past, atUs: Micros): readonly Fault[] {
   })
 }
 
-function faultOf({ when, ...step }: Step, id: number, atUs: Micros): Fault {
+function faultOf({ when, ...step }: FollowUpStep, id: number, atUs: Micros): Fault {
   // A timer for the moment itself would fire before the event that the monitor has seen.
   return { ...step, id, when: typeof when === 'number' ? { at: atUs + 1 + when } : { ...when, since: id - 1 } }
 }

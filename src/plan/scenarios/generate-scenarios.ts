@@ -6,7 +6,7 @@ import type { PlanBasis } from '../plan-basis.ts'
 import { rootOf } from '../seed-random.ts'
 import { SCENARIOS } from './index.ts'
 import type { Prelude } from './prelude.ts'
-import type { ScenarioBounds, ScenarioParts, Surroundings } from './scenario.ts'
+import type { ScenarioBounds, ScenarioParts, PlanContext } from './scenario.ts'
 import { maxOutageUs, type Schedule, spareReplicas } from './schedule.ts'
 import { smallScenarios } from '../small-plans.ts'
 
@@ -73,7 +73,7 @@ export function generateScenarios(basis: PlanBasis, schedule: Schedule, clocksFa
   }
 }
 
-function surroundingsOf(basis: PlanBasis, clocksFail: boolean): Surroundings {
+function surroundingsOf(basis: PlanBasis, clocksFail: boolean): PlanContext {
   const { options, pinned, features, cluster, shape, draft, coordinators } = basis
   return {
     families: pinned.families ?? options.families,

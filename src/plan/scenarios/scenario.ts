@@ -29,7 +29,7 @@ export interface Scenario extends InModes {
    */
   readonly faults?: 'unlimited' | 'alone'
   /** For a scenario that is drawn from other clients or operations than those of `ScenarioBounds`. */
-  readonly sees?: (bounds: ScenarioBounds) => Partial<Pick<Surroundings, 'clients' | 'operations'>>
+  readonly sees?: (bounds: ScenarioBounds) => Partial<Pick<PlanContext, 'clients' | 'operations'>>
 }
 
 export interface ScenarioParts {
@@ -58,7 +58,7 @@ export interface ScenarioParts {
   readonly wordsOfFaults?: readonly string[]
 }
 
-export interface Place {
+export interface ScenarioSlot {
   /** Id of the scenario's first fault. */
   readonly firstId: number
   /** Number of faults that may be added within the requested fault rate. */
@@ -66,7 +66,7 @@ export interface Place {
 }
 
 /** The rest of the plan, as far as scenarios depend on it. */
-export interface Surroundings {
+export interface PlanContext {
   readonly families: readonly FaultFamily[]
   /** Length of the phase with faults. */
   readonly chaosUs: Micros
@@ -101,7 +101,7 @@ export interface Surroundings {
   readonly deliveryTimeoutUs: Micros
 }
 
-export interface ScenarioBounds extends Surroundings, Place {
+export interface ScenarioBounds extends PlanContext, ScenarioSlot {
   readonly basis: PlanBasis
   readonly schedule: Schedule
   /** Faults drawn so far. */

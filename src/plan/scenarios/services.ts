@@ -23,10 +23,10 @@ import { eventDelay } from '../../nemesis/moments.ts'
 import type { Target } from '../../nemesis/target.ts'
 import type { TriggerEvent } from '../../nemesis/trigger.ts'
 import { ApiKey } from '../../kafka/protocol/api-keys.ts'
-import type { Place, ScenarioParts } from './scenario.ts'
+import type { ScenarioSlot, ScenarioParts } from './scenario.ts'
 import { drawOne } from '../seed-random.ts'
 
-export interface ServiceBounds extends Place {
+export interface ServiceBounds extends ScenarioSlot {
   readonly families: readonly FaultFamily[]
   readonly chaosUs: Micros
   /** The user has asked for this length of the phase with faults. */

@@ -1,6 +1,6 @@
 /** Injects errors into the statements of SQLite, and leaves the transaction as SQLite does. */
 import type { Env } from '../../env/env.ts'
-import type { Operation } from '../../env/injected-errors.ts'
+import type { DependencyOperation } from '../../env/injected-errors.ts'
 import type { Dependencies } from '../dependencies/dependencies.ts'
 import { idsIn } from '../traces.ts'
 import { BUSY, FULL, IOERR, SqliteFailure } from './sqlite/result-codes.ts'
@@ -19,7 +19,7 @@ export function sqliteErrors(env: Env, dependencies: Dependencies) {
     const { connection, verb, sql } = statement
     if (!connection.isInTransaction) [hasLock, hasWritten, ids] = [false, false, []]
     const isWrite = WRITES.has(verb) || (hasWritten && (verb === 'COMMIT' || verb === 'END'))
-    const operations: Operation[] = isWrite ? ['sqlite-write'] : []
+    const operations: DependencyOperation[] = isWrite ? ['sqlite-write'] : []
     if (!hasLock && (isWrite || LOCKS.test(sql))) operations.push('sqlite-lock')
     if (operations.length === 0) return undefined
     const text = statement.expanded()

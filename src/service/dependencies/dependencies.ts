@@ -4,7 +4,7 @@
  */
 import { type Micros, msToUs } from '../../base/time.ts'
 import type { Env } from '../../env/env.ts'
-import type { InjectedError, InjectedErrorName, Operation } from '../../env/injected-errors.ts'
+import type { InjectedError, InjectedErrorName, DependencyOperation } from '../../env/injected-errors.ts'
 import type { DependencyFailure } from '../../env/observations/dependency.ts'
 import type { Subscriber } from '../../kafka/wire/tap/tap.ts'
 import { OutsideKey } from '../../../workloads/outside.ts'
@@ -15,7 +15,7 @@ const AT_WORK_US = msToUs(1_000)
 export interface Use {
   /** Host of the service. */
   readonly client: string
-  readonly operations: readonly Operation[]
+  readonly operations: readonly DependencyOperation[]
   readonly subject: string
   readonly ids: Iterable<number>
   /** See `InjectedErrors.take`. */
@@ -28,7 +28,7 @@ export const DEPENDENCIES = new OutsideKey('service-dependencies', () => new Dep
 export class Dependencies {
   readonly failures: DependencyFailure[] = []
   /** What the services have done at work on records, and so what faults could hit. */
-  readonly used = new Set<Operation>()
+  readonly used = new Set<DependencyOperation>()
   private readonly reads = new Map<string, { readonly env: Env; readonly time: Micros }>()
 
   /** Follows a connection of this process to a broker. */

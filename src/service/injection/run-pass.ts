@@ -217,7 +217,8 @@ class RunningPass {
     this.waiting.push(...this.planned)
     if (only === undefined && length > 0)
       this.options.note?.(
-        `${count(length, 'experiment')} at these injection points: ${habits.moments.map(({ name }) => name).join(', ')}`,
+        `${count(length, 'experiment')} at these injection points: ` +
+          habits.moments.map(({ name }) => name).join(', '),
       )
   }
 

@@ -7,7 +7,7 @@ import type { Env } from '../../env/env.ts'
 import { ApiKey } from '../../kafka/protocol/api-keys.ts'
 import { ErrorCode } from '../../kafka/protocol/errors.ts'
 import { batchPositions, isControlOf, lastOffsetOf, producerIdOf } from '../../kafka/protocol/records/record-batch.ts'
-import type { Fetched } from '../../kafka/wire/tap/decode.ts'
+import type { FetchedPartitionData } from '../../kafka/wire/tap/decode.ts'
 import { type FetchOffsets, FetchSessions } from '../../kafka/wire/tap/fetch-sessions.ts'
 import type { Exchange, Subscriber } from '../../kafka/wire/tap/tap.ts'
 import { abortedIds, type AbortedTransaction } from './aborted-records.ts'
@@ -152,7 +152,7 @@ export class BrokerConnection implements Subscriber {
     })
   }
 
-  private got(fetched: readonly Fetched[], offsets: FetchOffsets): void {
+  private got(fetched: readonly FetchedPartitionData[], offsets: FetchOffsets): void {
     if (fetched.some(({ data }) => (data.records?.length ?? 0) > 0)) this.traffic.gotRecords()
     for (const { data, ...named } of fetched) {
       if (data.records === null || data.records.length === 0) continue

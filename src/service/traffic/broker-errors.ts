@@ -4,7 +4,7 @@
  * is handled as usual, and the errors join its response. So nothing of it is stored, and responses keep their order.
  */
 import type { Env } from '../../env/env.ts'
-import type { BROKER_ERRORS, Operation } from '../../env/injected-errors.ts'
+import type { BROKER_ERRORS, DependencyOperation } from '../../env/injected-errors.ts'
 import { ErrorCode } from '../../kafka/protocol/errors.ts'
 import type {
   ProduceResponse,
@@ -61,7 +61,7 @@ export function brokerErrors(env: Env, dependencies: Dependencies): Subscriber {
     txnOffsetCommit: commit,
     produce({ request, expectsResponse, amendRequest, amendResponse }) {
       if (!expectsResponse) return
-      const operations: Operation[] = request.acks === -1 ? ['produce', 'produce-all'] : ['produce']
+      const operations: DependencyOperation[] = request.acks === -1 ? ['produce', 'produce-all'] : ['produce']
       const refused: ProduceResponse['responses'][number][] = []
       const topicData = request.topicData.filter(({ name, topicId, partitionData }) => {
         const ids = new Set(partitionData.flatMap(({ records }) => (records === null ? [] : idsOf(records))))

@@ -8,14 +8,14 @@ import type { Plan } from '../../plan/plan.ts'
 import { withoutFaults } from '../same-failure.ts'
 import { whyUnknown } from '../trial-result.ts'
 import type { KafkaRun } from './run-on-kafka.ts'
-import { findIn, type Wanted } from './same-finding.ts'
+import { findIn, type WantedFinding } from './same-finding.ts'
 
 export const MAX_TRIES = 5
 
-export type Answer = 'seen' | 'not seen' | 'unknown'
+export type ConfirmVerdict = 'seen' | 'not seen' | 'unknown'
 
 export interface Confirmation {
-  readonly answer: Answer
+  readonly answer: ConfirmVerdict
   readonly reason: string
   /** Real runs with faults. */
   readonly tries: number
@@ -27,7 +27,7 @@ export interface Confirmation {
 
 export interface Question {
   readonly plan: Plan
-  readonly wanted: Wanted
+  readonly wanted: WantedFinding
   readonly needsFaults: boolean
   /** The ids of the faults that fire in a run that shows the failure. */
   readonly faults: readonly number[]

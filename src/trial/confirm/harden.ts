@@ -5,13 +5,13 @@
  */
 import type { Workload } from '../../../workloads/contract.ts'
 import { fitToKafka } from '../../backend/kafka/fit-plan.ts'
-import type { Placement } from '../../backend/kafka/topic-creation.ts'
+import type { LearnedPlacement } from '../../backend/kafka/topic-creation.ts'
 import { draw32 } from '../../base/random.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { runTrial } from '../run-plan.ts'
 import { withoutFaults } from '../same-failure.ts'
 import { type Rehearsal, REHEARSALS, rehearse } from './rehearse.ts'
-import { findIn, type Wanted } from './same-finding.ts'
+import { findIn, type WantedFinding } from './same-finding.ts'
 import { withVisibleTriggers } from './visible-triggers.ts'
 import { widened } from './widen-plan.ts'
 
@@ -24,7 +24,7 @@ export interface Hardened {
   /** In how many of the `REHEARSALS` it fails. */
   readonly failures: number
   /** Of a rehearsal that has failed, if any has. */
-  readonly placement: Placement
+  readonly placement: LearnedPlacement
   /** Without its faults it does not fail. */
   readonly needsFaults: boolean
   /** The ids of the faults that were injected in that rehearsal. */
@@ -39,16 +39,20 @@ interface Candidate {
 }
 
 /** @param onRun is called before each simulated run, and may throw to end the search */
-export const harden = (plan: Plan, workload: Workload, wanted: Wanted, onRun: () => Promise<void>): Promise<Hardened> =>
-  new Hardening(workload, wanted, onRun).run(plan)
+export const harden = (
+  plan: Plan,
+  workload: Workload,
+  wanted: WantedFinding,
+  onRun: () => Promise<void>,
+): Promise<Hardened> => new Hardening(workload, wanted, onRun).run(plan)
 
 class Hardening {
   private readonly workload: Workload
-  private readonly wanted: Wanted
+  private readonly wanted: WantedFinding
   private readonly onRun: () => Promise<void>
   private runs = 0
 
-  constructor(workload: Workload, wanted: Wanted, onRun: () => Promise<void>) {
+  constructor(workload: Workload, wanted: WantedFinding, onRun: () => Promise<void>) {
     this.workload = workload
     this.wanted = wanted
     this.onRun = onRun

@@ -6,7 +6,7 @@ import { listed } from '../../base/words.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { type Hardened, harden } from './harden.ts'
 import { rehearse } from './rehearse.ts'
-import { isOfMonitor, type Wanted } from './same-finding.ts'
+import { isOfMonitor, type WantedFinding } from './same-finding.ts'
 
 export type Prepared = Hardened | { readonly obstacle: string }
 
@@ -28,7 +28,7 @@ export function obstacleOf(plan: Plan, finding: Finding): string | undefined {
 export async function prepare(
   plan: Plan,
   workload: Workload,
-  wanted: Wanted,
+  wanted: WantedFinding,
   onRun: () => Promise<void>,
 ): Promise<Prepared> {
   const hardened = await harden(plan, workload, wanted, onRun)

@@ -1,7 +1,7 @@
 /** Runs a plan in the simulation under the conditions of real servers, and keeps what is needed to adapt it. */
 import type { Workload } from '../../../workloads/contract.ts'
 import { rehearsalBackend } from '../../backend/kafka/rehearsal.ts'
-import { Placement } from '../../backend/kafka/topic-creation.ts'
+import { LearnedPlacement } from '../../backend/kafka/topic-creation.ts'
 import { type Micros, US_PER_MS } from '../../base/time.ts'
 import type { Observation, ObservationKind, Observer } from '../../env/observation.ts'
 import { eventsOf } from '../../nemesis/fault.ts'
@@ -52,7 +52,7 @@ export interface TimedEvent {
 
 export interface Rehearsal {
   readonly result: TrialResult
-  readonly placement: Placement
+  readonly placement: LearnedPlacement
   /** Landmarks, faults, and the events for which faults wait. */
   readonly events: readonly TimedEvent[]
 }
@@ -69,7 +69,7 @@ export async function rehearse(plan: Plan, workload: Workload, nth = 0, seesAll 
     wants: kind => kinds.has(kind),
     observe: (event, node, _incarnation, at) => void seen.push({ event, node, at }),
   }
-  const placement = new Placement()
+  const placement = new LearnedPlacement()
   const result = await runTrial({ ...plan, latency }, workload, {
     backend: rehearsalBackend(restartMs * US_PER_MS, seesAll),
     checkers: ['black-box'],

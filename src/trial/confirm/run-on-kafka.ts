@@ -4,7 +4,7 @@ import { selectCheckers } from '../../../checkers/index.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import type { JvmGroup } from '../../backend/kafka/jvm/jvm-group.ts'
 import { KafkaBackend } from '../../backend/kafka/kafka-backend.ts'
-import type { Placement } from '../../backend/kafka/topic-creation.ts'
+import type { LearnedPlacement } from '../../backend/kafka/topic-creation.ts'
 import { US_PER_MS } from '../../base/time.ts'
 import { duration } from '../../base/words.ts'
 import { without } from '../../base/without.ts'
@@ -17,7 +17,7 @@ const LOOK_EVERY_MS = 200
 
 export interface KafkaRunOptions {
   readonly group: JvmGroup
-  readonly placement: Placement
+  readonly placement: LearnedPlacement
   /** Those of monitors are ignored; absent: all. */
   readonly checkers?: readonly string[] | undefined
   /** Is called several times a second. What it throws ends the run. */

@@ -4,7 +4,7 @@ import { CHECKERS } from '../../../checkers/index.ts'
 import type { NamedFinding } from '../input/plan-file.ts'
 import type { TrialResult } from '../trial-result.ts'
 
-export type Wanted = NamedFinding
+export type WantedFinding = NamedFinding
 
 /** Monitors look inside simulated servers, so they have nothing to see on real ones. */
 export const isOfMonitor = ({ checker }: Finding): boolean =>
@@ -15,8 +15,8 @@ export const isOfMonitor = ({ checker }: Finding): boolean =>
  * otherwise `unseen`. Without a guarantee of Kafka, and for a user's check, the anomaly itself must be the same. So
  * must a lack of progress, which names whatever guarantee it depends on.
  */
-export function isSameFinding(wanted: Wanted, other: Wanted): boolean {
-  const isExact = ({ guarantee, isUsers, anomaly }: Wanted): boolean =>
+export function isSameFinding(wanted: WantedFinding, other: WantedFinding): boolean {
+  const isExact = ({ guarantee, isUsers, anomaly }: WantedFinding): boolean =>
     !guarantee || isUsers === true || anomaly === 'no-progress'
   return (
     (isExact(wanted) || isExact(other) ? wanted.anomaly === other.anomaly : wanted.guarantee === other.guarantee) &&
@@ -25,7 +25,7 @@ export function isSameFinding(wanted: Wanted, other: Wanted): boolean {
   )
 }
 
-export function findIn({ findings }: Pick<TrialResult, 'findings'>, wanted: Wanted): Finding | undefined {
+export function findIn({ findings }: Pick<TrialResult, 'findings'>, wanted: WantedFinding): Finding | undefined {
   const same = findings.filter(other => isSameFinding(wanted, other))
   return same.find(({ anomaly }) => anomaly === wanted.anomaly) ?? same[0]
 }

@@ -5,7 +5,7 @@
  */
 import { partitionName } from '../../base/partition-name.ts'
 import { type Micros, msToUs } from '../../base/time.ts'
-import type { Check } from '../../base/value-checks.ts'
+import type { ValueCheck } from '../../base/value-checks.ts'
 import type { Observation, ObservationKind, ObservationOf, Observer } from '../../env/observation.ts'
 import type { History, Operation } from '../../history/operation.ts'
 import { definitionOf, FAULT_KINDS, type FaultKind, MOMENTARY_KINDS } from '../../nemesis/fault.ts'
@@ -60,7 +60,7 @@ const isOfServices = (kind: FaultKind): boolean =>
 const SERVICE_KINDS = FAULT_KINDS.filter(isOfServices)
 
 /** A fault that hits certain operations, such as HTTP calls, concerns only services that have them. */
-const operationsOf = (kind: FaultKind): Check<unknown> | undefined =>
+const operationsOf = (kind: FaultKind): ValueCheck<unknown> | undefined =>
   (definitionOf(kind).fields as FieldChecks)['operation']
 
 interface Work {

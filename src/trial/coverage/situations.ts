@@ -6,7 +6,7 @@
 import { mix, mixString } from '../../base/random.ts'
 import { type Micros, US_PER_MS } from '../../base/time.ts'
 
-export interface Situation {
+export interface CoveredSituation {
   /** A hash of 24 bits, odd for a pair. */
   readonly id: number
   /** From the beginning of the fault phase. */
@@ -76,9 +76,9 @@ export class SituationRecorder {
   }
 }
 
-export const isPair = ({ id }: Situation): boolean => (id & 1) === 1
+export const isPair = ({ id }: CoveredSituation): boolean => (id & 1) === 1
 
-export function situationsOf({ situations }: Reached): Situation[] {
+export function situationsOf({ situations }: Reached): CoveredSituation[] {
   const bytes = Buffer.from(situations, 'base64')
   return Array.from({ length: Math.floor(bytes.length / 8) }, (_, at) => {
     const word = bytes.readInt32LE(8 * at)

@@ -23,7 +23,7 @@ export interface FollowOptions extends RunOptions {
   readonly isInterrupted?: () => boolean
 }
 
-export type FinishedTrial = Pick<FailedTrial, 'plan' | 'workload' | 'result'>
+export type CheckedPlan = Pick<FailedTrial, 'plan' | 'workload' | 'result'>
 
 export interface Followed {
   /** Number of follow-ups that ran. */
@@ -55,7 +55,7 @@ export function violationsOf(result: TrialResult): readonly Finding[] {
 }
 
 export async function followViolations(
-  trial: FinishedTrial,
+  trial: CheckedPlan,
   violations: readonly Finding[],
   options: FollowOptions,
 ): Promise<Followed> {
@@ -80,7 +80,7 @@ interface FollowUp {
 }
 
 /** The most promising first: the first consequence of the second lead ranks with the second of the first lead. */
-function followUpsOf(trial: FinishedTrial, violations: readonly Finding[], bounds: FollowUpBounds): FollowUp[] {
+function followUpsOf(trial: CheckedPlan, violations: readonly Finding[], bounds: FollowUpBounds): FollowUp[] {
   const { plan, result } = trial
   if (result.faultPhase === undefined) return []
   const { beganAt, struck } = result.faultPhase

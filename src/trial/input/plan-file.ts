@@ -9,7 +9,7 @@ import { PLAN_FORMAT, type Plan } from '../../plan/plan.ts'
 import { RECORDING_FORMAT } from '../../plan/served-session.ts'
 import { planProblem } from './plan-problems.ts'
 import { migratedPlan, RELEASED_BUILD } from '../released/migrate-plan.ts'
-import { StoredSession } from '../../backend/served/stored-session.ts'
+import { StoredRecording } from '../../backend/served/stored-session.ts'
 import type { Digests } from '../trial-result.ts'
 
 export type NamedFinding = Pick<Finding, 'anomaly' | 'guarantee' | 'key' | 'status' | 'isUsers'>
@@ -93,6 +93,6 @@ function withStoredSession(file: unknown, path: string): unknown {
   const { plan } = (file ?? {}) as { readonly plan?: { readonly served?: { readonly inputs?: unknown } } }
   const inputs = plan?.served?.inputs
   if (typeof inputs !== 'string' || inputs === '') return file
-  const session = new StoredSession(join(dirname(path), basename(inputs)))
+  const session = new StoredRecording(join(dirname(path), basename(inputs)))
   return { ...(file as object), plan: { ...plan, served: { ...plan!.served, inputs: session } } }
 }

@@ -3,7 +3,7 @@
  * plan refer to parts that exist.
  */
 import {
-  type Check,
+  type ValueCheck,
   check,
   isCount,
   isFlag,
@@ -44,7 +44,7 @@ const isPeriod = isWholeWithin(1, ONE_DAY_US)
 const isShare = isNumberWithin(0, 1)
 const isTrueOrAbsent = isOneOf(undefined, true)
 
-const isListWithin = <T>(expected: Check<T>, least: number, most: number): Check<readonly T[]> => {
+const isListWithin = <T>(expected: ValueCheck<T>, least: number, most: number): ValueCheck<readonly T[]> => {
   const isList = isListOf(expected)
   const isRightLength = (value: unknown): boolean =>
     Array.isArray(value) && value.length >= least && value.length <= most
@@ -72,7 +72,7 @@ const isTopic = isShaped({
 
 const isOfGroup = isShaped({ groupId: isText })
 
-const CLIENTS: Readonly<Record<string, Readonly<Record<string, Check<unknown>>>>> = {
+const CLIENTS: Readonly<Record<string, Readonly<Record<string, ValueCheck<unknown>>>>> = {
   producer: {},
   consumer: {},
   admin: {},
@@ -90,7 +90,7 @@ const isClient = isShapedBy(({ kind }) =>
 )
 
 const isPartition = isCount
-const OPERATIONS: Readonly<Record<PlanOperation['f'], Readonly<Record<string, Check<unknown>>>>> = {
+const OPERATIONS: Readonly<Record<PlanOperation['f'], Readonly<Record<string, ValueCheck<unknown>>>>> = {
   send: {
     topic: isText,
     partition: isNullOr(isPartition),
@@ -179,10 +179,10 @@ const isSession = isShaped({
   ),
 })
 
-const isNameIn = (what: string, isKnown: (name: string) => boolean): Check<string> =>
+const isNameIn = (what: string, isKnown: (name: string) => boolean): ValueCheck<string> =>
   check(`the id of a ${what}, as \`trial list ${what}s\` shows them`, value => isText(value) && isKnown(value))
 
-const isTopics = (least: number): Check<unknown> => isListWithin(isTopic, least, MAX_PARTITIONS)
+const isTopics = (least: number): ValueCheck<unknown> => isListWithin(isTopic, least, MAX_PARTITIONS)
 
 const PLAN = {
   workload: isText,

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { fitToKafka, KAFKA_CAPABILITIES, stretchOf } from '../../../src/backend/kafka/fit-plan.ts'
 import { bytesOf, clientIdOf, replacePorts, requestOf } from '../../../src/backend/kafka/relayed-frames.ts'
 import { listenersOf, settingsOf } from '../../../src/backend/kafka/server-settings.ts'
-import { fitCreation, Placement } from '../../../src/backend/kafka/topic-creation.ts'
+import { fitCreation, LearnedPlacement } from '../../../src/backend/kafka/topic-creation.ts'
 import { CHUNK, type Frame } from '../../../src/env/network.ts'
 import type { Observation } from '../../../src/env/observation.ts'
 import { definitionOf } from '../../../src/nemesis/fault.ts'
@@ -85,7 +85,7 @@ const request = (apiKey: number, apiVersion: number, body: object): Frame => ({
 })
 
 it('a new topic gets the replicas of the simulation, and small segments by the internal setting', () => {
-  const placement = new Placement()
+  const placement = new LearnedPlacement()
   for (const replicas of [
     [3, 1],
     [1, 2],

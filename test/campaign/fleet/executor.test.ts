@@ -7,7 +7,7 @@ import {
   type TrialSummary,
 } from '../../../src/campaign/campaign.ts'
 import { fleetExecutor, type JobListener, type JobQueue } from '../../../src/campaign/fleet/fleet-executor.ts'
-import { type Batch, readBatch } from '../../../src/campaign/fleet/messages.ts'
+import { type TrialBatch, readBatch } from '../../../src/campaign/fleet/messages.ts'
 import { pack } from '../../../src/campaign/fleet/packing.ts'
 import { readSummaries } from '../../../src/campaign/fleet/result-checks.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
@@ -45,7 +45,7 @@ const summaryOf = (job: CampaignJob, shrinks = false): object =>
     ? { ...job, ...valid, verdict: 'invalid', failure: { ...failure, executions: shrinks ? 9 : 0 } }
     : { ...job, ...valid }
 
-type Answer = (id: string, batch: Batch, listener: JobListener) => void
+type Answer = (id: string, batch: TrialBatch, listener: JobListener) => void
 
 const twice: Answer = (id, { trials, shrinks }, listener) => {
   const packed = pack(trials.map(trial => summaryOf(trial, shrinks))).toString('base64')
@@ -54,7 +54,7 @@ const twice: Answer = (id, { trials, shrinks }, listener) => {
 
 /** Answers the waiting jobs in reverse order. */
 async function campaign(answer: Answer, options: Partial<CampaignOptions> = {}) {
-  const waiting: [string, Batch][] = []
+  const waiting: [string, TrialBatch][] = []
   const results: TrialSummary[] = []
   let [listener, mostWaiting] = [undefined as JobListener | undefined, 0]
   const queue: JobQueue = {

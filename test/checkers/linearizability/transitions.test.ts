@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest'
 import { PlainEncoding } from '../../../checkers/linearizability/encoding.ts'
 import { OperationTable } from '../../../checkers/linearizability/operation-table.ts'
-import { Partition } from '../../../checkers/linearizability/partition.ts'
+import { KeyHistory } from '../../../checkers/linearizability/partition.ts'
 import type { ShippedModel } from '../../../checkers/linearizability/shipped-model.ts'
 import { Transitions } from '../../../checkers/linearizability/transitions.ts'
 import { LONG } from '../../long.ts'
@@ -33,7 +33,7 @@ function differentOperations(count: number): Transitions {
   table.input = new Int32Array(count)
   table.output = Int32Array.from({ length: count }, (_, row) => row)
   const transitions = new Transitions(table)
-  transitions.classify(new Partition(table, 0, 0, count, new Int32Array(0)))
+  transitions.classify(new KeyHistory(table, 0, 0, count, new Int32Array(0)))
   return transitions
 }
 

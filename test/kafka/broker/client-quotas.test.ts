@@ -3,7 +3,7 @@ import { ClientQuotas as QuotaManager } from '../../../src/kafka/broker/client-q
 import type { MetadataImage } from '../../../src/kafka/metadata/metadata-image.ts'
 import { Rate } from '../../../src/kafka/quota/rate.ts'
 import { quotaFor, withQuotaRecord } from '../../../src/kafka/metadata/client-quota-image.ts'
-import type { ClientQuotas } from '../../../src/kafka/metadata/client-quota-image.ts'
+import type { ClientQuotasImage } from '../../../src/kafka/metadata/client-quota-image.ts'
 import { FakeEnv } from '../storage/fake-env.ts'
 
 describe('which quota applies', () => {
@@ -20,7 +20,7 @@ describe('which quota applies', () => {
   const SHARED_BY = ['u,c', 'u,c', 'u,', 'u,c', 'u,c', 'u,', ',c', ',c']
 
   test('the most particular one, until it is removed; without a client it is shared by all of a user', () => {
-    let quotas: ClientQuotas = new Map()
+    let quotas: ClientQuotasImage = new Map()
     const entityOf = (level: Readonly<Record<string, string | null>>) =>
       Object.entries(level).map(([entityType, entityName]) => ({ entityType, entityName }))
     LEVELS.forEach(
@@ -43,7 +43,7 @@ describe('which quota applies', () => {
   })
 
   test('a quota of another key, user or client does not', () => {
-    let quotas: ClientQuotas = new Map()
+    let quotas: ClientQuotasImage = new Map()
     quotas = withQuotaRecord(quotas, {
       entity: [{ entityType: 'client-id', entityName: 'd' }],
       key: 'producer_byte_rate',
@@ -82,7 +82,7 @@ test.each([
   ['counts earlier traffic if another client had a quota of this kind', 'producer_byte_rate', 10_000],
   ['starts from nothing if there were only quotas of other kinds', 'consumer_byte_rate', 0],
 ])('a new quota %s', (_, keyOfOther, throttleTimeMs) => {
-  const image = { quotas: new Map() as ClientQuotas }
+  const image = { quotas: new Map() as ClientQuotasImage }
   const limit = (entityName: string, key: string): void => {
     const entity = [{ entityType: 'client-id', entityName }]
     image.quotas = withQuotaRecord(image.quotas, { entity, key, value: 100, remove: false })

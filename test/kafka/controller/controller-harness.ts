@@ -17,9 +17,9 @@ import { processHeartbeat, registerBroker } from '../../../src/kafka/controller/
 import { incrementalAlterConfigs } from '../../../src/kafka/controller/configs.ts'
 import { supportedFeatures } from '../../../src/kafka/metadata/features.ts'
 import type { MetadataImage, PartitionImage } from '../../../src/kafka/metadata/metadata-image.ts'
-import type { MetadataBatch } from '../../../src/kafka/raft/raft-client.ts'
+import type { RaftMetadataBatch } from '../../../src/kafka/raft/raft-client.ts'
 import { QuorumController } from '../../../src/kafka/controller/quorum-controller.ts'
-import type { ControllerRaft, Operation } from '../../../src/kafka/controller/quorum-controller.ts'
+import type { ControllerRaft, ControllerOperation } from '../../../src/kafka/controller/quorum-controller.ts'
 import { createTopics, deleteTopics } from '../../../src/kafka/controller/topics.ts'
 import { ApiError } from '../../../src/kafka/protocol/api-error.ts'
 import { projectMessage } from '../../../src/kafka/protocol/codec.ts'
@@ -43,7 +43,7 @@ class FakeRaft implements ControllerRaft {
   leaderAndEpoch = { leaderId: -1, epoch: 0 }
   nextWriteOffset = 0
   holdCommits = false
-  readonly batches: MetadataBatch[] = []
+  readonly batches: RaftMetadataBatch[] = []
   private committed = 0
   private listener: Parameters<ControllerRaft['register']>[0] | undefined
 
@@ -192,11 +192,11 @@ export class ControllerHarness {
   }
 
   /** Returns the response, or throws the error of the operation. */
-  call<R>(operation: Operation<R>): R {
+  call<R>(operation: ControllerOperation<R>): R {
     return this.start(operation).result()
   }
 
-  start<R>(operation: Operation<R>): Future<R> {
+  start<R>(operation: ControllerOperation<R>): Future<R> {
     return this.controller.submit(operation)
   }
 

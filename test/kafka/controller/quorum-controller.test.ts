@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest'
-import type { Operation } from '../../../src/kafka/controller/quorum-controller.ts'
+import type { ControllerOperation } from '../../../src/kafka/controller/quorum-controller.ts'
 import { metadataRecord } from '../../../src/kafka/protocol/metadata-records.ts'
 import { ControllerHarness } from './controller-harness.ts'
 
-const noOp: Operation<string> = () => ({ records: [metadataRecord('NoOpRecord', {})], response: 'written' })
-const read: Operation<string> = () => ({ records: [], response: 'read' })
+const noOp: ControllerOperation<string> = () => ({ records: [metadataRecord('NoOpRecord', {})], response: 'written' })
+const read: ControllerOperation<string> = () => ({ records: [], response: 'read' })
 
 describe('activation', () => {
   it('the first leader of an empty log writes one bootstrap batch, later ones nothing', () => {

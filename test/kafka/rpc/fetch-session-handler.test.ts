@@ -2,11 +2,11 @@ import { describe, expect, it } from 'vitest'
 import { ErrorCode } from '../../../src/kafka/protocol/errors.ts'
 import type { FetchResponse } from '../../../src/kafka/protocol/generated/types.ts'
 import { FetchSessionHandler } from '../../../src/kafka/rpc/fetch-session-handler.ts'
-import type { FetchTarget } from '../../../src/kafka/rpc/fetch-session-handler.ts'
+import type { FetchSessionTarget } from '../../../src/kafka/rpc/fetch-session-handler.ts'
 import { TOPIC_ID } from '../client/fake-cluster.ts'
 
 describe('fetch sessions (KIP-227)', () => {
-  const target = (partition: number, fetchOffset: number): FetchTarget => ({
+  const target = (partition: number, fetchOffset: number): FetchSessionTarget => ({
     key: `orders-${partition}`,
     topic: 'orders',
     topicId: TOPIC_ID,

@@ -9,7 +9,7 @@ import { RECORDING_FORMAT, type SessionInput } from '../../../src/plan/served-se
 import { servedPlan } from '../../../src/backend/served/served-plan.ts'
 import { SessionRecorder } from '../../../src/backend/served/session-recorder.ts'
 import { readPlanFile } from '../../../src/trial/input/plan-file.ts'
-import { StoredSession } from '../../../src/backend/served/stored-session.ts'
+import { StoredRecording } from '../../../src/backend/served/stored-session.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'trial-session-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
@@ -56,7 +56,7 @@ describe('a stored session', () => {
     recorder.close()
     expect(inputsOf(stored)).toEqual(INPUTS)
     writeFileSync(join(folder, 'cut.jsonl'), text.slice(0, -4))
-    expect([...new StoredSession(join(folder, 'cut.jsonl'))]).toEqual(INPUTS.slice(0, -1))
+    expect([...new StoredRecording(join(folder, 'cut.jsonl'))]).toEqual(INPUTS.slice(0, -1))
   })
 
   it('has a format number, is read without one, and is refused with a newer one before its inputs are read', () => {

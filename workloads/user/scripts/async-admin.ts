@@ -23,7 +23,7 @@ import type { UserTopic } from '../fed-topics.ts'
 import { offsetsText, partitionsText } from './call-texts.ts'
 import { KafkaError } from './kafka-errors.ts'
 import { checkConfigs, type TopicChanges } from './topic-changes.ts'
-import type { Call, UserCalls } from './user-calls.ts'
+import type { MethodCall, UserCalls } from './user-calls.ts'
 
 /** The admin client of `context.admin()`. Its calls reject with `KafkaError`. */
 export class AsyncAdmin {
@@ -41,7 +41,7 @@ export class AsyncAdmin {
 
   /** `given`: the arguments, in short. Rejects with KafkaError. */
   private async values<T>(name: string, given: string, task: Task<readonly AdminResult<T>[]>): Promise<readonly T[]> {
-    const call: Call<readonly AdminResult<T>[]> = {
+    const call: MethodCall<readonly AdminResult<T>[]> = {
       name,
       given: () => given,
       failure: found => found.find(({ ok }) => !ok) ?? {},

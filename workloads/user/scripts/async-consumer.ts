@@ -14,7 +14,7 @@ import { checkHandler, checkPartitions, checkTime, checkTopics } from './check-a
 import { consumed, type ConsumedRecord } from './consumed-record.ts'
 import { KafkaError } from './kafka-errors.ts'
 import type { TopicChanges } from './topic-changes.ts'
-import type { Call, UserCalls } from './user-calls.ts'
+import type { MethodCall, UserCalls } from './user-calls.ts'
 
 /**
  * Called for rebalances inside `poll`, `unsubscribe` and `shutDown`, which wait until the callback is done, for
@@ -76,7 +76,7 @@ export class AsyncConsumer {
     this.watch = watchOf(this.consumer)
   }
 
-  private inTurn<T>(call: Call<T>, task: Task<T>): Promise<T> {
+  private inTurn<T>(call: MethodCall<T>, task: Task<T>): Promise<T> {
     const turn = this.isInListener ? this.listenerTurn : this.turn
     return this.calls.run(
       call,
@@ -85,7 +85,7 @@ export class AsyncConsumer {
   }
 
   /** Runs a listener and waits for all calls that it has started on this consumer. */
-  private *callListener(call: Call<void>, callback: () => Promise<void> | void): Task<void> {
+  private *callListener(call: MethodCall<void>, callback: () => Promise<void> | void): Task<void> {
     this.isInListener = true
     try {
       yield* this.calls.follow(call, () => this.calls.edge.wrap(async () => callback())).wait()
@@ -230,7 +230,7 @@ export class AsyncConsumer {
     const { env, edge } = this.calls
     // This promise never settles: the supervisor of the script ends the process.
     if (!this.watch.polls()) return edge.toPromise(new Future<readonly ConsumedRecord[]>(), env)
-    const call: Call<PollResult> = {
+    const call: MethodCall<PollResult> = {
       name: 'poll',
       given: () => String(timeoutMs),
       result: ({ records }, source) => {

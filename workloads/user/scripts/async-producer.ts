@@ -9,7 +9,7 @@ import { NOT_OF_PLAN } from '../../clients/records.ts'
 import { offsetsText, recordText } from './call-texts.ts'
 import { checkRecord } from './check-arguments.ts'
 import { KafkaError, TransactionError } from './kafka-errors.ts'
-import type { Call, UserCalls } from './user-calls.ts'
+import type { MethodCall, UserCalls } from './user-calls.ts'
 
 /** The argument of a producer's `send`. */
 export interface RecordToSend {
@@ -56,7 +56,7 @@ export class AsyncProducer {
   ): Promise<{ readonly topic: string; readonly partition: number; readonly offset: number }> {
     const { topic, partition, key = null, value, headers = {} } = record
     this.writes(topic)
-    const call: Call<SendResult> = {
+    const call: MethodCall<SendResult> = {
       name: 'send',
       given: () => `${topic}${partition === undefined ? '' : `-${partition}`}, ${recordText(key, value)}`,
       result: sent => (sent.ok ? offsetsText([sent]) : ''),

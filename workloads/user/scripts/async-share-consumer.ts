@@ -14,7 +14,7 @@ import { spansOf, spansText } from './call-texts.ts'
 import { checkHandler, checkTime, checkTopics } from './check-arguments.ts'
 import { consumed, type ConsumedRecord } from './consumed-record.ts'
 import { KafkaError } from './kafka-errors.ts'
-import type { Call, UserCalls } from './user-calls.ts'
+import type { MethodCall, UserCalls } from './user-calls.ts'
 
 /** A record that this consumer holds until it acknowledges it, or until its lock expires. */
 export interface SharedRecord extends ConsumedRecord {
@@ -42,7 +42,7 @@ export class AsyncShareConsumer {
     })
   }
 
-  private inTurn<T>(call: Call<T>, task: Task<T>): Promise<T> {
+  private inTurn<T>(call: MethodCall<T>, task: Task<T>): Promise<T> {
     return this.calls.run(
       call,
       this.turn.holding(() => task),
@@ -64,7 +64,7 @@ export class AsyncShareConsumer {
     const { env, edge } = this.calls
     // This promise never settles: the supervisor of the script ends the process.
     if (!this.watch.polls()) return edge.toPromise(new Future<readonly SharedRecord[]>(), env)
-    const call: Call<SharePollResult> = {
+    const call: MethodCall<SharePollResult> = {
       name: 'poll',
       given: () => String(timeoutMs),
       result: ({ records }, source) => {

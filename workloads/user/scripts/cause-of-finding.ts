@@ -7,7 +7,7 @@ import type { GuaranteeId } from '../../../checkers/guarantees.ts'
 import type { FinishedTrial } from './finished-trial.ts'
 
 /** `kafka`: it harmed the very records of the finding. `unknown`: it harmed others, on which these may depend. */
-export type Cause = { readonly by: 'user' } | { readonly by: 'kafka' | 'unknown'; readonly breach: Breach }
+export type FindingOrigin = { readonly by: 'user' } | { readonly by: 'kafka' | 'unknown'; readonly breach: Breach }
 
 /** The breaches of those required guarantees that the configuration lacks. */
 export function permittedBreaches(
@@ -53,7 +53,7 @@ export function causeOf(
   records: readonly RecordPlace[],
   direct: readonly (Breach | undefined)[],
   { breaches, written }: Evidence,
-): Cause {
+): FindingOrigin {
   if (breaches.length === 0) return { by: 'user' }
   if (direct.length > 0 && direct.every(breach => breach !== undefined)) return { by: 'kafka', breach: direct[0]! }
   // Only other partitions of a topic that the clients merely read are sure to have no effect on a record.

@@ -12,7 +12,7 @@ import type { History, Json } from '../../../src/history/operation.ts'
 import { ExternalDatabase } from '../../clients/external-database.ts'
 import type { SqlDatabase, SqlRow, SqlValue } from '../../clients/sql-database.ts'
 import { type PayloadOf, valueOf } from '../../clients/records.ts'
-import { breachAt, type Cause, causeOf, permittedBreaches } from './cause-of-finding.ts'
+import { breachAt, type FindingOrigin, causeOf, permittedBreaches } from './cause-of-finding.ts'
 import { consumed, type ConsumedRecord } from './consumed-record.ts'
 import type { SentRequest } from './sent-request.ts'
 import { SERVICE_CALLS, type ServiceCall } from './service-calls.ts'
@@ -264,7 +264,7 @@ export function judgeByUser(
 
 interface JudgedFinding {
   readonly finding: Finding
-  readonly cause: Cause
+  readonly cause: FindingOrigin
 }
 
 function findingOf(checker: string, { anomaly, title, because, evidence, records }: UserFinding): Finding {

@@ -8,7 +8,7 @@ import type { Env } from '../../../src/env/env.ts'
 import type { Edge } from '../../contract.ts'
 import { callingLine } from './user-place.ts'
 
-export interface Call<T> {
+export interface MethodCall<T> {
   /** Name of the method. */
   readonly name: string
   /** The arguments, in short. */
@@ -49,7 +49,7 @@ export class UserCalls {
   }
 
   /** Runs a task as a thread of the process and returns a promise of its result. */
-  run<T>(call: Call<T>, task: Task<T>): Promise<T> {
+  run<T>(call: MethodCall<T>, task: Task<T>): Promise<T> {
     return this.promise(call, () => {
       const done = new Future<T>()
       this.env.spawn(
@@ -67,12 +67,12 @@ export class UserCalls {
   }
 
   /** Returns a promise of the future that `begin` returns. */
-  promise<T>(call: Call<T>, begin: () => Future<T>): Promise<T> {
+  promise<T>(call: MethodCall<T>, begin: () => Future<T>): Promise<T> {
     return this.edge.toPromise(this.follow(call, begin), this.env)
   }
 
   /** Returns the future that `begin` returns. What happens until it settles is a consequence of the call. */
-  follow<T>(call: Call<T>, begin: () => Future<T>): Future<T> {
+  follow<T>(call: MethodCall<T>, begin: () => Future<T>): Future<T> {
     const { env } = this
     if (!env.isTraced) return begin()
     const { name, source = this.currentLine() } = call
@@ -89,7 +89,7 @@ export class UserCalls {
   }
 
   /** A call that is over at once. */
-  now<T>(call: Call<T>, code: () => T): T {
+  now<T>(call: MethodCall<T>, code: () => T): T {
     const done = new Future<T>()
     void this.follow(call, () => {
       try {
@@ -107,7 +107,7 @@ export class UserCalls {
     return this.env.isTraced ? callingLine(this.folder) : null
   }
 
-  private end<T>(begun: BegunCall, call: Call<T>, future: Future<T>): void {
+  private end<T>(begun: BegunCall, call: MethodCall<T>, future: Future<T>): void {
     const { env } = this
     let result: T
     try {

@@ -4,7 +4,7 @@ import { PointerControl } from './pointer.ts'
 import type { TimeView } from '../time-view.ts'
 
 /** What is at a point. */
-export interface Target {
+export interface PointerTarget {
   readonly text: string
   /** Absent: a click moves the cursor to the time of the point. */
   readonly choose?: () => void
@@ -16,7 +16,7 @@ interface Props {
   /** For screen readers. */
   readonly label: string
   readonly paint: (canvas: HTMLCanvasElement) => void
-  readonly targetAt: (x: number, y: number, time: number) => Target | null
+  readonly targetAt: (x: number, y: number, time: number) => PointerTarget | null
 }
 
 interface State {
@@ -74,7 +74,7 @@ export class CanvasBox extends Component<Props, State> {
     if (target !== null || this.state.hint !== null) this.setState({ hint: target && { x, y, text: target.text } })
   }
 
-  #targetAt(x: number, y: number): Target | null {
+  #targetAt(x: number, y: number): PointerTarget | null {
     const { view, targetAt } = this.props
     return targetAt(x, y, view.timeAt(x, this.#canvas!.clientWidth))
   }

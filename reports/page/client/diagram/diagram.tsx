@@ -1,7 +1,7 @@
 /** The run as a diagram: time to the right, a row for each host, messages between them. */
 import { Component } from 'preact'
 import { shownTime } from '../../shown-time.ts'
-import { CanvasBox, type Target } from './canvas-box.tsx'
+import { CanvasBox, type PointerTarget } from './canvas-box.tsx'
 import { textWidth } from './canvas.ts'
 import type { ExplorerState } from '../explorer-state.ts'
 import { HostNames } from './host-names.tsx'
@@ -9,14 +9,14 @@ import { troubleAt } from '../host-status.ts'
 import { messageFate, messageTitle } from '../message-words.ts'
 import { nearest } from './near.ts'
 import { paintScene } from './paint.ts'
-import { buildScene, type Scene, sceneHeight } from './scene.ts'
+import { buildScene, type DiagramLayout, sceneHeight } from './scene.ts'
 
 /** Height that the lanes of all hosts share on a wide screen. */
 const LANES_HEIGHT = 340
 const NARROW = 680
 
 export class Diagram extends Component<{ readonly state: ExplorerState }> {
-  #scene: Scene | null = null
+  #scene: DiagramLayout | null = null
 
   render() {
     const { state } = this.props
@@ -41,7 +41,11 @@ export class Diagram extends Component<{ readonly state: ExplorerState }> {
   }
 }
 
-function targetAt(state: ExplorerState, scene: Scene, [x, y, time]: readonly [number, number, number]): Target | null {
+function targetAt(
+  state: ExplorerState,
+  scene: DiagramLayout,
+  [x, y, time]: readonly [number, number, number],
+): PointerTarget | null {
   const { run } = state
   const near = nearest(scene, x, y)
   if (near === null) {

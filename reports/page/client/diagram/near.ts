@@ -1,11 +1,11 @@
 /** Finds the mark or line of the diagram that the pointer is at. */
-import type { EventMark, MessageLine, Scene } from './scene.ts'
+import type { EventMark, MessageLine, DiagramLayout } from './scene.ts'
 
 const MARK_REACH = 11
 const LINE_REACH = 6
 
 /** @returns null: nothing is near enough */
-export function nearest({ marks, lines }: Scene, x: number, y: number): EventMark | MessageLine | null {
+export function nearest({ marks, lines }: DiagramLayout, x: number, y: number): EventMark | MessageLine | null {
   const mark = closest(marks, one => Math.hypot(one.x - x, one.y - y), MARK_REACH)
   return mark ?? closest(lines, line => distanceTo(line, x, y), LINE_REACH)
 }

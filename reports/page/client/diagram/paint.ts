@@ -3,9 +3,9 @@ import { drawCursor, drawLine, fontOf, openSheet, type Sheet } from './canvas.ts
 import { cutLinksAt } from './cut-links.ts'
 import type { ExplorerState } from '../explorer-state.ts'
 import { troubleOf } from '../host-status.ts'
-import type { EventMark, MessageLine, PlacedText, Scene } from './scene.ts'
+import type { EventMark, MessageLine, PlacedText, DiagramLayout } from './scene.ts'
 
-export function paintScene(canvas: HTMLCanvasElement, state: ExplorerState, scene: Scene): void {
+export function paintScene(canvas: HTMLCanvasElement, state: ExplorerState, scene: DiagramLayout): void {
   const sheet = openSheet(canvas, state)
   for (const [host, y] of scene.lanes) paintLane(sheet, state, host, y)
   paintFaintLines(sheet, scene.lines)
@@ -118,7 +118,7 @@ function paintDot(context: CanvasRenderingContext2D, [x, y]: Point, radius: numb
  * Shows which hosts faults keep from reaching each other at the time of the cursor. A dotted line beside the cursor
  * leads from the senders, drawn as dots, to the hosts that they cannot reach, drawn as crosses.
  */
-function paintCutLinks(sheet: Sheet, state: ExplorerState, lanes: Scene['lanes']): void {
+function paintCutLinks(sheet: Sheet, state: ExplorerState, lanes: DiagramLayout['lanes']): void {
   const { context, colours, width } = sheet
   const cursor = state.x(state.cursor, width)
   cutLinksAt(state.run.timeline, state.cursor).forEach(({ host, others, isOutgoing }, index) => {

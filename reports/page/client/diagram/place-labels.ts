@@ -55,7 +55,7 @@ export function crosses({ x0, y0, x1, y1 }: Line, { x, y, width, height }: Box):
   return from <= to
 }
 
-export interface Surroundings {
+export interface LabelBounds {
   readonly frame: Box
   /** Marks that no label may cover. */
   readonly marks: readonly Box[]
@@ -64,7 +64,7 @@ export interface Surroundings {
 }
 
 /** @param labels the most important first. @returns for each label its box; null: no room */
-export function placeLabels(labels: readonly Label[], { frame, marks, lines }: Surroundings): (Box | null)[] {
+export function placeLabels(labels: readonly Label[], { frame, marks, lines }: LabelBounds): (Box | null)[] {
   const taken = [...marks]
   return labels.map(({ width, height, places }) => {
     let best: Box | null = null

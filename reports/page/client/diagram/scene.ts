@@ -34,7 +34,7 @@ export interface PlacedText {
   readonly isInStory: boolean
 }
 
-export interface Scene {
+export interface DiagramLayout {
   /** Index of a host -> the height of its line; undefined: it is hidden. */
   readonly lanes: ReadonlyMap<number, number>
   readonly lines: readonly MessageLine[]
@@ -51,14 +51,14 @@ const MAX_MARKS = 4_000
 
 export const sceneHeight = (rows: number, rowHeight: number): number => RULER + rows * rowHeight + FOOT
 
-export function buildScene(state: ExplorerState, layout: Layout): Scene {
+export function buildScene(state: ExplorerState, layout: Layout): DiagramLayout {
   const lanes = new Map(state.rows.map((host, row) => [host, RULER + (row + 0.5) * layout.rowHeight]))
   const lines = messageLines(state, lanes, layout.width)
   const marks = eventMarks(state, lanes, layout.width)
   return { lanes, lines, marks, texts: placeTexts(state, layout, { lanes, lines, marks }) }
 }
 
-function messageLines(state: ExplorerState, lanes: Scene['lanes'], width: number): MessageLine[] {
+function messageLines(state: ExplorerState, lanes: DiagramLayout['lanes'], width: number): MessageLine[] {
   const { data, timeline } = state.run
   const { from, to, sentAt, arrivedAt } = timeline.messages
   const { strong, faint } = chooseMessages(state, lanes)
@@ -79,7 +79,7 @@ function messageLines(state: ExplorerState, lanes: Scene['lanes'], width: number
   })
 }
 
-function eventMarks(state: ExplorerState, lanes: Scene['lanes'], width: number): EventMark[] {
+function eventMarks(state: ExplorerState, lanes: DiagramLayout['lanes'], width: number): EventMark[] {
   const { eventTimes, eventWeights, eventHosts, timeline } = state.run
   const [first, last] = [firstAtLeast(eventTimes, state.view[0]), firstAtLeast(eventTimes, state.view[1] + 1)]
   const least = last - first > MAX_MARKS ? 2 : 1
@@ -99,7 +99,11 @@ interface Wish extends Label, Omit<PlacedText, 'box'> {
   readonly rank: number
 }
 
-function placeTexts(state: ExplorerState, layout: Layout, { lanes, lines, marks }: Omit<Scene, 'texts'>): PlacedText[] {
+function placeTexts(
+  state: ExplorerState,
+  layout: Layout,
+  { lanes, lines, marks }: Omit<DiagramLayout, 'texts'>,
+): PlacedText[] {
   const { width } = layout
   const height = sceneHeight(lanes.size, layout.rowHeight)
   const shown = lines.filter(({ isFaint }) => !isFaint)

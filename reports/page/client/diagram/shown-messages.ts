@@ -1,7 +1,7 @@
 /** Chooses the messages that the diagram shows, and which of them are only faint. */
 import type { ExplorerState } from '../explorer-state.ts'
 import { firstAtLeast } from '../../search-sorted.ts'
-import type { Scene } from './scene.ts'
+import type { DiagramLayout } from './scene.ts'
 
 /**
  * More strong lines than this cannot be told apart. If there are more, and no filter is set, only the messages of the
@@ -12,7 +12,10 @@ const MAX_FAINT = 2_500
 /** Limits the strong messages that match the reader's filter, or belong to the story. */
 const MAX_CHOSEN = 1_500
 
-export function chooseMessages(state: ExplorerState, lanes: Scene['lanes']): { strong: number[]; faint: number[] } {
+export function chooseMessages(
+  state: ExplorerState,
+  lanes: DiagramLayout['lanes'],
+): { strong: number[]; faint: number[] } {
   const { run, view, message: chosen, withRoutine } = state
   const { longestFlight, timeline } = run
   const { messageWeights } = run.data

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { ProcessEnd, ProcessGroup } from '../../processes/process-group.ts'
+import type { ProcessExit, ProcessGroup } from '../../processes/process-group.ts'
 import { type JvmGroup, type JvmOptions, writeHosts } from './jvm-group.ts'
 
 export type Settings = Readonly<Record<string, string | number | boolean>>
@@ -40,7 +40,7 @@ export class KafkaServer {
   /** The last lines of all its incarnations. */
   readonly log: string[] = []
   /** Of the latest incarnation. */
-  ended: Promise<ProcessEnd> = Promise.resolve({ reason: 'not started' })
+  ended: Promise<ProcessExit> = Promise.resolve({ reason: 'not started' })
   private readonly group: JvmGroup
   private readonly options: ServerOptions
   private readonly folder: string
@@ -110,7 +110,7 @@ export class KafkaServer {
     this.process?.signal(signal)
   }
 
-  async stop(signal: 'SIGKILL' | 'SIGTERM'): Promise<ProcessEnd> {
+  async stop(signal: 'SIGKILL' | 'SIGTERM'): Promise<ProcessExit> {
     this.signal(signal)
     return this.ended
   }

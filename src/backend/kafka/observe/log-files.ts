@@ -12,7 +12,7 @@ export interface StoredBatch extends BatchHeader {
   readonly bytes: Uint8Array
 }
 
-export interface StoredLog {
+export interface LogOnDisk {
   readonly batches: readonly StoredBatch[]
   /** Base offset of the first segment. */
   readonly startOffset: number
@@ -40,7 +40,7 @@ export class LogFiles {
   }
 
   /** @returns undefined if nothing has changed, or if the server is renaming files right now */
-  read(): StoredLog | undefined {
+  read(): LogOnDisk | undefined {
     try {
       return this.readChanges()
     } catch (error) {
@@ -49,7 +49,7 @@ export class LogFiles {
     }
   }
 
-  private readChanges(): StoredLog | undefined {
+  private readChanges(): LogOnDisk | undefined {
     const { folder, segments } = this
     const { mtimeMs } = statSync(folder)
     const isKnown = (name: string): boolean => segments.get(name)?.stamp === stampOf(join(folder, name))
@@ -86,7 +86,7 @@ export interface LogChange {
 }
 
 /** Compaction and retention also remove batches, but never put another leader epoch at their offsets. */
-export function changeOf(before: StoredLog, after: StoredLog): LogChange {
+export function changeOf(before: LogOnDisk, after: LogOnDisk): LogChange {
   const epochs = new Map(after.batches.map(({ baseOffset, leaderEpoch }) => [baseOffset, leaderEpoch]))
   const gone = before.batches.find(
     ({ baseOffset, lastOffset, leaderEpoch }) =>

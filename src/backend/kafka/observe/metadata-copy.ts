@@ -14,23 +14,23 @@ import {
 import { decodeMetadataRecord, type MetadataRecord } from '../../../kafka/protocol/metadata-records.ts'
 import { readRaftControls } from '../../../kafka/protocol/records/raft-control-records.ts'
 import { readRecords } from '../../../kafka/protocol/records/record-batch.ts'
-import { changeOf, LogFiles, type StoredBatch, type StoredLog } from './log-files.ts'
+import { changeOf, LogFiles, type StoredBatch, type LogOnDisk } from './log-files.ts'
 
-export interface KnownPartition {
+export interface CopiedPartition {
   readonly replica: Replica
   readonly image: PartitionImage
 }
 
 export class MetadataCopy {
   /** By topic id and index. */
-  readonly partitions = new Map<string, KnownPartition>()
+  readonly partitions = new Map<string, CopiedPartition>()
   /** The offset of the server's last registration as a broker; -1: it has none. */
   registeredAt = -1
   private readonly nodeId: number
   private readonly files: LogFiles
   private readonly observe: (event: Observation) => void
   private readonly topics = new Map<string, string>()
-  private log: StoredLog = { batches: [], startOffset: 0, endOffset: 0 }
+  private log: LogOnDisk = { batches: [], startOffset: 0, endOffset: 0 }
   private isActive = false
 
   /** What the folder has now was written by an earlier incarnation, and is not reported. */
@@ -127,7 +127,7 @@ export class MetadataCopy {
     }
   }
 
-  private change({ replica, image: old }: KnownPartition, image: PartitionImage, offset: number): void {
+  private change({ replica, image: old }: CopiedPartition, image: PartitionImage, offset: number): void {
     if (image === old) return
     const { leader, leaderEpoch } = image
     if (leader !== old.leader) {
@@ -137,7 +137,7 @@ export class MetadataCopy {
     this.register({ replica, image }, offset)
   }
 
-  private register(known: KnownPartition, metadataOffset: number): void {
+  private register(known: CopiedPartition, metadataOffset: number): void {
     const { replica, image } = known
     const { leader, leaderEpoch, partitionEpoch, replicas, isr, elr, lastKnownElr } = image
     this.partitions.set(`${replica.topicId}-${replica.partition}`, known)

@@ -4,9 +4,9 @@ import type { Observation } from '../../../env/observation.ts'
 import type { Replica } from '../../../env/observations/replica.ts'
 import type { PartitionImage } from '../../../kafka/metadata/partition-image.ts'
 import { ControlType, controlTypeOf, markerCoordinatorEpoch } from '../../../kafka/protocol/records/control-records.ts'
-import { changeOf, LogFiles, type StoredBatch, type StoredLog } from './log-files.ts'
+import { changeOf, LogFiles, type StoredBatch, type LogOnDisk } from './log-files.ts'
 
-const EMPTY: StoredLog = { batches: [], startOffset: 0, endOffset: 0 }
+const EMPTY: LogOnDisk = { batches: [], startOffset: 0, endOffset: 0 }
 
 export interface ReplicaPlace {
   readonly replica: Replica

@@ -5,7 +5,13 @@
 import { once } from 'node:events'
 import { connect, createServer, type Server, Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type AgentMessage, type AgentMethods, type AgentRequest, ownNamespaces, type Setup } from './messages.ts'
+import {
+  type AgentMessage,
+  type AgentMethods,
+  type AgentRequest,
+  ownNamespaces,
+  type NamespaceSetup,
+} from './messages.ts'
 import { hideSockets, mountFiles } from './mounts.ts'
 import { NameServer } from './name-server.ts'
 import {
@@ -21,7 +27,7 @@ import {
 const names = new NameServer()
 const connectedNames = new Set<string>()
 const servers = new Map<number, Server>()
-let setup: Setup
+let setup: NamespaceSetup
 /** Set once its rules are in place. */
 let nft: string | undefined
 

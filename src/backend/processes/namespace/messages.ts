@@ -14,7 +14,7 @@ export interface NamespaceOptions {
   readonly hiddenFolders: readonly string[]
 }
 
-export interface Setup extends NamespaceOptions {
+export interface NamespaceSetup extends NamespaceOptions {
   /** Those of the harness, which the agent must never change. */
   readonly outerNamespaces: readonly string[]
   /** For the files that replace those in /etc. */
@@ -34,7 +34,7 @@ export interface MissedConnections {
 
 export interface AgentMethods {
   /** @returns whether connections to any port arrive; otherwise only those to the ports of `listen` do */
-  setUp(setup: Setup): Promise<boolean>
+  setUp(setup: NamespaceSetup): Promise<boolean>
   /** Listens on exactly these ports, for all addresses of the namespace. */
   listen(ports: readonly number[]): Promise<void>
   hideSockets(paths: readonly string[]): Promise<void>

@@ -2,12 +2,12 @@
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
-import type { Setup } from './messages.ts'
+import type { NamespaceSetup } from './messages.ts'
 import { runTool } from './run-tool.ts'
 
 type Mount = readonly [source: string, target: string, type: string, options: string]
 
-export function mountFiles(setup: Setup): void {
+export function mountFiles(setup: NamespaceSetup): void {
   const { folder, hiddenFolders, user } = setup
   const files = {
     'resolv.conf': 'nameserver 127.0.0.1\nsearch .\n',
@@ -28,7 +28,7 @@ export function mountFiles(setup: Setup): void {
 }
 
 /** A socket in the file system can be reached from any network namespace. @throws if one stays visible */
-export function hideSockets(paths: readonly string[], setup: Setup): void {
+export function hideSockets(paths: readonly string[], setup: NamespaceSetup): void {
   const visible = paths.filter(isSocket)
   if (visible.length === 0) return
   let cause = ''
@@ -54,7 +54,7 @@ function isSocket(path: string): boolean {
 }
 
 /** With a table, one process makes all mounts. A desktop has dozens of sockets. */
-function mountAll(mounts: readonly Mount[], { folder, tools }: Setup): void {
+function mountAll(mounts: readonly Mount[], { folder, tools }: NamespaceSetup): void {
   const escaped = (field: string): string =>
     field.replace(/[ \t\n\\]/g, character => `\\${character.charCodeAt(0).toString(8).padStart(3, '0')}`)
   const table = join(folder, 'fstab')

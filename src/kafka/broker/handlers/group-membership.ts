@@ -4,7 +4,7 @@
  */
 import type { Task } from '../../../base/task.ts'
 import { validateShareHeartbeat } from '../../coordinator/group/share/heartbeat.ts'
-import type { Sender } from '../../coordinator/group/classic/messages.ts'
+import type { RequestSender } from '../../coordinator/group/classic/messages.ts'
 import { ApiError } from '../../protocol/api-error.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import type { RpcRequest } from '../../rpc/rpc-server.ts'
@@ -18,7 +18,7 @@ const NULLABLE_PROTOCOL_VERSION = 7
 /** From this version on, SyncGroup must contain the protocol type and name. */
 const MANDATORY_PROTOCOL_VERSION = 5
 
-export function senderOf(request: RpcRequest): Sender {
+export function senderOf(request: RpcRequest): RequestSender {
   return {
     clientId: request.clientId ?? '',
     clientHost: request.peer,

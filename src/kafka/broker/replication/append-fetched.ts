@@ -6,8 +6,8 @@
 import type { Env } from '../../../env/env.ts'
 import type { FetchResponsePartitionData } from '../../protocol/generated/types.ts'
 import { baseOffsetOf, isWholeBatchAt, lastOffsetOf } from '../../protocol/records/record-batch.ts'
-import type { FetchState } from './fetch-state.ts'
-import type { ReplicaLog } from './partition-host.ts'
+import type { ReplicaFetchState } from './fetch-state.ts'
+import type { HostedLog } from './partition-host.ts'
 
 export interface FetchedAppend {
   /** Offset of the next fetch. */
@@ -16,7 +16,7 @@ export interface FetchedAppend {
 }
 
 /** Throws ApiError when the log rejects the records. */
-export function appendFetched(env: Env, state: FetchState, data: FetchResponsePartitionData): FetchedAppend {
+export function appendFetched(env: Env, state: ReplicaFetchState, data: FetchResponsePartitionData): FetchedAppend {
   const { partition } = state
   const { log } = partition
   const { records } = data
@@ -51,7 +51,7 @@ export function appendFetched(env: Env, state: FetchState, data: FetchResponsePa
  * (Partition#appendRecordsToFollowerOrFutureReplica).
  */
 export function makeRoomForCutBatch(
-  log: Pick<ReplicaLog, 'logStartOffset' | 'logEndOffset' | 'truncateFullyAndStartAt'>,
+  log: Pick<HostedLog, 'logStartOffset' | 'logEndOffset' | 'truncateFullyAndStartAt'>,
   records: Uint8Array,
 ): void {
   if (!isWholeBatchAt(records, 0)) return

@@ -4,11 +4,11 @@
  */
 import type { Micros } from '../../../base/time.ts'
 import type { Defects } from '../../../config/defects.ts'
-import type { ReplicaLog } from './partition-host.ts'
+import type { HostedLog } from './partition-host.ts'
 import type { Partition } from './partition.ts'
 import { reachesRung } from './truncation-ladder.ts'
 
-export interface FetchState {
+export interface ReplicaFetchState {
   readonly partition: Partition
   /** The leader epoch in which this partition is fetched. */
   readonly leaderEpoch: number
@@ -29,15 +29,15 @@ export interface FetchState {
 
 /** A copy of `state` with another fetch offset. */
 export function movedTo(
-  { partition, leaderEpoch, isTruncating, delayedUntil }: FetchState,
+  { partition, leaderEpoch, isTruncating, delayedUntil }: ReplicaFetchState,
   fetchOffset: number,
   lastFetchedEpoch: number | undefined,
-): FetchState {
+): ReplicaFetchState {
   return { partition, leaderEpoch, fetchOffset, lastFetchedEpoch, isTruncating, delayedUntil }
 }
 
 /** The epoch that a follower sends so that the leader can detect where their logs diverge. */
-export function epochForTruncation(defects: Defects, log: ReplicaLog): number | undefined {
+export function epochForTruncation(defects: Defects, log: HostedLog): number | undefined {
   return reachesRung(defects, 'end-offset') ? log.latestEpoch : undefined
 }
 
@@ -47,7 +47,7 @@ export function epochForTruncation(defects: Defects, log: ReplicaLog): number | 
  * its first fetch, as before KIP-320. With `--defect KIP-279` it sends the epoch with every fetch: that defect changes
  * only the comparison of the logs, which then ignores epochs.
  */
-export function epochAfterAppend(defects: Defects, log: ReplicaLog): number | undefined {
+export function epochAfterAppend(defects: Defects, log: HostedLog): number | undefined {
   return reachesRung(defects, 'every-fetch') || !reachesRung(defects, 'epoch-once')
     ? epochForTruncation(defects, log)
     : undefined
@@ -58,7 +58,7 @@ export function epochAfterAppend(defects: Defects, log: ReplicaLog): number | un
  * the log end, and the leader detects a divergence. Without an epoch the log is first truncated to the high watermark,
  * and fetching starts there.
  */
-export function initialFetchState(defects: Defects, partition: Partition): FetchState {
+export function initialFetchState(defects: Defects, partition: Partition): ReplicaFetchState {
   const { log } = partition
   const lastFetchedEpoch = epochForTruncation(defects, log)
   return {
@@ -71,6 +71,6 @@ export function initialFetchState(defects: Defects, partition: Partition): Fetch
   }
 }
 
-export function isReadyForFetch(state: FetchState, now: Micros): boolean {
+export function isReadyForFetch(state: ReplicaFetchState, now: Micros): boolean {
   return !state.isTruncating && state.delayedUntil <= now
 }

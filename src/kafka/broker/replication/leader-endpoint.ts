@@ -12,9 +12,9 @@ import type { Draft } from '../../protocol/codec.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import type { FetchRequest, FetchResponse, FetchSnapshotRequest } from '../../protocol/generated/types.ts'
 import { FetchSessionHandler } from '../../rpc/fetch-session-handler.ts'
-import type { FetchTarget } from '../../rpc/fetch-session-handler.ts'
+import type { FetchSessionTarget } from '../../rpc/fetch-session-handler.ts'
 import { type HighestVersions, RpcClient } from '../../rpc/rpc-client.ts'
-import type { FetchState } from './fetch-state.ts'
+import type { ReplicaFetchState } from './fetch-state.ts'
 import { reachesRung } from './truncation-ladder.ts'
 
 /** No backoff here: the fetcher itself backs off (replica.fetch.backoff.ms). */
@@ -38,7 +38,7 @@ export interface LeaderEndpointOptions {
   readonly highestVersions?: HighestVersions | undefined
 }
 
-export type ListedOffset =
+export type LeaderOffsetResult =
   | { readonly ok: true; readonly offset: number }
   | { readonly ok: false; readonly errorCode: number }
 export type LeaderProducers =
@@ -74,7 +74,7 @@ export class LeaderEndpoint {
    * ids; the fetcher then backs off. Partitions without new data are missing in the response. If the leader does not
    * know the session, the response is empty and the next request starts a new session.
    */
-  *fetch(states: readonly FetchState[]): Task<Pick<FetchResponse, 'responses'> | undefined> {
+  *fetch(states: readonly ReplicaFetchState[]): Task<Pick<FetchResponse, 'responses'> | undefined> {
     const request: Draft<FetchRequest> = {
       replicaState: fetchingReplica(this.defects, this.o),
       maxWaitMs: this.o.fetchWaitMaxMs,
@@ -103,7 +103,7 @@ export class LeaderEndpoint {
    * Returns the leader's log end offset (timestamp -1) or log start offset (-2). A replica's request is not limited to
    * the high watermark.
    */
-  *listOffset(state: FetchState, timestamp: number): Task<ListedOffset> {
+  *listOffset(state: ReplicaFetchState, timestamp: number): Task<LeaderOffsetResult> {
     const { topic, partition } = state.partition
     const result = yield* this.client
       .send(this.o.host, this.o.port, ApiKey.ListOffsets, {
@@ -131,7 +131,7 @@ export class LeaderEndpoint {
    * Returns the leader's producer state (LogProducers#encode). Kafka has no request for it; FetchSnapshot is used only
    * to transport it, and only with `--fix producer-state-behind-log-start`, which corrects a behaviour of Kafka.
    */
-  *producers({ partition: { topic, partition }, leaderEpoch }: FetchState): Task<LeaderProducers> {
+  *producers({ partition: { topic, partition }, leaderEpoch }: ReplicaFetchState): Task<LeaderProducers> {
     const result = yield* this.client
       .send(this.o.host, this.o.port, ApiKey.FetchSnapshot, {
         replicaId: this.o.brokerId,
@@ -171,8 +171,8 @@ function namedEpoch(defects: Defects, leaderEpoch: number): number {
 
 export function fetchTarget(
   defects: Defects,
-  { partition, leaderEpoch, fetchOffset, lastFetchedEpoch }: FetchState,
-): FetchTarget {
+  { partition, leaderEpoch, fetchOffset, lastFetchedEpoch }: ReplicaFetchState,
+): FetchSessionTarget {
   return {
     key: partition.key,
     topic: partition.topic,

@@ -22,7 +22,7 @@ export interface PartitionHost {
 }
 
 /** The parts of a log that a partition and its readers use. */
-export type ReplicaLog = Pick<
+export type HostedLog = Pick<
   Log,
   | 'env'
   | 'logStartOffset'

@@ -12,7 +12,7 @@ import type { FetchRequestFetchPartition } from '../../protocol/generated/types.
 import type { AbortedTransaction } from '../../storage/abort-index.ts'
 import { abortedForFetch } from '../../storage/fetch-extent.ts'
 import { noteBeyondEnd } from './beyond-end.ts'
-import type { ReplicaLog } from './partition-host.ts'
+import type { HostedLog } from './partition-host.ts'
 import type { Partition } from './partition.ts'
 import { reachesRung } from './truncation-ladder.ts'
 import type { EpochEndOffset } from './truncation-point.ts'
@@ -49,13 +49,13 @@ function serviceError(partition: Partition, currentLeaderEpoch: number, requireL
 }
 
 /** Returns the log. Throws ApiError with the error of `serviceError`, if there is one. */
-export function requireLog(partition: Partition, currentLeaderEpoch: number, requireLeader: boolean): ReplicaLog {
+export function requireLog(partition: Partition, currentLeaderEpoch: number, requireLeader: boolean): HostedLog {
   const error = serviceError(partition, currentLeaderEpoch, requireLeader)
   if (error !== ErrorCode.NONE) throw new ApiError(error)
   return partition.log
 }
 
-export function endOffsetFor(log: ReplicaLog, isolation: Isolation): number {
+export function endOffsetFor(log: HostedLog, isolation: Isolation): number {
   switch (isolation) {
     case 'log-end':
       return log.logEndOffset
@@ -77,7 +77,7 @@ export function endOffsetFor(log: ReplicaLog, isolation: Isolation): number {
  */
 export function divergence(
   defects: Defects,
-  log: ReplicaLog,
+  log: HostedLog,
   lastFetchedEpoch: number,
   fetchOffset: number,
   isolation: Isolation,

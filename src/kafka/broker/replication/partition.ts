@@ -26,7 +26,7 @@ import { committedIsr } from './isr-state.ts'
 import type { IsrState } from './isr-state.ts'
 import { catchUpHighWatermark, maybeIncrementHighWatermark } from './high-watermark.ts'
 import { effectiveMinIsr } from './min-isr.ts'
-import type { PartitionHost, ReplicaLog } from './partition-host.ts'
+import type { PartitionHost, HostedLog } from './partition-host.ts'
 import { RemoteReplica } from './remote-replica.ts'
 import type { FollowerFetch } from './remote-replica.ts'
 
@@ -41,7 +41,7 @@ export class Partition {
   readonly partition: number
   /** Key in maps and purgatories. */
   readonly key: string
-  log: ReplicaLog
+  log: HostedLog
   leaderEpoch = -1
   partitionEpoch = 0
   /** -1: no leader; undefined: no role yet, or closed. */
@@ -54,7 +54,7 @@ export class Partition {
   readonly host: PartitionHost
   private readonly followers = new Map<number, RemoteReplica>()
 
-  constructor(host: PartitionHost, o: { topic: string; topicId: string; partition: number; log: ReplicaLog }) {
+  constructor(host: PartitionHost, o: { topic: string; topicId: string; partition: number; log: HostedLog }) {
     this.host = host
     this.topic = o.topic
     this.topicId = o.topicId

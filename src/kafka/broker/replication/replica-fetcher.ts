@@ -17,7 +17,7 @@ import { ErrorCode } from '../../protocol/errors.ts'
 import type { FetchResponse, FetchResponsePartitionData } from '../../protocol/generated/types.ts'
 import { isStorageError } from '../../storage/guarded-disk.ts'
 import { epochAfterAppend, epochForTruncation, initialFetchState, isReadyForFetch, movedTo } from './fetch-state.ts'
-import type { FetchState } from './fetch-state.ts'
+import type { ReplicaFetchState } from './fetch-state.ts'
 import { appendFetched } from './append-fetched.ts'
 import type { LeaderEndpoint } from './leader-endpoint.ts'
 import { partitionName } from '../../../base/partition-name.ts'
@@ -44,7 +44,7 @@ export class ReplicaFetcher {
   private readonly onHighWatermarks: (keys: readonly string[]) => void
   private readonly lock = new Lock()
   /** By partition key, the least recently served partition first. */
-  private readonly states = new Map<string, FetchState>()
+  private readonly states = new Map<string, ReplicaFetchState>()
   private readonly newHighWatermarks: string[] = []
   private wake: Future<void> | undefined = undefined
   private isStopped = false
@@ -103,7 +103,7 @@ export class ReplicaFetcher {
     while (!this.isStopped) {
       yield* this.truncateWithoutEpochs()
       const now = this.env.now()
-      const ready: FetchState[] = []
+      const ready: ReplicaFetchState[] = []
       for (const state of this.states.values()) if (isReadyForFetch(state, now)) ready.push(state)
       if (ready.length === 0) yield* this.idle()
       else yield* this.fetch(ready)
@@ -140,14 +140,14 @@ export class ReplicaFetcher {
     this.lock.release()
   }
 
-  private truncateToFetchOffset(key: string, state: FetchState): void {
+  private truncateToFetchOffset(key: string, state: ReplicaFetchState): void {
     const { log } = state.partition
     if (log.logEndOffset > state.fetchOffset) this.mark('follower-truncated-to-high-watermark')
     log.truncateTo(state.fetchOffset, 'high-watermark')
     this.states.set(key, { ...state, isTruncating: false, lastFetchedEpoch: epochForTruncation(this.env.defects, log) })
   }
 
-  private *fetch(requested: readonly FetchState[]): Task<void> {
+  private *fetch(requested: readonly ReplicaFetchState[]): Task<void> {
     const response = yield* this.leader.fetch(requested)
     if (this.isStopped) return
     yield* this.env.pause('fetch-response')
@@ -162,8 +162,8 @@ export class ReplicaFetcher {
     if (this.newHighWatermarks.length > 0) this.onHighWatermarks(this.newHighWatermarks.splice(0))
   }
 
-  private *process(requested: readonly FetchState[], response: Pick<FetchResponse, 'responses'>): Task<void> {
-    const requests = new Map<string, FetchState>()
+  private *process(requested: readonly ReplicaFetchState[], response: Pick<FetchResponse, 'responses'>): Task<void> {
+    const requests = new Map<string, ReplicaFetchState>()
     for (const state of requested) requests.set(state.partition.key, state)
     for (const topic of response.responses) {
       for (const data of topic.partitions) {
@@ -182,7 +182,7 @@ export class ReplicaFetcher {
   }
 
   /** A storage error stops only this partition, because the other log directories may still be online. */
-  private *processOrFail(state: FetchState, data: FetchResponsePartitionData): Task<void> {
+  private *processOrFail(state: ReplicaFetchState, data: FetchResponsePartitionData): Task<void> {
     try {
       yield* this.processPartition(state, data)
     } catch (error) {
@@ -191,7 +191,7 @@ export class ReplicaFetcher {
     }
   }
 
-  private *processPartition(state: FetchState, data: FetchResponsePartitionData): Task<void> {
+  private *processPartition(state: ReplicaFetchState, data: FetchResponsePartitionData): Task<void> {
     const { key } = state.partition
     switch (data.errorCode) {
       case ErrorCode.NONE:
@@ -209,7 +209,7 @@ export class ReplicaFetcher {
     }
   }
 
-  private append(state: FetchState, data: FetchResponsePartitionData): void {
+  private append(state: ReplicaFetchState, data: FetchResponsePartitionData): void {
     const { partition } = state
     // If the log end has changed since the fetch, appending would leave a gap or repeat records (in Kafka an
     // IllegalStateException).
@@ -234,7 +234,7 @@ export class ReplicaFetcher {
   }
 
   /** Truncates the log. Does not adopt the leader's high watermark: that must wait until the logs agree. */
-  private truncate(state: FetchState, diverging: EpochEndOffset, leaderStart: number): void {
+  private truncate(state: ReplicaFetchState, diverging: EpochEndOffset, leaderStart: number): void {
     const { log, topicId, topic, partition } = state.partition
     // A response without an offset comes from a leader with `--defect KAFKA-7415`. The follower can then only use its
     // own high watermark.
@@ -256,7 +256,7 @@ export class ReplicaFetcher {
    * Truncates to the high watermark and continues without an epoch, because the leader does not know the follower's
    * epoch.
    */
-  private truncateToHighWatermark(state: FetchState): void {
+  private truncateToHighWatermark(state: ReplicaFetchState): void {
     const { log } = state.partition
     if (log.logEndOffset > log.highWatermark) this.mark('follower-truncated-to-high-watermark')
     log.truncateTo(log.highWatermark, 'high-watermark')
@@ -268,7 +268,7 @@ export class ReplicaFetcher {
    * log, truncate this log. If the leader's log starts beyond this log, delete this log and start at the leader's log
    * start offset. Otherwise keep the log and fetch from its end.
    */
-  private *handleOutOfRange(state: FetchState): Task<void> {
+  private *handleOutOfRange(state: ReplicaFetchState): Task<void> {
     const { partition } = state
     this.mark('fetch-out-of-range')
     const latest = yield* this.leader.listOffset(state, LATEST_TIMESTAMP)
@@ -297,7 +297,7 @@ export class ReplicaFetcher {
     }
   }
 
-  private onListOffsetError(state: FetchState, errorCode: number): void {
+  private onListOffsetError(state: ReplicaFetchState, errorCode: number): void {
     if (errorCode === ErrorCode.FENCED_LEADER_EPOCH) this.onFenced(state)
     else this.delay(state.partition.key)
   }
@@ -309,7 +309,7 @@ export class ReplicaFetcher {
    * With `--defect KAFKA-7164` a new epoch of the same leader does not restart fetching, so the fetch must be retried
    * here.
    */
-  private onFenced(request: FetchState): void {
+  private onFenced(request: ReplicaFetchState): void {
     const state = this.states.get(request.partition.key)
     if (state === undefined) return
     if (state.leaderEpoch === request.leaderEpoch && !this.env.defects.has('KAFKA-7164'))
@@ -329,7 +329,7 @@ export class ReplicaFetcher {
     this.moveToEnd({ ...state, delayedUntil: this.env.now() + msToUs(this.backoffMs) })
   }
 
-  private moveToEnd(state: FetchState): void {
+  private moveToEnd(state: ReplicaFetchState): void {
     this.states.delete(state.partition.key)
     this.states.set(state.partition.key, state)
   }

@@ -11,7 +11,7 @@ import {
   lastOffsetOf,
   producerIdOf,
 } from '../../protocol/records/record-batch.ts'
-import type { OffsetRange } from './share-window.ts'
+import type { ShareOffsetRange } from './share-window.ts'
 
 /**
  * `transactions` must contain the aborted transactions that overlap the records in `bytes`, and may contain later ones.
@@ -19,11 +19,11 @@ import type { OffsetRange } from './share-window.ts'
 export function abortedRanges(
   bytes: Uint8Array,
   transactions: readonly { readonly producerId: number; readonly firstOffset: number }[],
-): OffsetRange[] {
+): ShareOffsetRange[] {
   if (transactions.length === 0) return []
   const left = [...transactions].sort((a, b) => a.firstOffset - b.firstOffset)
   const aborting = new Set<number>()
-  const ranges: OffsetRange[] = []
+  const ranges: ShareOffsetRange[] = []
   for (const at of batchPositions(bytes)) {
     const lastOffset = lastOffsetOf(bytes, at)
     while (left.length > 0 && left[0]!.firstOffset <= lastOffset) aborting.add(left.shift()!.producerId)

@@ -13,7 +13,7 @@ export interface AcknowledgementBatch {
   readonly acknowledgeTypes: readonly number[]
 }
 
-export interface Decision {
+export interface OffsetAcknowledgement {
   readonly offset: number
   /** A value of `AcknowledgeType`. */
   readonly type: number
@@ -45,8 +45,8 @@ export function errorBeyondWindow(
 }
 
 /** Expands the batches to single offsets. Offsets below `startOffset` are dropped, because their state is final. */
-export function decisionsOf(batches: readonly AcknowledgementBatch[], startOffset: number): Decision[] {
-  const decisions: Decision[] = []
+export function decisionsOf(batches: readonly AcknowledgementBatch[], startOffset: number): OffsetAcknowledgement[] {
+  const decisions: OffsetAcknowledgement[] = []
   for (const { firstOffset, lastOffset, acknowledgeTypes } of batches) {
     for (let offset = Math.max(firstOffset, startOffset); offset <= lastOffset; offset++)
       decisions.push({ offset, type: acknowledgeTypes[acknowledgeTypes.length === 1 ? 0 : offset - firstOffset]! })

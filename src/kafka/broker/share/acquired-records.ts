@@ -1,13 +1,13 @@
 /** The records that a share fetch has acquired in one partition: ranges of offsets, and the batches that hold them. */
 import { baseOffsetOf, batchPositions, lastOffsetOf } from '../../protocol/records/record-batch.ts'
-import type { AcquiredRange, OffsetRange } from './share-window.ts'
+import type { AcquiredRange, ShareOffsetRange } from './share-window.ts'
 
 export interface Acquired {
   readonly records: Uint8Array
   readonly ranges: readonly AcquiredRange[]
 }
 
-export function offsetsOfBatches(records: Uint8Array): OffsetRange[] {
+export function offsetsOfBatches(records: Uint8Array): ShareOffsetRange[] {
   return batchPositions(records).map(at => ({
     firstOffset: baseOffsetOf(records, at),
     lastOffset: lastOffsetOf(records, at),
@@ -23,7 +23,7 @@ export function sliceToRanges(records: Uint8Array, ranges: readonly AcquiredRang
 }
 
 /** What is left of `range` without the offsets of `removed`. */
-export function cutRange(range: AcquiredRange, removed: OffsetRange): AcquiredRange[] {
+export function cutRange(range: AcquiredRange, removed: ShareOffsetRange): AcquiredRange[] {
   if (removed.lastOffset < range.firstOffset || removed.firstOffset > range.lastOffset) return [range]
   return [
     { ...range, lastOffset: removed.firstOffset - 1 },

@@ -22,14 +22,14 @@ import type { SharePersister } from '../../coordinator/share/share-persister.ts'
 import type { Env } from '../../../env/env.ts'
 import { ApiError } from '../../protocol/api-error.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
-import type { ReplicaLog } from '../replication/partition-host.ts'
+import type { HostedLog } from '../replication/partition-host.ts'
 import { NO_RECORDS } from '../replication/partition-reads.ts'
 import type { Partition } from '../replication/partition.ts'
 import { abortedRanges } from './aborted-ranges.ts'
 import {
   AcknowledgeType,
   type AcknowledgementBatch,
-  type Decision,
+  type OffsetAcknowledgement,
   decisionsOf,
   errorBeyondWindow,
 } from './acknowledgements.ts'
@@ -302,7 +302,7 @@ export class SharePartition {
     })
   }
 
-  private renew(memberId: string, renewed: readonly Decision[]): void {
+  private renew(memberId: string, renewed: readonly OffsetAcknowledgement[]): void {
     if (renewed.length === 0) return
     const lock: AcquisitionLock = { memberId, isExpired: false }
     for (const { offset } of renewed) this.window.renew(offset, lock)
@@ -313,7 +313,7 @@ export class SharePartition {
    * Persists decisions about acquired records, and applies them if the share coordinator accepts them. `isLost`: the
    * records return because their member has left, without an acknowledgement.
    */
-  private decide(memberId: string, decisions: readonly Decision[], isLost = false): Future<number> {
+  private decide(memberId: string, decisions: readonly OffsetAcknowledgement[], isLost = false): Future<number> {
     const errorCode = new Future<number>()
     if (decisions.length === 0) return Future.completed(ErrorCode.NONE)
     const limit = isLost ? this.limitOfLost : this.host.settings.groupShareDeliveryCountLimit
@@ -355,7 +355,7 @@ export class SharePartition {
 
   // ---- internals ----
 
-  private get log(): ReplicaLog {
+  private get log(): HostedLog {
     return this.partition.log
   }
 

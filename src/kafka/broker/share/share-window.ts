@@ -39,18 +39,18 @@ interface InFlightRecord {
 }
 
 /** Both offsets are inclusive. */
-export interface OffsetRange {
+export interface ShareOffsetRange {
   readonly firstOffset: number
   readonly lastOffset: number
 }
 
-export interface AcquiredRange extends OffsetRange {
+export interface AcquiredRange extends ShareOffsetRange {
   readonly deliveryCount: number
 }
 
 export interface AcquireOptions {
   /** Batches read from the log, in order. */
-  readonly batches: readonly OffsetRange[]
+  readonly batches: readonly ShareOffsetRange[]
   /** The offset from which the batches were read. */
   readonly fetchOffset: number
   /** Whole batches are acquired, so the number may be larger, unless `isStrict`. */
@@ -207,7 +207,7 @@ export class ShareWindow {
   }
 
   /** Archives acquired records of an aborted transaction, which no member may get. */
-  archive({ firstOffset, lastOffset }: OffsetRange): void {
+  archive({ firstOffset, lastOffset }: ShareOffsetRange): void {
     for (let offset = firstOffset; offset <= lastOffset; offset++) {
       const record = this.find(offset)
       if (record?.state !== DeliveryState.ACQUIRED) continue

@@ -8,7 +8,7 @@ import type { TopicPartition } from '../topic-partition.ts'
 
 export type RebalanceProtocol = 'eager' | 'cooperative'
 
-export interface GroupMember {
+export interface AssignableMember {
   readonly memberId: string
   readonly groupInstanceId: string | null
   readonly topics: readonly string[]
@@ -27,13 +27,13 @@ export interface Assignor {
   /** Data for the group leader that a member adds to its subscription. */
   userData?(owned: readonly TopicPartition[], generationId: number): Uint8Array
   /** `partitionCounts`: topics without an entry do not exist. */
-  assign(partitionCounts: ReadonlyMap<string, number>, members: readonly GroupMember[]): GroupAssignment
+  assign(partitionCounts: ReadonlyMap<string, number>, members: readonly AssignableMember[]): GroupAssignment
 }
 
 /**
  * Static members come first, by instance id, so that a restart does not change their position (MemberInfo#compareTo).
  */
-export function compareMembers(a: GroupMember, b: GroupMember): number {
+export function compareMembers(a: AssignableMember, b: AssignableMember): number {
   if (a.groupInstanceId !== null && b.groupInstanceId !== null) return compare(a.groupInstanceId, b.groupInstanceId)
   if (a.groupInstanceId !== null) return -1
   if (b.groupInstanceId !== null) return 1
@@ -44,14 +44,14 @@ export function compare(a: string, b: string): number {
   return a < b ? -1 : a > b ? 1 : 0
 }
 
-export function emptyAssignment(members: readonly GroupMember[]): GroupAssignment {
+export function emptyAssignment(members: readonly AssignableMember[]): GroupAssignment {
   return new Map(members.map(({ memberId }) => [memberId, []]))
 }
 
 /** Every existing partition of the subscribed topics, by topic and number. */
 export function wantedPartitions(
   partitionCounts: ReadonlyMap<string, number>,
-  members: readonly GroupMember[],
+  members: readonly AssignableMember[],
 ): TopicPartition[] {
   const topics = [...new Set(members.flatMap(member => member.topics))].sort(compare)
   return topics.flatMap(topic =>

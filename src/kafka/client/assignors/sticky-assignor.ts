@@ -13,7 +13,7 @@ import type { ConsumerProtocolSubscription } from '../../protocol/generated/type
 import { byTopic, nameOf } from '../topic-partition.ts'
 import type { TopicPartition } from '../topic-partition.ts'
 import { compareMembers, wantedPartitions } from './assignor.ts'
-import type { Assignor, GroupAssignment, GroupMember } from './assignor.ts'
+import type { Assignor, GroupAssignment, AssignableMember } from './assignor.ts'
 
 interface Claim {
   readonly owned: readonly TopicPartition[]
@@ -60,8 +60,8 @@ export const stickyAssignor: Assignor = {
  */
 export function stickyAssignment(
   partitionCounts: ReadonlyMap<string, number>,
-  members: readonly GroupMember[],
-  claimOf: (member: GroupMember) => Claim,
+  members: readonly AssignableMember[],
+  claimOf: (member: AssignableMember) => Claim,
 ): GroupAssignment {
   const sorted = members.toSorted(compareMembers)
   const wanted = wantedPartitions(partitionCounts, members)
@@ -114,7 +114,10 @@ export function stickyAssignment(
  * Owner of each partition, as an index into `members`, by the claim of the highest generation. Partitions with two
  * claims under that generation are left out.
  */
-function owners(members: readonly GroupMember[], claimOf: (member: GroupMember) => Claim): Map<string, number> {
+function owners(
+  members: readonly AssignableMember[],
+  claimOf: (member: AssignableMember) => Claim,
+): Map<string, number> {
   const best = new Map<string, { readonly index: number; readonly generationId: number }>()
   for (const [index, member] of members.entries()) {
     const { owned, generationId } = claimOf(member)

@@ -7,7 +7,7 @@ import { FetchState } from '../fetch-state.ts'
 import { nameOf } from '../topic-partition.ts'
 import type { TopicPartition } from '../topic-partition.ts'
 
-export class Assignment {
+export class AssignedPartitions {
   readonly states = new Map<string, FetchState>()
   private readonly onChange: () => void
   private readonly awaitsCommitted: boolean

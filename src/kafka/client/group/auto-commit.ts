@@ -8,7 +8,7 @@ import type { Micros } from '../../../base/time.ts'
 import type { Task } from '../../../base/task.ts'
 import type { ConsumerConfig } from '../../../config/client.ts'
 import type { Env } from '../../../env/env.ts'
-import type { Assignment } from './assignment.ts'
+import type { AssignedPartitions } from './assignment.ts'
 import type { CommitOutcome, OffsetCommits } from './offset-commits.ts'
 
 export class AutoCommit {
@@ -16,10 +16,10 @@ export class AutoCommit {
   private readonly env: Env
   private readonly config: ConsumerConfig
   private readonly commits: OffsetCommits
-  private readonly assignment: Assignment
+  private readonly assignment: AssignedPartitions
   private nextAt: Micros
 
-  constructor(env: Env, config: ConsumerConfig, commits: OffsetCommits, assignment: Assignment) {
+  constructor(env: Env, config: ConsumerConfig, commits: OffsetCommits, assignment: AssignedPartitions) {
     this.env = env
     this.config = config
     this.commits = commits

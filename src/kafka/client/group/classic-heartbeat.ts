@@ -15,20 +15,20 @@ import type { RpcResult } from '../../rpc/rpc-client.ts'
 import type { BrokerNode } from '../cluster-metadata.ts'
 import { PollingClient } from '../polling-client.ts'
 import { Wakeup } from '../wakeup.ts'
-import type { ClassicMember } from './classic-member.ts'
+import type { ClassicMembership } from './classic-member.ts'
 import type { Generation } from './generation.ts'
 import { HeartbeatTimer } from './heartbeat-timer.ts'
 
 export class ClassicHeartbeat {
   readonly timer: HeartbeatTimer
-  private readonly member: ClassicMember
+  private readonly member: ClassicMembership
   private readonly wakeup: Wakeup
   private readonly client: PollingClient
   private isEnabled = false
   private isStarted = false
   private isClosed = false
 
-  constructor(member: ClassicMember) {
+  constructor(member: ClassicMembership) {
     const { env, config, coordinatorRpc } = member.context
     this.member = member
     this.timer = new HeartbeatTimer(env, config)

@@ -10,10 +10,10 @@ import { ErrorCode } from '../../protocol/errors.ts'
 import type { JoinGroupResponse, SyncGroupResponse } from '../../protocol/generated/types.ts'
 import { failureCode } from '../../rpc/failure-code.ts'
 import type { RpcResult } from '../../rpc/rpc-client.ts'
-import type { GroupMember } from '../assignors/assignor.ts'
+import type { AssignableMember } from '../assignors/assignor.ts'
 import type { BrokerNode } from '../cluster-metadata.ts'
 import { nameOf } from '../topic-partition.ts'
-import type { ClassicMember } from './classic-member.ts'
+import type { ClassicMembership } from './classic-member.ts'
 import { decodeSubscription, encodeAssignment, encodeSubscription } from './consumer-protocol.ts'
 import type { Generation } from './generation.ts'
 
@@ -30,12 +30,12 @@ const JOIN_LAPSE_MS = 5_000
 
 export class ClassicJoin {
   outcome: JoinOutcome | undefined = undefined
-  private readonly member: ClassicMember
+  private readonly member: ClassicMembership
   private readonly node: BrokerNode
   /** Set while this member is the group's leader and has not computed the assignment yet. */
   private leaderResponse: JoinGroupResponse | undefined = undefined
 
-  constructor(member: ClassicMember, node: BrokerNode) {
+  constructor(member: ClassicMembership, node: BrokerNode) {
     this.member = member
     this.node = node
     const {
@@ -208,7 +208,7 @@ export class ClassicJoin {
   }
 }
 
-function membersOf(response: JoinGroupResponse): GroupMember[] {
+function membersOf(response: JoinGroupResponse): AssignableMember[] {
   return response.members.map(({ memberId, groupInstanceId, metadata }) => ({
     memberId,
     groupInstanceId,

@@ -35,7 +35,7 @@ import { SubscribedTopics } from './subscribed-topics.ts'
 import { completeCallback } from './subscription.ts'
 import type { Subscription } from './subscription.ts'
 
-export type MemberState = 'unjoined' | 'preparing' | 'completing' | 'stable'
+export type JoinState = 'unjoined' | 'preparing' | 'completing' | 'stable'
 
 const NOTHING: Subscription = { topics: [], pattern: undefined, listener: {} }
 /** Errors after which the member joins again at once. */
@@ -46,9 +46,9 @@ const JOIN_AGAIN: ReadonlySet<number> = new Set([
   ErrorCode.MEMBER_ID_REQUIRED,
 ])
 
-export class ClassicMember implements GroupMembership {
+export class ClassicMembership implements GroupMembership {
   groupMetadata: GroupMetadata
-  state: MemberState = 'unjoined'
+  state: JoinState = 'unjoined'
   generation: Generation = NO_GENERATION
   readonly context: GroupContext
   readonly assignors: readonly Assignor[]

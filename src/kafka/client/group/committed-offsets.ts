@@ -28,7 +28,7 @@ import type { PollingClient } from '../polling-client.ts'
 import { byTopic, nameOf } from '../topic-partition.ts'
 import type { TopicPartition } from '../topic-partition.ts'
 import type { Wakeup } from '../wakeup.ts'
-import type { GroupCoordinator } from './group-coordinator.ts'
+import type { CoordinatorClient } from './group-coordinator.ts'
 import type { OffsetOrigins } from './offset-origins.ts'
 
 export interface CommittedOffset {
@@ -53,7 +53,7 @@ type FetchedOffsets = { readonly ok: true; readonly offsets: Offsets } | FailedF
 export class CommittedOffsets {
   private readonly env: Env
   private readonly config: ConsumerConfig
-  private readonly coordinator: GroupCoordinator
+  private readonly coordinator: CoordinatorClient
   private readonly metadata: ClusterMetadata
   private readonly origins: OffsetOrigins
   private readonly client: PollingClient
@@ -70,7 +70,7 @@ export class CommittedOffsets {
   /** `member`: identity that a KIP-848 member sends with the request; null and -1 for all other consumers. */
   constructor(
     { env, config, metadata, client, wakeup, onError }: ConsumerContext,
-    coordinator: GroupCoordinator,
+    coordinator: CoordinatorClient,
     origins: OffsetOrigins,
     member: () => { readonly memberId: string | null; readonly memberEpoch: number },
   ) {

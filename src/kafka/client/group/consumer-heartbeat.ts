@@ -18,7 +18,7 @@ import { Backoff } from '../backoff.ts'
 import type { BrokerNode } from '../cluster-metadata.ts'
 import { PollingClient } from '../polling-client.ts'
 import { Wakeup } from '../wakeup.ts'
-import type { ConsumerMember } from './consumer-member.ts'
+import type { ConsumerMembership } from './consumer-member.ts'
 
 /** Field values of the last heartbeat; undefined where the coordinator may not have them. */
 interface SentFields {
@@ -33,7 +33,7 @@ interface SentFields {
 }
 
 export class ConsumerHeartbeat {
-  private readonly member: ConsumerMember
+  private readonly member: ConsumerMembership
   private readonly wakeup: Wakeup
   private readonly client: PollingClient
   private readonly backoff: Backoff
@@ -46,7 +46,7 @@ export class ConsumerHeartbeat {
   private pollEndsAt: Micros = 0
   private sent: SentFields = { topics: undefined, regex: undefined, owned: undefined, timeout: undefined }
 
-  constructor(member: ConsumerMember) {
+  constructor(member: ConsumerMembership) {
     const { env, config, coordinatorRpc } = member.context
     this.member = member
     this.wakeup = new Wakeup(env)

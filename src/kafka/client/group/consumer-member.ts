@@ -43,7 +43,7 @@ const LEAVE_STATIC = -2
 /** Members created by each process. The count keeps the ids of two members created at the same moment apart. */
 const membersOf = new WeakMap<Env, number>()
 
-export class ConsumerMember implements GroupMembership {
+export class ConsumerMembership implements GroupMembership {
   readonly context: GroupContext
   /** Chosen by the client (KIP-1082), never changed. */
   readonly memberId: string

@@ -6,13 +6,13 @@ import { TrialError } from '../../../base/trial-error.ts'
 import type { Micros } from '../../../base/time.ts'
 import type { Task } from '../../../base/task.ts'
 import type { ConsumerContext } from '../consumer-context.ts'
-import type { Assignment } from './assignment.ts'
+import type { AssignedPartitions } from './assignment.ts'
 import { AutoCommit } from './auto-commit.ts'
-import { ClassicMember } from './classic-member.ts'
-import { ConsumerMember } from './consumer-member.ts'
+import { ClassicMembership } from './classic-member.ts'
+import { ConsumerMembership } from './consumer-member.ts'
 import { CommittedOffsets } from './committed-offsets.ts'
 import type { GroupContext } from './group-context.ts'
-import { GroupCoordinator } from './group-coordinator.ts'
+import { CoordinatorClient } from './group-coordinator.ts'
 import type { GroupMembership } from './group-membership.ts'
 import type { GroupMetadata } from './group-metadata.ts'
 import { MembershipRequests } from './membership-requests.ts'
@@ -28,12 +28,12 @@ export class GroupConsumer {
   private readonly context: GroupContext
   private membership: GroupMembership | undefined = undefined
 
-  constructor(consumer: ConsumerContext, groupId: string, assignment: Assignment) {
+  constructor(consumer: ConsumerContext, groupId: string, assignment: AssignedPartitions) {
     const { env, config } = consumer
     // Unreached: plans generate only configurations that the client accepts.
     if (config.groupProtocol === 'classic' && config.heartbeatIntervalMs >= config.sessionTimeoutMs)
       throw new TrialError('config', 'heartbeat.interval.ms must be lower than session.timeout.ms.')
-    const coordinator = new GroupCoordinator(consumer, groupId)
+    const coordinator = new CoordinatorClient(consumer, groupId)
     this.origins = new OffsetOrigins(consumer, groupId)
     this.commits = new OffsetCommits(consumer, coordinator, this.origins, () => this.membership)
     const autoCommit = new AutoCommit(env, config, this.commits, assignment)
@@ -53,8 +53,8 @@ export class GroupConsumer {
   subscribe(subscription: Subscription): void {
     this.membership ??=
       this.context.config.groupProtocol === 'consumer'
-        ? new ConsumerMember(this.context)
-        : new ClassicMember(this.context)
+        ? new ConsumerMembership(this.context)
+        : new ClassicMembership(this.context)
     this.membership.subscribe(subscription)
     const { assignment, env } = this.context
     assignment.restrictTo(subscription.pattern === undefined ? subscription.topics : undefined)

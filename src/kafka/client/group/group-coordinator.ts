@@ -29,7 +29,7 @@ export interface LookupContext {
   readonly wakeup: Wakeup
 }
 
-export class GroupCoordinator {
+export class CoordinatorClient {
   readonly groupId: string
   /** The coordinator; undefined: not known, or it has moved. */
   node: BrokerNode | undefined = undefined

@@ -17,7 +17,7 @@ import type { ConsumerContext } from '../consumer-context.ts'
 import type { PollingClient } from '../polling-client.ts'
 import { byTopic } from '../topic-partition.ts'
 import type { Wakeup } from '../wakeup.ts'
-import type { GroupCoordinator } from './group-coordinator.ts'
+import type { CoordinatorClient } from './group-coordinator.ts'
 import type { GroupMembership } from './group-membership.ts'
 import type { GroupMetadata, OffsetToCommit } from './group-metadata.ts'
 import type { OffsetOrigins } from './offset-origins.ts'
@@ -41,7 +41,7 @@ export function noMember(groupId: string): GroupMetadata {
 
 export class OffsetCommits {
   private readonly env: Env
-  private readonly coordinator: GroupCoordinator
+  private readonly coordinator: CoordinatorClient
   private readonly origins: OffsetOrigins
   private readonly client: PollingClient
   private readonly wakeup: Wakeup
@@ -56,7 +56,7 @@ export class OffsetCommits {
   /** `membership`: undefined while the application assigns partitions itself. */
   constructor(
     { env, config, client, wakeup }: ConsumerContext,
-    coordinator: GroupCoordinator,
+    coordinator: CoordinatorClient,
     origins: OffsetOrigins,
     membership: () => GroupMembership | undefined,
   ) {

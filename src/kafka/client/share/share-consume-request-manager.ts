@@ -23,7 +23,7 @@ import type { ShareFetchBuffer } from './share-fetch-buffer.ts'
 import { batchEnds, outcomesOf, recordsOf } from './share-fetched.ts'
 import type { AssignedTopic } from './share-member.ts'
 import type { AcknowledgeOutcome } from './share-record.ts'
-import { ShareSession } from './share-session.ts'
+import { ShareSessionHandler } from './share-session.ts'
 import type { SentAcknowledgements, SessionRequest, SharedPartition } from './share-session.ts'
 
 /** share.acquire.mode=record_limit in requests (KIP-1206). */
@@ -45,7 +45,7 @@ export interface ShareRequestContext {
 
 interface Node {
   readonly broker: BrokerNode
-  readonly session: ShareSession
+  readonly session: ShareSessionHandler
 }
 
 interface Led {
@@ -191,7 +191,7 @@ export class ShareConsumeRequestManager {
     const existing = this.nodes.get(broker.id)
     if (existing !== undefined && existing.broker.host === broker.host && existing.broker.port === broker.port)
       return existing
-    const node: Node = { broker, session: new ShareSession() }
+    const node: Node = { broker, session: new ShareSessionHandler() }
     this.nodes.set(broker.id, node)
     return node
   }
@@ -302,7 +302,7 @@ export class ShareConsumeRequestManager {
   /** Schedules the acknowledgements again that the leader could not persist, and returns the others. */
   private repeatRetriable(
     { broker, session }: Node,
-    { deadline, failures }: NonNullable<ShareSession['commit']>,
+    { deadline, failures }: NonNullable<ShareSessionHandler['commit']>,
     sent: readonly SentAcknowledgements[],
     results: readonly AcknowledgeResult[],
   ): readonly SentAcknowledgements[] {

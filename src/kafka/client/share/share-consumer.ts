@@ -22,7 +22,7 @@ import { connectBrokers } from '../connect.ts'
 import { Wakeup } from '../wakeup.ts'
 import { ShareConsumeRequestManager } from './share-consume-request-manager.ts'
 import { type AcquiredRecord, recordKey, ShareFetchBuffer } from './share-fetch-buffer.ts'
-import { ShareMember } from './share-member.ts'
+import { ShareMembership } from './share-member.ts'
 import type { AcknowledgeOutcome, Acknowledgement, SharePollResult, ShareRecord } from './share-record.ts'
 
 const MAX_IN_FLIGHT = 100
@@ -38,7 +38,7 @@ export class ShareConsumer {
   private readonly wakeup: Wakeup
   private readonly networkWakeup: Wakeup
   private readonly client: PollingClient
-  private readonly member: ShareMember
+  private readonly member: ShareMembership
   private readonly requests: ShareConsumeRequestManager
   /** Records that a poll has returned and the application has not acknowledged yet. */
   private handedOut = new Map<string, AcquiredRecord>()
@@ -68,13 +68,19 @@ export class ShareConsumer {
     this.networkWakeup = new Wakeup(env)
     this.onAcknowledged = onAcknowledged
     this.client = new PollingClient(this.rpc, this.networkWakeup)
-    this.member = new ShareMember(env, config, { rpc: this.rpc, coordinatorRpc: this.coordinatorRpc }, this.metadata, {
-      onChange: () => this.networkWakeup.wake(),
-      onError: error => {
-        this.error ??= error
-        this.wakeup.wake()
+    this.member = new ShareMembership(
+      env,
+      config,
+      { rpc: this.rpc, coordinatorRpc: this.coordinatorRpc },
+      this.metadata,
+      {
+        onChange: () => this.networkWakeup.wake(),
+        onError: error => {
+          this.error ??= error
+          this.wakeup.wake()
+        },
       },
-    })
+    )
     this.requests = new ShareConsumeRequestManager({
       env,
       config,

@@ -1,12 +1,12 @@
 /** The acquired records of a share consumer that no poll has returned yet (ShareFetchBuffer, ShareFetchCollector). */
 import type { ShareRecord, UnreadableRange } from './share-record.ts'
-import type { SharedPartition, ShareSession } from './share-session.ts'
+import type { SharedPartition, ShareSessionHandler } from './share-session.ts'
 
 /** An acquired record, and the session in which it must be acknowledged. */
 export interface AcquiredRecord {
   readonly record: ShareRecord
   readonly of: SharedPartition
-  readonly session: ShareSession
+  readonly session: ShareSessionHandler
   /** No later record of the response is from the same batch of the log. */
   readonly endsBatch: boolean
 }

@@ -23,7 +23,7 @@ import type { RpcResult } from '../../rpc/rpc-client.ts'
 import { Backoff } from '../backoff.ts'
 import type { BrokerRpc } from '../broker-rpc.ts'
 import type { BrokerNode, ClusterMetadata } from '../cluster-metadata.ts'
-import { GroupCoordinator } from '../group/group-coordinator.ts'
+import { CoordinatorClient } from '../group/group-coordinator.ts'
 import { PollingClient } from '../polling-client.ts'
 import { Wakeup } from '../wakeup.ts'
 
@@ -39,13 +39,13 @@ const LEAVE = -1
 /** Members created by each process. The count keeps the ids of two members created at the same moment apart. */
 const membersOf = new WeakMap<Env, number>()
 
-export class ShareMember {
+export class ShareMembership {
   readonly memberId: string
   assigned: readonly AssignedTopic[] = []
   private readonly env: Env
   private readonly config: ShareConsumerConfig
   private readonly coordinatorRpc: BrokerRpc
-  private readonly coordinator: GroupCoordinator
+  private readonly coordinator: CoordinatorClient
   private readonly onChange: () => void
   private readonly onError: (error: string) => void
   private readonly wakeup: Wakeup
@@ -77,7 +77,7 @@ export class ShareMember {
     this.wakeup = new Wakeup(env)
     this.client = new PollingClient(coordinatorRpc, this.wakeup)
     this.backoff = new Backoff(env, 'heartbeat-backoff', config.retryBackoffMs, config.retryBackoffMaxMs)
-    this.coordinator = new GroupCoordinator({ env, config, rpc, metadata, wakeup: this.wakeup }, config.groupId)
+    this.coordinator = new CoordinatorClient({ env, config, rpc, metadata, wakeup: this.wakeup }, config.groupId)
     const count = membersOf.get(env) ?? 0
     membersOf.set(env, count + 1)
     const draw = (part: number): number =>

@@ -47,7 +47,7 @@ const FINAL_EPOCH = -1
 /** After this epoch, a session continues with epoch 1, because a request with epoch 0 would open a new session. */
 const LAST_EPOCH = 0x7fffffff
 
-export class ShareSession {
+export class ShareSessionHandler {
   /** The acknowledgements in the request in flight; undefined: no request is in flight. */
   inFlight: readonly SentAcknowledgements[] | undefined = undefined
   /** Set while the pending acknowledgements must not wait for a fetch: when to send them, and when to give up. */

@@ -17,7 +17,7 @@ import type { GroupMetadata, OffsetToCommit } from '../group/group-metadata.ts'
 import { PendingOutcome } from './transaction-outcome.ts'
 
 /** What follows from a response. `rediscover`: the coordinator has moved; find it and retry. */
-export type Verdict =
+export type ResponseAction =
   | { readonly is: 'done' | 'retry' | 'rediscover' }
   | { readonly is: 'abort' | 'abort-and-bump' | 'fatal'; readonly error: string }
 
@@ -42,7 +42,7 @@ export interface TransactionRequest<Api extends ApiName = ApiName> {
   readonly outcome: PendingOutcome
   readonly body: Draft<RequestOf<KeyOf<Api>>>
   /** Interprets a response. It also runs the callbacks (`on...`) of the function below that built the request. */
-  judge(response: ResponseOf<KeyOf<Api>>): Verdict
+  judge(response: ResponseOf<KeyOf<Api>>): ResponseAction
   /** A success does not complete the call: a second request takes over the outcome. */
   readonly continues?: true
   /** Absent: retry.backoff.ms. */
@@ -60,9 +60,9 @@ export interface ProducerIdentity {
   readonly producerEpoch: number
 }
 
-const DONE: Verdict = { is: 'done' }
-const RETRY: Verdict = { is: 'retry' }
-const REDISCOVER: Verdict = { is: 'rediscover' }
+const DONE: ResponseAction = { is: 'done' }
+const RETRY: ResponseAction = { is: 'retry' }
+const REDISCOVER: ResponseAction = { is: 'rediscover' }
 const LAST_TV1_END_TXN = 4
 const LAST_TV1_OFFSET_COMMIT = 4
 const ADD_PARTITIONS_VERSION = 3
@@ -81,7 +81,7 @@ const REFUSED_BEFORE_APPEND: ReadonlySet<number> = new Set([
   ErrorCode.CONCURRENT_TRANSACTIONS,
 ])
 
-function verdictOf(errorCode: number): Verdict {
+function verdictOf(errorCode: number): ResponseAction {
   switch (errorCode) {
     case ErrorCode.NONE:
       return DONE

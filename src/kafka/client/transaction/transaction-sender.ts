@@ -13,12 +13,12 @@ import type { Env } from '../../../env/env.ts'
 import type { PollingClient } from '../polling-client.ts'
 import type { ClusterMetadata } from '../cluster-metadata.ts'
 import type { TransactionRequest } from './transaction-requests.ts'
-import type { Transactions } from './transactions.ts'
+import type { TransactionManager } from './transactions.ts'
 
 const LAST_TV1_PRODUCE = 11
 
 export class TransactionSender {
-  readonly transactions: Transactions
+  readonly transactions: TransactionManager
   private readonly env: Env
   private readonly config: ProducerConfig
   private readonly metadata: ClusterMetadata
@@ -32,7 +32,7 @@ export class TransactionSender {
     config: ProducerConfig,
     metadata: ClusterMetadata,
     client: PollingClient,
-    transactions: Transactions,
+    transactions: TransactionManager,
   ) {
     this.env = env
     this.config = config

@@ -64,7 +64,7 @@ const FATAL: ReadonlySet<number> = new Set([
   ErrorCode.INVALID_PRODUCER_ID_MAPPING,
 ])
 
-export class TransactionState {
+export class ProducerTransactionState {
   readonly transactionalId: string
   phase: TransactionPhase = 'uninitialized'
   /** Kafka's name of the error that led to an error state. */

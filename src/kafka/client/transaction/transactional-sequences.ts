@@ -10,13 +10,13 @@ import type { Env } from '../../../env/env.ts'
 import { ErrorCode, isRetriable } from '../../protocol/errors.ts'
 import type { ProducerBatch } from '../producer-batch.ts'
 import { ProducerSequences } from '../producer-sequences.ts'
-import type { TransactionState } from './transaction-state.ts'
+import type { ProducerTransactionState } from './transaction-state.ts'
 
 export class TransactionalSequences extends ProducerSequences {
   readonly isTransactional = true
-  private readonly state: TransactionState
+  private readonly state: ProducerTransactionState
 
-  constructor(env: Env, state: TransactionState) {
+  constructor(env: Env, state: ProducerTransactionState) {
     super(env)
     this.state = state
   }

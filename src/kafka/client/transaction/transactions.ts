@@ -34,16 +34,16 @@ import {
   initProducerId,
   txnOffsetCommit,
 } from './transaction-requests.ts'
-import type { ProducerIdentity, TransactionRequest, Verdict } from './transaction-requests.ts'
-import { TransactionState } from './transaction-state.ts'
+import type { ProducerIdentity, TransactionRequest, ResponseAction } from './transaction-requests.ts'
+import { ProducerTransactionState } from './transaction-state.ts'
 import { TransactionalSequences } from './transactional-sequences.ts'
 
 type Call = 'initTransactions' | 'commitTransaction' | 'abortTransaction'
 
 const TRANSACTION_VERSION_FEATURE = 'transaction.version'
 
-export class Transactions {
-  readonly state: TransactionState
+export class TransactionManager {
+  readonly state: ProducerTransactionState
   readonly sequences: TransactionalSequences
 
   private readonly env: Env
@@ -62,7 +62,7 @@ export class Transactions {
     this.env = env
     this.rpc = rpc
     this.transactionTimeoutMs = transactionTimeoutMs
-    this.state = new TransactionState(env, transactionalId, error => this.failPendingCall(error))
+    this.state = new ProducerTransactionState(env, transactionalId, error => this.failPendingCall(error))
     this.sequences = new TransactionalSequences(env, this.state)
   }
 
@@ -281,7 +281,7 @@ export class Transactions {
     this.state.complete()
   }
 
-  private carryOut(request: TransactionRequest, verdict: Verdict): void {
+  private carryOut(request: TransactionRequest, verdict: ResponseAction): void {
     switch (verdict.is) {
       case 'done':
         // After AddOffsetsToTxn the outcome is that of the TxnOffsetCommit that follows it.

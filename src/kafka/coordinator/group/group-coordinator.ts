@@ -24,7 +24,7 @@ import type {
 import type { ElectedCoordinator } from '../elected-coordinator.ts'
 import { GROUP_TOPIC } from '../internal-topics.ts'
 import { CoordinatorRuntime } from '../runtime/coordinator-runtime.ts'
-import type { Decision, TransactionMarker, WriteOptions } from '../runtime/coordinator-runtime.ts'
+import type { CoordinatorResult, TransactionMarker, WriteOptions } from '../runtime/coordinator-runtime.ts'
 import type { Shard } from '../runtime/shard.ts'
 import { NO_PERSISTER } from '../share/share-persister.ts'
 import type { SharePersister } from '../share/share-persister.ts'
@@ -33,12 +33,12 @@ import type { StateLogs } from '../state-logs.ts'
 import type { ClassicDecision } from './classic/classic-decision.ts'
 import { joinGroup } from './classic/join.ts'
 import { heartbeat, leaveGroup } from './classic/leave.ts'
-import type { JoinResponse, Sender, SyncResponse } from './classic/messages.ts'
+import type { JoinResponse, RequestSender, SyncResponse } from './classic/messages.ts'
 import { syncGroup } from './classic/sync.ts'
 import { assignmentOf, topicPartitionsOf } from './consumer/assignment.ts'
 import type { Assignment } from './consumer/assignment.ts'
 import { consumerGroupHeartbeat } from './consumer/heartbeat.ts'
-import type { HeartbeatResponse } from './consumer/heartbeat.ts'
+import type { ConsumerHeartbeatResult } from './consumer/heartbeat.ts'
 import { scheduleLoaded } from './consumer/sessions.ts'
 import { TopicHashes } from './consumer/subscription-metadata.ts'
 import { refusalOfHeartbeat } from './consumer/validate-heartbeat.ts'
@@ -151,7 +151,7 @@ export class GroupCoordinator implements ElectedCoordinator {
   write<T>(
     groupId: string,
     name: string,
-    operation: (scope: GroupScope) => Decision<T>,
+    operation: (scope: GroupScope) => CoordinatorResult<T>,
     options?: WriteOptions,
   ): Future<T> {
     return this.runtime.write(this.runtime.partitionFor(groupId), name, shard => operation(this.scope(shard)), options)
@@ -159,7 +159,7 @@ export class GroupCoordinator implements ElectedCoordinator {
 
   // ---- membership ----
 
-  joinGroup(sender: Sender, request: JoinGroupRequest): Future<JoinResponse> {
+  joinGroup(sender: RequestSender, request: JoinGroupRequest): Future<JoinResponse> {
     const { groupId, memberId, sessionTimeoutMs } = request
     if (groupId === '') return Future.completed({ errorCode: ErrorCode.INVALID_GROUP_ID, memberId })
     const isOutOfRange =
@@ -218,10 +218,13 @@ export class GroupCoordinator implements ElectedCoordinator {
     })
   }
 
-  consumerGroupHeartbeat(sender: Sender, request: ConsumerGroupHeartbeatRequest): Future<HeartbeatResponse> {
+  consumerGroupHeartbeat(
+    sender: RequestSender,
+    request: ConsumerGroupHeartbeatRequest,
+  ): Future<ConsumerHeartbeatResult> {
     const refusal = refusalOfHeartbeat(request, sender.apiVersion)
     if (refusal !== undefined) {
-      const refused = new Future<HeartbeatResponse>()
+      const refused = new Future<ConsumerHeartbeatResult>()
       refused.fail(refusal)
       return refused
     }
@@ -231,7 +234,7 @@ export class GroupCoordinator implements ElectedCoordinator {
     })
   }
 
-  shareGroupHeartbeat(sender: Sender, request: ShareGroupHeartbeatRequest): Future<ShareHeartbeatResponse> {
+  shareGroupHeartbeat(sender: RequestSender, request: ShareGroupHeartbeatRequest): Future<ShareHeartbeatResponse> {
     let initialize: (() => void) | undefined
     const response = this.write(request.groupId, 'share-group-heartbeat', scope => {
       const decided = shareGroupHeartbeat(scope, sender, request)

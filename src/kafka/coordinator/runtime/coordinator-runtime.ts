@@ -37,7 +37,7 @@ import { Shard } from './shard.ts'
 import type { CoordinatorState, DueTimer } from './shard.ts'
 
 /** The result of an operation. */
-export interface Decision<T> {
+export interface CoordinatorResult<T> {
   /** Appended atomically. */
   readonly records: readonly CoordinatorRecord[]
   readonly response: T
@@ -160,7 +160,7 @@ export class CoordinatorRuntime<S extends CoordinatorState> implements ElectedCo
   write<T>(
     partition: number,
     name: string,
-    operation: (shard: Shard<S>) => Decision<T>,
+    operation: (shard: Shard<S>) => CoordinatorResult<T>,
     options: WriteOptions = {},
   ): Future<T> {
     const result = new Future<T>()
@@ -280,7 +280,7 @@ export class CoordinatorRuntime<S extends CoordinatorState> implements ElectedCo
     context.enqueue(response, event)
   }
 
-  private append(shard: Shard<S>, decision: Decision<unknown>, { producer, guard }: WriteOptions): void {
+  private append(shard: Shard<S>, decision: CoordinatorResult<unknown>, { producer, guard }: WriteOptions): void {
     const timestamp = this.env.wallClock()
     const { records } = decision
     const batch = buildBatch({

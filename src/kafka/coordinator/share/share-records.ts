@@ -5,11 +5,11 @@ import type { SharePartitionId } from './share-partition-key.ts'
 import type { SharePartitionState } from './share-state.ts'
 import type { StateBatch } from './state-batches.ts'
 
-export type Snapshot = Omit<SharePartitionState, 'updates' | 'highestStateEpoch' | 'highestLeaderEpoch'>
+export type ShareStateSnapshot = Omit<SharePartitionState, 'updates' | 'highestStateEpoch' | 'highestLeaderEpoch'>
 
 export function snapshotRecord(
   { groupId, topicId, partition }: SharePartitionId,
-  { batches, ...state }: Snapshot,
+  { batches, ...state }: ShareStateSnapshot,
   nowMs: number,
 ): CoordinatorRecord {
   return coordinatorRecord(
@@ -25,7 +25,7 @@ export function snapshotTombstone({ groupId, topicId, partition }: SharePartitio
 
 export function updateRecord(
   { groupId, topicId, partition }: SharePartitionId,
-  { batches, snapshotEpoch, leaderEpoch, startOffset, deliveryCompleteCount }: Omit<Snapshot, 'stateEpoch'>,
+  { batches, snapshotEpoch, leaderEpoch, startOffset, deliveryCompleteCount }: Omit<ShareStateSnapshot, 'stateEpoch'>,
 ): CoordinatorRecord {
   return coordinatorRecord(
     'ShareUpdate',

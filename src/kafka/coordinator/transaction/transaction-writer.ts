@@ -14,7 +14,7 @@ import { tombstoneBatch, transactionBatch } from './transaction-log.ts'
 import type { TransactionFields } from './transaction-metadata.ts'
 
 /** `status`: NONE or an error code. `offset`: that of the record; -1 if it could not be appended. */
-export interface Written {
+export interface TransactionWriteResult {
   readonly status: number
   readonly offset: number
 }
@@ -36,7 +36,7 @@ export class TransactionWriter {
   }
 
   /** As in Kafka, a write may take as long as the transaction timeout. */
-  *write(partition: number, transactionalId: string, next: TransactionFields): Task<Written> {
+  *write(partition: number, transactionalId: string, next: TransactionFields): Task<TransactionWriteResult> {
     const batch = transactionBatch(transactionalId, next, {
       now: this.env.wallClock(),
       transactionVersion: this.o.transactionVersion(),
@@ -47,12 +47,12 @@ export class TransactionWriter {
     return yield* this.append(partition, batch, next.timeoutMs)
   }
 
-  *writeTombstones(partition: number, transactionalIds: readonly string[]): Task<Written> {
+  *writeTombstones(partition: number, transactionalIds: readonly string[]): Task<TransactionWriteResult> {
     const batch = tombstoneBatch(transactionalIds, this.env.wallClock())
     return yield* this.append(partition, batch, this.o.server.replicaSocketTimeoutMs)
   }
 
-  private *append(partition: number, batch: Uint8Array, timeoutMs: Millis): Task<Written> {
+  private *append(partition: number, batch: Uint8Array, timeoutMs: Millis): Task<TransactionWriteResult> {
     const { stateLogs } = this.o
     try {
       const { lastOffset } = stateLogs.append(TRANSACTION_TOPIC, partition, batch)

@@ -7,7 +7,7 @@ import { ApiKey } from '../../protocol/api-keys.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { decodeRequest, encodeFrame, isRequest, type RequestFrame } from '../../protocol/frame-bytes.ts'
 import { FrameSplitter } from '../frame-splitter.ts'
-import { type Answer, AuthenticationError, type Exchange, type Users } from './exchange.ts'
+import { type SaslResponse, AuthenticationError, type SaslExchange, type Users } from './exchange.ts'
 import { bearer, plain } from './plain.ts'
 import { scram } from './scram.ts'
 
@@ -28,7 +28,7 @@ export interface AuthenticationOptions {
 export class Authentication {
   private readonly options: AuthenticationOptions
   private readonly splitter = new FrameSplitter()
-  private exchange: Exchange | undefined = undefined
+  private exchange: SaslExchange | undefined = undefined
   /** After version 0 of SaslHandshake the tokens come without headers. */
   private isBare = false
   private hasEnded = false
@@ -83,7 +83,7 @@ export class Authentication {
     } else this.respond(request, { authBytes: answer.token })
   }
 
-  private answerBare(exchange: Exchange, token: Uint8Array): void {
+  private answerBare(exchange: SaslExchange, token: Uint8Array): void {
     const answer = this.answerOf(exchange, token)
     if (answer instanceof AuthenticationError) return this.refuse(answer.message)
     const bytes = Buffer.alloc(LENGTH_SIZE + answer.token.length)
@@ -92,7 +92,7 @@ export class Authentication {
     this.options.write(bytes)
   }
 
-  private answerOf(exchange: Exchange, token: Uint8Array): Answer | AuthenticationError {
+  private answerOf(exchange: SaslExchange, token: Uint8Array): SaslResponse | AuthenticationError {
     try {
       const answer = exchange.answer(token)
       if (answer.isComplete) this.exchange = undefined
@@ -107,11 +107,11 @@ export class Authentication {
   }
 
   /** SCRAM needs known passwords, and a bearer token proves none. */
-  private mechanisms(): ReadonlyMap<string, () => Exchange> {
+  private mechanisms(): ReadonlyMap<string, () => SaslExchange> {
     const { users, scramPasswords, randomBytes } = this.options
     const passwordsOf = (name: string): readonly string[] =>
       [(users === undefined ? scramPasswords : users.get(name)) ?? []].flat()
-    const known = new Map<string, () => Exchange>([['PLAIN', () => plain(users)]])
+    const known = new Map<string, () => SaslExchange>([['PLAIN', () => plain(users)]])
     if (users === undefined) known.set('OAUTHBEARER', bearer)
     if (users !== undefined || scramPasswords !== undefined) {
       known.set('SCRAM-SHA-256', () => scram('sha256', passwordsOf, randomBytes))

@@ -1,11 +1,11 @@
 /** What the mechanisms of SASL have in common: the client sends tokens until the server accepts or refuses it. */
 
-export interface Exchange {
+export interface SaslExchange {
   /** @throws AuthenticationError when the client is refused */
-  answer(token: Uint8Array): Answer
+  answer(token: Uint8Array): SaslResponse
 }
 
-export interface Answer {
+export interface SaslResponse {
   readonly token: Uint8Array
   readonly isComplete: boolean
 }

@@ -1,8 +1,8 @@
 /** SASL PLAIN (RFC 4616) and OAUTHBEARER (RFC 7628): the client sends one token. */
-import { AuthenticationError, type Exchange, NO_TOKEN, type Users } from './exchange.ts'
+import { AuthenticationError, type SaslExchange, NO_TOKEN, type Users } from './exchange.ts'
 
 /** `[authorization id] NUL name NUL password`, as PlainSaslServer reads it. */
-export function plain(users: Users): Exchange {
+export function plain(users: Users): SaslExchange {
   return {
     answer(token) {
       const parts = Buffer.from(token).toString('utf8').split('\0')
@@ -17,7 +17,7 @@ export function plain(users: Users): Exchange {
 }
 
 /** Accepts any bearer token: this cluster knows no issuer. */
-export function bearer(): Exchange {
+export function bearer(): SaslExchange {
   return {
     answer(token) {
       // Fields are separated by the character 1.

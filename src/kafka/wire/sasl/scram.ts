@@ -3,7 +3,7 @@
  * must know it, too.
  */
 import { createHash, createHmac, pbkdf2Sync, timingSafeEqual } from 'node:crypto'
-import { AuthenticationError, type Exchange } from './exchange.ts'
+import { AuthenticationError, type SaslExchange } from './exchange.ts'
 
 export type ScramHash = 'sha1' | 'sha256' | 'sha512'
 
@@ -23,7 +23,7 @@ export function scram(
   passwordsOf: (name: string) => readonly string[],
   randomBytes: (length: number) => Buffer,
   saltLength = 16,
-): Exchange {
+): SaslExchange {
   const refusal = `${REFUSED} SCRAM-${hash.toUpperCase().replace('SHA', 'SHA-')}`
   const salt = randomBytes(saltLength)
   let first: FirstMessage | undefined

@@ -7,13 +7,13 @@ import { memberName } from './group-members.ts'
 import { type LogNames, namedPartition, wireName } from './log-names.ts'
 import type { TappedClient } from './session-tap.ts'
 import type { Exchange, Subscriber } from './tap.ts'
-import { producerName, type Transactions } from './transactions.ts'
+import { producerName, type TappedTransactions } from './transactions.ts'
 
-export class CommittedOffsets implements Subscriber<TappedClient> {
+export class TappedOffsets implements Subscriber<TappedClient> {
   private readonly names: LogNames
-  private readonly transactions: Transactions
+  private readonly transactions: TappedTransactions
 
-  constructor(names: LogNames, transactions: Transactions) {
+  constructor(names: LogNames, transactions: TappedTransactions) {
     this.names = names
     this.transactions = transactions
   }

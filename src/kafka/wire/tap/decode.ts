@@ -10,7 +10,7 @@ import { type NamedPartition, namedPartition, wireName } from './log-names.ts'
 
 export type Written = NamedPartition & { readonly records: Uint8Array | null }
 export type WriteResult = { readonly written: Written; readonly errorCode: number; readonly baseOffset: number }
-export type Fetched = NamedPartition & { readonly data: Kafka.FetchResponsePartitionData }
+export type FetchedPartitionData = NamedPartition & { readonly data: Kafka.FetchResponsePartitionData }
 export type Offset = NamedPartition & { readonly offset: number }
 
 export interface Member {
@@ -34,7 +34,11 @@ export interface DecodedMessages {
   }
   read: {
     request: Kafka.FetchRequest
-    response: { readonly errorCode: number; readonly sessionId: number; readonly fetched: readonly Fetched[] }
+    response: {
+      readonly errorCode: number
+      readonly sessionId: number
+      readonly fetched: readonly FetchedPartitionData[]
+    }
   }
   commit: { request: Commit; response: { readonly errorCodes: readonly number[]; readonly stored: readonly Offset[] } }
   membership: {
@@ -50,7 +54,7 @@ export interface DecodedMessages {
   }
 }
 
-export interface Decoded<Kind extends keyof DecodedMessages, Response> {
+export interface DecodedExchange<Kind extends keyof DecodedMessages, Response> {
   readonly kind: Kind
   readonly request: DecodedMessages[Kind]['request']
   readonly response: (response: Response) => DecodedMessages[Kind]['response']
@@ -58,7 +62,7 @@ export interface Decoded<Kind extends keyof DecodedMessages, Response> {
 
 type Decoder<Key extends ApiKey> = (
   request: RequestOf<Key>,
-) => { [Kind in keyof DecodedMessages]: Decoded<Kind, ResponseOf<Key>> }[keyof DecodedMessages]
+) => { [Kind in keyof DecodedMessages]: DecodedExchange<Kind, ResponseOf<Key>> }[keyof DecodedMessages]
 
 export const DECODERS: { readonly [Key in ApiKey]?: Decoder<Key> } = {
   [ApiKey.Produce]({ topicData, acks }) {
@@ -130,7 +134,7 @@ export const errorCodesOf = ({ topics }: CommitResponse): number[] =>
 
 function commit(
   request: Omit<Commit, 'offsets'> & Pick<Kafka.TxnOffsetCommitRequest, 'topics'>,
-): Decoded<'commit', CommitResponse> {
+): DecodedExchange<'commit', CommitResponse> {
   const byTopic = request.topics.map(topic =>
     topic.partitions.map(one => ({ ...namedPartition(topic, one.partitionIndex), offset: one.committedOffset })),
   )

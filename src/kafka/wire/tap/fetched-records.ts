@@ -7,7 +7,7 @@ import type { Json } from '../../../history/operation.ts'
 import { recordName } from '../../../history/record-name.ts'
 import type { FetchResponsePartitionData } from '../../protocol/generated/types.ts'
 import { batchPositions, isTransactionalOf } from '../../protocol/records/record-batch.ts'
-import type { Fetched } from './decode.ts'
+import type { FetchedPartitionData } from './decode.ts'
 import { type FetchOffsets, FetchSessions } from './fetch-sessions.ts'
 import type { LogNames } from './log-names.ts'
 import type { TappedClient } from './session-tap.ts'
@@ -48,7 +48,12 @@ export class FetchedRecords implements Subscriber<TappedClient> {
     this.positions.delete(connection)
   }
 
-  private poll(fetched: readonly Fetched[], readCommitted: boolean, offsets: FetchOffsets, connection: string): Polled {
+  private poll(
+    fetched: readonly FetchedPartitionData[],
+    readCommitted: boolean,
+    offsets: FetchOffsets,
+    connection: string,
+  ): Polled {
     const polled: Polled = { records: {}, sought: {}, mayBeAborted: false }
     let positions = this.positions.get(connection)
     if (positions === undefined) this.positions.set(connection, (positions = new Map()))

@@ -8,7 +8,7 @@ import { refusesBeforeAppend } from '../../client/send-result.ts'
 import type { TappedClient } from './session-tap.ts'
 
 /** What becomes of the records of a batch. */
-export interface Outcome {
+export interface BatchOutcome {
   acknowledged(baseOffset: number | null): void
   /** `isDefinite`: certainly nothing was written. */
   failed(error: string, isDefinite: boolean): void
@@ -23,12 +23,12 @@ export class SentBatch {
    * false until that attempt fails, too.
    */
   isGivenUp = false
-  private readonly outcome: Outcome
+  private readonly outcome: BatchOutcome
   /** Some attempt may have written the records. */
   private mayBeWritten = false
   private error = 'no answer'
 
-  constructor(id: string, outcome: Outcome) {
+  constructor(id: string, outcome: BatchOutcome) {
     this.id = id
     this.outcome = outcome
   }
@@ -64,7 +64,7 @@ export function recordSends(
   log: string,
   names: readonly string[],
   extra: { readonly [key: string]: Json },
-): Outcome {
+): BatchOutcome {
   const sends = names.map((name): Json => ['send', log, name])
   const operation = history.invoke('send', sends, names.length === 1 ? extra : { ...extra, batch: true })
   return {

@@ -22,7 +22,7 @@ import type { LogNames } from './log-names.ts'
 import { recordSends, SentBatch } from './sent-batch.ts'
 import type { TappedClient } from './session-tap.ts'
 import type { Exchange, Subscriber } from './tap.ts'
-import { producerName, type Transactions } from './transactions.ts'
+import { producerName, type TappedTransactions } from './transactions.ts'
 
 /** A producer has at most five batches in flight to a partition, so it repeats none that is older. */
 const REMEMBERED = 10
@@ -49,12 +49,12 @@ interface Target {
 
 export class SentRecords implements Subscriber<TappedClient> {
   private readonly names: LogNames
-  private readonly transactions: Transactions
+  private readonly transactions: TappedTransactions
   /** By producer and partition: the newest batches. */
   private readonly recent = new Map<string, SentBatch[]>()
   private readonly open = new Set<SentBatch>()
 
-  constructor(names: LogNames, transactions: Transactions) {
+  constructor(names: LogNames, transactions: TappedTransactions) {
     this.names = names
     this.transactions = transactions
   }

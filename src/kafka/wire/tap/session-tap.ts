@@ -1,12 +1,12 @@
 /** Subscribes to the tap of each client outside, to turn its requests into the operations of a history. */
 import type { ClientHistory, HistoryRecorder } from '../../../history/history-recorder.ts'
-import { CommittedOffsets } from './committed-offsets.ts'
+import { TappedOffsets } from './committed-offsets.ts'
 import { FetchedRecords } from './fetched-records.ts'
 import { GroupMembers } from './group-members.ts'
 import { LogNames, type TopicIds } from './log-names.ts'
 import { SentRecords } from './sent-records.ts'
 import { ConnectionTap, type Subscriber, type Tap } from './tap.ts'
-import { Transactions } from './transactions.ts'
+import { TappedTransactions } from './transactions.ts'
 
 /** The client's end of a connection. Clients with the same client id share a machine, but no connection. */
 export interface TappedClient {
@@ -20,7 +20,7 @@ export interface TappedClient {
 
 export class SessionTap {
   private readonly recorder: HistoryRecorder
-  private readonly transactions = new Transactions()
+  private readonly transactions = new TappedTransactions()
   private readonly sent: SentRecords
   private readonly subscribers: readonly Subscriber<TappedClient>[]
   private connections = 0
@@ -29,7 +29,7 @@ export class SessionTap {
     const names = new LogNames(topics)
     this.recorder = recorder
     this.sent = new SentRecords(names, this.transactions)
-    const offsets = new CommittedOffsets(names, this.transactions)
+    const offsets = new TappedOffsets(names, this.transactions)
     this.subscribers = [this.sent, new FetchedRecords(names), this.transactions, new GroupMembers(names), offsets]
   }
 

@@ -5,7 +5,7 @@
 import type { Frame } from '../../../env/network.ts'
 import { ApiKey, type ApiName, type KeyOf, type RequestOf, type ResponseOf } from '../../protocol/api-keys.ts'
 import { isRequest } from '../../protocol/frame-bytes.ts'
-import { type Decoded, type DecodedMessages, DECODERS } from './decode.ts'
+import { type DecodedExchange, type DecodedMessages, DECODERS } from './decode.ts'
 
 /** Each API as it is on the wire, under its name (`endTxn`), and what decode.ts makes of some. */
 type Messages = DecodedMessages & {
@@ -47,7 +47,9 @@ const METHODS: ReadonlyMap<number, string> = new Map(
 
 /** The API key of a frame decides the types, which only holds at run time. */
 type Untyped = { readonly [method: string]: ((exchange: object, context: unknown) => void) | undefined }
-type Decoders = { readonly [apiKey: number]: ((request: object) => Decoded<keyof DecodedMessages, object>) | undefined }
+type Decoders = {
+  readonly [apiKey: number]: ((request: object) => DecodedExchange<keyof DecodedMessages, object>) | undefined
+}
 
 interface Pending {
   readonly correlationId: number

@@ -4,7 +4,7 @@
  */
 import type { Json } from '../../../history/operation.ts'
 import type { RecordedOperation } from '../../../history/history-recorder.ts'
-import { recordSends, type Outcome } from './sent-batch.ts'
+import { recordSends, type BatchOutcome } from './sent-batch.ts'
 import type { TappedClient } from './session-tap.ts'
 
 interface Part {
@@ -26,7 +26,7 @@ export class Transaction {
     this.operation = client.history.invoke('txn', [], { producer })
   }
 
-  send(client: TappedClient, log: string, names: readonly string[]): Outcome {
+  send(client: TappedClient, log: string, names: readonly string[]): BatchOutcome {
     const part: Part = { client, log, names, baseOffset: undefined }
     this.parts.push(part)
     return {

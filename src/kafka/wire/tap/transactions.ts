@@ -3,7 +3,7 @@
  */
 import type { RecordedOperation } from '../../../history/history-recorder.ts'
 import { ErrorCode, errorName, isRetriable } from '../../protocol/errors.ts'
-import type { Outcome } from './sent-batch.ts'
+import type { BatchOutcome } from './sent-batch.ts'
 import type { TappedClient } from './session-tap.ts'
 import type { Exchange, Subscriber } from './tap.ts'
 import { Transaction } from './transaction.ts'
@@ -30,7 +30,7 @@ const LOST_ID: ReadonlySet<number> = new Set([
   ErrorCode.INVALID_PRODUCER_EPOCH,
 ])
 
-export class Transactions implements Subscriber<TappedClient> {
+export class TappedTransactions implements Subscriber<TappedClient> {
   private readonly producers = new Map<string, Producer>()
   private count = 0
 
@@ -67,7 +67,7 @@ export class Transactions implements Subscriber<TappedClient> {
   }
 
   /** Records that a producer sends in its transaction. */
-  send(producer: string, client: TappedClient, log: string, names: readonly string[]): Outcome {
+  send(producer: string, client: TappedClient, log: string, names: readonly string[]): BatchOutcome {
     return this.transactionOf(producer, client).send(client, log, names)
   }
 

@@ -9,7 +9,7 @@ import { ErrorCode } from '../../protocol/errors.ts'
 import { CONTROLLER_EPOCH_PATH, ISR_CHANGE_NOTIFICATION_PATH } from '../metadata/paths.ts'
 import { IsrChangeZNode } from '../metadata/zk-data.ts'
 import { isSameList } from './assignment.ts'
-import { type LeaderAndIsr, type Partition, RECOVERED, RECOVERING } from './controller-context.ts'
+import { type LeaderAndIsr, type ZkPartition, RECOVERED, RECOVERING } from './controller-context.ts'
 import { type Controller, isActive } from './controller.ts'
 import { caught, errorCodeOf } from './errors.ts'
 import { maybeCompleteReassignment } from './reassignments.ts'
@@ -36,7 +36,7 @@ export function* alterPartition(
   if (!isActive(controller)) return respond({ errorCode: ErrorCode.NOT_CONTROLLER })
   if (context.brokers.get(brokerId)?.epoch !== request.brokerEpoch)
     return respond({ errorCode: ErrorCode.STALE_BROKER_EPOCH })
-  let results: Map<Partition, Result>
+  let results: Map<ZkPartition, Result>
   try {
     results = yield* applyProposals(controller, proposalsOf(controller, request))
     yield* refuseUnknownPartitions(controller, request, results)
@@ -72,7 +72,7 @@ export function* alterPartition(
 function* refuseUnknownPartitions(
   { env, context, zk }: Controller,
   { brokerId, topics }: Request,
-  results: Map<Partition, Result>,
+  results: Map<ZkPartition, Result>,
 ): Task<void> {
   // The leader then sends the whole request to another controller.
   if ([...results.values()].includes(ErrorCode.NOT_CONTROLLER)) return
@@ -94,8 +94,8 @@ function* refuseUnknownPartitions(
   }
 }
 
-function proposalsOf({ context }: Controller, { brokerId: leader, topics }: Request): Map<Partition, Proposal> {
-  const proposals = new Map<Partition, Proposal>()
+function proposalsOf({ context }: Controller, { brokerId: leader, topics }: Request): Map<ZkPartition, Proposal> {
+  const proposals = new Map<ZkPartition, Proposal>()
   for (const { topicId, partitions } of topics) {
     for (const { partitionIndex, newIsr, newIsrWithEpochs: members, ...rest } of partitions) {
       const partition = context.topicsById.get(topicId)?.partitions.get(partitionIndex)
@@ -106,9 +106,12 @@ function proposalsOf({ context }: Controller, { brokerId: leader, topics }: Requ
   return proposals
 }
 
-function* applyProposals(controller: Controller, proposals: Map<Partition, Proposal>): Task<Map<Partition, Result>> {
+function* applyProposals(
+  controller: Controller,
+  proposals: Map<ZkPartition, Proposal>,
+): Task<Map<ZkPartition, Result>> {
   const { env } = controller
-  const results = new Map<Partition, Result>()
+  const results = new Map<ZkPartition, Result>()
   const changes: StateChange[] = []
   for (const [partition, proposal] of proposals) {
     const result = resultWithoutWrite(controller, partition, proposal)
@@ -143,7 +146,7 @@ function isSameState(proposal: Proposal, current: LeaderAndIsr): boolean {
 }
 
 /** Kafka's checks, in its order. undefined: the proposal is to be written. */
-function resultWithoutWrite(controller: Controller, partition: Partition, proposal: Proposal): Result | undefined {
+function resultWithoutWrite(controller: Controller, partition: ZkPartition, proposal: Proposal): Result | undefined {
   const { env, context } = controller
   const current = partition.leadership
   if (current === undefined) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION

@@ -5,7 +5,7 @@ import type { RegisteredBroker } from '../metadata/kafka-zk-client.ts'
 import { brokerPath, LOG_DIR_EVENT_NOTIFICATION_PATH } from '../metadata/paths.ts'
 import { BrokerIdZNode, LogDirEventZNode } from '../metadata/zk-data.ts'
 import { targetReplicas, without } from './assignment.ts'
-import { NO_LEADER, type Replica } from './controller-context.ts'
+import { NO_LEADER, type ZkReplica } from './controller-context.ts'
 import { type Controller, isActive, type LeaderAndIsrResponse } from './controller.ts'
 import { withoutUncleanMember } from './eligibility.ts'
 import { movePartitions, triggerOnlineStateChange } from './partition-state-machine.ts'
@@ -113,7 +113,7 @@ function* onBrokerFailure(controller: Controller, ids: readonly number[]): Task<
   for (const id of ids) controller.watches.remove(brokerPath(id))
 }
 
-function* onReplicasBecomeOffline(controller: Controller, replicas: readonly Replica[]): Task<void> {
+function* onReplicasBecomeOffline(controller: Controller, replicas: readonly ZkReplica[]): Task<void> {
   const { context } = controller
   const doomed = replicas.filter(({ partition }) => context.isQueuedForDeletion(partition))
   const others = replicas.filter(({ partition }) => !context.isQueuedForDeletion(partition))
@@ -168,7 +168,7 @@ export function* processLeaderAndIsrResponse(
   const { context } = controller
   const offline = context.replicasOnOfflineDirs.get(brokerId) ?? new Set<string>()
   context.replicasOnOfflineDirs.set(brokerId, offline)
-  const failed: Replica[] = []
+  const failed: ZkReplica[] = []
   for (const { topicId, partitionErrors } of response.topics) {
     for (const { partitionIndex, errorCode } of partitionErrors) {
       const partition = context.topicsById.get(topicId)?.partitions.get(partitionIndex)

@@ -9,7 +9,7 @@ export const NO_LEADER = -1
 export const RECOVERED = 0
 export const RECOVERING = 1
 
-export type PartitionState = 'NonExistent' | 'New' | 'Online' | 'Offline'
+export type PartitionLifecycle = 'NonExistent' | 'New' | 'Online' | 'Offline'
 
 export type ReplicaState =
   | 'NonExistent'
@@ -23,12 +23,12 @@ export type ReplicaState =
 export interface Topic {
   readonly name: string
   readonly id: string
-  readonly partitions: Map<number, Partition>
+  readonly partitions: Map<number, ZkPartition>
   /** Of the topic's znode when it was last read or written. Kafka does not keep it. */
   zkVersion: number
 }
 
-export class Partition {
+export class ZkPartition {
   readonly topic: string
   readonly topicId: string
   readonly index: number
@@ -36,7 +36,7 @@ export class Partition {
   assignment: ReplicaAssignment
   /** The `state` znode as last read or written; undefined while the controller knows of none. */
   leadership: LeaderAndIsr | undefined = undefined
-  state: PartitionState = 'NonExistent'
+  state: PartitionLifecycle = 'NonExistent'
   readonly replicaStates = new Map<number, ReplicaState>()
 
   constructor(topic: Topic, index: number, assignment: ReplicaAssignment) {
@@ -53,20 +53,20 @@ export class Partition {
   }
 }
 
-export interface Replica {
-  readonly partition: Partition
+export interface ZkReplica {
+  readonly partition: ZkPartition
   readonly brokerId: number
 }
 
-export function replicasOf(partition: Partition, brokerIds = partition.assignment.replicas): Replica[] {
+export function replicasOf(partition: ZkPartition, brokerIds = partition.assignment.replicas): ZkReplica[] {
   return brokerIds.map(brokerId => ({ partition, brokerId }))
 }
 
-export function stateOf({ partition, brokerId }: Replica): ReplicaState {
+export function stateOf({ partition, brokerId }: ZkReplica): ReplicaState {
   return partition.replicaStates.get(brokerId) ?? 'NonExistent'
 }
 
-export class ControllerContext {
+export class ZkControllerContext {
   epoch = 0
   /** The version of /controller_epoch that this controller wrote. Its writes are fenced by it. */
   epochZkVersion = 0
@@ -77,7 +77,7 @@ export class ControllerContext {
   readonly replicasOnOfflineDirs = new Map<number, Set<string>>()
   readonly topics = new Map<string, Topic>()
   readonly topicsById = new Map<string, Topic>()
-  readonly partitionsBeingReassigned = new Set<Partition>()
+  readonly partitionsBeingReassigned = new Set<ZkPartition>()
   readonly topicsToBeDeleted = new Set<string>()
   readonly topicsWithDeletionStarted = new Set<string>()
   readonly topicsIneligibleForDeletion = new Set<string>()
@@ -86,36 +86,36 @@ export class ControllerContext {
     return this.brokers.has(id) && !this.shuttingDown.has(id)
   }
 
-  isReplicaOnline(id: number, partition: Partition, includeShuttingDown = false): boolean {
+  isReplicaOnline(id: number, partition: ZkPartition, includeShuttingDown = false): boolean {
     const isUp = includeShuttingDown ? this.brokers.has(id) : this.isLiveBroker(id)
     return isUp && this.replicasOnOfflineDirs.get(id)?.has(partition.name) !== true
   }
 
-  onlineReplicas(partition: Partition): number[] {
+  onlineReplicas(partition: ZkPartition): number[] {
     return partition.assignment.replicas.filter(id => this.isReplicaOnline(id, partition))
   }
 
-  isQueuedForDeletion({ topic }: Partition): boolean {
+  isQueuedForDeletion({ topic }: ZkPartition): boolean {
     return this.topicsToBeDeleted.has(topic)
   }
 
-  partition(topic: string, index: number): Partition | undefined {
+  partition(topic: string, index: number): ZkPartition | undefined {
     return this.topics.get(topic)?.partitions.get(index)
   }
 
-  partitionsOf(topic: string): Partition[] {
+  partitionsOf(topic: string): ZkPartition[] {
     return [...(this.topics.get(topic)?.partitions.values() ?? [])]
   }
 
-  allPartitions(): Partition[] {
+  allPartitions(): ZkPartition[] {
     return [...this.topics.values()].flatMap(topic => [...topic.partitions.values()])
   }
 
-  replicasOfTopic(topic: string): Replica[] {
+  replicasOfTopic(topic: string): ZkReplica[] {
     return this.partitionsOf(topic).flatMap(partition => replicasOf(partition))
   }
 
-  replicasOnBrokers(brokerIds: readonly number[]): Replica[] {
+  replicasOnBrokers(brokerIds: readonly number[]): ZkReplica[] {
     const partitions = this.allPartitions()
     return brokerIds.flatMap(brokerId =>
       partitions.filter(one => one.assignment.replicas.includes(brokerId)).map(partition => ({ partition, brokerId })),
@@ -123,17 +123,17 @@ export class ControllerContext {
   }
 
   addTopic(name: string, id: string, zkVersion: number): Topic {
-    const topic = { name, id, partitions: new Map<number, Partition>(), zkVersion }
+    const topic = { name, id, partitions: new Map<number, ZkPartition>(), zkVersion }
     this.topics.set(name, topic)
     this.topicsById.set(id, topic)
     return topic
   }
 
   /** Adds the partitions that the topic lacks, and returns them. */
-  addPartitions(topic: Topic, assignments: ReadonlyMap<number, ReplicaAssignment>): Partition[] {
+  addPartitions(topic: Topic, assignments: ReadonlyMap<number, ReplicaAssignment>): ZkPartition[] {
     const added = [...assignments]
       .filter(([index]) => !topic.partitions.has(index))
-      .map(([index, assignment]) => new Partition(topic, index, assignment))
+      .map(([index, assignment]) => new ZkPartition(topic, index, assignment))
     for (const partition of added) topic.partitions.set(partition.index, partition)
     return added
   }

@@ -9,7 +9,7 @@ import { CONTROLLER_EPOCH_PATH, CONTROLLER_PATH } from '../metadata/paths.ts'
 import { ControllerEpochZNode, ControllerZNode } from '../metadata/zk-data.ts'
 import { KeeperError, orThrow, type ZkResponse, type ZooKeeperClient } from '../metadata/zookeeper-client.ts'
 import { ANY_VERSION, type Write } from '../ensemble/session.ts'
-import type { ControllerContext } from './controller-context.ts'
+import type { ZkControllerContext } from './controller-context.ts'
 import { ControllerMovedError } from './errors.ts'
 
 export interface ControllerEpoch {
@@ -22,9 +22,9 @@ export function create(path: string, data: string | null = null): Write {
 }
 
 export class ControllerZkClient extends KafkaZkClient {
-  private readonly context: ControllerContext
+  private readonly context: ZkControllerContext
 
-  constructor(client: ZooKeeperClient, context: ControllerContext) {
+  constructor(client: ZooKeeperClient, context: ZkControllerContext) {
     super(client)
     this.context = context
   }

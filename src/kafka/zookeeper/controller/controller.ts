@@ -4,11 +4,11 @@ import type { TopicConfig } from '../../../config/topic.ts'
 import type { Env, Timer } from '../../../env/env.ts'
 import type { ApiKey, ResponseOf } from '../../protocol/api-keys.ts'
 import type { ChannelManager } from './channel-manager.ts'
-import type { ControllerContext } from './controller-context.ts'
+import type { ZkControllerContext } from './controller-context.ts'
 import type { ControllerZkClient } from './controller-zk-client.ts'
 import type { EventManager } from './event-manager.ts'
-import type { Observer } from './observer.ts'
-import type { Watches } from './watches.ts'
+import type { ControllerObserver } from './observer.ts'
+import type { ControllerWatches } from './watches.ts'
 
 export type LeaderAndIsrResponse = ResponseOf<typeof ApiKey.LeaderAndIsr>
 export type StopReplicaErrors = ResponseOf<typeof ApiKey.StopReplica>['partitionErrors']
@@ -17,12 +17,12 @@ export interface Controller {
   readonly env: Env
   readonly brokerId: number
   readonly config: ServerConfig
-  readonly context: ControllerContext
+  readonly context: ZkControllerContext
   readonly zk: ControllerZkClient
   readonly events: EventManager
-  readonly watches: Watches
+  readonly watches: ControllerWatches
   readonly channels: ChannelManager
-  readonly observer: Observer
+  readonly observer: ControllerObserver
   /** The broker in /controller when this one last looked; -1: none. */
   activeControllerId: number
   /** The next check for preferred leaders. */

@@ -1,6 +1,6 @@
 /** How the leader of a partition is chosen (Election, PartitionLeaderElectionAlgorithms). */
 import { targetReplicas } from './assignment.ts'
-import { type ControllerContext, type LeaderAndIsr, type Partition, RECOVERING } from './controller-context.ts'
+import { type ZkControllerContext, type LeaderAndIsr, type ZkPartition, RECOVERING } from './controller-context.ts'
 
 /** `offline` elects outside the ISR if the topic allows it, `unclean` whatever the topic says. */
 export type Strategy = 'offline' | 'unclean' | 'reassignment' | 'preferred' | 'controlled-shutdown'
@@ -13,8 +13,8 @@ export interface Elected {
 
 /** undefined if no replica qualifies. The caller has replaced `offline` by `unclean` where the topic allows it. */
 export function chooseLeader(
-  context: ControllerContext,
-  partition: Partition,
+  context: ZkControllerContext,
+  partition: ZkPartition,
   { isr }: LeaderAndIsr,
   strategy: Strategy,
 ): Elected | undefined {

@@ -7,7 +7,7 @@
  */
 import type { Eligibility } from '../metadata/zk-data.ts'
 import { without } from './assignment.ts'
-import { type LeaderAndIsr, NO_LEADER, type Partition } from './controller-context.ts'
+import { type LeaderAndIsr, NO_LEADER, type ZkPartition } from './controller-context.ts'
 import type { Controller } from './controller.ts'
 
 /** Whether the broker is known to have restarted uncleanly since it was last in sync. */
@@ -17,12 +17,12 @@ function mayHaveLostRecords({ context }: Controller, state: LeaderAndIsr, id: nu
   return then !== undefined && now !== undefined && then !== now
 }
 
-function isBelowMinIsr(controller: Controller, partition: Partition, { isr }: LeaderAndIsr): boolean {
+function isBelowMinIsr(controller: Controller, partition: ZkPartition, { isr }: LeaderAndIsr): boolean {
   const { minInsyncReplicas } = controller.topicConfig(partition.topic)
   return isr.length < Math.min(minInsyncReplicas, partition.assignment.replicas.length)
 }
 
-function eligibleReplicas(controller: Controller, partition: Partition, state: LeaderAndIsr): number[] {
+function eligibleReplicas(controller: Controller, partition: ZkPartition, state: LeaderAndIsr): number[] {
   const elr = state.eligibility?.elr ?? []
   if (elr.length === 0 || !isBelowMinIsr(controller, partition, state)) return []
   return elr.filter(id => partition.assignment.replicas.includes(id) && !mayHaveLostRecords(controller, state, id))
@@ -31,7 +31,7 @@ function eligibleReplicas(controller: Controller, partition: Partition, state: L
 /** What is to be stored with `after`. */
 export function nextEligibility(
   controller: Controller,
-  partition: Partition,
+  partition: ZkPartition,
   before: LeaderAndIsr | undefined,
   after: LeaderAndIsr,
 ): Eligibility {
@@ -62,7 +62,7 @@ export function nextEligibility(
  */
 export function withoutUncleanMember(
   controller: Controller,
-  partition: Partition,
+  partition: ZkPartition,
   state: LeaderAndIsr,
   id: number,
 ): Pick<LeaderAndIsr, 'leader' | 'isr' | 'eligibility'> | undefined {

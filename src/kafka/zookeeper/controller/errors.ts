@@ -29,12 +29,12 @@ export function errorCodeOf(error: Error): number {
 }
 
 /** The result for one partition in a response. */
-export interface Outcome {
+export interface PartitionOutcome {
   readonly errorCode: number
   readonly errorMessage: string | null
 }
 
-export function outcome(errorCode: number, errorMessage: string | null = null): Outcome {
+export function outcome(errorCode: number, errorMessage: string | null = null): PartitionOutcome {
   return { errorCode, errorMessage }
 }
 

@@ -3,10 +3,10 @@ import { Fifo } from '../../../base/fifo.ts'
 import { Future, type Task, Turn } from '../../../base/task.ts'
 import type { Env } from '../../../env/env.ts'
 
-export type Handler = () => Task<void> | void
+export type ControllerEventHandler = () => Task<void> | void
 
 interface QueuedEvent {
-  readonly handle: Handler
+  readonly handle: ControllerEventHandler
   /** Runs instead of `handle` if the queue is cleared. A request without it gets no response then. */
   readonly preempt: (() => void) | undefined
   readonly cause: number
@@ -31,7 +31,7 @@ export class EventManager {
     this.env.spawn('controller-event-thread', this.run())
   }
 
-  put(handle: Handler, preempt?: () => void): void {
+  put(handle: ControllerEventHandler, preempt?: () => void): void {
     this.queue.push({ handle, preempt, cause: this.env.cause })
     this.idle?.complete()
   }

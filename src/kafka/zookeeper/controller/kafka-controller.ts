@@ -14,13 +14,13 @@ import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import type { ApiKey, RequestOf, ResponseOf } from '../../protocol/api-keys.ts'
 import type { Draft } from '../../protocol/codec.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
-import type { NamedPartition } from '../metadata/zk-data.ts'
+import type { ZkPartitionName } from '../metadata/zk-data.ts'
 import type { ZooKeeperClient } from '../metadata/zookeeper-client.ts'
 import { alterPartition } from './alter-partition.ts'
 import { processLeaderAndIsrResponse } from './broker-changes.ts'
 import { ChannelManager } from './channel-manager.ts'
 import { controlledShutdown } from './controlled-shutdown.ts'
-import { ControllerContext, groupBy } from './controller-context.ts'
+import { ZkControllerContext, groupBy } from './controller-context.ts'
 import { ControllerZkClient } from './controller-zk-client.ts'
 import { type Controller, isActive } from './controller.ts'
 import { DelayedElections } from './delayed-elections.ts'
@@ -29,12 +29,12 @@ import { EventManager } from './event-manager.ts'
 import { elect, maybeResign, reelect, resign, watchController } from './failover.ts'
 import { updateFeatures } from './features.ts'
 import { electLeaders, type ElectionResult, notController } from './leader-elections.ts'
-import { Observer } from './observer.ts'
+import { ControllerObserver } from './observer.ts'
 import { triggerOnlineStateChange } from './partition-state-machine.ts'
 import { allocateProducerIds } from './producer-ids.ts'
 import { alterPartitionReassignments, listPartitionReassignments } from './reassignment-apis.ts'
 import { processDeletionResponse } from './topic-deletion.ts'
-import { Watches } from './watches.ts'
+import { ControllerWatches } from './watches.ts'
 
 export interface KafkaControllerOptions {
   readonly brokerId: number
@@ -64,7 +64,7 @@ export class KafkaController {
 
   constructor(env: Env, options: KafkaControllerOptions) {
     const { brokerId, config, zk } = options
-    const context = new ControllerContext()
+    const context = new ZkControllerContext()
     const events = new EventManager(env, error => this.onError(error))
     const controller: Controller = {
       env,
@@ -73,9 +73,9 @@ export class KafkaController {
       context,
       events,
       zk: new ControllerZkClient(zk, context),
-      watches: new Watches(zk, events),
+      watches: new ControllerWatches(zk, events),
       channels: new ChannelManager(env, brokerId, config),
-      observer: new Observer(env, context),
+      observer: new ControllerObserver(env, context),
       activeControllerId: -1,
       rebalanceTimer: undefined,
       topicConfig: (topic = '') => effectiveTopicConfig(options.image(), config, topic, brokerId),
@@ -204,7 +204,7 @@ export class KafkaController {
     return response
   }
 
-  private partitionsToElect({ topicPartitions }: Request<'ElectLeaders'>): NamedPartition[] {
+  private partitionsToElect({ topicPartitions }: Request<'ElectLeaders'>): ZkPartitionName[] {
     const topics =
       topicPartitions ??
       [...this.options.image().topics.values()].map(one => ({

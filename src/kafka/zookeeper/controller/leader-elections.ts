@@ -6,40 +6,40 @@ import type { Task } from '../../../base/task.ts'
 import { type Millis, msToUs } from '../../../base/time.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { PREFERRED_REPLICA_ELECTION_PATH } from '../metadata/paths.ts'
-import { type NamedPartition, PreferredReplicaElectionZNode } from '../metadata/zk-data.ts'
-import { groupBy, type Partition } from './controller-context.ts'
+import { type ZkPartitionName, PreferredReplicaElectionZNode } from '../metadata/zk-data.ts'
+import { groupBy, type ZkPartition } from './controller-context.ts'
 import { type Controller, isActive } from './controller.ts'
 import { chooseLeader } from './election-strategies.ts'
-import { errorCodeOf, NO_SUCH_PARTITION, type Outcome, outcome, StateChangeFailedError } from './errors.ts'
+import { errorCodeOf, NO_SUCH_PARTITION, type PartitionOutcome, outcome, StateChangeFailedError } from './errors.ts'
 import { bringOnline } from './partition-state-machine.ts'
 
 export type ElectionType = 'preferred' | 'unclean'
 
-export interface ElectionResult extends NamedPartition, Outcome {
+export interface ElectionResult extends ZkPartitionName, PartitionOutcome {
   /** Present if a leader was elected. */
   readonly leader?: number
 }
 
-function isElectionNeeded({ context }: Controller, partition: Partition, type: ElectionType): boolean {
+function isElectionNeeded({ context }: Controller, partition: ZkPartition, type: ElectionType): boolean {
   const leader = partition.leadership?.leader
   if (leader === undefined) throw new StateChangeFailedError(`${partition.name} has no state`)
   return type === 'preferred' ? leader !== partition.assignment.replicas[0] : !context.isLiveBroker(leader)
 }
 
-export function notController(asked: readonly NamedPartition[]): ElectionResult[] {
+export function notController(asked: readonly ZkPartitionName[]): ElectionResult[] {
   return asked.map(named => ({ ...named, ...outcome(ErrorCode.NOT_CONTROLLER) }))
 }
 
 /** As in Kafka, a partition that has never had a leader makes this throw, and the request gets no response. */
 export function* electLeaders(
   controller: Controller,
-  asked: readonly NamedPartition[],
+  asked: readonly ZkPartitionName[],
   type: ElectionType,
 ): Task<ElectionResult[]> {
   if (!isActive(controller)) return notController(asked)
   const { context } = controller
   const results: ElectionResult[] = []
-  const electable: Partition[] = []
+  const electable: ZkPartition[] = []
   for (const named of asked) {
     const partition = context.partition(named.topic, named.partition)
     if (partition === undefined) results.push({ ...named, ...NO_SUCH_PARTITION })

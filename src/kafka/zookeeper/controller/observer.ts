@@ -5,10 +5,10 @@
 import type { Env } from '../../../env/env.ts'
 import type { RegisteredBroker } from '../metadata/kafka-zk-client.ts'
 import {
-  type ControllerContext,
+  type ZkControllerContext,
   type LeaderAndIsr,
   NO_LEADER,
-  type Partition,
+  type ZkPartition,
   RECOVERING,
   type Topic,
 } from './controller-context.ts'
@@ -34,13 +34,13 @@ function successors(before: LeaderAndIsr | undefined, { leader, isr }: LeaderAnd
   return isr.filter(id => !before.isr.includes(id) && (elr.includes(id) || id === lastLeader))
 }
 
-export class Observer {
+export class ControllerObserver {
   private readonly env: Env
-  private readonly context: ControllerContext
-  private readonly stored = new Map<Partition, Stored>()
+  private readonly context: ZkControllerContext
+  private readonly stored = new Map<ZkPartition, Stored>()
   private epoch: number | undefined = undefined
 
-  constructor(env: Env, context: ControllerContext) {
+  constructor(env: Env, context: ZkControllerContext) {
     this.env = env
     this.context = context
   }
@@ -85,7 +85,7 @@ export class Observer {
   }
 
   /** The topic's znode holds these replicas. */
-  assigned(partition: Partition, replicas: readonly number[]): void {
+  assigned(partition: ZkPartition, replicas: readonly number[]): void {
     if (this.published(`deletion ${partition.topicId}`) !== undefined) return
     const stored = this.stored.get(partition)
     if (stored === undefined) this.stored.set(partition, { replicas, state: undefined, mzxid: -1 })
@@ -96,7 +96,7 @@ export class Observer {
   }
 
   /** The partition's `state` znode holds this. */
-  stateKnown(partition: Partition, state: LeaderAndIsr, mzxid: number, source: Source): void {
+  stateKnown(partition: ZkPartition, state: LeaderAndIsr, mzxid: number, source: Source): void {
     const stored = this.stored.get(partition)
     if (stored === undefined || stored.mzxid === mzxid) return
     const before = stored.state
@@ -112,7 +112,7 @@ export class Observer {
     this.publish(partition, stored, source, successors(before, state))
   }
 
-  private publish(partition: Partition, { replicas, state, mzxid }: Stored, source: Source, exempt = NONE): void {
+  private publish(partition: ZkPartition, { replicas, state, mzxid }: Stored, source: Source, exempt = NONE): void {
     if (state === undefined) return
     const { leader, leaderEpoch, partitionEpoch, isr } = state
     const chosen = source === 'read' ? NONE : [...new Set([leader, ...isr])]

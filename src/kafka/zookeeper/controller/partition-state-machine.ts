@@ -2,7 +2,7 @@
 import { invariant } from '../../../base/assert.ts'
 import type { Task } from '../../../base/task.ts'
 import { resolveTopicConfig } from '../../../config/topic.ts'
-import type { LeaderAndIsr, Partition, PartitionState } from './controller-context.ts'
+import type { LeaderAndIsr, ZkPartition, PartitionLifecycle } from './controller-context.ts'
 import type { Controller } from './controller.ts'
 import { chooseLeader, type Strategy } from './election-strategies.ts'
 import { caughtUnlessMoved, StateChangeFailedError } from './errors.ts'
@@ -10,7 +10,7 @@ import { RequestBatch } from './request-batch.ts'
 import { createStates, inNewEpoch, readStates, type StateChange, writeStates } from './state-znodes.ts'
 
 /** For each state, the states from which a partition may enter it. */
-const PARTITION_TRANSITIONS: Readonly<Record<PartitionState, readonly PartitionState[]>> = {
+const PARTITION_TRANSITIONS: Readonly<Record<PartitionLifecycle, readonly PartitionLifecycle[]>> = {
   New: ['NonExistent'],
   Online: ['New', 'Online', 'Offline'],
   Offline: ['New', 'Online', 'Offline'],
@@ -18,18 +18,18 @@ const PARTITION_TRANSITIONS: Readonly<Record<PartitionState, readonly PartitionS
 }
 
 /** The result of each election. */
-export type Elections = Map<Partition, LeaderAndIsr | Error>
+export type ElectionResults = Map<ZkPartition, LeaderAndIsr | Error>
 
 const UNCLEAN_ELECTION = 'unclean.leader.election.enable'
 
-function move(partition: Partition, target: PartitionState): void {
+function move(partition: ZkPartition, target: PartitionLifecycle): void {
   const { name, state } = partition
   invariant(PARTITION_TRANSITIONS[target].includes(state), `partition ${name} goes from ${state} to ${target}`)
   partition.state = target
 }
 
 /** Kafka logs a change that the table does not allow, and leaves it out. */
-function allowed({ env }: Controller, partitions: readonly Partition[], to: PartitionState): Partition[] {
+function allowed({ env }: Controller, partitions: readonly ZkPartition[], to: PartitionLifecycle): ZkPartition[] {
   return partitions.filter(partition => {
     if (PARTITION_TRANSITIONS[to].includes(partition.state)) return true
     env.observe({ kind: 'state-change-refused', ...partition.place, from: partition.state, to })
@@ -51,14 +51,14 @@ export function* startPartitionStateMachine(controller: Controller): Task<void> 
 /** These transitions have no side effect. */
 export function movePartitions(
   controller: Controller,
-  partitions: readonly Partition[],
-  target: Exclude<PartitionState, 'Online'>,
+  partitions: readonly ZkPartition[],
+  target: Exclude<PartitionLifecycle, 'Online'>,
 ): void {
   for (const partition of allowed(controller, partitions, target)) move(partition, target)
 }
 
 /** Tries to find a leader for every partition that is New or Offline. */
-export function triggerOnlineStateChange(controller: Controller, topic?: string): Task<Elections> {
+export function triggerOnlineStateChange(controller: Controller, topic?: string): Task<ElectionResults> {
   const { context } = controller
   const partitions = (topic === undefined ? context.allPartitions() : context.partitionsOf(topic)).filter(
     partition =>
@@ -70,12 +70,12 @@ export function triggerOnlineStateChange(controller: Controller, topic?: string)
 /** A New partition gets its first state, any other an election. @throws ControllerMovedError */
 export function* bringOnline(
   controller: Controller,
-  partitions: readonly Partition[],
+  partitions: readonly ZkPartition[],
   strategy: Strategy,
-): Task<Elections> {
+): Task<ElectionResults> {
   const batch = new RequestBatch(controller)
   const valid = allowed(controller, partitions, 'Online')
-  const elections: Elections = new Map()
+  const elections: ElectionResults = new Map()
   let remaining = valid.filter(({ state }) => state !== 'New')
   const fresh = valid.filter(({ state }) => state === 'New')
   remaining.push(...(yield* initialize(controller, fresh, batch)))
@@ -91,10 +91,10 @@ export function* bringOnline(
 }
 
 /** Returns the partitions that turn out to have a state already, and need an election. */
-function* initialize(controller: Controller, partitions: Partition[], batch: RequestBatch): Task<Partition[]> {
+function* initialize(controller: Controller, partitions: ZkPartition[], batch: RequestBatch): Task<ZkPartition[]> {
   const { env, context } = controller
   const startable = partitions.filter(partition => context.onlineReplicas(partition).length > 0)
-  const found: Partition[] = []
+  const found: ZkPartition[] = []
   try {
     const { states, conflicts } = yield* createStates(controller, startable)
     // A create that is repeated after a lost connection meets its own first attempt. Kafka takes that for a failure,
@@ -118,16 +118,16 @@ function* initialize(controller: Controller, partitions: Partition[], batch: Req
 /** One round of elections. Returns the partitions whose state was not the one that was read. */
 function* elect(
   controller: Controller,
-  partitions: readonly Partition[],
+  partitions: readonly ZkPartition[],
   strategy: Strategy,
   batch: RequestBatch,
-  elections: Elections,
-): Task<Partition[]> {
+  elections: ElectionResults,
+): Task<ZkPartition[]> {
   const { context } = controller
   const states = yield* readStates(controller, partitions)
   const unclean = strategy === 'offline' ? yield* topicsWithUncleanElection(controller, states) : []
   const changes: StateChange[] = []
-  const recipients = new Map<Partition, readonly number[]>()
+  const recipients = new Map<ZkPartition, readonly number[]>()
   for (const partition of partitions) {
     const before = states.get(partition)
     // A state of a higher controller epoch shows that this controller has been replaced.
@@ -155,7 +155,7 @@ function* elect(
 }
 
 /** Of the topics with a partition whose ISR has no live member. Their settings are read from ZooKeeper now. */
-function* topicsWithUncleanElection(controller: Controller, states: Map<Partition, LeaderAndIsr>): Task<string[]> {
+function* topicsWithUncleanElection(controller: Controller, states: Map<ZkPartition, LeaderAndIsr>): Task<string[]> {
   const { context, zk, config } = controller
   const stranded = [...states].filter(([partition, { isr }]) => !isr.some(id => context.isReplicaOnline(id, partition)))
   const topics = [...new Set(stranded.map(([{ topic }]) => topic))]

@@ -5,9 +5,9 @@ import type { ApiKey, RequestOf, ResponseOf } from '../../protocol/api-keys.ts'
 import type { Draft } from '../../protocol/codec.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { isBeingReassigned, originReplicas, without } from './assignment.ts'
-import { groupBy, type Partition } from './controller-context.ts'
+import { groupBy, type ZkPartition } from './controller-context.ts'
 import { type Controller, isActive } from './controller.ts'
-import { type Outcome, outcome } from './errors.ts'
+import { type PartitionOutcome, outcome } from './errors.ts'
 import { isAbout, removeFromZkReassignment, triggerReassignment } from './reassignments.ts'
 
 type Alter = typeof ApiKey.AlterPartitionReassignments
@@ -44,14 +44,14 @@ export function* alterPartitionReassignments(
 /** `replicas` null cancels. */
 function refusal(
   { context }: Controller,
-  partition: Partition | undefined,
+  partition: ZkPartition | undefined,
   replicas: readonly number[] | null,
-): Outcome | undefined {
+): PartitionOutcome | undefined {
   if (replicas === null) {
     const isRunning = partition !== undefined && isBeingReassigned(partition.assignment)
     return isRunning ? undefined : outcome(ErrorCode.NO_REASSIGNMENT_IN_PROGRESS)
   }
-  const invalid = (message: string): Outcome => outcome(ErrorCode.INVALID_REPLICA_ASSIGNMENT, message)
+  const invalid = (message: string): PartitionOutcome => outcome(ErrorCode.INVALID_REPLICA_ASSIGNMENT, message)
   if (replicas.length === 0) return invalid('The list of replicas is empty.')
   if (new Set(replicas).size < replicas.length) return invalid(`A broker is listed twice: ${replicas.join(', ')}.`)
   if (replicas.some(id => id < 0)) return invalid(`A broker id is negative: ${replicas.join(', ')}.`)

@@ -17,10 +17,16 @@ import {
   targetReplicas,
   without,
 } from './assignment.ts'
-import { type Partition, replicasOf } from './controller-context.ts'
+import { type ZkPartition, replicasOf } from './controller-context.ts'
 import { create } from './controller-zk-client.ts'
 import { type Controller, isActive } from './controller.ts'
-import { caughtUnlessMoved, NO_SUCH_PARTITION, type Outcome, outcome, StateChangeFailedError } from './errors.ts'
+import {
+  caughtUnlessMoved,
+  NO_SUCH_PARTITION,
+  type PartitionOutcome,
+  outcome,
+  StateChangeFailedError,
+} from './errors.ts'
 import { bringOnline } from './partition-state-machine.ts'
 import { moveReplicas, takeOffline } from './replica-state-machine.ts'
 import { RequestBatch, sendUpdateMetadata } from './request-batch.ts'
@@ -33,9 +39,9 @@ type Listed = ReturnType<typeof ReassignPartitionsZNode.decode>[number]
 /** Starts, replaces or cancels a reassignment. @throws ControllerMovedError */
 export function* triggerReassignment(
   controller: Controller,
-  partition: Partition | undefined,
+  partition: ZkPartition | undefined,
   target: readonly number[],
-): Task<Outcome> {
+): Task<PartitionOutcome> {
   if (partition === undefined || controller.context.isQueuedForDeletion(partition)) return NO_SUCH_PARTITION
   try {
     yield* onPartitionReassignment(controller, partition, reassignTo(partition.assignment, target))
@@ -46,13 +52,13 @@ export function* triggerReassignment(
   }
 }
 
-export function* resumeReassignments(controller: Controller, isDue: (partition: Partition) => boolean): Task<void> {
+export function* resumeReassignments(controller: Controller, isDue: (partition: ZkPartition) => boolean): Task<void> {
   for (const partition of controller.context.partitionsBeingReassigned)
     if (isDue(partition)) yield* onPartitionReassignment(controller, partition, partition.assignment)
 }
 
 /** Call when the partition's ISR has changed. */
-export function* maybeCompleteReassignment(controller: Controller, partition: Partition): Task<void> {
+export function* maybeCompleteReassignment(controller: Controller, partition: ZkPartition): Task<void> {
   if (!controller.context.partitionsBeingReassigned.has(partition)) return
   if (yield* isComplete(controller, partition))
     yield* onPartitionReassignment(controller, partition, partition.assignment)
@@ -60,7 +66,7 @@ export function* maybeCompleteReassignment(controller: Controller, partition: Pa
 
 function* onPartitionReassignment(
   controller: Controller,
-  partition: Partition,
+  partition: ZkPartition,
   reassignment: ReplicaAssignment,
 ): Task<void> {
   const { context } = controller
@@ -94,14 +100,14 @@ function* onPartitionReassignment(
   yield* resumeDeletionForTopics(controller, [partition.topic])
 }
 
-function* isComplete(controller: Controller, partition: Partition): Task<boolean> {
+function* isComplete(controller: Controller, partition: ZkPartition): Task<boolean> {
   if (!isBeingReassigned(partition.assignment)) return true
   const state = (yield* readStates(controller, [partition])).get(partition)
   return state !== undefined && targetReplicas(partition.assignment).every(id => state.isr.includes(id))
 }
 
 /** The controller does not wait for their responses. */
-function* stopRemovedReplicas(controller: Controller, partition: Partition, ids: readonly number[]): Task<void> {
+function* stopRemovedReplicas(controller: Controller, partition: ZkPartition, ids: readonly number[]): Task<void> {
   const replicas = replicasOf(partition, ids)
   yield* takeOffline(controller, replicas)
   for (const state of ['DeletionStarted', 'DeletionSuccessful', 'NonExistent'] as const)
@@ -109,7 +115,7 @@ function* stopRemovedReplicas(controller: Controller, partition: Partition, ids:
 }
 
 /** Brokers take a new assignment only with a new leader epoch (KafkaController#updateLeaderEpochAndSendRequest). */
-function* raiseLeaderEpoch(controller: Controller, partition: Partition): Task<void> {
+function* raiseLeaderEpoch(controller: Controller, partition: ZkPartition): Task<void> {
   for (;;) {
     const before = (yield* readStates(controller, [partition])).get(partition)
     if (before === undefined || before.controllerEpoch > controller.context.epoch)
@@ -126,15 +132,15 @@ function* raiseLeaderEpoch(controller: Controller, partition: Partition): Task<v
   }
 }
 
-export function isAbout(listed: Listed, partition: Partition): boolean {
+export function isAbout(listed: Listed, partition: ZkPartition): boolean {
   return listed.topic === partition.topic && listed.partition === partition.index
 }
 
 /** /admin/reassign_partitions, which tools used before KIP-455. Returns the partitions that it has started. */
-export function* processZkReassignment(controller: Controller): Task<Partition[]> {
+export function* processZkReassignment(controller: Controller): Task<ZkPartition[]> {
   const { zk, context } = controller
   if (!isActive(controller) || !(yield* zk.pathExists(REASSIGN_PARTITIONS_PATH))) return []
-  const started: Partition[] = []
+  const started: ZkPartition[] = []
   const listed = ReassignPartitionsZNode.decode((yield* zk.getData(REASSIGN_PARTITIONS_PATH))?.data)
   for (const { topic, partition: index, replicas } of listed) {
     const partition = context.partition(topic, index)

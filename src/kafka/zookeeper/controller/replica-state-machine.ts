@@ -6,8 +6,8 @@ import {
   groupBy,
   type LeaderAndIsr,
   NO_LEADER,
-  type Partition,
-  type Replica,
+  type ZkPartition,
+  type ZkReplica,
   replicasOf,
   type ReplicaState,
   stateOf,
@@ -28,7 +28,7 @@ const REPLICA_TRANSITIONS: Readonly<Record<ReplicaState, readonly ReplicaState[]
   NonExistent: ['DeletionSuccessful'],
 }
 
-function move(replica: Replica, target: ReplicaState): void {
+function move(replica: ZkReplica, target: ReplicaState): void {
   const { partition, brokerId } = replica
   const state = stateOf(replica)
   invariant(
@@ -43,7 +43,7 @@ function move(replica: Replica, target: ReplicaState): void {
  * Kafka logs a change that the table does not allow, and leaves it out. That happens in ordinary runs, for instance
  * when a broker fails whose replica is deleted already.
  */
-function allowed({ env }: Controller, replicas: readonly Replica[], to: ReplicaState): Replica[] {
+function allowed({ env }: Controller, replicas: readonly ZkReplica[], to: ReplicaState): ZkReplica[] {
   return replicas.filter(replica => {
     const from = stateOf(replica)
     if (REPLICA_TRANSITIONS[to].includes(from)) return true
@@ -55,8 +55,8 @@ function allowed({ env }: Controller, replicas: readonly Replica[], to: ReplicaS
 /** After a failover: tells every live replica its role, and takes the others out of the ISRs. */
 export function* startReplicaStateMachine(controller: Controller): Task<void> {
   const { context, env } = controller
-  const online: Replica[] = []
-  const offline: Replica[] = []
+  const online: ZkReplica[] = []
+  const offline: ZkReplica[] = []
   for (const replica of context.allPartitions().flatMap(partition => replicasOf(partition))) {
     const { partition, brokerId } = replica
     const isOnline = context.isReplicaOnline(brokerId, partition)
@@ -71,7 +71,7 @@ export function* startReplicaStateMachine(controller: Controller): Task<void> {
 /** The transitions that do not touch ZooKeeper. */
 export function moveReplicas(
   controller: Controller,
-  replicas: readonly Replica[],
+  replicas: readonly ZkReplica[],
   target: Exclude<ReplicaState, 'Offline'>,
 ): void {
   const batch = new RequestBatch(controller)
@@ -101,7 +101,7 @@ export function moveReplicas(
 }
 
 /** The transition to Offline: stops the replicas and takes them out of the ISRs. @throws ControllerMovedError */
-export function* takeOffline(controller: Controller, replicas: readonly Replica[]): Task<void> {
+export function* takeOffline(controller: Controller, replicas: readonly ZkReplica[]): Task<void> {
   const batch = new RequestBatch(controller)
   for (const [brokerId, own] of groupBy(allowed(controller, replicas, 'Offline'), replica => replica.brokerId)) {
     const partitions = own.map(({ partition }) => partition)
@@ -125,10 +125,10 @@ export function* takeOffline(controller: Controller, replicas: readonly Replica[
 function* removeFromIsr(
   controller: Controller,
   brokerId: number,
-  partitions: readonly Partition[],
-): Task<Map<Partition, LeaderAndIsr>> {
+  partitions: readonly ZkPartition[],
+): Task<Map<ZkPartition, LeaderAndIsr>> {
   const { context, env } = controller
-  const results = new Map<Partition, LeaderAndIsr>()
+  const results = new Map<ZkPartition, LeaderAndIsr>()
   try {
     for (let remaining = partitions; remaining.length > 0;) {
       const changes: StateChange[] = []

@@ -4,7 +4,7 @@
  */
 import { ApiKey, type RequestOf } from '../../protocol/api-keys.ts'
 import type { Draft } from '../../protocol/codec.ts'
-import { groupBy, type LeaderAndIsr, type Partition } from './controller-context.ts'
+import { groupBy, type LeaderAndIsr, type ZkPartition } from './controller-context.ts'
 import type { Controller } from './controller.ts'
 
 /** Stands for the leader in UpdateMetadata, and for the leader epoch in StopReplica. */
@@ -13,16 +13,16 @@ const NO_EPOCH = -1
 
 type StateIn<K extends ControlApi> = Draft<RequestOf<K>['topicStates'][number]['partitionStates'][number]>
 type ControlApi = typeof ApiKey.LeaderAndIsr | typeof ApiKey.UpdateMetadata | typeof ApiKey.StopReplica
-type ByBroker<State> = Map<number, Map<Partition, State>>
+type ByBroker<State> = Map<number, Map<ZkPartition, State>>
 
-function statesFor<State>(requests: ByBroker<State>, brokerId: number): Map<Partition, State> {
+function statesFor<State>(requests: ByBroker<State>, brokerId: number): Map<ZkPartition, State> {
   let states = requests.get(brokerId)
   if (states === undefined) requests.set(brokerId, (states = new Map()))
   return states
 }
 
 function topicStatesOf<State>(
-  states: Map<Partition, State>,
+  states: Map<ZkPartition, State>,
 ): { topicName: string; topicId: string; partitionStates: State[] }[] {
   return groupBy(states.keys(), ({ topic }) => topic).map(([topicName, partitions]) => ({
     topicName,
@@ -35,7 +35,7 @@ export class RequestBatch {
   private readonly controller: Controller
   private readonly leaderAndIsr: ByBroker<StateIn<typeof ApiKey.LeaderAndIsr>> = new Map()
   private readonly stopReplica: ByBroker<StateIn<typeof ApiKey.StopReplica>> = new Map()
-  private readonly metadata = new Map<Partition, StateIn<typeof ApiKey.UpdateMetadata>>()
+  private readonly metadata = new Map<ZkPartition, StateIn<typeof ApiKey.UpdateMetadata>>()
   private readonly metadataRecipients = new Set<number>()
 
   constructor(controller: Controller) {
@@ -43,7 +43,7 @@ export class RequestBatch {
   }
 
   /** All brokers get the partition by UpdateMetadata too, as the controller has it in memory. */
-  addLeaderAndIsr(brokerIds: readonly number[], partition: Partition, state: LeaderAndIsr, isNew: boolean): void {
+  addLeaderAndIsr(brokerIds: readonly number[], partition: ZkPartition, state: LeaderAndIsr, isNew: boolean): void {
     const { controllerEpoch, leader, leaderEpoch, isr, partitionEpoch, leaderRecoveryState } = state
     const { replicas, addingReplicas, removingReplicas } = partition.assignment
     for (const brokerId of brokerIds) {
@@ -65,7 +65,7 @@ export class RequestBatch {
     this.addUpdateMetadata([partition])
   }
 
-  addStopReplica(brokerId: number, partition: Partition, deletePartition: boolean): void {
+  addStopReplica(brokerId: number, partition: ZkPartition, deletePartition: boolean): void {
     const states = statesFor(this.stopReplica, brokerId)
     const isDeleted = this.controller.context.isQueuedForDeletion(partition)
     states.set(partition, {
@@ -75,7 +75,7 @@ export class RequestBatch {
     })
   }
 
-  addUpdateMetadata(partitions: Iterable<Partition>, brokerIds?: Iterable<number>): void {
+  addUpdateMetadata(partitions: Iterable<ZkPartition>, brokerIds?: Iterable<number>): void {
     const { context } = this.controller
     for (const brokerId of brokerIds ?? context.brokers.keys()) this.metadataRecipients.add(brokerId)
     for (const partition of partitions) {
@@ -161,7 +161,7 @@ export class RequestBatch {
 /** Tells the registered brokers, or `brokerIds`, about all registered brokers and these partitions. */
 export function sendUpdateMetadata(
   controller: Controller,
-  partitions: Iterable<Partition> = [],
+  partitions: Iterable<ZkPartition> = [],
   brokerIds?: Iterable<number>,
 ): void {
   const batch = new RequestBatch(controller)

@@ -6,7 +6,7 @@ import type { Task } from '../../../base/task.ts'
 import { partitionPath, partitionsPath, partitionStatePath } from '../metadata/paths.ts'
 import { PartitionStateZNode } from '../metadata/zk-data.ts'
 import { KeeperError } from '../metadata/zookeeper-client.ts'
-import { type LeaderAndIsr, type Partition, RECOVERED } from './controller-context.ts'
+import { type LeaderAndIsr, type ZkPartition, RECOVERED } from './controller-context.ts'
 import { create } from './controller-zk-client.ts'
 import type { Controller } from './controller.ts'
 import { nextEligibility } from './eligibility.ts'
@@ -14,32 +14,32 @@ import { caughtUnlessMoved } from './errors.ts'
 import type { Source } from './observer.ts'
 
 export interface StateChange {
-  readonly partition: Partition
+  readonly partition: ZkPartition
   /** The write succeeds only while the znode has this state's version. */
   readonly before: LeaderAndIsr
   readonly changed: Partial<Omit<LeaderAndIsr, 'controllerEpoch' | 'partitionEpoch'>>
 }
 
-export interface Written {
-  readonly states: Map<Partition, LeaderAndIsr>
-  readonly errors: Map<Partition, Error>
+export interface StateWriteResult {
+  readonly states: Map<ZkPartition, LeaderAndIsr>
+  readonly errors: Map<ZkPartition, Error>
   /** Refused with BADVERSION. */
-  readonly conflicts: Partition[]
+  readonly conflicts: ZkPartition[]
 }
 
-const pathOf = ({ topic, index }: Partition): string => partitionStatePath(topic, index)
+const pathOf = ({ topic, index }: ZkPartition): string => partitionStatePath(topic, index)
 
 /** A change that raises the leader epoch, as all but those of AlterPartition do. */
-export function inNewEpoch(partition: Partition, before: LeaderAndIsr, changed: StateChange['changed']): StateChange {
+export function inNewEpoch(partition: ZkPartition, before: LeaderAndIsr, changed: StateChange['changed']): StateChange {
   return { partition, before, changed: { ...changed, leaderEpoch: before.leaderEpoch + 1 } }
 }
 
 /** Partitions without a state are left out. @throws KeeperError */
 export function* readStates(
   { zk, observer }: Controller,
-  partitions: readonly Partition[],
-): Task<Map<Partition, LeaderAndIsr>> {
-  const states = new Map<Partition, LeaderAndIsr>()
+  partitions: readonly ZkPartition[],
+): Task<Map<ZkPartition, LeaderAndIsr>> {
+  const states = new Map<ZkPartition, LeaderAndIsr>()
   for (const [at, znode] of (yield* zk.getAllData(partitions.map(pathOf))).entries()) {
     if (znode === undefined) continue
     const state = PartitionStateZNode.decode(znode.data, znode.stat.version)
@@ -50,7 +50,7 @@ export function* readStates(
 }
 
 /** KafkaController#updateLeaderAndIsrCache. */
-export function* refreshStates(controller: Controller, partitions: readonly Partition[]): Task<void> {
+export function* refreshStates(controller: Controller, partitions: readonly ZkPartition[]): Task<void> {
   for (const [partition, state] of yield* readStates(controller, partitions)) partition.leadership = state
 }
 
@@ -59,8 +59,8 @@ export function* writeStates(
   controller: Controller,
   changes: readonly StateChange[],
   source: Source = 'written',
-): Task<Written> {
-  const written: Written = { states: new Map(), errors: new Map(), conflicts: [] }
+): Task<StateWriteResult> {
+  const written: StateWriteResult = { states: new Map(), errors: new Map(), conflicts: [] }
   const states = changes.map(({ partition, before, changed }): LeaderAndIsr => {
     const state = { ...before, ...changed, controllerEpoch: controller.context.epoch }
     return { ...state, eligibility: changed.eligibility ?? nextEligibility(controller, partition, before, state) }
@@ -94,7 +94,10 @@ export function* writeStates(
  * Creates the first state of each partition, with all its live replicas in the ISR and the first of them as leader.
  * `conflicts` are the partitions that have a state already.
  */
-export function* createStates(controller: Controller, partitions: readonly Partition[]): Task<Omit<Written, 'errors'>> {
+export function* createStates(
+  controller: Controller,
+  partitions: readonly ZkPartition[],
+): Task<Omit<StateWriteResult, 'errors'>> {
   const { zk, context } = controller
   const states = partitions.map((partition): LeaderAndIsr => {
     const isr = context.onlineReplicas(partition)
@@ -107,7 +110,7 @@ export function* createStates(controller: Controller, partitions: readonly Parti
   const responses = yield* zk.fenced(
     partitions.map((partition, at) => create(pathOf(partition), PartitionStateZNode.encode(states[at]!))),
   )
-  const created = { states: new Map<Partition, LeaderAndIsr>(), conflicts: [] as Partition[] }
+  const created = { states: new Map<ZkPartition, LeaderAndIsr>(), conflicts: [] as ZkPartition[] }
   for (const [at, { code, stat }] of responses.entries()) {
     if (code === 'NODEEXISTS') created.conflicts.push(partitions[at]!)
     if (code !== 'OK') continue

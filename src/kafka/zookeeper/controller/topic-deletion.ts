@@ -5,7 +5,7 @@
 import type { Task } from '../../../base/task.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { configPath, DELETE_TOPICS_PATH, deleteTopicPath, topicPath } from '../metadata/paths.ts'
-import { type Replica, type ReplicaState, stateOf } from './controller-context.ts'
+import { type ZkReplica, type ReplicaState, stateOf } from './controller-context.ts'
 import { type Controller, isActive, type StopReplicaErrors } from './controller.ts'
 import { movePartitions } from './partition-state-machine.ts'
 import { moveReplicas, takeOffline } from './replica-state-machine.ts'
@@ -15,11 +15,11 @@ function isBeingReassigned({ context }: Controller, topic: string): boolean {
   return [...context.partitionsBeingReassigned].some(partition => partition.topic === topic)
 }
 
-function isOnline({ context }: Controller, { brokerId, partition }: Replica): boolean {
+function isOnline({ context }: Controller, { brokerId, partition }: ZkReplica): boolean {
   return context.isReplicaOnline(brokerId, partition)
 }
 
-function replicasIn({ context }: Controller, topic: string, state: ReplicaState): Replica[] {
+function replicasIn({ context }: Controller, topic: string, state: ReplicaState): ZkReplica[] {
   return context.replicasOfTopic(topic).filter(replica => stateOf(replica) === state)
 }
 
@@ -66,7 +66,7 @@ export function* resumeDeletionForTopics(controller: Controller, topics: readonl
   if (queued.length > 0) yield* resumeDeletions(controller)
 }
 
-export function* failReplicaDeletion(controller: Controller, replicas: readonly Replica[]): Task<void> {
+export function* failReplicaDeletion(controller: Controller, replicas: readonly ZkReplica[]): Task<void> {
   const failed = replicas.filter(({ partition }) => controller.context.isQueuedForDeletion(partition))
   if (failed.length === 0) return
   moveReplicas(controller, failed, 'DeletionIneligible')
@@ -82,8 +82,8 @@ export function* processDeletionResponse(
 ): Task<void> {
   if (!isActive(controller)) return
   const { context } = controller
-  const failed: Replica[] = []
-  const deleted: Replica[] = []
+  const failed: ZkReplica[] = []
+  const deleted: ZkReplica[] = []
   for (const { topicName, partitionIndex, errorCode } of results) {
     const partition = context.partition(topicName, partitionIndex)
     if (partition === undefined || !context.isQueuedForDeletion(partition)) continue
@@ -98,7 +98,7 @@ export function* processDeletionResponse(
 
 export function* resumeDeletions(controller: Controller): Task<void> {
   const { context } = controller
-  const retried: Replica[] = []
+  const retried: ZkReplica[] = []
   const eligible: string[] = []
   for (const topic of context.topicsToBeDeleted) {
     const states = context.replicasOfTopic(topic).map(stateOf)

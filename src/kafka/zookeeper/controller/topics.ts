@@ -8,7 +8,7 @@ import { partitionsPath, topicPath, TOPICS_PATH } from '../metadata/paths.ts'
 import { type ReplicaAssignment, type TopicAssignment, TopicZNode } from '../metadata/zk-data.ts'
 import { orThrow, type ZkResponse } from '../metadata/zookeeper-client.ts'
 import { ANY_VERSION } from '../ensemble/session.ts'
-import { type Partition, replicasOf, type Topic } from './controller-context.ts'
+import { type ZkPartition, replicasOf, type Topic } from './controller-context.ts'
 import { type Controller, isActive } from './controller.ts'
 import { bringOnline, movePartitions } from './partition-state-machine.ts'
 import { moveReplicas } from './replica-state-machine.ts'
@@ -18,7 +18,7 @@ export function* processTopicChange(controller: Controller): Task<void> {
 }
 
 /** Brings the topics in memory up to date, and returns the partitions of the new ones. */
-export function* loadTopics(controller: Controller): Task<Partition[]> {
+export function* loadTopics(controller: Controller): Task<ZkPartition[]> {
   const { env, zk, context, observer } = controller
   const names = yield* zk.getChildren(TOPICS_PATH)
   const added = names.filter(name => !context.topics.has(name))
@@ -26,7 +26,7 @@ export function* loadTopics(controller: Controller): Task<Partition[]> {
     controller.watches.on('data-changed', topicPath(name), () => processPartitionModifications(controller, name))
   const assignments = yield* zk.getTopicAssignments(added)
   for (const name of context.topics.keys()) if (!names.includes(name)) context.removeTopic(name)
-  const partitions: Partition[] = []
+  const partitions: ZkPartition[] = []
   for (const [name, assignment] of assignments) {
     let { topicId, version } = assignment
     if (topicId === undefined) {
@@ -41,7 +41,11 @@ export function* loadTopics(controller: Controller): Task<Partition[]> {
   return partitions
 }
 
-function addPartitions({ context, observer }: Controller, topic: Topic, { partitions }: TopicAssignment): Partition[] {
+function addPartitions(
+  { context, observer }: Controller,
+  topic: Topic,
+  { partitions }: TopicAssignment,
+): ZkPartition[] {
   const added = context.addPartitions(topic, partitions)
   for (const partition of added) observer.assigned(partition, partition.assignment.replicas)
   return added
@@ -63,7 +67,7 @@ function* processPartitionModifications(controller: Controller, name: string): T
   topic.zkVersion = versionOf(yield* writeTopic(controller, name, { topicId: topic.id, partitions }), name)
 }
 
-function* onNewPartitionCreation(controller: Controller, partitions: readonly Partition[]): Task<void> {
+function* onNewPartitionCreation(controller: Controller, partitions: readonly ZkPartition[]): Task<void> {
   const replicas = partitions.flatMap(partition => replicasOf(partition))
   movePartitions(controller, partitions, 'New')
   moveReplicas(controller, replicas, 'New')
@@ -96,7 +100,7 @@ function versionOf(response: ZkResponse, name: string): number {
  */
 export function* storeAssignment(
   controller: Controller,
-  partition: Partition,
+  partition: ZkPartition,
   assignment: ReplicaAssignment,
 ): Task<void> {
   const { env, zk, context } = controller

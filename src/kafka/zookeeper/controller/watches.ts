@@ -1,10 +1,10 @@
 /** The watches of an active controller. Each only adds an event, whose handler reads ZooKeeper afresh. */
 import type { WatchEvent } from '../ensemble/session.ts'
 import type { ZooKeeperClient } from '../metadata/zookeeper-client.ts'
-import type { EventManager, Handler } from './event-manager.ts'
+import type { EventManager, ControllerEventHandler } from './event-manager.ts'
 
 /** Registering sets no watch yet: the next read of the path does. */
-export class Watches {
+export class ControllerWatches {
   private readonly client: ZooKeeperClient
   private readonly events: EventManager
   private readonly parents = new Set<string>()
@@ -15,12 +15,12 @@ export class Watches {
     this.events = events
   }
 
-  onChildren(path: string, handle: Handler): void {
+  onChildren(path: string, handle: ControllerEventHandler): void {
     this.parents.add(path)
     this.client.registerZNodeChildChangeHandler(path, () => this.events.put(handle))
   }
 
-  on(type: WatchEvent['type'], path: string, handle: Handler): void {
+  on(type: WatchEvent['type'], path: string, handle: ControllerEventHandler): void {
     this.znodes.add(path)
     this.client.registerZNodeChangeHandler(path, fired => {
       if (fired === type) this.events.put(handle)

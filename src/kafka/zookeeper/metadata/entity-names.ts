@@ -1,10 +1,10 @@
 /** The names of the znodes that hold the quotas and credentials of users, clients and addresses (Sanitizer). */
 import { asReadBack } from '../../../base/utf8.ts'
 import { CLIENT_ID, IP, type QuotaEntityPart, USER } from '../../metadata/client-quota-image.ts'
-import { type ConfigType, DEFAULT_ENTITY } from './paths.ts'
+import { type ConfigEntityType, DEFAULT_ENTITY } from './paths.ts'
 
 export interface ConfigEntity {
-  readonly type: ConfigType
+  readonly type: ConfigEntityType
   /** Sanitized. */
   readonly name: string
 }

@@ -12,7 +12,7 @@ import {
   brokerPath,
   CLUSTER_ID_PATH,
   configPath,
-  type ConfigType,
+  type ConfigEntityType,
   LOG_DIR_EVENT_NOTIFICATION_PATH,
   LOG_DIR_EVENT_PREFIX,
   TOP_LEVEL_PATHS,
@@ -136,23 +136,23 @@ export class KafkaZkClient {
   }
 
   /** All overrides of an entity; none if it has no znode. */
-  *getEntityConfigs(type: ConfigType, entity: string): Task<Map<string, string>> {
+  *getEntityConfigs(type: ConfigEntityType, entity: string): Task<Map<string, string>> {
     return this.configsOf(type, entity, yield* this.getData(configPath(type, entity)))
   }
 
   /** As `getEntityConfigs`, but undefined without a znode. */
-  *findEntityConfigs(type: ConfigType, entity: string): Task<Map<string, string> | undefined> {
+  *findEntityConfigs(type: ConfigEntityType, entity: string): Task<Map<string, string> | undefined> {
     const znode = yield* this.getData(configPath(type, entity))
     return znode === undefined ? undefined : this.configsOf(type, entity, znode)
   }
 
   /** As `getEntityConfigs`, in the order of `entities`. */
-  *getEntitiesConfigs(type: ConfigType, entities: readonly string[]): Task<Map<string, string>[]> {
+  *getEntitiesConfigs(type: ConfigEntityType, entities: readonly string[]): Task<Map<string, string>[]> {
     const znodes = yield* this.getAllData(entities.map(entity => configPath(type, entity)))
     return znodes.map((znode, index) => this.configsOf(type, entities[index]!, znode))
   }
 
-  private configsOf(type: ConfigType, name: string, znode: ZNode | undefined): Map<string, string> {
+  private configsOf(type: ConfigEntityType, name: string, znode: ZNode | undefined): Map<string, string> {
     const configs = ConfigEntityZNode.decode(znode?.data)
     if (znode !== undefined) observeConfigs(this.env, { type, name }, configs, znode.stat)
     return configs

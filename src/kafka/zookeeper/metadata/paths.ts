@@ -17,7 +17,7 @@ export const FEATURE_PATH = '/feature'
 export const CLUSTER_ID_PATH = '/cluster/id'
 
 export const CONFIG_TYPES = ['topics', 'clients', 'users', 'brokers', 'ips'] as const
-export type ConfigType = (typeof CONFIG_TYPES)[number]
+export type ConfigEntityType = (typeof CONFIG_TYPES)[number]
 /** The name of the entity that holds the defaults of its type. */
 export const DEFAULT_ENTITY = '<default>'
 
@@ -28,9 +28,9 @@ export const partitionPath = (topic: string, partition: number): string => `${pa
 export const partitionStatePath = (topic: string, partition: number): string =>
   `${partitionPath(topic, partition)}/state`
 export const deleteTopicPath = (topic: string): string => `${DELETE_TOPICS_PATH}/${topic}`
-export const configTypePath = (type: ConfigType): string => `/config/${type}`
+export const configTypePath = (type: ConfigEntityType): string => `/config/${type}`
 /** `entity` is sanitized; that of a user's client is `USER/clients/CLIENT`. */
-export const configPath = (type: ConfigType, entity: string): string => `/config/${type}/${entity}`
+export const configPath = (type: ConfigEntityType, entity: string): string => `/config/${type}/${entity}`
 
 /** What every broker creates at its start, unless it exists (ZkData.PersistentZkPaths). */
 export const TOP_LEVEL_PATHS: readonly string[] = [

@@ -12,11 +12,11 @@ import { type Configs, listEntities } from './entity-configs.ts'
 import { type ConfigEntity, quotaEntityOf } from './entity-names.ts'
 import type { KafkaZkClient } from './kafka-zk-client.ts'
 import { NotificationListener } from './notification-listener.ts'
-import { CONFIG_CHANGES_PATH, CONFIG_TYPES, type ConfigType, configTypePath, DEFAULT_ENTITY } from './paths.ts'
+import { CONFIG_CHANGES_PATH, CONFIG_TYPES, type ConfigEntityType, configTypePath, DEFAULT_ENTITY } from './paths.ts'
 import { ConfigChangeZNode } from './zk-data.ts'
 
 /** Called after the image has the entity's configs, also if they are as before. */
-export type OnConfigChange = (type: ConfigType, entity: string) => void
+export type OnConfigChange = (type: ConfigEntityType, entity: string) => void
 
 export class ZkConfigManager {
   private readonly zk: KafkaZkClient
@@ -30,7 +30,7 @@ export class ZkConfigManager {
     this.onChange = onChange
     this.listener = new NotificationListener(zk, CONFIG_CHANGES_PATH, data => {
       const [type, ...name] = ConfigChangeZNode.decode(data).split('/')
-      return this.load({ type: type as ConfigType, name: name.join('/') })
+      return this.load({ type: type as ConfigEntityType, name: name.join('/') })
     })
   }
 

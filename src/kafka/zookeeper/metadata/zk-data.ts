@@ -215,21 +215,21 @@ export const LogDirEventZNode = {
   decode: (data: Data): number => parse<{ broker: number }>(data).broker,
 }
 
-export interface NamedPartition {
+export interface ZkPartitionName {
   readonly topic: string
   readonly partition: number
 }
 
-function partitionList<T extends NamedPartition>(): { encode(list: readonly T[]): string; decode(data: Data): T[] } {
+function partitionList<T extends ZkPartitionName>(): { encode(list: readonly T[]): string; decode(data: Data): T[] } {
   return {
     encode: partitions => JSON.stringify({ version: 1, partitions }),
     decode: data => parse<{ partitions?: T[] }>(data).partitions ?? [],
   }
 }
 
-export const IsrChangeZNode = partitionList<NamedPartition>()
-export const PreferredReplicaElectionZNode = partitionList<NamedPartition>()
-export const ReassignPartitionsZNode = partitionList<NamedPartition & { readonly replicas: readonly number[] }>()
+export const IsrChangeZNode = partitionList<ZkPartitionName>()
+export const PreferredReplicaElectionZNode = partitionList<ZkPartitionName>()
+export const ReassignPartitionsZNode = partitionList<ZkPartitionName & { readonly replicas: readonly number[] }>()
 
 export interface ProducerIdBlock {
   readonly brokerId: number

@@ -7,39 +7,39 @@ import type { ActionOf } from '../../../nemesis/fault.ts'
 import { ApiKey } from '../../../kafka/protocol/api-keys.ts'
 
 /** What a plan must have for an exchange to happen. */
-export type Need = 'partitions' | 'readers' | 'transactions' | 'groups' | 'shares'
+export type ExchangeRequirement = 'partitions' | 'readers' | 'transactions' | 'groups' | 'shares'
 
 /** What brings about an exchange that is otherwise rare. */
 type Occasion = 'isr-change' | 'new-leader' | 'divergence' | 'loading' | 'registration' | 'election' | 'start'
 
-export interface Exchange {
+export interface ExchangeKind {
   readonly apiKeys: readonly ApiKey[]
   /** Does the holder of the role send the request? Otherwise it answers. */
   readonly asks: boolean
   readonly peers: ActionOf<'hold-message'>['peers']
-  readonly needs?: Need
+  readonly needs?: ExchangeRequirement
   readonly occasion?: Occasion
 }
 
-type Details = Pick<Exchange, 'needs' | 'occasion'>
+type Details = Pick<ExchangeKind, 'needs' | 'occasion'>
 
-const asks = (peers: Exchange['peers'], apiKeys: readonly ApiKey[], details: Details = {}): Exchange => ({
+const asks = (peers: ExchangeKind['peers'], apiKeys: readonly ApiKey[], details: Details = {}): ExchangeKind => ({
   apiKeys,
   asks: true,
   peers,
   ...details,
 })
-const answers = (...parts: Parameters<typeof asks>): Exchange => ({ ...asks(...parts), asks: false })
+const answers = (...parts: Parameters<typeof asks>): ExchangeKind => ({ ...asks(...parts), asks: false })
 
 const { AddPartitionsToTxn, AlterPartition, Fetch, JoinGroup, SyncGroup, WriteTxnMarkers } = ApiKey
 const SHARE_STATE = [ApiKey.ReadShareGroupState, ApiKey.WriteShareGroupState]
 const isrChange = asks('controllers', [AlterPartition], { occasion: 'isr-change' })
 /** A follower closes its connection to a broker that leads none of its partitions any more. */
 const replication = answers('brokers', [Fetch], { needs: 'partitions' })
-const truncation: Exchange = { ...replication, occasion: 'divergence' }
+const truncation: ExchangeKind = { ...replication, occasion: 'divergence' }
 const markers = asks('brokers', [WriteTxnMarkers])
 
-export const OF_LEADERS: readonly Exchange[] = [
+export const OF_LEADERS: readonly ExchangeKind[] = [
   isrChange,
   isrChange,
   replication,
@@ -58,7 +58,7 @@ export const OF_LEADERS: readonly Exchange[] = [
 ]
 
 /** By the internal topic in which a coordinator keeps its state. */
-export const OF_COORDINATORS: Readonly<Record<string, readonly Exchange[]>> = {
+export const OF_COORDINATORS: Readonly<Record<string, readonly ExchangeKind[]>> = {
   __transaction_state: [
     markers,
     markers,
@@ -86,7 +86,7 @@ export const OF_COORDINATORS: Readonly<Record<string, readonly Exchange[]>> = {
   ],
 }
 
-export const OF_CONTROLLERS: readonly Exchange[] = [
+export const OF_CONTROLLERS: readonly ExchangeKind[] = [
   answers('brokers', [ApiKey.BrokerHeartbeat]),
   answers('brokers', [ApiKey.BrokerRegistration], { occasion: 'registration' }),
   answers('brokers', [AlterPartition], { occasion: 'isr-change' }),

@@ -7,8 +7,14 @@ import { US_PER_MS } from '../../../base/time.ts'
 import type { Focus } from '../../../nemesis/draw-fields.ts'
 import type { Target, Trigger, TriggerEvent } from '../../../nemesis/fault.ts'
 import { ApiKey } from '../../../kafka/protocol/api-keys.ts'
-import type { Surroundings } from '../scenario.ts'
-import { type Exchange, type Need, OF_CONTROLLERS, OF_COORDINATORS, OF_LEADERS } from './exchanges.ts'
+import type { PlanContext } from '../scenario.ts'
+import {
+  type ExchangeKind,
+  type ExchangeRequirement,
+  OF_CONTROLLERS,
+  OF_COORDINATORS,
+  OF_LEADERS,
+} from './exchanges.ts'
 import { ACTIVE_CONTROLLER, type FaultChain, QUORUM_LED, replica, SUBJECT } from '../fault-chain.ts'
 import type { RoleChange } from './role-change.ts'
 
@@ -86,16 +92,16 @@ export function lateAtController(chain: FaultChain, focus: Focus): RoleChange {
 /** The heartbeat with which a leader asks to shut down arrives when its next process leads again. */
 export function lateShutdownRequest(chain: FaultChain, focus: Focus): RoleChange {
   const apiKey = chain.bounds.cluster.metadata === 'zookeeper' ? ApiKey.ControlledShutdown : ApiKey.BrokerHeartbeat
-  const heartbeat: Exchange = { apiKeys: [apiKey], asks: true, peers: 'controllers' }
+  const heartbeat: ExchangeKind = { apiKeys: [apiKey], asks: true, peers: 'controllers' }
   const held = hold(chain, { at: chain.duration(20, 150) }, replica('leader', focus), heartbeat, false)
   restartAndLead(chain, chain.atOnce(), focus)
   release(chain, held, { kind: 'became-leader', ...focus }, [])
   return { word: 'a late request to shut down', takesMs: restartMs(chain.bounds) }
 }
 
-function drawExchange(chain: FaultChain, exchanges: readonly Exchange[]): Exchange {
+function drawExchange(chain: FaultChain, exchanges: readonly ExchangeKind[]): ExchangeKind {
   const { clients, coordinators, partitions } = chain.bounds
-  const has: Readonly<Record<Need, boolean>> = {
+  const has: Readonly<Record<ExchangeRequirement, boolean>> = {
     partitions: partitions.length > 1,
     readers: clients.some(({ kind }) => kind === 'consumer' || kind === 'app'),
     transactions: coordinators.transactions.length > 0,
@@ -106,7 +112,7 @@ function drawExchange(chain: FaultChain, exchanges: readonly Exchange[]): Exchan
 }
 
 /** Adds the faults that bring the exchange about, from `at` on. Returns the moment just before the exchange. */
-function occasionOf(chain: FaultChain, { occasion }: Exchange, focus: Focus, at: number): Trigger {
+function occasionOf(chain: FaultChain, { occasion }: ExchangeKind, focus: Focus, at: number): Trigger {
   const follower = replica('isr-follower', focus, chain.oneOf([0, 1]))
   if (occasion === undefined) return { at }
   switch (occasion) {
@@ -139,7 +145,7 @@ function occasionOf(chain: FaultChain, { occasion }: Exchange, focus: Focus, at:
 }
 
 /** `holder`: of the role. */
-function hold(chain: FaultChain, when: Trigger, holder: Target, exchange: Exchange, isResponse: boolean): number {
+function hold(chain: FaultChain, when: Trigger, holder: Target, exchange: ExchangeKind, isResponse: boolean): number {
   const { apiKeys, peers, asks } = exchange
   return chain.add(when, {
     kind: 'hold-message',
@@ -153,19 +159,19 @@ function hold(chain: FaultChain, when: Trigger, holder: Target, exchange: Exchan
 }
 
 /** How long the side that asks waits for its response. */
-function patienceMs({ server, requestTimeoutMs }: Surroundings, { peers }: Exchange): number {
+function patienceMs({ server, requestTimeoutMs }: PlanContext, { peers }: ExchangeKind): number {
   return peers === 'clients' ? requestTimeoutMs : server.replicaSocketTimeoutMs
 }
 
 /** About how long it takes to bring the exchange about, and to be away and back. */
-function timeFor(bounds: Surroundings, exchange: Exchange): number {
+function timeFor(bounds: PlanContext, exchange: ExchangeKind): number {
   const { occasion } = exchange
   const lagMs = occasion === 'isr-change' ? 1.5 * bounds.server.replicaLagTimeMaxMs : 0
   return 250 + patienceMs(bounds, exchange) / 2 + (occasion === 'registration' ? restartMs(bounds) : lagMs)
 }
 
 /** A broker that restarts can register only when its old session has expired. */
-function restartMs({ server }: Surroundings): number {
+function restartMs({ server }: PlanContext): number {
   return 200 + server.brokerSessionTimeoutMs + 3 * server.brokerHeartbeatIntervalMs
 }
 

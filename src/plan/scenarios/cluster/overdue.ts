@@ -8,10 +8,10 @@
 import fc, { type Random } from 'fast-check'
 import type { Coordinators } from '../../../nemesis/draw-action.ts'
 import type { FaultFamily } from '../../../nemesis/fault.ts'
-import type { Place, ScenarioParts } from '../scenario.ts'
+import type { ScenarioSlot, ScenarioParts } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
 
-export interface OverdueBounds extends Place {
+export interface OverdueBounds extends ScenarioSlot {
   readonly families: readonly FaultFamily[]
   readonly coordinators: Coordinators
   /** Time that a producer retries. */

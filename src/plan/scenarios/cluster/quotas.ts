@@ -11,10 +11,10 @@ import fc, { type Random } from 'fast-check'
 import { type Millis, US_PER_MS } from '../../../base/time.ts'
 import type { ClientSpec, PlanOperation } from '../../../config/workload.ts'
 import type { Fault, FaultFamily, QuotaName } from '../../../nemesis/fault.ts'
-import type { Place, ScenarioParts } from '../scenario.ts'
+import type { ScenarioSlot, ScenarioParts } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
 
-export interface QuotaBounds extends Place {
+export interface QuotaBounds extends ScenarioSlot {
   readonly clients: readonly ClientSpec[]
   readonly operations: readonly PlanOperation[]
   readonly families: readonly FaultFamily[]

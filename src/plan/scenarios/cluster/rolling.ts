@@ -8,7 +8,7 @@ import { US_PER_MS } from '../../../base/time.ts'
 import type { ServerConfig } from '../../../config/cluster.ts'
 import type { GivenSettings } from '../../../config/given-settings.ts'
 import type { Fault, FaultFamily } from '../../../nemesis/fault.ts'
-import type { Place, ScenarioParts } from '../scenario.ts'
+import type { ScenarioSlot, ScenarioParts } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
 
 /** Level of metadata.version in Kafka 4.3. */
@@ -17,7 +17,7 @@ const NEWEST = 30
 const OLDEST = 25
 
 export function drawRolling(
-  bounds: Place & {
+  bounds: ScenarioSlot & {
     readonly families: readonly FaultFamily[]
     readonly chaosUs: number
     readonly server: ServerConfig

@@ -5,7 +5,7 @@
  */
 import fc, { type Random } from 'fast-check'
 import type { OperationDraft } from '../../../config/workload.ts'
-import type { Surroundings } from '../scenario.ts'
+import type { PlanContext } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
 import { type Extension, nextHosts, withDrafts } from '../extension.ts'
 
@@ -13,7 +13,7 @@ import { type Extension, nextHosts, withDrafts } from '../extension.ts'
 const SHARE = 15
 
 export function drawGrowth(
-  { topics, clients, operations, chaosUs }: Pick<Surroundings, 'topics' | 'clients' | 'operations' | 'chaosUs'>,
+  { topics, clients, operations, chaosUs }: Pick<PlanContext, 'topics' | 'clients' | 'operations' | 'chaosUs'>,
   random: Random,
 ): Extension {
   const { share, at, delays } = drawOne(

@@ -5,7 +5,7 @@
  */
 import fc, { type Random } from 'fast-check'
 import { IMPORT, type OperationDraft } from '../../../config/workload.ts'
-import type { Surroundings } from '../scenario.ts'
+import type { PlanContext } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
 import { type Extension, nextHosts, withDrafts } from '../extension.ts'
 
@@ -15,7 +15,7 @@ const SHARE = 15
 const JOB = 25
 
 export function drawImport(
-  { topics, clients, operations, chaosUs }: Pick<Surroundings, 'topics' | 'clients' | 'operations' | 'chaosUs'>,
+  { topics, clients, operations, chaosUs }: Pick<PlanContext, 'topics' | 'clients' | 'operations' | 'chaosUs'>,
   random: Random,
 ): Extension {
   const percent = (min: number, max: number) => fc.integer({ min, max })

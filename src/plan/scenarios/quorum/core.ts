@@ -9,10 +9,10 @@ import fc, { type Random } from 'fast-check'
 import { US_PER_MS } from '../../../base/time.ts'
 import type { ServerSpec } from '../../../config/cluster.ts'
 import type { Fault, FaultFamily, Role } from '../../../nemesis/fault.ts'
-import type { Place, ScenarioParts } from '../scenario.ts'
+import type { ScenarioSlot, ScenarioParts } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
 
-export interface CoreBounds extends Place {
+export interface CoreBounds extends ScenarioSlot {
   readonly servers: readonly ServerSpec[]
   readonly families: readonly FaultFamily[]
   /** Length of the phase with faults, in microseconds. */

@@ -7,10 +7,10 @@ import fc, { type Arbitrary, type Random } from 'fast-check'
 import { US_PER_MS } from '../../../base/time.ts'
 import type { ServerConfig, ServerSpec } from '../../../config/cluster.ts'
 import type { Fault, FaultAction, FaultFamily, Role, Trigger } from '../../../nemesis/fault.ts'
-import type { Place, ScenarioParts } from '../scenario.ts'
+import type { ScenarioSlot, ScenarioParts } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
 
-export interface QuorumBounds extends Place {
+export interface QuorumBounds extends ScenarioSlot {
   readonly servers: readonly ServerSpec[]
   readonly families: readonly FaultFamily[]
   readonly chaosUs: number

@@ -9,10 +9,10 @@ import fc, { type Random } from 'fast-check'
 import { US_PER_MS } from '../../../base/time.ts'
 import type { PlanOperation, TopicSpec } from '../../../config/workload.ts'
 import type { Fault, FaultFamily } from '../../../nemesis/fault.ts'
-import type { Place, ScenarioParts } from '../scenario.ts'
+import type { ScenarioSlot, ScenarioParts } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
 
-export interface CleanerBounds extends Place {
+export interface CleanerBounds extends ScenarioSlot {
   readonly topics: readonly TopicSpec[]
   readonly operations: readonly PlanOperation[]
   readonly families: readonly FaultFamily[]

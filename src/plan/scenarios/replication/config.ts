@@ -8,10 +8,10 @@ import { US_PER_MS } from '../../../base/time.ts'
 import type { PlanOperation, TopicSpec } from '../../../config/workload.ts'
 import { type GivenSettings, isGivenFor } from '../../../config/given-settings.ts'
 import type { Fault, FaultFamily, Trigger } from '../../../nemesis/fault.ts'
-import type { Place, ScenarioParts } from '../scenario.ts'
+import type { ScenarioSlot, ScenarioParts } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
 
-export interface ConfigBounds extends Place {
+export interface ConfigBounds extends ScenarioSlot {
   readonly topics: readonly TopicSpec[]
   readonly operations: readonly PlanOperation[]
   readonly families: readonly FaultFamily[]

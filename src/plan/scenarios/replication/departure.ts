@@ -12,10 +12,10 @@ import { type Micros, US_PER_MS } from '../../../base/time.ts'
 import { brokersOf, type ClusterConfig } from '../../../config/cluster.ts'
 import { type Focus, micros } from '../../../nemesis/draw-action.ts'
 import type { Fault, FaultAction, FaultFamily, Role } from '../../../nemesis/fault.ts'
-import type { Place, ScenarioParts } from '../scenario.ts'
+import type { ScenarioSlot, ScenarioParts } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
 
-export interface DepartureBounds extends Place {
+export interface DepartureBounds extends ScenarioSlot {
   readonly cluster: ClusterConfig
   readonly families: readonly FaultFamily[]
   readonly partitions: readonly Focus[]

@@ -10,10 +10,10 @@ import fc, { type Random } from 'fast-check'
 import type { Micros } from '../../../base/time.ts'
 import { micros } from '../../../nemesis/draw-action.ts'
 import type { Fault, FaultFamily } from '../../../nemesis/fault.ts'
-import type { Place, ScenarioParts } from '../scenario.ts'
+import type { ScenarioSlot, ScenarioParts } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
 
-export interface ExposureBounds extends Place {
+export interface ExposureBounds extends ScenarioSlot {
   readonly families: readonly FaultFamily[]
   /**
    * The measure for durations of faults: twice the session timeout, in microseconds (schedule.ts). The faults of

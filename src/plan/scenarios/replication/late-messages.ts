@@ -10,11 +10,11 @@ import type { PlanOperation } from '../../../config/workload.ts'
 import { type Focus, micros } from '../../../nemesis/draw-action.ts'
 import type { Fault, FaultFamily } from '../../../nemesis/fault.ts'
 import { ApiKey } from '../../../kafka/protocol/api-keys.ts'
-import type { Place, ScenarioParts } from '../scenario.ts'
+import type { ScenarioSlot, ScenarioParts } from '../scenario.ts'
 import { stranding } from './exposure.ts'
 import { drawOne } from '../../seed-random.ts'
 
-export interface LateMessageBounds extends Place {
+export interface LateMessageBounds extends ScenarioSlot {
   readonly families: readonly FaultFamily[]
   readonly partitions: readonly Focus[]
   readonly operations: readonly PlanOperation[]

@@ -7,10 +7,10 @@ import { US_PER_MS } from '../../../base/time.ts'
 import type { ServerConfig } from '../../../config/cluster.ts'
 import type { Focus } from '../../../nemesis/draw-action.ts'
 import type { Fault, FaultFamily, Role, Trigger } from '../../../nemesis/fault.ts'
-import type { Place, ScenarioParts } from '../scenario.ts'
+import type { ScenarioSlot, ScenarioParts } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
 
-export interface LogDirBounds extends Place {
+export interface LogDirBounds extends ScenarioSlot {
   readonly families: readonly FaultFamily[]
   readonly chaosUs: number
   readonly server: ServerConfig

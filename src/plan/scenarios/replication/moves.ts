@@ -7,10 +7,10 @@
 import fc, { type Random } from 'fast-check'
 import { micros, type Focus } from '../../../nemesis/draw-action.ts'
 import type { Fault, FaultFamily, Role, Trigger } from '../../../nemesis/fault.ts'
-import type { Place, ScenarioParts } from '../scenario.ts'
+import type { ScenarioSlot, ScenarioParts } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
 
-export interface MoveBounds extends Place {
+export interface MoveBounds extends ScenarioSlot {
   readonly families: readonly FaultFamily[]
   /** Length of the phase with faults, in microseconds. */
   readonly chaosUs: number

@@ -5,7 +5,7 @@
  */
 import fc, { type Random } from 'fast-check'
 import type { PlanOperation } from '../../../config/workload.ts'
-import type { ScenarioParts, Surroundings } from '../scenario.ts'
+import type { ScenarioParts, PlanContext } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
 
 type Reassign = Extract<PlanOperation, { readonly f: 'reassign' }>
@@ -28,7 +28,7 @@ const SEQUELS: readonly (readonly Step[])[] = [
 ]
 
 export function drawRepeatedReassignments(
-  { servers, chaosUs, operations }: Pick<Surroundings, 'servers' | 'chaosUs' | 'operations'>,
+  { servers, chaosUs, operations }: Pick<PlanContext, 'servers' | 'chaosUs' | 'operations'>,
   random: Random,
 ): ScenarioParts & { readonly operations: readonly PlanOperation[] } {
   const brokers = servers.flatMap(({ nodeId, roles }) => (roles.includes('broker') ? [nodeId] : []))

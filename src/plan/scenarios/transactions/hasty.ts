@@ -10,10 +10,10 @@ import fc, { type Random } from 'fast-check'
 import { US_PER_MS } from '../../../base/time.ts'
 import type { ClientSpec, TopicSpec } from '../../../config/workload.ts'
 import type { FaultFamily } from '../../../nemesis/fault.ts'
-import type { Place, ScenarioParts } from '../scenario.ts'
+import type { ScenarioSlot, ScenarioParts } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
 
-export interface HastyBounds extends Place {
+export interface HastyBounds extends ScenarioSlot {
   readonly families: readonly FaultFamily[]
   readonly topics: readonly TopicSpec[]
   readonly clients: readonly ClientSpec[]

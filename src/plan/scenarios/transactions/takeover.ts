@@ -11,10 +11,10 @@ import { US_PER_MS } from '../../../base/time.ts'
 import type { ClientSpec } from '../../../config/workload.ts'
 import type { Coordinators } from '../../../nemesis/draw-action.ts'
 import type { FaultFamily } from '../../../nemesis/fault.ts'
-import type { Place, ScenarioParts } from '../scenario.ts'
+import type { ScenarioSlot, ScenarioParts } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
 
-export interface TakeoverBounds extends Place {
+export interface TakeoverBounds extends ScenarioSlot {
   readonly families: readonly FaultFamily[]
   readonly clients: readonly ClientSpec[]
   readonly coordinators: Coordinators

@@ -1,7 +1,7 @@
 /** One incarnation of MongoDB in the simulation: it hands the commands of clients to the real server. */
 import { msToUs } from '../../../base/time.ts'
 import type { Timer } from '../../../env/env.ts'
-import type { Operation } from '../../../env/injected-errors.ts'
+import type { DependencyOperation } from '../../../env/injected-errors.ts'
 import { tableOf } from '../../row-writes.ts'
 import { idsIn } from '../../traces.ts'
 import type { StoreClient, StoreMachine } from '../stores/store-machine.ts'
@@ -116,7 +116,7 @@ export class MongodbProcess {
     const { transactions } = this.state
     const command = message.body
     const kind = kindOf(command)
-    const operations: Operation[] = [
+    const operations: DependencyOperation[] = [
       ...(kind === 'write' ? (['store-write'] as const) : []),
       ...(kind === 'write' || (kind === 'read' && !('getMore' in command)) ? (['store-statement'] as const) : []),
       ...(commits ? (['store-commit'] as const) : []),

@@ -1,7 +1,7 @@
 /** Runs the statements of one session in the real server: in the trial's time, with its faults, and with waits. */
 import { msToUs } from '../../../base/time.ts'
 import type { Timer } from '../../../env/env.ts'
-import type { Operation } from '../../../env/injected-errors.ts'
+import type { DependencyOperation } from '../../../env/injected-errors.ts'
 import { idsIn } from '../../traces.ts'
 import type { StoreClient } from '../stores/store-machine.ts'
 import { pinning, unlessExists } from './databases.ts'
@@ -97,7 +97,7 @@ export class SessionStatements {
     }
     const isAlone = !this.isInTransaction && (this.status & AUTOCOMMIT) > 0
     const commits = isWrite(code) ? isAlone : /^\s*commit\b/i.test(code) && this.changes !== undefined
-    const operations: Operation[] = [
+    const operations: DependencyOperation[] = [
       ...(isWrite(code) ? (['store-write'] as const) : []),
       ...(isWrite(code) || isQuery(code) ? (['store-statement'] as const) : []),
       ...(commits ? (['store-commit'] as const) : []),

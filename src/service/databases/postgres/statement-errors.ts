@@ -4,7 +4,7 @@
  */
 import { type Micros, msToUs } from '../../../base/time.ts'
 import type { Env } from '../../../env/env.ts'
-import type { InjectedErrorName, Operation } from '../../../env/injected-errors.ts'
+import type { InjectedErrorName, DependencyOperation } from '../../../env/injected-errors.ts'
 import type { Dependencies } from '../../dependencies/dependencies.ts'
 import { idsIn } from '../../traces.ts'
 import { errorFields, errorMessage, message, queryMessage, splitMessages } from './protocol.ts'
@@ -95,7 +95,7 @@ export class StatementErrors {
 }
 
 /** BEGIN, SET, ROLLBACK and the like are none: they take no locks and write nothing. */
-function operationsOf(code: string, session: Session, isCommit: boolean): readonly Operation[] {
+function operationsOf(code: string, session: Session, isCommit: boolean): readonly DependencyOperation[] {
   if (COMMITS.test(code)) return isCommit && session.isInTransaction ? ['commit'] : []
   if (!QUERIES.test(code)) return []
   if (!WRITES.test(code)) return ['statement']

@@ -1,7 +1,7 @@
 /** One connection of a service to Redis. */
 import { type Millis, msToUs } from '../../../base/time.ts'
 import type { Timer } from '../../../env/env.ts'
-import type { Operation } from '../../../env/injected-errors.ts'
+import type { DependencyOperation } from '../../../env/injected-errors.ts'
 import { idsIn } from '../../traces.ts'
 import type { Wire } from '../stores/real-server.ts'
 import type { StoreClient, StoreSession } from '../stores/store-machine.ts'
@@ -21,7 +21,7 @@ const INJECTED = {
   'read-only': "READONLY You can't write against a read only replica.",
   'too-many-clients': 'ERR max number of clients reached',
 }
-const [READ, WRITE]: readonly (readonly Operation[])[] = [
+const [READ, WRITE]: readonly (readonly DependencyOperation[])[] = [
   ['store-statement'],
   ['store-write', 'store-statement', 'store-commit'],
 ]

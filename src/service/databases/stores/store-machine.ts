@@ -2,7 +2,7 @@
 import type { Micros } from '../../../base/time.ts'
 import { TrialError } from '../../../base/trial-error.ts'
 import type { Env, Timer } from '../../../env/env.ts'
-import type { Operation, StoreErrorName } from '../../../env/injected-errors.ts'
+import type { DependencyOperation, StoreErrorName } from '../../../env/injected-errors.ts'
 import { type Chunk, chunkFrame, type Connection } from '../../../env/network.ts'
 import type { Outside } from '../../../../workloads/outside.ts'
 import { DEPENDENCIES } from '../../dependencies/dependencies.ts'
@@ -152,7 +152,7 @@ export class StoreClient {
    * fault that loses the response it is undefined, and the next `send` closes the connection.
    */
   injected(
-    operations: readonly Operation[],
+    operations: readonly DependencyOperation[],
     text: string,
     ids: Iterable<number> = idsIn(text),
     impossible?: StoreErrorName,

@@ -3,11 +3,11 @@ import { Future } from '../../../../src/base/task.ts'
 import type { Task } from '../../../../src/base/task.ts'
 import type { DefectId } from '../../../../src/config/defects.ts'
 import type { KnownIssueId } from '../../../../src/config/known-issues/known-issues.ts'
-import type { FetchState } from '../../../../src/kafka/broker/replication/fetch-state.ts'
+import type { ReplicaFetchState } from '../../../../src/kafka/broker/replication/fetch-state.ts'
 import type {
   LeaderEndpoint,
   LeaderProducers,
-  ListedOffset,
+  LeaderOffsetResult,
 } from '../../../../src/kafka/broker/replication/leader-endpoint.ts'
 import { LATEST_TIMESTAMP } from '../../../../src/kafka/broker/replication/partition-reads.ts'
 import { ReplicaFetcher } from '../../../../src/kafka/broker/replication/replica-fetcher.ts'
@@ -34,15 +34,18 @@ function following(
   f.fill(...(o.epochs ?? []))
   f.log.updateHighWatermark(o.highWatermark ?? 0)
   f.partition.makeFollower({ ...f.registration, leader: 2 })
-  const fetches: { readonly states: readonly FetchState[]; readonly reply: Future<FetchResponse | undefined> }[] = []
+  const fetches: {
+    readonly states: readonly ReplicaFetchState[]
+    readonly reply: Future<FetchResponse | undefined>
+  }[] = []
   const leader = {
     leaderId: 2,
-    *fetch(states: readonly FetchState[]): Task<FetchResponse | undefined> {
+    *fetch(states: readonly ReplicaFetchState[]): Task<FetchResponse | undefined> {
       const reply = new Future<FetchResponse | undefined>()
       fetches.push({ states, reply })
       return yield* reply.wait()
     },
-    *listOffset(_state: FetchState, timestamp: number): Task<ListedOffset> {
+    *listOffset(_state: ReplicaFetchState, timestamp: number): Task<LeaderOffsetResult> {
       return { ok: true, offset: timestamp === LATEST_TIMESTAMP ? o.listed!.latest : o.listed!.earliest }
     },
     *producers(): Task<LeaderProducers> {

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import type { Assignor, GroupAssignment, GroupMember } from '../../../../src/kafka/client/assignors/assignor.ts'
+import type { Assignor, GroupAssignment, AssignableMember } from '../../../../src/kafka/client/assignors/assignor.ts'
 import { assignorsOf, rebalanceProtocolOf } from '../../../../src/kafka/client/assignors/assignors.ts'
 import { cooperativeStickyAssignor } from '../../../../src/kafka/client/assignors/cooperative-sticky-assignor.ts'
 import { rangeAssignor } from '../../../../src/kafka/client/assignors/range-assignor.ts'
@@ -9,7 +9,11 @@ import { stickyAssignor } from '../../../../src/kafka/client/assignors/sticky-as
 import { nameOf } from '../../../../src/kafka/client/topic-partition.ts'
 import type { TopicPartition } from '../../../../src/kafka/client/topic-partition.ts'
 
-const member = (memberId: string, topics: readonly string[], more: Partial<GroupMember> = {}): GroupMember => ({
+const member = (
+  memberId: string,
+  topics: readonly string[],
+  more: Partial<AssignableMember> = {},
+): AssignableMember => ({
   memberId,
   groupInstanceId: null,
   topics,
@@ -27,7 +31,7 @@ const owner = (
   topics: readonly string[],
   owned: readonly TopicPartition[],
   generationId = 1,
-): GroupMember =>
+): AssignableMember =>
   member(memberId, topics, {
     ownedPartitions: owned,
     generationId,
@@ -134,7 +138,7 @@ describe('every assignor', () => {
         return { ...owner(`m${index}`, topics, owned, generationId), groupInstanceId: isStatic ? `i${index}` : null }
       }),
     }))
-  const wanted = (counts: ReadonlyMap<string, number>, members: readonly GroupMember[]): string[] =>
+  const wanted = (counts: ReadonlyMap<string, number>, members: readonly AssignableMember[]): string[] =>
     [...counts]
       .filter(([topic]) => members.some(({ topics }) => topics.includes(topic)))
       .flatMap(([topic, count]) => Array.from({ length: count }, (_, partition) => nameOf({ topic, partition })))

@@ -14,7 +14,7 @@ import {
   offsetsDeleted,
 } from '../../../../src/kafka/coordinator/group/share/share-offsets.ts'
 import { assignShares } from '../../../../src/kafka/coordinator/group/share/simple-assignor.ts'
-import type { Decision } from '../../../../src/kafka/coordinator/runtime/coordinator-runtime.ts'
+import type { CoordinatorResult } from '../../../../src/kafka/coordinator/runtime/coordinator-runtime.ts'
 import { projectMessage } from '../../../../src/kafka/protocol/codec.ts'
 import { ErrorCode } from '../../../../src/kafka/protocol/errors.ts'
 import type { ShareGroupHeartbeatRequest } from '../../../../src/kafka/protocol/generated/types.ts'
@@ -141,7 +141,7 @@ it('gives every partition a reader and every reader a partition', () => {
 
 it('takes up a deletion that its predecessor had begun, and gives it up for whoever comes', () => {
   const { coordinator, topicId, beat, join } = build()
-  const ask = <T>(decide: (scope: GroupScope) => Decision<T>) => {
+  const ask = <T>(decide: (scope: GroupScope) => CoordinatorResult<T>) => {
     const answer = coordinator.groups.write('g', 'test', decide)
     coordinator.env.run(1)
     return outcome(answer)

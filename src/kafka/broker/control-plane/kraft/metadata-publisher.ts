@@ -20,7 +20,7 @@ import type { Micros } from '../../../../base/time.ts'
 import type { Env } from '../../../../env/env.ts'
 import { MetadataDelta } from '../../../metadata/metadata-delta.ts'
 import { MetadataImage } from '../../../metadata/metadata-image.ts'
-import type { MetadataBatch, MetadataSnapshot } from '../../../raft/raft-client.ts'
+import type { RaftMetadataBatch, RaftMetadataSnapshot } from '../../../raft/raft-client.ts'
 import type { SnapshotGenerator } from '../../../raft/snapshot-generator.ts'
 
 const LONGEST_LINGER_US: Micros = 200_000
@@ -40,7 +40,7 @@ export class MetadataPublisher {
   private readonly arrivals = new Signal()
   /** undefined on a node that is also a controller, because the controller writes the metadata snapshots there. */
   private readonly snapshots: SnapshotGenerator | undefined
-  private waiting: (MetadataBatch | MetadataSnapshot)[] = []
+  private waiting: (RaftMetadataBatch | RaftMetadataSnapshot)[] = []
   private published = -1
   private isClosed = false
 
@@ -58,13 +58,13 @@ export class MetadataPublisher {
   }
 
   /** RaftListener: the snapshot replaces all batches that `run` has not taken yet. */
-  handleLoadSnapshot(snapshot: MetadataSnapshot): void {
+  handleLoadSnapshot(snapshot: RaftMetadataSnapshot): void {
     this.waiting = [snapshot]
     this.arrivals.notifyAll()
   }
 
   /** RaftListener: committed batches, in order. */
-  handleCommit(batches: readonly MetadataBatch[]): void {
+  handleCommit(batches: readonly RaftMetadataBatch[]): void {
     for (const batch of batches) this.waiting.push(batch)
     this.arrivals.notifyAll()
   }
@@ -116,7 +116,7 @@ export class MetadataPublisher {
     if (draw % 3 !== 0) yield* this.env.sleep(below(draw, LONGEST_LINGER_US)).wait()
   }
 
-  private replay(delta: MetadataDelta, batch: MetadataBatch | MetadataSnapshot): void {
+  private replay(delta: MetadataDelta, batch: RaftMetadataBatch | RaftMetadataSnapshot): void {
     if ('endOffset' in batch) {
       delta.load(this.image, batch)
       this.snapshots?.loaded()

@@ -22,7 +22,7 @@ import type {
 const LEADER_DURING_DELETE = -2
 const NONE: readonly never[] = Object.freeze([])
 
-export interface CachedPartition extends PartitionImage {
+export interface ZkCachedPartition extends PartitionImage {
   readonly offlineReplicas: readonly number[]
 }
 
@@ -93,7 +93,7 @@ function aliveBroker({ id, endpoints, rack }: UpdateMetadataRequestUpdateMetadat
   }
 }
 
-function cachedPartition(state: UpdateMetadataRequestUpdateMetadataPartitionState): CachedPartition {
+function cachedPartition(state: UpdateMetadataRequestUpdateMetadataPartitionState): ZkCachedPartition {
   return {
     replicas: state.replicas,
     isr: state.isr,

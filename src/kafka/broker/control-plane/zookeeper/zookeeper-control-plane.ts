@@ -19,7 +19,7 @@ import type { RpcRequest } from '../../../rpc/rpc-server.ts'
 import type { LogDirectory } from '../../../storage/log-directory.ts'
 import { KafkaController } from '../../../zookeeper/controller/kafka-controller.ts'
 import { KafkaZkClient } from '../../../zookeeper/metadata/kafka-zk-client.ts'
-import type { ConfigType } from '../../../zookeeper/metadata/paths.ts'
+import type { ConfigEntityType } from '../../../zookeeper/metadata/paths.ts'
 import { ZkConfigManager } from '../../../zookeeper/metadata/zk-config-manager.ts'
 import { KeeperError, ZooKeeperClient } from '../../../zookeeper/metadata/zookeeper-client.ts'
 import { openSession } from '../../../zookeeper/ensemble/client/open-session.ts'
@@ -30,7 +30,7 @@ import { controllerChannels, type ControlPlane, type ManagedBroker, NO_TIMEOUT_M
 import { ZkAdmin } from './admin/zk-admin.ts'
 import { ControlRequests } from './control-requests.ts'
 import { askForControlledShutdown } from './controlled-shutdown.ts'
-import { type CachedPartition, ZkMetadataCache } from './metadata-cache.ts'
+import { type ZkCachedPartition, ZkMetadataCache } from './metadata-cache.ts'
 import { apisOf, ZooKeeperApis } from './zookeeper-apis.ts'
 
 export class ZooKeeperControlPlane implements ControlPlane {
@@ -166,7 +166,7 @@ export class ZooKeeperControlPlane implements ControlPlane {
   }
 
   offlineReplicas(partition: PartitionImage): readonly number[] {
-    return (partition as CachedPartition).offlineReplicas
+    return (partition as ZkCachedPartition).offlineReplicas
   }
 
   /** LeaderAndIsr may have created a replica that the cache does not have, or has under the id of an earlier topic. */
@@ -200,7 +200,7 @@ export class ZooKeeperControlPlane implements ControlPlane {
     }
   }
 
-  private onConfigChange(type: ConfigType, entity: string): void {
+  private onConfigChange(type: ConfigEntityType, entity: string): void {
     const { broker, controller } = this
     const wasUnclean = broker.cluster.server.uncleanLeaderElectionEnable
     broker.applySettings()

@@ -27,7 +27,7 @@ import type { ClassicDecision } from './classic-decision.ts'
 import { ClassicMember } from './classic-member.ts'
 import { emptyGroupRecord, groupMetadataRecord } from './classic-records.ts'
 import { UNKNOWN_MEMBER } from './messages.ts'
-import type { JoinResponse, Sender } from './messages.ts'
+import type { JoinResponse, RequestSender } from './messages.ts'
 import {
   maybeCompleteJoin,
   prepareRebalance,
@@ -43,14 +43,14 @@ const SKIP_ASSIGNMENT_VERSION = 9
 
 interface Joining {
   readonly scope: GroupScope
-  readonly sender: Sender
+  readonly sender: RequestSender
   readonly request: JoinGroupRequest
   readonly response: Future<JoinResponse>
 }
 
 export function joinGroup(
   scope: GroupScope,
-  sender: Sender,
+  sender: RequestSender,
   request: JoinGroupRequest,
   response: Future<JoinResponse>,
 ): ClassicDecision {

@@ -10,7 +10,7 @@ export type JoinResponse = Partial<JoinGroupResponse> & { readonly errorCode: nu
 export type SyncResponse = Partial<SyncGroupResponse> & { readonly errorCode: number }
 
 /** Kafka: RequestContext. */
-export interface Sender {
+export interface RequestSender {
   readonly clientId: string
   readonly clientHost: string
   readonly apiVersion: number

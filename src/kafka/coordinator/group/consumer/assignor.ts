@@ -10,7 +10,7 @@ export interface AssignedMember {
   readonly current: Assignment
 }
 
-export interface Assignor {
+export interface ServerAssignor {
   readonly name: string
   /** Assigns each partition of a subscribed topic to one of its subscribers. `members` are in order of joining. */
   assign(members: readonly AssignedMember[], partitionCounts: ReadonlyMap<string, number>): Map<string, Assignment>

@@ -21,13 +21,13 @@ import type { Assignment, OwnedPartitions, TopicPartitions } from './assignment.
 import { STATIC_LEAVE_EPOCH } from './consumer-member.ts'
 import type { ConsumerMember, MemberState } from './consumer-member.ts'
 
-export interface Target {
+export interface MemberTarget {
   readonly epoch: number
   readonly assignment: Assignment
 }
 
 export interface Reconciling {
-  readonly target: Target
+  readonly target: MemberTarget
   /** The partitions that the request lists. */
   readonly owned: readonly TopicPartitions[] | null
   readonly hasSubscriptionChanged: boolean

@@ -16,9 +16,9 @@ import type {
   ConsumerGroupHeartbeatResponse,
 } from '../../../protocol/generated/types.ts'
 import type { CoordinatorRecord } from '../../coordinator-record.ts'
-import type { Decision } from '../../runtime/coordinator-runtime.ts'
+import type { CoordinatorResult } from '../../runtime/coordinator-runtime.ts'
 import { groupTombstone } from '../classic/classic-records.ts'
-import type { Sender } from '../classic/messages.ts'
+import type { RequestSender } from '../classic/messages.ts'
 import type { GroupScope } from '../group-shard.ts'
 import { assignmentOfOwned, sameAssignment, topicPartitionsOf } from './assignment.ts'
 import { ConsumerGroup, withResolved } from './consumer-group.ts'
@@ -41,14 +41,14 @@ import {
   targetRecord,
 } from './consumer-records.ts'
 import { leftTemporarily, reconcile } from './current-assignment.ts'
-import type { Target } from './current-assignment.ts'
+import type { MemberTarget } from './current-assignment.ts'
 import { observeAssignment, observeMember } from './observe-member.ts'
 import { isResolutionDue, resolveRegexes } from './regular-expressions.ts'
 import { cancelRevocation, removeMember, scheduleRevocation, scheduleSession } from './sessions.ts'
 import { changesAssignor, computeTarget } from './target-assignment.ts'
 import { isLeaving, validateMemberEpoch } from './validate-heartbeat.ts'
 
-export type HeartbeatResponse = Partial<ConsumerGroupHeartbeatResponse>
+export type ConsumerHeartbeatResult = Partial<ConsumerGroupHeartbeatResponse>
 
 /** How often a group checks the metadata when no topic change triggers it. */
 const METADATA_REFRESH_INTERVAL_MS = 2_147_483_647
@@ -59,9 +59,9 @@ const METADATA_REFRESH_INTERVAL_MS = 2_147_483_647
  */
 export function consumerGroupHeartbeat(
   scope: GroupScope,
-  sender: Sender,
+  sender: RequestSender,
   request: ConsumerGroupHeartbeatRequest,
-): Decision<HeartbeatResponse> {
+): CoordinatorResult<ConsumerHeartbeatResult> {
   if (isLeaving(request.memberEpoch)) return leave(scope, request)
   const records: CoordinatorRecord[] = []
   const isJoining = request.memberEpoch === 0
@@ -94,7 +94,7 @@ export function consumerGroupHeartbeat(
     else cancelRevocation(scope, groupId, memberId)
   }
   scheduleSession(scope, groupId, memberId)
-  const response: HeartbeatResponse = {
+  const response: ConsumerHeartbeatResult = {
     errorCode: ErrorCode.NONE,
     memberId,
     memberEpoch: reconciled.memberEpoch,
@@ -210,7 +210,7 @@ function fencing(scope: GroupScope, validate: () => void): void {
 }
 
 /** Fields that the request omits keep their values. */
-function withRequest(member: ConsumerMember, sender: Sender, request: HeartbeatRequest): ConsumerMember {
+function withRequest(member: ConsumerMember, sender: RequestSender, request: HeartbeatRequest): ConsumerMember {
   return {
     ...member,
     instanceId: request.instanceId ?? member.instanceId,
@@ -295,7 +295,7 @@ function nextTarget(
   group: ConsumerGroup,
   { wanted, former, groupEpoch, regexes }: Targeting,
   records: CoordinatorRecord[],
-): Target {
+): MemberTarget {
   const nowMs = scope.nowMs()
   const present = group.target(former ?? wanted.memberId)
   const sinceMs = nowMs - group.assignmentTimestampMs
@@ -331,7 +331,7 @@ function nextTarget(
 function leave(
   scope: GroupScope,
   { groupId, memberId, memberEpoch, instanceId }: HeartbeatRequest,
-): Decision<HeartbeatResponse> {
+): CoordinatorResult<ConsumerHeartbeatResult> {
   const group = scope.state.consumerGroup(groupId)
   if (group === undefined) throw new ApiError(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${groupId} not found.`)
   const member = instanceId === null ? group.members.get(memberId) : group.staticMember(instanceId)

@@ -5,9 +5,9 @@
  */
 import { assignmentOf } from './assignment.ts'
 import type { Assignment } from './assignment.ts'
-import type { AssignedMember, Assignor } from './assignor.ts'
+import type { AssignedMember, ServerAssignor } from './assignor.ts'
 
-export const rangeAssignor: Assignor = {
+export const rangeAssignor: ServerAssignor = {
   name: 'range',
   assign(members, partitionCounts) {
     const given = new Map<string, { topicId: string; partitions: number[] }[]>()

@@ -9,7 +9,7 @@ import type { CoordinatorRecord } from '../../coordinator-record.ts'
 import type { GroupScope } from '../group-shard.ts'
 import { sameAssignment } from './assignment.ts'
 import type { Assignment } from './assignment.ts'
-import type { AssignedMember, Assignor } from './assignor.ts'
+import type { AssignedMember, ServerAssignor } from './assignor.ts'
 import type { ConsumerGroup } from './consumer-group.ts'
 import { targetEpochRecord, targetRecord } from './consumer-records.ts'
 import { rangeAssignor } from './range-assignor.ts'
@@ -17,7 +17,7 @@ import { subscribedTopicImages } from './subscription-metadata.ts'
 import { uniformAssignor } from './uniform-assignor.ts'
 
 /** The first assignor is the default (group.consumer.assignors). */
-export const ASSIGNORS: readonly Assignor[] = [uniformAssignor, rangeAssignor]
+export const ASSIGNORS: readonly ServerAssignor[] = [uniformAssignor, rangeAssignor]
 
 export interface TargetMember {
   readonly memberId: string
@@ -83,7 +83,7 @@ export function changesAssignor(group: ConsumerGroup, replaced: string, wanted: 
 type AssignorVote = Pick<TargetMember, 'serverAssignor'>
 
 /** The assignor that most members request. In a tie the first in ASSIGNORS wins. */
-function preferredAssignor(members: readonly AssignorVote[]): Assignor {
+function preferredAssignor(members: readonly AssignorVote[]): ServerAssignor {
   const votes = ASSIGNORS.map(({ name }) => members.filter(({ serverAssignor }) => serverAssignor === name).length)
   return ASSIGNORS[votes.indexOf(Math.max(...votes))]!
 }

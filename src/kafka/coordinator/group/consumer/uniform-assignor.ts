@@ -14,14 +14,14 @@ import { invariant } from '../../../../base/assert.ts'
 import { assignmentOf } from './assignment.ts'
 import type { Assignment } from './assignment.ts'
 import { isHomogeneous } from './assignor.ts'
-import type { AssignedMember, Assignor } from './assignor.ts'
+import type { AssignedMember, ServerAssignor } from './assignor.ts'
 
 type TopicPartition = readonly [topicId: string, partition: number]
 
 /** Kafka stops balancing unequal subscriptions after so many rounds over all topics. */
 const MAX_ROUNDS = 16
 
-export const uniformAssignor: Assignor = {
+export const uniformAssignor: ServerAssignor = {
   name: 'uniform',
   assign(members, partitionCounts) {
     const shares = isHomogeneous(members)

@@ -15,9 +15,9 @@ import { ZERO_UUID } from '../../../protocol/uuid.ts'
 import { coordinatorRecord } from '../../coordinator-record.ts'
 import type { CoordinatorRecord } from '../../coordinator-record.ts'
 import { checkLateCommit } from '../../late-requests.ts'
-import type { Decision } from '../../runtime/coordinator-runtime.ts'
+import type { CoordinatorResult } from '../../runtime/coordinator-runtime.ts'
 import { scheduleHeartbeat } from '../classic/rebalance.ts'
-import type { Sender } from '../classic/messages.ts'
+import type { RequestSender } from '../classic/messages.ts'
 import type { GroupScope } from '../group-shard.ts'
 import { validateCommit } from './validate-commit.ts'
 
@@ -45,9 +45,9 @@ interface CommittedTopic {
 /** @throws ApiError see validateCommit */
 export function commitOffsets(
   scope: GroupScope,
-  sender: Sender,
+  sender: RequestSender,
   request: OffsetCommitRequest,
-): Decision<Draft<OffsetCommitResponse>> {
+): CoordinatorResult<Draft<OffsetCommitResponse>> {
   const { groupId, memberId, groupInstanceId, generationIdOrMemberEpoch } = request
   validateCommit(
     scope,
@@ -77,9 +77,9 @@ export function commitOffsets(
 /** @throws ApiError see validateCommit */
 export function commitTransactionalOffsets(
   scope: GroupScope,
-  sender: Sender,
+  sender: RequestSender,
   request: TxnOffsetCommitRequest,
-): Decision<Draft<TxnOffsetCommitResponse>> {
+): CoordinatorResult<Draft<TxnOffsetCommitResponse>> {
   const { groupId, memberId, groupInstanceId, generationId, producerId, producerEpoch } = request
   if (scope.release.createsGroupsInMemory && !scope.classic.isTaken(groupId))
     scope.classic.createUnrecorded(groupId, scope.nowMs())
@@ -124,7 +124,7 @@ function decide(
   groupId: string,
   topics: readonly CommittedTopic[],
   retentionMs: number,
-): Decision<Draft<OffsetCommitResponse>> {
+): CoordinatorResult<Draft<OffsetCommitResponse>> {
   const nowMs = scope.nowMs()
   if (scope.isInherited) scope.mark('offset-commit-after-failover')
   scope.isInherited = false

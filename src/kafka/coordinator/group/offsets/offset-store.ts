@@ -9,7 +9,7 @@
 import type { OffsetCommitValue } from '../../../protocol/generated/types.ts'
 import { ZERO_UUID } from '../../../protocol/uuid.ts'
 
-export interface CommittedOffset {
+export interface StoredOffset {
   readonly offset: number
   readonly leaderEpoch: number
   readonly metadata: string
@@ -23,11 +23,11 @@ export interface CommittedOffset {
 }
 
 /** Whether the offset belongs to another topic of the same name. Without both ids, the name decides. */
-export function isOfOtherTopic(offset: CommittedOffset, topicId: string): boolean {
+export function isOfOtherTopic(offset: StoredOffset, topicId: string): boolean {
   return offset.topicId !== ZERO_UUID && topicId !== ZERO_UUID && offset.topicId !== topicId
 }
 
-export type TopicOffsets = Map<string, Map<number, CommittedOffset>>
+export type TopicOffsets = Map<string, Map<number, StoredOffset>>
 
 export class OffsetStore {
   /** By group, topic and partition. */
@@ -35,11 +35,11 @@ export class OffsetStore {
   /** By producer id, then as `committed`. */
   private readonly pending = new Map<number, Map<string, TopicOffsets>>()
 
-  ofGroup(groupId: string): ReadonlyMap<string, ReadonlyMap<number, CommittedOffset>> | undefined {
+  ofGroup(groupId: string): ReadonlyMap<string, ReadonlyMap<number, StoredOffset>> | undefined {
     return this.committed.get(groupId)
   }
 
-  find(groupId: string, topic: string, partition: number): CommittedOffset | undefined {
+  find(groupId: string, topic: string, partition: number): StoredOffset | undefined {
     return this.committed.get(groupId)?.get(topic)?.get(partition)
   }
 
@@ -86,7 +86,7 @@ export class OffsetStore {
     value: OffsetCommitValue,
     at: { readonly offset: number; readonly producerId: number },
   ): void {
-    const stored: CommittedOffset = {
+    const stored: StoredOffset = {
       offset: value.offset,
       leaderEpoch: value.leaderEpoch,
       metadata: value.metadata,
@@ -144,7 +144,7 @@ export class OffsetStore {
   /** The state of one partition as text, for comparing two states. */
   describe(groupId: string, topic: string, partition: number): string[] {
     const lines: string[] = []
-    const add = (kind: string, o: CommittedOffset | undefined): void => {
+    const add = (kind: string, o: StoredOffset | undefined): void => {
       if (o !== undefined)
         lines.push(
           `${kind} ${groupId} ${topic}-${partition} ${o.offset} ${o.leaderEpoch} ${o.commitTimestampMs} ` +
@@ -163,7 +163,7 @@ function put(
   groupId: string,
   topic: string,
   partition: number,
-  offset: CommittedOffset,
+  offset: StoredOffset,
 ): void {
   let topics = groups.get(groupId)
   if (topics === undefined) groups.set(groupId, (topics = new Map()))

@@ -13,19 +13,19 @@ import type { Draft } from '../../../protocol/codec.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import type { OffsetDeleteRequest, OffsetDeleteResponse } from '../../../protocol/generated/types.ts'
 import type { CoordinatorRecord } from '../../coordinator-record.ts'
-import type { Decision } from '../../runtime/coordinator-runtime.ts'
+import type { CoordinatorResult } from '../../runtime/coordinator-runtime.ts'
 import { groupTombstone } from '../classic/classic-records.ts'
 import { groupTombstones } from '../consumer/consumer-records.ts'
 import type { GroupScope } from '../group-shard.ts'
 import { groupTombstones as shareGroupTombstones } from '../share/share-records.ts'
 import { offsetTombstone } from './commit.ts'
-import type { CommittedOffset } from './offset-store.ts'
+import type { StoredOffset } from './offset-store.ts'
 
 /** @throws ApiError GROUP_ID_NOT_FOUND, NON_EMPTY_GROUP */
 export function deleteOffsets(
   scope: GroupScope,
   { groupId, topics }: OffsetDeleteRequest,
-): Decision<Draft<OffsetDeleteResponse>> {
+): CoordinatorResult<Draft<OffsetDeleteResponse>> {
   const isSubscribed = subscription(scope, groupId)
   if (isSubscribed === undefined) throw new ApiError(ErrorCode.GROUP_ID_NOT_FOUND)
   const classic = scope.classic.find(groupId)
@@ -57,7 +57,7 @@ export function deleteOffsets(
 export function deleteGroups(
   scope: GroupScope,
   groupIds: readonly string[],
-): Decision<{ groupId: string; errorCode: number }[]> {
+): CoordinatorResult<{ groupId: string; errorCode: number }[]> {
   const records: CoordinatorRecord[] = []
   const response = groupIds.map(groupId => {
     const errorCode = deletionProblem(scope, groupId)
@@ -146,7 +146,7 @@ function expireOffsets(scope: GroupScope, groupId: string, records: CoordinatorR
 }
 
 /** Old versions of OffsetCommit set the expiry themselves; otherwise (-1) offsets.retention.minutes applies. */
-function isExpired(scope: GroupScope, { expireTimestampMs }: CommittedOffset, sinceMs: number): boolean {
+function isExpired(scope: GroupScope, { expireTimestampMs }: StoredOffset, sinceMs: number): boolean {
   const nowMs = scope.nowMs()
   return expireTimestampMs === -1 ? nowMs - sinceMs >= scope.settings.offsetsRetentionMs : nowMs >= expireTimestampMs
 }
@@ -155,8 +155,8 @@ function isExpired(scope: GroupScope, { expireTimestampMs }: CommittedOffset, si
  * Returns when retention starts for an offset; undefined: no offset of this group can expire now, because the
  * coordinator does not know which topics the members consume.
  */
-function retentionBase(scope: GroupScope, groupId: string): ((offset: CommittedOffset) => number) | undefined {
-  const byCommit = ({ commitTimestampMs }: CommittedOffset): number => commitTimestampMs
+function retentionBase(scope: GroupScope, groupId: string): ((offset: StoredOffset) => number) | undefined {
+  const byCommit = ({ commitTimestampMs }: StoredOffset): number => commitTimestampMs
   const group = scope.classic.find(groupId)
   if (group === undefined || group.protocolType === null) return byCommit
   if (group.isEmpty)

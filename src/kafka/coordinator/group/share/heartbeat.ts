@@ -12,8 +12,8 @@ import { ApiError } from '../../../protocol/api-error.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import type { ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse } from '../../../protocol/generated/types.ts'
 import type { CoordinatorRecord } from '../../coordinator-record.ts'
-import type { Decision } from '../../runtime/coordinator-runtime.ts'
-import type { Sender } from '../classic/messages.ts'
+import type { CoordinatorResult } from '../../runtime/coordinator-runtime.ts'
+import type { RequestSender } from '../classic/messages.ts'
 import { assignmentOf, sameAssignment, topicPartitionsOf } from '../consumer/assignment.ts'
 import type { Assignment } from '../consumer/assignment.ts'
 import { LEAVE_EPOCH, sameNames, sortedNames } from '../consumer/consumer-member.ts'
@@ -34,7 +34,7 @@ import { assignShares } from './simple-assignor.ts'
 
 export type ShareHeartbeatResponse = Partial<ShareGroupHeartbeatResponse>
 
-export interface ShareHeartbeat extends Decision<ShareHeartbeatResponse> {
+export interface ShareHeartbeat extends CoordinatorResult<ShareHeartbeatResponse> {
   /** Partitions without an initialized share state, for which no initialization request is pending. */
   readonly toInitialize: Assignment
 }
@@ -47,7 +47,7 @@ const NOTHING: Assignment = new Map()
  */
 export function shareGroupHeartbeat(
   scope: GroupScope,
-  sender: Sender,
+  sender: RequestSender,
   request: ShareGroupHeartbeatRequest,
 ): ShareHeartbeat {
   const { groupId, memberId, memberEpoch } = request
@@ -145,7 +145,7 @@ function memberFor(scope: GroupScope, group: ShareGroup, memberId: string, membe
 /** Fields that the request omits keep their values. */
 function withRequest(
   member: ShareMember,
-  { clientId, clientHost }: Sender,
+  { clientId, clientHost }: RequestSender,
   { rackId, subscribedTopicNames }: ShareGroupHeartbeatRequest,
 ): ShareMember {
   return {

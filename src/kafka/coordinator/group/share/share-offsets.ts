@@ -11,7 +11,7 @@ import { ApiError } from '../../../protocol/api-error.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import type { AlterShareGroupOffsetsRequest } from '../../../protocol/generated/types.ts'
 import type { CoordinatorRecord } from '../../coordinator-record.ts'
-import type { Decision } from '../../runtime/coordinator-runtime.ts'
+import type { CoordinatorResult } from '../../runtime/coordinator-runtime.ts'
 import { assignmentOf, NO_PARTITIONS, topicPartitionsOf } from '../consumer/assignment.ts'
 import type { Assignment, TopicPartitions } from '../consumer/assignment.ts'
 import type { GroupScope } from '../group-shard.ts'
@@ -27,7 +27,7 @@ export interface ToDelete {
  * Begins to delete all states of a group. Returns no partitions for an unknown group or a group of another type.
  * @throws ApiError NON_EMPTY_GROUP
  */
-export function beginDeletingGroup(scope: GroupScope, groupId: string): Decision<ToDelete> {
+export function beginDeletingGroup(scope: GroupScope, groupId: string): CoordinatorResult<ToDelete> {
   const group = scope.state.shareGroup(groupId)
   if (group === undefined) return { records: [], response: { partitions: NO_PARTITIONS } }
   requireEmpty(group)
@@ -62,7 +62,7 @@ export function beginDeletingOffsets(
   scope: GroupScope,
   groupId: string,
   topicNames: readonly string[],
-): Decision<DeletingOffsets> {
+): CoordinatorResult<DeletingOffsets> {
   const group = requireShareGroup(scope, groupId)
   requireEmpty(group)
   const refused: RefusedTopic[] = []
@@ -133,7 +133,7 @@ export interface Altering {
 export function beginAlteringOffsets(
   scope: GroupScope,
   { groupId, topics }: AlterShareGroupOffsetsRequest,
-): Decision<Altering> {
+): CoordinatorResult<Altering> {
   const group = scope.classic.isTaken(groupId) ? requireShareGroup(scope, groupId) : new ShareGroup(groupId)
   requireEmpty(group)
   const altered = topics.map(({ topicName, partitions }): AlteredTopic => {

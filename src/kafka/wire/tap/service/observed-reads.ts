@@ -3,7 +3,7 @@ import { partitionName } from '../../../../base/partition-name.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import type { FetchRequest } from '../../../protocol/generated/types.ts'
 import { baseOffsetOf, batchPositions, isControlOf, lastOffsetOf } from '../../../protocol/records/record-batch.ts'
-import type { Fetched } from '../decode.ts'
+import type { FetchedPartitionData } from '../decode.ts'
 import { type FetchOffsets, FetchSessions } from '../fetch-sessions.ts'
 import { type NamedPartition, namedPartition } from '../log-names.ts'
 import type { Exchange, Subscriber } from '../tap.ts'
@@ -73,7 +73,7 @@ export class ObservedReads implements Subscriber<string> {
     }
   }
 
-  private take(fetched: readonly Fetched[], offsets: FetchOffsets, source: string | null): void {
+  private take(fetched: readonly FetchedPartitionData[], offsets: FetchOffsets, source: string | null): void {
     const { env } = this.context
     const partitions: FetchedSpan[] = []
     for (const { data, ...named } of fetched) {

@@ -10,13 +10,13 @@ import {
   type Txn,
   type TxnBody,
 } from '../../../protocol/zookeeper/transactions.ts'
-import type { Quorum } from './client-service.ts'
+import type { LeaderChannel } from './client-service.ts'
 import type { Learner } from './learner.ts'
 import { isMajority, type Peer } from './peer.ts'
 import { OutstandingChanges, refuse } from './prepare-writes.ts'
 import { SessionTracker } from './session-tracker.ts'
 
-export class Broadcast implements Quorum {
+export class Broadcast implements LeaderChannel {
   readonly sessions: SessionTracker
   private readonly peer: Peer
   private readonly learners: ReadonlySet<Learner>

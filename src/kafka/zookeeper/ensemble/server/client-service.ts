@@ -21,7 +21,7 @@ import type { Database } from './database.ts'
 import { Watches } from './watches.ts'
 
 /** The way to the leader, which may be this server. */
-export interface Quorum {
+export interface LeaderChannel {
   submit(request: QuorumRequest): void
   /** The client is alive. */
   touch(sessionId: number): void
@@ -51,7 +51,7 @@ export class ClientService {
   private readonly database: Database
   /** By session id. */
   private readonly clients = new Map<number, Client>()
-  private quorum: Quorum | undefined = undefined
+  private quorum: LeaderChannel | undefined = undefined
   private lastSessionId: number
 
   constructor(env: Env, id: number, settings: ZooKeeperSettings, database: Database) {
@@ -65,7 +65,7 @@ export class ClientService {
     })
   }
 
-  serve(quorum: Quorum): void {
+  serve(quorum: LeaderChannel): void {
     this.quorum = quorum
   }
 
@@ -116,7 +116,7 @@ export class ClientService {
     quorum.submit({ sessionId, xid: 0, request: { op: 'createSession', timeoutMs, host: connection.peer } })
   }
 
-  private receive(client: Client, frame: ZkRequestFrame, quorum: Quorum): void {
+  private receive(client: Client, frame: ZkRequestFrame, quorum: LeaderChannel): void {
     const { sessionId, waiting } = client
     quorum.touch(sessionId)
     if (waiting.length === 0 && !isWrite(frame)) return this.answerLocally(client, frame)

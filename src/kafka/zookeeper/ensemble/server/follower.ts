@@ -12,7 +12,7 @@ import {
 } from '../../../protocol/zookeeper/messages.ts'
 import type { Code } from '../../../protocol/zookeeper/operations.ts'
 import { epochOf, type Txn } from '../../../protocol/zookeeper/transactions.ts'
-import type { Quorum } from './client-service.ts'
+import type { LeaderChannel } from './client-service.ts'
 import { LeaderLink } from './leader-link.ts'
 import { observeRole, type Peer, ticksUs } from './peer.ts'
 
@@ -32,7 +32,7 @@ export function* follow(peer: Peer, leader: number, onEstablished: () => void): 
   }
 }
 
-class Follower implements Quorum {
+class Follower implements LeaderChannel {
   private readonly peer: Peer
   private readonly link: LeaderLink
   /** Sessions heard since the last ping. */

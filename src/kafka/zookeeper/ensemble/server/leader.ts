@@ -18,7 +18,7 @@ import { isMajority, observeRole, type Peer, ticksUs } from './peer.ts'
 /** The leader pings twice a tick. */
 const PING_TICKS = 0.5
 
-export class Leader {
+export class EnsembleLeader {
   private readonly peer: Peer
   private readonly learners = new Set<Learner>()
   private readonly progress = new Signal()

@@ -10,7 +10,7 @@ import { Database } from './database.ts'
 import { Election } from './election.ts'
 import { Epochs } from './epochs.ts'
 import { follow } from './follower.ts'
-import { Leader } from './leader.ts'
+import { EnsembleLeader } from './leader.ts'
 import { observeRole, type Peer } from './peer.ts'
 
 export interface ZooKeeperServerHandle {
@@ -44,7 +44,7 @@ function* takeRoles(peer: Peer): Task<void> {
   for (;;) {
     observeRole(peer, 'looking', -1)
     const leader = yield* election.lookForLeader()
-    if (leader === peer.id) yield* new Leader(peer).lead(onEstablished)
+    if (leader === peer.id) yield* new EnsembleLeader(peer).lead(onEstablished)
     // A server that has accepted a later epoch than the leader's tries in vain until the next election.
     else if (!(yield* follow(peer, leader, onEstablished)))
       yield* env.sleep(msToUs(settings.minNotificationIntervalMs)).wait()

@@ -1,6 +1,6 @@
 /** Responds to the login of a MongoDB driver, which the simulated server and the recording then never see. */
 import { createHash, randomBytes } from 'node:crypto'
-import { AuthenticationError, type Exchange, NO_TOKEN } from '../../../../kafka/wire/sasl/exchange.ts'
+import { AuthenticationError, type SaslExchange, NO_TOKEN } from '../../../../kafka/wire/sasl/exchange.ts'
 import { scram } from '../../../../kafka/wire/sasl/scram.ts'
 import { bson, type Document } from '../../../databases/mongodb/documents.ts'
 import { decode, encode, failure, nameOf, withBody } from '../../../databases/mongodb/messages.ts'
@@ -18,11 +18,11 @@ export interface LoginClient {
 const AUTHENTICATION_FAILED = 18
 /** MongoDB's driver for C insists on this length with SHA-256. */
 const SHA256_SALT_LENGTH = 28
-const ACCEPTING: Exchange = { answer: () => ({ token: NO_TOKEN, isComplete: true }) }
+const ACCEPTING: SaslExchange = { answer: () => ({ token: NO_TOKEN, isComplete: true }) }
 
 export class MongodbLogin {
   private readonly client: LoginClient
-  private exchange: Exchange | undefined = undefined
+  private exchange: SaslExchange | undefined = undefined
   /** Older drivers end SCRAM with one more, empty message. */
   private endsWithEmptyMessage = false
 
@@ -63,7 +63,7 @@ export class MongodbLogin {
     }
   }
 
-  private exchangeFor(mechanism: string): Exchange | undefined {
+  private exchangeFor(mechanism: string): SaslExchange | undefined {
     const { passwords } = this.client
     const digestsFor = (user: string): readonly string[] =>
       passwords.map(password => createHash('md5').update(`${user}:mongo:${password}`).digest('hex'))

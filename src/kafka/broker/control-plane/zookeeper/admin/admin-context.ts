@@ -28,12 +28,15 @@ export interface AdminContext {
   controller(): LocalController
 }
 
-export interface Outcome {
+export interface AdminOutcome {
   readonly errorCode: number
   readonly errorMessage: string | null
 }
 
-export const outcome = (errorCode: number, errorMessage: string | null = null): Outcome => ({ errorCode, errorMessage })
+export const outcome = (errorCode: number, errorMessage: string | null = null): AdminOutcome => ({
+  errorCode,
+  errorMessage,
+})
 
 export const SUCCESS = outcome(ErrorCode.NONE)
 
@@ -45,12 +48,12 @@ export function apiErrorOf(error: unknown): ApiError {
 }
 
 /** ApiError#fromThrowable. */
-export function failure(error: unknown): Outcome {
+export function failure(error: unknown): AdminOutcome {
   const { code, message } = apiErrorOf(error)
   return outcome(code, code === ErrorCode.UNKNOWN_SERVER_ERROR ? null : message)
 }
 
-export function* outcomeOf(task: Task<unknown>): Task<Outcome> {
+export function* outcomeOf(task: Task<unknown>): Task<AdminOutcome> {
   try {
     yield* task
     return SUCCESS

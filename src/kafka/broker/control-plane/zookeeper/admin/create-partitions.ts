@@ -9,7 +9,7 @@ import type { MutationQuota } from '../../../../quota/mutation-quotas.ts'
 import type { RpcRequest } from '../../../../rpc/rpc-server.ts'
 import { checkRacks, type PlacedBroker, placeReplicas } from '../../../../zookeeper/metadata/replica-placement.ts'
 import type { TopicAssignment } from '../../../../zookeeper/metadata/zk-data.ts'
-import { type AdminContext, failure, type Outcome, outcome, outcomeOf } from './admin-context.ts'
+import { type AdminContext, failure, type AdminOutcome, outcome, outcomeOf } from './admin-context.ts'
 import { awaitTopics, hasLeaders } from './delayed-topics.ts'
 
 interface Options {
@@ -24,13 +24,13 @@ export function* handleCreatePartitions(context: AdminContext, request: RpcReque
   const controller = context.controller()
   const { image } = context.broker
   const quota = context.mutationQuotas.quotaFor(image, request.apiKey, request.apiVersion, request.clientId)
-  const respond = (outcomeFor: (name: string) => Outcome): void => {
+  const respond = (outcomeFor: (name: string) => AdminOutcome): void => {
     const results = [...new Set(topics.map(({ name }) => name))].map(name => ({ name, ...outcomeFor(name) }))
     const throttleTimeMs = quota?.throttleTimeMs() ?? 0
     request.respond({ throttleTimeMs, results }, throttleTimeMs)
   }
   if (!controller.isActive) return respond(() => outcome(ErrorCode.NOT_CONTROLLER))
-  const outcomes = new Map<string, Outcome>()
+  const outcomes = new Map<string, AdminOutcome>()
   for (const { name } of topics)
     if (controller.isTopicQueuedForDeletion(name))
       outcomes.set(name, outcome(ErrorCode.INVALID_TOPIC_EXCEPTION, 'The topic is queued for deletion.'))

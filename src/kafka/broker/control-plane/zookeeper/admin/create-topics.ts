@@ -17,7 +17,7 @@ import {
   checkTopicName,
   failure,
   invalidRequest,
-  type Outcome,
+  type AdminOutcome,
   SUCCESS,
 } from './admin-context.ts'
 import { awaitTopics, hasLeaders } from './delayed-topics.ts'
@@ -34,7 +34,7 @@ export function* handleCreateTopics(context: AdminContext, request: RpcRequest<'
     return request.respond({ topics: topics.map(({ name }) => ({ name, errorCode: ErrorCode.NOT_CONTROLLER })) })
   const quota = context.mutationQuotas.quotaFor(image, request.apiKey, request.apiVersion, request.clientId)
   const duplicates = duplicatesOf(topics.map(({ name }) => name))
-  const outcomes = new Map<string, Outcome>()
+  const outcomes = new Map<string, AdminOutcome>()
   const assignments = new Map<string, Assignment>()
   const ids = new Map<string, string | undefined>()
   for (const topic of topics) {

@@ -6,12 +6,12 @@ import { Future, type Task } from '../../../../../base/task.ts'
 import type { Millis } from '../../../../../base/time.ts'
 import { NO_LEADER } from '../../../../metadata/partition-image.ts'
 import { ErrorCode } from '../../../../protocol/errors.ts'
-import { type AdminContext, type Outcome, outcome } from './admin-context.ts'
+import { type AdminContext, type AdminOutcome, outcome } from './admin-context.ts'
 
 /** Waits for the topics whose outcome is success. Those that are not done in time get another outcome. */
 export function* awaitTopics(
   { delayedTopics }: AdminContext,
-  outcomes: Map<string, Outcome>,
+  outcomes: Map<string, AdminOutcome>,
   timeoutMs: Millis,
   isDone: (topic: string) => boolean,
 ): Task<void> {

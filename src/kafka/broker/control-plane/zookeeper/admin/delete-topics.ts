@@ -7,7 +7,7 @@ import { ErrorCode } from '../../../../protocol/errors.ts'
 import { ZERO_UUID } from '../../../../protocol/uuid.ts'
 import type { MutationQuota } from '../../../../quota/mutation-quotas.ts'
 import type { RpcRequest } from '../../../../rpc/rpc-server.ts'
-import { type AdminContext, type Outcome, outcomeOf } from './admin-context.ts'
+import { type AdminContext, type AdminOutcome, outcomeOf } from './admin-context.ts'
 import { awaitTopics } from './delayed-topics.ts'
 
 export function* handleDeleteTopics(context: AdminContext, request: RpcRequest<'DeleteTopics'>): Task<void> {
@@ -33,7 +33,7 @@ export function* handleDeleteTopics(context: AdminContext, request: RpcRequest<'
     }
   })
   const quota = context.mutationQuotas.quotaFor(image, request.apiKey, request.apiVersion, request.clientId)
-  const outcomes = new Map<string, Outcome>()
+  const outcomes = new Map<string, AdminOutcome>()
   for (const { name, errorCode } of responses)
     if (errorCode === ErrorCode.NONE && !outcomes.has(name!))
       outcomes.set(name!, yield* outcomeOf(deleteTopic(context, name!, quota)))
