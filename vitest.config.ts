@@ -1,26 +1,60 @@
+/** The test projects, which CONTRIBUTING.md describes. */
 import { fileURLToPath } from 'node:url'
+import { parseArgs } from 'node:util'
+import { setFlagsFromString } from 'node:v8'
 import { defineConfig } from 'vitest/config'
+import type { ProjectConfig } from 'vitest/node'
+import { findLongFiles } from './test/setup/long-files.ts'
 
-export default defineConfig({
-  // The examples import the package as its users do; tests run the sources.
-  resolve: {
-    alias: {
-      'kafka-trial/vitest': fileURLToPath(new URL('src/vitest/index.ts', import.meta.url)),
-      'kafka-trial': fileURLToPath(new URL('src/index.ts', import.meta.url)),
-    },
-  },
+// Most objects of a trial die with it. A larger young generation copies fewer of them before that. Vitest has no
+// option for the heap of its threads, but they start with the flags of this process.
+setFlagsFromString('--min-semi-space-size=64')
+setFlagsFromString('--max-semi-space-size=64')
+
+const longFiles = findLongFiles(fileURLToPath(new URL('.', import.meta.url)))
+const testsIn = (...folders: string[]): string[] => folders.map(folder => `test/${folder}/**/*.test.ts`)
+
+const ALL = ['test/**/*.test.ts']
+const CHECKERS = testsIn('checkers', 'history')
+const SERVICE = testsIn('service', 'init', 'user')
+const CLI = [
+  ...testsIn('cli', 'campaign', 'artifacts', 'reports', 'trace', 'released', 'vitest', 'scripts', 'bench'),
+  'test/*.test.ts',
+]
+
+const PROJECTS: Record<string, ProjectConfig> = {
+  kafka: { include: ALL, exclude: [...CHECKERS, ...SERVICE, ...CLI, '**/node_modules/**'] },
+  checkers: { include: CHECKERS },
+  service: { include: SERVICE },
+  cli: { include: CLI },
+  // The four above in one. Projects share no workers, and each new worker loads and optimizes the simulator again.
+  short: { include: ALL },
+  long: { include: longFiles },
+  e2e: { include: ['test/e2e/*.e2e.ts'], testTimeout: 4 * 3_600_000 },
+}
+
+// Vitest would run all projects by default, which would repeat the short tests and need real servers.
+const { values } = parseArgs({ strict: false, options: { project: { type: 'string', multiple: true } } })
+const names = values.project === undefined ? ['short', 'long'] : Object.keys(PROJECTS)
+
+const COMMON: ProjectConfig = {
+  tags: [{ name: 'long', description: 'run by `npm run test:long`, not by `npm test`' }],
+  provide: { longFiles },
+  isolate: false,
+  pool: 'threads',
+  runner: './test/setup/start-worker.mjs',
+  experimental: { viteModuleRunner: false, nodeLoader: false },
+  // Tests count work, not time, because other processes may slow them down. These limits only end what hangs.
+  testTimeout: 900_000,
+  hookTimeout: 900_000,
+}
+
+export default defineConfig(({ mode }) => ({
   test: {
-    include: ['test/**/*.test.ts'],
-    // See test/long.ts.
-    tags: [{ name: 'long', description: 'run by `npm run test:long`, not by `npm test`' }],
-    isolate: false,
-    pool: 'threads',
+    // A mutant that only fails the type check of the build must not count as killed by a test.
+    globalSetup: mode === 'mutation' ? [] : ['test/setup/build.ts'],
     // The main thread has little to do. By default it keeps a processor for itself.
     maxWorkers: '100%',
-    // Keeps compiled modules on disk: a single test file starts in half the time.
-    experimental: { fsModuleCache: true },
-    // Tests count work, not time, because other processes may slow them down. These limits only end what hangs.
-    testTimeout: 900_000,
-    hookTimeout: 900_000,
+    projects: names.map(name => ({ test: { name, ...COMMON, ...PROJECTS[name] } })),
   },
-})
+}))

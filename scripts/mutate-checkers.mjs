@@ -52,7 +52,7 @@ const run = (tree, tests) =>
     // A separate process group, so that the workers of vitest end with it.
     const child = spawn(
       process.execPath,
-      [join(ROOT, 'node_modules/vitest/vitest.mjs'), 'run', '--bail', '1', ...tests.split(' ')],
+      [join(ROOT, 'node_modules/vitest/vitest.mjs'), 'run', '--mode=mutation', '--bail', '1', ...tests.split(' ')],
       {
         cwd: tree,
         stdio: 'ignore',

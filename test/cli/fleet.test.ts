@@ -2,16 +2,13 @@
 import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { afterAll, expect, it, vi } from 'vitest'
+import { afterAll, expect, it } from 'vitest'
 import { differenceOf } from '../../src/campaign/fleet/fingerprint.ts'
 import { parseRedisUrl, serverProblem } from '../../src/campaign/fleet/redis.ts'
 import { fingerprintOf } from '../../src/cli/fleet/project-fingerprint.ts'
 import { sharedFlags } from '../../src/cli/fleet/stored-flags.ts'
 import { withoutCredentials } from '../../src/cli/redis-credentials.ts'
 import type { Workload } from '../../workloads/contract.ts'
-
-// Hashing the sources takes a second.
-vi.mock('../../src/trial/build-id.ts', () => ({ buildId: () => 'build' }))
 
 it('takes credentials from the URL or the environment, and shows none', () => {
   expect(parseRedisUrl('rediss://me:p%40ss@queue.invalid:1/2', { TRIAL_REDIS_PASSWORD: 'other' })).toEqual({

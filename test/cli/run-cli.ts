@@ -1,9 +1,8 @@
 /**
- * Runs the compiled command line in a new process and an empty folder. `npm test` compiles first; without compiled code
- * these tests fail with a message that explains why.
+ * Runs the compiled command line in a new process and an empty folder. The global setup has built it.
  */
 import { spawn } from 'node:child_process'
-import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -53,7 +52,6 @@ function run(
   args: readonly string[],
   { program = process.execPath, input = '', interrupt = false }: RunOptions = {},
 ): Promise<Outcome> {
-  if (!existsSync(MAIN)) throw new Error('there is no build: run `npm run build` first')
   const { TRIAL_PROFILE: _, FORCE_COLOR: _colour, GITHUB_STEP_SUMMARY: _summary, ...env } = process.env
   const child = spawn(program, args, {
     cwd,

@@ -162,7 +162,7 @@ describe('zstd', () => {
   it('works on where its file is loaded a second time, as by a config file that imports the source', async () => {
     const bytes = text('to and fro, '.repeat(40))
     const small = compress('zstd', bytes)
-    const again = '../../../src/kafka/protocol/compression/zstd.ts?again'
+    const again = '../../../../src/kafka/protocol/compression/zstd.ts?again'
     const { zstd } = (await import(again)) as { zstd: Codec }
     expect(zstd.expand(small, 1 << 20)).toEqual(bytes)
     for (let i = 0; i < 3; i++) expect(expand(ZSTD, compress('zstd', bytes))).toEqual(bytes)

@@ -1,13 +1,20 @@
 /** Containers may run as a user without a home folder. */
-import { expect, it, vi } from 'vitest'
+import { syncBuiltinESMExports } from 'node:module'
+import os from 'node:os'
+import { expect, it, onTestFinished, vi } from 'vitest'
 
-vi.mock('node:os', async original => {
-  const homedir = (): never => {
-    throw new Error('no such user')
-  }
-  return { ...(await original<object>()), homedir }
-})
+/** The query makes Node evaluate the module again if another test has loaded it. */
+const OVERLAY = '../../../../src/service/runtime/node/builtins/fs/overlay.ts?no-home'
 
 it('files of services need no home folder', async () => {
-  await expect(import('../../../../src/service/runtime/node/builtins/fs/overlay.ts')).resolves.toBeDefined()
+  const homedir = vi.spyOn(os, 'homedir').mockImplementation(() => {
+    throw new Error('no such user')
+  })
+  syncBuiltinESMExports()
+  onTestFinished(() => {
+    homedir.mockRestore()
+    syncBuiltinESMExports()
+  })
+  await import(OVERLAY)
+  expect(homedir).toHaveBeenCalled()
 })

@@ -1,0 +1,31 @@
+/**
+ * Module hooks with which Node itself loads the tests and the sources. Vite's module runner turns each import into a
+ * getter, which slows the simulator down. This file is JavaScript because it runs before TypeScript can be loaded.
+ */
+import { readFileSync } from 'node:fs'
+import { fileURLToPath } from 'node:url'
+import { transformSync } from 'oxc-transform'
+
+const ROOT = new URL('../../', import.meta.url).href
+/** The examples import the package as its users do, but tests run the sources. */
+const ENTRIES = new Map([
+  ['kafka-trial', `${ROOT}src/index.ts`],
+  ['kafka-trial/vitest', `${ROOT}src/vitest/index.ts`],
+])
+
+/** Files that tests write elsewhere stand for a user's project, which the product has to load without this help. */
+const isSource = url => url?.startsWith(ROOT) && /\.ts(?:\?|$)/.test(url)
+
+export function resolve(specifier, context, next) {
+  return next((isSource(context.parentURL) && ENTRIES.get(specifier)) || specifier, context)
+}
+
+export function load(url, context, next) {
+  if (!isSource(url)) return next(url, context)
+  const file = fileURLToPath(url)
+  const { code, map, errors } = transformSync(file, readFileSync(file, 'utf8'), { sourcemap: true })
+  if (errors.length > 0) throw new SyntaxError(`${file}: ${errors[0].message}`)
+  const encoded = Buffer.from(JSON.stringify({ ...map, sourcesContent: undefined })).toString('base64')
+  const source = `${code}\n//# sourceMappingURL=data:application/json;base64,${encoded}`
+  return { format: 'module', source, shortCircuit: true }
+}
