@@ -11,7 +11,8 @@ export default {
     'scripts/browser/{check-matrix.ts,long-plan.mjs}',
     'scripts/mutate/{trial-worker,switches}.ts',
     'test/released/**/{program,trial.config}.ts',
-    'test/**/*.test.ts',
+    'test/**/*.{test,e2e}.ts',
+    'test/setup/{build.ts,progress.ts,runner.ts,*.mjs}',
   ],
   project: [
     '{src,checkers,workloads,reports,bench,test,scripts}/**/*.{ts,tsx,mjs}',
