@@ -26,7 +26,19 @@ export interface ExplanationStep {
    * The step is the known issue that caused the finding. A story tells it at its own time, not as the last step.
    */
   readonly isCause?: true
+  /** What the step says, for the rules that build the story of a failure. */
+  readonly fact?: StepFact
 }
+
+/** The code and the fields of a step. `client` is a host, and `partition` is `topic-partition`. */
+export type StepFact =
+  | { readonly code: 'acknowledged' | 'final-read' }
+  | { readonly code: 'read' | 'left-group'; readonly client: string }
+  /** `recorded` is the text of the fault in the history. Histories from elsewhere have no `id`. */
+  | { readonly code: 'fault'; readonly id: number | null; readonly recorded: string }
+  | { readonly code: 'commit-failed'; readonly client: string; readonly error: string }
+  | { readonly code: 'partitions-lost'; readonly client: string; readonly group: string }
+  | { readonly code: 'no-committed-offset' | 'offset-out-of-range'; readonly partition: string }
 
 export interface ObservedEvent {
   readonly kind: ObservationKind

@@ -159,7 +159,10 @@ function body(
       ...story.sending(send),
       ...seen,
       ...story.faultsBetween(send.invoked, at, 2),
-      story.step(at, `${reader} reads ${key} from offset ${from} on, and gets no record at offset ${offset}.`),
+      story.step(at, `${reader} reads ${key} from offset ${from} on, and gets no record at offset ${offset}.`, {
+        code: 'read',
+        client: reader,
+      }),
     ),
     contradiction:
       older !== undefined

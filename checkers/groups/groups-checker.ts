@@ -255,7 +255,7 @@ class GroupHistory {
         steps: [
           this.step(owner.at, `${owner.member} is assigned ${partition} in generation ${owner.generation}.`),
           this.step(invoked, `${member} begins to commit offset ${offset} in generation ${generation}.`),
-          this.step(at, 'The commit is acknowledged.'),
+          { ...this.step(at, 'The commit is acknowledged.'), fact: { code: 'acknowledged' } },
         ],
         contradiction:
           'The coordinator rejects commits of an earlier generation (ILLEGAL_GENERATION, STALE_MEMBER_EPOCH).',

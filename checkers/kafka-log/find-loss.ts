@@ -205,7 +205,11 @@ function unseen(story: Story, scan: Scan, partition: PartitionReads | undefined,
     steps: story.ordered(
       ...story.sending(send),
       ...story.faultsBetween(send.invoked, scan.timeline.length, 3),
-      story.step(last === -1 ? scan.timeline.length - 1 : last, `${reading}: the partition ${end}.`),
+      story.step(
+        last === -1 ? scan.timeline.length - 1 : last,
+        `${reading}: the partition ${end}.`,
+        scan.drained ? { code: 'final-read' } : undefined,
+      ),
     ),
     contradiction:
       `${claim}; however, after all faults had ended the partition ` +
@@ -238,6 +242,7 @@ function vanished(story: Story, scan: Scan, send: SendRecord) {
         `The drain reads all of ${show(key)} and finds ` +
           `${instead === undefined ? 'nothing' : `record ${show(instead.value)}`} at offset ${send.seenOffset}. It ` +
           `does not find record ${value}.`,
+        { code: 'final-read' },
       ),
     ),
     contradiction:

@@ -108,6 +108,7 @@ function torn(scan: Scan, story: Story, there: readonly SendRecord[], missing: r
         last === -1 ? scan.timeline.length - 1 : last,
         `${scan.drained ? 'The drain reads' : 'The polls have read'} ${other.key ?? other.target} to its end and ` +
           `${scan.drained ? 'does' : 'did'} not find record ${show(other.value)}.`,
+        scan.drained ? { code: 'final-read' } : undefined,
       ),
     ),
     contradiction:

@@ -236,7 +236,9 @@ function findDuplicate(send: SendRecord, story: Story, found: FindingCollector):
         duplicate(story, send, [
           [
             send.offset,
-            story.step(send.completed, `Record ${show(send.value)} is acknowledged at offset ${send.offset}.`),
+            story.step(send.completed, `Record ${show(send.value)} is acknowledged at offset ${send.offset}.`, {
+              code: 'acknowledged',
+            }),
           ],
           [send.seenOffset, story.read(send.seenAt, key, send.seenOffset, send.value)],
         ]),

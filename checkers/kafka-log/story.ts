@@ -1,6 +1,6 @@
 /** Turns positions of a history into the steps of an explanation. */
 import type { Json } from '../../src/history/operation.ts'
-import type { ExplanationStep } from '../contract.ts'
+import type { ExplanationStep, StepFact } from '../contract.ts'
 import { show } from '../show.ts'
 import type { Scan } from './scan.ts'
 import type { SendRecord } from './send-table.ts'
@@ -13,8 +13,8 @@ export class Story {
     this.timeline = scan.timeline
   }
 
-  step(position: number, text: string): ExplanationStep {
-    return { text, operation: this.timeline.index(position), time: this.timeline.time(position) }
+  step(position: number, text: string, fact?: StepFact): ExplanationStep {
+    return { text, operation: this.timeline.index(position), time: this.timeline.time(position), ...(fact && { fact }) }
   }
 
   who(position: number): string {
@@ -42,7 +42,11 @@ export class Story {
     // Other steps may come between the send and its outcome, so each names the record.
     const record = show(send.value)
     if (send.outcome === 'ok')
-      steps.push(this.step(send.completed, `Record ${record} is acknowledged at offset ${send.offset}.`))
+      steps.push(
+        this.step(send.completed, `Record ${record} is acknowledged at offset ${send.offset}.`, {
+          code: 'acknowledged',
+        }),
+      )
     else if (send.outcome === 'fail')
       steps.push(
         this.step(
@@ -61,7 +65,9 @@ export class Story {
   }
 
   read(position: number, key: string, offset: number, value: SendRecord['value']): ExplanationStep {
-    return this.step(position, `${this.who(position)} reads record ${show(value)} at offset ${offset} of ${show(key)}.`)
+    const client = this.who(position)
+    const text = `${client} reads record ${show(value)} at offset ${offset} of ${show(key)}.`
+    return this.step(position, text, { code: 'read', client })
   }
 
   /** The first faults that began between two positions, at most `most`. */
@@ -73,8 +79,14 @@ export class Story {
     } of this.timeline.faults) {
       if (position < from || position > to || steps.length === most) continue
       if (f === 'fault-stop') continue
-      const text = typeof value === 'object' && value !== null ? (value as { readonly text?: Json }).text : value
-      steps.push(this.step(position, `Fault: ${typeof text === 'string' && text !== '' ? text : f}.`))
+      const { id, text } = (typeof value === 'object' && value !== null ? value : { text: value }) as Record<
+        string,
+        Json
+      >
+      const recorded = typeof text === 'string' && text !== '' ? text : f
+      steps.push(
+        this.step(position, `Fault: ${recorded}.`, { code: 'fault', id: typeof id === 'number' ? id : null, recorded }),
+      )
     }
     return steps
   }

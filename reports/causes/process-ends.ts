@@ -12,13 +12,6 @@ export interface ProcessEnd extends Fact<'process-stopped'> {
   readonly signal: Fact<'service-signalled'> | undefined
 }
 
-const PAST: readonly (readonly [RegExp, string])[] = [
-  [/^is /, 'was '],
-  [/^loses /, 'lost '],
-  [/^ends /, 'ended '],
-  [/^shuts /, 'shut '],
-]
-
 /** Undefined: the process that did this ran until the trial was over. */
 export function endOfProcess(act: Act, run: ServiceRun): ProcessEnd | undefined {
   const end = factsOf('process-stopped', 'stopped', run.timeline, run.trace).find(
@@ -29,7 +22,7 @@ export function endOfProcess(act: Act, run: ServiceRun): ProcessEnd | undefined 
   return {
     ...end,
     signal,
-    text: PAST.reduce((text, [now, then]) => text.replace(now, then), howEnded(end.event, run.trace)),
+    text: howEnded(end.event, run.trace, 'past'),
   }
 }
 

@@ -56,7 +56,7 @@ function offByOne(told: RecordCase, scene: Scene): FoundCause | undefined {
   const step = `${who} asks to commit offset ${offset} of ${partition}, which is that of ${told.name} itself.`
   return {
     cause: causeOf('commit-off-by-one', text, { ...recordFields(told), group, committed: offset }, commit.data.source),
-    steps: [stepAt(step, commit.index, commit.event)],
+    steps: [stepAt({ code: 'cause' }, step, commit.index, commit.event)],
   }
 }
 

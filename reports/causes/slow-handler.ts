@@ -70,6 +70,6 @@ function silenceBefore(
   const step = `${who} gets UNKNOWN_MEMBER_ID after ${silence} without a heartbeat: group ${groupId} has removed it.`
   return {
     cause: causeOf('handler-slower-than-session', text, evidence, read.event.source),
-    steps: [stepAt(step, refusal.index, refusal.event)],
+    steps: [stepAt({ code: 'cause' }, step, refusal.index, refusal.event)],
   }
 }

@@ -2,6 +2,8 @@
  * Why services make no progress: for each partition that they have not read to its end, the record at which it stands,
  * and the exception that is thrown there, or the call or statement that never returned.
  */
+import { COMMIT_REQUEST } from '../../src/env/observations/service.ts'
+import { loggedMessage } from '../../src/trace/words/services.ts'
 import { type Cause, causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { duration } from '../../src/base/words.ts'
 import { hasName } from '../../src/trace/timeline/causes.ts'
@@ -108,7 +110,9 @@ function readStep(stand: Stand, act: Act, { nameOf, timeline }: Scene): StorySte
   const { partition, offset } = stand
   const content = timeline.partitions[partition]?.records[offset]
   const text = `${nameOf(read.event.host)} reads ${recordName(stand)}, at offset ${offset} of ${partition}`
-  return [stepAt(content === undefined ? `${text}.` : `${text}: ${content}`, read.index, read.event)]
+  return [
+    stepAt({ code: 'polled' }, content === undefined ? `${text}.` : `${text}: ${content}`, read.index, read.event),
+  ]
 }
 
 /** An error of Kafka's client that passes through the handler, such as a refused commit, is not the record's fault. */
@@ -162,7 +166,10 @@ function throwsAt(
       { ...fieldsOf(stand), error: first.error, times: same.length },
       first.source,
     ),
-    steps: [...readStep(stand, first, scene), { ...stepAt(step, first.index, first.event), source: first.source }],
+    steps: [
+      ...readStep(stand, first, scene),
+      { ...stepAt({ code: 'cause' }, step, first.index, first.event), source: first.source },
+    ],
   }
 }
 
@@ -193,6 +200,7 @@ function waitsAt(
   const text = `${standsText(stand)}: the ${waiting.what} of ${who} has had no response for ${waited}.`
   const evidence = { ...fieldsOf(stand), operation: waiting.kind, text: waiting.what.replace(/^\w+ /, '') }
   const step = stepAt(
+    { code: 'cause' },
     `${who} begins its ${waiting.what}, which never returns.`,
     waiting.index,
     timeline.events[waiting.index]!,
@@ -236,18 +244,18 @@ function stoppedConsumer(failures: readonly Failure[], scene: Scene): FoundCause
   const isThen = (one: Act): boolean => isSameProcess(one, join) && Math.abs(one.event.time - time) < SHUTDOWN_US
   const thrown = failures.findLast(isThen)
   const logged = factsOf('service-wrote', 'note', timeline, trace).findLast(
-    one => isThen(one) && /\bcrash/i.test(one.event.text),
+    one => isThen(one) && /\bcrash/i.test(loggedMessage(one.data.line)),
   )
   const refused = factsOf('service-refused', 'retry', timeline, trace).findLast(
-    one => isThen(one) && one.data.request.startsWith('commit'),
+    one => isThen(one) && one.data.request.startsWith(COMMIT_REQUEST),
   )
-  const error = thrown?.error ?? logged?.event.text.replace(/^logs: /, '') ?? refused?.data.error ?? null
+  const error = thrown?.error ?? (logged && loggedMessage(logged.data.line)) ?? refused?.data.error ?? null
   const hasLeft = requestsOf(join.event.host, /^LeaveGroup$/, timeline).includes(time)
   if (!hasLeft && error === null) return undefined
   const [who, after] = [scene.nameOf(join.event.host), error === null ? '' : `, after ${error}`]
   const text = `The consumer of ${who} stopped for ever${after}. The process went on without it.`
   return {
     cause: causeOf('consumer-stopped', text, { group: join.data.groupId, error }, thrown?.source),
-    steps: [{ ...untimed(`The consumer of ${who} stops, and never fetches again${after}.`), time }],
+    steps: [{ ...untimed({ code: 'cause' }, `The consumer of ${who} stops, and never fetches again${after}.`), time }],
   }
 }

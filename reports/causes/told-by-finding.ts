@@ -22,7 +22,9 @@ export const endlessLoop: Detector = ({ finding, timeline, reads, nameOf }) => {
   const text = `${nameOf(host)} fetched ${partition} ${rounds} times in a row from offset ${offset}${although}.`
   const evidence = { id: id === undefined ? null : Number(id), partition, offset, rounds, committed }
   const { source } = reads.findLast(({ event }) => event.host === host)?.event ?? {}
-  return [{ cause: causeOf('position-not-advanced', text, evidence, source), steps: [untimed(text)] }]
+  return [
+    { cause: causeOf('position-not-advanced', text, evidence, source), steps: [untimed({ code: 'cause' }, text)] },
+  ]
 }
 
 export const beganAtEnd: Detector = ({ finding }) => {

@@ -91,9 +91,9 @@ function younger(topic: string, { group, topics, joinedAt }: Subscription, { tim
   return {
     cause: causeOf('topic-after-subscription', text, { topic, group, subscribed: [...topics] }),
     steps: [
-      { ...untimed(`Group ${group} subscribes to ${listed(topics)}.`), time: joinedAt },
-      { ...untimed(`Topic ${topic} is created.`), time },
-      untimed(`No member of group ${group} ever subscribes to ${topic}.`),
+      { ...untimed({ code: 'cause' }, `Group ${group} subscribes to ${listed(topics)}.`), time: joinedAt },
+      { ...untimed({ code: 'cause' }, `Topic ${topic} is created.`), time },
+      untimed({ code: 'cause' }, `No member of group ${group} ever subscribes to ${topic}.`),
     ],
   }
 }

@@ -76,6 +76,7 @@ function titleOf({ verdict }: HistoryReport, first: Finding | undefined): string
 
 function dataOf(title: string, first: Finding | undefined, operations: readonly PageOperation[]): PageData {
   const story = (first?.steps ?? []).map(({ text, operation = null }): StoryStep => ({
+    code: 'checker',
     text,
     time: operation,
     event: null,

@@ -1,10 +1,11 @@
 /** Which parts of the cluster have a part in a failure. The page folds the others away. */
 import { hasName } from '../../src/trace/timeline/causes.ts'
-import type { Timeline } from '../../src/trace/timeline/timeline.ts'
+import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
 import type { StoryStep } from '../story/story.ts'
 import type { InvolvedParts } from './page-data.ts'
 
-const OF_QUORUM = /\b(?:controller|quorum|metadata log|voter|zookeeper|znode)/i
+/** What a broker asks of the controller. */
+const TO_CONTROLLER: ReadonlySet<TimelineEvent['code']> = new Set(['isr-proposed', 'controlled-shutdown'])
 
 /** @param isOfUser the finding is about the user's code */
 export function involvedParts(
@@ -17,12 +18,18 @@ export function involvedParts(
   const brokers = hosts.filter(({ role }) => role.startsWith('broker'))
   // Some broker stores every record.
   const told = story.filter(({ event }) => event === null || events[event]!.kind !== 'appended')
+  const voters = hosts.filter(({ role }) => role === 'controller' || role === 'zookeeper')
+  const isOfQuorum = ({ code, event: index, text }: StoryStep): boolean => {
+    if (voters.some(({ name }) => hasName(text, name))) return true
+    const event = events[index ?? -1]
+    if (event === undefined) return false
+    if (event.kind === 'quorum' || TO_CONTROLLER.has(event.code)) return true
+    return code === 'checker' && !isOfUser && voters.some(({ name }) => name === event.host)
+  }
   const times = story.flatMap(({ time }) => time ?? [])
   const [from, to] = [Math.min(...times), Math.max(...times)]
   return {
     replicas: !isOfUser || told.some(({ text }) => brokers.some(({ name }) => hasName(text, name))),
-    quorum:
-      told.some(({ text }) => OF_QUORUM.test(text)) ||
-      activeController.slice(1).some(([time]) => time >= from && time <= to),
+    quorum: told.some(isOfQuorum) || activeController.slice(1).some(([time]) => time >= from && time <= to),
   }
 }

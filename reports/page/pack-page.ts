@@ -1,6 +1,7 @@
 /** Packs what the script of the page needs, as `packed.ts` describes it. */
 import { gzipSync } from 'node:zlib'
 import { codeOf } from '../../src/base/plain-text.ts'
+import type { ShownEvent } from '../../src/trace/timeline/timeline.ts'
 import { type HostLabels, labelled } from '../host-labels.ts'
 import { BODIES_PER_LINE, pack } from './packed.ts'
 import { eventCauses } from './event-causes.ts'
@@ -36,9 +37,16 @@ export function packPage(page: PageData, bodyOf: BodyOf, labels?: HostLabels): P
     ...eventCauses(run.timeline),
   }
   return {
-    data: packed(labelled(contents, labels)),
+    data: packed(
+      labelled({ ...contents, timeline: { ...run.timeline, events: run.timeline.events.map(shownPart) } }, labels),
+    ),
     bodies: packedBodies(length, index => (weights[index]! >= least ? bodyOf(row[index]!) : '')),
   }
+}
+
+/** Causes are found before the page is written, so it needs no fields, which are large and may hold whole records. */
+function shownPart({ time, host, kind, weight, text, label, about, row, message, source }: ShownEvent): ShownEvent {
+  return { time, host, kind, weight, text, label, about, row, message, source }
 }
 
 function packedBodies(length: number, bodyAt: (index: number) => string): string {

@@ -58,7 +58,7 @@ function nearest<T extends { readonly event: TimelineEvent }>(all: readonly T[],
 }
 
 const failureOf = ({ outcome, loss }: Effect): string =>
-  loss === undefined ? showInvisible(outcome?.replace(/^, but /, '') ?? '') : 'is lost in a power failure'
+  loss === undefined ? showInvisible(outcome ?? '') : 'is lost in a power failure'
 
 /** Groups: the columns and the values of an INSERT of one row of plain values, and what follows them. */
 const ONE_ROW = /^insert (?:or ignore )?into [^(]+\(([^()]+)\) ?values ?\(((?:'(?:[^']|'')*'|[^'()])+)\)(.*)$/is

@@ -13,5 +13,10 @@ export function addedPartitionSteps({ partition }: RecordPlace, { partitions, ev
   if (time === Infinity || createdAt(`${topic}-0`) >= time) return []
   const event = eventsAt(events, time).find(index => events[index]!.about.includes(partition)) ?? null
   const text = `Partition ${partition} is added to topic ${topic}.`
-  return [{ step: { text, time, event, operation: null, source: null, isAdded: true }, worth: WORTH }]
+  return [
+    {
+      step: { code: 'partition-added', text, time, event, operation: null, source: null, isAdded: true },
+      worth: WORTH,
+    },
+  ]
 }

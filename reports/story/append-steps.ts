@@ -22,6 +22,14 @@ export function appendSteps({ name }: Subject, { partition, offset }: RecordPlac
   })
   const place = name.endsWith(` of ${partition}`) ? '' : ` to ${partition} at offset ${offset}`
   const text = `${first.host} appends ${name}${place}.`
-  const step = { text, time: first.from, event: index ?? null, operation: null, source: null, isAdded: true }
+  const step: StoryStep = {
+    code: 'appended',
+    text,
+    time: first.from,
+    event: index ?? null,
+    operation: null,
+    source: null,
+    isAdded: true,
+  }
   return [step]
 }

@@ -138,7 +138,7 @@ function withoutGap(
   const host = removed?.late?.host
   if (host === undefined) return given
   return given.filter(
-    ({ event }) => event === null || events[event]!.host !== host || !events[event]!.text.startsWith('never gets '),
+    ({ event }) => event === null || events[event]!.host !== host || events[event]!.code !== 'copied-past-gap',
   )
 }
 
@@ -190,7 +190,7 @@ function mostTelling(
  * enough to show what is missing.
  */
 function withoutReads(steps: readonly StoryStep[], count: number): StoryStep[] {
-  const reads = steps.filter(({ text }) => text.startsWith('client-drain reads')).slice(0, -1)
+  const reads = steps.filter(step => step.code === 'read' && step.client === 'client-drain').slice(0, -1)
   const surplus = new Set(reads.slice(0, Math.max(0, steps.length - count)))
   return steps.filter(step => !surplus.has(step))
 }

@@ -22,6 +22,7 @@ export function checkerSteps(finding: Finding | undefined, run: FindingRun): Sto
     const event = time === null ? null : eventOf(step, time, run)
     const source = done?.['source'] ?? (event === null ? null : timeline.events[event]!.source)
     return {
+      ...(step.fact ?? { code: 'checker' }),
       text,
       time,
       event,
@@ -56,34 +57,26 @@ function eventOf({ text, event }: ExplanationStep, time: number, { timeline, tra
     return traced.type === 'observation' && traced.event.kind === event?.kind
   })
   const candidates = [named, onHost].find(({ length }) => length > 0)
-  return closest(candidates ?? all, text, events) ?? candidates?.[0] ?? null
+  return closest(candidates ?? all, text, events, event?.host) ?? candidates?.[0] ?? null
 }
 
-function closest(indices: readonly number[], text: string, events: readonly TimelineEvent[]): number | null {
+function closest(
+  indices: readonly number[],
+  text: string,
+  events: readonly TimelineEvent[],
+  ownHost: string | undefined,
+): number | null {
   let best: number | null = null
   let most = 0
   for (const index of indices) {
-    const shared = sharedNames(events[index]!, text)
+    const shared = sharedNames(events[index]!, text, ownHost)
     if (shared > most) [best, most] = [index, shared]
   }
   return best
 }
 
-function sharedNames({ host, about, weight, kind }: TimelineEvent, text: string): number {
-  const isNamed = host !== '' && hasName(text, host)
-  // Texts often say "the controller" instead of the name of its host.
-  if (!isNamed && !(host.startsWith('controller') && /\bcontroller\b/.test(text))) return 0
-  // Kinds without a word in VERBS must not match: no text contains a line break.
-  const verb = text.includes(VERBS[kind] ?? '\n') ? 4 : 0
-  return 10 + verb + about.filter(name => hasName(text, name)).length * 4 + weight
-}
-
-/** Words by which a sentence names the kind of an event. */
-const VERBS: Readonly<Partial<Record<TimelineEvent['kind'], string>>> = {
-  truncated: 'truncat',
-  appended: 'append',
-  watermark: 'watermark',
-  elected: 'lead',
-  isr: 'ISR',
-  'committed-offset': 'commit',
+function sharedNames({ host, about, weight }: TimelineEvent, text: string, ownHost: string | undefined): number {
+  // Steps about a controller often leave out the name of its host.
+  if (!hasName(text, host) && !(host === ownHost && host.startsWith('controller'))) return 0
+  return 10 + about.filter(name => hasName(text, name)).length * 4 + weight
 }

@@ -6,10 +6,8 @@ import type { RecordPlace, Subject } from './find-subject.ts'
 import type { StoryStep } from './story.ts'
 import type { RankedStep, UserRun } from './user-steps.ts'
 
-const GOES_BACK = ', which goes back'
-
 /** Whether the step tells of a commit that went back before the record. */
-export const goesBack = ({ text }: StoryStep): boolean => text.includes(GOES_BACK)
+export const goesBack = ({ code }: StoryStep): boolean => code === 'committed-back'
 
 /** Ranks the steps of `commitSteps`. `isWritten`: the story also has the write of the row of the record. */
 export function rankCommits(steps: readonly StoryStep[], isWritten: boolean): RankedStep[] {
@@ -35,11 +33,16 @@ export function commitSteps(
     if (past < 0) return []
     const back = commits.findIndex(([, commit], row) => row > past && commit.offset <= offset)
     const covered = commits[past]![1].offset === offset + 1 ? '' : ', like every record before that offset'
-    const steps = [commitStep(commits[past]!, `: ${name} counts as done${covered}`)]
-    if (back >= 0) steps.push(commitStep(commits[back]!, `${GOES_BACK}: ${name} is to be read again`))
+    const steps = [commitStep('committed', commits[past]!, `: ${name} counts as done${covered}`)]
+    if (back >= 0)
+      steps.push(commitStep('committed-back', commits[back]!, `, which goes back: ${name} is to be read again`))
     return steps
 
-    function commitStep([time, { offset: to, by }]: (typeof commits)[number], meaning: string): StoryStep {
+    function commitStep(
+      code: 'committed' | 'committed-back',
+      [time, { offset: to, by }]: (typeof commits)[number],
+      meaning: string,
+    ): StoryStep {
       const index = eventsAt(timeline.events, time).find(at => timeline.events[at]!.kind === 'committed-offset')
       const who = by === '' ? 'A client' : nameOf(by)
       const { source, isDead } = committingCall(timeline, by, time)
@@ -48,7 +51,8 @@ export function commitSteps(
         `${who} commits offset ${to} of ${partition} for group ${group}${meaning}.` +
         (isDead ? ' It had sent the request before it died.' : '') +
         (owner === undefined ? '' : ` The partition belongs to ${nameOf(owner)} by then; Kafka does not check that.`)
-      return { text, time, event: index ?? null, operation: null, source, isAdded: true }
+      const fact = { code, client: by, partition, offset: to, ...(owner !== undefined && { owner }) }
+      return { ...fact, text, time, event: index ?? null, operation: null, source, isAdded: true }
     }
   })
 }
@@ -76,7 +80,9 @@ function committingCall(
   time: number,
 ): { readonly source: string | null; readonly isDead: boolean } {
   const before = events.filter(event => event.host === host && event.time <= time)
-  const call = before.findLast(({ text }) => /^calls (?:commit|sendOffsets)/.test(text))
+  const call = before.findLast(
+    ({ code, fields }) => code === 'call-begun' && /^(?:commit|sendOffsets)/.test(fields.call),
+  )
   const isDead = before.findLast(({ kind }) => kind === 'stopped' || kind === 'started')?.kind === 'stopped'
   return { source: call?.source ?? null, isDead }
 }

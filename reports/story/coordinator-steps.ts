@@ -2,50 +2,49 @@
  * Tells what coordinators of groups did before something happened to a user's client: the committed offsets expired
  * before the client began anew, or a rebalance began before a commit was refused.
  */
-import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
-import type { StoryStep } from './story.ts'
+import { rebalanceIn } from '../../src/trace/timeline/event-codes.ts'
+import type { Timeline } from '../../src/trace/timeline/timeline.ts'
+import { stepAt, type StoryStep } from './story.ts'
 import type { RankedStep } from './user-steps.ts'
 
 /** Expired offsets are the cause of what follows. A rebalance is one only where the finding is about commits. */
 const EXPIRY_WORTH = 9
 const REBALANCE_WORTH = 5
-const NO_OFFSET = /^(\S+) .*began (\S+) at offset \d+ .*no committed offset there/
-const REFUSED = /^A commit of (\S+) .*failed: REBALANCE_IN_PROGRESS/
-const REBALANCE = /^begins a rebalance of group (.+), generation \d+, (\d+) members?$/
 
 /** @param given what happened to clients, as `client-events.ts` says it */
 export function coordinatorSteps(given: readonly StoryStep[], timeline: Timeline): RankedStep[] {
   const steps = given.flatMap(step => {
-    const { text, event } = step
+    const { event } = step
     if (event === null) return []
-    const partition = NO_OFFSET.exec(text)?.[2]
-    if (partition !== undefined) return expiredSteps(partition, event, timeline)
-    const host = REFUSED.exec(text)?.[1]
-    return host === undefined ? [] : rebalanceSteps(host, event, timeline)
+    if (step.code === 'no-committed-offset') return expiredSteps(step.partition, event, timeline)
+    const isRefused = step.code === 'commit-failed' && step.error.startsWith('REBALANCE_IN_PROGRESS')
+    return isRefused ? rebalanceSteps(step.client, event, timeline) : []
   })
   const events = new Set<number | null>()
   return steps
     .filter(({ event }) => !events.has(event) && events.add(event))
     .map(step => ({
       step,
-      worth: step.text.includes(' rebalances ') ? REBALANCE_WORTH : EXPIRY_WORTH,
+      worth: step.code === 'rebalance' ? REBALANCE_WORTH : EXPIRY_WORTH,
     }))
 }
 
 /** The last removal of offsets that had been committed for the partition. */
 function expiredSteps(partition: string, until: number, { events }: Timeline): StoryStep[] {
   const index = events.findLastIndex(
-    ({ text, about }, at) => at < until && text.startsWith('removes what group ') && about.includes(partition),
+    ({ code, about }, at) => at < until && code === 'offsets-removed' && about.includes(partition),
   )
-  return index < 0 ? [] : [stepAt(`${events[index]!.host} ${events[index]!.text}.`, index, events[index]!)]
+  return index < 0
+    ? []
+    : [stepAt({ code: 'state-forgotten' }, `${events[index]!.host} ${events[index]!.text}.`, index, events[index]!)]
 }
 
 interface Rebalance {
   readonly index: number
   readonly group: string
   readonly members: number
-  /** Why it began, if the number of members tells it. */
-  readonly why: string
+  /** How many members the group has gained since its last rebalance. */
+  readonly growth: number
 }
 
 /** The last rebalance before a refused commit, and the rebalance before it if that shows why the group rebalances. */
@@ -55,27 +54,23 @@ function rebalanceSteps(host: string, until: number, timeline: Timeline): StoryS
     Object.values(groups[group]?.members ?? {}).some(member => member.host === host)
   const rebalances: Rebalance[] = []
   for (let index = 0; index < until; index++) {
-    const [, group, count] = REBALANCE.exec(events[index]!.text) ?? []
-    if (group === undefined || !isOwn(group)) continue
-    const members = Number(count)
+    const begun = rebalanceIn(events[index]!)
+    if (begun === undefined || !isOwn(begun.groupId)) continue
+    const { groupId: group, members } = begun
     const before = rebalances.findLast(one => one.group === group)?.members ?? 0
-    const why = members === before ? ' again' : `, because a member has ${members > before ? 'joined' : 'left'}`
-    rebalances.push({ index, group, members, why })
+    rebalances.push({ index, group, members, growth: members - before })
   }
   const last = rebalances.at(-1)
   if (last === undefined) return []
-  const cause = last.why === ' again' ? rebalances.slice(0, -1).filter(({ group }) => group === last.group) : []
-  return [...cause.slice(-1), last].map(({ index, group, why }) => {
+  const cause = last.growth === 0 ? rebalances.slice(0, -1).filter(({ group }) => group === last.group) : []
+  return [...cause.slice(-1), last].map(({ index, group, growth }) => {
+    const why = growth === 0 ? ' again' : `, because a member has ${growth > 0 ? 'joined' : 'left'}`
     const effect = index === last.index ? ': members cannot commit until they have joined again' : ''
-    return stepAt(`${events[index]!.host} rebalances group ${group}${why}${effect}.`, index, events[index]!)
+    return stepAt(
+      { code: 'rebalance' },
+      `${events[index]!.host} rebalances group ${group}${why}${effect}.`,
+      index,
+      events[index]!,
+    )
   })
 }
-
-const stepAt = (text: string, index: number, { time }: TimelineEvent): StoryStep => ({
-  text,
-  time,
-  event: index,
-  operation: null,
-  source: null,
-  isAdded: true,
-})

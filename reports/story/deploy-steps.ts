@@ -14,12 +14,12 @@ const WITHOUT_LISTENER =
 const TOO_SLOW = 'End the process sooner, or set `gracePeriodMs` to what your orchestrator allows.'
 
 /** `ends (exit code 143)`, if a deploy has ended the process that this event reports as stopped. */
-export function endInDeploy(stop: TimelineEvent, trace: ColumnarTrace): string | undefined {
+export function endInDeploy(stop: TimelineEvent, trace: ColumnarTrace, verb?: string): string | undefined {
   for (let row = stop.row; row >= 0; row--) {
     const traced = trace.at(row)
     if (traced.time < stop.time) break
     if (traced.type === 'observation' && traced.event.kind === 'service-exited' && traced.node === stop.host)
-      return exitText(traced.event)
+      return exitText(traced.event, verb)
   }
   return undefined
 }
@@ -31,7 +31,12 @@ export function withDeploys(story: UserStory, run: UserRun): UserStory {
   if (signals.length === 0) return story
   const stops = factsOf('process-stopped', 'stopped', timeline, trace)
   const told = (fact: Pick<Fact<'service-exited'>, 'index' | 'event'>, advice = ''): RankedStep => ({
-    step: stepAt(`${nameOf(fact.event.host)} ${fact.event.text}. ${advice}`.trim(), fact.index, fact.event),
+    step: stepAt(
+      { code: 'deploy' },
+      `${nameOf(fact.event.host)} ${fact.event.text}. ${advice}`.trim(),
+      fact.index,
+      fact.event,
+    ),
     worth: WORTH,
   })
   let { steps } = story

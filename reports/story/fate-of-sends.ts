@@ -2,22 +2,26 @@
  * A send() that fails with a timeout may have stored its record all the same. The producer cannot know, but the logs of
  * the run tell: this puts it into the story.
  */
+import { failedCallText } from '../../src/trace/words/user-calls.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import { isSameBatch } from '../../src/trace/timeline/same-batch.ts'
 import type { BatchCell, Timeline } from '../../src/trace/timeline/timeline.ts'
 import type { StoryStep } from './story.ts'
 
-const UNSURE = ', and may still have taken effect'
-
 export function withFatesOfSends(steps: readonly StoryStep[], timeline: Timeline, trace: ColumnarTrace): StoryStep[] {
-  return steps.flatMap(step => {
-    const stored = step.event !== null && step.text.includes(UNSURE) ? storedBy(step.event, timeline, trace) : undefined
+  return steps.flatMap((step): StoryStep[] => {
+    if (step.code !== 'event' || step.event === null) return [step]
+    const { code, fields, text } = timeline.events[step.event]!
+    if (code !== 'call-ended' || fields.error === null || fields.definite) return [step]
+    const failure = failedCallText(fields.call, fields.error)
+    const stored = storedBy(step.event, timeline, trace)
     if (stored === undefined) return [step]
     const { partition, host, batch } = stored
     const place = `offset ${batch.firstOffset} of ${partition}`
     const replicas = Object.values(timeline.partitions[partition]!.replicas)
     const isKept = replicas.some(({ batches }) => batches.some(one => one.gone === null && isSameBatch(one, batch)))
-    if (isKept) return [{ ...step, text: step.text.replace(UNSURE, `, although its record is stored at ${place}`) }]
+    if (isKept)
+      return [{ ...step, text: step.text.replace(text, () => `${failure}, although its record is stored at ${place}`) }]
     const { gone } = batch
     if (gone === null || (gone.how !== 'truncated' && gone.how !== 'lost')) return [step]
     const event = timeline.events.findIndex(
@@ -25,8 +29,9 @@ export function withFatesOfSends(steps: readonly StoryStep[], timeline: Timeline
     )
     const why = event < 0 ? `loses ${place}` : timeline.events[event]!.text
     return [
-      { ...step, text: step.text.replace(UNSURE, '') },
+      { ...step, text: step.text.replace(text, () => failure) },
       {
+        code: 'record-lost',
         text: `${host} ${why}: the record of this send() was at offset ${batch.firstOffset}, and is lost.`,
         time: gone.time,
         event: event < 0 ? null : event,

@@ -1,7 +1,8 @@
 /** The faults that a failure needs, as steps of its story. */
+import { faultBegunIn } from '../../src/trace/timeline/event-codes.ts'
 import type { Finding } from '../../checkers/contract.ts'
 import { chainTo } from '../../src/trace/timeline/chain.ts'
-import type { FaultSpan, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
+import type { TimelineEvent } from '../../src/trace/timeline/timeline.ts'
 import { isBefore } from './events-at.ts'
 import type { StoryStep } from './story.ts'
 import { type BrokenRun, whatBroke } from './what-broke.ts'
@@ -14,19 +15,15 @@ const FEW_FAULTS = 3
  * @param since what clients did before this time does not concern the record
  */
 export function faultSteps(finding: Finding, run: BrokenRun, since: number): StoryStep[] {
-  const { events, faults } = run.timeline
-  const isTold = ({ time, host, text }: TimelineEvent): boolean =>
+  const { events } = run.timeline
+  const isTold = (fault: TimelineEvent): boolean =>
     run.story.some(
       step =>
-        step.text.includes(text) ||
+        (step.code === 'fault' && step.id === faultBegunIn(fault)) ||
         // Or a step tells how this fault stopped the process of a client, or sent it SIGTERM.
-        (step.time === time && step.event !== null && isEnd(events[step.event]!, host)),
+        (step.time === fault.time && step.event !== null && isEnd(events[step.event]!, fault.host)),
     )
-  const isOf = (event: number, { from, text }: FaultSpan): boolean =>
-    events[event]!.kind === 'fault' && events[event]!.time === from && events[event]!.text === text
-  const all = events.flatMap(({ kind, text }, index) =>
-    kind === 'fault' && faults.some(fault => isOf(index, fault)) ? [{ index, text }] : [],
-  )
+  const all = events.flatMap((event, index) => (faultBegunIn(event) === undefined ? [] : [{ index, text: event.text }]))
   const chain = all.length <= FEW_FAULTS ? [] : chainTo(run.timeline, whatBroke(finding, run))
   const needed = all.length <= FEW_FAULTS ? all : all.filter(({ index }) => chain.some(({ event }) => event === index))
   return needed
@@ -34,9 +31,9 @@ export function faultSteps(finding: Finding, run: BrokenRun, since: number): Sto
     .slice(-FEW_FAULTS)
     .map(({ index, text }) => {
       const { time, source } = events[index]!
-      return { text: `Fault: ${text}.`, time, event: index, operation: null, source, isAdded: true }
+      return { code: 'event', text: `Fault: ${text}.`, time, event: index, operation: null, source, isAdded: true }
     })
 }
 
-const isEnd = ({ kind, host, label }: TimelineEvent, affected: string): boolean =>
-  (kind === 'stopped' || label === 'gets SIGTERM') && host === affected
+const isEnd = ({ kind, host, code, fields }: TimelineEvent, affected: string): boolean =>
+  (kind === 'stopped' || (code === 'service-signalled' && fields.signal === 'SIGTERM')) && host === affected

@@ -31,6 +31,7 @@ export function forgottenSteps(finding: Finding, { events, partitions }: Timelin
     .flatMap((event, index) => (event.time <= until && isForgotten(event) ? [{ event, index }] : []))
     .slice(-MAX_STEPS)
     .map(({ event: { host, text, time }, index }) => ({
+      code: 'state-forgotten',
       text: `${host} ${text}.`,
       time,
       event: index,

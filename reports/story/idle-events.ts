@@ -1,4 +1,5 @@
 /** What a story of a user's own check leaves out although it has room: a reader would take it for a cause. */
+import { groupLeftIn, rebalanceIn } from '../../src/trace/timeline/event-codes.ts'
 import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
 import { goesBack } from './commit-steps.ts'
 import type { StoryStep } from './story.ts'
@@ -11,12 +12,14 @@ import type { RankedStep, UserStory } from './user-steps.ts'
 export function withoutSideEffects(given: readonly StoryStep[], told: readonly RankedStep[]): StoryStep[] {
   // A record is read again because a commit went back, whichever other commits failed.
   const isSetBack = told.some(({ step }) => goesBack(step))
-  const hasLeft = (client: string): boolean => given.some(({ text }) => text.startsWith(`${client} left its group`))
-  return given.filter(({ text }) => {
-    const loser = /^(.*) lost .* to its group /.exec(text)?.[1]
-    return loser === undefined ? !(isSetBack && text.startsWith('A commit of ')) : !hasLeft(loser)
-  })
+  const hasLeft = (client: string): boolean => given.some(step => step.code === 'left-group' && step.client === client)
+  return given.filter(step =>
+    step.code === 'partitions-lost' ? !hasLeft(step.client) : !(isSetBack && step.code === 'commit-failed'),
+  )
 }
+
+const movesPartitions = (event: TimelineEvent): boolean =>
+  rebalanceIn(event) !== undefined || (event.code === 'member-assigned' && groupLeftIn(event) === undefined)
 
 /** @param steps those that the story has so far */
 export function idleFor(
@@ -25,8 +28,8 @@ export function idleFor(
   { events, groups, partitions }: Timeline,
 ): (event: number) => boolean {
   const times = steps.flatMap(({ time }) => (time === null ? [] : [time]))
-  const jumpedAt = steps.findLast(({ text }) => text.endsWith(' is not in the log.'))?.time ?? Infinity
-  const hasReset = steps.some(({ text }) => text.includes('(auto.offset.reset'))
+  const jumpedAt = steps.findLast(({ code }) => code === 'offset-out-of-range')?.time ?? Infinity
+  const hasReset = steps.some(({ code }) => code === 'offset-out-of-range' || code === 'no-committed-offset')
   /** What brokers make of the batches of producers, and how they replicate them. */
   const isOfWriting = ({ kind, host, about }: TimelineEvent): boolean =>
     (kind === 'note' || kind === 'watermark' || kind === 'appended') &&
@@ -48,10 +51,9 @@ export function idleFor(
   return index => {
     const event = events[index]!
     if (event.kind === 'retention') return event.time > jumpedAt
-    if (event.kind === 'committed-offset') return event.text.startsWith('commits ') && isOvertaken(index)
+    if (event.kind === 'committed-offset') return event.code === 'client-committed' && isOvertaken(index)
     // A group with one client moves no partitions, and a reset already explains where reading began.
-    if (event.kind === 'group')
-      return (hasReset || /^(?:begins a rebalance|assigns) /.test(event.text)) && event.about.some(hasOneClient)
+    if (event.kind === 'group') return (hasReset || movesPartitions(event)) && event.about.some(hasOneClient)
     return isOfReading && (event.kind === 'retry' || isOfWriting(event))
   }
 }

@@ -51,7 +51,15 @@ function interruption(
       ? `before it has written anything for ${name}`
       : `after it has written ${rows === 1 ? 'a row' : `${rows} rows`}`
   const text = `${nameOf(stop.host)} dies${where}, ${done}.`
-  return { text, time: stop.time, event: null, operation: null, source: call?.source ?? null, isAdded: true }
+  return {
+    code: 'process-ended',
+    text,
+    time: stop.time,
+    event: null,
+    operation: null,
+    source: call?.source ?? null,
+    isAdded: true,
+  }
 }
 
 /** More crashes than this are no clue to a finding that names neither a record nor a row. */
@@ -71,13 +79,15 @@ export function deathSteps({ writes }: UserFacts, { timeline, trace, nameOf }: I
     const own = writes.filter(write => write.event.host === event.host)
     const last = own.findLast(write => write.index < index)
     const done = last === undefined ? 'before it has written any row' : `after it has written ${last.key}`
-    const steps = [stepAt(`${nameOf(event.host)} crashes${hasRows ? `, ${done}` : ''}.`, index, event)]
+    const steps = [
+      stepAt({ code: 'process-ended' }, `${nameOf(event.host)} crashes${hasRows ? `, ${done}` : ''}.`, index, event),
+    ]
     const start = timeline.events.findIndex(
       ({ host, kind }, at) => at > index && host === event.host && kind === 'started',
     )
     if (start < 0) return steps
     const later = !hasRows || own.some(write => write.index > start) ? '' : ', and writes no row from then on'
     const text = `${nameOf(event.host)} starts again from the beginning of its code${later}.`
-    return [...steps, stepAt(text, start, timeline.events[start]!)]
+    return [...steps, stepAt({ code: 'process-restarted' }, text, start, timeline.events[start]!)]
   })
 }

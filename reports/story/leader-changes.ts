@@ -1,4 +1,5 @@
 /** Steps for changes of leader before a finding: a new leader may have an older log, or older state. */
+import { hasName } from '../../src/trace/timeline/causes.ts'
 import type { Finding } from '../../checkers/contract.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import { eventsAt } from './events-at.ts'
@@ -9,7 +10,7 @@ const MAX_CHANGES = 2
 /** @param told the steps so far. Leaders that they name, and changes outside their time, are left out. */
 export function leaderChangeSteps({ key }: Finding, told: readonly StoryStep[], timeline: Timeline): StoryStep[] {
   const registration = timeline.partitions[key ?? '']?.registration ?? []
-  const times = told.flatMap(({ time, text }) => (time === null || isFinalRead(text) ? [] : [time]))
+  const times = told.flatMap(step => (step.time === null || isFinalRead(step) ? [] : [step.time]))
   const [from, to] = [Math.min(...times), Math.max(...times)]
   let last: string | null = null
   const changes = registration.flatMap(([time, now]): StoryStep[] => {
@@ -23,16 +24,27 @@ export function leaderChangeSteps({ key }: Finding, told: readonly StoryStep[], 
       const { kind, about } = timeline.events[index]!
       return kind === 'elected' && about.includes(key!)
     })
-    return [{ text: `${text}.`, time, event: event ?? null, operation: null, source: null, isAdded: true }]
+    return [
+      {
+        code: 'elected',
+        leader,
+        text: `${text}.`,
+        time,
+        event: event ?? null,
+        operation: null,
+        source: null,
+        isAdded: true,
+      },
+    ]
   })
   return changes.slice(-MAX_CHANGES)
 }
 
 /** Every run ends with reads of everything, long after what they show. */
-const isFinalRead = (text: string): boolean => /^(?:client-drain|The drain) /.test(text)
+const isFinalRead = ({ code, text }: StoryStep): boolean => code === 'final-read' || hasName(text, 'client-drain')
 
 /** The broker begins to lead a little later than the controller decides it. */
-const isSaid = ({ text, time }: StoryStep, leader: string, at: number): boolean =>
-  text.startsWith(`${leader} becomes the leader of `) && time !== null && Math.abs(time - at) < SOON_US
+const isSaid = (step: StoryStep, leader: string, at: number): boolean =>
+  step.code === 'elected' && step.leader === leader && step.time !== null && Math.abs(step.time - at) < SOON_US
 
 const SOON_US = 500_000

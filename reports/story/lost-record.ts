@@ -2,6 +2,7 @@
  * Explains how an acknowledged record was lost: which replica dropped it, and which leader was elected without it.
  * Other replicas copy the log of their leader, so from that election on the record is gone.
  */
+import { ELECTED_BY } from '../../src/trace/words/controller.ts'
 import type { Finding } from '../../checkers/contract.ts'
 import { furtherCauses } from '../../src/trace/timeline/further-causes.ts'
 import { isSameBatch } from '../../src/trace/timeline/same-batch.ts'
@@ -14,7 +15,7 @@ import { lastMemberSteps } from './zookeeper-steps.ts'
 export function lostRecordSteps({ key, offset, steps }: Finding, timeline: Timeline): StoryStep[] {
   const partition = key === undefined ? undefined : timeline.partitions[key]
   if (key === undefined || offset === undefined || partition === undefined) return []
-  const acknowledged = steps.find(({ text }) => text.includes('acknowledged'))?.time ?? steps.at(-1)?.time
+  const acknowledged = steps.find(({ fact }) => fact?.code === 'acknowledged')?.time ?? steps.at(-1)?.time
   const batch = acknowledged === undefined ? undefined : batchAt(partition, offset, acknowledged)
   if (batch === undefined) return []
   const election = partition.registration.find(([time, now]) => {
@@ -26,15 +27,16 @@ export function lostRecordSteps({ key, offset, steps }: Finding, timeline: Timel
     one => isSameBatch(one, batch) && one.gone !== null && one.gone.how !== 'compacted',
   )?.gone
   const elected = eventAt(timeline, time, 'elected', key)
-  // `makes broker-3 leader of orders-0 in epoch 2 (from the ELR: ...)`
-  const reason = elected === null ? undefined : / \((?!from the ISR)[^()]+\)$/.exec(timeline.events[elected]!.text)?.[0]
-  const begin = `${leader} becomes the leader of ${key} in epoch ${epoch}${reason ?? ''}`
+  const choice = timeline.events[elected ?? -1]
+  const isUnusual = choice?.code === 'leader-elected' && choice.fields.leader >= 0 && choice.fields.reason !== 'isr'
+  const reason = isUnusual ? ` (${ELECTED_BY[choice.fields.reason]})` : ''
+  const begin = `${leader} becomes the leader of ${key} in epoch ${epoch}${reason}`
   const text = `${begin}, and its log lacks offset ${offset}.`
   return [
     ...forgottenRemoval(timeline, { partition: key, host: leader, time }),
     ...lastMemberSteps(timeline, key, leader, time),
     ...(dropped == null ? [] : goneStep(timeline, { partition: key, offset, host: leader, time: dropped.time })),
-    { text, time, event: elected, operation: null, source: null, isAdded: true },
+    { code: 'elected', leader, text, time, event: elected, operation: null, source: null, isAdded: true },
   ]
 }
 
@@ -71,7 +73,7 @@ function forgottenRemoval(timeline: Timeline, { partition, host, time }: Elected
     event => event.time >= time && event.kind === 'elected' && event.host === host && event.about.includes(partition),
   )
   const causes = leads < 0 ? [] : furtherCauses(timeline, leads)
-  const lost = causes.find(index => events[index]!.text.startsWith('truncates its metadata log'))
+  const lost = causes.find(index => events[index]!.code === 'raft-truncate')
   if (lost === undefined) return []
   const { registration } = partitions[partition]!
   const removed = registration.findLast(([at, now], row) => {
@@ -82,8 +84,15 @@ function forgottenRemoval(timeline: Timeline, { partition, host, time }: Elected
   const step = { operation: null, source: null, isAdded: true }
   const change = eventAt(timeline, removed[0], 'isr', partition)
   return [
-    { ...step, text: `The controller removes ${host} from the ISR of ${partition}.`, time: removed[0], event: change },
     {
+      code: 'isr-shrunk',
+      ...step,
+      text: `The controller removes ${host} from the ISR of ${partition}.`,
+      time: removed[0],
+      event: change,
+    },
+    {
+      code: 'metadata-lost',
       ...step,
       text: `${events[lost]!.host} ${events[lost]!.text}: the removal of ${host} from the ISR is lost.`,
       time: events[lost]!.time,
@@ -96,7 +105,7 @@ function goneStep(timeline: Timeline, { partition, offset, host, time }: Gone): 
   const event = eventAt(timeline, time, 'truncated', partition)
   const words = event === null ? undefined : timeline.events[event]
   const text = words?.host === host ? `${host} ${words.text}.` : `${host} loses offset ${offset} of ${partition}.`
-  return [{ text, time, event, operation: null, source: null, isAdded: true }]
+  return [{ code: 'record-lost', text, time, event, operation: null, source: null, isAdded: true }]
 }
 
 function eventAt(

@@ -23,15 +23,18 @@ export function missedSteps({ name }: Subject, record: WrittenRecord, facts: Use
   const { timeline } = run
   const read = facts.polls.filter(({ event }) => !isHarness(event.host))
   // Where clients only write, none was to get the record.
-  const reads = ({ host, text }: TimelineEvent): boolean =>
-    !isHarness(host) && /^calls (?:subscribe|assign)\(/.test(text)
+  const reads = ({ host, code, fields }: TimelineEvent): boolean =>
+    !isHarness(host) && code === 'call-begun' && (fields.call === 'subscribe' || fields.call === 'assign')
   if (read.length === 0 && facts.resets.length === 0 && !timeline.events.some(reads)) return []
   const reasons = [...deletedSteps(record, run), ...behindSteps(name, record, facts, run)]
   // Clients in a service fetch by themselves, and may have no poll().
   const isOfService = read.some(({ data }) => data.isFetched)
   const steps = [
     ...(reasons.length > 0 ? reasons : passedSteps(name, record, read, run)),
-    untimed(`No client of the workload ever ${isOfService ? `reads ${name}` : `gets ${name} from poll()`}.`),
+    untimed(
+      { code: 'record-missed' },
+      `No client of the workload ever ${isOfService ? `reads ${name}` : `gets ${name} from poll()`}.`,
+    ),
   ]
   return [
     ...steps.map(step => ({ step, worth: WORTH })),
@@ -50,7 +53,7 @@ function deletedSteps({ partition, offset }: RecordPlace, { timeline, trace }: U
   )
   if (deleted === undefined) return []
   const { event, index } = deleted
-  return [stepAt(`${event.host} ${event.text}.`, index, event)]
+  return [stepAt({ code: 'record-removed' }, `${event.host} ${event.text}.`, index, event)]
 }
 
 function behindSteps(name: string, { partition, offset }: RecordPlace, facts: UserFacts, run: UserRun): StoryStep[] {
@@ -60,7 +63,7 @@ function behindSteps(name: string, { partition, offset }: RecordPlace, facts: Us
   if (behind === undefined) return []
   const { event, data, index } = behind
   const text = `${run.nameOf(event.host)} begins to read ${partition} at offset ${data.to}, after ${name}.`
-  return [stepAt(text, index, event)]
+  return [stepAt({ code: 'record-missed' }, text, index, event)]
 }
 
 /** The first poll that returned later records. */
@@ -85,7 +88,14 @@ function passedSteps(
       ([time, registered]) => registered === null && time > last.event.time && time < event.time,
     )
   const why = isKept ? ': it has kept its position from the deleted topic' : ''
-  return [stepAt(`${nameOf(event.host)} goes on in ${partition} at offset ${next}, after ${name}${why}.`, index, event)]
+  return [
+    stepAt(
+      { code: 'record-missed' },
+      `${nameOf(event.host)} goes on in ${partition} at offset ${next}, after ${name}${why}.`,
+      index,
+      event,
+    ),
+  ]
 }
 
 /** Why a consumer that was waiting for the record did not get it: replicas in the ISR were down, and so lacked it. */
@@ -106,5 +116,5 @@ function heldSteps(name: string, { partition, offset, writtenAt }: WrittenRecord
     `Consumers cannot read ${name} until ${(readableAt / 1e6).toFixed(3)} s: every replica in the ISR must have it ` +
     `first, and ${away.join(' and ')}.`
   const event = eventsAt(timeline.events, writtenAt).findLast(at => timeline.events[at]!.kind === 'appended') ?? null
-  return [{ ...untimed(text), time: writtenAt, event }]
+  return [{ ...untimed({ code: 'record-held' }, text), time: writtenAt, event }]
 }

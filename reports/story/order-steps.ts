@@ -53,18 +53,22 @@ export function orderStory({ finding, timeline, trace, nameOf }: UserRun): UserS
   }
   const [first, second] = [workOn(evidence, times?.[1]), workOn(evidence.later, times?.[0])]
   const steps: StoryStep[] = []
-  const tell = (text: string, fact: { index: number; event: (typeof polls)[number]['event'] } | undefined): void => {
-    if (fact !== undefined) steps.push(stepAt(`${nameOf(fact.event.host)} ${text}.`, fact.index, fact.event))
+  const tell = (
+    code: 'polled' | 'written',
+    text: string,
+    fact: { index: number; event: (typeof polls)[number]['event'] } | undefined,
+  ): void => {
+    if (fact !== undefined) steps.push(stepAt({ code }, `${nameOf(fact.event.host)} ${text}.`, fact.index, fact.event))
   }
   const both = `${first.name} and ${second.name} of key ${key} together`
   for (const read of new Set([first.firstRead, first.read, second.read])) {
     const own = [first, second].filter(one => one.read === read || one.firstRead === read)
     const offsets = own.map(({ offset }) => offset).join(' and ')
     const what = own.length > 1 ? `${both}, at offsets` : `${own[0]!.name} of key ${key}, at offset`
-    tell(`reads ${what} ${offsets} of ${partition}`, read)
+    tell('polled', `reads ${what} ${offsets} of ${partition}`, read)
   }
   for (const { name, write, failed } of [first, second])
-    for (const one of [failed, write]) if (one !== undefined) tell(one.text(name, ''), one)
+    for (const one of [failed, write]) if (one !== undefined) tell('written', one.text(name, ''), one)
   const isAtOnce = first.read !== undefined && second.write !== undefined && first.read.index < second.write.index
   const how = !isAtOnce
     ? `The work on ${first.name} was ${isOverwrite ? 'repeated' : 'put off'} until after ${second.name}`
@@ -77,6 +81,6 @@ export function orderStory({ finding, timeline, trace, nameOf }: UserRun): UserS
   const time = times?.[1] ?? Math.max(...steps.map(step => step.time ?? 0))
   const hosts = new Set(steps.map(({ event }) => timeline.events[event!]!.host))
   const since = steps.length === 0 ? 0 : Math.min(...steps.map(step => step.time ?? 0))
-  steps.push({ ...untimed(`${how}: ${end}.`), ...(steps.length > 0 && { time: time + 1 }) })
+  steps.push({ ...untimed({ code: 'overtaken' }, `${how}: ${end}.`), ...(steps.length > 0 && { time: time + 1 }) })
   return { steps: steps.map(step => ({ step, worth: 10 })), partition, hosts, since, isOfReading: false }
 }

@@ -7,7 +7,7 @@ import type { Finding } from '../../checkers/contract.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import type { BatchCell, PartitionTimeline, Timeline } from '../../src/trace/timeline/timeline.ts'
 import { type RecordPlace, type Removal, removalsOf } from './removals.ts'
-import type { StoryStep } from './story.ts'
+import type { StoryFact, StoryStep } from './story.ts'
 
 export interface LateReplica {
   readonly host: string
@@ -94,7 +94,7 @@ export function removedRecordSteps({ place, removals, late }: RemovedRecord, { e
   const [first, ...others] = removals
   const hosts = [...new Set(others.map(({ host }) => host))].filter(host => host !== first!.host)
   const same = hosts.length === 0 ? '' : `; so ${hosts.length === 1 ? 'does' : 'do'} ${hosts.join(' and ')}`
-  const steps = [stepAt(`${first!.host} ${first!.text}${same}.`, first!.time, first!.event)]
+  const steps = [stepAt({ code: 'record-removed' }, `${first!.host} ${first!.text}${same}.`, first!.time, first!.event)]
   if (late === null) return steps
   const { host, copiedAt, elected, kept } = late
   const rest = kept === null ? '' : `, but keeps offset ${kept}, an older record of the same key`
@@ -105,11 +105,13 @@ export function removedRecordSteps({ place, removals, late }: RemovedRecord, { e
   return [
     ...steps,
     stepAt(
+      { code: 'record-missed' },
       `${host} copies ${place.partition} only after that, so it never gets offset ${place.offset}${rest}.`,
       copiedAt,
       null,
     ),
     stepAt(
+      { code: 'elected', leader: host },
       `${host} becomes the leader of ${place.partition}${hasLed ? ' again' : ''}, and clients read its log.`,
       events[elected]!.time,
       elected,
@@ -117,7 +119,8 @@ export function removedRecordSteps({ place, removals, late }: RemovedRecord, { e
   ]
 }
 
-const stepAt = (text: string, time: number, event: number | null): StoryStep => ({
+const stepAt = (fact: StoryFact, text: string, time: number, event: number | null): StoryStep => ({
+  ...fact,
   text,
   time,
   event,

@@ -2,6 +2,7 @@
  * Explains why a broker stored a record twice: the producer gave its batches new sequence numbers under a new epoch,
  * and a broker recognises a repeated batch only by its old ones.
  */
+import { hasName } from '../../src/trace/timeline/causes.ts'
 import type { Finding } from '../../checkers/contract.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
@@ -22,13 +23,21 @@ export function renumberedSteps(
     ({ event, data }) =>
       event.time >= sent &&
       partitionName(data.topic, data.partition) === key &&
-      steps.some(({ text }) => text.startsWith(`${event.host} `)),
+      steps.some(({ text }) => hasName(text, event.host)),
   )
   if (fact === undefined) return []
   const { index, event, data } = fact
   const text =
     `${event.host} bumps its epoch from ${data.fromEpoch} to ${data.toEpoch} and resets its sequences for ${key}: ` +
     'the broker cannot recognise the batches that it already has.'
-  const step: StoryStep = { text, time: event.time, event: index, operation: null, source: event.source, isAdded: true }
+  const step: StoryStep = {
+    code: 'renumbered',
+    text,
+    time: event.time,
+    event: index,
+    operation: null,
+    source: event.source,
+    isAdded: true,
+  }
   return [step]
 }

@@ -2,6 +2,7 @@
  * Tells how the same record came into a topic several times: which client sent it again, and where each further copy is
  * stored.
  */
+import { stepAt } from './story.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import { appendSteps } from './append-steps.ts'
@@ -21,9 +22,9 @@ export function repeatedSteps(subject: Subject, record: RecordPlace, run: UserRu
   const appended = copies.flatMap(copy => appendSteps({ ...subject, name: `${subject.name} again` }, copy, timeline))
   const sent = sendsOf(record, timeline, trace).slice(0, MAX_COPIES)
   const sends = sent.map((index, nth) => {
-    const { host, time, source } = timeline.events[index]!
-    const text = `${nameOf(host)} sends ${subject.name}${nth === 0 ? '' : AGAIN}.`
-    return { text, time, event: index, operation: null, source, isAdded: true }
+    const event = timeline.events[index]!
+    const text = `${nameOf(event.host)} sends ${subject.name}${nth === 0 ? '' : AGAIN}.`
+    return stepAt({ code: 'sent' }, text, index, event)
   })
   return [...appended, ...sends].map(step => ({ step, worth: WORTH }))
 }

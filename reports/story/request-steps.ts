@@ -1,4 +1,5 @@
 /** Tells what became of an HTTP request of the trial: what was written for it, its response, and what came between. */
+import { loggedMessage } from '../../src/trace/words/services.ts'
 import type { ObservationOf } from '../../src/env/observation.ts'
 import { hasName } from '../../src/trace/timeline/causes.ts'
 import { endInDeploy } from './deploy-steps.ts'
@@ -29,7 +30,7 @@ export function requestStory(run: UserRun): UserStory | undefined {
   )
   const told = writes.length <= MAX_WRITES ? writes : [...writes.slice(0, MAX_WRITES - 1), writes.at(-1)!]
   const step = (text: string, { index, event }: Pick<Request, 'index' | 'event'>): RankedStep => ({
-    step: stepAt(`${nameOf(event.host)} ${text}.`, index, event),
+    step: stepAt({ code: 'request' }, `${nameOf(event.host)} ${text}.`, index, event),
     worth: 10,
   })
   const isLost = finding.anomaly !== 'handled-twice'
@@ -64,13 +65,15 @@ function lossSteps(request: Request, response: Fact<'service-responded'> | undef
   const { missed } = Object(finding.evidence) as { readonly missed?: unknown }
   const lack = Array.isArray(missed) ? `request ${id} never reaches ${missed.join(' or ')}` : `request ${id} is lost`
   const errors = factsOf('service-wrote', 'note', timeline, trace).filter(
-    one => isLater(one) && TELLS_OF_ERROR.test(one.event.text) && !/"logger":\s*"kafkajs"/.test(one.data.line),
+    one =>
+      isLater(one) && TELLS_OF_ERROR.test(loggedMessage(one.data.line)) && !/"logger":\s*"kafkajs"/.test(one.data.line),
   )
   const error =
     errors.find(({ data }) => hasName(data.line, String(id))) ??
     errors.find(({ event }) => event.time < (response ?? request).event.time + SOON_US) ??
     errors[0]
-  const logged = error && stepAt(`${name} ${error.event.text.replace(/\.$/, '')}.`, error.index, error.event)
+  const logged =
+    error && stepAt({ code: 'logged' }, `${name} ${error.event.text.replace(/\.$/, '')}.`, error.index, error.event)
   const end = factsOf('process-stopped', 'stopped', timeline, trace).find(isLater)
   const how = end && (endInDeploy(end.event, trace) ?? howEnded(end.data))
   // Whether a user's own check misses something is not known.
@@ -78,8 +81,13 @@ function lossSteps(request: Request, response: Fact<'service-responded'> | undef
   const when = response === undefined ? 'before its response' : `after the ${response.data.status}`
   const last =
     end === undefined || how === undefined
-      ? isOfDefaultCheck && untimed(`${name} goes on, and ${lack}.`)
-      : stepAt(`${name} ${how} ${when}${isOfDefaultCheck ? `: ${lack}` : ''}.`, end.index, end.event)
+      ? isOfDefaultCheck && untimed({ code: 'not-written' }, `${name} goes on, and ${lack}.`)
+      : stepAt(
+          { code: 'process-ended' },
+          `${name} ${how} ${when}${isOfDefaultCheck ? `: ${lack}` : ''}.`,
+          end.index,
+          end.event,
+        )
   return [...(logged ? [{ step: logged, worth: 8 }] : []), ...(last ? [{ step: last, worth: 10 }] : [])]
 }
 

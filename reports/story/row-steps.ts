@@ -42,11 +42,11 @@ export function rowSteps(
   const idle = idleStatements(subject, facts).filter(one => outdated?.reads.includes(one) !== true)
   return [
     ...(outdated?.reads ?? (known === undefined ? [] : [known])).map(read => ({
-      step: stepAt(readText(read, run), read),
+      step: stepAt('row-read', readText(read, run), read),
       worth: 9,
     })),
-    ...told.map(write => ({ step: stepAt(writeText(write, facts, run), write), worth: 9 })),
-    ...idle.slice(0, MAX_IDLE).map(one => ({ step: stepAt(readText(one, run), one), worth: 7 })),
+    ...told.map(write => ({ step: stepAt('written', writeText(write, facts, run), write), worth: 9 })),
+    ...idle.slice(0, MAX_IDLE).map(one => ({ step: stepAt('row-read', readText(one, run), one), worth: 7 })),
   ]
 }
 
@@ -127,6 +127,6 @@ function writeText({ event, key, previous, value }: RowWrite, { polls }: UserFac
   return `${nameOf(event.host)} writes ${key}: ${previous ?? 'no row'} → ${value ?? 'no row'}${delay}.`
 }
 
-function stepAt(text: string, { index, event, source }: Read | RowWrite): StoryStep {
-  return { text, time: event.time, event: index, operation: null, source, isAdded: true }
+function stepAt(code: 'row-read' | 'written', text: string, { index, event, source }: Read | RowWrite): StoryStep {
+  return { code, text, time: event.time, event: index, operation: null, source, isAdded: true }
 }

@@ -1,9 +1,11 @@
 /** Whether an unmodified service committed an offset after a record, and what came of it. */
+import { COMMIT_REQUEST } from '../../src/env/observations/service.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
 import type { ObservationOf } from '../../src/env/observation.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import type { RecordPlace } from './find-subject.ts'
+import type { StoryFact } from './story.ts'
 import { type Fact, factsOf, processOf } from './user-facts.ts'
 
 export interface ServiceCommit extends Fact<'service-commits'> {
@@ -54,8 +56,7 @@ export function commitAfter(
       const offset = offsetOf(commit.data, record)
       const next = asked.find(({ index, data }) => index > commit.index && data.groupId === groupId)?.index ?? Infinity
       const error = refusals.find(
-        ({ index, data }) =>
-          index > commit.index && index < next && data.request === `commit offsets for group ${groupId}`,
+        ({ index, data }) => index > commit.index && index < next && data.request === `${COMMIT_REQUEST} ${groupId}`,
       )?.data.error
       // A client repeats a commit with the same offsets, and the response to that belongs to the repetition.
       const again = asked.find(({ index, data }) => index > commit.index && offsetOf(data, record) === offset)
@@ -81,6 +82,12 @@ export function commitAfter(
   const first = refused[0] && { ...refused[0], refusals: refused.length }
   if (counted !== undefined) return first === undefined ? counted : { ...counted, refusedBefore: first }
   return first ?? commits.find(one => one.mayCount) ?? commits[0]
+}
+
+export function commitFact(commit: ServiceCommit, { partition }: RecordPlace): StoryFact {
+  const { data, event, offset, isConfirmed, isStored, error } = commit
+  const counts = isConfirmed || (error === undefined && data.transactionalId === null && isStored)
+  return counts ? { code: 'committed', client: event.host, partition, offset } : { code: 'commit-requested' }
 }
 
 /** @param place what it commits */

@@ -1,4 +1,5 @@
 /** What failed in a process of a service while it had a record that it then did not write. */
+import { loggedMessage } from '../../src/trace/words/services.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import type { Query } from './service-queries.ts'
@@ -38,10 +39,20 @@ export function failureStep(
   const failed = queries.find(one => one.end?.data.error !== null && isDuring(one, one.data.sql))
   if (failed !== undefined) {
     const outcome = failed.end === undefined ? 'no response' : `the error ${failed.end.data.error}`
-    return stepAt(`${name} gets ${outcome} from its database: ${failed.data.sql}.`, failed.index, failed.event)
+    return stepAt(
+      { code: 'query-failed' },
+      `${name} gets ${outcome} from its database: ${failed.data.sql}.`,
+      failed.index,
+      failed.event,
+    )
   }
   const logged = factsOf('service-wrote', 'note', timeline, trace).find(
-    one => isDuring(one, one.data.line) && TELLS_OF_ERROR.test(one.event.text) && !OF_KAFKA_CLIENT.test(one.data.line),
+    one =>
+      isDuring(one, one.data.line) &&
+      TELLS_OF_ERROR.test(loggedMessage(one.data.line)) &&
+      !OF_KAFKA_CLIENT.test(one.data.line),
   )
-  return logged && stepAt(`${name} ${logged.event.text.replace(/\.$/, '')}.`, logged.index, logged.event)
+  return (
+    logged && stepAt({ code: 'logged' }, `${name} ${logged.event.text.replace(/\.$/, '')}.`, logged.index, logged.event)
+  )
 }

@@ -93,12 +93,13 @@ export function effectOf(query: Query, all: readonly Query[], losses: readonly L
 function writeOf(query: Query, all: readonly Query[], losses: readonly Loss[]): ServiceWrite {
   const { index, event, data, end } = query
   const { outcome, loss } = effectOf(query, all, losses)
+  const but = outcome === undefined ? '' : `, but ${outcome}`
   return {
     index,
     event,
     work: data.sql.replace(VALUES, '?'),
     place: placeOf(data),
-    text: (name, again) => `writes ${name}${again} to ${storeOf(data)}${outcome ?? ''}: ${resultText(data.sql, end)}`,
+    text: (name, again) => `writes ${name}${again} to ${storeOf(data)}${but}: ${resultText(data.sql, end)}`,
     isDone: outcome === undefined && loss === undefined,
     isUnchanged: end?.data.isUnchanged === true,
     loss,
@@ -129,19 +130,19 @@ function restOfTransaction(query: Query, all: readonly Query[]): readonly Query[
 
 /** Why the statement had no effect; undefined: it had one. */
 function outcomeOf({ end }: Query, transaction: readonly Query[]): string | undefined {
-  if (end === undefined) return ', but gets no response'
-  if (end.data.error !== null) return `, but gets the error ${end.data.error}`
-  if (CHANGED_NONE.test(end.data.result)) return ', but changes no row'
-  if (end.data.isUnchanged === true) return ', but changes nothing'
+  if (end === undefined) return 'gets no response'
+  if (end.data.error !== null) return `gets the error ${end.data.error}`
+  if (CHANGED_NONE.test(end.data.result)) return 'changes no row'
+  if (end.data.isUnchanged === true) return 'changes nothing'
   if (!end.data.isOpen) return undefined
-  if (returnsToEarlierSavepoint(transaction)) return ', but rolls it back to a savepoint'
+  if (returnsToEarlierSavepoint(transaction)) return 'rolls it back to a savepoint'
   // The statement counts when its transaction is committed.
   const last = transaction.at(-1)!
-  if (last.end === undefined) return ', but gets no response to its COMMIT'
-  if (last.end.data.isOpen) return ', but never commits it'
+  if (last.end === undefined) return 'gets no response to its COMMIT'
+  if (last.end.data.isOpen) return 'never commits it'
   return /^commit|^end|^release|^exec$/i.test(last.data.sql) && last.end.data.result.startsWith('COMMIT')
     ? undefined
-    : ', but rolls it back'
+    : 'rolls it back'
 }
 
 /** True if one of the statements rolls back to a savepoint from before the first of them. */

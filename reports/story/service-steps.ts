@@ -12,11 +12,11 @@ import { hasName } from '../../src/trace/timeline/causes.ts'
 import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
 import { endInDeploy } from './deploy-steps.ts'
 import type { RecordPlace, Subject } from './find-subject.ts'
-import { commitAfter, commitText, type ServiceCommit } from './service-commits.ts'
+import { commitAfter, commitFact, commitText, type ServiceCommit } from './service-commits.ts'
 import { failureStep } from './service-failures.ts'
 import { type Query, queriesFor } from './service-queries.ts'
 import { type ServiceWrite, writesFor } from './service-writes.ts'
-import type { StoryStep } from './story.ts'
+import type { StoryFact, StoryStep } from './story.ts'
 import { type Fact, factsOf, processOf } from './user-facts.ts'
 
 interface RankedStep {
@@ -104,7 +104,7 @@ export function serviceSteps(
     ...lossSteps(told, run),
     // What a process found explains why it wrote again.
     ...(writes.length > 1 ? lookups.slice(0, MAX_READS) : []).map(read => ({
-      step: stepAt(`${run.nameOf(read.event.host)} ${read.text(name, '')}.`, read),
+      step: stepAt({ code: 'row-read' }, `${run.nameOf(read.event.host)} ${read.text(name, '')}.`, read),
       worth: 8,
     })),
     ...told.reads.flatMap(read => afterRead(read, told, run)),
@@ -154,7 +154,11 @@ function writeSteps({ name, writes }: Case, { nameOf }: ServiceRun): RankedStep[
   return told.map(write => {
     const isRepeated = writes.some(earlier => earlier.index < write.index && isSameWork(earlier, write))
     return {
-      step: stepAt(`${nameOf(write.event.host)} ${write.text(name, isRepeated ? ' again' : '')}.`, write),
+      step: stepAt(
+        { code: 'written' },
+        `${nameOf(write.event.host)} ${write.text(name, isRepeated ? ' again' : '')}.`,
+        write,
+      ),
       worth: writes.length > 1 || !write.isDone ? 10 : 6,
     }
   })
@@ -166,7 +170,7 @@ function lossSteps({ name, writes }: Case, { nameOf }: ServiceRun): RankedStep[]
     const text =
       `${nameOf(loss.event.host)} loses power, and with it what it wrote for ${name}: SQLite had committed it to ` +
       `${posix.basename(loss.data.path)} without a sync. With \`PRAGMA synchronous = FULL\` it syncs every commit.`
-    return { step: { ...stepAt(text, loss), source: null }, worth: 10 }
+    return { step: { ...stepAt({ code: 'record-lost' }, text, loss), source: null }, worth: 10 }
   })
 }
 
@@ -194,7 +198,11 @@ function afterRead(read: Fact<'client-polled'>, told: Case, run: ServiceRun): Ra
   if (commit !== undefined) {
     const how = commit.data.source === null && run.isReal !== true ? ' automatically' : ''
     const stepOf = (one: ServiceCommit): StoryStep =>
-      stepAt(`${nameOf(host)} ${commitText(one, `offset ${one.offset} of ${record.partition}${how}`, name)}.`, one)
+      stepAt(
+        commitFact(one, record),
+        `${nameOf(host)} ${commitText(one, `offset ${one.offset} of ${record.partition}${how}`, name)}.`,
+        one,
+      )
     // A refusal is why the record comes again.
     const isRefused = commit.error !== undefined
     steps.push({ step: stepOf(commit), worth: isMissing(told, run) || isRefused ? 9 : 5 })
@@ -217,7 +225,10 @@ function afterRead(read: Fact<'client-polled'>, told: Case, run: ServiceRun): Ra
     : isLast
       ? `is stopped at the end of the trial,${after} and has written nothing${told.where} for ${name}`
       : `${howEnded(stop, trace)}${after} before it has written anything${told.where} for ${name}`
-  return [...steps, { step: stepAt(`${nameOf(host)} ${text}.`, { index: end, event: stop }), worth: 9 }]
+  return [
+    ...steps,
+    { step: stepAt({ code: 'process-ended' }, `${nameOf(host)} ${text}.`, { index: end, event: stop }), worth: 9 },
+  ]
 }
 
 /** A process is done with a record when it has committed it and reads on. @param commit index of an event */
@@ -240,11 +251,16 @@ export function isEndOfTrial(index: number, { timeline: { events }, trace }: Ser
   return !isStartedAgain && reason === 'shutdown' && endInDeploy(events[index]!, trace) === undefined
 }
 
-export function howEnded(event: TimelineEvent, trace: ColumnarTrace): string {
+const ENDINGS = {
+  present: { crash: 'is killed', 'machine-crash': 'loses power', halt: 'ends', shutdown: 'shuts down' },
+  past: { crash: 'was killed', 'machine-crash': 'lost power', halt: 'ended', shutdown: 'shut down' },
+} as const
+
+export function howEnded(event: TimelineEvent, trace: ColumnarTrace, tense: keyof typeof ENDINGS = 'present'): string {
   const { how, reason } = endOf(event, trace)!
-  if (how === 'halt' && reason !== 'shutdown') return `ends (${reason})`
-  if (how === 'shutdown') return endInDeploy(event, trace) ?? 'shuts down'
-  return { crash: 'is killed', 'machine-crash': 'loses power', halt: 'shuts down' }[how]
+  const verbs = ENDINGS[tense]
+  if (how === 'halt') return reason === 'shutdown' ? verbs.shutdown : `${verbs.halt} (${reason})`
+  return how === 'shutdown' ? (endInDeploy(event, trace, verbs.halt) ?? verbs.shutdown) : verbs[how]
 }
 
 /** What the service logged about the record. */
@@ -252,7 +268,10 @@ function lineSteps({ id }: Case, { timeline, trace, nameOf }: ServiceRun): Ranke
   return factsOf('service-wrote', 'note', timeline, trace)
     .filter(({ data }) => hasName(data.line, id))
     .slice(0, MAX_LINES)
-    .map(fact => ({ step: stepAt(`${nameOf(fact.event.host)} ${fact.event.text}.`, fact), worth: 5 }))
+    .map(fact => ({
+      step: stepAt({ code: 'logged' }, `${nameOf(fact.event.host)} ${fact.event.text}.`, fact),
+      worth: 5,
+    }))
 }
 
 /** Nothing was written, and the next reader goes on behind the record. */
@@ -271,20 +290,33 @@ function conclusion({ name, record, reads, writes, where }: Case, run: ServiceRu
   const never = `${service} never writes anything${where} for ${name}`
   if (next === undefined)
     return [
-      { step: { text: `${never}.`, time: null, event: null, operation: null, source: null, isAdded: true }, worth: 9 },
+      {
+        step: {
+          code: 'not-written',
+          text: `${never}.`,
+          time: null,
+          event: null,
+          operation: null,
+          source: null,
+          isAdded: true,
+        },
+        worth: 9,
+      },
     ]
   const { firstOffset } = next.data.partitions.find(one => placeOf(one) === record.partition)!
   const text = `${nameOf(next.event.host)} resumes at offset ${firstOffset} of ${record.partition}: ${never}.`
-  return [{ step: stepAt(text, next), worth: 9 }]
+  return [{ step: stepAt({ code: 'not-written' }, text, next), worth: 9 }]
 }
 
 const placeOf = ({ topic, partition }: { readonly topic: string; readonly partition: number }): string =>
   partitionName(topic, partition)
 
 const stepAt = (
+  fact: StoryFact,
   text: string,
   { index, event }: { readonly index: number; readonly event: TimelineEvent },
 ): StoryStep => ({
+  ...fact,
   text,
   time: event.time,
   event: index,

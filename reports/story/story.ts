@@ -2,9 +2,55 @@
  * The story of a failure: the few events that explain it, in order. The steps of the checker come first; where it gives
  * none, or leaves gaps, the timeline of the run fills them (`build-story.ts`).
  */
+import type { StepFact } from '../../checkers/contract.ts'
 import type { TimelineEvent } from '../../src/trace/timeline/timeline.ts'
 
-export interface StoryStep {
+/** The code and the fields of a step. Rules decide by these and by the fields of its event. */
+export type StoryFact =
+  | StepFact
+  /** A step of a checker that gives no code, and a step that only repeats its event. */
+  | { readonly code: 'checker' | 'event' }
+  | { readonly code: 'elected'; readonly leader: string }
+  | {
+      readonly code: 'committed' | 'committed-back'
+      readonly client: string
+      readonly partition: string
+      readonly offset: number
+      /** The other member that has the partition by then. */
+      readonly owner?: string
+    }
+  | {
+      readonly code:
+        | 'appended'
+        | 'cause'
+        | 'commit-requested'
+        | 'deploy'
+        | 'isr-shrunk'
+        | 'logged'
+        | 'member-removed'
+        | 'metadata-lost'
+        | 'not-written'
+        | 'overtaken'
+        | 'partition-added'
+        | 'polled'
+        | 'process-ended'
+        | 'process-restarted'
+        | 'query-failed'
+        | 'rebalance'
+        | 'record-held'
+        | 'record-lost'
+        | 'record-missed'
+        | 'record-removed'
+        | 'renumbered'
+        | 'request'
+        | 'row-read'
+        | 'sent'
+        | 'session-expired'
+        | 'state-forgotten'
+        | 'written'
+    }
+
+export type StoryStep = StoryFact & {
   readonly text: string
   /** Virtual microseconds; null: the step did not happen at one moment. */
   readonly time: number | null
@@ -19,12 +65,13 @@ export interface StoryStep {
 }
 
 /** A step about the event with this index in the timeline. */
-export function stepAt(text: string, index: number, { time, source }: TimelineEvent): StoryStep {
-  return { text, time, event: index, operation: null, source, isAdded: true }
+export function stepAt(fact: StoryFact, text: string, index: number, { time, source }: TimelineEvent): StoryStep {
+  return { ...fact, text, time, event: index, operation: null, source, isAdded: true }
 }
 
 /** A step about the whole run. */
-export const untimed = (text: string): StoryStep => ({
+export const untimed = (fact: StoryFact, text: string): StoryStep => ({
+  ...fact,
   text,
   time: null,
   event: null,

@@ -1,4 +1,5 @@
 /** Chooses the events of a run that explain most, to fill the gaps that the checker leaves. */
+import { placeOf } from '../../src/trace/words/phrases.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
 import { hasName } from '../../src/trace/timeline/causes.ts'
@@ -103,20 +104,23 @@ function beginningOf(failed: number, events: readonly TimelineEvent[], trace: Co
 const LATE_US = 300_000
 
 /** Whether the story tells of this commit already: the client and the coordinator each have an event for it. */
-const isCommitTold = ({ kind, host, text }: TimelineEvent, { told, nameOf }: Wanted): boolean =>
-  kind === 'committed-offset' &&
-  told.some(step => {
-    const offset = /^(.*) commits (offset \d+ of [^\s:]+)[ :]/.exec(step.text)
-    return offset !== null && offset[1] === nameOf(host) && `${text},`.replace(' for ', ', ').includes(`${offset[2]},`)
-  })
+const isCommitTold = ({ code, fields, host }: TimelineEvent, { told }: Wanted): boolean =>
+  code === 'client-committed' &&
+  told.some(
+    step =>
+      (step.code === 'committed' || step.code === 'committed-back') &&
+      step.client === host &&
+      fields.offsets.some(one => one.offset === step.offset && placeOf(one) === step.partition),
+  )
 
 /** 0: it explains nothing. */
 function worthOf(event: TimelineEvent, wanted: Wanted, { partitions }: Timeline): number {
-  const { kind, weight, host, about, time, text } = event
+  const { kind, weight, host, about, time, code, fields, involved } = event
   const worth = WORTH[kind] ?? 0
   if (worth === 0 || weight === 0 || isHarness(host)) return 0
   // The client has an event of its own for the commit.
-  if (text.startsWith('accepts offset') && [...wanted.hosts].some(client => text.endsWith(` from ${client}`))) return 0
+  if (code === 'offset-committed' && fields.producerId < 0 && involved.some(client => wanted.hosts.has(client)))
+    return 0
   const concerned = about.filter(name => partitions[name] !== undefined)
   if (wanted.partition !== null && concerned.length > 0 && !concerned.includes(wanted.partition)) return 0
   if (about.some(name => partitions[name] === undefined && hasName(wanted.sentences, name))) return worth + 2
@@ -134,8 +138,10 @@ const isNotAfter = (step: StoryStep, time: number): boolean => step.time !== nul
 function groupEqual(indices: readonly number[], events: readonly TimelineEvent[]): number[][] {
   const groups = new Map<string, number[]>()
   for (const index of indices) {
-    const { host, text, kind } = events[index]!
-    const words = `${kind === 'retention' ? '' : host} ${text.replace(/\bretry \d+/, 'retry')}`
+    const { host, text, kind, code, fields } = events[index]!
+    // The retries of a batch differ in their number.
+    const what = code === 'client-retry' ? [placeOf(fields), fields.baseSequence, fields.errorCode].join() : text
+    const words = `${kind === 'retention' ? '' : host} ${what}`
     const group = groups.get(words)
     if (group === undefined) groups.set(words, [index])
     else group.push(index)
@@ -156,6 +162,7 @@ function stepOf(group: readonly number[], events: readonly TimelineEvent[], name
         ? `; so ${others.length === 1 ? 'does' : 'do'} ${others.join(' and ')}`
         : ` (${group.length} times until ${(until / 1e6).toFixed(3)} s)`
   return {
+    code: 'event',
     text: `${eventSentence(event, nameOf)}${repeated}.`,
     time,
     event: group[0]!,
@@ -168,5 +175,5 @@ function stepOf(group: readonly number[], events: readonly TimelineEvent[], name
 function eventSentence({ kind, host, text }: TimelineEvent, nameOf: Wanted['nameOf']): string {
   const words = text.replace(/\.$/, '')
   if (kind === 'fault') return `Fault: ${words}`
-  return host === '' || text.startsWith(`${host} `) ? words : `${nameOf(host)} ${words}`
+  return host === '' ? words : `${nameOf(host)} ${words}`
 }

@@ -85,7 +85,7 @@ export function userSteps(run: UserRun): UserStory {
       if (!isWritten && polls.length > 0 && !hasRow(subject, record, facts)) {
         const passed = interrupted.length > 0 ? [] : passedOverSteps(subject, record, facts, run)
         steps.push(...passed.map(step => ({ step, worth: 5 })))
-        steps.push({ step: untimed(`No client writes a row for ${subject.name}.`), worth: 7 })
+        steps.push({ step: untimed({ code: 'not-written' }, `No client writes a row for ${subject.name}.`), worth: 7 })
       }
     }
     const repeated = repeatedSteps(subject, record, run)
@@ -134,7 +134,7 @@ function pollSteps({ name }: Subject, record: RecordPlace, facts: UserFacts, { n
       const text = data.isFetched
         ? `${nameOf(event.host)} reads ${name}${again}, at offset ${record.offset} of ${record.partition}.`
         : `${nameOf(event.host)} gets ${name}${again} from poll()${batch}.`
-      return stepAt(text, index, event)
+      return stepAt({ code: 'polled' }, text, index, event)
     })
 }
 
@@ -148,7 +148,7 @@ function passedOverSteps({ name }: Subject, record: RecordPlace, facts: UserFact
     const text =
       `${nameOf(poll.event.host)} has written no row for ${name}, and goes on at offset ${next.firstOffset}: ` +
       'poll() does not return a record again by itself.'
-    return [stepAt(text, poll.index, poll.event)]
+    return [stepAt({ code: 'not-written' }, text, poll.index, poll.event)]
   }
   return []
 }

@@ -35,7 +35,7 @@ export function whatBroke(finding: Finding, run: BrokenRun): number[] {
 
 /** Whether the story tells of records that users' own code got. */
 const isOfUserWork = (story: readonly StoryStep[], { events }: Timeline): boolean =>
-  story.some(({ event }) => event !== null && /^(?:reads|gets) offsets? /.test(events[event]!.text))
+  story.some(({ event }) => event !== null && events[event]!.code === 'client-polled')
 
 /** Brokers removed the record while a replica was away. That replica never copied it, and later became leader. */
 function removedAndLate({ event }: Removal, late: LateReplica, timeline: Timeline): number[] {
@@ -84,15 +84,21 @@ function endOfWork(story: readonly StoryStep[], { events }: Timeline): number[] 
   if (step?.event == null) return []
   const last = step.event
   const { host, time } = events[last]!
-  // For a commit, `host` may be the coordinator. The text of the step still names the client that committed.
+  // For a commit, `host` may be the coordinator. The step still has the client that committed.
   const stopped = events.findIndex(
     event =>
       event.kind === 'stopped' &&
-      (event.host === host || hasName(step.text, event.host)) &&
+      (event.host === host || involves(step, events[last]!, event.host)) &&
       event.time >= time &&
       event.time < time + SOON_US,
   )
   return stopped < 0 || stopped === last ? [last] : [last, stopped]
+}
+
+function involves(step: StoryStep, { involved }: TimelineEvent, host: string): boolean {
+  if (step.code === 'event' || step.code === 'member-removed') return involved.includes(host)
+  if (step.code === 'checker') return hasName(step.text, host)
+  return ('client' in step && step.client === host) || ('owner' in step && step.owner === host)
 }
 
 const isClientEnd = ({ kind, host }: TimelineEvent): boolean => kind === 'stopped' && host.startsWith('client')
@@ -127,8 +133,8 @@ function lastStep(finding: Finding, run: FindingRun): number {
   const { events } = timeline
   const steps = checkerSteps(finding, run)
     .filter(
-      ({ text, time, operation }) =>
-        time !== null && !text.startsWith('Fault:') && !isHarness(history[operation ?? -1]?.node ?? ''),
+      ({ code, time, operation }) =>
+        time !== null && code !== 'fault' && !isHarness(history[operation ?? -1]?.node ?? ''),
     )
     .sort((a, b) => b.time! - a.time!)
   const event = steps.find(step => step.event !== null)?.event

@@ -2,7 +2,6 @@
  * In ZooKeeper mode, why a replica that lacks a record was elected: the ISR had shrunk to it, and the last member stays
  * when its session ends.
  */
-import { hasName } from '../../src/trace/timeline/causes.ts'
 import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
 import { eventsAt } from './events-at.ts'
 import type { StoryStep } from './story.ts'
@@ -15,18 +14,20 @@ export function lastMemberSteps(timeline: Timeline, partition: string, host: str
   const shared = before.findLastIndex(([, now]) => now?.isr.length !== 1 || now.isr[0] !== host)
   const [shrunkAt] = before[shared + 1] ?? []
   if (shared < 0 || shrunkAt === undefined) return []
-  const step = (text: string, at: number, event: number | undefined): StoryStep => {
-    return { text, time: at, event: event ?? null, operation: null, source: null, isAdded: true }
+  const step = (
+    code: 'isr-shrunk' | 'session-expired',
+    text: string,
+    at: number,
+    event: number | undefined,
+  ): StoryStep => {
+    return { code, text, time: at, event: event ?? null, operation: null, source: null, isAdded: true }
   }
   const change = eventsAt(events, shrunkAt).find(index => events[index]!.about.includes(partition))
-  const shrunk = step(`The ISR of ${partition} shrinks to ${host} alone.`, shrunkAt, change)
+  const shrunk = step('isr-shrunk', `The ISR of ${partition} shrinks to ${host} alone.`, shrunkAt, change)
   const isExpiry = (event: TimelineEvent): boolean =>
-    event.time > shrunkAt &&
-    event.time < time &&
-    event.text.startsWith('expires the ZooKeeper session') &&
-    hasName(event.text, host)
+    event.time > shrunkAt && event.time < time && event.code === 'zk-session-expired' && event.fields.host === host
   const expiry = events.findLastIndex(isExpiry)
   if (expiry < 0) return [shrunk]
   const text = `The ZooKeeper session of ${host} expires. As the last member it stays in the ISR, so no other is elected.`
-  return [shrunk, step(text, events[expiry]!.time, expiry)]
+  return [shrunk, step('session-expired', text, events[expiry]!.time, expiry)]
 }

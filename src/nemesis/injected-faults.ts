@@ -15,6 +15,10 @@ export interface FiredFault {
   /** Its effect alone. */
   readonly effect: string
   readonly hosts: readonly string[]
+  /** The setting that it changed, and the topic or client that has the setting. */
+  readonly setting?: { readonly name: string; readonly of: string }
+  /** Further hosts that it concerns, such as all that a network partition cuts off. */
+  readonly involved?: readonly string[]
 }
 
 export interface Injection {
@@ -22,6 +26,7 @@ export interface Injection {
   readonly cause: Cause | undefined
   readonly time: Micros
   readonly hosts: readonly string[]
+  readonly involved?: readonly string[] | undefined
   /** Name of the affected part. */
   readonly name: string
   readonly isPermanent: boolean
@@ -82,7 +87,7 @@ export class InjectedFaults {
 
   list(): FiredFault[] {
     return this.all.map(injected => {
-      const { fault, cause, name, hosts } = injected
+      const { fault, cause, name, hosts, involved } = injected
       const happened = { ...fault, action: asHappened(injected) }
       const isPermanent = isGone(injected)
       return {
@@ -90,6 +95,8 @@ export class InjectedFaults {
         text: describeInjected(happened, cause, { name, isPermanent }),
         effect: describeAction(happened.action, { affected: name, isPermanent }),
         hosts,
+        ...(involved && { involved }),
+        ...settingOf(fault.action),
       }
     })
   }
@@ -104,6 +111,13 @@ export class InjectedFaults {
 
 /** A host that should have stayed down permanently may be needed again at the end. */
 const isGone = ({ isPermanent, end }: Injected): boolean => isPermanent && end === undefined
+
+function settingOf(action: FaultAction): Pick<FiredFault, 'setting'> {
+  if (action.kind === 'alter-config') return { setting: { name: action.name, of: action.topic } }
+  return action.kind === 'alter-client-quota' && action.clientId !== null
+    ? { setting: { name: action.name, of: action.clientId } }
+    : {}
+}
 
 function asHappened({ fault: { action }, time, end }: Injected): Fault['action'] {
   return end === undefined || !('durationUs' in action) ? action : { ...action, durationUs: end - time }

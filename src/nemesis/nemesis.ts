@@ -210,7 +210,16 @@ export class Nemesis implements Observer {
     const { hosts, name = hosts[0] ?? '', recordedName = hosts.join(', ') } = outcome
     const sentence = describeAction(action, { affected: name, isPermanent })
     const recorded = recordedText(action, { who: recordedName, hosts, isPermanent })
-    this.injected.add({ fault, cause, time: this.world.now, hosts, name, isPermanent, recorded })
+    this.injected.add({
+      fault,
+      cause,
+      time: this.world.now,
+      hosts,
+      involved: outcome.involved,
+      name,
+      isPermanent,
+      recorded,
+    })
     this.world.observeFault('start', id, action.kind, sentence, recorded)
   }
 

@@ -8,8 +8,7 @@ import type { InjectedFaults } from '../nemesis/injected-faults.ts'
 
 export function wordFaults(result: CheckResult, wordsFor: InjectedFaults['wordsFor']): CheckResult {
   const word = (step: ExplanationStep): ExplanationStep => {
-    const recorded = /^Fault: (.*)\.$/.exec(step.text)?.[1]
-    const sentence = recorded === undefined ? undefined : wordsFor(recorded, step.time)
+    const sentence = step.fact?.code === 'fault' ? wordsFor(step.fact.recorded, step.time) : undefined
     return sentence === undefined ? step : { ...step, text: `Fault: ${sentence}.` }
   }
   return { ...result, findings: result.findings.map(finding => ({ ...finding, steps: finding.steps.map(word) })) }

@@ -6,6 +6,7 @@ import type { ServiceDefinition } from '../../src/service/definition/definition.
 import { defineService } from '../../src/service/workload/define-service.ts'
 import { baselinePlan } from '../../src/trial/users/control-runs.ts'
 import type { Workload } from '../../workloads/contract.ts'
+import { expectSameWhenReworded } from './reworded-events.ts'
 
 export const service = (given: Partial<ServiceDefinition> = {}): Workload =>
   defineService({
@@ -57,7 +58,8 @@ export async function run(
 
 export async function reportOf(plan: Plan, workload: Workload) {
   const request = { plan, token: undefined, before: SIZE, after: SIZE, executions: 0, cutShort: false, remaining: [] }
-  const { model, result } = await traceRun(request, workload)
+  const { model, result, trace } = await traceRun(request, workload)
+  expectSameWhenReworded({ plan, result, trace, isShipped: false })
   const { anomaly, causes = [], whatHappened } = model.verdict
   return { anomaly, causes, model, result, story: whatHappened.map(({ text }) => text).join('\n') }
 }

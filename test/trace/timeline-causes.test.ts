@@ -3,19 +3,30 @@ import { expect, it } from 'vitest'
 import { causesOf, hasName } from '../../src/trace/timeline/causes.ts'
 import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
 
-const event = (time: number, host: string, text: string, more: Partial<TimelineEvent> = {}): TimelineEvent => ({
-  time,
-  host,
-  kind: 'note',
-  weight: 1,
-  text,
-  label: text,
-  about: ['orders-0'],
-  row: 0,
-  message: -1,
-  source: null,
-  ...more,
-})
+const event = (
+  time: number,
+  host: string,
+  text: string,
+  more: Partial<Pick<TimelineEvent, keyof TimelineEvent>> = {},
+): TimelineEvent =>
+  ({
+    time,
+    host,
+    kind: 'note',
+    weight: 1,
+    text,
+    label: text,
+    about: ['orders-0'],
+    row: 0,
+    message: -1,
+    source: null,
+    code: 'mark',
+    fields: { kind: 'mark', name: 'any' },
+    incarnation: 0,
+    involved: [],
+    ...(more.kind === 'fault' && { code: 'fault', fields: { phase: 'start', id: 0 } }),
+    ...more,
+  }) as TimelineEvent
 const HOSTS = ['broker-1', 'broker-2', 'controller-101']
 
 /** Messages as [from, to, sent, arrived, fate, cause]. */
@@ -46,14 +57,14 @@ it('follows messages and hosts back to the fault', () => {
   const run = timeline(
     [
       event(10, 'broker-1', 'network partition around broker-1', { kind: 'fault', about: [] }),
-      event(20, 'controller-101', 'fences broker-1', { kind: 'fenced' }),
+      event(20, 'controller-101', 'fences broker-1', { kind: 'fenced', code: 'broker-fenced', involved: ['broker-1'] }),
       event(25, 'controller-101', 'changes another topic', { about: ['mails-0'] }),
       event(30, 'controller-101', 'makes broker-2 leader of orders-0'),
       event(35, 'broker-2', 'starts to follow mails-0', { about: ['mails-0'] }),
       event(50, 'broker-2', 'leads orders-0', { message: 0 }),
     ],
     [[2, 1, 40, 50, 0, -1]],
-    [{ from: 10, to: 32, hosts: ['broker-1'], text: 'network partition around broker-1' }],
+    [{ id: 0, from: 10, to: 32, hosts: ['broker-1'], text: 'network partition around broker-1' }],
   )
   expect(causesOf(run, 5)).toEqual([
     { event: 3, message: 0 },
@@ -71,7 +82,7 @@ it('names the fault that held a message back', () => {
       event(90, 'broker-2', 'appends offset 0 to orders-0', { message: 0 }),
     ],
     [[0, 1, 11, 90, 1, -1]],
-    [{ from: 10, to: 80, hosts: ['broker-1'], text: 'slow link' }],
+    [{ id: 0, from: 10, to: 80, hosts: ['broker-1'], text: 'slow link' }],
   )
   expect(causesOf(run, 2)).toEqual([{ event: 0, message: 0 }])
 })
@@ -80,11 +91,16 @@ it('explains why a broker is unfenced by its restart, and the restart by its fau
   const run = timeline(
     [
       event(10, 'broker-1', 'broker-1 restarts', { kind: 'fault', about: [] }),
-      event(30, 'broker-1', 'starts again', { kind: 'started', about: [] }),
-      event(50, 'controller-101', 'unfences broker-1', { kind: 'started', about: [] }),
+      event(30, 'broker-1', 'starts again', { code: 'process-started', incarnation: 1, kind: 'started', about: [] }),
+      event(50, 'controller-101', 'unfences broker-1', {
+        code: 'broker-unfenced',
+        involved: ['broker-1'],
+        kind: 'started',
+        about: [],
+      }),
     ],
     [],
-    [{ from: 10, to: 30, hosts: ['broker-1'], text: 'broker-1 restarts' }],
+    [{ id: 0, from: 10, to: 30, hosts: ['broker-1'], text: 'broker-1 restarts' }],
   )
   expect(causesOf(run, 2).map(cause => cause.event)).toEqual([1, 0])
 })
@@ -93,11 +109,16 @@ it('explains a fenced broker that is up again by the fault that had stopped it',
   const run = timeline(
     [
       event(10, 'broker-1', 'log directory 3 of broker-1 is replaced', { kind: 'fault', about: [] }),
-      event(30, 'broker-1', 'starts again', { kind: 'started', about: [] }),
-      event(50, 'controller-101', 'fences broker-1: it leads no partition', { kind: 'fenced', about: [] }),
+      event(30, 'broker-1', 'starts again', { code: 'process-started', incarnation: 1, kind: 'started', about: [] }),
+      event(50, 'controller-101', 'fences broker-1: it leads no partition', {
+        kind: 'fenced',
+        code: 'broker-fenced',
+        involved: ['broker-1'],
+        about: [],
+      }),
     ],
     [],
-    [{ from: 10, to: 30, hosts: ['broker-1'], text: 'log directory 3 of broker-1 is replaced' }],
+    [{ id: 0, from: 10, to: 30, hosts: ['broker-1'], text: 'log directory 3 of broker-1 is replaced' }],
   )
   expect(causesOf(run, 2).map(cause => cause.event)).toEqual([1, 0])
 })

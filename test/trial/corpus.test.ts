@@ -1,17 +1,19 @@
 /**
  * Runs the regression plans in `test/corpus`. Each must give its recorded verdict, with the same digests in two
- * processes. Checkers do not change digests, so only the other process has them.
+ * processes. Checkers do not change digests, so this process has them only for plans with a finding to explain.
  */
 import { execFile } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { corpusFiles, type Expectation } from '../../src/cli/commands/corpus.ts'
+import { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import { readPlanFile } from '../../src/trial/input/plan-file.ts'
 import { runTrial } from '../../src/trial/run-plan.ts'
 import type { Digests } from '../../src/trial/trial-result.ts'
 import { findWorkload } from '../../workloads/index.ts'
 import { shares } from '../long.ts'
+import { expectSameWhenReworded } from '../reports/reworded-events.ts'
 
 interface Printed extends Expectation {
   readonly name: string
@@ -51,12 +53,17 @@ for (const [share, options] of shares(plans, 80)) {
       other.catch(() => undefined)
     })
 
-    for (const { name, plan } of share) {
-      it(`${name} runs`, async () => {
-        digests.set(
-          name,
-          (await runTrial(plan, findWorkload(plan.workload)!, { checkers: [], coverage: false })).digests,
-        )
+    for (const { name, plan, expect: expected } of share) {
+      it(`${name} runs, and its explanations do not depend on the words of events`, async () => {
+        const trace = new ColumnarTrace()
+        const hasFinding = expected?.verdict !== 'valid' || name.includes('known-')
+        const result = await runTrial(plan, findWorkload(plan.workload)!, {
+          trace,
+          coverage: false,
+          ...(!hasFinding && { checkers: [] }),
+        })
+        digests.set(name, result.digests)
+        expectSameWhenReworded({ plan, result, trace, isShipped: true })
       })
     }
 

@@ -11,11 +11,11 @@ import { wordFaults } from '../../src/trial/word-faults.ts'
 import { findWorkload } from '../../workloads/index.ts'
 
 it('puts the sentence of a fault in the place of its recorded text, and leaves all other steps as they are', () => {
-  const steps = [
-    'Fault: process crash of broker-2 for 5 ms.',
-    'Fault: of another world.',
-    'client-1 sends record 1.',
-  ].map(text => ({ text }))
+  const faults = ['process crash of broker-2 for 5 ms', 'of another world'].map((recorded, id) => ({
+    text: `Fault: ${recorded}.`,
+    fact: { code: 'fault', id, recorded },
+  }))
+  const steps = [...faults, { text: 'client-1 sends record 1.' }]
   const result = { findings: [{ title: 'a', steps }] } as unknown as CheckResult
   const { findings } = wordFaults(result, recorded =>
     recorded === 'process crash of broker-2 for 5 ms' ? 'broker-2 crashes' : undefined,

@@ -110,3 +110,6 @@ export type ServiceObservation =
       readonly request: string
       readonly error: string
     })
+
+/** How `request` of `service-refused` begins for a commit of offsets. The name of the group follows. */
+export const COMMIT_REQUEST = 'commit offsets for group'

@@ -10,6 +10,8 @@ import { findTarget, type TargetContext, type Target } from '../target.ts'
 export interface FaultOutcome {
   /** The affected hosts. */
   readonly hosts: readonly string[]
+  /** Further hosts that it concerns, such as all that a network partition cuts off. */
+  readonly involved?: readonly string[]
   /** Name of the affected part in sentences; absent: the first host. */
   readonly name?: string
   /** Name of the affected part in histories (recorded-text.ts); absent: all hosts. */

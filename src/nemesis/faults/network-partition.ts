@@ -58,6 +58,7 @@ export const networkPartition = defineFault('partition', fields, {
     for (const [from, to] of pairs) world.network.block(from, to)
     return {
       hosts: [host],
+      ...(group.some(other => other !== host) && { involved: group }),
       name: listed(group),
       heal: () => pairs.forEach(([from, to]) => world.network.unblock(from, to)),
     }

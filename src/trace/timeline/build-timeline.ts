@@ -38,6 +38,7 @@ class TimelineBuilder {
   private readonly handled: Int32Array
   /** By row: the line of the user's own code that led to the event. */
   private readonly lines: CallLines
+  private readonly seenHosts = new Set<string>()
   private end = 0
 
   constructor({ servers, faults }: TimelineInput, rows: number) {
@@ -66,14 +67,16 @@ class TimelineBuilder {
         break
       default:
     }
-    const host = this.hostOf(event)
+    const fault = event.type === 'observation' && event.event.kind === 'fault' ? event.event.id : null
+    const host = fault !== null ? this.faults.hostOf(fault) : 'node' in event ? event.node : ''
     const words = timelineEvent(
       event,
       { row, host, message, source: this.lines.of(row) },
       this.names,
       this.handled.length,
     )
-    if (words !== undefined) this.events.push(words)
+    if (words !== undefined)
+      this.events.push(fault === null ? words : { ...words, involved: this.faults.involvedIn(fault) })
   }
 
   finish(): Timeline {
@@ -108,18 +111,13 @@ class TimelineBuilder {
   }
 
   private observe({ event, node, time }: Extract<TraceEvent, { type: 'observation' }>): void {
+    this.seenHosts.add(node)
     this.names.observe(event, node)
     this.hosts.observe(event, node, time)
     this.partitions.observe(event, node, time, this.hosts.isActiveController(node))
     this.groups.observe(event, time)
     this.transactions.observe(event, time)
-    if (event.kind === 'fault') this.faults.observe(event, time)
+    if (event.kind === 'fault') this.faults.observe(event, time, this.seenHosts)
     if (event.kind === 'record-decoded') this.contents.texts.set(event.fingerprint, event.text)
-  }
-
-  /** The host that an event is listed under: for a fault, the first host that it hit. */
-  private hostOf(event: TraceEvent): string {
-    if (event.type === 'observation' && event.event.kind === 'fault') return this.faults.hostOf(event.event.id)
-    return 'node' in event ? event.node : ''
   }
 }

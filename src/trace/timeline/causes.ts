@@ -12,6 +12,7 @@
  * If a fault has begun after the cause found by rule 5 or 6, and still lasts on the host of the event, the fault is the
  * cause: the host acts on old knowledge.
  */
+import { type EventCode, faultBegunIn, groupLeftIn, isComeback, isMark } from './event-codes.ts'
 import { leaderCause } from './leader-causes.ts'
 import type { FaultSpan, Timeline, TimelineEvent } from './timeline.ts'
 
@@ -50,11 +51,11 @@ export function causeOf(timeline: Timeline, index: number): Cause | null {
   const event = events[index]!
   const here = (found: number): Cause | null => (found < 0 ? null : { event: found, message: -1 })
   // Settings decide what compaction and retention remove, not the event before.
-  if (event.kind === 'retention' && BY_SETTING.test(event.text)) return null
+  if (isBySetting(event)) return null
   const direct =
     here(inSameHandling(events, index)) ??
     // The message that told a broker of its election is found below.
-    here(event.text.startsWith('leads ') ? -1 : leaderCause(timeline, index)) ??
+    here(event.code === 'became-leader' ? -1 : leaderCause(timeline, index)) ??
     here(event.kind === 'stopped' || event.kind === 'started' ? faultAt(timeline, event) : -1) ??
     here(troubleOfNamed(timeline, index)) ??
     here(faultDuringWait(timeline, event))
@@ -63,11 +64,11 @@ export function causeOf(timeline: Timeline, index: number): Cause | null {
   const polled =
     event.kind === 'database' ? lastWhere(events, index, one => one.host === event.host && one.kind === 'polled') : -1
   if (polled >= 0) return here(polled)
-  const vanished = QUORUM_CHANGE.test(event.text) ? troubleOfQuorumLeader(timeline, index) : -1
+  const vanished = isQuorumChange(event) ? troubleOfQuorumLeader(timeline, index) : -1
   if (vanished >= 0) return here(vanished)
   const deposed = troubleOfPredecessor(timeline, index)
   if (deposed >= 0) return here(deposed)
-  const missed = FELL_BEHIND.test(event.text) ? lastTroubleOf(timeline, index, event.host) : -1
+  const missed = hasFallenBehind(event) ? lastTroubleOf(timeline, index, event.host) : -1
   if (missed >= 0) return here(missed)
   const known = fromSender(timeline, index)
   const isolated = isolatedSince(timeline, event)
@@ -81,36 +82,52 @@ export function causeOf(timeline: Timeline, index: number): Cause | null {
     return here(lastTroubleOf(timeline, index, server))
   }
   // What times out has waited in vain: the last trouble of its host explains why.
-  return TIMED_OUT.test(event.text) ? here(lastTroubleOf(timeline, index, event.host)) : null
+  return isTimeout(event) ? here(lastTroubleOf(timeline, index, event.host)) : null
 }
 
 /** A host missed what others did, because it was away or cut off. */
-const FELL_BEHIND =
-  /^(?:never gets|replaces its (?:metadata log|znodes)|learns that its ZooKeeper session|cannot register)/
-const TIMED_OUT = /kept for too long|open for longer than|not responded for/
+const hasFallenBehind = ({ code, fields }: TimelineEvent): boolean =>
+  code === 'copied-past-gap' ||
+  code === 'raft-snapshot-loaded' ||
+  code === 'zk-registration-refused' ||
+  (code === 'zk-state-loaded' && fields.source === 'SNAP') ||
+  (code === 'zk-session-state' && fields.state === 'expired')
 
-const BY_SETTING = /^compacts |\bretention\.(?:ms|bytes)\b/
+const isTimeout = (event: TimelineEvent): boolean =>
+  event.code === 'transaction-timed-out' ||
+  isMark(event, 'share-lock-expired') ||
+  isMark(event, 'consumer-session-without-answer')
+
+const isBySetting = ({ code, fields }: TimelineEvent): boolean =>
+  code === 'log-cleaned' ||
+  (code === 'log-start' && (fields.reason === 'retention-time' || fields.reason === 'retention-size'))
+
+const winsQuorum = ({ code, fields }: TimelineEvent): boolean => code === 'raft-role' && fields.role === 'leader'
+
 /** Another controller leads the quorum from now on, and so decides which metadata stays. */
-const QUORUM_CHANGE =
-  /^(?:truncates its metadata log|wins the election of the metadata quorum|is the active controller)/
+const isQuorumChange = (event: TimelineEvent): boolean =>
+  event.code === 'raft-truncate' || event.code === 'controller-active' || winsQuorum(event)
 
 /** What was wrong with the controller that had led the metadata quorum before; -1: nothing, or there was none. */
 function troubleOfQuorumLeader(timeline: Timeline, index: number): number {
   const { events } = timeline
-  const wins = (one: TimelineEvent): boolean => one.text.startsWith('wins the election of the metadata quorum')
-  const last = wins(events[index]!) ? index : lastWhere(events, index, wins)
-  const before = last < 0 ? -1 : lastWhere(events, last, one => wins(one) && one.host !== events[last]!.host)
+  const last = winsQuorum(events[index]!) ? index : lastWhere(events, index, winsQuorum)
+  const before = last < 0 ? -1 : lastWhere(events, last, one => winsQuorum(one) && one.host !== events[last]!.host)
   return before < 0 ? -1 : lastTroubleOf(timeline, last, events[before]!.host)
 }
 
 /** The two elections of ZooKeeper mode. */
-const ZOOKEEPER_ELECTIONS = ['creates /controller', 'leads the ensemble']
+const ZOOKEEPER_ELECTIONS: readonly ((event: TimelineEvent) => boolean)[] = [
+  ({ code }) => code === 'controller-active',
+  ({ code, fields }) => code === 'zk-role' && fields.role === 'leading',
+]
 
 /** What was wrong with the winner of the previous election of this kind; -1: nothing, or the event is no election. */
 function troubleOfPredecessor(timeline: Timeline, index: number): number {
   const { events } = timeline
-  const election = ZOOKEEPER_ELECTIONS.find(words => events[index]!.text.startsWith(words))
-  const before = election === undefined ? -1 : lastWhere(events, index, ({ text }) => text.startsWith(election))
+  if (timeline.hosts.every(({ role }) => role !== 'zookeeper')) return -1
+  const election = ZOOKEEPER_ELECTIONS.find(isOne => isOne(events[index]!))
+  const before = election === undefined ? -1 : lastWhere(events, index, election)
   return before < 0 ? -1 : lastTroubleOf(timeline, index, events[before]!.host)
 }
 
@@ -163,7 +180,7 @@ function troubleOfNamed(timeline: Timeline, index: number): number {
   const { events, hosts, faults } = timeline
   const event = events[index]!
   for (const { name, process } of hosts) {
-    if (name === event.host || !hasName(event.text, name)) continue
+    if (name === event.host || !event.involved.includes(name)) continue
     const state = process.findLast(([time]) => time <= event.time)
     if (state !== undefined && state[1].status !== 'up') {
       const stopped = lastWhere(events, index, other => other.kind === 'stopped' && other.host === name)
@@ -174,8 +191,7 @@ function troubleOfNamed(timeline: Timeline, index: number): number {
     )
     if (fault !== undefined && event.kind === 'fenced') return beginningOf(events, fault)
     // The host may be up again by the time a controller or a coordinator notices.
-    const isNoticed =
-      BROKER_CHANGE.test(event.text) || (event.text.startsWith('removes ') && isByTimer(timeline, event))
+    const isNoticed = BROKER_CHANGES.has(event.code) || (groupLeftIn(event) !== undefined && isByTimer(timeline, event))
     const before = isNoticed ? lastTroubleOf(timeline, index, name) : -1
     if (before >= 0) return before
   }
@@ -183,8 +199,17 @@ function troubleOfNamed(timeline: Timeline, index: number): number {
 }
 
 /** What is decided about a broker because of its heartbeats, its session and its incarnation. */
-const BROKER_CHANGE =
-  /^(?:fences|unfences|registers|treats|expires the ZooKeeper session of|finds \S+ registered|keeps \S+ in the ISR) /
+const BROKER_CHANGES: ReadonlySet<EventCode> = new Set([
+  'broker-fenced',
+  'broker-unfenced',
+  'broker-registered',
+  'broker-bounced',
+  'unfenced-after-shutdown',
+  'partition-registered',
+  'stranger-fenced',
+  'unclean-replica-trusted',
+  'zk-session-expired',
+])
 /** A broker that was away longer ago than this explains nothing. */
 const AWAY_US = 10_000_000
 
@@ -195,10 +220,11 @@ const isByTimer = ({ messages }: Timeline, { message, time }: TimelineEvent): bo
 /** The last end, restart or fault of a host in the time before an event; -1: none. */
 export function lastTroubleOf({ events, faults }: Timeline, index: number, host: string): number {
   const since = events[index]!.time - AWAY_US
-  const restarted = lastWhere(events, index, ({ kind, text, time, ...event }) => {
-    const isRestart = kind === 'started' && /^(?:starts again|continues)/.test(text)
-    return event.host === host && time >= since && (kind === 'stopped' || isRestart)
-  })
+  const restarted = lastWhere(
+    events,
+    index,
+    event => event.host === host && event.time >= since && (event.kind === 'stopped' || isComeback(event)),
+  )
   if (restarted >= 0) return restarted
   const fault = faults.findLast(
     one => one.from <= events[index]!.time && (one.to ?? Infinity) >= since && isOn(one, host),
@@ -251,15 +277,16 @@ function faultThatDelayed({ faults, events, messages, hosts }: Timeline, message
   return fault === undefined ? -1 : beginningOf(events, fault)
 }
 
-/** A fault that goes from server to server. */
-const ALL_SERVERS = /\bthrough all servers\b/
-
-export const isOn = ({ hosts, text }: Pick<FaultSpan, 'hosts' | 'text'>, host: string): boolean =>
-  hosts.includes(host) || hasName(text, host) || (ALL_SERVERS.test(text) && !host.startsWith('client'))
+/** A rolling restart lists only its first server, but goes through all of them. */
+export const isOn = ({ hosts, involved = [], kind, setting }: Omit<FaultSpan, 'from' | 'to'>, host: string): boolean =>
+  hosts.includes(host) ||
+  involved.includes(host) ||
+  setting?.of === host ||
+  (kind === 'rolling-restart' && !host.startsWith('client'))
 
 /** Index of the event with which a fault began; -1: none. */
 export const beginningOf = (events: readonly TimelineEvent[], fault: FaultSpan): number =>
-  events.findIndex(({ kind, time, text }) => kind === 'fault' && time === fault.from && text === fault.text)
+  events.findIndex(event => event.time === fault.from && faultBegunIn(event) === fault.id)
 
 /** Index of the last event on a host until a time that concerns the same as a later one; -1: none. */
 function lastRelated({ events, hosts }: Timeline, later: number, host: string, time: number): number {
@@ -278,7 +305,11 @@ function lastRelated({ events, hosts }: Timeline, later: number, host: string, t
   // A client forgets everything when it starts again.
   const isClient = hosts.some(({ name, role }) => name === host && role === 'client')
   const started = isClient
-    ? lastWhere(events, later, other => other.host === host && other.time <= time && other.text === 'starts again')
+    ? lastWhere(
+        events,
+        later,
+        other => other.host === host && other.time <= time && other.code === 'process-started' && isComeback(other),
+      )
     : -1
   return Math.max(related, started)
 }

@@ -1,5 +1,5 @@
 /** The chain of events that leads from faults to what broke, in order of time. */
-import { type Cause, causesOf, hasName } from './causes.ts'
+import { type Cause, causesOf } from './causes.ts'
 import { furtherCauses } from './further-causes.ts'
 import type { Timeline, TimelineEvent } from './timeline.ts'
 
@@ -111,19 +111,17 @@ const withoutNumbers = ({ text }: TimelineEvent): string => text.replace(/\d+/g,
 
 /** The late message that led to the event, or else those that its host has missed since a fault began. */
 function missingBetween(timeline: Timeline, { event: cause, message }: Cause, event: number): string {
-  const { events, faults, hosts, messages } = timeline
-  const [{ kind, time: since, text: fault }, { host, time, text }] = [events[cause]!, events[event]!]
+  const { events, hosts, messages } = timeline
+  const [{ kind, time: since, involved: hit }, { host, time, involved }] = [events[cause]!, events[event]!]
   if (kind !== 'fault') return ''
   if (message >= 0) return countMessages(timeline, [message])
-  const span = faults.find(one => one.from === since && one.text === fault)
   const place = hosts.findIndex(({ name }) => name === host)
   const missed: number[] = []
   for (let i = 0; i < messages.length; i++) {
     const arrivedAt = messages.arrivedAt[i]!
     if (messages.to[i] !== place || messages.sentAt[i]! < since || messages.sentAt[i]! > time) continue
     const from = hosts[messages.from[i]!]!.name
-    const isAtFault = span?.hosts.includes(from) === true || hasName(fault, from)
-    if ((isAtFault || hasName(text, from)) && (arrivedAt < 0 || arrivedAt > time)) missed.push(i)
+    if ((hit.includes(from) || involved.includes(from)) && (arrivedAt < 0 || arrivedAt > time)) missed.push(i)
   }
   return countMessages(timeline, missed)
 }

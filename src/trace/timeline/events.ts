@@ -1,9 +1,11 @@
-/** The events of a run in words. */
+/** The events of a run, each with its code, its fields and its words. */
 import type { Observation } from '../../env/observation.ts'
 import type { TraceEvent } from '../columnar-trace.ts'
 import type { KnownNames } from '../words/known-names.ts'
 import type { TimelineEvent } from './timeline.ts'
-import { describeEvent } from '../words/describe-event.ts'
+import type { CodedEvent } from './event-codes.ts'
+import { involvedHosts } from './involved-hosts.ts'
+import { describeEvent, hostsOf } from '../words/describe-event.ts'
 
 /** In a run with more rows than this, routine events have no words: there may be millions of them. */
 const LONG_RUN = 300_000
@@ -37,7 +39,32 @@ export function timelineEvent(
   // `source` is the line of the user's code that made the call which led here. Only what its own client did is shown
   // with that line: not what brokers did for the call, and no fault that hit the client meanwhile.
   const isOfCode = host.startsWith('client') && !NOT_OF_CODE.has(kind)
-  return { time: event.time, host, kind, weight, text, label, about, row, message, source: isOfCode ? source : null }
+  return {
+    time: event.time,
+    host,
+    kind,
+    weight,
+    text,
+    label,
+    about,
+    row,
+    message,
+    source: isOfCode ? source : null,
+    ...coded(event, names),
+  }
+}
+
+function coded(
+  event: Extract<TraceEvent, { type: 'observation' | 'process' | 'choice' }>,
+  names: KnownNames,
+): CodedEvent {
+  if (event.type === 'observation') {
+    const { event: fields, incarnation } = event
+    return { code: fields.kind, fields, incarnation, involved: involvedHosts(fields, names) } as CodedEvent
+  }
+  const code =
+    event.type === 'choice' ? 'random-choice' : event.kind === 'paused' ? 'process-paused' : 'process-resumed'
+  return { code, fields: null, incarnation: 0, involved: hostsOf(event, names) }
 }
 
 const NOT_OF_CODE: ReadonlySet<TimelineEvent['kind']> = new Set(['fault', 'fault-ended', 'started', 'stopped'])

@@ -1,6 +1,7 @@
 /** The faults of a run, each with its hosts and the time that it lasted. */
 import type { ObservationOf } from '../../env/observation.ts'
 import type { InjectedFault } from '../words/known-names.ts'
+import { hasName } from './causes.ts'
 import type { FaultSpan } from './timeline.ts'
 
 export class Faults {
@@ -16,10 +17,18 @@ export class Faults {
     return this.injected.get(id)?.hosts[0] ?? ''
   }
 
-  observe({ phase, id, fault: kind, text }: ObservationOf<'fault'>, time: number): void {
+  /** All hosts that a fault concerns, once it has begun. */
+  involvedIn(id: number): readonly string[] {
+    const { hosts = [], involved = [] } = this.spans.findLast(span => span.id === id) ?? {}
+    return [...hosts, ...involved]
+  }
+
+  observe({ phase, id, fault: kind, text }: ObservationOf<'fault'>, time: number, known: ReadonlySet<string>): void {
     if (phase === 'start') {
-      const { hosts = [], effect = text } = this.injected.get(id) ?? {}
-      this.spans.push({ id, kind, text: effect, hosts, from: time, to: null })
+      // The recording of a real process has only a text for a connection that was reset, with the names of both ends.
+      const fault = this.injected.get(id) ?? { id, hosts: [], involved: [...known].filter(host => hasName(text, host)) }
+      const { hosts, effect = text, setting, involved = [] } = fault
+      this.spans.push({ id, kind, text: effect, hosts, involved, from: time, to: null, ...(setting && { setting }) })
       return
     }
     const span = this.spans.findLast(each => each.id === id)

@@ -4,7 +4,7 @@
  * all the same, and something was wrong with the replicas that had them. Also says why records were committed that some
  * replicas lack.
  */
-import { beginningOf, hasName, isOn, lastWhere } from './causes.ts'
+import { beginningOf, isOn, lastWhere } from './causes.ts'
 import { isSameBatch } from './same-batch.ts'
 import type { BatchCell, FaultSpan, PartitionTimeline, Timeline } from './timeline.ts'
 import { valueAt } from './track.ts'
@@ -136,7 +136,7 @@ function whyEligible({ events }: Timeline, election: Election, { batch }: Lacked
   if (back < 0 || rows[back]![0] < batch.from) return -1
   const [[left], [returned]] = [rows[back - 1]!, rows[back]!]
   const undone = lastWhere(events, index, event => {
-    return event.time > left && event.time <= returned && event.text.startsWith('truncates its metadata log')
+    return event.time > left && event.time <= returned && event.code === 'raft-truncate'
   })
   if (undone >= 0) return undone
   return events.findIndex(event => event.time === returned && event.kind === 'isr' && event.about.includes(name))
@@ -146,9 +146,9 @@ function whyEligible({ events }: Timeline, election: Election, { batch }: Lacked
 function whyCommitted(timeline: Timeline, name: string, batch: BatchCell): number {
   const topic = name.slice(0, name.lastIndexOf('-'))
   const fault = timeline.faults.find(
-    ({ from, to, text }) =>
-      text.startsWith('min.insync.replicas') &&
-      hasName(text, topic) &&
+    ({ from, to, setting }) =>
+      setting?.name === 'min.insync.replicas' &&
+      setting.of === topic &&
       from <= batch.from + SOON_US &&
       (to ?? Infinity) > batch.from,
   )

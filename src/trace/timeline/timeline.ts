@@ -4,6 +4,7 @@
  * cluster at a time from it. Times are virtual microseconds.
  */
 import type { EventKind, Weight } from '../words/event-words.ts'
+import type { CodedEvent } from './event-codes.ts'
 import type { Track } from './track.ts'
 
 export interface Timeline {
@@ -44,6 +45,10 @@ export interface FaultSpan {
   readonly kind: string
   readonly text: string
   readonly hosts: readonly string[]
+  /** The setting that it changed, and the topic or client that has the setting. */
+  readonly setting?: { readonly name: string; readonly of: string }
+  /** Further hosts that it concerns, such as all that a network partition cuts off. */
+  readonly involved?: readonly string[]
   readonly from: number
   /** Null: it lasted until the end of the run. */
   readonly to: number | null
@@ -144,7 +149,10 @@ export interface TransactionState {
   readonly partitions: readonly string[]
 }
 
-export interface TimelineEvent {
+export type TimelineEvent = ShownEvent & CodedEvent
+
+/** The part of an event that the report page carries. */
+export interface ShownEvent {
   readonly time: number
   readonly host: string
   readonly kind: EventKind

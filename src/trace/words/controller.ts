@@ -133,7 +133,7 @@ export const CONTROLLER_WORDS: WordsFor<ControllerObservation> = {
   }),
 }
 
-const ELECTED_BY: Readonly<Record<Of<'leader-elected'>['reason'], string>> = {
+export const ELECTED_BY: Readonly<Record<Of<'leader-elected'>['reason'], string>> = {
   isr: 'from the ISR',
   elr: 'from the ELR: it left the ISR with all committed records',
   'last-known-leader': 'the last known leader, because ISR and ELR are empty: records may be lost',

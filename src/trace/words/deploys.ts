@@ -28,10 +28,10 @@ export const DEPLOY_WORDS: WordsFor<DeployObservation> = {
 }
 
 /** `ends (exit code 0, 3 timers of main.js:11 still pending)`. */
-export function exitText({ reason, timers }: ObservationOf<'service-exited'>): string {
+export function exitText({ reason, timers }: ObservationOf<'service-exited'>, verb = 'ends'): string {
   const code = EXIT_CODES[reason] ?? shownWithin(reason, MAX_REASON)
   const pending = [...new Set(timers)]
     .slice(0, MAX_LINES)
     .map(line => `${count(timers.filter(one => one === line).length, 'timer')} of ${line}`)
-  return `ends (${code}${pending.length === 0 ? '' : `, ${pending.join(' and ')} still pending`})`
+  return `${verb} (${code}${pending.length === 0 ? '' : `, ${pending.join(' and ')} still pending`})`
 }

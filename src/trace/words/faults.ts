@@ -4,7 +4,7 @@ import { STALL_POINTS, type StallPoint } from '../../env/pause-points.ts'
 import type { Observation } from '../../env/observation.ts'
 import type { SimulationObservation } from '../../env/observations/simulation.ts'
 import { apiName } from '../../kafka/protocol/api-keys.ts'
-import { MARK_WORDS } from './marks.ts'
+import { type ListedMark, MARK_WORDS } from './marks.ts'
 import { count, label, unlisted, type WordsFor } from './phrases.ts'
 
 type Of<K extends SimulationObservation['kind']> = Extract<SimulationObservation, { readonly kind: K }>
@@ -73,7 +73,7 @@ export const FAULT_WORDS: WordsFor<SimulationObservation | Extract<Observation, 
     label: 'gets a late message',
   }),
   mark: ({ name }) => {
-    const words = MARK_WORDS[name]
+    const words = name in MARK_WORDS ? MARK_WORDS[name as ListedMark] : undefined
     return words === undefined
       ? unlisted(() => `reaches the mark ${name}`)
       : { kind: 'note', weight: 1, text: words[0], label: words[1] }

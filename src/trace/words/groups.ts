@@ -120,7 +120,7 @@ function removedMember(groupId: string, member: string): Described {
 }
 
 /** `committer`: a member id, or `producer ID epoch EPOCH`. */
-function committerName(committer: string, names: Names): string {
+export function committerName(committer: string, names: Names): string {
   const producerId = /^producer (\d+) epoch/.exec(committer)?.[1]
   return producerId === undefined ? names.member(committer) : names.producer(Number(producerId))
 }

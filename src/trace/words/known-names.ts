@@ -19,6 +19,10 @@ export interface InjectedFault {
   readonly hosts: readonly string[]
   /** What it did, and how long it lasted. Absent: the text in the trace is used, which has the planned duration. */
   readonly effect?: string
+  /** The setting that it changed, and the topic or client that has the setting. */
+  readonly setting?: { readonly name: string; readonly of: string }
+  /** Further hosts that it concerns, such as all that a network partition cuts off. */
+  readonly involved?: readonly string[]
 }
 
 /** The names in a whole trace. */
@@ -69,8 +73,12 @@ export class KnownNames implements Names {
   }
 
   producer(producerId: number): string {
-    const names = this.transactionalIds.get(producerId) ?? this.producers.get(producerId)
-    return names === undefined ? `producer ${producerId}` : [...names].map(shown).join(' or ')
+    return this.producerNames(producerId).map(shown).join(' or ') || `producer ${producerId}`
+  }
+
+  /** The transactional ids of a producer id, or else the hosts that have got it. */
+  producerNames(producerId: number): string[] {
+    return [...(this.transactionalIds.get(producerId) ?? this.producers.get(producerId) ?? [])]
   }
 
   fault(id: number): string {

@@ -3,7 +3,7 @@
  * only those have words here that explain what no other event tells.
  */
 
-export const MARK_WORDS: Readonly<Record<string, readonly [text: string, label: string]>> = {
+export const MARK_WORDS = {
   'abandoned-future-log-recovered': [
     'finishes the move of a replica to another log directory, which its last run had begun',
     'finishes a replica move',
@@ -72,4 +72,6 @@ export const MARK_WORDS: Readonly<Record<string, readonly [text: string, label: 
     'rejects a transactional batch, because its coordinator knows no such transaction',
     'no such transaction',
   ],
-}
+} satisfies Record<string, readonly [text: string, label: string]>
+
+export type ListedMark = keyof typeof MARK_WORDS

@@ -18,10 +18,12 @@ const MAX_RECORDS = 3
 const LONGEST_LINE = 160
 const CHANGES_ROWS = /\b(?:insert|update|delete|merge)\b/i
 
+/** The message in a line of a service's log, without the stack that follows an error. */
+export const loggedMessage = (line: string): string => shownWithin(messageOf(line.split('\n', 1)[0]!), LONGEST_LINE)
+
 export const SERVICE_WORDS: WordsFor<ServiceObservation> = {
   'service-wrote': ({ line }) => {
-    // The stack of an error follows its message.
-    const text = shownWithin(messageOf(line.split('\n', 1)[0]!), LONGEST_LINE)
+    const text = loggedMessage(line)
     return { kind: 'note', weight: 1, text: `logs: ${text}`, label: label(text, 'log') }
   },
   'service-threw': ({ error }) => ({

@@ -2,6 +2,8 @@
 import type { UserCallObservation } from '../../env/observations/user-call.ts'
 import { label, shown, unlisted, type WordsFor } from './phrases.ts'
 
+export const failedCallText = (call: string, error: string): string => `${call}() fails with ${shown(error)}`
+
 export const USER_CALL_WORDS: WordsFor<UserCallObservation> = {
   'call-begun': ({ call, given }) => {
     // Code polls all the time, so this call is not listed. `client-polled` tells which records it returned.
@@ -15,7 +17,7 @@ export const USER_CALL_WORDS: WordsFor<UserCallObservation> = {
       return {
         kind: 'failed',
         weight: 2,
-        text: `${call}() fails with ${shown(error)}${definite ? '' : ', and may still have taken effect'}`,
+        text: `${failedCallText(call, error)}${definite ? '' : ', and may still have taken effect'}`,
         label: label(`${call}: ${shown(error)}`, `${call}() fails`),
       }
     if (call === 'poll') return unlisted(() => `poll() returns ${shown(result)}`)

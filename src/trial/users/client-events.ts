@@ -3,7 +3,7 @@
  * by themselves, such as leaving a group or continuing at another offset. Code that does not expect this is the most
  * frequent cause of such findings.
  */
-import type { Finding, ObservedEvent } from '../../../checkers/contract.ts'
+import type { Finding, ObservedEvent, StepFact } from '../../../checkers/contract.ts'
 import { partitionName } from '../../base/partition-name.ts'
 import type { Micros } from '../../base/time.ts'
 import type { Observation, ObservationKind, ObservationOf, Observer } from '../../env/observation.ts'
@@ -23,7 +23,27 @@ interface Step {
   readonly time: Micros
   /** The first of its events. */
   readonly event: ObservedEvent
+  readonly fact?: StepFact
   count: number
+}
+
+/** The code and the fields of an event that has become a step. */
+function factOf(event: Observation, client: string): StepFact | undefined {
+  switch (event.kind) {
+    case 'client-call-failed':
+      return event.call === 'commit' ? { code: 'commit-failed', client, error: event.error } : undefined
+    case 'client-rebalance':
+      return { code: 'partitions-lost', client, group: event.groupId }
+    case 'mark':
+      return { code: 'left-group', client }
+    case 'client-position-reset': {
+      if (event.reason === 'truncation') return undefined
+      const code = event.reason === 'initial' ? 'no-committed-offset' : 'offset-out-of-range'
+      return { code, partition: partitionName(event.topic, event.partition) }
+    }
+    default:
+      return undefined
+  }
 }
 
 export class ClientEvents implements Observer {
@@ -48,8 +68,10 @@ export class ClientEvents implements Observer {
   observe(event: Observation, node: string, _incarnation: number, time: number): void {
     const text = this.textOf(event, node)
     if (text === undefined) return
+    const fact = factOf(event, node)
     const known = this.seen.get(text)
-    if (known === undefined) this.seen.set(text, { text, time, event: { kind: event.kind, host: node }, count: 1 })
+    if (known === undefined)
+      this.seen.set(text, { text, time, event: { kind: event.kind, host: node }, ...(fact && { fact }), count: 1 })
     else known.count++
   }
 

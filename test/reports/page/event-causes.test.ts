@@ -15,6 +15,10 @@ const event = (time: number, kind: TimelineEvent['kind'], weight: TimelineEvent[
   row: time,
   message: -1,
   source: null,
+  code: 'mark',
+  fields: { kind: 'mark', name: 'any' },
+  incarnation: 0,
+  involved: [],
 })
 
 it('gives the same chain as the search', () => {

@@ -36,6 +36,10 @@ const event = (time: number, message: number): TimelineEvent => ({
   row: 0,
   message,
   source: null,
+  code: 'mark',
+  fields: { kind: 'mark', name: 'any' },
+  incarnation: 0,
+  involved: [],
 })
 
 /** A message each millisecond; one of them led to another, and that to the only step of the story. */
@@ -62,7 +66,15 @@ function longRun(): { readonly timeline: Timeline; readonly story: readonly Stor
       row: column(index => index),
     },
   }
-  const step = { text: 'it truncates', time: 140_000_000, event: 1, operation: null, source: null, isAdded: false }
+  const step = {
+    code: 'checker' as const,
+    text: 'it truncates',
+    time: 140_000_000,
+    event: 1,
+    operation: null,
+    source: null,
+    isAdded: false,
+  }
   return { timeline, story: [step] }
 }
 

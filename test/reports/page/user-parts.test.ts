@@ -53,9 +53,16 @@ it('names records by their ids', () => {
 })
 
 it('folds replicas and quorum unless the story has them', () => {
-  const timeline = { hosts: [{ name: 'broker-1', role: 'broker' }], events: [], activeController: [] }
+  const timeline = {
+    hosts: [
+      { name: 'broker-1', role: 'broker' },
+      { name: 'controller-101', role: 'controller' },
+    ],
+    events: [],
+    activeController: [],
+  }
   const involved = (text: string, isOfUser = true) =>
-    involvedParts(timeline as unknown as Timeline, [untimed(text)], isOfUser)
+    involvedParts(timeline as unknown as Timeline, [untimed({ code: 'event' }, text)], isOfUser)
   expect(involved('client-3 crashes')).toEqual({ replicas: false, quorum: false })
   expect(involved('client-3 crashes', false)).toEqual({ replicas: true, quorum: false })
   expect(involved('controller-101 fences broker-1')).toEqual({ replicas: true, quorum: true })

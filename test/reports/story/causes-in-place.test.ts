@@ -50,7 +50,7 @@ describe('the story of a plan', () => {
   })
 })
 
-const STEP: StoryStep = { text: '', time: 0, event: null, operation: null, source: null, isAdded: true }
+const STEP = { code: 'event', text: '', time: 0, event: null, operation: null, source: null, isAdded: true } as const
 
 it('tells that the coordinator removed a client, unless that had left by itself', () => {
   const trace = new ColumnarTrace()
@@ -66,15 +66,13 @@ it('tells that the coordinator removed a client, unless that had left by itself'
   trace.observation(9, 'client-1', 0, lost as Observation)
   const timeline = buildTimeline(trace, { servers: [], faults: [] })
   const loss = { ...STEP, time: 9, event: timeline.events.findIndex(({ host }) => host === 'client-1') }
-  const given = [
-    { ...loss, text: 'client-1 lost orders-0 to its group billing, and may not commit for them any more.' },
-  ]
+  const given: StoryStep[] = [{ ...loss, code: 'partitions-lost', client: 'client-1', group: 'billing' }]
   const told = (end: number) => [{ step: { ...STEP, time: end }, worth: 1 }]
   expect(lostMembershipSteps(given, told(9), timeline).map(({ step }) => step.text)).toEqual([
     'broker-1 removes client-1 from group billing, because it has not heard from client-1 in time.',
   ])
   expect(lostMembershipSteps(given, told(8), timeline)).toEqual([])
-  const leaves = { ...STEP, text: 'client-1 left its group: more than max.poll.interval.ms passed between two polls.' }
+  const leaves: StoryStep = { ...STEP, code: 'left-group', client: 'client-1' }
   expect(lostMembershipSteps([leaves, ...given], told(9), timeline)).toEqual([])
 })
 

@@ -298,7 +298,14 @@ describe('the story of a user’s own check', () => {
       ],
       {
         title: 'All was handled again.',
-        steps: [{ text, time: 2_000_000, event: { kind: 'client-position-reset', host: 'client-1' } }],
+        steps: [
+          {
+            text,
+            time: 2_000_000,
+            fact: { code: 'no-committed-offset', partition: 'orders-0' },
+            event: { kind: 'client-position-reset', host: 'client-1' },
+          },
+        ],
       },
     )
     expect(story.map(step => step.text)).toEqual([
@@ -336,6 +343,7 @@ describe('the story of a user’s own check', () => {
         steps: [
           {
             text: 'A commit of client-1 failed: REBALANCE_IN_PROGRESS.',
+            fact: { code: 'commit-failed', client: 'client-1', error: 'REBALANCE_IN_PROGRESS' },
             time: 2_200_000,
             event: { kind: 'call-ended', host: 'client-1' },
           },

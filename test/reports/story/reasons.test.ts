@@ -141,10 +141,15 @@ it('tells that a record could not be read while a replica in the ISR was down', 
 })
 
 it('leaves out failed commits beside one that went back, and the loss of partitions by a client that left', () => {
-  const left = untimed('client-1 left its group: more than max.poll.interval.ms passed between two polls.')
-  const failed = untimed('A commit of client-2 failed: REBALANCE_IN_PROGRESS.')
-  const [own, other] = [1, 2].map(id => untimed(`client-${id} lost orders-0 to its group billing.`))
-  const back = { step: untimed('client-2 commits offset 2, which goes back.'), worth: 9 }
+  const left = untimed({ code: 'left-group', client: 'client-1' }, '')
+  const failed = untimed({ code: 'commit-failed', client: 'client-2', error: 'REBALANCE_IN_PROGRESS' }, '')
+  const [own, other] = [1, 2].map(id =>
+    untimed({ code: 'partitions-lost', client: `client-${id}`, group: 'billing' }, ''),
+  )
+  const back = {
+    step: untimed({ code: 'committed-back', client: 'client-2', partition: 'orders-0', offset: 2 }, ''),
+    worth: 9,
+  }
   expect(withoutSideEffects([left, own!, other!, failed], [])).toEqual([left, other, failed])
   expect(withoutSideEffects([left, failed], [back])).toEqual([left])
 })
@@ -152,23 +157,31 @@ it('leaves out failed commits beside one that went back, and the loss of partiti
 it('fills no gap with events that have no part in the failure', () => {
   const events = (
     [
-      ['retention', 'broker-1', 'deletes offsets 0-3', false],
-      ['committed-offset', 'client-1', 'commits offset 1', true],
-      ['committed-offset', 'client-1', 'commits offset 2', false],
-      ['watermark', 'broker-1', 'moves the high watermark back', true],
-      ['group', 'broker-1', 'begins a rebalance of group billing', true],
-      ['group', 'broker-1', 'removes client-1 from group billing', false],
-      ['polled', 'client-1', 'resets its position', false],
-      ['retention', 'broker-1', 'deletes offsets 4-9', true],
-      ['retry', 'client-2', 'sends a batch again', true],
+      ['retention', 'broker-1', 'log-start', false],
+      ['committed-offset', 'client-1', 'client-committed', true],
+      ['committed-offset', 'client-1', 'client-committed', false],
+      ['watermark', 'broker-1', 'high-watermark', true],
+      ['group', 'broker-1', 'group-state', true],
+      ['group', 'broker-1', 'member-left', false],
+      ['polled', 'client-1', 'client-position-reset', false],
+      ['retention', 'broker-1', 'log-start', true],
+      ['retry', 'client-2', 'client-retry', true],
     ] as const
-  ).map(([kind, host, text, isIdle], time) => ({ kind, host, text, isIdle, time, about: ['orders-0', 'billing'] }))
+  ).map(([kind, host, code, isIdle], time) => ({
+    kind,
+    host,
+    code,
+    isIdle,
+    time,
+    fields: { to: 'PreparingRebalance' },
+    about: ['orders-0', 'billing'],
+  }))
   const groups = { billing: { members: { one: { host: 'client-1' } } } }
   const timeline = { events, groups, partitions: { 'orders-0': {} } } as unknown as Timeline
-  const steps = [{ ...untimed('client-1 went from offset 2 to 4, since 2 is not in the log.'), time: 6 }]
+  const steps = [{ ...untimed({ code: 'offset-out-of-range', partition: 'orders-0' }, ''), time: 6 }]
   const isIdle = idleFor({ isOfReading: true }, steps, timeline)
   expect(events.map((_, index) => isIdle(index))).toEqual(events.map(event => event.isIdle))
   expect(idleFor({ isOfReading: false }, steps, timeline)(3)).toBe(false)
-  const reset = untimed('client-1 began orders-0 at offset 0 (auto.offset.reset=earliest).')
+  const reset = untimed({ code: 'no-committed-offset', partition: 'orders-0' }, '')
   expect(idleFor({ isOfReading: false }, [reset], timeline)(5)).toBe(true)
 })

@@ -1,4 +1,5 @@
 /** Offsets that a service commits. */
+import { COMMIT_REQUEST } from '../../../../env/observations/service.ts'
 import { ErrorCode, errorName, isRetriable } from '../../../protocol/errors.ts'
 import type { Member } from '../decode.ts'
 import type { Exchange, Subscriber } from '../tap.ts'
@@ -39,6 +40,6 @@ export class ObservedCommits implements Subscriber<string> {
     // The client repeats a commit after other errors, and its user learns nothing of them.
     if (!isRetriable(errorCode))
       this.context.env.observe({ kind: 'client-call-failed', call: 'commit', error: errorName(errorCode), definite })
-    this.members.answered('commit offsets for group', groupId, memberId, errorCode)
+    this.members.answered(COMMIT_REQUEST, groupId, memberId, errorCode)
   }
 }

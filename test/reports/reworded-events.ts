@@ -1,0 +1,53 @@
+/** Checks that `trial why`, causes and stories stay the same when the text of every event is replaced by nonsense. */
+import { hash } from 'node:crypto'
+import { expect } from 'vitest'
+import { findCauses } from '../../reports/causes/find-causes.ts'
+import { buildStory, namesOf } from '../../reports/story/build-story.ts'
+import { whatBroke } from '../../reports/story/what-broke.ts'
+import type { Plan } from '../../src/plan/plan.ts'
+import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
+import { buildTimeline } from '../../src/trace/timeline/build-timeline.ts'
+import { causeOf } from '../../src/trace/timeline/causes.ts'
+import { chainTo } from '../../src/trace/timeline/chain.ts'
+import type { Timeline } from '../../src/trace/timeline/timeline.ts'
+import type { TrialResult } from '../../src/trial/trial-result.ts'
+
+interface Run {
+  readonly plan: Plan
+  readonly result: TrialResult
+  readonly trace: ColumnarTrace
+  readonly isShipped: boolean
+}
+
+const MAX_KEY_EVENTS = 100
+
+export function expectSameWhenReworded(run: Run): void {
+  const timeline = buildTimeline(run.trace, { servers: run.plan.cluster.servers, faults: run.result.faults })
+  const events = timeline.events.map(event => ({ ...event, text: nonsense(event.text), label: '?' }))
+  const faults = timeline.faults.map(fault => ({ ...fault, text: '?' }))
+  expect(explanations(run, { ...timeline, events, faults })).toEqual(explanations(run, timeline))
+}
+
+/**
+ * No word and no name remains. Stories and chains fold lines that read alike, or alike but for their numbers, so the
+ * nonsense of two such lines is alike in the same way.
+ */
+function nonsense(text: string): string {
+  const letters = hash('sha1', text.replace(/\d/g, ''), 'base64').replace(/[^a-z]/gi, '')
+  return `${letters}${Number.parseInt(hash('sha1', text).slice(0, 12), 16)}`
+}
+
+function explanations({ plan, result: { findings, history }, trace, isShipped }: Run, timeline: Timeline) {
+  const keyEvents = timeline.events.flatMap(({ weight, kind }, index) => (weight >= 2 && kind !== 'fault' ? index : []))
+  const ofAnomalies = [...Map.groupBy(findings, ({ anomaly }) => anomaly).values()].map(([first]) => {
+    const run = { plan, finding: first!, timeline, trace, history, isShipped, nameOf: namesOf(plan) }
+    const causes = findCauses(run, () => undefined)
+    const story = buildStory({ ...run, ofCauses: causes.flatMap(({ steps }) => steps ?? []) })
+    return {
+      causes: causes.map(({ cause: { code, evidence } }) => ({ code, evidence })),
+      story: story.map(step => ({ ...step, text: '' })),
+      why: chainTo(timeline, whatBroke(run.finding, { ...run, story })),
+    }
+  })
+  return { ofAnomalies, ofKeyEvents: keyEvents.slice(0, MAX_KEY_EVENTS).map(index => causeOf(timeline, index)) }
+}
