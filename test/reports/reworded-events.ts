@@ -39,14 +39,15 @@ function nonsense(text: string): string {
 
 function explanations({ plan, result: { findings, history }, trace, isShipped }: Run, timeline: Timeline) {
   const keyEvents = timeline.events.flatMap(({ weight, kind }, index) => (weight >= 2 && kind !== 'fault' ? index : []))
-  const ofAnomalies = [...Map.groupBy(findings, ({ anomaly }) => anomaly).values()].map(([first]) => {
-    const run = { plan, finding: first!, timeline, trace, history, isShipped, nameOf: namesOf(plan) }
+  const oneOfEach = new Map(findings.toReversed().map(finding => [finding.anomaly, finding]))
+  const ofAnomalies = [...oneOfEach.values()].map(finding => {
+    const run = { plan, finding, timeline, trace, history, isShipped, nameOf: namesOf(plan) }
     const causes = findCauses(run, () => undefined)
     const story = buildStory({ ...run, ofCauses: causes.flatMap(({ steps }) => steps ?? []) })
     return {
       causes: causes.map(({ cause: { code, evidence } }) => ({ code, evidence })),
       story: story.map(step => ({ ...step, text: '' })),
-      why: chainTo(timeline, whatBroke(run.finding, { ...run, story })),
+      why: chainTo(timeline, whatBroke(finding, { ...run, story })),
     }
   })
   return { ofAnomalies, ofKeyEvents: keyEvents.slice(0, MAX_KEY_EVENTS).map(index => causeOf(timeline, index)) }

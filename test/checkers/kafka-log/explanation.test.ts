@@ -39,9 +39,19 @@ describe('an explanation', () => {
       evidence: { value: 'a', producer: 'client-1', offsets: [0], highestRead: 0, foundInstead: 'b' },
       steps: [
         { operation: 0, time: 0, text: 'client-1 sends record a to orders-0.' },
-        { operation: 1, time: 1_000, text: 'Record a is acknowledged at offset 0.' },
-        { operation: 2, time: 2_000, text: 'Fault: broker 1 loses power.' },
-        { operation: 7, time: 7_000, text: 'client-3 reads record b at offset 0 of orders-0.' },
+        { operation: 1, time: 1_000, text: 'Record a is acknowledged at offset 0.', fact: { code: 'acknowledged' } },
+        {
+          operation: 2,
+          time: 2_000,
+          text: 'Fault: broker 1 loses power.',
+          fact: expect.objectContaining({ code: 'fault', recorded: 'broker 1 loses power' }),
+        },
+        {
+          operation: 7,
+          time: 7_000,
+          text: 'client-3 reads record b at offset 0 of orders-0.',
+          fact: { code: 'read', client: 'client-3' },
+        },
         {
           operation: 7,
           time: 7_000,
@@ -56,7 +66,7 @@ describe('an explanation', () => {
 
   it('of a reorder names the read that found the record at that offset, not an earlier read of another copy', () => {
     const finding = only(h => h.send(1, 'a', 5).send(1, 'b', 'info').poll(2, '5:a 6:b').poll(3, '4:b'), 'reorder')
-    expect(finding.steps.slice(-2)).toEqual([
+    expect(finding.steps.slice(-2)).toMatchObject([
       { operation: 5, time: 5_000, text: 'process 2 reads record a at offset 5 of orders-0.' },
       { operation: 7, time: 7_000, text: 'process 3 reads record b at offset 4 of orders-0.' },
     ])

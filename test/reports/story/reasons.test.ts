@@ -162,7 +162,7 @@ it('fills no gap with events that have no part in the failure', () => {
       ['committed-offset', 'client-1', 'client-committed', false],
       ['watermark', 'broker-1', 'high-watermark', true],
       ['group', 'broker-1', 'group-state', true],
-      ['group', 'broker-1', 'member-left', false],
+      ['group', 'broker-1', 'member-left', true],
       ['polled', 'client-1', 'client-position-reset', false],
       ['retention', 'broker-1', 'log-start', true],
       ['retry', 'client-2', 'client-retry', true],
@@ -182,6 +182,7 @@ it('fills no gap with events that have no part in the failure', () => {
   const isIdle = idleFor({ isOfReading: true }, steps, timeline)
   expect(events.map((_, index) => isIdle(index))).toEqual(events.map(event => event.isIdle))
   expect(idleFor({ isOfReading: false }, steps, timeline)(3)).toBe(false)
+  expect([4, 5].map(idleFor({ isOfReading: false }, [], timeline))).toEqual([true, false])
   const reset = untimed({ code: 'no-committed-offset', partition: 'orders-0' }, '')
   expect(idleFor({ isOfReading: false }, [reset], timeline)(5)).toBe(true)
 })
