@@ -4,8 +4,12 @@ import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.
 import type { StoryStep } from '../story/story.ts'
 import type { InvolvedParts } from './page-data.ts'
 
-/** What a broker asks of the controller. */
-const TO_CONTROLLER: ReadonlySet<TimelineEvent['code']> = new Set(['isr-proposed', 'controlled-shutdown'])
+/** What a broker asks of the controller, and what the controller registers. */
+const OF_CONTROLLER: ReadonlySet<TimelineEvent['code']> = new Set([
+  'isr-proposed',
+  'controlled-shutdown',
+  'partition-registered',
+])
 
 /** @param isOfUser the finding is about the user's code */
 export function involvedParts(
@@ -19,12 +23,14 @@ export function involvedParts(
   // Some broker stores every record.
   const told = story.filter(({ event }) => event === null || events[event]!.kind !== 'appended')
   const voters = hosts.filter(({ role }) => role === 'controller' || role === 'zookeeper')
-  const isOfQuorum = ({ code, event: index, text }: StoryStep): boolean => {
+  const isOfQuorum = ({ code, event: index, text, isAdded }: StoryStep): boolean => {
     if (voters.some(({ name }) => hasName(text, name))) return true
     const event = events[index ?? -1]
     if (event === undefined) return false
-    if (event.kind === 'quorum' || TO_CONTROLLER.has(event.code)) return true
-    return code === 'checker' && !isOfUser && voters.some(({ name }) => name === event.host)
+    if (event.kind === 'quorum' || (code !== 'partition-added' && OF_CONTROLLER.has(event.code))) return true
+    // A network partition may cut off the controllers, and a known issue of Kafka may be one of theirs.
+    const isCut = event.code === 'fault' && event.fields.fault === 'partition'
+    return !isOfUser && (isCut || (code === 'checker' && isAdded))
   }
   const times = story.flatMap(({ time }) => time ?? [])
   const [from, to] = [Math.min(...times), Math.max(...times)]
