@@ -56,7 +56,7 @@ for (const [share, options] of shares(plans, 80)) {
     for (const { name, plan, expect: expected } of share) {
       it(`${name} runs, and its explanations do not depend on the words of events`, async () => {
         const trace = new ColumnarTrace()
-        const hasFinding = expected?.verdict !== 'valid' || expected.known.length > 0
+        const hasFinding = expected?.verdict !== 'valid' || (expected.known ?? []).length > 0
         const result = await runTrial(plan, findWorkload(plan.workload)!, {
           trace,
           coverage: false,
