@@ -190,7 +190,8 @@ function skippedByNewGroup(id: number, record: FedRecord, beganAt: number): User
   const { topic, partition, name, value } = record
   return {
     anomaly: NEW_GROUP,
-    title: `Record ${id} of topic ${topic} was skipped: the group had no committed offset and started after it.`,
+    // The story finds its record by this title, and would take the id for an offset if the title had that word.
+    title: `Record ${id} of topic ${topic} was skipped: the group had committed nothing and started after it.`,
     because:
       `It is ${name}. The group had no committed offset for ${partition}, so the service began at offset ` +
       `${beganAt}.`,
