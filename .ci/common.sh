@@ -1,6 +1,6 @@
 # What .ci/run and .ci/nightly share: installing tools, timing checks, and counting their results.
 set -u
-# With this variable, a test whose tool is missing fails instead of being skipped.
+# With this variable, the tests that need Redis or namespaces fail without them. `need` checks the other tools.
 export CI=true
 passed=0
 failed=0

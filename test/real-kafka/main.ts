@@ -13,7 +13,7 @@ import { Cluster } from './stage/cluster.ts'
 const program = new Command('scenes')
   .description('shows known issues on real Kafka, each with a control')
   .argument('[ID...]', 'only these known issues')
-  .option('--share <N>', 'for CI: the N-th share of about two minutes, counted round and round')
+  .option('--share <N>', 'only the N-th share of about two minutes, counted round and round')
   .option('--kafka-home <DIR>', 'a distribution or a build of Kafka, in place of the jars of 4.3.1')
   .option('--tries <N>', 'how often a scene with an unknown result is played, each time on a new cluster', '3')
   .option('--logs <DIR>', "write the servers' logs here for each scene that is not seen")

@@ -23,7 +23,7 @@ const options = program
   .addOption(new Option('--store <NAME...>', 'only these stores').choices(Object.keys(STORES)))
   .addOption(new Option('--parts <NAME...>', 'what to check').choices(PARTS).default(PARTS))
   .option('--only <NAME...>', 'only these services and programs of features')
-  .addOption(new Option('--share <N>', 'for CI: the N-th service of all, counted round and round').implies(SHARE))
+  .addOption(new Option('--share <N>', 'only the N-th service of all, counted round and round').implies(SHARE))
   .option('--seeds <N>', 'trials of each right program', '100')
   .option('--repeats <N>', 'how many of them run again, in another process', '30')
   .option('--seed <BASE>', 'base seed of all trials', 'stores')
