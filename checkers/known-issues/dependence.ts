@@ -123,7 +123,7 @@ export const onBatchOutOfOrder: Dependence = (finding, mechanism, seen) => {
   return [...written, ...rejectedLater].some(isOutOfOrder) && onBrokenSequence(finding, mechanism, seen)
 }
 
-/** The producer had written a batch in a later epoch than that of the mechanism when the anomaly was found. */
+/** The producer had written a batch in an epoch after the mechanism's epoch when the anomaly was found. */
 export const onRenumberedBatch: Dependence = (finding, { key, producerId, producerEpoch = Infinity }, seen) =>
   seen.batchesIn(key).some(one => {
     return one.producerId === producerId && one.producerEpoch > producerEpoch && one.time <= timeOf(finding)

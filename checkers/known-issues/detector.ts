@@ -37,7 +37,7 @@ export interface Detection {
   readonly until?: Until
   /** The internal topic whose coordinator has lost state. The detection then explains only what follows from that. */
   readonly coordinatorTopic?: string
-  /** Harms that this instance can do, besides those of every instance (`CONSEQUENCES`). */
+  /** Harms that this instance can do, besides the harms listed for its issue (`CONSEQUENCES`). */
   readonly alsoCauses?: readonly Harm[]
   /** The node that shows the behaviour; absent: the node that published the observation. */
   readonly node?: string

@@ -24,7 +24,7 @@ const isNoWord = (text: string): boolean => isRandom(text) || (text.length >= 6 
 
 function credentialsInUrl(url: string): readonly string[] {
   const [, user = '', password = '', rest = ''] = /\/\/(?:([^/:]*)(?::(.*))?@)?[^/?]*(.*)/.exec(url)!
-  // The path of a webhook is its credential, but that of a database is only its name.
+  // The path of a webhook is its credential, but the path of a database URL is only its name.
   const tokens = /^(?:http|ws)/i.test(url) ? [user, ...rest.split(/[/?&=#]/)].filter(looksGenerated) : []
   return [unescape(password), ...tokens]
 }

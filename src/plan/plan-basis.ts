@@ -29,7 +29,7 @@ export interface PlanBasis {
   readonly options: GenerateOptions
   /** Settings that the requested profile fixes. */
   readonly pinned: PinnedConfig
-  /** Settings of the user's definition. They win over those of the profile. */
+  /** Settings of the user's definition. They win over the profile's settings. */
   readonly given: GivenSettings
   /** What is drawn first: the size of the plan, and which features it has. */
   readonly features: Swarm

@@ -6,7 +6,7 @@ import { decodeLeniently } from '../base/file-text.ts'
 
 /** Folders that hold what others wrote, or what was built. */
 const SKIPPED = new Set(['node_modules', 'dist', 'build', 'out', 'coverage', 'reports', 'vendor', 'tmp'])
-/** Below these, such a name is that of a module. */
+/** Below `src`, a folder with one of these names is a module of the project. */
 const OF_SOURCES = /(?:^|\/)src(?:\/|$)/
 const MAX_FILES = 20_000
 const MAX_BYTES = 1_000_000

@@ -1,4 +1,4 @@
-/** A reporter that prints a line of progress every ten seconds. It moves no cursor, so it also suits the log of a CI. */
+/** A reporter that prints a line of progress every ten seconds. It moves no cursor, so it also suits a CI log. */
 import type { Reporter, TestCase, TestModule, TestSpecification, Vitest } from 'vitest/node'
 
 const INTERVAL_MS = 10_000

@@ -36,7 +36,8 @@ export function printCheck(request: CheckRequest, outcome: CheckOutcome, json: b
   output.line(
     `${output.style(verdict === 'valid' ? 'green' : verdict === 'invalid' ? 'red' : 'yellow', verdict)}: ` +
       `${count(operations, 'operation')}, ` +
-      `${ofKafka ? `guarantees ${verdict === 'unknown' ? 'required' : 'enforced'}: ${owed.join(', ')}` : judged}${outcome.independent ? ', keys checked separately' : ''}`,
+      `${ofKafka ? `guarantees ${verdict === 'unknown' ? 'required' : 'enforced'}: ${owed.join(', ')}` : judged}` +
+      (outcome.independent ? ', keys checked separately' : ''),
   )
   if (cut !== undefined)
     output.line(

@@ -148,7 +148,8 @@ function printResult(run: Awaited<ReturnType<typeof rerun>>['run'], output: CliO
   if (run.finding === undefined) for (const note of notesOf(result.results)) output.note(`  note: ${noteText(note)}`)
   for (const finding of result.findings.filter(({ status }) => status !== 'bad').slice(0, 8))
     output.note(
-      `  ${finding.status}: ${finding.anomaly}: ${finding.title}${finding.known === undefined ? '' : ` (${finding.known.link})`}`,
+      `  ${finding.status}: ${finding.anomaly}: ${finding.title}` +
+        (finding.known === undefined ? '' : ` (${finding.known.link})`),
     )
 }
 

@@ -8,7 +8,7 @@ import { count } from '../../base/words.ts'
 import { besideClusterBugs } from '../../trial/attribution/cluster-bugs.ts'
 import { whyUnknown } from '../../trial/trial-result.ts'
 import type { Connections } from '../runtime/process/contract.ts'
-import { chooseNetwork, type IsolationFlags, type NetworkChoice } from '../runtime/process/network/choose-network.ts'
+import { chooseNetwork, type IsolationOptions, type NetworkChoice } from '../runtime/process/network/choose-network.ts'
 import { networkReport, networkWarnings } from '../runtime/process/network/network-report.ts'
 import { projectSecrets } from '../runtime/process/secrets/project-secrets.ts'
 import type { FedTopicDefinition } from '../definition/definition.ts'
@@ -23,7 +23,7 @@ import { type Pass, type Round, type RoundFault, roundText, type TriedRound } fr
 import { INTERRUPTED, runSession, type Session, type SessionOptions } from './run-session.ts'
 import { withCurrentNames } from './stored-names.ts'
 
-export interface PassOptions extends IsolationFlags {
+export interface PassOptions extends IsolationOptions {
   readonly seed: string
   readonly faults: readonly RoundFault[]
   /** Absent: each single fault at each of its moments, and a few pairs. */

@@ -140,7 +140,9 @@ function notHandled(
     anomaly: 'never-handled',
     title: isPartial
       ? `${start} was handled only in part: it is in ${reached.join(', ')}, but not in ${missed.join(' or ')}.`
-      : `${start} was never handled: ${reached.length === 0 ? 'no row, output record or HTTP call contains its id' : `it only got as far as ${reached.join(', ')}`}.`,
+      : reached.length === 0
+        ? `${start} was never handled: no row, output record or HTTP call contains its id.`
+        : `${start} was never handled: it only got as far as ${reached.join(', ')}.`,
     because:
       `Its caller will not send it again. ${working.length} of ${others.length} accepted requests had a side effect` +
       `${usual === '' ? '' : ` (${usual})`}. ${advice}${unread}`,

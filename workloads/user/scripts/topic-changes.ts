@@ -55,7 +55,8 @@ export class TopicChanges {
     const fits = Number.isInteger(given) && given >= 1 && given <= most
     if (fits && given >= least) return given
     const reason = fits ? 'the topic would not survive the faults of the trial' : `the cluster permits 1 to ${most}`
-    const text = `createTopics gave '${topic}' replicationFactor ${usual} instead of ${shownValue(given)}, because ${reason}`
+    const text =
+      `createTopics gave '${topic}' replicationFactor ${usual} instead of ${shownValue(given)}, ` + `because ${reason}`
     UNUSED_FACTOR.set(this.context.outside, { kind: 'setting', amount: 1, text })
     return usual
   }

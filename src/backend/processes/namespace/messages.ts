@@ -15,7 +15,7 @@ export interface NamespaceOptions {
 }
 
 export interface NamespaceSetup extends NamespaceOptions {
-  /** Those of the harness, which the agent must never change. */
+  /** The namespaces of the harness, which the agent must never change. */
   readonly outerNamespaces: readonly string[]
   /** For the files that replace those in /etc. */
   readonly folder: string

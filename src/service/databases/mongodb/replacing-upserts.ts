@@ -1,6 +1,6 @@
 /**
  * Runs upserts that replace a whole document. A new document needs an `_id` that repeats, but a replacement may not
- * name another `_id` than that of the document that it matches. So the filter is tried first; no other command can run
+ * name another `_id` than the matched document has. So the filter is tried first; no other command can run
  * in between.
  */
 import { collectionOf, isInTransaction, kindOf } from './commands.ts'

@@ -7,7 +7,8 @@ import { LONG } from '../../../long.ts'
 /** Compiles the same files in another process. */
 const OTHER = `
 const { createJiti } = require('jiti')
-createJiti(process.cwd() + '/').import('./test/service/runtime/node/repeated-trial.ts').then(async ({ repeatedTrial }) => {
+createJiti(process.cwd() + '/').import('./test/service/runtime/node/repeated-trial.ts')
+.then(async ({ repeatedTrial }) => {
   process.stdout.write(JSON.stringify(await repeatedTrial()))
 })`
 

@@ -5,6 +5,7 @@ import { portsOfNetstat } from '../../../../src/backend/processes/listening-sock
 import { BareHosts, NO_HOST, SECOND_LOOPBACK } from '../../../../src/service/runtime/process/network/bare-hosts.ts'
 import { protocolOf } from '../../../../src/service/runtime/process/network/detect-protocol.ts'
 import { namedServers } from '../../../../src/service/runtime/process/network/named-servers.ts'
+import { networkWarnings } from '../../../../src/service/runtime/process/network/network-report.ts'
 import type { ProjectText } from '../../../../src/service/runtime/process/network/project-texts.ts'
 import { redirected } from '../../../../src/service/runtime/process/redirect.ts'
 
@@ -69,6 +70,13 @@ it('a shell script that reads only the host counts if the command runs it', () =
       texts,
     ).inVariables(env)['DB_HOST']
   expect(['./app', './bin/dump.sh'].map(hostFor)).toEqual([env.DB_HOST, NO_HOST])
+})
+
+it('a run names the real servers whose side effects it did not check', () => {
+  const report = { kind: 'isolated', refused: [], unusedDatabases: [] } as const
+  const warningsFor = (passThrough: string[]) =>
+    networkWarnings(report, { name: 'a', feeds: [], isolate: { passThrough } })
+  expect([warningsFor([]), warningsFor(['queue:5672'])]).toEqual([[], [expect.stringContaining('queue:5672')]])
 })
 
 it('only the addresses of `passThrough` stay in variables', () => {

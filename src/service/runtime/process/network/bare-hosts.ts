@@ -81,7 +81,7 @@ export class BareHosts {
     const reads = (name: string): RegExp => pattern(String.raw`(?:["'$]|\$\{|env\.)`, name)
     const readers = code.filter(text => reads(host).test(text))
     if (readers.length > 0) return readers.every(text => reads(port).test(text))
-    // Libraries for settings derive the names of variables from those of fields.
+    // Libraries for settings derive the names of variables from the names of fields.
     const names = (name: string, text: string): boolean => pattern('\\b', name, 'i').test(text)
     if (code.some(text => names(host, text))) return code.some(text => names(port, text))
     return (

@@ -14,7 +14,7 @@ import { projectTexts } from './project-texts.ts'
 import { localServers, localServerText, remoteServers, remoteServerText } from './real-servers.ts'
 import { databaseSockets, DEFAULT_PORTS } from './usual-addresses.ts'
 
-export interface IsolationFlags {
+export interface IsolationOptions {
   /** Isolates also a service whose definition has no `isolate`. */
   readonly isolate?: boolean | undefined
   /** Starts a service that cannot be isolated, although it could reach real servers. */
@@ -56,14 +56,14 @@ export const canIsolate = async (): Promise<boolean> => (await namespaces().supp
 /** @throws RealServersError */
 export async function chooseNetwork(
   service: Service,
-  flags: IsolationFlags,
+  flags: IsolationOptions,
   warn: (sentence: string) => void,
 ): Promise<NetworkChoice> {
   const { definition } = service
   const support = flags.isolate === true || definition.isolate ? await namespaces().support() : undefined
   if (support?.isAvailable === true) {
     if (!support.acceptsAnyPort)
-      warn('without a working `nft` (package nftables), only the usual ports and those of `ports` lead to the trial')
+      warn('without a working `nft` (package nftables), only the usual ports and the listed `ports` lead to the trial')
     return { kind: 'isolated', heldPorts: [], bareHosts: new Map() }
   }
   const { named, local, bareHosts, withheld, isAllowed, redirectedHosts, sockets } = await inspect(service)

@@ -12,7 +12,7 @@ export const knowsCallers = (): boolean => process.platform === 'linux'
 export class FixedPorts {
   private readonly servers: Server[] = []
 
-  /** Listens at these addresses and at that of IPv6. @returns the code of the error if it cannot */
+  /** Listens at these addresses and at `::1`. @returns the code of the error if it cannot */
   async open(
     port: number,
     addresses: readonly string[],

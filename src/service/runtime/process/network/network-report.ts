@@ -22,6 +22,9 @@ export function networkReport(
 export function networkWarnings(report: NetworkReport, definition: ServiceDefinition): readonly string[] {
   const elsewhere = report.kind === 'isolated' ? '' : '; the service may have used a real one instead'
   return [
+    ...passThroughOf(definition).map(
+      address => `side effects at the real server ${addressText(address)} were not checked`,
+    ),
     ...report.refused.map(connection => refusalText(connection, definition)),
     ...report.unusedDatabases.map(
       name =>
@@ -45,7 +48,7 @@ function refusalText({ host, port, protocol }: RefusedConnection, definition: Se
   }
   const other = OTHER_PROTOCOLS.get(port)
   if (other !== undefined) return `${refused}, because a trial has no ${other}. ${toReal}`
-  // At other hosts, every protocol of a trial but that of MySQL would have been detected.
+  // At other hosts, every protocol of a trial except MySQL's would have been detected.
   const likely = host === 'localhost' ? 'http' : 'mysql'
   return `${refused}. If the trial has such a server, name it, as in \`ports: { ${port}: '${likely}' }\`. ${toReal}`
 }

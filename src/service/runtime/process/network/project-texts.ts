@@ -23,7 +23,7 @@ const COMMENT = /^[ \t]*(?:#|\/\/|\/?\*|;).*/gm
 const kindOf = (path: string): ProjectText['kind'] | undefined =>
   SOURCE.test(path) ? 'source' : SETTINGS.test(path) ? 'settings' : isEnvFile(path) ? 'env' : undefined
 
-/** @param folder that of the file with the definition */
+/** @param folder where the config file is */
 export function projectTexts(program: ProgramDefinition, folder: string): readonly ProjectText[] {
   const { command = [], env = {} } = program
   const cwd = resolve(folder, program.cwd ?? '.')

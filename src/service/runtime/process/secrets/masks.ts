@@ -29,7 +29,7 @@ export class Masks {
   private readonly secrets: Secret[] = []
   private readonly search: SpellingSearch<Secret>
 
-  /** @param visible names such as those of topics, which are no secrets even if a setting has them */
+  /** @param visible topic names and the like, which are no secrets even if a setting has them */
   constructor(secrets: readonly (readonly [name: string, value: string])[], visible: readonly string[] = []) {
     const labels = new Set<string>()
     for (const [name, value] of secrets)
@@ -41,7 +41,7 @@ export class Masks {
         const mask = maskOf(label, text)
         this.masks.set(text, mask)
         this.texts.set(mask, text)
-        // Masks that differ only in an id or a leading slash share a label, but those of other spellings cannot.
+        // Masks that differ only in an id or a leading slash share a label, but masks of other spellings cannot.
         while (labels.has(label)) label += '_'
         labels.add(label)
         this.secrets.push({ ...form, label })

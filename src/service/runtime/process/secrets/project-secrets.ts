@@ -30,7 +30,7 @@ const known = new WeakMap<ServiceDefinition, ProjectSecrets>()
 
 /**
  * Output masks these secrets from now on.
- * @param folder that of the file with the definition
+ * @param folder where the config file is
  */
 export function projectSecrets(definition: ServiceDefinition, folder: string): ProjectSecrets {
   if (known.has(definition)) return known.get(definition)!
