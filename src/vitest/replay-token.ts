@@ -1,0 +1,117 @@
+/** Replays one plan inside a test, and throws when the run does not show what the test expects. */
+import type { Workload } from '../../workloads/contract.ts'
+import { WORKLOADS } from '../../workloads/index.ts'
+import { compareRun, whereToLook } from '../artifacts/compare-run.ts'
+import { correctedRule } from '../artifacts/corrected-rule.ts'
+import { traceRun } from '../artifacts/failure-report.ts'
+import { homeOf, homeOutsideTests } from '../artifacts/reproduce-lines.ts'
+import { findReproduction } from '../artifacts/reproduction.ts'
+import { runWhatIf } from '../artifacts/what-if.ts'
+import { DEFAULT_OUT, prepareOut, prepareReport } from '../artifacts/write-artifacts.ts'
+import { terminalDigest } from '../../reports/text/terminal-digest.ts'
+import { besideClusterBugs } from '../trial/attribution/cluster-bugs.ts'
+import { loadConfiguredWorkloads } from '../trial/input/load-config.ts'
+import { sizeOf } from '../trial/shrink-failure.ts'
+import type { TrialResult } from '../trial/trial-result.ts'
+import { withRealTimers } from './real-timers.ts'
+import { unwritten } from './unwritten.ts'
+
+/** What `replayToken` expects, and where it finds the workload. */
+export interface ReplayOptions {
+  /** `valid`, or the anomaly that the run must show. */
+  readonly expect: string
+  /**
+   * Workloads in addition to those of this package.
+   * @default []
+   */
+  readonly workloads?: readonly Workload[]
+  /** Path of a config file that defines further workloads. */
+  readonly config?: string
+  /**
+   * As in `RunTrialsOptions`.
+   * @default false
+   */
+  readonly failOnClusterBug?: boolean
+  /**
+   * Folder for the report of a run that fails.
+   * @default 'reports/runs'
+   */
+  readonly out?: string
+}
+
+/**
+ * Runs the plan that a token, a `.trial.json` file or a run folder names. A workload of this package must give the
+ * digests (hashes of the run) that this build recorded. Your own workload may have changed since the recording, and
+ * must only be deterministic.
+ * @throws Error when the run does not show what is expected or differs from the recorded run; TrialError for a bad
+ * token
+ * @example
+ * ```ts
+ * import { replayToken } from 'kafka-trial/vitest'
+ *
+ * await replayToken('lost-order.trial.json', { expect: 'valid', config: 'trial.config.ts' })
+ * ```
+ */
+export function replayToken(tokenOrFile: string, options: ReplayOptions): Promise<TrialResult> {
+  return withRealTimers(() => replay(tokenOrFile, options))
+}
+
+async function replay(tokenOrFile: string, options: ReplayOptions): Promise<TrialResult> {
+  const { expect, out = DEFAULT_OUT } = options
+  const reproduction = await findReproduction(tokenOrFile, await workloadsOf(options))
+  const { plan, token, workload } = reproduction
+  // 0: the virtual time is not known before the run.
+  const size = sizeOf(plan, 0)
+  const run = await traceRun(
+    {
+      plan,
+      token,
+      file: tokenOrFile,
+      before: size,
+      after: size,
+      executions: 0,
+      cutShort: false,
+      remaining: [],
+      home: homeOf(workload, options.config),
+      choose: findings => findings.find(({ anomaly }) => anomaly === expect),
+    },
+    workload,
+  )
+  const { result } = run
+  const likeness = await compareRun(reproduction, result)
+  const { name, expectedEvents = 'another' } = reproduction
+  if (likeness === 'unsteady') throw new Error(`two runs of '${name}' differ: ${await whereToLook(plan, workload)}`)
+  if (likeness === 'diverged') {
+    throw new Error(
+      `the run differs from what '${name}' says: event digest ${result.digests.events}, expected ${expectedEvents}`,
+    )
+  }
+  if (expect === 'valid' ? result.verdict === 'valid' : result.findings.some(({ anomaly }) => anomaly === expect))
+    return result
+  const beside = expect === 'valid' && options.failOnClusterBug !== true ? besideClusterBugs(result) : undefined
+  if (beside !== undefined) {
+    console.warn(terminalDigest(run.model, '(not written)'))
+    if (beside.verdict === 'valid') return result
+    throw new Error(`'${name}' is unknown, not valid: ${beside.reason}`)
+  }
+  if (run.finding === undefined) {
+    const reason =
+      result.results.find(({ verdict }) => verdict === 'unknown')?.reason ?? (await correctedRule(reproduction, result))
+    throw new Error(`'${name}' is ${result.verdict}, not ${expect}${reason === undefined ? '' : `: ${reason}`}`)
+  }
+  prepareOut(out)
+  const home = run.home === 'test' ? await homeOutsideTests(workload) : run.home
+  const { report, model, isKept, write } = prepareReport({ ...run, home }, out, { trace: true, isReplay: true })
+  const whatIf = isKept ? undefined : await runWhatIf(run, workload)
+  throw new Error(`expected ${expect}\n${terminalDigest(model, report)}${unwritten(() => write(whatIf))}`)
+}
+
+/**
+ * All available workloads. A workload given as an object takes precedence over a workload of the same name in a config
+ * file.
+ */
+async function workloadsOf({ workloads = [], config }: ReplayOptions): Promise<readonly Workload[]> {
+  const given = [...WORKLOADS, ...workloads.filter(workload => !WORKLOADS.includes(workload))]
+  const configured = config === undefined ? [] : await loadConfiguredWorkloads(config)
+  return [...given, ...configured.filter(({ name }) => !given.some(other => other.name === name))]
+}
