@@ -216,7 +216,14 @@ const apis = messages
   .filter(message => message.kind === 'request')
   .sort((a, b) => a.apiKey - b.apiKey)
   .map(({ apiKey, name }) => `  ${apiKey}: { request: T.${name}; response: T.${name.replace(/Request$/, 'Response')} }`)
-const apiTypes = [banner, "import type * as T from './types.ts'\n", 'export interface ApiTypes {', ...apis, '}\n']
+const apiTypesName = isZooKeeper ? 'ZooKeeperApiTypes' : 'KRaftApiTypes'
+const apiTypes = [
+  banner,
+  "import type * as T from './types.ts'\n",
+  `export interface ${apiTypesName} {`,
+  ...apis,
+  '}\n',
+]
 mkdirSync(target, { recursive: true })
 writeFileSync(join(target, 'types.ts'), types.join('\n'))
 writeFileSync(join(target, 'tables.ts'), tables.join('\n'))

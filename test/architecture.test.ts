@@ -287,6 +287,18 @@ describe('a file', () => {
   })
 })
 
+it('no two files export a type of the same name', () => {
+  // Service testing wraps databases and parts of Node, each with its own `Connection`, `Statement` or `Session`.
+  const checked = files.filter(path => !/^(?:src\/service|src\/init|bench|examples)\//.test(path))
+  const declaration = /^export (?:abstract )?(?:type|interface|class) (\w+)/gm
+  const filesByName = new Map<string, string[]>()
+  for (const path of checked)
+    for (const [, name] of readFileSync(join(ROOT, path), 'utf8').matchAll(declaration))
+      filesByName.set(name!, [...(filesByName.get(name!) ?? []), path])
+  expect(filesByName.size).toBeGreaterThan(1_000)
+  expect([...filesByName].filter(([, paths]) => paths.length > 1)).toEqual([])
+})
+
 it('`trial check` loads no simulator, which would take most of its time', () => {
   const loaded = new Set<string>()
   const waiting = ['src/cli/commands/check.ts', 'src/cli/check/check-worker.ts']

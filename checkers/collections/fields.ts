@@ -2,7 +2,7 @@
 import { TrialError } from '../../src/base/trial-error.ts'
 import type { Json, Operation } from '../../src/history/operation.ts'
 
-export type Fields = { readonly [name: string]: Json | undefined }
+export type JsonFields = { readonly [name: string]: Json | undefined }
 
 export function wrongShape(operation: Operation, what: string): TrialError {
   return new TrialError(
@@ -16,17 +16,17 @@ export function wrongShape(operation: Operation, what: string): TrialError {
  * Returns the fields by plain name. A name in the history may also be an EDN keyword (`~:name`).
  * @throws TrialError
  */
-export function fieldsOf(operation: Operation): Fields {
+export function fieldsOf(operation: Operation): JsonFields {
   const { value } = operation
   if (typeof value !== 'object' || value === null || Array.isArray(value))
     throw wrongShape(operation, 'its value must be a map')
   return Object.fromEntries(
-    Object.entries(value as Fields).map(([name, one]) => [name.startsWith('~:') ? name.slice(2) : name, one]),
+    Object.entries(value as JsonFields).map(([name, one]) => [name.startsWith('~:') ? name.slice(2) : name, one]),
   )
 }
 
 /** @throws TrialError */
-export function textOf(operation: Operation, fields: Fields, name: string): string {
+export function textOf(operation: Operation, fields: JsonFields, name: string): string {
   const value = fields[name]
   if (typeof value === 'string') return value
   if (typeof value === 'number') return String(value)
@@ -34,7 +34,7 @@ export function textOf(operation: Operation, fields: Fields, name: string): stri
 }
 
 /** @throws TrialError */
-export function numberOf(operation: Operation, fields: Fields, name: string): number {
+export function numberOf(operation: Operation, fields: JsonFields, name: string): number {
   const value = fields[name]
   if (typeof value !== 'number' || !Number.isSafeInteger(value))
     throw wrongShape(operation, `${name} must be a whole number`)

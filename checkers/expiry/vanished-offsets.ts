@@ -9,7 +9,7 @@
  */
 import type { Micros } from '../../src/base/time.ts'
 import type { History, Operation, Process } from '../../src/history/operation.ts'
-import { type Fields, fieldsOf, numberOf, textOf } from '../collections/fields.ts'
+import { type JsonFields, fieldsOf, numberOf, textOf } from '../collections/fields.ts'
 import type { CheckContext } from '../contract.ts'
 import type { FindingCollector } from '../finding-collector.ts'
 import { lifetimeUs } from './may-expire.ts'
@@ -121,7 +121,7 @@ function takeCallOfMember({ commits, memberships, generations }: Group, call: Ca
   }
 }
 
-const mapOf = (value: unknown): Fields => (typeof value === 'object' && value !== null ? (value as Fields) : {})
+const mapOf = (value: unknown): JsonFields => (typeof value === 'object' && value !== null ? (value as JsonFields) : {})
 
 function report(
   found: FindingCollector,

@@ -30,7 +30,7 @@
 import type { History, Json, Operation, Process } from '../../src/history/operation.ts'
 import type { Checker, CheckContext, CheckResult, ExplanationStep } from '../contract.ts'
 import { FindingCollector } from '../finding-collector.ts'
-import { type Fields, fieldsOf, numberOf, textOf, wrongShape } from '../collections/fields.ts'
+import { type JsonFields, fieldsOf, numberOf, textOf, wrongShape } from '../collections/fields.ts'
 import { unknownFunction } from '../collections/recorded-values.ts'
 
 interface Ownership {
@@ -270,7 +270,7 @@ class GroupHistory {
     const { offsets } = fields
     if (typeof offsets !== 'object' || offsets === null || Array.isArray(offsets))
       throw wrongShape(operation, 'offsets must be a map of partitions to offsets')
-    return Object.entries(offsets as Fields).map(([partition, offset]) => {
+    return Object.entries(offsets as JsonFields).map(([partition, offset]) => {
       if (offset !== null && (typeof offset !== 'number' || !Number.isSafeInteger(offset)))
         throw wrongShape(operation, 'an offset must be a whole number')
       return [keyOf(group, partition), offset, partition] as const
@@ -334,7 +334,7 @@ class GroupHistory {
     if (typeof members !== 'object' || members === null || Array.isArray(members))
       throw wrongShape(operation, 'members must be a map of members to their partitions')
     const owner = new Map<string, string>()
-    for (const [member, partitions] of Object.entries(members as Fields)) {
+    for (const [member, partitions] of Object.entries(members as JsonFields)) {
       for (const partition of listOf(operation, partitions)) {
         const other = owner.get(partition)
         if (other !== undefined)

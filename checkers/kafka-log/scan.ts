@@ -40,7 +40,7 @@ import {
   SendTable,
   UNCONFIRMED,
 } from './send-table.ts'
-import { type PlacedOperation, Timeline } from './timeline.ts'
+import { type PlacedOperation, OperationOrder } from './timeline.ts'
 import { TopicDeletions } from './topic-deletions.ts'
 import { TransactionLog } from './transaction-log.ts'
 import { topicOf } from './values.ts'
@@ -70,7 +70,7 @@ interface Poll {
 
 export class Scan {
   readonly names = new NameTable()
-  readonly timeline = new Timeline()
+  readonly timeline = new OperationOrder()
   readonly transactions = new TransactionLog()
   readonly sends = new SendTable(this.names, this.transactions)
   readonly partitions = new Map<string, PartitionReads>()

@@ -4,10 +4,10 @@ import type { ExplanationStep, StepFact } from '../contract.ts'
 import { show } from '../show.ts'
 import type { Scan } from './scan.ts'
 import type { SendRecord } from './send-table.ts'
-import type { Timeline } from './timeline.ts'
+import type { OperationOrder } from './timeline.ts'
 
 export class Story {
-  private readonly timeline: Timeline
+  private readonly timeline: OperationOrder
 
   constructor(scan: Scan) {
     this.timeline = scan.timeline

@@ -15,7 +15,7 @@ export interface PlacedOperation {
   readonly operation: Operation
 }
 
-export class Timeline {
+export class OperationOrder {
   length = 0
   readonly faults: PlacedOperation[] = []
   /** Operations that neither send, poll nor move a reader. */

@@ -1,6 +1,6 @@
 /** The exceptions in the code of services, and the ends of their processes with an error. */
 import { partitionName } from '../../src/base/partition-name.ts'
-import type { RecordPlace } from '../story/find-subject.ts'
+import type { PartitionOffset } from '../story/find-subject.ts'
 import { factsOf } from '../story/user-facts.ts'
 import { type Act, isSameProcess, type Scene } from './scene.ts'
 
@@ -11,7 +11,7 @@ export interface Failure extends Act {
   readonly isThrown: boolean
   readonly source: string | null
   /** The record, if the client has logged it with the error. */
-  readonly place: RecordPlace | undefined
+  readonly place: PartitionOffset | undefined
 }
 
 /** As kafkajs logs an error of a handler. */
@@ -25,7 +25,7 @@ const JUST_BEFORE_US = 100_000
 
 const plain = (line: string): string => line.replace(/\p{Cc}\[[\d;]*m/gu, '')
 
-function placeIn(logged: string): RecordPlace | undefined {
+function placeIn(logged: string): PartitionOffset | undefined {
   // For a batch it is the offset of the first record.
   const [line, topic, partition, offset] = PLACE.exec(logged) ?? []
   return line?.includes('eachMessage')

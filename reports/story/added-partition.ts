@@ -1,12 +1,12 @@
 /** Tells that the partition of a record was added to its topic later: consumers learn of it only after a while. */
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import { eventsAt } from './events-at.ts'
-import type { RecordPlace } from './find-subject.ts'
+import type { PartitionOffset } from './find-subject.ts'
 import type { RankedStep } from './user-steps.ts'
 
 const WORTH = 8
 
-export function addedPartitionSteps({ partition }: RecordPlace, { partitions, events }: Timeline): RankedStep[] {
+export function addedPartitionSteps({ partition }: PartitionOffset, { partitions, events }: Timeline): RankedStep[] {
   const topic = partition.slice(0, partition.lastIndexOf('-'))
   const createdAt = (name: string): number => partitions[name]?.registration[0]?.[0] ?? Infinity
   const time = createdAt(partition)

@@ -1,10 +1,14 @@
 /** Tells which leader first had a record in its log. */
 import type { BatchCell, Timeline } from '../../src/trace/timeline/timeline.ts'
 import { eventsAt } from './events-at.ts'
-import type { RecordPlace, Subject } from './find-subject.ts'
+import type { PartitionOffset, Subject } from './find-subject.ts'
 import type { StoryStep } from './story.ts'
 
-export function appendSteps({ name }: Subject, { partition, offset }: RecordPlace, timeline: Timeline): StoryStep[] {
+export function appendSteps(
+  { name }: Subject,
+  { partition, offset }: PartitionOffset,
+  timeline: Timeline,
+): StoryStep[] {
   const { replicas = {}, contents = {}, records = {} } = timeline.partitions[partition] ?? {}
   // Before the topic was created again, or its log truncated, another record may have had the offset.
   const isOther = ({ crc, firstOffset }: BatchCell): boolean =>

@@ -18,7 +18,7 @@ import { idleFor, withoutSideEffects } from './idle-events.ts'
 import { leaderChangeSteps } from './leader-changes.ts'
 import { lostMembershipSteps } from './lost-membership.ts'
 import { lostRecordSteps } from './lost-record.ts'
-import { findRemoved, type RemovedRecord, removedRecordSteps } from './removed-record.ts'
+import { findRemoved, type RecordRemovals, removedRecordSteps } from './removed-record.ts'
 import { renumberedSteps } from './renumbered-batches.ts'
 import type { StoryStep } from './story.ts'
 import { tellingEvents } from './telling-events.ts'
@@ -132,7 +132,7 @@ function isOfOthers(text: string, partition: string | null, { partitions }: Time
  */
 function withoutGap(
   given: readonly StoryStep[],
-  removed: RemovedRecord | undefined,
+  removed: RecordRemovals | undefined,
   { events }: Timeline,
 ): readonly StoryStep[] {
   const host = removed?.late?.host

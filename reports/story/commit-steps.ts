@@ -2,7 +2,7 @@
 import type { GroupTimeline, Timeline } from '../../src/trace/timeline/timeline.ts'
 import { valueAt } from '../../src/trace/timeline/track.ts'
 import { eventsAt } from './events-at.ts'
-import type { RecordPlace, Subject } from './find-subject.ts'
+import type { PartitionOffset, Subject } from './find-subject.ts'
 import type { StoryStep } from './story.ts'
 import type { RankedStep, UserRun } from './user-steps.ts'
 
@@ -21,7 +21,7 @@ export function rankCommits(steps: readonly StoryStep[], isWritten: boolean): Ra
  */
 export function commitSteps(
   { name }: Subject,
-  { partition, offset }: RecordPlace,
+  { partition, offset }: PartitionOffset,
   writtenAt: number,
   { timeline, nameOf }: Pick<UserRun, 'timeline' | 'nameOf'>,
 ): StoryStep[] {

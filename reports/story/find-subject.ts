@@ -5,13 +5,13 @@ import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import { hasName } from '../../src/trace/timeline/causes.ts'
 import type { Fact, RowWrite } from './user-facts.ts'
 
-export interface RecordPlace {
+export interface PartitionOffset {
   readonly partition: string
   readonly offset: number
 }
 
 /** Whether a poll or a fetch has brought the record. */
-export const holds = ({ data }: Pick<Fact<'client-polled'>, 'data'>, { partition, offset }: RecordPlace): boolean =>
+export const holds = ({ data }: Pick<Fact<'client-polled'>, 'data'>, { partition, offset }: PartitionOffset): boolean =>
   data.partitions.some(
     one =>
       partitionName(one.topic, one.partition) === partition && one.firstOffset <= offset && one.lastOffset >= offset,
@@ -22,7 +22,7 @@ export interface Subject {
   readonly name: string
   /** Key of the row; null: the title names none. */
   readonly row: string | null
-  readonly record: RecordPlace | null
+  readonly record: PartitionOffset | null
 }
 
 /** The first name in the title that a row or a record has; undefined: there is none. */
@@ -99,7 +99,7 @@ function isPlace(number: string, title: string): boolean {
 const BEFORE_PLACES = /^(?:partitions?|offsets?|from|to|at|of|in|and|or|until|after|before|between|is|was)$/i
 
 /** `0/12` for offset 12 of partition 0, if only one topic has it, or `orders-0/12`. */
-function placeNamed(name: string, { partitions }: Timeline): RecordPlace | null {
+function placeNamed(name: string, { partitions }: Timeline): PartitionOffset | null {
   const [, place, offset] = /^(?:(.+)[/@:])(\d+)$/.exec(name) ?? []
   if (place === undefined) return null
   const found = Object.entries(partitions).filter(
@@ -123,8 +123,8 @@ const nounBefore = (name: string, words: readonly string[]): string =>
  * name is their id or whole value, as after a repeated send; otherwise the name is ambiguous, and the answer is null.
  * Records of a topic that the title names, such as `orders` for an order, come before all others.
  */
-function findRecord(name: string, noun: string, { partitions }: Timeline): RecordPlace | null {
-  let best: RecordPlace | null = null
+function findRecord(name: string, noun: string, { partitions }: Timeline): PartitionOffset | null {
+  let best: PartitionOffset | null = null
   let most = 0
   let isOnly = true
   for (const [partition, { records }] of Object.entries(partitions)) {
@@ -149,7 +149,7 @@ function findRecord(name: string, noun: string, { partitions }: Timeline): Recor
 }
 
 /** When a broker first stored the record. */
-function writtenAt({ partition, offset }: RecordPlace, partitions: Timeline['partitions']): number {
+function writtenAt({ partition, offset }: PartitionOffset, partitions: Timeline['partitions']): number {
   const batches = Object.values(partitions[partition]!.replicas).flatMap(replica => replica.batches)
   const holds = batches.filter(({ firstOffset, lastOffset }) => firstOffset <= offset && lastOffset >= offset)
   return Math.min(...holds.map(({ from }) => from))

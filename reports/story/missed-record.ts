@@ -3,13 +3,13 @@ import { partitionName } from '../../src/base/partition-name.ts'
 import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
 import { valueAt } from '../../src/trace/timeline/track.ts'
 import { eventsAt } from './events-at.ts'
-import type { RecordPlace, Subject } from './find-subject.ts'
+import type { PartitionOffset, Subject } from './find-subject.ts'
 import { stepAt, type StoryStep, untimed } from './story.ts'
 import { isHarness } from './telling-events.ts'
 import { type Fact, factsOf, processOf, type UserFacts } from './user-facts.ts'
 import type { RankedStep, UserRun } from './user-steps.ts'
 
-interface WrittenRecord extends RecordPlace {
+interface WrittenRecord extends PartitionOffset {
   readonly writtenAt: number
 }
 
@@ -47,7 +47,7 @@ const isIn =
   ({ topic, partition }: { readonly topic: string; readonly partition: number }): boolean =>
     partitionName(topic, partition) === name
 
-function deletedSteps({ partition, offset }: RecordPlace, { timeline, trace }: UserRun): StoryStep[] {
+function deletedSteps({ partition, offset }: PartitionOffset, { timeline, trace }: UserRun): StoryStep[] {
   const deleted = factsOf('log-start', 'retention', timeline, trace).find(
     ({ data }) => isIn(partition)(data) && data.offset > offset,
   )
@@ -56,7 +56,12 @@ function deletedSteps({ partition, offset }: RecordPlace, { timeline, trace }: U
   return [stepAt({ code: 'record-removed' }, `${event.host} ${event.text}.`, index, event)]
 }
 
-function behindSteps(name: string, { partition, offset }: RecordPlace, facts: UserFacts, run: UserRun): StoryStep[] {
+function behindSteps(
+  name: string,
+  { partition, offset }: PartitionOffset,
+  facts: UserFacts,
+  run: UserRun,
+): StoryStep[] {
   const behind = facts.resets.find(
     ({ data, event }) => isIn(partition)(data) && data.to > offset && !isHarness(event.host),
   )

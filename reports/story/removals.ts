@@ -7,11 +7,7 @@ import { duration } from '../../src/base/words.ts'
 import type { Observation, ObservationOf, RemovedRecord } from '../../src/env/observation.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
-
-export interface RecordPlace {
-  readonly partition: string
-  readonly offset: number
-}
+import type { PartitionOffset } from './find-subject.ts'
 
 export interface Removal {
   readonly host: string
@@ -24,7 +20,7 @@ export interface Removal {
 }
 
 /** In order of time. A replica that got the record again may lose it again. */
-export function removalsOf(place: RecordPlace, timeline: Timeline, trace: ColumnarTrace): Removal[] {
+export function removalsOf(place: PartitionOffset, timeline: Timeline, trace: ColumnarTrace): Removal[] {
   const { partition, offset } = place
   const inLog = timeline.events.flatMap((event, index): Removal[] => {
     if ((event.kind !== 'retention' && event.kind !== 'truncated') || !event.about.includes(partition)) return []
@@ -47,7 +43,7 @@ export function removalsOf(place: RecordPlace, timeline: Timeline, trace: Column
 
 function removalBy(
   event: Observation,
-  { partition, offset }: RecordPlace,
+  { partition, offset }: PartitionOffset,
   { text }: TimelineEvent,
 ): Pick<Removal, 'how' | 'text'> | undefined {
   if (!('topic' in event) || !('partition' in event) || partitionName(event.topic, event.partition) !== partition)

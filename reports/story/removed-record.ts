@@ -6,7 +6,8 @@
 import type { Finding } from '../../checkers/contract.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import type { BatchCell, PartitionTimeline, Timeline } from '../../src/trace/timeline/timeline.ts'
-import { type RecordPlace, type Removal, removalsOf } from './removals.ts'
+import type { PartitionOffset } from './find-subject.ts'
+import { type Removal, removalsOf } from './removals.ts'
 import type { StoryFact, StoryStep } from './story.ts'
 
 export interface LateReplica {
@@ -19,8 +20,8 @@ export interface LateReplica {
   readonly kept: number | null
 }
 
-export interface RemovedRecord {
-  readonly place: RecordPlace
+export interface RecordRemovals {
+  readonly place: PartitionOffset
   /** In order of time: each replica removes the record for itself. Only removals for the same reason as the first. */
   readonly removals: readonly Removal[]
   readonly late: LateReplica | null
@@ -31,7 +32,7 @@ export function findRemoved(
   { key, offset }: Finding,
   timeline: Timeline,
   trace: ColumnarTrace,
-): RemovedRecord | undefined {
+): RecordRemovals | undefined {
   const partition = key === undefined ? undefined : timeline.partitions[key]
   if (key === undefined || offset === undefined || partition === undefined) return undefined
   const place = { partition: key, offset }
@@ -43,7 +44,7 @@ export function findRemoved(
 }
 
 /** Of the replicas that copied the log only after the removal, and never had the record, the first to become leader. */
-function lateReplica(place: RecordPlace, removedAt: number, timeline: Timeline): LateReplica | null {
+function lateReplica(place: PartitionOffset, removedAt: number, timeline: Timeline): LateReplica | null {
   const partition = timeline.partitions[place.partition]!
   const late = Object.keys(partition.replicas).flatMap((host): LateReplica[] => {
     const { batches } = partition.replicas[host]!
@@ -90,7 +91,7 @@ function keyOf(text: string | null | undefined): string | undefined {
   return end < 0 ? undefined : text!.slice(0, end)
 }
 
-export function removedRecordSteps({ place, removals, late }: RemovedRecord, { events }: Timeline): StoryStep[] {
+export function removedRecordSteps({ place, removals, late }: RecordRemovals, { events }: Timeline): StoryStep[] {
   const [first, ...others] = removals
   const hosts = [...new Set(others.map(({ host }) => host))].filter(host => host !== first!.host)
   const same = hosts.length === 0 ? '' : `; so ${hosts.length === 1 ? 'does' : 'do'} ${hosts.join(' and ')}`

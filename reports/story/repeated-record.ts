@@ -7,7 +7,7 @@ import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import { appendSteps } from './append-steps.ts'
 import { recordFor, withoutQuotes } from './fate-of-sends.ts'
-import type { RecordPlace, Subject } from './find-subject.ts'
+import type { PartitionOffset, Subject } from './find-subject.ts'
 import type { RankedStep, UserRun } from './user-steps.ts'
 
 /** With more copies than this, the value is one that all records have. */
@@ -15,7 +15,7 @@ const MAX_COPIES = 3
 const WORTH = 8
 const AGAIN = ' again, in a new call: idempotence covers only the retries of the producer itself'
 
-export function repeatedSteps(subject: Subject, record: RecordPlace, run: UserRun): RankedStep[] {
+export function repeatedSteps(subject: Subject, record: PartitionOffset, run: UserRun): RankedStep[] {
   const { timeline, trace, nameOf } = run
   const copies = copiesOf(record, timeline)
   if (copies.length === 0 || copies.length >= MAX_COPIES) return []
@@ -32,7 +32,7 @@ export function repeatedSteps(subject: Subject, record: RecordPlace, run: UserRu
 const topicOf = (partition: string): string => partition.slice(0, partition.lastIndexOf('-'))
 
 /** Other records of the topic with the same key and value. */
-function copiesOf({ partition, offset }: RecordPlace, { partitions }: Timeline): RecordPlace[] {
+function copiesOf({ partition, offset }: PartitionOffset, { partitions }: Timeline): PartitionOffset[] {
   const text = partitions[partition]?.records[offset]
   if (text === undefined) return []
   return Object.entries(partitions).flatMap(([name, { records }]) =>
@@ -45,7 +45,11 @@ function copiesOf({ partition, offset }: RecordPlace, { partitions }: Timeline):
 }
 
 /** The events with which users' code called `send` for the record. */
-function sendsOf({ partition, offset }: RecordPlace, { events, partitions }: Timeline, trace: ColumnarTrace): number[] {
+function sendsOf(
+  { partition, offset }: PartitionOffset,
+  { events, partitions }: Timeline,
+  trace: ColumnarTrace,
+): number[] {
   const text = withoutQuotes(partitions[partition]!.records[offset]!)
   return events.flatMap((event, index) => {
     const begun = event.kind === 'call' ? trace.at(event.row) : undefined

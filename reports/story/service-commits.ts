@@ -4,7 +4,7 @@ import { partitionName } from '../../src/base/partition-name.ts'
 import type { ObservationOf } from '../../src/env/observation.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
-import type { RecordPlace } from './find-subject.ts'
+import type { PartitionOffset } from './find-subject.ts'
 import type { StoryFact } from './story.ts'
 import { type Fact, factsOf, processOf } from './user-facts.ts'
 
@@ -33,7 +33,7 @@ export interface ServiceCommit extends Fact<'service-commits'> {
  */
 export function commitAfter(
   read: Fact<'client-polled'>,
-  record: RecordPlace,
+  record: PartitionOffset,
   timeline: Timeline,
   trace: ColumnarTrace,
   until = Infinity,
@@ -84,7 +84,7 @@ export function commitAfter(
   return first ?? commits.find(one => one.mayCount) ?? commits[0]
 }
 
-export function commitFact(commit: ServiceCommit, { partition }: RecordPlace): StoryFact {
+export function commitFact(commit: ServiceCommit, { partition }: PartitionOffset): StoryFact {
   const { data, event, offset, isConfirmed, isStored, error } = commit
   const counts = isConfirmed || (error === undefined && data.transactionalId === null && isStored)
   return counts ? { code: 'committed', client: event.host, partition, offset } : { code: 'commit-requested' }
@@ -106,5 +106,7 @@ export function commitText(
 }
 
 /** -1: it is for other partitions. */
-const offsetOf = ({ offsets }: Pick<ObservationOf<'service-commits'>, 'offsets'>, { partition }: RecordPlace): number =>
-  offsets.find(one => partitionName(one.topic, one.partition) === partition)?.offset ?? -1
+const offsetOf = (
+  { offsets }: Pick<ObservationOf<'service-commits'>, 'offsets'>,
+  { partition }: PartitionOffset,
+): number => offsets.find(one => partitionName(one.topic, one.partition) === partition)?.offset ?? -1

@@ -11,7 +11,7 @@ import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import { hasName } from '../../src/trace/timeline/causes.ts'
 import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
 import { endInDeploy } from './deploy-steps.ts'
-import type { RecordPlace, Subject } from './find-subject.ts'
+import type { PartitionOffset, Subject } from './find-subject.ts'
 import { commitAfter, commitFact, commitText, type ServiceCommit } from './service-commits.ts'
 import { failureStep } from './service-failures.ts'
 import { type Query, queriesFor } from './service-queries.ts'
@@ -38,7 +38,7 @@ export interface RecordCase {
   /** `record 1000017` */
   readonly name: string
   readonly id: string
-  readonly record: RecordPlace
+  readonly record: PartitionOffset
   /** When a process of the service got the record. */
   readonly reads: readonly Fact<'client-polled'>[]
   /** Those to the places that the finding is about. */
@@ -65,7 +65,7 @@ const SOON_US = 1_000_000
 /** @param reads when a process of the service got the record */
 export function recordCase(
   { name }: Subject,
-  record: RecordPlace,
+  record: PartitionOffset,
   reads: readonly Fact<'client-polled'>[],
   run: ServiceRun,
 ): RecordCase {
@@ -92,7 +92,7 @@ export function recordCase(
 
 export function serviceSteps(
   subject: Subject,
-  record: RecordPlace,
+  record: PartitionOffset,
   reads: readonly Fact<'client-polled'>[],
   run: ServiceRun,
 ): RankedStep[] {

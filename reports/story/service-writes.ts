@@ -4,7 +4,7 @@ import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import { hasName } from '../../src/trace/timeline/causes.ts'
 import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
 import { refusalOf } from '../../src/trace/words/services.ts'
-import type { RecordPlace } from './find-subject.ts'
+import type { PartitionOffset } from './find-subject.ts'
 import { type Copy, copiesOf } from './stored-copies.ts'
 import { type Fact, factsOf, processOf } from './user-facts.ts'
 
@@ -33,7 +33,12 @@ interface Send extends Fact<'service-sent'> {
 }
 
 /** By time. A request that a client repeats until the record is stored is one write. */
-export function writesFor(id: string, record: RecordPlace, timeline: Timeline, trace: ColumnarTrace): ServiceWrite[] {
+export function writesFor(
+  id: string,
+  record: PartitionOffset,
+  timeline: Timeline,
+  trace: ColumnarTrace,
+): ServiceWrite[] {
   const sends = sendsWith(id, timeline, trace)
   const copies = sends.length === 0 ? [] : copiesOf(id, record, timeline)
   const calls = factsOf('service-called', 'call', timeline, trace)

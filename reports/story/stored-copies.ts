@@ -1,9 +1,9 @@
 /** The records in the logs that carry the id of another record, and what became of each. */
 import type { BatchCell, PartitionTimeline, Timeline } from '../../src/trace/timeline/timeline.ts'
 import { hasName } from '../../src/trace/timeline/causes.ts'
-import type { RecordPlace } from './find-subject.ts'
+import type { PartitionOffset } from './find-subject.ts'
 
-export interface Copy extends RecordPlace {
+export interface Copy extends PartitionOffset {
   /** When a broker first stored it. */
   readonly time: number
   /**
@@ -14,7 +14,7 @@ export interface Copy extends RecordPlace {
 }
 
 /** All but the record itself. Records that were at the same offset one after the other are several copies. */
-export function copiesOf(id: string, record: RecordPlace, timeline: Timeline): Copy[] {
+export function copiesOf(id: string, record: PartitionOffset, timeline: Timeline): Copy[] {
   const transactional = new Set(
     Object.values(timeline.transactions).flatMap(track => track.map(([, state]) => state?.producerId)),
   )

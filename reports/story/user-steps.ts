@@ -9,7 +9,7 @@ import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import { hasName } from '../../src/trace/timeline/causes.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import { commitSteps, rankCommits } from './commit-steps.ts'
-import { findSubject, type RecordPlace, type Subject } from './find-subject.ts'
+import { findSubject, type PartitionOffset, type Subject } from './find-subject.ts'
 import { deathSteps, interruptedSteps } from './interrupted-steps.ts'
 import { missedSteps } from './missed-record.ts'
 import { addedPartitionSteps } from './added-partition.ts'
@@ -105,7 +105,7 @@ export function userSteps(run: UserRun): UserStory {
 }
 
 /** Whether any row may be about the record, or clients write no rows at all. */
-function hasRow({ name }: Subject, { partition, offset }: RecordPlace, { writes }: UserFacts): boolean {
+function hasRow({ name }: Subject, { partition, offset }: PartitionOffset, { writes }: UserFacts): boolean {
   const id = name.replace(/^record /, '')
   const place = new RegExp(`\\b${partition.slice(partition.lastIndexOf('-') + 1)}\\W${offset}$`)
   const isOfRecord = ({ key, value }: UserFacts['writes'][number]): boolean =>
@@ -113,7 +113,7 @@ function hasRow({ name }: Subject, { partition, offset }: RecordPlace, { writes 
   return writes.length === 0 || writes.some(isOfRecord)
 }
 
-const pollsOf = ({ partition, offset }: RecordPlace, { polls }: UserFacts): UserFacts['polls'] =>
+const pollsOf = ({ partition, offset }: PartitionOffset, { polls }: UserFacts): UserFacts['polls'] =>
   polls.filter(({ event, data }) => {
     const holds = data.partitions.some(
       one =>
@@ -122,7 +122,7 @@ const pollsOf = ({ partition, offset }: RecordPlace, { polls }: UserFacts): User
     return holds && !isHarness(event.host)
   })
 
-function pollSteps({ name }: Subject, record: RecordPlace, facts: UserFacts, { nameOf }: UserRun): StoryStep[] {
+function pollSteps({ name }: Subject, record: PartitionOffset, facts: UserFacts, { nameOf }: UserRun): StoryStep[] {
   return pollsOf(record, facts)
     .slice(0, MAX_POLLS)
     .map(({ index, event, data }, nth) => {
@@ -139,7 +139,12 @@ function pollSteps({ name }: Subject, record: RecordPlace, facts: UserFacts, { n
 }
 
 /** The last client that got the record goes on to later records of the partition. */
-function passedOverSteps({ name }: Subject, record: RecordPlace, facts: UserFacts, { nameOf }: UserRun): StoryStep[] {
+function passedOverSteps(
+  { name }: Subject,
+  record: PartitionOffset,
+  facts: UserFacts,
+  { nameOf }: UserRun,
+): StoryStep[] {
   const got = pollsOf(record, facts).at(-1)!
   for (const poll of facts.polls) {
     if (poll.index <= got.index || processOf(poll) !== processOf(got)) continue

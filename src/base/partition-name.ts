@@ -17,3 +17,8 @@ export function partitionName(name: string, index: number): string {
   }
   return (names[index] ??= `${name}-${index}`)
 }
+
+export interface TopicPartition {
+  readonly topic: string
+  readonly partition: number
+}

@@ -12,7 +12,7 @@ import {
   targetsOf,
   UNTIL_HEALED,
 } from './fault.ts'
-import { type Cause, describeTarget, type Target } from './target.ts'
+import { type TriggerParties, describeTarget, type Target } from './target.ts'
 import type { TriggerEvent } from './trigger.ts'
 import { deedOf, describeEnd, describeOccurrence, describeTimeout, describeTrigger } from './trigger-words.ts'
 import { duration } from '../base/words.ts'
@@ -60,7 +60,7 @@ export function describeFault(fault: Fault): string {
 /** A fault that has fired. If it fired at a planned time, the sentence omits the time, which reports show anyway. */
 export function describeInjected(
   { when, action }: Fault,
-  cause: Cause | undefined,
+  cause: TriggerParties | undefined,
   affected: { readonly name: string; readonly isPermanent: boolean },
 ): string {
   const describe = (name: string): string =>

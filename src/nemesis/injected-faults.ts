@@ -6,7 +6,7 @@
 import type { Micros } from '../base/time.ts'
 import { describeAction, describeInjected } from './describe-fault.ts'
 import type { Fault, FaultAction, FaultKind } from './fault.ts'
-import type { Cause } from './target.ts'
+import type { TriggerParties } from './target.ts'
 
 export interface FiredFault {
   readonly id: number
@@ -23,7 +23,7 @@ export interface FiredFault {
 
 export interface Injection {
   readonly fault: Fault
-  readonly cause: Cause | undefined
+  readonly cause: TriggerParties | undefined
   readonly time: Micros
   readonly hosts: readonly string[]
   readonly involved?: readonly string[] | undefined

@@ -15,7 +15,7 @@ import { recordedText } from './recorded-text.ts'
 import { reportedWorld } from './reported-world.ts'
 import { type FiredFault, InjectedFaults } from './injected-faults.ts'
 import { Survival, type SurvivalBudget } from './survival.ts'
-import type { Cause, TargetContext } from './target.ts'
+import type { TriggerParties, TargetContext } from './target.ts'
 
 export type { SurvivalBudget } from './survival.ts'
 
@@ -156,7 +156,7 @@ export class Nemesis implements Observer {
     }
   }
 
-  private causeOf(happening: Happening | undefined): Cause | undefined {
+  private causeOf(happening: Happening | undefined): TriggerParties | undefined {
     if (happening === undefined) return undefined
     const { node, event } = happening
     if (event?.kind === 'request-sent' || event?.kind === 'message-held') return { node, other: event.to }
@@ -168,7 +168,7 @@ export class Nemesis implements Observer {
     return { node, other: registered }
   }
 
-  private inject(fault: Fault, cause: Cause | undefined): void {
+  private inject(fault: Fault, cause: TriggerParties | undefined): void {
     const { view } = this
     const { id, when, until, permanent } = fault
     const world = reportedWorld(this.world, id)
@@ -205,7 +205,7 @@ export class Nemesis implements Observer {
     if ('durationUs' in action) world.schedule(action.durationUs, () => this.heal(id))
   }
 
-  private report(fault: Fault, cause: Cause | undefined, outcome: FaultOutcome, isPermanent: boolean): void {
+  private report(fault: Fault, cause: TriggerParties | undefined, outcome: FaultOutcome, isPermanent: boolean): void {
     const { id, action } = fault
     const { hosts, name = hosts[0] ?? '', recordedName = hosts.join(', ') } = outcome
     const sentence = describeAction(action, { affected: name, isPermanent })

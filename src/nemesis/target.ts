@@ -13,14 +13,14 @@ export interface TargetContext {
   readonly hosts: readonly string[]
   readonly clients: readonly string[]
   /** The event that set the fault off; undefined if the fault fired at a time, or had waited in vain. */
-  readonly cause: Cause | undefined
+  readonly cause: TriggerParties | undefined
   /** The replica that last could be elected, or join the ISR, without all committed records (exposure.ts). */
   readonly exposed: string | undefined
   /** The first host hit by the fault that this one follows (`since`). */
   readonly affected: string | undefined
 }
 
-export interface Cause {
+export interface TriggerParties {
   /** The node that reported the event. */
   readonly node: string
   /** The receiver of a request, the broker that was registered, the client of a commit, or a follower to synchronize. */

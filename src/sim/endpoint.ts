@@ -3,13 +3,13 @@ import type { Micros } from '../base/time.ts'
 import type { CloseReason, Connection, Frame } from '../env/network.ts'
 import type { Link } from './link.ts'
 import type { ConnectionEventKind } from '../trace/trace.ts'
-import type { Process } from './process.ts'
+import type { SimProcess } from './process.ts'
 import { PacketKind, type Stream } from './stream.ts'
 
 export class Endpoint implements Connection {
   readonly id: number
   readonly peer: string
-  readonly process: Process
+  readonly process: SimProcess
   onOpen: (() => void) | undefined = undefined
   onFrame: ((frame: Frame) => void) | undefined = undefined
   onClose: ((reason: CloseReason) => void) | undefined = undefined
@@ -24,7 +24,7 @@ export class Endpoint implements Connection {
   private readonly out: Stream
 
   /** `isOpen`: true for the server's end. The client's end opens when the handshake is complete. */
-  constructor(link: Link, process: Process, peer: string, out: Stream, isOpen: boolean) {
+  constructor(link: Link, process: SimProcess, peer: string, out: Stream, isOpen: boolean) {
     this.link = link
     this.id = link.id
     this.process = process

@@ -8,7 +8,7 @@ import { Endpoint } from './endpoint.ts'
 import { Exchanges } from './exchanges.ts'
 import type { Kernel } from './kernel.ts'
 import type { Path } from './path.ts'
-import type { Process } from './process.ts'
+import type { SimProcess } from './process.ts'
 import { type Arrivals, type Packet, PacketKind, Stream } from './stream.ts'
 import { HANDSHAKE_US, IDLE_US, PROBES_US, SHORT_PROBES_US } from './timeouts.ts'
 
@@ -32,7 +32,13 @@ export class Link implements Arrivals {
   private readonly kernel: Kernel
 
   /** Starts the handshake. The link stays in `live` until either end is closed. */
-  constructor(kernel: Kernel, id: number, process: Process, { host, port, out, back }: Destination, live: Set<Link>) {
+  constructor(
+    kernel: Kernel,
+    id: number,
+    process: SimProcess,
+    { host, port, out, back }: Destination,
+    live: Set<Link>,
+  ) {
     this.id = id
     this.port = port
     this.live = live

@@ -16,7 +16,7 @@ import { SimDisk } from './disk.ts'
 import { Interleaver } from './interleaver.ts'
 import type { Kernel } from './kernel.ts'
 import type { ProcessNetwork } from './network.ts'
-import { Process } from './process.ts'
+import { SimProcess } from './process.ts'
 import { Stalls } from './stalls.ts'
 
 /** An action for a process that is deferred while the process is paused. */
@@ -30,9 +30,9 @@ export type EndOfProcess = 'crash' | 'machine-crash' | 'halt' | 'shutdown'
 
 /** The part of the network that a machine needs. */
 export interface NetworkOfMachine {
-  open(process: Process): ProcessNetwork
+  open(process: SimProcess): ProcessNetwork
   /** The process has ended: closes its connections according to `how`. */
-  processEnded(process: Process, how: EndOfProcess): void
+  processEnded(process: SimProcess, how: EndOfProcess): void
   /** Drops everything that the machine still had to send. */
   powerLost(machine: Machine): void
 }
@@ -60,7 +60,7 @@ export class Machine {
   private replacements = 0
   /** True if all disks were replaced after the last process ended. */
   private wiped = false
-  private process_: Process | undefined = undefined
+  private process_: SimProcess | undefined = undefined
   private starts = 0
   /** Undefined unless the process is paused, or catches up after a pause. */
   private deferred: Deferrable[] | undefined = undefined
@@ -89,7 +89,7 @@ export class Machine {
     return this.disks_
   }
 
-  get process(): Process | undefined {
+  get process(): SimProcess | undefined {
     return this.process_
   }
 
@@ -114,7 +114,7 @@ export class Machine {
     invariant(this.process_ === undefined, `a process runs on ${this.host} already`)
     const incarnation = this.starts++
     this.isPowered = true
-    const process = new Process(this, incarnation, owner => this.network.open(owner))
+    const process = new SimProcess(this, incarnation, owner => this.network.open(owner))
     this.process_ = process
     this.note(DigestKind.Start, incarnation)
     this.kernel.trace?.process('started', this.kernel.now, this.host, incarnation, '')

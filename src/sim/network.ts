@@ -11,7 +11,7 @@ import { Link } from './link.ts'
 import type { EndOfProcess, Machine, NetworkOfMachine } from './machine.ts'
 import { MessageHolds, type RequestTap } from './message-holds.ts'
 import { Path } from './path.ts'
-import type { Process } from './process.ts'
+import type { SimProcess } from './process.ts'
 import { PacketKind } from './stream.ts'
 
 const NO_PORT = -1
@@ -23,9 +23,9 @@ export class ProcessNetwork implements Network {
   readonly connections = new Set<Endpoint>()
   private readonly acceptors = new Map<number, Accept>()
   private readonly network: SimNetwork
-  private readonly process: Process
+  private readonly process: SimProcess
 
-  constructor(network: SimNetwork, process: Process) {
+  constructor(network: SimNetwork, process: SimProcess) {
     this.network = network
     this.process = process
   }
@@ -123,7 +123,7 @@ export class SimNetwork implements NetworkOfMachine {
     return this.machines.has(host)
   }
 
-  connect(process: Process, host: string, port: number): Connection {
+  connect(process: SimProcess, host: string, port: number): Connection {
     const { kernel } = this
     const id = ++this.connections
     // A connection to an unknown host goes to a port of the client's own host that has no listener, and is refused.
@@ -135,11 +135,11 @@ export class SimNetwork implements NetworkOfMachine {
     return link.client
   }
 
-  open(process: Process): ProcessNetwork {
+  open(process: SimProcess): ProcessNetwork {
     return new ProcessNetwork(this, process)
   }
 
-  processEnded(process: Process, how: EndOfProcess): void {
+  processEnded(process: SimProcess, how: EndOfProcess): void {
     // The last packet on each connection of the process. After a power failure there is none.
     const last = how === 'machine-crash' ? undefined : how === 'crash' ? PacketKind.Reset : PacketKind.Fin
     for (const endpoint of process.network.connections) endpoint.die(last)

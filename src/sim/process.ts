@@ -18,11 +18,11 @@ import type { ProcessNetwork } from './network.ts'
 import { RunningTask } from './running-task.ts'
 
 class ProcessTimer extends KernelEvent implements Timer, Deferrable {
-  private readonly process: Process
+  private readonly process: SimProcess
   private readonly due: Micros
   private callback: (() => void) | undefined
 
-  constructor(process: Process, delay: Micros, callback: () => void) {
+  constructor(process: SimProcess, delay: Micros, callback: () => void) {
     super(process.kernel.cause)
     this.process = process
     this.callback = callback
@@ -73,7 +73,7 @@ const NO_PAUSE = {
   },
 } as unknown as Task<void>
 
-export class Process implements Env {
+export class SimProcess implements Env {
   readonly node: string
   readonly incarnation: number
   readonly network: ProcessNetwork
@@ -87,7 +87,7 @@ export class Process implements Env {
   readonly kernel: Kernel
   isAlive = true
 
-  constructor(machine: Machine, incarnation: number, network: (process: Process) => ProcessNetwork) {
+  constructor(machine: Machine, incarnation: number, network: (process: SimProcess) => ProcessNetwork) {
     this.machine = machine
     this.kernel = machine.kernel
     this.node = machine.host

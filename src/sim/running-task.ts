@@ -6,10 +6,10 @@
 import { type Future, type Task, Turn } from '../base/task.ts'
 import { DigestKind } from './digest.ts'
 import type { Deferrable } from './machine.ts'
-import type { Process } from './process.ts'
+import type { SimProcess } from './process.ts'
 
 export class RunningTask implements Deferrable {
-  readonly process: Process
+  readonly process: SimProcess
   readonly name: string
   /** What woke the task, see Kernel#cause. */
   cause = -1
@@ -18,7 +18,7 @@ export class RunningTask implements Deferrable {
   private awaited: Future<unknown> | undefined = undefined
   private readonly wake: () => void
 
-  constructor(process: Process, name: string, generator: Task<void>) {
+  constructor(process: SimProcess, name: string, generator: Task<void>) {
     const { kernel } = process
     this.process = process
     this.name = name

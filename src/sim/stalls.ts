@@ -1,7 +1,7 @@
 /** Holds the tasks of one machine at pause points, for as long as a fault says. A stall outlasts restarts. */
 import { Future } from '../base/task.ts'
 import type { Micros } from '../base/time.ts'
-import type { Process } from './process.ts'
+import type { SimProcess } from './process.ts'
 
 interface Stall {
   readonly point: string
@@ -39,7 +39,7 @@ export class Stalls {
   }
 
   /** What a task of `process` must wait for at this point; undefined: nothing. */
-  hold(process: Process, point: string): Future<void> | undefined {
+  hold(process: SimProcess, point: string): Future<void> | undefined {
     const { cause } = process
     this.watchers.get(point)?.()
     process.cause = cause

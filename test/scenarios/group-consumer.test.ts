@@ -4,8 +4,8 @@
  * its instances crashes or hangs.
  */
 import { expect, it } from 'vitest'
+import type { TopicPartition } from '../../src/base/partition-name.ts'
 import type { Task } from '../../src/base/task.ts'
-import type { TopicPartition } from '../../src/kafka/client/topic-partition.ts'
 import { nameOf } from '../../src/kafka/client/topic-partition.ts'
 import type { ConsumerConfig } from '../../src/config/client.ts'
 import type { ServerConfig } from '../../src/config/cluster.ts'

@@ -4,12 +4,11 @@
  */
 import type { Task } from '../../src/base/task.ts'
 import { US_PER_MS } from '../../src/base/time.ts'
-import { partitionName } from '../../src/base/partition-name.ts'
+import { partitionName, type TopicPartition } from '../../src/base/partition-name.ts'
 import type { ConsumerRecord } from '../../src/kafka/client/completed-fetch.ts'
 import { Consumer } from '../../src/kafka/client/consumer.ts'
 import type { GroupMetadata, OffsetToCommit } from '../../src/kafka/client/group/group-metadata.ts'
 import type { CommitOutcome } from '../../src/kafka/client/group/offset-commits.ts'
-import type { TopicPartition } from '../../src/kafka/client/topic-partition.ts'
 import { type ConsumerConfig, DEFAULT_CONSUMER_CONFIG } from '../../src/config/client.ts'
 import type { Env } from '../../src/env/env.ts'
 import type { Json } from '../../src/history/operation.ts'

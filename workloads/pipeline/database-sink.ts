@@ -7,10 +7,9 @@
  *   commit-before  committed to the group before the outputs: at most once, loss after a crash in between
  */
 import type { Task } from '../../src/base/task.ts'
-import { partitionName } from '../../src/base/partition-name.ts'
+import { partitionName, type TopicPartition } from '../../src/base/partition-name.ts'
 import type { ConsumerRecord } from '../../src/kafka/client/completed-fetch.ts'
 import type { OffsetToCommit } from '../../src/kafka/client/group/group-metadata.ts'
-import type { TopicPartition } from '../../src/kafka/client/topic-partition.ts'
 import type { Json } from '../../src/history/operation.ts'
 import { commitRecorded, type GroupMember } from '../clients/group-member.ts'
 import { type Instance, positionsAfter, recordOutputs, type Sink, type PipelineStep, work } from './pipeline.ts'

@@ -8,11 +8,10 @@
  */
 import type { Task } from '../../src/base/task.ts'
 import { type Micros, US_PER_MS } from '../../src/base/time.ts'
-import { partitionName } from '../../src/base/partition-name.ts'
+import { partitionName, type TopicPartition } from '../../src/base/partition-name.ts'
 import { Admin } from '../../src/kafka/client/admin.ts'
 import type { ConsumerRecord } from '../../src/kafka/client/completed-fetch.ts'
 import type { OffsetToCommit } from '../../src/kafka/client/group/group-metadata.ts'
-import type { TopicPartition } from '../../src/kafka/client/topic-partition.ts'
 import { DEFAULT_ADMIN_CONFIG, type ConsumerConfig, type ProducerConfig } from '../../src/config/client.ts'
 import type { Env } from '../../src/env/env.ts'
 import type { Json } from '../../src/history/operation.ts'

@@ -6,6 +6,7 @@
 import type { Task } from '../../base/task.ts'
 import type { AdminConfig } from '../../config/client.ts'
 import type { Env } from '../../env/env.ts'
+import type { ElectionType } from '../protocol/election-type.ts'
 import { AdminCaller } from './admin-call.ts'
 import type { AdminResult } from './admin-call.ts'
 import type { BrokerRpc } from './broker-rpc.ts'
@@ -37,7 +38,6 @@ import {
   reassignmentCall,
 } from './partition-calls.ts'
 import type {
-  ElectionType,
   NewPartitions,
   PartitionReference,
   Reassignment,

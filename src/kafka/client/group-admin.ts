@@ -3,7 +3,7 @@
  * #listConsumerGroupOffsets, #alterConsumerGroupOffsets, #deleteConsumerGroupOffsets). Requests about a group go to its
  * coordinator, ListGroups goes to each broker that the caller names.
  */
-import { partitionName } from '../../base/partition-name.ts'
+import { partitionName, type TopicPartition } from '../../base/partition-name.ts'
 import type { Task } from '../../base/task.ts'
 import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode } from '../protocol/errors.ts'
@@ -16,7 +16,6 @@ import type { CommittedOffset } from './group/committed-offsets.ts'
 import { decodeAssignment } from './group/consumer-protocol.ts'
 import type { OffsetToCommit } from './group/group-metadata.ts'
 import { byTopic, nameOf } from './topic-partition.ts'
-import type { TopicPartition } from './topic-partition.ts'
 
 export interface ListedGroup {
   readonly groupId: string

@@ -4,6 +4,7 @@
  */
 import { partitionName } from '../../base/partition-name.ts'
 import { ApiKey } from '../protocol/api-keys.ts'
+import type { ElectionType } from '../protocol/election-type.ts'
 import { isRetriable } from '../protocol/errors.ts'
 import type { AdminCall } from './admin-call.ts'
 import { CONTROLLER_MOVED, NO_RETRY } from './admin-retries.ts'
@@ -39,8 +40,6 @@ export interface ReassignmentInProgress extends PartitionReference {
   readonly adding: readonly number[]
   readonly removing: readonly number[]
 }
-
-export type ElectionType = 'preferred' | 'unclean'
 
 const nameOf = ({ topic, partition }: PartitionReference): string => partitionName(topic, partition)
 const controllerOf = (metadata: ClusterMetadata) => (): BrokerNode | undefined => metadata.node(metadata.controllerId)

@@ -1,10 +1,5 @@
 /** A partition by the name of its topic, and functions for lists of partitions. */
-import { partitionName } from '../../base/partition-name.ts'
-
-export interface TopicPartition {
-  readonly topic: string
-  readonly partition: number
-}
+import { partitionName, type TopicPartition } from '../../base/partition-name.ts'
 
 export const nameOf = ({ topic, partition }: TopicPartition): string => partitionName(topic, partition)
 

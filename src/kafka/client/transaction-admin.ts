@@ -4,7 +4,7 @@
  * leaders list the open transactions of a partition, and `abort` ends a hanging transaction that no coordinator
  * knows.
  */
-import { partitionName } from '../../base/partition-name.ts'
+import { partitionName, type TopicPartition } from '../../base/partition-name.ts'
 import type { Task } from '../../base/task.ts'
 import type { AdminConfig } from '../../config/client.ts'
 import { ApiKey } from '../protocol/api-keys.ts'
@@ -15,7 +15,6 @@ import type { BrokerRpc } from './broker-rpc.ts'
 import type { ClusterMetadata } from './cluster-metadata.ts'
 import { CoordinatorLocations } from './coordinator-locations.ts'
 import { byTopic, nameOf } from './topic-partition.ts'
-import type { TopicPartition } from './topic-partition.ts'
 
 export interface ListedTransaction {
   readonly transactionalId: string

@@ -3,9 +3,9 @@
  * newest version if it is unstable (ApiKeys). Keys 4 to 7 exist only in ZooKeeper mode, and have the definitions of 3.9.
  */
 import { CHUNK } from '../../env/network.ts'
-import type { ApiTypes as KRaftApiTypes } from './generated/api-types.ts'
+import type { KRaftApiTypes } from './generated/api-types.ts'
 import { MESSAGE_TABLES } from './generated/tables.ts'
-import type { ApiTypes as ZooKeeperApiTypes } from './zookeeper/generated/api-types.ts'
+import type { ZooKeeperApiTypes } from './zookeeper/generated/api-types.ts'
 import { MESSAGE_TABLES as ZOOKEEPER_TABLES } from './zookeeper/generated/tables.ts'
 
 type ApiTypes = KRaftApiTypes & ZooKeeperApiTypes

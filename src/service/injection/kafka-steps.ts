@@ -7,7 +7,7 @@ import { decodeRequest, decodeResponse } from '../../kafka/protocol/frame-bytes.
 import { baseOffsetOf } from '../../kafka/protocol/records/record-batch.ts'
 import { unlessMalformed } from '../../kafka/wire/tap/decode.ts'
 import type { NamedPartition } from '../../kafka/wire/tap/log-names.ts'
-import { ConnectionTap, type Exchange, type Subscriber } from '../../kafka/wire/tap/tap.ts'
+import { ConnectionTap, type TappedExchange, type Subscriber } from '../../kafka/wire/tap/tap.ts'
 import { possibleIdsOf } from '../traces.ts'
 import { noteTopics, type RequestedTopics } from '../traffic/requested-topics.ts'
 import { dataIn } from '../traffic/seen-records.ts'
@@ -70,21 +70,23 @@ export class KafkaSteps implements StepReader, Subscriber {
     return this.found
   }
 
-  joinGroup({ request: { groupId, protocols } }: Exchange<'joinGroup'>): void {
+  joinGroup({ request: { groupId, protocols } }: TappedExchange<'joinGroup'>): void {
     for (const { metadata } of protocols)
       for (const topic of unlessMalformed(() => decodeSubscription(metadata))?.topics ?? [])
         this.around.ways.reads(groupId, topic)
   }
 
-  consumerGroupHeartbeat({ request: { groupId, subscribedTopicNames } }: Exchange<'consumerGroupHeartbeat'>): void {
+  consumerGroupHeartbeat({
+    request: { groupId, subscribedTopicNames },
+  }: TappedExchange<'consumerGroupHeartbeat'>): void {
     for (const topic of subscribedTopicNames ?? []) this.around.ways.reads(groupId, topic)
   }
 
-  membership({ onResponse }: Exchange<'membership'>): void {
+  membership({ onResponse }: TappedExchange<'membership'>): void {
     onResponse(({ assignment }) => void (this.process.isReading ||= assignment !== undefined))
   }
 
-  read({ onResponse }: Exchange<'read'>): void {
+  read({ onResponse }: TappedExchange<'read'>): void {
     this.process.isReading = true
     onResponse(({ fetched }) => {
       for (const { data, ...named } of fetched) {
@@ -94,7 +96,7 @@ export class KafkaSteps implements StepReader, Subscriber {
     })
   }
 
-  produce({ request: { transactionalId, topicData } }: Exchange<'produce'>): void {
+  produce({ request: { transactionalId, topicData } }: TappedExchange<'produce'>): void {
     const batches = topicData.flatMap(({ partitionData }) => partitionData)
     this.joinTransaction(
       transactionalId,
@@ -102,7 +104,7 @@ export class KafkaSteps implements StepReader, Subscriber {
     )
   }
 
-  write({ request, onResponse }: Exchange<'write'>): void {
+  write({ request, onResponse }: TappedExchange<'write'>): void {
     const add = (named: NamedPartition, ids: readonly number[]): void => {
       if (!isChangelog(this.topic(named)))
         this.add('write', `Produce ${this.topic(named)}`, ids, { acks: request.acks })
@@ -119,7 +121,7 @@ export class KafkaSteps implements StepReader, Subscriber {
     })
   }
 
-  commit({ request: { groupId, offsets, producer }, onResponse }: Exchange<'commit'>): void {
+  commit({ request: { groupId, offsets, producer }, onResponse }: TappedExchange<'commit'>): void {
     const ids = offsets.flatMap(one =>
       this.around.ways.passedBy(groupId, partitionName(this.topic(one), one.partition), one.offset),
     )
@@ -129,7 +131,7 @@ export class KafkaSteps implements StepReader, Subscriber {
     onResponse(({ stored }) => void (stored.length > 0 && this.add('commit', name, ids)))
   }
 
-  endTxn({ request: { transactionalId, committed }, onResponse }: Exchange<'endTxn'>): void {
+  endTxn({ request: { transactionalId, committed }, onResponse }: TappedExchange<'endTxn'>): void {
     const { inTransaction } = this.process
     const ids = committed ? [...(inTransaction.get(transactionalId) ?? [])] : []
     this.add('commit', 'EndTxn', ids)

@@ -9,7 +9,7 @@ import { ErrorCode } from '../../kafka/protocol/errors.ts'
 import { batchPositions, isControlOf, lastOffsetOf, producerIdOf } from '../../kafka/protocol/records/record-batch.ts'
 import type { FetchedPartitionData } from '../../kafka/wire/tap/decode.ts'
 import { type FetchOffsets, FetchSessions } from '../../kafka/wire/tap/fetch-sessions.ts'
-import type { Exchange, Subscriber } from '../../kafka/wire/tap/tap.ts'
+import type { TappedExchange, Subscriber } from '../../kafka/wire/tap/tap.ts'
 import { abortedIds, type AbortedTransaction } from './aborted-records.ts'
 import type { ServiceTraffic } from './service-traffic.ts'
 
@@ -36,9 +36,9 @@ export class BrokerConnection implements Subscriber {
   waitsSince: Micros | undefined = undefined
 
   /** When each request was sent that should have its response soon. */
-  private readonly unanswered = new Map<Exchange, Micros>()
+  private readonly unanswered = new Map<TappedExchange, Micros>()
   /** All requests without a response, in order. */
-  private readonly pending = new Set<Exchange>()
+  private readonly pending = new Set<TappedExchange>()
   private readonly openedAt: Micros
   private heardAt: Micros
 
@@ -70,7 +70,7 @@ export class BrokerConnection implements Subscriber {
     return { client: this.env.node, broker: this.broker, openedAt: this.openedAt, heardAt: this.heardAt }
   }
 
-  any(exchange: Exchange): void {
+  any(exchange: TappedExchange): void {
     const isRebalance = REBALANCES.has(exchange.apiKey)
     if (exchange.expectsResponse) this.pending.add(exchange)
     if (isRebalance) this.rebalances++
@@ -85,7 +85,7 @@ export class BrokerConnection implements Subscriber {
     })
   }
 
-  heartbeat({ onResponse }: Exchange<'heartbeat'>): void {
+  heartbeat({ onResponse }: TappedExchange<'heartbeat'>): void {
     onResponse(({ errorCode }) => void (this.traffic.rereads.wasExpelled ||= errorCode === ErrorCode.UNKNOWN_MEMBER_ID))
   }
 
@@ -97,7 +97,7 @@ export class BrokerConnection implements Subscriber {
     this.traffic.closed(this)
   }
 
-  write({ request, expectsResponse, onResponse }: Exchange<'write'>): void {
+  write({ request, expectsResponse, onResponse }: TappedExchange<'write'>): void {
     const { traffic } = this
     traffic.works()
     if (expectsResponse && this.writing++ === 0) this.waitsSince = traffic.now()
@@ -119,7 +119,7 @@ export class BrokerConnection implements Subscriber {
     })
   }
 
-  read({ request, onResponse }: Exchange<'read'>): void {
+  read({ request, onResponse }: TappedExchange<'read'>): void {
     const fetch = { offsets: (this.offsets = this.sessions.offsetsOf(this.broker, request)) }
     this.fetching.add(fetch)
     this.traffic.fetches(this.program, fetch.offsets)
@@ -135,7 +135,7 @@ export class BrokerConnection implements Subscriber {
     })
   }
 
-  commit({ request: { groupId, offsets, producer }, onResponse }: Exchange<'commit'>): void {
+  commit({ request: { groupId, offsets, producer }, onResponse }: TappedExchange<'commit'>): void {
     for (const asked of offsets) {
       this.traffic.rereads.keepsOffsets = true
       const log = this.traffic.names.partition(asked)

@@ -16,7 +16,7 @@ import { type EventCode, faultBegunIn, groupLeftIn, isComeback, isMark } from '.
 import { leaderCause } from './leader-causes.ts'
 import type { FaultSpan, Timeline, TimelineEvent } from './timeline.ts'
 
-export interface Cause {
+export interface CausalLink {
   /** Index of the event. */
   readonly event: number
   /** Index of the message that carried it to the event that it caused; -1: both happened on the same host. */
@@ -34,8 +34,8 @@ const WAIT_US = 20_000
 const RESULTS: ReadonlySet<TimelineEvent['kind']> = new Set(['isr', 'fault-ended'])
 
 /** @returns the causes, the nearest first; empty: none is known */
-export function causesOf(timeline: Timeline, event: number): Cause[] {
-  const causes: Cause[] = []
+export function causesOf(timeline: Timeline, event: number): CausalLink[] {
+  const causes: CausalLink[] = []
   for (let now = event; causes.length < LONGEST_CHAIN && timeline.events[now]!.kind !== 'fault';) {
     const cause = causeOf(timeline, now)
     if (cause === null || cause.event === now || causes.some(known => known.event === cause.event)) break
@@ -46,10 +46,10 @@ export function causesOf(timeline: Timeline, event: number): Cause[] {
 }
 
 /** @returns the nearest cause; null: none is known */
-export function causeOf(timeline: Timeline, index: number): Cause | null {
+export function causeOf(timeline: Timeline, index: number): CausalLink | null {
   const { events } = timeline
   const event = events[index]!
-  const here = (found: number): Cause | null => (found < 0 ? null : { event: found, message: -1 })
+  const here = (found: number): CausalLink | null => (found < 0 ? null : { event: found, message: -1 })
   // Settings decide what compaction and retention remove, not the event before.
   if (isBySetting(event)) return null
   const direct =
@@ -247,10 +247,10 @@ function faultDuringWait({ faults, events, messages, hosts }: Timeline, event: T
 }
 
 /** Follows the messages that led to an event back to the last related event of a sender, or of the host itself. */
-function fromSender(timeline: Timeline, index: number): Cause | null {
+function fromSender(timeline: Timeline, index: number): CausalLink | null {
   const { events, messages, hosts } = timeline
   const event = events[index]!
-  let best: Cause = { event: lastRelated(timeline, index, event.host, event.time), message: -1 }
+  let best: CausalLink = { event: lastRelated(timeline, index, event.host, event.time), message: -1 }
   let { message } = event
   for (let count = 0; message >= 0 && count < MAX_MESSAGES; count++) {
     const delay = faultThatDelayed(timeline, message)

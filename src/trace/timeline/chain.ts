@@ -1,5 +1,5 @@
 /** The chain of events that leads from faults to what broke, in order of time. */
-import { type Cause, causesOf } from './causes.ts'
+import { type CausalLink, causesOf } from './causes.ts'
 import { furtherCauses } from './further-causes.ts'
 import type { Timeline, TimelineEvent } from './timeline.ts'
 
@@ -19,7 +19,7 @@ const MAX_LINKS = 10
 
 interface Link {
   /** Null: none is known. */
-  cause: Cause | null
+  cause: CausalLink | null
   also: readonly number[]
 }
 
@@ -110,7 +110,7 @@ function leaveOutRoutine({ events }: Timeline, links: Links, ends: readonly numb
 const withoutNumbers = ({ text }: TimelineEvent): string => text.replace(/\d+/g, '')
 
 /** The late message that led to the event, or else those that its host has missed since a fault began. */
-function missingBetween(timeline: Timeline, { event: cause, message }: Cause, event: number): string {
+function missingBetween(timeline: Timeline, { event: cause, message }: CausalLink, event: number): string {
   const { events, hosts, messages } = timeline
   const [{ kind, time: since, involved: hit }, { host, time, involved }] = [events[cause]!, events[event]!]
   if (kind !== 'fault') return ''

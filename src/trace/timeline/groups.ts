@@ -5,7 +5,7 @@ import type { Observation, ObservationOf } from '../../env/observation.ts'
 import { ApiKey } from '../../kafka/protocol/api-keys.ts'
 import type { KnownNames } from '../words/known-names.ts'
 import { orderNames } from './order-names.ts'
-import { SharePartition } from './share-partition.ts'
+import { SharePartitionTracker } from './share-partition.ts'
 import type { GroupTimeline } from './timeline.ts'
 import { addValue, type GrowingTrack } from './track.ts'
 
@@ -17,7 +17,7 @@ interface Group {
   readonly state: GrowingTrack<GroupTimeline['state'][number][1]>
   readonly members: Map<string, GrowingTrack<Assigned>>
   readonly committed: Map<string, GrowingTrack<Committed>>
-  readonly shares: Map<string, SharePartition>
+  readonly shares: Map<string, SharePartitionTracker>
 }
 
 /** Offsets of a transaction, which count once the marker of the transaction is in the log of the group. */
@@ -81,7 +81,7 @@ export class Groups {
         const { shares } = this.group(event.groupId, 'share')
         const name = partitionName(event.topic, event.partition)
         let share = shares.get(name)
-        if (share === undefined) shares.set(name, (share = new SharePartition()))
+        if (share === undefined) shares.set(name, (share = new SharePartitionTracker()))
         share.observe(event, time, this.names.member(event.memberId))
         return
       }

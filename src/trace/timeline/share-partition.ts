@@ -14,7 +14,7 @@ const STATES: Readonly<Record<string, string>> = {
   archived: 'archived',
 }
 
-export class SharePartition {
+export class SharePartitionTracker {
   readonly inFlight: GrowingTrack<InFlight | null> = []
   private records: readonly Range[] = []
 

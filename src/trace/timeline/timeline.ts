@@ -15,7 +15,7 @@ export interface Timeline {
   readonly partitions: { readonly [partition: string]: PartitionTimeline }
   readonly groups: { readonly [groupId: string]: GroupTimeline }
   /** Null: the coordinator has forgotten the id. */
-  readonly transactions: { readonly [transactionalId: string]: Track<TransactionState | null> }
+  readonly transactions: { readonly [transactionalId: string]: Track<TransactionSnapshot | null> }
   /** Host and epoch of the active controller; null while there is none. */
   readonly activeController: Track<{ readonly host: string; readonly epoch: number } | null>
   readonly faults: readonly FaultSpan[]
@@ -142,7 +142,7 @@ export interface GroupTimeline {
   }
 }
 
-export interface TransactionState {
+export interface TransactionSnapshot {
   readonly name: string
   readonly producerId: number
   readonly producerEpoch: number

@@ -1,10 +1,10 @@
 /** States of transactional ids, as their coordinators report them. */
 import type { Observation } from '../../env/observation.ts'
-import type { TransactionState } from './timeline.ts'
+import type { TransactionSnapshot } from './timeline.ts'
 import { addValue, type GrowingTrack } from './track.ts'
 
 export class Transactions {
-  readonly all: Record<string, GrowingTrack<TransactionState | null>> = {}
+  readonly all: Record<string, GrowingTrack<TransactionSnapshot | null>> = {}
 
   observe(event: Observation, time: number): void {
     if (event.kind !== 'transaction-state') return

@@ -3,12 +3,11 @@
  * in all of Kafka's messages.
  */
 import { partitionName } from '../../base/partition-name.ts'
+import type { Fields } from '../../base/value-checks.ts'
 import type { Frame } from '../../env/network.ts'
 import { ApiKey } from '../../kafka/protocol/api-keys.ts'
 import { errorName } from '../../kafka/protocol/errors.ts'
 import type { Names } from './event-words.ts'
-
-export type Fields = Readonly<Record<string, unknown>>
 
 /** A partition in a message. `fields` is what the message says of it; empty in a plain list of indexes. */
 interface MessagePartition {

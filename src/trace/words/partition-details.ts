@@ -1,4 +1,5 @@
 /** What requests and responses say about each partition: offsets, records, epochs and ISRs. */
+import type { Fields } from '../../base/value-checks.ts'
 import { ApiKey } from '../../kafka/protocol/api-keys.ts'
 import type {
   AlterPartitionRequestPartitionData,
@@ -21,7 +22,6 @@ import {
 } from '../../kafka/protocol/records/record-batch.ts'
 import type { Names } from './event-words.ts'
 import { count, hosts, offsets } from './phrases.ts'
-import type { Fields } from './message-content.ts'
 
 type Detail = (fields: never, names: Names) => string
 

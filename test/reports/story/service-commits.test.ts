@@ -1,6 +1,6 @@
 /** Which commit a story tells for a read. */
 import { expect, it } from 'vitest'
-import type { RecordPlace } from '../../../reports/story/find-subject.ts'
+import type { PartitionOffset } from '../../../reports/story/find-subject.ts'
 import { commitAfter } from '../../../reports/story/service-commits.ts'
 import { factsOf } from '../../../reports/story/user-facts.ts'
 import { buildTimeline } from '../../../src/trace/timeline/build-timeline.ts'
@@ -24,7 +24,7 @@ it('takes no later confirmation for that of a refused commit', () => {
     })
   const timeline = buildTimeline(trace, { servers: [], faults: [] })
   const [first, second] = factsOf('client-polled', 'polled', timeline, trace)
-  const record = { partition: 'orders-0', offset: 4 } as RecordPlace
+  const record = { partition: 'orders-0', offset: 4 } as PartitionOffset
   expect(commitAfter(first!, record, timeline, trace, second!.index)).toMatchObject({
     offset: 5,
     isConfirmed: false,

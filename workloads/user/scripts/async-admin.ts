@@ -2,7 +2,7 @@
  * The reference admin client for users' `async` code, with promises. A call about several items rejects with the error
  * of the first that failed; the others may have succeeded.
  */
-import { partitionName } from '../../../src/base/partition-name.ts'
+import { partitionName, type TopicPartition } from '../../../src/base/partition-name.ts'
 import { shownValue } from '../../../src/base/shown-value.ts'
 import type { Task } from '../../../src/base/task.ts'
 import { Admin } from '../../../src/kafka/client/admin.ts'
@@ -15,7 +15,6 @@ import type {
   TopicDescription,
   UnknownTopics,
 } from '../../../src/kafka/client/topic-calls.ts'
-import type { TopicPartition } from '../../../src/kafka/client/topic-partition.ts'
 import type { AdminConfig } from '../../../src/config/client.ts'
 import { finish } from '../../clients/finish-operation.ts'
 import type { OpenOperation } from '../../contract.ts'

@@ -1,12 +1,11 @@
 /** The reference consumer for users' `async` code, with promises, and Buffers instead of Uint8Arrays. */
-import { partitionName } from '../../../src/base/partition-name.ts'
+import { partitionName, type TopicPartition } from '../../../src/base/partition-name.ts'
 import { Future, Lock, type Task } from '../../../src/base/task.ts'
 import { Consumer, type PollResult } from '../../../src/kafka/client/consumer.ts'
 import type { CommittedOffset } from '../../../src/kafka/client/group/committed-offsets.ts'
 import type { CommitOutcome } from '../../../src/kafka/client/group/offset-commits.ts'
 import type { GroupMetadata, OffsetToCommit } from '../../../src/kafka/client/group/group-metadata.ts'
 import { hasCallbacks } from '../../../src/kafka/client/group/subscription.ts'
-import type { TopicPartition } from '../../../src/kafka/client/topic-partition.ts'
 import { type ConsumerConfig, DEFAULT_ADMIN_CONFIG } from '../../../src/config/client.ts'
 import { AsyncAdmin } from './async-admin.ts'
 import { offsetsText, partitionsText, spansOf, spansText } from './call-texts.ts'

@@ -1,9 +1,8 @@
 /** Arguments and results of calls in short, for the trace. */
-import { partitionName } from '../../../src/base/partition-name.ts'
+import { partitionName, type TopicPartition } from '../../../src/base/partition-name.ts'
 import { shownValue } from '../../../src/base/shown-value.ts'
 import { decodeUtf8 } from '../../../src/base/utf8.ts'
 import type { OffsetToCommit } from '../../../src/kafka/client/group/group-metadata.ts'
-import type { TopicPartition } from '../../../src/kafka/client/topic-partition.ts'
 import type { ObservationOf } from '../../../src/env/observation.ts'
 
 export const partitionsText = (partitions: readonly TopicPartition[]): string =>

@@ -7,8 +7,7 @@
  * dropped, because the next owner of its partitions begins at the committed offsets.
  */
 import { closest } from '../../../src/base/closest.ts'
-import { partitionName } from '../../../src/base/partition-name.ts'
-import type { TopicPartition } from '../../../src/kafka/client/topic-partition.ts'
+import { partitionName, type TopicPartition } from '../../../src/base/partition-name.ts'
 import type { ConsumerConfig } from '../../../src/config/client.ts'
 import type { Micros } from '../../../src/base/time.ts'
 import type { LogEnd } from '../../contract.ts'

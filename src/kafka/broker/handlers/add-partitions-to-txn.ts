@@ -6,11 +6,10 @@
  * AddOffsetsToTxn adds the partition that stores a group's offsets in the same way.
  */
 import { partitionForId } from '../../../base/java-hash.ts'
-import { partitionName } from '../../../base/partition-name.ts'
+import { partitionName, type TopicPartition } from '../../../base/partition-name.ts'
 import { Future, all } from '../../../base/task.ts'
 import type { Task } from '../../../base/task.ts'
 import { GROUP_TOPIC } from '../../coordinator/internal-topics.ts'
-import type { TopicPartition } from '../../coordinator/transaction/transaction-metadata.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import type { AddPartitionsToTxnRequestAddPartitionsToTxnTransaction } from '../../protocol/generated/types.ts'
 import type { RpcRequest } from '../../rpc/rpc-server.ts'

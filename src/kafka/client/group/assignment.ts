@@ -2,10 +2,10 @@
  * The partitions of a consumer, assigned by the application or by its group (the assignment half of
  * SubscriptionState). Partitions in both the old and the new assignment keep their position and buffered records.
  */
+import type { TopicPartition } from '../../../base/partition-name.ts'
 import type { OffsetToCommit } from './group-metadata.ts'
 import { FetchState } from '../fetch-state.ts'
 import { nameOf } from '../topic-partition.ts'
-import type { TopicPartition } from '../topic-partition.ts'
 
 export class AssignedPartitions {
   readonly states = new Map<string, FetchState>()

@@ -12,6 +12,7 @@
  * The member rejoins when the coordinator requests it, when the subscription has changed, or when the leader sees
  * partition counts other than those of its assignment.
  */
+import type { TopicPartition } from '../../../base/partition-name.ts'
 import { msToUs } from '../../../base/time.ts'
 import type { Micros } from '../../../base/time.ts'
 import type { Task } from '../../../base/task.ts'
@@ -21,7 +22,6 @@ import { ApiKey } from '../../protocol/api-keys.ts'
 import { ErrorCode, errorName, isRetriable } from '../../protocol/errors.ts'
 import { Backoff } from '../backoff.ts'
 import { sortedPartitions, without } from '../topic-partition.ts'
-import type { TopicPartition } from '../topic-partition.ts'
 import { ClassicJoin } from './classic-join.ts'
 import { ClassicHeartbeat } from './classic-heartbeat.ts'
 import { decodeAssignment } from './consumer-protocol.ts'

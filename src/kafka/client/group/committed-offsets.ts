@@ -7,7 +7,7 @@
  * While the coordinator does not know a topic, the KIP-848 consumer retries. At its deadline it takes the offsets that
  * it got, and the partitions of that topic count as having none (KAFKA-20165).
  */
-import { partitionName } from '../../../base/partition-name.ts'
+import { partitionName, type TopicPartition } from '../../../base/partition-name.ts'
 import { msToUs } from '../../../base/time.ts'
 import type { Micros } from '../../../base/time.ts'
 import type { Task } from '../../../base/task.ts'
@@ -26,7 +26,6 @@ import type { ConsumerContext } from '../consumer-context.ts'
 import type { FetchState } from '../fetch-state.ts'
 import type { PollingClient } from '../polling-client.ts'
 import { byTopic, nameOf } from '../topic-partition.ts'
-import type { TopicPartition } from '../topic-partition.ts'
 import type { Wakeup } from '../wakeup.ts'
 import type { CoordinatorClient } from './group-coordinator.ts'
 import type { OffsetOrigins } from './offset-origins.ts'

@@ -15,6 +15,7 @@
  * A topic is left out until the metadata has its name. Unlike Kafka, the member acknowledges the rest only once;
  * Kafka's member repeats that heartbeat without a pause.
  */
+import type { TopicPartition } from '../../../base/partition-name.ts'
 import { msToUs } from '../../../base/time.ts'
 import type { Micros } from '../../../base/time.ts'
 import type { Task } from '../../../base/task.ts'
@@ -23,7 +24,6 @@ import type { ConsumerGroupHeartbeatResponse } from '../../protocol/generated/ty
 import type { Env } from '../../../env/env.ts'
 import { uuidFromDraws } from '../../protocol/uuid.ts'
 import { without } from '../topic-partition.ts'
-import type { TopicPartition } from '../topic-partition.ts'
 import { ConsumerHeartbeat } from './consumer-heartbeat.ts'
 import type { GroupContext } from './group-context.ts'
 import type { GroupMembership } from './group-membership.ts'

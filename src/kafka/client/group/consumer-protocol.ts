@@ -3,10 +3,10 @@
  * (ConsumerProtocol): a version, then a subscription or an assignment of that version. Writes version 3. Reads older
  * versions, and the fields of version 3 in newer versions.
  */
+import type { TopicPartition } from '../../../base/partition-name.ts'
 import { decodeMessage, encodeMessage } from '../../protocol/codec.ts'
 import type { ConsumerProtocolAssignment, ConsumerProtocolSubscription } from '../../protocol/generated/types.ts'
 import { byTopic } from '../topic-partition.ts'
-import type { TopicPartition } from '../topic-partition.ts'
 
 export interface MemberSubscription {
   readonly topics: readonly string[]

@@ -4,14 +4,13 @@
  * the trace. With `--fix offsets-by-name` the consumer uses these ids, and begins a new topic at its first record.
  * Kafka 3.9 has no topic ids in OffsetCommit and OffsetFetch, so there the id goes into the metadata of the offset.
  */
-import { partitionName } from '../../../base/partition-name.ts'
+import { partitionName, type TopicPartition } from '../../../base/partition-name.ts'
 import type { Env } from '../../../env/env.ts'
 import { ZERO_UUID } from '../../protocol/uuid.ts'
 import type { ClusterMetadata } from '../cluster-metadata.ts'
 import type { ConsumerRecord } from '../completed-fetch.ts'
 import type { ConsumerContext } from '../consumer-context.ts'
 import type { PollingClient } from '../polling-client.ts'
-import type { TopicPartition } from '../topic-partition.ts'
 
 /** Newest version of OffsetCommit and OffsetFetch with topic names; later versions have topic ids only. */
 const NAMES_VERSION = 9

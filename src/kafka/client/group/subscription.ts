@@ -1,6 +1,6 @@
 /** A consumer's subscription and its rebalance listener. */
+import type { TopicPartition } from '../../../base/partition-name.ts'
 import type { Task } from '../../../base/task.ts'
-import type { TopicPartition } from '../topic-partition.ts'
 
 /**
  * Called inside poll, unsubscribe and close. Each callback may be a task, for instance a commit of processed records.

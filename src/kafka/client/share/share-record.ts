@@ -1,6 +1,6 @@
 /** The records of a share consumer, and their acknowledgements (KIP-932). */
+import type { TopicPartition } from '../../../base/partition-name.ts'
 import type { ConsumerRecord } from '../completed-fetch.ts'
-import type { TopicPartition } from '../topic-partition.ts'
 
 export type Acknowledgement = 'accept' | 'release' | 'reject'
 

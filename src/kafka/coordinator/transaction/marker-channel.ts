@@ -8,7 +8,7 @@
  *
  * Unlike Kafka, which retries as soon as a response arrives, the channel waits a little after an error.
  */
-import { partitionName } from '../../../base/partition-name.ts'
+import { partitionName, type TopicPartition } from '../../../base/partition-name.ts'
 import type { Task } from '../../../base/task.ts'
 import { msToUs } from '../../../base/time.ts'
 import type { ServerConfig } from '../../../config/cluster.ts'
@@ -18,7 +18,7 @@ import { ApiKey } from '../../protocol/api-keys.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import type { WriteTxnMarkersResponse } from '../../protocol/generated/types.ts'
 import { type HighestVersions, RpcClient } from '../../rpc/rpc-client.ts'
-import type { TopicPartition, TransactionFields, TransactionMetadata } from './transaction-metadata.ts'
+import type { TransactionFields, TransactionMetadata } from './transaction-metadata.ts'
 import type { TransactionStates } from './transaction-states.ts'
 
 const RECONNECT_BACKOFF_MS = 50

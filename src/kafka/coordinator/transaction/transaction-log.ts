@@ -3,12 +3,12 @@
  * transaction.version 1 or higher write version 1 of the value. It adds the previous and next producer ids and the
  * client's transaction version.
  */
-import { partitionName } from '../../../base/partition-name.ts'
+import { partitionName, type TopicPartition } from '../../../base/partition-name.ts'
 import { buildBatch } from '../../protocol/records/record-batch.ts'
 import type { TransactionLogValue } from '../../protocol/generated/types.ts'
 import { coordinatorRecord, encodeCoordinatorKey, encodeCoordinatorValue } from '../coordinator-record.ts'
 import { NO_EPOCH } from './transaction-metadata.ts'
-import type { PartitionSet, TopicPartition, TransactionFields } from './transaction-metadata.ts'
+import type { PartitionSet, TransactionFields } from './transaction-metadata.ts'
 import { stateNumber, stateOfNumber } from './transaction-state.ts'
 
 /** A batch with a single record. `keepsNextProducerId`: false only with the defect KAFKA-18660. */

@@ -9,6 +9,7 @@
  * producer to `nextProducerId` when its markers are written.
  */
 import { invariant } from '../../../base/assert.ts'
+import type { TopicPartition } from '../../../base/partition-name.ts'
 import type { Millis } from '../../../base/time.ts'
 import { ApiError } from '../../protocol/api-error.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
@@ -25,11 +26,6 @@ export const LAST_EPOCH = 32_767
  * epoch.
  */
 const EPOCH_BUMP_VERSION = 2
-
-export interface TopicPartition {
-  readonly topic: string
-  readonly partition: number
-}
 
 /** By partition name, in order of arrival. */
 export type PartitionSet = ReadonlyMap<string, TopicPartition>

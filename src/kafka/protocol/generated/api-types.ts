@@ -2,7 +2,7 @@
 
 import type * as T from './types.ts'
 
-export interface ApiTypes {
+export interface KRaftApiTypes {
   0: { request: T.ProduceRequest; response: T.ProduceResponse }
   1: { request: T.FetchRequest; response: T.FetchResponse }
   2: { request: T.ListOffsetsRequest; response: T.ListOffsetsResponse }

@@ -6,7 +6,7 @@ import { errorCodesOf, type Offset } from './decode.ts'
 import { memberName } from './group-members.ts'
 import { type LogNames, namedPartition, wireName } from './log-names.ts'
 import type { TappedClient } from './session-tap.ts'
-import type { Exchange, Subscriber } from './tap.ts'
+import type { TappedExchange, Subscriber } from './tap.ts'
 import { producerName, type TappedTransactions } from './transactions.ts'
 
 export class TappedOffsets implements Subscriber<TappedClient> {
@@ -18,7 +18,7 @@ export class TappedOffsets implements Subscriber<TappedClient> {
     this.transactions = transactions
   }
 
-  commit({ request, onResponse, onLost }: Exchange<'commit'>, client: TappedClient): void {
+  commit({ request, onResponse, onLost }: TappedExchange<'commit'>, client: TappedClient): void {
     const { groupId: group, generationId: generation, offsets, producer } = request
     const commit = this.begin({ group, generation, member: memberName(request) }, offsets, client)
     const end = (errorCodes: readonly number[] | undefined): void => {
@@ -30,7 +30,7 @@ export class TappedOffsets implements Subscriber<TappedClient> {
   }
 
   /** Recorded as a commit of nothing. */
-  offsetDelete({ request, onResponse, onLost }: Exchange<'offsetDelete'>, client: TappedClient): void {
+  offsetDelete({ request, onResponse, onLost }: TappedExchange<'offsetDelete'>, client: TappedClient): void {
     const offsets = request.topics.flatMap(topic =>
       topic.partitions.map(({ partitionIndex }) => ({ ...namedPartition(topic, partitionIndex), offset: NONE })),
     )
@@ -43,7 +43,7 @@ export class TappedOffsets implements Subscriber<TappedClient> {
   }
 
   /** Requests for all offsets of a group name no partitions, and are left out. */
-  offsetFetch({ request, onResponse, onLost }: Exchange<'offsetFetch'>, { history }: TappedClient): void {
+  offsetFetch({ request, onResponse, onLost }: TappedExchange<'offsetFetch'>, { history }: TappedClient): void {
     const { groupId, topics, groups } = request
     const open = new Map<string, Fetch>()
     for (const group of groups.length > 0 ? groups : [{ groupId, topics }]) {

@@ -11,7 +11,7 @@ import type { FetchedPartitionData } from './decode.ts'
 import { type FetchOffsets, FetchSessions } from './fetch-sessions.ts'
 import type { LogNames } from './log-names.ts'
 import type { TappedClient } from './session-tap.ts'
-import type { Exchange, Subscriber } from './tap.ts'
+import type { TappedExchange, Subscriber } from './tap.ts'
 
 const READ_COMMITTED = 1
 
@@ -34,7 +34,7 @@ export class FetchedRecords implements Subscriber<TappedClient> {
     this.sessions = new FetchSessions(names)
   }
 
-  read({ request, onResponse }: Exchange<'read'>, client: TappedClient): void {
+  read({ request, onResponse }: TappedExchange<'read'>, client: TappedClient): void {
     const offsets = this.sessions.offsetsOf(client.broker, request)
     onResponse(({ errorCode, sessionId, fetched }) => {
       if (errorCode !== 0) return

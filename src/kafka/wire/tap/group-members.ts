@@ -7,7 +7,7 @@ import { ErrorCode } from '../../protocol/errors.ts'
 import { assignedIn, type Member } from './decode.ts'
 import { type LogNames, wireName } from './log-names.ts'
 import type { TappedClient } from './session-tap.ts'
-import type { Exchange, Subscriber } from './tap.ts'
+import type { TappedExchange, Subscriber } from './tap.ts'
 
 const BY_CONSUMERS = 'consumer'
 
@@ -25,16 +25,16 @@ export class GroupMembers implements Subscriber<TappedClient> {
     this.names = names
   }
 
-  joinGroup({ request: { groupId, protocolType } }: Exchange<'joinGroup'>): void {
+  joinGroup({ request: { groupId, protocolType } }: TappedExchange<'joinGroup'>): void {
     if (protocolType !== BY_CONSUMERS) this.others.add(groupId)
   }
 
-  syncGroup({ request: { groupId, generationId, assignments } }: Exchange<'syncGroup'>): void {
+  syncGroup({ request: { groupId, generationId, assignments } }: TappedExchange<'syncGroup'>): void {
     const all = assignments.flatMap(({ assignment }) => assignedIn(assignment).map(wireName))
     if (new Set(all).size < all.length) this.shared.add(`${groupId} ${generationId}`)
   }
 
-  membership({ apiKey, request, onResponse }: Exchange<'membership'>, client: TappedClient): void {
+  membership({ apiKey, request, onResponse }: TappedExchange<'membership'>, client: TappedClient): void {
     const { groupId: group, groupInstanceId, isNew } = request
     const instance = isNew && groupInstanceId !== null ? this.begin(group, groupInstanceId, client) : undefined
     onResponse(({ errorCode, memberId, nextMemberId, assignment }) => {

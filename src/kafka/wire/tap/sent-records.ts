@@ -21,7 +21,7 @@ import { unlessMalformed, type WriteResult, type Written } from './decode.ts'
 import type { LogNames } from './log-names.ts'
 import { recordSends, SentBatch } from './sent-batch.ts'
 import type { TappedClient } from './session-tap.ts'
-import type { Exchange, Subscriber } from './tap.ts'
+import type { TappedExchange, Subscriber } from './tap.ts'
 import { producerName, type TappedTransactions } from './transactions.ts'
 
 /** A producer has at most five batches in flight to a partition, so it repeats none that is older. */
@@ -59,7 +59,7 @@ export class SentRecords implements Subscriber<TappedClient> {
     this.transactions = transactions
   }
 
-  write({ request: { partitions, acks }, onResponse, onLost }: Exchange<'write'>, client: TappedClient): void {
+  write({ request: { partitions, acks }, onResponse, onLost }: TappedExchange<'write'>, client: TappedClient): void {
     const sent = new Map<Written, SentBatch[]>()
     for (const written of partitions) {
       const { records } = written

@@ -13,7 +13,7 @@ type Messages = DecodedMessages & {
 }
 
 /** A request that is about to be sent. */
-export interface Exchange<Name extends keyof Messages = keyof Messages> {
+export interface TappedExchange<Name extends keyof Messages = keyof Messages> {
   readonly apiKey: number
   readonly request: Messages[Name]['request']
   /** False for Produce with acks=0: then no listener is called. */
@@ -29,10 +29,10 @@ export interface Exchange<Name extends keyof Messages = keyof Messages> {
 
 /** Has a method for each kind of request that concerns it. `Context`: what it knows about the connection. */
 export type Subscriber<Context = unknown> = {
-  [Name in keyof Messages]?: (exchange: Exchange<Name>, context: Context) => void
+  [Name in keyof Messages]?: (exchange: TappedExchange<Name>, context: Context) => void
 } & {
   /** Every request, before the method for its kind. */
-  any?(exchange: Exchange, context: Context): void
+  any?(exchange: TappedExchange, context: Context): void
   /** The latest request is on its way. */
   sent?(context: Context): void
   closed?(context: Context): void

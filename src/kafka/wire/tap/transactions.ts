@@ -5,7 +5,7 @@ import type { RecordedOperation } from '../../../history/history-recorder.ts'
 import { ErrorCode, errorName, isRetriable } from '../../protocol/errors.ts'
 import type { BatchOutcome } from './sent-batch.ts'
 import type { TappedClient } from './session-tap.ts'
-import type { Exchange, Subscriber } from './tap.ts'
+import type { TappedExchange, Subscriber } from './tap.ts'
 import { Transaction } from './transaction.ts'
 
 /** The name of a producer id and epoch in maps. */
@@ -34,7 +34,7 @@ export class TappedTransactions implements Subscriber<TappedClient> {
   private readonly producers = new Map<string, Producer>()
   private count = 0
 
-  initProducerId({ request, onResponse, onLost }: Exchange<'initProducerId'>, client: TappedClient): void {
+  initProducerId({ request, onResponse, onLost }: TappedExchange<'initProducerId'>, client: TappedClient): void {
     const { transactionalId, transactionTimeoutMs: timeoutMs, producerId, producerEpoch } = request
     if (transactionalId === null) return
     const before = this.producers.get(producerName(producerId, producerEpoch))
@@ -51,7 +51,7 @@ export class TappedTransactions implements Subscriber<TappedClient> {
   }
 
   /** AddPartitionsToTxn of clients, which is version 3 at most: the transaction begins at its coordinator. */
-  addPartitionsToTxn({ request, onResponse }: Exchange<'addPartitionsToTxn'>, client: TappedClient): void {
+  addPartitionsToTxn({ request, onResponse }: TappedExchange<'addPartitionsToTxn'>, client: TappedClient): void {
     const key = producerName(request.v3AndBelowProducerId, request.v3AndBelowProducerEpoch)
     this.transactionOf(key, client)
     onResponse(({ resultsByTopicV3AndBelow: topics }) => {
@@ -60,7 +60,7 @@ export class TappedTransactions implements Subscriber<TappedClient> {
     })
   }
 
-  addOffsetsToTxn({ request, onResponse }: Exchange<'addOffsetsToTxn'>, client: TappedClient): void {
+  addOffsetsToTxn({ request, onResponse }: TappedExchange<'addOffsetsToTxn'>, client: TappedClient): void {
     const key = producerName(request.producerId, request.producerEpoch)
     this.transactionOf(key, client)
     onResponse(({ errorCode }) => this.noteError(key, client, errorCode))
@@ -86,7 +86,7 @@ export class TappedTransactions implements Subscriber<TappedClient> {
     history.invoke('fenced', value).ok(value)
   }
 
-  endTxn({ request, onResponse }: Exchange<'endTxn'>, client: TappedClient): void {
+  endTxn({ request, onResponse }: TappedExchange<'endTxn'>, client: TappedClient): void {
     const { producerId, producerEpoch, committed } = request
     const key = producerName(producerId, producerEpoch)
     const producer = this.producers.get(key)

@@ -3,6 +3,7 @@ import type { ServerConfig } from '../../../config/cluster.ts'
 import type { TopicConfig } from '../../../config/topic.ts'
 import type { Env, Timer } from '../../../env/env.ts'
 import type { ApiKey, ResponseOf } from '../../protocol/api-keys.ts'
+import type { LeaderAndIsrResponse } from '../../protocol/zookeeper/generated/types.ts'
 import type { ChannelManager } from './channel-manager.ts'
 import type { ZkControllerContext } from './controller-context.ts'
 import type { ControllerZkClient } from './controller-zk-client.ts'
@@ -10,7 +11,6 @@ import type { EventManager } from './event-manager.ts'
 import type { ControllerObserver } from './observer.ts'
 import type { ControllerWatches } from './watches.ts'
 
-export type LeaderAndIsrResponse = ResponseOf<typeof ApiKey.LeaderAndIsr>
 export type StopReplicaErrors = ResponseOf<typeof ApiKey.StopReplica>['partitionErrors']
 
 export interface Controller {

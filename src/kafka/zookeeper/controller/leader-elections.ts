@@ -4,6 +4,7 @@
  */
 import type { Task } from '../../../base/task.ts'
 import { type Millis, msToUs } from '../../../base/time.ts'
+import type { ElectionType } from '../../protocol/election-type.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { PREFERRED_REPLICA_ELECTION_PATH } from '../metadata/paths.ts'
 import { type ZkPartitionName, PreferredReplicaElectionZNode } from '../metadata/zk-data.ts'
@@ -12,8 +13,6 @@ import { type Controller, isActive } from './controller.ts'
 import { chooseLeader } from './election-strategies.ts'
 import { errorCodeOf, NO_SUCH_PARTITION, type PartitionOutcome, outcome, StateChangeFailedError } from './errors.ts'
 import { bringOnline } from './partition-state-machine.ts'
-
-export type ElectionType = 'preferred' | 'unclean'
 
 export interface ElectionResult extends ZkPartitionName, PartitionOutcome {
   /** Present if a leader was elected. */

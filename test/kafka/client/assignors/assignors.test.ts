@@ -1,5 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import type { TopicPartition } from '../../../../src/base/partition-name.ts'
 import type { Assignor, GroupAssignment, AssignableMember } from '../../../../src/kafka/client/assignors/assignor.ts'
 import { assignorsOf, rebalanceProtocolOf } from '../../../../src/kafka/client/assignors/assignors.ts'
 import { cooperativeStickyAssignor } from '../../../../src/kafka/client/assignors/cooperative-sticky-assignor.ts'
@@ -7,7 +8,6 @@ import { rangeAssignor } from '../../../../src/kafka/client/assignors/range-assi
 import { roundRobinAssignor } from '../../../../src/kafka/client/assignors/round-robin-assignor.ts'
 import { stickyAssignor } from '../../../../src/kafka/client/assignors/sticky-assignor.ts'
 import { nameOf } from '../../../../src/kafka/client/topic-partition.ts'
-import type { TopicPartition } from '../../../../src/kafka/client/topic-partition.ts'
 
 const member = (
   memberId: string,

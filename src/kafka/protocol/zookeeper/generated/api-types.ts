@@ -2,7 +2,7 @@
 
 import type * as T from './types.ts'
 
-export interface ApiTypes {
+export interface ZooKeeperApiTypes {
   4: { request: T.LeaderAndIsrRequest; response: T.LeaderAndIsrResponse }
   5: { request: T.StopReplicaRequest; response: T.StopReplicaResponse }
   6: { request: T.UpdateMetadataRequest; response: T.UpdateMetadataResponse }

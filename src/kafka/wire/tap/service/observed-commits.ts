@@ -2,7 +2,7 @@
 import { COMMIT_REQUEST } from '../../../../env/observations/service.ts'
 import { ErrorCode, errorName, isRetriable } from '../../../protocol/errors.ts'
 import type { Member } from '../decode.ts'
-import type { Exchange, Subscriber } from '../tap.ts'
+import type { TappedExchange, Subscriber } from '../tap.ts'
 import type { ObservedMembers } from './observed-members.ts'
 import type { ServiceContext } from './observed-service.ts'
 
@@ -18,7 +18,7 @@ export class ObservedCommits implements Subscriber<string> {
     this.members = members
   }
 
-  commit({ request, onResponse }: Exchange<'commit'>): void {
+  commit({ request, onResponse }: TappedExchange<'commit'>): void {
     const { env } = this.context
     const { groupId, memberId, generationId, producer } = request
     const offsets = request.offsets.map(one => ({ ...this.context.partition(one), offset: one.offset }))

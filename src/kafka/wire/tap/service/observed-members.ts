@@ -1,8 +1,8 @@
 /** Which partitions the consumers of a service own in their groups, under both protocols. */
-import type { TopicPartition } from '../../../client/topic-partition.ts'
+import type { TopicPartition } from '../../../../base/partition-name.ts'
 import { ApiKey } from '../../../protocol/api-keys.ts'
 import { ErrorCode, errorName } from '../../../protocol/errors.ts'
-import type { Exchange, Subscriber } from '../tap.ts'
+import type { TappedExchange, Subscriber } from '../tap.ts'
 import type { ServiceContext } from './observed-service.ts'
 
 interface Membership {
@@ -29,7 +29,7 @@ export class ObservedMembers implements Subscriber<string> {
     this.context = context
   }
 
-  membership({ apiKey, request, onResponse }: Exchange<'membership'>): void {
+  membership({ apiKey, request, onResponse }: TappedExchange<'membership'>): void {
     const { groupId } = request
     const what = apiKey === ApiKey.JoinGroup || apiKey === ApiKey.SyncGroup ? 'join group' : 'stay in group'
     if (request.revokes) this.giveUp('revoked', groupId, request.memberId)
@@ -43,12 +43,12 @@ export class ObservedMembers implements Subscriber<string> {
     })
   }
 
-  joinGroup({ request: { groupId, sessionTimeoutMs } }: Exchange<'joinGroup'>): void {
+  joinGroup({ request: { groupId, sessionTimeoutMs } }: TappedExchange<'joinGroup'>): void {
     const { env } = this.context
     if (env.isTraced) env.observe({ kind: 'service-joins', groupId, sessionTimeoutMs })
   }
 
-  leaveGroup({ request: { groupId, memberId, members } }: Exchange<'leaveGroup'>): void {
+  leaveGroup({ request: { groupId, memberId, members } }: TappedExchange<'leaveGroup'>): void {
     // Older versions of the request name one member, later ones a list.
     for (const id of [memberId, ...members.map(member => member.memberId)]) this.giveUp('revoked', groupId, id)
   }

@@ -6,7 +6,7 @@ import { baseOffsetOf, batchPositions, isControlOf, lastOffsetOf } from '../../.
 import type { FetchedPartitionData } from '../decode.ts'
 import { type FetchOffsets, FetchSessions } from '../fetch-sessions.ts'
 import { type NamedPartition, namedPartition } from '../log-names.ts'
-import type { Exchange, Subscriber } from '../tap.ts'
+import type { TappedExchange, Subscriber } from '../tap.ts'
 import type { ServiceContext } from './observed-service.ts'
 
 interface FetchedSpan {
@@ -30,7 +30,7 @@ export class ObservedReads implements Subscriber<string> {
     this.sessions = new FetchSessions({ partition: named => this.nameOf(named) })
   }
 
-  read({ request, onResponse }: Exchange<'read'>, broker: string): void {
+  read({ request, onResponse }: TappedExchange<'read'>, broker: string): void {
     const offsets = new Map(this.sessions.offsetsOf(broker, request))
     if (this.lostPositions.size > 0) this.observeResets(request)
     const source = this.context.line()
@@ -42,7 +42,7 @@ export class ObservedReads implements Subscriber<string> {
   }
 
   /** From where the members of a group go on. */
-  offsetFetch({ onResponse }: Exchange<'offsetFetch'>): void {
+  offsetFetch({ onResponse }: TappedExchange<'offsetFetch'>): void {
     onResponse(({ topics, groups }) => {
       for (const topic of [...topics, ...groups.flatMap(group => group.topics)]) {
         for (const { partitionIndex, committedOffset, errorCode } of topic.partitions) {

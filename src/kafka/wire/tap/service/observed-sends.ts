@@ -9,7 +9,7 @@ import {
 } from '../../../protocol/records/record-batch.ts'
 import { type Decoded, recordText } from '../../../protocol/records/record-text.ts'
 import { unlessMalformed, type WriteResult, type Written } from '../decode.ts'
-import type { Exchange, Subscriber } from '../tap.ts'
+import type { TappedExchange, Subscriber } from '../tap.ts'
 import type { ServiceContext } from './observed-service.ts'
 
 interface SentBatch {
@@ -36,7 +36,7 @@ export class ObservedSends implements Subscriber<string> {
     this.context = context
   }
 
-  write({ request: { partitions }, onResponse }: Exchange<'write'>): void {
+  write({ request: { partitions }, onResponse }: TappedExchange<'write'>): void {
     const sent = new Map<Written, SentBatch>()
     for (const written of partitions) {
       const { records } = written

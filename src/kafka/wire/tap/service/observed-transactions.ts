@@ -1,7 +1,7 @@
 /** Transactions of a service. */
 import type { ObservationOf } from '../../../../env/observation.ts'
 import { ErrorCode, errorName, isRetriable } from '../../../protocol/errors.ts'
-import type { Exchange, Subscriber } from '../tap.ts'
+import type { TappedExchange, Subscriber } from '../tap.ts'
 import type { ServiceContext } from './observed-service.ts'
 
 /** Errors after which a producer no longer owns its transactional id. */
@@ -22,7 +22,7 @@ export class ObservedTransactions implements Subscriber<string> {
     this.context = context
   }
 
-  initProducerId({ request: { transactionalId }, onResponse }: Exchange<'initProducerId'>): void {
+  initProducerId({ request: { transactionalId }, onResponse }: TappedExchange<'initProducerId'>): void {
     if (transactionalId === null) return
     onResponse(({ errorCode, producerId, producerEpoch }) => {
       if (errorCode !== 0) return
@@ -31,7 +31,7 @@ export class ObservedTransactions implements Subscriber<string> {
     })
   }
 
-  addPartitionsToTxn({ request }: Exchange<'addPartitionsToTxn'>): void {
+  addPartitionsToTxn({ request }: TappedExchange<'addPartitionsToTxn'>): void {
     const transactionalId = request.v3AndBelowTransactionalId
     if (this.open.has(transactionalId)) return
     this.open.add(transactionalId)
@@ -42,7 +42,7 @@ export class ObservedTransactions implements Subscriber<string> {
     })
   }
 
-  endTxn({ request: { committed, ...producer }, onResponse }: Exchange<'endTxn'>): void {
+  endTxn({ request: { committed, ...producer }, onResponse }: TappedExchange<'endTxn'>): void {
     onResponse(({ errorCode }) => {
       // The client asks again.
       if (isRetriable(errorCode)) return
