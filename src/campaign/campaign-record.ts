@@ -41,7 +41,9 @@ export type TrialKeeper = Pick<CampaignState, 'add' | 'close'>
 
 export interface CampaignOutput {
   line(text: string): void
-  progress(line: () => string): void
+  /** A line that a quiet run leaves out. */
+  note(text: string): void
+  progress(line: string | (() => string), force?: boolean): void
   warn(sentence: string): void
   error(error: unknown, verbose: boolean): void
   /** Reports the error of `write` instead of throwing it. @returns false after an error */
@@ -90,7 +92,7 @@ export class CampaignRecord {
     for (const trial of stored?.trials ?? []) this.pass(trial)
     this.state =
       fleet ??
-      (writesReports && request.workloads.every(({ command }) => command === undefined)
+      (writesReports && toResume !== undefined && request.workloads.every(({ command }) => command === undefined)
         ? new CampaignState(out, toResume, stored, text => output.warn(text))
         : undefined)
   }

@@ -9,6 +9,7 @@ import type { StoredCampaign, StoredRequest } from './campaign-state.ts'
 import { type Search, type CampaignShard, trialsOfShard, WHOLE } from './search/blocks.ts'
 import type { Recipe } from './search/knowledge.ts'
 import type { CampaignName } from './trial-record.ts'
+import type { CommandRun } from './commands/run-command.ts'
 
 export interface CampaignRequest {
   /** Folder of reports. */
@@ -39,10 +40,15 @@ export interface CampaignRequest {
   readonly shrinkBudget: number
   /** Every k-th trial runs twice, and its digests are compared; 0: no trial. */
   readonly verifyEvery: number
+  readonly failOnClusterBug: boolean
+  /** The file for the corpus of the search that learns. */
+  readonly saveCorpus: string | undefined
+  /** For the services with a `command`. */
+  readonly commands: Pick<CommandRun, 'faults' | 'rounds' | 'shrinks' | 'isolate' | 'allowRealServers' | 'words'>
   /** Absent: the cluster is simulated. */
   readonly kafka?: NonNullable<WorkerOptions['kafka']>
-  /** Stored in the file of the campaign, so that `--resume` can continue it. */
-  readonly toResume: Omit<StoredRequest, 'campaignFormat' | 'build'>
+  /** Stored in the file of the campaign, so that `--resume` can continue it; absent: no such file is kept. */
+  readonly toResume?: Omit<StoredRequest, 'campaignFormat' | 'build'>
   /** The interrupted campaign that `--resume` continues; undefined: a new campaign. */
   readonly stored: StoredCampaign | undefined
 }

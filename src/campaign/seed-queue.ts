@@ -12,7 +12,7 @@ import { jobOf } from './jobs.ts'
 const MAX_UNKNOWN_AT_START = 10
 /** A failure that only a first deployment has ends no campaign before this many trials: it would hide worse ones. */
 const MIN_TRIALS_BEFORE_MINOR = 20
-export const isMinor = ({ failure }: TrialSummary): boolean => failure?.finding.anomaly === 'skipped-by-new-group'
+export const isMinor = (anomaly: string | undefined): boolean => anomaly === 'skipped-by-new-group'
 
 export class SeedQueue {
   /** Undefined in a random search. */
@@ -112,7 +112,7 @@ export class SeedQueue {
 
   private fails(summary: TrialSummary): void {
     this.failing.add(summary.index)
-    if (isMinor(summary)) this.minor.add(summary.index)
+    if (isMinor(summary.failure?.finding.anomaly)) this.minor.add(summary.index)
   }
 
   private countUnknown({ verdict, reason = '' }: TrialSummary): void {

@@ -1,7 +1,6 @@
 /** `trial replay r1-...`: runs the guilty round of a service with a `command` again, with real processes. */
 import { ExitCode } from '../base/exit-code.ts'
 import { TrialError } from '../base/trial-error.ts'
-import { prepareOut } from '../artifacts/write-artifacts.ts'
 import { roundText } from '../service/injection/round.ts'
 import { readRoundToken } from '../service/injection/round-token.ts'
 import type { CommonFlags } from './command-context.ts'
@@ -10,8 +9,7 @@ import type { IsolationFlags } from './isolation-flags.ts'
 import { loadWorkloads } from './load-workloads.ts'
 import type { CliOutput } from './output.ts'
 import { printFailure } from './print-failure.ts'
-import { runCommand } from './run/run-commands.ts'
-import { isSwitchedOn } from './settings.ts'
+import { replayExperiment } from '../campaign/commands/replay-experiment.ts'
 
 interface Flags extends CommonFlags, IsolationFlags {
   readonly out: string
@@ -29,7 +27,8 @@ const NEED_RECORDING = {
 }
 
 export async function replayRound(token: string, flags: Flags, output: CliOutput): Promise<ExitCode> {
-  const { workload: name, anomaly, ...only } = readRoundToken(token)
+  const pinned = readRoundToken(token)
+  const { workload: name, anomaly } = pinned
   for (const [field, flag] of Object.entries(NEED_RECORDING))
     if (Reflect.get(flags, field) !== undefined)
       throw new TrialError(
@@ -45,23 +44,20 @@ export async function replayRound(token: string, flags: Flags, output: CliOutput
       `no service '${name}' with a \`command\` is known here`,
       'give --config the file that defines it, or add its flags and -- COMMAND',
     )
-  if (flags.report) prepareOut(flags.out)
   const interrupt = onInterrupt(output, 'interrupted: stopping the processes')
-  const { verdict, reason, reported, pass } = await runCommand(
+  const { verdict, reason, reported, pass } = await replayExperiment(
     workload,
+    pinned,
     {
-      seed: 'again',
-      faults: [],
-      only,
       signal: interrupt.signal,
       out: flags.out,
       writesReports: flags.report,
       keepsTraces: flags.trace !== 'off',
-      failsOnClusterBug: false,
+      config,
       configFile: file,
       words: flags.ownService?.words,
-      isolate: isSwitchedOn('isolate', flags.isolate, config),
-      allowRealServers: isSwitchedOn('allowRealServers', flags.allowRealServers, config),
+      isolate: flags.isolate,
+      allowRealServers: flags.allowRealServers,
     },
     output,
   ).finally(() => interrupt.done())
@@ -70,13 +66,15 @@ export async function replayRound(token: string, flags: Flags, output: CliOutput
     printFailure(reported, output)
     return ExitCode.Invalid
   }
-  const missed = pass!.tried.find(({ isInjected }) => !isInjected)
-  if (verdict === 'unknown' || missed !== undefined) {
-    const never = `'${missed?.round}' was never reached; the injection points are now: ${pass!.moments.join(', ')}`
-    output.line(`unknown: ${missed === undefined ? reason : never}`)
+  if (verdict === 'unknown') {
+    output.line(`unknown: ${reason}`)
     return ExitCode.Unknown
   }
-  const rounds = pass!.tried.map(({ round }) => round).join('; ') || roundText([])
+  const rounds =
+    pass!.tried
+      .filter(({ isInjected }) => isInjected)
+      .map(({ round }) => round)
+      .join('; ') || roundText([])
   output.line(`valid: '${rounds}' did not lead to ${anomaly} in this run`)
   return ExitCode.Valid
 }

@@ -6,6 +6,7 @@ import type { Command } from 'commander'
 import { TrialError } from '../base/trial-error.ts'
 import type { TrialConfig } from '../trial/input/load-config.ts'
 import { closest, oneOf } from './suggest.ts'
+import { isTrue, variableOf } from '../campaign/request/switches.ts'
 
 type Settings = Readonly<Record<string, string | number | boolean>>
 
@@ -52,21 +53,6 @@ export function mergeSettings<F extends object>(
   }
   const workload = environment['TRIAL_WORKLOAD'] ?? profile['workload'] ?? config.run?.['workload']
   return (workload === undefined ? merged : { ...merged, workload: String(workload) }) as F
-}
-
-/** A switch of `trial run` that another command has too: from its flag, the environment or the config file. */
-export function isSwitchedOn(name: string, flag: boolean | undefined, config: TrialConfig = {}): boolean {
-  const variable = variableOf(name)
-  return flag ?? isTrue(variable, process.env[variable] ?? config.run?.[name] ?? false)
-}
-
-const variableOf = (name: string): string => `TRIAL_${name.replace(/[A-Z]/g, letter => `_${letter}`).toUpperCase()}`
-
-function isTrue(name: string, value: string | number | boolean): boolean {
-  if (typeof value === 'boolean') return value
-  if (value === 'true' || value === '1' || value === 1) return true
-  if (value === 'false' || value === '0' || value === 0) return false
-  throw new TrialError('config', `${name} is true or false, not '${value}'`)
 }
 
 function profileOf(name: string | undefined, config: TrialConfig): Settings {

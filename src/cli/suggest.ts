@@ -3,37 +3,7 @@ import { closest } from '../base/closest.ts'
 import { TrialError } from '../base/trial-error.ts'
 
 export { closest }
-
-/** Returns `name` if `known` contains it. @throws TrialError('usage') with a suggestion otherwise */
-export function oneOf<T extends string>(what: string, name: string, known: readonly T[]): T {
-  if ((known as readonly string[]).includes(name)) return name as T
-  const near = closest(name, known)
-  throw new TrialError(
-    'usage',
-    `there is no ${what} called '${name}'`,
-    near === undefined ? `known: ${known.join(', ')}` : `did you mean '${near}'? All: ${known.join(', ')}`,
-  )
-}
-
-/** Parses a whole number within a range. @throws TrialError('usage') */
-export function wholeNumber(what: string, text: string, min: number, max: number): number {
-  const value = Number(text)
-  if (text.trim() === '' || !Number.isSafeInteger(value) || value < min || value > max) {
-    throw new TrialError(
-      'usage',
-      `${what} takes a whole number from ${min} to ${max}, not '${text}'`,
-      `for example ${what} ${Math.min(max, Math.max(min, 100))}`,
-    )
-  }
-  return value
-}
-
-/** Parses `500ms`, `10s`, `5m`, `1h` or plain seconds into milliseconds. @throws TrialError('usage') */
-export function duration(what: string, text: string): number {
-  const match = /^(\d+(?:\.\d+)?)(ms|s|m|h)?$/.exec(text.trim())
-  if (match === null) throw new TrialError('usage', `${what} takes a duration such as 30s or 10m, not '${text}'`)
-  return Math.round(Number(match[1]) * { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 }[match[2] ?? 's']!)
-}
+export { duration, oneOf, wholeNumber } from '../base/setting-values.ts'
 
 /** Parses a virtual time such as `2.4s`, `2400ms` or plain seconds into microseconds. @throws TrialError('usage') */
 export function virtualTime(what: string, text: string): number {

@@ -6,5 +6,6 @@
 /// <reference types="node" preserve="true" />
 import '../base/require-node.ts'
 
-export { type RunTrialsOptions, runTrials } from './run-trials.ts'
+export type { RunTrialsOptions } from './trial-options.ts'
+export { runTrials } from './run-trials.ts'
 export { type ReplayOptions, replayToken } from './replay-token.ts'

@@ -5,12 +5,6 @@ import { CHECKER_GROUPS, CHECKERS } from '../../../checkers/index.ts'
 import { pruneRuns } from '../../artifacts/prune-runs.ts'
 import { trialCommand } from '../../artifacts/shell-command.ts'
 import { DEFAULT_OUT, prepareOut } from '../../artifacts/write-artifacts.ts'
-import { checkWritable } from '../../artifacts/write-file.ts'
-import { settingWarnings } from '../../config/given-settings.ts'
-import { generatePlan } from '../../plan/generate-plan.ts'
-import { trialSeed } from '../../plan/seed-random.ts'
-import { type CampaignOptions, runCampaign } from '../../campaign/campaign.ts'
-import type { Recipe } from '../../campaign/search/knowledge.ts'
 import { clusterBugOption } from '../cluster-bug-option.ts'
 import { runAction } from '../command-context.ts'
 import type { ExitCode } from '../../base/exit-code.ts'
@@ -22,20 +16,18 @@ import type { Reporter } from '../reporters/reporter.ts'
 import { CampaignRecord } from '../../campaign/campaign-record.ts'
 import { type RunRequest, runRequestOf, type RunFlags } from '../run/run-request.ts'
 import { pruneCampaigns } from '../../campaign/campaign-state.ts'
-import { writeCorpus } from '../../campaign/corpus-file.ts'
 import { KAFKA_HOME_HELP, prepareKafka } from '../run/kafka-request.ts'
 import { printOutcome } from '../run/print-outcome.ts'
 import { listTrials, printConfig, printHeader } from '../run/print-request.ts'
 import { isShortCampaign, optimiseLess } from '../run/short-campaign.ts'
 import { seedOfWatch, watchRuns } from '../run/watch-runs.ts'
-import type { Workload } from '../../../workloads/contract.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { loadWorkloads } from '../load-workloads.ts'
-import { roundFaultsOf } from '../run/command-request.ts'
 import { hasServiceFlags, SERVICE_FLAGS, typedService, withServiceFlags, wordsBehindDashes } from '../service-flags.ts'
-import { wholeNumber } from '../suggest.ts'
 import { amongNames, ValueOption } from '../value-option.ts'
 import { groupOptions, type OptionGroups } from '../option-groups.ts'
+import { isSimulated } from '../../campaign/request/command-settings.ts'
+import { checkRequest, runRequest } from '../../campaign/run-request.ts'
 
 const GROUPS: OptionGroups = {
   'How many trials:': ['--seeds', '--time', '--until-failure', '--max-failures', '--seed', '--watch'],
@@ -158,20 +150,14 @@ async function run(command: Command, words: readonly string[], typed: RunFlags, 
   const request = await runRequestOf(command, names, given, output)
   // The environment and the config file may also set `watch`.
   if (request.flags.watch === true && !isWatched) return watchRuns(given.config, output)
-  const { flags, workloads, baseSeed, generate, writesReports } = request
+  const { flags, workloads, writesReports } = request
   // The folder must exist before the reporters are created, because they may write files beside the reports.
   if (writesReports && flags.printConfig !== true && flags.list !== true) prepareOut(flags.out)
   const reporters = createReporters([...flags.reporter, ...(flags.addReporter ?? [])], output)
-  // Generates one plan for each workload, so that rejected options are reported once, and not by every trial.
-  for (const workload of workloads.filter(isSimulated))
-    generatePlan(trialSeed(baseSeed, 0), { ...generate, workload: workload.name }, workload)
-  for (const workload of workloads)
-    for (const sentence of settingWarnings(workload.given, isSimulated(workload) ? generate.brokers : 0))
-      output.warn(`warning: ${workload.name}: ${sentence}`)
+  checkRequest(request, output)
 
   if (flags.printConfig === true) return printConfig(request, output)
   if (flags.list === true) return listTrials(request, output)
-  if (flags.saveCorpus !== undefined) checkWritable(flags.saveCorpus)
   if (reporters.some(({ isData }) => isData === true)) output.keepForData()
   if (workloads.some(isSimulated)) printHeader(request, output)
   if (request.kafka !== undefined) await prepareKafka(request, output)
@@ -184,17 +170,15 @@ async function runAndReport(request: RunRequest, reporters: readonly Reporter[],
   const record = new CampaignRecord(request, reporters, output, flags.verbose === true, fleet?.keeper)
   const interrupt = onInterrupt(output, fleet && 'interrupted: keeping the results so far; once more to stop at once')
   const where = fleet?.options(interrupt.signal, text => record.showWorkers(text)) ?? {}
-  const simulated = { ...request, workloads: request.workloads.filter(isSimulated) }
-  const corpus = await runCommands(request, record, interrupt.signal, output)
-    .then(() =>
-      simulated.workloads.length === 0 ? [] : runTrials(simulated, record, { ...where, signal: interrupt.signal }),
-    )
+  const isShort =
+    starter === undefined &&
+    request.workloads.some(isSimulated) &&
+    isShortCampaign(request, availableParallelism(), process.versions.node)
+  // Shrinking takes hundreds of executions, so it restores full optimisation.
+  const onShrinking = isShort ? optimiseLess() : () => {}
+  const outcome = await runRequest(request, record, output, { ...where, onShrinking, signal: interrupt.signal })
     .catch((error: unknown) => Promise.resolve(fleet?.end(false)).then(() => Promise.reject(error)))
     .finally(() => interrupt.done())
-  const outcome = await record.finish(interrupt.code !== undefined)
-  const { saveCorpus } = flags
-  // An interrupted campaign writes none: it may have begun with the same file, and needs it unchanged to go on.
-  if (saveCorpus !== undefined && outcome.ended !== 'interrupted') output.attempt(() => writeCorpus(saveCorpus, corpus))
   if (writesReports) for (const sentence of pruneOut(flags.out)) output.warn(sentence)
   if (
     outcome.ended === 'interrupted' &&
@@ -209,101 +193,6 @@ async function runAndReport(request: RunRequest, reporters: readonly Reporter[],
   await fleet?.end(outcome.ended !== 'interrupted')
   const code = record.exitCode()
   return interrupt.code ?? code
-}
-
-const isSimulated = ({ command }: Workload): boolean => command === undefined
-
-/** Real processes suffer from load, so each service runs by itself, before any worker starts. */
-async function runCommands(
-  request: RunRequest,
-  record: CampaignRecord,
-  signal: AbortSignal,
-  output: CliOutput,
-): Promise<void> {
-  const { flags, workloads, baseSeed: seed } = request
-  const real = workloads.filter(workload => !isSimulated(workload))
-  if (real.length === 0) return
-  const { runCommand } = await import('../run/run-commands.ts')
-  const run = {
-    ...request,
-    seed,
-    signal,
-    // Beside other workloads the flag names their families.
-    faults: roundFaultsOf(real.length === workloads.length || flags.faults === 'none' ? flags.faults : undefined),
-    rounds: flags.rounds === undefined ? undefined : wholeNumber('--rounds', flags.rounds, 0, 100_000),
-    shrinks: flags.shrink,
-    failsOnClusterBug: flags.failOnClusterBug === true,
-    words: flags.ownService?.words,
-    isolate: flags.isolate,
-    allowRealServers: flags.allowRealServers,
-  }
-  output.note(
-    `base seed ${seed}; real processes of ${real.map(({ name }) => name).join(', ')}, one experiment at a time`,
-  )
-  for (const [at, workload] of real.entries())
-    if (!signal.aborted) record.add({ ...(await runCommand(workload, run, output)), index: -1 - at })
-}
-
-/** @returns the corpus for a later campaign */
-async function runTrials(
-  request: RunRequest,
-  record: CampaignRecord,
-  more: Partial<CampaignOptions>,
-): Promise<readonly Recipe[]> {
-  const { generate, shrinkBudget, verifyEvery, baseSeed, trials, jobs, timeMs, maxFailures } = request
-  const { workloads, shard, checkers, configFile, stored, search, corpus } = request
-  let learned = corpus
-  const isShort =
-    request.starter === undefined && isShortCampaign(request, availableParallelism(), process.versions.node)
-  const optimiseFully = isShort ? optimiseLess() : undefined
-  await runCampaign({
-    generate,
-    shrinkBudget,
-    verifyEvery,
-    baseSeed,
-    trials,
-    jobs,
-    // A resumed campaign has only the rest of its time; 0: no limit.
-    timeMs: timeMs === 0 ? 0 : Math.max(1, timeMs - (stored?.elapsedMs ?? 0)),
-    maxFailures,
-    mergesFailures: true,
-    follows: true,
-    reports: {
-      out: request.out,
-      write: request.writesReports,
-      trace: request.keepsTraces,
-      startedAs: process.argv[1] ?? '',
-    },
-    failOnClusterBug: request.flags.failOnClusterBug === true,
-    search,
-    corpus,
-    onCorpus: recipes => (learned = recipes),
-    earlier: (stored?.trials ?? []).map(({ failure, reason: _whyUndecided, ...trial }) => {
-      const found = failure ?? trial.clusterBug
-      return {
-        ...trial,
-        isFailed: failure !== undefined,
-        ...(found === undefined || found.isRepeated ? {} : { reason: found.reason }),
-      }
-    }),
-    workloads: workloads.map(({ name }) => name),
-    ...more,
-    ...(stored?.folded === undefined ? {} : { folded: stored.folded }),
-    ...(shard === undefined ? {} : { shard }),
-    ...(request.kafka === undefined ? {} : { kafka: request.kafka }),
-    ...(checkers === undefined ? {} : { checkers }),
-    ...(configFile === undefined ? {} : { configFile }),
-    onShrinking: (job, executions) => {
-      // Shrinking takes hundreds of executions.
-      optimiseFully?.()
-      record.shrinks(job, executions)
-    },
-    onResult: summary => record.add(summary),
-    sumsMarks: false,
-    // A campaign that accepts unknown trials would pass after them, with nothing checked.
-    ...(request.unknown === 'fail' ? { onHopeless: (sentence: string) => record.givesUp(sentence) } : {}),
-  })
-  return learned
 }
 
 function pruneOut(out: string): string[] {

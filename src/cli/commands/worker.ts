@@ -13,7 +13,7 @@ import { fingerprintOf } from '../fleet/project-fingerprint.ts'
 import { onInterrupt } from '../interrupt.ts'
 import { loadWorkloads } from '../load-workloads.ts'
 import type { CliOutput } from '../output.ts'
-import { jobsOf } from '../run/run-request.ts'
+import { jobsOf } from '../../campaign/request/campaign-settings.ts'
 
 interface WorkerFlags extends CommonFlags {
   readonly redis?: string

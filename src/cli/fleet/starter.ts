@@ -76,7 +76,7 @@ export class Starter {
   }
 
   /** Takes the campaign that `find` has given, or stores a new one. @throws TrialError */
-  start(request: CampaignRequest): Promise<StartedCampaign> {
+  start(request: CampaignRequest & Required<Pick<CampaignRequest, 'toResume'>>): Promise<StartedCampaign> {
     return this.using(async redis => {
       const { id, fingerprint, output } = this
       const { stored, toResume, corpus, thresholds, search, shard = WHOLE, out, writesReports } = request

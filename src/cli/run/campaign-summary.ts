@@ -4,7 +4,6 @@
  */
 import { sourceOf } from '../../../checkers/known-source.ts'
 import type { Pass } from '../../base/pass.ts'
-import { DELIVERY_TIMEOUT_RAISED } from '../../config/client-problems.ts'
 import { FAULT_KINDS } from '../../nemesis/fault.ts'
 import { coreMarksOf, type MarkCounts } from '../../trial/coverage/coverage.ts'
 import { FAULT_EVENTS, firedMark, isFaultMark, underMark } from '../../trial/coverage/fault-coverage.ts'
@@ -14,15 +13,12 @@ import type { CliOutput } from '../output.ts'
 import { type CampaignOutcome, clusterBugLines } from '../../campaign/campaign-outcome.ts'
 import { table } from '../table.ts'
 import { count, timeSpan } from '../../base/words.ts'
+import { campaignWarnings } from '../../campaign/campaign-warnings.ts'
 
 export function summarise(outcome: CampaignOutcome, showsMarks: boolean, output: CliOutput): void {
   const { totals, known, unlistedKnown = {}, problems } = outcome
   if (showsMarks) for (const line of marksOf(totals.marks)) output.line(line)
-  if ((totals.marks[DELIVERY_TIMEOUT_RAISED] ?? 0) > 0)
-    output.warn(
-      "a producer's deliveryTimeoutMs is below lingerMs plus requestTimeoutMs, which Kafka's producer refuses; it " +
-        'ran with that sum instead. Raise deliveryTimeoutMs, or set a lower requestTimeoutMs',
-    )
+  for (const sentence of campaignWarnings(totals)) output.warn(sentence)
   for (const line of allowedLines(totals)) output.note(line)
   const issues = new Map(known.map(({ mend, link }) => [mend, link]))
   for (const [mend, link] of issues)

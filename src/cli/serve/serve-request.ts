@@ -9,7 +9,7 @@ import { DRAWN_FAMILIES, type DrawnFaults, USUAL_FAMILIES } from '../../backend/
 import type { ClusterRequest } from '../../backend/served/served-plan.ts'
 import type { ClusterBugFlags } from '../cluster-bug-option.ts'
 import type { CommonFlags } from '../command-context.ts'
-import { isSwitchedOn } from '../settings.ts'
+import { isSwitchedOn } from '../../campaign/request/switches.ts'
 import { oneOf, wholeNumber } from '../suggest.ts'
 
 export interface ServeFlags extends CommonFlags, ClusterBugFlags {

@@ -18,6 +18,7 @@ import { commandOf, isOwnTopic } from '../workload/command-workload.ts'
 import type { PlayedRound } from './conductor.ts'
 import { type Candidate, confirm, type Confirmed, failureOf, roundOf, RUNS } from './confirm.ts'
 import type { Habits } from './habits.ts'
+import { PinnedRounds } from './pinned-rounds.ts'
 import { drawPair, singleRounds } from './plan-rounds.ts'
 import { type Pass, type Round, type RoundFault, roundText, type TriedRound } from './round.ts'
 import { INTERRUPTED, runSession, type Session, type SessionOptions } from './run-session.ts'
@@ -31,7 +32,7 @@ export interface PassOptions extends IsolationOptions {
   /** No round begins after this time. 0: no limit. */
   readonly timeMs?: number
   readonly shrinks?: boolean
-  /** Runs only this, once. */
+  /** Runs only this, once. A fault that does not reach its injection point is moved to the other points. */
   readonly only?: Candidate | undefined
   readonly signal?: AbortSignal | undefined
   readonly note?: (sentence: string) => void
@@ -92,6 +93,7 @@ class RunningPass {
   private planned: readonly Round[] | undefined = undefined
   private readonly waiting: Round[] = []
   private failure: Confirmed | undefined = undefined
+  private pinned: PinnedRounds | undefined = undefined
 
   constructor(workload: Workload, options: PassOptions, network: NetworkChoice) {
     const { definition, programs } = commandOf(workload)!
@@ -111,6 +113,7 @@ class RunningPass {
       this.doubts.unshift('interrupted before all experiments were checked')
     }
     const { failure, tried, planned, sessions, instances } = this
+    this.doubts.push(...(this.pinned?.unfired(tried) ?? []))
     const hasAims = this.habits?.moments.some(({ kind }) => kind === 'write') === true
     const wantsFaults = this.options.faults.length > 0 && this.options.rounds !== 0
     if (
@@ -161,7 +164,10 @@ class RunningPass {
   /** Runs one session. @returns whether another is to follow */
   private async search(): Promise<boolean> {
     const { only } = this.options
-    const maxRounds = only?.rounds.length ?? SESSION_ROUNDS[Math.min(this.sessions.length, SESSION_ROUNDS.length - 1)]!
+    const isFirstOfPin = only !== undefined && this.sessions.length === 0
+    const maxRounds = isFirstOfPin
+      ? only.rounds.length
+      : SESSION_ROUNDS[Math.min(this.sessions.length, SESSION_ROUNDS.length - 1)]!
     const session = await this.session({ maxRounds, next: (habits, played) => this.next(habits, played) })
     if (session.whyAlone !== undefined && this.instances > 1) {
       this.options.note?.(`${session.whyAlone}, so only one runs`)
@@ -196,7 +202,7 @@ class RunningPass {
   }
 
   private forget(): void {
-    this.habits = this.planned = undefined
+    this.habits = this.planned = this.pinned = undefined
     this.waiting.length = 0
   }
 
@@ -211,9 +217,8 @@ class RunningPass {
     this.habits = habits
     const singles = singleRounds(habits.moments, faults)
     const length = singles.length === 0 ? 0 : (rounds ?? singles.length + PAIRS)
-    this.planned = only
-      ? this.resolved(only.rounds)
-      : Array.from({ length }, (_, at) => singles[at] ?? drawPair(singles, seed, at))
+    this.pinned = only && new PinnedRounds(this.resolved(only.rounds), habits.moments, this.options.warn)
+    this.planned = this.pinned?.first() ?? Array.from({ length }, (_, at) => singles[at] ?? drawPair(singles, seed, at))
     this.waiting.push(...this.planned)
     if (only === undefined && length > 0)
       this.options.note?.(
@@ -230,7 +235,7 @@ class RunningPass {
 
   private next(habits: Habits, played: readonly PlayedRound[]): Round | undefined {
     this.plan(habits)
-    const suspicion = this.options.only === undefined ? played.at(-1)?.suspicion : undefined
+    const suspicion = this.pinned?.isMoved !== false ? played.at(-1)?.suspicion : undefined
     if (this.isTimeOver || (suspicion !== undefined && this.vain[suspicion] < MAX_VAIN[suspicion])) return undefined
     const round = this.waiting.shift()
     const number = this.tried.length + played.length + 1
@@ -243,6 +248,9 @@ class RunningPass {
   private learnFrom(played: readonly PlayedRound[]): void {
     const suspicion = played.at(-1)?.suspicion
     if (suspicion !== undefined) this.vain[suspicion]++
+    const moved = this.pinned?.after(played) ?? []
+    this.waiting.push(...moved)
+    this.planned &&= [...this.planned, ...moved]
     if (this.options.only !== undefined || this.options.rounds !== undefined) return
     // Batches and threads differ from run to run, so a moment that did not come gets a second try.
     for (const { round, isInjected } of played)
@@ -252,7 +260,7 @@ class RunningPass {
 
   private async confirm(session: Session, finding: Finding): Promise<void> {
     const { only, shrinks = true, note, onRound } = this.options
-    if (only !== undefined)
+    if (only !== undefined && this.pinned?.isMoved !== true)
       return void (this.failure = {
         ...only,
         rounds: this.resolved(only.rounds),

@@ -1,13 +1,13 @@
-/** Runs the services that have a `command`, one after the other, and makes one trial of the pass of each. */
+/** Runs the experiments of a service that has a `command`, and sums them up as one trial. */
 import { resolve } from 'node:path'
 import type { Workload } from '../../../workloads/contract.ts'
 import { reportFailure, type ReportedFailure } from '../../artifacts/report-failure.ts'
-import { homeOf } from '../../artifacts/reproduce-lines.ts'
+import { homeOf, reproduceLines } from '../../artifacts/reproduce-lines.ts'
 import { pathHere, trialCommand } from '../../artifacts/shell-command.ts'
 import { masked } from '../../base/secrets.ts'
 import { count } from '../../base/words.ts'
-import type { TrialSummary } from '../../campaign/campaign.ts'
-import { summaryOf } from '../../campaign/campaign-trial.ts'
+import type { TrialSummary } from '../campaign.ts'
+import { summaryOf } from '../campaign-trial.ts'
 import { type Confirmed, RUNS } from '../../service/injection/confirm.ts'
 import { limitsMet, secretsInData } from '../../service/injection/recording-warnings.ts'
 import { roundText } from '../../service/injection/round.ts'
@@ -19,7 +19,7 @@ import { ROUND_STATE } from '../../service/workload/round-state.ts'
 import { findConfigFile } from '../../trial/input/load-config.ts'
 import { type ShrunkFailure, unshrunk } from '../../trial/shrink-failure.ts'
 import { addPlaceCounts } from '../../trial/users/place-counts.ts'
-import type { CliOutput } from '../output.ts'
+import type { CampaignOutput } from '../campaign-record.ts'
 
 export interface CommandRun extends Omit<PassOptions, 'note' | 'warn' | 'onRound'> {
   readonly out: string
@@ -27,8 +27,10 @@ export interface CommandRun extends Omit<PassOptions, 'note' | 'warn' | 'onRound
   readonly keepsTraces: boolean
   readonly failsOnClusterBug: boolean
   readonly configFile: string | undefined
+  /** Gets the result of the failing run, or else of the last run. */
+  readonly onSession?: (result: Session['result']) => void
   /** Those that define the service on the command line. */
-  readonly words: readonly string[] | undefined
+  readonly words?: readonly string[] | undefined
 }
 
 const SHOWN_LINES = 15
@@ -37,7 +39,7 @@ const SHOWN_LINES = 15
 export async function runCommand(
   workload: Workload,
   run: CommandRun,
-  output: CliOutput,
+  output: CampaignOutput,
 ): Promise<Omit<TrialSummary, 'index'>> {
   const began = performance.now()
   const { name } = workload
@@ -50,6 +52,8 @@ export async function runCommand(
   })
   const { verdict, reason, pass, sessions, failure } = passed
   if (verdict === 'unknown' && run.signal?.aborted !== true) explainUnknown(workload, passed, output)
+  const deciding = failure?.session ?? sessions.at(-1)
+  if (deciding !== undefined) run.onSession?.(deciding.result)
   passed.warnings.forEach(warn)
   const bug = failure === undefined ? clusterBugOf(sessions, workload) : undefined
   const failed = failure && (await report(failure, workload, run, output))
@@ -69,7 +73,7 @@ export async function runCommand(
   }
 }
 
-function explainUnknown(workload: Workload, { sessions, pass }: PassResult, output: CliOutput): void {
+function explainUnknown(workload: Workload, { sessions, pass }: PassResult, output: CampaignOutput): void {
   const last = sessions.findLast(({ result }) => result.verdict !== 'valid')
   for (const line of last?.output.slice(-SHOWN_LINES) ?? []) output.note(`  | ${line}`)
   const hasFed = last !== undefined && ROUND_STATE.in(last.outside).stored.size > 0
@@ -117,7 +121,7 @@ async function report(
   confirmed: Confirmed,
   workload: Workload,
   run: CommandRun,
-  output: CliOutput,
+  output: CampaignOutput,
 ): Promise<{ readonly failure: ShrunkFailure; readonly reported: ReportedFailure }> {
   const { session, finding, rounds, instances, failed } = confirmed
   const { out, configFile, words } = run
@@ -127,21 +131,25 @@ async function report(
     round: rounds.length === 0 ? roundText([]) : rounds.map(roundText).join('; '),
     faults: rounds.flat().length,
     failed,
-    runs: run.only === undefined ? RUNS : 1,
+    runs: confirmed.sessions === 0 ? 1 : RUNS,
   }
+  const home = homeOf(workload, configFile)
+  const isOnlyInTest = home === 'test' && words === undefined
   const failure = recorded({ plan: session.plan, result: session.result, finding, workload })
   const { failure: reported, write } = await reportFailure(failure, workload, {
     out,
     write: run.writesReports,
     trace: run.keepsTraces,
-    home: homeOf(workload, configFile),
+    home,
     repeated: {
-      command: trialCommand(
-        'replay',
-        token,
-        ...(run.isolate === true ? ['--isolate'] : []),
-        ...(masked(words) ?? (isFound ? [] : ['--config', pathHere(configFile)])),
-      ),
+      command: isOnlyInTest
+        ? reproduceLines({ home, target: token, anomaly: finding.anomaly, expect: 'valid' }).command
+        : trialCommand(
+            'replay',
+            token,
+            ...(run.isolate === true ? ['--isolate'] : []),
+            ...(masked(words) ?? (isFound ? [] : ['--config', pathHere(configFile)])),
+          ),
       faults:
         repetition.faults === 0
           ? 'None: it happens without any fault.'

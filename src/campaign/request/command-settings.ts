@@ -1,8 +1,8 @@
-/** What the flags of `trial run` mean for services with a `command`, which run in real time and on this machine. */
+/** What a campaign's settings mean for services with a `command`, which run in real time and on this machine. */
 import { TrialError } from '../../base/trial-error.ts'
 import { ROUND_FAULTS, type RoundFault } from '../../service/injection/round.ts'
-import { oneOf } from '../suggest.ts'
-import type { RunFlags } from './run-request.ts'
+import { oneOf } from '../../base/setting-values.ts'
+import type { Workload } from '../../../workloads/contract.ts'
 
 /** They need plans that can be drawn again, sent elsewhere or varied. */
 const NEED_PLANS = ['redis', 'shard', 'resume', 'search', 'corpus', 'saveCorpus', 'list', 'verifyDeterminism'] as const
@@ -24,11 +24,30 @@ const SHAPE_PLANS = [
 
 const flagOf = (name: string): string => `--${name.replace(/[A-Z]/g, letter => `-${letter.toLowerCase()}`)}`
 
+export const isSimulated = ({ command }: Workload): boolean => command === undefined
+
+export const areAllCommands = (workloads: readonly Workload[]): boolean =>
+  workloads.length > 0 && !workloads.some(isSimulated)
+
 /**
- * @param typed the names of the flags on the command line. Settings are meant for other workloads.
+ * @param typed the settings that were given for this campaign. A config file's settings may be for other workloads.
  * @throws TrialError('usage')
  */
-export function refusePlanFlags(service: string, flags: RunFlags, typed: readonly string[], isAlone: boolean): void {
+export function refuseUnfitSettings(
+  workloads: readonly Workload[],
+  flags: Partial<Record<(typeof NEED_PLANS)[number], unknown>>,
+  typed: readonly string[],
+): void {
+  const service = workloads.find(workload => !isSimulated(workload))?.name
+  if (service === undefined) {
+    if (!typed.includes('rounds')) return
+    throw new TrialError(
+      'usage',
+      '--rounds is for a service with a `command`',
+      'give the number of trials with --seeds',
+    )
+  }
+  const isAlone = areAllCommands(workloads)
   const wrong =
     NEED_PLANS.find(name => (isAlone ? typed.includes(name) : flags[name] !== undefined && flags[name] !== false)) ??
     (isAlone ? SHAPE_PLANS.find(name => typed.includes(name)) : undefined)

@@ -1,0 +1,11 @@
+/** Warnings about the user's settings that only the trials of a campaign reveal. */
+import { DELIVERY_TIMEOUT_RAISED } from '../config/client-problems.ts'
+import type { CampaignTotals } from './campaign.ts'
+
+export function campaignWarnings({ marks }: CampaignTotals): readonly string[] {
+  if ((marks[DELIVERY_TIMEOUT_RAISED] ?? 0) === 0) return []
+  return [
+    "a producer's deliveryTimeoutMs is below lingerMs plus requestTimeoutMs, which Kafka's producer refuses; it " +
+      'ran with that sum instead. Raise deliveryTimeoutMs, or set a lower requestTimeoutMs',
+  ]
+}

@@ -1,0 +1,186 @@
+/** Checks the settings that `trial run` and `runTrials` share, and turns them into the request of a campaign. */
+import { execFileSync } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
+import { readFileSync } from 'node:fs'
+import { selectCheckers } from '../../../checkers/index.ts'
+import { decodeFile } from '../../base/file-text.ts'
+import { TrialError } from '../../base/trial-error.ts'
+import type { CampaignRequest } from '../campaign-request.ts'
+import { defaultJobs } from '../campaign.ts'
+import { belongsTo } from '../../config/metadata-modes.ts'
+import { checkMetadata, metadataOf } from '../../plan/metadata-mode.ts'
+import type { MarkCounts } from '../../trial/coverage/coverage.ts'
+import { type Search, SEARCHES, type CampaignShard } from '../search/blocks.ts'
+import { readCorpus } from '../corpus-file.ts'
+import { duration, oneOf, wholeNumber } from '../../base/setting-values.ts'
+import type { Workload } from '../../../workloads/contract.ts'
+import { areAllCommands, roundFaultsOf } from './command-settings.ts'
+import { type GenerateFlags, generateOptionsOf } from './generate-settings.ts'
+
+/** Names and values are written as on the command line. */
+export interface CampaignSettings extends GenerateFlags {
+  readonly seeds: string
+  readonly rounds?: string
+  readonly seed?: string
+  readonly time?: string
+  readonly untilFailure?: boolean
+  readonly maxFailures?: string
+  readonly jobs?: string
+  readonly shard?: string
+  readonly search?: string
+  readonly corpus?: string
+  readonly saveCorpus?: string
+  readonly checkers?: string[]
+  readonly shrink: boolean
+  readonly shrinkBudget: string
+  readonly verifyDeterminism?: string | boolean
+  readonly requireMarks?: string
+  readonly unknown: string
+  readonly out: string
+  readonly report: string
+  readonly trace: string
+  readonly failOnClusterBug?: boolean
+  readonly isolate?: boolean
+  readonly allowRealServers?: boolean
+}
+
+interface Subject extends Pick<CampaignRequest, 'configFile'> {
+  readonly workloads: readonly Workload[]
+  /** False: workloads that the metadata mode cannot run are left out, instead of refused. */
+  readonly areNamed: boolean
+  readonly hasDefaultSeeds: boolean
+}
+
+export const UNKNOWN_MEANINGS = ['fail', 'warn', 'ignore'] as const
+
+/** @throws TrialError('usage' | 'config' | 'input') about the first setting with an invalid value */
+export function campaignRequestOf(flags: CampaignSettings, subject: Subject): CampaignRequest {
+  const { workloads: chosen, areNamed, configFile, hasDefaultSeeds } = subject
+  const hasOnlyCommands = areAllCommands(chosen)
+  const { faults, ...withoutFaults } = flags
+  const hasServices = chosen.some(({ isService }) => isService === true)
+  const generate = generateOptionsOf(hasOnlyCommands ? withoutFaults : flags, chosen[0]!.name, hasServices)
+  const fitting = chosen.filter(workload => belongsTo(workload, metadataOf(generate)))
+  const workloads = areNamed || fitting.length === 0 ? chosen : fitting
+  checkMetadata(generate, workloads)
+  const baseSeed = baseSeedOf(flags.seed)
+  const trials = trialsOf(flags, hasDefaultSeeds)
+  const search = searchOf(flags)
+  const corpus = flags.corpus === undefined ? [] : readCorpus(flags.corpus, flags.corpus === flags.saveCorpus)
+  return {
+    out: flags.out,
+    configFile,
+    workloads,
+    generate,
+    trials: hasOnlyCommands ? workloads.length : trials,
+    timeMs: flags.time === undefined ? 0 : duration('--time', flags.time),
+    maxFailures: maxFailuresOf(flags),
+    baseSeed,
+    shard: hasOnlyCommands ? undefined : shardOf(flags.shard),
+    search,
+    corpus: corpus.filter(recipe => workloads.some(({ name }) => name === recipe.workload)),
+    jobs: jobsOf(flags.jobs),
+    checkers: checkersOf(flags.checkers),
+    thresholds: flags.requireMarks === undefined ? {} : readThresholds(flags.requireMarks),
+    unknown: oneOf('meaning of unknown', flags.unknown, UNKNOWN_MEANINGS),
+    writesReports: oneOf('value of --report', flags.report, ['on-failure', 'never'] as const) === 'on-failure',
+    keepsTraces: oneOf('kind of trace', flags.trace, ['full', 'off'] as const) === 'full',
+    shrinkBudget: flags.shrink ? wholeNumber('--shrink-budget', flags.shrinkBudget, 0, 1_000_000) : 0,
+    verifyEvery: verifyEveryOf(flags.verifyDeterminism),
+    failOnClusterBug: flags.failOnClusterBug === true,
+    saveCorpus: flags.saveCorpus,
+    commands: {
+      // Beside simulated workloads the setting names their families.
+      faults: roundFaultsOf(hasOnlyCommands || faults === 'none' ? faults : undefined),
+      rounds: flags.rounds === undefined ? undefined : wholeNumber('--rounds', flags.rounds, 0, 100_000),
+      shrinks: flags.shrink,
+      isolate: flags.isolate,
+      allowRealServers: flags.allowRealServers,
+    },
+    stored: undefined,
+  }
+}
+
+/** Infinity with --until-failure or --time, unless --seeds was given, too. */
+function trialsOf(flags: CampaignSettings, hasDefaultSeeds: boolean): number {
+  const isUnlimited = hasDefaultSeeds && (flags.untilFailure === true || flags.time !== undefined)
+  return isUnlimited ? Number.POSITIVE_INFINITY : wholeNumber('--seeds', flags.seeds, 0, 1_000_000_000)
+}
+
+function searchOf({ search, corpus, saveCorpus }: CampaignSettings): Search {
+  const hasCorpus = corpus !== undefined || saveCorpus !== undefined
+  if (search === undefined) return hasCorpus ? 'learning' : 'random'
+  if (search === 'random' && hasCorpus)
+    throw new TrialError('usage', 'a random search has no corpus', 'leave out --search random, or the corpus')
+  return oneOf('search', search, SEARCHES)
+}
+
+/** 0: no limit. */
+function maxFailuresOf({ untilFailure, maxFailures }: CampaignSettings): number {
+  const most = maxFailures === undefined ? 0 : wholeNumber('--max-failures', maxFailures, 1, 1_000_000)
+  return untilFailure === true ? 1 : most
+}
+
+export function baseSeedOf(seed: string | undefined): string {
+  if (seed === undefined) return randomBytes(6).toString('hex')
+  if (seed === '@git') return currentCommit()
+  if (seed === '') throw new TrialError('usage', '--seed takes a text', 'for example --seed 42')
+  return seed
+}
+
+function currentCommit(): string {
+  try {
+    return execFileSync('git', ['rev-parse', 'HEAD'], { encoding: 'utf8', stdio: ['ignore', 'pipe', 'ignore'] }).trim()
+  } catch {
+    throw new TrialError(
+      'usage',
+      '--seed @git needs a git repository with a commit',
+      'give a text instead, such as --seed 42',
+    )
+  }
+}
+
+function shardOf(text: string | undefined): CampaignShard | undefined {
+  if (text === undefined) return undefined
+  const match = /^(\d+)\/(\d+)$/.exec(text)
+  const [index, of] = [Number(match?.[1]), Number(match?.[2])]
+  if (match === null || index < 1 || index > of)
+    throw new TrialError('usage', `--shard takes I/N with I from 1 to N, not '${text}'`, 'for example --shard 1/4')
+  return { index: index - 1, of }
+}
+
+export function jobsOf(text: string | undefined): number {
+  if (text === undefined) return defaultJobs()
+  if (!text.endsWith('%')) return wholeNumber('--jobs', text, 1, 1_024)
+  return Math.max(1, Math.floor((defaultJobs() * wholeNumber('--jobs', text.slice(0, -1), 1, 400)) / 100))
+}
+
+function checkersOf(lists: readonly string[] | undefined): readonly string[] | undefined {
+  const checkers = lists?.flatMap(list => list.split(','))
+  selectCheckers(checkers ?? ['all'])
+  return checkers
+}
+
+/** Reads `--verify-determinism [K]`. */
+function verifyEveryOf(value: string | boolean | undefined): number {
+  if (value === undefined || value === false) return 0
+  return value === true ? 1 : wholeNumber('--verify-determinism', value, 1, 1_000_000)
+}
+
+export function readThresholds(path: string): MarkCounts {
+  let parsed: unknown
+  try {
+    parsed = JSON.parse(decodeFile(readFileSync(path), path))
+  } catch (error) {
+    throw new TrialError(
+      'input',
+      `cannot read marks from '${path}': ${error instanceof Error ? error.message : String(error)}`,
+      'it is a JSON object of marks and least counts: {"isr-shrink": 10}',
+    )
+  }
+  const isFloor = (value: unknown): value is number => typeof value === 'number' && value >= 0
+  if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed) || !Object.values(parsed).every(isFloor)) {
+    throw new TrialError('config', `'${path}' is no object of marks and least counts`, 'for example {"isr-shrink": 10}')
+  }
+  return parsed as MarkCounts
+}

@@ -1,0 +1,43 @@
+/** The output of a campaign inside a test: warnings go to the console, and other text is kept for the test's error. */
+import { plainText } from '../base/plain-text.ts'
+import { TrialError } from '../base/trial-error.ts'
+import type { CampaignOutput } from '../campaign/campaign-record.ts'
+
+/** Enough for the last output of a process that did not start. */
+const MAX_LINES = 40
+
+export class TestOutput implements CampaignOutput {
+  /** The latest lines that the command line would have printed. */
+  readonly lines: string[] = []
+  readonly errors: string[] = []
+
+  line(text: string): void {
+    if (this.lines.push(plainText(text)) > MAX_LINES) this.lines.shift()
+  }
+
+  note(text: string): void {
+    this.line(text)
+  }
+
+  progress(): void {}
+
+  warn(sentence: string): void {
+    console.warn(plainText(sentence))
+  }
+
+  error(error: unknown): void {
+    const hint = error instanceof TrialError && error.hint !== undefined ? ` (${error.hint})` : ''
+    this.errors.push(`  error   ${error instanceof Error ? error.message : String(error)}${hint}`)
+  }
+
+  attempt(write: () => unknown): boolean {
+    try {
+      const sentence = write()
+      if (typeof sentence === 'string') this.warn(sentence)
+      return true
+    } catch (error) {
+      this.error(error)
+      return false
+    }
+  }
+}

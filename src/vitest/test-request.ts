@@ -1,0 +1,96 @@
+/** Makes the request of a campaign from the options of `runTrials`. */
+import type { Workload } from '../../workloads/contract.ts'
+import { WORKLOADS } from '../../workloads/index.ts'
+import { homeOutsideTests } from '../artifacts/reproduce-lines.ts'
+import { DEFAULT_OUT } from '../artifacts/write-artifacts.ts'
+import { oneOf } from '../base/setting-values.ts'
+import { TrialError } from '../base/trial-error.ts'
+import type { CampaignOutput } from '../campaign/campaign-record.ts'
+import type { CampaignRequest } from '../campaign/campaign-request.ts'
+import { campaignRequestOf } from '../campaign/request/campaign-settings.ts'
+import { isSimulated, refuseUnfitSettings } from '../campaign/request/command-settings.ts'
+import { isSwitchedOn } from '../campaign/request/switches.ts'
+import { type GenerateOptions, hasClusterFamilies } from '../plan/generate-options.ts'
+import { loadConfig, type TrialConfig } from '../trial/input/load-config.ts'
+import { type OptionSettings, settingsOf, withOptionNames } from './option-settings.ts'
+import type { RunTrialsOptions } from './trial-options.ts'
+
+const DEFAULTS = {
+  seeds: '100',
+  maxFailures: '1',
+  shrinkBudget: '200',
+  unknown: 'fail',
+  out: DEFAULT_OUT,
+  report: 'on-failure',
+  trace: 'full',
+}
+
+/** @throws TrialError */
+export async function testRequestOf(options: RunTrialsOptions, output: CampaignOutput): Promise<CampaignRequest> {
+  const given = settingsOf(options, sentence => output.warn(sentence))
+  try {
+    return await requestOf(options, given)
+  } catch (error) {
+    throw error instanceof TrialError ? withOptionNames(error, given.givenAs) : error
+  }
+}
+
+async function requestOf(options: RunTrialsOptions, { settings, givenAs }: OptionSettings): Promise<CampaignRequest> {
+  const config = options.config ? await loadConfig(options.config) : {}
+  const workload = workloadOf(options.workload, config)
+  const workloads = [workload]
+  refuseUnfitSettings(workloads, settings, [...givenAs.keys()])
+  const home = options.config ? { config: options.config } : await homeOutsideTests(workload)
+  const request = campaignRequestOf(
+    {
+      ...DEFAULTS,
+      // A workflow sets the variable to an empty text when its expression has no value.
+      seed: process.env['TRIAL_SEED'] || workload.name,
+      shrink: options.shrinkBudget !== 0,
+      ...settings,
+      isolate: isSwitchedOn('isolate', settings.isolate, config),
+      allowRealServers: isSwitchedOn('allowRealServers', settings.allowRealServers, config),
+    },
+    {
+      workloads,
+      areNamed: true,
+      configFile: typeof home === 'string' ? undefined : home.config,
+      hasDefaultSeeds: !givenAs.has('seeds'),
+    },
+  )
+  return {
+    ...request,
+    ...(isSimulated(workload) && { generate: withPlanOptions(request.generate, options, givenAs) }),
+    ...(givenAs.get('time') === 'timeMs' && { timeMs: Number(options.timeMs) }),
+    ...(typeof options.requireMarks === 'object' && { thresholds: { ...options.requireMarks } }),
+  }
+}
+
+function workloadOf(workload: Workload | string, config: TrialConfig): Workload {
+  if (typeof workload !== 'string') return workload
+  const known = new Map([...WORKLOADS, ...(config.workloads ?? [])].map(one => [one.name, one]))
+  return known.get(oneOf('workload', workload, [...known.keys()]))!
+}
+
+/**
+ * Unlike the flags, `families` and `profile` never imply an exotic cluster, and `families` keeps its order. Both decide
+ * which trials a seed gives, and an existing suite must keep its trials.
+ */
+function withPlanOptions(
+  { exotic, ...generate }: GenerateOptions,
+  options: RunTrialsOptions,
+  givenAs: OptionSettings['givenAs'],
+): GenerateOptions {
+  const { families, chaosMs = 0 } = options
+  const isAsked =
+    options.exotic === true ||
+    options.configuration === 'any' ||
+    (givenAs.get('faults') === 'faults' && hasClusterFamilies(generate.families))
+  const isOrdered = givenAs.get('faults') === 'families' && Array.isArray(families)
+  return {
+    ...generate,
+    ...(exotic === true && isAsked && { exotic }),
+    ...(isOrdered && families.every(one => generate.families.includes(one)) && { families }),
+    ...(givenAs.get('simTime') === 'chaosMs' && { chaosMs }),
+  }
+}

@@ -1,0 +1,149 @@
+/** The options of `runTrials`. Most have the name and the meaning of a flag of `trial run`. */
+import type { Workload } from '../../workloads/contract.ts'
+import type { GenerateOptions } from '../plan/generate-options.ts'
+import type { RoundFault } from '../service/injection/round.ts'
+
+/** The argument of `runTrials`. */
+export interface RunTrialsOptions extends Partial<Omit<GenerateOptions, 'workload' | 'small'>> {
+  /** A workload made with `defineService` or `defineWorkload`, or the name of one in `config` or in this package. */
+  readonly workload: Workload | string
+  /**
+   * Known issues of Kafka to fix in the simulated cluster (`trial list fixes`). `mends` is an alias.
+   * @default []
+   */
+  readonly fixes?: GenerateOptions['mends']
+  /**
+   * Number of trials. With 0 only `regressions` run. All experiments of a `command` together are one trial.
+   * @default 100; no limit with `time` or `untilFailure`
+   */
+  readonly seeds?: number
+  /**
+   * Base seed; the same seed explores the same trials. `@git` is the current commit.
+   * @default the variable `TRIAL_SEED`, or else the name of the workload
+   */
+  readonly seed?: string
+  /**
+   * Start no new trial after this many milliseconds of wall time.
+   * @default no limit
+   */
+  readonly timeMs?: number
+  /**
+   * Names of checkers and of groups of checkers.
+   * @default ['all']
+   */
+  readonly checkers?: readonly string[]
+  /**
+   * Limit of executions for shrinking the failure. With 0 the failure is not shrunk.
+   * @default 200
+   */
+  readonly shrinkBudget?: number
+  /**
+   * Folder for reports.
+   * @default 'reports/runs'
+   */
+  readonly out?: string
+  /**
+   * Coverage thresholds: how often these trials together must reach each coverage mark, or a JSON file with them.
+   * @default {}
+   */
+  readonly requireMarks?: { readonly [mark: string]: number } | string
+  /**
+   * Tokens and plan files of fixed failures. They run first and must be valid.
+   * @default []
+   */
+  readonly regressions?: readonly string[]
+  /**
+   * Fail, instead of warn, when the simulated servers break a rule beside your own workload.
+   * @default false
+   */
+  readonly failOnClusterBug?: boolean
+  /** Stops the campaign and its real processes. `runTrials` then throws the failure so far, or the signal's reason. */
+  readonly signal?: AbortSignal | undefined
+  /** Path of a config file that defines the workload. Its trials then run on worker threads. */
+  readonly config?: string
+  /**
+   * Families of faults; for a `command`: `kill`, `pause`, `deploy`, `cut` and `crash`.
+   * @default all, and the typical ones for a service with an `entry`
+   */
+  readonly faults?: readonly (GenerateOptions['families'][number] | RoundFault)[] | 'all' | 'none'
+  /**
+   * Number of experiments for a `command`.
+   * @default each fault at each injection point, and a few pairs
+   */
+  readonly rounds?: number
+  /**
+   * Run a `command` in a network of its own, as `--isolate` does.
+   * @default false
+   */
+  readonly isolate?: boolean
+  /**
+   * Start a `command` even if it could reach real servers, as `--allow-real-servers` does.
+   * @default false
+   */
+  readonly allowRealServers?: boolean
+  /** Start no new trial after this time, such as `'10m'`. */
+  readonly time?: string
+  /**
+   * Run until the first failure, or until `seeds` or `time` are spent.
+   * @default false
+   */
+  readonly untilFailure?: boolean
+  /**
+   * Stop after this many failing trials.
+   * @default 1
+   */
+  readonly maxFailures?: number
+  /**
+   * Worker threads for a workload that is given by its name.
+   * @default one for each processor
+   */
+  readonly jobs?: number | `${number}%`
+  /** The part of the campaign to run, such as `'1/4'`. */
+  readonly shard?: string
+  /**
+   * How trials are chosen.
+   * @default 'random'; `learning` with a corpus
+   */
+  readonly search?: 'random' | 'learning'
+  /** File with the plans with which the search that learns begins. */
+  readonly corpus?: string
+  /** File for the plans that have reached the rarest situations. */
+  readonly saveCorpus?: string
+  /**
+   * False: failures are not shrunk.
+   * @default true
+   */
+  readonly shrink?: boolean
+  /**
+   * Run every trial twice, or every n-th, and compare digests.
+   * @default false
+   */
+  readonly verifyDeterminism?: boolean | number
+  /**
+   * What an unknown verdict means.
+   * @default 'fail'
+   */
+  readonly unknown?: 'fail' | 'warn' | 'ignore'
+  /**
+   * When a report is written.
+   * @default 'on-failure'
+   */
+  readonly report?: 'on-failure' | 'never'
+  /**
+   * Whether the trace is kept beside a report.
+   * @default 'full'
+   */
+  readonly trace?: 'full' | 'off'
+  /** The command line's name for `brokers`. */
+  readonly nodes?: number
+  /** The command line's name for `operations`. */
+  readonly ops?: number
+  /** The command line's form of `chaosMs`, such as `'10s'`. */
+  readonly simTime?: string
+  /** The command line's name for `profile`. */
+  readonly configuration?: GenerateOptions['profile']
+  /** The command line's name for `defects`. */
+  readonly defect?: GenerateOptions['defects']
+  /** The command line's name for `fixes`. */
+  readonly fix?: GenerateOptions['mends']
+}
