@@ -121,14 +121,16 @@ export class LinearizabilityCheck {
     const partitions = partitionsOf(table)
     let transitions: Transitions | undefined
     const buildTransitions = (): Transitions => (transitions ??= new Transitions(table))
+    const limits = { budget, ...(deadline === undefined ? {} : { deadline }) }
     const decided = this.late
       ? { ...NOTHING_DECIDED, exhausted: 'time' as const }
-      : decideAll(partitions, buildTransitions, engine, { budget, ...(deadline === undefined ? {} : { deadline }) })
+      : decideAll(partitions, buildTransitions, engine, limits)
     const { decisions, steps, configurations } = decided
     const engines: { [engine: string]: number } = {}
     for (const one of decisions)
       if (one !== undefined && one.verdict !== 'unknown') engines[one.engine] = (engines[one.engine] ?? 0) + 1
     const counterexamples = decisions.flatMap(one => one?.counterexample ?? [])
+    const kept = counterexamples.slice(0, COUNTEREXAMPLES_KEPT)
     const exhausted = counterexamples.length === 0 ? decided.exhausted : null
     const verdict = counterexamples.length > 0 ? 'invalid' : exhausted === null ? 'valid' : 'unknown'
     const orders = (): { readonly key: Json; readonly rows: Int32Array }[] =>
@@ -149,7 +151,7 @@ export class LinearizabilityCheck {
         decidedPartitions: decisions.filter(one => one !== undefined && one.verdict !== 'unknown').length,
         stoppedAt: stoppedAt(partitions, decisions),
       },
-      counterexamples: counterexamples.slice(0, COUNTEREXAMPLES_KEPT),
+      counterexamples: kept.map(build => build({ ...limits, budget: Math.floor((budget - steps) / kept.length) })),
       wrongPartitions: counterexamples.length,
       exhausted,
       witness: () => orders().map(({ key, rows }): Witness => ({ key, order: witnessOf(table, rows) })),

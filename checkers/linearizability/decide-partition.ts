@@ -3,6 +3,7 @@
  * is reported with the first return that cannot be explained, and an order of the operations that returned before it,
  * if both can be found within the limits.
  */
+import { conflictingReads } from './conflicting-reads.ts'
 import { describeState } from './model.ts'
 import { type OperationTable, NEVER } from './operation-table.ts'
 import type { KeyHistory } from './partition.ts'
@@ -29,7 +30,8 @@ export interface PartitionVerdict {
    * provides none.
    */
   readonly order?: () => Int32Array
-  readonly counterexample?: Counterexample
+  /** Only with `invalid`. It may search again, so call it after all verdicts, and only for what is reported. */
+  readonly counterexample?: (limits: LinearizabilityLimits) => Counterexample
 }
 
 /** Maximum steps for finding an order of the operations before the violation, if the monitor provides none. */
@@ -71,18 +73,19 @@ export function decidePartition(
     explained: verdict === 'unknown' ? completedOf(partition.table, order) : 0,
   }
   if (verdict !== 'invalid') return decision
+  const explained = result.isFirst ? found(partition, transitions, result) : { prefix: null, states: [] }
   return {
     ...decision,
-    counterexample: {
+    counterexample: left => ({
       ...common(
         partition,
         result.impossible,
         result.isFirst,
         'No order of the concurrent operations explains its result.',
-        [],
+        result.isFirst ? conflictingReads(partition, transitions, result.impossible, left) : [],
       ),
-      ...(result.isFirst ? found(partition, transitions, result) : { prefix: null, states: [] }),
-    },
+      ...explained,
+    }),
   }
 }
 
@@ -121,7 +124,14 @@ function byMonitor(
         states: [describeState(table.model, stateAfter(table, explained.order))],
       }
   }
-  return { verdict: 'invalid', engine: 'monitor', steps, configurations: 0, explained: 0, counterexample }
+  return {
+    verdict: 'invalid',
+    engine: 'monitor',
+    steps,
+    configurations: 0,
+    explained: 0,
+    counterexample: () => counterexample,
+  }
 }
 
 function orderBefore(partition: KeyHistory, monitor: ModelMonitor, until: number): (() => Int32Array) | undefined {

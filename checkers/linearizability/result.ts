@@ -30,8 +30,12 @@ export interface Counterexample {
    * that part to return.
    */
   readonly first: boolean
-  /** The reason in a sentence, and the operations that contradict the return. Only monitors know these operations. */
+  /** The reason in a sentence. */
   readonly why: string
+  /**
+   * The operations that contradict the return. The search names only reads: a minimal set that contradicts it together
+   * with the writes, or none if its steps do not suffice.
+   */
   readonly against: readonly OperationInfo[]
   /**
    * `index` of each operation that returned before `impossible`, in an order that explains them. Null: no order was

@@ -4,7 +4,7 @@
  * results have one class. All data are arrays of integers.
  *
  * `until` cuts the history at an event. An operation that returns later may take effect or not; an operation that is
- * called later is left out.
+ * called later is left out. So are the rows in `omitted`, which must be reads that return before `until`.
  */
 import { NEVER, type OperationTable } from './operation-table.ts'
 import type { KeyHistory } from './partition.ts'
@@ -44,18 +44,25 @@ export interface SearchProblem {
   readonly optionalCount: number
 }
 
-export function searchProblem(partition: KeyHistory, transitions: Transitions, until: number): SearchProblem {
+export function searchProblem(
+  partition: KeyHistory,
+  transitions: Transitions,
+  until: number,
+  omitted?: ReadonlySet<number>,
+): SearchProblem {
   const { table } = partition
   transitions.classify(partition)
-  const count = countBefore(partition, until)
-  const rows = new Int32Array(count)
-  const optionalRows = splitRows(partition, until, rows, transitions)
+  const kept = (all: Int32Array): Int32Array => (omitted === undefined ? all : all.filter(row => !omitted.has(row)))
+  const completed = new Int32Array(countBefore(partition, until))
+  const optionalRows = splitRows(partition, until, completed, transitions)
+  const rows = kept(completed)
+  const count = rows.length
   const calls = new Int32Array(count + 1)
   const returns = new Int32Array(count)
   const classes = new Int32Array(count)
   const byReturn = new Int32Array(count)
   copyRows(table, transitions, { rows, calls, returns, classes })
-  numberReturned(partition.returned, transitions.numbers, byReturn)
+  numberReturned(kept(partition.returned), transitions.numbers, byReturn)
   const reachable =
     transitions.isOneValue && optionalRows.length > 0
       ? canReach(table, transitions, { classes, returns }, optionalRows)

@@ -1,0 +1,63 @@
+/**
+ * Finds the earlier reads that contradict a result which the search cannot explain. That result is not always the wrong
+ * one: some order of concurrent writes may explain a stale read, and then the next correct read has no explanation.
+ *
+ * Leaving out a read never makes a valid history invalid, so bisection finds a minimal set of reads with which the
+ * result is still impossible. Later reads are preferred, so that the finding covers as little time as possible.
+ */
+import type { KeyHistory } from './partition.ts'
+import { search } from './search.ts'
+import { searchProblem } from './search-problem.ts'
+import type { LinearizabilityLimits, SearchResult } from './search-result.ts'
+import type { Transitions } from './transitions.ts'
+
+/** Maximum steps of all searches for one result. */
+const CONFLICT_BUDGET = 100_000
+
+/**
+ * Returns rows in the order of their calls. Returns none if the writes alone contradict the result, or if a limit is
+ * reached: attribution relies on these reads, so each of them must be proven necessary.
+ * @param impossible the row with the first return that cannot be explained
+ */
+export function conflictingReads(
+  partition: KeyHistory,
+  transitions: Transitions,
+  impossible: number,
+  limits: LinearizabilityLimits,
+): readonly number[] {
+  const { returns } = partition.table
+  const returnedAt = returns[impossible]!
+  const reads = partition.rows.filter(
+    row => returns[row]! < returnedAt && !transitions.changing[transitions.classes[row]!]!,
+  )
+  const needed: number[] = []
+  let budget = Math.min(limits.budget, CONFLICT_BUDGET)
+
+  /** The verdict with only the needed reads and the reads from this place on. */
+  const verdictFrom = (place: number): SearchResult['verdict'] => {
+    if (budget <= 0 || limits.deadline?.() === true) return 'unknown'
+    const omitted = new Set(reads.subarray(0, place))
+    for (const row of needed) omitted.delete(row)
+    const problem = searchProblem(partition, transitions, returnedAt + 1, omitted)
+    const { verdict, steps } = search(problem, transitions, { ...limits, budget })
+    budget -= steps
+    return verdict
+  }
+
+  let invalidFrom = 0
+  while (invalidFrom < reads.length) {
+    const withNeeded = verdictFrom(reads.length)
+    if (withNeeded === 'unknown') return []
+    if (withNeeded === 'invalid') break
+    let validFrom = reads.length
+    while (validFrom - invalidFrom > 1) {
+      const middle = (invalidFrom + validFrom) >> 1
+      const verdict = verdictFrom(middle)
+      if (verdict === 'unknown') return []
+      if (verdict === 'valid') validFrom = middle
+      else invalidFrom = middle
+    }
+    needed.push(reads[invalidFrom++]!)
+  }
+  return needed
+}
