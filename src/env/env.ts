@@ -83,6 +83,11 @@ export interface Env {
    */
   draw(purpose: string, a?: RandomCause, b?: RandomCause): number
   /**
+   * Counts 0, 1, 2, ... for each series, across all processes of this machine. Use it only as an argument of `draw`,
+   * for random ids that a restarted process must not draw again.
+   */
+  nextDrawIndex(series: string): number
+  /**
    * Publishes an observation. Trace, white-box invariants, coverage and fault triggers depend on it. Returns its row in
    * the trace, for `cause`; -1 without a trace.
    */

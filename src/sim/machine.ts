@@ -45,6 +45,8 @@ export class Machine {
   readonly clock: MachineClock
   /** Key of the random draws of its processes (`Env.draw`). */
   readonly drawKey: number
+  /** By series: the next result of `Env.nextDrawIndex`. */
+  readonly drawIndices = new Map<string, number>()
   /** Delays tasks at pause points; undefined: never. */
   readonly interleaver: Interleaver | undefined
   /** Undefined until a fault stalls a task, or waits for one at a pause point. */

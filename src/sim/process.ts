@@ -164,6 +164,12 @@ export class SimProcess implements Env {
     return this.kernel.draw(this.machine.drawKey, purpose, a, b)
   }
 
+  nextDrawIndex(series: string): number {
+    const index = this.machine.drawIndices.get(series) ?? 0
+    this.machine.drawIndices.set(series, index + 1)
+    return index
+  }
+
   observe(event: Observation): number {
     return this.isAlive ? this.kernel.observe(event, this.node, this.incarnation) : -1
   }

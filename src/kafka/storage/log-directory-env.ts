@@ -90,6 +90,10 @@ export class LogDirectoryEnv implements Env {
     return this.env.draw(purpose, a, b)
   }
 
+  nextDrawIndex(series: string): number {
+    return this.env.nextDrawIndex(series)
+  }
+
   observe(event: Observation): number {
     return this.env.observe(event)
   }

@@ -88,6 +88,16 @@ const CORRECTIONS: Corrections = {
       concerns: ({ operations }) => operations.some(({ client }) => client === 'mysql'),
       rule: 'MySQL and MariaDB know time zones by their names',
     },
+    {
+      anomaly: 'broker-assertion',
+      concerns: ({ cluster }) => cluster.servers.some(({ roles }) => roles.includes('zookeeper')),
+      rule: 'a group coordinator that restarts in the same leader epoch does not repeat its member ids',
+    },
+    {
+      anomaly: 'nonlinearizable',
+      concerns: ({ workload }) => workload === 'offsets',
+      rule: 'a known issue that made a fetch stale also explains a later fetch that contradicts it',
+    },
   ],
 }
 

@@ -29,6 +29,7 @@ export class FakeEnv implements Env {
   readonly buggify: Buggify
   readonly defects: Defects
   readonly fixes: Fixes
+  private readonly drawIndices = new Map<string, number>()
   readonly newestRequests = new Map<string, number>()
   readonly observations: Observation[] = []
   private time = 0
@@ -89,6 +90,12 @@ export class FakeEnv implements Env {
 
   draw(purpose: string, a: string | number = 0, b: string | number = 0): number {
     return draw32(1, purpose, a, b)
+  }
+
+  nextDrawIndex(series: string): number {
+    const index = this.drawIndices.get(series) ?? 0
+    this.drawIndices.set(series, index + 1)
+    return index
   }
 
   observe(event: Observation): number {

@@ -129,6 +129,7 @@ export class FakeEnv implements Env {
   readonly buggify: Buggify
   readonly defects: Defects
   readonly fixes: Fixes
+  private readonly drawIndices = new Map<string, number>()
   readonly newestRequests = new Map<string, number>()
   readonly observations: Observation[] = []
   clock: number
@@ -175,6 +176,12 @@ export class FakeEnv implements Env {
 
   draw(): number {
     return 0
+  }
+
+  nextDrawIndex(series: string): number {
+    const index = this.drawIndices.get(series) ?? 0
+    this.drawIndices.set(series, index + 1)
+    return index
   }
 
   observe(event: Observation): number {

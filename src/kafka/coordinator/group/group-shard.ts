@@ -49,7 +49,6 @@ export class GroupScope {
   isInherited = false
   /** Keys of the share-partitions that the share coordinator is still initializing. */
   private readonly initializing = new Set<string>()
-  private drawn = 0
 
   constructor(
     shard: GroupShard,
@@ -103,10 +102,13 @@ export class GroupScope {
     return this.shard.env.wallClock()
   }
 
-  /** Unique across coordinators: a partition has one coordinator in each epoch. */
+  /**
+   * Never repeats, like Kafka's random UUID. The count must outlive the process: in ZooKeeper mode, a broker can
+   * restart and still lead the partition in the same epoch.
+   */
   drawMemberId(): string {
     const { env, partition, coordinatorEpoch } = this.shard
-    const n = this.drawn++
+    const n = env.nextDrawIndex(`group-member-id ${partition}-${coordinatorEpoch}`)
     const draw = (part: number): number => env.draw('group-member-id', `${partition}-${coordinatorEpoch}-${part}`, n)
     return uuidFromDraws(draw(0), draw(1), draw(2), draw(3))
   }
