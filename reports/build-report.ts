@@ -25,6 +25,8 @@ import {
 } from './report-model.ts'
 import { keyEvents } from './story/key-events.ts'
 import type { StoryStep } from './story/story.ts'
+import { counterexampleOf } from './counterexample.ts'
+import type { WorkloadInput } from '../src/config/input.ts'
 
 export interface ReportSize {
   readonly operations: number
@@ -74,6 +76,7 @@ export interface ReportInput {
   readonly followed?: Finding
   /** What a service did badly without any fault, in words. */
   readonly notes?: readonly string[]
+  readonly workloadInput?: WorkloadInput | undefined
 }
 
 const MAX_OPERATIONS = 400
@@ -110,6 +113,7 @@ const howFound = ({ checker, title }: Finding): string =>
 
 function verdictSection(input: ReportInput): VerdictSection {
   const { finding, whyUnknown, causes = [] } = input
+  const counterexample = counterexampleOf(input.plan, input.workloadInput, finding, input.history)
   const clusterNote = finding && clusterNoteOf(finding, input.findings, input.plan)
   return {
     badge: input.isValid !== true ? badgeOf(finding) : whyUnknown === undefined ? 'VALID' : 'UNKNOWN',
@@ -123,6 +127,7 @@ function verdictSection(input: ReportInput): VerdictSection {
     ...(clusterNote === undefined ? {} : { clusterNote }),
     excuse: finding?.status === 'allowed' || finding?.status === 'known' ? finding.status : null,
     whatBroke: finding?.title ?? (whyUnknown === undefined ? 'Nothing broke.' : `No verdict: ${whyUnknown}`),
+    ...(counterexample && { counterexample }),
     promise: promiseOf(finding),
     whatHappened: input.story.map(reportStep),
     whyImpossible: finding?.contradiction ?? '',

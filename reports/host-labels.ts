@@ -17,7 +17,7 @@ const HOST_ID = /(?<![^\s(])client-\d+(?=$|[\s)]|[,.:;](?:\s|$)|'s\b)/g
 const CONTEXT = 6
 /** Fields that hold nothing but texts of the user, or commands. */
 const NOT_SENTENCES: ReadonlySet<string> = new Set(
-  'code contents evidence fields hostLabels records reproduce seed source verbatim workload'.split(' '),
+  'code contents counterexample evidence fields hostLabels records reproduce seed source verbatim workload'.split(' '),
 )
 
 /**

@@ -8,6 +8,7 @@ import type { Json } from '../src/history/operation.ts'
 import type { HostLabels } from './host-labels.ts'
 import type { CodeExcerpts } from './page/code-frame.ts'
 import type { WhatIf } from './page/page-data.ts'
+import type { CounterexampleSection } from './counterexample.ts'
 
 export const REPORT_SCHEMA = 1
 
@@ -54,6 +55,8 @@ export interface VerdictSection {
   readonly whichFaults: string
   /** Which monitor has led to this plan; absent: none has. */
   readonly howFound?: string
+  /** Only for failures of users' code. */
+  readonly counterexample?: CounterexampleSection
   /** What a service did badly without any fault; absent: nothing. */
   readonly notes?: readonly string[]
   readonly howSure: readonly string[]

@@ -32,6 +32,8 @@ export type {
 export type { RequestDefinition, RequestHeaders } from './service/requests/definition.ts'
 export type { SentRequest } from '../workloads/user/scripts/sent-request.ts'
 export type { BrokenKind, LateTopic, ServiceLimits } from './service/feeds/options.ts'
+export type { EntityDefinition, EntityStep, RecordStep, RequestStep } from './service/input/definition.ts'
+export { fromResponse } from './service/input/response-references.ts'
 export { uuidOf } from './service/feeds/uuid-of.ts'
 export { defineWorkload } from '../workloads/user/define-workload.ts'
 export type { WorkloadDefinition } from '../workloads/user/define-workload.ts'

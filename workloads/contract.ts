@@ -17,6 +17,7 @@ import type { Env } from '../src/env/env.ts'
 import type { History, Json } from '../src/history/operation.ts'
 import type { WorkloadDefinition } from './user/define-workload.ts'
 import type { Outside, ReadonlyOutside } from './outside.ts'
+import type { WorkloadInput } from '../src/config/input.ts'
 
 /**
  * An invoked operation without a completion yet. Complete it exactly once: `ok` with its result, `fail` when it
@@ -182,6 +183,8 @@ export interface Workload extends InModes {
   /** Settings of a user's definition, which every plan keeps. */
   readonly given?: GivenSettings
   draw(shape: WorkloadShape): Arbitrary<WorkloadDraft>
+  /** Absent for workloads that ship with Kafka Trial. */
+  readonly input?: WorkloadInput
   client(context: ClientContext): Task<void>
   drain(context: DrainContext): Task<DrainResult>
   /** Names of the checkers that judge the history. */
@@ -190,6 +193,11 @@ export interface Workload extends InModes {
   readonly allowed?: readonly string[]
   /** Guarantees of the cluster that findings need: without them only findings of `kafka-log` count as failures. */
   readonly requires?: readonly GuaranteeId[]
+  /**
+   * Only with `isAsync`. Runs the user's check on a drained trial, before any control run resets a database, and leaves
+   * its outcome in `outside` for `check`.
+   */
+  runUserCheck?(history: History, outside: Outside): Promise<void>
   /** The workload's own check beside the checkers, run once after the trial. */
   check?(history: History, context: CheckContext, outside: ReadonlyOutside): CheckResult
   /**

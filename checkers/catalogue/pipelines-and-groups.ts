@@ -341,4 +341,14 @@ export const PIPELINE_AND_GROUP_ANOMALIES = defineAnomalies([
     example: ['send  fail, order 1000007', 'bills has a row for order 1000007'],
     falseAlarm: 'An id that the service has made up itself.',
   },
+  {
+    id: 'check-failed',
+    title: 'Your check failed',
+    checker: 'defineService',
+    definition: 'The `check` of a service or workload returned false, or one of its assertions failed.',
+    forbiddenBy: ['read-stays'],
+    promise: 'Your `check` holds at the end of every trial.',
+    example: ['expect(moved).toBe(asked)', 'expected 100000 to be 50000'],
+    falseAlarm: 'A check that counts a record which is in no topic, or expects an order between partitions.',
+  },
 ])

@@ -12,6 +12,7 @@ import { type CodeExcerpts, frameOf, placeOf } from './code-frame.ts'
 import { sentence } from './page-text.ts'
 import { realKafkaNoteHtml } from './server-logs-html.ts'
 import { shownTime } from './shown-time.ts'
+import { counterexampleParts } from '../counterexample.ts'
 
 type VerdictSection = ReportModel['verdict']
 
@@ -26,11 +27,16 @@ export function verdictHtml(model: ReportModel): string {
       : `<h2>What happened</h2>\n<ol class="story">\n${storyItems(whatHappened, code).join('\n')}\n</ol>`
   const whyTitle = isAllowed(verdict) ? 'What shows it' : 'Why that is wrong'
   return `<h1>${sentence(whatBroke)}</h1>${clusterNoteHtml(verdict)}${realKafkaNoteHtml(model)}
-<p class="promise">${promiseHtml(verdict)}</p>${causesHtml(verdict)}
+<p class="promise">${promiseHtml(verdict)}</p>${counterexampleHtml(verdict)}${causesHtml(verdict)}
 ${steps}
 ${whyImpossible === '' ? '' : `<p class="why"><b>${whyTitle}:</b> ${sentence(whyImpossible)}</p>`}
 ${faultsHtml(model)}${found}${notes.join('')}`
 }
+
+const counterexampleHtml = ({ counterexample }: VerdictSection): string =>
+  counterexampleParts(counterexample)
+    .map(({ title, lines }) => `\n<h2>${title}</h2>\n<pre>${escapeHtml(lines.join('\n'))}</pre>`)
+    .join('')
 
 function causesHtml({ causes }: VerdictSection): string {
   const items = toldCauses(causes).map(({ code, texts, fix }) => {

@@ -5,6 +5,7 @@ import { withLabels } from '../host-labels.ts'
 import type { ReportModel, ReportStep } from '../report-model.ts'
 import { causeLines, toldCauses } from './cause-lines.ts'
 import { markdownText } from './markdown.ts'
+import { counterexampleParts } from '../counterexample.ts'
 
 /** The HTML page has all steps. */
 const MAX_STEPS = 14
@@ -13,6 +14,9 @@ export function terminalDigest(model: ReportModel, reportPath: string): string {
   const { verdict, reproduce } = withLabels(model)
   const lines = [
     `${wordOf(verdict)} ${verdict.anomaly}  ` + `${verdict.whatBroke}   workload ${model.workload}`,
+    ...counterexampleParts(verdict.counterexample).flatMap(part =>
+      part.lines.map((line, index) => `  ${(index === 0 ? part.label : '').padEnd(8)}${line}`),
+    ),
     ...verdict.whatHappened.slice(0, MAX_STEPS).map((step, index) => `  ${index + 1}. ${withLine(step)}`),
     ...(verdict.whyImpossible === '' ? [] : [`  why     ${verdict.whyImpossible}`]),
     ...causeLines(verdict.causes),
@@ -44,6 +48,10 @@ export function summaryMarkdown(model: ReportModel): string {
     `**${markdownText(verdict.whatBroke)}**`,
     '',
     ...(verdict.clusterNote === undefined ? [] : [markdownText(verdict.clusterNote), '']),
+    // No text of the user can end an indented block, as it could end a fenced one.
+    ...counterexampleParts(verdict.counterexample).map(
+      ({ title, lines }) => `${title}:\n\n${plainText(lines.join('\n')).replace(/^/gm, '    ')}\n`,
+    ),
     verdict.promise === null
       ? ''
       : `What Kafka guarantees: ${markdownText(verdict.promise.text)} ([source](${verdict.promise.link}))`,

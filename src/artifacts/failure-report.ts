@@ -141,6 +141,7 @@ export function describeRun(
     causes: causes.map(({ cause }) => cause),
     findings: result.findings,
     notes: notesOf(result.results).map(noteText),
+    workloadInput: workload.input,
     owed: result.owed,
     checkers: result.checkers,
     history: result.history,

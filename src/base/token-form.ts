@@ -9,4 +9,4 @@ export const isDashedToken = (name: string): boolean => DASHED.test(name)
 export const isToken = (name: string): boolean => isDashedToken(name) || LONG_WORD.test(name)
 
 /** It holds no plan, but the rounds that a service with a `command` is to run again. */
-export const isRoundToken = (name: string): boolean => /^r1-[\w-]+$/.test(name)
+export const isRoundToken = (name: string): boolean => /^r[12]-[\w-]+$/.test(name)

@@ -7,6 +7,7 @@ import type { CompressionType } from '../base/compression-type.ts'
 import type { AdminConfig, CommonClientConfig, ConsumerConfig, ProducerConfig, ShareConsumerConfig } from './client.ts'
 import type { ServerConfig, ServerSpec } from './cluster.ts'
 import type { BrokenKind, Feeding } from './feeding.ts'
+import type { StoredInput } from './input.ts'
 
 export interface TopicSpec {
   readonly name: string
@@ -71,9 +72,12 @@ export type PlanOperation = { readonly id: number; readonly at: Micros; readonly
         readonly tombstone?: true
         /** Only for a user's service. */
         readonly broken?: BrokenKind
+        readonly input?: StoredInput
+        /** Only beside real processes: the record is sent before any fault. */
+        readonly isBaseline?: true
       }
     /** An HTTP request to a user's service. `route` names one of its definition's, such as `POST /orders`. */
-    | { readonly f: 'request'; readonly route: string }
+    | { readonly f: 'request'; readonly route: string; readonly input?: StoredInput }
     /** Reads the partitions from `from` until the faults have healed. */
     | {
         readonly f: 'consume'

@@ -84,7 +84,9 @@ export function drawPlan(seed: string, options: GenerateOptions, workload: Workl
     ],
   }
   const deployed = workload.isService === true ? withDeployment(withFeeding(plan, basis), basis) : plan
-  const drawn = scenarios.preludes.reduce(withPrelude, { plan: keepGiven(deployed, workload.given), schedule })
+  const operations = workload.input?.generate(deployed.operations, rootKey) ?? deployed.operations
+  const complete = keepGiven({ ...deployed, operations }, workload.given)
+  const drawn = scenarios.preludes.reduce(withPrelude, { plan: complete, schedule })
   return withFaultsChanged(drawn, fault => faultFor(cluster, fault))
 }
 

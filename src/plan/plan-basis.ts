@@ -16,11 +16,13 @@ import { checkMetadata, metadataOf, pinnedIn } from './metadata-mode.ts'
 import { drawOne, rootOf } from './seed-random.ts'
 import { allowsTypical, typicalCluster, typicalFeatures } from './service/typical-cluster.ts'
 import { type Swarm, swarm, withZooKeeper } from './swarm.ts'
+import type { WorkloadInput } from '../config/input.ts'
 
 export interface WorkloadGenerator extends InModes {
   readonly name: string
   readonly isService?: boolean
   readonly given?: GivenSettings
+  readonly input?: WorkloadInput
   draw(shape: WorkloadShape): Arbitrary<WorkloadDraft>
 }
 

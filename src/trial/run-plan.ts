@@ -79,6 +79,7 @@ async function runWithAsyncClients(plan: Plan, workload: Workload, options: RunO
   try {
     const trial = new RunningTrial(plan, workload, options)
     const recovery = await finishAsync(trial)
+    await runUserCheck(trial, recovery)
     const hadFaults = (trial.nemesis?.fired.length ?? 0) > 0 || trial.simulation.choicesFired.length > 0
     // A plan with faults may end before late work, also if none of them fires.
     if (workload.compare !== undefined && (hadFaults || plan.faults.length > 0) && trial.checkers.names.size > 0) {
@@ -88,6 +89,12 @@ async function runWithAsyncClients(plan: Plan, workload: Workload, options: RunO
   } finally {
     workload.ended?.()
   }
+}
+
+async function runUserCheck(trial: RunningTrial, recovery: Recovery | undefined): Promise<void> {
+  const { workload, checkers, recorder, outside } = trial
+  if (recovery?.drain?.complete === true && checkers.names.size > 0 && EXCEEDED_LIMIT.in(outside) === undefined)
+    await workload.runUserCheck?.(recorder.history.operations, outside)
 }
 
 /** Ends a comparison before the workload can learn from a control run that has exceeded a limit of the harness. */
@@ -164,7 +171,9 @@ export async function runServed(
     )
   trial.startFaults()
   await serve(trial)
-  return judge(trial, finish(endTrial(trial)))
+  const recovery = finish(endTrial(trial))
+  await runUserCheck(trial, recovery)
+  return judge(trial, recovery)
 }
 
 /** Runs all steps, as fast as they go. */

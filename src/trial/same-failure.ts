@@ -5,9 +5,10 @@
  * the original run did not have, and a failure that needs a fault still needs one. Otherwise shrinking could remove a
  * record that a script expects, and mistake the resulting finding for the original failure.
  */
-import type { Finding } from '../../checkers/contract.ts'
+import { CHECK_FAILED, type Finding } from '../../checkers/contract.ts'
 import type { Plan } from '../plan/plan.ts'
 import { sameAnomaly, type TrialResult } from './trial-result.ts'
+import { hasStoredInput } from '../config/input.ts'
 
 /** An object in JSON, such as the value of a record: `{"id":94,"key":null}`. Objects may nest once. */
 const JSON_OBJECT = /\{\s*"(?:[^{}]|\{[^{}]*\})*\}/g
@@ -31,12 +32,15 @@ const placeIn = ({ evidence }: Finding): unknown =>
 const isOfUser = (workload: string, { checker, anomaly }: Finding): boolean =>
   checker === workload || anomaly === 'client-error'
 
-const ownReason = (finding: Finding): string =>
-  JSON.stringify([finding.checker, shapeOf(finding.title), placeIn(finding) ?? null])
+/** The title of a failed assertion quotes values, and any title may quote generated ones. */
+function ownReason(finding: Finding, hasGeneratedValues = false): string {
+  const title = hasGeneratedValues || finding.anomaly === CHECK_FAILED ? '' : shapeOf(finding.title)
+  return JSON.stringify([finding.checker, title, placeIn(finding) ?? null])
+}
 
-export function sameReason(workload: string, a: Finding, b: Finding): boolean {
+export function sameReason(workload: string, a: Finding, b: Finding, hasGeneratedValues = false): boolean {
   if (!sameAnomaly(a, b) || a.known?.mend !== b.known?.mend || a.isClusterBug !== b.isClusterBug) return false
-  return !isOfUser(workload, a) || ownReason(a) === ownReason(b)
+  return !isOfUser(workload, a) || ownReason(a, hasGeneratedValues) === ownReason(b, hasGeneratedValues)
 }
 
 /** The reason of a failure as a text. Campaigns treat failures with equal texts as one failure. */
@@ -93,8 +97,8 @@ export class SameFailure {
     return !this.needsFaults || (hasFaults(plan) && !(await this.failsCalmly(plan)))
   }
 
-  private findIn({ workload }: Plan, result: TrialResult): Finding | undefined {
-    return result.findings.find(other => sameReason(workload, this.finding, other))
+  private findIn({ workload, operations }: Plan, result: TrialResult): Finding | undefined {
+    return result.findings.find(other => sameReason(workload, this.finding, other, hasStoredInput(operations)))
   }
 
   /** True when the plan also fails without its faults. A run that ends with an error counts as failing. */

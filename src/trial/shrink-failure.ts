@@ -16,6 +16,9 @@ import { SameFailure, sameReason } from './same-failure.ts'
 import type { TrialResult } from './trial-result.ts'
 import { brokersOf } from '../config/cluster.ts'
 import { brokersNeeded } from '../config/given-settings.ts'
+import { hasStoredInput } from '../config/input.ts'
+import { shrinkWithInput } from '../plan/shrink/shrink-with-input.ts'
+import type { ShrinkOptions } from '../plan/shrink/shrinking-plan.ts'
 
 export interface FailedTrial {
   readonly plan: Plan
@@ -203,7 +206,7 @@ class ShrinkAttempt {
     // With fewer brokers, topics would have fewer replicas than the user has given.
     const needed = brokersOf(plan.cluster).slice(0, brokersNeeded(this.failed.workload.given))
     let counted = this.executions
-    return shrink(plan, {
+    const options: ShrinkOptions = {
       // One execution is left for the final run.
       budget: Math.max(0, budget - this.executions - 1),
       fails: candidate => this.failsAlike(candidate),
@@ -220,7 +223,9 @@ class ShrinkAttempt {
         counted = this.executions
         return extra
       },
-    })
+    }
+    const { input } = this.failed.workload
+    return input && hasStoredInput(plan.operations) ? shrinkWithInput(plan, input, options) : shrink(plan, options)
   }
 
   private async failsAlike(candidate: Plan): Promise<boolean> {
@@ -231,8 +236,8 @@ class ShrinkAttempt {
   }
 
   private sameFindingIn(result: TrialResult): Finding | undefined {
-    const { workload, finding } = this.failed
-    return result.findings.find(other => sameReason(workload.name, finding, other))
+    const { plan, workload, finding } = this.failed
+    return result.findings.find(other => sameReason(workload.name, finding, other, hasStoredInput(plan.operations)))
   }
 
   /** @returns undefined when the run ended with an error */

@@ -2,25 +2,22 @@
  * The client script that our workloads share: producers send without waiting for earlier acknowledgements, consumers
  * poll until the stop signal, admins change topics. The history records every operation as invocation and completion.
  */
-import { all, Future, type Task } from '../../src/base/task.ts'
+import { all, type Future, type Task } from '../../src/base/task.ts'
 import { US_PER_MS } from '../../src/base/time.ts'
-import { asReadBack } from '../../src/base/utf8.ts'
 import { Admin } from '../../src/kafka/client/admin.ts'
 import { Consumer } from '../../src/kafka/client/consumer.ts'
-import { Producer } from '../../src/kafka/client/producer.ts'
-import { DEFAULT_ADMIN_CONFIG, DEFAULT_CONSUMER_CONFIG, DEFAULT_PRODUCER_CONFIG } from '../../src/config/client.ts'
-import { DEFAULT_SERVER_CONFIG } from '../../src/config/cluster.ts'
-import type { PlanOperation, TopicSpec } from '../../src/config/workload.ts'
+import { DEFAULT_ADMIN_CONFIG, DEFAULT_CONSUMER_CONFIG } from '../../src/config/client.ts'
+import type { PlanOperation } from '../../src/config/workload.ts'
 import type { Env } from '../../src/env/env.ts'
 import type { Json } from '../../src/history/operation.ts'
 import type { ClientContext } from '../contract.ts'
 import { finish } from './finish-operation.ts'
 import { runPartitionOperation } from './partition-operations.ts'
-import { asSent, encodeRecord, type PayloadOf, type SendOperation, valueOf } from './records.ts'
+import { type PayloadOf, valueOf } from './records.ts'
 import { RecordedPolls } from './recorded-polls.ts'
-import { acknowledgedLogName } from './topic-incarnations.ts'
 import { watchOffsets } from './watch-offsets.ts'
 import { watchProducers } from './watch-producers.ts'
+import { RecordedProducer } from './recorded-producer.ts'
 
 /** Waits until `at` microseconds after `begin` on this machine's monotonic clock. */
 export function* waitUntil(env: Env, begin: number, at: number): Task<void> {
@@ -43,65 +40,17 @@ export function* runClient(context: ClientContext, payload: PayloadOf): Task<voi
 }
 
 function* runProducer(context: ClientContext, payload: PayloadOf): Task<void> {
-  const { env, spec, recorder } = context
-  if (spec.kind !== 'producer') return
-  const producer = new Producer(env, { ...DEFAULT_PRODUCER_CONFIG, clientId: spec.host, ...spec.config })
+  const { env } = context
+  const producer = new RecordedProducer(context, payload)
   const begin = env.now()
-  const open: Future<void>[] = []
-  let sequence = 0
-  const name = env.incarnation === 0 ? spec.host : `${spec.host}#${env.incarnation}`
+  const open: Future<boolean>[] = []
   for (const operation of context.operations) {
     if (operation.f !== 'send') continue
     yield* waitUntil(env, begin, operation.at)
-    if (context.isAsked !== undefined && !(yield* context.isAsked(operation.id))) continue
-    const record = encodeRecord(operation, payload)
-    const partition = operation.partition === null ? {} : { partition: operation.partition }
-    const key = operation.partition === null ? operation.topic : `${operation.topic}-${operation.partition}`
-    const invoked = recorder.invoke('send', [['send', key, operation.id]], {
-      producer: name,
-      sequence: sequence++,
-      ...compactionFields(payload.envelope === undefined ? operation : asSent(operation, record), context.topics),
-    })
-    const settled = new Future<void>()
-    open.push(settled)
-    const sent = producer.send({
-      topic: operation.topic,
-      ...partition,
-      key: record.key,
-      value: record.value,
-      headers: record.headers,
-    })
-    sent.onSettled(() => {
-      const result = sent.result()
-      if (result.ok && result.offset >= 0)
-        invoked.ok([['send', acknowledgedLogName(context, result), [result.offset, operation.id]]])
-      else if (result.ok) invoked.info('acks=0')
-      else if (result.definite) invoked.fail(result.error)
-      else invoked.info(result.error)
-      settled.complete()
-    })
+    if (context.isAsked === undefined || (yield* context.isAsked(operation.id))) open.push(producer.send(operation))
   }
   yield* all(open)
-  yield* producer.close(0)
-}
-
-export function isCompacted(topic: string, topics: readonly TopicSpec[]): boolean {
-  return topics.find(({ name }) => name === topic)?.configs['cleanup.policy']?.includes('compact') === true
-}
-
-/** Fields of a send for the checker of compacted topics: the key, and for a tombstone how long the cleaner keeps it. */
-function compactionFields(
-  { topic, key, tombstone }: SendOperation,
-  topics: readonly TopicSpec[],
-): { readonly [key: string]: Json } {
-  if (key === null || !isCompacted(topic, topics)) return {}
-  const retention = topics.find(({ name }) => name === topic)?.configs['delete.retention.ms']
-  return {
-    recordKey: asReadBack(key),
-    ...(tombstone === true
-      ? { deleteRetentionMs: Number(retention ?? DEFAULT_SERVER_CONFIG.logCleanerDeleteRetentionMs) }
-      : {}),
-  }
+  yield* producer.close()
 }
 
 function* runConsumer(context: ClientContext, payload: PayloadOf): Task<void> {

@@ -8,21 +8,18 @@ import type { Arbitrary } from 'fast-check'
 import type { CheckContext, CheckResult } from '../../checkers/contract.ts'
 import type { GuaranteeId } from '../../checkers/guarantees.ts'
 import type { Task } from '../../src/base/task.ts'
-import { shownValue } from '../../src/base/shown-value.ts'
 import { TrialError } from '../../src/base/trial-error.ts'
 import type { ProducerConfig } from '../../src/config/client.ts'
 import type { OperationDraft, WorkloadDraft, WorkloadShape } from '../../src/config/workload.ts'
 import { limitReplicas } from '../../src/config/given-settings.ts'
 import { givenOnly } from '../../src/config/client-problems.ts'
-import type { History } from '../../src/history/operation.ts'
 import { runClient } from '../clients/client-script.ts'
 import { UNUSED_FACTOR } from './scripts/topic-changes.ts'
 import { SqlDatabase } from '../clients/sql-database.ts'
 import type { ClientContext, UserCode, Workload } from '../contract.ts'
 import { type BrokerConfig, serverConfigOf } from './scripts/broker-config.ts'
 import { checkDefinition } from './scripts/definition-problems.ts'
-import { DRAINED_LOG, judgeByUser, SQL_DATABASE, type UserCheck } from './scripts/finished-trial.ts'
-import type { PayloadOf } from '../clients/records.ts'
+import { DRAINED_LOG, judgeFindings, SQL_DATABASE, type UserCheck } from './scripts/finished-trial.ts'
 import {
   drainForUser,
   drawSends,
@@ -34,10 +31,12 @@ import {
 } from './fed-topics.ts'
 import { runScript, type Script, type ScriptSurroundings } from './scripts/run-script.ts'
 import { SCRIPT_ACTIVITY } from './scripts/script-activity.ts'
-import { thrownAt } from './scripts/thrown-at.ts'
 import { callingFolder } from './scripts/user-place.ts'
 import { clientHost, consumerSpec, inTimeOrder } from '../draft-parts.ts'
 import type { Outside, ReadonlyOutside } from '../outside.ts'
+import { runUserCheck, userJudgement } from './scripts/user-check.ts'
+import type { ArbitraryOf, Generated, RecordData, RecordHeaders } from './input/record-parts.ts'
+import { workloadInput, workloadPayload } from './input/workload-records.ts'
 
 /** The argument of `defineWorkload`. */
 export interface WorkloadDefinition {
@@ -76,15 +75,26 @@ export interface WorkloadDefinition {
    */
   readonly records?: readonly [number, number]
   /**
-   * The value of the record of send `id`; must depend on the arguments only.
+   * The value of the record of send `id`: an arbitrary, or a function that returns a text or an arbitrary. The function
+   * must depend on its arguments only.
    * @default JSON with both arguments
    */
-  readonly value?: (id: number, key: string | null) => string
+  readonly value?: ArbitraryOf<RecordData> | ((id: number, key: string | null) => string | ArbitraryOf<RecordData>)
+  /**
+   * The key of a record, as `key` of a service's feed.
+   * @default one of `k0` to `k20`, or null
+   */
+  readonly key?: Generated<RecordData>
+  /** The headers of a record, as `headers` of a service's feed. */
+  readonly headers?: RecordHeaders | Generated<RecordHeaders>
   /** Your clients: each runs as a process on a machine of its own. */
   readonly clients: Readonly<Record<string, Script>>
   /** SQL statements that create the tables of `context.sql`, an SQLite database that outlives the clients. */
   readonly schema?: string
-  /** Checks the finished trial, in addition to `checkers`: gets a `JudgedTrial`, and yields `UserFinding`s. */
+  /**
+   * Checks the finished trial, in addition to `checkers`. It gets a `JudgedTrial`, and may be async. It fails the trial
+   * by a failed assertion, by returning false, or by yielding `UserFinding`s.
+   */
   readonly check?: UserCheck
   /**
    * Guarantees of the cluster that `check` relies on. Where the settings of a trial lack one, and Kafka is seen to
@@ -136,7 +146,6 @@ export interface WorkloadDefinition {
 export function defineWorkload(definition: WorkloadDefinition): Workload {
   checkDefinition(definition)
   const { name } = definition
-  const payload = payloadOf(definition)
   const surroundings = { feeders: feedersOf(definition), folder: callingFolder() }
   return {
     name,
@@ -148,46 +157,26 @@ export function defineWorkload(definition: WorkloadDefinition): Workload {
       clients: Object.fromEntries(surroundings.feeders.map(host => [host, givenOnly(definition.producerConfig ?? {})])),
     },
     draw: shape => draw(definition, shape),
+    input: workloadInput(definition),
     client: context =>
       context.operations.some(({ f }) => f === 'run')
         ? runOwnScript(definition, context, surroundings)
-        : runClient(context, payload),
-    drain: context => drainForUser(context, payload, SCRIPT_ACTIVITY.in(context.outside).transactionalIds),
+        : runClient(context, workloadPayload(definition, context.operations)),
+    drain: context =>
+      drainForUser(
+        context,
+        workloadPayload(definition, context.operations),
+        SCRIPT_ACTIVITY.in(context.outside).transactionalIds,
+      ),
     checkers: definition.checkers ?? ['kafka-log'],
     allowed: definition.allowed ?? [],
     isAsync: true,
     userCode: { folder: surroundings.folder, hosts: hostLabelsOf(definition), firstId: 0 },
-    check(history, context, outside) {
+    runUserCheck: (history, outside) => runUserCheck(definition, history, outside),
+    check(_history, context, outside) {
       const note = UNUSED_FACTOR.in(outside)
-      return { ...judge(definition, history, context, outside), ...(note && { notes: [note] }) }
+      return { ...judge(definition, context, outside), ...(note && { notes: [note] }) }
     },
-  }
-}
-
-/** @throws TrialError('config') when the user's `value` throws, or does not give the same text again */
-function payloadOf({ name, value }: WorkloadDefinition): PayloadOf {
-  if (value === undefined) return (id, key) => JSON.stringify({ id, key })
-  const refuse = (what: string): never => {
-    throw new TrialError(
-      'config',
-      `the value of workload '${name}' ${what}`,
-      '`value` returns a text that depends on its arguments only, the number of a send and its key',
-    )
-  }
-  return (id, key) => {
-    let texts: readonly unknown[] = []
-    try {
-      texts = [value(id, key), value(id, key)]
-    } catch (error) {
-      const place = thrownAt(error)
-      refuse(
-        `threw ${error instanceof Error ? `${error.name}: ${error.message}` : shownValue(error)}${place === undefined ? '' : ` at ${place}`}`,
-      )
-    }
-    const [text, again] = texts
-    if (typeof text !== 'string') return refuse(`returned ${shownValue(text)} for send ${id}, which is no text`)
-    if (text !== again) refuse(`returned two texts for send ${id}: ${shownValue(text)} and ${shownValue(again)}`)
-    return text
   }
 }
 
@@ -260,13 +249,8 @@ function openSql({ name, schema }: WorkloadDefinition, outside: Outside): void {
   }
 }
 
-function judge(
-  definition: WorkloadDefinition,
-  history: History,
-  context: CheckContext,
-  outside: ReadonlyOutside,
-): CheckResult {
-  const { name: checker, check, requires = ['read-stays'], allowed = [] } = definition
+function judge(definition: WorkloadDefinition, context: CheckContext, outside: ReadonlyOutside): CheckResult {
+  const { name: checker, requires = ['read-stays'], allowed = [] } = definition
   const undecided = (reason: string): CheckResult => ({ checker, verdict: 'unknown', findings: [], counts: {}, reason })
   if (!context.drained) return undecided('the final drain did not reach the end, so the log is not known')
   const activity = SCRIPT_ACTIVITY.in(outside)
@@ -276,8 +260,12 @@ function judge(
     if (isIdle) return undecided(`client '${client}' waits for something outside the simulation, such as a real timer`)
     return undecided(`client '${client}' never returned: end its loop when \`context.isStopping\` is true`)
   }
-  const judging = { name: checker, check, requires, allowed, written: activity.writtenTopics }
-  const { result, isOfLog } = judgeByUser(judging, history, context, outside)
+  const { findings, isOfLog } = userJudgement(outside)
+  const result = judgeFindings(
+    { name: checker, findings, requires, allowed, written: activity.writtenTopics },
+    context,
+    outside,
+  )
   const { topics, hasRecords } = DRAINED_LOG.in(outside)
   const emptiness = activity.emptiness(topics, hasRecords, isOfLog)
   if (emptiness === undefined) return result

@@ -11,6 +11,7 @@ import { partitionForKey } from '../../kafka/protocol/murmur2.ts'
 import type { Plan } from '../plan.ts'
 import type { PlanBasis } from '../plan-basis.ts'
 import { drawOne, rootOf } from '../seed-random.ts'
+import { isEntityStep } from '../../config/input.ts'
 
 type Send = Extract<PlanOperation, { readonly f: 'send' }>
 
@@ -30,9 +31,12 @@ const KEYS = Array.from({ length: 21 }, (_, n) => `k${n}`)
 /** No other record has them, because a service may rightly delete what it has stored under the key of a tombstone. */
 const DELETED_KEYS = Array.from({ length: 200 }, (_, n) => `k${KEYS.length + n}`)
 
+/** The steps of entities keep their ids, keys and order. */
+const isSingleSend = (operation: PlanOperation): operation is Send => operation.f === 'send' && !isEntityStep(operation)
+
 export function withFeeding(drawn: Plan, { seed, options, shape, isTypical, draft: { feeding } }: PlanBasis): Plan {
-  const given = drawn.operations.filter(operation => operation.f === 'send')
-  if (feeding === undefined || given.length === 0) return drawn
+  const given = drawn.operations.filter(isSingleSend)
+  if (feeding === undefined || (given.length === 0 && !drawn.operations.some(isEntityStep))) return drawn
   const feeder = new Feeder(drawn, feeding, rootOf(`${seed}/feeding`).random)
   const isFaultFree = feeder.chance(feeding.faultFreePercent) && isTypical
   const topics = drawn.topics.map(topic =>
@@ -150,7 +154,7 @@ function afterCreation(send: Send, createdAt: Micros | undefined, chaosUs: Micro
 
 /** One producer sends all records of a key, and ids rise with time: in the log, the ids of a key then rise too. */
 function withSends(operations: readonly PlanOperation[], sends: readonly Send[]): readonly PlanOperation[] {
-  const old = operations.filter(({ f }) => f === 'send')
+  const old = operations.filter(isSingleSend)
   const feeders = [...new Set(old.map(({ client }) => client))].sort()
   const ids = old.map(({ id }) => id).sort((a, b) => a - b)
   const nextId = Math.max(...operations.map(({ id }) => id)) + 1
@@ -164,5 +168,5 @@ function withSends(operations: readonly PlanOperation[], sends: readonly Send[])
       for (const name of names) feederAt.set(name, client)
       return { ...send, client, id: ids[index] ?? nextId + index - ids.length }
     })
-  return [...operations.filter(({ f }) => f !== 'send'), ...numbered].sort((a, b) => a.at - b.at)
+  return [...operations.filter(operation => !isSingleSend(operation)), ...numbered].sort((a, b) => a.at - b.at)
 }

@@ -4,11 +4,14 @@ import { describeFault } from '../../nemesis/describe-fault.ts'
 import { describeChoice } from '../../trace/words/describe-choice.ts'
 import type { Element } from './elements.ts'
 import type { Plan } from '../plan.ts'
+import { storedInputOf } from '../../config/input.ts'
 
 export function describeElement(plan: Plan, element: Element): string {
   switch (element.kind) {
     case 'operation': {
       const operation = plan.operations.find(({ id }) => id === element.id)
+      const entity = operation && storedInputOf(operation)?.entity
+      if (entity !== undefined) return `the steps of ${entity.key}`
       return operation === undefined
         ? `operation ${element.id}`
         : `${operation.client}: ${operation.f} #${operation.id}`

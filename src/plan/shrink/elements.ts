@@ -14,6 +14,7 @@ import type { ClientSpec, PlanOperation, TopicSpec } from '../../config/workload
 import type { Fault } from '../../nemesis/fault.ts'
 import type { Plan } from '../plan.ts'
 import { sparesOf } from '../service/deploy-chains.ts'
+import { inputGroups } from '../../config/input.ts'
 
 export type Element =
   | { readonly kind: 'operation'; readonly id: number }
@@ -25,12 +26,17 @@ export type Element =
   | { readonly kind: 'partition'; readonly topic: string; readonly partition: number }
   | { readonly kind: 'moment'; readonly id: number }
 
+/** An entity is one element, named by its first step. Maps the ids of all later steps to the id of that step. */
+const firstStepsOf = ({ operations }: Plan): ReadonlyMap<number, number> =>
+  new Map(inputGroups(operations).flatMap(([first, ...later]) => later.map(({ id }) => [id, first!.id] as const)))
+
 export function elementsOf(plan: Plan): readonly Element[] {
   const elements: Element[] = []
   // Operations that start a user's script stay: without its script the client does nothing, and the user's check
   // would mean nothing.
+  const firstSteps = firstStepsOf(plan)
   for (const operation of plan.operations)
-    if (operation.f !== 'run') elements.push({ kind: 'operation', id: operation.id })
+    if (operation.f !== 'run' && !firstSteps.has(operation.id)) elements.push({ kind: 'operation', id: operation.id })
   for (const { id, isMoment, isHalved } of plan.faults)
     if (isMoment !== true && isHalved !== true) elements.push({ kind: 'fault', id })
   if (plan.choices.mode === 'explicit')
@@ -77,9 +83,12 @@ export function keepElements(whole: Plan, elements: readonly Element[], kept: re
   const partitionCounts = new Map(topics.map(topic => [topic.name, topic.partitions]))
   const faults = keepFaults(plan, left)
   const spares = sparesOf(faults)
+  const firstSteps = firstStepsOf(plan)
   const operations = plan.operations
     .filter(one =>
-      one.f === 'run' ? one.isSpare !== true || spares.includes(one.client) : left.operations.has(one.id),
+      one.f === 'run'
+        ? one.isSpare !== true || spares.includes(one.client)
+        : left.operations.has(firstSteps.get(one.id) ?? one.id),
     )
     .flatMap(operation => fitOperation(operation, partitionCounts))
   const { buggify, choices } = plan

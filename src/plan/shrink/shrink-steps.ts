@@ -114,7 +114,7 @@ export async function redrawForFewerFaults(shrinking: ShrinkingPlan): Promise<bo
  * Removes up to half of the operations. Operations often matter only by their timing, so it also draws new latencies.
  */
 export async function removeOperations(shrinking: ShrinkingPlan): Promise<boolean> {
-  const operations = shrinking.left('operation')
+  const operations = shrinking.removable(['operation'])
   if (operations.length <= FEW_OPERATIONS) return false
   const limit = Math.min(shrinking.options.budget, shrinking.executions + OPERATION_DRAWS)
   const pieces = piecesOf(operations).filter(({ length }) => length >= operations.length / 4)

@@ -45,7 +45,7 @@ export interface Shrunk {
   readonly removed: readonly string[]
 }
 
-const DISTURBANCES: readonly Element['kind'][] = ['choice', 'buggify', 'setting', 'fault', 'moment']
+export const DISTURBANCES: readonly Element['kind'][] = ['choice', 'buggify', 'setting', 'fault', 'moment']
 const ALL_CLASSES = [DISTURBANCES, ['operation'], ['partition', 'server']] as const
 
 /** @returns the smallest failing plan found; `kept` refers to `elementsOf(plan)` of the plan given */

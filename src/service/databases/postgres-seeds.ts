@@ -1,6 +1,6 @@
 /** Puts the seeded rows of one trial into PostgreSQL, outside of virtual time. */
 import { draw32 } from '../../base/random.ts'
-import { toJson } from '../feeds/fed-records.ts'
+import { toJson } from '../../../workloads/user/input/stored-data.ts'
 import { columnsOf, quotedTable, refusedSeed, type Seeds, type SeedStep } from '../feeds/seeds.ts'
 import { type Trace, traceOfRow } from '../traces.ts'
 import type { PostgresDatabase } from './postgres/database.ts'

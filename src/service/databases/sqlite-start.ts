@@ -5,7 +5,7 @@ import { DatabaseCopy, type DatabaseFiles, filesIn, putFiles } from './sqlite/da
 import { translating } from './sqlite/result-codes.ts'
 import type { Storage } from './sqlite/storage.ts'
 import type { ServiceDefinition, SqliteDefinition } from '../definition/definition.ts'
-import { toJson } from '../feeds/fed-records.ts'
+import { toJson } from '../../../workloads/user/input/stored-data.ts'
 import { columnsOf, quotedTable, refusedSeed, type SeedStep } from '../feeds/seeds.ts'
 import { quotedName } from './sqlite/connection.ts'
 import { SQLITE_DATABASES } from './sqlite-databases.ts'

@@ -22,6 +22,7 @@ import { findProgram, type FoundProgram } from './stores/find-program.ts'
 import { observeStore, type StatementObserver } from './stores/observed-store.ts'
 import { serversFolder } from './stores/real-server.ts'
 import { StoreMachine } from './stores/store-machine.ts'
+import { usesDefaultCheck } from '../definition/checks.ts'
 
 /** The stores of the trial that have started, by their hosts. */
 export const STORE_TRIALS = new OutsideKey('service-stores', () => new Map<string, StoreTrial>())
@@ -60,8 +61,8 @@ export class StoreHost {
     return (this.found ??= findProgram(this.name, this.engine.program, this.definition.server, this.folder))
   }
 
-  get hasCheck(): boolean {
-    return this.service.check !== undefined
+  get hasOnlyOwnCheck(): boolean {
+    return !usesDefaultCheck(this.service)
   }
 
   get server(): StoreServer {
@@ -231,7 +232,7 @@ export class StoreTrial {
       const effects = this.seeded ? withoutSeeds(this.seeded, rows, this.seeds!.ids, INCREMENTS.of(outside)) : rows
       for (const effect of effects) TRACES.of(outside).push(effect)
       // Otherwise a service whose own check reads only its keys would count as one that has done nothing.
-      if (host.hasCheck && rows.length === 0) TRACES.of(outside).push(...(host.server.otherData?.() ?? []))
+      if (host.hasOnlyOwnCheck && rows.length === 0) TRACES.of(outside).push(...(host.server.otherData?.() ?? []))
       SERVICE_WATCH.in(outside)?.keys.push(...(host.server.otherData?.() ?? []))
     })
   }

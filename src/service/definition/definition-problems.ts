@@ -25,6 +25,7 @@ import { TopicSchemas } from '../registry/topic-schemas.ts'
 import { checkRequests, REQUESTS_EXAMPLE } from '../requests/problems.ts'
 import { STORE_NAMES, STORES, storesOf } from './stores.ts'
 import { checkFields } from './unknown-fields.ts'
+import { checkEntities } from '../input/entity-problems.ts'
 
 const PROGRAM_FIELDS = [
   'entry',
@@ -46,6 +47,7 @@ const FIELDS = [
   'isolate',
   'feeds',
   'requests',
+  'entities',
   'writes',
   'records',
   'postgres',
@@ -56,6 +58,7 @@ const FIELDS = [
   'responses',
   'standIns',
   'check',
+  'defaultCheck',
   'requires',
   'allowed',
   ...OPTION_FIELDS,
@@ -77,17 +80,7 @@ const TAKEN = /^(?:localhost|postgres|drain|(?:broker|controller|client)-\d+)$/
  * @throws TrialError('config')
  */
 export function checkServiceDefinition(definition: ServiceDefinition, folder: string): TopicSchemas {
-  const {
-    name,
-    services = {},
-    feeds,
-    writes = [],
-    records,
-    standIns = {},
-    check,
-    requires = [],
-    allowed = [],
-  } = definition
+  const { name, services = {}, feeds, writes = [], records, standIns = {} } = definition
   checkName(name)
   const refuse: Refuse = (what, hint) => {
     throw new TrialError('config', `service '${name}' ${what}`, hint)
@@ -101,7 +94,10 @@ export function checkServiceDefinition(definition: ServiceDefinition, folder: st
   checkRequests(definition, refuse)
   // The topics of a command are learned from a run without faults.
   const needsTopics = definition.command === undefined
-  if (!Array.isArray(feeds) || (needsTopics && feeds.length + (definition.requests?.length ?? 0) === 0))
+  if (
+    !Array.isArray(feeds) ||
+    (needsTopics && ![feeds, definition.requests, definition.entities].some(one => one?.length))
+  )
     refuse(
       'has no feeds and no requests',
       "name the topics that it reads: feeds: [{ name: 'orders', partitions: 3 }], or the HTTP requests that it " +
@@ -125,18 +121,27 @@ export function checkServiceDefinition(definition: ServiceDefinition, folder: st
   if (definition.postgres !== undefined && definition.postgres !== true) checkPostgres(definition.postgres, refuse)
   checkSqlite(definition, refuse)
   checkStores(definition, refuse)
+  checkVerdictOptions(definition, refuse)
+  checkSurroundings(definition, folder, refuse)
+  const schemas = new TopicSchemas(definition, folder)
+  for (const topic of feeds) checkRecords(topic, { definition, schemas }, refuse)
+  checkFeedOptions(definition, refuse)
+  checkEntities({ definition, schemas }, refuse)
+  return schemas
+}
+
+function checkVerdictOptions(definition: ServiceDefinition, refuse: Refuse): void {
+  const { check, defaultCheck = true, requires = [], allowed = [] } = definition
   if (check !== undefined && typeof check !== 'function')
-    refuse(`has a check that is ${shown(check)}`, '`check` is a function that yields findings')
+    refuse(`has a check that is ${shown(check)}`, '`check` is a function of the finished trial')
   const guarantees = GUARANTEES.map(({ id }) => id as string)
   const wrong = Array.isArray(requires) ? requires.find(one => !guarantees.includes(one)) : requires
   if (wrong !== undefined) refuse(`has requires with ${shown(wrong)}`, `a list of: ${guarantees.join(', ')}`)
   if (!Array.isArray(allowed) || !allowed.every(one => typeof one === 'string'))
     refuse(`has allowed: ${shown(allowed)}`, "a list of anomalies, such as ['handled-twice']")
-  checkSurroundings(definition, folder, refuse)
-  const schemas = new TopicSchemas(definition, folder)
-  for (const topic of feeds) checkRecords(topic, schemas, refuse)
-  checkFeedOptions(definition, refuse)
-  return schemas
+  if (typeof defaultCheck !== 'boolean') refuse(`has defaultCheck: ${shown(defaultCheck)}`, 'true or false')
+  if (!defaultCheck && check === undefined)
+    refuse('has `defaultCheck: false` and no `check`', 'write a `check`, or nothing would be checked')
 }
 
 function checkSqlite({ sqlite }: ServiceDefinition, refuse: Refuse): void {

@@ -10,6 +10,7 @@ import type {
 } from '../feeds/definition.ts'
 import type { RequestDefinition } from '../requests/definition.ts'
 import type { FeedOptions } from '../feeds/options.ts'
+import type { EntityDefinition } from '../input/definition.ts'
 
 export type { FedTopicDefinition }
 
@@ -185,12 +186,17 @@ export interface ServiceDefinition extends ProgramDefinition, FeedOptions {
    */
   readonly requests?: readonly RequestDefinition[]
   /**
+   * Entities whose steps the trial sends in order, under one key. A feed without a `value` then gets only their steps.
+   * @default []
+   */
+  readonly entities?: readonly EntityDefinition[]
+  /**
    * Topics that the services write.
    * @default []
    */
   readonly writes?: readonly WrittenTopicDefinition[]
   /**
-   * Smallest and largest number of records, and of requests, that the trial sends.
+   * Smallest and largest number of records that the trial sends, and likewise of requests and of steps.
    * @default [20, 60]
    */
   readonly records?: readonly [number, number]
@@ -228,10 +234,15 @@ export interface ServiceDefinition extends ProgramDefinition, FeedOptions {
    */
   readonly standIns?: Readonly<Record<string, string>>
   /**
-   * Checks the finished trial, as that of `defineWorkload`.
+   * Checks the finished trial, like the `check` of `defineWorkload`.
    * @default each record has its side effects exactly once
    */
   readonly check?: UserCheck
+  /**
+   * True: the default check runs beside your `check`.
+   * @default true without a `check`, and false with one
+   */
+  readonly defaultCheck?: boolean
   /**
    * Guarantees of the cluster that `check` relies on, as for `defineWorkload`.
    * @default ['read-stays']

@@ -1,11 +1,8 @@
 /** What a user writes about the surroundings of a service: its records, their schemas, seeded rows and responses. */
 import type { UserTopic } from '../../../workloads/user/fed-topics.ts'
+import type { Generated, RecordData, RecordHeaders } from '../../../workloads/user/input/record-parts.ts'
 
-/** A key or a value: text, bytes, or data that is sent as JSON or encoded by the topic's schema. */
-export type RecordData = string | number | Uint8Array | object | null
-
-/** Headers by name. One that is undefined is left out. */
-export type RecordHeaders = Readonly<Record<string, string | number | Uint8Array | undefined>>
+export type { RecordData, RecordHeaders }
 
 /** A schema with options. Give one of `file`, `avro`, `protobuf` and `json`. */
 export interface SchemaOptions {
@@ -63,7 +60,7 @@ export type Seed = string | Readonly<Record<string, SeedRow | readonly SeedRow[]
 /**
  * A topic that the service reads, and that the trial fills. Each record has an `id`, a number of seven digits that is
  * unique in a trial. It must be in the value, the key or a header, also within a longer text or as `uuidOf(id)`. The
- * functions must depend on their arguments only.
+ * functions must depend on their arguments only. `value`, `key` and `headers` may also be or return an arbitrary.
  */
 export interface FedTopicDefinition extends WrittenTopicDefinition {
   /**
@@ -71,18 +68,18 @@ export interface FedTopicDefinition extends WrittenTopicDefinition {
    * @default (id, key) => ({ id, key })
    * @example id => ({ orderId: uuidOf(id), email: `user${id}@example.com` })
    */
-  readonly value?: (id: number, key: string | null) => RecordData
+  readonly value?: Generated<RecordData>
   /**
    * The key of a record. The second argument is the default key.
    * @default one of `k0` to `k20`, or null
    * @example id => `order-${id}`
    */
-  readonly key?: (id: number, key: string | null) => RecordData
+  readonly key?: Generated<RecordData>
   /**
    * The headers of a record, or of all records.
    * @example id => ({ replyTo: 'quotes', correlationId: id })
    */
-  readonly headers?: RecordHeaders | ((id: number, key: string | null) => RecordHeaders)
+  readonly headers?: RecordHeaders | Generated<RecordHeaders>
   /**
    * The rows that a record refers to, which exist before the service gets it. They are no side effects; a change or a
    * deletion of one is.

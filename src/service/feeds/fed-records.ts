@@ -1,50 +1,54 @@
-/** Makes the records of the feeds from the user's functions. */
-import { decodeUtf8, encodeUtf8 } from '../../base/utf8.ts'
+/** Makes the records of the feeds from the values that a plan has stored, and from the user's functions. */
+import { types } from 'node:util'
+import { decodeUtf8 } from '../../base/utf8.ts'
 import type { PayloadOf } from '../../../workloads/clients/records.ts'
+import { encodeHeaders, type RecordParts, samplePart } from '../../../workloads/user/input/record-parts.ts'
+import { bytesOf } from '../../../workloads/user/input/stored-data.ts'
 import type { Part, TopicSchemas } from '../registry/topic-schemas.ts'
 import { FIRST_ID } from '../traces.ts'
-import type { FedTopicDefinition, RecordData } from './definition.ts'
+import type { FedTopicDefinition, RecordData, RecordHeaders } from './definition.ts'
 
 const defaultValue = (id: number, key: string | null): RecordData => ({ id, key })
-
-/** JSON has no large integers, and its form of bytes shows no text. */
-export const toJson = (data: unknown, shown: (bytes: Uint8Array) => unknown): string =>
-  JSON.stringify(data, function (this: Record<string, unknown>, name, value: unknown) {
-    if (this[name] instanceof Uint8Array) return shown(this[name])
-    if (typeof value !== 'bigint') return value
-    return Number.isSafeInteger(Number(value)) ? Number(value) : String(value)
-  })
-
-/** Text and bytes as they are, all else as JSON. */
-export function bytesOf(data: unknown): Uint8Array {
-  if (data instanceof Uint8Array) return data
-  return encodeUtf8(typeof data === 'string' ? data : toJson(data, bytes => Buffer.from(bytes).toString('base64')))
-}
 
 /** Bytes are sent as they are, even if the topic has a schema. */
 export function encodePart(schemas: TopicSchemas, topic: string, part: Part, data: RecordData): Uint8Array | null {
   if (data === null) return null
   // The user's function may use its buffer again.
-  return Uint8Array.from(data instanceof Uint8Array ? data : (schemas.encode(topic, part, data) ?? bytesOf(data)))
+  return Uint8Array.from(types.isUint8Array(data) ? data : (schemas.encode(topic, part, data) ?? bytesOf(data)))
 }
 
-export function headersOf({ headers = {} }: FedTopicDefinition, id: number, key: string | null) {
-  return Object.entries(typeof headers === 'function' ? headers(id, key) : headers).flatMap(([name, value]) =>
-    value === undefined ? [] : [{ key: name, value: Uint8Array.from(bytesOf(value)) }],
-  )
+/** The key as the functions for value and headers get it. */
+export function textOfKey(schemas: TopicSchemas, topic: string, key: RecordData): string | null {
+  const bytes = encodePart(schemas, topic, 'key', key)
+  return bytes && decodeUtf8(bytes)
 }
 
-/** Sends name their feed by `size`. */
-export function payloadOf(feeds: readonly FedTopicDefinition[], schemas: TopicSchemas): PayloadOf {
+/** The stored part of a record, or else what its feed gives. For the part `key`, pass the key of the plan. */
+export function partOf(feed: FedTopicDefinition, part: Part, id: number, key: string | null, stored?: RecordParts) {
+  const data = stored?.[part]
+  return data !== undefined
+    ? data
+    : samplePart<RecordData>(feed[part] ?? (part === 'key' ? key : defaultValue), id, key)
+}
+
+export const headersOf = (feed: FedTopicDefinition, id: number, key: string | null, stored?: RecordParts) =>
+  encodeHeaders(stored?.headers ?? samplePart<RecordHeaders>(feed.headers ?? {}, id, key))
+
+/** Sends name their feed by `size`. @param stored by the id of the send */
+export function payloadOf(
+  feeds: readonly FedTopicDefinition[],
+  schemas: TopicSchemas,
+  stored: ReadonlyMap<number, RecordParts>,
+): PayloadOf {
   const value: PayloadOf = (id, key, size) => {
     // A service may have written a record with a header that looks like one of the reference producers.
-    const { name = '', value: make = defaultValue } = feeds[size] ?? {}
-    return encodePart(schemas, name, 'value', make(FIRST_ID + id, key))
+    const feed = feeds[size] ?? { name: '' }
+    return encodePart(schemas, feed.name, 'value', partOf(feed, 'value', FIRST_ID + id, key, stored.get(id)))
   }
   const envelope: NonNullable<PayloadOf['envelope']> = (id, drawn, size) => {
     const feed = feeds[size]!
-    const key = encodePart(schemas, feed.name, 'key', feed.key === undefined ? drawn : feed.key(FIRST_ID + id, drawn))
-    return { key, headers: headersOf(feed, FIRST_ID + id, key && decodeUtf8(key)) }
+    const key = encodePart(schemas, feed.name, 'key', partOf(feed, 'key', FIRST_ID + id, drawn, stored.get(id)))
+    return { key, headers: headersOf(feed, FIRST_ID + id, key && decodeUtf8(key), stored.get(id)) }
   }
   return Object.assign(value, { envelope })
 }

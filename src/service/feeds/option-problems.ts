@@ -5,8 +5,9 @@ import { isCount, type Refuse } from '../../../workloads/user/scripts/definition
 import { FIRST_ID } from '../traces.ts'
 import { checkFields } from '../definition/unknown-fields.ts'
 import type { FedTopicDefinition } from './definition.ts'
-import { bytesOf } from './fed-records.ts'
+import { bytesOf } from '../../../workloads/user/input/stored-data.ts'
 import { hasMagicByte, orderedFeedsOf, type WithFeeds } from './options.ts'
+import { samplePart } from '../../../workloads/user/input/record-parts.ts'
 
 export const OPTION_FIELDS = ['ordered', 'brokenRecords', 'lateTopics', 'backlog', 'limits']
 const MAX_BACKLOG = 10_000
@@ -49,6 +50,8 @@ const isFlagOrSome = (value: unknown, known: readonly string[]): boolean =>
 
 function repeatsKeys({ key }: FedTopicDefinition): boolean {
   if (key === undefined) return true
-  const keys = Array.from({ length: TRIED_KEYS }, (_, n) => key(FIRST_ID + n, 'k1')).filter(one => one !== null)
+  const keys = Array.from({ length: TRIED_KEYS }, (_, n) => samplePart(key, FIRST_ID + n, 'k1')).filter(
+    one => one !== null,
+  )
   return new Set(keys.map(one => Buffer.from(bytesOf(one)).toString('hex'))).size < keys.length
 }

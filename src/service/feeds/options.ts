@@ -57,7 +57,7 @@ export interface WithFeeds extends FeedOptions {
 /** Percentages of the plans. With the default check, the baseline is a run without faults, and gives the notes. */
 const FAULT_FREE = { limits: 25, check: 10 }
 
-const lateTopicsOf = ({ lateTopics = [] }: FeedOptions): readonly string[] =>
+export const lateTopicsOf = ({ lateTopics = [] }: FeedOptions): readonly string[] =>
   lateTopics.map(one => (typeof one === 'string' ? one : one.name))
 
 export const orderedFeedsOf = ({ feeds, ordered = false }: WithFeeds): readonly FedTopicDefinition[] =>

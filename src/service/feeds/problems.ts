@@ -9,13 +9,25 @@ import type { Refuse } from '../../../workloads/user/scripts/definition-problems
 import { thrownAt } from '../../../workloads/user/scripts/thrown-at.ts'
 import type { ServiceDefinition } from '../definition/definition.ts'
 import { messageOf } from '../registry/codec.ts'
-import { optionsOf, type Part, SCHEMA_FILES, type TopicSchemas } from '../registry/topic-schemas.ts'
+import { optionsOf, type Part, SCHEMA_FILES } from '../registry/topic-schemas.ts'
 import { checkFields } from '../definition/unknown-fields.ts'
 import { FIRST_ID, idsIn } from '../traces.ts'
 import type { FedTopicDefinition, RecordData, SchemaDefinition } from './definition.ts'
 import { isText, possibleIds, textOfBytes } from './encoded-ids.ts'
-import { encodePart, headersOf, toJson } from './fed-records.ts'
+import { encodePart, headersOf } from './fed-records.ts'
 import { RESPONSE_PATTERN } from './responses.ts'
+import {
+  containsArbitrary,
+  isData,
+  isHeaders,
+  isObject,
+  NESTED_ARBITRARY,
+  samplePart,
+} from '../../../workloads/user/input/record-parts.ts'
+import { toJson } from '../../../workloads/user/input/stored-data.ts'
+import { isArbitrary } from '../../base/shrinkable.ts'
+import { followsIds, usesDefaultCheck } from '../definition/checks.ts'
+import { hasSingleRecords, type InputDefinition } from '../input/generate-entity.ts'
 
 const SOURCES = ['file', 'avro', 'protobuf', 'json'] as const
 const HINTS = {
@@ -25,13 +37,6 @@ const HINTS = {
   seed: 'it is called with the id of a record, and returns SQL or rows by table: id => ({ loans: { id } })',
 }
 
-const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof Promise)
-const isScalar = (value: unknown): boolean => /string|number|bigint/.test(typeof value) || value instanceof Uint8Array
-const isData = (value: unknown): boolean =>
-  isScalar(value) || (typeof value === 'object' && !(value instanceof Promise))
-const isHeaders = (value: unknown): boolean =>
-  isObject(value) && Object.values(value).every(one => one === undefined || isScalar(one))
 const isSeed = (value: unknown): boolean =>
   typeof value === 'string' || (isObject(value) && Object.values(value).flat().every(isObject))
 const FITS = { value: isData, key: isData, headers: isHeaders, seed: isSeed }
@@ -63,7 +68,12 @@ export function checkSurroundings(definition: ServiceDefinition, folder: string,
       refuse(`has times: ${shown(times)} for topic '${name}'`, "give counts by sink: { 'table entries': 2 }")
   // Without any, those of a command are learned.
   const inputs = [...feeds, ...(definition.requests ?? [])]
-  if (definition.check === undefined && inputs.length > 0 && inputs.every(one => one.checked === false))
+  if (
+    usesDefaultCheck(definition) &&
+    !definition.entities?.length &&
+    inputs.length > 0 &&
+    inputs.every(one => one.checked === false)
+  )
     refuse(
       `has no ${feeds.length > 0 ? 'feed' : 'request'} that is checked`,
       'remove `checked: false` from one of them, or write a `check`',
@@ -97,10 +107,10 @@ function checkSeeds(definition: ServiceDefinition, refuse: Refuse): void {
 }
 
 /** Without its id in the record, the default check would miss every record. */
-export function checkRecords(feed: FedTopicDefinition, schemas: TopicSchemas, refuse: Refuse): void {
+export function checkRecords(feed: FedTopicDefinition, { definition, schemas }: InputDefinition, refuse: Refuse): void {
   const { name, headers, checked = true } = feed
   const call = (field: keyof typeof HINTS, id: number, key: string | null): unknown =>
-    checkedCall(feed, field, refuse, make => make(id, key))
+    checkedCall(feed, field, refuse, make => samplePart(make, id, key))
   const encoded = (part: Part, data: unknown): Uint8Array | null => {
     try {
       return encodePart(schemas, name, part, data as RecordData)
@@ -110,27 +120,29 @@ export function checkRecords(feed: FedTopicDefinition, schemas: TopicSchemas, re
       return refuse(`has a ${part} of topic '${name}' that cannot be encoded: ${messageOf(error)}`, hint)
     }
   }
-  if (headers !== undefined && typeof headers !== 'function' && !isHeaders(headers))
+  if (headers !== undefined && typeof headers !== 'function' && !isArbitrary(headers) && !isHeaders(headers))
     refuse(`has headers of topic '${name}' that are ${shown(headers)}`, HINTS.headers)
   const recordOf = (id: number, drawn: string | null) => {
     const key = encoded('key', feed.key === undefined ? drawn : call('key', id, drawn))
     const text = key && decodeUtf8(key)
     const data = feed.value === undefined ? { id, key: text } : call('value', id, text)
-    if (typeof headers === 'function') call('headers', id, text)
+    if (typeof headers === 'function' || isArbitrary(headers)) call('headers', id, text)
     const parts = [encoded('value', data), key, ...headersOf(feed, id, text).map(({ value }) => value)]
     return { data, parts: parts.map(bytes => bytes ?? new Uint8Array()) }
   }
-  for (const drawn of ['k1', null]) {
+  for (const drawn of hasSingleRecords(definition, feed) ? ['k1', null] : []) {
     const [{ data, parts }, other] = [recordOf(FIRST_ID, drawn), recordOf(FIRST_ID + 1, drawn)]
     // Bytes may hold the id in any way, so they only have to depend on it.
     const hasId = (bytes: Uint8Array, at: number): boolean =>
       isText(bytes) ? carriesId(bytes) : Buffer.compare(bytes, other.parts[at] ?? new Uint8Array()) !== 0
-    if (checked && !parts.some(hasId))
+    if (checked && followsIds(definition) && !parts.some(hasId))
       refuse(
         `has a value of topic '${name}' without the id: ${shown(data)} for id ${FIRST_ID}`,
         'the id must be in the value, the key or a header, with no digit beside it; `uuidOf(id)` makes a UUID with it',
       )
   }
+  if (feed.key !== undefined && !hasSingleRecords(definition, feed))
+    refuse(`has a key of topic '${name}', but no value`, 'steps have the `key` of their entity')
   if (feed.seed === undefined) return
   const [seed, binary] = [call('seed', FIRST_ID, null), [] as Uint8Array[]]
   if (![Buffer.from(toJson(seed, bytes => binary.push(bytes))), ...binary].some(carriesId))
@@ -143,21 +155,20 @@ export function checkRecords(feed: FedTopicDefinition, schemas: TopicSchemas, re
 const carriesId = (bytes: Uint8Array): boolean =>
   idsIn(textOfBytes(bytes)).has(FIRST_ID) || possibleIds(bytes).includes(FIRST_ID)
 
-type Make = (id: number, key: string | null) => unknown
-
 function checkedCall(
   feed: FedTopicDefinition,
   field: keyof typeof HINTS,
   refuse: Refuse,
-  call: (make: Make) => unknown,
+  call: (make: unknown) => unknown,
 ) {
   const make = feed[field]
   const what = `has ${field === 'headers' ? 'a function for headers' : `a ${field}`} of topic '${feed.name}' that`
-  if (typeof make !== 'function') return refuse(`${what} is ${shown(make)}`, HINTS[field])
+  if (typeof make !== 'function' && (field === 'seed' || !isArbitrary(make)))
+    return refuse(`${what} is ${shown(make)}`, HINTS[field])
   const attempt = (): readonly [unknown, string] => {
     try {
       const result = call(make)
-      return [result, toJson(result, bytes => Buffer.from(bytes).toString('hex'))]
+      return [result, containsArbitrary(result) ? '' : toJson(result, bytes => Buffer.from(bytes).toString('hex'))]
     } catch (error) {
       const place = thrownAt(error)
       const thrown = error instanceof Error ? `${error.name}: ${error.message}` : shown(error)
@@ -165,6 +176,7 @@ function checkedCall(
     }
   }
   const [[first, text], [second, again]] = [attempt(), attempt()]
+  if (containsArbitrary(first)) refuse(`${what} has an arbitrary in a field`, NESTED_ARBITRARY)
   if (!FITS[field](first))
     refuse(`${what} returned ${first instanceof Promise ? 'a promise' : shown(first)}`, HINTS[field])
   if (text !== again)

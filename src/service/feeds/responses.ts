@@ -5,7 +5,7 @@ import { thrownAt } from '../../../workloads/user/scripts/thrown-at.ts'
 import { plainName, portOf } from '../registry/addresses.ts'
 import type { HttpRequest, OutsideAnswer } from '../runtime/runtime.ts'
 import type { HttpCall, HttpResponse, ResponseDefinition } from './definition.ts'
-import { bytesOf } from './fed-records.ts'
+import { bytesOf } from '../../../workloads/user/input/stored-data.ts'
 
 /** `[METHOD] [scheme://]host[:port][/path]` */
 export const RESPONSE_PATTERN = /^(?:([A-Z]+) +)?(?:https?:\/\/)?([\w.*-]+)(?::(\d+))?(\/[^\s?#]*)?$/

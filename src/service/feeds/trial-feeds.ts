@@ -16,16 +16,26 @@ import { SENT_REQUESTS } from '../requests/sent-requests.ts'
 import type { OutsideAnswer, OutsideCall } from '../runtime/runtime.ts'
 import { FIRST_ID, idsIn, TRACES, withEncodedIds } from '../traces.ts'
 import { isText, shownBytes, textOfBytes } from './encoded-ids.ts'
-import { toJson } from './fed-records.ts'
+import { toJson } from '../../../workloads/user/input/stored-data.ts'
 import { Responses } from './responses.ts'
 import { withoutDecoyPlaces } from './seeded-rows.ts'
 import { type Seeds, seedsOf } from './seeds.ts'
+import type { RecordParts } from '../../../workloads/user/input/record-parts.ts'
+import { storedPartsIn } from '../../../workloads/user/input/store-input.ts'
+import { withBrokenValues } from './broken-records.ts'
+import { payloadOf } from './fed-records.ts'
+import type { StoredStep } from '../input/definition.ts'
 
 /** Set before the first client of a trial runs. */
 export const TRIAL_FEEDS = optionalKey<TrialFeeds>('service-feeds')
 
 export class TrialFeeds {
   readonly seeds: Seeds | undefined
+  /** The generated parts of records and requests, by the id of their operation. A step is completed when it is sent. */
+  readonly input: Map<number, RecordParts>
+  readonly payload: PayloadOf
+  /** The ids of steps with `checked: false`. */
+  readonly uncheckedSteps: ReadonlySet<number>
   private readonly ids: ReadonlySet<number>
   readonly schemas: TopicSchemas
   private readonly store: SchemaStore
@@ -42,6 +52,10 @@ export class TrialFeeds {
     this.seeds = seedsOf(definition, plan)
     const sent = plan.flatMap(({ f, id }) => (f === 'send' || f === 'request' ? [FIRST_ID + id] : []))
     this.ids = new Set([...sent, ...(this.seeds?.decoys ?? [])])
+    this.input = storedPartsIn(plan)
+    this.payload = withBrokenValues(payloadOf(definition.feeds, schemas, this.input), plan)
+    const unchecked = [...this.input].filter(([, step]) => (step as StoredStep).checked === false)
+    this.uncheckedSteps = new Set(unchecked.map(([id]) => FIRST_ID + id))
     this.schemas = schemas
     this.store = schemas.initial.copy()
     this.responses = new Responses(definition.responses)
@@ -116,10 +130,10 @@ export class TrialFeeds {
   }
 
   /** Notes in the trace what the records of these sends hold. */
-  observeSends(env: Env, operations: readonly PlanOperation[], payload: PayloadOf): void {
+  observeSends(env: Env, operations: readonly PlanOperation[]): void {
     for (const operation of operations) {
       if (operation.f !== 'send') continue
-      const record = encodeRecord(operation, payload)
+      const record = encodeRecord(operation, this.payload)
       const decoded = this.decoderOf(env, operation.topic)
       for (const part of ['key', 'value'] as const) if (record[part] !== null) decoded(record[part], part)
     }

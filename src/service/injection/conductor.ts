@@ -9,7 +9,8 @@ import { ROUND_STATE } from '../workload/round-state.ts'
 import { Expectations, type Habits, habitsOf } from './habits.ts'
 import { Injection } from './inject.ts'
 import { type Round, roundText } from './round.ts'
-import type { Batch } from './session-plan.ts'
+import { type Batch, isChecked } from './batches.ts'
+import { FIRST_ID } from '../traces.ts'
 import { isForFailures } from '../verdict/rejected-feeds.ts'
 import type { Passed } from './ways.ts'
 import { patient, type Stage } from './stage.ts'
@@ -58,7 +59,7 @@ export class Conductor {
   whyAlone: string | undefined = undefined
   private readonly stage: Stage
   private readonly definition: ServiceDefinition
-  private readonly unchecked: ReadonlySet<string>
+  private readonly unchecked = new Set<number>()
   private readonly calm: number[] = []
   private readonly expected: Expectations
   private readonly note: ((sentence: string) => void) | undefined
@@ -68,7 +69,6 @@ export class Conductor {
     this.note = note
     this.stage = stage
     this.definition = definition
-    this.unchecked = new Set(definition.feeds.flatMap(({ name, checked }) => (checked === false ? [name] : [])))
     this.expected = new Expectations(stage.ways, this.calm)
   }
 
@@ -196,7 +196,7 @@ export class Conductor {
   async stop(): Promise<void> {
     const { stage } = this
     const { ways, instances, trial } = stage
-    const ids = ways.ids.filter(id => !this.unchecked.has(ways.feedOf(id)))
+    const ids = ways.ids.filter(id => !this.unchecked.has(id))
     if (this.canGoOn && this.hasWrites) await this.awaitWrites(ids)
     // A user's check may look at what the wire does not show as missing.
     if (this.canGoOn && this.definition.check !== undefined) await this.awaitQuiet(this.lateMs)
@@ -321,9 +321,13 @@ export class Conductor {
 
   /** @returns the ids of those that must have side effects */
   private feed(records: Batch['records'], isCalm: boolean): number[] {
-    for (const { id, feed } of records) this.stage.ways.add(id, feed)
-    this.stage.tell({ feed: records.map(({ id }) => id), isCalm })
-    return records.flatMap(({ id, feed }) => (this.unchecked.has(feed) ? [] : [id]))
+    for (const send of records) {
+      this.stage.ways.add(FIRST_ID + send.id, send.topic)
+      if (!isChecked(this.definition.feeds, send)) this.unchecked.add(FIRST_ID + send.id)
+    }
+    const ids = records.map(({ id }) => FIRST_ID + id)
+    this.stage.tell({ feed: ids, isCalm })
+    return ids.filter(id => !this.unchecked.has(id))
   }
 
   /** Instances that assign their partitions themselves, or have a group each, would do all work twice. */

@@ -5,17 +5,22 @@
 import type { Finding } from '../../../checkers/contract.ts'
 import { idsIn } from '../traces.ts'
 import { ROUND_STATE } from '../workload/round-state.ts'
-import type { PlayedRound } from './conductor.ts'
 import type { Round } from './round.ts'
 import type { Session } from './run-session.ts'
+import { BASELINE_BATCHES, type Batch } from './batches.ts'
+import type { WorkloadInput } from '../../config/input.ts'
+import { shrinkBatches } from './shrink-batches.ts'
 
 export const RUNS = 5
 /** Earlier rounds that are tried alone, beside the one that has the record of the finding. */
 const MAX_SUSPECTS = 3
+const MAX_WITH_INPUT = 8
 
 export interface Candidate {
   readonly rounds: readonly Round[]
   readonly instances: number
+  /** The generated records of the baseline and of these rounds. */
+  readonly input?: readonly Batch[] | undefined
 }
 
 export interface Confirmed extends Candidate {
@@ -32,6 +37,7 @@ export interface Confirming {
   /** True: findings name their records, so one session can hold several runs. */
   readonly isDefaultCheck: boolean
   readonly shrinks: boolean
+  readonly input?: WorkloadInput | undefined
   run(candidate: Candidate): Promise<Session>
 }
 
@@ -64,9 +70,18 @@ export async function confirm(found: Session, finding: Finding, how: Confirming)
     guilty = { ...candidate, session, finding: again, failed: 1 }
     break
   }
+  if (how.shrinks && how.input !== undefined && guilty.input !== undefined && guilty.failed > 0)
+    await shrinkBatches(guilty.input, how.input, async input => {
+      const session = await run({ ...guilty, input })
+      const again = alike(session)
+      const injected = session.played.filter(({ isInjected }) => isInjected).length
+      if (again === undefined || injected < guilty.rounds.length) return false
+      guilty = { ...guilty, input, session, finding: again }
+      return true
+    })
   const [round, ...others] = guilty.rounds
   let runs = 1
-  if (how.isDefaultCheck && round !== undefined && others.length === 0) {
+  if (how.isDefaultCheck && round !== undefined && others.length === 0 && guilty.input === undefined) {
     const session = await run({ ...guilty, rounds: Array<Round>(RUNS - runs).fill(round) })
     const ids = alike(session) === undefined ? [] : session.failedIds(finding.anomaly)
     // Other findings, such as a loop, end the session and name no round.
@@ -81,28 +96,43 @@ export async function confirm(found: Session, finding: Finding, how: Confirming)
 
 /** The smallest first. The last one is taken if none fails at its first try. */
 function candidatesOf(found: Session, finding: Finding, { instances, shrinks }: Confirming): readonly Candidate[] {
-  const all = found.played.map(({ round }) => round)
-  const whole = { rounds: all, instances }
+  const { played, input } = found
+  const candidate = (indices: readonly number[], rounds = indices.map(index => played[index]!.round)): Candidate => ({
+    rounds,
+    instances,
+    ...(input && {
+      input: [
+        ...input.slice(0, BASELINE_BATCHES).map(batch => ({ ...batch, trailers: [] })),
+        ...indices.map(index => input[BASELINE_BATCHES + index]!),
+      ],
+    }),
+  })
+  const all = [...played.keys()]
+  if (!shrinks || all.length === 0) return [candidate(all)]
   const at = roundOf(found, finding)
-  if (!shrinks || all.length === 0) return [whole]
-  const suspects = suspectsOf(found.played, at)
-  const [first] = suspects
-  const alone = (round: Round): Candidate => ({ rounds: [round], instances })
+  const isLocated = at !== undefined && at >= 0
+  // A fault may show only in the records of the next round, as a state that was lost does. With generated input,
+  // rounds differ in their records too, and the session may have ended at the one that looked wrong.
+  const before = isLocated ? all.slice(0, at + 1) : all
+  const suspects = (isLocated || input ? before.toReversed() : before).slice(0, input ? MAX_WITH_INPUT : MAX_SUSPECTS)
+  const first = suspects.slice(0, 1)
+  const { round } = played[first[0]!]!
   // A single instance starts sooner and waits for no rebalance, but has nobody to overtake it in a pause.
-  const isSimple = instances > 1 && first?.length === 1 && first[0]!.fault !== 'pause'
+  const isSimple = instances > 1 && round.length === 1 && round[0]!.fault !== 'pause'
   const smaller = [
-    ...(at === -1 ? [{ rounds: [], instances }] : []),
-    ...(isSimple ? [{ rounds: [first], instances: 1 }] : []),
-    ...(first !== undefined && first.length > 1 ? first.map(fault => alone([fault])) : []),
-    ...suspects.map(alone),
+    ...(at === -1 || (input && !isLocated) ? [candidate([])] : []),
+    // The values alone may be the cause.
+    ...(input
+      ? [
+          candidate(
+            isLocated ? first : all,
+            (isLocated ? first : all).map(() => []),
+          ),
+        ]
+      : []),
+    ...(isSimple ? [{ ...candidate(first), instances: 1 }] : []),
+    ...(round.length > 1 ? round.map(fault => candidate(first, [[fault]])) : []),
+    ...suspects.map(index => candidate([index])),
   ]
-  return all.length === 1
-    ? smaller
-    : [...smaller, at === undefined || at < 0 ? whole : { ...whole, rounds: all.slice(0, at + 1) }]
-}
-
-/** A fault may show only in the records of the next round, as a state that was lost does. */
-function suspectsOf(played: readonly PlayedRound[], at: number | undefined): readonly Round[] {
-  const before = at === undefined || at < 0 ? played : played.slice(0, at + 1).reverse()
-  return before.slice(0, MAX_SUSPECTS).map(({ round }) => round)
+  return all.length === 1 ? smaller : [...smaller, candidate(before)]
 }

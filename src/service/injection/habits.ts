@@ -10,6 +10,8 @@ export interface KnownMoment {
 
 export interface Habits {
   readonly moments: readonly KnownMoment[]
+  /** The service has several feeds, so the name of each moment ends with its feed. */
+  readonly namesFeeds: boolean
   /** From the last write for a record to its commit, at most. Undefined: the service commits no offsets. */
   readonly commitMs: Millis | undefined
   /** A commit was sent while a write for its record had no response yet. */
@@ -33,23 +35,32 @@ export const momentName = (moment: string, occurrence: number, feed: string | un
   `${moment}${occurrence > 1 ? ` #${occurrence}` : ''}${feed === undefined ? '' : ` for ${feed}`}`
 
 export function habitsOf(ways: Ways, targets: readonly number[], lateMs: Millis): Habits {
-  const moments = targets.flatMap(id => {
+  const namesFeeds = new Set(targets.map(id => ways.feedOf(id))).size > 1
+  const all = targets.flatMap(id => {
     const counts = new Map<string, number>()
     return ways.passed(id).flatMap(({ moment, kind }) => {
       const occurrence = (counts.get(moment) ?? 0) + 1
       counts.set(moment, occurrence)
       // A consumer that has dropped a response fetches the same records again.
       if (occurrence > (kind === 'fetch' ? 1 : MAX_OCCURRENCES)) return []
-      return [{ kind, name: momentName(moment, occurrence, targets.length > 1 ? ways.feedOf(id) : undefined) }]
+      return [{ kind, name: momentName(moment, occurrence, namesFeeds ? ways.feedOf(id) : undefined) }]
     })
   })
+  const moments = [...new Map(all.map(moment => [moment.name, moment])).values()]
   const commitsEarly = ways.ids.some(id => {
     const passed = ways.passed(id)
     const commit = passed.findIndex(({ moment }) => moment.startsWith('before OffsetCommit'))
     return commit >= 0 && commit < passed.findLastIndex(({ kind }) => kind === 'write')
   })
   const commitMs = ways.hasCommits ? commitMsOf(ways, targets) : undefined
-  return { moments, lateMs, commitsEarly, commitMs, usualWrites: new Expectations(ways, ways.ids).usualWrites }
+  return {
+    moments,
+    namesFeeds,
+    lateMs,
+    commitsEarly,
+    commitMs,
+    usualWrites: new Expectations(ways, ways.ids).usualWrites,
+  }
 }
 
 /** A timer may have been about to fire, so its period counts: the time since the commit before. */

@@ -152,6 +152,6 @@ export class Injection {
   private nameFor(id: number, { name }: Moment): string {
     const occurrence = (this.seen.get(`${id} ${name}`) ?? 0) + 1
     this.seen.set(`${id} ${name}`, occurrence)
-    return momentName(name, occurrence, this.targets.length > 1 ? this.stage.ways.feedOf(id) : undefined)
+    return momentName(name, occurrence, this.habits.namesFeeds ? this.stage.ways.feedOf(id) : undefined)
   }
 }

@@ -21,9 +21,11 @@ import { Conductor, type PlayedRound } from './conductor.ts'
 import type { Habits } from './habits.ts'
 import { limitsMet } from './recording-warnings.ts'
 import type { Round } from './round.ts'
-import { type Batch, sessionPlan } from './session-plan.ts'
+import { sessionPlan } from './session-plan.ts'
 import { Stage } from './stage.ts'
 import type { Outside } from '../../../workloads/outside.ts'
+import { BASELINE_BATCHES, type Batch } from './batches.ts'
+import { hasStoredInput } from '../../config/input.ts'
 
 export interface SessionOptions {
   readonly seed: string
@@ -34,6 +36,8 @@ export interface SessionOptions {
   /** From an earlier session; undefined: this one learns them. */
   readonly habits: Habits | undefined
   readonly maxRounds: number
+  /** Stored input, which also limits the number of rounds. */
+  readonly input?: readonly Batch[] | undefined
   /** @returns undefined: the session ends */
   next(habits: Habits, played: readonly PlayedRound[]): Round | undefined
   /** True: `next` does not look at suspicions. */
@@ -48,6 +52,8 @@ export interface Session {
   readonly result: TrialResult
   readonly habits: Habits | undefined
   readonly played: readonly PlayedRound[]
+  /** Undefined: the definition has no arbitraries and no entities, so all experiments get records of the same form. */
+  readonly input: readonly Batch[] | undefined
   readonly topics: RequestedTopics
   readonly whyAlone: string | undefined
   /** The last lines of the process that has written most, and the statements that have failed. */
@@ -62,16 +68,18 @@ export interface Session {
   failedIds(anomaly: string): readonly number[]
 }
 
-/** The first warms the service up; the second shows what is usual. */
-const CALM_ROUNDS = 2
 /** A second round without faults would only wait for the next commit. */
 const SLOW_COMMIT_MS = 8_000
 
 export async function runSession(workload: Workload, options: SessionOptions): Promise<Session> {
   const service = commandOf(workload)!
-  const { plan: empty, batches, hosts } = sessionPlan(service, { ...options, rounds: CALM_ROUNDS + options.maxRounds })
+  const {
+    plan: empty,
+    batches,
+    hosts,
+  } = sessionPlan(service, { ...options, rounds: BASELINE_BATCHES + options.maxRounds })
   const stage = new Stage(hosts, projectSecrets(service.definition, service.folder).masks)
-  const conductor = new Conductor(stage, service.definition, options.note)
+  const conductor = new Conductor(stage, { ...service.definition, feeds: options.feeds }, options.note)
   const programs = service.programs.map(one => ({ ...one, hosts: one.hosts.filter(host => hosts.includes(host)) }))
   const real = realProcesses(
     { ...service, programs, brokers: brokersOf(empty.cluster), network: options.network },
@@ -118,6 +126,7 @@ export async function runSession(workload: Workload, options: SessionOptions): P
     ...state,
     plan,
     result,
+    input: hasStoredInput(plan.operations) ? batches : undefined,
     topics: stage.topics,
     whyAlone: conductor.whyAlone,
     output: [...output, ...limitsMet(plan).filter(line => line !== output.at(-1))],
@@ -146,7 +155,7 @@ async function playAll(conductor: Conductor, batches: readonly Batch[], options:
   if (options.habits === undefined && (habits.commitMs ?? 0) < SLOW_COMMIT_MS)
     habits = await conductor.playCalm(batches[1]!, undefined)
   state.habits = habits
-  for (const batch of batches.slice(CALM_ROUNDS)) {
+  for (const batch of batches.slice(BASELINE_BATCHES)) {
     const round = conductor.canGoOn ? options.next(habits, state.played) : undefined
     if (round === undefined) return
     state.played.push(await conductor.play(round, batch, habits, options.isBlind !== true))

@@ -8,25 +8,10 @@ import { brokersNeeded } from '../../config/given-settings.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { COMMAND_SERVER } from '../runtime/process/server-settings.ts'
 import type { FedTopicDefinition } from '../definition/definition.ts'
-import { FIRST_ID } from '../traces.ts'
 import type { CommandService } from '../workload/command-workload.ts'
+import { BASELINE_BATCHES, type Batch, generateBatches, sendsOf } from './batches.ts'
 
 const BROKERS = 3
-/** Records behind the one that a fault is aimed at: they come in the same fetch, and their commits pass it. */
-const BEHIND = 2
-/** Of each feed in the first round, so that each instance gets some. */
-const MIN_FIRST_RECORDS = 6
-const MAX_FIRST_RECORDS = 24
-const KEYS_OF_PARTITION = 2
-
-/** The records of one round, by the ids that the service sees. */
-export interface Batch {
-  readonly records: readonly { readonly id: number; readonly feed: string }[]
-  /** For each feed that is checked, the record at whose moments faults are injected. */
-  readonly targets: readonly number[]
-  /** Fed only if offsets stay uncommitted: clients do not repeat a commit that failed, but the next one covers it. */
-  readonly trailers: Batch['records']
-}
 
 export interface SessionShape {
   readonly seed: string
@@ -35,6 +20,8 @@ export interface SessionShape {
   readonly instances: number
   /** With those that have no faults. */
   readonly rounds: number
+  /** Stored input, in place of new batches. */
+  readonly input?: readonly Batch[] | undefined
 }
 
 export interface SessionPlan {
@@ -59,48 +46,27 @@ export function sessionPlan(service: CommandService, wanted: SessionShape): Sess
       .map((client): OperationDraft => ({ at: 0, client, f: 'run', script: name, deployment: 'running' })),
   )
   const databases = service.databases(shape)
-  const { sends, batches } = recordsOf(wanted, feeder)
+  const batches =
+    wanted.input ??
+    generateBatches({ ...service, definition: { ...definition, feeds } }, seed, wanted.rounds - BASELINE_BATCHES)
+  const sends = sendsOf(batches)
+  const nextId = Math.max(0, ...sends.map(({ id }) => id)) + 1
   const plan: Plan = {
     ...base,
     workload: definition.name,
     topics: topics.map(topic => userTopicSpec(shape, topic)),
     clients: [
-      feederSpec(shape, feeder),
+      ...[...new Set([feeder, ...sends.map(({ client }) => client)])].map(host => feederSpec(shape, host)),
       ...databases.map(({ client }) => client),
       ...starts.map(({ client }) => consumerSpec(shape, client)),
     ],
-    operations: [...sends, ...databases.map(({ start }) => start), ...starts].map((one, at) => ({
-      ...one,
-      id: at + 1,
-    })),
+    operations: [
+      ...sends,
+      ...[...databases.map(({ start }) => start), ...starts].map((one, at) => ({ ...one, id: nextId + at })),
+    ],
     timing: { ...base.timing, warmsUp: true },
   }
   return { plan, batches, hosts: starts.map(({ client }) => client) }
-}
-
-function recordsOf({ feeds, rounds }: SessionShape, client: string) {
-  const sends: OperationDraft[] = []
-  const send = (size: number, wanted: number) => {
-    const { name, partitions = 3, key: ownKey } = feeds[size]!
-    const partition = wanted % partitions
-    // The records of a key stay in one partition.
-    const key = `k${partition + partitions * (sends.length % KEYS_OF_PARTITION)}`
-    sends.push({ at: 0, client, f: 'send', topic: name, partition: ownKey ? null : partition, key, size })
-    return { id: FIRST_ID + sends.length, feed: name }
-  }
-  const batches = Array.from({ length: rounds }, (_, round): Batch => {
-    const partitionsOf = ({ partitions = 3 }: FedTopicDefinition): readonly number[] =>
-      round === 0
-        ? Array.from({ length: Math.min(Math.max(MIN_FIRST_RECORDS, partitions), MAX_FIRST_RECORDS) }, (__, at) => at)
-        : [...Array<number>(1 + BEHIND).fill(round), round + 1]
-    const ofFeeds = feeds.map((feed, size) => partitionsOf(feed).map(partition => send(size, partition)))
-    return {
-      records: ofFeeds.flat(),
-      targets: ofFeeds.flatMap(([first], size) => (feeds[size]!.checked === false ? [] : [first!.id])),
-      trailers: feeds.flatMap((_feed, size) => (round === 0 ? [] : [send(size, round), send(size, round + 1)])),
-    }
-  })
-  return { sends, batches }
 }
 
 function shapeOf({ cluster }: Plan): WorkloadShape {

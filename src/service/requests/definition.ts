@@ -1,5 +1,6 @@
 /** What a user writes about the HTTP requests that a service takes. */
 import type { RecordData, Seed } from '../feeds/definition.ts'
+import type { ArbitraryOf } from '../../../workloads/user/input/record-parts.ts'
 
 /** Headers by name. One that is undefined is left out. */
 export type RequestHeaders = Readonly<Record<string, string | number | undefined>>
@@ -23,10 +24,10 @@ export interface RequestDefinition {
    */
   readonly headers?: RequestHeaders | ((id: number) => RequestHeaders)
   /**
-   * Text, bytes, or data that is sent as JSON; null: no body.
+   * Text, bytes, or data that is sent as JSON, or an arbitrary of these; null: no body.
    * @default id => ({ id }), and no body for GET, HEAD and DELETE
    */
-  readonly body?: (id: number) => RecordData
+  readonly body?: ArbitraryOf<RecordData> | ((id: number) => RecordData | ArbitraryOf<RecordData>)
   /**
    * The program that takes it: a key of `services`.
    * @default the main program

@@ -1,8 +1,10 @@
 /** Makes the requests of a definition, and turns HTTP/1.1 messages into bytes and back. Each has its own connection. */
-import { bytesOf } from '../feeds/fed-records.ts'
+import { bytesOf } from '../../../workloads/user/input/stored-data.ts'
 import { uuidOf } from '../feeds/uuid-of.ts'
 import { FIRST_ID } from '../traces.ts'
 import type { RequestDefinition } from './definition.ts'
+import { type RecordData, samplePart } from '../../../workloads/user/input/record-parts.ts'
+import type { ServiceDefinition } from '../definition/definition.ts'
 
 export interface RequestMessage {
   readonly method: string
@@ -27,10 +29,12 @@ const INTERIM = /^(?:HTTP\/1\.[01] 1\d\d[^]*?\r\n\r\n)+/
 
 export const isAccepted = (status: number | undefined): boolean => status !== undefined && status >= 200 && status < 300
 
-export function requestOf(definition: RequestDefinition, id: number): RequestMessage {
+/** @param stored the body that the plan has for this request */
+export function requestOf(definition: RequestDefinition, id: number, stored?: RecordData): RequestMessage {
   const { path, headers = {} } = definition
   const method = (definition.method ?? 'POST').toUpperCase()
-  const data = definition.body === undefined ? (WITHOUT_BODY.test(method) ? null : { id }) : definition.body(id)
+  const { body = WITHOUT_BODY.test(method) ? null : { id } } = definition
+  const data = stored === undefined ? samplePart<RecordData>(body, id, null) : stored
   const given = Object.entries(typeof headers === 'function' ? headers(id) : headers).flatMap(([name, value]) =>
     value === undefined ? [] : [[name.toLowerCase(), String(value)] as const],
   )
@@ -44,16 +48,19 @@ export function requestOf(definition: RequestDefinition, id: number): RequestMes
 
 /** For each kind of request its name, such as `POST /orders/{id}/pay`. Equal ones get a number. */
 export function routeNames(requests: readonly RequestDefinition[]): readonly string[] {
-  const names = requests.map(definition => {
-    const { method, path } = requestOf(definition, FIRST_ID)
-    const plain = path.replace(/\?.*/s, '').replaceAll(uuidOf(FIRST_ID), '{id}').replaceAll(String(FIRST_ID), '{id}')
-    return `${method} ${plain}`
-  })
+  const names = requests.map(definition => routeOf(requestOf(definition, FIRST_ID, null), FIRST_ID))
   return names.map((name, at) => {
     const earlier = names.slice(0, at).filter(other => other === name).length
     return earlier === 0 ? name : `${name} (${earlier + 1})`
   })
 }
+
+export function routeOf({ method, path }: Pick<RequestMessage, 'method' | 'path'>, id: number): string {
+  return `${method} ${path.replace(/\?.*/s, '').replaceAll(uuidOf(id), '{id}').replaceAll(String(id), '{id}')}`
+}
+
+export const findRequest = ({ requests = [] }: ServiceDefinition, route: string): RequestDefinition | undefined =>
+  requests[routeNames(requests).indexOf(route)]
 
 export function encodeRequest({ method, path, headers, body }: RequestMessage, host: string): Uint8Array {
   const all = { host, accept: '*/*', ...headers, 'content-length': body.length, connection: 'close' }

@@ -5,18 +5,25 @@ import { isCount, type Refuse } from '../../../workloads/user/scripts/definition
 import { thrownAt } from '../../../workloads/user/scripts/thrown-at.ts'
 import type { ServiceDefinition } from '../definition/definition.ts'
 import { isText, textOfBytes } from '../feeds/encoded-ids.ts'
-import { toJson } from '../feeds/fed-records.ts'
+import { toJson } from '../../../workloads/user/input/stored-data.ts'
 import { FIRST_ID, idsIn } from '../traces.ts'
 import { ADD_DATABASE, takesSeeds } from '../definition/stores.ts'
 import { checkFields } from '../definition/unknown-fields.ts'
 import type { RequestDefinition } from './definition.ts'
 import { encodeRequest, requestOf } from './http-messages.ts'
+import {
+  containsArbitrary,
+  evaluate,
+  isObject,
+  NESTED_ARBITRARY,
+  samplePart,
+} from '../../../workloads/user/input/record-parts.ts'
+import { isArbitrary } from '../../base/shrinkable.ts'
+import { followsIds } from '../definition/checks.ts'
 
 const FIELDS = ['method', 'path', 'headers', 'body', 'service', 'port', 'seed', 'checked', 'times']
 export const REQUESTS_EXAMPLE = "requests: [{ path: '/orders', body: id => ({ orderId: id }) }]"
 
-const isObject = (value: unknown): value is object =>
-  typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof Promise)
 const isHeaders = (value: unknown): boolean =>
   isObject(value) && Object.values(value).every(one => /string|number|undefined/.test(typeof one))
 
@@ -35,25 +42,45 @@ const PARTS = {
 } as const
 
 export function checkRequests(definition: ServiceDefinition, refuse: Refuse): void {
-  const { requests = [], name, services = {} } = definition
+  const { requests = [] } = definition
   if (!Array.isArray(requests)) refuse(`has requests: ${shown(requests)}`, `give a list: ${REQUESTS_EXAMPLE}`)
   for (const [index, request] of (requests as readonly RequestDefinition[]).entries()) {
     const place = ` in requests[${index}]`
     checkFields(request, FIELDS, place, refuse)
-    const { method = 'POST', service = name, port = 80, checked = true, times = {} } = request
-    const programs = [name, ...Object.keys(services)]
-    if (typeof method !== 'string' || !METHODS.includes(method.toUpperCase()))
-      refuse(`has method: ${shown(method)}${place}`, "a method of HTTP, such as 'POST'")
-    if (!programs.includes(service)) refuse(`has service: ${shown(service)}${place}`, `one of: ${programs.join(', ')}`)
-    if (!isCount(port, 1, 65_535)) refuse(`has port: ${shown(port)}${place}`, 'a whole number from 1 to 65535')
-    if (typeof checked !== 'boolean') refuse(`has checked: ${shown(checked)}${place}`, 'true or false')
+    checkTarget(request, definition, place, refuse)
+    const { times = {} } = request
     if (!isObject(times) || !Object.values(times).every(count => Number.isInteger(count) && count > 0))
       refuse(`has times: ${shown(times)}${place}`, "give counts by sink: { 'table entries': 2 }")
     for (const part of ['path', 'headers', 'body', 'seed'] as const) checkPart(request, part, place, refuse)
     if (request.seed !== undefined && !takesSeeds(definition))
       refuse(`has a seed${place}, but no database for it`, ADD_DATABASE)
-    checkMessage(request, place, refuse)
+    checkMessage(request, followsIds(definition), place, refuse)
   }
+}
+
+export function checkTarget(
+  request: Pick<RequestDefinition, 'method' | 'service' | 'port' | 'checked'>,
+  { name, services = {} }: ServiceDefinition,
+  place: string,
+  refuse: Refuse,
+): void {
+  const { method = 'POST', service = name, port = 80, checked = true } = request
+  const programs = [name, ...Object.keys(services)]
+  if (typeof method !== 'string' || !METHODS.includes(method.toUpperCase()))
+    refuse(`has method: ${shown(method)}${place}`, "a method of HTTP, such as 'POST'")
+  if (!programs.includes(service)) refuse(`has service: ${shown(service)}${place}`, `one of: ${programs.join(', ')}`)
+  if (!isCount(port, 1, 65_535)) refuse(`has port: ${shown(port)}${place}`, 'a whole number from 1 to 65535')
+  if (typeof checked !== 'boolean') refuse(`has checked: ${shown(checked)}${place}`, 'true or false')
+}
+
+export function checkHeaders(headers: Readonly<Record<string, string>>, place: string, refuse: Refuse): void {
+  for (const [name, value] of Object.entries(headers))
+    try {
+      validateHeaderName(name)
+      validateHeaderValue(name, value)
+    } catch {
+      refuse(`has the header ${shown(name)}${place}, which HTTP cannot carry`, PARTS.headers[1])
+    }
 }
 
 function checkPart(request: RequestDefinition, part: keyof typeof PARTS, place: string, refuse: Refuse): void {
@@ -61,20 +88,22 @@ function checkPart(request: RequestDefinition, part: keyof typeof PARTS, place: 
   if (given === undefined && part !== 'path') return
   // Headers may hold secrets.
   const named = (value: unknown): string => (part === 'headers' ? 'something else' : shown(value))
-  if (typeof given !== 'function') {
+  if (typeof given !== 'function' && (part !== 'body' || !isArbitrary(given))) {
     if (part === 'body' || part === 'seed' || !fits(given)) refuse(`has as ${part} ${named(given)}${place}`, hint)
     return
   }
   const attempt = (): readonly [unknown, string] => {
     try {
-      const result = given(FIRST_ID)
-      return [result, toJson(result, bytes => Buffer.from(bytes).toString('hex'))]
+      const result = (part === 'body' ? samplePart : evaluate)(given, FIRST_ID, null)
+      return [result, containsArbitrary(result) ? '' : toJson(result, bytes => Buffer.from(bytes).toString('hex'))]
     } catch (error) {
       const at = thrownAt(error)
       return refuse(`has a \`${part}\`${place} that threw ${String(error)}${at === undefined ? '' : ` at ${at}`}`, hint)
     }
   }
   const [[first, text], [, again]] = [attempt(), attempt()]
+  if (containsArbitrary(first))
+    refuse(`has an arbitrary within \`${part}\`${place}`, part === 'body' ? NESTED_ARBITRARY : 'only `body` takes one')
   if (!fits(first)) refuse(`has a \`${part}\`${place} that returned ${named(first)}`, hint)
   if (text !== again)
     refuse(
@@ -83,20 +112,14 @@ function checkPart(request: RequestDefinition, part: keyof typeof PARTS, place: 
     )
 }
 
-function checkMessage(request: RequestDefinition, place: string, refuse: Refuse): void {
+function checkMessage(request: RequestDefinition, needsId: boolean, place: string, refuse: Refuse): void {
   const message = requestOf(request, FIRST_ID)
-  for (const [name, value] of Object.entries(message.headers))
-    try {
-      validateHeaderName(name)
-      validateHeaderValue(name, value)
-    } catch {
-      refuse(`has the header ${shown(name)}${place}, which HTTP cannot carry`, PARTS.headers[1])
-    }
+  checkHeaders(message.headers, place, refuse)
   // Bytes may hold the id in any way, so they only have to depend on it.
   const hasId =
     idsIn(textOfBytes(encodeRequest(message, ''))).has(FIRST_ID) ||
     (!isText(message.body) && Buffer.compare(message.body, requestOf(request, FIRST_ID + 1).body) !== 0)
-  if (request.checked !== false && !hasId)
+  if (needsId && request.checked !== false && !hasId)
     refuse(
       `has a request without the id${place}`,
       'the id must be in the path, the body or a header, with no digit beside it; `uuidOf(id)` makes a UUID with it',

@@ -1,7 +1,17 @@
 /** The requests that the caller of a trial has sent. */
 import { OutsideKey } from '../../../workloads/outside.ts'
 import type { SentRequest } from '../../../workloads/user/scripts/sent-request.ts'
+import type { Outcome } from './exchange.ts'
 
 export const CALLER_HOST = 'client-caller'
 /** By the id of their connection. */
 export const SENT_REQUESTS = new OutsideKey('service-requests', () => new Map<number, SentRequest>())
+
+export interface StepOutcome {
+  readonly route: string
+  readonly isChecked: boolean
+  readonly outcome: Outcome
+}
+
+/** How the requests of entities have ended, including those for which no instance listened. */
+export const STEP_OUTCOMES = new OutsideKey<StepOutcome[]>('service-step-outcomes', () => [])

@@ -12,6 +12,7 @@ import type { ProcessedRecord } from './required-places.ts'
 import { SENT_REQUESTS } from '../requests/sent-requests.ts'
 import { isAccepted, routeNames } from '../requests/http-messages.ts'
 import { LOAD_BALANCER } from '../requests/load-balancer.ts'
+import { TRIAL_FEEDS } from '../feeds/trial-feeds.ts'
 
 const MAX_SHOWN = 300
 /** Tables that note an attempt before its work begins. */
@@ -32,7 +33,10 @@ export function leftRequests({ requests = [] }: ServiceDefinition, outside: Read
   const [sent, names] = [sentRequests(outside), routeNames(requests)]
   const byId = sent.length === 0 ? undefined : tracesById(TRACES.in(outside))
   return sent.map(request => {
-    const { checked = true, times = {} } = requests[names.indexOf(request.route)] ?? {}
+    const { checked = true, times = {} } =
+      request.key === undefined
+        ? (requests[names.indexOf(request.route)] ?? {})
+        : { checked: !TRIAL_FEEDS.in(outside)?.uncheckedSteps.has(request.id) }
     return { ...request, isChecked: checked, times, places: [...(byId?.get(request.id)?.keys() ?? [])] }
   })
 }

@@ -33,7 +33,7 @@ export interface LeftTraces {
   readonly fed: ReadonlySet<string>
   /** Those of them whose records need no side effect. */
   readonly unchecked?: ReadonlySet<string>
-  /** Ids of broken records: they need no side effect, and may have any. */
+  /** Ids of broken records and unchecked steps: they need no side effect, and may have any. */
   readonly broken?: ReadonlySet<number>
   /** By fed topic and place: how many side effects a record has there, if not one. */
   readonly times?: ReadonlyMap<string, Readonly<Record<string, number>>>

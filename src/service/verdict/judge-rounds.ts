@@ -17,6 +17,7 @@ import { leftTraces } from './left-traces.ts'
 import { COMPARISON, type Comparison } from './lost-results.ts'
 import { isForFailures, rejectedFeeds } from './rejected-feeds.ts'
 import { missedPlaces, requiredPlaces } from './required-places.ts'
+import { usesDefaultCheck } from '../definition/checks.ts'
 
 export interface EndedRounds {
   readonly history: History
@@ -49,7 +50,7 @@ export function judgeRounds(
       `in the baseline run, records reach only ${calmPlaces.join(' and ')}, so the service seems to reject them. ` +
         `Set \`feeds[].value\` to a payload that it accepts. At the end, ${lastWords}`,
     )
-  if (definition.check !== undefined)
+  if (!usesDefaultCheck(definition))
     return TRACES.in(outside).length === 0 && storesOf(definition).length === 0
       ? unknown(`the service had no side effect for \`check\` to look at. At the end, ${lastWords}`)
       : result

@@ -1,12 +1,7 @@
-/** Judges a finished trial of services: by the user's check, or by the default check. */
+/** Judges a finished trial of services: by the user's check, the default check, or both. */
 import type { CheckContext, CheckResult, PlaceCounts } from '../../../checkers/contract.ts'
 import type { History } from '../../history/operation.ts'
-import {
-  judgeByUser,
-  type Judging,
-  type ServiceDatabases,
-  type UserFinding,
-} from '../../../workloads/user/scripts/finished-trial.ts'
+import { judgeFindings, type Judging, type UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
 import { ClientBugs } from '../traffic/client-libraries.ts'
 import { findSkipped, findUnhandled, type LeftTraces, NEW_GROUP, processedRecords } from './default-check.ts'
 import type { ServiceDefinition } from '../definition/definition.ts'
@@ -16,13 +11,17 @@ import { withNeverCommits } from './never-commits.ts'
 import { withOffByOne } from './off-by-one.ts'
 import { countPlaces, type ProcessedRecord } from './required-places.ts'
 import { whyUnknown } from './unknown-reasons.ts'
-import { findUnhandledRequests, sentRequests, whyNoneAccepted } from './check-requests.ts'
+import { findUnhandledRequests, whyNoneAccepted } from './check-requests.ts'
 import { SERVICE_ACTIVITY, type ServiceActivity } from '../service-activity.ts'
 import { type ServiceTraffic, TRAFFIC } from '../traffic/service-traffic.ts'
 import { TRACES } from '../traces.ts'
 import type { ReadonlyOutside } from '../../../workloads/outside.ts'
 import { checkKeyOrder } from './key-order.ts'
 import { withoutFaults } from './notes.ts'
+import { usesDefaultCheck } from '../definition/checks.ts'
+import { userJudgement } from '../../../workloads/user/scripts/user-check.ts'
+import { whyStepsRefused } from './refused-steps.ts'
+import { hasSingleRecords } from '../input/generate-entity.ts'
 
 /** @param entries the files that the programs start with, by their names */
 export function judgeService(
@@ -30,7 +29,7 @@ export function judgeService(
   history: History,
   context: CheckContext,
   outside: ReadonlyOutside,
-  { entries, databases }: Pick<Observed, 'entries'> & { readonly databases: ServiceDatabases },
+  entries: Observed['entries'],
 ): CheckResult {
   const { name, requires = ['read-stays'] } = definition
   const undecided = (reason: string): CheckResult => {
@@ -44,13 +43,13 @@ export function judgeService(
   const left = leftTraces(definition, history, outside, traffic)
   const comparison = COMPARISON.in(outside)
   const { missed, late = new Set<number>() } = comparison
-  const isDefault = definition.check === undefined
+  const isDefault = usesDefaultCheck(definition)
   const owed = processedRecords({ ...left, traces: TRACES.in(outside) })
   const { observed, findings: askedFor } = observationsOf(definition, left, owed, context, outside)
   const stalls = [...withoutProgress(traffic, activity)]
   const skipped = (owed.length === 0 || traffic.reads === 0) && stalls.length === 0 ? [...findSkipped(left)] : []
-  const refused = whyNoneAccepted(definition, outside)
-  const noneAccepted = definition.feeds.length === 0 ? refused : undefined
+  const refused = whyNoneAccepted(definition, outside) ?? whyStepsRefused(outside, context.faultFreeUntil !== Infinity)
+  const noneAccepted = !definition.feeds.some(feed => hasSingleRecords(definition, feed)) ? refused : undefined
   const unknown =
     skipped.length > 0
       ? undefined
@@ -62,27 +61,25 @@ export function judgeService(
       traffic.rereads,
       definition,
     )
-  const check = skipped.length > 0 ? () => skipped : (definition.check ?? byDefault)
-  const allowed = allowedBy(definition)
+  const ofUser = skipped.length > 0 ? [] : userJudgement(outside).findings
   const tooEarly = stalls.length === 0 ? undefined : traffic.settings.whyTooEarly
-  const { result } = judgeByUser(
+  const findings = [
+    ...(tooEarly === undefined ? stalls : []),
+    ...askedFor,
+    ...(skipped.length > 0 || !isDefault ? skipped : byDefault()),
+    ...(isDefault ? findUnhandledRequests({ ...left, missed, late }) : []),
+    ...ofUser,
+  ]
+  const result = judgeFindings(
     {
       name,
-      check: function* (trial) {
-        if (tooEarly === undefined) yield* stalls
-        yield* askedFor
-        yield* check(trial)
-        if (isDefault) yield* findUnhandledRequests({ ...left, missed, late })
-      },
+      findings,
       requires,
-      allowed,
+      allowed: allowedBy(definition),
       written: traffic.writtenTopics,
-      databases,
-      requests: sentRequests(outside),
-      attribute: attribution(definition, stalls, { traffic, activity, entries }),
-      ...(definition.check === undefined ? { breachesOf: breachesById(traffic) } : {}),
+      attribute: attribution(isDefault ? ofUser : findings, stalls, { traffic, activity, entries }),
+      ...(isDefault ? { breachesOf: breachesById(traffic, ofUser) } : {}),
     },
-    history,
     context,
     outside,
   )
@@ -101,14 +98,16 @@ function observationsOf(
   { faultFreeUntil = 0 }: CheckContext,
   outside: ReadonlyOutside,
 ) {
-  const isDefault = definition.check === undefined
+  const isDefault = usesDefaultCheck(definition)
   const order = checkKeyOrder(definition, outside)
   const { notes, findings } = withoutFaults({ history, outside }, faultFreeUntil, definition.limits)
   const written = (definition.writes ?? []).map(topic => `topic ${topic.name}`)
   const requestIds = new Set(requests.map(({ id }) => id))
   const sideEffects: PlaceCounts = {
     ...countPlaces(owed, COMPARISON.in(outside).required, written),
-    ...(definition.requests?.length ? { requests: owed.filter(({ id }) => requestIds.has(id)).length } : {}),
+    ...(definition.requests?.length || requests.length > 0
+      ? { requests: owed.filter(({ id }) => requestIds.has(id)).length }
+      : {}),
     ...(isDefault && unchecked.size > 0 ? { unchecked: [...unchecked] } : {}),
     ...(!isDefault && TRACES.in(outside).length > 0 ? { hasOthers: true } : {}),
     ...(definition.ordered ? { orderedPairs: order.pairs } : {}),
@@ -127,10 +126,10 @@ export const allowedBy = ({ allowed = [] }: ServiceDefinition): readonly string[
 const idOf = ({ evidence }: UserFinding): number | undefined => (evidence as { readonly id?: number } | undefined)?.id
 
 /** The default check follows ids, and the traffic shows at which offsets an id has been. */
-function breachesById({ records }: ServiceTraffic): NonNullable<Judging['breachesOf']> {
+function breachesById({ records }: ServiceTraffic, ofUser: readonly UserFinding[]): NonNullable<Judging['breachesOf']> {
   return (found, breaches, log) => {
     const id = idOf(found)
-    if (id === undefined || breaches.length === 0) return undefined
+    if (id === undefined || breaches.length === 0 || ofUser.includes(found)) return undefined
     const isLack = found.anomaly === 'never-handled' || found.anomaly === NEW_GROUP
     return [isLack ? records.causeOfLack(id, breaches, log) : records.causeOfSurplus(id, breaches, log)]
   }
@@ -144,7 +143,7 @@ interface Observed {
 
 /** @param stalls our own findings: a user's check may yield others with the same name */
 function attribution(
-  { check }: ServiceDefinition,
+  ofUser: readonly UserFinding[],
   stalls: readonly UserFinding[],
   { traffic, activity: { failedPrograms }, entries }: Observed,
 ): NonNullable<Judging['attribute']> {
@@ -153,7 +152,7 @@ function attribution(
   return (finding, found) => {
     if (stalls.includes(found) && livelock !== undefined) return bugs.mention(finding)
     if (stalls.includes(found)) return bugs.ofStall(finding, { unread, failedPrograms, wasRebalancing })
-    if (check !== undefined) return bugs.ofOwnCheck(finding)
+    if (ofUser.includes(found)) return bugs.ofOwnCheck(finding)
     return found.anomaly === 'handled-twice' || found.anomaly === 'commit-off-by-one'
       ? bugs.ofRepetition(finding, idOf(found)!)
       : bugs.mention(finding)

@@ -10,6 +10,7 @@ import type { ServiceTraffic } from '../traffic/service-traffic.ts'
 import { DEAD_LETTERS, idsIn, type Trace, TRACES } from '../traces.ts'
 import type { ReadonlyOutside } from '../../../workloads/outside.ts'
 import { BROKEN_IDS } from '../feeds/broken-records.ts'
+import { TRIAL_FEEDS } from '../feeds/trial-feeds.ts'
 
 /** Configurations with which Kafka removes records by itself. */
 const REMOVES = /^(?:retention\.|cleanup\.policy$)/
@@ -34,7 +35,7 @@ export function leftTraces(
     requests,
     fed: new Set(feeds.map(({ name }) => name)),
     unchecked: new Set(feeds.flatMap(({ name, checked }) => (checked === false ? [name] : []))),
-    broken: BROKEN_IDS.in(outside),
+    broken: new Set([...BROKEN_IDS.in(outside), ...(TRIAL_FEEDS.in(outside)?.uncheckedSteps ?? [])]),
     times: new Map(feeds.map(({ name, times = {} }) => [name, times])),
     ...(traffic.groups === undefined ? {} : { resets: traffic.groups.resets }),
     isKept: !feeds.some(({ configs = {} }) => Object.keys(configs).some(config => REMOVES.test(config))),

@@ -11,6 +11,7 @@ import { TRAFFIC, WAITS_LONG } from '../traffic/service-traffic.ts'
 import { OutsideKey } from '../../../workloads/outside.ts'
 import type { Note } from '../../../checkers/contract.ts'
 import { BASELINE_NOTES, baselineNotes } from './notes.ts'
+import { usesDefaultCheck } from '../definition/checks.ts'
 
 const MIN_BASELINE_RECORDS = 60
 const BASELINE_RECORDS_PER_FEED = 10
@@ -45,8 +46,7 @@ export class LostResults {
   async compare(trial: FinishedRun, runs: ControlRuns): Promise<void> {
     const traffic = TRAFFIC.in(trial.outside)
     if (!trial.isDrained || traffic === undefined) return
-    const isOwnCheck = this.definition.check !== undefined
-    if (isOwnCheck && traffic.reads > 0) return
+    if (!usesDefaultCheck(this.definition) && traffic.reads > 0) return
     const { records: baseline, reads, notes } = (this.baseline ??= await this.runBaseline(runs))
     BASELINE_NOTES.set(trial.outside, notes)
     const calmly = reads === 0 ? 'get no record' : baseline.length === 0 ? 'have no side effect' : 'work'

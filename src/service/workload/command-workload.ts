@@ -9,7 +9,7 @@ import type { ClientSpec, OperationDraft, PlanOperation, WorkloadShape } from '.
 import type { Env } from '../../env/env.ts'
 import type { Json } from '../../history/operation.ts'
 import type { CommandRuntime } from '../runtime/process/contract.ts'
-import { checkWithMissingValues } from '../runtime/process/secrets/missing-values.ts'
+import { watchMissingValues, withMissingValues } from '../runtime/process/secrets/missing-values.ts'
 import type { ServiceDefinition } from '../definition/definition.ts'
 import type { Program } from '../definition/programs.ts'
 import { SERVICE_ACTIVITY } from '../service-activity.ts'
@@ -18,10 +18,10 @@ import { FOR_FAILURES } from '../traffic/parked-records.ts'
 import { TRAFFIC } from '../traffic/service-traffic.ts'
 import { judgeRounds } from '../verdict/judge-rounds.ts'
 import { ROUND_STATE, type RoundEvent, ROUNDS_HOST, type RoundState } from './round-state.ts'
+import type { InputDefinition } from '../input/generate-entity.ts'
 
 /** What the rounds need for their plans. */
-export interface CommandService {
-  readonly definition: ServiceDefinition
+export interface CommandService extends InputDefinition {
   readonly folder: string
   readonly programs: readonly Program[]
   databases(shape: WorkloadShape): readonly { readonly client: ClientSpec; readonly start: OperationDraft }[]
@@ -81,9 +81,10 @@ export function commandWorkload(
       const { outside } = context
       return workloadOf(LEARNED.set(outside, withWrites(learned(outside), outside))!).drain(context)
     },
+    runUserCheck: (history, outside) => watchMissingValues(outside, () => usual.runUserCheck!(history, outside)),
     check: (history, context, outside) =>
       judgeRounds(learned(outside), { history, outside, ...ROUND_STATE.in(outside) }, compared =>
-        checkWithMissingValues(compared, watched => workloadOf(learned(outside)).check!(history, context, watched)),
+        withMissingValues(workloadOf(learned(outside)).check!(history, context, compared), outside),
       ),
   }
 }

@@ -22,9 +22,7 @@ import {
 import { callingFolder } from '../../../workloads/user/scripts/user-place.ts'
 import { readableCodecs } from '../traffic/client-libraries.ts'
 import { checkServiceDefinition } from '../definition/definition-problems.ts'
-import type { ServiceDefinition, ServiceOptions } from '../definition/definition.ts'
-import { payloadOf } from '../feeds/fed-records.ts'
-import { withBrokenValues } from '../feeds/broken-records.ts'
+import type { FedTopicDefinition, ServiceDefinition, ServiceOptions } from '../definition/definition.ts'
 import { feedingOf, withLateFeeds } from '../feeds/options.ts'
 import { RepeatedUpdates } from '../feeds/repeated-updates.ts'
 import { TrialFeeds } from '../feeds/trial-feeds.ts'
@@ -54,6 +52,13 @@ import { inProcessNode } from '../runtime/node/in-process-node.ts'
 import type { ServiceDatabases } from '../../../workloads/user/scripts/finished-trial.ts'
 import type { Outside, ReadonlyOutside } from '../../../workloads/outside.ts'
 import type { SqlRow } from '../../../workloads/clients/sql-database.ts'
+import { reloadable } from '../../base/reload.ts'
+import { withEntities } from '../input/draw-entities.ts'
+import { serviceInput } from '../input/service-input.ts'
+import { hasSingleRecords } from '../input/generate-entity.ts'
+import { usesDefaultCheck } from '../definition/checks.ts'
+import { runUserCheck } from '../../../workloads/user/scripts/user-check.ts'
+import { sentRequests } from '../verdict/check-requests.ts'
 
 const FEEDERS = 2
 const SEEDED_LATE = 'a service got records before the tables of the seeded rows existed: create them in `migrations`'
@@ -79,7 +84,8 @@ const OTHER_VERSION = 'the plan was made with another version of the definition'
  * ```
  */
 export function defineService(options: ServiceOptions): Workload {
-  return serviceIn(callingFolder(), options)
+  const folder = callingFolder()
+  return reloadable(() => serviceIn(folder, options))
 }
 
 /** @param folder the paths of the definition begin here */
@@ -96,7 +102,7 @@ export function serviceIn(folder: string, options: ServiceOptions): Workload {
   if (definition.command === undefined) return workloadOf(definition, inProcessNode, parts)
   const runtime = commandRuntime(definition, folder)
   return commandWorkload(
-    { definition, folder, programs, databases: shape => databases.map(one => one.draft(shape)) },
+    { definition, schemas, folder, programs, databases: shape => databases.map(one => one.draft(shape)) },
     runtime,
     learned => workloadOf(learned, runtime, parts),
   )
@@ -123,16 +129,15 @@ function workloadOf(definition: ServiceDefinition, runtime: ServiceRuntime, part
   const codecs = readableCodecs([...entries.values()])
   const lostResults = new LostResults(definition)
   const repeatedUpdates = new RepeatedUpdates()
-  const payload = payloadOf(feeds, schemas)
   return {
     name,
     describes: definition.describes ?? 'a service of your own',
     given: { topics: [...feeds, ...writtenTopics(definition)], warnings: parts.warnings },
-    draw: shape =>
-      withRequests(draw(definition, programs, databases, shape), definition, shape).map(drawn => ({
-        ...drawn,
-        codecs,
-      })),
+    draw(shape) {
+      const drafts = withRequests(draw(definition, programs, databases, shape), definition, shape)
+      return withEntities(drafts, { definition, schemas }, shape).map(drawn => ({ ...drawn, codecs }))
+    },
+    input: serviceInput({ definition, schemas }),
     async prepare() {
       for (const database of [...databases, sqlite]) await database?.prepare(inProcessNode)
     },
@@ -146,12 +151,11 @@ function workloadOf(definition: ServiceDefinition, runtime: ServiceRuntime, part
     *client(context) {
       const surroundings = TrialFeeds.of(definition, schemas, context.allOperations, context.outside)
       const database = databases.find(({ name: host }) => host === context.env.node)
-      if (context.env.node === CALLER_HOST) yield* runCaller(context, definition)
+      checkSends(definition, context)
+      if (context.env.node === CALLER_HOST) yield* runCaller(context, definition, surroundings)
       else if (!context.operations.some(({ f }) => f === 'run')) {
-        checkSends(definition, context)
-        const values = withBrokenValues(payload, context.operations)
-        if (context.env.isTraced) surroundings.observeSends(context.env, context.operations, values)
-        yield* runClient(context, values)
+        if (context.env.isTraced) surroundings.observeSends(context.env, context.operations)
+        yield* runClient(context, surroundings.payload)
       } else if (database !== undefined) database.run(context, surroundings.seeds)
       else yield* runProgram(definition, runtime, parts, context)
     },
@@ -159,7 +163,7 @@ function workloadOf(definition: ServiceDefinition, runtime: ServiceRuntime, part
       const surroundings = TrialFeeds.of(definition, schemas, context.operations, context.outside)
       surroundings.throwFailure()
       leaveRows(postgres, context.outside)
-      return drainServices(context, withBrokenValues(payload, context.operations), definition, surroundings)
+      return drainServices(context, definition, surroundings)
     },
     checkers: ['kafka-log'],
     allowed: allowedBy(definition),
@@ -171,14 +175,16 @@ function workloadOf(definition: ServiceDefinition, runtime: ServiceRuntime, part
     stores: storesOf(definition),
     differences: operations => stores.flatMap(store => store.differences(operations)),
     restartsAfter: end => restartsAfter(programs, end),
+    runUserCheck: (history, outside) =>
+      runUserCheck(definition, history, outside, { databases: databasesIn(outside), requests: sentRequests(outside) }),
     async compare(trial, runs) {
-      if (definition.check === undefined) await repeatedUpdates.compare(trial, runs)
+      if (usesDefaultCheck(definition)) await repeatedUpdates.compare(trial, runs)
       await lostResults.compare(trial, runs)
     },
     check: (history, context, outside) =>
       [POSTGRES_SEEDS.in(outside), ...STORE_TRIALS.in(outside).values()].some(one => one?.wasLate)
         ? { checker: name, verdict: 'unknown', findings: [], counts: {}, reason: SEEDED_LATE }
-        : judgeService(definition, history, context, outside, { entries, databases: databasesIn(outside) }),
+        : judgeService(definition, history, context, outside, entries),
   }
 }
 
@@ -265,8 +271,11 @@ function withUsualSegments(topic: UserTopic): UserTopic {
 }
 
 /** A trial in which only unchecked feeds get records would prove nothing, so every third send goes to a checked one. */
-function withCheckedFeed(sends: readonly OperationDraft[], { feeds }: ServiceDefinition): readonly OperationDraft[] {
-  const checked = feeds.flatMap(({ name, checked: isChecked }, size) =>
+function withCheckedFeed(
+  sends: readonly OperationDraft[],
+  feeds: readonly (FedTopicDefinition & { readonly size: number })[],
+): readonly OperationDraft[] {
+  const checked = feeds.flatMap(({ name, checked: isChecked, size }) =>
     isChecked === false ? [] : [{ topic: name, size }],
   )
   if (checked.length === 0 || checked.length === feeds.length) return sends
@@ -280,12 +289,12 @@ function draw(
   shape: WorkloadShape,
 ): Arbitrary<WorkloadDraft> {
   const { feeds, records = [20, 60], redis } = definition
-  const feeders = feeds.length === 0 ? [] : feederHosts(FEEDERS)
+  const fed = feeds.flatMap((feed, size) => (hasSingleRecords(definition, feed) ? [{ ...feed, size }] : []))
+  const feeders = fed.length === 0 ? [] : feederHosts(FEEDERS)
   const starts = programs.flatMap(({ name, hosts }) =>
     hosts.map((client): OperationDraft => ({ at: 0, client, f: 'run', script: name })),
   )
   const database = databases.map(one => one.draft(shape))
-  const fed = feeds.map((topic, size) => ({ name: topic.name, size }))
   const drafts = drawSends(shape, feeders, fed, records).map(sends => ({
     topics: [...feeds, ...writtenTopics(definition)].map(topic => userTopicSpec(shape, withUsualSegments(topic))),
     clients: [
@@ -293,7 +302,7 @@ function draw(
       ...starts.map(({ client }) => consumerSpec(shape, client)),
       ...database.map(({ client }) => client),
     ],
-    operations: inTimeOrder([...database.map(({ start }) => start), ...starts, ...withCheckedFeed(sends, definition)]),
+    operations: inTimeOrder([...database.map(({ start }) => start), ...starts, ...withCheckedFeed(sends, fed)]),
     server: OUTSIDE_CLIENT_SETTINGS,
     services: starts.map(({ client }) => client),
     programs: programs.map(({ hosts, spares }) => ({ hosts, spares })),

@@ -18,11 +18,11 @@ import { leaveOverwritten } from '../verdict/key-order.ts'
 
 export function* drainServices(
   context: DrainContext,
-  payload: PayloadOf,
   definition: ServiceDefinition,
   surroundings: TrialFeeds,
 ): Task<DrainResult> {
   const { outside, clients } = context
+  const { payload } = surroundings
   const { feeds, writes = [] } = definition
   BROKEN_IDS.set(outside, new Set(brokenIn(context.operations).keys()))
   const fed = new Set(feeds.map(({ name }) => name))

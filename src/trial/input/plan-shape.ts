@@ -26,6 +26,7 @@ import { isKnownIssueId } from '../../config/known-issues/known-issues.ts'
 import { isServerConfig } from '../../config/server-checks.ts'
 import type { PlanOperation } from '../../config/workload.ts'
 import { isFault } from '../../nemesis/fault.ts'
+import { loadData } from '../../../workloads/user/input/stored-data.ts'
 
 /** The longest time in a plan. Virtual time ends after twelve days, and a trial has several phases of up to one day. */
 const ONE_DAY_US = 86_400_000_000
@@ -89,6 +90,22 @@ const isClient = isShapedBy(({ kind }) =>
   isShaped({ host: isText, kind: isClientKind, config: isClientConfig, ...(isClientKind(kind) ? CLIENTS[kind] : {}) }),
 )
 
+const isStoredData = check('an object in JSON', value => {
+  try {
+    return typeof value === 'string' && value.startsWith('{') && loadData(value) !== undefined
+  } catch {
+    return false
+  }
+})
+const isStoredInput = isOptional(
+  isShaped({
+    data: isStoredData,
+    seed: isCount,
+    path: isOptional(isListOf(isCount)),
+    entity: isOptional(isShaped({ name: isText, firstId: isCount, key: isText })),
+  }),
+)
+
 const isPartition = isCount
 const OPERATIONS: Readonly<Record<PlanOperation['f'], Readonly<Record<string, ValueCheck<unknown>>>>> = {
   send: {
@@ -98,10 +115,11 @@ const OPERATIONS: Readonly<Record<PlanOperation['f'], Readonly<Record<string, Va
     size: isWholeWithin(0, MAX_RECORD_BYTES),
     tombstone: isTrueOrAbsent,
     broken: isOneOf(undefined, ...BROKEN_KINDS),
+    input: isStoredInput,
   },
   consume: { topic: isText, partitions: isListOf(isPartition), from: isOneOf('earliest', 'latest') },
   rewind: { topic: isText },
-  request: { route: isText },
+  request: { route: isText, input: isStoredInput },
   run: {
     script: isString,
     forUs: isOptional(isTime),
@@ -151,7 +169,7 @@ const OPERATIONS: Readonly<Record<PlanOperation['f'], Readonly<Record<string, Va
   'alter-config': { topic: isText, name: isText, value: isString },
 }
 const isOperationName = isOneOf(...(Object.keys(OPERATIONS) as PlanOperation['f'][]))
-const isOperation = isShapedBy(({ f }) =>
+export const isOperation = isShapedBy(({ f }) =>
   isShaped({
     id: isCount,
     at: isTime,

@@ -11,6 +11,7 @@ import { MAX_BROKERS } from '../../../src/config/given-settings.ts'
 import { TrialError } from '../../../src/base/trial-error.ts'
 import { brokerConfigProblem } from './broker-config.ts'
 import type { WorkloadDefinition } from '../define-workload.ts'
+import { isArbitrary } from '../../../src/base/shrinkable.ts'
 
 const NAME = /^[a-z][a-z0-9-]*$/
 /** More machines or partitions than any trial needs; they would take minutes to start. */
@@ -40,10 +41,13 @@ export function checkDefinition(definition: WorkloadDefinition): void {
   checkRecordCount(records, refuse)
   if (!isCount(producers, 0, MAX_PRODUCERS))
     refuse(`has producers: ${shown(producers)}`, `a whole number from 0 to ${MAX_PRODUCERS}`)
-  if (value !== undefined && typeof value !== 'function')
-    refuse(`has a value that is ${shown(value)}`, '`value` is a function of the number of a send and its key')
+  if (value !== undefined && typeof value !== 'function' && !isArbitrary(value))
+    refuse(
+      `has a value that is ${shown(value)}`,
+      '`value` is an arbitrary, or a function of the number of a send and its key',
+    )
   if (check !== undefined && typeof check !== 'function')
-    refuse(`has a check that is ${shown(check)}`, '`check` is a function that yields findings')
+    refuse(`has a check that is ${shown(check)}`, '`check` is a function of the finished trial')
   const problem = clientConfigProblem(definition.producerConfig ?? {})
   if (problem !== undefined)
     refuse(

@@ -1,11 +1,9 @@
-/** Runs a user's check after the trial, and turns its findings into a result. */
-import { runInNewContext } from 'node:vm'
+/** What a user's check gets of a finished trial, and the result that its findings give. */
 import type { Breach, CheckContext, CheckResult, Finding, RecordPlace } from '../../../checkers/contract.ts'
 import { KEPT_INSTANCES } from '../../../checkers/finding-collector.ts'
 import type { GuaranteeId } from '../../../checkers/guarantees.ts'
 import { partitionName } from '../../../src/base/partition-name.ts'
 import { decodeUtf8 } from '../../../src/base/utf8.ts'
-import { shownValue } from '../../../src/base/shown-value.ts'
 import { TrialError } from '../../../src/base/trial-error.ts'
 import type { ConsumerRecord } from '../../../src/kafka/client/completed-fetch.ts'
 import type { History, Json } from '../../../src/history/operation.ts'
@@ -15,8 +13,7 @@ import { type PayloadOf, valueOf } from '../../clients/records.ts'
 import { breachAt, type FindingOrigin, causeOf, permittedBreaches } from './cause-of-finding.ts'
 import { consumed, type ConsumedRecord } from './consumed-record.ts'
 import type { SentRequest } from './sent-request.ts'
-import { SERVICE_CALLS, type ServiceCall } from './service-calls.ts'
-import { thrownAt } from './thrown-at.ts'
+import { type ServiceCall } from './service-calls.ts'
 import { logName } from '../../clients/topic-incarnations.ts'
 import { optionalKey, OutsideKey, type ReadonlyOutside } from '../../outside.ts'
 
@@ -100,7 +97,10 @@ export interface NamedRecord {
   readonly group?: string
 }
 
-export type UserCheck = (trial: JudgedTrial) => Iterable<UserFinding>
+/** No result and `true` pass. `false`, a failed assertion and any finding fail the trial. */
+type CheckOutcome = void | boolean | Iterable<UserFinding> | AsyncIterable<UserFinding>
+
+export type UserCheck = (trial: JudgedTrial) => CheckOutcome | Promise<CheckOutcome>
 
 export const DRAINED_LOG = new OutsideKey('drained-log', () => new DrainedLog([]))
 export const DATABASE = new OutsideKey('database', () => new ExternalDatabase())
@@ -166,14 +166,12 @@ export interface ServiceDatabases {
 export interface Judging {
   /** Name of the workload. */
   readonly name: string
-  readonly check: UserCheck | undefined
+  readonly findings: readonly UserFinding[]
   readonly requires: readonly GuaranteeId[]
   /** Anomalies that the workload accepts, whatever their cause. */
   readonly allowed: readonly string[]
   /** Topics that the user's clients have written. */
   readonly written: ReadonlySet<string>
-  readonly databases?: ServiceDatabases
-  readonly requests?: readonly SentRequest[]
   /** For findings of which more is known than the offsets of their records: the breach that harmed each record. */
   readonly breachesOf?: (
     found: UserFinding,
@@ -184,70 +182,15 @@ export interface Judging {
   readonly attribute?: (finding: Finding, found: UserFinding) => Finding
 }
 
-export interface UserJudgement {
-  readonly result: CheckResult
-  /**
-   * The check has read `log`, but no database. The result of such a check counts even if the user's own clients did
-   * nothing, because the reference producers may have written the records in the log.
-   */
-  readonly isOfLog: boolean
-}
-
 /**
- * Runs the user's check. A finding is `allowed` only if Kafka was seen to break a guarantee of `requires` that the
- * configuration lacks, and for the records of that finding.
- * @throws TrialError('config') with the place in the user's code when the check itself throws, or yields an invalid
- * finding
+ * A finding is `allowed` only if Kafka was seen to break a guarantee of `requires` that the configuration lacks, and
+ * for the records of that finding.
  */
-export function judgeByUser(
-  judging: Judging,
-  history: History,
-  context: CheckContext,
-  outside: ReadonlyOutside,
-): UserJudgement {
-  const { name, check, requires, allowed, written, databases, breachesOf, attribute } = judging
+export function judgeFindings(judging: Judging, context: CheckContext, outside: ReadonlyOutside): CheckResult {
+  const { name, findings, requires, allowed, written, breachesOf, attribute } = judging
   const log = DRAINED_LOG.in(outside).records
-  let hasSeenLog = false
-  let hasSeenDatabase = false
-  const store =
-    (kind: 'redis' | 'mongodb' | 'mysql') =>
-    (...args: readonly unknown[]) => {
-      hasSeenDatabase = true
-      if (databases?.store === undefined) throw new Error(`only a service can have \`${kind}\``)
-      return databases.store(kind, args) as never
-    }
-  const trial: JudgedTrial = {
-    // A copy: the check may sort or change it, and the report is made from the history.
-    get history() {
-      return structuredClone(history)
-    },
-    get log() {
-      hasSeenLog = true
-      return log
-    },
-    get database() {
-      hasSeenDatabase = true
-      return DATABASE.in(outside).rows
-    },
-    sql(statement, values) {
-      hasSeenDatabase = true
-      return databases?.sql(statement, values) ?? sqlDatabaseIn(outside).all(statement, values)
-    },
-    redis: store('redis'),
-    mongodb: store('mongodb'),
-    mysql: store('mysql'),
-    requests: judging.requests ?? [],
-    get calls() {
-      hasSeenDatabase = true
-      return SERVICE_CALLS.in(outside)
-    },
-    get sqlite() {
-      hasSeenDatabase = true
-      return databases?.sqlite ?? []
-    },
-  }
   const breaches = permittedBreaches(requires, context, log)
-  const judged = (check === undefined ? [] : findingsOf(name, check, trial)).map((found): JudgedFinding => {
+  const judged = findings.map((found): JudgedFinding => {
     const finding = findingOf(name, found)
     if (allowed.includes(found.anomaly)) return { finding, cause: { by: 'user' } }
     const { records = [] } = finding
@@ -259,7 +202,7 @@ export function judgeByUser(
       `${finding.contradiction} The cause is not in your code: ` + `${text}, which these settings permit.`
     return { finding: { ...finding, status: 'allowed', guarantee, contradiction }, cause }
   })
-  return { result: resultOf(name, judged), isOfLog: hasSeenLog && !hasSeenDatabase }
+  return resultOf(name, judged)
 }
 
 interface JudgedFinding {
@@ -325,53 +268,3 @@ function placesOf(records: UserFinding['records']): Pick<Finding, 'records'> {
   })
   return { records: records.map(placeOf) }
 }
-
-/** Longer than any check needs, even on a busy machine. */
-const CHECKED_WITHIN_MS = 60_000
-const MAX_FINDINGS = 100_000
-
-function findingsOf(name: string, check: UserCheck, trial: JudgedTrial): readonly UserFinding[] {
-  const refuse = (what: string): never => {
-    throw new TrialError(
-      'config',
-      `the check of workload '${name}' ${what}`,
-      "it yields findings, or returns a list of them: { anomaly: 'lost-order', title: '...' }",
-    )
-  }
-  let returned: unknown
-  const findings: UserFinding[] = []
-  try {
-    // Only the timeout of `vm` can end synchronous code that never returns.
-    runInNewContext(
-      'run()',
-      {
-        run: () => {
-          returned = check(trial)
-          if (!isIterable(returned)) return
-          for (const finding of returned) if (findings.push(finding as UserFinding) > MAX_FINDINGS) break
-        },
-      },
-      { timeout: CHECKED_WITHIN_MS },
-    )
-  } catch (error) {
-    if ((error as { readonly code?: unknown } | undefined)?.code === 'ERR_SCRIPT_EXECUTION_TIMEOUT')
-      refuse(`has not returned after ${CHECKED_WITHIN_MS / 1_000} s`)
-    const place = thrownAt(error)
-    const what = error instanceof Error ? `${error.name}: ${error.message}` : String(error)
-    throw new TrialError(
-      'config',
-      `the check of workload '${name}' threw ${what}${place === undefined ? '' : ` at ${place}`}`,
-      "it gets `history`, `log` and `database`, and must yield findings: { anomaly: 'lost-order', title: '...' }",
-    )
-  }
-  if (returned instanceof Promise) refuse('is async, but it must be a plain function: it needs no `await`')
-  if (returned !== undefined && returned !== null && !isIterable(returned))
-    refuse(`returned ${shownValue(returned)}, which is not a list of findings`)
-  if (findings.length > MAX_FINDINGS) refuse(`yields more than ${MAX_FINDINGS} findings`)
-  const strange = findings.findIndex(one => typeof one?.anomaly !== 'string' || typeof one.title !== 'string')
-  if (strange >= 0) refuse(`yielded ${shownValue(findings[strange])}, which is not a finding`)
-  return findings
-}
-
-const isIterable = (value: unknown): value is Iterable<unknown> =>
-  typeof value === 'object' && value !== null && Symbol.iterator in value

@@ -5,6 +5,8 @@ export interface SentRequest {
   readonly id: number
   /** Its kind, such as `POST /orders/{id}/pay`. */
   readonly route: string
+  /** The key of the entity, if the request is one of its steps. */
+  readonly key?: string
   readonly method: string
   readonly path: string
   /** Names in lower case. */

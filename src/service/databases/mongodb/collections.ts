@@ -1,6 +1,6 @@
 /** The data of one trial, as the harness reads and writes it: snapshots, seeds, expiry and side effects. */
 import { textOfBytes } from '../../feeds/encoded-ids.ts'
-import { toJson } from '../../feeds/fed-records.ts'
+import { toJson } from '../../../../workloads/user/input/stored-data.ts'
 import type { SeedStep } from '../../feeds/seeds.ts'
 import { idsIn, type Trace, traceOfRow } from '../../traces.ts'
 import { StatementRefused } from '../stores/engine.ts'

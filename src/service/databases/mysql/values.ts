@@ -1,5 +1,5 @@
 /** Values of MySQL: in the binary form of prepared statements, in rows, and as literals. */
-import { toJson } from '../../feeds/fed-records.ts'
+import { toJson } from '../../../../workloads/user/input/stored-data.ts'
 import { Reader } from './packets.ts'
 
 export type Value = string | number | Uint8Array | null

@@ -3,7 +3,7 @@
  * check that reads such a value could pass a run that failed, so its verdict is unknown.
  */
 import type { CheckResult } from '../../../../../checkers/contract.ts'
-import { optionalKey, type ReadonlyOutside } from '../../../../../workloads/outside.ts'
+import { optionalKey, type Outside, OutsideKey, type ReadonlyOutside } from '../../../../../workloads/outside.ts'
 import { SERVICE_CALLS } from '../../../../../workloads/user/scripts/service-calls.ts'
 
 /** Set in a trial whose calls were masked by another process. */
@@ -11,12 +11,11 @@ export const HAS_STORED_CALLS = optionalKey<true>('service-has-stored-calls')
 
 const MASK = /\[[a-z_][\w.~:-]*\]/i
 
-export function checkWithMissingValues(
-  outside: ReadonlyOutside,
-  check: (outside: ReadonlyOutside) => CheckResult,
-): CheckResult {
-  if (HAS_STORED_CALLS.in(outside) !== true) return check(outside)
-  const missing = new Set<string>()
+const MISSING_VALUES = new OutsideKey('service-missing-values', () => new Set<string>())
+
+export async function watchMissingValues(outside: Outside, check: () => Promise<void>): Promise<void> {
+  if (HAS_STORED_CALLS.in(outside) !== true) return check()
+  const missing = MISSING_VALUES.of(outside)
   const watched = <T extends object>(object: T): T =>
     new Proxy(object, {
       get(target, field) {
@@ -25,7 +24,14 @@ export function checkWithMissingValues(
         return typeof value === 'object' && value !== null ? watched(value) : value
       },
     })
-  const result = check(new Map([...outside, ...SERVICE_CALLS.given(SERVICE_CALLS.in(outside).map(watched))]))
+  const calls = SERVICE_CALLS.in(outside)
+  SERVICE_CALLS.set(outside, calls.map(watched))
+  await check()
+  SERVICE_CALLS.set(outside, calls)
+}
+
+export function withMissingValues(result: CheckResult, outside: ReadonlyOutside): CheckResult {
+  const missing = MISSING_VALUES.in(outside)
   if (missing.size === 0) return result
   const reason =
     `\`check\` reads ${[...missing].join(', ')} of an HTTP call, where the recording has only a mask. ` +

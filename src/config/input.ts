@@ -1,0 +1,54 @@
+/** The values that a user's arbitraries have generated, as a plan stores them with its records and requests. */
+import type { Shrinkable } from '../base/shrinkable.ts'
+import type { PlanOperation } from './workload.ts'
+
+export interface StoredInput {
+  /** The generated parts of the record or request, as JSON. A replay sends these, whatever the arbitraries are now. */
+  readonly data: string
+  /** Generates the value again, together with the context that the shrinkers of fast-check need. */
+  readonly seed: number
+  /** The index of the candidate that each step of shrinking has chosen, like `path` in fast-check. */
+  readonly path?: readonly number[]
+  /** Present if the operation is a step of an entity. */
+  readonly entity?: StoredEntity
+}
+
+export interface StoredEntity {
+  /** The name of its definition. */
+  readonly name: string
+  /** The id of its first step before any shrinking. Later steps have the following ids. */
+  readonly firstId: number
+  readonly key: string
+}
+
+export type InputOperation = Extract<PlanOperation, { f: 'send' | 'request' }>
+
+/** The part of a user's workload that knows the contents of records and requests. */
+export interface WorkloadInput {
+  /** Stores generated values in the operations that need them. @throws TrialError('config') */
+  generate(operations: readonly PlanOperation[], seed: number): readonly PlanOperation[]
+  /** Generates one of the groups of `inputGroups` again, as it was before any shrinking. */
+  regenerate(group: readonly InputOperation[]): Shrinkable<readonly InputOperation[]>
+  /** One line of a counterexample. */
+  describe(operation: InputOperation): string
+}
+
+export const isInputOperation = (operation: PlanOperation): operation is InputOperation =>
+  operation.f === 'send' || operation.f === 'request'
+
+export const storedInputOf = (operation: PlanOperation): StoredInput | undefined =>
+  isInputOperation(operation) ? operation.input : undefined
+
+export const hasStoredInput = (operations: readonly PlanOperation[]): boolean => operations.some(storedInputOf)
+
+export const isEntityStep = (operation: PlanOperation): boolean => storedInputOf(operation)?.entity !== undefined
+
+/** The records and requests of a plan. The steps of an entity form one group, and every other operation is its own. */
+export function inputGroups(operations: readonly PlanOperation[]): readonly (readonly InputOperation[])[] {
+  const groups = new Map<number, InputOperation[]>()
+  for (const operation of operations.filter(isInputOperation)) {
+    const id = operation.input?.entity?.firstId ?? operation.id
+    groups.set(id, [...(groups.get(id) ?? []), operation])
+  }
+  return [...groups.values()]
+}

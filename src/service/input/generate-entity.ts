@@ -1,0 +1,96 @@
+/** Generates the steps of one entity as operations of a plan. Their times are left to the caller. */
+import { shownValue } from '../../base/shown-value.ts'
+import { chain, isArbitrary, map, type Shrinkable, tuple } from '../../base/shrinkable.ts'
+import type { InputOperation, StoredEntity } from '../../config/input.ts'
+import { checkParts, evaluate, generatePart } from '../../../workloads/user/input/record-parts.ts'
+import { generateUsable } from '../../../workloads/user/input/store-input.ts'
+import { storeData } from '../../../workloads/user/input/stored-data.ts'
+import type { FedTopicDefinition, ServiceDefinition } from '../definition/definition.ts'
+import type { TopicSchemas } from '../registry/topic-schemas.ts'
+import { routeOf } from '../requests/http-messages.ts'
+import { CALLER_HOST } from '../requests/sent-requests.ts'
+import { FIRST_ID } from '../traces.ts'
+import type { EntityDefinition, EntityStep, RecordStep, RequestStep, StoredStep } from './definition.ts'
+import { numberSteps } from './step-lists.ts'
+import { checkReferences, checkStep, checkStepData } from './step-problems.ts'
+
+export interface InputDefinition {
+  readonly definition: ServiceDefinition
+  readonly schemas: TopicSchemas
+}
+
+/** Beside entities, a feed without a `value` only describes the topic of their steps. */
+export const hasSingleRecords = ({ entities = [] }: Pick<ServiceDefinition, 'entities'>, feed: FedTopicDefinition) =>
+  entities.length === 0 || feed.value !== undefined
+
+/** The steps of a new entity, with ids from `firstId` on. There may be none. @throws TrialError('config') */
+export function newEntity(
+  service: InputDefinition,
+  { name, key: keyOf = n => `${name}-${n}` }: EntityDefinition,
+  { number, firstId, seed }: { readonly number: number; readonly firstId: number; readonly seed: number },
+): readonly InputOperation[] {
+  return generateUsable(`entity '${name}' of service '${service.definition.name}'`, seed, next => {
+    const key = keyOf(number)
+    if (typeof key !== 'string' || key === '') throw new Error(`\`key\` returned ${shownValue(key)}, which is no text`)
+    return generateEntity(service, { name, firstId, key }, next).value
+  })
+}
+
+export function generateEntity(
+  service: InputDefinition,
+  entity: StoredEntity,
+  seed: number,
+): Shrinkable<readonly InputOperation[]> {
+  const { steps: given } = service.definition.entities!.find(({ name }) => name === entity.name)!
+  const source = typeof given === 'function' ? given(entity.key) : given
+  const lists = map(generatePart(source, `${seed}/${entity.firstId}/steps`), list => {
+    if (!Array.isArray(list)) throw new Error('`steps` must be a list, or an arbitrary of lists')
+    return list.map(step => checkStep(step, service.definition))
+  })
+  return chain(numberSteps(lists), steps => {
+    const all = steps.map(({ step, position }) => generateStep(service, entity, step, position, seed))
+    return map(tuple(all), checkReferences)
+  })
+}
+
+function generateStep(
+  service: InputDefinition,
+  entity: StoredEntity,
+  step: EntityStep,
+  position: number,
+  seed: number,
+): Shrinkable<InputOperation> {
+  const id = entity.firstId + position
+  const { key } = entity
+  const { topic, value, body = null, path, headers, ...settings } = step as Partial<RecordStep & RequestStep>
+  const size = service.definition.feeds.findIndex(({ name }) => name === topic)
+  const ofFeed = evaluate(service.definition.feeds[size]?.headers, FIRST_ID + id, key)
+  const given = {
+    path,
+    value: 'topic' in step ? value : body,
+    headers,
+    ofFeed: isArbitrary(ofFeed) ? ofFeed : undefined,
+  }
+  const parts = Object.entries(given).flatMap(([name, part]) => {
+    if (part === undefined) return []
+    const generated = generatePart(evaluate(part, FIRST_ID + id, key), `${seed}/${id}/${name}`)
+    return [map(generated, data => [name, data] as const)]
+  })
+  return map(tuple(parts), entries => {
+    const { ofFeed: generatedHeaders, ...own } = checkParts<Record<string, unknown>>(Object.fromEntries(entries))
+    const merged = generatedHeaders ? checkParts({ headers: { ...generatedHeaders, ...own.headers } }) : {}
+    const stored = { ...settings, ...own, ...merged } as StoredStep
+    const common = { id, at: 0, client: CALLER_HOST, input: { data: storeData(stored), seed, entity } }
+    const operation: InputOperation =
+      'topic' in step
+        ? { ...common, f: 'send', topic: step.topic, partition: null, key, size }
+        : { ...common, f: 'request', route: routeOfStep(stored, FIRST_ID + id, key) }
+    checkStepData(service, operation, stored)
+    return operation
+  })
+}
+
+function routeOfStep({ method = 'POST', path }: StoredStep, id: number, key: string): string {
+  const segments = routeOf({ method: method.toUpperCase(), path: String(path) }, id).split('/')
+  return segments.map(segment => (segment === key ? '{key}' : segment)).join('/')
+}

@@ -1,0 +1,87 @@
+/** The input of a service: generates its records, requests and entities, and describes them in counterexamples. */
+import { constant, map, type Shrinkable } from '../../base/shrinkable.ts'
+import { decodeUtf8 } from '../../base/utf8.ts'
+import { type InputOperation, isEntityStep, type WorkloadInput } from '../../config/input.ts'
+import type { SendOperation } from '../../../workloads/clients/records.ts'
+import { describeRecord, generateRecord, type RecordParts } from '../../../workloads/user/input/record-parts.ts'
+import { singleInput, storedParts } from '../../../workloads/user/input/store-input.ts'
+import { showData } from '../../../workloads/user/input/stored-data.ts'
+import { encodePart, headersOf, partOf, textOfKey } from '../feeds/fed-records.ts'
+import { findRequest, requestOf } from '../requests/http-messages.ts'
+import { FIRST_ID } from '../traces.ts'
+import type { StoredStep } from './definition.ts'
+import { generateEntity, type InputDefinition } from './generate-entity.ts'
+import { checkIds } from './value-rules.ts'
+
+export function serviceInput(service: InputDefinition): WorkloadInput {
+  const single = singleInput(`service '${service.definition.name}'`, (operation, seed) =>
+    operation.f === 'send' ? generateSend(service, operation, seed) : generateBody(service, operation, seed),
+  )
+  return {
+    generate: single.generate,
+    regenerate(group) {
+      const { entity, seed } = group[0]!.input!
+      return entity === undefined ? single.regenerate(group) : generateEntity(service, entity, seed)
+    },
+    describe: operation => describe(service, operation),
+  }
+}
+
+type RequestOperation = Extract<InputOperation, { f: 'request' }>
+
+/** The feeds of a `command` may have been learned from a run. */
+const feedOf = ({ definition }: InputDefinition, { size, topic }: SendOperation) =>
+  definition.feeds[size] ?? { name: topic }
+
+function wholeRecord(service: InputDefinition, send: SendOperation, stored: RecordParts) {
+  const [feed, id] = [feedOf(service, send), FIRST_ID + send.id]
+  const key = partOf(feed, 'key', id, send.key, stored)
+  const text = textOfKey(service.schemas, feed.name, key)
+  return { key, value: partOf(feed, 'value', id, text, stored), headers: headersOf(feed, id, text, stored) }
+}
+
+function generateSend(service: InputDefinition, send: SendOperation, seed: string): Shrinkable<RecordParts> {
+  const { definition, schemas } = service
+  const [feed, id] = [feedOf(service, send), FIRST_ID + send.id]
+  const generated = generateRecord(feed, {
+    id,
+    key: send.key,
+    seed,
+    textOfKey: key => textOfKey(schemas, feed.name, key),
+  })
+  return map(generated, parts => {
+    if (Object.keys(parts).length === 0) return parts
+    const record = wholeRecord(service, send, parts)
+    encodePart(schemas, feed.name, 'value', record.value)
+    checkIds(definition, id, parts, feed.checked === false ? undefined : record)
+    return parts
+  })
+}
+
+function generateBody({ definition }: InputDefinition, operation: RequestOperation, seed: string) {
+  const [request, id] = [findRequest(definition, operation.route), FIRST_ID + operation.id]
+  if (request === undefined) return constant({})
+  return map(generateRecord({ value: request.body }, { id, key: null, seed, textOfKey: () => null }), parts => {
+    if (parts.value !== undefined)
+      checkIds(definition, id, parts, request.checked === false ? undefined : requestOf(request, id, parts.value))
+    return parts
+  })
+}
+
+/** Headers and queries of the definition are left out, because they may hold secrets. */
+function describe(service: InputDefinition, operation: InputOperation): string {
+  const stored = storedParts<StoredStep>(operation)
+  if (operation.f === 'send') {
+    if (isEntityStep(operation)) return describeRecord(operation.topic, { ...stored, key: operation.key })
+    const { key, value } = wholeRecord(service, operation, stored)
+    const broken = operation.broken === undefined ? '' : ` (broken: ${operation.broken})`
+    return describeRecord(operation.topic, { ...stored, key, value }) + broken
+  }
+  const entity = operation.input?.entity
+  if (entity !== undefined)
+    return describeRecord(`${(stored.method ?? 'POST').toUpperCase()} ${stored.path}`, { ...stored, key: entity.key })
+  if (stored.value !== undefined) return `${operation.route}: ${showData(stored.value)}`
+  const request = findRequest(service.definition, operation.route)
+  const body = request && decodeUtf8(requestOf(request, FIRST_ID + operation.id).body)
+  return body ? `${operation.route}: ${body}` : operation.route
+}

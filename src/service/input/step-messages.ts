@@ -1,0 +1,36 @@
+/** Completes a stored step with the headers that only the definition has. */
+import { isArbitrary } from '../../base/shrinkable.ts'
+import type { InputOperation } from '../../config/input.ts'
+import type { SendOperation } from '../../../workloads/clients/records.ts'
+import { evaluate, type RecordParts } from '../../../workloads/user/input/record-parts.ts'
+import type { ServiceDefinition } from '../definition/definition.ts'
+import type { RequestHeaders } from '../requests/definition.ts'
+import { type RequestMessage, requestOf } from '../requests/http-messages.ts'
+import { FIRST_ID } from '../traces.ts'
+import type { StoredStep } from './definition.ts'
+
+export function recordOfStep(
+  { feeds }: ServiceDefinition,
+  { id, key, size }: SendOperation,
+  { value = null, headers }: StoredStep,
+): Required<RecordParts> {
+  const ofFeed = evaluate(feeds[size]!.headers, FIRST_ID + id, key)
+  // Generated headers of the feed are among the stored ones.
+  return { key, value, headers: { ...(isArbitrary(ofFeed) ? {} : (ofFeed as object)), ...headers } }
+}
+
+export function requestOfStep(
+  { entities = [] }: ServiceDefinition,
+  { id, input }: InputOperation,
+  { method = 'POST', path = '', headers, value = null }: StoredStep,
+): RequestMessage {
+  const { name, key } = input!.entity!
+  const ofEntity = evaluate(entities.find(one => one.name === name)?.headers, FIRST_ID + id, key) as object
+  // The path may be the `Location` header of an earlier response.
+  const local = String(path).replace(/^https?:\/\/[^/]*/, '')
+  return requestOf(
+    { method, path: local, headers: { ...ofEntity, ...headers } as RequestHeaders },
+    FIRST_ID + id,
+    value,
+  )
+}

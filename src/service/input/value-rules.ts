@@ -1,0 +1,31 @@
+/** What the default check demands of a generated record or request: its own id, and no id of another one. */
+import type { RecordParts } from '../../../workloads/user/input/record-parts.ts'
+import { UnusableValue } from '../../../workloads/user/input/store-input.ts'
+import { showData, toJson } from '../../../workloads/user/input/stored-data.ts'
+import { followsIds } from '../definition/checks.ts'
+import type { ServiceDefinition } from '../definition/definition.ts'
+import { isText, textOfBytes } from '../feeds/encoded-ids.ts'
+import { FIRST_ID, idsIn } from '../traces.ts'
+
+/** More than the records of the bursts and broken values of a plan, or of all experiments with one process. */
+const SPARE_IDS = 5_000
+
+/**
+ * @param generated the parts that come from arbitraries
+ * @param whole all that is sent; undefined: the default check expects no side effect of it
+ * @throws UnusableValue if a generated number happens to be an id, and Error if the own id is missing
+ */
+export function checkIds(definition: ServiceDefinition, id: number, generated: RecordParts, whole: unknown): void {
+  if (!followsIds(definition)) return
+  const { records = [0, 0], backlog = 0 } = definition
+  const lastId = Math.max(id, FIRST_ID + 3 * records[1] + backlog) + SPARE_IDS
+  const other = [...idsIn(toJson(generated, textOfBytes))].find(one => one !== id && one > FIRST_ID && one <= lastId)
+  if (other !== undefined) throw new UnusableValue(`it contains ${other}, which may be the id of another record`)
+  if (whole === undefined) return
+  // Bytes may hold the id in any encoding.
+  if (!idsIn(toJson(whole, bytes => (isText(bytes) ? textOfBytes(bytes) : id))).has(id))
+    throw new Error(
+      `${showData(generated.value ?? null)} lacks its id ${id}; ` +
+        'put the id into the data or a header, or set `checked: false`',
+    )
+}

@@ -1,0 +1,77 @@
+/** Sends HTTP requests to the instances of a service, and records them. It repeats none of them. */
+import type { Future, Task } from '../../base/task.ts'
+import { msToUs } from '../../base/time.ts'
+import { decodeUtf8 } from '../../base/utf8.ts'
+import type { PlanOperation } from '../../config/workload.ts'
+import type { ClientContext } from '../../../workloads/contract.ts'
+import type { ServiceDefinition } from '../definition/definition.ts'
+import type { RequestDefinition } from '../requests/definition.ts'
+import { exchange, type Outcome } from '../requests/exchange.ts'
+import { isAccepted, type RequestMessage } from '../requests/http-messages.ts'
+import { type Listener, LOAD_BALANCER } from '../requests/load-balancer.ts'
+import { SENT_REQUESTS } from '../requests/sent-requests.ts'
+import { FIRST_ID } from '../traces.ts'
+import { TRAFFIC } from '../traffic/service-traffic.ts'
+
+/** A service may join its group before it listens, and the group may wait 30 s for a member that was killed. */
+const MAX_WAIT_US = msToUs(75_000)
+const LOOK_EVERY_US = msToUs(50)
+
+export class Caller {
+  private readonly context: ClientContext
+  private readonly definition: ServiceDefinition
+  /** Routes for which the caller has waited in vain. It does not wait for them again. */
+  private readonly absent = new Set<string>()
+
+  constructor(context: ClientContext, definition: ServiceDefinition) {
+    this.context = context
+    this.definition = definition
+  }
+
+  /** Waits until an instance listens, and sends the request. @returns undefined if none listens in time */
+  *send(
+    operation: Extract<PlanOperation, { f: 'request' }>,
+    { service = this.definition.name, port, checked }: Pick<RequestDefinition, 'service' | 'port' | 'checked'>,
+    makeMessage: () => RequestMessage,
+  ): Task<Future<Outcome> | undefined> {
+    const { env, outside, recorder, settleUs } = this.context
+    const [balancer, sent] = [LOAD_BALANCER.of(outside), SENT_REQUESTS.of(outside)]
+    const { route } = operation
+    const deadline = env.now() + (this.absent.has(route) ? 0 : Math.min(MAX_WAIT_US, settleUs / 2))
+    let to: Listener | undefined
+    while (!(to = balancer.next(service, route, port)) && env.now() < deadline) yield* env.sleep(LOOK_EVERY_US).wait()
+    const id = FIRST_ID + operation.id
+    const invoked = recorder.invoke('request', [route, id])
+    if (to === undefined) {
+      this.absent.add(route)
+      invoked.fail('no instance listens')
+      return undefined
+    }
+    const listener = to
+    const message = makeMessage()
+    const { connection, outcome } = exchange(env, to, message)
+    const key = operation.input?.entity?.key
+    const request = { id, route, ...(key && { key }), ...message, body: decodeUtf8(message.body), host: to.env.node }
+    sent.set(connection, { ...request, response: undefined, error: 'the caller ended' })
+    const traffic = TRAFFIC.in(outside)
+    if (checked !== false) traffic?.lateWork?.fetched([id])
+    outcome.onSettled(() => {
+      const result = outcome.result()
+      if (typeof result === 'string' || !isAccepted(result.status)) traffic?.lateWork?.mayNeverLeave(id)
+      if (typeof result === 'string') {
+        sent.set(connection, { ...request, response: undefined, error: result })
+        return invoked.info(result)
+      }
+      const { status, headers, body } = result
+      sent.set(connection, { ...request, response: { status, headers, body } })
+      balancer.responded(listener, route, status)
+      if (!isAccepted(status))
+        return status >= 500 ? invoked.info(`status ${status}`) : invoked.fail(`status ${status}`)
+      // Beside feeds, requests must not hide that no record was ever read.
+      if (this.definition.feeds.length === 0) traffic?.gotRecords()
+      else traffic?.works()
+      invoked.ok([route, id, status])
+    })
+    return outcome
+  }
+}

@@ -1,0 +1,83 @@
+/** A reference producer that sends the records of a plan, and records each send in the history. */
+import { invariant } from '../../src/base/assert.ts'
+import { Future, type Task } from '../../src/base/task.ts'
+import { asReadBack } from '../../src/base/utf8.ts'
+import { DEFAULT_PRODUCER_CONFIG } from '../../src/config/client.ts'
+import { DEFAULT_SERVER_CONFIG } from '../../src/config/cluster.ts'
+import type { TopicSpec } from '../../src/config/workload.ts'
+import type { Json } from '../../src/history/operation.ts'
+import { Producer } from '../../src/kafka/client/producer.ts'
+import type { ClientContext } from '../contract.ts'
+import { asSent, encodeRecord, type PayloadOf, type SendOperation } from './records.ts'
+import { acknowledgedLogName } from './topic-incarnations.ts'
+
+export class RecordedProducer {
+  private readonly context: ClientContext
+  private readonly payload: PayloadOf
+  private readonly producer: Producer
+  private readonly name: string
+  private sequence = 0
+
+  constructor(context: ClientContext, payload: PayloadOf) {
+    const { env, spec } = context
+    invariant(spec.kind === 'producer', 'only producers send records')
+    this.context = context
+    this.payload = payload
+    this.producer = new Producer(env, { ...DEFAULT_PRODUCER_CONFIG, clientId: spec.host, ...spec.config })
+    this.name = env.incarnation === 0 ? spec.host : `${spec.host}#${env.incarnation}`
+  }
+
+  /** The result says whether the send has succeeded. */
+  send(operation: SendOperation): Future<boolean> {
+    const { context, payload, producer } = this
+    const record = encodeRecord(operation, payload)
+    const partition = operation.partition === null ? {} : { partition: operation.partition }
+    const key = operation.partition === null ? operation.topic : `${operation.topic}-${operation.partition}`
+    const invoked = context.recorder.invoke('send', [['send', key, operation.id]], {
+      producer: this.name,
+      sequence: this.sequence++,
+      ...compactionFields(payload.envelope === undefined ? operation : asSent(operation, record), context.topics),
+    })
+    const settled = new Future<boolean>()
+    const sent = producer.send({
+      topic: operation.topic,
+      ...partition,
+      key: record.key,
+      value: record.value,
+      headers: record.headers,
+    })
+    sent.onSettled(() => {
+      const result = sent.result()
+      if (result.ok && result.offset >= 0)
+        invoked.ok([['send', acknowledgedLogName(context, result), [result.offset, operation.id]]])
+      else if (result.ok) invoked.info('acks=0')
+      else if (result.definite) invoked.fail(result.error)
+      else invoked.info(result.error)
+      settled.complete(result.ok)
+    })
+    return settled
+  }
+
+  close(): Task<void> {
+    return this.producer.close(0)
+  }
+}
+
+export function isCompacted(topic: string, topics: readonly TopicSpec[]): boolean {
+  return topics.find(({ name }) => name === topic)?.configs['cleanup.policy']?.includes('compact') === true
+}
+
+/** Fields of a send for the checker of compacted topics: the key, and for a tombstone how long the cleaner keeps it. */
+function compactionFields(
+  { topic, key, tombstone }: SendOperation,
+  topics: readonly TopicSpec[],
+): { readonly [key: string]: Json } {
+  if (key === null || !isCompacted(topic, topics)) return {}
+  const retention = topics.find(({ name }) => name === topic)?.configs['delete.retention.ms']
+  return {
+    recordKey: asReadBack(key),
+    ...(tombstone === true
+      ? { deleteRetentionMs: Number(retention ?? DEFAULT_SERVER_CONFIG.logCleanerDeleteRetentionMs) }
+      : {}),
+  }
+}

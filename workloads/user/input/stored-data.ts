@@ -1,0 +1,56 @@
+/**
+ * Writes the data of records as JSON, and reads it back. Plans store data and not bytes, so that a pin still works
+ * after the schema of its topic has changed. The tags are part of the plan format.
+ */
+import { inspect, types } from 'node:util'
+import { encodeUtf8 } from '../../../src/base/utf8.ts'
+
+const TAGS: Readonly<Record<string, (text: string) => unknown>> = {
+  $bytes: text => Buffer.from(text, 'base64'),
+  $bigint: BigInt,
+  $date: text => new Date(Number(text)),
+  $number: Number,
+}
+
+function tagged(data: unknown): unknown {
+  if (typeof data === 'bigint') return { $bigint: String(data) }
+  if (typeof data === 'number' && (!Number.isFinite(data) || Object.is(data, -0))) return { $number: inspect(data) }
+  if (typeof data !== 'object' || data === null) return data
+  if (types.isUint8Array(data)) return { $bytes: Buffer.from(data).toString('base64') }
+  if (types.isDate(data)) return { $date: String(data.getTime()) }
+  if (Array.isArray(data)) return data.map(tagged)
+  if ('toJSON' in data && typeof data.toJSON === 'function') return tagged(data.toJSON())
+  // A second `$` tells a user's field from a tag.
+  return Object.fromEntries(Object.entries(data).map(([name, one]) => [name.replace(/^\$/, '$$$$'), tagged(one)]))
+}
+
+function untagged(json: unknown): unknown {
+  if (typeof json !== 'object' || json === null) return json
+  if (Array.isArray(json)) return json.map(untagged)
+  const entries = Object.entries(json)
+  const [tag = '', text] = entries[0] ?? []
+  if (Object.hasOwn(TAGS, tag)) return TAGS[tag]!(text as string)
+  return Object.fromEntries(entries.map(([name, one]) => [name.replace(/^\$\$/, '$'), untagged(one)]))
+}
+
+export const storeData = (data: object): string => JSON.stringify(tagged(data))
+
+export const loadData = <T extends object>(text: string): T => untagged(JSON.parse(text)) as T
+
+/** Data on one line, as a user would write it in a test. */
+export const showData = (data: unknown): string =>
+  inspect(untagged(tagged(data)), { depth: null, breakLength: Infinity, compact: true, colors: false })
+
+/** JSON has no large integers, and its form of bytes shows no text. */
+export const toJson = (data: unknown, shown: (bytes: Uint8Array) => unknown): string =>
+  JSON.stringify(data, function (this: Record<string, unknown>, name, value: unknown) {
+    if (types.isUint8Array(this[name])) return shown(this[name])
+    if (typeof value !== 'bigint') return value
+    return Number.isSafeInteger(Number(value)) ? Number(value) : String(value)
+  })
+
+/** Text and bytes as they are, all else as JSON. */
+export function bytesOf(data: unknown): Uint8Array {
+  if (types.isUint8Array(data)) return data
+  return encodeUtf8(typeof data === 'string' ? data : toJson(data, bytes => Buffer.from(bytes).toString('base64')))
+}

@@ -1,0 +1,95 @@
+/** Calls a user's check as fast-check calls a predicate, and turns whatever it does into findings. */
+import { AssertionError } from 'node:assert'
+import { stripVTControlCharacters } from 'node:util'
+import { runInNewContext } from 'node:vm'
+import { CHECK_FAILED } from '../../../checkers/contract.ts'
+import { withinRealTime } from '../../../src/base/real-timeout.ts'
+import { shownValue } from '../../../src/base/shown-value.ts'
+import { TrialError } from '../../../src/base/trial-error.ts'
+import type { JudgedTrial, UserCheck, UserFinding } from './finished-trial.ts'
+import { thrownAt } from './thrown-at.ts'
+
+/** Longer than any check needs, even on a busy machine. */
+const CHECKED_WITHIN_MS = 60_000
+const MAX_FINDINGS = 100_000
+const MAX_DIFF_LINES = 60
+const HINT =
+  "it may use `expect` or `assert`, return true or false, or yield findings: { anomaly: 'lost-order', title: '...' }"
+
+const RETURNED_FALSE: UserFinding = {
+  anomaly: CHECK_FAILED,
+  title: 'Your `check` returned false.',
+  because: 'Use `expect` or `assert` in the check to see which values differ.',
+}
+
+/** @throws TrialError('config') when the check throws anything but a failed assertion, or has an invalid result */
+export async function runCheck(name: string, check: UserCheck, trial: JudgedTrial): Promise<readonly UserFinding[]> {
+  const refuse = (what: string): never => {
+    throw new TrialError('config', `the check of workload '${name}' ${what}`, HINT)
+  }
+  const findings: UserFinding[] = []
+  let returned: unknown
+  try {
+    // Only the timeout of `vm` can end synchronous code that never returns.
+    const run = (): Promise<unknown> => collect(check(trial), findings)
+    const running = runInNewContext('run()', { run }, { timeout: CHECKED_WITHIN_MS }) as Promise<unknown>
+    returned = await withinRealTime(running, CHECKED_WITHIN_MS)
+  } catch (error) {
+    if (fieldOf(error, 'code') === 'ERR_SCRIPT_EXECUTION_TIMEOUT')
+      refuse(`has not returned after ${CHECKED_WITHIN_MS / 1_000} s`)
+    const place = thrownAt(error)
+    if (!isFailedAssertion(error)) return refuse(`threw ${String(error)}${place === undefined ? '' : ` at ${place}`}`)
+    findings.push(findingOfAssertion(error, place))
+  }
+  if (returned === false) return [RETURNED_FALSE]
+  // `check: trial => expect(...).toBe(...)` returns an object of Chai, which vitest builds on.
+  if ((returned ?? true) !== true && fieldOf(returned, '__flags') === undefined)
+    refuse(`returned ${shownValue(returned)}, which is not a list of findings`)
+  if (findings.length > MAX_FINDINGS) refuse(`yields more than ${MAX_FINDINGS} findings`)
+  const strange = findings.findIndex(one => typeof one?.anomaly !== 'string' || typeof one.title !== 'string')
+  if (strange >= 0) refuse(`yielded ${shownValue(findings[strange])}, which is not a finding`)
+  return findings
+}
+
+const fieldOf = (value: unknown, field: PropertyKey): unknown =>
+  typeof value === 'object' && value !== null && field in value ? Reflect.get(value, field) : undefined
+
+/** Adds the findings of a list or generator to `findings`, and returns any other result of the check. */
+async function collect(result: unknown, findings: unknown[]): Promise<unknown> {
+  if (typeof fieldOf(result, 'then') === 'function') return collect(await result, findings)
+  const isAsync = fieldOf(result, Symbol.asyncIterator) !== undefined
+  const iterate = fieldOf(result, isAsync ? Symbol.asyncIterator : Symbol.iterator)
+  if (typeof iterate !== 'function') return result
+  const iterator = iterate.call(result) as Iterator<unknown>
+  for (;;) {
+    const next = isAsync ? await iterator.next() : iterator.next()
+    if (next.done === true || findings.push(next.value) > MAX_FINDINGS) return undefined
+  }
+}
+
+/** Jest adds `matcherResult` to its errors. Node, Chai and vitest use the name, or `actual` and `expected`. */
+const isFailedAssertion = (error: unknown): error is Error =>
+  typeof fieldOf(error, 'message') === 'string' &&
+  (fieldOf(error, 'name') === 'AssertionError' ||
+    'matcherResult' in (error as object) ||
+    ('actual' in (error as object) && 'expected' in (error as object)))
+
+function findingOfAssertion(error: Error, place: string | undefined): UserFinding {
+  const [headline = '', ...rest] = stripVTControlCharacters(error.message).trim().split('\n')
+  const lines = (rest.length > 0 ? rest : diffOf(error)).filter(line => line.trim() !== '')
+  const omitted = lines.length > MAX_DIFF_LINES ? [`... and ${lines.length - MAX_DIFF_LINES} more lines`] : []
+  return {
+    anomaly: CHECK_FAILED,
+    title: `An assertion failed: ${headline.replace(/:$/, '')}`,
+    because: `Your \`check\` asserts this${place === undefined ? '' : ` at ${place}`}.`,
+    evidence: { place: place ?? null, diff: [...lines.slice(0, MAX_DIFF_LINES), ...omitted] },
+  }
+}
+
+/** vitest leaves the diff to its reporter, and so does Node for an assertion with a message. */
+function diffOf(error: Error): readonly string[] {
+  const [actual, expected] = [fieldOf(error, 'actual'), fieldOf(error, 'expected')]
+  if (fieldOf(error, 'showDiff') === false || Object.is(actual, expected)) return []
+  const { message } = new AssertionError({ actual, expected, operator: 'deepStrictEqual' })
+  return stripVTControlCharacters(message).split('\n').slice(1)
+}

@@ -1,0 +1,93 @@
+/** Gives a finished trial to the user's check, and keeps the outcome until the verdict needs it. */
+import type { History } from '../../../src/history/operation.ts'
+import { type Outside, OutsideKey, type ReadonlyOutside } from '../../outside.ts'
+import {
+  DATABASE,
+  DRAINED_LOG,
+  type JudgedTrial,
+  type ServiceDatabases,
+  sqlDatabaseIn,
+  type UserCheck,
+  type UserFinding,
+} from './finished-trial.ts'
+import { runCheck } from './run-check.ts'
+import type { SentRequest } from './sent-request.ts'
+import { SERVICE_CALLS } from './service-calls.ts'
+
+interface UserJudgement {
+  readonly findings: readonly UserFinding[]
+  /**
+   * The check has read `log`, but no database. The result of such a check counts even if the user's own clients did
+   * nothing, because the reference producers may have written the records in the log.
+   */
+  readonly isOfLog: boolean
+}
+
+/** An error of the check waits here, because it does not matter if the trial is unknown for another reason. */
+const OUTCOME = new OutsideKey<UserJudgement | { readonly error: unknown }>('user-check', () => ({
+  error: new Error("the user's check has not run"),
+}))
+
+/** @throws TrialError('config') with the place in the user's code if the check itself has a mistake */
+export function userJudgement(outside: ReadonlyOutside): UserJudgement {
+  const outcome = OUTCOME.in(outside)
+  if ('error' in outcome) throw outcome.error
+  return outcome
+}
+
+export async function runUserCheck(
+  { name, check }: { readonly name: string; readonly check?: UserCheck },
+  history: History,
+  outside: Outside,
+  {
+    databases,
+    requests = [],
+  }: { readonly databases?: ServiceDatabases; readonly requests?: readonly SentRequest[] } = {},
+): Promise<void> {
+  if (check === undefined) return void OUTCOME.set(outside, { findings: [], isOfLog: false })
+  const log = DRAINED_LOG.in(outside).records
+  let hasSeenLog = false
+  let hasSeenDatabase = false
+  const store =
+    (kind: 'redis' | 'mongodb' | 'mysql') =>
+    (...args: readonly unknown[]) => {
+      hasSeenDatabase = true
+      if (databases?.store === undefined) throw new Error(`only a service can have \`${kind}\``)
+      return databases.store(kind, args) as never
+    }
+  const trial: JudgedTrial = {
+    // A copy: the check may sort or change it, and the report is made from the history.
+    get history() {
+      return structuredClone(history)
+    },
+    get log() {
+      hasSeenLog = true
+      return log
+    },
+    get database() {
+      hasSeenDatabase = true
+      return DATABASE.in(outside).rows
+    },
+    sql(statement, values) {
+      hasSeenDatabase = true
+      return databases?.sql(statement, values) ?? sqlDatabaseIn(outside).all(statement, values)
+    },
+    redis: store('redis'),
+    mongodb: store('mongodb'),
+    mysql: store('mysql'),
+    requests,
+    get calls() {
+      hasSeenDatabase = true
+      return SERVICE_CALLS.in(outside)
+    },
+    get sqlite() {
+      hasSeenDatabase = true
+      return databases?.sqlite ?? []
+    },
+  }
+  try {
+    OUTCOME.set(outside, { findings: await runCheck(name, check, trial), isOfLog: hasSeenLog && !hasSeenDatabase })
+  } catch (error) {
+    OUTCOME.set(outside, { error })
+  }
+}
