@@ -137,10 +137,11 @@ describe('the README and the manual', () => {
     expect(workflow).not.toContain('--seed ')
   })
 
-  it('show the files that `trial init` writes', () => {
+  it('show the files of the examples', () => {
     for (const [page, name] of [
       ['docs/kafka/your-own-workload.md', 'billing.config.ts'],
       ['docs/guides/ci.md', 'kafka-trial.yml'],
+      ['docs/guides/properties.md', 'refunds/refunds.test.ts'],
     ] as const)
       expect(PAGES.get(page)).toContain(`\n${readFileSync(join(ROOT, 'examples', name), 'utf8')}\`\`\`\n`)
   })

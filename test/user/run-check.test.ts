@@ -17,8 +17,22 @@ it.each<[string, () => unknown, string[]]>([
   ['false after a real timer', () => setTimeout(1, false), ['check-failed']],
   ['an error of Jest', () => Promise.reject(Object.assign(new Error('toBe'), { matcherResult: {} })), ['check-failed']],
   ['a promise of findings', async () => [LOST], ['lost']],
-  ['a finding, and then a failed assertion', async function* () { yield LOST; assert.fail() }, ['lost', 'check-failed']],
-  ['findings of a generator, whatever it returns', function* () { yield LOST; return false }, ['lost']],
+  [
+    'a finding, and then a failed assertion',
+    async function* () {
+      yield LOST
+      assert.fail()
+    },
+    ['lost', 'check-failed'],
+  ],
+  [
+    'findings of a generator, whatever it returns',
+    function* () {
+      yield LOST
+      return false
+    },
+    ['lost'],
+  ],
 ])('judges a check that gives %s', async (_, check, anomalies) => {
   expect((await run(check)).map(({ anomaly }) => anomaly)).toEqual(anomalies)
 })

@@ -123,9 +123,9 @@ async function report(
   run: CommandRun,
   output: CampaignOutput,
 ): Promise<{ readonly failure: ShrunkFailure; readonly reported: ReportedFailure }> {
-  const { session, finding, rounds, instances, failed } = confirmed
+  const { session, finding, rounds, instances, failed, input } = confirmed
   const { out, configFile, words } = run
-  const token = roundToken({ workload: workload.name, anomaly: finding.anomaly, instances, rounds })
+  const token = roundToken({ workload: workload.name, anomaly: finding.anomaly, instances, rounds, input })
   const isFound = configFile === undefined || resolve(configFile) === findConfigFile(process.cwd())
   const repetition = {
     round: rounds.length === 0 ? roundText([]) : rounds.map(roundText).join('; '),

@@ -41,7 +41,12 @@ export function readRoundToken(token: string): GuiltyRounds {
       round.map(([name, moment]) => ({ fault: ROUND_FAULTS.find(one => one === name)!, moment: moment! })),
     )
     const texts = [workload, anomaly, ...rounds.flat().flatMap(({ fault, moment }) => [fault, moment])]
-    if (texts.every(text => typeof text === 'string') && Number.isInteger(instances) && instances > 0 && findWrongValue(input, isInput) === undefined)
+    if (
+      texts.every(text => typeof text === 'string') &&
+      Number.isInteger(instances) &&
+      instances > 0 &&
+      findWrongValue(input, isInput) === undefined
+    )
       return { workload, anomaly, instances, rounds, ...(input && { input }) }
   } catch {
     // The error below says all that a user can act on.

@@ -23,6 +23,8 @@ import { drawPair, singleRounds } from './plan-rounds.ts'
 import { type Pass, type Round, type RoundFault, roundText, type TriedRound } from './round.ts'
 import { INTERRUPTED, runSession, type Session, type SessionOptions } from './run-session.ts'
 import { withCurrentNames } from './stored-names.ts'
+import { generateBatches, sendsOf } from './batches.ts'
+import { hasStoredInput } from '../../config/input.ts'
 
 export interface PassOptions extends IsolationOptions {
   readonly seed: string
@@ -56,6 +58,8 @@ export interface PassResult {
 }
 
 const PAIRS = 3
+/** Generated records differ, so a fault that one of them survives may harm another. */
+const INPUTS_PER_FAULT = 3
 /** Rounds of each session. The first ones are short, since most failures show early. */
 const SESSION_ROUNDS = [6, 16, 40]
 /** After so many sessions that a suspicion has ended in vain, it ends no further one. */
@@ -168,7 +172,12 @@ class RunningPass {
     const maxRounds = isFirstOfPin
       ? only.rounds.length
       : SESSION_ROUNDS[Math.min(this.sessions.length, SESSION_ROUNDS.length - 1)]!
-    const session = await this.session({ maxRounds, next: (habits, played) => this.next(habits, played) })
+    const session = await this.session({
+      maxRounds,
+      input: only?.input,
+      inputSeed: this.sessions.length,
+      next: (habits, played) => this.next(habits, played),
+    })
     if (session.whyAlone !== undefined && this.instances > 1) {
       this.options.note?.(`${session.whyAlone}, so only one runs`)
       this.instances = 1
@@ -206,6 +215,10 @@ class RunningPass {
     this.waiting.length = 0
   }
 
+  private get hasGeneratedInput(): boolean {
+    return hasStoredInput(sendsOf(generateBatches(commandOf(this.workload)!, this.options.seed, 0)))
+  }
+
   private get isTimeOver(): boolean {
     const { timeMs = 0 } = this.options
     return timeMs > 0 && Date.now() - this.began >= timeMs
@@ -215,7 +228,8 @@ class RunningPass {
     if (this.planned !== undefined) return
     const { faults, seed, only, rounds } = this.options
     this.habits = habits
-    const singles = singleRounds(habits.moments, faults)
+    const once = singleRounds(habits.moments, faults)
+    const singles = Array.from({ length: this.hasGeneratedInput ? INPUTS_PER_FAULT : 1 }, () => once).flat()
     const length = singles.length === 0 ? 0 : (rounds ?? singles.length + PAIRS)
     this.pinned = only && new PinnedRounds(this.resolved(only.rounds), habits.moments, this.options.warn)
     this.planned = this.pinned?.first() ?? Array.from({ length }, (_, at) => singles[at] ?? drawPair(singles, seed, at))
@@ -274,20 +288,34 @@ class RunningPass {
       instances: this.instances,
       isDefaultCheck: commandOf(this.workload)!.definition.check === undefined,
       shrinks,
-      run: ({ rounds, instances }) => {
+      input: this.workload.input,
+      run: ({ rounds, instances, input }) => {
         onRound?.(`again: ${roundText(rounds[0] ?? [])}`)
         return this.session({
           instances,
           maxRounds: rounds.length,
+          input,
           isBlind: true,
           next: (_, { length }) => rounds[length],
         })
       },
     })
-    if (confirmed.failed > 0) this.failure = confirmed
+    if (takesOtherPath(confirmed))
+      this.doubts.push(
+        `without any fault, a generated record reaches fewer sinks than all records of the baseline, ` +
+          `which needs a \`check\` of your own if it is intended: ${confirmed.finding.title}`,
+      )
+    else if (confirmed.failed > 0) this.failure = confirmed
     else this.doubts.push(`${finding.anomaly} was seen once, but failed again in 0 of ${RUNS} runs: ${finding.title}`)
   }
 }
+
+/** The few records of the baseline cannot show every path that generated records take through the service. */
+const takesOtherPath = ({ input, rounds, finding }: Confirmed): boolean =>
+  input !== undefined &&
+  rounds.flat().length === 0 &&
+  finding.anomaly === 'never-handled' &&
+  'missed' in Object(finding.evidence)
 
 /** A pass says little if most of its moments never came. Pairs do not count: the first fault often ends the work. */
 export function whyTooFew(tried: readonly TriedRound[]): readonly string[] {

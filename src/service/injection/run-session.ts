@@ -36,6 +36,8 @@ export interface SessionOptions {
   /** From an earlier session; undefined: this one learns them. */
   readonly habits: Habits | undefined
   readonly maxRounds: number
+  /** Sessions with different numbers generate different values. */
+  readonly inputSeed?: number
   /** Stored input, which also limits the number of rounds. */
   readonly input?: readonly Batch[] | undefined
   /** @returns undefined: the session ends */

@@ -20,6 +20,7 @@ export interface SessionShape {
   readonly instances: number
   /** With those that have no faults. */
   readonly rounds: number
+  readonly inputSeed?: number
   /** Stored input, in place of new batches. */
   readonly input?: readonly Batch[] | undefined
 }
@@ -48,7 +49,11 @@ export function sessionPlan(service: CommandService, wanted: SessionShape): Sess
   const databases = service.databases(shape)
   const batches =
     wanted.input ??
-    generateBatches({ ...service, definition: { ...definition, feeds } }, seed, wanted.rounds - BASELINE_BATCHES)
+    generateBatches(
+      { ...service, definition: { ...definition, feeds } },
+      `${seed}/${wanted.inputSeed ?? 0}`,
+      wanted.rounds - BASELINE_BATCHES,
+    )
   const sends = sendsOf(batches)
   const nextId = Math.max(0, ...sends.map(({ id }) => id)) + 1
   const plan: Plan = {

@@ -22,7 +22,12 @@ const withSteps = (steps: unknown, more = {}) =>
   ({ ...withFeed({}), entities: [{ name: 'order', steps, ...more }] }) as Partial<ServiceOptions>
 const step = (type: string): EntityStep => ({ topic: 'events', value: id => event(id).map(one => ({ ...one, type })) })
 
-async function shrunk(workload: Workload, isBad: (values: readonly Value[]) => boolean, plan = planOf(workload), budget = 500) {
+async function shrunk(
+  workload: Workload,
+  isBad: (values: readonly Value[]) => boolean,
+  plan = planOf(workload),
+  budget = 500,
+) {
   const fails = ({ operations }: Plan): boolean => inputGroups(operations).some(group => isBad(valuesIn(group)))
   expect(fails(plan)).toBe(true)
   return shrinkWithInput(plan, workload.input!, { budget, fails })
@@ -39,7 +44,8 @@ describe('generated values', () => {
   it('are stored without loss', () => {
     const data = { big: 2n ** 70n, at: new Date(5), raw: Buffer.of(0, 255), odd: [NaN, -0], own: { $bytes: 1, $$: 2 } }
     expect(loadData(storeData(data))).toEqual(data)
-    const isKept = (value: unknown): boolean => toJson(loadData(storeData({ value })), String) === toJson({ value }, String)
+    const isKept = (value: unknown): boolean =>
+      toJson(loadData(storeData({ value })), String) === toJson({ value }, String)
     fc.assert(fc.property(fc.anything({ withBigInt: true, withDate: true }), isKept), { seed: 1 })
   })
 
@@ -52,7 +58,9 @@ describe('generated values', () => {
 
   it('never contain the id of another record', () => {
     const value = (id: number) => fc.record({ id: fc.constant(id), cents: fc.constantFrom(7, FIRST_ID + 900) })
-    expect(new Set(valuesIn(planOf(wallet(withFeed({ value }))).operations).map(({ cents }) => cents))).toEqual(new Set([7]))
+    expect(new Set(valuesIn(planOf(wallet(withFeed({ value }))).operations).map(({ cents }) => cents))).toEqual(
+      new Set([7]),
+    )
   })
 
   it('shrink to the boundary, also in a second run after the budget has ended', async () => {
@@ -72,24 +80,42 @@ describe('generated values', () => {
 })
 
 describe('entities', () => {
-  const lists = fc.array(fc.constantFrom(step('pay'), step('note'), step('refund'))).map(rest => [step('open'), ...rest])
+  const lists = fc
+    .array(fc.constantFrom(step('pay'), step('note'), step('refund')))
+    .map(rest => [step('open'), ...rest])
 
   it.each([false, true])('keep their ids, key and order beside single records (exotic: %s)', exotic => {
     const workload = wallet({ ...withSteps([step('open'), step('pay')]), ...withFeed({ value: event }), backlog: 5 })
     for (const seed of 'abcdefgh') {
       const { operations } = planOf(workload, seed, exotic)
       expect(new Set(operations.map(({ id }) => id)).size).toBe(operations.length)
-      expect(valuesIn(operations).map(({ id }) => id - FIRST_ID)).toEqual(operations.filter(isInputOperation).map(({ id }) => id))
+      expect(valuesIn(operations).map(({ id }) => id - FIRST_ID)).toEqual(
+        operations.filter(isInputOperation).map(({ id }) => id),
+      )
       const entities = inputGroups(operations).filter(([first]) => first!.input!.entity)
-      expect(new Set(entities.map(steps => valuesIn(steps).map(({ type }) => type).join()))).toEqual(new Set(['open,pay']))
+      expect(
+        new Set(
+          entities.map(steps =>
+            valuesIn(steps)
+              .map(({ type }) => type)
+              .join(),
+          ),
+        ),
+      ).toEqual(new Set(['open,pay']))
     }
   })
 
   it('shrink to the steps that are needed, and keep the step that their arbitrary always has', async () => {
     const isBad = (values: readonly Value[]): boolean =>
-      values.some((one, at) => one.type === 'refund' && one.cents >= 20 && values.slice(0, at).some(({ type }) => type === 'pay'))
+      values.some(
+        (one, at) => one.type === 'refund' && one.cents >= 20 && values.slice(0, at).some(({ type }) => type === 'pay'),
+      )
     const { plan } = await shrunk(wallet(withSteps(lists)), isBad)
-    expect(valuesIn(plan.operations)).toMatchObject([{ type: 'open', cents: 0 }, { type: 'pay', cents: 0 }, { type: 'refund', cents: 20 }])
+    expect(valuesIn(plan.operations)).toMatchObject([
+      { type: 'open', cents: 0 },
+      { type: 'pay', cents: 0 },
+      { type: 'refund', cents: 20 },
+    ])
   })
 
   it('take fields and headers from a response', () => {

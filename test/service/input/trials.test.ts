@@ -1,10 +1,16 @@
-/** Tests that services and workloads get the generated input of their plan, and that failures shrink to little of it. */
+/** Tests that services and workloads get the generated input of their plan, and that it shrinks. */
 import { fileURLToPath } from 'node:url'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { counterexampleOf } from '../../../reports/counterexample.ts'
 import { isInputOperation } from '../../../src/config/input.ts'
-import { defineService, defineWorkload, fromResponse, type JudgedTrial, type ServiceOptions } from '../../../src/index.ts'
+import {
+  defineService,
+  defineWorkload,
+  fromResponse,
+  type JudgedTrial,
+  type ServiceOptions,
+} from '../../../src/index.ts'
 import { readRoundToken, roundToken } from '../../../src/service/injection/round-token.ts'
 import { runPass } from '../../../src/service/injection/run-pass.ts'
 import { judgePlan } from '../../../src/trial/judge-trial.ts'
@@ -44,12 +50,23 @@ it('runs the default check only if it is asked for beside a check', LONG, async 
 
 it('sends generated bodies, and steps that use a response', LONG, async () => {
   const request = { path: '/tickets', port: 8080, body: ticket }
-  const steps = [{ ...request, name: 'first' }, { ...request, headers: { seen: fromResponse('first', 'headers.connection') } }]
-  const { plan, result, trial } = await runWithoutFaults({ ...TICKETS, requests: [request], entities: [{ name: 'visit', steps }], defaultCheck: true })
+  const steps = [
+    { ...request, name: 'first' },
+    { ...request, headers: { seen: fromResponse('first', 'headers.connection') } },
+  ]
+  const { plan, result, trial } = await runWithoutFaults({
+    ...TICKETS,
+    requests: [request],
+    entities: [{ name: 'visit', steps }],
+    defaultCheck: true,
+  })
   expect(result.verdict).toBe('valid')
   const stored = plan.operations.filter(isInputOperation).map(one => JSON.stringify(storedParts(one).value))
   expect(trial.requests.map(({ body }) => body).sort()).toEqual(stored.sort())
-  expect(trial.requests.filter(({ key }) => key === 'visit-1').map(({ headers }) => headers.seen)).toEqual([undefined, 'close'])
+  expect(trial.requests.filter(({ key }) => key === 'visit-1').map(({ headers }) => headers.seen)).toEqual([
+    undefined,
+    'close',
+  ])
 })
 
 it('has no verdict if the service refuses one kind of step', LONG, async () => {
@@ -62,9 +79,14 @@ it('has no verdict if the service refuses one kind of step', LONG, async () => {
 it('shrinks to one record and one fault, which still fail after the arbitrary has changed', LONG, async () => {
   const workload = wallet({ check: paysOnce, records: [8, 8] })
   const { plan, finding, result } = (await judgePlan(planOf(workload, 'c'), workload, { shrinkBudget: 200 })).failure!
-  expect(plan.operations.filter(isInputOperation).map(one => storedParts(one).value)).toMatchObject([{ cents: 50, note: '' }])
+  expect(plan.operations.filter(isInputOperation).map(one => storedParts(one).value)).toMatchObject([
+    { cents: 50, note: '' },
+  ])
   expect(plan.faults).toHaveLength(1)
-  expect(counterexampleOf(plan, workload.input, finding, result.history)).toEqual({ input: [expect.stringContaining('cents: 50')], diff: ['2 !== 1'] })
+  expect(counterexampleOf(plan, workload.input, finding, result.history)).toEqual({
+    input: [expect.stringContaining('cents: 50')],
+    diff: ['2 !== 1'],
+  })
   const changed = wallet({ check: paysOnce, feeds: [{ name: 'events', value: id => fc.constant({ id, cents: 0 }) }] })
   expect((await runTrial(plan, changed)).findings).toMatchObject([{ anomaly: 'check-failed' }])
 })
@@ -86,7 +108,10 @@ it('keeps the steps of a real process in the token of its failure', LONG, async 
   const service = (cents: number) => {
     const steps = [
       { topic: 'opened', value: (id: number) => ({ id, cents: 0 }) },
-      { topic: 'events', value: (id: number) => fc.record({ id: fc.constant(id), cents: fc.constantFrom(cents, cents + 1) }) },
+      {
+        topic: 'events',
+        value: (id: number) => fc.record({ id: fc.constant(id), cents: fc.constantFrom(cents, cents + 1) }),
+      },
     ]
     const feeds = [{ name: 'events' }, { name: 'opened' }]
     const env = { LARGE: '50', TOPICS: 'opened,events' }
