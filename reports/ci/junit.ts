@@ -59,8 +59,8 @@ export function junitXml(suite: string, cases: readonly JunitCase[]): string {
 function resultOf({ failure, error, skipped, output }: JunitCase): string {
   if (failure !== undefined)
     return `<failure message="${escapeAttribute(failure.message)}">${escapeXml(failure.text)}</failure>`
-  if (error !== undefined) return `<error message="${escapeAttribute(error)}"/>`
   const details = output === undefined ? '' : `<system-out>${escapeXml(output)}</system-out>`
+  if (error !== undefined) return `<error message="${escapeAttribute(error)}"/>${details}`
   return skipped === undefined ? '' : `<skipped message="${escapeAttribute(skipped)}"/>${details}`
 }
 

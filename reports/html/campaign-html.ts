@@ -19,12 +19,18 @@ export interface CampaignPage {
   readonly problems: readonly string[]
   /** What services did badly without any fault. */
   readonly notes?: readonly string[]
-  readonly undecided: readonly { readonly seed: string; readonly workload: string; readonly reason: string }[]
+  readonly undecided: readonly {
+    readonly seed: string
+    readonly workload: string
+    readonly reason: string
+    readonly command?: string
+  }[]
   readonly known: readonly {
     readonly anomaly: string
     readonly mend: string
     readonly link: string
     readonly seed: string
+    readonly command?: string
     readonly workload: string
   }[]
   readonly workloads: { readonly [workload: string]: ResultCounts }
@@ -57,6 +63,7 @@ export interface CampaignFailure {
   readonly report: string | null
   /** Number of trials with this failure. */
   readonly count: number
+  readonly seedCommand?: string | undefined
   /** The seeds of the other trials, in words. */
   readonly others: string
   /** What happened, step by step. */
@@ -110,6 +117,9 @@ function titleOf({ trials, unknown }: ResultCounts, failures: number): string {
   return `${found} in ${count(trials, 'trial')}${open}`
 }
 
+const commandHtml = (command: string | undefined): string =>
+  command === undefined ? '' : `<pre>${escapeHtml(command)}</pre>`
+
 function failureHtml(failure: CampaignFailure): string {
   const { anomaly, report, workload, title, command, seed, others, story, why, faults } = failure
   const name = sentence(title)
@@ -118,7 +128,7 @@ function failureHtml(failure: CampaignFailure): string {
 ${story.length === 0 ? '' : `<ol>${story.map(step => `<li>${sentence(step)}</li>`).join('')}</ol>`}
 ${why === '' ? '' : `<p><b>Why that is wrong:</b> ${sentence(why)}</p>`}
 ${faults === '' ? '' : `<p><b>Faults it takes:</b> ${sentence(faults)}</p>`}
-<pre>${escapeHtml(command)}</pre>
+${[...new Set([command, failure.seedCommand])].map(commandHtml).join('')}
 </section>`
 }
 
@@ -137,8 +147,8 @@ function resultsHtml({ totals, workloads, undecided, known, virtualSeconds, wall
 ${[...rows, ...(rows.length === 1 ? [] : [['all', totals] as const])].map(([name, counts]) => `<tr><td>${escapeHtml(name)}</td>${RESULTS.map(result => `<td class="number">${counts[result]}</td>`).join('')}</tr>`).join('\n')}
 </tbody></table>
 <p>${timeSpan(virtualSeconds * 1000)} of virtual time${speed}.</p>
-${undecided.length === 0 ? '' : `<h3>Unknown</h3><ul>${undecided.map(({ seed, workload, reason }) => `<li>${escapeHtml(workload)}, seed ${escapeHtml(seed)}: ${escapeHtml(reason)}</li>`).join('')}</ul>`}
-${known.length === 0 ? '' : `<h3>Known issues</h3><ul>${known.map(({ seed, workload, anomaly, mend, link: url }) => `<li>${escapeHtml(workload)}, seed ${escapeHtml(seed)}: ${escapeHtml(anomaly)} by ${link(url, mend)} (${sourceOf({ mend })})</li>`).join('')}</ul>`}
+${undecided.length === 0 ? '' : `<h3>Unknown</h3><ul>${undecided.map(({ seed, workload, reason, command }) => `<li>${escapeHtml(workload)}, seed ${escapeHtml(seed)}: ${escapeHtml(reason)}${commandHtml(command)}</li>`).join('')}</ul>`}
+${known.length === 0 ? '' : `<h3>Known issues</h3><ul>${known.map(({ seed, workload, anomaly, mend, link: url, command }) => `<li>${escapeHtml(workload)}, seed ${escapeHtml(seed)}: ${escapeHtml(anomaly)} by ${link(url, mend)} (${sourceOf({ mend })})${commandHtml(command)}</li>`).join('')}</ul>`}
 </section>`
 }
 

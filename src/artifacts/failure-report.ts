@@ -20,11 +20,13 @@ import { buildTimeline } from '../trace/timeline/build-timeline.ts'
 import type { Timeline } from '../trace/timeline/timeline.ts'
 import { buildId } from '../trial/build-id.ts'
 import { runAttributed } from '../trial/attribution/attribute-findings.ts'
+import type { RunOptions } from '../trial/run-plan.ts'
 import { type TrialResult, whyUnknown } from '../trial/trial-result.ts'
 import { whereToLook } from './compare-run.ts'
 import { asInjected } from './element-text.ts'
 import { confirmLines, type Home, homeOf, pinned, reproduceLines } from './reproduce-lines.ts'
 import { notesOf, noteText } from '../trial/users/notes.ts'
+import type { SeedOrigin } from './seeds/seed-origin.ts'
 import { filesIn, userCodeOf } from './user-code.ts'
 
 /** What is known about a trial before its run for the report. */
@@ -57,11 +59,20 @@ export interface ReportRequest {
   readonly home?: Home
   /** Plan file or run folder from which the plan was read. */
   readonly file?: string
+  /** How the trial was generated from its seed. */
+  readonly origin?: SeedOrigin | undefined
   /** Only of real processes: the sentences on the guilty round, and the command that runs it again. */
-  readonly repeated?: { readonly faults: string; readonly howFound: string; readonly command: string }
+  readonly repeated?: {
+    readonly faults: string
+    readonly howFound: string
+    readonly command: string
+    readonly token?: string
+  }
 }
 
-export interface TracedRun extends Pick<ReportRequest, 'file' | 'checkers' | 'repeated'> {
+type PassedOn = Pick<ReportRequest, 'file' | 'origin' | 'checkers' | 'repeated'>
+
+export interface TracedRun extends PassedOn {
   readonly plan: Plan
   readonly token: string | undefined
   readonly home: Home
@@ -71,6 +82,8 @@ export interface TracedRun extends Pick<ReportRequest, 'file' | 'checkers' | 're
   readonly timeline: Timeline
   readonly story: readonly StoryStep[]
   readonly model: ReportModel
+  /** Ids of pinned faults that did not fire. A plan file of this run still requires them. */
+  readonly missed?: readonly number[]
   readonly userCode?: UserCode | undefined
   /** Only of a run on real servers: the name of its folder, and all that they have logged, by host. */
   readonly realKafka?: Pick<KafkaRun, 'version' | 'logs'> & { readonly name: string }
@@ -79,11 +92,16 @@ export interface TracedRun extends Pick<ReportRequest, 'file' | 'checkers' | 're
 export const PLAN_FILE = 'repro.trial.json'
 
 /** @throws TrialError('determinism') when the digests are not as expected */
-export async function traceRun(request: ReportRequest, workload: Workload): Promise<TracedRun> {
+export async function traceRun(
+  request: ReportRequest,
+  workload: Workload,
+  observers: RunOptions['observers'] = [],
+): Promise<TracedRun> {
   const { plan, expected } = request
   const trace = new ColumnarTrace()
   const result = await runAttributed(plan, workload, {
     trace,
+    observers,
     ...(request.checkers === undefined ? {} : { checkers: request.checkers }),
   })
   if (
@@ -114,7 +132,7 @@ export function describeRun(
   const known = result.findings.find(({ status }) => status === 'known')
   // The report of a session is also about anomalies that its settings allow.
   const subject = finding ?? known ?? (plan.served === undefined ? undefined : result.findings[0])
-  const { home = homeOf(workload, undefined), file } = request
+  const { home = homeOf(workload, undefined), file, origin } = request
   const expect = pinned(finding, plan, home)
   const timeline = buildTimeline(trace, { servers: plan.cluster.servers, faults: result.faults })
   const { userCode } = workload
@@ -162,7 +180,7 @@ export function describeRun(
     ...(request.followed === undefined ? {} : { followed: request.followed }),
     reproduce: {
       expect,
-      ...reproduceLines({ home, target: token ?? file, anomaly: finding?.anomaly ?? 'valid', expect }),
+      ...reproduceLines({ home, origin, target: token ?? file, anomaly: finding?.anomaly ?? 'valid', expect }),
     },
   })
   const findings = subject === undefined ? result.findings : [subject, ...result.findings]
@@ -173,20 +191,22 @@ export function describeRun(
   return { plan, token, home, result, finding, trace, timeline, story, model, userCode, ...passedOn(request) }
 }
 
-const passedOn = ({ file, checkers, repeated }: ReportRequest): Pick<TracedRun, 'file' | 'checkers' | 'repeated'> => ({
+const passedOn = ({ file, origin, checkers, repeated }: ReportRequest): PassedOn => ({
+  ...(origin && { origin }),
   ...(file !== undefined && { file }),
   ...(checkers && { checkers }),
   ...(repeated && { repeated }),
 })
 
-/** A test cannot pin a recording: it would go on failing when the service is fixed. */
-function withRepetition(model: ReportModel, { repeated }: Pick<ReportRequest, 'repeated'>): ReportModel {
+/** The test pins the experiment, because the recording would go on failing when the service is fixed. */
+function withRepetition(model: ReportModel, { repeated, home = 'test' }: ReportRequest): ReportModel {
   if (repeated === undefined) return model
-  const { faults: whichFaults, howFound, command } = repeated
+  const { faults: whichFaults, howFound, command, token } = repeated
+  const { vitest } = reproduceLines({ home, target: token, anomaly: model.verdict.anomaly, expect: 'valid' })
   return {
     ...model,
     verdict: { ...model.verdict, whichFaults, howFound },
-    reproduce: { ...model.reproduce, command, vitest: '' },
+    reproduce: { ...model.reproduce, command, vitest },
   }
 }
 
@@ -206,19 +226,20 @@ function findingOf(request: ReportRequest, result: TrialResult): Finding | undef
   )
 }
 
-type Placeable = Pick<TracedRun, 'model' | 'token' | 'home' | 'file' | 'repeated'>
+type Placeable = Pick<TracedRun, 'model' | 'token' | 'home' | 'file' | 'origin' | 'repeated'>
 
 /**
  * The report as written to a folder together with its plan. Its command and its test name the plan by its token, or by
  * the file that it was read from. If it has neither, they name the copy of the plan in the folder.
  */
-export function reportIn(folder: string, { model, token, home, file, repeated }: Placeable): ReportModel {
+export function reportIn(folder: string, { model, token, home, file, origin, repeated }: Placeable): ReportModel {
   const {
     verdict: { anomaly },
     reproduce,
   } = model
   const lines = reproduceLines({
     home,
+    origin,
     target: token ?? file ?? join(folder, PLAN_FILE),
     anomaly,
     expect: reproduce.expect ?? anomaly,

@@ -8,8 +8,12 @@ import type { Repetition } from '../base/pass.ts'
 import type { ShrunkFailure } from '../trial/shrink-failure.ts'
 import { type ReportRequest, traceRun } from './failure-report.ts'
 import { homeOf, type Home, reproduceLines } from './reproduce-lines.ts'
+import type { SeedOrigin } from './seeds/seed-origin.ts'
 import { runWhatIf } from './what-if.ts'
 import { prepareReport } from './write-artifacts.ts'
+
+/** The failure of a campaign knows how its trial was generated. */
+export type SeededFailure = ShrunkFailure & { readonly origin?: SeedOrigin }
 
 /** A failing trial as reporters receive it. */
 export interface ReportedFailure {
@@ -26,6 +30,7 @@ export interface ReportedFailure {
   readonly key: string | null
   readonly workload: string
   readonly seed: string
+  readonly origin?: SeedOrigin
   readonly command: string
   /** Path of the HTML report; null when none was written. */
   readonly report: string | null
@@ -66,7 +71,7 @@ export interface FailureReport {
 
 /** Runs the reduced plan once more with the trace on. @throws TrialError('determinism' | 'usage') */
 export async function reportFailure(
-  failure: ShrunkFailure,
+  failure: SeededFailure,
   workload: Workload,
   options: ReportOptions,
 ): Promise<FailureReport> {
@@ -76,6 +81,7 @@ export async function reportFailure(
     {
       plan,
       token,
+      origin: failure.origin,
       finding,
       expected: failure.result.digests,
       before,
@@ -111,12 +117,12 @@ export async function reportFailure(
 
 /** The output for a failure without a report. */
 export function withoutReport(
-  failure: ShrunkFailure,
+  failure: SeededFailure,
   workload: Workload,
   home = homeOf(workload, undefined),
 ): ReportedFailure {
-  const { token, finding, plan } = failure
-  const { command } = reproduceLines({ home, target: token, anomaly: finding.anomaly, expect: finding.anomaly })
+  const { token, finding, plan, origin } = failure
+  const { command } = reproduceLines({ home, origin, target: token, anomaly: finding.anomaly, expect: finding.anomaly })
   const summary = summaryOf(failure)
   const text = [
     `${wordFor(summary)} ${finding.anomaly}  ${finding.title}   workload ${plan.workload}`,
@@ -138,7 +144,8 @@ function summaryOf({
   finding,
   plan,
   result,
-}: ShrunkFailure): Omit<ReportedFailure, 'report' | 'command' | 'text'> {
+  origin,
+}: SeededFailure): Omit<ReportedFailure, 'report' | 'command' | 'text'> {
   const clusterNote = clusterNoteOf(finding, result.findings, plan)
   return {
     token: token ?? null,
@@ -151,5 +158,6 @@ function summaryOf({
     key: finding.key ?? null,
     workload: plan.workload,
     seed: plan.seed,
+    ...(origin && { origin }),
   }
 }

@@ -8,8 +8,10 @@ import type { ReproduceSection } from '../../reports/report-model.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import { isShipped } from '../../workloads/index.ts'
 import type { Plan } from '../plan/plan.ts'
-import { isToken } from '../base/token-form.ts'
+import { isRoundToken, isToken } from '../base/token-form.ts'
 import { findConfigFile, loadConfig } from '../trial/input/load-config.ts'
+import { seedArguments } from './seeds/seed-arguments.ts'
+import type { SeedOrigin } from './seeds/seed-origin.ts'
 import { pathHere, trialCommand } from './shell-command.ts'
 
 /** Where the workload of a run is defined: in this package, in a config file, or only in the test that ran it. */
@@ -19,6 +21,7 @@ export interface Reproducible {
   readonly home: Home
   /** A token, or the path of a plan file or of a run folder. Undefined: the run has neither. */
   readonly target: string | undefined
+  readonly origin?: SeedOrigin | undefined
   /** The anomaly that the run shows, or `valid`. */
   readonly anomaly: string
   /** The verdict that a test of the run expects. */
@@ -50,10 +53,12 @@ export function pinned(finding: Finding | undefined, plan: Plan, home: Home): st
 }
 
 export function reproduceLines(run: Reproducible): Pick<ReproduceSection, 'command' | 'vitest'> {
-  const { home, target } = run
+  const { home, target, origin } = run
+  // Unlike a path, the seed also works on another machine. On this one it leads to the plan file.
+  const bySeed = origin === undefined || isToken(target ?? '') ? undefined : seedCommand(origin, home)
   if (target === undefined)
-    return { command: 'not possible: the plan is too long for a token, and no report was written', vitest: '' }
-  const name = isToken(target) ? target : pathHere(target)
+    return { command: bySeed ?? 'repeat this run with a report, whose folder gets the plan as a file', vitest: '' }
+  const name = isToken(target) || isRoundToken(target) ? target : pathHere(target)
   if (home === 'test') {
     const option = `regressions: [${inCode(name)}]`
     return {
@@ -61,8 +66,12 @@ export function reproduceLines(run: Reproducible): Pick<ReproduceSection, 'comma
       vitest: `// Among the options of the runTrials that found it:\n${option},`,
     }
   }
-  return { command: trialCommand('replay', name, ...configFlags(home)), vitest: testOf(run, name) }
+  return { command: bySeed ?? trialCommand('replay', name, ...configFlags(home)), vitest: testOf(run, name) }
 }
+
+/** The command that replays a seed on any machine; undefined if only a test defines the workload. */
+export const seedCommand = (origin: SeedOrigin, home: Home): string | undefined =>
+  home === 'test' ? undefined : trialCommand('replay', ...seedArguments(origin), ...configFlags(home))
 
 /** For a run on real servers, which only another such run can repeat, and no test can pin. */
 export function confirmLines(folder: string, home: Home): Pick<ReproduceSection, 'command' | 'vitest'> {

@@ -17,12 +17,21 @@ import { type Release, releaseOfBuild } from '../trial/released/releases.ts'
 import { resolveToken } from '../trial/input/resolve-token.ts'
 import type { Digests } from '../trial/trial-result.ts'
 import { type RecordedAnomaly, recordedAnomalies } from './recorded-anomalies.ts'
+import type { SeedOrigin } from './seeds/seed-origin.ts'
 
 export interface Reproduction {
   readonly name: string
   readonly plan: Plan
   readonly workload: Workload
   readonly token?: string
+  /** Only for a run that was named by its seed, as are `checkers`. */
+  readonly origin?: SeedOrigin | undefined
+  readonly checkers?: readonly string[] | undefined
+  /** The plan was not stored, but generated from its seed. */
+  readonly isGenerated?: true
+  /** As in `PlanFile`. */
+  readonly unfired?: readonly number[] | undefined
+  readonly experiment?: string | undefined
   /** Set if the token was made to show an anomaly that the configuration allows: returns true for that anomaly. */
   isWitness?(anomaly: string): boolean
   /** Set if the token or file names the violation that was reported: returns true for that anomaly. */
@@ -50,14 +59,17 @@ export const reportedViolation = ({ isReported }: Reproduction, findings: readon
 /** The name of a run folder: the beginning of a token. */
 const RUN_ID = /^t\d[\da-zA-Z]{10}(?:-[\w-]+)?$/
 
+/** @throws TrialError('config') */
+export function workloadNamed(name: string, workloads: readonly Workload[]): Workload {
+  const workload = workloads.find(one => one.name === name)
+  if (workload === undefined)
+    throw new TrialError('config', `workload '${name}' is not known here`, 'give --config the file that defines it')
+  return workload
+}
+
 /** @throws TrialError('token' | 'input' | 'config') */
 export async function findReproduction(input: string, workloads: readonly Workload[]): Promise<Reproduction> {
-  const named = (name: string): Workload => {
-    const workload = [...workloads, served].find(one => one.name === name)
-    if (workload === undefined)
-      throw new TrialError('config', `workload '${name}' is not known here`, 'give --config the file that defines it')
-    return workload
-  }
+  const named = (name: string): Workload => workloadNamed(name, [...workloads, served])
   if (isToken(input.replace(/\s+/g, '')) && !existsSync(input)) {
     const { isOfThisBuild, ...resolved } = await resolveToken(input, workloads)
     const { token, plan } = resolved
@@ -85,16 +97,19 @@ export async function findReproduction(input: string, workloads: readonly Worklo
   if (!existsSync(path))
     throw new TrialError(
       'input',
-      `'${input}' is neither a token nor a file`,
-      'a token is one long word that begins with t5 or t3-; a plan file ends with .trial.json',
+      `'${input}' is neither a token nor a file, nor a seed that ran here`,
+      'a token is one long word that begins with t5 or t3-; a plan file ends with .trial.json; a seed from ' +
+        'elsewhere needs --out, or the whole `trial replay` command that was printed with it',
     )
-  const { plan, digests, checkpoints, build, expect, realKafka, anomaly } = readPlanFile(path)
+  const { plan, digests, checkpoints, build, expect, realKafka, anomaly, unfired, experiment } = readPlanFile(path)
   const release = releaseOfBuild(build)
   return {
     name: input,
     plan,
     release,
     realKafka,
+    unfired,
+    experiment,
     ...(anomaly === undefined ? {} : { isReported: other => other === anomaly }),
     recordedAnomalies: release === undefined ? undefined : recordedAnomalies(path, expect),
     workload: named(plan.workload),

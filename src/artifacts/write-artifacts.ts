@@ -16,6 +16,7 @@ import { type Plan, PLAN_FORMAT } from '../plan/plan.ts'
 import type { ServedSession } from '../plan/served-session.ts'
 import { buildId } from '../trial/build-id.ts'
 import type { PlanFile } from '../trial/input/plan-file.ts'
+import { unfiredFaults } from '../trial/pins/unfired-faults.ts'
 import { SESSION_FILE } from '../backend/served/stored-session.ts'
 import { failurePage } from './failure-page.ts'
 import { PLAN_FILE, reportIn, type TracedRun } from './failure-report.ts'
@@ -35,22 +36,28 @@ const GZIP_PART = 1 << 24
 /** Valid content of our file `latest`: the name of a run. A file with other content belongs to the user. */
 const LATEST = /^(?:t\d|seed-)[^\n]{1,250}\n$/
 
-const reportedOf = (finding: TracedRun['finding']): Partial<PlanFile> =>
-  finding?.status === 'bad' ? { anomaly: finding.anomaly } : {}
+type PinnedRun = Pick<TracedRun, 'plan' | 'result' | 'missed' | 'repeated'> & Partial<Pick<TracedRun, 'finding'>>
 
-export function planFileOf({
-  plan,
-  result,
-  finding,
-}: Pick<TracedRun, 'plan' | 'result'> & Partial<Pick<TracedRun, 'finding'>>): PlanFile {
-  const { digests, checkpoints } = result
+/** What a replay needs to know when the user's code has changed. */
+function pinOf({ plan, result, finding, missed = [], repeated }: PinnedRun): Partial<PlanFile> {
+  const unfired = unfiredFaults(plan, result).filter(id => !missed.includes(id))
+  return {
+    ...(finding?.status === 'bad' && { anomaly: finding.anomaly }),
+    ...(unfired.length > 0 && { unfired }),
+    ...(repeated?.token !== undefined && { experiment: repeated.token }),
+  }
+}
+
+export function planFileOf(run: PinnedRun): PlanFile {
+  const { plan } = run
+  const { digests, checkpoints } = run.result
   return {
     format: PLAN_FORMAT,
     build: buildId(),
     plan: withWholeSession(plan),
     digests,
     checkpoints,
-    ...reportedOf(finding),
+    ...pinOf(run),
   }
 }
 
@@ -244,8 +251,10 @@ function filesOf(run: TracedRun, { report, withTrace, whatIf }: Written): Readon
 }
 
 /** What a later run of the plan is compared with. */
-function expectedOf({ result: { digests, checkpoints }, finding, realKafka }: TracedRun): Partial<PlanFile> {
-  if (realKafka === undefined) return { digests, checkpoints, ...reportedOf(finding) }
+function expectedOf(run: TracedRun): Partial<PlanFile> {
+  const { finding, realKafka } = run
+  const { digests, checkpoints } = run.result
+  if (realKafka === undefined) return { digests, checkpoints, ...pinOf(run) }
   if (finding === undefined) return { realKafka: { version: realKafka.version } }
   const { anomaly, guarantee, key, status, isUsers } = finding
   const named = { anomaly, guarantee, status, ...(key !== undefined && { key }), ...(isUsers && { isUsers }) }

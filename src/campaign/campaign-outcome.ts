@@ -56,8 +56,14 @@ export function clusterBugLines({ clusterBugs, totals }: CampaignOutcome): reado
 }
 
 export interface DistinctFailure extends ReportedFailure {
+  /** Replays the seed on any machine, as does the `command` of other trials, unknown trials and known issues. */
+  readonly seedCommand?: string | undefined
   /** Further trials that failed for the same reason (`reasonOf` in same-failure.ts). */
-  readonly others: readonly { readonly seed: string; readonly token: string | null }[]
+  readonly others: readonly {
+    readonly seed: string
+    readonly token: string | null
+    readonly command?: string | undefined
+  }[]
   /** Number of further ones among folded trials, whose seeds are not known; absent: none. */
   readonly unlisted?: number
 }
@@ -67,6 +73,7 @@ export interface UnknownTrial {
   readonly seed: string
   readonly workload: string
   readonly reason: string
+  readonly command?: string
   /** False: `--unknown` accepts it. */
   readonly isFailing: boolean
 }
@@ -81,6 +88,7 @@ export interface KnownIssueFinding {
   readonly anomaly: string
   readonly mend: string
   readonly link: string
+  readonly command?: string
 }
 
 /** Limit of seeds in a text; the JSON reporter lists all seeds. */
@@ -97,8 +105,12 @@ export function othersOf({ others, unlisted = 0 }: DistinctFailure): string | un
   return `${alike}: seed${all === 1 ? '' : 's'} ${seeds.join(', ')}${rest === 0 ? '' : ` and ${rest} more`}`
 }
 
-/** The text of a failure, with the seeds of the other trials that failed for the same reason. */
+/** The command for the seed of a failure, unless its text has that command already. */
+export const seedLines = ({ seedCommand, command }: DistinctFailure): string[] =>
+  seedCommand === undefined || seedCommand === command ? [] : [`  seed    ${seedCommand}`]
+
+/** The text of a failure, with its seed and the seeds of the other trials that failed for the same reason. */
 export function failureText(failure: DistinctFailure): string {
   const others = othersOf(failure)
-  return others === undefined ? failure.text : `${failure.text}\n  others  ${others}`
+  return [failure.text, ...seedLines(failure), ...(others === undefined ? [] : [`  others  ${others}`])].join('\n')
 }

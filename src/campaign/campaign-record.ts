@@ -5,6 +5,7 @@
 import { UNSTEADY_HINT } from '../artifacts/compare-run.ts'
 import { type FailureReport, reportFailure, type ReportedFailure, withoutReport } from '../artifacts/report-failure.ts'
 import { homeOf } from '../artifacts/reproduce-lines.ts'
+import { trialSeedHint } from '../artifacts/seeds/find-seed.ts'
 import { findWorkload } from '../../workloads/index.ts'
 import { TrialError } from '../base/trial-error.ts'
 import type { CampaignJob, TrialSummary } from './campaign.ts'
@@ -22,12 +23,15 @@ import {
 } from './campaign-request.ts'
 import { CampaignState } from './campaign-state.ts'
 import { CampaignTally } from './campaign-tally.ts'
+import { seedLogger, withOrigin } from './printed-seeds.ts'
 import { progressLine } from './progress-line.ts'
 import type { CampaignName, Ending, FoundFailure, TrialRecord } from './trial-record.ts'
 import { without } from '../base/without.ts'
 import { count } from '../base/words.ts'
 
 export interface TrialListener {
+  /** True if it also prints the seeds of trials without findings. */
+  readonly printsEverySeed?: boolean
   /** A trial has finished. The report of its failure, if it gets one, is already written. */
   onResult?(trial: TrialRecord, campaign: CampaignName): void
   /** Called before the report of a failure is written, but not for a failure that equals an earlier one. */
@@ -78,7 +82,11 @@ export class CampaignRecord {
   ) {
     const { stored, toResume, writesReports, out } = request
     this.request = request
-    this.reporters = reporters
+    const hint = trialSeedHint(request.baseSeed, out)
+    if (hint !== undefined) output.warn(hint)
+    this.reporters = writesReports
+      ? [seedLogger(request, reporters, text => output.warn(text)), ...reporters]
+      : reporters
     this.output = output
     this.isVerbose = isVerbose
     this.tally = new CampaignTally(request.unknown === 'fail', isShardWithoutBlock(request))
@@ -102,9 +110,9 @@ export class CampaignRecord {
     if (isHopeless === true)
       this.hopeless ??= `stopped: ${workload} gets no record even without faults, so further trials would show nothing`
     this.shrinking.delete(summary.index)
-    if (summary.verdict === 'unknown') this.printUnknown(summary)
-    if (nondeterminism !== undefined) this.output.line(describeDifference(workload, seed, nondeterminism))
     const record = without(summary, ['failure', 'clusterBug', 'isRepeated', 'reported', 'isHopeless'])
+    if (summary.verdict === 'unknown') this.printUnknown(withOrigin(record, this.request))
+    if (nondeterminism !== undefined) this.output.line(describeDifference(workload, seed, nondeterminism))
     if (failure !== undefined)
       this.pendingReports.push(this.keepFailing(record, 'failure', failure, isRepeated, reported))
     else if (clusterBug === undefined) this.keep(record)
@@ -175,7 +183,7 @@ export class CampaignRecord {
 
   /** Counts a trial and passes it to the reporters; also used for the stored trials of a resumed campaign. */
   private pass(record: TrialRecord): void {
-    const trial = without(record, ['reached'])
+    const trial = withOrigin(without(record, ['reached']), this.request)
     this.tally.add(trial)
     for (const reporter of this.reporters) reporter.onResult?.(trial, this.campaign)
   }
@@ -230,13 +238,15 @@ export class CampaignRecord {
     return { ...failure, ...(isWritten ? {} : { report: null }), ...(error === undefined ? {} : { error }) }
   }
 
-  private printUnknown({ seed, workload, reason = '', crash, mistake }: TrialSummary): void {
+  private printUnknown({ seed, workload, reason = '', crash, mistake, command }: TrialRecord): void {
     if (crash !== undefined)
       this.output.line(
         `the harness failed on seed ${seed} of ${workload}: ${this.isVerbose ? crash : crash.split('\n')[0]}`,
       )
     else if (this.request.unknown !== 'ignore' && mistake === undefined)
       this.output.line(`unknown: seed ${seed} of ${workload}: ${reason}`)
+    else return
+    if (command !== undefined) this.output.line(`  seed    ${command}`)
   }
 
   private printProgress(): void {

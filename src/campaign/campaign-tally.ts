@@ -26,7 +26,7 @@ export class CampaignTally {
   private readonly undecided: UnknownTrial[] = []
   private readonly known: KnownIssueFinding[] = []
   /** The trial of each failure and cluster bug. */
-  private readonly indices = new Map<FoundFailure, number>()
+  private readonly trials = new Map<FoundFailure, Pick<TrialRecord, 'index' | 'command'>>()
   private folded = emptySums()
   /** Exit code for errors of the harness; `Valid`: there was none. */
   private harnessError: ExitCode = ExitCode.Valid
@@ -38,17 +38,19 @@ export class CampaignTally {
   }
 
   add(trial: TrialRecord): void {
-    const { seed, workload, verdict, failure, reason = 'unknown', crash } = trial
+    const { seed, workload, verdict, failure, reason = 'unknown', crash, command } = trial
+    const replayed = command === undefined ? {} : { command }
     addWithoutMarks(this.counts, trial)
     addToTotals(this.totalsOf(workload), trial)
     const found = failure ?? trial.clusterBug
-    if (found !== undefined) this.indices.set(found, trial.index)
+    if (found !== undefined) this.trials.set(found, { index: trial.index, ...replayed })
     if (failure !== undefined) this.found.push(failure)
     if (trial.clusterBug !== undefined) this.clusterBugs.push(trial.clusterBug)
-    for (const { anomaly, mend, link } of trial.known) this.known.push({ seed, workload, anomaly, mend, link })
+    for (const { anomaly, mend, link } of trial.known)
+      this.known.push({ seed, workload, anomaly, mend, link, ...replayed })
     if (verdict === 'unknown') {
       const isFailing = this.isUnknownFailing || crash !== undefined
-      this.undecided.push({ seed, workload, reason, isFailing })
+      this.undecided.push({ seed, workload, reason, isFailing, ...replayed })
     }
     if (trial.pass !== undefined) this.passes.push({ workload, ...trial.pass })
     this.mistake ??= trial.mistake
@@ -76,7 +78,8 @@ export class CampaignTally {
 
   /** Puts the failures into the order of their trials, in which one thread finds them. */
   sortFailures(): void {
-    for (const list of [this.found, this.clusterBugs]) list.sort((a, b) => this.indices.get(a)! - this.indices.get(b)!)
+    for (const list of [this.found, this.clusterBugs])
+      list.sort((a, b) => this.trials.get(a)!.index - this.trials.get(b)!.index)
   }
 
   private totalsOf(workload: string): CampaignTotals {
@@ -86,6 +89,7 @@ export class CampaignTally {
 
   get result(): Tallied {
     const { totals, undecided, known } = this
+    const commandOf = (found: FoundFailure): string | undefined => this.trials.get(found)?.command
     return {
       totals,
       workloads: Object.fromEntries(this.workloads),
@@ -93,8 +97,8 @@ export class CampaignTally {
       known,
       ...(this.passes.length > 0 && { passes: this.passes }),
       ...(Object.keys(this.folded.known).length === 0 ? {} : { unlistedKnown: this.folded.known }),
-      failures: distinct(this.found, this.folded),
-      clusterBugs: distinct(this.clusterBugs, this.folded),
+      failures: distinct(this.found, this.folded, commandOf),
+      clusterBugs: distinct(this.clusterBugs, this.folded, commandOf),
       mistake: this.mistake?.message ?? null,
     }
   }
@@ -138,7 +142,11 @@ export class CampaignTally {
  * Each failure once, in the order in which they were found. Of equal failures, a campaign shrinks and reports one, and
  * marks the others as `isRepeated`. A failure with a report is shown, if there is one.
  */
-function distinct(found: readonly FoundFailure[], folded: Sums): DistinctFailure[] {
+function distinct(
+  found: readonly FoundFailure[],
+  folded: Sums,
+  commandOf: (found: FoundFailure) => string | undefined,
+): DistinctFailure[] {
   const groups = new Map<string, FoundFailure[]>()
   for (const failure of found) {
     const group = groups.get(failure.reason)
@@ -151,8 +159,10 @@ function distinct(found: readonly FoundFailure[], folded: Sums): DistinctFailure
       group.find(({ isRepeated }) => !isRepeated) ??
       group[0]!
     const { reason, isRepeated: _isRepeated, error: _error, ...failure } = shown
-    const others = group.filter(other => other !== shown).map(({ seed, token }) => ({ seed, token }))
+    const others = group
+      .filter(other => other !== shown)
+      .map(other => ({ seed: other.seed, token: other.token, command: commandOf(other) }))
     const unlisted = folded.failures[reason]
-    return { ...failure, others, ...(unlisted === undefined ? {} : { unlisted }) }
+    return { ...failure, seedCommand: commandOf(shown), others, ...(unlisted === undefined ? {} : { unlisted }) }
   })
 }

@@ -5,6 +5,8 @@
 import { readFileSync } from 'node:fs'
 import { WORKLOADS } from '../../workloads/index.ts'
 import type { Workload } from '../../workloads/contract.ts'
+import type { SeededFailure } from '../artifacts/report-failure.ts'
+import { originOf } from '../artifacts/seeds/seed-origin.ts'
 import { sourceStack } from '../base/source-stack.ts'
 import { TrialError } from '../base/trial-error.ts'
 import { metadataOf } from '../plan/metadata-mode.ts'
@@ -97,7 +99,9 @@ async function runJob(
 ): Promise<TrialSummary> {
   const started = performance.now()
   let isRepeated = false
-  const failing = (result: TrialResult, failure: ShrunkFailure): Partial<TrialSummary> => {
+  const failing = (result: TrialResult, shrunk: ShrunkFailure): Partial<TrialSummary> => {
+    const origin = originOf(job, options, workload)
+    const failure: SeededFailure = { ...shrunk, origin: shrunk.followed ? { ...origin, isFollowed: true } : origin }
     const beside = options.failOnClusterBug === true ? undefined : besideClusterBugs(result)
     return beside === undefined ? { failure } : { ...beside, clusterBug: failure }
   }

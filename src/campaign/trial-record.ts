@@ -3,6 +3,7 @@
  * `--resume` read them. Each line names its campaign, so that a part of a file is enough to know what is missing.
  */
 import type { ReportedFailure } from '../artifacts/report-failure.ts'
+import type { SeedOrigin } from '../artifacts/seeds/seed-origin.ts'
 import { trialCommand } from '../artifacts/shell-command.ts'
 import { TrialError } from '../base/trial-error.ts'
 import type { TrialSummary } from './campaign.ts'
@@ -10,6 +11,10 @@ import type { Search } from './search/blocks.ts'
 import type { ExitCode } from '../base/exit-code.ts'
 
 export interface TrialRecord extends Omit<TrialSummary, 'failure' | 'clusterBug' | 'isRepeated'> {
+  /** Absent for real processes and real brokers, and in files of older versions. */
+  readonly origin?: SeedOrigin
+  /** Replays the seed on any machine. */
+  readonly command?: string
   readonly failure?: FoundFailure
   /** As in `TrialSummary`. */
   readonly clusterBug?: FoundFailure

@@ -1,19 +1,53 @@
 /** Finds the run that a command names, in the folders in which runs of this project are kept. */
-import type { Reproduction } from '../artifacts/reproduction.ts'
+import { existsSync } from 'node:fs'
+import { resolve } from 'node:path'
+import { findReproduction, type Reproduction } from '../artifacts/reproduction.ts'
+import { findSeed, type FoundSeed, reproductionOfSeed } from '../artifacts/seeds/find-seed.ts'
 import { storedRun, tokenIn } from '../artifacts/stored-runs.ts'
 import { DEFAULT_OUT } from '../artifacts/write-artifacts.ts'
+import { isRoundToken, isToken } from '../base/token-form.ts'
 import type { TrialConfig } from '../trial/input/load-config.ts'
-import { isToken } from '../base/token-form.ts'
+import type { CommonFlags } from './command-context.ts'
+import { type LoadedConfig, loadWorkloads } from './load-workloads.ts'
 import type { CliOutput } from './output.ts'
 
+type Flags = CommonFlags & { readonly out?: string | undefined }
+
+export interface NamedRun extends LoadedConfig {
+  /** A token or a path, or the trial of a seed. */
+  readonly source: string | FoundSeed
+}
+
 /**
- * The token of a stored run, or its folder when it has no token. Tokens stay as they are, and so do paths, except
- * `FOLDER/latest`.
+ * A stored run becomes its token, or its folder when it has no token. A seed brings the config file of its campaign.
  * @throws TrialError('input') when there is no latest run
  */
-export function runNamed(name: string, out: string | undefined, config: TrialConfig): string {
-  const folder = isToken(name) ? undefined : storedRun(name, foldersOfRuns(out, config))
-  return folder === undefined ? name : (tokenIn(folder) ?? folder)
+export async function findRun(name: string, flags: Flags, output: CliOutput): Promise<NamedRun> {
+  const loaded = await loadWorkloads(flags)
+  if (isToken(name) || isRoundToken(name)) return { ...loaded, source: name }
+  const outs = foldersOfRuns(flags.out, loaded.config)
+  const folder = storedRun(name, outs)
+  if (folder !== undefined) return { ...loaded, source: tokenIn(folder) ?? folder }
+  const seed = existsSync(name) ? undefined : findSeed(name, outs, text => output.warn(text))
+  const config = flags.config ?? seed?.config
+  const isLoaded = config === undefined || (loaded.file !== undefined && resolve(config) === resolve(loaded.file))
+  return { ...(isLoaded ? loaded : await loadWorkloads({ ...flags, config })), source: seed ?? name }
+}
+
+export function reproductionOf({ source, workloads }: NamedRun, output: CliOutput): Promise<Reproduction> {
+  return typeof source === 'string'
+    ? findReproduction(source, workloads)
+    : reproductionOfSeed(source, workloads, text => output.warn(text))
+}
+
+/** @param name as users type it. @throws TrialError for a run that cannot be found or read */
+export async function openRun(
+  name: string,
+  flags: Flags,
+  output: CliOutput,
+): Promise<LoadedConfig & { readonly reproduction: Reproduction }> {
+  const run = await findRun(name, flags, output)
+  return { ...run, reproduction: await reproductionOf(run, output) }
 }
 
 /** The folder given by `--out`, then the folder that `trial run` uses here, then the default folder. */

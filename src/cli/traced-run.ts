@@ -1,11 +1,9 @@
 /** Runs the plan that a command names, with a trace of all its events. */
-import { findReproduction } from '../artifacts/reproduction.ts'
 import { ColumnarTrace } from '../trace/columnar-trace.ts'
 import { runTrial } from '../trial/run-plan.ts'
 import type { TrialResult } from '../trial/trial-result.ts'
 import type { CommonFlags } from './command-context.ts'
-import { loadWorkloads } from './load-workloads.ts'
-import { noteSimulated, runNamed } from './named-run.ts'
+import { noteSimulated, openRun } from './named-run.ts'
 import type { CliOutput } from './output.ts'
 
 export interface NamedTrace {
@@ -19,10 +17,9 @@ export async function traceRuns(
   flags: CommonFlags & { readonly out: string },
   output: CliOutput,
 ): Promise<NamedTrace[]> {
-  const { workloads, config } = await loadWorkloads(flags)
   const runs: NamedTrace[] = []
   for (const name of names) {
-    const reproduction = await findReproduction(runNamed(name, flags.out, config), workloads)
+    const { reproduction } = await openRun(name, flags, output)
     const { plan, workload } = reproduction
     noteSimulated(reproduction, output)
     const trace = new ColumnarTrace()

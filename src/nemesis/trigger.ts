@@ -6,6 +6,9 @@ import type { Micros } from '../base/time.ts'
 import { isCount, isFlag, isOptional, isShaped, isShapedBy, isText, isWholeWithin } from '../base/value-checks.ts'
 import type { Observation, ObservationKind, ObservationOf, RaftRole } from '../env/observation.ts'
 
+/** The events that are no observations. */
+export const DERIVED_EVENTS = ['exposed', 'point-reached', 'new-mark'] as const
+
 /**
  * An event that a fault waits for. Every field but `kind` narrows it: an observation without the field does not match.
  * For `request-sent` only the API keys and `host` count, and for `exposed` only `kind`.
@@ -16,7 +19,7 @@ export interface TriggerEvent {
    * a thread gets to the pause point `point`. `new-mark`: a coverage mark is reached for the first time in the fault
    * phase, so that rare marks count as much as frequent ones. All others are observations.
    */
-  readonly kind: ObservationKind | 'exposed' | 'point-reached' | 'new-mark'
+  readonly kind: ObservationKind | (typeof DERIVED_EVENTS)[number]
   /** Only what this host reports: of `request-sent`, the sender. */
   readonly host?: string
   /** Only for request-sent. */

@@ -11,6 +11,7 @@ import type { Plan } from '../plan/plan.ts'
 import { type RemainingElement, shrink, type Shrunk } from '../plan/shrink/shrink.ts'
 import { runAttributed } from './attribution/attribute-findings.ts'
 import { tokenOf } from './input/resolve-token.ts'
+import { unfiredFaults } from './pins/unfired-faults.ts'
 import { type RunOptions, runTrial } from './run-plan.ts'
 import { SameFailure, sameReason } from './same-failure.ts'
 import type { TrialResult } from './trial-result.ts'
@@ -93,7 +94,7 @@ export function unshrunk(
 ): ShrunkFailure {
   const size = sizeBefore({ plan, result })
   return {
-    token: tokenOf(plan, result.digests, finding),
+    token: tokenOf(plan, result.digests, finding, unfiredFaults(plan, result)),
     finding,
     ...(followed === undefined ? {} : { followed }),
     plan,
@@ -176,7 +177,7 @@ class ShrinkAttempt {
     const finding = result === undefined ? undefined : this.sameFindingIn(result)
     if (result === undefined || finding === undefined) return undefined
     return {
-      token: tokenOf(shrunk.plan, result.digests, finding),
+      token: tokenOf(shrunk.plan, result.digests, finding, unfiredFaults(shrunk.plan, result)),
       finding,
       plan: shrunk.plan,
       result,

@@ -1,17 +1,19 @@
 /** Replays one plan inside a test, and throws when the run does not show what the test expects. */
+import { existsSync } from 'node:fs'
 import type { Workload } from '../../workloads/contract.ts'
 import { WORKLOADS } from '../../workloads/index.ts'
-import { compareRun, whereToLook } from '../artifacts/compare-run.ts'
+import { whereToLook } from '../artifacts/compare-run.ts'
 import { correctedRule } from '../artifacts/corrected-rule.ts'
-import { traceRun } from '../artifacts/failure-report.ts'
+import { replayPin } from '../artifacts/replay-pin.ts'
 import { homeOf, homeOutsideTests } from '../artifacts/reproduce-lines.ts'
-import { findReproduction } from '../artifacts/reproduction.ts'
+import { findReproduction, type Reproduction } from '../artifacts/reproduction.ts'
+import { findSeed, reproductionOfSeed } from '../artifacts/seeds/find-seed.ts'
 import { runWhatIf } from '../artifacts/what-if.ts'
 import { DEFAULT_OUT, prepareOut, prepareReport } from '../artifacts/write-artifacts.ts'
 import { terminalDigest } from '../../reports/text/terminal-digest.ts'
+import { isToken } from '../base/token-form.ts'
 import { besideClusterBugs } from '../trial/attribution/cluster-bugs.ts'
 import { loadConfiguredWorkloads } from '../trial/input/load-config.ts'
-import { sizeOf } from '../trial/shrink-failure.ts'
 import type { TrialResult } from '../trial/trial-result.ts'
 import { withRealTimers } from './real-timers.ts'
 import { unwritten } from './unwritten.ts'
@@ -37,12 +39,20 @@ export interface ReplayOptions {
    * @default 'reports/runs'
    */
   readonly out?: string
+  /**
+   * Run the plan only as written: its faults are not moved, and need not fire.
+   * @default false
+   */
+  readonly exact?: boolean
+  /** Ends the replay before its next run. */
+  readonly signal?: AbortSignal
 }
 
 /**
  * Runs the plan that a token, a `.trial.json` file or a run folder names. A workload of this package must give the
  * digests (hashes of the run) that this build recorded. Your own workload may have changed since the recording, and
- * must only be deterministic.
+ * must only be deterministic. With `expect: 'valid'` the pinned faults are then also injected at the points that the
+ * code has now, and the replay passes only if they fired and nothing broke.
  * @throws Error when the run does not show what is expected or differs from the recorded run; TrialError for a bad
  * token
  * @example
@@ -58,27 +68,17 @@ export function replayToken(tokenOrFile: string, options: ReplayOptions): Promis
 
 async function replay(tokenOrFile: string, options: ReplayOptions): Promise<TrialResult> {
   const { expect, out = DEFAULT_OUT } = options
-  const reproduction = await findReproduction(tokenOrFile, await workloadsOf(options))
-  const { plan, token, workload } = reproduction
-  // 0: the virtual time is not known before the run.
-  const size = sizeOf(plan, 0)
-  const run = await traceRun(
-    {
-      plan,
-      token,
-      file: tokenOrFile,
-      before: size,
-      after: size,
-      executions: 0,
-      cutShort: false,
-      remaining: [],
-      home: homeOf(workload, options.config),
-      choose: findings => findings.find(({ anomaly }) => anomaly === expect),
-    },
-    workload,
-  )
+  const reproduction = await reproductionOf(tokenOrFile, await workloadsOf(options), out)
+  const { plan, workload } = reproduction
+  const { run, likeness, pin } = await replayPin(reproduction, {
+    home: homeOf(workload, options.config),
+    anomaly: expect,
+    isExact: options.exact === true || expect !== 'valid',
+    signal: options.signal,
+  })
   const { result } = run
-  const likeness = await compareRun(reproduction, result)
+  const pinLines = (pin?.warnings ?? []).map(sentence => `\n  pin     ${sentence}`).join('')
+  if (pinLines !== '' && pin?.failed === undefined) console.warn(`'${reproduction.name}':${pinLines}`)
   const { name, expectedEvents = 'another' } = reproduction
   if (likeness === 'unsteady') throw new Error(`two runs of '${name}' differ: ${await whereToLook(plan, workload)}`)
   if (likeness === 'diverged') {
@@ -103,7 +103,14 @@ async function replay(tokenOrFile: string, options: ReplayOptions): Promise<Tria
   const home = run.home === 'test' ? await homeOutsideTests(workload) : run.home
   const { report, model, isKept, write } = prepareReport({ ...run, home }, out, { trace: true, isReplay: true })
   const whatIf = isKept ? undefined : await runWhatIf(run, workload)
-  throw new Error(`expected ${expect}\n${terminalDigest(model, report)}${unwritten(() => write(whatIf))}`)
+  throw new Error(`expected ${expect}\n${terminalDigest(model, report)}${pinLines}${unwritten(() => write(whatIf))}`)
+}
+
+function reproductionOf(name: string, workloads: readonly Workload[], out: string): Promise<Reproduction> {
+  const seed = isToken(name) || existsSync(name) ? undefined : findSeed(name, [out], console.warn)
+  if (seed === undefined) return findReproduction(name, workloads)
+  console.warn(`seed ${name} replays only while '${out}' keeps it: pin its token or its plan file`)
+  return reproductionOfSeed(seed, workloads, console.warn)
 }
 
 /**

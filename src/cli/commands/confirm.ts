@@ -4,7 +4,7 @@ import type { Command } from 'commander'
 import type { Workload } from '../../../workloads/contract.ts'
 import { describeKafkaRun } from '../../artifacts/kafka-report.ts'
 import { type Home, homeOf } from '../../artifacts/reproduce-lines.ts'
-import { findReproduction, type Reproduction } from '../../artifacts/reproduction.ts'
+import type { Reproduction } from '../../artifacts/reproduction.ts'
 import { DEFAULT_OUT, folderOfToken, prepareOut, prepareReport, seedInName } from '../../artifacts/write-artifacts.ts'
 import { findKafka, type InstallOptions } from '../../backend/kafka/jvm/kafka-install.ts'
 import { openKafka } from '../../backend/kafka/jvm/open-kafka.ts'
@@ -20,8 +20,7 @@ import { runAttributed } from '../../trial/attribution/attribute-findings.ts'
 import { takesRuns } from '../arrange-words.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
 import { type Interrupt, onInterrupt } from '../interrupt.ts'
-import { loadWorkloads } from '../load-workloads.ts'
-import { runNamed } from '../named-run.ts'
+import { openRun } from '../named-run.ts'
 import type { CliOutput } from '../output.ts'
 import { printVerdict } from '../print-failure.ts'
 import { KAFKA_HOME_HELP } from '../run/kafka-request.ts'
@@ -91,8 +90,7 @@ class Confirming {
   async run(name: string): Promise<ExitCode> {
     const { flags, output } = this
     if (flags.json === true) output.keepForData()
-    const { workloads, file, config } = await loadWorkloads(flags)
-    const reproduction = await findReproduction(runNamed(name, flags.out, config), workloads)
+    const { reproduction, file, config } = await openRun(name, flags, output)
     const { wanted, obstacle } = await this.failureOf(reproduction)
     const subject = { reproduction, wanted, home: homeOf(reproduction.workload, file) }
     if (obstacle !== undefined) return this.tell(subject, { answer: 'unknown', reason: obstacle, tries: 0 })

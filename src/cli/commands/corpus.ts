@@ -19,7 +19,7 @@ import type { TrialResult } from '../../trial/trial-result.ts'
 import { takesRuns } from '../arrange-words.ts'
 import { type CommonFlags, runAction, withCommonFlags } from '../command-context.ts'
 import { loadWorkloads } from '../load-workloads.ts'
-import { runNamed } from '../named-run.ts'
+import { openRun } from '../named-run.ts'
 import { ExitCode, strongest } from '../../base/exit-code.ts'
 import type { CliOutput } from '../output.ts'
 import { findReproduction, type Reproduction } from '../../artifacts/reproduction.ts'
@@ -52,8 +52,7 @@ export function defineCorpus(corpus: Command): void {
 }
 
 async function add(input: string, flags: CorpusFlags, output: CliOutput): Promise<ExitCode> {
-  const { workloads, config } = await loadWorkloads(flags)
-  const { plan, workload } = await findReproduction(runNamed(input, flags.out, config), workloads)
+  const { plan, workload } = (await openRun(input, flags, output)).reproduction
   const name = flags.name ?? `${plan.workload}-${seedInName(plan)}`
   if (!/^[\w.-]+$/.test(name))
     throw new TrialError('usage', `'${name}' cannot be a file name`, 'use letters, digits, dots and dashes')

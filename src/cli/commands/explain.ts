@@ -21,11 +21,10 @@ import type { FaultKind } from '../../nemesis/fault.ts'
 import { describeChoice } from '../../trace/words/describe-choice.ts'
 import { takesRuns } from '../arrange-words.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
-import { loadWorkloads } from '../load-workloads.ts'
-import { runNamed } from '../named-run.ts'
+import type { CliOutput } from '../output.ts'
+import { openRun } from '../named-run.ts'
 import { isToken } from '../../base/token-form.ts'
 import { EXIT_CODE_MEANINGS, ExitCode } from '../../base/exit-code.ts'
-import { findReproduction } from '../../artifacts/reproduction.ts'
 import { trialCommand } from '../../artifacts/shell-command.ts'
 import { closest } from '../suggest.ts'
 import { count } from '../../base/words.ts'
@@ -39,7 +38,7 @@ export function defineExplain(command: Command): void {
     .option('--out <DIR>', 'where `latest` is looked for', DEFAULT_OUT)
     .action((thing: string, flags: ExplainFlags) =>
       runAction(flags, async output => {
-        for (const line of isRun(thing) ? await explainRun(thing, flags) : explainName(thing)) output.line(line)
+        for (const line of isRun(thing) ? await explainRun(thing, flags, output) : explainName(thing)) output.line(line)
         return ExitCode.Valid
       }),
     )
@@ -202,9 +201,8 @@ function promiseLines(anomaly: Anomaly): string[] {
   return [promise === undefined ? 'No configuration allows it.' : `It breaks: ${promise}`, ...links]
 }
 
-async function explainRun(name: string, flags: ExplainFlags): Promise<string[]> {
-  const { workloads, config } = await loadWorkloads(flags)
-  const { plan, sameBuild } = await findReproduction(runNamed(name, flags.out, config), workloads)
+async function explainRun(name: string, flags: ExplainFlags, output: CliOutput): Promise<string[]> {
+  const { plan, sameBuild } = (await openRun(name, flags, output)).reproduction
   return [
     `workload ${plan.workload}, seed ${plan.seed}; made by ${sameBuild === true ? 'this build' : 'another build'}`,
     `defects ${plan.defects.join(', ') || 'none'}; fixes ${plan.mends.join(', ') || 'none'}; wire ${plan.wire}`,

@@ -42,7 +42,7 @@ export const COMMANDS: readonly CommandEntry[] = [
     load: async () => (await import('./merge.ts')).defineMerge,
   },
   {
-    usage: 'replay <token|file|run>',
+    usage: 'replay <token|seed|file|run>',
     describes: 'repeat a run, verify its digest and write its report',
     load: async () => (await import('./replay.ts')).defineReplay,
   },

@@ -1,6 +1,8 @@
 /** `trial merge FILE...`: one summary, one set of reports and one exit code for the shards of a campaign. */
 import type { Command } from 'commander'
 import { trialCommand } from '../../artifacts/shell-command.ts'
+import { DEFAULT_OUT } from '../../artifacts/write-artifacts.ts'
+import { seedLogger } from '../../campaign/printed-seeds.ts'
 import { missedThresholds } from '../../trial/coverage/coverage.ts'
 import { type ClusterBugFlags, clusterBugOption } from '../cluster-bug-option.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
@@ -20,6 +22,7 @@ import { ValueOption } from '../value-option.ts'
 interface MergeFlags extends CommonFlags, ClusterBugFlags {
   readonly reporter: string[]
   readonly unknown: string
+  readonly out: string
   readonly requireMarks?: string
   readonly marks?: boolean
 }
@@ -36,6 +39,7 @@ export function defineMerge(command: Command): void {
       ).default(['pretty']),
     )
     .option('--unknown <WHAT>', 'what an unknown verdict means: fail, warn or ignore', 'fail')
+    .option('--out <DIR>', 'where the printed seeds are kept for `trial replay`', DEFAULT_OUT)
     .addOption(clusterBugOption())
     .option(
       '--require-marks <FILE>',
@@ -62,9 +66,12 @@ async function merge(files: readonly string[], flags: MergeFlags, output: CliOut
   // Read everything before a reporter begins its file: one of the files may be no report at all.
   const records = files.flatMap(path => [...merged.trialsIn(path)])
   if (reporters.some(({ isData }) => isData === true)) output.keepForData()
+  const seeds = seedLogger({ out: flags.out, configFile: flags.config }, reporters, text => output.warn(text))
   for (const { trial: read, campaign = UNNAMED } of records) {
     const trial = failsOnClusterBug ? failingOnClusterBug(read) : read
     tally.add(trial)
+    // A line does not tell whether real processes were isolated, so only its printed command starts them again.
+    if (trial.origin !== undefined) seeds.onResult?.(trial, campaign)
     for (const reporter of reporters) reporter.onResult?.(trial, campaign)
   }
   if (merged.note !== undefined) output.note(merged.note)

@@ -1,15 +1,22 @@
-/** `trial replay TOKEN|FILE|RUN`: runs a plan once more, with full trace and report, and verifies its digests. */
+/** `trial replay TOKEN|SEED|FILE|RUN`: runs a plan once more, with full trace and report, and verifies its digests. */
 import { existsSync } from 'node:fs'
 import type { Command } from 'commander'
 import { summaryMarkdown } from '../../../reports/text/terminal-digest.ts'
-import { compareRun, whereToLook } from '../../artifacts/compare-run.ts'
+import { type Likeness, whereToLook } from '../../artifacts/compare-run.ts'
 import { correctedRule } from '../../artifacts/corrected-rule.ts'
+import type { TracedRun } from '../../artifacts/failure-report.ts'
+import { replayPin } from '../../artifacts/replay-pin.ts'
+import { homeOf } from '../../artifacts/reproduce-lines.ts'
+import { findOrigin } from '../../artifacts/seeds/find-seed.ts'
+import { LATEST } from '../../artifacts/stored-runs.ts'
 import type { Reproduction } from '../../artifacts/reproduction.ts'
 import { runWhatIf, WHAT_IF_BUDGET, type WhatIfBudget } from '../../artifacts/what-if.ts'
 import { DEFAULT_OUT, planFileOf, prepareOut, prepareReport, toJson } from '../../artifacts/write-artifacts.ts'
 import { checkWritable, writeWhole } from '../../artifacts/write-file.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { firstDifference } from '../../campaign/campaign-trial.ts'
+import { lostTargets } from '../../trial/input/plan-problems.ts'
+import type { PinCheck } from '../../trial/pins/check-pin.ts'
 import { notesOf, noteText } from '../../trial/users/notes.ts'
 import { placeCountsOf, placeLines } from '../../trial/users/place-counts.ts'
 import { type TrialResult, whyUnknown } from '../../trial/trial-result.ts'
@@ -20,10 +27,11 @@ import { type ClusterBugFlags, clusterBugOption, decidingVerdict } from '../clus
 import { type CommonFlags, runAction } from '../command-context.ts'
 import { ExitCode } from '../../base/exit-code.ts'
 import { knownIssueIds } from '../../campaign/request/generate-settings.ts'
-import { fixOption } from '../generate-flags.ts'
 import type { CliOutput } from '../output.ts'
-import { rerun } from '../rerun.ts'
-import { isRoundToken } from '../../base/token-form.ts'
+import { loadWorkloads } from '../load-workloads.ts'
+import { findRun, foldersOfRuns, type NamedRun, noteSimulated, reproductionOf } from '../named-run.ts'
+import { checkSeedFlags, originOfFlags, type SeedFlags, withSeedFlags } from '../seed-flags.ts'
+import { isRoundToken, isToken } from '../../base/token-form.ts'
 import { type ServiceFlags, typedService, withServiceFlags, wordsBehindDashes } from '../service-flags.ts'
 import { isSwitchedOn } from '../../campaign/request/switches.ts'
 import { showUntil, stepThrough } from '../step/look-at-run.ts'
@@ -31,11 +39,11 @@ import { virtualTime, wholeNumber } from '../suggest.ts'
 import { count, timeSpan } from '../../base/words.ts'
 import { printVerdict } from '../print-failure.ts'
 
-interface ReplayFlags extends CommonFlags, ClusterBugFlags, ServiceFlags {
+interface ReplayFlags extends CommonFlags, ClusterBugFlags, ServiceFlags, SeedFlags {
   readonly out: string
   readonly report: boolean
   readonly trace: string
-  readonly mend?: string[]
+  readonly exact?: boolean
   readonly write?: string
   readonly markdown?: boolean
   readonly until?: string
@@ -44,12 +52,12 @@ interface ReplayFlags extends CommonFlags, ClusterBugFlags, ServiceFlags {
 }
 
 export function defineReplay(command: Command): void {
-  withServiceFlags(takesRuns(command))
+  withSeedFlags(withServiceFlags(takesRuns(command)))
     .allowExcessArguments(wordsBehindDashes().length > 0)
     .option('--out <DIR>', 'where reports go', DEFAULT_OUT)
     .option('--no-report', 'write no report')
     .option('--trace <KIND>', 'full or off: keep the trace beside the report', 'full')
-    .addOption(fixOption('correct known issues of Kafka, to see whether the anomaly disappears'))
+    .option('--exact', 'run the plan only as written: do not move its faults when your code has changed')
     .option(
       '--what-if <N>',
       'runs without one fault or operation that the report compares, at most; default: 8, and fewer of long runs',
@@ -61,7 +69,8 @@ export function defineReplay(command: Command): void {
     .option('--step', 'go from event to event and look at the cluster; h lists the commands; writes no report')
     .addHelpText(
       'after',
-      '\nExit code 1: the anomaly of the token or file occurs again. 3: the run differs from the recorded run.\n' +
+      '\nExit code 1: the anomaly of the token or file occurs again. 2: no verdict, or a pinned fault cannot fire.\n' +
+        '3: the run differs from the recorded run.\n' +
         'With --until or --step the exit code is 0, or 3.\n',
     )
     .action((input: string, flags: ReplayFlags) =>
@@ -69,14 +78,36 @@ export function defineReplay(command: Command): void {
         // `--` may also stand before the name of the run.
         const words = wordsBehindDashes().slice(command.args.length > wordsBehindDashes().length ? 0 : 1)
         const all = { ...flags, ownService: await typedService(flags, words) }
-        if (!isRoundToken(input) || existsSync(input)) return replay(input, all, output)
-        return (await import('../replay-round.ts')).replayRound(input, all, output)
+        checkSeedFlags(command, flags)
+        const named = await (flags.workload === undefined ? findRun : findGenerated)(input, all, output)
+        const { source } = named
+        const token = typeof source === 'string' ? source : (source.token ?? '')
+        if (!isRoundToken(token) || existsSync(token)) return replay(named, all, output)
+        return (await import('../replay-round.ts')).replayRound(token, { ...all, ...flagsOfSeed(named) }, output)
       }),
     )
 }
 
-async function replay(name: string, flags: ReplayFlags, output: CliOutput): Promise<ExitCode> {
-  const fixes: readonly KnownIssueId[] = knownIssueIds(flags.mend ?? [])
+async function findGenerated(seed: string, flags: ReplayFlags, output: CliOutput): Promise<NamedRun> {
+  if (isToken(seed) || isRoundToken(seed) || !/^[\w-]+$/.test(seed) || seed === LATEST)
+    throw new TrialError('usage', '--workload is only for a seed', 'tokens, plan files and runs name their workload')
+  const loaded = await loadWorkloads(flags)
+  const origin = originOfFlags(seed, flags, loaded.workloads)
+  return { ...loaded, source: findOrigin(origin, foldersOfRuns(flags.out, loaded.config), text => output.warn(text)) }
+}
+
+/** The real processes of a seed start as they did in its campaign. No command is ever taken from a seed log. */
+function flagsOfSeed({ source, file, workloads }: NamedRun): Partial<ReplayFlags> {
+  if (typeof source === 'string') return {}
+  if (!workloads.some(({ name }) => name === source.workload))
+    throw new TrialError('config', `no config file here defines the service '${source.workload}'`, source.command)
+  return { ...(file !== undefined && { config: file }), ...(source.isolate === true && { isolate: true }) }
+}
+
+async function replay(named: NamedRun, flags: ReplayFlags, output: CliOutput): Promise<ExitCode> {
+  // With --workload the plan is generated with its fixes.
+  const fixes: readonly KnownIssueId[] = flags.workload === undefined ? knownIssueIds(flags.mend ?? []) : []
+  const { config } = named
   const file = flags.write
   const isLook = flags.until !== undefined || flags.step === true
   const until = flags.until === undefined ? undefined : virtualTime('--until', flags.until)
@@ -89,16 +120,16 @@ async function replay(name: string, flags: ReplayFlags, output: CliOutput): Prom
       '--what-if is for the HTML report, which this replay does not write',
       `leave out ${isLook ? '--until and --step' : '--no-report'}`,
     )
-  const { reproduction, run, config } = await rerun(name, flags, output, {
-    fixes,
-    prepare: () => {
-      if (file !== undefined) checkWritable(file)
-      if (flags.report && !isLook) prepareOut(flags.out)
-    },
-  })
-  const { isWitness } = reproduction
+  const reproduction = await reproductionOf(named, output)
+  if (file !== undefined) checkWritable(file)
+  if (flags.report && !isLook) prepareOut(flags.out)
+  printPlanNotes(reproduction, output)
+  const { isWitness, workload } = reproduction
+  const isExact = isLook || flags.exact === true
+  const { run, likeness, pin } = await replayPin(reproduction, { home: homeOf(workload, named.file), fixes, isExact })
   const { result } = run
-  const diverged = fixes.length === 0 && (await hasDiverged(reproduction, result, output))
+  const diverged = fixes.length === 0 && (await hasDiverged(reproduction, result, likeness, output))
+  if (pin !== undefined) printPin(pin, output)
   if (isLook) {
     const { timeline } = run
     if (until !== undefined) showUntil(timeline, until, output)
@@ -134,7 +165,21 @@ async function replay(name: string, flags: ReplayFlags, output: CliOutput): Prom
   return diverged ? ExitCode.Determinism : verdict
 }
 
-function printResult(run: Awaited<ReturnType<typeof rerun>>['run'], output: CliOutput): void {
+function printPlanNotes(reproduction: Reproduction, output: CliOutput): void {
+  noteSimulated(reproduction, output)
+  if (reproduction.isGenerated === true)
+    output.note('the trial is generated from its seed and not shrunk; it is the same only with the same version')
+  for (const { index, host } of lostTargets(reproduction.plan))
+    output.note(`plan.faults[${index}] aims at ${host}, which this plan does not have, so it does nothing`)
+}
+
+function printPin({ warnings, runs, failed, unknownReason }: PinCheck, output: CliOutput): void {
+  for (const sentence of warnings) output.warn(`pin: ${sentence}`)
+  if (runs > 0 && failed === undefined && unknownReason === undefined)
+    output.note(`pin: ${count(runs, 'run')} with its faults at other points did not show the failure either`)
+}
+
+function printResult(run: TracedRun, output: CliOutput): void {
   const { plan, result } = run
   output.note(
     `${plan.workload}, seed ${plan.seed}: ${result.verdict}; event digest ${result.digests.events}, history digest ` +
@@ -162,10 +207,15 @@ const budgetOf = (runs: number | undefined): WhatIfBudget =>
  * Prints how the run compares with the recorded run. Returns true if the plan is not deterministic: the same build gave
  * other digests than before, or two runs of the same code differ.
  */
-async function hasDiverged(expected: Reproduction, result: TrialResult, output: CliOutput): Promise<boolean> {
+async function hasDiverged(
+  expected: Reproduction,
+  result: TrialResult,
+  likeness: Likeness,
+  output: CliOutput,
+): Promise<boolean> {
   const { digests, checkpoints } = result
   for (const difference of expected.workload.differences?.(expected.plan.operations) ?? []) output.line(difference)
-  switch (await compareRun(expected, result)) {
+  switch (likeness) {
     case 'same':
       return false
     case 'other-build':

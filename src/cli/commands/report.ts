@@ -10,6 +10,7 @@ import { storedPage } from '../../artifacts/stored-page.ts'
 import { PLAN_FILE, reportIn } from '../../artifacts/failure-report.ts'
 import { DEFAULT_OUT, folderOfToken, PAGE_FILE, toJson } from '../../artifacts/write-artifacts.ts'
 import { reasonOf, writeWhole } from '../../artifacts/write-file.ts'
+import { findSeed } from '../../artifacts/seeds/find-seed.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { findWorkload } from '../../../workloads/index.ts'
 import { findConfigFile, loadConfig } from '../../trial/input/load-config.ts'
@@ -40,7 +41,7 @@ export function defineReport(command: Command): void {
     .action((run: string | undefined, flags: ReportFlags) =>
       runAction(flags, async output => {
         const format = oneOf('format', flags.format, FORMATS)
-        const { model: stored, folder } = readReport(await findReport(run ?? LATEST, flags))
+        const { model: stored, folder } = readReport(await findReport(run ?? LATEST, flags, output))
         if (flags.open === true) return showPage(join(folder, PAGE_FILE), output)
         const model = renewed(stored, folder, flags.config)
         const text = render(model, format, join(folder, PAGE_FILE))
@@ -66,12 +67,14 @@ async function showPage(path: string, output: CliOutput): Promise<ExitCode> {
 async function findReport(
   name: string,
   { config: file = findConfigFile(process.cwd()), out }: ReportFlags,
+  output: CliOutput,
 ): Promise<string> {
   // A stored report can be printed even if the config file has a mistake.
   const config = file === undefined ? {} : await loadConfig(file).catch(() => ({}))
   const folders = foldersOfRuns(out, config)
   const found = storedRun(isToken(name) ? folderOfToken(name) : name, folders)
-  if (found !== undefined || !isToken(name)) return found ?? name
+  if (found !== undefined) return found
+  if (!isToken(name)) return existsSync(name) ? name : (findSeed(name, folders, text => output.warn(text))?.run ?? name)
   throw new TrialError(
     'input',
     `no report of this token is kept in '${folders.join("' or '")}'`,

@@ -18,11 +18,10 @@ import { type FailedTrial, shrinkFailure } from '../../trial/shrink-failure.ts'
 import { firstBad } from '../../trial/trial-result.ts'
 import { takesRuns } from '../arrange-words.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
-import { loadWorkloads } from '../load-workloads.ts'
-import { runNamed } from '../named-run.ts'
+import { openRun } from '../named-run.ts'
 import { ExitCode } from '../../base/exit-code.ts'
 import type { CliOutput } from '../output.ts'
-import { findReproduction, reportedViolation } from '../../artifacts/reproduction.ts'
+import { reportedViolation } from '../../artifacts/reproduction.ts'
 import { wholeNumber } from '../suggest.ts'
 import { count } from '../../base/words.ts'
 import { printVerdict } from '../print-failure.ts'
@@ -62,8 +61,7 @@ async function followed(trial: FailedTrial, output: CliOutput): Promise<FailedTr
 
 async function shrinkPlan(input: string, flags: ShrinkFlags, output: CliOutput): Promise<ExitCode> {
   const shrinkBudget = wholeNumber('--shrink-budget', flags.shrinkBudget, 1, 1_000_000)
-  const { workloads, file: configFile, config } = await loadWorkloads(flags)
-  const reproduction = await findReproduction(runNamed(input, flags.out, config), workloads)
+  const { reproduction, file: configFile } = await openRun(input, flags, output)
   const { plan, workload } = reproduction
   if (backendOf(plan).hasRealClients)
     throw new TrialError(

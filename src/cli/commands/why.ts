@@ -13,7 +13,9 @@ import { takesRuns } from '../arrange-words.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
 import { ExitCode } from '../../base/exit-code.ts'
 import type { CliOutput } from '../output.ts'
-import { rerun } from '../rerun.ts'
+import { noteSimulated, openRun } from '../named-run.ts'
+import { replayPlan } from '../../artifacts/replay-pin.ts'
+import { homeOf } from '../../artifacts/reproduce-lines.ts'
 import { virtualTime } from '../suggest.ts'
 
 interface WhyFlags extends CommonFlags {
@@ -31,7 +33,9 @@ export function defineWhy(command: Command): void {
 
 async function why(name: string, flags: WhyFlags, output: CliOutput): Promise<ExitCode> {
   const at = flags.event === undefined ? undefined : virtualTime('--event', flags.event)
-  const { run } = await rerun(name, flags, output)
+  const { reproduction, file } = await openRun(name, flags, output)
+  noteSimulated(reproduction, output)
+  const run = await replayPlan(reproduction, { home: homeOf(reproduction.workload, file) })
   const finding = run.finding ?? run.result.findings[0]
   const ends = at === undefined ? endsOf(run, finding) : eventsNear(run.timeline, at)
   if (at === undefined && finding !== undefined) output.line(labelled(finding.title, run.model.hostLabels))

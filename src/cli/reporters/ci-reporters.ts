@@ -45,11 +45,13 @@ function junitOf(outcome: CampaignOutcome): string {
       skipped: `${anomalyOf(bug)}: ${bug.title}`,
       output: failureText(bug),
     })),
-    ...undecided.map(({ seed, workload, reason, isFailing }) => ({
+    ...undecided.map(({ seed, workload, reason, isFailing, command }) => ({
+      ...(command !== undefined && { output: command }),
       name: `${workload} seed ${seed}`,
       ...(isFailing ? { error: `unknown: ${reason}` } : { skipped: reason }),
     })),
-    ...known.map(({ seed, workload, anomaly, mend, link }) => ({
+    ...known.map(({ seed, workload, anomaly, mend, link, command }) => ({
+      ...(command !== undefined && { output: command }),
       name: `${workload} seed ${seed}`,
       skipped: `known: ${anomaly} by ${mend} (${sourceOf({ mend })}), ${link}`,
     })),
@@ -85,6 +87,8 @@ function markdownTable(failures: readonly DistinctFailure[]): string[] {
   return rows.length === 0 ? [] : ['| anomaly | what broke | reproduce |', '|---|---|---|', ...rows, '']
 }
 
+const replayedBy = (command: string | undefined): string => (command === undefined ? '' : `; ${markdownCode(command)}`)
+
 export function markdownOf(outcome: CampaignOutcome): string {
   const { totals, failures, undecided, known } = outcome
   return [
@@ -101,11 +105,14 @@ export function markdownOf(outcome: CampaignOutcome): string {
     ...markdownTable(failures),
     ...clusterBugLines(outcome).flatMap(line => [markdownText(line), '']),
     ...markdownTable(outcome.clusterBugs),
-    ...undecided.map(({ seed, reason }) => `- unknown: seed ${markdownText(seed)}: ${markdownText(reason)}`),
+    ...undecided.map(
+      ({ seed, reason, command }) =>
+        `- unknown: seed ${markdownText(seed)}: ${markdownText(reason)}${replayedBy(command)}`,
+    ),
     ...known.map(
-      ({ seed, anomaly, mend, link }) =>
+      ({ seed, anomaly, mend, link, command }) =>
         `- ${sourceOf({ mend })}: seed ${markdownText(seed)}: ${markdownText(anomaly)} by ` +
-        `[${markdownText(mend)}](${link})`,
+        `[${markdownText(mend)}](${link})${replayedBy(command)}`,
     ),
     '',
   ].join('\n')

@@ -25,7 +25,7 @@ function jsonOf(outcome: CampaignOutcome): object {
     wallSeconds,
     failures: failures.map(failureJson),
     clusterBugs: outcome.clusterBugs.map(failureJson),
-    undecided: undecided.map(({ seed, workload, reason }) => ({ seed, workload, reason })),
+    undecided: undecided.map(({ seed, workload, reason, command }) => ({ seed, workload, reason, command })),
     knownBehaviours: known.map(one => ({ ...one, source: isClientBug(one) ? 'client' : 'kafka' })),
     sideEffects: Object.entries(outcome.workloads).flatMap(([workload, { sideEffects }]) =>
       sideEffects === undefined ? [] : [{ workload, ...sideEffects }],
@@ -47,7 +47,7 @@ function jsonOf(outcome: CampaignOutcome): object {
 
 function failureJson(failure: DistinctFailure): object {
   const { token, anomaly, digest, workload, seed, title, report, others, unlisted, isClusterBug, clusterNote } = failure
-  const { causes, repetition } = failure
+  const { causes, repetition, command, seedCommand } = failure
   return {
     token,
     anomaly,
@@ -62,6 +62,8 @@ function failureJson(failure: DistinctFailure): object {
     clusterNote,
     causes,
     repetition,
+    command,
+    seedCommand,
   }
 }
 
@@ -81,6 +83,7 @@ function jsonLines({ output, path }: ReporterDestination): Reporter {
   }
   return {
     isData: path === undefined,
+    printsEverySeed: true,
     onFolded: () => void (path !== undefined && output.attempt(() => moveAside(path))),
     onResult: (trial, campaign) => write(JSON.stringify(valueOf(trial, campaign))),
     onEnd: ({ ended, totals: { trials }, planned, campaign }) => {

@@ -10,6 +10,7 @@ import {
   clusterBugLines,
   failureText,
   othersOf,
+  seedLines,
 } from '../../campaign/campaign-outcome.ts'
 import { lossLines, sideEffectLines, totalsOf } from '../run/campaign-summary.ts'
 import { fileReporter, type Reporter, type ReporterDefinition } from './reporter.ts'
@@ -56,6 +57,7 @@ function prettyPrinter(output: CliOutput): Reporter {
         output.line(
           `${output.style(isClusterBug === true ? 'yellow' : 'red', found)} in ${workload}, seed ${seed}: ${where}`,
         )
+        for (const line of seedLines(failure)) output.line(line)
         const alike = othersOf(failure)
         if (alike !== undefined)
           for (const line of wrapped(`  ${alike}`, output.columns ?? Infinity, 4)) output.line(line)

@@ -53,6 +53,9 @@ const WORDS: WordsFor<Observation> = {
   ...EFFECT_WORDS,
 }
 
+/** Complete, because the type check requires words for every kind. */
+export const OBSERVATION_KINDS: readonly string[] = Object.keys(WORDS)
+
 /** The host to name before the text; '' for faults and random events, because their texts name their hosts. */
 export function hostOf(event: TraceEvent): string {
   if (event.type === 'frame') return event.kind === 'delivered' ? event.to : event.from

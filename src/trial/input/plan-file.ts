@@ -4,7 +4,7 @@ import { basename, dirname, join } from 'node:path'
 import type { Finding } from '../../../checkers/contract.ts'
 import { decodeFile, parseJsonFile } from '../../base/file-text.ts'
 import { TrialError } from '../../base/trial-error.ts'
-import { isOptional, isShaped, isText } from '../../base/value-checks.ts'
+import { findWrongValue, isCount, isListOf, isOptional, isShaped, isText } from '../../base/value-checks.ts'
 import { PLAN_FORMAT, type Plan } from '../../plan/plan.ts'
 import { RECORDING_FORMAT } from '../../plan/served-session.ts'
 import { planProblem } from './plan-problems.ts'
@@ -22,6 +22,10 @@ export interface PlanFile {
   readonly digests?: Digests
   /** The violation that was reported. A run may have several. */
   readonly anomaly?: string
+  /** Ids of the faults that did not fire in the recorded run. A pin requires all others. */
+  readonly unfired?: readonly number[]
+  /** Only for the recording of a `command` service: the token that repeats its faults with the current code. */
+  readonly experiment?: string
   /** Digest after every 1 024 events, to find where a run begins to differ. */
   readonly checkpoints?: readonly string[]
   /** The plan has run on real brokers of this version, and has shown this. Such a run has no digests to compare. */
@@ -35,6 +39,7 @@ export interface PlanFile {
   }
 }
 
+const isPin = isShaped({ unfired: isOptional(isListOf(isCount)), experiment: isOptional(isText) })
 const isOfRealKafka = isShaped({ version: isText, finding: isOptional(isShaped({ anomaly: isText, status: isText })) })
 
 /** @throws TrialError('input') for anything that is not a plan file of this version */
@@ -77,6 +82,13 @@ export function parsePlanFile(content: string | Uint8Array, name: string): PlanF
       'input',
       `'${name}' has a damaged field realKafka`,
       'remove it, and the plan is a simulated one',
+    )
+  const wrong = findWrongValue(file, isPin)
+  if (wrong !== undefined)
+    throw new TrialError(
+      'input',
+      `'${name}' has a damaged field ${wrong.place.slice(1)}`,
+      `it must be ${wrong.accepted}`,
     )
   if (file.format !== PLAN_FORMAT) {
     throw new TrialError(

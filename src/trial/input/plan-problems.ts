@@ -2,13 +2,16 @@
  * Finds errors in a plan from a file or a token. A plan that could not run, or would never end, is rejected at once
  * with the wrong field, what it holds and what is possible there.
  */
+import { closest } from '../../base/closest.ts'
 import { shownValue } from '../../base/shown-value.ts'
 import { findWrongValue } from '../../base/value-checks.ts'
 import { brokersOf } from '../../config/cluster.ts'
-import { targetsOf } from '../../nemesis/fault.ts'
+import { eventsOf, targetsOf } from '../../nemesis/fault.ts'
+import { DERIVED_EVENTS } from '../../nemesis/trigger.ts'
 import { topicProblem } from '../../plan/draft-problems.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { isSessionInput } from '../../plan/served-session.ts'
+import { OBSERVATION_KINDS } from '../../trace/words/describe-event.ts'
 import { modeProblem } from './mode-problems.ts'
 import { isPlanShaped, LONGEST_SESSION_US, MAX_PARTITIONS } from './plan-shape.ts'
 import { RESERVED_HOSTS } from '../../backend/reserved-hosts.ts'
@@ -27,6 +30,7 @@ export function planProblem(value: unknown): string | undefined {
     topicsProblem(plan) ??
     workProblem(plan) ??
     faultsProblem(plan) ??
+    eventProblem(plan) ??
     timeProblem(plan) ??
     sessionProblem(plan)
   )
@@ -104,6 +108,19 @@ function faultsProblem(plan: Plan): string | undefined {
   return lost === undefined
     ? repeatedId('faults', faults)
     : `plan.faults[${lost.index}] aims at '${lost.host}'; possible are ${listed(hosts)}`
+}
+
+/** A fault that waits for a misspelled event would never fire. */
+function eventProblem({ faults }: Plan): string | undefined {
+  const known = [...OBSERVATION_KINDS, ...DERIVED_EVENTS]
+  for (const [index, fault] of faults.entries()) {
+    const kind = eventsOf(fault).find(on => !known.includes(on.kind))?.kind
+    if (kind === undefined) continue
+    const near = closest(kind, known)
+    const hint = near === undefined ? `events are ${listed(known)}` : `the nearest is '${near}'`
+    return `plan.faults[${index}] waits for '${kind}', which is no event; ${hint}`
+  }
+  return undefined
 }
 
 interface LostTarget {

@@ -17,10 +17,19 @@ const LONGEST_TOKEN = 800
 const eventBitsOf = ({ events }: Digests): number => Number.parseInt(events.slice(-5), 16)
 const historyBitsOf = ({ history }: Digests): number => Number.parseInt(history.slice(-3), 16)
 
+/** The plan in a token has one more field, which is as in `PlanFile`. */
+type PinnedPlan = Plan & { readonly unfired?: readonly number[] }
+
 /** The token of a plan that shows `finding` when run, or undefined when it would be too long. */
-export function tokenOf(plan: Plan, digests: Digests, finding: Finding): string | undefined {
+export function tokenOf(
+  plan: Plan,
+  digests: Digests,
+  finding: Finding,
+  unfired: readonly number[] = [],
+): string | undefined {
+  const pinned: PinnedPlan = unfired.length === 0 ? plan : { ...plan, unfired }
   const token = encodeToken({
-    plan,
+    plan: pinned,
     witnessBits: witnessBitsOf(finding.anomaly) | (finding.status === 'bad' ? VIOLATION_BIT : 0),
     eventBits: eventBitsOf(digests),
     historyBits: historyBitsOf(digests),
@@ -31,6 +40,7 @@ export function tokenOf(plan: Plan, digests: Digests, finding: Finding): string 
 
 export interface ResolvedToken {
   readonly plan: Plan
+  readonly unfired?: readonly number[]
   /** The token without white space and other traces of copying. */
   readonly token: string
   readonly isOfThisBuild: boolean
@@ -56,7 +66,8 @@ export async function resolveToken(text: string, workloads: readonly Workload[])
   const content = isReleased
     ? { ...(await resolveReleasedToken(text, workloads)), buildBits: undefined }
     : { ...decodeToken(token), token }
-  const problem = planProblem(content.plan)
+  const { unfired, ...plan }: PinnedPlan = content.plan
+  const problem = planProblem(plan)
   if (problem !== undefined)
     throw new TrialError(
       'token',
@@ -66,7 +77,8 @@ export async function resolveToken(text: string, workloads: readonly Workload[])
   const { witnessBits, eventBits, historyBits } = content
   const isNamed = (anomaly: string): boolean => witnessBitsOf(anomaly) === (witnessBits & ~VIOLATION_BIT)
   return {
-    plan: isReleased ? await withFittingTiming(content.plan, workloads) : content.plan,
+    plan: isReleased ? await withFittingTiming(plan, workloads) : plan,
+    ...(Array.isArray(unfired) && { unfired }),
     token: content.token,
     isOfThisBuild: content.buildBits === buildBitsOf(buildId()),
     release: content.buildBits === undefined ? '8fd9719' : releaseOfBuildBits(content.buildBits),

@@ -1,0 +1,130 @@
+/**
+ * Replays a token, a plan file or a seed, for both `trial replay` and `replayToken`. The plan first runs as written.
+ * If it passes with a user's changed code, src/trial/pins makes sure that its faults have tested that code.
+ */
+import { isShipped } from '../../workloads/index.ts'
+import type { Plan } from '../plan/plan.ts'
+import { describeElement } from '../plan/shrink/describe-element.ts'
+import { elementsOf, isByItself } from '../plan/shrink/elements.ts'
+import type { RemainingElement } from '../plan/shrink/shrink.ts'
+import { checkPin, type PinCheck } from '../trial/pins/check-pin.ts'
+import { InjectionPoints } from '../trial/pins/injection-points.ts'
+import { passes } from '../trial/pins/search-points.ts'
+import { unfiredFaults } from '../trial/pins/unfired-faults.ts'
+import { sizeOf, unshrunk } from '../trial/shrink-failure.ts'
+import type { TrialResult } from '../trial/trial-result.ts'
+import { compareRun, type Likeness } from './compare-run.ts'
+import { describeRun, type ReportRequest, type TracedRun, traceRun } from './failure-report.ts'
+import type { Home } from './reproduce-lines.ts'
+import { reportedViolation, type Reproduction } from './reproduction.ts'
+
+export interface ReplayRequest {
+  readonly home: Home
+  /** Known issues of Kafka to fix in this run. */
+  readonly fixes?: Plan['mends']
+  /** The anomaly to report, if the run has it; absent: the anomaly that the token or file names. */
+  readonly anomaly?: string
+  /** True: the plan runs only as written, and its faults need not fire. */
+  readonly isExact?: boolean
+  readonly signal?: AbortSignal | undefined
+}
+
+export interface ReplayedPin {
+  /** The run to report: the plan as written, or a plan with moved faults that has failed. */
+  readonly run: TracedRun
+  /** How the plan as written compares with its recorded run. */
+  readonly likeness: Likeness
+  /** Absent if the first run has decided. */
+  readonly pin?: PinCheck
+}
+
+/** Runs the plan once, as written, with its trace. */
+export const replayPlan = (reproduction: Reproduction, request: ReplayRequest): Promise<TracedRun> =>
+  traceRun(reportRequestOf(reproduction, request), reproduction.workload)
+
+export async function replayPin(reproduction: Reproduction, request: ReplayRequest): Promise<ReplayedPin> {
+  const { plan, workload, checkers } = reproduction
+  const { home, fixes = [], isExact = false, signal } = request
+  signal?.throwIfAborted()
+  const asked = reportRequestOf(reproduction, request)
+  const points = isExact || fixes.length > 0 || !isPin(reproduction) ? undefined : new InjectionPoints(plan)
+  const run = await traceRun(asked, workload, points && [points])
+  const { result } = run
+  const likeness = fixes.length > 0 ? 'same' : await compareRun(reproduction, result)
+  const isRecorded = reproduction.sameBuild !== undefined
+  const isAsRecorded = isRecorded && reproduction.matchesEvents(result.digests)
+  if (
+    points === undefined ||
+    !passes(run) ||
+    likeness === 'unsteady' ||
+    (isAsRecorded && isUnedited(reproduction, run))
+  )
+    return { run, likeness }
+  const isReleased = reproduction.release !== undefined
+  const pin = await checkPin({ plan, workload, result, points }, { ...reproduction, isRecorded, isReleased, signal })
+  const { failed, unknownReason } = pin
+  if (failed === undefined) {
+    const shown = unknownReason ? describeRun(asked, workload, asUnknown(result, unknownReason), run.trace) : run
+    return { run: { ...shown, missed: pin.missed }, likeness, pin }
+  }
+  const moved: ReportRequest = {
+    ...unshrunk(failed),
+    expected: failed.result.digests,
+    remaining: remainingOf(failed.plan),
+    home,
+    ...(checkers && { checkers }),
+  }
+  return { run: await traceRun(moved, workload), likeness, pin }
+}
+
+/** Only a user's code changes under a plan. A recording runs no such code, and a plan from a seed is a new trial. */
+const isPin = ({ plan, workload, isWitness, isGenerated, realKafka }: Reproduction): boolean =>
+  !isShipped(workload) && plan.served === undefined && !isWitness && isGenerated !== true && realKafka === undefined
+
+/** A fault that was added to a plan file and never fires leaves the digests as they were. */
+const isUnedited = ({ unfired = [], release }: Reproduction, { plan, result }: TracedRun): boolean =>
+  release !== undefined || unfiredFaults(plan, result).every(id => unfired.includes(id))
+
+function asUnknown(result: TrialResult, reason: string): TrialResult {
+  const pin = { checker: 'pin', verdict: 'unknown', findings: [], counts: {}, reason } as const
+  return {
+    ...result,
+    verdict: result.verdict === 'valid' ? 'unknown' : result.verdict,
+    results: [pin, ...result.results],
+  }
+}
+
+function reportRequestOf(reproduction: Reproduction, { home, fixes = [], anomaly }: ReplayRequest): ReportRequest {
+  const { token, name, isWitness, origin, checkers, isGenerated } = reproduction
+  const plan = fixes.length === 0 ? reproduction.plan : { ...reproduction.plan, mends: fixes }
+  // The run is not shrunk, so `before` and `after` are equal; 0: no virtual time is known yet.
+  const size = sizeOf(plan, 0)
+  return {
+    plan,
+    before: size,
+    after: size,
+    executions: 0,
+    cutShort: false,
+    remaining: remainingOf(plan),
+    home,
+    ...(checkers && { checkers }),
+    // With fixes the plan is a different one, which neither token, file nor seed names.
+    ...(fixes.length > 0 ? { token: undefined } : { token, origin, ...(isGenerated !== true && { file: name }) }),
+    // Some tokens were made to show an allowed anomaly (a witness). The report is then about this anomaly.
+    choose: findings =>
+      findings.find(one => (anomaly === undefined ? isWitness?.(one.anomaly) === true : one.anomaly === anomaly)) ??
+      reportedViolation(reproduction, findings),
+  }
+}
+
+/**
+ * The elements of a shrunk plan, for its report. Tokens and files do not record which elements the failure needs, so
+ * all are 'not tested'; `trial shrink` tests them again.
+ */
+function remainingOf(plan: Plan): readonly RemainingElement[] {
+  // Only shrinking makes the random choices of a plan explicit.
+  if (plan.choices.mode !== 'explicit') return []
+  return elementsOf(plan)
+    .filter(element => isByItself(plan, element))
+    .map(element => ({ element, text: describeElement(plan, element), without: 'not tested' }))
+}

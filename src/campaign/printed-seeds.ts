@@ -1,0 +1,52 @@
+/** Makes the seeds that a campaign prints replayable: gives each trial its whole command, and logs its seed. */
+import { basename, dirname, relative } from 'node:path'
+import { homeOf, seedCommand } from '../artifacts/reproduce-lines.ts'
+import { SeedLog } from '../artifacts/seeds/seed-log.ts'
+import { originOf } from '../artifacts/seeds/seed-origin.ts'
+import type { TrialListener } from './campaign-record.ts'
+import type { CampaignRequest } from './campaign-request.ts'
+import type { TrialRecord } from './trial-record.ts'
+
+export function withOrigin(trial: TrialRecord, request: CampaignRequest): TrialRecord {
+  const workload = request.workloads.find(({ name }) => name === trial.workload)
+  if (workload === undefined || workload.command !== undefined || request.kafka !== undefined) return trial
+  const origin = (trial.failure ?? trial.clusterBug)?.origin ?? originOf(trial, request, workload)
+  const command = seedCommand(origin, homeOf(workload, request.configFile))
+  return { ...trial, origin, ...(command !== undefined && { command }) }
+}
+
+interface SeedLogOptions {
+  readonly out: string
+  readonly configFile: string | undefined
+  readonly isolate?: boolean | undefined
+}
+
+/** Logs only the seeds that `reporters` may print, so that a campaign without findings leaves no file. */
+export function seedLogger(
+  { out, configFile, isolate }: SeedLogOptions,
+  reporters: readonly TrialListener[],
+  warn: (sentence: string) => void,
+): TrialListener {
+  const log = new SeedLog(out, warn)
+  const logsAll = reporters.some(({ printsEverySeed }) => printsEverySeed === true)
+  return {
+    onResult(trial, { build }) {
+      const { seed, workload, origin, verdict, known, notes = [], nondeterminism } = trial
+      const found = trial.failure ?? trial.clusterBug
+      const hasPassed = verdict === 'valid' && found === undefined && nondeterminism === undefined
+      if (hasPassed && known.length === 0 && notes.length === 0 && !logsAll) return
+      log.add({
+        seed,
+        workload,
+        build,
+        hasPassed,
+        origin,
+        isolate,
+        token: found?.token ?? undefined,
+        run: found?.report ? basename(dirname(found.report)) : undefined,
+        config: configFile && relative(out, configFile),
+        command: trial.command ?? found?.command,
+      })
+    },
+  }
+}

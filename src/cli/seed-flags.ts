@@ -1,0 +1,60 @@
+/** The flags with which `trial replay` generates the trial of a seed that is not kept in this folder. */
+import type { Command } from 'commander'
+import { selectCheckers } from '../../checkers/index.ts'
+import type { Workload } from '../../workloads/contract.ts'
+import { workloadNamed } from '../artifacts/reproduction.ts'
+import { withDerived } from '../artifacts/seeds/seed-arguments.ts'
+import { originOf, type SeedOrigin } from '../artifacts/seeds/seed-origin.ts'
+import { TrialError } from '../base/trial-error.ts'
+import { checkFamilies } from '../plan/generate-options.ts'
+import { checkMetadata } from '../plan/metadata-mode.ts'
+import { type GenerateFlags, generateOptionsOf, withGenerateFlags } from './generate-flags.ts'
+
+export interface SeedFlags extends GenerateFlags {
+  readonly workload?: string
+  readonly checkers?: string
+  readonly derived?: string
+}
+
+const HEADING = 'For a seed from another machine, as printed by `trial run`:'
+
+/** Also adds `--fix`, which applies to tokens and files too. */
+export function withSeedFlags(command: Command): Command {
+  const before = command.options.length
+  withGenerateFlags(command.option('--workload <NAME>', 'generate the trial of the seed for this workload'))
+    .option('--checkers <LIST>', 'checkers and groups; default: all')
+    .option('--derived <CODE>', 'how the search derived the trial from another, and options that have no flag')
+  for (const option of command.options.slice(before)) if (option.attributeName() !== 'mend') option.helpGroup(HEADING)
+  return command
+}
+
+/** @throws TrialError('usage') for a flag that would have no effect */
+export function checkSeedFlags(command: Command, { workload }: SeedFlags): void {
+  const given = command.options.find(
+    option => option.helpGroupHeading === HEADING && command.getOptionValueSource(option.attributeName()) === 'cli',
+  )
+  if (given !== undefined && workload === undefined)
+    throw new TrialError(
+      'usage',
+      `${given.long} is for generating the trial of a seed, which needs --workload`,
+      'a token, a plan file and a seed that ran in this folder need neither',
+    )
+}
+
+/** @throws TrialError('usage' | 'config') */
+export function originOfFlags(seed: string, flags: SeedFlags, workloads: readonly Workload[]): SeedOrigin {
+  const workload = workloadNamed(flags.workload!, workloads)
+  if (workload.command !== undefined)
+    throw new TrialError(
+      'usage',
+      `no seed decides a run of the real processes of '${workload.name}'`,
+      'give the token of the failure, which begins with r1-',
+    )
+  const generate = generateOptionsOf(flags, workload.name, workload.isService === true)
+  checkFamilies(generate, workload)
+  checkMetadata(generate, [workload])
+  const checkers = flags.checkers?.split(',')
+  selectCheckers(checkers ?? ['all'])
+  const origin = originOf({ seed }, { generate, checkers }, workload)
+  return flags.derived === undefined ? origin : withDerived(origin, flags.derived)
+}

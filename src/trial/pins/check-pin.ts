@@ -1,0 +1,99 @@
+/** Decides whether a pin has tested the user's current code, after its plan has run as written and has passed. */
+import type { Finding } from '../../../checkers/contract.ts'
+import { count, listed } from '../../base/words.ts'
+import { describeFault } from '../../nemesis/describe-fault.ts'
+import type { Fault } from '../../nemesis/fault.ts'
+import { describeTrigger } from '../../nemesis/trigger-words.ts'
+import { besideClusterBugs } from '../attribution/cluster-bugs.ts'
+import type { FailedTrial } from '../shrink-failure.ts'
+import { whyUnknown } from '../trial-result.ts'
+import type { RunWithPoints } from './move-fault.ts'
+import { missingFaults, passes, type PointSearch, type SearchedPoints, searchPoints } from './search-points.ts'
+
+export interface Pin extends Pick<PointSearch, 'checkers' | 'signal'> {
+  /** False for a plan without the digests of a run. Its author has chosen the points, so its faults are not moved. */
+  readonly isRecorded: boolean
+  /** A release made it that did not require its faults to fire. */
+  readonly isReleased: boolean
+  /** Ids of the faults that did not fire in the recorded run either. */
+  readonly unfired?: readonly number[] | undefined
+  /** True for the pinned anomaly; absent: the pin names none. */
+  readonly isReported?: ((anomaly: string) => boolean) | undefined
+}
+
+export interface PinCheck {
+  /** Ids of the pinned faults that did not fire as planned. */
+  readonly missed: readonly number[]
+  /** Runs with moved faults. */
+  readonly runs: number
+  /** The run with moved faults that has failed. */
+  readonly failed?: FailedTrial
+  /** Set if the pin has tested nothing. */
+  readonly unknownReason?: string
+  /** What the user should know about the pin, a sentence each. */
+  readonly warnings: readonly string[]
+}
+
+export async function checkPin(first: RunWithPoints, pin: Pin): Promise<PinCheck> {
+  const { isReported, checkers, signal } = pin
+  const required = requiredFaults(first, pin)
+  const missed = missingFaults(first, required)
+  // If the plan has run as it was pinned, the further runs look only for its own anomaly.
+  const fails = ({ anomaly }: Finding): boolean => missed.length > 0 || isReported?.(anomaly) === true
+  const { runs, best, finding, others }: SearchedPoints =
+    pin.isRecorded && (missed.length > 0 || isReported !== undefined)
+      ? await searchPoints(first, { required, fails, checkers, signal })
+      : { runs: 0, best: first, others: [] }
+  const check = { missed: missed.map(({ id }) => id), runs }
+  const moved = best === first ? [] : [movedText(first, best, missed)]
+  if (finding !== undefined) return { ...check, failed: { ...best, finding }, warnings: moved }
+  const reason = whyUntested(best, required)
+  if (reason === undefined) {
+    const beside = others.map(anomaly => `at another point the pinned faults lead to ${anomaly}: run new trials`)
+    return { ...check, warnings: [...moved, ...beside, ...lostChoices(first)] }
+  }
+  return pin.isReleased
+    ? { ...check, warnings: [`${reason}; the pin passes only because an earlier release made it`] }
+    : { ...check, unknownReason: reason, warnings: [] }
+}
+
+function requiredFaults({ plan, result }: RunWithPoints, { isReleased, isRecorded, unfired = [] }: Pin): number[] {
+  // Before shrinking a plan has many faults that never fire, and these pins do not tell which.
+  const isOpen = (isReleased || !isRecorded) && plan.choices.mode === 'drawn' && result.faults.length > 0
+  const faults = isOpen ? result.faults : plan.faults.filter(({ isMoment }) => isMoment !== true)
+  return faults.map(({ id }) => id).filter(id => !unfired.includes(id))
+}
+
+function whyUntested(run: RunWithPoints, required: readonly number[]): string | undefined {
+  const missing = missingFaults(run, required)
+  if (missing.length > 0)
+    return `${count(missing.length, 'pinned fault')} cannot fire: ${missing.map(one => named(one, run)).join('; ')}`
+  if (passes(run)) return undefined
+  return `the run with moved faults has no verdict: ${besideClusterBugs(run.result)?.reason ?? whyUnknown(run.result)}`
+}
+
+function named(fault: Fault, { plan, result }: RunWithPoints): string {
+  const why = result.skippedFaults.find(({ id }) => id === fault.id)?.why
+  return `plan.faults[${plan.faults.indexOf(fault)}] (${describeFault(fault)}${why === undefined ? '' : `: ${why}`})`
+}
+
+function movedText(first: RunWithPoints, { plan }: RunWithPoints, missed: readonly Fault[]): string {
+  const moves = plan.faults.flatMap((fault, index) => {
+    const planned = first.plan.faults[index]!
+    if (fault === planned) return []
+    const [now, before] = [describeTrigger(fault.when), describeTrigger(planned.when)]
+    return `plan.faults[${index}] was injected ${now}, ${now === before ? 'in a longer fault phase' : `not ${before}`}`
+  })
+  const why =
+    missed.length === 0
+      ? 'the pinned faults no longer do harm where they were planned'
+      : `${count(missed.length, 'pinned fault')} did not fire as planned`
+  return `${why}, so ${listed(moves)}`
+}
+
+/** A random choice belongs to one message or disk write, and has no trigger that could be moved. */
+function lostChoices({ plan: { choices }, result }: RunWithPoints): string[] {
+  const happened = new Set(result.choicesFired.map(({ key }) => key))
+  const lost = choices.mode === 'explicit' ? choices.fired.filter(({ key }) => !happened.has(key)).length : 0
+  return lost === 0 ? [] : [`${count(lost, 'pinned random event')} of plan.choices did not happen: run new trials`]
+}

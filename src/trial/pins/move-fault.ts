@@ -1,0 +1,195 @@
+/**
+ * Moves one fault of a plan to the injection points that a run has shown: to other occurrences of its own event, and
+ * to the steps of the program's work. The fault keeps its effect, and the faults that wait for it move with it.
+ */
+import type { Workload } from '../../../workloads/contract.ts'
+import { type Micros, US_PER_SECOND } from '../../base/time.ts'
+import { ApiKey } from '../../kafka/protocol/api-keys.ts'
+import { actionOf, type Fault, type FaultAction, retarget, type Target, targetsOf } from '../../nemesis/fault.ts'
+import type { Occurrence, TriggerEvent } from '../../nemesis/trigger.ts'
+import type { Plan } from '../../plan/plan.ts'
+import type { TrialResult } from '../trial-result.ts'
+import { type InjectionPoint, type InjectionPoints, onAnyHost, WORK_STEPS } from './injection-points.ts'
+
+export interface RunWithPoints {
+  readonly plan: Plan
+  readonly workload: Workload
+  readonly result: TrialResult
+  readonly points: InjectionPoints
+}
+
+/** For each event. A pin has only a few runs to spend. */
+const MAX_POINTS = 8
+/** The fault phase goes on for this long after a moved fault has ended. */
+const MARGIN_US = US_PER_SECOND
+/** Only the members of a group and transactional producers send these, and feeders are neither. */
+const REQUESTS_OF_PROGRAMS: readonly (number | undefined)[] = [
+  ApiKey.OffsetCommit,
+  ApiKey.TxnOffsetCommit,
+  ApiKey.EndTxn,
+  ApiKey.JoinGroup,
+  ApiKey.SyncGroup,
+]
+const EVENTS_OF_PROGRAMS: readonly TriggerEvent['kind'][] = [
+  'client-committed',
+  'client-rebalance',
+  'client-transaction',
+  'service-fetched',
+  'service-requested',
+  'service-responded',
+]
+
+/** One list of plans for each event, the fault's own event first. */
+export function plansWithMoved(fault: Fault, run: RunWithPoints): Plan[][] {
+  return [atOwnEvent(fault, run), ...WORK_STEPS.map(step => atStep(fault, step, run))]
+}
+
+const predecessorOf = ({ when }: Fault, { faults }: Plan): Fault | undefined =>
+  'at' in when ? undefined : faults.find(({ id }) => id === when.since)
+
+/** The fault, and then the faults that it waits for. */
+export function chainTo(fault: Fault, plan: Plan): Fault[] {
+  const chain = new Set([fault])
+  for (const one of chain) chain.add(predecessorOf(one, plan) ?? one)
+  return [...chain]
+}
+
+const programOn = (host: string | undefined, { userCode }: Workload): string | undefined =>
+  host === undefined ? undefined : userCode?.hosts[host]?.program
+
+function atOwnEvent(fault: Fault, run: RunWithPoints): Plan[] {
+  const { when } = fault
+  if ('at' in when) return []
+  const { host } = when.on
+  const program = programOn(host, run.workload)
+  const hasFired = run.result.faults.some(({ id }) => id === fault.id)
+  // Another instance may have the partitions now.
+  const points =
+    program === undefined
+      ? pointsFor(fault, when.on, run)
+      : pointsFor(fault, onAnyHost(when.on), run).filter(({ node }) => programOn(node, run.workload) === program)
+  return numbered(points, when.on, host !== undefined)
+    .filter(({ on, nth }) => !(hasFired && nth === when.nth && on.host === host))
+    .sort((a, b) => Math.abs(a.nth - when.nth) - Math.abs(b.nth - when.nth))
+    .slice(0, MAX_POINTS)
+    .map(occurrence => {
+      const action = retarget(fault.action, target =>
+        'host' in target && target.host === host ? { host: occurrence.point.node } : target,
+      )
+      return withMoved(fault, action, occurrence, run)
+    })
+}
+
+function atStep(fault: Fault, step: TriggerEvent, run: RunWithPoints): Plan[] {
+  const own = 'at' in fault.when ? undefined : fault.when.on
+  // An error of a dependency hits only the operation that it waits for. At another step it would fire without effect.
+  if (own?.kind === 'dependency-used') return []
+  const aim = (target: Target): Target | undefined => targetAt(step, target, own, run.workload)
+  if (targetsOf(fault.action).some(target => aim(target) === undefined)) return []
+  const action = retarget(fault.action, target => aim(target)!)
+  const ownPoints = new Set(own && pointsFor(fault, onAnyHost(own), run))
+  return numbered(pointsFor(fault, step, run), step, false)
+    .filter(({ point }) => !ownPoints.has(point) && programOn(clientOf(point), run.workload) !== undefined)
+    .slice(0, MAX_POINTS)
+    .map(occurrence => withMoved(fault, action, occurrence, run))
+}
+
+const clientOf = ({ event, node }: InjectionPoint): string =>
+  event.kind === 'database-commit' || event.kind === 'dependency-used' ? event.client : node
+
+/**
+ * The roles `subject` and `other-end` depend on the event, so the same machine may need another role at `step`.
+ * @param own the event that the fault has waited for; undefined for a time
+ * @returns undefined if the target exists only at that event
+ */
+function targetAt(
+  step: TriggerEvent,
+  target: Target,
+  own: TriggerEvent | undefined,
+  workload: Workload,
+): Target | undefined {
+  const isReportedByDependency = step.kind === 'database-commit' || step.kind === 'dependency-used'
+  const instance: Target = { role: isReportedByDependency ? 'other-end' : 'subject', pick: 0 }
+  if ('host' in target) {
+    const isAtWork = programOn(target.host, workload) !== undefined && (own === undefined || own.host === target.host)
+    return isAtWork ? instance : target
+  }
+  if (target.role !== 'subject' && target.role !== 'other-end') return target
+  if (own === undefined) return undefined
+  if (own.kind === 'database-commit') {
+    const isSqlite = own.phase === 'written' || own.phase === 'committed'
+    if (target.role === 'other-end' || isSqlite) return instance
+    if (step.phase === 'durable') return target
+    return workload.database === undefined ? undefined : { host: workload.database }
+  }
+  const isOfProgram =
+    EVENTS_OF_PROGRAMS.includes(own.kind) ||
+    REQUESTS_OF_PROGRAMS.includes(own.apiKey) ||
+    programOn(own.host, workload) !== undefined
+  if (!isOfProgram) return undefined
+  if (target.role === 'subject') return instance
+  return step.kind === 'request-sent' ? target : { role: 'any-broker', pick: target.pick }
+}
+
+/** The occurrences of an event that the fault would count. */
+function pointsFor(fault: Fault, on: TriggerEvent, run: RunWithPoints): InjectionPoint[] {
+  const from = chainTo(fault, run.plan)
+    .slice(1)
+    .reduceRight((time, earlier) => dueAt(earlier, time, run), run.result.faultPhase?.beganAt ?? Infinity)
+  return counted(fault, run.points.of(on, from), run)
+}
+
+function counted({ when }: Fault, points: InjectionPoint[], { result }: RunWithPoints): InjectionPoint[] {
+  if ('at' in when || when.onStruck !== true) return points
+  const struck = result.faults.find(({ id }) => id === when.since)?.hosts[0]
+  return points.filter(({ node }) => node === struck)
+}
+
+/** The virtual time at which a fault came due that has waited since `from`; Infinity if it never did. */
+function dueAt(fault: Fault, from: Micros, run: RunWithPoints): Micros {
+  const { beganAt = Infinity, struck = [] } = run.result.faultPhase ?? {}
+  const fired = struck.find(([id]) => id === fault.id)
+  if (fired !== undefined) return beganAt + fired[1]
+  const { when } = fault
+  if ('at' in when) return beganAt + when.at
+  const time = counted(fault, run.points.of(when.on, from), run)[when.nth - 1]?.time ?? Infinity
+  const limit = from + (when.within ?? Infinity)
+  return time <= limit ? time + when.after : limit
+}
+
+interface NumberedPoint extends Pick<Occurrence, 'on' | 'nth'> {
+  readonly point: InjectionPoint
+}
+
+function numbered(points: readonly InjectionPoint[], event: TriggerEvent, isByHost: boolean): NumberedPoint[] {
+  const counts = new Map<string | undefined, number>()
+  return points.map(point => {
+    const on = isByHost ? { ...event, host: point.node } : event
+    const nth = (counts.get(on.host) ?? 0) + 1
+    counts.set(on.host, nth)
+    return { on, nth, point }
+  })
+}
+
+/** The fault phase grows if necessary, because the program may now begin its work later. */
+function withMoved(fault: Fault, action: FaultAction, to: NumberedPoint, { plan, result }: RunWithPoints): Plan {
+  const { within: _within, ...kept }: Partial<Occurrence> = 'at' in fault.when ? {} : fault.when
+  const moved: Fault = { ...fault, action, when: { after: 0, ...kept, on: to.on, nth: to.nth } }
+  const { endsWhenIdle: _endsWhenIdle, ...timing } = plan.timing
+  const endsAt = plan.faults
+    .filter(other => chainTo(other, plan).includes(fault))
+    .reduce((time, other) => time + lengthOf(other, timing.chaosUs), to.point.time - result.faultPhase!.beganAt)
+  return {
+    ...plan,
+    faults: plan.faults.map(other => (other === fault ? moved : other)),
+    timing: { ...timing, chaosUs: Math.max(timing.chaosUs, Math.ceil(endsAt) + MARGIN_US) },
+  }
+}
+
+/** The wait of a fault and its duration. It has never lasted longer than the fault phase. */
+function lengthOf(fault: Fault, chaosUs: Micros): Micros {
+  const { when } = fault
+  const action = actionOf(fault)
+  const waitUs = 'at' in when ? 0 : when.after + (when.within ?? 0)
+  return Math.min(chaosUs, waitUs + ('durationUs' in action ? action.durationUs : 0))
+}
