@@ -66,7 +66,7 @@ export interface ReportRequest {
     readonly faults: string
     readonly howFound: string
     readonly command: string
-    readonly token?: string
+    readonly token: string
   }
 }
 

@@ -44,7 +44,7 @@ function pinOf({ plan, result, finding, missed = [], repeated }: PinnedRun): Par
   return {
     ...(finding?.status === 'bad' && { anomaly: finding.anomaly }),
     ...(unfired.length > 0 && { unfired }),
-    ...(repeated?.token !== undefined && { experiment: repeated.token }),
+    ...(repeated && { experiment: repeated.token }),
   }
 }
 

@@ -18,12 +18,12 @@ export function withOrigin(trial: TrialRecord, request: CampaignRequest): TrialR
 interface SeedLogOptions {
   readonly out: string
   readonly configFile: string | undefined
-  readonly isolate?: boolean | undefined
+  readonly commands?: CampaignRequest['commands']
 }
 
 /** Logs only the seeds that `reporters` may print, so that a campaign without findings leaves no file. */
 export function seedLogger(
-  { out, configFile, isolate }: SeedLogOptions,
+  { out, configFile, commands }: SeedLogOptions,
   reporters: readonly TrialListener[],
   warn: (sentence: string) => void,
 ): TrialListener {
@@ -41,7 +41,7 @@ export function seedLogger(
         build,
         hasPassed,
         origin,
-        isolate,
+        isolate: commands?.isolate,
         token: found?.token ?? undefined,
         run: found?.report ? basename(dirname(found.report)) : undefined,
         config: configFile && relative(out, configFile),

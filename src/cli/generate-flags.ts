@@ -40,5 +40,5 @@ export function withGenerateFlags(command: Command): Command {
 }
 
 /** The flags hold the value as `mend`, its released name, under which campaign files store it. */
-export const fixOption = (description: string): ValueOption =>
+const fixOption = (description: string): ValueOption =>
   new ValueOption('--fix, --mend <ID...>', description, amongNames(KNOWN_ISSUES.map(({ id }) => id)))

@@ -19,6 +19,7 @@ interface Flags extends CommonFlags, IsolationFlags {
 
 const NEED_RECORDING = {
   mend: 'fix',
+  exact: 'exact',
   write: 'write',
   until: 'until',
   step: 'step',

@@ -6,9 +6,10 @@ import { workloadNamed } from '../artifacts/reproduction.ts'
 import { withDerived } from '../artifacts/seeds/seed-arguments.ts'
 import { originOf, type SeedOrigin } from '../artifacts/seeds/seed-origin.ts'
 import { TrialError } from '../base/trial-error.ts'
+import { type GenerateFlags, generateOptionsOf } from '../campaign/request/generate-settings.ts'
 import { checkFamilies } from '../plan/generate-options.ts'
 import { checkMetadata } from '../plan/metadata-mode.ts'
-import { type GenerateFlags, generateOptionsOf, withGenerateFlags } from './generate-flags.ts'
+import { withGenerateFlags } from './generate-flags.ts'
 
 export interface SeedFlags extends GenerateFlags {
   readonly workload?: string
@@ -48,7 +49,7 @@ export function originOfFlags(seed: string, flags: SeedFlags, workloads: readonl
     throw new TrialError(
       'usage',
       `no seed decides a run of the real processes of '${workload.name}'`,
-      'give the token of the failure, which begins with r1-',
+      'give the token of the failure, which starts them again',
     )
   const generate = generateOptionsOf(flags, workload.name, workload.isService === true)
   checkFamilies(generate, workload)

@@ -11,7 +11,7 @@ import { findSeed, reproductionOfSeed } from '../artifacts/seeds/find-seed.ts'
 import { runWhatIf } from '../artifacts/what-if.ts'
 import { DEFAULT_OUT, prepareOut, prepareReport } from '../artifacts/write-artifacts.ts'
 import { terminalDigest } from '../../reports/text/terminal-digest.ts'
-import { isToken } from '../base/token-form.ts'
+import { isRoundToken, isToken } from '../base/token-form.ts'
 import { besideClusterBugs } from '../trial/attribution/cluster-bugs.ts'
 import { loadConfiguredWorkloads } from '../trial/input/load-config.ts'
 import type { TrialResult } from '../trial/trial-result.ts'
@@ -46,6 +46,16 @@ export interface ReplayOptions {
   readonly exact?: boolean
   /** Ends the replay before its next run. */
   readonly signal?: AbortSignal
+  /**
+   * For a service with a `command`, as in `RunTrialsOptions`.
+   * @default false
+   */
+  readonly isolate?: boolean
+  /**
+   * For a service with a `command`, as in `RunTrialsOptions`.
+   * @default false
+   */
+  readonly allowRealServers?: boolean
 }
 
 /**
@@ -67,13 +77,28 @@ export function replayToken(tokenOrFile: string, options: ReplayOptions): Promis
 }
 
 async function replay(tokenOrFile: string, options: ReplayOptions): Promise<TrialResult> {
+  const workloads = await workloadsOf(options)
+  const runCommand = async (token: string): Promise<TrialResult> =>
+    (await import('./replay-command.ts')).replayCommand(token, workloads, options)
+  if (isRoundToken(tokenOrFile) && !existsSync(tokenOrFile)) return runCommand(tokenOrFile)
+  const reproduction = await reproductionOf(tokenOrFile, workloads, options.out ?? DEFAULT_OUT)
+  // A recording shows its anomaly whatever the code is now.
+  if (reproduction.workload.command !== undefined && !isExact(options)) {
+    if (reproduction.experiment !== undefined) return runCommand(reproduction.experiment)
+    console.warn(`'${tokenOrFile}' is only a recording, and does not run your code: pin the token of the failure`)
+  }
+  return replaySimulated(reproduction, options)
+}
+
+const isExact = ({ exact, expect }: ReplayOptions): boolean => exact === true || expect !== 'valid'
+
+async function replaySimulated(reproduction: Reproduction, options: ReplayOptions): Promise<TrialResult> {
   const { expect, out = DEFAULT_OUT } = options
-  const reproduction = await reproductionOf(tokenOrFile, await workloadsOf(options), out)
   const { plan, workload } = reproduction
   const { run, likeness, pin } = await replayPin(reproduction, {
     home: homeOf(workload, options.config),
     anomaly: expect,
-    isExact: options.exact === true || expect !== 'valid',
+    isExact: isExact(options),
     signal: options.signal,
   })
   const { result } = run

@@ -84,5 +84,8 @@ function errorText(outcome: CampaignOutcome, output: TestOutput): string {
 
 function unknownLines({ undecided: [first], totals }: CampaignOutcome): string[] {
   if (first === undefined) return []
-  return [`${totals.unknown} of ${totals.trials} trials are unknown; the first: seed ${first.seed}: ${first.reason}`]
+  return [
+    `${totals.unknown} of ${totals.trials} trials are unknown; the first: seed ${first.seed}: ${first.reason}`,
+    ...(first.command === undefined ? [] : [`  seed    ${first.command}`]),
+  ]
 }

@@ -30,7 +30,7 @@ const CASES: Readonly<Record<string, Case>> = {
   'an unknown command': { args: ['frobnicate'], says: /unknown command 'frobnicate'/, hint: /see node .* --help/ },
   'an unknown flag': { args: ['run', '--sedes', '3'], says: /unknown option '--sedes'/, hint: /--help/ },
   'a flag without its value': { args: ['run', '--seeds'], says: /'--seeds <N>' argument missing/ },
-  'a missing argument': { args: ['replay'], says: /missing required argument 'token\|file\|run'/ },
+  'a missing argument': { args: ['replay'], says: /missing required argument 'token\|seed\|file\|run'/ },
   'an argument too many': { args: ['explain', 'duplicate', 'twice'], says: /too many arguments/ },
   'an unknown workload': {
     args: ['run', 'produce-consum', '--seeds', '1'],

@@ -119,8 +119,14 @@ describe('a failure', LONG, () => {
     const [{ token, anomaly, report }] = results.failures as [Results['failures'][number]]
     expect(outcome.stdout).toContain(`FAIL ${anomaly}  `)
     expect(outcome.stdout).toMatch(new RegExp(`\\n  repro   node \\S+ replay ${token}\\n  report  ${report}\\n`))
-    expect(filesIn(cwd)).toEqual(
-      ['out/latest', ...ARTIFACTS.map(name => `out/${folder()}/${name}`), 'results.json', 'results.xml'].sort(),
+    expect(filesIn(cwd).map(path => path.replace(/(?<=\.seeds\/).*/, 'LOG'))).toEqual(
+      [
+        'out/latest',
+        'out/.seeds/LOG',
+        ...ARTIFACTS.map(name => `out/${folder()}/${name}`),
+        'results.json',
+        'results.xml',
+      ].sort(),
     )
     expect(readFileSync(join(cwd, 'out/latest'), 'utf8')).toBe(`${folder()}\n`)
     expect(readFileSync(join(cwd, 'results.xml'), 'utf8')).toContain(`<failure message="${anomaly}: `)

@@ -3,8 +3,8 @@
  * JSON lines in `.seeds` below the folder of reports, because shards and tests may share that folder.
  */
 import { randomBytes } from 'node:crypto'
-import { appendFileSync, readdirSync, readFileSync, rmSync } from 'node:fs'
-import { join } from 'node:path'
+import { appendFileSync, readdirSync, readFileSync, rmdirSync, rmSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import { isFlag, isOneOf, isOptional, isShaped, isText } from '../../base/value-checks.ts'
 import { prepareOut } from '../write-artifacts.ts'
 import { reasonOf } from '../write-file.ts'
@@ -63,17 +63,27 @@ export class SeedLog {
   add(seed: LoggedSeed): void {
     if (this.hasFailed) return
     try {
-      appendFileSync((this.path ??= this.newFile()), `${JSON.stringify({ format: FORMAT, ...seed })}\n`)
+      const line = `${JSON.stringify({ format: FORMAT, ...seed })}\n`
+      if (this.path === undefined) this.path = this.newFile(line)
+      else appendFileSync(this.path, line)
     } catch (error) {
       this.hasFailed = true
       this.warn(`seeds are not kept, so they replay only with their whole commands: ${reasonOf(error)}`)
     }
   }
 
-  private newFile(): string {
+  private newFile(line: string): string {
     prepareOut(join(this.out, FOLDER))
     for (const old of filesIn(this.out).slice(KEEP_CAMPAIGNS - 1)) rmSync(old, { force: true })
-    return join(this.out, FOLDER, `${Date.now()}-${randomBytes(4).toString('hex')}.jsonl`)
+    const path = join(this.out, FOLDER, `${Date.now()}-${randomBytes(4).toString('hex')}.jsonl`)
+    try {
+      writeFileSync(path, line)
+      return path
+    } catch (error) {
+      rmSync(path, { force: true })
+      if (readdirSync(dirname(path)).length === 0) rmdirSync(dirname(path))
+      throw error
+    }
   }
 }
 

@@ -142,6 +142,7 @@ async function report(
     trace: run.keepsTraces,
     home,
     repeated: {
+      token,
       command: isOnlyInTest
         ? reproduceLines({ home, target: token, anomaly: finding.anomaly, expect: 'valid' }).command
         : trialCommand(

@@ -1,4 +1,10 @@
 /** Later versions of src/main.ts of examples/billing, which commits the offset of an order before it writes the bill. */
+import { cpSync, symlinkSync, writeFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { type ReplayedPin, replayPin } from '../../../src/artifacts/replay-pin.ts'
+import { findReproduction } from '../../../src/artifacts/reproduction.ts'
+import { serviceIn } from '../../../src/service/workload/define-service.ts'
+import { emptyFolder } from '../../cli/run-cli.ts'
 
 const program = (options: string, before = ''): string => `
 import { Kafka } from 'kafkajs'
@@ -52,4 +58,21 @@ export const FIXED = {
     `eachBatch: async ({ batch }) => { for (const message of batch.messages) ${WRITE} }`,
   ),
   'no commits: each start reads all orders again': eachMessage(WRITE),
+}
+
+/** Replays the plan file that the tutorial keeps. */
+export async function replayTutorialPin(source: string): Promise<ReplayedPin> {
+  const folder = emptyFolder()
+  for (const name of ['src', 'package.json'])
+    cpSync(join('examples/billing', name), join(folder, name), { recursive: true })
+  symlinkSync(resolve('node_modules'), join(folder, 'node_modules'))
+  writeFileSync(join(folder, 'src/main.ts'), source)
+  const billing = serviceIn(folder, {
+    name: 'billing',
+    entry: './src/main.ts',
+    env: { KAFKA_BROKERS: '{kafka}', DATABASE_URL: '{postgres}' },
+    feeds: [{ name: 'orders', value: (id: number) => ({ orderId: id, customer: 'customer', cents: 12 }) }],
+    postgres: { migrations: resolve('examples/billing/migrations') },
+  })
+  return replayPin(await findReproduction('test/trial/pins/lost-order.trial.json', [billing]), { home: 'test' })
 }

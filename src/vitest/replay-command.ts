@@ -1,0 +1,56 @@
+/** Replays the pin of a `command` service inside a test: starts its current code, and injects the pinned faults. */
+import type { Workload } from '../../workloads/contract.ts'
+import { homeOutsideTests } from '../artifacts/reproduce-lines.ts'
+import { workloadNamed } from '../artifacts/reproduction.ts'
+import { DEFAULT_OUT } from '../artifacts/write-artifacts.ts'
+import { TrialError } from '../base/trial-error.ts'
+import { replayExperiment } from '../campaign/commands/replay-experiment.ts'
+import { readRoundToken } from '../service/injection/round-token.ts'
+import { loadConfig } from '../trial/input/load-config.ts'
+import type { TrialResult } from '../trial/trial-result.ts'
+import type { ReplayOptions } from './replay-token.ts'
+import { TestOutput } from './test-output.ts'
+
+/** @returns the result of the last run. @throws Error when the runs do not show what is expected */
+export async function replayCommand(
+  token: string,
+  workloads: readonly Workload[],
+  options: ReplayOptions,
+): Promise<TrialResult> {
+  const { expect, signal, config, isolate, allowRealServers, out = DEFAULT_OUT } = options
+  signal?.throwIfAborted()
+  const pinned = readRoundToken(token)
+  const workload = workloadNamed(pinned.workload, workloads)
+  if (workload.command === undefined)
+    throw new TrialError(
+      'config',
+      `this pin starts a \`command\`, and '${workload.name}' has none`,
+      'pin a new failure',
+    )
+  const home = config === undefined ? await homeOutsideTests(workload) : { config }
+  const output = new TestOutput()
+  let result: TrialResult | undefined
+  const { verdict, reason, reported } = await replayExperiment(
+    workload,
+    pinned,
+    {
+      out,
+      isolate,
+      allowRealServers,
+      ...(signal && { signal }),
+      config: config === undefined ? undefined : await loadConfig(config),
+      configFile: typeof home === 'string' ? undefined : home.config,
+      failsOnClusterBug: options.failOnClusterBug === true,
+      onSession: last => (result = last),
+    },
+    output,
+  )
+  if (reported === undefined) signal?.throwIfAborted()
+  const isExpected = expect === 'valid' ? verdict === 'valid' : result?.findings.some(one => one.anomaly === expect)
+  if (isExpected === true && result !== undefined) return result
+  const lines =
+    reported === undefined
+      ? [`'${token}' is ${verdict}, not ${expect}${reason === undefined ? '' : `: ${reason}`}`, ...output.lines]
+      : [`expected ${expect}`, reported.text]
+  throw new Error([...lines, ...output.errors].join('\n'))
+}

@@ -1,0 +1,133 @@
+/** One pin against several versions of a client: a crash at its third send, which is between a debit and a credit. */
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest'
+import { replayPin } from '../../../src/artifacts/replay-pin.ts'
+import { findReproduction } from '../../../src/artifacts/reproduction.ts'
+import { planFileOf } from '../../../src/artifacts/write-artifacts.ts'
+import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
+import type { Fault } from '../../../src/nemesis/fault.ts'
+import { withExplicitChoices } from '../../../src/plan/explicit-choices.ts'
+import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
+import { generatePlan } from '../../../src/plan/generate-plan.ts'
+import type { PlanFile } from '../../../src/trial/input/plan-file.ts'
+import { RELEASES } from '../../../src/trial/released/releases.ts'
+import { runTrial } from '../../../src/trial/run-plan.ts'
+import { unshrunk } from '../../../src/trial/shrink-failure.ts'
+import { firstBad } from '../../../src/trial/trial-result.ts'
+import { replayToken } from '../../../src/vitest/index.ts'
+import { defineWorkload } from '../../../workloads/user/define-workload.ts'
+import { emptyFolder, removeFolders } from '../../cli/run-cli.ts'
+import { LONG } from '../../long.ts'
+
+afterAll(removeFolders)
+afterEach(() => vi.restoreAllMocks())
+
+const teller = (steps: string, anomaly = 'half-done') =>
+  defineWorkload({
+    name: 'teller',
+    producers: 0,
+    topics: [{ name: 'notes', partitions: 1 }],
+    checkers: [],
+    clients: {
+      async teller(context) {
+        const producer = context.producer()
+        for (const step of steps.split(' ')) {
+          if (step === 'send') await producer.send({ topic: 'notes', value: 'note' })
+          else if (step === 'wait') await context.sleep(2_000)
+          else context.record(step, null).ok(null)
+        }
+        await producer.close()
+      },
+    },
+    *check({ history }) {
+      const times = (step: string): number => history.filter(({ f }) => f === step).length
+      if (times('debit') !== times('credit')) yield { anomaly, title: 'a debit has no credit' }
+    },
+  })
+
+const PINNED = 'send send debit send credit'
+const NO_SENDS = 'debit credit'
+const action = { kind: 'crash', machine: false, target: { role: 'subject', pick: 0 }, durationUs: 1_000 } as const
+const FAULTS: readonly Fault[] = [
+  { id: 0, action, when: { on: { kind: 'request-sent', apiKey: ApiKey.Produce, host: 'client-1' }, nth: 3, after: 0 } },
+  // It never fired, as happens when shrinking is cut short.
+  { id: 1, action, when: { on: { kind: 'log-cleaned' }, nth: 99, after: 0 } },
+]
+const options = { ...DEFAULT_GENERATE_OPTIONS, workload: 'teller', families: [], brokers: 1, chaosMs: 1_000 }
+const plan = { ...withExplicitChoices(generatePlan('pin', options, teller(PINNED)), [], 'constant'), faults: FAULTS }
+
+function saved(file: object): string {
+  const path = join(emptyFolder(), 'pin.trial.json')
+  writeFileSync(path, JSON.stringify(file))
+  return path
+}
+
+const replay = async (name: string, steps: string, anomaly?: string) =>
+  replayPin(await findReproduction(name, [teller(steps, anomaly)]), { home: 'test' })
+
+const inTest = (name: string, steps: string, more = {}) =>
+  replayToken(name, { expect: 'valid', workloads: [teller(steps)], out: emptyFolder(), ...more })
+
+it('refuses a plan that waits for an unknown event, and names the nearest', async () => {
+  const faults = [{ id: 0, action, when: { on: { kind: 'offset-commit' }, nth: 2, after: 0 } }]
+  await expect(inTest(saved({ format: 1, plan: { ...plan, faults } }), PINNED)).rejects.toMatchObject({
+    code: 'input',
+    message: expect.stringContaining("'offset-committed'"),
+  })
+})
+
+describe('a pin', LONG, () => {
+  let token: string
+  let file: PlanFile
+  beforeAll(async () => {
+    const workload = teller(PINNED)
+    const result = await runTrial(plan, workload)
+    const failed = { plan, workload, result, finding: firstBad(result)! }
+    token = unshrunk(failed).token!
+    file = planFileOf(failed)
+  })
+
+  it.each([
+    ['its trigger is gone', 'debit send credit', [0]],
+    ['its fault fires where it does no harm', `send ${PINNED}`, []],
+    ['the work begins after its fault phase', `wait ${PINNED}`, [0]],
+  ])('fails when %s, with a token of its own', async (_, steps, missed) => {
+    const { run, pin } = await replay(token, steps)
+    expect([run.finding?.anomaly, pin?.missed]).toEqual(['half-done', missed])
+    const again = await replay(run.token!, steps)
+    expect([again.likeness, again.run.finding?.anomaly, again.pin]).toEqual(['same', 'half-done', undefined])
+  })
+
+  it('passes after a fix, and says that it has moved its fault', async () => {
+    const warn = vi.spyOn(console, 'warn').mockReturnValue()
+    for (const name of [token, saved(file)]) expect((await inTest(name, 'debit credit send')).verdict).toBe('valid')
+    expect(warn.mock.calls).toEqual([0, 1].map(() => [expect.stringContaining('plan.faults[0]')]))
+  })
+
+  it('only warns of another anomaly at another point', async () => {
+    const { run, pin } = await replay(token, `send ${PINNED}`, 'other-mistake')
+    expect([run.result.verdict, pin?.warnings]).toEqual(['valid', [expect.stringContaining('other-mistake')]])
+  })
+
+  it('is unknown if its fault cannot fire, and so is the plan file of that replay', async () => {
+    await expect(inTest(token, NO_SENDS)).rejects.toThrow(/unknown.*plan\.faults\[0\]/)
+    const { run } = await replay(saved(file), NO_SENDS)
+    expect([run.result.verdict, run.model.verdict.badge]).toEqual(['unknown', 'UNKNOWN'])
+    expect((await replay(saved(planFileOf(run)), NO_SENDS)).run.result.verdict).toBe('unknown')
+  })
+
+  it('of a release then passes with a warning', async () => {
+    const { run, pin } = await replay(saved({ ...file, build: RELEASES[2].build }), NO_SENDS)
+    expect([run.result.verdict, pin?.warnings]).toEqual(['valid', [expect.stringContaining('plan.faults[0]')]])
+  })
+
+  it('that was written by hand keeps its points', async () => {
+    const { run, pin } = await replay(saved({ format: 1, plan }), 'debit send credit')
+    expect([run.result.verdict, pin?.runs]).toEqual(['unknown', 0])
+  })
+
+  it('runs only as written with `exact`', async () => {
+    expect(await inTest(token, 'debit send credit', { exact: true })).toMatchObject({ verdict: 'valid', faults: [] })
+  })
+})
