@@ -28,6 +28,8 @@ export interface ExplanationStep {
   readonly isCause?: true
   /** What the step says, for the rules that build the story of a failure. */
   readonly fact?: StepFact
+  /** The partitions, topics and groups that the step concerns. Absent: the same as the finding. */
+  readonly about?: readonly string[]
 }
 
 /** The code and the fields of a step. `client` is a host, and `partition` is `topic-partition`. */
@@ -104,6 +106,8 @@ export interface Finding {
   readonly isClusterBug?: true
   /** From a user's `check`, or the default check of services: the name of the anomaly says nothing about its cause. */
   readonly isUsers?: true
+  /** Only with `isUsers`: a built-in check of services reported it, so reports can rely on the fields of `evidence`. */
+  readonly isBuiltIn?: true
   /** Only with `isUsers`: the records that the finding is about. Absent: they are not known. */
   readonly records?: readonly RecordPlace[]
   /** Mistakes in the user's code that are known without a trace. A report adds those that its trace shows. */

@@ -6,10 +6,11 @@
  * `drained: false`: not every partition was read to its end after the faults. Topics with equal guarantees are judged
  * together, and topics that are not named (those that were deleted) not at all.
  */
-import type { Operation } from '../../src/history/operation.ts'
+import type { Json, Operation } from '../../src/history/operation.ts'
 import { mergeResults } from '../compose.ts'
 import type { CheckContext, CheckResult, Finding, HistoryCheck } from '../contract.ts'
 import { type GuaranteeConfig, type GuaranteeId, type GuaranteeSet, guaranteesFor, whyNotOwed } from '../guarantees.ts'
+import { show } from '../show.ts'
 import { AcrossTopics, type TopicPart } from './across-topics.ts'
 import { partOf } from './part-of-operation.ts'
 
@@ -65,14 +66,14 @@ export class OwedByTopic implements HistoryCheck {
 const isTold = ({ status, guarantee, anomaly }: Finding): boolean =>
   status === 'bad' || guarantee !== null || anomaly === 'unconfirmed-loss'
 
-/** How titles end that are about a missing record. */
-const MISSING = /(?: was never seen| disappeared)\.$/
-
 /** A title says why the cluster may do that: its user chose the settings, perhaps without knowing. */
 function withReason(finding: Finding, guarantees: GuaranteeSet): Finding {
-  const { status, guarantee, title } = finding
+  const { status, guarantee, title, anomaly, key, evidence } = finding
   const why = status === 'allowed' && guarantee !== null ? whyNotOwed(guarantee as GuaranteeId, guarantees) : undefined
-  return why === undefined
-    ? finding
-    : { ...finding, title: `${title.replace(MISSING, ' was lost').replace(/\.$/, '')}; ${why}.` }
+  if (why === undefined) return finding
+  const what =
+    anomaly === 'lost-write' || anomaly === 'unseen'
+      ? `Acknowledged record ${show((evidence as { readonly value: Json }).value)} on ${show(key!)} was lost`
+      : title.replace(/\.$/, '')
+  return { ...finding, title: `${what}; ${why}.` }
 }

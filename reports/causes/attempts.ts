@@ -1,5 +1,7 @@
 /** The sends, statements and calls of services in one form: when each began, and whether and how it ended. */
 import { partitionName } from '../../src/base/partition-name.ts'
+import { sinkName } from '../../src/base/sink-name.ts'
+import { sendRequest } from '../../src/env/observations/service.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import { shownWithin } from '../../src/trace/words/phrases.ts'
@@ -9,8 +11,8 @@ import { type Act, idsIn, isSameProcess } from './scene.ts'
 
 export interface Attempt extends Act {
   readonly kind: 'send' | 'statement' | 'call'
-  /** `send to bills`, `call POST https://example.com/bills` */
-  readonly what: string
+  /** What follows the kind in a sentence: `to bills`, `POST https://example.com/bills`, or the statement. */
+  readonly detail: string
   /** Equal for attempts that do the same work for different records. */
   readonly place: string
   readonly isWrite: boolean
@@ -23,6 +25,9 @@ export interface Attempt extends Act {
 }
 
 const LONGEST = 120
+
+/** `send to bills` */
+export const attemptText = ({ kind, detail }: Attempt): string => `${kind} ${detail}`
 
 export const hasSucceeded = ({ end, error }: Attempt): boolean => end !== undefined && error === undefined
 
@@ -41,13 +46,13 @@ function sendsIn(timeline: Timeline, trace: ColumnarTrace): Attempt[] {
       const success = stored.find(
         one => one.data.id === id && one.data.topic === topic && one.data.partition === partition && isAfter(one),
       )
-      const request = `send records to ${partitionName(topic, partition)}`
+      const request = sendRequest(partitionName(topic, partition))
       const refusal = success ? undefined : refusals.find(one => one.data.request === request && isAfter(one))
-      const [what, place, ids] = [`send to ${topic}`, `topic ${topic}`, idsIn(records.join(' '))]
+      const [detail, place, ids] = [`to ${topic}`, sinkName('topic', topic), idsIn(records.join(' '))]
       return {
         ...send,
         kind: 'send',
-        what,
+        detail,
         place,
         isWrite: true,
         ids,
@@ -62,7 +67,7 @@ const statementsIn = (timeline: Timeline, trace: ColumnarTrace): Attempt[] =>
   queriesIn(timeline, trace).map(({ data, end, ...query }) => ({
     ...query,
     kind: 'statement',
-    what: `statement ${shownWithin(data.sql, LONGEST)}`,
+    detail: shownWithin(data.sql, LONGEST),
     place: placeOf(data),
     isWrite: isChange(data),
     ids: idsIn(data.sql),
@@ -89,7 +94,7 @@ function callsIn(timeline: Timeline, trace: ColumnarTrace): Attempt[] {
       ...call,
       event: { ...call.event, source: call.event.source ?? hit?.event.source ?? null },
       kind: 'call',
-      what: `call ${method} ${shownWithin(url, LONGEST)}`,
+      detail: `${method} ${shownWithin(url, LONGEST)}`,
       place: `${method} ${url.replace(/\?.*/s, '').replace(/(?<!\d)1\d{6}(?!\d)/g, '{id}')}`,
       isWrite: !/^(?:GET|HEAD|OPTIONS)$/i.test(method),
       ids: [...new Set([...idsIn(`${url} ${body}`), ...(hit?.data.ids.map(String) ?? [])])],

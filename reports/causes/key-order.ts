@@ -1,16 +1,15 @@
 /** Finds that one process had two records of a key in work at once, and so let the later one overtake the earlier. */
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
+import { isOfReordering, reportedIds, userText } from '../story/finding-fields.ts'
 import { type Detector, idAt, idsIn, isSameProcess, type Scene } from './scene.ts'
 
 const TOGETHER_US = 50_000
 
 export const keyInParallel: Detector = scene => {
   const { finding, attempts, nameOf } = scene
-  // A user's check names its anomalies itself.
-  if (!/\b(?:out.of.order|reorder|overt[ao]|key.order|wrong.order)/i.test(`${finding.anomaly} ${finding.title}`))
-    return []
-  const [ofEarlier = [], [later] = []] = idsIn(finding.title)
+  if (!isOfReordering(finding)) return []
+  const [ofEarlier = [], [later] = []] = [...reportedIds(finding), ...idsIn(userText(finding))]
     .map(id => deliveriesOf(id, scene))
     .filter(deliveries => deliveries.length > 0)
     .sort(([a], [b]) => a!.offset - b!.offset)

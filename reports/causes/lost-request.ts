@@ -1,9 +1,10 @@
 /** Why an HTTP request lacks a result: the order of its response and its writes decides, and what became of these. */
 import { type Cause, causeOf } from '../../checkers/catalogue/mistakes.ts'
+import { isSameSink } from '../../src/base/sink-name.ts'
 import { hasName } from '../../src/trace/timeline/causes.ts'
-import { plainPlace } from '../story/service-steps.ts'
+import { isAboutId } from '../story/finding-fields.ts'
 import { type Fact, factsOf } from '../story/user-facts.ts'
-import { type Attempt, hasSucceeded } from './attempts.ts'
+import { type Attempt, hasSucceeded, attemptText } from './attempts.ts'
 import { droppedAtSigterm, endOfProcess } from './process-ends.ts'
 import { type Detector, faultsDuring, isSameProcess, type Scene } from './scene.ts'
 
@@ -24,12 +25,10 @@ export const lostRequest: Detector = scene => {
     readonly missed?: readonly string[]
     readonly copies?: unknown
   }
-  const request = factsOf('service-requested', 'call', timeline, trace).find(({ data }) =>
-    hasName(finding.title, String(data.id)),
-  )
+  const request = factsOf('service-requested', 'call', timeline, trace).find(({ data }) => isAboutId(finding, data.id))
   if (request === undefined || copies !== undefined || (finding.anomaly !== 'never-handled' && !missed)) return []
   const accepted = factsOf('service-responded', 'call', timeline, trace).filter(({ data }) => data.phase === 'accepted')
-  const isWanted = ({ place }: Attempt): boolean => missed?.some(one => plainPlace(one) === plainPlace(place)) ?? true
+  const isWanted = ({ place }: Attempt): boolean => missed?.some(one => isSameSink(one, place)) ?? true
   const writesFor = (id: number): Attempt[] =>
     attempts.filter(({ isWrite, ids }) => isWrite && ids.includes(String(id)))
   const own = writesFor(request.data.id)
@@ -78,7 +77,7 @@ function acceptedTooEarly({ request, response, wanted, done, isEarly }: LostRequ
   const own = wanted.filter(one => isSameProcess(one, request))
   const last = own.at(-1)
   if (last?.error !== undefined && last.end!.index < response.index) {
-    const text = `${responded}, although its ${last.what} had got ${last.error}.`
+    const text = `${responded}, although its ${attemptText(last)} had got ${last.error}.`
     return causeOf('swallowed-error', text, { ...evidence, error: last.error }, last.event.source)
   }
   const end = endOfProcess(request, scene)
@@ -94,6 +93,6 @@ function acceptedTooEarly({ request, response, wanted, done, isEarly }: LostRequ
   const dropped = end && last?.error === undefined && droppedAtSigterm(end, responded, evidence, scene)
   const ending =
     last?.error === undefined ? (end === undefined ? '' : ` Then it ${end.text}.`) : ` It then got ${last.error}.`
-  const work = last === undefined ? 'it had written anything' : `its ${last.what} had succeeded`
+  const work = last === undefined ? 'it had written anything' : `its ${attemptText(last)} had succeeded`
   return dropped || causeOf('response-before-write', `${responded} before ${work}.${ending}`, evidence, source)
 }

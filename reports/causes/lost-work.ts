@@ -4,11 +4,12 @@
  */
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
+import { parseSink, type SinkName } from '../../src/base/sink-name.ts'
 import { commitAfter, type ServiceCommit } from '../story/service-commits.ts'
 import { failureStep } from '../story/service-failures.ts'
 import { isMissing, type RecordCase } from '../story/service-steps.ts'
 import { type Fact, factsOf } from '../story/user-facts.ts'
-import type { Attempt } from './attempts.ts'
+import { type Attempt, attemptText } from './attempts.ts'
 import { overtaken } from './overtaken-work.ts'
 import { droppedAtSigterm, endOfProcess, type ProcessEnd } from './process-ends.ts'
 import { type Detector, faultsDuring, type FoundCause, idAt, isSameProcess, recordFields, type Scene } from './scene.ts'
@@ -35,7 +36,7 @@ interface Sample {
 
 /** A write that begins within this time after the commit comes from the same call of the handler. */
 const AT_ONCE_US = 50_000
-const STORED = /^(?:table|collection|key) /
+const IN_DATABASE: ReadonlySet<SinkName['kind']> = new Set(['table', 'collection', 'key'])
 const SOON_US = 1_000_000
 /** With these errors the offset may be in the coordinator's log all the same. */
 const INDEFINITE: ReadonlySet<string> = new Set(['NOT_COORDINATOR', 'COORDINATOR_NOT_AVAILABLE', 'REQUEST_TIMED_OUT'])
@@ -115,13 +116,13 @@ function samplesBeside(told: RecordCase, { reads, attempts, timeline, trace }: S
 
 /** A row from an earlier delivery has made this one skip its work. */
 function markedDone({ told, read, commit, writes }: Delivery, scene: Scene): FoundCause | undefined {
-  const mark = told.elsewhere.find(({ isDone, index, place }) => isDone && index < read.index && STORED.test(place))
-  // Of `key seen:*` the start, and of `collection shop.seen` the end.
-  const name =
-    mark?.place
-      .replace(/^collection [^.]+\./, '')
-      .replace(STORED, '')
-      .replace(/\*.*/, '') ?? ''
+  const mark = told.elsewhere.find(
+    ({ isDone, index, place }) => isDone && index < read.index && IN_DATABASE.has(parseSink(place).kind),
+  )
+  if (mark === undefined) return undefined
+  const sink = parseSink(mark.place)
+  // A statement has only the start of the key `seen:*`, and only the end of the collection `shop.seen`.
+  const name = sink.name.replace(sink.kind === 'collection' ? /^[^.]+\./ : /\*.*/, '')
   const found = scene.attempts.find(
     one =>
       one.kind === 'statement' &&
@@ -129,15 +130,15 @@ function markedDone({ told, read, commit, writes }: Delivery, scene: Scene): Fou
       one.index > read.index &&
       one.index < commit.index &&
       isSameProcess(one, read) &&
-      one.what.toLowerCase().includes(name.toLowerCase()),
+      one.detail.toLowerCase().includes(name.toLowerCase()),
   )
-  if (mark === undefined || found === undefined || writes.length > 0) return undefined
+  if (found === undefined || writes.length > 0) return undefined
   // A row that something reads later, without asking for the id, is an outbox: its relay has lost the record.
   if (told.queries.some(({ data, end }) => !data.sql.includes(told.id) && end?.data.result.includes(told.id)))
     return undefined
   const text =
     `The first delivery of ${told.name} wrote to ${mark.place}, but not${told.where || ' its result'}. When it came again, ` +
-    `${scene.nameOf(read.event.host)} met that ${mark.place.startsWith('key ') ? 'key' : 'row'} and committed the offset without the rest of the work.`
+    `${scene.nameOf(read.event.host)} met that ${sink.kind === 'key' ? 'key' : 'row'} and committed the offset without the rest of the work.`
   const evidence = { ...recordFields(told), place: mark.place }
   return { cause: causeOf('marked-done-before-work', text, evidence, mark.event.source) }
 }
@@ -150,7 +151,7 @@ function metOwnClaim({ told, read, writes }: Delivery, scene: Scene): FoundCause
   )
   if (claim === undefined || writes.length > 0) return undefined
   const text =
-    `The ${claim.what} for ${told.name} had its effect, but no response. When it was sent again, ` +
+    `The ${attemptText(claim)} for ${told.name} had its effect, but no response. When it was sent again, ` +
     `${scene.nameOf(read.event.host)} met that mark and committed the offset without the rest of the work.`
   const evidence = { ...recordFields(told), place: claim.place }
   return { cause: causeOf('marked-done-before-work', text, evidence, claim.event.source) }
@@ -178,14 +179,14 @@ function swallowed(delivery: Delivery, samples: readonly Sample[], scene: Scene)
     )
   if (failed !== undefined)
     return named(
-      `${who} got ${failed.error} for ${told.name}, from its ${failed.what}.`,
+      `${who} got ${failed.error} for ${told.name}, from its ${attemptText(failed)}.`,
       failed.error!,
       failed.event.source,
     )
   const unanswered = writes.findLast(({ end }) => end === undefined)
   if (unanswered !== undefined) {
     const waits = samples.length > 0 ? samples.every(({ isEarly }) => !isEarly) : hasFailed(unanswered, commit, scene)
-    const what = `${who} got no response for ${told.name} to its ${unanswered.what}.`
+    const what = `${who} got no response for ${told.name} to its ${attemptText(unanswered)}.`
     const isHit = faultsDuring(unanswered.event.time, commit.event.time, scene.timeline).length > 0
     return waits && isHit ? named(what, null, unanswered.event.source) : undefined
   }
@@ -233,7 +234,7 @@ function committedEarly(delivery: Delivery, samples: readonly Sample[], scene: S
   const isBegun = afterUs <= 0
   // A commit by hand right before the write is wrong whatever ends the process.
   const isDeferred = open?.error === undefined && (source === null || afterUs > AT_ONCE_US)
-  const dropped = end && isDeferred && droppedAtSigterm(end, `${committed}, behind ${told.name}`, evidence, scene)
+  const dropped = end && isDeferred && droppedAtSigterm(end, `${committed}, after ${told.name}`, evidence, scene)
   if (dropped) return { cause: dropped }
   if (write !== undefined && (isBegun || (isAutomatic && afterUs <= AT_ONCE_US))) {
     const text = `${committed} without waiting for the ${write.kind} for ${told.name}. ${ending ?? ''}`.trim()

@@ -1,5 +1,6 @@
 /** How the process of a service ended. */
 import { type Cause, causeOf } from '../../checkers/catalogue/mistakes.ts'
+import { killedBy } from '../../src/base/exit-reason.ts'
 import { duration, listed } from '../../src/base/words.ts'
 import { howEnded, isEndOfTrial, type ServiceRun } from '../story/service-steps.ts'
 import { type Fact, factsOf } from '../story/user-facts.ts'
@@ -38,7 +39,7 @@ export function droppedAtSigterm(
   const exit = factsOf('service-exited', 'note', timeline, trace).find(one => isSameProcess(one, signal))
   const timers = [...new Set(exit?.data.timers)]
   const { hasListener } = signal.data
-  const ended = exit?.data.reason === 'killed by SIGKILL' ? 'got SIGKILL at the end of its grace period,' : 'exited'
+  const ended = exit?.data.reason === killedBy('SIGKILL') ? 'got SIGKILL at the end of its grace period,' : 'exited'
   const how = hasListener
     ? `${exit === undefined ? end.text : ended} ${duration(end.event.time - signal.event.time)} later`
     : 'ended at once, since it does not listen for it'

@@ -1,19 +1,16 @@
 /** Why a record has its result twice. Only the causes that at-least-once delivery brings suggest to allow that. */
 import { type Cause, causeOf } from '../../checkers/catalogue/mistakes.ts'
-import type { Finding } from '../../checkers/contract.ts'
 import { OwnOffsetCommits } from '../../checkers/groups/own-offset-commits.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
+import { isSameSink } from '../../src/base/sink-name.ts'
+import { isOfDuplicate } from '../story/finding-fields.ts'
 import { commitAfter } from '../story/service-commits.ts'
-import { isSameWork, plainPlace, type RecordCase } from '../story/service-steps.ts'
+import { isSameWork, type RecordCase } from '../story/service-steps.ts'
 import type { ServiceWrite } from '../story/service-writes.ts'
 import { stepAt } from '../story/story.ts'
 import { type Fact, factsOf } from '../story/user-facts.ts'
-import type { Attempt } from './attempts.ts'
+import { type Attempt, attemptText } from './attempts.ts'
 import { type Detector, type FoundCause, isSameProcess, recordFields, type Scene } from './scene.ts'
-
-/** A user's check names its anomalies itself. */
-export const isOfDuplicate = ({ anomaly, title }: Finding): boolean =>
-  /twice|duplicate|double|repeat|\d times|more than once/i.test(`${anomaly} ${title}`)
 
 export const repeatedWork: Detector = scene => {
   const { told, finding } = scene
@@ -96,15 +93,13 @@ function retried(told: RecordCase, first: ServiceWrite, second: ServiceWrite, sc
 function retriedForRequest({ finding, attempts, nameOf }: Scene): FoundCause[] {
   const { id, request, place } = Object(finding.evidence) as { id?: number; request?: unknown; place?: string }
   if (request === undefined || id === undefined || place === undefined) return []
-  const [first, second] = attempts.filter(
-    one => one.ids.includes(String(id)) && plainPlace(one.place) === plainPlace(place),
-  )
+  const [first, second] = attempts.filter(one => one.ids.includes(String(id)) && isSameSink(one.place, place))
   if (second === undefined || (first!.end !== undefined && first!.error === undefined)) return []
   return [{ cause: retriedWrite(first!, `request ${id}`, { id, place }, nameOf) }]
 }
 
 function retriedWrite(attempt: Attempt, name: string, evidence: Cause['evidence'], nameOf: Scene['nameOf']): Cause {
-  const { what, error = null, event } = attempt
-  const text = `The ${what} for ${name} took effect, but ${nameOf(event.host)} got ${error ?? 'no response'}.`
+  const { error = null, event } = attempt
+  const text = `The ${attemptText(attempt)} for ${name} took effect, but ${nameOf(event.host)} got ${error ?? 'no response'}.`
   return causeOf('retried-write', `${text} It was repeated.`, { ...evidence, error }, event.source)
 }

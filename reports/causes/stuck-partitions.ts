@@ -7,10 +7,11 @@ import { loggedMessage } from '../../src/trace/words/services.ts'
 import { type Cause, causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { duration } from '../../src/base/words.ts'
 import { hasName } from '../../src/trace/timeline/causes.ts'
+import { withProgram } from '../story/host-names.ts'
 import { stepAt, type StoryStep, untimed } from '../story/story.ts'
 import { type Fact, factsOf } from '../story/user-facts.ts'
 import { holds } from '../story/find-subject.ts'
-import { hasSucceeded } from './attempts.ts'
+import { hasSucceeded, attemptText } from './attempts.ts'
 import {
   type Act,
   type Detector,
@@ -191,17 +192,17 @@ function waitsAt(
     // A process that gave up on it would have done something since: a retry, or a commit.
     const hasGoneOn =
       failures.some(other => other.index > one.index && other.isThrown && isSameProcess(other, one)) ||
-      attempts.some(other => other.index > one.index && isSameProcess(other, one) && other.what === one.what) ||
+      attempts.some(other => other.index > one.index && isSameProcess(other, one) && other.detail === one.detail) ||
       stand.reads.some(other => other.index > one.index && isSameProcess(other, one))
     return !hasGoneOn && endOf(one, scene) - one.event.time > NEVER_US
   })
   if (waiting === undefined) return undefined
   const [who, waited] = [scene.nameOf(waiting.event.host), duration(endOf(waiting, scene) - waiting.event.time)]
-  const text = `${standsText(stand)}: the ${waiting.what} of ${who} has had no response for ${waited}.`
-  const evidence = { ...fieldsOf(stand), operation: waiting.kind, text: waiting.what.replace(/^\w+ /, '') }
+  const text = `${standsText(stand)}: the ${attemptText(waiting)} of ${who} has had no response for ${waited}.`
+  const evidence = { ...fieldsOf(stand), operation: waiting.kind, text: waiting.detail }
   const step = stepAt(
     { code: 'cause' },
-    `${who} begins its ${waiting.what}, which never returns.`,
+    `${who} begins its ${attemptText(waiting)}, which never returns.`,
     waiting.index,
     timeline.events[waiting.index]!,
   )
@@ -220,7 +221,7 @@ const endOf = (act: Act, { timeline, trace }: Scene): number =>
 function failingProcess(failures: readonly Failure[], scene: Scene): FoundCause | undefined {
   const { failedPrograms = [] } = Object(scene.finding.evidence) as { readonly failedPrograms?: readonly string[] }
   const ofFailed = ({ event }: Act): boolean =>
-    failedPrograms.some(name => scene.nameOf(event.host).endsWith(`(${name})`))
+    failedPrograms.some(name => scene.nameOf(event.host) === withProgram(event.host, name))
   const end = failures.findLast(one => !one.isThrown && ofFailed(one))
   if (end === undefined) return undefined
   const thrown = failures.findLast(one => one.isThrown && one.index < end.index && isSameProcess(one, end))

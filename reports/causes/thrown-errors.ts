@@ -1,4 +1,5 @@
 /** The exceptions in the code of services, and the ends of their processes with an error. */
+import { CLEAN_EXIT } from '../../src/base/exit-reason.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
 import type { PartitionOffset } from '../story/find-subject.ts'
 import { factsOf } from '../story/user-facts.ts'
@@ -62,7 +63,7 @@ export function failuresIn({ timeline, trace, attempts }: Scene): Failure[] {
     return error === undefined ? [] : [{ ...act, error, isThrown: true, source, place }]
   })
   const ends = factsOf('process-stopped', 'stopped', timeline, trace)
-    .filter(({ data }) => data.how === 'halt' && data.reason !== 'exit code 0')
+    .filter(({ data }) => data.how === 'halt' && data.reason !== CLEAN_EXIT)
     .map(({ data, ...act }): Failure => ({
       ...act,
       error: data.reason,

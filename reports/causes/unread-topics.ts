@@ -1,5 +1,6 @@
 /** Finds topics that a service should read, but of which no member of any group was ever assigned a partition. */
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
+import { parseSink } from '../../src/base/sink-name.ts'
 import { listed } from '../../src/base/words.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import { shownTime } from '../page/shown-time.ts'
@@ -58,8 +59,8 @@ export const unreadResult: Detector = scene => {
   if (told === undefined || finding.anomaly !== 'never-handled') return []
   const all = subscriptions(scene)
   for (const { place, isDone } of [...told.writes, ...told.elsewhere]) {
-    const topic = place.replace(/^topic /, '')
-    if (!isDone || topic === place || !isUnread(topic, all, scene)) continue
+    const { kind, name: topic } = parseSink(place)
+    if (!isDone || kind !== 'topic' || !isUnread(topic, all, scene)) continue
     const reader = all.find(one => one.joinedAt < createdAt(topic, timeline) && matches(topic, one, scene))
     if (reader !== undefined) return [younger(topic, reader, scene)]
   }

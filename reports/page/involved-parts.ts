@@ -1,5 +1,4 @@
 /** Which parts of the cluster have a part in a failure. The page folds the others away. */
-import { hasName } from '../../src/trace/timeline/causes.ts'
 import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
 import type { StoryStep } from '../story/story.ts'
 import type { InvolvedParts } from './page-data.ts'
@@ -10,6 +9,23 @@ const OF_CONTROLLER: ReadonlySet<TimelineEvent['code']> = new Set([
   'controlled-shutdown',
   'partition-registered',
 ])
+
+/** These steps are about clients and topics, although their events may happen on a server. */
+const NOT_OF_SERVERS: ReadonlySet<StoryStep['code']> = new Set([
+  'cause',
+  'committed',
+  'committed-back',
+  'member-removed',
+  'partition-added',
+  'rebalance',
+])
+
+function hostsIn(step: StoryStep, events: Timeline['events']): readonly string[] {
+  if (step.code === 'elected') return [step.leader]
+  if (NOT_OF_SERVERS.has(step.code)) return []
+  const event = events[step.event ?? -1]
+  return [...(step.host === undefined ? [] : [step.host]), ...(event ? [event.host, ...event.involved] : [])]
+}
 
 /** @param isOfUser the finding is about the user's code */
 export function involvedParts(
@@ -23,8 +39,11 @@ export function involvedParts(
   // Some broker stores every record.
   const told = story.filter(({ event }) => event === null || events[event]!.kind !== 'appended')
   const voters = hosts.filter(({ role }) => role === 'controller' || role === 'zookeeper')
-  const isOfQuorum = ({ code, event: index, text, isAdded }: StoryStep): boolean => {
-    if (voters.some(({ name }) => hasName(text, name))) return true
+  const isAbout = (step: StoryStep, servers: Timeline['hosts']): boolean =>
+    hostsIn(step, events).some(host => servers.some(({ name }) => name === host))
+  const isOfQuorum = (step: StoryStep): boolean => {
+    if (isAbout(step, voters)) return true
+    const { code, event: index, isAdded } = step
     const event = events[index ?? -1]
     if (event === undefined) return false
     if (event.kind === 'quorum' || (code !== 'partition-added' && OF_CONTROLLER.has(event.code))) return true
@@ -35,7 +54,7 @@ export function involvedParts(
   const times = story.flatMap(({ time }) => time ?? [])
   const [from, to] = [Math.min(...times), Math.max(...times)]
   return {
-    replicas: !isOfUser || told.some(({ text }) => brokers.some(({ name }) => hasName(text, name))),
+    replicas: !isOfUser || told.some(step => isAbout(step, brokers)),
     quorum: told.some(isOfQuorum) || activeController.slice(1).some(([time]) => time >= from && time <= to),
   }
 }

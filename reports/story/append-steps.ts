@@ -5,7 +5,7 @@ import type { PartitionOffset, Subject } from './find-subject.ts'
 import type { StoryStep } from './story.ts'
 
 export function appendSteps(
-  { name }: Subject,
+  { name, isNamedByOffset }: Subject,
   { partition, offset }: PartitionOffset,
   timeline: Timeline,
 ): StoryStep[] {
@@ -24,7 +24,7 @@ export function appendSteps(
     const { host, kind, about } = timeline.events[at]!
     return host === first.host && kind === 'appended' && about.includes(partition)
   })
-  const place = name.endsWith(` of ${partition}`) ? '' : ` to ${partition} at offset ${offset}`
+  const place = isNamedByOffset ? '' : ` to ${partition} at offset ${offset}`
   const text = `${first.host} appends ${name}${place}.`
   const step: StoryStep = {
     code: 'appended',

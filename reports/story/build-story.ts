@@ -8,12 +8,14 @@ import type { Plan } from '../../src/plan/plan.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import { hasName } from '../../src/trace/timeline/causes.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
-import { checkerSteps } from './checker-steps.ts'
+import { checkerSteps, namesInSteps } from './checker-steps.ts'
 import { coordinatorSteps } from './coordinator-steps.ts'
 import { withDeploys } from './deploy-steps.ts'
 import { faultSteps } from './fault-steps.ts'
+import { userText } from './finding-fields.ts'
 import { forgottenSteps } from './forgotten-state.ts'
 import { withFatesOfSends } from './fate-of-sends.ts'
+import { programsOf, withProgram } from './host-names.ts'
 import { idleFor, withoutSideEffects } from './idle-events.ts'
 import { leaderChangeSteps } from './leader-changes.ts'
 import { lostMembershipSteps } from './lost-membership.ts'
@@ -58,20 +60,22 @@ function ownSteps({ plan, finding, timeline, trace, history, isShipped = false }
   // A user's own check has the name of its workload. The steps of its findings only list what happened to the clients
   // (`client-events.ts`): `userSteps` adds what became of the record that the finding is about.
   const isOfUser = finding.checker === plan.workload && !isShipped
-  const run = { finding, timeline, trace, nameOf, isReal: plan.served !== undefined }
+  const run = { finding, timeline, trace, nameOf, programs: programsOf(plan), isReal: plan.served !== undefined }
+  const names = namesInSteps(finding, all, timeline)
+  const isNamed = (name: string): boolean => names.has(name) || (isOfUser && hasName(userText(finding), name))
   const told = isOfUser
     ? withDeploys(userSteps(run), run)
     : { steps: [], partition: finding.key ?? null, hosts: new Set<string>(), since: 0, isOfReading: false }
   const { partition, hosts, since } = told
   const given = all.filter(
-    ({ time, text }) => (time === null || time >= since) && !(isOfUser && isOfOthers(text, partition, timeline)),
+    ({ time, about = [] }) => (time === null || time >= since) && !(isOfUser && isOfOthers(about, partition, timeline)),
   )
   const removed = isOfUser ? undefined : findRemoved(finding, timeline, trace)
   const whatRemoved = [
     ...(removed === undefined ? lostRecordSteps(finding, timeline) : removedRecordSteps(removed, timeline)),
-    ...forgottenSteps(finding, timeline, trace),
+    ...forgottenSteps(finding, isNamed, timeline, trace),
   ]
-  const renumbered = renumberedSteps(finding, timeline, trace)
+  const renumbered = renumberedSteps(finding, isNamed, timeline, trace)
   const withLeaders = (steps: readonly StoryStep[]): StoryStep[] => [
     ...steps,
     ...leaderChangeSteps(finding, steps, timeline),
@@ -104,7 +108,7 @@ function ownSteps({ plan, finding, timeline, trace, history, isShipped = false }
     since,
     partition,
     hosts,
-    sentences: [finding.title, ...finding.steps.map(({ text }) => text)].join('\n'),
+    isNamed,
     nameOf,
     told: steps,
     isIdle: isOfUser ? idleFor(told, steps, timeline) : () => false,
@@ -121,8 +125,8 @@ function withoutLateCauses(steps: readonly StoryStep[]): StoryStep[] {
 }
 
 /** Whether a step only names partitions without the record. */
-function isOfOthers(text: string, partition: string | null, { partitions }: Timeline): boolean {
-  const named = partition === null ? [] : Object.keys(partitions).filter(name => hasName(text, name))
+function isOfOthers(about: readonly string[], partition: string | null, { partitions }: Timeline): boolean {
+  const named = partition === null ? [] : about.filter(name => partitions[name] !== undefined)
   return named.length > 0 && !named.includes(partition!)
 }
 
@@ -158,9 +162,9 @@ const isNews =
 const timesOf = (steps: readonly StoryStep[]): number[] => steps.flatMap(({ time }) => (time === null ? [] : [time]))
 
 /** `client-4 (billing)`, as in the steps of findings. */
-export function namesOf({ operations }: Plan): (host: string) => string {
-  const scripts = new Map(operations.flatMap(one => (one.f === 'run' ? [[one.client, one.script] as const] : [])))
-  return host => (scripts.has(host) ? `${host} (${scripts.get(host)})` : host)
+export function namesOf(plan: Plan): (host: string) => string {
+  const programs = programsOf(plan)
+  return host => withProgram(host, programs.get(host))
 }
 
 /**

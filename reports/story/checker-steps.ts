@@ -2,9 +2,10 @@
 import type { ExplanationStep, Finding } from '../../checkers/contract.ts'
 import type { Operation } from '../../src/history/operation.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
+import { faultBegunIn } from '../../src/trace/timeline/event-codes.ts'
 import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
 import { eventsAt } from './events-at.ts'
-import { hasName } from '../../src/trace/timeline/causes.ts'
+import { namesInFinding } from './finding-fields.ts'
 import type { StoryStep } from './story.ts'
 
 export interface FindingRun {
@@ -15,15 +16,20 @@ export interface FindingRun {
 
 export function checkerSteps(finding: Finding | undefined, run: FindingRun): StoryStep[] {
   const { timeline, history } = run
-  return (finding?.steps ?? []).map(step => {
-    const { text, operation } = step
+  if (finding === undefined) return []
+  const names = namesInFinding(finding)
+  return finding.steps.map(step => {
+    const { text, operation, about } = step
     const done = operation === undefined ? undefined : operationOf(step, history)
     const time = step.time ?? done?.time ?? null
-    const event = time === null ? null : eventOf(step, time, run)
+    const host = step.event?.host ?? done?.node
+    const event = time === null ? null : eventOf(step, { time, host, names: about ?? names }, run)
     const source = done?.['source'] ?? (event === null ? null : timeline.events[event]!.source)
     return {
       ...(step.fact ?? { code: 'checker' }),
       text,
+      ...(host !== undefined && { host }),
+      ...(about && { about }),
       time,
       event,
       operation: operation ?? null,
@@ -40,43 +46,37 @@ function operationOf({ operation, isReturn }: ExplanationStep, history: readonly
   return history.find(({ index, process }) => index > named.index && process === named.process) ?? named
 }
 
+interface WantedEvent {
+  readonly time: number
+  readonly host: string | undefined
+  readonly names: readonly string[]
+}
+
 /**
- * Finds the event of the timeline that belongs to a step. A step may name the kind and the host of its event. Not every
- * kind is in the timeline: if this one is not, another event of the host at that time stands for it, because it has the
- * same cause. If the step names no event, or its host has none at that time, all events of that time are candidates.
- *
- * Of several candidates, the event with most names in common with the text is chosen. If none has any, the result is
- * the first candidate on the named host, or null if there is none.
+ * Finds the event of the timeline that belongs to a step. A step may name the kind of its event. Not every kind is in
+ * the timeline: if this one is not, another event of the host at that time stands for it, because it has the same
+ * cause. Of several candidates, the event that has most names in common with the step is chosen.
  */
-function eventOf({ text, event }: ExplanationStep, time: number, { timeline, trace }: FindingRun): number | null {
-  const { events } = timeline
-  const all = eventsAt(events, time)
-  const onHost = all.filter(index => event !== undefined && events[index]!.host === event.host)
-  const named = onHost.filter(index => {
-    const traced = trace.at(events[index]!.row)
-    return traced.type === 'observation' && traced.event.kind === event?.kind
-  })
-  const candidates = [named, onHost].find(({ length }) => length > 0)
-  return closest(candidates ?? all, text, events, event?.host) ?? candidates?.[0] ?? null
-}
-
-function closest(
-  indices: readonly number[],
-  text: string,
-  events: readonly TimelineEvent[],
-  ownHost: string | undefined,
+function eventOf(
+  { event, fact }: ExplanationStep,
+  { time, host, names }: WantedEvent,
+  { timeline: { events } }: FindingRun,
 ): number | null {
-  let best: number | null = null
-  let most = 0
-  for (const index of indices) {
-    const shared = sharedNames(events[index]!, text, ownHost)
-    if (shared > most) [best, most] = [index, shared]
-  }
-  return best
+  const all = eventsAt(events, time)
+  if (fact?.code === 'fault') return all.find(index => faultBegunIn(events[index]!) === fact.id) ?? null
+  const onHost = all.filter(index => events[index]!.host === host)
+  const ofKind = onHost.filter(index => events[index]!.code === event?.kind)
+  const score = ({ about, weight }: TimelineEvent): number =>
+    about.filter(name => names.includes(name)).length * 4 + weight
+  return (ofKind.length > 0 ? ofKind : onHost).sort((a, b) => score(events[b]!) - score(events[a]!))[0] ?? null
 }
 
-function sharedNames({ host, about, weight }: TimelineEvent, text: string, ownHost: string | undefined): number {
-  // Steps about a controller often leave out the name of its host.
-  if (!hasName(text, host) && !(host === ownHost && host.startsWith('controller'))) return 0
-  return 10 + about.filter(name => hasName(text, name)).length * 4 + weight
+/** The names of everything that a finding or one of its steps is about. */
+export function namesInSteps(finding: Finding, steps: readonly StoryStep[], { events }: Timeline): ReadonlySet<string> {
+  const ofSteps = steps.flatMap(({ host, about, event, isAdded }) => [
+    ...(host === undefined ? [] : [host]),
+    // The evidence says nothing about the known issue that caused the finding, but its event does.
+    ...(about ?? (event === null || !isAdded ? [] : events[event]!.about)),
+  ])
+  return new Set([...namesInFinding(finding), ...ofSteps])
 }

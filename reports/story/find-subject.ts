@@ -1,8 +1,9 @@
-/** Finds what the title of a finding is about: a row of the user's database, and a record. */
+/** Finds what a finding is about: a row of the user's database, and a record. */
 import type { Finding } from '../../checkers/contract.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import { hasName } from '../../src/trace/timeline/causes.ts'
+import { reportedIds, userText } from './finding-fields.ts'
 import type { Fact, RowWrite } from './user-facts.ts'
 
 export interface PartitionOffset {
@@ -18,21 +19,33 @@ export const holds = ({ data }: Pick<Fact<'client-polled'>, 'data'>, { partition
   )
 
 export interface Subject {
-  /** As the title names it: `record 17`; or `the record at offset 4`. */
+  /** What rows, statements and log lines about the record contain: `17`. */
+  readonly id: string
+  /** Only for sentences: `record 17`, or `the record at offset 4`. */
   readonly name: string
+  /** The name already has the partition and the offset. */
+  readonly isNamedByOffset?: boolean
   /** Key of the row; null: the title names none. */
   readonly row: string | null
   readonly record: PartitionOffset | null
 }
 
-/** The first name in the title that a row or a record has; undefined: there is none. */
-export function findSubject(
-  { title: given, key, offset, evidence }: Finding,
+/** Undefined: the finding is about no row and no record of the run. */
+export function findSubject(finding: Finding, writes: readonly RowWrite[], timeline: Timeline): Subject | undefined {
+  const [id] = reportedIds(finding)
+  if (id === undefined) return subjectInText(userText(finding), finding, writes, timeline)
+  const [place] = finding.records ?? []
+  const record = place === undefined ? findRecord(id, '', timeline) : { partition: place.key, offset: place.offset }
+  return record === null ? undefined : { id, name: `record ${id}`, row: null, record }
+}
+
+/** The first name in a user's text that a row or a record has; undefined: there is none. */
+function subjectInText(
+  given: string,
+  { key, offset }: Finding,
   writes: readonly RowWrite[],
   timeline: Timeline,
 ): Subject | undefined {
-  // The title of a stall names partitions and counts, which would pass for keys and offsets.
-  if ('neverRead' in Object(evidence)) return undefined
   const title = withPlaces(given, timeline)
   const rows = [...new Set(writes.map(write => write.key))]
   const place = key === undefined || offset === undefined ? null : { partition: key, offset }
@@ -53,20 +66,18 @@ export function findSubject(
       placeNamed(name, timeline) ??
       (/^\d+$/.test(name) && isPlace(name, title) ? null : findRecord(name, nounBefore(name, words), timeline))
     if (row === null && record === null) continue
-    return {
-      name: place === null || /\d/.test(name) ? nameIn(given, name) : `the record at offset ${offset}`,
-      row,
-      record,
-    }
+    if (place !== null && !/\d/.test(name)) return { id: name, name: `the record at offset ${offset}`, row, record }
+    const id = spellingIn(given, name)
+    return { id, name: `record ${id}`, row, record, ...(id !== name && { isNamedByOffset: true }) }
   }
   return undefined
 }
 
-/** `record 17`. A record that the title names by its place keeps the words of the title: `record 4 of alerts-0`. */
-function nameIn(title: string, name: string): string {
+/** A record that the title names by its offset keeps the words of the title: `4 of alerts-0`. */
+function spellingIn(title: string, name: string): string {
   const end = name.lastIndexOf('/')
   const words = `${name.slice(end + 1)} of ${name.slice(0, end)}`
-  return `record ${title.includes(words) ? words : name}`
+  return title.includes(words) ? words : name
 }
 
 /** `handled/17` and `handled:17` are rows of `17`. */

@@ -5,7 +5,6 @@
 import type { Finding } from '../../checkers/contract.ts'
 import type { ObservationKind } from '../../src/env/observation.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
-import { hasName } from '../../src/trace/timeline/causes.ts'
 import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
 import type { StoryStep } from './story.ts'
 
@@ -14,9 +13,12 @@ const FORGETS_PRODUCER: ReadonlySet<ObservationKind> = new Set(['producer-expire
 const MAX_STEPS = 2
 
 /** Steps for the last events that forgot such state, up to the last step of the finding. */
-export function forgottenSteps(finding: Finding, { events, partitions }: Timeline, trace: ColumnarTrace): StoryStep[] {
-  const { title, steps, key, evidence } = finding
-  const sentences = [title, key ?? '', ...steps.map(({ text }) => text)].join('\n')
+export function forgottenSteps(
+  { steps, key, evidence }: Finding,
+  isNamed: (name: string) => boolean,
+  { events, partitions }: Timeline,
+  trace: ColumnarTrace,
+): StoryStep[] {
   const until = Math.max(...steps.flatMap(({ time }) => (time === undefined ? [] : [time])))
   const isRepeat = Array.isArray((evidence as { readonly offsets?: unknown } | null)?.offsets)
   // Only key events count, because `transaction-state` is one only when the transactional id is removed.
@@ -25,7 +27,7 @@ export function forgottenSteps(finding: Finding, { events, partitions }: Timelin
     if (traced?.type !== 'observation') return false
     const { kind } = traced.event
     if (FORGETS_PRODUCER.has(kind)) return isRepeat && key !== undefined && about.includes(key)
-    return FORGETS_NAMED.has(kind) && about.some(name => partitions[name] === undefined && hasName(sentences, name))
+    return FORGETS_NAMED.has(kind) && about.some(name => partitions[name] === undefined && isNamed(name))
   }
   return events
     .flatMap((event, index) => (event.time <= until && isForgotten(event) ? [{ event, index }] : []))

@@ -1,5 +1,4 @@
 /** Steps for changes of leader before a finding: a new leader may have an older log, or older state. */
-import { hasName } from '../../src/trace/timeline/causes.ts'
 import type { Finding } from '../../checkers/contract.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import { eventsAt } from './events-at.ts'
@@ -41,7 +40,7 @@ export function leaderChangeSteps({ key }: Finding, told: readonly StoryStep[], 
 }
 
 /** Every run ends with reads of everything, long after what they show. */
-const isFinalRead = ({ code, text }: StoryStep): boolean => code === 'final-read' || hasName(text, 'client-drain')
+const isFinalRead = ({ code, host }: StoryStep): boolean => code === 'final-read' || host === 'client-drain'
 
 /** The broker begins to lead a little later than the controller decides it. */
 const isSaid = (step: StoryStep, leader: string, at: number): boolean =>

@@ -1,5 +1,6 @@
 /** Tells how a record was overtaken by a later one of its key: when both were read, written, and took effect. */
 import { partitionName } from '../../src/base/partition-name.ts'
+import { isSameSink } from '../../src/base/sink-name.ts'
 import { queriesFor } from './service-queries.ts'
 import { writesFor } from './service-writes.ts'
 import { stepAt, type StoryStep, untimed } from './story.ts'
@@ -26,7 +27,6 @@ export function orderStory({ finding, timeline, trace, nameOf }: UserRun): UserS
   const evidence = finding.evidence as unknown as OrderEvidence
   const { key, place, times, isOverwrite } = evidence
   const partition = partitionName(evidence.topic, evidence.partition)
-  const table = place.replace(/^table (?:\S+\.)?(\S+).*/, 'table $1').toLowerCase()
   const polls = factsOf('client-polled', 'polled', timeline, trace).filter(({ data }) => data.isFetched === true)
   const workOn = ({ id, offset }: OrderEvidence['later'], time: number | undefined) => {
     const name = `record ${id}`
@@ -34,7 +34,7 @@ export function orderStory({ finding, timeline, trace, nameOf }: UserRun): UserS
       ...writesFor(String(id), { partition, offset }, timeline, trace),
       ...queriesFor(String(id), timeline, trace).writes,
     ].sort((a, b) => a.index - b.index)
-    const there = all.filter(one => one.place === place || one.place.toLowerCase() === table)
+    const there = all.filter(one => isSameSink(one.place, place))
     const write =
       time === undefined ? there.find(({ isDone }) => isDone) : there.findLast(({ event }) => event.time <= time)
     const reads = polls.filter(({ data }) =>

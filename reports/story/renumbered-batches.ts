@@ -2,7 +2,6 @@
  * Explains why a broker stored a record twice: the producer gave its batches new sequence numbers under a new epoch,
  * and a broker recognises a repeated batch only by its old ones.
  */
-import { hasName } from '../../src/trace/timeline/causes.ts'
 import type { Finding } from '../../checkers/contract.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
@@ -13,6 +12,7 @@ import { factsOf } from './user-facts.ts'
 /** Gives no step when the finding is not about a record at several offsets, or no batch got new numbers. */
 export function renumberedSteps(
   { key, evidence, steps }: Finding,
+  isNamed: (name: string) => boolean,
   timeline: Timeline,
   trace: ColumnarTrace,
 ): StoryStep[] {
@@ -20,10 +20,7 @@ export function renumberedSteps(
   if (key === undefined || !Array.isArray(offsets) || offsets.length < 2) return []
   const sent = steps[0]?.time ?? 0
   const fact = factsOf('client-renumbered', 'retry', timeline, trace).find(
-    ({ event, data }) =>
-      event.time >= sent &&
-      partitionName(data.topic, data.partition) === key &&
-      steps.some(({ text }) => hasName(text, event.host)),
+    ({ event, data }) => event.time >= sent && partitionName(data.topic, data.partition) === key && isNamed(event.host),
   )
   if (fact === undefined) return []
   const { index, event, data } = fact

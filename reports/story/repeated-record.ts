@@ -19,7 +19,8 @@ export function repeatedSteps(subject: Subject, record: PartitionOffset, run: Us
   const { timeline, trace, nameOf } = run
   const copies = copiesOf(record, timeline)
   if (copies.length === 0 || copies.length >= MAX_COPIES) return []
-  const appended = copies.flatMap(copy => appendSteps({ ...subject, name: `${subject.name} again` }, copy, timeline))
+  const again = { ...subject, name: `${subject.name} again`, isNamedByOffset: false }
+  const appended = copies.flatMap(copy => appendSteps(again, copy, timeline))
   const sent = sendsOf(record, timeline, trace).slice(0, MAX_COPIES)
   const sends = sent.map((index, nth) => {
     const event = timeline.events[index]!

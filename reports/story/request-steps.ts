@@ -3,6 +3,7 @@ import { loggedMessage } from '../../src/trace/words/services.ts'
 import type { ObservationOf } from '../../src/env/observation.ts'
 import { hasName } from '../../src/trace/timeline/causes.ts'
 import { endInDeploy } from './deploy-steps.ts'
+import { isAboutId } from './finding-fields.ts'
 import { queriesFor } from './service-queries.ts'
 import { type ServiceWrite, writesFor } from './service-writes.ts'
 import { stepAt, untimed } from './story.ts'
@@ -21,7 +22,7 @@ const SOON_US = 1_000_000
 export function requestStory(run: UserRun): UserStory | undefined {
   const { finding, timeline, trace, nameOf } = run
   const requests = factsOf('service-requested', 'call', timeline, trace)
-  const request = requests.find(({ data }) => hasName(finding.title, String(data.id)))
+  const request = requests.find(({ data }) => isAboutId(finding, data.id))
   if (request === undefined) return undefined
   const id = String(request.data.id)
   const response = factsOf('service-responded', 'call', timeline, trace).find(({ data }) => data.id === request.data.id)

@@ -95,12 +95,12 @@ function readOfKnown({ row, record }: Subject, facts: UserFacts, writes: readonl
 }
 
 /** Statements that should have changed the row, but changed none. */
-function idleStatements({ name, row }: Subject, { statements, polls }: UserFacts): StatementRun[] {
+function idleStatements({ id, row }: Subject, { statements, polls }: UserFacts): StatementRun[] {
   return statements.filter(({ sql, result, index, event }) => {
     if (result !== null || isQuery(sql)) return false
     if (row !== null) return namesRow(sql, row)
     const isPolled = polls.some(poll => poll.event.host === event.host && poll.index < index)
-    return isPolled && hasName(sql, name.replace(/^record /, ''))
+    return isPolled && hasName(sql, id)
   })
 }
 

@@ -1,4 +1,5 @@
 /** What an unmodified service asked of its database for a record: the statements that carry the record's id. */
+import { parseSink, sinkName } from '../../src/base/sink-name.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import { hasName } from '../../src/trace/timeline/causes.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
@@ -37,11 +38,11 @@ export const isChange = ({ sql, place }: Statement): boolean =>
 
 const isRead = (data: Statement): boolean => !isChange(data) && (data.place === null || READS.test(data.sql))
 
-export const placeOf = ({ sql, place }: Statement): string => place ?? `table ${tableOf(sql)}`
+export const placeOf = ({ sql, place }: Statement): string => place ?? sinkName('table', tableOf(sql))
 
 /** Only the commands of Redis have keys. */
 const storeOf = ({ sql, place }: Statement): string =>
-  (place?.startsWith('key ') ?? (place === null && /^[A-Z]+ /.test(sql))) ? 'Redis' : 'its database'
+  (place === null ? /^[A-Z]+ /.test(sql) : parseSink(place ?? '').kind === 'key') ? 'Redis' : 'its database'
 
 /** The table that a statement changes; empty: it is not known. */
 export const tableOf = (sql: string): string => TABLE.exec(sql)?.[1] ?? ''

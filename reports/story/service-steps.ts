@@ -5,6 +5,7 @@
 import { posix } from 'node:path'
 import type { Finding } from '../../checkers/contract.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
+import { isSameSink, parseSink } from '../../src/base/sink-name.ts'
 import { duration } from '../../src/base/words.ts'
 import type { ObservationOf } from '../../src/env/observation.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
@@ -18,17 +19,15 @@ import { type Query, queriesFor } from './service-queries.ts'
 import { type ServiceWrite, writesFor } from './service-writes.ts'
 import type { StoryFact, StoryStep } from './story.ts'
 import { type Fact, factsOf, processOf } from './user-facts.ts'
-
-interface RankedStep {
-  readonly step: StoryStep
-  readonly worth: number
-}
+import type { RankedStep } from './user-steps.ts'
 
 export interface ServiceRun {
   readonly finding: Finding
   readonly timeline: Timeline
   readonly trace: ColumnarTrace
   readonly nameOf: (host: string) => string
+  /** The name of the program, by host. Causes do not need it. */
+  readonly programs?: ReadonlyMap<string, string>
   /** Its processes are real, so no line of their code is known, nor whether one has asked for a commit. */
   readonly isReal?: boolean
 }
@@ -64,18 +63,19 @@ const SOON_US = 1_000_000
 
 /** @param reads when a process of the service got the record */
 export function recordCase(
-  { name }: Subject,
+  { id, name }: Subject,
   record: PartitionOffset,
   reads: readonly Fact<'client-polled'>[],
   run: ServiceRun,
 ): RecordCase {
   const { timeline, trace } = run
-  const id = name.replace(/^record /, '')
   const queries = queriesFor(id, timeline, trace)
   const all = [...writesFor(id, record, timeline, trace), ...queries.writes].sort((a, b) => a.index - b.index)
   const { isInQuestion, where } = placesInQuestion(all, run.finding)
   const writes = all.filter(({ place }) => isInQuestion(place))
-  const elsewhere = all.filter(write => !writes.includes(write) && (where !== '' || write.place.startsWith('key ')))
+  const elsewhere = all.filter(
+    write => !writes.includes(write) && (where !== '' || parseSink(write.place).kind === 'key'),
+  )
   return {
     name,
     id,
@@ -132,22 +132,17 @@ const isSameStep = (one: StoryStep, other: StoryStep): boolean => one.event === 
 /** The default check names the place that has a record twice (`place`), or those that lack it (`missed`). */
 function placesInQuestion(all: readonly ServiceWrite[], { evidence }: Finding): Pick<Case, 'isInQuestion' | 'where'> {
   const { place, missed } = (evidence ?? {}) as { readonly place?: unknown; readonly missed?: unknown }
-  const isAmong = (places: readonly unknown[]) => (other: string) =>
-    places.some(one => plainPlace(String(one)) === plainPlace(other))
+  const isAmong = (places: readonly unknown[]) => (other: string) => places.some(one => isSameSink(String(one), other))
   if (Array.isArray(missed)) return { isInQuestion: isAmong(missed), where: ` to ${missed.join(' or ')}` }
   // Had the key been a result, the record would have a side effect.
   const isClaim = (other: string): boolean =>
     place === undefined &&
-    other.startsWith('key ') &&
+    parseSink(other).kind === 'key' &&
     all.some(write => write.place === other && (write.isDone || write.isUnchanged))
   // A trigger or a function may write to a table that no statement names.
   const isThere = isAmong([place])
   return { isInQuestion: all.some(write => isThere(write.place)) ? isThere : other => !isClaim(other), where: '' }
 }
-
-/** A table without its schema and its file: `table shop.Bills in a.db` is `table bills`. */
-export const plainPlace = (place: string): string =>
-  place.replace(/^(?:table|collection) (?:\S+\.)?(\S+).*/, 'table $1').toLowerCase()
 
 function writeSteps({ name, writes }: Case, { nameOf }: ServiceRun): RankedStep[] {
   const told = writes.length <= MAX_WRITES ? writes : [...writes.slice(0, MAX_WRITES - 1), writes.at(-1)!]
@@ -274,7 +269,7 @@ function lineSteps({ id }: Case, { timeline, trace, nameOf }: ServiceRun): Ranke
     }))
 }
 
-/** Nothing was written, and the next reader goes on behind the record. */
+/** Nothing was written, and the next reader goes on after the record. */
 function conclusion({ name, record, reads, writes, where }: Case, run: ServiceRun): RankedStep[] {
   const last = reads.at(-1)
   if (last === undefined || writes.length > 0) return []
@@ -286,7 +281,7 @@ function conclusion({ name, record, reads, writes, where }: Case, run: ServiceRu
       processOf(one) !== processOf(last) &&
       one.data.partitions.some(span => placeOf(span) === record.partition && span.firstOffset > record.offset),
   )
-  const service = /\((.+)\)$/.exec(nameOf(last.event.host))?.[1] ?? nameOf(last.event.host)
+  const service = run.programs?.get(last.event.host) ?? last.event.host
   const never = `${service} never writes anything${where} for ${name}`
   if (next === undefined)
     return [

@@ -1,5 +1,6 @@
 /** What an unmodified service did for a record: the records and HTTP requests that carry its id. */
 import { partitionName } from '../../src/base/partition-name.ts'
+import { sinkName } from '../../src/base/sink-name.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import { hasName } from '../../src/trace/timeline/causes.ts'
 import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
@@ -100,14 +101,14 @@ function storedBy(copy: Copy, sends: readonly Send[]): ServiceWrite[] {
   const text = (name: string, again: string): string =>
     `writes ${name}${again}: ${FATES[fate](`${partition} at offset ${offset}`)}`
   const work = topicOf(partition)
-  return [{ index, event, work, place: `topic ${work}`, text, isDone: fate === 'stored' }]
+  return [{ index, event, work, place: sinkName('topic', work), text, isDone: fate === 'stored' }]
 }
 
 const unstoredWrite = ({ index, event, places }: Send): ServiceWrite => ({
   index,
   event,
   work: places.map(topicOf).join(' '),
-  place: `topic ${topicOf(places[0]!)}`,
+  place: sinkName('topic', topicOf(places[0]!)),
   text: (name, again) => `sends ${name}${again} to ${places.join(', ')}, but no broker stores it`,
   isDone: false,
 })

@@ -52,6 +52,10 @@ export type StoryFact =
 
 export type StoryStep = StoryFact & {
   readonly text: string
+  /** Only for a step of a checker: the host that acts, if it is known. */
+  readonly host?: string
+  /** Only for a step of a checker: see `ExplanationStep`. */
+  readonly about?: readonly string[]
   /** Virtual microseconds; null: the step did not happen at one moment. */
   readonly time: number | null
   /** Index in the timeline's events; null: none belongs to it. */

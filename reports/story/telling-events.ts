@@ -2,7 +2,6 @@
 import { placeOf } from '../../src/trace/words/phrases.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
-import { hasName } from '../../src/trace/timeline/causes.ts'
 import { firstEventFrom, isBefore } from './events-at.ts'
 import type { StoryStep } from './story.ts'
 
@@ -35,8 +34,8 @@ export interface Wanted {
   readonly partition: string | null
   /** Clients with a part in the story: how their group divides its partitions matters, too. */
   readonly hosts: ReadonlySet<string>
-  /** The sentences of the finding. What they name, such as a transactional id, is worth telling of. */
-  readonly sentences: string
+  /** Whether the finding is about this name, such as a transactional id. Its events are worth more. */
+  readonly isNamed: (name: string) => boolean
   readonly nameOf: (host: string) => string
   /** What clients did before this time does not concern the record. */
   readonly since: number
@@ -123,7 +122,8 @@ function worthOf(event: TimelineEvent, wanted: Wanted, { partitions }: Timeline)
     return 0
   const concerned = about.filter(name => partitions[name] !== undefined)
   if (wanted.partition !== null && concerned.length > 0 && !concerned.includes(wanted.partition)) return 0
-  if (about.some(name => partitions[name] === undefined && hasName(wanted.sentences, name))) return worth + 2
+  // A group has many routine commits, which must not displace its key events.
+  if (about.some(name => partitions[name] === undefined && wanted.isNamed(name))) return worth + (weight >= 2 ? 3 : 2)
   if (isFailedCall(event, wanted) || (kind === 'stopped' && wanted.hosts.has(host))) return worth + 4
   // How a group divided its partitions before the story began explains nothing.
   const isRebalance = kind === 'group' && wanted.hosts.has(host) && wanted.told.some(step => isNotAfter(step, time))

@@ -1,6 +1,6 @@
 /**
- * Explains a finding of a user's own check by what happened to the record, or the row of the database, that its title
- * names: which client got the record, which client wrote the row and how long after its poll, and which group committed
+ * Explains a finding of a user's own check by what happened to the record, or the row of the database, that it is
+ * about: which client got the record, which client wrote the row and how long after its poll, and which group committed
  * an offset after the record.
  */
 import type { Finding } from '../../checkers/contract.ts'
@@ -39,7 +39,7 @@ export interface UserRun {
 
 export interface UserStory {
   readonly steps: readonly RankedStep[]
-  /** Partition of the record; null: the title names none. */
+  /** Partition of the record; null: the finding names none. */
   readonly partition: string | null
   /** Clients that got the record or wrote the row. */
   readonly hosts: ReadonlySet<string>
@@ -105,8 +105,7 @@ export function userSteps(run: UserRun): UserStory {
 }
 
 /** Whether any row may be about the record, or clients write no rows at all. */
-function hasRow({ name }: Subject, { partition, offset }: PartitionOffset, { writes }: UserFacts): boolean {
-  const id = name.replace(/^record /, '')
+function hasRow({ id }: Subject, { partition, offset }: PartitionOffset, { writes }: UserFacts): boolean {
   const place = new RegExp(`\\b${partition.slice(partition.lastIndexOf('-') + 1)}\\W${offset}$`)
   const isOfRecord = ({ key, value }: UserFacts['writes'][number]): boolean =>
     hasName(key, id) || hasName(value ?? '', id) || place.test(key)

@@ -4,7 +4,7 @@
  */
 import type { Finding } from '../../checkers/contract.ts'
 import type { BatchCell, Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
-import { hasName, lastTroubleOf } from '../../src/trace/timeline/causes.ts'
+import { lastTroubleOf } from '../../src/trace/timeline/causes.ts'
 import { checkerSteps, type FindingRun } from './checker-steps.ts'
 import { firstEventFrom } from './events-at.ts'
 import type { Removal } from './removals.ts'
@@ -97,7 +97,7 @@ function endOfWork(story: readonly StoryStep[], { events }: Timeline): number[] 
 
 function involves(step: StoryStep, { involved }: TimelineEvent, host: string): boolean {
   if (step.code === 'event' || step.code === 'member-removed') return involved.includes(host)
-  if (step.code === 'checker') return hasName(step.text, host)
+  if (step.code === 'checker') return step.host === host
   return ('client' in step && step.client === host) || ('owner' in step && step.owner === host)
 }
 

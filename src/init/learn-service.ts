@@ -1,4 +1,5 @@
 /** Learns the definition of one service: makes a first draft from its source, and lets the learners improve it. */
+import { CLEAN_EXIT } from '../base/exit-reason.ts'
 import type { Draft, Learner, Observed, Run } from './draft.ts'
 import { sqliteFileOf, usesPostgres, usesSqlite } from './find-database.ts'
 import { findMigrations } from './find-migrations.ts'
@@ -169,7 +170,7 @@ function whyNot({ feeds }: Draft, observed: Observed): readonly string[] {
     return [`It could not be started: ${refusal.message}`, ...(refusal.hint ? [`hint: ${refusal.hint}`] : [])]
   if (isReading(observed)) return ['It reads its records, but leaves no row, record or call that carries their ids.']
   const end = ends[0]?.split('\n')[0]
-  if (end !== undefined && end !== 'exit code 0') return [`It ended with ${end}`]
+  if (end !== undefined && end !== CLEAN_EXIT) return [`It ended with ${end}`]
   return feeds.length > 0
     ? ['It fetched no record.']
     : ['It subscribed to no topic, and a trial fills those that a service reads. Write:', FEED]

@@ -1,4 +1,5 @@
 /** When consumers and processes of services have crashed by themselves. */
+import { CLEAN_EXIT } from '../base/exit-reason.ts'
 import { type Micros, msToUs } from '../base/time.ts'
 
 /** kafkajs logs this when it gives up on a consumer, also through the loggers of NestJS and of users. */
@@ -29,7 +30,7 @@ export class Crashes {
   ends(host: string, program: string, reason: string, time: Micros): void {
     const latest = this.all.findLast(one => one.host === host)
     const isSame = latest?.what === 'consumer' && time - latest.time < SAME_CRASH_US
-    if (reason !== 'exit code 0' && !isSame) this.add({ host, program, what: 'process', reason, time })
+    if (reason !== CLEAN_EXIT && !isSame) this.add({ host, program, what: 'process', reason, time })
   }
 
   private add(crash: Crash): void {

@@ -1,5 +1,6 @@
 /** What the processes of services logged last, and why they ended: the likely cause when a trial finds nothing done. */
 
+import { CLEAN_EXIT } from '../base/exit-reason.ts'
 import { messageOf } from '../base/log-message.ts'
 import { type Micros, msToUs } from '../base/time.ts'
 import { OutsideKey } from '../../workloads/outside.ts'
@@ -81,7 +82,7 @@ export class ServiceActivity {
     this.crashes.ends(host, process.program, reason, time)
     process.ends++
     process.isDown = true
-    process.failedAt = isMissed && reason !== 'exit code 0' ? time : undefined
+    process.failedAt = isMissed && reason !== CLEAN_EXIT ? time : undefined
     // An uncaught error is a part of the reason.
     const [what, uncaught] = reason.split(/, (.*)/s)
     const { latestLine = 'it logged nothing', latestError } = process

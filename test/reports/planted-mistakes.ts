@@ -1,4 +1,5 @@
 /** Runs a service with planted mistakes in a plan made by hand, and returns what its report says. */
+import { expect } from 'vitest'
 import { traceRun } from '../../src/artifacts/failure-report.ts'
 import type { Fault } from '../../src/nemesis/fault.ts'
 import type { Plan } from '../../src/plan/plan.ts'
@@ -59,6 +60,9 @@ export async function run(
 export async function reportOf(plan: Plan, workload: Workload) {
   const request = { plan, token: undefined, before: SIZE, after: SIZE, executions: 0, cutShort: false, remaining: [] }
   const { model, result, trace } = await traceRun(request, workload)
+  // Only the titles of built-in findings are reworded, so a missing mark would hide a dependence on them.
+  const defaults = result.findings.filter(({ anomaly }) => anomaly === 'never-handled' || anomaly === 'handled-twice')
+  expect(defaults.filter(({ isBuiltIn }) => !isBuiltIn)).toEqual([])
   expectSameWhenReworded({ plan, result, trace, isShipped: false })
   const { anomaly, causes = [], whatHappened } = model.verdict
   return { anomaly, causes, model, result, story: whatHappened.map(({ text }) => text).join('\n') }

@@ -1,7 +1,9 @@
-/** Checks that `trial why`, causes and stories stay the same when the text of every event is replaced by nonsense. */
+/** Checks that `trial why`, causes and stories stay the same when our texts of events and findings are nonsense. */
 import { hash } from 'node:crypto'
 import { expect } from 'vitest'
+import type { Finding } from '../../checkers/contract.ts'
 import { findCauses } from '../../reports/causes/find-causes.ts'
+import { involvedParts } from '../../reports/page/involved-parts.ts'
 import { buildStory, namesOf } from '../../reports/story/build-story.ts'
 import { whatBroke } from '../../reports/story/what-broke.ts'
 import type { Plan } from '../../src/plan/plan.ts'
@@ -25,8 +27,17 @@ export function expectSameWhenReworded(run: Run): void {
   const timeline = buildTimeline(run.trace, { servers: run.plan.cluster.servers, faults: run.result.faults })
   const events = timeline.events.map(event => ({ ...event, text: nonsense(event.text), label: '?' }))
   const faults = timeline.faults.map(fault => ({ ...fault, text: '?' }))
-  expect(explanations(run, { ...timeline, events, faults })).toEqual(explanations(run, timeline))
+  const result = { ...run.result, findings: run.result.findings.map(reworded) }
+  expect(explanations({ ...run, result }, { ...timeline, events, faults })).toEqual(explanations(run, timeline))
 }
+
+/** The title from a user's own `check` stays: it may be all that says which record is meant. */
+const reworded = (finding: Finding): Finding => ({
+  ...finding,
+  title: finding.isUsers && !finding.isBuiltIn ? finding.title : nonsense(finding.title),
+  contradiction: nonsense(finding.contradiction),
+  steps: finding.steps.map(step => ({ ...step, text: nonsense(step.text) })),
+})
 
 /**
  * No word and no name remains. Stories and chains fold lines that read alike, or alike but for their numbers, so the
@@ -47,6 +58,7 @@ function explanations({ plan, result: { findings, history }, trace, isShipped }:
     return {
       causes: causes.map(({ cause: { code, evidence } }) => ({ code, evidence })),
       story: story.map(step => ({ ...step, text: '' })),
+      involved: involvedParts(timeline, story, !isShipped),
       why: chainTo(timeline, whatBroke(finding, { ...run, story })),
     }
   })

@@ -113,3 +113,6 @@ export type ServiceObservation =
 
 /** How `request` of `service-refused` begins for a commit of offsets. The name of the group follows. */
 export const COMMIT_REQUEST = 'commit offsets for group'
+
+/** `request` of `service-refused` for a send to this `topic-partition`. */
+export const sendRequest = (partition: string): string => `send records to ${partition}`

@@ -1,4 +1,5 @@
 /** Learns the environment of a service from the variables that it asks for, and from what it complains about. */
+import { CLEAN_EXIT } from '../../base/exit-reason.ts'
 import type { StoreName } from '../../service/definition/stores.ts'
 import type { Draft, Learner, Observed, Proposal } from '../draft.ts'
 import { usesPostgres } from '../find-database.ts'
@@ -194,7 +195,7 @@ export class VariablesLearner implements Learner {
 
   /** For a service that ends before it reads. */
   private lacking(draft: Draft, observed: Observed): readonly string[] {
-    if (isReading(observed) || observed.ends.every(end => end.startsWith('exit code 0'))) return []
+    if (isReading(observed) || observed.ends.every(end => end.startsWith(CLEAN_EXIT))) return []
     const refused = [...this.complaints(wordsOf(observed), draft, observed).keys()]
     if (refused.length === 0 && observed.failedStatements.length > 0) return []
     return refused.length > 0

@@ -1,5 +1,6 @@
 /** Runs a program that migrates the database, in a small simulation with the two machines that it needs. */
 import { databaseFailure } from '../../base/database-failure.ts'
+import { CLEAN_EXIT } from '../../base/exit-reason.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { objectFrameCodec } from '../../kafka/protocol/frame-codec.ts'
 import type { Env } from '../../env/env.ts'
@@ -83,7 +84,7 @@ export async function runMigrationProgram(
   })
   await simulation.runAsync(LONGEST_US, () => end !== undefined)
   for (const { node, error } of simulation.crashes) if (node === POSTGRES.host) throw databaseFailure(error)
-  if (end === 'exit code 0') return
+  if (end === CLEAN_EXIT) return
   if (wasExhausted) throw new TrialError('config', `the migration ${name} could not finish`, TOO_MANY_SESSIONS)
   throw new TrialError(
     'config',

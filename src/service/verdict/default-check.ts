@@ -190,8 +190,7 @@ function skippedByNewGroup(id: number, record: FedRecord, beganAt: number): User
   const { topic, partition, name, value } = record
   return {
     anomaly: NEW_GROUP,
-    // The story finds its record by this title, and would take the id for an offset if the title had that word.
-    title: `Record ${id} of topic ${topic} was skipped: the group had committed nothing and started after it.`,
+    title: `Record ${id} of topic ${topic} was skipped: the group had no committed offset and started after it.`,
     because:
       `It is ${name}. The group had no committed offset for ${partition}, so the service began at offset ` +
       `${beganAt}.`,

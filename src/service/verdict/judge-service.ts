@@ -63,14 +63,14 @@ export function judgeService(
     )
   const ofUser = skipped.length > 0 ? [] : userJudgement(outside).findings
   const tooEarly = stalls.length === 0 ? undefined : traffic.settings.whyTooEarly
-  const findings = [
+  const builtIn = [
     ...(tooEarly === undefined ? stalls : []),
     ...askedFor,
     ...(skipped.length > 0 || !isDefault ? skipped : byDefault()),
     ...(isDefault ? findUnhandledRequests({ ...left, missed, late }) : []),
-    ...ofUser,
   ]
-  const result = judgeFindings(
+  const findings = [...builtIn, ...ofUser]
+  const judged = judgeFindings(
     {
       name,
       findings,
@@ -83,11 +83,21 @@ export function judgeService(
     context,
     outside,
   )
+  const result = markBuiltIn(judged, builtIn)
   if (refused !== undefined && result.verdict === 'valid')
     return { ...result, verdict: 'unknown', reason: refused, ...observed }
   if (tooEarly === undefined) return { ...result, ...observed }
   const reason = `${stalls[0]!.title} They may still recover: ${tooEarly}`
   return { ...result, verdict: result.verdict === 'invalid' ? 'invalid' : 'unknown', reason, ...observed }
+}
+
+/** A user's check may use the same anomaly names, so a finding is recognized by its evidence object. */
+function markBuiltIn(result: CheckResult, builtIn: readonly Pick<UserFinding, 'evidence'>[]): CheckResult {
+  const evidence = new Set(builtIn.map(finding => finding.evidence))
+  return {
+    ...result,
+    findings: result.findings.map(one => (evidence.has(one.evidence) ? { ...one, isBuiltIn: true } : one)),
+  }
 }
 
 /** What every verdict comes with, and the findings of the checks that `ordered` and `limits` ask for. */

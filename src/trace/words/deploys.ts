@@ -1,4 +1,5 @@
 /** The signals of a deploy, and how the process of a service ends. */
+import { exitedWith, killedBy } from '../../base/exit-reason.ts'
 import { msToUs } from '../../base/time.ts'
 import { duration } from '../../base/words.ts'
 import type { ObservationOf } from '../../env/observation.ts'
@@ -9,8 +10,8 @@ const MAX_LINES = 2
 const MAX_REASON = 160
 /** As a shell and an orchestrator report an end by a signal. */
 const EXIT_CODES: Readonly<Record<string, string>> = {
-  'killed by SIGTERM': 'exit code 143',
-  'killed by SIGKILL': 'exit code 137',
+  [killedBy('SIGTERM')]: exitedWith(143),
+  [killedBy('SIGKILL')]: exitedWith(137),
 }
 
 export const DEPLOY_WORDS: WordsFor<DeployObservation> = {

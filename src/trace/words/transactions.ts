@@ -13,10 +13,9 @@ export const TRANSACTION_WORDS: WordsFor<TransactionObservation> = {
   'coordinator-loaded': event => ({
     kind: 'group',
     weight: 1,
-    text: `is coordinator for ${placeOf(event)} from now on, with its records up to offset ${event.lastOffset}`.replace(
-      'its records up to offset -1',
-      'an empty state',
-    ),
+    text:
+      `is coordinator for ${placeOf(event)} from now on, with ` +
+      (event.lastOffset < 0 ? 'an empty state' : `its records up to offset ${event.lastOffset}`),
     label: label(`coordinates ${placeOf(event)}`, 'becomes coordinator'),
   }),
   // For the checker that compares reads of old and new coordinators.

@@ -24,6 +24,7 @@ interface Step {
   /** The first of its events. */
   readonly event: ObservedEvent
   readonly fact?: StepFact
+  readonly about: readonly string[]
   count: number
 }
 
@@ -44,6 +45,14 @@ function factOf(event: Observation, client: string): StepFact | undefined {
     default:
       return undefined
   }
+}
+
+/** The partitions, the topic or the group that an event concerns. */
+function namesIn(event: Observation): readonly string[] {
+  if (event.kind === 'client-position-reset') return [partitionName(event.topic, event.partition)]
+  if (event.kind === 'client-rebalance')
+    return [event.groupId, ...event.partitions.map(({ topic, partition }) => partitionName(topic, partition))]
+  return 'topic' in event && typeof event.topic === 'string' ? [event.topic] : []
 }
 
 export class ClientEvents implements Observer {
@@ -71,7 +80,14 @@ export class ClientEvents implements Observer {
     const fact = factOf(event, node)
     const known = this.seen.get(text)
     if (known === undefined)
-      this.seen.set(text, { text, time, event: { kind: event.kind, host: node }, ...(fact && { fact }), count: 1 })
+      this.seen.set(text, {
+        text,
+        time,
+        event: { kind: event.kind, host: node },
+        ...(fact && { fact }),
+        about: namesIn(event),
+        count: 1,
+      })
     else known.count++
   }
 

@@ -61,11 +61,12 @@ it('folds replicas and quorum unless the story has them', () => {
     events: [],
     activeController: [],
   }
-  const involved = (text: string, isOfUser = true) =>
-    involvedParts(timeline as unknown as Timeline, [untimed({ code: 'event' }, text)], isOfUser)
-  expect(involved('client-3 crashes')).toEqual({ replicas: false, quorum: false })
-  expect(involved('client-3 crashes', false)).toEqual({ replicas: true, quorum: false })
-  expect(involved('controller-101 fences broker-1')).toEqual({ replicas: true, quorum: true })
+  const involved = (host: string, isOfUser = true) =>
+    involvedParts(timeline as unknown as Timeline, [{ ...untimed({ code: 'checker' }, ''), host }], isOfUser)
+  expect(involved('client-3')).toEqual({ replicas: false, quorum: false })
+  expect(involved('client-3', false)).toEqual({ replicas: true, quorum: false })
+  expect(involved('broker-1')).toEqual({ replicas: true, quorum: false })
+  expect(involved('controller-101')).toEqual({ replicas: false, quorum: true })
 })
 
 it('has the code of a step as text, without a script', () => {

@@ -5,6 +5,7 @@ import { findSubject } from '../../../reports/story/find-subject.ts'
 import { buildTimeline } from '../../../src/trace/timeline/build-timeline.ts'
 import type { PartitionTimeline, Timeline } from '../../../src/trace/timeline/timeline.ts'
 import { ServiceTrace } from './service-trace.ts'
+import { FINDING } from './story-parts.ts'
 
 const timelineOf = ({ trace }: ServiceTrace): Timeline => buildTimeline(trace, { servers: [], faults: [] })
 const recordOf = (title: string, timeline: Timeline) =>
@@ -35,4 +36,18 @@ it('looks into the logs a few times only, however many records fit', () => {
   }
   expect(recordOf('Invoice 17 is missing.', { ...timeline, partitions: { 'tasks-0': watched } })).toBeDefined()
   expect(looks).toBeLessThan(5)
+})
+
+it('finds the record of a built-in check, although its title makes the id look like an offset', () => {
+  const timeline = timelineOf(new ServiceTrace().write(1_000, 'client-1', 'orders', 0, '{"id":1000007}'))
+  const finding: Finding = {
+    ...FINDING,
+    anomaly: 'skipped-by-new-group',
+    title: 'Record 1000007 of topic orders was skipped: the group had no committed offset and started after it.',
+    isBuiltIn: true,
+    evidence: { id: 1_000_007 },
+  }
+  const subject = { id: '1000007', record: { partition: 'orders-0', offset: 0 } }
+  expect(findSubject(finding, [], timeline)).toMatchObject(subject)
+  expect(findSubject({ ...finding, records: [{ key: 'orders-0', offset: 0 }] }, [], timeline)).toMatchObject(subject)
 })

@@ -113,7 +113,7 @@ function missed(events: Events, partition: Partial<PartitionTimeline>, hosts: Ti
   const timeline = { ...plain, hosts, partitions: { 'orders-0': { ...empty, ...partition } } }
   const record = { partition: 'orders-0', offset: 4, writtenAt: 2000 }
   const run = { finding: FINDING, timeline, trace, nameOf: String }
-  const steps = missedSteps({ name: 'record 17', row: null, record }, record, userFacts(timeline, trace), run)
+  const steps = missedSteps({ id: '17', name: 'record 17', row: null, record }, record, userFacts(timeline, trace), run)
   return textOf(steps.map(({ step }) => step))
 }
 

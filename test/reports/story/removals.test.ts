@@ -1,6 +1,7 @@
 /** Tests that a story says how a record went: by which setting, request or fault, and from which broker. */
 import { describe, expect, it } from 'vitest'
 import type { Finding } from '../../../checkers/contract.ts'
+import { namesInFinding } from '../../../reports/story/finding-fields.ts'
 import { forgottenSteps } from '../../../reports/story/forgotten-state.ts'
 import { removalsOf } from '../../../reports/story/removals.ts'
 import type { Observation, ObservationOf } from '../../../src/env/observation.ts'
@@ -109,15 +110,15 @@ describe('a story tells of expired', () => {
   })
   const told = (event: Observation, about: Finding): string[] => {
     const { trace, timeline } = run([event])
-    return forgottenSteps(about, timeline, trace).map(({ text }) => text)
+    return forgottenSteps(about, name => namesInFinding(about).includes(name), timeline, trace).map(({ text }) => text)
   }
 
   it('offsets of the group that the finding names', () => {
     const event: Observation = { kind: 'offsets-removed', groupId: 'billing', reason: 'expired', partitions: [REPLICA] }
-    expect(told(event, finding('Group billing begins again.'))).toEqual([
+    expect(told(event, finding('', { evidence: { group: 'billing' } }))).toEqual([
       'broker-2 removes what group billing had committed for orders-0, because offsets.retention.minutes have passed.',
     ])
-    expect(told(event, finding('Group mails begins again.'))).toEqual([])
+    expect(told(event, finding('', { evidence: { group: 'mails' } }))).toEqual([])
   })
 
   it('producer ids before a repeated record', () => {

@@ -1,4 +1,5 @@
 /** Produce requests of a service. */
+import { sendRequest } from '../../../../env/observations/service.ts'
 import { ErrorCode, errorName } from '../../../protocol/errors.ts'
 import {
   baseSequenceOf,
@@ -112,7 +113,7 @@ export class ObservedSends implements Subscriber<string> {
   ): void {
     const { env } = this.context
     if (errorCode !== 0) {
-      const request = `send records to ${topic}-${partition}`
+      const request = sendRequest(`${topic}-${partition}`)
       env.observe({ kind: 'service-refused', request, error: errorName(errorCode), source })
     } else if (baseOffset >= 0) {
       const lastOffset = baseOffset + count - 1

@@ -1,0 +1,10 @@
+/** How stories name the hosts on which a user's programs run. */
+import type { Plan } from '../../src/plan/plan.ts'
+
+/** The name of the program, by host. */
+export const programsOf = ({ operations }: Plan): ReadonlyMap<string, string> =>
+  new Map(operations.flatMap(one => (one.f === 'run' ? [[one.client, one.script] as const] : [])))
+
+/** `client-4 (billing)`, as in the steps of findings. */
+export const withProgram = (host: string, program: string | undefined): string =>
+  program === undefined ? host : `${host} (${program})`

@@ -1,0 +1,29 @@
+/**
+ * The names of sinks, such as `table bills`. They are identifiers, not prose: users write them in `times`, and
+ * reporters print them in JSON, so their form cannot change.
+ */
+const PREFIXES = ['topic', 'table', 'collection', 'key'] as const
+
+type Prefix = (typeof PREFIXES)[number]
+
+export interface SinkName {
+  /** An HTTP call has no prefix. */
+  readonly kind: Prefix | 'call'
+  readonly name: string
+}
+
+export const sinkName = (kind: Prefix, name: string): string => `${kind} ${name}`
+
+export function parseSink(sink: string): SinkName {
+  const kind = PREFIXES.find(prefix => sink.startsWith(sinkName(prefix, '')))
+  return kind === undefined ? { kind: 'call', name: sink } : { kind, name: sink.slice(kind.length + 1) }
+}
+
+/** Statements name a table without its file, and often without its schema: `table shop.Bills in a.db` is `bills`. */
+function comparable(sink: string): string {
+  const { kind, name } = parseSink(sink)
+  const isTable = kind === 'table' || kind === 'collection'
+  return (isTable ? sinkName('table', name.replace(/^(?:\S+\.)?(\S+).*/, '$1')) : sink).toLowerCase()
+}
+
+export const isSameSink = (one: string, other: string): boolean => comparable(one) === comparable(other)
