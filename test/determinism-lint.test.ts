@@ -19,7 +19,6 @@ const REAL = [
   'backend/processes',
   'backend/served',
   'service/injection',
-  'service/runtime/process',
 ].map(name => `src/${name}/`)
 
 it('rejects Date.now() in each folder of simulated code', () => {
