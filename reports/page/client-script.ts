@@ -16,6 +16,6 @@ export function clientScript(): ClientScript {
 
 function fileOf(name: string): string {
   const place = join(PACKAGE, 'dist/reports/page', name)
-  if (!existsSync(place)) throw new Error('the script of the report page is not built: run `npm run build`')
+  if (!existsSync(place)) throw new Error('the script of the HTML report is not built: run `npm run build`')
   return readFileSync(place, 'utf8')
 }

@@ -33,7 +33,7 @@ export function pack(value: unknown): Packed {
   if (Array.isArray(value)) return packArray(value)
   if (ArrayBuffer.isView(value)) {
     const numbers = Array.from(value as unknown as ArrayLike<number>)
-    if (!areWhole(numbers)) throw new Error('a typed array of the page must hold whole numbers')
+    if (!areWhole(numbers)) throw new Error('a typed array of the HTML report must hold whole numbers')
     return [TYPED, ...differences(numbers)]
   }
   if (typeof value !== 'object' || value === null) return value as Packed

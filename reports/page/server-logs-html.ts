@@ -14,7 +14,7 @@ export function realKafkaNoteHtml({ realKafka, verdict }: ReportModel): string {
 export function serverLogsHtml({ realKafka }: ReportModel): string {
   if (realKafka === undefined) return ''
   const logs = realKafka.logs.map(({ host, lines, omitted }) => {
-    const rest = omitted === 0 ? '' : `; ${omitted} earlier ones are in ${host}.log beside this page`
+    const rest = omitted === 0 ? '' : `; ${omitted} earlier ones are in ${host}.log beside this report`
     const summary = escapeHtml(`${host}: ${count(lines.length, 'line')}${rest}`)
     return `<details><summary>${summary}</summary><pre>${escapeHtml(lines.join('\n'))}</pre></details>`
   })

@@ -68,7 +68,7 @@ export function obstacleOf(service: FoundService, observed: Observed): Obstacle 
   if (wanted !== undefined)
     return { kind: 'not-installed', name: wanted, text: `${refusal!.message}: ${refusal!.hint}, ${AGAIN}` }
   if (refusal?.message.endsWith('which a trial cannot repeat') === true)
-    return { kind: 'system', name: 'a store', text: `${refusal.message}: ${refusal.hint}` }
+    return { kind: 'system', name: 'a database', text: `${refusal.message}: ${refusal.hint}` }
   const name = /^(\S+) asked for the native add-on\b/m.exec(words)?.[1] ?? /\S+(?= is a native add-on)/.exec(words)?.[0]
   return name === undefined ? undefined : addOn(name)
 }

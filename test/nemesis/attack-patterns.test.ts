@@ -61,7 +61,7 @@ describe('plans', () => {
     const plans = Array.from({ length: 80 }, (_, n) => generatePlan(`s${n}`, DEFAULT_GENERATE_OPTIONS, workload))
     const aimed = plans.filter(({ swarm }) => swarm.includes('aimed faults'))
     // These situations have such faults of their own.
-    const own = ['a quick succession of leaders', 'a restart during a stall', 'a late answer of a leader']
+    const own = ['a quick succession of leaders', 'a restart during a stall', 'a late response of a leader']
     const waiting = plans
       .filter(({ swarm }) => !swarm.some(word => own.includes(word)))
       .filter(({ faults }) => faults.some(({ when }) => 'on' in when && when.on.kind === 'exposed'))

@@ -11,12 +11,12 @@ describe('a random choice in words', () => {
     ],
     ['break:a>b:0:1', 1, 'the connection breaks at the 1st Produce request from a to b, which still arrives'],
     ['break:a>b:0:11', 0, 'the connection breaks at the 11th Produce request from a to b, which is lost'],
-    ['lost:a>b:0:22', 1, 'the 22nd Produce request from a to b is lost with its connection, and all behind it'],
+    ['lost:a>b:0:22', 1, 'the 22nd Produce request from a to b is lost with its connection, and all after it'],
     ['late:a>b:0:112', 40, 'the 112th Produce request from a to b outlives its connection and is 40 us late'],
     [
       'drop:a>b:127:2',
       1,
-      'the 2nd handshake packet from a to b never gets past the blocked way, nor does what is behind it',
+      'the 2nd handshake packet from a to b never gets past the blocked link, nor does what follows it',
     ],
     ['interleave:broker-1:log.flush:7', 3_200, "broker-1 is preempted for 3.2 ms at its 7th pause 'log.flush'"],
     [

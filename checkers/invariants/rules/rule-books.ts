@@ -70,7 +70,7 @@ const BOOKS: readonly RuleBook[] = [
   {
     name: 'request-rules',
     describes:
-      'requests are answered in full, in time and not taken for malformed, and their senders heed the responses',
+      'requests get a complete response in time and are not taken for malformed, and senders heed the responses',
     anomaly: 'request-breaks-rule',
     rules: [...EXCHANGE_RULES, ...REQUEST_RULES],
   },

@@ -50,7 +50,7 @@ export interface CheckRequest {
   /** For the bank checker, like the next field. Undefined: the accounts that most reads show. */
   readonly accounts: readonly string[] | undefined
   readonly negativeBalances: boolean
-  /** Also make an HTML page of the findings. */
+  /** Also make an HTML report of the findings. */
   readonly page: boolean
 }
 

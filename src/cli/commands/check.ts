@@ -80,7 +80,7 @@ export function defineCheck(command: Command): void {
       .option('--json', 'print the result as JSON')
       .option('--budget <STEPS>', 'limit of search steps; the same limit gives the same verdict on any machine')
       .option('--time <DURATION>', 'stop after this time with a partial result, such as 10s')
-      .option('--report <FILE>', 'write an HTML page of the findings')
+      .option('--report <FILE>', 'write an HTML report of the findings')
       .addOption(new Option('--format <FORMAT>', 'format of the history; default: detected').choices(READ_FORMATS))
       .option('--independent', 'values are tuples [key, value], each key is checked separately; default: detected')
       .option('--no-independent', 'treat [a, b] as one value')

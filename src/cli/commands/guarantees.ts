@@ -141,7 +141,7 @@ function usableOut(out: string, output: CliOutput): string | undefined {
     return out
   } catch (error) {
     if (out !== DEFAULT_OUT || !(error instanceof TrialError)) throw error
-    output.warn(`${error.message}; no page is written without --out`)
+    output.warn(`${error.message}; no HTML report is written without --out`)
     return undefined
   }
 }
@@ -232,7 +232,7 @@ function printPage(
   output.note()
   const label = (name: string): string => output.style('dim', `  ${name.padEnd(8)}`)
   const width = Math.max(...commands.map(({ line }) => line.length))
-  if (path !== undefined) output.note(label('page') + pathHere(path))
+  if (path !== undefined) output.note(label('report') + pathHere(path))
   for (const { name, line, what } of commands)
     output.note(label(name) + line.padEnd(width) + output.style('dim', `  # ${what}`))
 }

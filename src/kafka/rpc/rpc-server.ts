@@ -180,7 +180,7 @@ class ChannelRequest implements RpcRequest {
   }
 
   private markCompleted(): void {
-    invariant(!this.isCompleted, `request of API ${this.apiKey} answered twice`)
+    invariant(!this.isCompleted, `request of API ${this.apiKey} got two responses`)
     this.isCompleted = true
     this.channel.connection.note?.('completed', this.correlationId)
   }

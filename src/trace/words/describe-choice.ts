@@ -23,11 +23,11 @@ export function describeChoice({ key, value }: { readonly key: string; readonly 
     case 'break':
       return `the connection breaks at ${frame}, which ${value === 1 ? 'still arrives' : 'is lost'}`
     case 'lost':
-      return `${frame} is lost with its connection, and all behind it`
+      return `${frame} is lost with its connection, and all after it`
     case 'late':
       return `${frame} outlives its connection and is ${time(value)} late`
     case 'drop':
-      return `${frame} never gets past the blocked way, nor does what is behind it`
+      return `${frame} never gets past the blocked link, nor does what follows it`
     default:
       return `choice ${key}`
   }

@@ -33,7 +33,7 @@ export const MARK_WORDS = {
   'log-dir-move-failed': ['cannot move a replica to another log directory', 'cannot move a replica'],
   'log-uncleanable': ['gives up compacting a log, because it cannot be read', 'cannot compact a log'],
   'markers-abandoned': [
-    'stops sending the markers of a transaction, because a leader has answered UNKNOWN_SERVER_ERROR',
+    'stops sending the markers of a transaction, because a leader has responded with UNKNOWN_SERVER_ERROR',
     'abandons markers',
   ],
   'markers-given-up': [

@@ -165,7 +165,7 @@ export const REPLICATION_WORDS: WordsFor<BrokerObservation> = {
     kind: 'note',
     weight: 2,
     text:
-      `finds no offset of ${placeOf(event)} for a timestamp, because it does not search behind a segment whose match ` +
+      `finds no offset of ${placeOf(event)} for a timestamp, because it does not search after a segment whose match ` +
       'is deleted',
     label: 'misses a timestamp',
   }),

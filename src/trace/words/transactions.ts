@@ -19,7 +19,7 @@ export const TRANSACTION_WORDS: WordsFor<TransactionObservation> = {
     label: label(`coordinates ${placeOf(event)}`, 'becomes coordinator'),
   }),
   // For the checker that compares reads of old and new coordinators.
-  'coordinator-read': event => unlisted(() => `answers from its state of ${placeOf(event)}`),
+  'coordinator-read': event => unlisted(() => `responds from its state of ${placeOf(event)}`),
   'coordinator-unloaded': event => ({
     kind: 'group',
     weight: 1,
@@ -32,9 +32,9 @@ export const TRANSACTION_WORDS: WordsFor<TransactionObservation> = {
     kind: 'group',
     weight: 2,
     text:
-      `answers from the committed part of ${placeOf(event)}, although it has loaded records up to ${event.loadedOffset}: ` +
+      `responds from the committed part of ${placeOf(event)}, although it has loaded records up to ${event.loadedOffset}: ` +
       'commits that its predecessor acknowledged may be missing',
-    label: 'answers from old state',
+    label: 'responds from old state',
   }),
   'transaction-decided': ({ transactionalId, commit, isAsked }) => {
     const verb = commit ? 'commits' : 'aborts'

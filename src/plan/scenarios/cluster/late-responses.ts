@@ -48,7 +48,7 @@ export function lateAtLeader(chain: FaultChain, focus: Focus): RoleChange {
   if (lagMs > 0) chain.add(chain.next(leads), { kind: 'clog', from, to: leader, durationUs: lagMs * US_PER_MS })
   chain.electExposed(focus)
   const takesMs = timeFor(chain.bounds, exchange) + (restarts ? restartMs(chain.bounds) : 0) + lagMs / 2
-  return { word: 'a late answer of a leader', takesMs, busy: { focus, fromUs: 0, forUs: takesMs * US_PER_MS } }
+  return { word: 'a late response of a leader', takesMs, busy: { focus, fromUs: 0, forUs: takesMs * US_PER_MS } }
 }
 
 /** The coordinator with the state in `state` is away and back. */
@@ -61,7 +61,7 @@ export function lateAtCoordinator(chain: FaultChain, state: Focus): RoleChange {
   const decided: TriggerEvent = { kind: 'transaction-state', state: 'PrepareCommit' }
   const written: TriggerEvent = { kind: 'log-append', asLeader: true, ...state }
   release(chain, held, loaded, state.topic === '__transaction_state' ? [decided] : [written])
-  return { word: 'a late answer of a coordinator', takesMs: 2 * timeFor(chain.bounds, exchange) }
+  return { word: 'a late response of a coordinator', takesMs: 2 * timeFor(chain.bounds, exchange) }
 }
 
 /** The active controller is away and back. `focus`: the partition whose ISR changes, if the exchange needs that. */
@@ -82,7 +82,7 @@ export function lateAtController(chain: FaultChain, focus: Focus): RoleChange {
   chain.end(behind, QUORUM_LED)
   chain.end(held, chain.oneOf([QUORUM_LED, CONTROLLER_ACTIVE]), { after: chain.duration(0, 10) })
   const takesMs = timeFor(chain.bounds, exchange) + (exchange.asks ? 2 * server.quorumFetchTimeoutMs : 0)
-  const change = { word: 'a late answer of a controller', takesMs }
+  const change = { word: 'a late response of a controller', takesMs }
   if (!exchange.asks && !exchange.apiKeys.includes(ApiKey.Fetch)) return change
   // With Kafka's proportions, a request of the quorum often times out before two elections have ended.
   const quorumRequestTimeoutMs = 5 * server.quorumRequestTimeoutMs

@@ -57,7 +57,7 @@ interface Situation {
 const SITUATIONS: readonly Situation[] = [
   { name: 'slow-app', words: 'a producer beyond its timeout', share: { 1: 28, 2: 5 }, draw: beyondTimeout },
   { name: 'twin-app', words: 'a zombie producer', share: { 1: 30, 2: 5 }, draw: zombie },
-  { name: 'hasty-app', words: 'a request behind its transaction', share: { 1: 33, 2: 5 }, draw: lateRequest },
+  { name: 'hasty-app', words: 'a request after its transaction', share: { 1: 33, 2: 5 }, draw: lateRequest },
   { name: 'busy-app', words: 'a producer whose epochs run out', share: { 1: 0, 2: 6 }, draw: lastEpochs },
 ]
 

@@ -54,7 +54,7 @@ describe('a prelude', () => {
     ['coordinator', 'transactions'],
     ['controller', 'produce-consume'],
   ])('delivers an answer after a %s has returned', LONG, (role, workload) => {
-    const plans = plansWith(`a late answer of a ${role}`, 12, workload)
+    const plans = plansWith(`a late response of a ${role}`, 12, workload)
     expect(some(plans, plan => `late-answer-after-${role}-returned` in run(plan).marks)).toBe(true)
   })
 

@@ -27,7 +27,7 @@ function* plansWith(word: string, options: Partial<GenerateOptions>): Generator<
 it.each<[string, DefectId, string, Partial<GenerateOptions>]>([
   ['a producer beyond its timeout', 'KAFKA-6119', 'producer-goes-on-after-timeout', TV1],
   ['a zombie producer', 'KAFKA-9600', 'zombie-goes-on-during-takeover', TV1],
-  ['a request behind its transaction', 'KAFKA-14402', 'batch-after-end-of-transaction', TV1],
+  ['a request after its transaction', 'KAFKA-14402', 'batch-after-end-of-transaction', TV1],
   ['a producer whose epochs run out', 'KAFKA-18660', 'new-producer-id-resumed-after-failover', TV2],
   ['a group coordinator that lags behind markers', 'KAFKA-17507', 'transaction-abort', COPY],
   ['slow completion of transactions', 'KAFKA-10080', 'stalled-at-markers-counted', TV2],
