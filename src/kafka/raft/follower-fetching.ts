@@ -16,7 +16,7 @@ import type { FetchRequest, FetchResponse, UpdateRaftVoterResponse } from '../pr
 import { METADATA_TOPIC_ID } from '../protocol/uuid.ts'
 import type { RpcResult } from '../rpc/rpc-client.ts'
 import type { Quorum, VoterNode } from './quorum.ts'
-import type { RaftRole } from './roles.ts'
+import type { RaftRoleState } from './roles.ts'
 import { SnapshotFetching } from './snapshot-fetching.ts'
 import { VoterUpdate } from './voter-update.ts'
 
@@ -48,7 +48,7 @@ export class FollowerFetching {
    * Sends the fetch if it is due. Returns the time of the next fetch; infinity while a request is in flight, or when
    * there is no other voter to fetch from.
    */
-  poll(role: RaftRole, now: Micros): Micros {
+  poll(role: RaftRoleState, now: Micros): Micros {
     if (!this.isReady(role)) return Number.POSITIVE_INFINITY
     if (now < this.nextAt) return this.nextAt
     this.send(role)
@@ -59,13 +59,13 @@ export class FollowerFetching {
    * A voter waits only for requests to its current leader: a fetch that hangs at a dead leader must not delay the fetch
    * from the next leader (KafkaRaftClient#pollFollowerAsVoter). All other roles have at most one fetch in flight.
    */
-  private isReady(role: RaftRole): boolean {
+  private isReady(role: RaftRoleState): boolean {
     return role.kind === 'follower' && this.quorum.isVoter
       ? !this.inFlight.has(role.leaderId)
       : this.inFlight.size === 0
   }
 
-  private send(role: RaftRole): void {
+  private send(role: RaftRoleState): void {
     const leaderId = role.kind === 'follower' ? role.leaderId : -1
     const host = this.quorum.hostOf(leaderId)
     const target = host === undefined ? this.someVoter() : { id: leaderId, host }
@@ -149,7 +149,7 @@ export class FollowerFetching {
     if (errorCode !== ErrorCode.NONE) this.backOff()
   }
 
-  private *handleResponse(role: RaftRole, source: number, result: RpcResult<FetchResponse>): Task<void> {
+  private *handleResponse(role: RaftRoleState, source: number, result: RpcResult<FetchResponse>): Task<void> {
     const response = result.ok ? result.body : undefined
     const partition = response?.responses[0]?.partitions[0]
     if (response === undefined || response.errorCode !== ErrorCode.NONE || partition === undefined)

@@ -19,7 +19,7 @@ import { CommitListeners } from './commit-listeners.ts'
 import { METADATA_DIRECTORY } from './metadata-directory.ts'
 import { MetadataLog } from './metadata-log.ts'
 import { QuorumStateStore } from './quorum-state-store.ts'
-import { isLost, type RaftRole } from './roles.ts'
+import { isLost, type RaftRoleState } from './roles.ts'
 import { type ReplicaKey, type Voter, VoterSet } from './voter-set.ts'
 
 export const TOPIC_NAME = '__cluster_metadata'
@@ -57,7 +57,7 @@ export class Quorum {
   /** Hosts that leaders have named as theirs, by id. */
   readonly announcedHosts = new Map<number, string>()
   log!: MetadataLog
-  role!: RaftRole
+  role!: RaftRoleState
   epoch = 0
   /** Called at each change of role, before the new role is durable. */
   onRoleChange: (wasLeader: boolean) => void = () => undefined
@@ -214,7 +214,7 @@ export class Quorum {
   // ---- transitions ----
 
   /** Changes the role in memory at once, then makes it durable and notifies the listeners. */
-  *enter(epoch: number, role: RaftRole): Task<void> {
+  *enter(epoch: number, role: RaftRoleState): Task<void> {
     const wasLeader = this.role !== undefined && this.role.kind === 'leader'
     if (this.role !== undefined && this.role.kind === 'follower') this.role.fetchingSnapshot?.abandon()
     this.epoch = epoch

@@ -77,7 +77,7 @@ interface Resigned {
   readonly successors: readonly number[]
 }
 
-export type RaftRole = Unattached | Follower | Prospective | Candidate | Leader | Resigned
+export type RaftRoleState = Unattached | Follower | Prospective | Candidate | Leader | Resigned
 
 /** More than half of the voters. */
 export function isMajority(count: number, voters: number): boolean {
