@@ -33,10 +33,30 @@ export interface Subject {
 /** Undefined: the finding is about no row and no record of the run. */
 export function findSubject(finding: Finding, writes: readonly RowWrite[], timeline: Timeline): Subject | undefined {
   const [id] = reportedIds(finding)
-  if (id === undefined) return subjectInText(userText(finding), finding, writes, timeline)
-  const [place] = finding.records ?? []
-  const record = place === undefined ? findRecord(id, '', timeline) : { partition: place.key, offset: place.offset }
+  const [given] = (finding.records ?? []).map(({ key, offset }) => ({ partition: key, offset }))
+  if (id === undefined) {
+    const named = subjectInText(userText(finding), finding, writes, timeline)
+    if (named !== undefined && !isFieldName(named, timeline)) return named
+    const record = given ?? named?.record
+    return record ? fedRecord(record, timeline) : undefined
+  }
+  const record = given ?? findRecord(id, '', timeline)
   return record === null ? undefined : { id, name: `record ${id}`, row: null, record }
+}
+
+const textAt = ({ partition, offset }: PartitionOffset, { partitions }: Timeline): string =>
+  partitions[partition]?.records[offset] ?? ''
+
+/** In "The bank moved 100 cents", the word `cents` may lead to a record, but does not name it. */
+const isFieldName = ({ id, row, record }: Subject, timeline: Timeline): boolean =>
+  row === null && record !== null && !/\d/.test(id) && textAt(record, timeline).includes(`"${id}":`)
+
+const FED_ID = /(?<!\d)1\d{6}(?!\d)/
+
+/** Undefined: the record has no id by which its side effects could be found. */
+function fedRecord(record: PartitionOffset, timeline: Timeline): Subject | undefined {
+  const id = FED_ID.exec(textAt(record, timeline))?.[0]
+  return id === undefined ? undefined : { id, name: `record ${id}`, row: null, record }
 }
 
 /** The first name in a user's text that a row or a record has; undefined: there is none. */

@@ -51,3 +51,11 @@ it('finds the record of a built-in check, although its title makes the id look l
   expect(findSubject(finding, [], timeline)).toMatchObject(subject)
   expect(findSubject({ ...finding, records: [{ key: 'orders-0', offset: 0 }] }, [], timeline)).toMatchObject(subject)
 })
+
+it.each([
+  ['a field in the title', { title: 'The bank moved 100000 cents.' }],
+  ['its `records`', { title: 'The sum is wrong.', records: [{ key: 'orders-0', offset: 0 }] }],
+])("names a record by its id when a user's finding leads to it by %s", (_, fields) => {
+  const timeline = timelineOf(new ServiceTrace().write(1_000, 'client-1', 'orders', 0, '{"id":1000004,"cents":50000}'))
+  expect(findSubject({ ...FINDING, ...fields }, [], timeline)?.id).toBe('1000004')
+})

@@ -142,7 +142,8 @@ describe('a story tells of expired', () => {
       clientVersion: 2,
       partitions: [],
     }
-    expect(told(event, finding('teller was fenced.'))).toEqual([expect.stringContaining('and forgets teller')])
-    expect(told({ ...event, state: 'Empty' }, finding('teller was fenced.'))).toEqual([])
+    const fenced = finding('', { evidence: { transactionalId: 'teller' } })
+    expect(told(event, fenced)).toEqual([expect.stringContaining('and forgets teller')])
+    expect(told({ ...event, state: 'Empty' }, fenced)).toEqual([])
   })
 })
