@@ -62,7 +62,7 @@ function generateStep(
 ): Shrinkable<InputOperation> {
   const id = entity.firstId + position
   const { key } = entity
-  const { topic, value, body = null, path, headers, ...settings } = step as Partial<RecordStep & RequestStep>
+  const { topic, value, body, path, headers, ...settings } = step as Partial<RecordStep & RequestStep>
   const size = service.definition.feeds.findIndex(({ name }) => name === topic)
   const ofFeed = evaluate(service.definition.feeds[size]?.headers, FIRST_ID + id, key)
   const given = {

@@ -102,5 +102,6 @@ export const encodeHeaders = (headers: RecordHeaders): { readonly key: string; r
 
 export function describeRecord(topic: string, { key = null, value, headers }: RecordParts): string {
   const ofKey = key === null ? '' : `, key ${showData(key)}`
-  return `${topic}${ofKey}${headers === undefined ? '' : `, headers ${showData(headers)}`}: ${showData(value)}`
+  const ofHeaders = headers === undefined ? '' : `, headers ${showData(headers)}`
+  return `${topic}${ofKey}${ofHeaders}${value === undefined ? '' : `: ${showData(value)}`}`
 }
