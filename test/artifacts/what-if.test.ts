@@ -30,7 +30,7 @@ const copier = defineWorkload({
 })
 
 describe('runs without a part of the plan', () => {
-  it('pass without the first crash, and differ where a replica would have lost the record', async () => {
+  it('pass without the first crash, and differ where a replica would have lost the record', LONG, async () => {
     const run = await failing()
     const whatIf = (await runWhatIf(run, workload))!
     expect(whatIf.variants.map(({ kind, ends, isSame }) => [kind, ends, isSame])).toEqual([

@@ -15,6 +15,7 @@ import { judgePlan } from '../../src/trial/judge-trial.ts'
 import { runPlan } from '../../src/trial/run-plan.ts'
 import { findWorkload } from '../../workloads/index.ts'
 import { produceConsume } from '../../workloads/produce-consume.ts'
+import { LONG } from '../long.ts'
 
 const drawn = generatePlan('backend', { ...DEFAULT_GENERATE_OPTIONS, families: [], operations: 5 }, produceConsume)
 const target = { host: drawn.cluster.servers[0]!.host }
@@ -74,7 +75,7 @@ it('a backend starts the servers', () => {
   expect([...started]).toEqual(drawn.cluster.servers.map(({ host }) => host))
 })
 
-it('no rerun attributes or shrinks a failure on a backend that is not deterministic', async () => {
+it('no rerun attributes or shrinks a failure on a backend that is not deterministic', LONG, async () => {
   const { plan } = readPlanFile('test/corpus/known-producer-snapshot.trial.json')
   const judge = (backend: Backend) => judgePlan(plan, findWorkload(plan.workload)!, { backend, shrinkBudget: 5 })
   expect((await judge(SIMULATED)).result.verdict).toBe('valid')

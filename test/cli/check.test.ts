@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { CYCLE, did, jsonl, KNOSSOS, STALE } from './histories.ts'
 import { emptyFolder, type Outcome, removeFolders, trials } from './run-cli.ts'
+import { shares } from '../long.ts'
 
 afterAll(removeFolders)
 
@@ -302,28 +303,28 @@ const CASES: Readonly<Record<string, Case>> = {
   'an unknown checker': { file: GOOD, args: ['--checker', 'bnak'], code: 64, says: /did you mean 'bank'\?/ },
 }
 
-describe('trial check', () => {
-  const names = Object.keys(CASES)
-  let outcomes: readonly Outcome[] = []
-  beforeAll(async () => {
-    const lines = names.map(name => {
-      const cwd = emptyFolder()
-      writeFileSync(join(cwd, 'h'), CASES[name]!.file)
-      return { cwd, args: ['check', 'h', ...CASES[name]!.args] }
+for (const [names, options] of shares(Object.keys(CASES), 6))
+  describe('trial check', options, () => {
+    let outcomes: readonly Outcome[] = []
+    beforeAll(async () => {
+      const lines = names.map(name => {
+        const cwd = emptyFolder()
+        writeFileSync(join(cwd, 'h'), CASES[name]!.file)
+        return { cwd, args: ['check', 'h', ...CASES[name]!.args] }
+      })
+      // Run two halves in parallel, so that a slow start delays only half of the commands.
+      const half = Math.ceil(lines.length / 2)
+      outcomes = (await Promise.all([trials(lines.slice(0, half)), trials(lines.slice(half))])).flat()
     })
-    // Run two halves in parallel, so that a slow start delays only half of the commands.
-    const half = Math.ceil(lines.length / 2)
-    outcomes = (await Promise.all([trials(lines.slice(0, half)), trials(lines.slice(half))])).flat()
-  })
 
-  it.each(names.map((name, index) => [name, index] as const))('%s', (name, index) => {
-    const { code, says } = CASES[name]!
-    const outcome = outcomes[index]!
-    expect({ code: outcome.code, text: `${outcome.stdout}${outcome.stderr}` }).toEqual({
-      code,
-      text: says === undefined ? expect.any(String) : expect.stringMatching(says),
+    it.each(names.map((name, index) => [name, index] as const))('%s', (name, index) => {
+      const { code, says } = CASES[name]!
+      const outcome = outcomes[index]!
+      expect({ code: outcome.code, text: `${outcome.stdout}${outcome.stderr}` }).toEqual({
+        code,
+        text: says === undefined ? expect.any(String) : expect.stringMatching(says),
+      })
+      expect(outcome.stderr).not.toMatch(/internal error|\n\s+at /)
+      if (code !== 64) expect(outcome.stdout).toMatch(/^(valid|invalid|unknown): \d+ operations?\b/)
     })
-    expect(outcome.stderr).not.toMatch(/internal error|\n\s+at /)
-    if (code !== 64) expect(outcome.stdout).toMatch(/^(valid|invalid|unknown): \d+ operations?\b/)
   })
-})

@@ -72,7 +72,7 @@ it('reads times as people write them', () => {
 })
 
 describe('trial replay', () => {
-  it('shows the cluster at a time, reads commands from standard input, and writes nothing', async () => {
+  it('shows the cluster at a time, reads commands from standard input, and writes nothing', LONG, async () => {
     const cwd = emptyFolder()
     const plan = `'${corpusFile(PLAN)}'`
     const [until, step, both] = await Promise.all([

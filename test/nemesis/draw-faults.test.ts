@@ -5,6 +5,7 @@ import { type FaultBounds, faultSchedule } from '../../src/nemesis/draw-faults.t
 import { CLUSTER_KINDS, type Fault, type FaultKind, type Role, targetsOf } from '../../src/nemesis/fault.ts'
 import { COMMON_SHAPES } from '../../src/nemesis/partition-shapes.ts'
 import { drawOne, rootOf } from '../../src/plan/seed-random.ts'
+import { oneIn } from '../long.ts'
 
 const BOUNDS: FaultBounds = {
   kinds: CLUSTER_KINDS,
@@ -48,7 +49,7 @@ describe('a schedule', () => {
     expect(schedules({ maxFaults: 0 }, 20).flat()).toEqual([])
   })
 
-  it.each(CLUSTER_KINDS)('of the kind %s holds nothing else', kind => {
+  oneIn(4).each(CLUSTER_KINDS)('of the kind %s holds nothing else', kind => {
     expect(new Set(all({ kinds: [kind] }).map(({ action }) => action.kind))).toEqual(new Set([kind]))
   })
 

@@ -17,6 +17,7 @@ import { defineWorkload } from '../../workloads/user/define-workload.ts'
 import { copyExactlyOnce } from '../../workloads/pipeline-workload.ts'
 import { shareQueue } from '../../workloads/share-queue.ts'
 import { SMALL, drawnPlans } from './fixture.ts'
+import { itScaled } from '../long.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'plan-file-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -135,8 +136,8 @@ describe('a plan file', () => {
     ).toContain('plan.cluster.servers is []')
   })
 
-  it('of any plan that is drawn is taken', () => {
-    for (const plan of [...drawnPlans(60), ...drawnPlans(20, { faultRate: 'high', profile: 'clock-skew' })])
+  itScaled('of any plan that is drawn is taken', 60, count => {
+    for (const plan of [...drawnPlans(count), ...drawnPlans(count / 3, { faultRate: 'high', profile: 'clock-skew' })])
       expect(parsePlanFile(JSON.stringify({ ...FILE, plan }), 'x').plan).toEqual(plan)
     for (const workload of [shareQueue, copyExactlyOnce]) {
       const drawn = generatePlan('1', { ...DEFAULT_GENERATE_OPTIONS, workload: workload.name }, workload)

@@ -67,7 +67,7 @@ describe('a bit that flips under the cover of the CRC', () => {
     },
   )
 
-  it('stops the follower, which asks again and again', () => {
+  it('stops the follower, which asks again and again', LONG, () => {
     const result = run([
       [800, held(0)],
       [800, held(1)],
@@ -110,7 +110,7 @@ describe('beyond the cover of the CRC', () => {
 })
 
 describe('a log file that cannot be read', () => {
-  it('costs the broker its process until the disk is replaced', () => {
+  it('costs the broker its process until the disk is replaced', LONG, () => {
     const result = run([[1_500, { kind: 'bad-sector', target: LEADER, pick: 0, durationUs: 1_000 * MS }]])
     expect([result.verdict, result.drained]).toEqual(['valid', true])
     expect(result.marks['broker-fenced']).toBeGreaterThan(0)

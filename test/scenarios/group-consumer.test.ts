@@ -10,7 +10,7 @@ import { nameOf } from '../../src/kafka/client/topic-partition.ts'
 import type { ConsumerConfig } from '../../src/config/client.ts'
 import type { ServerConfig } from '../../src/config/cluster.ts'
 import { Clients, SmallCluster } from './small-cluster.ts'
-import { oneIn } from '../long.ts'
+import { LONG, oneIn } from '../long.ts'
 
 const SERVER: Partial<ServerConfig> = {
   groupInitialRebalanceDelayMs: 200,
@@ -92,74 +92,78 @@ oneIn(3).describe.each<[string, Partial<ConsumerConfig>]>([
     expect(read.toSorted((a, b) => Number(a) - Number(b))).toEqual(Array.from({ length: 60 }, (_each, i) => `${i}`))
   })
 
-  it('copies exactly once, also when an instance is killed in a transaction and when one hangs past every timeout', () => {
-    const cluster = new SmallCluster({ server: SERVER })
-    const total = 90
-    cluster.client(function* (clients) {
-      yield* clients.createTopic('in', [
-        [1, 2, 3],
-        [2, 3, 1],
-        [3, 1, 2],
-      ])
-      yield* clients.createTopic('out', [[2, 1, 3]])
-      const producer = clients.producer()
-      for (let i = 0; i < total; i++) yield* clients.send(producer, 'in', [`${i}`], i % 3)
-    })
-    let copied = 0
-    const fenced: string[] = []
-    const instance = (host: string, hangAfter: number): (() => void) =>
-      spawn(cluster, host, function* (clients) {
-        for (;;) {
-          const consumer = clients.consumer({
-            ...MEMBER,
-            ...protocol,
-            enableAutoCommit: false,
-            isolationLevel: 'read_committed',
-            maxPollRecords: 5,
-          })
-          const producer = clients.producer({
-            transactionalId: `copier-${host}`,
-            transactionTimeoutMs: 3_000,
-            maxBlockMs: 15_000,
-          })
-          consumer.subscribe(['in'])
-          let isAlive = (yield* producer.initTransactions()).ok
-          while (isAlive) {
-            const { records } = yield* consumer.poll(100)
-            if (records.length === 0) continue
-            producer.beginTransaction()
-            const next = new Map<string, { topic: string; partition: number; offset: number }>()
-            for (const { topic, partition, offset, value } of records) {
-              producer.send({ topic: 'out', partition: 0, key: null, value })
-              next.set(`${partition}`, { topic, partition, offset: offset + 1 })
-            }
-            const group = consumer.groupMetadata()
-            if (--hangAfter === 0) {
-              yield* clients.sleep(12_000)
-            }
-            const sent = yield* producer.sendOffsetsToTransaction([...next.values()], group)
-            const outcome = sent.ok ? yield* producer.commitTransaction() : sent
-            if (outcome.ok) copied += records.length
-            else {
-              fenced.push(outcome.error)
-              isAlive = false
-            }
-            yield* clients.sleep(150)
-          }
-          yield* producer.close(0)
-          yield* consumer.shutDown(1_000)
-        }
+  it(
+    'copies exactly once, also when an instance is killed in a transaction and when one hangs past every timeout',
+    LONG,
+    () => {
+      const cluster = new SmallCluster({ server: SERVER })
+      const total = 90
+      cluster.client(function* (clients) {
+        yield* clients.createTopic('in', [
+          [1, 2, 3],
+          [2, 3, 1],
+          [3, 1, 2],
+        ])
+        yield* clients.createTopic('out', [[2, 1, 3]])
+        const producer = clients.producer()
+        for (let i = 0; i < total; i++) yield* clients.send(producer, 'in', [`${i}`], i % 3)
       })
-    const kill = instance('instance-1', Infinity)
-    instance('instance-2', 3)
-    until(cluster, 'some are copied', () => copied > 10)
-    kill()
-    instance('instance-3', Infinity)
-    until(cluster, 'all are copied', () => copied >= total && fenced.length > 0, 120)
-    const out = cluster.client(clients => clients.readAll('out', 0, Infinity, { isolationLevel: 'read_committed' }))
-    expect(out.map(([, value]) => Number(value)).sort((a, b) => a - b)).toEqual(
-      Array.from({ length: total }, (_each, i) => i),
-    )
-    expect(fenced.length).toBeGreaterThan(0)
-  })
+      let copied = 0
+      const fenced: string[] = []
+      const instance = (host: string, hangAfter: number): (() => void) =>
+        spawn(cluster, host, function* (clients) {
+          for (;;) {
+            const consumer = clients.consumer({
+              ...MEMBER,
+              ...protocol,
+              enableAutoCommit: false,
+              isolationLevel: 'read_committed',
+              maxPollRecords: 5,
+            })
+            const producer = clients.producer({
+              transactionalId: `copier-${host}`,
+              transactionTimeoutMs: 3_000,
+              maxBlockMs: 15_000,
+            })
+            consumer.subscribe(['in'])
+            let isAlive = (yield* producer.initTransactions()).ok
+            while (isAlive) {
+              const { records } = yield* consumer.poll(100)
+              if (records.length === 0) continue
+              producer.beginTransaction()
+              const next = new Map<string, { topic: string; partition: number; offset: number }>()
+              for (const { topic, partition, offset, value } of records) {
+                producer.send({ topic: 'out', partition: 0, key: null, value })
+                next.set(`${partition}`, { topic, partition, offset: offset + 1 })
+              }
+              const group = consumer.groupMetadata()
+              if (--hangAfter === 0) {
+                yield* clients.sleep(12_000)
+              }
+              const sent = yield* producer.sendOffsetsToTransaction([...next.values()], group)
+              const outcome = sent.ok ? yield* producer.commitTransaction() : sent
+              if (outcome.ok) copied += records.length
+              else {
+                fenced.push(outcome.error)
+                isAlive = false
+              }
+              yield* clients.sleep(150)
+            }
+            yield* producer.close(0)
+            yield* consumer.shutDown(1_000)
+          }
+        })
+      const kill = instance('instance-1', Infinity)
+      instance('instance-2', 3)
+      until(cluster, 'some are copied', () => copied > 10)
+      kill()
+      instance('instance-3', Infinity)
+      until(cluster, 'all are copied', () => copied >= total && fenced.length > 0, 120)
+      const out = cluster.client(clients => clients.readAll('out', 0, Infinity, { isolationLevel: 'read_committed' }))
+      expect(out.map(([, value]) => Number(value)).sort((a, b) => a - b)).toEqual(
+        Array.from({ length: total }, (_each, i) => i),
+      )
+      expect(fenced.length).toBeGreaterThan(0)
+    },
+  )
 })

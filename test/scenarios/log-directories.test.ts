@@ -6,6 +6,7 @@ import { describe, expect, test } from 'vitest'
 import type { LogDirDescription } from '../../src/kafka/client/cluster-calls.ts'
 import { ErrorCode } from '../../src/kafka/protocol/errors.ts'
 import { SmallCluster } from './small-cluster.ts'
+import { LONG } from '../long.ts'
 
 const THREE = [
   [1, 2, 3],
@@ -89,7 +90,7 @@ describe('two log directories a broker', () => {
     expect(cluster.violations(true)).toEqual([])
   })
 
-  test('one that comes back empty is filled again, and the controller hears of the new directory', () => {
+  test('one that comes back empty is filled again, and the controller hears of the new directory', LONG, () => {
     const cluster = settled()
     const [, lost] = stored(cluster, 1)
     const machine = cluster.simulation.machine('broker-1')
@@ -128,7 +129,7 @@ describe('two log directories a broker', () => {
     expect(cluster.violations(true)).toEqual([])
   })
 
-  test('one that fails before the start is done without, as is what lies in it', () => {
+  test('one that fails before the start is done without, as is what lies in it', LONG, () => {
     const cluster = settled()
     const [kept, lost] = stored(cluster, 1)
     const machine = cluster.simulation.machine('broker-1')

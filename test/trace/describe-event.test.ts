@@ -9,6 +9,7 @@ import { KnownNames, namesOf } from '../../src/trace/words/known-names.ts'
 import { readPlanFile } from '../../src/trial/input/plan-file.ts'
 import { runTrial } from '../../src/trial/run-plan.ts'
 import { findWorkload } from '../../workloads/index.ts'
+import { LONG } from '../long.ts'
 
 const PLANS = [
   'bit-flipped-in-a-crc',
@@ -30,34 +31,39 @@ const RAW = [
   / {2}|\s$|[,;:]$/,
 ]
 
-const seen = new Set<string>()
-
-describe.each(PLANS)('the events of %s', name => {
-  it('have words without raw values, and labels that fit', async () => {
-    const { plan } = readPlanFile(fileURLToPath(new URL(`../corpus/${name}.trial.json`, import.meta.url)))
-    const trace = new ColumnarTrace()
-    await runTrial(plan, findWorkload(plan.workload)!, { trace })
-    const names = namesOf(trace)
-    const wrong = new Set<string>()
-    for (const event of trace) {
-      const words = describeEvent(event, names)
-      if (words === undefined) {
-        const text = textOf(event, names)
-        if (text === '' || RAW.some(pattern => pattern.test(text))) wrong.add(text.replace(/\d+/g, '1'))
-        continue
-      }
-      seen.add(event.type === 'observation' ? event.event.kind : event.type)
-      const { text, label, about } = words
-      const isRaw = RAW.some(pattern => pattern.test(text) || pattern.test(label))
-      const isLong = label.length === 0 || label.length > 24
-      if (isRaw || isLong || about.some(subject => /undefined|NaN/.test(subject)))
-        wrong.add(`${hostOf(event)} ${text} [${label}] {${about.join()}}`.replace(/\d+/g, '1'))
+/** @returns the kinds of events that have words */
+async function expectWordsIn(name: string): Promise<Set<string>> {
+  const seen = new Set<string>()
+  const { plan } = readPlanFile(fileURLToPath(new URL(`../corpus/${name}.trial.json`, import.meta.url)))
+  const trace = new ColumnarTrace()
+  await runTrial(plan, findWorkload(plan.workload)!, { trace })
+  const names = namesOf(trace)
+  const wrong = new Set<string>()
+  for (const event of trace) {
+    const words = describeEvent(event, names)
+    if (words === undefined) {
+      const text = textOf(event, names)
+      if (text === '' || RAW.some(pattern => pattern.test(text))) wrong.add(text.replace(/\d+/g, '1'))
+      continue
     }
-    expect([...wrong].slice(0, 20)).toEqual([])
-  }, 120_000)
+    seen.add(event.type === 'observation' ? event.event.kind : event.type)
+    const { text, label, about } = words
+    const isRaw = RAW.some(pattern => pattern.test(text) || pattern.test(label))
+    const isLong = label.length === 0 || label.length > 24
+    if (isRaw || isLong || about.some(subject => /undefined|NaN/.test(subject)))
+      wrong.add(`${hostOf(event)} ${text} [${label}] {${about.join()}}`.replace(/\d+/g, '1'))
+  }
+  expect([...wrong].slice(0, 20), name).toEqual([])
+  return seen
+}
+
+it('the events of a plan have words without raw values, and labels that fit', async () => {
+  expect((await expectWordsIn('known-late-end-moves-money')).size).toBeGreaterThan(10)
 })
 
-it('the plans have many kinds of events', () => {
+it('many kinds of events have words without raw values, and labels that fit', LONG, async () => {
+  const seen = new Set<string>()
+  for (const name of PLANS) for (const kind of await expectWordsIn(name)) seen.add(kind)
   expect(seen.size).toBeGreaterThan(60)
 })
 

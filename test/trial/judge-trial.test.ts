@@ -49,16 +49,20 @@ describe('two known issues that lead to one anomaly', () => {
   })
 })
 
-it('a cluster that never comes up has failed, whatever was to happen then: three candidates of KAFKA-18345 wait for as long as each other', () => {
-  // Under another name the workload has the usual share of single-partition plans, and the seed gives a full-cluster
-  // plan with three voters.
-  const wide = generatePlan('ivvgy8lx0', DEFAULT_GENERATE_OPTIONS, { ...produceConsume, name: 'wide' })
-  const run = (defects: readonly DefectId[]) => runPlan({ ...wide, defects }, produceConsume)
-  const { verdict, findings, faults, drained } = run(['KAFKA-18345'])
-  expect({ verdict, faults, drained }).toEqual({ verdict: 'invalid', faults: [], drained: false })
-  expect(findings).toMatchObject([{ anomaly: 'no-progress', evidence: { topics: ['orders'] } }])
-  expect(run([]).verdict).toBe('valid')
-})
+it(
+  'a cluster that never comes up has failed, whatever was to happen then: three candidates of KAFKA-18345 wait for as long as each other',
+  LONG,
+  () => {
+    // Under another name the workload has the usual share of single-partition plans, and the seed gives a full-cluster
+    // plan with three voters.
+    const wide = generatePlan('ivvgy8lx0', DEFAULT_GENERATE_OPTIONS, { ...produceConsume, name: 'wide' })
+    const run = (defects: readonly DefectId[]) => runPlan({ ...wide, defects }, produceConsume)
+    const { verdict, findings, faults, drained } = run(['KAFKA-18345'])
+    expect({ verdict, faults, drained }).toEqual({ verdict: 'invalid', faults: [], drained: false })
+    expect(findings).toMatchObject([{ anomaly: 'no-progress', evidence: { topics: ['orders'] } }])
+    expect(run([]).verdict).toBe('valid')
+  },
+)
 
 it('what is known of a plan is known of what it shrinks to, by the same fix', LONG, async () => {
   const whole = readPlanFile('test/corpus/known-producer-snapshot.trial.json').plan

@@ -72,11 +72,11 @@ describe("a finding of a user's check", () => {
     expect(await outcome(finding([0, 1]), [LOSS])).toEqual(['valid', 'allowed read-stays'])
   })
 
-  it('is a failure if one of its records is in a partition that has lost nothing', async () => {
+  it('is a failure if one of its records is in a partition that has lost nothing', LONG, async () => {
     expect(await outcome(finding([0, 1], [1, 1]), [LOSS])).toEqual(['invalid', 'bad null'])
   })
 
-  it('makes the verdict unknown if it names no record, or another one of that partition', async () => {
+  it('makes the verdict unknown if it names no record, or another one of that partition', LONG, async () => {
     expect(await outcome(finding(), [LOSS])).toEqual(['unknown'])
     expect(await outcome(finding([0, 99]), [LOSS])).toEqual(['unknown'])
   })

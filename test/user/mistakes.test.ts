@@ -124,7 +124,7 @@ describe('a config file', () => {
     )
   })
 
-  it('of that kind ends the command with exit code 64', async () => {
+  it('of that kind ends the command with exit code 64', LONG, async () => {
     writeFileSync(join(folder, 'trial.config.ts'), 'export default { workloads: 5 }')
     const { code, stderr } = await trial(folder, 'run', '--seeds', '1')
     expect([code, stderr]).toEqual([64, expect.stringMatching(/^error: config file '.*' has workloads: 5\nhint: /)])

@@ -47,7 +47,7 @@ describe('compacted-table', () => {
     expect(marks['cleaned-aborted-removed']).toBeGreaterThan(0)
   })
 
-  it('misses whatever last value is taken out of what the drain has read', () => {
+  it('misses whatever last value is taken out of what the drain has read', LONG, () => {
     const plan = planOf(1)
     const { history } = runPlan(plan, compactedTable, { checkers: ['compacted-table'] })
     const sends = new Map(
@@ -92,7 +92,7 @@ describe('compacted-table', () => {
     expect(runPlan({ ...plan, defects: [] }, compactedTable).verdict).toBe('valid')
   })
 
-  it('has a cleaner that other workloads know nothing of', () => {
+  it('has a cleaner that other workloads know nothing of', LONG, () => {
     const plans = Array.from({ length: 30 }, (_, index) => planOf(index))
     expect(new Set(plans.map(({ cluster }) => cluster.server.logCleanerOffsetMapKeys)).size).toBeGreaterThanOrEqual(5)
     for (const { cluster, swarm } of plans)

@@ -1,7 +1,7 @@
 /**
  * Tests the pipeline workloads: their plans, their guarantees under faults, and that a broken guarantee is detected.
  */
-import { describe, expect, it } from 'vitest'
+import { beforeAll, describe, expect, it } from 'vitest'
 import { runCheckersOnTrial } from '../../checkers/compose.ts'
 import { exactlyOnceChecker } from '../../checkers/collections/exactly-once-checker.ts'
 import { guaranteesFor } from '../../checkers/guarantees.ts'
@@ -15,7 +15,7 @@ import { guaranteeConfigOf } from '../../src/backend/plan-guarantees.ts'
 import { runPlan } from '../../src/trial/run-plan.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import { copyExactlyOnce, outboxWorkloads, rebalance } from '../../workloads/pipeline-workload.ts'
-import { oneIn } from '../long.ts'
+import { LONG, oneIn } from '../long.ts'
 
 const ALL = [copyExactlyOnce, ...outboxWorkloads, rebalance]
 const planOf = (workload: Workload, index: number, families = DEFAULT_GENERATE_OPTIONS.families): Plan =>
@@ -44,28 +44,32 @@ describe('drawing', () => {
     expect(runs.some(({ forUs }) => forUs !== undefined)).toBe(true)
   })
 
-  it('commits record by record with every assignor, under the classic protocol, and often where a rebalance can come in between', () => {
-    const plans = Array.from({ length: 120 }, (_, index) => planOf(rebalance, index)).filter(({ operations }) =>
-      operations.some(operation => operation.f === 'run' && operation.commitsEach === true),
-    )
-    const groups = plans.map(
-      ({ clients }) => clients.flatMap(client => (client.kind === 'app' ? [client.consumer] : []))[0]!,
-    )
-    for (const group of groups) expect(group).toMatchObject({ groupProtocol: 'classic', enableAutoCommit: false })
-    expect(new Set(groups.map(({ partitionAssignmentStrategy }) => partitionAssignmentStrategy?.join()))).toEqual(
-      new Set(['range', 'roundrobin', 'sticky', 'cooperative-sticky']),
-    )
-    const isWorking = ({ operations }: Plan): boolean =>
-      operations.some(operation => operation.f === 'run' && (operation.workUs ?? 0) > 0)
-    expect(
-      plans.filter(
-        (plan, index) =>
-          groups[index]!.partitionAssignmentStrategy?.join() === 'cooperative-sticky' &&
-          groups[index]!.maxPollRecords! > 1 &&
-          isWorking(plan),
-      ).length,
-    ).toBeGreaterThan(plans.length / 3)
-  })
+  it(
+    'commits record by record with every assignor, under the classic protocol, and often where a rebalance can come in between',
+    LONG,
+    () => {
+      const plans = Array.from({ length: 120 }, (_, index) => planOf(rebalance, index)).filter(({ operations }) =>
+        operations.some(operation => operation.f === 'run' && operation.commitsEach === true),
+      )
+      const groups = plans.map(
+        ({ clients }) => clients.flatMap(client => (client.kind === 'app' ? [client.consumer] : []))[0]!,
+      )
+      for (const group of groups) expect(group).toMatchObject({ groupProtocol: 'classic', enableAutoCommit: false })
+      expect(new Set(groups.map(({ partitionAssignmentStrategy }) => partitionAssignmentStrategy?.join()))).toEqual(
+        new Set(['range', 'roundrobin', 'sticky', 'cooperative-sticky']),
+      )
+      const isWorking = ({ operations }: Plan): boolean =>
+        operations.some(operation => operation.f === 'run' && (operation.workUs ?? 0) > 0)
+      expect(
+        plans.filter(
+          (plan, index) =>
+            groups[index]!.partitionAssignmentStrategy?.join() === 'cooperative-sticky' &&
+            groups[index]!.maxPollRecords! > 1 &&
+            isWorking(plan),
+        ).length,
+      ).toBeGreaterThan(plans.length / 3)
+    },
+  )
 
   it('lets the work of some transactional applications fail, and of no others', () => {
     const fails = (workload: Workload): number =>
@@ -95,7 +99,7 @@ describe('drawing', () => {
   })
 })
 
-it('work that fails is aborted and done again', () => {
+it('work that fails is aborted and done again', LONG, () => {
   const plan = planOf(copyExactlyOnce, 1, [])
   const operations = plan.operations.map(operation =>
     operation.f === 'run' ? { ...operation, failsEach: 2 } : operation,
@@ -106,9 +110,14 @@ it('work that fails is aborted and done again', () => {
   expect(failed.length).toBeGreaterThan(2)
 })
 
-describe.each(ALL.map(workload => [workload.name, workload] as const))('%s', (_, workload) => {
+oneIn(5).describe.each(ALL.map(workload => [workload.name, workload] as const))('%s', (_, workload) => {
   const plan = planOf(workload, 1, [])
-  const result = runPlan(plan, workload)
+  let result: ReturnType<typeof runPlan>
+  let read: History[number]
+  beforeAll(() => {
+    result = runPlan(plan, workload)
+    read = result.history.findLast(({ f, type }) => f === 'read-outputs' && type === 'ok')!
+  })
   const semantics = workload.checkers.at(-1) as 'exactly-once' | 'at-least-once' | 'at-most-once'
   const judge = (history: History): readonly string[] => {
     const [judged] = runCheckersOnTrial([exactlyOnceChecker(semantics)], history, {
@@ -118,7 +127,6 @@ describe.each(ALL.map(workload => [workload.name, workload] as const))('%s', (_,
     })
     return judged!.findings.flatMap(({ anomaly, status }) => (status === 'bad' ? [anomaly] : []))
   }
-  const read = result.history.findLast(({ f, type }) => f === 'read-outputs' && type === 'ok')!
   const withOutputs = (outputs: readonly Json[]): History =>
     result.history.map(operation => (operation === read ? { ...operation, value: [...outputs] } : operation))
 

@@ -13,6 +13,7 @@ import { readSummaries } from '../../../src/campaign/fleet/result-checks.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
 import { generatePlan } from '../../../src/plan/generate-plan.ts'
 import { produceConsume } from '../../../workloads/produce-consume.ts'
+import { LONG } from '../../long.ts'
 
 const plan = generatePlan('a', { ...DEFAULT_GENERATE_OPTIONS, operations: 2, families: [] }, produceConsume)
 const size = { operations: 2, faults: 0, servers: 3, partitions: 1, virtualUs: 1 }
@@ -103,7 +104,7 @@ describe('results that come twice and in reverse order', () => {
     expect(mostWaiting).toBeLessThanOrEqual(8)
   })
 
-  it('end the campaign at the trial of its last allowed failure', async () => {
+  it('end the campaign at the trial of its last allowed failure', LONG, async () => {
     const { results } = await campaign(twice, { trials: Infinity, maxFailures: 2 })
     expect(results.map(({ index }) => index)).toEqual(upTo(14))
   })

@@ -197,7 +197,7 @@ describe('a search', () => {
       Array.from({ length: nodes }, (_, from) => ({ from, to: (from + 1) % nodes, kind: WW })),
     )
 
-  it('follows a ring of 200 000 transactions round', () => {
+  it('follows a ring of 200 000 transactions round', LONG, () => {
     const { cycles, cyclicTransactions, components } = findCycles(ring(200_000), new Budget())
     expect(cycles.map(({ anomaly, nodes }) => [anomaly, nodes.length])).toEqual([['G0', 200_000]])
     expect([cyclicTransactions, components]).toEqual([200_000, 1])

@@ -8,6 +8,7 @@ import type { Json, Operation, OperationType } from '../../../src/history/operat
 import { judge } from '../history-fixture.ts'
 import { listOperations, registerOperations } from './transaction-fixture.ts'
 import { trialError } from '../../trial-error.ts'
+import { LONG } from '../../long.ts'
 
 type Event = readonly [process: number, type: OperationType, value: Json]
 
@@ -180,7 +181,7 @@ describe('what is no transaction', () => {
   })
 })
 
-it('100 000 processes that all begin before any ends: realtime order stays linear', () => {
+it('100 000 processes that all begin before any ends: realtime order stays linear', LONG, () => {
   const count = 100_000
   const events: Event[] = []
   for (let round = 0; round < 2; round++) {

@@ -18,7 +18,7 @@ const check = (operations: Iterable<Operation>): CheckResult => checkListAppend(
 const base = (transactions: number) => listAppendHistory({ transactions, clients: 20, length: 4, elements: 32 })
 
 describe('100 000 transactions', () => {
-  it('with a cycle of each kind: each is named, explained and the shortest', () => {
+  it('with a cycle of each kind: each is named, explained and the shortest', LONG, () => {
     const { counts, bad, findings, verdict, ruledOut } = check(plantCycles(base(100_000), PLANTS))
     expect(counts).toEqual(Object.fromEntries(PLANTS.map(({ anomaly }) => [anomaly, 1])))
     expect(bad).toEqual(counts)

@@ -40,7 +40,7 @@ async function differencesIn(recording: readonly (readonly [string, Transcript])
   return differences
 }
 
-oneIn(12).each(THEMES.map(({ name }) => name))('answers conversations about %s as Kafka did', async theme => {
+it.each(THEMES.map(({ name }) => name))('answers conversations about %s as Kafka did', LONG, async theme => {
   const own = RECORDED.filter(([seed]) => conversationOf(seed).theme === theme)
   expect(own.length).toBeGreaterThan(40)
   expect(await differencesIn(own)).toEqual([])

@@ -15,7 +15,7 @@ import type { Log } from '../../../src/kafka/storage/log.ts'
 import { LogManager } from '../../../src/kafka/storage/log-manager.ts'
 import { world } from '../../sim/world.ts'
 import { sequenced, TOPIC_ID, topicConfig } from './log-fixture.ts'
-import { oneIn } from '../../long.ts'
+import { itScaled } from '../../long.ts'
 
 const CONFIG = topicConfig({ segmentBytes: 400, indexIntervalBytes: 100 })
 const SERVER = {
@@ -110,39 +110,42 @@ function* runIncarnation(env: Env, book: Book, logRecoveryMs: number): Task<void
 }
 
 describe('a log that is killed again and again', () => {
-  oneIn(3).each([
+  for (const [when, logRecoveryMs] of [
     ['at once', 0],
     ['in the middle of its recovery, too', 6],
-  ] as const)(
-    '%s, never shows what was not written, has no holes, keeps what was flushed and, without a power cut, everything',
-    (_, logRecoveryMs) => {
-      let loads = 0
-      let interrupted = 0
-      for (let rootKey = 1; rootKey <= 60; rootKey++) {
-        const simulation = world(['node'], {
-          rootKey,
-          choices: { mode: 'drawn', delay: 0, delayMaxUs: 0, break: 0, tornWrite: 0.5 },
-        })
-        const machine = simulation.machine('node')
-        const book = new Book()
-        let now = 0
-        for (let incarnation = 0; incarnation < 5; incarnation++) {
-          machine.start(env => env.spawn('life', runIncarnation(env, book, logRecoveryMs)))
-          simulation.run((now += 10_000 + ((rootKey * 7919 + incarnation * 104_729) % 50_000)))
-          if (simulation.crashes.length > 0)
-            throw Object.assign(new Error(`root key ${rootKey}, incarnation ${incarnation}`), {
-              cause: simulation.crashes[0]!.error,
-            })
-          const byPower = (rootKey + incarnation) % 3 !== 0
-          book.diedByPower ||= byPower
-          if (byPower) machine.crashMachine()
-          else machine.crashProcess()
+  ] as const)
+    itScaled(
+      `${when}, never shows what was not written, has no holes, keeps what was flushed and, ` +
+        'without a power cut, everything',
+      60,
+      count => {
+        let loads = 0
+        let interrupted = 0
+        for (let rootKey = 1; rootKey <= count; rootKey++) {
+          const simulation = world(['node'], {
+            rootKey,
+            choices: { mode: 'drawn', delay: 0, delayMaxUs: 0, break: 0, tornWrite: 0.5 },
+          })
+          const machine = simulation.machine('node')
+          const book = new Book()
+          let now = 0
+          for (let incarnation = 0; incarnation < 5; incarnation++) {
+            machine.start(env => env.spawn('life', runIncarnation(env, book, logRecoveryMs)))
+            simulation.run((now += 10_000 + ((rootKey * 7919 + incarnation * 104_729) % 50_000)))
+            if (simulation.crashes.length > 0)
+              throw Object.assign(new Error(`root key ${rootKey}, incarnation ${incarnation}`), {
+                cause: simulation.crashes[0]!.error,
+              })
+            const byPower = (rootKey + incarnation) % 3 !== 0
+            book.diedByPower ||= byPower
+            if (byPower) machine.crashMachine()
+            else machine.crashProcess()
+          }
+          loads += book.loads
+          interrupted += book.starts - 1 - book.loads
         }
-        loads += book.loads
-        interrupted += book.starts - 1 - book.loads
-      }
-      expect(loads).toBeGreaterThan(150)
-      if (logRecoveryMs > 0) expect(interrupted).toBeGreaterThan(10)
-    },
-  )
+        expect(loads).toBeGreaterThan(count * 2.5)
+        if (logRecoveryMs > 0) expect(interrupted).toBeGreaterThan(count / 6)
+      },
+    )
 })

@@ -10,7 +10,7 @@ import type { Plan } from '../../../src/plan/plan.ts'
 import { decodeToken, encodeToken, type TokenContent } from '../../../src/plan/token/token.ts'
 import { isToken } from '../../../src/base/token-form.ts'
 import { WORKLOADS } from '../../../workloads/index.ts'
-import { LONG } from '../../long.ts'
+import { itScaled, LONG } from '../../long.ts'
 
 const CORPUS = fileURLToPath(new URL('../../corpus/', import.meta.url))
 const corpus = readdirSync(CORPUS)
@@ -66,14 +66,14 @@ describe('a token', () => {
     }
   })
 
-  it('holds any drawn plan', () => {
+  itScaled('holds any drawn plan', 25, numRuns => {
     const seeds = fc.integer({ min: 0, max: 2 ** 40 }).map(n => n.toString(36))
     fc.assert(
       fc.property(seeds, fc.constantFrom(...WORKLOADS), (seed, workload) => {
         const plan = generatePlan(seed, { ...DEFAULT_GENERATE_OPTIONS, workload: workload.name }, workload)
         expect(decodeToken(encodeToken({ plan, ...digests })).plan).toEqual(asData(plan))
       }),
-      { numRuns: 25 },
+      { numRuns },
     )
   })
 

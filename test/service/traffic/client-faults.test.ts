@@ -9,7 +9,7 @@ import { buildEndTxnMarker } from '../../../src/kafka/protocol/records/control-r
 import { buildBatch, stampOffsets } from '../../../src/kafka/protocol/records/record-batch.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
 import { abortedIds } from '../../../src/service/traffic/aborted-records.ts'
-import { LONG, oneIn } from '../../long.ts'
+import { LONG } from '../../long.ts'
 
 /** Runs a copier whose connections go silent at its second send. */
 function runSilenced(more: Partial<ServiceDefinition>) {
@@ -45,8 +45,9 @@ it('does not blame a service when kafkajs keeps a connection that has gone silen
   expect(verdict).toBe('valid')
 })
 
-oneIn(2).each(['hangs', 'drops-late'])(
+it.each(['hangs', 'drops-late'])(
   'fails a service with a silent connection that also %s without it',
+  LONG,
   async moods => {
     const { verdict, findings } = await runSilenced({ env: { KAFKA_BROKERS: '{kafka}', MOODS: moods } })
     expect([verdict, findings]).toMatchObject(['invalid', [{ anomaly: 'no-progress', status: 'bad' }]])

@@ -53,7 +53,7 @@ oneIn(2).each(['never-billed', 'missing-output'])(
   },
 )
 
-it('attributes a stale offset in a served session to the coordinator that read it', async () => {
+it('attributes a stale offset in a served session to the coordinator that read it', LONG, async () => {
   const { plan } = readPlanFile('test/trial/plans/stale-offset/repro.trial.json')
   const result = await runAttributed(plan, served, {})
   expect([result.verdict, statuses(result, 'commit-regression')]).toEqual([

@@ -18,7 +18,7 @@ import { metadataRecord } from '../../../../src/kafka/protocol/metadata-records.
 import { uuidFromDraws } from '../../../../src/kafka/protocol/uuid.ts'
 import { FakeEnv } from '../../client/fake-env.ts'
 import { MemoryStateLogs } from '../memory-state-logs.ts'
-import { oneIn } from '../../../long.ts'
+import { LONG } from '../../../long.ts'
 
 const TOPIC_ID = uuidFromDraws(1, 1, 1, 1)
 const PARTITIONS = [0, 1, 2]
@@ -170,9 +170,10 @@ test('after each of two hundred operations a replay of the log gives the state, 
   expect(bench.state.partitions.size).toBeGreaterThan(3)
 })
 
-oneIn(3).each(['before append', 'before commit', 'before answer'] as const)(
+test.each(['before append', 'before commit', 'before answer'] as const)(
   'killed %s of each of two hundred operations: the next one has the committed prefix, and who asks again finds the ' +
     'same states in the end',
+  LONG,
   boundary => {
     let lost = 0
     /** Final state that leaders read when the coordinator crashes during operation `kill` and the leader repeats it. */

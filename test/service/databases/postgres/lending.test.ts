@@ -133,7 +133,7 @@ describe('a session', LONG, () => {
   })
 })
 
-it('finds deadlocks also after a crash while one was pending', async () => {
+it('finds deadlocks also after a crash while one was pending', LONG, async () => {
   const { lines } = await runWithDatabase(
     database,
     `const deadlock = async () => {

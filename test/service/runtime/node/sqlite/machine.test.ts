@@ -8,6 +8,7 @@ import { Engine } from '../../../../../src/service/databases/sqlite/engine.ts'
 import { MemoryStorage } from '../../../../../src/service/databases/sqlite/storage.ts'
 import { folder, output, trial, type TrialOptions } from '../programs.ts'
 import { required } from './packages.ts'
+import { LONG } from '../../../../long.ts'
 
 /** Prints what it finds, commits three rows, and leaves a transaction open that is larger than the cache. */
 const writer = (file: string, pragmas: string): string => `
@@ -51,9 +52,13 @@ describe('after a failure', () => {
     expect(await after('kill', writer('/data/a.db', `PRAGMA journal_mode = ${mode}`))).toBe('3 ok')
   })
 
-  it.each(['DELETE', 'WAL; PRAGMA synchronous = FULL'])('commits survive a power failure in mode %s', async mode => {
-    expect(await afterPowerFailures(`PRAGMA journal_mode = ${mode}`)).toEqual(['3 ok'])
-  })
+  it.each(['DELETE', 'WAL; PRAGMA synchronous = FULL'])(
+    'commits survive a power failure in mode %s',
+    LONG,
+    async mode => {
+      expect(await afterPowerFailures(`PRAGMA journal_mode = ${mode}`)).toEqual(['3 ok'])
+    },
+  )
 
   it('a write-ahead log of better-sqlite3 may lose commits with the power, but stays whole', async () => {
     const found = await afterPowerFailures('PRAGMA journal_mode = WAL')
