@@ -6,6 +6,7 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { flagsFor } from '../setup/v8-flags.ts'
 
 const BATCH = fileURLToPath(new URL('./batch.mjs', import.meta.url))
 export const ENTRY = fileURLToPath(new URL('../../dist/src/index.js', import.meta.url))
@@ -77,7 +78,7 @@ function run(
 
 /** Runs one command line in a new process. */
 export function trial(cwd: string, ...args: readonly string[]): Promise<Outcome> {
-  return run(cwd, [MAIN, ...args])
+  return run(cwd, [...flagsFor(args), MAIN, ...args])
 }
 
 /**
@@ -100,7 +101,8 @@ export function paste(cwd: string, line: string): Promise<Outcome> {
 
 /** Runs several command lines in one process, which is much faster than a process for each. */
 export async function trials(lines: readonly CommandLine[]): Promise<readonly Outcome[]> {
-  const { code, stdout, stderr } = await run(tmpdir(), [BATCH, MAIN], { input: JSON.stringify(lines) })
+  const flags = new Set(lines.flatMap(({ args }) => flagsFor(args)))
+  const { code, stdout, stderr } = await run(tmpdir(), [...flags, BATCH, MAIN], { input: JSON.stringify(lines) })
   if (code !== 0) throw new Error(`the batch ended with ${code}: ${stderr}`)
   return JSON.parse(stdout) as readonly Outcome[]
 }

@@ -4,4 +4,6 @@ import module from 'node:module'
 if (module.registerHooks === undefined) module.register('./typescript-hooks.mjs', import.meta.url)
 else module.registerHooks(await import('./typescript-hooks.mjs'))
 
+await import('./environment.ts')
+
 export default (await import('./runner.ts')).default

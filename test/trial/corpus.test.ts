@@ -14,6 +14,7 @@ import type { Digests } from '../../src/trial/trial-result.ts'
 import { findWorkload } from '../../workloads/index.ts'
 import { shares } from '../long.ts'
 import { expectSameWhenReworded } from '../reports/reworded-events.ts'
+import { COMPILER_FLAGS, HEAP_FLAGS } from '../setup/v8-flags.ts'
 
 interface Printed extends Expectation {
   readonly name: string
@@ -30,7 +31,7 @@ const plans = corpusFiles(FOLDER).map(path => ({
 
 /** Runs the plans in another process. The command fails when one verdict is wrong. */
 async function runElsewhere(names: readonly string[]): Promise<Map<string, Printed>> {
-  const args = [MAIN, 'corpus', 'run', ...names, '--dir', FOLDER, '--json']
+  const args = [...COMPILER_FLAGS, ...HEAP_FLAGS, MAIN, 'corpus', 'run', ...names, '--dir', FOLDER, '--json']
   const { stdout } = await promisify(execFile)(process.execPath, args).catch(
     (error: Error & { readonly stdout: string }) => {
       if (error.stdout === '') throw error

@@ -1,0 +1,9 @@
+/** Prepares the variables of a test worker, which the processes that tests start inherit. */
+
+const SET_BY_VITEST = /^(?:VITEST.*|TEST|NODE_ENV|MODE|BASE_URL|DEV|PROD|SSR|FORCE_TTY)$/
+
+/** The variables of the user's shell, for programs that reach a registry or must not notice that they run in a test. */
+export const SHELL_ENV = Object.fromEntries(Object.entries(process.env).filter(([name]) => !SET_BY_VITEST.test(name)))
+
+// With this variable Node parses all root certificates when it starts, which takes longer than the rest of its start.
+delete process.env['NODE_EXTRA_CA_CERTS']
