@@ -1,9 +1,18 @@
 /**
  * Tests the README and the manual: links lead somewhere, generated parts are up to date, and examples compile.
- * `npm run check:docs` runs their commands.
+ * `npm run check -- docs` runs their commands.
  */
 import { spawnSync } from 'node:child_process'
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  readdirSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
@@ -17,6 +26,15 @@ import { LONG } from './long.ts'
 
 const PAGES: ReadonlyMap<string, string> = new Map(markdownFiles().map(path => [path, readPage(path)]))
 
+/** Without installed or built files, results of runs, and the engine of a release, which names the pages of its time. */
+function sourcesIn(folder: string): string[] {
+  return readdirSync(join(ROOT, folder), { withFileTypes: true }).flatMap(entry => {
+    const path = `${folder}/${entry.name}`
+    if (/\/(?:node_modules|dist|build|target|\.[^/]+|engine\.mjs)$|^reports\/runs$/.test(path)) return []
+    return entry.isDirectory() ? sourcesIn(path) : [path]
+  })
+}
+
 describe('Markdown files', () => {
   it('have only links that lead somewhere', () => {
     expect([...PAGES].flatMap(([path, page]) => brokenLinks(path, page).map(link => `${path}: ${link}`))).toEqual([])
@@ -26,11 +44,10 @@ describe('Markdown files', () => {
   })
 
   it('are there when the source names them', () => {
-    const folders = ['src', 'checkers', 'workloads', 'reports', 'bench', 'scripts', '.ci', ':!*engine.mjs']
-    const pattern = String.raw`(^|[ (.]/?)docs/[a-z/-]+\.md`
-    const { stdout, status } = spawnSync('git', ['grep', '-ohE', pattern, '--', ...folders], { cwd: ROOT })
-    // A copy of the sources without git has no list of files.
-    const named = status === 0 ? String(stdout).match(/docs\/.*/g)! : []
+    const named = ['src', 'checkers', 'workloads', 'reports', 'bench', 'scripts', '.ci']
+      .flatMap(sourcesIn)
+      .flatMap(path => readPage(path).match(/(?<=^|[ (.]\/?)docs\/[a-z/-]+\.md/gm) ?? [])
+    expect(named).not.toEqual([])
     expect(named.filter(path => !exists(path))).toEqual([])
   })
 })
@@ -109,7 +126,7 @@ describe('the README and the manual', () => {
       ).toBe(true)
   })
 
-  it('have workflows whose campaigns the command line accepts', () => {
+  it('have workflows whose campaigns the command line accepts', LONG, () => {
     const campaigns = [...PAGES.get('docs/guides/ci.md')!.matchAll(/- run: npx trial run (.*)/g)].map(([, args]) =>
       args!.replaceAll('${{ matrix.shard }}', '1').replace('@git', 'x').split(' '),
     )

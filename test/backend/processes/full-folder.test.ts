@@ -1,20 +1,19 @@
-/** A full temporary folder ends a run with exit code 74. Skipped where the test cannot mount a small one of its own. */
+/** A full temporary folder ends a run with exit code 74. The test mounts a small one in a namespace. */
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import { PACKAGE } from '../../../src/base/package-folder.ts'
-import { onPath } from '../../../src/backend/processes/on-path.ts'
 import { LONG } from '../../long.ts'
 
 const IN_SMALL_FOLDER = 'mount -t tmpfs -o "size=$0" tmpfs "$TMPDIR" && exec "$@"'
 
-it.for([
-  ['before the certificates are written', '4k', 'sh', { command: ['true'] }],
-  ['while a process runs', '8m', 'sh', { command: ['sh', '-c', 'head -c 9000000 /dev/zero > small/file'] }],
-  ['while MariaDB starts', '8m', 'mariadbd', { entry: './main.js', mysql: true }],
-] as const)('names a folder that is full %s', LONG, ([, size, program, service], { skip }) => {
+it.skipIf(process.platform !== 'linux').for([
+  ['before the certificates are written', '4k', { command: ['true'] }],
+  ['while a process runs', '8m', { command: ['sh', '-c', 'head -c 9000000 /dev/zero > small/file'] }],
+  ['while MariaDB starts', '8m', { entry: './main.js', mysql: true }],
+] as const)('names a folder that is full %s', LONG, ([, size, service]) => {
   const cwd = mkdtempSync(join(tmpdir(), 'full-'))
   onTestFinished(() => rmSync(cwd, { recursive: true }))
   const TMPDIR = join(cwd, 'small')
@@ -22,7 +21,7 @@ it.for([
   const options = { cwd, env: { ...process.env, TMPDIR }, encoding: 'utf8', timeout: 60_000 } as const
   const run = (...command: string[]) =>
     spawnSync('unshare', ['-rm', 'sh', '-c', IN_SMALL_FOLDER, size, ...command], options)
-  if (onPath([program]) === undefined || run('true').status !== 0) skip()
+  expect(run('true').status, 'this test needs unshare and user namespaces').toBe(0)
   const definition = JSON.stringify({ name: 'a', feeds: [{ name: 'orders' }], ...service })
   writeFileSync(join(cwd, 'main.js'), '')
   writeFileSync(

@@ -5,14 +5,12 @@ import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { LONG } from '../../long.ts'
 
-// KAFKA_SCHEMAS names the folder with messages/ and records/ of Kafka 4.3.1, which is not part of this repository.
-// `.ci/run` sets it to what scripts/kafka-schemas.ts extracts from Kafka's jars.
-const schemas = process.env['KAFKA_SCHEMAS']
-
-it.skipIf(schemas === undefined)('is what the generator makes of the schemas', LONG, () => {
+it('is what the generator makes of the schemas', LONG, () => {
+  const extract = ['--import', './scripts/run-typescript.mjs', 'scripts/kafka-schemas.ts']
+  const schemas = execFileSync(process.execPath, extract, { encoding: 'utf8' }).trim()
   const folder = mkdtempSync(join(tmpdir(), 'protocol-'))
   try {
-    execFileSync(process.execPath, ['scripts/generate-protocol.mjs', schemas!, folder])
+    execFileSync(process.execPath, ['scripts/generate-protocol.mjs', schemas, folder])
     expect(readdirSync(folder).sort()).toEqual(readdirSync('src/kafka/protocol/generated').sort())
     for (const name of readdirSync(folder)) {
       // Not toEqual: a difference of 250 kB helps nobody.

@@ -5,7 +5,7 @@ import { shaOf } from '../../../../src/service/databases/redis/redis-process.ts'
 import * as resp from '../../../../src/service/databases/redis/resp.ts'
 import { RealServer } from '../../../../src/service/databases/stores/real-server.ts'
 import { LONG } from '../../../long.ts'
-import { EPOCH_MS, HAS_REDIS, redisProgram, startRedis, World } from './world.ts'
+import { EPOCH_MS, redisProgram, startRedis, World } from './world.ts'
 
 it('cuts replies out of a stream wherever it is split', () => {
   const reply = Buffer.from('%1\r\n$4\r\na\r\nb\r\n*3\r\n$-1\r\n_\r\n~1\r\n:7\r\n')
@@ -35,7 +35,7 @@ const PLAIN = `SET a 1 EX 100 NX; SET a 2 NX PX 100000; SET a 3 KEEPTTL GET; TTL
   MULTI; SET q 1 EX 9; TTL q; INCR h; SMEMBERS none; BLPOP none 0; EXEC; MULTI; GET; EXEC; EXEC; MULTI; MULTI; EXEC; MULTI; DISCARD
   WATCH q; INCR q; MULTI; GET q; EXEC; SELECT 3; GET q; CLIENT SETNAME me; CLIENT GETNAME; SUBSCRIBE news; UNSUBSCRIBE`
 
-describe.skipIf(!HAS_REDIS)('Redis in a trial', LONG, () => {
+describe('Redis in a trial', LONG, () => {
   let server: ReturnType<typeof startRedis>
   beforeAll(() => void (server = startRedis()))
   afterAll(() => server.stop())

@@ -8,7 +8,6 @@ import { generatePlan } from '../../../../src/plan/generate-plan.ts'
 import { STORE_TRIALS } from '../../../../src/service/databases/store-host.ts'
 import { runControl, runTrial } from '../../../../src/trial/run-plan.ts'
 import { LONG } from '../../../long.ts'
-import { HAS_REDIS } from './world.ts'
 
 const FEED = { name: 'orders', partitions: 1, value: (id: number) => ({ id }) }
 
@@ -32,7 +31,7 @@ const LOST_RESPONSE: Fault = {
   },
 }
 
-describe.skipIf(!HAS_REDIS)('a service with Redis', LONG, () => {
+describe('a service with Redis', LONG, () => {
   it('loses the record whose claim has no response: the claim is no side effect', async () => {
     const { workload, plan } = claimer('claims')
     const failures: ObservationOf<'dependency-failed'>[] = []

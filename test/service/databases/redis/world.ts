@@ -5,14 +5,11 @@ import { objectFrameCodec } from '../../../../src/kafka/protocol/frame-codec.ts'
 import { REDIS } from '../../../../src/service/databases/redis/redis-engine.ts'
 import * as resp from '../../../../src/service/databases/redis/resp.ts'
 import { findProgram } from '../../../../src/service/databases/stores/find-program.ts'
-import { onPath } from '../../../../src/backend/processes/on-path.ts'
 import { Framer } from '../../../../src/service/databases/stores/framer.ts'
 import { StoreMachine } from '../../../../src/service/databases/stores/store-machine.ts'
 import type { RedisDefinition } from '../../../../src/service/definition/definition.ts'
 import { Simulation } from '../../../../src/sim/simulation.ts'
 
-/** CI must not skip these tests, so there they fail without the server. */
-export const HAS_REDIS = onPath(REDIS.program.names) !== undefined || process.env['CI'] !== undefined
 export const redisProgram = () => findProgram('redis', REDIS.program, undefined, '.')
 export const startRedis = () => REDIS.start(redisProgram())
 export const EPOCH_MS = 1_800_000_000_000

@@ -1,8 +1,8 @@
-/** MongoDB and MySQL respond in a trial as plain servers do. Each part is skipped without its server. */
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
-import { onPath } from '../../../../src/backend/processes/on-path.ts'
+/** MongoDB and MySQL respond in a trial as plain servers do. */
+import { beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { Cursors } from '../../../../src/service/databases/mongodb/cursors.ts'
 import { bson, type Document, plain } from '../../../../src/service/databases/mongodb/documents.ts'
+import { MONGODB } from '../../../../src/service/databases/mongodb/engine.ts'
 import { Mongod } from '../../../../src/service/databases/mongodb/mongod.ts'
 import { makeRepeatable } from '../../../../src/service/databases/mongodb/repeatable-commands.ts'
 import { MYSQL } from '../../../../src/service/databases/mysql/engine.ts'
@@ -12,11 +12,13 @@ import { LONG } from '../../../long.ts'
 
 const replace = (k: number, u: Document) => ({ q: { k }, u, upsert: true })
 
-describe.skipIf(onPath(['mongod']) === undefined)('a replacement with upsert', LONG, () => {
+describe('a replacement with upsert', LONG, () => {
   let mongod: Mongod
   let databases = 0
-  beforeAll(() => void (mongod = new Mongod({ path: onPath(['mongod'])!, version: 'MongoDB' })), 60_000)
-  afterAll(() => mongod.real.remove())
+  beforeAll(() => {
+    mongod = new Mongod(findProgram('mongodb', MONGODB.program, undefined, '.'))
+    return () => mongod.real.remove()
+  })
 
   /** Responses and change events, with ids that are numbered by their first appearance. */
   function outcome(commands: readonly Document[], isTrial: boolean): unknown {
@@ -71,7 +73,7 @@ describe.skipIf(onPath(['mongod']) === undefined)('a replacement with upsert', L
   })
 })
 
-it.skipIf(onPath(MYSQL.program.names) === undefined)('MySQL knows time zones by their names', LONG, () => {
+it('MySQL knows time zones by their names', LONG, () => {
   const { control, real } = new Mysqld(findProgram('mysql', MYSQL.program, undefined, '.'))
   onTestFinished(() => real.remove())
   const timeOf = (sql: string) => control.rows(`select date_format(${sql}, '%H:%i') as time`)[0]!['time']

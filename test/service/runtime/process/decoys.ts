@@ -8,11 +8,16 @@ import { NamespacePool } from '../../../../src/backend/processes/namespace/names
 import { Processes } from '../../../../src/backend/processes/process-group.ts'
 import { databaseSockets, SOCKET_FOLDERS } from '../../../../src/service/runtime/process/network/usual-addresses.ts'
 import { emptyFolder, MAIN } from '../../../cli/run-cli.ts'
+import { flagsFor } from '../../../setup/v8-flags.ts'
 
 const machines = new NamespacePool({ redirectedPorts: [], hiddenFolders: SOCKET_FOLDERS })
-const support = await machines.support()
-/** CI must not skip these tests, so there they fail without namespaces or nft. */
-export const lacksNamespaces = !(support.isAvailable && support.acceptsAnyPort) && process.env['CI'] === undefined
+
+/** For `beforeAll`. Without namespaces no test may start, because its connections would reach the real machine. */
+export async function requireNamespaces(): Promise<void> {
+  const support = await machines.support()
+  if (!support.isAvailable || !support.acceptsAnyPort)
+    throw new Error('these tests need network namespaces, ip and nft\nhint: see docs/reference/isolation.md')
+}
 
 export interface Machine {
   /** Ports with a decoy, which listens on all addresses, as a port that Docker has published does. */
@@ -37,7 +42,7 @@ export async function trialOn({ decoys, without, prefix = [] }: Machine, cwd: st
   await machine.listen(decoys)
   const { reason } = await processes.start({
     wrapper: await machine.wrapper(cwd, databaseSockets()),
-    command: [...prefix, process.execPath, MAIN, ...args],
+    command: [...prefix, process.execPath, ...flagsFor(args), MAIN, ...args],
     cwd,
     env: { PATH: tools + delimiter + process.env['PATH'] },
     onLine: line => void lines.push(line),

@@ -3,12 +3,12 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo, ListenOptions } from 'node:net'
 import { join } from 'node:path'
-import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import type { RefusedConnection } from '../../../../src/base/pass.ts'
 import type { ServiceDefinition } from '../../../../src/service/definition/definition.ts'
 import { emptyFolder, removeFolders } from '../../../cli/run-cli.ts'
 import { LONG } from '../../../long.ts'
-import { lacksNamespaces } from './decoys.ts'
+import { requireNamespaces } from './decoys.ts'
 import { type Session, withSession } from './session.ts'
 
 afterAll(removeFolders)
@@ -45,7 +45,9 @@ async function realServer(address: ListenOptions = { host: '127.0.0.1', port: 0 
   return { connected, port: (server.address() as AddressInfo).port }
 }
 
-describe.skipIf(lacksNamespaces)('an isolated process', LONG, () => {
+describe.skipIf(process.platform !== 'linux')('an isolated process', LONG, () => {
+  beforeAll(requireNamespaces)
+
   it('reaches the trial at any name and port, also at a port on which it listens itself', async () => {
     const urls = ['http://pay.test:8080/a', 'https://bank.test/b', 'http://alerts.test:9093/c']
     const outcome = await run(`http.createServer((_, response) => response.end()).listen(8080)

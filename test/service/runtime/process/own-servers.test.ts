@@ -1,12 +1,12 @@
 /** `trial init` and `trial run` beside the user's own servers: with isolation, with the fallback, and as released. */
 import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { PACKAGE } from '../../../../src/base/package-folder.ts'
 import type { Pass } from '../../../../src/base/pass.ts'
 import { emptyFolder, ENTRY, removeFolders } from '../../../cli/run-cli.ts'
 import { LONG } from '../../../long.ts'
-import { lacksNamespaces, type Machine, trialOn } from './decoys.ts'
+import { requireNamespaces, type Machine, trialOn } from './decoys.ts'
 
 afterAll(removeFolders)
 
@@ -40,7 +40,9 @@ async function run(machine: Machine, cwd: string, ...flags: readonly string[]) {
 const REFUSED = [{ host: 'localhost', port: 6379, protocol: 'redis' }]
 const HOST_ONLY = '6379, process.env.REDIS_HOST'
 
-describe.skipIf(lacksNamespaces)("beside the user's servers", LONG, () => {
+describe.skipIf(process.platform !== 'linux')("beside the user's servers", LONG, () => {
+  beforeAll(requireNamespaces)
+
   it.each<[string, Partial<Machine>]>([
     ['as the user of the tests', {}],
     ['as an ordinary user', { prefix: ['unshare', '--map-user=1000', '--map-group=1000'] }],

@@ -1,14 +1,16 @@
 /**
  * TypeScript does in the loader what it does when `tsc` has built it. The expected lines are those of TypeScript 5.9;
- * `TSC=path/to/tsc` builds the programs, and compares again.
+ * a long test builds the programs, and compares again.
  */
-import { spawnSync } from 'node:child_process'
+import { execFileSync, spawnSync } from 'node:child_process'
 import { symlinkSync } from 'node:fs'
-import { dirname, join } from 'node:path'
-import { expect, it } from 'vitest'
+import { join } from 'node:path'
+import { beforeAll, describe, expect, it } from 'vitest'
+import { PACKAGE } from '../../../../../src/base/package-folder.ts'
+import { LONG } from '../../../../long.ts'
+import { SHELL_ENV } from '../../../../setup/environment.ts'
 import { byNode, Host, project } from './project.ts'
 
-const TSC = process.env['TSC']
 const NEST = { module: 'commonjs', target: 'es2021', experimentalDecorators: true, emitDecoratorMetadata: true }
 
 interface Program {
@@ -135,9 +137,6 @@ const run = (folder: string, entry = 'src/main.ts'): Promise<string[]> => new Ho
 it.each(Object.entries(PROGRAMS))('%s', async (_name, program) => {
   const folder = written(program)
   expect(await run(folder)).toEqual(program.lines)
-  if (TSC === undefined) return
-  spawnSync(process.execPath, [TSC, '-p', folder, '--noCheck'])
-  expect(byNode(folder, 'dist/main.js')).toEqual(program.lines)
 })
 
 const STANDARD = {
@@ -155,10 +154,28 @@ it('refuses a standard decorator without a compiler, with its line', async () =>
   expect(await run(written(STANDARD))).toEqual([expect.stringMatching(/^SyntaxError ERR_NOT_SIMULATED: .*main\.ts:3 /)])
 })
 
-it.runIf(TSC !== undefined)("applies a standard decorator by the project's compiler", async () => {
-  const folder = written(STANDARD)
-  symlinkSync(dirname(dirname(TSC!)), join(folder, 'node_modules', 'typescript'))
-  expect(await run(folder)).toEqual(['4 5'])
+describe('with TypeScript 5.9', LONG, () => {
+  // It is no development dependency, because its command would replace the `tsc` of this project.
+  const prefix = join(PACKAGE, 'node_modules/.cache/typescript-5')
+  const compiler = join(prefix, 'node_modules/typescript')
+  beforeAll(() => {
+    const args = ['install', '--prefer-offline', '--no-audit', '--prefix', prefix, 'typescript@5.9.3']
+    execFileSync('npm', args, { env: SHELL_ENV, shell: process.platform === 'win32' })
+  })
+
+  it('the built programs print the expected lines', () => {
+    const programs = Object.entries(PROGRAMS)
+    const folders = programs.map(([, program]) => written(program))
+    spawnSync(process.execPath, [join(compiler, 'bin/tsc'), '--build', ...folders, '--noCheck'])
+    for (const [index, [name, { lines }]] of programs.entries())
+      expect(byNode(folders[index]!, 'dist/main.js'), name).toEqual(lines)
+  })
+
+  it("applies a standard decorator by the project's compiler", async () => {
+    const folder = written(STANDARD)
+    symlinkSync(compiler, join(folder, 'node_modules', 'typescript'))
+    expect(await run(folder)).toEqual(['4 5'])
+  })
 })
 
 it('finds paths with an inherited baseUrl, with configDir, and in a referenced project', async () => {

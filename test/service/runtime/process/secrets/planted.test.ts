@@ -8,7 +8,6 @@ import { emptyFolder, filesIn, removeFolders, trial } from '../../../../cli/run-
 import { LONG } from '../../../../long.ts'
 import tokens from '../../../../released/f946f5e9/tokens.json' with { type: 'json' }
 import { releasedProject } from '../../../../released/project.ts'
-import { HAS_REDIS } from '../../../databases/redis/world.ts'
 
 afterAll(removeFolders)
 
@@ -23,7 +22,7 @@ process.loadEnvFile()
 const token = readFileSync('application.yml', 'utf8').trim().split(' ')[1]
 const headers = { authorization: 'Bearer ' + token, 'x-partner': process.env.PARTNER_AUTH, 'x-own': 'DUMMYsource0' }
 const password = process.env.CACHE_PASSWORD
-${HAS_REDIS ? "const cache = new (require('ioredis'))(process.env.REDIS_URL, { password })" : ''}
+const cache = new (require('ioredis'))(process.env.REDIS_URL, { password })
 const kafka = new Kafka({ brokers: process.env.KAFKA_BROKERS.split(','), logLevel: 0 })
 const consumer = kafka.consumer({ groupId: 'notes', heartbeatInterval: 200, maxWaitTimeInMs: 100 })
 console.log(token, process.env.PARTNER_AUTH, process.env.CHAT_URL)
@@ -31,7 +30,7 @@ require('http2').connect('http://grpc.test').on('error', () => {})
 async function eachMessage({ topic, partition, message }) {
   const order = JSON.parse(message.value)
   await consumer.commitOffsets([{ topic, partition, offset: String(Number(message.offset) + 1) }])
-  ${HAS_REDIS ? "await cache.get('rate')" : ''}
+  await cache.get('rate')
   await fetch(process.env.CHAT_URL, { method: 'POST', headers, body: JSON.stringify({ text: order.id, token }) })
 }
 process.on('SIGTERM', () => consumer.disconnect().finally(() => process.exit(0)))
@@ -54,7 +53,7 @@ const FILES = {
 const BY_HAND = `import { defineService } from 'kafka-trial'
 export default { workloads: [defineService({
   name: 'notes', command: ['node', 'main.js'], instances: 1, feeds: [{ name: 'orders' }],
-  ${HAS_REDIS ? 'redis: true,' : ''}
+  redis: true,
   env: { PARTNER_AUTH: 'Bearer DUMMYcompose0' },
   responses: {
     'POST chat.test/hooks/DUMMYhook0': (call, response) => {
