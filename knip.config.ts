@@ -1,11 +1,13 @@
 /** Tells knip, which `npm run lint` runs, where the search for unused files and exports begins. */
 import { readFileSync } from 'node:fs'
+import { CHECKS } from './test/e2e/checks.ts'
 
 const bundled = JSON.parse(readFileSync('scripts/program-entries.json', 'utf8')) as string[]
 
 export default {
   entry: [
     ...bundled.map(name => `${name}.ts`),
+    ...Object.values(CHECKS),
     'reports/page/client/main.tsx',
     'scripts/*.{ts,mjs}',
     'scripts/browser/{check-matrix.ts,long-plan.mjs}',

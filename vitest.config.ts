@@ -5,13 +5,13 @@ import { setFlagsFromString } from 'node:v8'
 import { defineConfig } from 'vitest/config'
 import type { ProjectConfig } from 'vitest/node'
 import { findLongFiles } from './test/setup/long-files.ts'
+import { COMPILER_FLAGS, HEAP_FLAGS } from './test/setup/v8-flags.ts'
 
-// Most objects of a trial die with it. A larger young generation copies fewer of them before that. Vitest has no
-// option for the heap of its threads, but they start with the flags of this process.
-setFlagsFromString('--min-semi-space-size=64')
-setFlagsFromString('--max-semi-space-size=64')
+// Vitest cannot pass flags of V8 to its threads, but they start with the flags of this process.
+for (const flag of [...COMPILER_FLAGS, ...HEAP_FLAGS]) setFlagsFromString(flag)
 
 const longFiles = findLongFiles(fileURLToPath(new URL('.', import.meta.url)))
+const checkArguments = process.argv.includes('--') ? process.argv.slice(process.argv.indexOf('--') + 1) : []
 const testsIn = (...folders: string[]): string[] => folders.map(folder => `test/${folder}/**/*.test.ts`)
 
 const ALL = ['test/**/*.test.ts']
@@ -30,7 +30,7 @@ const PROJECTS: Record<string, ProjectConfig> = {
   // The four above in one. Projects share no workers, and each new worker loads and optimizes the simulator again.
   short: { include: ALL },
   long: { include: longFiles },
-  e2e: { include: ['test/e2e/*.e2e.ts'], testTimeout: 4 * 3_600_000 },
+  e2e: { include: ['test/e2e/*.e2e.ts'], provide: { longFiles, checkArguments }, testTimeout: 0 },
 }
 
 // Vitest would run all projects by default, which would repeat the short tests and need real servers.

@@ -1,6 +1,6 @@
 # What .ci/run and .ci/nightly share: installing tools, timing checks, and counting their results.
 set -u
-# With this variable, the tests that need Redis or namespaces fail without them. `need` checks the other tools.
+# With this variable, Vitest refuses `it.only` and writes no snapshots.
 export CI=true
 passed=0
 failed=0
@@ -28,8 +28,8 @@ timed() {
   return "$code"
 }
 
-# check SCRIPT [FLAG...]: runs a script of package.json, and counts it as one test.
-check() {
+# run SCRIPT [FLAG...]: runs a script of package.json, and counts it as one test.
+run() {
   script=$1
   shift
   if timed npm run --silent "$script" -- "$@"; then
@@ -38,6 +38,11 @@ check() {
     failed=$((failed + 1))
     echo "FAILED: $script $*"
   fi
+}
+
+# check NAME [FLAG...]: runs a check of the project e2e.
+check() {
+  run check "$@"
 }
 
 # tests SCRIPT: runs a script of vitest, and counts each of its tests.

@@ -1,5 +1,5 @@
 /**
- * `npm run campaign`: runs the faithful build over 3 200 default trials: 2 000 of plain producing and consuming, and 1
+ * `npm run check -- campaign`: runs the faithful build over 3 200 default trials: 2 000 of plain producing and consuming, and 1
  * 200 of all other workloads. Every trial must be valid, every coverage count must reach its coverage threshold, and a
  * second process that runs every fourth trial again must give the same digests.
  * With `--metadata zookeeper`: 2 000 trials of all workloads that this mode can have. `--share N` runs only the first

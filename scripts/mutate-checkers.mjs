@@ -2,7 +2,7 @@
  * Checks that the tests of the checkers can fail. Each line of `checker-mutations.json` breaks one rule in a copy of
  * the tree, and the tests named in that line must then fail.
  *
- *   npm run mutate:checkers -- [--only TEXT] [--jobs N]
+ *   npm run check -- checker-mutants [--only TEXT] [--jobs N]
  *
  * A mutation is {file, find, replace, tests, what}. `find` must occur in the file exactly once. `tests` lists test
  * files for vitest, separated by spaces. `equivalent: true` marks a mutation without a visible effect: its tests must

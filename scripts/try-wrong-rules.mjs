@@ -1,5 +1,5 @@
 /**
- * `npm run conform:wrong-rules`: shows that conversations can fail. Each entry of `wrong-rules.json` makes one rule of
+ * `npm run check -- wrong-rules`: shows that conversations can fail. Each entry of `wrong-rules.json` makes one rule of
  * the simulated cluster wrong, in a bundle of its own; the recorded responses of Kafka must then show a difference.
  */
 import { spawnSync } from 'node:child_process'

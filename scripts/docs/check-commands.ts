@@ -1,7 +1,7 @@
 /**
- * `npm run check:docs`: runs the commands of the tutorial and the README as they are written (steps.ts), in a temporary
- * clone of the working tree, and compares the output that the pages show (shown-output.ts). A command of the README
- * that the tutorial has too runs only there.
+ * `npm run check -- docs`: runs the commands of the tutorial and the README as they are written (steps.ts), in a
+ * temporary clone of the working tree, and compares the output that the pages show (shown-output.ts). A command of the
+ * README that the tutorial has too runs only there.
  */
 import { execFileSync } from 'node:child_process'
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, realpathSync } from 'node:fs'

@@ -1,5 +1,5 @@
 /**
- * The services that `npm run check:services` tries: users' programs as they are, each with a twin that has one fault
+ * The services that `npm run check -- services` tries: users' programs as they are, each with a twin that has one fault
  * more. The programs are in this folder and in `examples`.
  */
 

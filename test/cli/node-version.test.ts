@@ -1,4 +1,4 @@
-/** Tests which versions of Node are refused, by a Node that pretends. `npm run check:nodes` tries a real old one. */
+/** Tests which versions of Node are refused, by a Node that pretends. `npm run check -- nodes` tries a real old one. */
 import { spawnSync } from 'node:child_process'
 import { expect } from 'vitest'
 import { ENTRY } from './run-cli.ts'

@@ -1,14 +1,23 @@
-/** The project `e2e`: runs each check against real servers and toolchains, with its default options. */
+/** The project `e2e`. `npm run check -- NAME [OPTION...]` runs one check, and `npm run check` all of them. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
-import { expect, it } from 'vitest'
+import { expect, inject, it } from 'vitest'
+import { SHELL_ENV } from '../setup/environment.ts'
+import { CHECKS } from './checks.ts'
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
 
-it.for(['stores', 'fleet', 'kafka', 'languages'])('%s', async (name, { signal }) => {
-  const args = ['--import', './scripts/run-typescript.mjs', `test/e2e/${name}/check-${name}.ts`]
-  const check = spawn(process.execPath, args, { cwd: ROOT, stdio: ['ignore', 2, 2], signal })
+const names = Object.keys(CHECKS)
+const [chosen, ...options] = inject('checkArguments')
+if (chosen !== undefined && !names.includes(chosen))
+  throw new Error(`there is no check called '${chosen}'\nhint: known: ${names.join(', ')}`)
+
+it.for(chosen === undefined ? names : [chosen])('%s', async (name, { signal }) => {
+  const program = CHECKS[name]!
+  const loader = program.endsWith('.ts') ? ['--import', './scripts/run-typescript.mjs'] : []
+  const args = [...loader, program, ...options]
+  const check = spawn(process.execPath, args, { cwd: ROOT, env: SHELL_ENV, stdio: ['ignore', 1, 2], signal })
   const [code] = await once(check, 'close')
-  expect(code).toBe(0)
+  expect(code, 'the exit code').toBe(0)
 })

@@ -1,4 +1,4 @@
-/** Runs a few default trials of the faithful build; `npm run campaign` runs thousands. */
+/** Runs a few default trials of the faithful build; `npm run check -- campaign` runs thousands. */
 import { describe, expect } from 'vitest'
 import { runTrials } from '../../src/vitest/index.ts'
 import { WORKLOADS } from '../../workloads/index.ts'

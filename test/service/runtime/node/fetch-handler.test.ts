@@ -1,5 +1,6 @@
 /**
- * Tests the handler interface of `fetch` in Node 26 on any Node. `npm run check:nodes` runs a service on that version.
+ * Tests the handler interface of `fetch` in Node 26 on any Node. `npm run check -- nodes` runs a service on that
+ * version.
  */
 import { expect, it } from 'vitest'
 import {

@@ -1,0 +1,25 @@
+/** The checks of the project `e2e`, each with its program. docs/internals/scripts.md describes them. */
+export const CHECKS: Readonly<Record<string, string>> = {
+  campaign: 'scripts/campaign.mjs',
+  wire: 'scripts/check-wire.mjs',
+  fuzz: 'scripts/fuzz.mjs',
+  'checker-mutants': 'scripts/mutate-checkers.mjs',
+  'wrong-rules': 'scripts/try-wrong-rules.mjs',
+  kafka: 'test/e2e/kafka/check-kafka.ts',
+  install: 'scripts/check-install.mjs',
+  docs: 'scripts/docs/check-commands.ts',
+  nodes: 'scripts/check-nodes.mjs',
+  browser: 'scripts/check-browser.mjs',
+  clients: 'scripts/check-clients.mjs',
+  fleet: 'test/e2e/fleet/check-fleet.ts',
+  stores: 'test/e2e/stores/check-stores.ts',
+  languages: 'test/e2e/languages/check-languages.ts',
+  services: 'scripts/check-services.mjs',
+}
+
+declare module 'vitest' {
+  interface ProvidedContext {
+    /** The arguments after `--`: the name of a check, and its options. */
+    checkArguments: string[]
+  }
+}
