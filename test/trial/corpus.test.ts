@@ -43,7 +43,7 @@ async function runElsewhere(names: readonly string[]): Promise<Map<string, Print
 
 it('the corpus has its plans', () => expect(plans.length).toBeGreaterThan(100))
 
-for (const [share, options] of shares(plans, 80)) {
+for (const [share, options] of shares(plans, plans.length)) {
   describe(`${share.length} plans of the corpus`, options, () => {
     const digests = new Map<string, Digests>()
     let other: Promise<Map<string, Printed>>

@@ -88,38 +88,33 @@ const produce = (value: string, acks: number): object => ({
   topicData: [{ name: 'orders', partitionData: [{ index: 0, records: batchOf([value]) }] }],
 })
 
-it(
-  'takes no more requests of a client that does not read, and answers all in order when it does',
-  LONG,
-  async () => {
-    const FETCHES = 100
-    const partitions = [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1 << 20 }]
-    const fetch = {
-      replicaId: -1,
-      maxWaitMs: 0,
-      minBytes: 1,
-      maxBytes: 1 << 20,
-      topics: [{ topic: 'orders', partitions }],
-    }
-    await serve(async ({ brokerPort, requests }) => {
-      await new TcpClient(brokerPort).request(ApiKey.Produce, 9, produce('x'.repeat(400_000), -1))
-      const socket = connect({ host: '127.0.0.1', port: brokerPort }).on('error', () => {})
-      const ids = Array.from({ length: FETCHES }, (_, id) => id)
-      socket.write(Buffer.concat(ids.map(id => frameOf(ApiKey.Fetch, 4, id, fetch))))
-      await vi.waitUntil(() => requests() > 1, 20_000)
-      for (let before = 0; before < requests(); await setTimeout(300)) before = requests()
-      // The buffers of the operating system take some megabytes.
-      expect(requests()).toBeLessThan(FETCHES / 2)
+it('takes no more requests of a client that does not read, and answers all in order when it does', LONG, async () => {
+  const FETCHES = 100
+  const partitions = [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1 << 20 }]
+  const fetch = {
+    replicaId: -1,
+    maxWaitMs: 0,
+    minBytes: 1,
+    maxBytes: 1 << 20,
+    topics: [{ topic: 'orders', partitions }],
+  }
+  await serve(async ({ brokerPort, requests }) => {
+    await new TcpClient(brokerPort).request(ApiKey.Produce, 9, produce('x'.repeat(400_000), -1))
+    const socket = connect({ host: '127.0.0.1', port: brokerPort }).on('error', () => {})
+    const ids = Array.from({ length: FETCHES }, (_, id) => id)
+    socket.write(Buffer.concat(ids.map(id => frameOf(ApiKey.Fetch, 4, id, fetch))))
+    await vi.waitUntil(() => requests() > 1, 20_000)
+    for (let before = 0; before < requests(); await setTimeout(300)) before = requests()
+    // The buffers of the operating system take some megabytes.
+    expect(requests()).toBeLessThan(FETCHES / 2)
 
-      const answered: number[] = []
-      const splitter = new FrameSplitter()
-      socket.on('data', chunk => answered.push(...splitter.push(chunk).map(bytes => Buffer.from(bytes).readInt32BE(4))))
-      await vi.waitUntil(() => answered.length === FETCHES, 40_000)
-      expect(answered).toEqual(ids)
-    })
-  },
-  90_000,
-)
+    const answered: number[] = []
+    const splitter = new FrameSplitter()
+    socket.on('data', chunk => answered.push(...splitter.push(chunk).map(bytes => Buffer.from(bytes).readInt32BE(4))))
+    await vi.waitUntil(() => answered.length === FETCHES, 40_000)
+    expect(answered).toEqual(ids)
+  })
+})
 
 it('does not wait for responses to acks=0', async () => {
   const result = await serve(async ({ brokerPort, requests }) => {

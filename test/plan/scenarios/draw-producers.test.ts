@@ -36,7 +36,7 @@ it('hasty producers give up before others would have got a response, and what on
   }
 })
 
-it('a takeover is slow only where an id is shared', () => {
+it('a takeover is slow only where an id is shared', LONG, () => {
   const plans = waiting(drawnPlans(100, { workload: 'transactions' }), 'a slow takeover')
   expect(plans.length).toBeGreaterThan(5)
   for (const plan of plans) {

@@ -7,7 +7,7 @@ import { readPlanFile } from '../../../../src/trial/input/plan-file.ts'
 import { expiryOf } from '../../../../src/backend/plan-guarantees.ts'
 import { runAttributed } from '../../../../src/trial/attribution/attribute-findings.ts'
 import { findWorkload } from '../../../../workloads/index.ts'
-import { oneIn } from '../../../long.ts'
+import { LONG, oneIn } from '../../../long.ts'
 
 const CALM: Partial<GenerateOptions> = { profile: 'acks-all-min-2', families: [], chaosMs: 3_000 }
 
@@ -33,7 +33,7 @@ describe('plans with expiry', () => {
     expect([verdict, marks[mark]]).toEqual(['valid', expect.any(Number)])
   })
 
-  it('are not drawn while clocks fail', () => {
+  it('are not drawn while clocks fail', LONG, () => {
     const plans = [...plansWith('offsets', 'close-up', { profile: 'acks-all-min-2', families: ['clock'] })]
     const failing = plans.filter(({ faults }) => faults.length > 0)
     expect(failing.length).toBeGreaterThan(15)
