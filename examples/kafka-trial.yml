@@ -1,8 +1,12 @@
 name: Kafka Trial
 on:
   push:
+    branches:
+      - main
+      - master
+  pull_request:
   schedule:
-    - cron: '0 3 * * *'
+    - cron: 0 3 * * *
 jobs:
   trial:
     runs-on: ubuntu-latest
@@ -15,8 +19,8 @@ jobs:
       - run: npm ci
       - run: npx trial run --time 10m --reporter pretty,github,junit=reports/results.xml,html=reports/index.html
         env:
-          # A push takes its commit as seed. Each night takes a new one, also when nothing was pushed.
-          TRIAL_SEED: ${{ github.event_name == 'schedule' && github.run_id || '@git' }}
+          # Pull requests and pushes run the same trials each time. Each night takes a new seed.
+          TRIAL_SEED: ${{ github.event_name == 'schedule' && github.run_id || 'fixed' }}
       - uses: actions/upload-artifact@v6
         if: always()
         with:

@@ -52,7 +52,7 @@ it.each<[Files, string]>([
   [GO, 'go build -o bin/worker ./cmd/worker'],
   [{ ...SPRING, 'stock/target/stock-1.jar': 'a jar without its dependencies' }, 'mvn -DskipTests package'],
 ])('names the command that builds what is not built (%#)', (files, command) => {
-  expect(foundIn(files)).toMatchObject({ isBuilt: false, build: expect.stringContaining(command) })
+  expect(foundIn(files)).toMatchObject({ isBuilt: false, build: { command: expect.stringContaining(command) } })
 })
 
 it.each<[string, Files, Partial<Draft>]>([

@@ -15,6 +15,7 @@ import { type CommonFlags, runAction } from '../command-context.ts'
 import { ExitCode } from '../../base/exit-code.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { initService } from '../init/init-service.ts'
+import { initWorkflow, WORKFLOW } from '../init/init-workflow.ts'
 import { realServersOption } from '../isolation-flags.ts'
 import type { CliOutput } from '../output.ts'
 
@@ -25,11 +26,9 @@ interface InitFlags extends CommonFlags {
   readonly allowRealServers?: boolean
 }
 
-const WORKFLOW = join('.github', 'workflows', 'kafka-trial.yml')
-
 export function defineInit(command: Command): void {
   command
-    .option('--workflow', `also write ${WORKFLOW}, which runs trials on GitHub for each push`)
+    .option('--workflow', `also write ${WORKFLOW}, which builds the project and runs trials on GitHub`)
     .option('--service <NAME>', 'which of several consumers to test: its name, its folder or its main file')
     .option('--no-try', 'do not run the service: write only what its source plainly says')
     .addOption(realServersOption())
@@ -51,7 +50,6 @@ async function init(flags: InitFlags, output: CliOutput): Promise<ExitCode> {
   const run = trialCommand('run', ...(config === undefined ? [] : ['--config', config]))
   const writeAll = (text: string, { needsPackage } = { needsPackage: true }): void => {
     write(file, text, output)
-    if (workflow === true) write(WORKFLOW, example('kafka-trial.yml'), output)
     if (needsPackage && !isInstalled)
       output.warn(
         `${file} imports the package kafka-trial, which this project does not have: install it with ` +
@@ -60,8 +58,13 @@ async function init(flags: InitFlags, output: CliOutput): Promise<ExitCode> {
   }
   const request = { file, wanted: service, isTried, allowRealServers, isInstalled, run, write: writeAll }
   const code = isNew ? await initService(request, output) : undefined
+  if (code === undefined) writeAll(example('billing.config.ts'))
+  if (workflow === true && existsSync(file)) {
+    const { path, text, missing } = await initWorkflow(file, config !== undefined)
+    if (!existsSync(path)) for (const sentence of missing) output.warn(`for the workflow, ${sentence}`)
+    write(path, text, output)
+  }
   if (code !== undefined) return code
-  writeAll(example('billing.config.ts'))
   if (isNew) output.line(`next: replace the client and the check in ${file} by yours, and test them with: ${run}`)
   return ExitCode.Valid
 }

@@ -23,6 +23,7 @@ import { lastLinesOf } from '../../trial/service-log.ts'
 import type { CliOutput } from '../output.ts'
 import type { PlacedRequest } from './service-request.ts'
 import { factLine, logLines, tell, tellLacks } from './tell-service.ts'
+import { commandIn } from '../../init/obstacles.ts'
 
 /** Programs that are tried until one works. */
 const MAX_PROGRAMS = 2
@@ -49,7 +50,8 @@ export async function initCommand(
   for (const found of candidates.filter((one, at) => at === 0 || one.isConsumer).slice(0, MAX_PROGRAMS)) {
     const learner = new CommandLearner(found, network)
     if (best !== undefined && !(found.isBuilt && isTried)) break
-    if (!found.isBuilt) return refuse(found, `it is not built. Run ${found.build}, ${AGAIN}`)
+    if (!found.isBuilt)
+      return refuse(found, `it is not built. Run ${commandIn(found.build.command, found.build.folder)}, ${AGAIN}`)
     const learned = isTried ? await learner.learn(tries(found, request, output)) : learner.surmise()
     if (best === undefined || regularPlaces(learned.survey!).length > 0) best = learned
     if (!isTried || progressOf(learned.survey!) > 2) break
@@ -89,7 +91,7 @@ export async function initCommand(
 function lackOf({ build }: FoundCommand, words: string): string | undefined {
   if (NOT_GENERATED.test(words)) return `Prisma's client is not generated. Run \`npx prisma generate\`, ${AGAIN}`
   const [missing] = NOT_INSTALLED.exec(words) ?? []
-  if (missing !== undefined) return `${missing}. Run ${build}, ${AGAIN}`
+  if (missing !== undefined) return `${missing}. Run ${commandIn(build.command, build.folder)}, ${AGAIN}`
   if (/(?:loading|open) \.env\b/i.test(words)) return `it needs the file .env. Create it, if only empty, ${AGAIN}`
   return / needs the (?:program|package) /.test(words) ? `${words}, ${AGAIN}` : undefined
 }

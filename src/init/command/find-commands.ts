@@ -1,6 +1,5 @@
 /** Looks for programs with a Kafka client that can only run as real processes. */
 import { posix } from 'node:path'
-import { commandIn } from '../obstacles.ts'
 import { isBelow } from '../project.ts'
 import type { FoundService } from '../survey.ts'
 import { findGoPrograms } from './find-go.ts'
@@ -77,7 +76,7 @@ export function commandOfService(checkout: Checkout, service: FoundService): Fou
       ...entry.args,
     ],
     env: entry.variables,
-    build: commandIn(needsBuild ? 'npm run build' : 'npm install', folder),
+    build: { tool: 'npm', command: needsBuild ? 'npm run build' : 'npm install', folder },
     isBuilt: !needsBuild,
     isConsumer,
     project,

@@ -1,7 +1,6 @@
 /** Finds the main packages of Go modules, and their binaries. */
 import { readFileSync, statSync } from 'node:fs'
 import { join, posix } from 'node:path'
-import { commandIn } from '../obstacles.ts'
 import { nameOf } from '../survey.ts'
 import { type Checkout, filesIn, folderOf, type FoundCommand, listed, wayFrom } from './found-command.ts'
 import { codeIn, codeOf } from './source-text.ts'
@@ -51,7 +50,7 @@ export function findGoPrograms(checkout: Checkout): readonly FoundCommand[] {
         files: [...reached],
         manifest,
         command: [`./${binary === undefined ? `bin/${name}` : wayFrom(folder, binary)}`],
-        build: commandIn(`go build -o bin/${name} ${way === '.' ? way : `./${way}`}`, folder),
+        build: { tool: 'go', command: `go build -o bin/${name} ${way === '.' ? way : `./${way}`}`, folder },
         isBuilt: binary !== undefined,
         isConsumer: CONSUMES.test(code),
         project,

@@ -1,9 +1,9 @@
 /** Finds the programs of Maven and Gradle projects, and what their builds have left to start. */
 import { readFileSync } from 'node:fs'
 import { join, posix } from 'node:path'
-import { commandIn } from '../obstacles.ts'
 import { nameOf } from '../survey.ts'
 import {
+  type BuildCommand,
   type Checkout,
   exists,
   filesIn,
@@ -97,14 +97,14 @@ function startOf(checkout: Checkout, folder: string, mainClass: string): readonl
   return ['-cp', installed.includes(libraries) ? `${libraries}/*` : `target/classes:${libraries}/*`, mainClass]
 }
 
-function buildOf(checkout: Checkout, folder: string, manifest: string): string {
+function buildOf(checkout: Checkout, folder: string, manifest: string): BuildCommand {
   const has = (name: string) => (at: string) => exists(checkout, at, name)
   if (has('pom.xml')(folder)) {
     const top = upFrom(folder).findLast(at => checkout.project.text(posix.join(at, 'pom.xml'))?.includes('<module>'))
     const tool = has('mvnw')(top ?? folder) ? './mvnw' : 'mvn'
     const isWhole = /maven-shade-plugin|jar-with-dependencies|quarkus|spring-boot-starter-parent[^]*boot-maven-plugin/
     const goals = isWhole.test(manifest) ? 'package' : 'package dependency:copy-dependencies -DincludeScope=runtime'
-    return commandIn(`${tool} -DskipTests ${goals}`, top ?? folder)
+    return { tool: 'maven', command: `${tool} -DskipTests ${goals}`, folder: top ?? folder }
   }
   const top = upFrom(folder).find(has('gradlew'))
   const task = /springframework\.boot|spring\.boot|quarkus/.test(manifest)
@@ -112,5 +112,5 @@ function buildOf(checkout: Checkout, folder: string, manifest: string): string {
     : /shadow/i.test(manifest)
       ? 'shadowJar'
       : 'installDist'
-  return commandIn(`${top === undefined ? 'gradle' : './gradlew'} ${task}`, top ?? folder)
+  return { tool: 'gradle', command: `${top === undefined ? 'gradle' : './gradlew'} ${task}`, folder: top ?? folder }
 }

@@ -1,9 +1,9 @@
 /** Finds the programs of Python projects: scripts, modules, applications of a server, and Django's commands. */
 import { join, posix } from 'node:path'
-import { commandIn } from '../obstacles.ts'
 import type { Project } from '../project.ts'
 import { nameOf } from '../survey.ts'
 import {
+  type BuildCommand,
   type Checkout,
   exists,
   filesIn,
@@ -81,7 +81,7 @@ export function findPythonPrograms(checkout: Checkout): readonly FoundCommand[] 
       manifest: own.map(file => project.text(file)).join('\n'),
       command: [interpreterOf(checkout, folder, above), ...args],
       ...(root !== folder && args[0]!.startsWith('-') && { env: { PYTHONPATH: wayFrom(folder, root) } }),
-      build: commandIn(installOf(checkout, folder), folder),
+      build: installOf(checkout, folder),
       // Packages may be installed anywhere, so only a start shows that one is missing.
       isBuilt: true,
       isConsumer: CONSUMES.test(all),
@@ -122,15 +122,16 @@ function interpreterOf(checkout: Checkout, folder: string, above: readonly strin
   return environment === undefined ? 'python3' : `${wayFrom(folder, environment)}/bin/python`
 }
 
-function installOf(checkout: Checkout, folder: string): string {
+function installOf(checkout: Checkout, folder: string): BuildCommand {
   const has = (name: string): boolean => exists(checkout, folder, name)
-  if (has('uv.lock')) return 'uv sync'
-  if (has('poetry.lock')) return 'POETRY_VIRTUALENVS_IN_PROJECT=true poetry install'
-  if (has('Pipfile')) return 'PIPENV_VENV_IN_PROJECT=1 pipenv install'
+  if (has('uv.lock')) return { tool: 'uv', command: 'uv sync', folder }
+  if (has('poetry.lock'))
+    return { tool: 'poetry', command: 'POETRY_VIRTUALENVS_IN_PROJECT=true poetry install', folder }
+  if (has('Pipfile')) return { tool: 'pipenv', command: 'PIPENV_VENV_IN_PROJECT=1 pipenv install', folder }
   const what = has('requirements.txt')
     ? '-r requirements.txt'
     : has('pyproject.toml') || has('setup.py')
       ? '.'
       : 'PACKAGES'
-  return `python3 -m venv .venv && .venv/bin/pip install ${what}`
+  return { tool: 'pip', command: `python3 -m venv .venv && .venv/bin/pip install ${what}`, folder }
 }

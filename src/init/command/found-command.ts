@@ -11,6 +11,13 @@ export interface Checkout {
   readonly root: string
 }
 
+export interface BuildCommand {
+  readonly tool: 'maven' | 'gradle' | 'pip' | 'uv' | 'poetry' | 'pipenv' | 'go' | 'npm'
+  /** A line for a shell. */
+  readonly command: string
+  readonly folder: string
+}
+
 export interface FoundCommand {
   /** In the form that workloads have. */
   readonly name: string
@@ -27,8 +34,8 @@ export interface FoundCommand {
   readonly command: readonly string[]
   /** Variables that the command needs. */
   readonly env?: Readonly<Record<string, string>>
-  /** How it is built or installed: "`mvn package` in shop". */
-  readonly build: string
+  /** How it is built or installed. */
+  readonly build: BuildCommand
   readonly isBuilt: boolean
   readonly isConsumer: boolean
   readonly project: Project

@@ -1,0 +1,51 @@
+/** `trial init --workflow`: the workflow for the services of the config file, and its place in the repository. */
+import { readFileSync } from 'node:fs'
+import { join, relative, resolve, sep } from 'node:path'
+import { PACKAGE } from '../../base/package-folder.ts'
+import { openProject } from '../../init/project.ts'
+import { workflowOf } from '../../init/workflow/workflow.ts'
+import { STORES, storesOf } from '../../service/definition/stores.ts'
+import { repositoryOf } from '../../service/project-files.ts'
+import { commandOf } from '../../service/workload/command-workload.ts'
+import { hasOwnPackage, loadConfig } from '../../trial/input/load-config.ts'
+
+export const WORKFLOW = join('.github', 'workflows', 'kafka-trial.yml')
+
+const way = (from: string, to: string): string => relative(from, to).replaceAll(sep, '/')
+
+/** The version with which this package was tested. */
+function tested(name: string): string {
+  const manifest = JSON.parse(readFileSync(join(PACKAGE, 'package.json'), 'utf8'))
+  return `${name}@${manifest.devDependencies[name]}`
+}
+
+/** @param isNamed true if `trial run` finds the config file only with `--config` */
+export async function initWorkflow(file: string, isNamed: boolean) {
+  const root = repositoryOf('.')
+  const here = way(root, '.')
+  const config = await loadConfig(file).catch(() => undefined)
+  const services = (config?.workloads ?? []).flatMap(workload => commandOf(workload) ?? [])
+  const commands = services.flatMap(({ folder, programs }) =>
+    programs.map(({ name, definition: { command = [], cwd = '.' } }) => ({
+      name,
+      folder: way(root, resolve(folder, cwd)),
+      executable: command[0] ?? '',
+    })),
+  )
+  const { text, missing } = workflowOf(
+    { root, project: openProject(root, here) },
+    {
+      here,
+      config: isNamed ? way('.', file) : undefined,
+      commands,
+      hasPackage: hasOwnPackage(file),
+      packages: services.some(({ definition }) => definition.postgres) ? [tested('@electric-sql/pglite')] : [],
+    },
+  )
+  for (const store of new Set(services.flatMap(({ definition }) => storesOf(definition))))
+    missing.push(`add a step that installs the server of ${STORES[store].title}`)
+  if (config === undefined)
+    missing.push(`add the steps that build your service: ${file} does not load, so they are not known`)
+  // GitHub reads workflows only at the top of a repository.
+  return { path: relative('.', join(root, WORKFLOW)), text, missing }
+}

@@ -1,0 +1,53 @@
+/** The steps of a workflow that install the toolchain of a service with a `command`, and build the service. */
+import { posix } from 'node:path'
+import { type Checkout, exists, type FoundCommand, upFrom } from '../command/found-command.ts'
+import { runIn, shellWord, type WorkflowStep } from './workflow-step.ts'
+
+/** The settings of Maven and Gradle that name a version of Java. */
+const JAVA_VERSION =
+  /(?:<(?:java\.version|maven\.compiler\.(?:release|target)|release)>|JavaLanguageVersion\.of\(|jvmToolchain\(|JavaVersion\.VERSION_)\s*(?:1[._])?(\d+)/
+
+/** @param executable the first word of the definition's `command`, which the build must produce */
+export function buildSteps(checkout: Checkout, program: FoundCommand, executable: string): readonly WorkflowStep[] {
+  const { language, manifest, folder, build } = program
+  const versionOf = (name: string, otherwise: string) => {
+    const file = upFrom(folder)
+      .map(at => posix.join(at, `.${name}-version`))
+      .find(path => exists(checkout, path))
+    return file === undefined ? { [`${name}-version`]: otherwise } : { [`${name}-version-file`]: file }
+  }
+  const built = runIn(build.folder, build.command)
+  switch (language) {
+    case 'jvm': {
+      const version = versionOf('java', JAVA_VERSION.exec(manifest)?.[1] ?? '21')
+      return [
+        { uses: 'actions/setup-java@v5', with: { distribution: 'temurin', ...version, cache: build.tool } },
+        built,
+      ]
+    }
+    case 'go': {
+      const files = {
+        'go-version-file': posix.join(folder, 'go.mod'),
+        'cache-dependency-path': posix.join(folder, 'go.sum'),
+      }
+      const command = build.command.replace(/-o \S+/, () => `-o ${shellWord(executable)}`)
+      return [{ uses: 'actions/setup-go@v6', with: files }, executable.startsWith('.') ? runIn(folder, command) : built]
+    }
+    case 'python':
+      return [
+        { uses: 'actions/setup-python@v6', with: versionOf('python', '3.13') },
+        ...(build.tool === 'pip' ? [] : [{ run: `python -m pip install ${build.tool}` }]),
+        built,
+        ...interpreterSteps(folder, executable),
+      ]
+    case 'node':
+      return [built]
+  }
+}
+
+/** Every build makes `.venv`, but the definition may name another environment, or none. */
+function interpreterSteps(folder: string, executable: string): readonly WorkflowStep[] {
+  if (!executable.includes('/')) return [runIn(folder, 'echo "$PWD/.venv/bin" >> "$GITHUB_PATH"')]
+  const environment = /^([^/].*)\/bin\/[^/]+$/.exec(posix.normalize(executable))?.[1] ?? '.venv'
+  return environment === '.venv' ? [] : [runIn(folder, `ln -s "$PWD/.venv" ${shellWord(environment)}`)]
+}

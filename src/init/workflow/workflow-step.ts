@@ -1,0 +1,21 @@
+/** A step of a job of GitHub Actions. */
+
+export interface WorkflowStep {
+  readonly name?: string
+  readonly uses?: string
+  readonly if?: string
+  readonly with?: Readonly<Record<string, string | number | boolean>>
+  readonly run?: string
+  readonly 'working-directory'?: string
+  readonly env?: Readonly<Record<string, string>>
+}
+
+/** @param folder relative to the repository */
+export const runIn = (folder: string, run: string): WorkflowStep => ({
+  run,
+  ...(folder !== '' && { 'working-directory': folder }),
+})
+
+/** Quotes a word for the runner's shell, whatever system writes the workflow. */
+export const shellWord = (word: string): string =>
+  /^[\w@./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`
