@@ -200,6 +200,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'artifacts',
     'campaign',
   ],
+  commonjs: ['index', 'vitest'],
   index: ['base', 'config', 'history', 'checkers', 'workloads', 'service', 'service/workload', 'trial'],
 }
 

@@ -1,4 +1,5 @@
 /** Copies values that a user's code passes to the simulation, so that later changes by this code do not alter them. */
+import { isPlainObject } from './kinds.ts'
 
 /**
  * Copies plain objects, lists, maps, sets, dates and bytes. Instances of the user's classes stay the same objects,
@@ -17,26 +18,29 @@ function copyOf(value: unknown, copies: Map<unknown, unknown>): unknown {
     return copy
   }
   if (Array.isArray(value)) {
-    const list = keep<unknown[]>([])
+    const list = keep(value.slice(0, 0) as unknown[])
     for (const one of value) list.push(copyOf(one, copies))
     return list
   }
-  const prototype: unknown = Object.getPrototypeOf(value)
-  if (prototype === Object.prototype || prototype === null) {
+  const prototype = Object.getPrototypeOf(value) as object | null
+  if (isPlainObject(value)) {
     const object = keep(Object.create(prototype) as Record<string, unknown>)
     for (const [key, one] of Object.entries(value)) object[key] = copyOf(one, copies)
     return object
   }
-  if (prototype === Map.prototype) {
-    const map = keep(new Map<unknown, unknown>())
+  // The copy keeps the realm of the value. A subclass has one more prototype than a built-in class.
+  const Class = prototype!.constructor as new <C>(...given: readonly unknown[]) => C
+  const builtIn = isPlainObject(prototype) ? Object.prototype.toString.call(value) : undefined
+  if (builtIn === '[object Map]') {
+    const map = keep(new Class<Map<unknown, unknown>>())
     for (const [key, one] of value as Map<unknown, unknown>) map.set(copyOf(key, copies), copyOf(one, copies))
     return map
   }
-  if (prototype === Set.prototype) {
-    const set = keep(new Set())
+  if (builtIn === '[object Set]') {
+    const set = keep(new Class<Set<unknown>>())
     for (const one of value as Set<unknown>) set.add(copyOf(one, copies))
     return set
   }
-  if (prototype === Date.prototype) return keep(new Date((value as Date).getTime()))
+  if (builtIn === '[object Date]') return keep(new Class((value as Date).getTime()))
   return value instanceof Uint8Array ? keep(Uint8Array.prototype.slice.call(value)) : value
 }

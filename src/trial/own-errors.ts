@@ -11,12 +11,13 @@ import { sourceStack } from '../base/source-stack.ts'
 import { thrownAt } from '../../workloads/user/scripts/thrown-at.ts'
 import { CommittedTruncation } from '../kafka/raft/metadata-log.ts'
 import type { ProcessCrash } from '../sim/options.ts'
+import { isError } from '../base/kinds.ts'
 
-const textOf = (error: unknown): string => (error instanceof Error ? error.message : String(error))
+const textOf = (error: unknown): string => (isError(error) ? error.message : String(error))
 
 /** The stack without paths of the machine on which the trial ran. */
 const stackOf = (error: unknown): string =>
-  error instanceof Error
+  isError(error)
     ? sourceStack(error, readFileSync)
         .split('\n')
         .slice(0, 6)
@@ -48,7 +49,7 @@ export function ownErrors(
   const found = crashes.map(({ node, incarnation, time, error }): Finding => {
     const place = isServer(node) ? undefined : thrownAt(error)
     // Check the name, not the class: the config file may have loaded this package a second time.
-    const isOfKafka = error instanceof Error && error.name === 'KafkaError' && clients.cameBack(node, incarnation)
+    const isOfKafka = isError(error) && error.name === 'KafkaError' && clients.cameBack(node, incarnation)
     return {
       anomaly: isServer(node) ? 'broker-assertion' : 'client-error',
       checker: 'broker-assertion',

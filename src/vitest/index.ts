@@ -1,7 +1,7 @@
 /**
  * `kafka-trial/vitest`: runs campaigns and replays inside a test suite. Both functions throw an Error with the same
- * text as on the terminal, including the path of the report and the command to reproduce the failure. They work with
- * any test runner.
+ * text as on the terminal, including the path of the report and the command to reproduce the failure. They work in
+ * vitest, Jest and `node:test`.
  */
 /// <reference types="node" preserve="true" />
 import '../base/require-node.ts'

@@ -37,6 +37,7 @@ import type { Outside, ReadonlyOutside } from '../outside.ts'
 import { runUserCheck, userJudgement } from './scripts/user-check.ts'
 import type { ArbitraryOf, Generated, RecordData, RecordHeaders } from './input/record-parts.ts'
 import { workloadInput, workloadPayload } from './input/workload-records.ts'
+import { isError } from '../../src/base/kinds.ts'
 
 /** The argument of `defineWorkload`. */
 export interface WorkloadDefinition {
@@ -244,7 +245,7 @@ function openSql({ name, schema }: WorkloadDefinition, outside: Outside): void {
   try {
     SQL_DATABASE.set(outside, new SqlDatabase(schema))
   } catch (error) {
-    const what = error instanceof Error ? error.message : String(error)
+    const what = isError(error) ? error.message : String(error)
     throw new TrialError('config', `the schema of workload '${name}' has an error: ${what}`, 'it is SQL of SQLite')
   }
 }

@@ -30,6 +30,7 @@ import type { CommitOutcome } from './group/offset-commits.ts'
 import type { RebalanceListener } from './group/subscription.ts'
 import { PositionResolver } from './position-resolver.ts'
 import { Wakeup } from './wakeup.ts'
+import { isRegExp } from '../../base/kinds.ts'
 
 export interface PollResult {
   readonly records: readonly ConsumerRecord[]
@@ -124,10 +125,9 @@ export class Consumer {
    * @throws TrialError without group.id
    */
   subscribe(topics: readonly string[] | RegExp, listener: RebalanceListener = {}): void {
-    const pattern =
-      topics instanceof RegExp ? new RegExp(`^(?:${topics.source})$`, topics.flags.replace('g', '')) : undefined
+    const pattern = isRegExp(topics) ? new RegExp(`^(?:${topics.source})$`, topics.flags.replace('g', '')) : undefined
     this.requireGroup('subscribe').subscribe({
-      topics: topics instanceof RegExp ? [] : [...new Set(topics)],
+      topics: isRegExp(topics) ? [] : [...new Set(topics)],
       pattern,
       listener,
     })

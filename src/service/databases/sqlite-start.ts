@@ -16,6 +16,7 @@ import { readMigrations } from './migrations.ts'
 import { runMigrationProgram } from './migration-program.ts'
 import { type StartOptions, startOptions } from '../definition/programs.ts'
 import type { ServiceProcess, ServiceRuntime } from '../runtime/runtime.ts'
+import { isDate } from '../../base/kinds.ts'
 
 export class SqliteStart {
   private readonly definition: SqliteDefinition
@@ -106,7 +107,7 @@ function seeded(files: DatabaseFiles, steps: readonly SeedStep[]): DatabaseFiles
 
 function storedValue(value: unknown): Value {
   if (typeof value === 'boolean' || Number.isSafeInteger(value)) return BigInt(value as number)
-  if (value instanceof Date) return value.toISOString()
+  if (isDate(value)) return value.toISOString()
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return value as Value
   return toJson(value, bytes => Buffer.from(bytes).toString('base64'))
 }

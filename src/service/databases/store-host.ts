@@ -23,6 +23,7 @@ import { observeStore, type StatementObserver } from './stores/observed-store.ts
 import { serversFolder } from './stores/real-server.ts'
 import { StoreMachine } from './stores/store-machine.ts'
 import { usesDefaultCheck } from '../definition/checks.ts'
+import { isError } from '../../base/kinds.ts'
 
 /** The stores of the trial that have started, by their hosts. */
 export const STORE_TRIALS = new OutsideKey('service-stores', () => new Map<string, StoreTrial>())
@@ -132,7 +133,7 @@ export class StoreHost {
 
   private fail(error: unknown): void {
     const what = `the harness has failed in its work with ${STORES[this.name].title}: ${String(error)}`
-    const stack = error instanceof Error ? error.stack?.split('\n').slice(1, 4).join('\n') : undefined
+    const stack = isError(error) ? error.stack?.split('\n').slice(1, 4).join('\n') : undefined
     this.failure ??= error instanceof TrialError ? error : new TrialError('internal', what, stack)
   }
 

@@ -28,6 +28,7 @@ import { toJson } from '../../../workloads/user/input/stored-data.ts'
 import { isArbitrary } from '../../base/shrinkable.ts'
 import { followsIds, usesDefaultCheck } from '../definition/checks.ts'
 import { hasSingleRecords, type InputDefinition } from '../input/generate-entity.ts'
+import { isError, isPromise } from '../../base/kinds.ts'
 
 const SOURCES = ['file', 'avro', 'protobuf', 'json'] as const
 const HINTS = {
@@ -171,14 +172,13 @@ function checkedCall(
       return [result, containsArbitrary(result) ? '' : toJson(result, bytes => Buffer.from(bytes).toString('hex'))]
     } catch (error) {
       const place = thrownAt(error)
-      const thrown = error instanceof Error ? `${error.name}: ${error.message}` : shown(error)
+      const thrown = isError(error) ? `${error.name}: ${error.message}` : shown(error)
       return refuse(`${what} threw ${thrown}${place === undefined ? '' : ` at ${place}`}`, HINTS[field])
     }
   }
   const [[first, text], [second, again]] = [attempt(), attempt()]
   if (containsArbitrary(first)) refuse(`${what} has an arbitrary in a field`, NESTED_ARBITRARY)
-  if (!FITS[field](first))
-    refuse(`${what} returned ${first instanceof Promise ? 'a promise' : shown(first)}`, HINTS[field])
+  if (!FITS[field](first)) refuse(`${what} returned ${isPromise(first) ? 'a promise' : shown(first)}`, HINTS[field])
   if (text !== again)
     refuse(
       `${what} returns another text each time: ${shown(first)} and ${shown(second)}`,

@@ -6,6 +6,7 @@ import { plainName, portOf } from '../registry/addresses.ts'
 import type { HttpRequest, OutsideAnswer } from '../runtime/runtime.ts'
 import type { HttpCall, HttpResponse, ResponseDefinition } from './definition.ts'
 import { bytesOf } from '../../../workloads/user/input/stored-data.ts'
+import { isPromise } from '../../base/kinds.ts'
 
 /** `[METHOD] [scheme://]host[:port][/path]` */
 export const RESPONSE_PATTERN = /^(?:([A-Z]+) +)?(?:https?:\/\/)?([\w.*-]+)(?::(\d+))?(\/[^\s?#]*)?$/
@@ -61,7 +62,7 @@ function respond(definition: ResponseDefinition, call: HttpCall): OutsideAnswer 
   const response: HttpResponse = { status: 200, headers: {} }
   const body: unknown = typeof definition === 'function' ? definition(call, response) : definition
   const { status } = response
-  if (body instanceof Promise) {
+  if (isPromise(body)) {
     body.catch(() => {})
     throw new TypeError('it is async, but must be a plain function')
   }

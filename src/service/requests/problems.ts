@@ -20,6 +20,7 @@ import {
 } from '../../../workloads/user/input/record-parts.ts'
 import { isArbitrary } from '../../base/shrinkable.ts'
 import { followsIds } from '../definition/checks.ts'
+import { isPromise } from '../../base/kinds.ts'
 
 const FIELDS = ['method', 'path', 'headers', 'body', 'service', 'port', 'seed', 'checked', 'times']
 export const REQUESTS_EXAMPLE = "requests: [{ path: '/orders', body: id => ({ orderId: id }) }]"
@@ -32,7 +33,7 @@ const PARTS = {
   path: [(value: unknown) => typeof value === 'string' && value.startsWith('/'), "'/orders', or id => `/orders/${id}`"],
   headers: [isHeaders, "texts or numbers by name: id => ({ 'idempotency-key': id })"],
   body: [
-    (value: unknown) => /string|number|object/.test(typeof value) && !(value instanceof Promise),
+    (value: unknown) => /string|number|object/.test(typeof value) && !isPromise(value),
     'a function that returns a text, bytes, an object or null: id => ({ orderId: id })',
   ],
   seed: [

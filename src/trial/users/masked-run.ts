@@ -5,6 +5,7 @@ import type { Observer } from '../../env/observation.ts'
 import type { Plan } from '../../plan/plan.ts'
 import type { RunOptions } from '../running-trial.ts'
 import type { TrialResult } from '../trial-result.ts'
+import { isError } from '../../base/kinds.ts'
 
 export async function runMasked<Options extends RunOptions>(
   plan: Plan,
@@ -22,7 +23,7 @@ export async function runMasked<Options extends RunOptions>(
     const { results, findings, history } = result
     return { ...result, ...masked({ results, findings, history }) }
   } catch (error) {
-    if (!(error instanceof Error)) throw masked(error)
+    if (!isError(error)) throw masked(error)
     for (const field of ['stack', 'message', 'hint'])
       if (field in error) Reflect.set(error, field, masked(Reflect.get(error, field)))
     throw error

@@ -20,6 +20,7 @@ import {
 } from './record-parts.ts'
 import { singleInput, storedParts, storedPartsIn } from './store-input.ts'
 import { bytesOf } from './stored-data.ts'
+import { isError } from '../../../src/base/kinds.ts'
 
 const encode = (data: RecordData): Uint8Array | null => (data === null ? null : Uint8Array.from(bytesOf(data)))
 const textOfKey = (key: RecordData): string | null => (key === null ? null : decodeUtf8(bytesOf(key)))
@@ -80,7 +81,7 @@ function checkedValue({ name, value }: WorkloadDefinition): (id: number, key: st
       texts = [evaluate(value, id, key), evaluate(value, id, key)]
     } catch (error) {
       const place = thrownAt(error)
-      const thrown = error instanceof Error ? `${error.name}: ${error.message}` : shownValue(error)
+      const thrown = isError(error) ? `${error.name}: ${error.message}` : shownValue(error)
       refuse(`threw ${thrown}${place === undefined ? '' : ` at ${place}`}`)
     }
     const [text, again] = texts

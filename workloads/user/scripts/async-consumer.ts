@@ -14,6 +14,7 @@ import { consumed, type ConsumedRecord } from './consumed-record.ts'
 import { KafkaError } from './kafka-errors.ts'
 import type { TopicChanges } from './topic-changes.ts'
 import type { MethodCall, UserCalls } from './user-calls.ts'
+import { isRegExp } from '../../../src/base/kinds.ts'
 
 /**
  * Called for rebalances inside `poll`, `unsubscribe` and `shutDown`, which wait until the callback is done, for
@@ -115,7 +116,7 @@ export class AsyncConsumer {
     }
     checkTopics(topics)
     this.watch.subscribes(topics)
-    const call = { name: 'subscribe', given: () => (topics instanceof RegExp ? String(topics) : topics.join(', ')) }
+    const call = { name: 'subscribe', given: () => (isRegExp(topics) ? String(topics) : topics.join(', ')) }
     const callbacks = {
       onPartitionsAssigned: calling('onPartitionsAssigned'),
       onPartitionsRevoked: calling('onPartitionsRevoked'),

@@ -4,6 +4,7 @@
  */
 import { shownValue } from '../../../src/base/shown-value.ts'
 import { TrialError } from '../../../src/base/trial-error.ts'
+import { isRegExp } from '../../../src/base/kinds.ts'
 
 const refuse = (call: string, value: unknown, hint: string): never => {
   throw new TrialError('config', `${call} was given ${shownValue(value)}`, hint)
@@ -29,7 +30,7 @@ export function checkHandler(eachMessage: unknown): void {
 
 /** @throws TrialError('config') */
 export function checkTopics(topics: unknown): void {
-  if (topics instanceof RegExp || (Array.isArray(topics) && topics.every(topic => typeof topic === 'string'))) return
+  if (isRegExp(topics) || (Array.isArray(topics) && topics.every(topic => typeof topic === 'string'))) return
   refuse('subscribe', topics, "it takes a list of topics or a regular expression: subscribe(['orders'])")
 }
 

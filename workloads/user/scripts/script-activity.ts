@@ -12,6 +12,7 @@ import type { ConsumerConfig } from '../../../src/config/client.ts'
 import type { Micros } from '../../../src/base/time.ts'
 import type { LogEnd } from '../../contract.ts'
 import { OutsideKey } from '../../outside.ts'
+import { isRegExp } from '../../../src/base/kinds.ts'
 
 /** The activity that all scripts of a trial share. */
 export const SCRIPT_ACTIVITY = new OutsideKey('script-activity', () => new ScriptActivity())
@@ -69,8 +70,7 @@ export class ReaderActivity {
 
   subscribes(topics: readonly string[] | RegExp): void {
     const { readers } = this
-    if (topics instanceof RegExp)
-      readers.patterns.push(new RegExp(`^(?:${topics.source})$`, topics.flags.replace('g', '')))
+    if (isRegExp(topics)) readers.patterns.push(new RegExp(`^(?:${topics.source})$`, topics.flags.replace('g', '')))
     else for (const topic of topics) readers.topics.add(topic)
   }
 

@@ -7,6 +7,7 @@ import { Future, type Task } from '../../../src/base/task.ts'
 import type { Env } from '../../../src/env/env.ts'
 import type { Edge } from '../../contract.ts'
 import { callingLine } from './user-place.ts'
+import { isError } from '../../../src/base/kinds.ts'
 
 export interface MethodCall<T> {
   /** Name of the method. */
@@ -113,7 +114,7 @@ export class UserCalls {
     try {
       result = future.result()
     } catch (error) {
-      const text = error instanceof Error ? error.message : String(error)
+      const text = isError(error) ? error.message : String(error)
       env.observe({ kind: 'call-ended', ...begun, error: text, definite: true, result: '' })
       return
     }

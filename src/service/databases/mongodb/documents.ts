@@ -1,5 +1,6 @@
 /** MongoDB's documents: as the wire has them, as users write them, and as text. */
 import { createRequire } from 'node:module'
+import { isDate, isPlainObject } from '../../../base/kinds.ts'
 import type * as Bson from 'bson'
 
 /** Numbers keep their types of BSON, so read them with `Number`. */
@@ -9,8 +10,7 @@ let loaded: typeof Bson | undefined
 /** Only trials with MongoDB pay for loading it. */
 export const bson = (): typeof Bson => (loaded ??= createRequire(import.meta.url)('bson') as typeof Bson)
 
-export const isDocument = (value: unknown): value is Document =>
-  typeof value === 'object' && value !== null && [Object.prototype, null].includes(Object.getPrototypeOf(value))
+export const isDocument = (value: unknown): value is Document => isPlainObject(value)
 
 export const mapFields = (document: Document, map: (value: unknown, name: string) => unknown): Document =>
   Object.fromEntries(Object.entries(document).map(([name, value]) => [name, map(value, name)]))
@@ -39,7 +39,7 @@ export function plain(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(plain)
   if (isDocument(value)) return mapFields(value, plain)
   if (typeof value !== 'object' || value === null) return value ?? null
-  if (value instanceof Date) return value.toJSON()
+  if (isDate(value)) return value.toJSON()
   const { Binary, BSONRegExp, Double, EJSON, Int32, Long, ObjectId, Decimal128, UUID } = bson()
   if (value instanceof Int32 || value instanceof Double) return value.value
   if (value instanceof Long) return Number.isSafeInteger(value.toNumber()) ? value.toNumber() : String(value)

@@ -1,6 +1,7 @@
 /** Values of MySQL: in the binary form of prepared statements, in rows, and as literals. */
 import { toJson } from '../../../../workloads/user/input/stored-data.ts'
 import { Reader } from './packets.ts'
+import { isDate } from '../../../base/kinds.ts'
 
 export type Value = string | number | Uint8Array | null
 export type Row = Record<string, Value>
@@ -91,7 +92,7 @@ export function literalOf(value: unknown): string {
   if (value === null || value === undefined) return 'NULL'
   if (typeof value === 'number' || typeof value === 'bigint' || typeof value === 'boolean') return String(value)
   if (value instanceof Uint8Array) return `x'${Buffer.from(value).toString('hex')}'`
-  if (value instanceof Date) return literalOf(value.toISOString().slice(0, -1).replace('T', ' '))
+  if (isDate(value)) return literalOf(value.toISOString().slice(0, -1).replace('T', ' '))
   const text = typeof value === 'string' ? value : toJson(value, bytes => Buffer.from(bytes).toString('base64'))
   return `'${text.replace(/['\\]/g, '$&$&')}'`
 }

@@ -75,17 +75,24 @@ export function forgetProcesses(): void {
   pristine?.restore()
 }
 
-/** Node reports rejections for the whole thread. Those of a service end that service only. */
+/**
+ * Node reports rejections for the whole thread. A service's rejection ends that service only. A listener would not do:
+ * test runners have their own, which would fail the test, and Jest removes all others before each test file.
+ */
 function catchRejections(): void {
   const owners = new WeakMap<object, Runner>()
-  process.on('rejectionHandled', promise => {
-    const owner = owners.get(promise)
-    owner?.enter(() => void owner.signals.emit('rejectionHandled', promise))
-  })
-  process.on('unhandledRejection', (reason, promise) => {
-    if (running === undefined) throw reason
-    owners.set(promise, running)
-    running.failRejected(reason, promise)
+  const emit = process.emit.bind(process) as (...given: readonly unknown[]) => boolean
+  Reflect.set(process, 'emit', (event: string, ...given: readonly unknown[]): boolean => {
+    const promise = given.at(-1) as Promise<unknown>
+    if (event === 'unhandledRejection' && running !== undefined) {
+      owners.set(promise, running)
+      running.failRejected(given[0], promise)
+      return true
+    }
+    const owner = event === 'rejectionHandled' ? owners.get(promise) : undefined
+    if (owner === undefined) return emit(event, ...given)
+    owner.enter(() => void owner.signals.emit('rejectionHandled', promise))
+    return true
   })
 }
 

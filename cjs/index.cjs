@@ -1,0 +1,2 @@
+/** `require('kafka-trial')` */
+module.exports = require('./load.cjs').libraryFor(globalThis)

@@ -1,0 +1,2 @@
+/** `require('kafka-trial/vitest')` */
+module.exports = require('./load.cjs').testEntryFor(globalThis)

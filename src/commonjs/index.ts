@@ -1,0 +1,32 @@
+/**
+ * What `require` returns for the entries of the package (see the folder `cjs`). In Node it is the ES module itself. In
+ * Jest the package runs outside the test's realm, so checks and results get objects of the test's realm, and trials get
+ * the test's environment variables.
+ */
+import * as library from '../index.ts'
+import * as testEntry from '../vitest/index.ts'
+import { copyInto, type Realm } from './copy-into.ts'
+import { withTestEnvironment } from './test-environment.ts'
+
+export function libraryFor(realm: Realm): typeof library {
+  if (realm === globalThis) return library
+  const withCopies = <D extends Pick<library.ServiceOptions, 'check'>>(definition: D): D => {
+    const check = definition?.check
+    if (typeof check !== 'function') return definition
+    return { ...definition, check: (trial: library.JudgedTrial) => check.call(definition, copyInto(realm, trial)) }
+  }
+  return {
+    ...library,
+    defineService: options => library.defineService(withCopies(options)),
+    defineWorkload: definition => library.defineWorkload(withCopies(definition)),
+  }
+}
+
+export function testEntryFor(realm: Realm): typeof testEntry {
+  if (realm === globalThis) return testEntry
+  const forTest = async <T>(run: () => Promise<T>): Promise<T> => copyInto(realm, await withTestEnvironment(realm, run))
+  return {
+    runTrials: options => forTest(() => testEntry.runTrials(options)),
+    replayToken: (token, options) => forTest(() => testEntry.replayToken(token, options)),
+  }
+}

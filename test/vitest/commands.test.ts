@@ -1,0 +1,77 @@
+/** A service with a `command` inside a test: its signal, and pins whose injection point has changed. */
+import { existsSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { afterAll, describe, expect, it, vi } from 'vitest'
+import { replayExperiment } from '../../src/campaign/commands/replay-experiment.ts'
+import { defineService } from '../../src/index.ts'
+import { PinnedRounds } from '../../src/service/injection/pinned-rounds.ts'
+import { type Round, roundText } from '../../src/service/injection/round.ts'
+import { runTrials } from '../../src/vitest/index.ts'
+import { TestOutput } from '../../src/vitest/test-output.ts'
+import { emptyFolder, removeFolders } from '../cli/run-cli.ts'
+import { LONG } from '../long.ts'
+
+const COPIER = fileURLToPath(new URL('../service/programs/real-copier.cjs', import.meta.url))
+const kill = (moment: string): Round => [{ fault: 'kill', moment }]
+
+afterAll(removeFolders)
+
+describe('a pinned fault', () => {
+  const points = [
+    { name: 'before Produce a', kind: 'write' },
+    { name: 'before OffsetCommit', kind: 'commit' },
+  ] as const
+  const everywhere = ['kill before OffsetCommit', 'kill before Produce a']
+
+  it('is moved only if it does not reach its point', () => {
+    const round = kill('before Produce a')
+    const pinned = new PinnedRounds([round], points)
+    expect(pinned.first()).toEqual([round])
+    expect(pinned.after([{ round, isInjected: true }])).toEqual([])
+    const moved = pinned.after([{ round, isInjected: false }])
+    expect(moved.map(roundText)).toEqual(everywhere)
+    expect(pinned.after(moved.map(one => ({ round: one, isInjected: false })))).toEqual([])
+  })
+
+  it('is named if it is injected nowhere', () => {
+    const pinned = new PinnedRounds([kill('before Produce gone')], points)
+    expect(pinned.first().map(roundText)).toEqual(everywhere)
+    const tried = (isInjected: boolean) => everywhere.map(round => ({ round, isInjected }))
+    expect(pinned.unfired(tried(false))).toEqual([expect.stringContaining('kill before Produce gone')])
+    expect(pinned.unfired(tried(true))).toEqual([])
+  })
+})
+
+describe.skipIf(process.platform === 'win32')('real processes', LONG, () => {
+  const common = { name: 'copier', instances: 1, feeds: [{ name: 'orders' }], allowed: ['handled-twice'] }
+
+  it('have ended when an aborted campaign throws', async () => {
+    const file = join(emptyFolder(), 'pid')
+    const program = `fs.writeFileSync(process.argv[1], String(process.pid)); require(process.argv[2])`
+    const workload = defineService({ ...common, command: [process.execPath, '-e', program, file, COPIER] })
+    const controller = new AbortController()
+    const ended = runTrials({ workload, signal: controller.signal, report: 'never' }).catch((error: unknown) => error)
+    const pid = await vi.waitUntil(() => existsSync(file) && Number(readFileSync(file, 'utf8')), 60_000)
+    expect(process.kill(pid, 0)).toBe(true)
+    controller.abort()
+    expect(await ended).toBe(controller.signal.reason)
+    expect(() => process.kill(pid, 0)).toThrow(expect.objectContaining({ code: 'ESRCH' }))
+  })
+
+  it.each([
+    ['commits-first', 'invalid'],
+    ['none', 'valid'],
+  ])('with the mistake %s are %s for a pin whose point is gone', async (MISTAKE, verdict) => {
+    const workload = defineService({ ...common, command: [process.execPath, COPIER], env: { MISTAKE } })
+    const pin = { workload: 'copier', anomaly: 'never-handled', instances: 1, rounds: [kill('before Produce old')] }
+    const output = new TestOutput()
+    const warn = vi.spyOn(output, 'warn').mockImplementation(() => {})
+    const result = await replayExperiment(workload, pin, { out: emptyFolder(), writesReports: false }, output)
+    expect(result.verdict, result.reason).toBe(verdict)
+    expect(result.pass!.tried).toContainEqual(
+      expect.objectContaining({ round: 'kill before Produce copies', isInjected: true }),
+    )
+    expect(warn).toHaveBeenCalledWith(expect.stringContaining('kill before Produce old'))
+  })
+})
