@@ -4,13 +4,7 @@ import { masked } from '../src/base/secrets.ts'
 import { hasStoredInput, inputGroups, type WorkloadInput } from '../src/config/input.ts'
 import type { History } from '../src/history/operation.ts'
 import type { Plan } from '../src/plan/plan.ts'
-
-export interface CounterexampleSection {
-  /** One line for each record or request. The steps of an entity follow each other. */
-  readonly input: readonly string[]
-  /** The lines of a failed assertion after its first one. */
-  readonly diff: readonly string[]
-}
+import type { CounterexampleSection } from './report-model.ts'
 
 /** More than this is no counterexample that anyone reads. The plan file has all of the input. */
 const MAX_LINES = 12

@@ -8,7 +8,6 @@ import type { Json } from '../src/history/operation.ts'
 import type { HostLabels } from './host-labels.ts'
 import type { CodeExcerpts } from './page/code-frame.ts'
 import type { WhatIf } from './page/page-data.ts'
-import type { CounterexampleSection } from './counterexample.ts'
 
 export const REPORT_SCHEMA = 1
 
@@ -29,6 +28,13 @@ export interface KeyEvent {
   readonly text: string
   /** A step of the explanation belongs to it. */
   readonly isInStory: boolean
+}
+
+export interface CounterexampleSection {
+  /** One line for each record or request. The steps of an entity follow each other. */
+  readonly input: readonly string[]
+  /** The lines of a failed assertion after its first one. */
+  readonly diff: readonly string[]
 }
 
 /** Section 1 of the report: the verdict in six parts. */

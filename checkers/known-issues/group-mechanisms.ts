@@ -64,8 +64,8 @@ export function groupMechanisms(registrations: PartitionRegistrations): Detector
       keys: [keyOf(event)],
       affectsCoordinator: true,
       text:
-        `answers from ${keyOf(event)} only up to its high watermark, although it has loaded offset ` +
-        `${event.loadedOffset}, too: what its predecessor acknowledged last is missing from the answer`,
+        `responds from ${keyOf(event)} only up to its high watermark, although it has loaded offset ` +
+        `${event.loadedOffset}, too: what its predecessor acknowledged last is missing from the response`,
     }),
   }
 }

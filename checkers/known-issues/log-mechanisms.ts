@@ -133,7 +133,7 @@ export function indexMechanisms(registrations: PartitionRegistrations, logs: Rec
             issue,
             keys: [...registrations.keys()],
             offsets: ALL_OFFSETS,
-            text: 'stops sending markers: a leader has answered UNKNOWN_SERVER_ERROR after a failed index write',
+            text: 'stops sending markers: a leader has returned UNKNOWN_SERVER_ERROR after a failed index write',
           }))
         : undefined,
   }

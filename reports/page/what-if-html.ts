@@ -91,11 +91,13 @@ function untriedHtml(pills: readonly Pill[], whatIf: WhatIf | undefined, command
 }
 
 function sizesHtml({ sizes }: ReportModel['story']): string {
+  // A time such as `2.345678s` (`formatTime`) becomes `2.345 s`. All other sizes are counts.
+  const cell = (text: string): string => escapeHtml(text.replace(/^(\d+\.\d{3})\d*s$/, '$1 s'))
   const isShrunk = sizes.some(({ before, after }) => before !== after)
   const rows = sizes.map(
     ({ what, before, after }) =>
-      `<tr><th scope="row">${escapeHtml(what)}</th>${isShrunk ? `<td>${escapeHtml(before)}</td>` : ''}` +
-      `<td><b>${escapeHtml(after)}</b></td></tr>`,
+      `<tr><th scope="row">${escapeHtml(what)}</th>${isShrunk ? `<td>${cell(before)}</td>` : ''}` +
+      `<td><b>${cell(after)}</b></td></tr>`,
   )
   const head = '<thead><tr><td></td><th scope="col">first run</th><th scope="col">left</th></tr></thead>'
   return `<h3>${isShrunk ? 'What it does not take' : 'Size of the run'}</h3>

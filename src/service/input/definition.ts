@@ -3,7 +3,7 @@ import type { ArbitraryOf, RecordData, RecordHeaders } from '../../../workloads/
 import type { RequestHeaders } from '../requests/definition.ts'
 
 /** Data, an arbitrary, or a function of the step's id and the entity's key that returns either. */
-export type StepData<T> = ((id: number, key: string) => T | ArbitraryOf<T>) | ArbitraryOf<T> | T
+type StepData<T> = ((id: number, key: string) => T | ArbitraryOf<T>) | ArbitraryOf<T> | T
 
 /** A step that sends a record with the key of its entity. */
 export interface RecordStep {

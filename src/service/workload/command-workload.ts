@@ -19,6 +19,7 @@ import { TRAFFIC } from '../traffic/service-traffic.ts'
 import { judgeRounds } from '../verdict/judge-rounds.ts'
 import { ROUND_STATE, type RoundEvent, ROUNDS_HOST, type RoundState } from './round-state.ts'
 import type { InputDefinition } from '../input/generate-entity.ts'
+import { CLEAN_EXIT } from '../../base/exit-reason.ts'
 
 /** What the rounds need for their plans. */
 export interface CommandService extends InputDefinition {
@@ -33,8 +34,6 @@ export const commandOf = (workload: Workload): CommandService | undefined =>
 
 /** Kafka Streams keeps its state and its intermediate records there. */
 export const isOwnTopic = (name: string): boolean => /^__|-(?:changelog|repartition)$/.test(name)
-
-export const CLEAN_EXIT = 'exit code 0'
 
 /** The definition with the topics that this trial has shown. */
 export const LEARNED = optionalKey<ServiceDefinition>('service-learned-definition')

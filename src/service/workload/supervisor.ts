@@ -3,6 +3,7 @@ import type { EndOfClient } from '../../../workloads/contract.ts'
 import { type Program, programOn } from '../definition/programs.ts'
 import { SERVICE_ACTIVITY } from '../service-activity.ts'
 import { TRAFFIC } from '../traffic/service-traffic.ts'
+import { CLEAN_EXIT } from '../../base/exit-reason.ts'
 
 /** Starts that may fail, while no fault is active and no service has got a record, before the trial gives up. */
 const MAX_FAILED_STARTS = 3
@@ -15,7 +16,7 @@ export function restartsAfter(programs: readonly Program[], end: EndOfClient): b
   const { restart = 'always' } = program?.definition ?? {}
   const activity = SERVICE_ACTIVITY.of(outside)
   activity.ends(host, { reason, time, isMissed: restart !== 'never' })
-  if (restart === 'never' || (restart === 'on-failure' && reason === 'exit code 0')) return false
+  if (restart === 'never' || (restart === 'on-failure' && reason === CLEAN_EXIT)) return false
   const traffic = TRAFFIC.in(outside)
   // Older plans, which have no `deployment`, run as they did.
   if (program === undefined || faults === 'active' || traffic?.deployment === undefined || traffic.reads > 0)
