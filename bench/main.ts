@@ -15,6 +15,8 @@
  *                 each batch codec, relative to the trial without
  *   zookeeper     the standard trials in ZooKeeper mode and with KRaft, as pairs: speed by processor time. With a
  *                 number after it, only that many fault schedules run, once each
+ *   watch         processor time of `trial run --watch` after an edit, relative to a cold run of 15 billing trials;
+ *                 `watch-memory`: its memory over 20 edits with 2 trials. Both run only by name, on Linux
  *   groups        a group of 1000 members over 3000 partitions, by each protocol, until every partition has its owner
  *   transactions  the standard transactional trial: virtual seconds per processor second, and growth by number of
  *                 transactions
@@ -207,6 +209,8 @@ const MEASUREMENTS: Readonly<Record<string, () => unknown>> = {
   groups: () => benchGroups(),
   transactions: () => benchTransactions(),
   services: () => benchServices(20, entry),
+  watch: async () => (await import('./watch.ts')).benchWatch(15, Number(entry ?? 2)),
+  'watch-memory': async () => (await import('./watch.ts')).benchWatch(2, Number(entry ?? 20)),
   'fleet-overhead': async () => (await fleet()).measureOverhead(Number(entry ?? 600)),
   'fleet-throughput': async () =>
     (await fleet()).measureThroughput(entry === undefined ? [1e5, 1e6] : process.argv.slice(3).map(Number)),

@@ -63,10 +63,13 @@ export function variablesOfFolder(folder: string): Variables {
   return Object.assign({}, ...files) as Variables
 }
 
+/** The files of `node --env-file`. */
+export const flaggedEnvFiles = (): string[] =>
+  [...process.execArgv.join('\0').matchAll(/--env-file(?:-if-exists)?[=\0]([^\0]+)/g)].map(([, path]) => path!)
+
 function filesFor(folder: string): readonly string[] {
-  const flagged = process.execArgv.join('\0').matchAll(/--env-file(?:-if-exists)?[=\0]([^\0]+)/g)
   const near = [folder, process.cwd()].flatMap(place => namesIn(place).map(name => join(place, name)))
-  return [...near.filter(isEnvFile), ...[...flagged].map(([, path]) => path!)].filter(path => !isExampleFile(path))
+  return [...near.filter(isEnvFile), ...flaggedEnvFiles()].filter(path => !isExampleFile(path))
 }
 
 function namesIn(folder: string): string[] {
@@ -77,7 +80,7 @@ function namesIn(folder: string): string[] {
   }
 }
 
-function variablesAt(path: string): readonly Variables[] {
+export function variablesAt(path: string): readonly Variables[] {
   try {
     return [variablesIn(readFileSync(path))]
   } catch {

@@ -11,6 +11,9 @@ const OF_SOURCES = /(?:^|\/)src(?:\/|$)/
 const MAX_FILES = 20_000
 const MAX_BYTES = 1_000_000
 
+/** XML counts as source, because most of its URLs only name schemas. */
+export const SOURCE = /\.(?:xml|py|go|java|kt|scala|clj|[cm]?[jt]s|rb|rs|cs|php|exs?|c|cc|cpp|sh)$/
+
 const MAX_LEVELS = 4
 const ROOT_FILES = /^(?:\.git|pnpm-workspace\.yaml|nx\.json|lerna\.json|turbo\.json|(?:docker-)?compose[\w.-]*\.ya?ml)$/
 

@@ -8,6 +8,7 @@ import { replayPin } from '../artifacts/replay-pin.ts'
 import { homeOf, homeOutsideTests } from '../artifacts/reproduce-lines.ts'
 import { findReproduction, type Reproduction } from '../artifacts/reproduction.ts'
 import { findSeed, reproductionOfSeed } from '../artifacts/seeds/find-seed.ts'
+import { serviceOutputInError } from '../artifacts/service-output.ts'
 import { runWhatIf } from '../artifacts/what-if.ts'
 import { DEFAULT_OUT, prepareOut, prepareReport } from '../artifacts/write-artifacts.ts'
 import { terminalDigest } from '../../reports/text/terminal-digest.ts'
@@ -114,21 +115,22 @@ async function replaySimulated(reproduction: Reproduction, options: ReplayOption
   if (expect === 'valid' ? result.verdict === 'valid' : result.findings.some(({ anomaly }) => anomaly === expect))
     return result
   const beside = expect === 'valid' && options.failOnClusterBug !== true ? besideClusterBugs(result) : undefined
+  const failure = (text: string): Error => new Error(text + serviceOutputInError(run))
   if (beside !== undefined) {
     console.warn(terminalDigest(run.model, '(not written)'))
     if (beside.verdict === 'valid') return result
-    throw new Error(`'${name}' is unknown, not valid: ${beside.reason}`)
+    throw failure(`'${name}' is unknown, not valid: ${beside.reason}`)
   }
   if (run.finding === undefined) {
     const reason =
       result.results.find(({ verdict }) => verdict === 'unknown')?.reason ?? (await correctedRule(reproduction, result))
-    throw new Error(`'${name}' is ${result.verdict}, not ${expect}${reason === undefined ? '' : `: ${reason}`}`)
+    throw failure(`'${name}' is ${result.verdict}, not ${expect}${reason === undefined ? '' : `: ${reason}`}`)
   }
   prepareOut(out)
   const home = run.home === 'test' ? await homeOutsideTests(workload) : run.home
   const { report, model, isKept, write } = prepareReport({ ...run, home }, out, { trace: true, isReplay: true })
   const whatIf = isKept ? undefined : await runWhatIf(run, workload)
-  throw new Error(`expected ${expect}\n${terminalDigest(model, report)}${pinLines}${unwritten(() => write(whatIf))}`)
+  throw failure(`expected ${expect}\n${terminalDigest(model, report)}${pinLines}${unwritten(() => write(whatIf))}`)
 }
 
 function reproductionOf(name: string, workloads: readonly Workload[], out: string): Promise<Reproduction> {

@@ -1,22 +1,14 @@
 /** Tests `trial run --watch`: what it watches, and that it runs again with the changed code. */
 import { spawn } from 'node:child_process'
-import { mkdirSync, renameSync, symlinkSync, writeFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { renameSync, symlinkSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
 import { withImports } from '../../src/cli/run/imported-files.ts'
-import { emptyFolder, MAIN, removeFolders } from './run-cli.ts'
+import { folderWith } from './project-folder.ts'
+import { MAIN, removeFolders } from './run-cli.ts'
 import { LONG } from '../long.ts'
 
 afterAll(removeFolders)
-
-function folderWith(files: Readonly<Record<string, string>>): string {
-  const folder = emptyFolder()
-  for (const [path, text] of Object.entries(files)) {
-    mkdirSync(dirname(join(folder, path)), { recursive: true })
-    writeFileSync(join(folder, path), text)
-  }
-  return folder
-}
 
 it('finds what a config file imports, also with mistakes, and no installed packages', () => {
   const folder = folderWith({

@@ -1,8 +1,10 @@
 /** The worker thread of campaigns: receives the options of the campaign first, then its jobs, one at a time. */
-import { parentPort } from 'node:worker_threads'
+import { getEnvironmentData, parentPort } from 'node:worker_threads'
+import { reload } from '../../base/reload.ts'
 import { SERVER_WAITS } from '../../base/server-waits.ts'
 import type { CampaignJob, TrialSummary, WorkerOptions } from '../campaign.ts'
 import { createTrialRunner, type TrialHost } from '../campaign-trial.ts'
+import { reportFileUses, WATCHED_THREADS } from './file-uses.ts'
 
 export type ToWorker =
   /** Shared, since a busy thread reads no messages: `interrupted` becomes 1, `progress` rises with virtual time. */
@@ -10,6 +12,8 @@ export type ToWorker =
   | { readonly job: CampaignJob }
   /** Reply to `failed`. */
   | { readonly mayShrink: boolean }
+  /** Between campaigns: the source files of services may change. */
+  | 'reload'
 export type FromWorker =
   | 'ready'
   /** A failure before it is shrunk. The worker waits for `mayShrink`. */
@@ -35,6 +39,7 @@ const host: TrialHost = {
 }
 
 async function handle(message: ToWorker): Promise<void> {
+  if (message === 'reload') return reload()
   if ('mayShrink' in message) return decide?.(message.mayShrink)
   if ('job' in message) return send({ result: await run!(message.job) })
   onProgress = () => void Atomics.add(message.progress, 0, 1)
@@ -47,5 +52,6 @@ async function handle(message: ToWorker): Promise<void> {
   send('ready')
 }
 
+if (getEnvironmentData(WATCHED_THREADS) === true) reportFileUses()
 SERVER_WAITS.subscribe(() => onProgress())
 parentPort?.on('message', (message: ToWorker) => void handle(message))

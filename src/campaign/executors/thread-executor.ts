@@ -4,6 +4,7 @@
  */
 import { readFileSync } from 'node:fs'
 import type { Worker } from 'node:worker_threads'
+import { isInspected } from '../../base/debugging.ts'
 import { sourceStack } from '../../base/source-stack.ts'
 import type { CampaignJob, TrialSummary, WorkerOptions } from '../campaign.ts'
 import type { FromWorker, ToWorker } from './campaign-worker.ts'
@@ -143,7 +144,7 @@ class WorkerLoop {
   private readonly look = (): void => {
     const stillMs = this.progress.stillMs()
     if (Atomics.load(this.loop.interrupted, 0) === 0) {
-      if (this.job !== undefined && stillMs >= Math.max(HANGS_AFTER_MS, this.progress.ranMs))
+      if (this.job !== undefined && stillMs >= Math.max(HANGS_AFTER_MS, this.progress.ranMs) && !isInspected())
         this.giveUp(
           `virtual time has not advanced for ${Math.floor(stillMs / 1000)} s: does a client run in a loop that ` +
             'awaits nothing?',

@@ -4,6 +4,7 @@
  */
 import { SHARE_ENV, Worker } from 'node:worker_threads'
 import { programFile } from '../../base/package-folder.ts'
+import type { ToWorker } from './campaign-worker.ts'
 
 const SCRIPT = programFile('src/campaign/executors/campaign-worker.js')
 
@@ -17,6 +18,11 @@ export class WorkerPool {
   at(place: number): Worker {
     // With a copy of the environment, a thread could not change its time zone, as trials of services do.
     return (this.places[place] ??= new Worker(SCRIPT, { env: SHARE_ENV, resourceLimits }))
+  }
+
+  /** The next campaign sees the source files of services as they are then. */
+  reload(): void {
+    for (const worker of this.places) worker?.postMessage('reload' satisfies ToWorker)
   }
 
   /** Ends the thread of a place: it hangs, has died, or is no longer needed. */

@@ -10,6 +10,7 @@ import { homeOf } from '../../artifacts/reproduce-lines.ts'
 import { findOrigin } from '../../artifacts/seeds/find-seed.ts'
 import { LATEST } from '../../artifacts/stored-runs.ts'
 import type { Reproduction } from '../../artifacts/reproduction.ts'
+import { serviceOutput } from '../../artifacts/service-output.ts'
 import { runWhatIf, WHAT_IF_BUDGET, type WhatIfBudget } from '../../artifacts/what-if.ts'
 import { DEFAULT_OUT, planFileOf, prepareOut, prepareReport, toJson } from '../../artifacts/write-artifacts.ts'
 import { checkWritable, writeWhole } from '../../artifacts/write-file.ts'
@@ -27,6 +28,7 @@ import { type ClusterBugFlags, clusterBugOption, decidingVerdict } from '../clus
 import { type CommonFlags, runAction } from '../command-context.ts'
 import { ExitCode } from '../../base/exit-code.ts'
 import { knownIssueIds } from '../../campaign/request/generate-settings.ts'
+import { type InspectFlags, inspecting, inspectOption, refuseInspectOfCommand } from '../inspect.ts'
 import type { CliOutput } from '../output.ts'
 import { loadWorkloads } from '../load-workloads.ts'
 import { findRun, foldersOfRuns, type NamedRun, noteSimulated, reproductionOf } from '../named-run.ts'
@@ -39,7 +41,7 @@ import { virtualTime, wholeNumber } from '../suggest.ts'
 import { count, timeSpan } from '../../base/words.ts'
 import { printVerdict } from '../print-failure.ts'
 
-interface ReplayFlags extends CommonFlags, ClusterBugFlags, ServiceFlags, SeedFlags {
+interface ReplayFlags extends CommonFlags, ClusterBugFlags, ServiceFlags, SeedFlags, InspectFlags {
   readonly out: string
   readonly report: boolean
   readonly trace: string
@@ -67,6 +69,7 @@ export function defineReplay(command: Command): void {
     .option('--markdown', 'print the verdict as Markdown')
     .option('--until <TIME>', 'show the cluster at a virtual time, such as 2.4s or 2400ms; writes no report')
     .option('--step', 'go from event to event and look at the cluster; h lists the commands; writes no report')
+    .addOption(inspectOption())
     .addHelpText(
       'after',
       '\nExit code 1: the anomaly of the token or file occurs again. 2: no verdict, or a pinned fault cannot fire.\n' +
@@ -83,6 +86,7 @@ export function defineReplay(command: Command): void {
         const { source } = named
         const token = typeof source === 'string' ? source : (source.token ?? '')
         if (!isRoundToken(token) || existsSync(token)) return replay(named, all, output)
+        refuseInspectOfCommand(flags)
         return (await import('../replay-round.ts')).replayRound(token, { ...all, ...flagsOfSeed(named) }, output)
       }),
     )
@@ -125,8 +129,11 @@ async function replay(named: NamedRun, flags: ReplayFlags, output: CliOutput): P
   if (flags.report && !isLook) prepareOut(flags.out)
   printPlanNotes(reproduction, output)
   const { isWitness, workload } = reproduction
-  const isExact = isLook || flags.exact === true
-  const { run, likeness, pin } = await replayPin(reproduction, { home: homeOf(workload, named.file), fixes, isExact })
+  const isExact = isLook || flags.exact === true || flags.inspectBrk !== undefined
+  const { run, likeness, pin } = await inspecting(flags, workload, output, () =>
+    replayPin(reproduction, { home: homeOf(workload, named.file), fixes, isExact }),
+  )
+  if (flags.quiet !== true && flags.step !== true) for (const line of serviceOutput(run, until)) output.warn(line)
   const { result } = run
   const diverged = fixes.length === 0 && (await hasDiverged(reproduction, result, likeness, output))
   if (pin !== undefined) printPin(pin, output)

@@ -20,7 +20,8 @@ import { KAFKA_HOME_HELP, prepareKafka } from '../run/kafka-request.ts'
 import { printOutcome } from '../run/print-outcome.ts'
 import { listTrials, printConfig, printHeader } from '../run/print-request.ts'
 import { isShortCampaign, optimiseLess } from '../run/short-campaign.ts'
-import { seedOfWatch, watchRuns } from '../run/watch-runs.ts'
+import { watchRuns } from '../watch/watch-runs.ts'
+import { repeatIfWatched, seedOfWatch, watchedExecutor } from '../watch/watched-run.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { loadWorkloads } from '../load-workloads.ts'
 import { hasServiceFlags, SERVICE_FLAGS, typedService, withServiceFlags, wordsBehindDashes } from '../service-flags.ts'
@@ -112,7 +113,7 @@ export function defineRun(command: Command): void {
     .option('--marks', 'print how often each mark was reached')
     .option('--resume', 'resume a campaign that was killed or interrupted')
     .option('--profile <NAME>', 'dev, ci, nightly or one of the config file')
-    .option('--watch', 'run again when the config file, or a file that it imports, changes')
+    .option('--watch', 'run again when the service or its config changes, failed trials first')
     .option('--list', 'print the trials without running them')
     .option('--print-config', 'print the merged settings without running trials')
     .addHelpText(
@@ -126,7 +127,9 @@ export function defineRun(command: Command): void {
         .map(line => `  ${line}\n`)
         .join('')}`,
     )
-    .action((names: string[], flags: RunFlags) => runAction(flags, output => run(command, names, flags, output)))
+    .action((names: string[], flags: RunFlags) =>
+      repeatIfWatched(() => runAction(flags, output => run(command, names, flags, output))),
+    )
   groupOptions(command, GROUPS)
 }
 
@@ -166,10 +169,12 @@ async function run(command: Command, words: readonly string[], typed: RunFlags, 
 
 async function runAndReport(request: RunRequest, reporters: readonly Reporter[], output: CliOutput): Promise<ExitCode> {
   const { flags, writesReports, starter } = request
+  const executor = watchedExecutor(request)
   const fleet = await starter?.start(request)
   const record = new CampaignRecord(request, reporters, output, flags.verbose === true, fleet?.keeper)
   const interrupt = onInterrupt(output, fleet && 'interrupted: keeping the results so far; once more to stop at once')
-  const where = fleet?.options(interrupt.signal, text => record.showWorkers(text)) ?? {}
+  const where =
+    fleet?.options(interrupt.signal, text => record.showWorkers(text)) ?? (executor === undefined ? {} : { executor })
   const isShort =
     starter === undefined &&
     request.workloads.some(isSimulated) &&

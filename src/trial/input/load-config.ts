@@ -9,7 +9,9 @@ import { fileURLToPath, pathToFileURL } from 'node:url'
 import type { Workload } from '../../../workloads/contract.ts'
 import { WORKLOADS } from '../../../workloads/index.ts'
 import { thrownAt } from '../../../workloads/user/scripts/thrown-at.ts'
+import { isInspected } from '../../base/debugging.ts'
 import { IS_COMPILED, programFile } from '../../base/package-folder.ts'
+import { upToDate } from '../../base/reload.ts'
 import { shownValue as shown } from '../../base/shown-value.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { METADATA_MODES, type MetadataMode } from '../../config/cluster.ts'
@@ -88,7 +90,9 @@ export async function loadConfig(path: string): Promise<TrialConfig> {
   if (!Array.isArray(workloads))
     refuse(`has workloads: ${shown(workloads)}`, '`workloads` is a list of what `defineWorkload` returns')
   checkWorkloads(workloads as readonly unknown[], refuse)
-  return loaded as TrialConfig
+  const config = loaded as TrialConfig
+  // The file is evaluated only once in a thread, which may outlive edits of its services.
+  return config.workloads === undefined ? config : { ...config, workloads: config.workloads.map(upToDate) }
 }
 
 /** Whether a file can import this package by its name. */
@@ -167,7 +171,7 @@ async function finished<T>(promise: Promise<T>): Promise<T> {
     const refuse = (what: string) => (): void =>
       reject(new TrialError('config', what, 'look for an `await` of something that does not happen'))
     const seconds = LOADS_WITHIN_MS / 1000
-    timer = setTimeout(refuse(`it has not finished after ${seconds} s`), LOADS_WITHIN_MS).unref()
+    if (!isInspected()) timer = setTimeout(refuse(`it has not finished after ${seconds} s`), LOADS_WITHIN_MS).unref()
     // Without the immediate, Node would exit before the error is reported.
     giveUp = () => void setImmediate(refuse('it never finishes'))
     process.once('beforeExit', giveUp)

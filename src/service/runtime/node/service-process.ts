@@ -3,6 +3,8 @@
  * TypeScript, are loaded anew for every incarnation of the process, and see virtual time, timers, randomness, network
  * and disk.
  */
+import { publishRuntimeEvent } from '../../../base/debugging.ts'
+import { onReload } from '../../../base/reload.ts'
 import { builtinsOf } from './builtins/builtins.ts'
 import { dynamicCodeOf } from './builtins/dynamic-code.ts'
 import { globalsOf } from './builtins/globals.ts'
@@ -19,11 +21,16 @@ import { enlist } from './thread.ts'
 import type { StartOptions } from '../../definition/programs.ts'
 import type { Surroundings } from '../runtime.ts'
 
-const resolver = new ModuleResolver()
+let resolver = new ModuleResolver()
 let sources: ModuleSources | undefined
+onReload(() => {
+  resolver = new ModuleResolver()
+  sources?.reload(resolver)
+})
 
 /** Starts the service. It ends with the process of `surroundings.env`. */
 export function startService(surroundings: Surroundings, options: StartOptions): Incarnation {
+  publishRuntimeEvent({ kind: 'process-starts', isTraced: surroundings.env.isTraced })
   const incarnation = new Incarnation(surroundings)
   // Traces name the lines that began what runs.
   incarnation.keepsContext = surroundings.env.isTraced

@@ -6,6 +6,7 @@
 import { type AsyncHook, createHook, executionAsyncResource } from 'node:async_hooks'
 import { readFileSync } from 'node:fs'
 import { decodeLeniently } from '../../../base/file-text.ts'
+import { onReload } from '../../../base/reload.ts'
 import { isUserPath } from '../../../../workloads/user/scripts/user-place.ts'
 import type { CodeLine } from '../runtime.ts'
 import { inSource } from './stacks.ts'
@@ -77,6 +78,7 @@ export function lineOfTimer(): CodeLine | undefined {
 }
 
 const sources = new Map<string, readonly string[]>()
+onReload(() => sources.clear())
 
 function textOf({ path, line }: CodeLine): string {
   let lines = sources.get(path)

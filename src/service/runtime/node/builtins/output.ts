@@ -2,6 +2,9 @@
 import * as realConsole from 'node:console'
 import { Readable, Writable } from 'node:stream'
 import { format, inspect, stripVTControlCharacters } from 'node:util'
+import { inspector, isInspected } from '../../../../base/debugging.ts'
+import { masked } from '../../../../base/secrets.ts'
+import { formatTime } from '../../../../base/time.ts'
 import type { Incarnation } from '../incarnation.ts'
 import type { clocksOf } from './clock.ts'
 
@@ -42,9 +45,15 @@ export class OutputStream extends Writable {
     if (incarnation.isOver) return
     const lines = (this.rest + text).split('\n')
     this.rest = lines.pop()!
-    // NestJS and others colour their lines also where there is no terminal.
-    for (const line of lines)
-      incarnation.surroundings.wrote(line.includes('\u001B') ? stripVTControlCharacters(line) : line)
+    const { env, surroundings } = incarnation
+    for (const line of lines) {
+      // NestJS and others colour their lines also where there is no terminal.
+      const plain = line.includes('\u001B') ? stripVTControlCharacters(line) : line
+      surroundings.wrote(plain)
+      // A replay prints its lines after the run, which is too late for someone at a breakpoint.
+      if (env.isTraced && isInspected())
+        inspector()!.console.log(`${formatTime(env.now())}  ${env.node}  ${masked(plain)}`)
+    }
   }
 }
 

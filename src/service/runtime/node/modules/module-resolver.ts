@@ -4,10 +4,11 @@
  */
 import { existsSync, realpathSync, statSync } from 'node:fs'
 import { builtinModules, createRequire } from 'node:module'
-import { basename, dirname, isAbsolute, join, relative, sep } from 'node:path'
+import { basename, dirname, isAbsolute, join, relative, resolve, sep } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import type * as Oxc from 'oxc-resolver'
 import { isInPackages } from '../../../../base/native-path.ts'
+import { SEARCHED_FOLDERS } from '../../../../base/searched-folders.ts'
 import { codedError, type Kind, Packages } from './module-packages.ts'
 import { buildFoldersOf, settingsOf } from './typescript/settings.ts'
 import { HELPERS } from './typescript/transform.ts'
@@ -80,6 +81,9 @@ export class ModuleResolver {
     const inManner = (manner: Manner, name = id): string | undefined =>
       this.factory(kind, manner).sync(dirname(from), name).path
     const isPath = RELATIVE.test(id) || isAbsolute(id)
+    if (SEARCHED_FOLDERS.hasSubscribers && !isInPackages(from))
+      for (const path of isPath ? [resolve(dirname(from), id)] : TYPED.test(from) ? this.mapped(id, from) : [])
+        for (const folder of [dirname(path), path]) SEARCHED_FOLDERS.publish(folder)
     if (!TYPED.test(from)) {
       const found = inManner(kind === 'import' ? 'exact' : 'loose')
       if (found !== undefined || (kind === 'import' && isPath)) return found

@@ -4,7 +4,9 @@
  */
 import { readFileSync } from 'node:fs'
 import { Script } from 'node:vm'
+import { publishRuntimeEvent } from '../../../../base/debugging.ts'
 import { decodeLeniently } from '../../../../base/file-text.ts'
+import { isInPackages } from '../../../../base/native-path.ts'
 import type { RewriterOf } from '../../../probe.ts'
 import { showInStacks } from '../stacks.ts'
 import { CodeMap } from './code-map.ts'
@@ -23,9 +25,10 @@ import {
 } from './module-convert.ts'
 import { type ModuleResolver, TYPED } from './module-resolver.ts'
 import { KnownSchemas } from './module-schemas.ts'
+import { type Aligned, sourceMapComment, withSourceLines } from './source-lines.ts'
 import { Declarations } from './typescript/declarations.ts'
 import { type Settings, settingsOf } from './typescript/settings.ts'
-import { lowered, type Transformed, withoutTypes } from './typescript/transform.ts'
+import { lowered, withoutTypes } from './typescript/transform.ts'
 
 /** Variables of CommonJS. */
 const COMMON = 'exports,require,module,__filename,__dirname'
@@ -71,8 +74,8 @@ export class ModuleSources {
   /** Of the present run. Rewritten modules are kept apart, so that no other run gets them. */
   rewriterOf: RewriterOf | undefined = undefined
   private readonly globals: readonly string[]
-  private readonly resolver: ModuleResolver
-  private readonly declarations: Declarations
+  private resolver: ModuleResolver
+  private declarations: Declarations
   private readonly compiled = new Map<string, Code>()
 
   /** @param globals names of the globals */
@@ -80,6 +83,13 @@ export class ModuleSources {
     this.globals = globals
     this.resolver = resolver
     this.declarations = new Declarations(resolver.typesOf)
+  }
+
+  /** Keeps only installed packages: the code of a TypeScript file also depends on the files that it imports. */
+  reload(resolver: ModuleResolver): void {
+    this.resolver = resolver
+    this.declarations = new Declarations(resolver.typesOf)
+    for (const key of this.compiled.keys()) if (!isInPackages(key)) this.compiled.delete(key)
   }
 
   compile(file: string): Code {
@@ -106,20 +116,21 @@ export class ModuleSources {
   }
 
   private compileScript(file: string, source: string): CommonCode {
-    const transformed = lowered(file, source, 'commonjs')
+    const transformed = loweredInPlace(file, source, 'commonjs')
     const text = transformed?.code ?? source
     const edited = needsConversion(text) ? convertScript(file, text) : { prologue: '', text, shifts: [] }
     return { kind: 'commonjs', code: this.evaluate(file, ['', `function(${COMMON})`], edited, transformed) }
   }
 
   private compileModule(file: string, source: string): ModuleCode {
-    const transformed = lowered(file, source, 'module')
+    const transformed = loweredInPlace(file, source, 'module')
     return this.moduleOf(file, convertModule(file, transformed?.code ?? source), false, transformed)
   }
 
   private compileTyped(file: string, source: string, isCommon: boolean): ModuleCode | CompiledCode {
     const settings = settingsOf(file)
-    const transformed = withoutTypes({ file, source, settings, isCommon }, this.declarations)
+    const plain = withoutTypes({ file, source, settings, isCommon }, this.declarations)
+    const transformed = withSourceLines({ file, source }, plain, 'module')
     const compiles = isCommon && (settings.compilesToCommonJs || file.endsWith('.cts'))
     const converted = convertModule(file, transformed.code, compiles)
     if (!converted.isCompiled) return this.moduleOf(file, converted, isCommon, transformed)
@@ -128,7 +139,7 @@ export class ModuleSources {
     return { kind: 'compiled', settings, changing, code }
   }
 
-  private moduleOf(file: string, converted: Converted, isCommon: boolean, transformed?: Transformed): ModuleCode {
+  private moduleOf(file: string, converted: Converted, isCommon: boolean, transformed?: Aligned): ModuleCode {
     const { text: _text, prologue: _prologue, shifts: _shifts, ...facts } = converted
     const given = [EXPORT, META, ...facts.requests.map((_, index) => moduleName(index))]
     const head = `${facts.isAsync ? 'async ' : ''}function*(${given.join(',')})`
@@ -137,10 +148,18 @@ export class ModuleSources {
   }
 
   /** @param heads more parameters of the outer function, and the head of the module's function */
-  private evaluate(file: string, heads: readonly [string, string], edited: Edited, transformed?: Transformed): Outer {
+  private evaluate(file: string, heads: readonly [string, string], edited: Edited, transformed?: Aligned): Outer {
     // A function of its own for the module, because it may declare names of globals. All on the first line.
     const before = `(function(${this.globals.join(',')},${IMPORT},${heads[0]}){return (${heads[1]}{${edited.prologue}`
     showInStacks(file, new CodeMap(file, before.length, edited.shifts, transformed))
-    return new Script(`${before}${edited.text}\n})})`, { filename: file }).runInThisContext() as Outer
+    const map = transformed === undefined ? '' : sourceMapComment(transformed, edited, before.length)
+    const outer = new Script(`${before}${edited.text}\n})})${map}`, { filename: file }).runInThisContext() as Outer
+    publishRuntimeEvent({ kind: 'module-compiled', file, column: before.length })
+    return outer
   }
+}
+
+function loweredInPlace(file: string, source: string, kind: 'module' | 'commonjs'): Aligned | undefined {
+  const transformed = lowered(file, source, kind)
+  return transformed && withSourceLines({ file, source }, transformed, kind)
 }

@@ -2,7 +2,7 @@
 import { basename, dirname, relative, resolve } from 'node:path'
 import { isEnvFile, isExampleFile } from '../../../../base/env-file.ts'
 import type { ProgramDefinition } from '../../../definition/definition.ts'
-import { entriesOf, listFiles, readText, repositoryOf } from '../../../project-files.ts'
+import { entriesOf, listFiles, readText, repositoryOf, SOURCE } from '../../../project-files.ts'
 
 export interface ProjectText {
   /** Relative to the folder of the definition. */
@@ -13,8 +13,6 @@ export interface ProjectText {
 }
 
 const SETTINGS = /\.(?:properties|ya?ml|toml|ini|cfg|conf|json)$/
-/** XML counts as source, because most of its URLs only name schemas. */
-const SOURCE = /\.(?:xml|py|go|java|kt|scala|clj|[cm]?[jt]s|rb|rs|cs|php|exs?|c|cc|cpp|sh)$/
 /** Tests, and the files of other tools, do not decide where the service connects. */
 const TESTS = /(?:^|\/)(?:tests?|__tests__|testdata)\/|[._](?:test|spec)\.\w+$/
 const OF_OTHER_TOOLS = /^(?:(?:docker-)?compose\b|trial\.config\.|package\.json$|pom\.xml$)|-lock\.\w+$/

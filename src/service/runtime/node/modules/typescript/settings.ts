@@ -5,6 +5,7 @@ import { dirname, join, resolve } from 'node:path'
 import type * as Tsconfig from 'get-tsconfig'
 import { decodeLeniently } from '../../../../../base/file-text.ts'
 import { isInPackages } from '../../../../../base/native-path.ts'
+import { onReload } from '../../../../../base/reload.ts'
 
 export interface Settings {
   /** Of `tsconfig.json`; undefined without one. */
@@ -43,6 +44,7 @@ interface Project {
 const nearest = new Map<string, string | undefined>()
 const projects = new Map<string, Project>()
 const ofFiles = new Map<string, Settings>()
+onReload(() => [nearest, projects, ofFiles].forEach(cache => cache.clear()))
 
 /** Those of the nearest `tsconfig.json`, or of the project among its references that includes the file. */
 export function settingsOf(file: string): Settings {

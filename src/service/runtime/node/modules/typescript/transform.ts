@@ -36,7 +36,7 @@ export function lowered(file: string, source: string, sourceType: 'module' | 'co
 
 /** What `tsc` adds for `import x = require()` in an ES module. At the end, so that the source map stays right. */
 const OWN_REQUIRE = `
-import { createRequire as $trialRequire } from 'node:module'
+import { createRequire as $trialRequire } from 'node:module';
 function require(id) { return $trialRequire(${META}.url)(id) }`
 
 export interface TypedFile {

@@ -1,0 +1,28 @@
+/** What the processes of a service wrote to their console during a run, for replays. */
+import { factsOf } from '../../reports/story/user-facts.ts'
+import { plainText } from '../base/plain-text.ts'
+import { formatTime, type Micros } from '../base/time.ts'
+import type { TracedRun } from './failure-report.ts'
+
+/** A test runner prints the whole error, and the failure must remain easy to find. */
+const MAX_LINES_IN_ERROR = 100
+
+/** Each line with its virtual time and instance. The trace masks secrets. */
+export function serviceOutput({ timeline, trace, model }: TracedRun, until: Micros = Infinity): string[] {
+  return factsOf('service-wrote', 'note', timeline, trace)
+    .filter(({ event }) => event.time <= until)
+    .flatMap(({ event: { time, host }, data }) => {
+      const instance = model.hostLabels?.hosts[host]?.label ?? host
+      return data.line.split(/\r?\n/).map(line => plainText(`${formatTime(time).padStart(11)}  ${instance}  ${line}`))
+    })
+}
+
+/** The end of the error of a failing replay in a test; empty if the service wrote nothing. */
+export function serviceOutputInError(run: TracedRun): string {
+  const lines = serviceOutput(run)
+  if (lines.length === 0) return ''
+  const omitted = lines.length - MAX_LINES_IN_ERROR
+  if (omitted > 1)
+    lines.splice(MAX_LINES_IN_ERROR / 2, omitted, `  … ${omitted} more lines: \`trial replay\` prints all`)
+  return `\n\nconsole output of the service:\n${lines.join('\n')}`
+}

@@ -1,0 +1,98 @@
+/** The process that runs the campaigns of `trial run --watch`. It keeps its worker threads from one to the next. */
+import { once } from 'node:events'
+import { resolve } from 'node:path'
+import { setEnvironmentData } from 'node:worker_threads'
+import type { Workload } from '../../../workloads/contract.ts'
+import { isEnvFile } from '../../base/env-file.ts'
+import { isReloadable, reload } from '../../base/reload.ts'
+import type { CampaignRequest } from '../../campaign/campaign-request.ts'
+import type { CampaignHost, Executor } from '../../campaign/executors/executor.ts'
+import { failuresFirst } from '../../campaign/executors/failures-first.ts'
+import { reportFileUses, reportRead, reportWritten, WATCHED_THREADS } from '../../campaign/executors/file-uses.ts'
+import { threadExecutor } from '../../campaign/executors/thread-executor.ts'
+import { WorkerPool } from '../../campaign/executors/worker-pool.ts'
+import { listFiles, SOURCE } from '../../service/project-files.ts'
+import { isShortCampaign, optimiseLess } from '../run/short-campaign.ts'
+
+/** Environment variable that gives the runs their common base seed, for a campaign that names none. */
+export const WATCHED = 'KAFKA_TRIAL_WATCHED'
+
+/** Starts a campaign. */
+export interface ToWatched {
+  /** Indices of the trials that failed when they last ran. */
+  readonly failed: readonly number[]
+}
+export type FromWatched = 'awaits-campaign' | { readonly index: number; readonly hasFailed: boolean }
+
+export const seedOfWatch = (): string | undefined => process.env[WATCHED]
+
+let current: { readonly pool: WorkerPool; readonly failed: ReadonlySet<number>; staysWarm: boolean } | undefined
+/** What real processes read and write cannot be observed, so their inputs are chosen by file name. */
+let hasRealProcesses = false
+let isWarm = false
+const SETTINGS = /\.(?:properties|ya?ml|toml|sql)$/
+
+// Sending fails only after the watching process has ended, which also ends this one.
+const send = (message: FromWatched): void => void process.send!(message, () => {})
+
+/** Runs the command once, or in a watched process whenever it is asked to. */
+export async function repeatIfWatched(runCommand: () => Promise<void>): Promise<void> {
+  if (seedOfWatch() === undefined || process.send === undefined) return runCommand()
+  setEnvironmentData(WATCHED_THREADS, true)
+  reportFileUses(() => hasRealProcesses)
+  const pool = new WorkerPool()
+  const interrupt = (): void => void process.kill(process.pid, 'SIGINT')
+  const disconnected = once(process, 'disconnect')
+  while (process.connected) {
+    process.channel?.ref()
+    send('awaits-campaign')
+    const [message] = (await Promise.race([once(process, 'message'), disconnected])) as [ToWatched?]
+    if (message === undefined) break
+    current = { pool, failed: new Set(message.failed), staysWarm: false }
+    process.once('disconnect', interrupt)
+    // An empty event loop is how a config file that never finishes is detected.
+    process.channel?.unref()
+    await runCommand()
+    process.off('disconnect', interrupt)
+    if (!current.staysWarm) break
+    reload()
+    pool.reload()
+    isWarm = true
+  }
+  await pool.close()
+}
+
+/** Real processes start anew in any case. */
+const canStayWarm = (workload: Workload): boolean =>
+  workload.isService !== true || (workload.command === undefined && isReloadable(workload))
+
+/** The executor for a campaign in a watched process; undefined in any other. */
+export function watchedExecutor({ workloads, jobs, trials, out, kafka }: CampaignRequest): Executor | undefined {
+  const run = current
+  if (run === undefined) return undefined
+  reportWritten(resolve(out))
+  for (const { userCode } of workloads.filter(({ command }) => command !== undefined)) {
+    hasRealProcesses = true
+    const folder = resolve(userCode?.folder ?? '.')
+    for (const file of listFiles(folder))
+      if (SOURCE.test(file) || SETTINGS.test(file) || isEnvFile(file))
+        reportRead(resolve(folder, file), 'checksum', true)
+  }
+  return async (options, campaign, signal) => {
+    // A warm worker has optimised the hot code. As without a user's code, optimising the rest costs more than it saves.
+    const isShort = isWarm && isShortCampaign({ trials, jobs, configFile: undefined }, jobs, process.versions.node)
+    if (isShort) optimiseLess()
+    const host: CampaignHost = {
+      ...campaign,
+      onResult(summary) {
+        const [{ index, verdict }, hasFailed] = [summary, summary.failure !== undefined]
+        // A trial stays first until it passes: an edit may have broken the service's start.
+        if (hasFailed || (verdict === 'valid' && run.failed.has(index))) send({ index, hasFailed })
+        campaign.onResult(summary)
+      },
+    }
+    const ordered = options.search === 'learning' ? host : await failuresFirst(host, run.failed, signal)
+    await threadExecutor(Math.min(Math.max(1, jobs), trials), run.pool)(options, ordered, signal)
+    run.staysWarm = kafka === undefined && workloads.every(canStayWarm)
+  }
+}
