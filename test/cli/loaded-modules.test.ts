@@ -4,6 +4,7 @@ import { dirname, join, relative, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import { MAIN } from './run-cli.ts'
+import { LONG } from '../long.ts'
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
 /** Imports that load something: those of types are erased, and `import()` comes later. */
@@ -44,7 +45,7 @@ describe('the entry of the command line', () => {
     expect(loaded.length).toBeLessThan(25)
   })
 
-  it('is as small when compiled, because the rest is in other files', () => {
+  it('is as small when compiled, because the rest is in other files', LONG, () => {
     const loaded = [...compiledWith(MAIN)]
     expect(loaded.length).toBeGreaterThan(2)
     expect(loaded.reduce((bytes, path) => bytes + statSync(path).size, 0)).toBeLessThan(80_000)

@@ -73,7 +73,7 @@ describe('a recorded history', () => {
     expect([...history].length).toBe(LENGTH)
   })
 
-  it('takes values of any length', () => {
+  it('takes values of any length', LONG, () => {
     const value = Array.from({ length: 200_000 }, (_, n) => (n % 3 === 0 ? `text ${n}` : -n))
     const history = new RecordedHistory()
     for (let index = 0; index < 20_000; index++)

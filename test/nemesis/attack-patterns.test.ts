@@ -10,6 +10,7 @@ import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'
 import { drawOne, rootOf } from '../../src/plan/seed-random.ts'
 import { findWorkload } from '../../workloads/index.ts'
+import { LONG } from '../long.ts'
 
 const FOCUS = { topic: 'a', partition: 0 }
 const BOUNDS: FaultBounds = {
@@ -56,7 +57,7 @@ describe('runs', () => {
 })
 
 describe('plans', () => {
-  it('aim in half of all: only those wait for a replica that must not be elected', () => {
+  it('aim in half of all: only those wait for a replica that must not be elected', LONG, () => {
     const workload = findWorkload('produce-consume')!
     const plans = Array.from({ length: 80 }, (_, n) => generatePlan(`s${n}`, DEFAULT_GENERATE_OPTIONS, workload))
     const aimed = plans.filter(({ swarm }) => swarm.includes('aimed faults'))

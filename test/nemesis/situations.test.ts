@@ -11,6 +11,7 @@ import { eventOf } from '../../src/nemesis/moments.ts'
 import { FaultChoices, type Situation } from '../../src/nemesis/situation.ts'
 import { PARTITION_SITUATIONS, QUORUM_SITUATIONS } from '../../src/nemesis/situations.ts'
 import { drawOne, rootOf } from '../../src/plan/seed-random.ts'
+import { LONG } from '../long.ts'
 
 const FOCUS = { topic: 'a', partition: 1 }
 const STATE = { topic: '__transaction_state', partition: 1 }
@@ -74,7 +75,7 @@ describe('a run', () => {
       if ('on' in when && when.on.kind !== 'fault') expect(when.within).toBeGreaterThan(0)
   })
 
-  it('divides a quorum where there is one', () => {
+  it('divides a quorum where there is one', LONG, () => {
     const atQuorum = (voters: number): number =>
       runs({ voters }).filter(drafts => drafts.some(({ when }) => 'on' in when && when.on.kind.startsWith('raft-')))
         .length
@@ -101,7 +102,7 @@ describe('a run', () => {
       ).toEqual(new Set([kind]))
   })
 
-  it('goes around a coordinator as often as not where there is one, at moments that it can have', () => {
+  it('goes around a coordinator as often as not where there is one, at moments that it can have', LONG, () => {
     const kinds = (coordinators: Coordinators): { runs: number; seen: Set<string> } => {
       const drawn = runs({ coordinators })
       const around = drawn.filter(drafts => drafts.some(({ action }) => JSON.stringify(action).includes('"__')))

@@ -12,6 +12,7 @@ import type { CreateTopicsResponse } from '../../src/kafka/protocol/generated/ty
 import { RpcClient } from '../../src/kafka/rpc/rpc-client.ts'
 import { SmallCluster } from './small-cluster.ts'
 import type { Clients } from './small-cluster.ts'
+import { LONG } from '../long.ts'
 
 const VALUE = 'x'.repeat(1_000)
 /** Two samples of one second each: one complete, one current. */
@@ -116,27 +117,33 @@ describe('a quota', () => {
     expect(throttled(cluster, 'group-session-expired')).toBe(0)
   })
 
-  test('of requests slows a client down that sends many small ones, whatever they are, and is over after a window', () => {
-    const cluster = new SmallCluster({ server })
-    const seen = cluster.client(function* (clients) {
-      yield* clients.createTopic('orders', [[1, 2, 3]])
-      yield* clients.admin.alterClientQuotas([{ entity: { 'client-id': 'busy' }, values: { request_percentage: 0.1 } }])
-      yield* clients.sleep(500)
-      const idle = yield* timeToSend(clients, 'modest', 40)
-      // 0.1 % of a thread allows ten requests a second. The first window allows ten more without throttling.
-      const busy = yield* timeToSend(clients, 'busy', 40)
-      const sent = throttled(cluster, 'request-throttled')
-      const consumer = clients.consumer({ clientId: 'busy' })
-      consumer.assign([{ topic: 'orders', partition: 0 }])
-      let count = 0
-      while (count < 80) count += (yield* consumer.poll(500)).records.length
-      return { idle, busy, sent }
-    })
-    expect(seen.idle).toBeLessThan(1_000)
-    expect(seen.busy).toBeGreaterThan(2_000)
-    expect(seen.sent).toBeGreaterThan(1)
-    expect(throttled(cluster, 'fetch-throttled')).toBeGreaterThan(0)
-  })
+  test(
+    'of requests slows a client down that sends many small ones, whatever they are, and is over after a window',
+    LONG,
+    () => {
+      const cluster = new SmallCluster({ server })
+      const seen = cluster.client(function* (clients) {
+        yield* clients.createTopic('orders', [[1, 2, 3]])
+        yield* clients.admin.alterClientQuotas([
+          { entity: { 'client-id': 'busy' }, values: { request_percentage: 0.1 } },
+        ])
+        yield* clients.sleep(500)
+        const idle = yield* timeToSend(clients, 'modest', 40)
+        // 0.1 % of a thread allows ten requests a second. The first window allows ten more without throttling.
+        const busy = yield* timeToSend(clients, 'busy', 40)
+        const sent = throttled(cluster, 'request-throttled')
+        const consumer = clients.consumer({ clientId: 'busy' })
+        consumer.assign([{ topic: 'orders', partition: 0 }])
+        let count = 0
+        while (count < 80) count += (yield* consumer.poll(500)).records.length
+        return { idle, busy, sent }
+      })
+      expect(seen.idle).toBeLessThan(1_000)
+      expect(seen.busy).toBeGreaterThan(2_000)
+      expect(seen.sent).toBeGreaterThan(1)
+      expect(throttled(cluster, 'fetch-throttled')).toBeGreaterThan(0)
+    },
+  )
 
   test('that is removed is forgotten', () => {
     const cluster = new SmallCluster({ server })

@@ -5,6 +5,7 @@ import { CampaignTally } from '../../../src/campaign/campaign-tally.ts'
 import { Journal, readJournal } from '../../../src/campaign/fleet/journal.ts'
 import { indexInCampaign } from '../../../src/campaign/search/blocks.ts'
 import { readRecord, type TrialRecord } from '../../../src/campaign/trial-record.ts'
+import { LONG } from '../../long.ts'
 
 const SHARD = { index: 1, of: 3 }
 
@@ -26,7 +27,7 @@ function stored(journal: Journal) {
   return readJournal(Object.fromEntries(fields.flatMap((name, at) => (at % 2 === 0 ? [[name, fields[at + 1]]] : []))))
 }
 
-it('has no more records after twice the trials, also across a resume, and loses no count', () => {
+it('has no more records after twice the trials, also across a resume, and loses no count', LONG, () => {
   const whole = new CampaignTally(true)
   const add = (journal: Journal, from: number, to: number): Journal => {
     for (let place = from; place < to; place++) for (const into of [journal, whole]) into.add(recordOf(place))

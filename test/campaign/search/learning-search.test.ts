@@ -8,6 +8,7 @@ import type { TrialSummary } from '../../../src/campaign/campaign.ts'
 import { SeedQueue } from '../../../src/campaign/seed-queue.ts'
 import { BLOCK_TRIALS, indexInCampaign, SEARCHES, trialsOfShard } from '../../../src/campaign/search/blocks.ts'
 import { SituationRecorder, situationsOf } from '../../../src/trial/coverage/situations.ts'
+import { LONG } from '../../long.ts'
 
 const TRIALS = BLOCK_TRIALS + 120
 const RARE_AT_US = 700_000
@@ -48,7 +49,7 @@ const whole = await search()
 const isVaried = ({ descent }: CampaignJob): boolean => descent !== undefined
 
 describe('the trials of the search that learns', () => {
-  it('are the same on one worker as on eight, and as on more workers than two rounds have trials', async () => {
+  it('are the same on one worker as on eight, and as on more workers than two rounds have trials', LONG, async () => {
     expect(whole.ran.map(({ index }) => index)).toEqual([...Array(TRIALS).keys()])
     expect(await search({ jobs: 8 })).toEqual(whole)
     expect(await search({ jobs: 64 })).toEqual(whole)

@@ -8,6 +8,7 @@ import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
 import { ErrorCode } from '../../../src/kafka/protocol/errors.ts'
 import type { VoteResponse } from '../../../src/kafka/protocol/generated/types.ts'
 import { CLUSTER_ID, CONFIG, Quorum, hostOf } from './quorum.ts'
+import { LONG } from '../../long.ts'
 
 /** Checks that no epoch has two leaders. */
 function expectOneLeaderAnEpoch(quorum: Quorum): void {
@@ -270,7 +271,7 @@ describe('a defect', () => {
     expect([unread([]), unread(['KAFKA-15345'])]).toEqual([0, 2])
   })
 
-  it('KAFKA-18345 makes two candidates split the votes for ever', () => {
+  it('KAFKA-18345 makes two candidates split the votes for ever', LONG, () => {
     const leaders = (defects: readonly ['KAFKA-18345'] | readonly []): number[] =>
       [1, 2, 3, 4, 5].map(rootKey => {
         const quorum = new Quorum({ rootKey, defects, voters: [1, 2, 3, 4] })

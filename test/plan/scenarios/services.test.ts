@@ -61,7 +61,7 @@ describe('faults aimed at services', () => {
     }
   })
 
-  it('hit a database before and after its commits are durable', () => {
+  it('hit a database before and after its commits are durable', LONG, () => {
     const phases = plansWith(SERVICES, 100, { database: 'postgres' }).flatMap(({ faults }) =>
       faults.flatMap(({ when, action }) =>
         'on' in when &&

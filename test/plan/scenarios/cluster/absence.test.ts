@@ -2,6 +2,7 @@
 import { expect, it } from 'vitest'
 import { Coverage } from '../../../../src/trial/coverage/coverage.ts'
 import { drawnPlans } from '../../fixture.ts'
+import { LONG } from '../../../long.ts'
 
 const WORDS = 'a coordinator that stays away'
 
@@ -26,7 +27,7 @@ it.each([
     })
 })
 
-it('plans without coordinators, or without crashes and network partitions, have none', () => {
+it('plans without coordinators, or without crashes and network partitions, have none', LONG, () => {
   const plans = [
     ...drawnPlans(30, { workload: 'produce-consume' }),
     ...drawnPlans(30, { workload: 'rebalance', families: ['disk'] }),

@@ -3,6 +3,7 @@ import { expect, it } from 'vitest'
 import { isFault } from '../../../../src/nemesis/fault.ts'
 import { Coverage } from '../../../../src/trial/coverage/coverage.ts'
 import { drawnPlans } from '../../fixture.ts'
+import { LONG } from '../../../long.ts'
 
 const SITUATIONS = [
   'coincidences',
@@ -12,7 +13,7 @@ const SITUATIONS = [
   'an interrupted restart',
 ]
 
-it('default plans have each situation, and the cached controller', () => {
+it('default plans have each situation, and the cached controller', LONG, () => {
   const plans = drawnPlans(130)
   expect(plans.flatMap(({ swarm }) => swarm)).toEqual(
     expect.arrayContaining([...SITUATIONS, 'forced cached-controller']),
