@@ -5,6 +5,7 @@ import util from 'node:util'
 import { isEnvFile, isExampleFile, isHarmless } from '../base/env-file.ts'
 import { decodeLeniently } from '../base/file-text.ts'
 import { addSecret } from '../base/secrets.ts'
+import { declaredCredentialsIn } from '../base/credentials.ts'
 
 type Variables = Readonly<Record<string, string>>
 
@@ -66,6 +67,12 @@ export function variablesOfFolder(folder: string): Variables {
 /** The files of `node --env-file`. */
 export const flaggedEnvFiles = (): string[] =>
   [...process.execArgv.join('\0').matchAll(/--env-file(?:-if-exists)?[=\0]([^\0]+)/g)].map(([, path]) => path!)
+/** The passwords, keys and tokens in the `.env` files of a project, each with the name of its variable. */
+export const credentialsOfFolder = (folder: string): readonly (readonly [name: string, value: string])[] =>
+  filesFor(folder)
+    .flatMap(variablesAt)
+    .flatMap(variables => Object.entries(variables))
+    .flatMap(([name, value]) => declaredCredentialsIn(name, value).map(one => [name, one] as const))
 
 function filesFor(folder: string): readonly string[] {
   const near = [folder, process.cwd()].flatMap(place => namesIn(place).map(name => join(place, name)))

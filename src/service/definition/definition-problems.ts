@@ -124,9 +124,9 @@ export function checkServiceDefinition(definition: ServiceDefinition, folder: st
   checkVerdictOptions(definition, refuse)
   checkSurroundings(definition, folder, refuse)
   const schemas = new TopicSchemas(definition, folder)
-  for (const topic of feeds) checkRecords(topic, { definition, schemas }, refuse)
+  for (const topic of feeds) checkRecords(topic, { definition, schemas, folder }, refuse)
   checkFeedOptions(definition, refuse)
-  checkEntities({ definition, schemas }, refuse)
+  checkEntities({ definition, schemas, folder }, refuse)
   return schemas
 }
 

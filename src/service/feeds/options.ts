@@ -52,9 +52,13 @@ export interface FeedOptions {
 export interface WithFeeds extends FeedOptions {
   readonly feeds: readonly FedTopicDefinition[]
   readonly check?: unknown
+  readonly entities?: unknown
 }
 
-/** Percentages of the plans. With the default check, the baseline is a run without faults, and gives the notes. */
+/**
+ * Percentages of the plans. With the default check, the baseline is a run without faults, and gives the notes. Entities
+ * need such plans too, which show a step that fails without any fault.
+ */
 const FAULT_FREE = { limits: 25, check: 10 }
 
 export const lateTopicsOf = ({ lateTopics = [] }: FeedOptions): readonly string[] =>
@@ -79,7 +83,7 @@ export function withLateFeeds<T extends WithFeeds>(definition: T): T {
 }
 
 export function feedingOf(definition: WithFeeds, maxRecords: number): Feeding {
-  const { feeds, brokenRecords = false, backlog = 0, limits, check } = definition
+  const { feeds, brokenRecords = false, backlog = 0, limits, check, entities } = definition
   const kinds = brokenRecords === true ? BROKEN_KINDS : brokenRecords || []
   const kindsFor = (feed: FedTopicDefinition) => kinds.filter(kind => kind !== 'magic-byte' || hasMagicByte(feed))
   return {
@@ -87,6 +91,7 @@ export function feedingOf(definition: WithFeeds, maxRecords: number): Feeding {
     lateTopics: lateTopicsOf(definition),
     backlog,
     maxRecords,
-    faultFreePercent: limits !== undefined ? FAULT_FREE.limits : check !== undefined ? FAULT_FREE.check : 0,
+    faultFreePercent:
+      limits !== undefined ? FAULT_FREE.limits : (check ?? entities) !== undefined ? FAULT_FREE.check : 0,
   }
 }

@@ -6,6 +6,7 @@ import { routeNames } from '../requests/http-messages.ts'
 import { type StoreName, storesOf } from '../definition/stores.ts'
 import { FIRST_ID } from '../traces.ts'
 import type { Seed, SeedRow } from './definition.ts'
+import { usesDefaultCheck } from '../definition/checks.ts'
 
 /** SQL, or one row. `source`: the field of the definition, for messages. */
 export type SeedStep = { readonly source: string } & (
@@ -36,7 +37,7 @@ const inputOf = (operation: PlanOperation): string | undefined =>
 
 /** @returns undefined if the definition has none */
 export function seedsOf(definition: ServiceDefinition, plan: readonly PlanOperation[]): Seeds | undefined {
-  const { seed, feeds, requests = [], check } = definition
+  const { seed, feeds, requests = [] } = definition
   const inputs = [...feeds, ...routeNames(requests).map((name, at) => ({ name, seed: requests[at]!.seed }))]
   if (seed === undefined && inputs.every(feed => feed.seed === undefined)) return undefined
   const steps = [...stepsOf(seed ?? {}, '`seed`')]
@@ -44,8 +45,8 @@ export function seedsOf(definition: ServiceDefinition, plan: readonly PlanOperat
   for (const [index, { name, seed: rowsOf }] of inputs.entries()) {
     if (rowsOf === undefined) continue
     const own = plan.flatMap(one => (inputOf(one) === name ? [FIRST_ID + one.id] : []))
-    // A user's check would not expect their rows.
-    if (check === undefined) decoys.add((own[own.length] = FIRST_DECOY + index))
+    // Only the default check needs their rows.
+    if (usesDefaultCheck(definition)) decoys.add((own[own.length] = FIRST_DECOY + index))
     for (const id of own) {
       ids.add(id)
       steps.push(...stepsOf(rowsOf(id), `the seed of ${index < feeds.length ? 'topic' : 'request'} '${name}'`))

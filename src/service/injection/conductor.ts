@@ -149,7 +149,8 @@ export class Conductor {
     await this.awaitQuiet(known === undefined && isFirst ? LATE_MS / 3 : SETTLE_MS)
     if (isFirst && stage.instances.size > 1 && this.definition.services === undefined) this.checkSharing(ids)
     this.knownLateMs = known?.lateMs ?? 0
-    return known ?? habitsOf(ways, batch.targets, expected.lateMs)
+    const checked = this.definition.feeds.filter(feed => feed.checked !== false)
+    return known ?? habitsOf(ways, batch.targets, expected.lateMs, checked.length > 1)
   }
 
   /** @param waitsLate false: missing writes are waited for at the end of the session only */

@@ -7,7 +7,7 @@ import { idsIn } from '../traces.ts'
 import { ROUND_STATE } from '../workload/round-state.ts'
 import type { Round } from './round.ts'
 import type { Session } from './run-session.ts'
-import { BASELINE_BATCHES, type Batch } from './batches.ts'
+import { BASELINE_BATCHES, type Batch, sendsOf } from './batches.ts'
 import type { WorkloadInput } from '../../config/input.ts'
 import { shrinkBatches } from './shrink-batches.ts'
 
@@ -76,6 +76,10 @@ export async function confirm(found: Session, finding: Finding, how: Confirming)
       const again = alike(session)
       const injected = session.played.filter(({ isInjected }) => isInjected).length
       if (again === undefined || injected < guilty.rounds.length) return false
+      // A smaller value may fail without the fault, as an amount of zero that needs no call. No fix would pass its pin.
+      const isNewValue = sendsOf(input).some(send => !sendsOf(guilty.input!).includes(send))
+      const withoutFaults = { ...guilty, input, rounds: guilty.rounds.map(() => []) }
+      if (isNewValue && guilty.rounds.flat().length > 0 && alike(await run(withoutFaults)) !== undefined) return false
       guilty = { ...guilty, input, session, finding: again }
       return true
     })

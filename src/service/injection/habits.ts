@@ -34,8 +34,7 @@ const MAX_OCCURRENCES = 3
 export const momentName = (moment: string, occurrence: number, feed: string | undefined): string =>
   `${moment}${occurrence > 1 ? ` #${occurrence}` : ''}${feed === undefined ? '' : ` for ${feed}`}`
 
-export function habitsOf(ways: Ways, targets: readonly number[], lateMs: Millis): Habits {
-  const namesFeeds = new Set(targets.map(id => ways.feedOf(id))).size > 1
+export function habitsOf(ways: Ways, targets: readonly number[], lateMs: Millis, namesFeeds = false): Habits {
   const all = targets.flatMap(id => {
     const counts = new Map<string, number>()
     return ways.passed(id).flatMap(({ moment, kind }) => {

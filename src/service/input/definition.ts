@@ -25,7 +25,7 @@ export interface RecordStep {
 
 /** A step that sends an HTTP request. */
 export interface RequestStep {
-  /** The name by which later steps refer to its response, in `fromResponse`. */
+  /** Names this kind of request in reports, and in `fromResponse` of later steps. */
   readonly name?: string
   /** @default 'POST' */
   readonly method?: string

@@ -13,10 +13,13 @@ import { FIRST_ID } from '../traces.ts'
 import type { EntityDefinition, EntityStep, RecordStep, RequestStep, StoredStep } from './definition.ts'
 import { numberSteps } from './step-lists.ts'
 import { checkReferences, checkStep, checkStepData } from './step-problems.ts'
+import { refuseCredentials } from './value-rules.ts'
 
 export interface InputDefinition {
   readonly definition: ServiceDefinition
   readonly schemas: TopicSchemas
+  /** The folder of the config file. */
+  readonly folder: string
 }
 
 /** Beside entities, a feed without a `value` only describes the topic of their steps. */
@@ -85,12 +88,15 @@ function generateStep(
       'topic' in step
         ? { ...common, f: 'send', topic: step.topic, partition: null, key, size }
         : { ...common, f: 'request', route: routeOfStep(stored, FIRST_ID + id, key) }
+    refuseCredentials(service, stored)
     checkStepData(service, operation, stored)
     return operation
   })
 }
 
-function routeOfStep({ method = 'POST', path }: StoredStep, id: number, key: string): string {
+function routeOfStep({ name, method = 'POST', path }: StoredStep, id: number, key: string): string {
+  // Generated paths may all differ, so only a name can tell that they are requests of one kind.
+  if (name !== undefined) return `${method.toUpperCase()} ${name}`
   const segments = routeOf({ method: method.toUpperCase(), path: String(path) }, id).split('/')
   return segments.map(segment => (segment === key ? '{key}' : segment)).join('/')
 }

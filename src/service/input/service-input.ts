@@ -11,7 +11,7 @@ import { findRequest, requestOf } from '../requests/http-messages.ts'
 import { FIRST_ID } from '../traces.ts'
 import type { StoredStep } from './definition.ts'
 import { generateEntity, type InputDefinition } from './generate-entity.ts'
-import { checkIds } from './value-rules.ts'
+import { checkIds, refuseCredentials } from './value-rules.ts'
 
 export function serviceInput(service: InputDefinition): WorkloadInput {
   const single = singleInput(`service '${service.definition.name}'`, (operation, seed) =>
@@ -51,6 +51,7 @@ function generateSend(service: InputDefinition, send: SendOperation, seed: strin
   })
   return map(generated, parts => {
     if (Object.keys(parts).length === 0) return parts
+    refuseCredentials(service, parts)
     const record = wholeRecord(service, send, parts)
     encodePart(schemas, feed.name, 'value', record.value)
     checkIds(definition, id, parts, feed.checked === false ? undefined : record)
@@ -58,12 +59,14 @@ function generateSend(service: InputDefinition, send: SendOperation, seed: strin
   })
 }
 
-function generateBody({ definition }: InputDefinition, operation: RequestOperation, seed: string) {
+function generateBody(service: InputDefinition, operation: RequestOperation, seed: string) {
+  const { definition } = service
   const [request, id] = [findRequest(definition, operation.route), FIRST_ID + operation.id]
   if (request === undefined) return constant({})
   return map(generateRecord({ value: request.body }, { id, key: null, seed, textOfKey: () => null }), parts => {
-    if (parts.value !== undefined)
-      checkIds(definition, id, parts, request.checked === false ? undefined : requestOf(request, id, parts.value))
+    if (parts.value === undefined) return parts
+    refuseCredentials(service, parts)
+    checkIds(definition, id, parts, request.checked === false ? undefined : requestOf(request, id, parts.value))
     return parts
   })
 }

@@ -1,4 +1,4 @@
-/** What the default check demands of a generated record or request: its own id, and no id of another one. */
+/** What a generated record or request must contain: its own id, no id of another one, and no credential. */
 import type { RecordParts } from '../../../workloads/user/input/record-parts.ts'
 import { UnusableValue } from '../../../workloads/user/input/store-input.ts'
 import { showData, toJson } from '../../../workloads/user/input/stored-data.ts'
@@ -6,6 +6,9 @@ import { followsIds } from '../definition/checks.ts'
 import type { ServiceDefinition } from '../definition/definition.ts'
 import { isText, textOfBytes } from '../feeds/encoded-ids.ts'
 import { FIRST_ID, idsIn } from '../traces.ts'
+import { credentialsOfFolder } from '../env-files.ts'
+import type { InputDefinition } from './generate-entity.ts'
+import type { TopicSchemas } from '../registry/topic-schemas.ts'
 
 /** More than the records of the bursts and broken values of a plan, or of all experiments with one process. */
 const SPARE_IDS = 5_000
@@ -28,4 +31,19 @@ export function checkIds(definition: ServiceDefinition, id: number, generated: R
       `${showData(generated.value ?? null)} lacks its id ${id}; ` +
         'put the id into the data or a header, or set `checked: false`',
     )
+}
+
+const credentials = new WeakMap<TopicSchemas, ReturnType<typeof credentialsOfFolder>>()
+
+/** Tokens are shared, and a mask in their data would change the run. @throws Error */
+export function refuseCredentials({ schemas, folder }: InputDefinition, generated: RecordParts): void {
+  // The schemas are read whenever the definition is loaded, and the files are read again with them.
+  if (!credentials.has(schemas)) credentials.set(schemas, credentialsOfFolder(folder))
+  const text = toJson(generated, textOfBytes)
+  for (const [name, value] of credentials.get(schemas)!)
+    if ([JSON.stringify(value).slice(1, -1), encodeURIComponent(value)].some(form => text.includes(form)))
+      throw new Error(
+        `it contains the value of ${name}, which every token would then have; ` +
+          'use fixed `headers` of the feed or entity, or give the service a dummy in `env`',
+      )
 }

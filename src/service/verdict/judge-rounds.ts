@@ -40,7 +40,9 @@ export function judgeRounds(
   const result = judge(new Map([...outside, ...(compared ? COMPARISON.given(compared.comparison) : [])]))
   const unknown = (reason: string): CheckResult => ({ ...result, verdict: 'unknown', findings: [], bad: {}, reason })
   // What is there twice stays so, however long one waits. What a user's check misses may still have come.
-  const isCertain = result.verdict === 'invalid' && definition.check === undefined
+  const isOurs = result.findings.some(({ status, isBuiltIn }) => status === 'bad' && isBuiltIn === true)
+  const isCertain =
+    result.verdict === 'invalid' && usesDefaultCheck(definition) && (definition.check === undefined || isOurs)
   if (doubt !== undefined && !isCertain) return unknown(doubt)
   if (compared === undefined || result.verdict === 'unknown') return result
   const { calmPlaces, waiting, idle } = compared

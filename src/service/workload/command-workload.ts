@@ -23,7 +23,6 @@ import { CLEAN_EXIT } from '../../base/exit-reason.ts'
 
 /** What the rounds need for their plans. */
 export interface CommandService extends InputDefinition {
-  readonly folder: string
   readonly programs: readonly Program[]
   databases(shape: WorkloadShape): readonly { readonly client: ClientSpec; readonly start: OperationDraft }[]
 }

@@ -135,9 +135,9 @@ function workloadOf(definition: ServiceDefinition, runtime: ServiceRuntime, part
     given: { topics: [...feeds, ...writtenTopics(definition)], warnings: parts.warnings },
     draw(shape) {
       const drafts = withRequests(draw(definition, programs, databases, shape), definition, shape)
-      return withEntities(drafts, { definition, schemas }, shape).map(drawn => ({ ...drawn, codecs }))
+      return withEntities(drafts, { definition, schemas, folder }, shape).map(drawn => ({ ...drawn, codecs }))
     },
-    input: serviceInput({ definition, schemas }),
+    input: serviceInput({ definition, schemas, folder }),
     async prepare() {
       for (const database of [...databases, sqlite]) await database?.prepare(inProcessNode)
     },

@@ -33,7 +33,7 @@ describe('the story of a plan', () => {
     [
       'a coordinator that lacks a commit',
       'known-coordinator-reads-stale-watermark',
-      ['commit 781738', 'broker-2 answers from __consumer_offsets-0 only up to its high watermark', 'fetch -> null'],
+      ['commit 781738', 'broker-2 responds from __consumer_offsets-0 only up to its high watermark', 'fetch -> null'],
     ],
     [
       'a record that was accepted and delivered again',

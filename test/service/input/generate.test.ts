@@ -1,6 +1,8 @@
 /** Tests how arbitraries and entities become operations of a plan, and how they shrink. No service runs here. */
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import fc from 'fast-check'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished } from 'vitest'
 import { inputGroups, isInputOperation } from '../../../src/config/input.ts'
 import type { PlanOperation } from '../../../src/config/workload.ts'
 import { type EntityStep, fromResponse, type ServiceOptions, type Workload } from '../../../src/index.ts'
@@ -10,8 +12,11 @@ import { packPlan, unpackPlan } from '../../../src/plan/token/pack-plan.ts'
 import { resolveReferences } from '../../../src/service/input/response-references.ts'
 import { FIRST_ID } from '../../../src/service/traces.ts'
 import { storedParts } from '../../../workloads/user/input/store-input.ts'
-import { loadData, storeData, toJson } from '../../../workloads/user/input/stored-data.ts'
+import { loadData, showData, storeData, toJson } from '../../../workloads/user/input/stored-data.ts'
 import { event, planOf, wallet } from './wallet.ts'
+import { emptyFolder, removeFolders } from '../../cli/run-cli.ts'
+import { addSecret, forgetSecrets } from '../../../src/base/secrets.ts'
+import { serviceIn } from '../../../src/service/workload/define-service.ts'
 
 type Value = { readonly id: number; readonly cents: number; readonly type?: string }
 
@@ -54,6 +59,20 @@ describe('generated values', () => {
     const steps = [step('open'), { path: (id: number) => `/orders/${id}` }]
     const plan = planOf(wallet({ ...withSteps(steps, { headers }), ...withFeed({ value: event, headers }) }))
     expect(JSON.stringify(plan)).not.toContain('s3cr3t')
+  })
+
+  it('are refused if they contain a credential of the project, and shown without known secrets', () => {
+    const [folder, secret] = [emptyFolder(), 'sk9Xw2Lq7Zr4Tn8Vb']
+    onTestFinished(removeFolders)
+    onTestFinished(forgetSecrets)
+    writeFileSync(join(folder, 'main.js'), '')
+    const define = () =>
+      serviceIn(folder, { name: 'shop', entry: 'main.js', ...withSteps([{ path: `/?k=${secret}`, body: event }]) })
+    expect(define).not.toThrow()
+    writeFileSync(join(folder, '.env'), `API_TOKEN=${secret}`)
+    expect(define).toThrow(expect.objectContaining({ code: 'config', message: expect.not.stringContaining(secret) }))
+    addSecret('API_TOKEN', secret)
+    expect(showData(Buffer.from(secret))).toBe(showData(Buffer.alloc(secret.length, '*')))
   })
 
   it('never contain the id of another record', () => {

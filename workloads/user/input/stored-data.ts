@@ -4,6 +4,7 @@
  */
 import { inspect, types } from 'node:util'
 import { encodeUtf8 } from '../../../src/base/utf8.ts'
+import { masked } from '../../../src/base/secrets.ts'
 
 const TAGS: Readonly<Record<string, (text: string) => unknown>> = {
   $bytes: text => Buffer.from(text, 'base64'),
@@ -39,7 +40,7 @@ export const loadData = <T extends object>(text: string): T => untagged(JSON.par
 
 /** Data on one line, as a user would write it in a test. */
 export const showData = (data: unknown): string =>
-  inspect(untagged(tagged(data)), { depth: null, breakLength: Infinity, compact: true, colors: false })
+  inspect(masked(untagged(tagged(data))), { depth: null, breakLength: Infinity, compact: true, colors: false })
 
 /** JSON has no large integers, and its form of bytes shows no text. */
 export const toJson = (data: unknown, shown: (bytes: Uint8Array) => unknown): string =>
