@@ -25,8 +25,6 @@ import {
 } from './report-model.ts'
 import { keyEvents } from './story/key-events.ts'
 import type { StoryStep } from './story/story.ts'
-import { counterexampleOf } from './counterexample.ts'
-import type { WorkloadInput } from '../src/config/input.ts'
 
 export interface ReportSize {
   readonly operations: number
@@ -76,7 +74,7 @@ export interface ReportInput {
   readonly followed?: Finding
   /** What a service did badly without any fault, in words. */
   readonly notes?: readonly string[]
-  readonly workloadInput?: WorkloadInput | undefined
+  readonly counterexample?: VerdictSection['counterexample'] | undefined
 }
 
 const MAX_OPERATIONS = 400
@@ -112,8 +110,7 @@ const howFound = ({ checker, title }: Finding): string =>
   `In a trial that harmed no client, the monitor ${checker} saw: ${title} This plan follows that violation.`
 
 function verdictSection(input: ReportInput): VerdictSection {
-  const { finding, whyUnknown, causes = [] } = input
-  const counterexample = counterexampleOf(input.plan, input.workloadInput, finding, input.history)
+  const { finding, whyUnknown, counterexample, causes = [] } = input
   const clusterNote = finding && clusterNoteOf(finding, input.findings, input.plan)
   return {
     badge: input.isValid !== true ? badgeOf(finding) : whyUnknown === undefined ? 'VALID' : 'UNKNOWN',

@@ -140,6 +140,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   reports: ['base', 'env', 'trace', 'history', 'checkers', 'plan', 'nemesis'],
   artifacts: [
     'base',
+    'config',
     'nemesis',
     'trace',
     'history',

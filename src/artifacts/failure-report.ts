@@ -28,6 +28,7 @@ import { confirmLines, type Home, homeOf, pinned, reproduceLines } from './repro
 import { notesOf, noteText } from '../trial/users/notes.ts'
 import type { SeedOrigin } from './seeds/seed-origin.ts'
 import { filesIn, userCodeOf } from './user-code.ts'
+import { counterexampleOf } from './counterexample.ts'
 
 /** What is known about a trial before its run for the report. */
 export interface ReportRequest {
@@ -159,7 +160,7 @@ export function describeRun(
     causes: causes.map(({ cause }) => cause),
     findings: result.findings,
     notes: notesOf(result.results).map(noteText),
-    workloadInput: workload.input,
+    counterexample: counterexampleOf(plan, workload.input, subject, result.history),
     owed: result.owed,
     checkers: result.checkers,
     history: result.history,

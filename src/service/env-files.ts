@@ -67,6 +67,7 @@ export function variablesOfFolder(folder: string): Variables {
 /** The files of `node --env-file`. */
 export const flaggedEnvFiles = (): string[] =>
   [...process.execArgv.join('\0').matchAll(/--env-file(?:-if-exists)?[=\0]([^\0]+)/g)].map(([, path]) => path!)
+
 /** The passwords, keys and tokens in the `.env` files of a project, each with the name of its variable. */
 export const credentialsOfFolder = (folder: string): readonly (readonly [name: string, value: string])[] =>
   filesFor(folder)

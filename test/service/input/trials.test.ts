@@ -2,7 +2,7 @@
 import { fileURLToPath } from 'node:url'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { counterexampleOf } from '../../../reports/counterexample.ts'
+import { counterexampleOf } from '../../../src/artifacts/counterexample.ts'
 import { isInputOperation } from '../../../src/config/input.ts'
 import {
   defineService,
