@@ -10,6 +10,7 @@ import { wholeNumber } from './suggest.ts'
 import { ValueOption } from './value-option.ts'
 
 const DEFAULT_PORT = 9229
+const RUN_ENDED = 'the replayed run has ended: further stops are in runs for comparison; disconnect to skip them'
 
 export interface InspectFlags {
   readonly inspectBrk?: string | true
@@ -51,13 +52,14 @@ export async function inspecting<T>(
     if (event.kind === 'module-compiled') {
       if (hasStarted && !isInPackages(event.file)) stopAtStart(event.file, event.column)
     } else if (event.isTraced) hasStarted = true
-    // The baseline and other runs for comparison would hit the same breakpoints, but are not the run in question.
-    else if (hasStarted) detach()
+    else if (hasStarted) end()
   }
-  const detach = (): void => {
-    RUNTIME_EVENTS.unsubscribe(listener)
+  // The inspector stays open: closing it blocks until the client hangs up, which `node inspect` never does.
+  const end = (): void => {
+    if (!RUNTIME_EVENTS.unsubscribe(listener)) return
     session.disconnect()
-    if (isInspected()) inspector()!.close()
+    output.warn(RUN_ENDED)
+    inspector()!.console.log(RUN_ENDED)
   }
   RUNTIME_EVENTS.subscribe(listener)
   try {
@@ -68,7 +70,7 @@ export async function inspecting<T>(
     }
     return await run()
   } finally {
-    detach()
+    end()
   }
 }
 

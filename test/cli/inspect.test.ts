@@ -112,7 +112,7 @@ function attach(url: string) {
     const mapped = 'fileName' in origin && `${basename(origin.fileName)}:${origin.lineNumber}:${origin.columnNumber}`
     return [location.lineNumber + 1, mapped, value]
   }
-  return { events, post, nextStop }
+  return { events, post, nextStop, disconnect: () => bridge.kill() }
 }
 
 describe('a replay of a service', LONG, () => {
@@ -143,7 +143,7 @@ describe('a replay of a service', LONG, () => {
     onTestFinished(() => void child.kill('SIGKILL'))
     const [stdout, exited] = [text(child.stdout), once(child, 'exit')]
     const [first] = await once(createInterface({ input: child.stderr }), 'line')
-    const { events, post, nextStop } = attach(/ws:\/\/127\.0\.0\.1:\S+/.exec(String(first))![0])
+    const { events, post, nextStop, disconnect } = attach(/ws:\/\/127\.0\.0\.1:\S+/.exec(String(first))![0])
     const logged: unknown[] = []
     events.on('Runtime.consoleAPICalled', ({ args }: Runtime.ConsoleAPICalledEventDataType) =>
       logged.push(args[0]!.value),
@@ -166,7 +166,7 @@ describe('a replay of a service', LONG, () => {
     await sleep(1_000)
     expect(await nextStop('Debugger.resume', 'fee')).toEqual([18, 'main.ts:18:5', 10])
     expect(logged).toEqual([expect.stringContaining('fee 10 held [API_KEY]')])
-    void post('Debugger.resume')
+    disconnect()
     expect(await stdout).toBe(plain.stdout)
     expect(plain.stdout).toMatch(/event digest \w+/)
     expect(await exited).toEqual([0, null])
