@@ -2,6 +2,7 @@
 import { basename, dirname } from 'node:path'
 import { findWorkload } from '../../../workloads/index.ts'
 import { type ReportRequest, traceRun } from '../../artifacts/failure-report.ts'
+import { originOf } from '../../artifacts/seeds/seed-origin.ts'
 import { runWhatIf, WHAT_IF_BUDGET } from '../../artifacts/what-if.ts'
 import { PAGE_FILE, prepareReport } from '../../artifacts/write-artifacts.ts'
 import type { GuaranteeRow } from '../../campaign/guarantee-rows.ts'
@@ -66,11 +67,13 @@ export class RowReports {
  * @param isShared the trial has a report of another issue, so this one needs another name for its folder
  */
 function requestOf({ id, first: { seed, generate } }: KnownIssueOfRow, isShared: boolean): ReportRequest {
-  const plan = generatePlan(seed, generate, findWorkload(generate.workload)!)
+  const workload = findWorkload(generate.workload)!
+  const plan = generatePlan(seed, generate, workload)
   const size = sizeOf(plan, 0)
   return {
     plan: isShared ? { ...plan, seed: `${seed}-${id}` } : plan,
     token: undefined,
+    origin: originOf({ seed }, { generate }, workload),
     choose: findings => findings.find(({ known }) => known?.mend === id),
     before: size,
     after: size,
