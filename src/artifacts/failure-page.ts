@@ -27,7 +27,7 @@ export function failurePage(run: TracedRun, whatIf?: WhatIf): string {
   const place = finding?.key === undefined ? null : { partition: finding.key, offset: finding.offset ?? null }
   const near = {
     time: story.findLast(({ time }) => time !== null)?.time ?? timeline.end,
-    id: subject?.name.replace(/^record /, '') ?? '',
+    id: subject?.id ?? '',
   }
   const page: PageData = {
     title: model.verdict.whatBroke,

@@ -83,8 +83,8 @@ export interface TracedRun extends PassedOn {
   readonly timeline: Timeline
   readonly story: readonly StoryStep[]
   readonly model: ReportModel
-  /** Ids of pinned faults that did not fire. A plan file of this run still requires them. */
-  readonly missed?: readonly number[]
+  /** Only for a pin that did not fail: what it asks for. A plan file of this run asks for the same. */
+  readonly pinned?: { readonly faults: readonly number[]; readonly anomalyBits: number | undefined }
   readonly userCode?: UserCode | undefined
   /** Only of a run on real servers: the name of its folder, and all that they have logged, by host. */
   readonly realKafka?: Pick<KafkaRun, 'version' | 'logs'> & { readonly name: string }

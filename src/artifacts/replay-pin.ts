@@ -7,10 +7,9 @@ import type { Plan } from '../plan/plan.ts'
 import { describeElement } from '../plan/shrink/describe-element.ts'
 import { elementsOf, isByItself } from '../plan/shrink/elements.ts'
 import type { RemainingElement } from '../plan/shrink/shrink.ts'
-import { checkPin, type PinCheck } from '../trial/pins/check-pin.ts'
+import { checkPin, type PinCheck, requiredFaults } from '../trial/pins/check-pin.ts'
 import { InjectionPoints } from '../trial/pins/injection-points.ts'
 import { passes } from '../trial/pins/search-points.ts'
-import { unfiredFaults } from '../trial/pins/unfired-faults.ts'
 import { sizeOf, unshrunk } from '../trial/shrink-failure.ts'
 import type { TrialResult } from '../trial/trial-result.ts'
 import { compareRun, type Likeness } from './compare-run.ts'
@@ -51,21 +50,16 @@ export async function replayPin(reproduction: Reproduction, request: ReplayReque
   const run = await traceRun(asked, workload, points && [points])
   const { result } = run
   const likeness = fixes.length > 0 ? 'same' : await compareRun(reproduction, result)
-  const isRecorded = reproduction.sameBuild !== undefined
-  const isAsRecorded = isRecorded && reproduction.matchesEvents(result.digests)
-  if (
-    points === undefined ||
-    !passes(run) ||
-    likeness === 'unsteady' ||
-    (isAsRecorded && isUnedited(reproduction, run))
-  )
-    return { run, likeness }
-  const isReleased = reproduction.release !== undefined
-  const pin = await checkPin({ plan, workload, result, points }, { ...reproduction, isRecorded, isReleased, signal })
+  if (!isPin(reproduction) || !passes(run) || likeness === 'unsteady') return { run, likeness }
+  const { sameBuild, release, anomalyBits } = reproduction
+  const pinned = { ...reproduction, isRecorded: sameBuild !== undefined, isReleased: release !== undefined, signal }
+  const kept = { faults: requiredFaults(run, pinned), anomalyBits }
+  if (points === undefined) return { run: { ...run, pinned: kept }, likeness }
+  const pin = await checkPin({ plan, workload, result, points }, pinned)
   const { failed, unknownReason } = pin
   if (failed === undefined) {
     const shown = unknownReason ? describeRun(asked, workload, asUnknown(result, unknownReason), run.trace) : run
-    return { run: { ...shown, missed: pin.missed }, likeness, pin }
+    return { run: { ...shown, pinned: kept }, likeness, pin }
   }
   const moved: ReportRequest = {
     ...unshrunk(failed),
@@ -80,10 +74,6 @@ export async function replayPin(reproduction: Reproduction, request: ReplayReque
 /** Only a user's code changes under a plan. A recording runs no such code, and a plan from a seed is a new trial. */
 const isPin = ({ plan, workload, isWitness, isGenerated, realKafka }: Reproduction): boolean =>
   !isShipped(workload) && plan.served === undefined && !isWitness && isGenerated !== true && realKafka === undefined
-
-/** A fault that was added to a plan file and never fires leaves the digests as they were. */
-const isUnedited = ({ unfired = [], release }: Reproduction, { plan, result }: TracedRun): boolean =>
-  release !== undefined || unfiredFaults(plan, result).every(id => unfired.includes(id))
 
 function asUnknown(result: TrialResult, reason: string): TrialResult {
   const pin = { checker: 'pin', verdict: 'unknown', findings: [], counts: {}, reason } as const

@@ -10,6 +10,7 @@ import { served } from '../../workloads/served.ts'
 import { PLAN_FILE } from './failure-report.ts'
 import { TrialError } from '../base/trial-error.ts'
 import type { Plan } from '../plan/plan.ts'
+import { witnessBitsOf } from '../plan/token/token.ts'
 import { isRoundToken, isToken } from '../base/token-form.ts'
 import { buildId } from '../trial/build-id.ts'
 import { type PlanFile, readPlanFile } from '../trial/input/plan-file.ts'
@@ -31,6 +32,7 @@ export interface Reproduction {
   readonly isGenerated?: true
   /** As in `PlanFile`. */
   readonly unfired?: readonly number[] | undefined
+  readonly anomalyBits?: number | undefined
   readonly experiment?: string | undefined
   /** Set if the token was made to show an anomaly that the configuration allows: returns true for that anomaly. */
   isWitness?(anomaly: string): boolean
@@ -101,7 +103,8 @@ export async function findReproduction(input: string, workloads: readonly Worklo
       'a token is one long word that begins with t5 or t3-; a plan file ends with .trial.json; a seed from ' +
         'elsewhere needs --out, or the whole `trial replay` command that was printed with it',
     )
-  const { plan, digests, checkpoints, build, expect, realKafka, anomaly, unfired, experiment } = readPlanFile(path)
+  const { plan, digests, checkpoints, build, expect, realKafka, anomaly, anomalyBits, unfired, experiment } =
+    readPlanFile(path)
   const release = releaseOfBuild(build)
   return {
     name: input,
@@ -110,7 +113,8 @@ export async function findReproduction(input: string, workloads: readonly Worklo
     realKafka,
     unfired,
     experiment,
-    ...(anomaly === undefined ? {} : { isReported: other => other === anomaly }),
+    ...(anomaly !== undefined && { isReported: other => other === anomaly, anomalyBits: witnessBitsOf(anomaly) }),
+    ...(anomalyBits !== undefined && { isReported: other => witnessBitsOf(other) === anomalyBits, anomalyBits }),
     recordedAnomalies: release === undefined ? undefined : recordedAnomalies(path, expect),
     workload: named(plan.workload),
     ...(digests === undefined ? {} : { sameBuild: build === buildId(), expectedEvents: digests.events }),

@@ -36,13 +36,14 @@ const GZIP_PART = 1 << 24
 /** Valid content of our file `latest`: the name of a run. A file with other content belongs to the user. */
 const LATEST = /^(?:t\d|seed-)[^\n]{1,250}\n$/
 
-type PinnedRun = Pick<TracedRun, 'plan' | 'result' | 'missed' | 'repeated'> & Partial<Pick<TracedRun, 'finding'>>
+type PinnedRun = Pick<TracedRun, 'plan' | 'result' | 'pinned' | 'repeated'> & Partial<Pick<TracedRun, 'finding'>>
 
 /** What a replay needs to know when the user's code has changed. */
-function pinOf({ plan, result, finding, missed = [], repeated }: PinnedRun): Partial<PlanFile> {
-  const unfired = unfiredFaults(plan, result).filter(id => !missed.includes(id))
+function pinOf({ plan, result, finding, pinned, repeated }: PinnedRun): Partial<PlanFile> {
+  const unfired = unfiredFaults(plan, result).filter(id => pinned?.faults.includes(id) !== true)
   return {
     ...(finding?.status === 'bad' && { anomaly: finding.anomaly }),
+    ...(pinned?.anomalyBits !== undefined && { anomalyBits: pinned.anomalyBits }),
     ...(unfired.length > 0 && { unfired }),
     ...(repeated && { experiment: repeated.token }),
   }

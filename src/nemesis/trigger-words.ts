@@ -182,5 +182,5 @@ function databaseCommit(phase: string | undefined) {
   if (phase === 'committed') return words('commit to SQLite', 'committed to SQLite')
   return phase === 'begun'
     ? words('commit that the database begins', 'begun to commit a transaction')
-    : words('commit of the database', 'committed a transaction, and not yet answered')
+    : words('commit of the database', 'committed a transaction, and not yet responded')
 }

@@ -14,6 +14,7 @@ export const CHECKS: Readonly<Record<string, string>> = {
   fleet: 'test/e2e/fleet/check-fleet.ts',
   stores: 'test/e2e/stores/check-stores.ts',
   languages: 'test/e2e/languages/check-languages.ts',
+  pins: 'test/e2e/pins/check-pins.ts',
   services: 'scripts/check-services.mjs',
 }
 

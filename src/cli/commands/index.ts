@@ -98,7 +98,7 @@ export const COMMANDS: readonly CommandEntry[] = [
   },
   {
     usage: 'guarantees',
-    describes: 'measure what each configuration guarantees: a table, and a page with every counterexample',
+    describes: 'measure what each configuration guarantees: a table, and an HTML report with every counterexample',
     load: async () => (await import('./guarantees.ts')).defineGuarantees,
   },
   {

@@ -56,7 +56,11 @@ export function defineReport(command: Command): void {
 /** Without a browser it prints the path of the page. @throws TrialError('input') */
 async function showPage(path: string, output: CliOutput): Promise<ExitCode> {
   if (!existsSync(path))
-    throw new TrialError('input', `there is no page '${path}'`, '`trial report --format html --write FILE` makes one')
+    throw new TrialError(
+      'input',
+      `there is no HTML report '${path}'`,
+      '`trial report --format html --write FILE` makes one',
+    )
   const page = resolve(path)
   if (await openPage(page)) output.note(`opened ${page}`)
   else output.line(page)

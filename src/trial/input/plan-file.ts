@@ -22,6 +22,8 @@ export interface PlanFile {
   readonly digests?: Digests
   /** The violation that was reported. A run may have several. */
   readonly anomaly?: string
+  /** In a file written from a pin that has passed: its violation, by the hash with which tokens name it. */
+  readonly anomalyBits?: number
   /** Ids of the faults that did not fire in the recorded run. A pin requires all others. */
   readonly unfired?: readonly number[]
   /** Only for the recording of a `command` service: the token that repeats its faults with the current code. */
@@ -39,7 +41,11 @@ export interface PlanFile {
   }
 }
 
-const isPin = isShaped({ unfired: isOptional(isListOf(isCount)), experiment: isOptional(isText) })
+const isPin = isShaped({
+  anomalyBits: isOptional(isCount),
+  unfired: isOptional(isListOf(isCount)),
+  experiment: isOptional(isText),
+})
 const isOfRealKafka = isShaped({ version: isText, finding: isOptional(isShaped({ anomaly: isText, status: isText })) })
 
 /** @throws TrialError('input') for anything that is not a plan file of this version */

@@ -50,6 +50,8 @@ export interface ResolvedToken {
   readonly isWitness?: (anomaly: string) => boolean
   /** Set for tokens that name their violation: returns true for that anomaly. */
   readonly isReported?: (anomaly: string) => boolean
+  /** Set with `isReported`: the hash of that anomaly. */
+  readonly anomalyBits?: number
   /** True if the event digest of a run ends with the digits that the token holds. */
   readonly matchesEvents: (digests: Digests) => boolean
   /** True if the history digest of a run ends with the digits that the token holds. */
@@ -75,14 +77,19 @@ export async function resolveToken(text: string, workloads: readonly Workload[])
       'tokens have the limits of plan files',
     )
   const { witnessBits, eventBits, historyBits } = content
-  const isNamed = (anomaly: string): boolean => witnessBitsOf(anomaly) === (witnessBits & ~VIOLATION_BIT)
+  const anomalyBits = witnessBits & ~VIOLATION_BIT
+  const isNamed = (anomaly: string): boolean => witnessBitsOf(anomaly) === anomalyBits
   return {
     plan: isReleased ? await withFittingTiming(plan, workloads) : plan,
     ...(Array.isArray(unfired) && { unfired }),
     token: content.token,
     isOfThisBuild: content.buildBits === buildBitsOf(buildId()),
     release: content.buildBits === undefined ? '8fd9719' : releaseOfBuildBits(content.buildBits),
-    ...(witnessBits === 0 ? {} : witnessBits & VIOLATION_BIT ? { isReported: isNamed } : { isWitness: isNamed }),
+    ...(witnessBits === 0
+      ? {}
+      : witnessBits & VIOLATION_BIT
+        ? { isReported: isNamed, anomalyBits }
+        : { isWitness: isNamed }),
     matchesEvents: digests => eventBitsOf(digests) === eventBits,
     matchesHistory: digests => historyBitsOf(digests) === historyBits,
     expectedEvents: `…${eventBits.toString(16).padStart(5, '0')}`,

@@ -57,7 +57,11 @@ export async function checkPin(first: RunWithPoints, pin: Pin): Promise<PinCheck
     : { ...check, unknownReason: reason, warnings: [] }
 }
 
-function requiredFaults({ plan, result }: RunWithPoints, { isReleased, isRecorded, unfired = [] }: Pin): number[] {
+/** Ids of the faults that must fire. */
+export function requiredFaults(
+  { plan, result }: Pick<RunWithPoints, 'plan' | 'result'>,
+  { isReleased, isRecorded, unfired = [] }: Pin,
+): number[] {
   // Before shrinking a plan has many faults that never fire, and these pins do not tell which.
   const isOpen = (isReleased || !isRecorded) && plan.choices.mode === 'drawn' && result.faults.length > 0
   const faults = isOpen ? result.faults : plan.faults.filter(({ isMoment }) => isMoment !== true)

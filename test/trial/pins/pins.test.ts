@@ -105,6 +105,12 @@ describe('a pin', LONG, () => {
     expect(warn.mock.calls).toEqual([0, 1].map(() => [expect.stringContaining('plan.faults[0]')]))
   })
 
+  it('keeps its anomaly in a plan file that is written after the fix', async () => {
+    const { run } = await replay(token, 'send send send debit credit')
+    expect(run.result.verdict).toBe('valid')
+    expect((await replay(saved(planFileOf(run)), `send ${PINNED}`)).run.finding?.anomaly).toBe('half-done')
+  })
+
   it('only warns of another anomaly at another point', async () => {
     const { run, pin } = await replay(token, `send ${PINNED}`, 'other-mistake')
     expect([run.result.verdict, pin?.warnings]).toEqual(['valid', [expect.stringContaining('other-mistake')]])
