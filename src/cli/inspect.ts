@@ -47,6 +47,7 @@ export async function inspecting<T>(
   const session = waitForDebugger(port, output)
   const stopAtStart = firstStop(session)
   let hasStarted = false
+  let hasEnded = false
   const listener = (message: unknown): void => {
     const event = message as RuntimeEvent
     if (event.kind === 'module-compiled') {
@@ -56,7 +57,9 @@ export async function inspecting<T>(
   }
   // The inspector stays open: closing it blocks until the client hangs up, which `node inspect` never does.
   const end = (): void => {
-    if (!RUNTIME_EVENTS.unsubscribe(listener)) return
+    if (hasEnded) return
+    hasEnded = true
+    RUNTIME_EVENTS.unsubscribe(listener)
     session.disconnect()
     output.warn(RUN_ENDED)
     inspector()!.console.log(RUN_ENDED)
