@@ -6,6 +6,7 @@
 import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs'
 import { basename, delimiter, dirname, join, relative, resolve, sep } from 'node:path'
 import { PACKAGE } from '../base/package-folder.ts'
+import { shellWord } from '../base/shell-word.ts'
 
 const MAIN = join(PACKAGE, 'dist/src/cli/main.js')
 /** Files that start the command line. */
@@ -86,6 +87,6 @@ function isOurs(path: string): boolean {
 
 /** Quotes an argument for the shell. */
 function quote(text: string): string {
-  if (/^[\w@%+=:,./\\-]+$/.test(text) && (process.platform === 'win32' || !text.includes('\\'))) return text
-  return process.platform === 'win32' ? `"${text.replaceAll('"', '\\"')}"` : `'${text.replaceAll("'", `'\\''`)}'`
+  if (process.platform !== 'win32') return shellWord(text)
+  return /^[\w@%+=:,./\\-]+$/.test(text) ? text : `"${text.replaceAll('"', '\\"')}"`
 }

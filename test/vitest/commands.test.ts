@@ -26,7 +26,7 @@ describe('a pinned fault', () => {
 
   it('is moved only if it does not reach its point', () => {
     const round = kill('before Produce a')
-    const pinned = new PinnedRounds([round], points)
+    const pinned = new PinnedRounds({ rounds: [round] }, points)
     expect(pinned.first()).toEqual([round])
     expect(pinned.after([{ round, isInjected: true }])).toEqual([])
     const moved = pinned.after([{ round, isInjected: false }])
@@ -34,8 +34,17 @@ describe('a pinned fault', () => {
     expect(pinned.after(moved.map(one => ({ round: one, isInjected: false })))).toEqual([])
   })
 
+  it('with stored input runs first, and then keeps its position in the sequence', () => {
+    const [before, rare] = [[], kill('before Produce rare')]
+    const pinned = new PinnedRounds({ rounds: [before, rare], input: [] }, points)
+    expect(pinned.first()).toEqual([before, rare])
+    const played = pinned.first().map(round => ({ round, isInjected: false }))
+    expect(pinned.after(played).map(roundText)).toEqual(everywhere.flatMap(text => [roundText(before), text]))
+    expect(pinned.after(played)).toEqual([])
+  })
+
   it('is named if it is injected nowhere', () => {
-    const pinned = new PinnedRounds([kill('before Produce gone')], points)
+    const pinned = new PinnedRounds({ rounds: [kill('before Produce gone')] }, points)
     expect(pinned.first().map(roundText)).toEqual(everywhere)
     const tried = (isInjected: boolean) => everywhere.map(round => ({ round, isInjected }))
     expect(pinned.unfired(tried(false))).toEqual([expect.stringContaining('kill before Produce gone')])

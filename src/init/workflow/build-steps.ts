@@ -1,7 +1,8 @@
 /** The steps of a workflow that install the toolchain of a service with a `command`, and build the service. */
 import { posix } from 'node:path'
 import { type Checkout, exists, type FoundCommand, upFrom } from '../command/found-command.ts'
-import { runIn, shellWord, type WorkflowStep } from './workflow-step.ts'
+import { runIn, type WorkflowStep } from './workflow-step.ts'
+import { shellWord } from '../../base/shell-word.ts'
 
 /** The settings of Maven and Gradle that name a version of Java. */
 const JAVA_VERSION =

@@ -15,7 +15,3 @@ export const runIn = (folder: string, run: string): WorkflowStep => ({
   run,
   ...(folder !== '' && { 'working-directory': folder }),
 })
-
-/** Quotes a word for the runner's shell, whatever system writes the workflow. */
-export const shellWord = (word: string): string =>
-  /^[\w@./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`

@@ -6,7 +6,8 @@ import type { Checkout } from '../command/found-command.ts'
 import { isBelow, readJson } from '../project.ts'
 import { buildSteps } from './build-steps.ts'
 import { globalSetup, PACKAGE_FILE, projectSetup } from './node-steps.ts'
-import { runIn, shellWord, type WorkflowStep } from './workflow-step.ts'
+import { runIn, type WorkflowStep } from './workflow-step.ts'
+import { shellWord } from '../../base/shell-word.ts'
 
 /** A service of the config file that has a `command`. */
 export interface ConfiguredCommand {

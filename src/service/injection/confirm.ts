@@ -37,6 +37,7 @@ export interface Confirming {
   /** True: findings name their records, so one session can hold several runs. */
   readonly isDefaultCheck: boolean
   readonly shrinks: boolean
+  readonly shrinkBudget?: number | undefined
   readonly input?: WorkloadInput | undefined
   run(candidate: Candidate): Promise<Session>
 }
@@ -71,7 +72,7 @@ export async function confirm(found: Session, finding: Finding, how: Confirming)
     break
   }
   if (how.shrinks && how.input !== undefined && guilty.input !== undefined && guilty.failed > 0)
-    await shrinkBatches(guilty.input, how.input, async input => {
+    await shrinkBatches(guilty.input, how.input, how.shrinkBudget ?? Infinity, async input => {
       const session = await run({ ...guilty, input })
       const again = alike(session)
       const injected = session.played.filter(({ isInjected }) => isInjected).length

@@ -34,6 +34,8 @@ export interface PassOptions extends IsolationOptions {
   /** No round begins after this time. 0: no limit. */
   readonly timeMs?: number
   readonly shrinks?: boolean
+  /** Limit of candidates for shrinking generated input. */
+  readonly shrinkBudget?: number
   /** Runs only this, once. A fault that does not reach its injection point is moved to the other points. */
   readonly only?: Candidate | undefined
   readonly signal?: AbortSignal | undefined
@@ -196,7 +198,9 @@ class RunningPass {
     if (finding !== undefined) await this.confirm(session, finding)
     else if (verdict === 'unknown') this.doubts.push(reason)
     else this.learnFrom(played)
-    const canGoOn = this.failure === undefined && played.length > 0 && this.doubts.length < MAX_UNKNOWN
+    // The rest of a sequence with stored input would get the wrong records in a new session.
+    const needed = only?.input === undefined ? 1 : only.rounds.length
+    const canGoOn = this.failure === undefined && played.length >= needed && this.doubts.length < MAX_UNKNOWN
     return canGoOn && this.waiting.length > 0 && !this.isTimeOver
   }
 
@@ -231,7 +235,8 @@ class RunningPass {
     const once = singleRounds(habits.moments, faults)
     const singles = Array.from({ length: this.hasGeneratedInput ? INPUTS_PER_FAULT : 1 }, () => once).flat()
     const length = singles.length === 0 ? 0 : (rounds ?? singles.length + PAIRS)
-    this.pinned = only && new PinnedRounds(this.resolved(only.rounds), habits.moments, this.options.warn)
+    this.pinned =
+      only && new PinnedRounds({ ...only, rounds: this.resolved(only.rounds) }, habits.moments, this.options.warn)
     this.planned = this.pinned?.first() ?? Array.from({ length }, (_, at) => singles[at] ?? drawPair(singles, seed, at))
     this.waiting.push(...this.planned)
     if (only === undefined && length > 0)
@@ -249,7 +254,8 @@ class RunningPass {
 
   private next(habits: Habits, played: readonly PlayedRound[]): Round | undefined {
     this.plan(habits)
-    const suspicion = this.pinned?.isMoved !== false ? played.at(-1)?.suspicion : undefined
+    const mayEndEarly = this.pinned?.isMoved !== false && this.options.only?.input === undefined
+    const suspicion = mayEndEarly ? played.at(-1)?.suspicion : undefined
     if (this.isTimeOver || (suspicion !== undefined && this.vain[suspicion] < MAX_VAIN[suspicion])) return undefined
     const round = this.waiting.shift()
     const number = this.tried.length + played.length + 1
@@ -289,6 +295,7 @@ class RunningPass {
       isDefaultCheck: commandOf(this.workload)!.definition.check === undefined,
       shrinks,
       input: this.workload.input,
+      shrinkBudget: this.options.shrinkBudget,
       run: ({ rounds, instances, input }) => {
         onRound?.(`again: ${roundText(rounds[0] ?? [])}`)
         return this.session({

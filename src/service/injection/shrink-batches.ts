@@ -13,6 +13,7 @@ const MAX_MS = 120_000
 export async function shrinkBatches(
   batches: readonly Batch[],
   input: WorkloadInput,
+  budget: number,
   fails: (candidate: readonly Batch[]) => Promise<boolean>,
 ): Promise<void> {
   // A failure that needs no fault has only the records of the baseline, whose first batch runs in every session.
@@ -25,7 +26,7 @@ export async function shrinkBatches(
       return smallest.flatMap(({ records }, index) => (isShrunk(index) ? records : []))
     },
     get isOver() {
-      return runs >= MAX_RUNS || Date.now() >= deadline
+      return runs >= Math.min(budget, MAX_RUNS) || Date.now() >= deadline
     },
     async tryOperations(operations) {
       const candidate = smallest.map((batch, index) => {

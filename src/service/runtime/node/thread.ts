@@ -48,13 +48,13 @@ export function enlist(process: Process, timeZone: string): void {
   if (pristine === undefined) {
     prepareStacks(() => running && noteThrown)
     pristine = new Pristine()
-    catchRejections()
     catchWarnings()
     catchErrors()
     catchConnections()
     catchLoaders()
     catchBlobs()
   }
+  catchRejections()
   for (const known of processes) {
     // Processes of an earlier trial may never have ended.
     if (!known.isOver && known.surroundings.trial === process.surroundings.trial) continue
@@ -75,14 +75,19 @@ export function forgetProcesses(): void {
   pristine?.restore()
 }
 
+/** The process in which each unhandled rejection occurred. */
+const owners = new WeakMap<object, Runner>()
+let ownEmit: unknown
+
 /**
  * Node reports rejections for the whole thread. A service's rejection ends that service only. A listener would not do:
  * test runners have their own, which would fail the test, and Jest removes all others before each test file.
  */
 function catchRejections(): void {
-  const owners = new WeakMap<object, Runner>()
+  // Libraries such as signal-exit, which Jest uses, put back the function that they found when they were loaded.
+  if (process.emit === ownEmit) return
   const emit = process.emit.bind(process) as (...given: readonly unknown[]) => boolean
-  Reflect.set(process, 'emit', (event: string, ...given: readonly unknown[]): boolean => {
+  ownEmit = (event: string, ...given: readonly unknown[]): boolean => {
     const promise = given.at(-1) as Promise<unknown>
     if (event === 'unhandledRejection' && running !== undefined) {
       owners.set(promise, running)
@@ -93,7 +98,8 @@ function catchRejections(): void {
     if (owner === undefined) return emit(event, ...given)
     owner.enter(() => void owner.signals.emit('rejectionHandled', promise))
     return true
-  })
+  }
+  Reflect.set(process, 'emit', ownEmit)
 }
 
 /**
