@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { TrialError } from '../base/trial-error.ts'
 import { fileSource } from './byte-source.ts'
 import { HistoryReader, type ReadOptions } from './history-reader.ts'
+import { shellWord } from '../base/shell-word.ts'
 
 /** The names of histories in a folder; the first that exists is read. */
 const NAMES = ['history.edn', 'history.jsonl', 'history.json', 'history.edn.gz', 'history.jsonl.gz', 'history.txt']
@@ -64,7 +65,7 @@ export function withHistoryFile<T>(path: string, options: ReadOptions, use: (rea
       throw new TrialError(
         'input',
         `${shown}${error.message.startsWith('line ') ? ',' : ':'} ${error.message}`,
-        error.hint?.replace('FILE', file === '-' ? 'FILE' : quoted(file)),
+        error.hint?.replace('FILE', file === '-' ? 'FILE' : shellWord(file)),
       )
     const code = (error as NodeJS.ErrnoException).code
     if (code !== undefined && (error as NodeJS.ErrnoException).syscall !== undefined)
@@ -77,9 +78,4 @@ export function withHistoryFile<T>(path: string, options: ReadOptions, use: (rea
   } finally {
     if (descriptor !== undefined && descriptor !== 0) closeSync(descriptor)
   }
-}
-
-/** A path as it is typed in a shell. */
-export function quoted(path: string): string {
-  return /^[\w./@:+-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`
 }

@@ -2,7 +2,8 @@
 import { totalmem } from 'node:os'
 import { TrialError } from '../../base/trial-error.ts'
 import { type EstimatedSize, estimateSize } from '../../history/estimate-size.ts'
-import { historyPath, quoted } from '../../history/history-file.ts'
+import { historyPath } from '../../history/history-file.ts'
+import { shellWord } from '../../base/shell-word.ts'
 
 /**
  * The least memory for one event: in a check that keeps the whole history, and in a check that keeps a few numbers of
@@ -37,7 +38,7 @@ export function tooLarge(
     'input',
     `'${path}' is too large to check here: about ${Math.round(events / 1e6)} million events in ` +
       `${inGigabytes(bytes)} need at least ${inGigabytes(needed)} of memory, and ${inGigabytes(usable)} can be used.`,
-    `Check its beginning, with the same options: head -n ${roundDown(lines)} ${quoted(path)} | trial check -`,
+    `Check its beginning, with the same options: head -n ${roundDown(lines)} ${shellWord(path)} | trial check -`,
   )
 }
 
