@@ -10,7 +10,7 @@ import { runIn, type WorkflowStep } from './workflow-step.ts'
 import { shellWord } from '../../base/shell-word.ts'
 
 /** A service of the config file that has a `command`. */
-export interface ConfiguredCommand {
+interface ConfiguredCommand {
   readonly name: string
   /** Where it starts, relative to the repository. */
   readonly folder: string
