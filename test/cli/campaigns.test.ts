@@ -80,7 +80,7 @@ describe('a campaign that is killed', LONG, () => {
     expect(code).toBe(1)
     expect(stdout).toContain(`going on after ${count(finished.length, 'finished trial')}`)
     expect(stdout).toMatch(
-      /\nFAIL doom {2}It had to be\.[^]*\nfound doom in .*\n {2}2 more trials fail alike: seeds \w+, \w+\n$/,
+      /\nFAIL doom {2}It had to be\.[^]*\nfound doom in .*\n {2}seed .*\n {2}2 more trials fail alike: seeds \w+, \w+\n$/,
     )
     expect(stdout).toContain('\n6 trials: 3 valid, 3 invalid, ')
     expect(stdout).not.toMatch(/isr-shrink|marks:/)
