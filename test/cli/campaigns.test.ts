@@ -32,16 +32,14 @@ const linesIn = (path: string): Record<string, unknown>[] =>
 /** Runs a campaign and sends the signal when `count` of its trials have finished. */
 async function cutShort(cwd: string, signal: NodeJS.Signals, count: number, args: readonly string[]): Promise<unknown> {
   const child = spawn(process.execPath, [MAIN, 'run', ...args, ...FLAGS], { cwd, stdio: 'ignore' })
-  const out = join(cwd, 'reports/runs')
-  const finished = (): number => {
-    const [state] = readdirSync(out).filter(name => name.startsWith('campaign-'))
-    return state === undefined ? 0 : readFileSync(join(out, state), 'utf8').split('\n').length - 2
-  }
+  // The reporter gets a trial last, so the signal does not come between the writes of that trial.
+  const report = args.find(word => word.startsWith('jsonl='))!.slice('jsonl='.length)
+  const finished = (): number => readFileSync(join(cwd, report), 'utf8').split('\n').length - 1
   const timer = setInterval(() => {
     try {
       if (finished() < count) return
     } catch {
-      return // The folder does not exist yet.
+      return // The file does not exist yet.
     }
     clearInterval(timer) // A second interrupt would end the process at once.
     child.kill(signal)
