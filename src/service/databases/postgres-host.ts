@@ -20,6 +20,7 @@ import { TRACES } from '../traces.ts'
 import { EXCEEDED_LIMIT, optionalKey, type Outside } from '../../../workloads/outside.ts'
 import type { ServiceRuntime } from '../runtime/runtime.ts'
 import { notePostgresWrites } from './written-rows.ts'
+import { onReload } from '../../base/reload.ts'
 
 export const POSTGRES_HOST = 'postgres'
 
@@ -27,6 +28,11 @@ export const POSTGRES_HOST = 'postgres'
 export const POSTGRES_DATABASE = optionalKey<PostgresDatabase>('postgres')
 
 export const POSTGRES_SEEDS = optionalKey<PostgresSeeds>('postgres-seeds')
+
+/** An edit of a service cannot change what SQL migrations create, so `--watch` keeps their database. */
+const migrated = new WeakMap<PostgresDefinition, { key: string; reloads: number; database: PostgresDatabase }>()
+let reloads = 0
+onReload(() => reloads++)
 
 export class PostgresHost {
   readonly name = POSTGRES_HOST
@@ -102,6 +108,13 @@ export class PostgresHost {
       }
     }
     const extensions = [...(definition.extensions ?? []), ...inSql]
-    return PostgresDatabase.create(await loadPglite(folder), empty => withMissingRoles(empty, migrate), extensions)
+    const [key, kept] = [JSON.stringify([folder, migrations]), migrated.get(definition)]
+    // Without a reload in between, another service with the same definition may still use that database.
+    const isKept = kept?.key === key && kept.reloads < reloads && migrations.every(migration => 'sql' in migration)
+    const database = isKept
+      ? kept.database
+      : await PostgresDatabase.create(await loadPglite(folder), empty => withMissingRoles(empty, migrate), extensions)
+    migrated.set(definition, { key, reloads, database })
+    return database
   }
 }
