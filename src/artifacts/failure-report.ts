@@ -65,6 +65,7 @@ export interface ReportRequest {
   /** Only of real processes: the sentences on the guilty round, and the command that runs it again. */
   readonly repeated?: {
     readonly faults: string
+    readonly isolate?: boolean
     readonly howFound: string
     readonly command: string
     readonly token: string
@@ -202,8 +203,8 @@ const passedOn = ({ file, origin, checkers, repeated }: ReportRequest): PassedOn
 /** The test pins the experiment, because the recording would go on failing when the service is fixed. */
 function withRepetition(model: ReportModel, { repeated, home = 'test' }: ReportRequest): ReportModel {
   if (repeated === undefined) return model
-  const { faults: whichFaults, howFound, command, token } = repeated
-  const { vitest } = reproduceLines({ home, target: token, anomaly: model.verdict.anomaly, expect: 'valid' })
+  const { faults: whichFaults, howFound, command, token, isolate } = repeated
+  const { vitest } = reproduceLines({ home, target: token, isolate, anomaly: model.verdict.anomaly, expect: 'valid' })
   return {
     ...model,
     verdict: { ...model.verdict, whichFaults, howFound },

@@ -7,7 +7,7 @@ import type { Plan } from '../plan/plan.ts'
 import { describeElement } from '../plan/shrink/describe-element.ts'
 import { elementsOf, isByItself } from '../plan/shrink/elements.ts'
 import type { RemainingElement } from '../plan/shrink/shrink.ts'
-import { checkPin, type PinCheck, requiredFaults } from '../trial/pins/check-pin.ts'
+import { checkPin, type Pin, type PinCheck, requiredFaults } from '../trial/pins/check-pin.ts'
 import { InjectionPoints } from '../trial/pins/injection-points.ts'
 import { passes } from '../trial/pins/search-points.ts'
 import { sizeOf, unshrunk } from '../trial/shrink-failure.ts'
@@ -51,11 +51,9 @@ export async function replayPin(reproduction: Reproduction, request: ReplayReque
   const { result } = run
   const likeness = fixes.length > 0 ? 'same' : await compareRun(reproduction, result)
   if (!isPin(reproduction) || !passes(run) || likeness === 'unsteady') return { run, likeness }
-  const { sameBuild, release, anomalyBits } = reproduction
-  const pinned = { ...reproduction, isRecorded: sameBuild !== undefined, isReleased: release !== undefined, signal }
-  const kept = { faults: requiredFaults(run, pinned), anomalyBits }
+  const kept = pinnedBy(reproduction, result)
   if (points === undefined) return { run: { ...run, pinned: kept }, likeness }
-  const pin = await checkPin({ plan, workload, result, points }, pinned)
+  const pin = await checkPin({ plan, workload, result, points }, { ...pinOf(reproduction), signal })
   const { failed, unknownReason } = pin
   if (failed === undefined) {
     const shown = unknownReason ? describeRun(asked, workload, asUnknown(result, unknownReason), run.trace) : run
@@ -71,8 +69,20 @@ export async function replayPin(reproduction: Reproduction, request: ReplayReque
   return { run: await traceRun(moved, workload), likeness, pin }
 }
 
+const pinOf = (reproduction: Reproduction): Pin => ({
+  ...reproduction,
+  isRecorded: reproduction.sameBuild !== undefined,
+  isReleased: reproduction.release !== undefined,
+})
+
+/** What a new plan file must keep of a pin, whatever the current code does with its plan. */
+export const pinnedBy = (reproduction: Reproduction, result: TrialResult): NonNullable<TracedRun['pinned']> => ({
+  faults: requiredFaults({ plan: reproduction.plan, result }, pinOf(reproduction)),
+  anomalyBits: reproduction.anomalyBits,
+})
+
 /** Only a user's code changes under a plan. A recording runs no such code, and a plan from a seed is a new trial. */
-const isPin = ({ plan, workload, isWitness, isGenerated, realKafka }: Reproduction): boolean =>
+export const isPin = ({ plan, workload, isWitness, isGenerated, realKafka }: Reproduction): boolean =>
   !isShipped(workload) && plan.served === undefined && !isWitness && isGenerated !== true && realKafka === undefined
 
 function asUnknown(result: TrialResult, reason: string): TrialResult {

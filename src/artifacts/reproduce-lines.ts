@@ -26,6 +26,8 @@ export interface Reproducible {
   readonly anomaly: string
   /** The verdict that a test of the run expects. */
   readonly expect: string
+  /** The real processes of the run were isolated by a setting, which the test must repeat. */
+  readonly isolate?: boolean | undefined
 }
 
 /** @param config the config file that was loaded, if any */
@@ -83,7 +85,7 @@ const configFlags = (home: Home): string[] =>
     ? []
     : ['--config', pathHere(home.config)]
 
-function testOf({ home, anomaly, expect }: Reproducible, target: string): string {
+function testOf({ home, anomaly, expect, isolate }: Reproducible, target: string): string {
   const title =
     anomaly === 'valid' ? 'stays valid' : expect === 'valid' ? `${anomaly} does not come back` : `${anomaly} is seen`
   const config = typeof home === 'string' ? '' : `, config: ${inCode(pathHere(home.config))}`
@@ -92,7 +94,7 @@ function testOf({ home, anomaly, expect }: Reproducible, target: string): string
     "import { replayToken } from 'kafka-trial/vitest'",
     '',
     `test(${inCode(title)}, async () => {`,
-    `  await replayToken(${inCode(target)}, { expect: ${inCode(expect)}${config} })`,
+    `  await replayToken(${inCode(target)}, { expect: ${inCode(expect)}${config}${isolate ? ', isolate: true' : ''} })`,
     '}, 60_000)',
   ].join('\n')
 }

@@ -105,9 +105,9 @@ export function othersOf({ others, unlisted = 0 }: DistinctFailure): string | un
   return `${alike}: seed${all === 1 ? '' : 's'} ${seeds.join(', ')}${rest === 0 ? '' : ` and ${rest} more`}`
 }
 
-/** The command for the seed of a failure, unless its text has that command already. */
-export const seedLines = ({ seedCommand, command }: DistinctFailure): string[] =>
-  seedCommand === undefined || seedCommand === command ? [] : [`  seed    ${seedCommand}`]
+/** The command for the seed of a failure, or else the seed, unless its text has that command already. */
+export const seedLines = ({ seed, seedCommand = seed, command }: DistinctFailure): string[] =>
+  seedCommand === command ? [] : [`  seed    ${seedCommand}`]
 
 /** The text of a failure, with its seed and the seeds of the other trials that failed for the same reason. */
 export function failureText(failure: DistinctFailure): string {

@@ -55,7 +55,7 @@ export interface CampaignOutput {
 }
 
 export class CampaignRecord {
-  private readonly request: CampaignRequest
+  private request: CampaignRequest
   private readonly reporters: readonly TrialListener[]
   private readonly output: CampaignOutput
   private readonly isVerbose: boolean
@@ -219,6 +219,8 @@ export class CampaignRecord {
     failed: ShrunkFailure,
     workloadName: string,
   ): Promise<Omit<FoundFailure, 'reason' | 'isRepeated'>> {
+    if (this.request.configFile === undefined && this.request.findConfig !== undefined)
+      this.request = { ...this.request, configFile: await this.request.findConfig() }
     const { out, configFile, workloads, checkers, writesReports, keepsTraces } = this.request
     const workload = workloads.find(({ name }) => name === workloadName)!
     let error: ExitCode | undefined

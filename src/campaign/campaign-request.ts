@@ -15,6 +15,8 @@ export interface CampaignRequest {
   /** Folder of reports. */
   readonly out: string
   readonly configFile: string | undefined
+  /** Finds `configFile` for a report. A suite that passes does not run a config file that it has not named. */
+  readonly findConfig?: () => Promise<string | undefined>
   readonly workloads: readonly Workload[]
   readonly generate: GenerateOptions
   /** Infinity: until the campaign is stopped. */

@@ -6,10 +6,10 @@ import { DEFAULT_OUT } from '../artifacts/write-artifacts.ts'
 import { TrialError } from '../base/trial-error.ts'
 import { replayExperiment } from '../campaign/commands/replay-experiment.ts'
 import { readRoundToken } from '../service/injection/round-token.ts'
-import { loadConfig } from '../trial/input/load-config.ts'
 import type { TrialResult } from '../trial/trial-result.ts'
 import type { ReplayOptions } from './replay-token.ts'
 import { TestOutput } from './test-output.ts'
+import { configForProcesses } from './test-config.ts'
 
 /** @returns the result of the last run. @throws Error when the runs do not show what is expected */
 export async function replayCommand(
@@ -38,7 +38,7 @@ export async function replayCommand(
       isolate,
       allowRealServers,
       ...(signal && { signal }),
-      config: config === undefined ? undefined : await loadConfig(config),
+      config: await configForProcesses(config),
       configFile: typeof home === 'string' ? undefined : home.config,
       failsOnClusterBug: options.failOnClusterBug === true,
       onSession: last => (result = last),

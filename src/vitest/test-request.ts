@@ -14,6 +14,7 @@ import { type GenerateOptions, hasClusterFamilies } from '../plan/generate-optio
 import { loadConfig, type TrialConfig } from '../trial/input/load-config.ts'
 import { type OptionSettings, settingsOf, withOptionNames } from './option-settings.ts'
 import type { RunTrialsOptions } from './trial-options.ts'
+import { configForProcesses } from './test-config.ts'
 
 const DEFAULTS = {
   seeds: '100',
@@ -36,11 +37,15 @@ export async function testRequestOf(options: RunTrialsOptions, output: CampaignO
 }
 
 async function requestOf(options: RunTrialsOptions, { settings, givenAs }: OptionSettings): Promise<CampaignRequest> {
-  const config = options.config ? await loadConfig(options.config) : {}
-  const workload = workloadOf(options.workload, config)
+  const named = options.config ? await loadConfig(options.config) : {}
+  const workload = workloadOf(options.workload, named)
+  const config = isSimulated(workload) ? named : await configForProcesses(options.config)
   const workloads = [workload]
   refuseUnfitSettings(workloads, settings, [...givenAs.keys()])
-  const home = options.config ? { config: options.config } : await homeOutsideTests(workload)
+  const findConfig = async (): Promise<string | undefined> => {
+    const home = await homeOutsideTests(workload)
+    return typeof home === 'string' ? undefined : home.config
+  }
   const request = campaignRequestOf(
     {
       ...DEFAULTS,
@@ -54,12 +59,13 @@ async function requestOf(options: RunTrialsOptions, { settings, givenAs }: Optio
     {
       workloads,
       areNamed: true,
-      configFile: typeof home === 'string' ? undefined : home.config,
+      configFile: options.config || (isSimulated(workload) ? undefined : await findConfig()),
       hasDefaultSeeds: !givenAs.has('seeds'),
     },
   )
   return {
     ...request,
+    findConfig,
     ...(isSimulated(workload) && { generate: withPlanOptions(request.generate, options, givenAs) }),
     ...(givenAs.get('time') === 'timeMs' && { timeMs: Number(options.timeMs) }),
     ...(typeof options.requireMarks === 'object' && { thresholds: { ...options.requireMarks } }),

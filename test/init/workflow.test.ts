@@ -1,28 +1,20 @@
 /** Tests the workflows of `trial init --workflow`. With ACTIONLINT, the path of that program, it also lints them. */
 import { spawnSync } from 'node:child_process'
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
 import { parse } from 'yaml'
 import { PACKAGE } from '../../src/base/package-folder.ts'
 import { openProject } from '../../src/init/project.ts'
 import { workflowOf, type WorkflowRequest } from '../../src/init/workflow/workflow.ts'
 import type { WorkflowStep } from '../../src/init/workflow/workflow-step.ts'
-import { emptyFolder, removeFolders, trial } from '../cli/run-cli.ts'
+import { removeFolders, trial } from '../cli/run-cli.ts'
 import { LONG } from '../long.ts'
 import { GO, PLAIN_JAVA, SCRIPT, SPRING } from './other-languages.ts'
 import type { Files } from './projects.ts'
+import { folderWith } from '../cli/project-folder.ts'
 
 afterAll(removeFolders)
-
-function folderWith(files: Files): string {
-  const root = emptyFolder()
-  for (const [file, text] of Object.entries(files)) {
-    mkdirSync(dirname(join(root, file)), { recursive: true })
-    writeFileSync(join(root, file), text)
-  }
-  return root
-}
 
 function stepsOf(text: string): readonly WorkflowStep[] {
   const linter = process.env['ACTIONLINT']
@@ -99,4 +91,12 @@ it('follows the config file that exists', LONG, async () => {
   expect(await trial(root, 'init', '--workflow')).toMatchObject({ code: 0 })
   const steps = stepsOf(readFileSync(join(root, '.github/workflows/kafka-trial.yml'), 'utf8'))
   expect(steps.map(({ run, uses }) => run ?? uses).join('\n')).toMatch(/pglite@\d[^]*setup-python/)
+})
+
+it('installs no package under a placeholder, and builds an entry that a build writes', () => {
+  const commands = [{ name: 'worker', folder: '', executable: 'python3' }]
+  const source = "from confluent_kafka import Consumer\nif __name__ == '__main__':\n    Consumer({}).subscribe(['a'])"
+  const python = workflowIn({ 'main.py': source }, { commands, hasPackage: true })
+  expect([python.text.includes('PACKAGES'), python.missing.length]).toEqual([false, 1])
+  expect(workflowIn({ 'package.json': '{"scripts":{"build":"tsc"}}' }, { built: [''] }).runs).toContain('npm run build')
 })

@@ -143,6 +143,7 @@ async function report(
     home,
     repeated: {
       token,
+      isolate: run.isolate === true,
       command: isOnlyInTest
         ? reproduceLines({ home, target: token, anomaly: finding.anomaly, expect: 'valid' }).command
         : trialCommand(

@@ -23,6 +23,7 @@ import { openRun } from '../named-run.ts'
 import { ExitCode, strongest } from '../../base/exit-code.ts'
 import type { CliOutput } from '../output.ts'
 import { findReproduction, type Reproduction } from '../../artifacts/reproduction.ts'
+import { isPin, pinnedBy } from '../../artifacts/replay-pin.ts'
 
 const DEFAULT_CORPUS = 'test/corpus'
 const SUFFIX = '.trial.json'
@@ -52,7 +53,8 @@ export function defineCorpus(corpus: Command): void {
 }
 
 async function add(input: string, flags: CorpusFlags, output: CliOutput): Promise<ExitCode> {
-  const { plan, workload } = (await openRun(input, flags, output)).reproduction
+  const { reproduction } = await openRun(input, flags, output)
+  const { plan, workload } = reproduction
   const name = flags.name ?? `${plan.workload}-${seedInName(plan)}`
   if (!/^[\w.-]+$/.test(name))
     throw new TrialError('usage', `'${name}' cannot be a file name`, 'use letters, digits, dots and dashes')
@@ -69,7 +71,7 @@ async function add(input: string, flags: CorpusFlags, output: CliOutput): Promis
     toJson({
       ...(note === undefined ? {} : { note }),
       expect: expectationOf(result),
-      ...planFileOf({ plan, result }),
+      ...planFileOf({ plan, result, ...(isPin(reproduction) && { pinned: pinnedBy(reproduction, result) }) }),
       checkpoints: undefined,
     }),
   )

@@ -5,9 +5,10 @@ import { PACKAGE } from '../../base/package-folder.ts'
 import { openProject } from '../../init/project.ts'
 import { workflowOf } from '../../init/workflow/workflow.ts'
 import { STORES, storesOf } from '../../service/definition/stores.ts'
-import { repositoryOf } from '../../service/project-files.ts'
+import { listFiles, repositoryOf } from '../../service/project-files.ts'
 import { commandOf } from '../../service/workload/command-workload.ts'
 import { hasOwnPackage, loadConfig } from '../../trial/input/load-config.ts'
+import type { ServiceDefinition } from '../../service/definition/definition.ts'
 
 export const WORKFLOW = join('.github', 'workflows', 'kafka-trial.yml')
 
@@ -32,12 +33,20 @@ export async function initWorkflow(file: string, isNamed: boolean) {
       executable: command[0] ?? '',
     })),
   )
+  // The list of a project's sources leaves out the folders that builds write.
+  const built = (config?.workloads ?? []).flatMap(({ serviceDefinition, userCode }) => {
+    const [entry, folder = '.'] = [(serviceDefinition as ServiceDefinition | undefined)?.entry, userCode?.folder]
+    return entry === undefined || listFiles(folder).includes(way(folder, resolve(folder, entry)))
+      ? []
+      : way(root, folder)
+  })
   const { text, missing } = workflowOf(
     { root, project: openProject(root, here) },
     {
       here,
       config: isNamed ? way('.', file) : undefined,
       commands,
+      built,
       hasPackage: hasOwnPackage(file),
       packages: services.some(({ definition }) => definition.postgres) ? [tested('@electric-sql/pglite')] : [],
     },

@@ -3,7 +3,6 @@ import { once } from 'node:events'
 import { resolve } from 'node:path'
 import { setEnvironmentData } from 'node:worker_threads'
 import type { Workload } from '../../../workloads/contract.ts'
-import { isEnvFile } from '../../base/env-file.ts'
 import { isReloadable, reload } from '../../base/reload.ts'
 import type { CampaignRequest } from '../../campaign/campaign-request.ts'
 import type { CampaignHost, Executor } from '../../campaign/executors/executor.ts'
@@ -11,8 +10,9 @@ import { failuresFirst } from '../../campaign/executors/failures-first.ts'
 import { reportFileUses, reportRead, reportWritten, WATCHED_THREADS } from '../../campaign/executors/file-uses.ts'
 import { threadExecutor } from '../../campaign/executors/thread-executor.ts'
 import { WorkerPool } from '../../campaign/executors/worker-pool.ts'
-import { listFiles, SOURCE } from '../../service/project-files.ts'
 import { isShortCampaign, optimiseLess } from '../run/short-campaign.ts'
+import { commandFiles } from './command-files.ts'
+import { commandOf } from '../../service/workload/command-workload.ts'
 
 /** Environment variable that gives the runs their common base seed, for a campaign that names none. */
 export const WATCHED = 'KAFKA_TRIAL_WATCHED'
@@ -30,7 +30,6 @@ let current: { readonly pool: WorkerPool; readonly failed: ReadonlySet<number>; 
 /** What real processes read and write cannot be observed, so their inputs are chosen by file name. */
 let hasRealProcesses = false
 let isWarm = false
-const SETTINGS = /\.(?:properties|ya?ml|toml|sql)$/
 
 // Sending fails only after the watching process has ended, which also ends this one.
 const send = (message: FromWatched): void => void process.send!(message, () => {})
@@ -71,12 +70,9 @@ export function watchedExecutor({ workloads, jobs, trials, out, kafka }: Campaig
   const run = current
   if (run === undefined) return undefined
   reportWritten(resolve(out))
-  for (const { userCode } of workloads.filter(({ command }) => command !== undefined)) {
+  for (const service of workloads.flatMap(workload => commandOf(workload) ?? [])) {
     hasRealProcesses = true
-    const folder = resolve(userCode?.folder ?? '.')
-    for (const file of listFiles(folder))
-      if (SOURCE.test(file) || SETTINGS.test(file) || isEnvFile(file))
-        reportRead(resolve(folder, file), 'checksum', true)
+    for (const file of commandFiles(service)) reportRead(file, 'checksum', true)
   }
   return async (options, campaign, signal) => {
     // A warm worker has optimised the hot code. As without a user's code, optimising the rest costs more than it saves.

@@ -122,6 +122,9 @@ function interpreterOf(checkout: Checkout, folder: string, above: readonly strin
   return environment === undefined ? 'python3' : `${wayFrom(folder, environment)}/bin/python`
 }
 
+/** Stands in a command for the packages of a project that lists none. */
+export const UNKNOWN_PACKAGES = 'PACKAGES'
+
 function installOf(checkout: Checkout, folder: string): BuildCommand {
   const has = (name: string): boolean => exists(checkout, folder, name)
   if (has('uv.lock')) return { tool: 'uv', command: 'uv sync', folder }
@@ -132,6 +135,6 @@ function installOf(checkout: Checkout, folder: string): BuildCommand {
     ? '-r requirements.txt'
     : has('pyproject.toml') || has('setup.py')
       ? '.'
-      : 'PACKAGES'
+      : UNKNOWN_PACKAGES
   return { tool: 'pip', command: `python3 -m venv .venv && .venv/bin/pip install ${what}`, folder }
 }

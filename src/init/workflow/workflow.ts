@@ -8,6 +8,7 @@ import { buildSteps } from './build-steps.ts'
 import { globalSetup, PACKAGE_FILE, projectSetup } from './node-steps.ts'
 import { runIn, type WorkflowStep } from './workflow-step.ts'
 import { shellWord } from '../../base/shell-word.ts'
+import { UNKNOWN_PACKAGES } from '../command/find-python.ts'
 
 /** A service of the config file that has a `command`. */
 interface ConfiguredCommand {
@@ -23,6 +24,8 @@ export interface WorkflowRequest {
   /** The value of `--config`. */
   readonly config: string | undefined
   readonly commands: readonly ConfiguredCommand[]
+  /** Folders of simulated services whose `entry` is the output of a build. */
+  readonly built?: readonly string[]
   /** True if the project itself depends on Kafka Trial. */
   readonly hasPackage: boolean
   /** What a global installation of Kafka Trial needs beside it. */
@@ -44,7 +47,8 @@ export function workflowOf(checkout: Checkout, request: WorkflowRequest): { text
   const builds = commands.flatMap(({ name, folder, executable }) => {
     if (executable === 'node') return nodeBuild(checkout, folder)
     const near = programs.filter(one => isBelow(folder, one.folder))
-    const program = near.find(one => one.name === name) ?? near[0]
+    const found = near.find(one => one.name === name) ?? near[0]
+    const program = found?.build.command.endsWith(` ${UNKNOWN_PACKAGES}`) ? undefined : found
     if (program === undefined) missing.push(`add the steps that build ${name}`)
     const path =
       program && executable.includes('/') && program.folder !== folder
@@ -52,6 +56,7 @@ export function workflowOf(checkout: Checkout, request: WorkflowRequest): { text
         : executable
     return program === undefined ? [] : buildSteps(checkout, program, path)
   })
+  builds.push(...(request.built ?? []).flatMap(folder => nodeBuild(checkout, folder)))
   const isGlobal = !hasPackage && commands.length > 0 && commands.every(({ executable }) => executable !== 'node')
   if (isGlobal) missing.push(`commit the package file of Kafka Trial, which \`npm pack\` makes, as ${PACKAGE_FILE}`)
   const node = isGlobal ? globalSetup(request.packages) : projectSetup(checkout, here)

@@ -130,7 +130,8 @@ class RunningPass {
       this.doubts.push('no fault was injected, since no injection point of the chosen faults was reached in time')
     if (!hasAims && this.options.faults.length + (this.options.only?.rounds.length ?? 0) > 0)
       this.doubts.push('no write that carries the id of a record was seen on the wire, so no fault could be aimed')
-    this.doubts.push(...whyTooFew(tried))
+    // The few records of a pin need not reach every point to which its fault is moved.
+    if (this.pinned === undefined) this.doubts.push(...whyTooFew(tried))
     if (this.waiting.length > 0 && !this.isTimeOver)
       this.doubts.push(`${count(this.waiting.length, 'experiment')} could not run, since the service did no work`)
     const reason = failure === undefined ? this.doubts[0] : undefined

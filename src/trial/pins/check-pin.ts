@@ -72,6 +72,8 @@ function whyUntested(run: RunWithPoints, required: readonly number[]): string | 
   const missing = missingFaults(run, required)
   if (missing.length > 0)
     return `${count(missing.length, 'pinned fault')} cannot fire: ${missing.map(one => named(one, run)).join('; ')}`
+  const [lost] = lostChoices(run)
+  if (lost !== undefined && run.result.faults.length + run.result.choicesFired.length === 0) return lost
   if (passes(run)) return undefined
   return `the run with moved faults has no verdict: ${besideClusterBugs(run.result)?.reason ?? whyUnknown(run.result)}`
 }

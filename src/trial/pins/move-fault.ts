@@ -5,7 +5,15 @@
 import type { Workload } from '../../../workloads/contract.ts'
 import { type Micros, US_PER_SECOND } from '../../base/time.ts'
 import { ApiKey } from '../../kafka/protocol/api-keys.ts'
-import { actionOf, type Fault, type FaultAction, retarget, type Target, targetsOf } from '../../nemesis/fault.ts'
+import {
+  actionOf,
+  definitionOf,
+  type Fault,
+  type FaultAction,
+  retarget,
+  type Target,
+  targetsOf,
+} from '../../nemesis/fault.ts'
 import type { Occurrence, TriggerEvent } from '../../nemesis/trigger.ts'
 import type { Plan } from '../../plan/plan.ts'
 import type { TrialResult } from '../trial-result.ts'
@@ -83,7 +91,7 @@ function atOwnEvent(fault: Fault, run: RunWithPoints): Plan[] {
 function atStep(fault: Fault, step: TriggerEvent, run: RunWithPoints): Plan[] {
   const own = 'at' in fault.when ? undefined : fault.when.on
   // An error of a dependency hits only the operation that it waits for. At another step it would fire without effect.
-  if (own?.kind === 'dependency-used') return []
+  if (definitionOf(fault.action.kind).family === 'dependency') return []
   const aim = (target: Target): Target | undefined => targetAt(step, target, own, run.workload)
   if (targetsOf(fault.action).some(target => aim(target) === undefined)) return []
   const action = retarget(fault.action, target => aim(target)!)
@@ -116,6 +124,7 @@ function targetAt(
   }
   if (target.role !== 'subject' && target.role !== 'other-end') return target
   if (own === undefined) return undefined
+  if (own.kind === 'dependency-used') return target.role === 'other-end' ? instance : undefined
   if (own.kind === 'database-commit') {
     const isSqlite = own.phase === 'written' || own.phase === 'committed'
     if (target.role === 'other-end' || isSqlite) return instance

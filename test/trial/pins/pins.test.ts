@@ -123,6 +123,19 @@ describe('a pin', LONG, () => {
     expect((await replay(saved(planFileOf(run)), NO_SENDS)).run.result.verdict).toBe('unknown')
   })
 
+  it('moves a kill away from an HTTP call that no longer exists', async () => {
+    const kill = { ...action, target: { role: 'other-end', pick: 0 } }
+    const faults = [{ id: 0, action: kill, when: { on: { kind: 'dependency-used', name: 'call' }, nth: 1, after: 1 } }]
+    const { run } = await replay(saved({ ...file, plan: { ...plan, faults } }), 'debit send credit')
+    expect(run.finding?.anomaly).toBe('half-done')
+  })
+
+  it('is unknown if it has only random events, and none of them happens', async () => {
+    const choices = { mode: 'explicit', fired: [{ key: 'break:gone', value: 1 }] }
+    const { run } = await replay(saved({ ...file, plan: { ...plan, faults: [], choices } }), NO_SENDS)
+    expect(run.result.verdict).toBe('unknown')
+  })
+
   it('of a release then passes with a warning', async () => {
     const { run, pin } = await replay(saved({ ...file, build: RELEASES[2].build }), NO_SENDS)
     expect([run.result.verdict, pin?.warnings]).toEqual(['valid', [expect.stringContaining('plan.faults[0]')]])

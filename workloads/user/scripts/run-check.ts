@@ -8,6 +8,7 @@ import { shownValue } from '../../../src/base/shown-value.ts'
 import { TrialError } from '../../../src/base/trial-error.ts'
 import type { JudgedTrial, UserCheck, UserFinding } from './finished-trial.ts'
 import { thrownAt } from './thrown-at.ts'
+import { isInspected } from '../../../src/base/debugging.ts'
 
 /** Longer than any check needs, even on a busy machine. */
 const CHECKED_WITHIN_MS = 60_000
@@ -32,8 +33,8 @@ export async function runCheck(name: string, check: UserCheck, trial: JudgedTria
   try {
     // Only the timeout of `vm` can end synchronous code that never returns.
     const run = (): Promise<unknown> => collect(check(trial), findings)
-    const running = runInNewContext('run()', { run }, { timeout: CHECKED_WITHIN_MS }) as Promise<unknown>
-    returned = await withinRealTime(running, CHECKED_WITHIN_MS)
+    const limited = (): Promise<unknown> => runInNewContext('run()', { run }, { timeout: CHECKED_WITHIN_MS })
+    returned = await (isInspected() ? run() : withinRealTime(limited(), CHECKED_WITHIN_MS))
   } catch (error) {
     if (fieldOf(error, 'code') === 'ERR_SCRIPT_EXECUTION_TIMEOUT')
       refuse(`has not returned after ${CHECKED_WITHIN_MS / 1_000} s`)
