@@ -87,13 +87,20 @@ export class SameFailure {
     this.needsFaults = hasFaults(plan) && !(await this.failsCalmly(plan))
   }
 
-  /** True when the run of a smaller plan shows the same failure. */
-  async isShownBy(plan: Plan, result: TrialResult): Promise<boolean> {
+  /**
+   * True when the run of a smaller plan shows the same failure.
+   * @param isDeferred true: the caller asks `stillNeedsFaults` itself, only for its last plan
+   */
+  async isShownBy(plan: Plan, result: TrialResult, isDeferred = false): Promise<boolean> {
     if (this.findIn(plan, result) === undefined) return false
     const isNew = (other: Finding): boolean =>
       other.status === 'bad' &&
       !this.first.findings.some(known => known.anomaly === other.anomaly && known.isClusterBug === other.isClusterBug)
     if (result.findings.some(isNew)) return false
+    return (isDeferred && hasFaults(plan)) || this.stillNeedsFaults(plan)
+  }
+
+  async stillNeedsFaults(plan: Plan): Promise<boolean> {
     return !this.needsFaults || (hasFaults(plan) && !(await this.failsCalmly(plan)))
   }
 

@@ -166,6 +166,14 @@ class ShrinkAttempt {
         : undefined
   }
 
+  /**
+   * Values shrink in many small steps, and a run without faults for each would double their cost. An attempt that
+   * another one can follow makes that run only for its result.
+   */
+  private get isDeferred(): boolean {
+    return this.runCandidate !== this.runSmallest && hasStoredInput(this.failed.plan.operations)
+  }
+
   /** @returns undefined when the smallest plan does not show the same failure */
   async shrink(budget: number): Promise<Omit<ShrunkFailure, 'before' | 'executions'> | undefined> {
     if (budget <= 0) return undefined
@@ -173,6 +181,7 @@ class ShrinkAttempt {
     if (explicit === undefined) return undefined
     await this.sameFailure?.begin(explicit)
     const shrunk = await this.removeElements(explicit, budget)
+    if (this.isDeferred && (await this.sameFailure?.stillNeedsFaults(shrunk.plan)) === false) return undefined
     const result = await this.run(shrunk.plan, this.runSmallest)
     const finding = result === undefined ? undefined : this.sameFindingIn(result)
     if (result === undefined || finding === undefined) return undefined
@@ -209,7 +218,7 @@ class ShrinkAttempt {
     let counted = this.executions
     const options: ShrinkOptions = {
       // One execution is left for the final run.
-      budget: Math.max(0, budget - this.executions - 1),
+      budget: Math.max(0, budget - this.executions - (this.isDeferred ? 2 : 1)),
       fails: candidate => this.failsAlike(candidate),
       ...(onProgress === undefined ? {} : { progress: onProgress }),
       ...(isInterrupted === undefined ? {} : { isInterrupted }),
@@ -232,7 +241,7 @@ class ShrinkAttempt {
   private async failsAlike(candidate: Plan): Promise<boolean> {
     const result = await this.run(candidate, this.runCandidate)
     if (result === undefined) return false
-    if (this.sameFailure !== undefined) return this.sameFailure.isShownBy(candidate, result)
+    if (this.sameFailure !== undefined) return this.sameFailure.isShownBy(candidate, result, this.isDeferred)
     return this.sameFindingIn(result) !== undefined
   }
 

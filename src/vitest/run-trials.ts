@@ -39,6 +39,7 @@ async function runUntilFailure(options: RunTrialsOptions): Promise<CampaignTotal
   const { workload, signal, regressions = [] } = options
   signal?.throwIfAborted()
   checkRequest(request, output)
+  if (request.checkers?.length === 0) output.warn('warning: `checkers` is empty, so no check runs, not even your own')
   for (const token of regressions) await replayRegression(token, request, options)
   if (options.seeds === 0) return withoutTrials(request, regressions.length > 0, output)
   const record = new CampaignRecord(request, [], output, true)

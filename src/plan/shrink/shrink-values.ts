@@ -19,13 +19,21 @@ const contentOf = (group: Group): string =>
 
 export async function shrinkValues(failing: FailingInput, input: WorkloadInput): Promise<void> {
   for (const group of inputGroups(failing.operations)) {
-    const stored = group[0]!.input
-    if (stored === undefined) continue
-    const { path = [] } = stored
-    const [current] = unlessRejected(() => path.reduce(candidateAt, input.regenerate(group)))
-    // The arbitrary may have changed since the plan was stored. Its shrinker then knows nothing of this value.
-    if (current !== undefined && contentOf(current.value) === contentOf(group)) await descend(failing, current, path)
+    const current = regenerated(group, input)
+    if (current !== undefined) await descend(failing, current, group[0]!.input!.path ?? [])
   }
+}
+
+/** True if the user's arbitraries no longer generate some of the stored values. */
+export const hasChangedArbitraries = (operations: readonly PlanOperation[], input: WorkloadInput): boolean =>
+  inputGroups(operations).some(group => group[0]!.input !== undefined && regenerated(group, input) === undefined)
+
+/** Undefined also if the arbitrary has changed since the plan was stored. Its shrinker then cannot take the value. */
+function regenerated(group: Group, input: WorkloadInput): Shrinkable<Group> | undefined {
+  const stored = group[0]!.input
+  if (stored === undefined) return undefined
+  const [current] = unlessRejected(() => (stored.path ?? []).reduce(candidateAt, input.regenerate(group)))
+  return current !== undefined && contentOf(current.value) === contentOf(group) ? current : undefined
 }
 
 function candidateAt(parent: Shrinkable<Group>, index: number): Shrinkable<Group> {

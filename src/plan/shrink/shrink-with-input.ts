@@ -24,6 +24,8 @@ export async function shrinkWithInput(plan: Plan, input: WorkloadInput, options:
   const first = await shrink(plan, {
     ...options,
     budget: Math.ceil(SHARE_OF_FAULTS * budget),
+    // The search for a way out of a local minimum is cheaper at the end, with little input.
+    fewFaults: Infinity,
     keeps: element => !DISTURBANCES.includes(element.kind) || options.keeps?.(element) === true,
   })
   const failing = new FailingPlan(first, options)

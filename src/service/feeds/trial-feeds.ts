@@ -25,6 +25,7 @@ import { storedPartsIn } from '../../../workloads/user/input/store-input.ts'
 import { withBrokenValues } from './broken-records.ts'
 import { payloadOf } from './fed-records.ts'
 import type { StoredStep } from '../input/definition.ts'
+import { storedInputOf } from '../../config/input.ts'
 
 /** Set before the first client of a trial runs. */
 export const TRIAL_FEEDS = optionalKey<TrialFeeds>('service-feeds')
@@ -36,6 +37,8 @@ export class TrialFeeds {
   readonly payload: PayloadOf
   /** The ids of steps with `checked: false`. */
   readonly uncheckedSteps: ReadonlySet<number>
+  /** By the id of each step with a name: its entity and that name. */
+  readonly stepKinds = new Map<number, string>()
   private readonly ids: ReadonlySet<number>
   readonly schemas: TopicSchemas
   private readonly store: SchemaStore
@@ -56,6 +59,10 @@ export class TrialFeeds {
     this.payload = withBrokenValues(payloadOf(definition.feeds, schemas, this.input), plan)
     const unchecked = [...this.input].filter(([, step]) => (step as StoredStep).checked === false)
     this.uncheckedSteps = new Set(unchecked.map(([id]) => FIRST_ID + id))
+    for (const operation of plan) {
+      const [entity, step] = [storedInputOf(operation)?.entity, this.input.get(operation.id) as StoredStep | undefined]
+      if (entity && step?.name !== undefined) this.stepKinds.set(FIRST_ID + operation.id, `${entity.name} ${step.name}`)
+    }
     this.schemas = schemas
     this.store = schemas.initial.copy()
     this.responses = new Responses(definition.responses)

@@ -7,6 +7,11 @@ type StepData<T> = ((id: number, key: string) => T | ArbitraryOf<T>) | Arbitrary
 
 /** A step that sends a record with the key of its entity. */
 export interface RecordStep {
+  /**
+   * Names this kind of record. The default check learns for each kind which sinks it must reach.
+   * @default its position in a fixed list
+   */
+  readonly name?: string
   /** One of `feeds`, which gives the topic's partitions and schemas. */
   readonly topic: string
   /**

@@ -4,7 +4,7 @@ import { chain, isArbitrary, map, type Shrinkable, tuple } from '../../base/shri
 import type { InputOperation, StoredEntity } from '../../config/input.ts'
 import { checkParts, evaluate, generatePart } from '../../../workloads/user/input/record-parts.ts'
 import { generateUsable } from '../../../workloads/user/input/store-input.ts'
-import { storeData } from '../../../workloads/user/input/stored-data.ts'
+import { loadData, storeData } from '../../../workloads/user/input/stored-data.ts'
 import type { FedTopicDefinition, ServiceDefinition } from '../definition/definition.ts'
 import type { TopicSchemas } from '../registry/topic-schemas.ts'
 import { routeOf } from '../requests/http-messages.ts'
@@ -48,7 +48,9 @@ export function generateEntity(
   const source = typeof given === 'function' ? given(entity.key) : given
   const lists = map(generatePart(source, `${seed}/${entity.firstId}/steps`), list => {
     if (!Array.isArray(list)) throw new Error('`steps` must be a list, or an arbitrary of lists')
-    return list.map(step => checkStep(step, service.definition))
+    return list
+      .map(step => checkStep(step, service.definition))
+      .map((step, index) => ('topic' in step && !isArbitrary(source) ? { name: String(index + 1), ...step } : step))
   })
   return chain(numberSteps(lists), steps => {
     const all = steps.map(({ step, position }) => generateStep(service, entity, step, position, seed))
@@ -89,7 +91,7 @@ function generateStep(
         ? { ...common, f: 'send', topic: step.topic, partition: null, key, size }
         : { ...common, f: 'request', route: routeOfStep(stored, FIRST_ID + id, key) }
     refuseCredentials(service, stored)
-    checkStepData(service, operation, stored)
+    checkStepData(service, operation, loadData(common.input.data))
     return operation
   })
 }

@@ -69,11 +69,17 @@ function resolveText(text: string, responses: ReadonlyMap<string, StepResponse>)
   })
 }
 
+/** A number would change the last digits of a 64-bit id, so such an integer becomes a text. */
+function parseExactly(json: string) {
+  const isRounded = (token: string): boolean => /^-?\d+$/.test(token) && !Number.isSafeInteger(Number(token))
+  return JSON.parse(json.replace(/"(?:[^"\\]|\\.)*"|[-\d][-+.\deE]*/g, one => (isRounded(one) ? `"${one}"` : one)))
+}
+
 function fieldOf({ headers, body }: StepResponse, field: string): unknown {
   const [part, ...path] = field.split('.')
   if (part === 'headers') return headers[path.join('.').toLowerCase()]
   try {
-    return path.reduce((inner, name) => (Object.hasOwn(inner, name) ? inner[name] : undefined), JSON.parse(body))
+    return path.reduce((inner, name) => (Object.hasOwn(inner, name) ? inner[name] : undefined), parseExactly(body))
   } catch {
     return path.length === 0 ? body : undefined
   }

@@ -5,7 +5,7 @@ import { type InputOperation, isEntityStep, type WorkloadInput } from '../../con
 import type { SendOperation } from '../../../workloads/clients/records.ts'
 import { describeRecord, generateRecord, type RecordParts } from '../../../workloads/user/input/record-parts.ts'
 import { singleInput, storedParts } from '../../../workloads/user/input/store-input.ts'
-import { showData } from '../../../workloads/user/input/stored-data.ts'
+import { loadData, showData, storeData } from '../../../workloads/user/input/stored-data.ts'
 import { encodePart, headersOf, partOf, textOfKey } from '../feeds/fed-records.ts'
 import { findRequest, requestOf } from '../requests/http-messages.ts'
 import { FIRST_ID } from '../traces.ts'
@@ -52,7 +52,7 @@ function generateSend(service: InputDefinition, send: SendOperation, seed: strin
   return map(generated, parts => {
     if (Object.keys(parts).length === 0) return parts
     refuseCredentials(service, parts)
-    const record = wholeRecord(service, send, parts)
+    const record = wholeRecord(service, send, loadData(storeData(parts)))
     encodePart(schemas, feed.name, 'value', record.value)
     checkIds(definition, id, parts, feed.checked === false ? undefined : record)
     return parts

@@ -17,7 +17,7 @@ import { referencesIn, STEP_NAME } from './response-references.ts'
 import { recordOfStep, requestOfStep } from './step-messages.ts'
 import { checkIds } from './value-rules.ts'
 
-const RECORD_FIELDS = ['topic', 'value', 'headers', 'checked']
+const RECORD_FIELDS = ['name', 'topic', 'value', 'headers', 'checked']
 const REQUEST_FIELDS = ['name', 'method', 'path', 'headers', 'body', 'service', 'port', 'checked']
 
 const refuse: Refuse = (what, hint) => {
@@ -80,7 +80,7 @@ export function checkReferences(steps: readonly InputOperation[]): readonly Inpu
   for (const step of steps) {
     const unknown = referencesIn(step.input!.data).find(name => !names.has(name))
     if (unknown !== undefined) refuse(`uses the response of '${unknown}'`, 'no earlier request has that `name`')
-    names.add(storedParts<StoredStep>(step).name)
+    if (step.f === 'request') names.add(storedParts<StoredStep>(step).name)
   }
   return steps
 }

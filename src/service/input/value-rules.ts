@@ -28,8 +28,7 @@ export function checkIds(definition: ServiceDefinition, id: number, generated: R
   // Bytes may hold the id in any encoding.
   if (!idsIn(toJson(whole, bytes => (isText(bytes) ? textOfBytes(bytes) : id))).has(id))
     throw new Error(
-      `${showData(generated.value ?? null)} lacks its id ${id}; ` +
-        'put the id into the data or a header, or set `checked: false`',
+      `${showData(generated)} lacks its id ${id}; ` + 'put the id into the data or a header, or set `checked: false`',
     )
 }
 

@@ -29,6 +29,8 @@ export interface LeftTraces {
   readonly traces: readonly Trace[]
   /** The HTTP requests that the trial has sent. */
   readonly requests?: readonly LeftRequest[]
+  /** By the id of a step, its kind. */
+  readonly kinds?: ReadonlyMap<number, string> | undefined
   /** Topics that the reference producers fill. */
   readonly fed: ReadonlySet<string>
   /** Those of them whose records need no side effect. */
@@ -109,7 +111,7 @@ export function processedRecords(left: LeftTraces): readonly ProcessedRecord[] {
   const records = owedRecords(left).map(([id, { topic }]) => {
     const own = [...(found.get(id) ?? [])]
     const incomplete = own.flatMap(([place, { length }]) => (length < timesOf(left, topic, place) ? [place] : []))
-    return { id, topic, places: new Set(own.map(([place]) => place)), incomplete }
+    return { id, topic, kind: left.kinds?.get(id), places: new Set(own.map(([place]) => place)), incomplete }
   })
   return [...records, ...processedRequests(left)]
 }
@@ -221,7 +223,8 @@ function lostResult(
     anomaly: 'never-handled',
     title: `Record ${id} of topic ${topic} was handled only in part: ${lack}.`,
     because:
-      `Kafka acknowledged it, in ${name}. In the baseline run, every record of ${topic} reaches ` +
+      `Kafka acknowledged it, in ${name}. In the baseline run, every ` +
+      `${left.kinds?.has(id) ? 'such step' : `record of ${topic}`} reaches ` +
       `${missed.length === 1 ? missed[0] : 'these sinks, or one of them if they exclude each other'}. ${OWN_CHECK}`,
     evidence: { id, record: name, ...namedRecord(record), value, reached, missed },
     records: [namedRecord(record)],

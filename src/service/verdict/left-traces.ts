@@ -33,6 +33,7 @@ export function leftTraces(
       new Set([...sentIds(history), ...requests.map(({ id }) => id)]),
     ),
     requests,
+    kinds: TRIAL_FEEDS.in(outside)?.stepKinds,
     fed: new Set(feeds.map(({ name }) => name)),
     unchecked: new Set(feeds.flatMap(({ name, checked }) => (checked === false ? [name] : []))),
     broken: new Set([...BROKEN_IDS.in(outside), ...(TRIAL_FEEDS.in(outside)?.uncheckedSteps ?? [])]),

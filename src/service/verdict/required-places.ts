@@ -9,6 +9,8 @@ import type { PlaceCounts } from '../../../checkers/contract.ts'
 export interface ProcessedRecord {
   readonly id: number
   readonly topic: string
+  /** Steps of one topic may be of several kinds, each with further sinks. */
+  readonly kind?: string | undefined
   readonly places: ReadonlySet<string>
   /** Those of them that have fewer side effects than the `times` of its feed. */
   readonly incomplete?: readonly string[]
@@ -36,10 +38,13 @@ const isOtherOutcome = (other: string, place: string): boolean =>
 const isMet = ({ place, excludes }: RequiredPlace, places: ReadonlySet<string>): boolean =>
   places.has(place) || [...places].some(other => excludes.get(other) ?? isOtherOutcome(other, place))
 
+const groupsOf = ({ topic, kind }: ProcessedRecord): readonly string[] =>
+  kind === undefined ? [topic] : [topic, `${topic} ${kind}`]
+
 /** What all records of a feed have met in a run without faults. A place behind a filter is not among them. */
 export function requiredPlaces(baseline: readonly ProcessedRecord[]): readonly RequiredPlace[] {
-  return [...new Set(baseline.map(({ topic }) => topic))].flatMap(feed => {
-    const reached = baseline.filter(({ topic }) => topic === feed).map(({ places }) => places)
+  return [...new Set(baseline.flatMap(groupsOf))].flatMap(feed => {
+    const reached = baseline.filter(record => groupsOf(record).includes(feed)).map(({ places }) => places)
     const all = [...new Set(reached.flatMap(places => [...places]))].sort()
     return all
       .map(place => {
@@ -50,12 +55,11 @@ export function requiredPlaces(baseline: readonly ProcessedRecord[]): readonly R
   })
 }
 
-export function missedPlaces(
-  required: readonly RequiredPlace[],
-  { topic, places, incomplete = [] }: ProcessedRecord,
-): readonly string[] {
+export function missedPlaces(required: readonly RequiredPlace[], record: ProcessedRecord): readonly string[] {
+  const { places, incomplete = [] } = record
   const reached = new Set([...places].filter(place => !incomplete.includes(place)))
-  return required.filter(one => one.feed === topic && !isMet(one, reached)).map(({ place }) => place)
+  const missed = required.filter(one => groupsOf(record).includes(one.feed) && !isMet(one, reached))
+  return [...new Set(missed.map(({ place }) => place))]
 }
 
 /** Calls count by their host, because paths may differ for each record. */

@@ -19,6 +19,10 @@ import { messageOf } from '../registry/codec.ts'
 import { isAccepted } from '../requests/http-messages.ts'
 import { STEP_OUTCOMES } from '../requests/sent-requests.ts'
 import { Caller } from './caller.ts'
+import { FIRST_ID, idsIn } from '../traces.ts'
+import { usesDefaultCheck } from '../definition/checks.ts'
+import { textOfBytes } from '../feeds/encoded-ids.ts'
+import { toJson } from '../../../workloads/user/input/stored-data.ts'
 
 /** Starts one task for each entity. The result completes when all of them have ended. */
 export function startEntities(context: ClientContext, definition: ServiceDefinition, feeds: TrialFeeds): Future<void> {
@@ -66,6 +70,7 @@ class StepSender {
       yield* waitUntil(env, begin, operation.at)
       if (referencesIn(operation.input!.data).some(name => !responses.has(name))) return
       const step = resolveReferences(storedParts<StoredStep>(operation), responses)
+      this.refuseEarlierIds(step, steps.slice(0, steps.indexOf(operation)))
       const sent = operation.f === 'send' ? this.send(operation, step) : this.request(operation, step, responses)
       if (!(yield* sent)) return
     }
@@ -74,6 +79,18 @@ class StepSender {
   *closeAfter(entities: readonly Future<void>[]): Task<void> {
     yield* all(entities)
     yield* this.producer.close()
+  }
+
+  /** The default check would count the side effects of this step for the earlier one, and so hide its loss. */
+  private refuseEarlierIds(step: StoredStep, earlier: readonly InputOperation[]): void {
+    if (!usesDefaultCheck(this.definition)) return
+    const ids = idsIn(toJson(step, textOfBytes))
+    if (earlier.some(({ id }) => ids.has(FIRST_ID + id) && !this.feeds.uncheckedSteps.has(FIRST_ID + id)))
+      throw new TrialError(
+        'config',
+        'a step has the id of an earlier step from `fromResponse`, so the default check cannot tell them apart',
+        'name the entity by its key and not by the id of a step, or write a `check`',
+      )
   }
 
   private *send(operation: SendOperation, step: StoredStep): Task<boolean> {

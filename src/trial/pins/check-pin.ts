@@ -9,6 +9,7 @@ import type { FailedTrial } from '../shrink-failure.ts'
 import { whyUnknown } from '../trial-result.ts'
 import type { RunWithPoints } from './move-fault.ts'
 import { missingFaults, passes, type PointSearch, type SearchedPoints, searchPoints } from './search-points.ts'
+import { hasChangedArbitraries } from '../../plan/shrink/shrink-values.ts'
 
 export interface Pin extends Pick<PointSearch, 'checkers' | 'signal'> {
   /** False for a plan without the digests of a run. Its author has chosen the points, so its faults are not moved. */
@@ -50,7 +51,7 @@ export async function checkPin(first: RunWithPoints, pin: Pin): Promise<PinCheck
   const reason = whyUntested(best, required)
   if (reason === undefined) {
     const beside = others.map(anomaly => `at another point the pinned faults lead to ${anomaly}: run new trials`)
-    return { ...check, warnings: [...moved, ...beside, ...lostChoices(first)] }
+    return { ...check, warnings: [...moved, ...beside, ...lostChoices(first), ...outdatedValues(first)] }
   }
   return pin.isReleased
     ? { ...check, warnings: [`${reason}; the pin passes only because an earlier release made it`] }
@@ -96,6 +97,12 @@ function movedText(first: RunWithPoints, { plan }: RunWithPoints, missed: readon
       : `${count(missed.length, 'pinned fault')} did not fire as planned`
   return `${why}, so ${listed(moves)}`
 }
+
+/** The service may no longer understand the stored values, for example after a field was renamed. */
+const outdatedValues = ({ plan, workload: { input } }: RunWithPoints): string[] =>
+  input !== undefined && hasChangedArbitraries(plan.operations, input)
+    ? ['the arbitraries have changed, and the pin has sent its stored values: check that they still fit your code']
+    : []
 
 /** A random choice belongs to one message or disk write, and has no trigger that could be moved. */
 function lostChoices({ plan: { choices }, result }: RunWithPoints): string[] {

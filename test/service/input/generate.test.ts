@@ -17,6 +17,8 @@ import { event, planOf, wallet } from './wallet.ts'
 import { emptyFolder, removeFolders } from '../../cli/run-cli.ts'
 import { addSecret, forgetSecrets } from '../../../src/base/secrets.ts'
 import { serviceIn } from '../../../src/service/workload/define-service.ts'
+import { hasChangedArbitraries } from '../../../src/plan/shrink/shrink-values.ts'
+import { missedPlaces, requiredPlaces } from '../../../src/service/verdict/required-places.ts'
 
 type Value = { readonly id: number; readonly cents: number; readonly type?: string }
 
@@ -93,6 +95,10 @@ describe('generated values', () => {
   it('stay as they are if the arbitrary has changed', async () => {
     const stored = planOf(wallet())
     const changed = wallet(withFeed({ value: (id: number) => event(id).map(one => ({ ...one, added: 1 })) }))
+    expect([wallet(), changed].map(({ input }) => hasChangedArbitraries(stored.operations, input!))).toEqual([
+      false,
+      true,
+    ])
     const { plan } = await shrunk(changed, () => true, stored)
     expect(valuesIn(stored.operations)).toContainEqual(valuesIn(plan.operations)[0])
   })
@@ -137,11 +143,23 @@ describe('entities', () => {
     ])
   })
 
+  it('must reach the sinks of their own kind of step', () => {
+    const record = (kind: string, ...places: string[]) => ({ id: 1, topic: 'events', kind, places: new Set(places) })
+    const required = requiredPlaces([record('open', 'table log'), record('pay', 'table log', 'topic mails')])
+    expect(['open', 'pay'].map(kind => missedPlaces(required, record(kind, 'table log')))).toEqual([
+      [],
+      ['topic mails'],
+    ])
+  })
+
   it('take fields and headers from a response', () => {
-    const responses = new Map([['open', { status: 201, headers: { location: '/o/7' }, body: '{"items":[{"n":7}]}' }]])
+    const responses = new Map([
+      ['open', { status: 201, headers: { location: '/o/7' }, body: '{"items":[{"n":7}],"id":9007199254740993}' }],
+    ])
     const n = fromResponse('open', 'body.items.0.n')
     const data = { n, path: `${fromResponse('open', 'headers.Location')}/${n}` }
     expect(resolveReferences(data, responses)).toEqual({ n: 7, path: '/o/7/7' })
+    expect(resolveReferences(fromResponse('open', 'body.id'), responses)).toBe('9007199254740993')
     const missing = () => resolveReferences(fromResponse('open', 'body.n'), responses)
     expect(missing).toThrow(expect.objectContaining({ code: 'config' }))
   })

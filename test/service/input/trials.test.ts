@@ -69,6 +69,19 @@ it('sends generated bodies, and steps that use a response', LONG, async () => {
   ])
 })
 
+it('refuses the default check for a step with the id of an earlier step', LONG, async () => {
+  const request = { path: '/tickets', port: 8080, body: ticket }
+  const steps = [
+    { ...request, name: 'first' },
+    { ...request, headers: { after: fromResponse('first', 'headers.ticket') } },
+  ]
+  const options = { ...TICKETS, entities: [{ name: 'visit', steps }], defaultCheck: true }
+  await expect(runWithoutFaults(options)).rejects.toMatchObject({
+    code: 'config',
+    hint: expect.stringContaining('`check`'),
+  })
+})
+
 it('has no verdict if the service refuses one kind of step', LONG, async () => {
   const steps = ['/tickets', '/missing', '/tickets'].map(path => ({ path, port: 8080, body: ticket }))
   const { result, trial } = await runWithoutFaults({ ...TICKETS, entities: [{ name: 'visit', steps }] })

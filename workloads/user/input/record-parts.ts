@@ -3,7 +3,7 @@ import { types } from 'node:util'
 import { rootOf } from '../../../src/base/seeded-random.ts'
 import { chain, constant, generate, isArbitrary, map, type Shrinkable, tuple } from '../../../src/base/shrinkable.ts'
 import { shownValue } from '../../../src/base/shown-value.ts'
-import { bytesOf, showData } from './stored-data.ts'
+import { bytesOf, loadData, showData, storeData } from './stored-data.ts'
 
 /** A key or a value: text, bytes, or data that is sent as JSON or encoded by the topic's schema. */
 export type RecordData = string | number | Uint8Array | object | null
@@ -55,8 +55,13 @@ export const generatePart = (source: unknown, seed: string): Shrinkable<unknown>
   isArbitrary(source) ? generate(source, rootOf(seed).random) : constant(source)
 
 /** The data of a field where no plan has stored any. It depends only on the arguments. */
-export const samplePart = <T>(given: unknown, id: number, key: string | null): T =>
-  generatePart(evaluate(given, id, key), String(id)).value as T
+export function samplePart<T>(given: unknown, id: number, key: string | null): T {
+  const source = evaluate(given, id, key)
+  if (!isArbitrary(source)) return source as T
+  const { value } = generatePart(source, String(id))
+  // A run gets generated data back from its plan, where all bytes are buffers.
+  return containsArbitrary(value) || !isData(value) ? (value as T) : loadData<{ value: T }>(storeData({ value })).value
+}
 
 /** @throws Error if a generated part cannot be sent */
 export function checkParts<T extends GivenParts>(parts: T): T & RecordParts {
