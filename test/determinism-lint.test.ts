@@ -13,6 +13,7 @@ const REAL = [
   'artifacts',
   'campaign',
   'cli',
+  'commonjs',
   'init',
   'vitest',
   'backend/kafka',

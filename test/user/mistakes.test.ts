@@ -166,7 +166,7 @@ describe('what a config file leaves running', () => {
 })
 
 describe("an error in the user's code", () => {
-  const run = (definition: Partial<WorkloadDefinition>) => {
+  const run = async (definition: Partial<WorkloadDefinition>) => {
     const workload = defineWorkload({ name: 'mine', clients, ...definition })
     return runTrial(
       generatePlan('x', { ...DEFAULT_GENERATE_OPTIONS, families: [], workload: 'mine' }, workload),
@@ -200,7 +200,7 @@ describe("an error in the user's code", () => {
   it.each<[string, () => unknown, RegExp]>([
     ['a number', () => 5, /^the check of workload 'mine' returned 5, which is not a list of findings$/],
     ['a single finding', () => ({ anomaly: 'a' }), /returned \{"anomaly":"a"\}, which is not a list/],
-    ['a promise', async () => [], /^the check of workload 'mine' is async/],
+    ['a promise of a number', async () => 5, /^the check of workload 'mine' returned 5/],
     [
       'findings without end',
       function* () {
@@ -222,6 +222,13 @@ describe("an error in the user's code", () => {
     ['differs each time', () => String(Math.random()), /returned two texts for send \d+/],
   ])('is named when a value %s', async (_, value, message) => {
     await expect(run({ value: value as never })).rejects.toMatchObject({ code: 'config', message })
+  })
+
+  it('in a value is a mistake of the definition for a campaign, not a crash of the harness', async () => {
+    const options = { generate: DEFAULT_GENERATE_OPTIONS, shrinkBudget: 0, verifyEvery: 0 }
+    const runner = await createTrialRunner(options, [defineWorkload({ name: 'mine', clients, value: fails })])
+    const { mistake, crash } = await runner({ index: 0, seed: 'x', workload: 'mine' })
+    expect([mistake?.message, crash]).toEqual([expect.stringContaining('no such row'), undefined])
   })
 
   it('does no harm when code changes what it was given', async () => {
