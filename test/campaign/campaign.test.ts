@@ -100,7 +100,7 @@ describe('a campaign', () => {
     expect(getEventListeners(signal, 'abort')).toEqual([])
   })
 
-  it('stops when it is told to', async () => {
+  it('stops when it is told to', LONG, async () => {
     const stop = new AbortController()
     const { totals } = await campaign({ trials: 10_000, jobs: 1, signal: stop.signal, onResult: () => stop.abort() })
     expect(totals.trials).toBe(1)

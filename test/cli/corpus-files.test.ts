@@ -11,7 +11,7 @@ afterAll(removeFolders)
 const planFile = (change: object): string => JSON.stringify({ format: 1, build: 'b', plan: { ...SMALL, ...change } })
 
 describe('trial corpus add', () => {
-  it('keeps the note of a plan that is added again, and does not replace another plan', async () => {
+  it('keeps the note of a plan that is added again, and does not replace another plan', LONG, async () => {
     const cwd = emptyFolder()
     writeFileSync(join(cwd, 'one.json'), planFile({}))
     writeFileSync(join(cwd, 'other.json'), planFile({ rootKey: 2 }))

@@ -7,6 +7,7 @@ import { withGenerateFlags } from '../../src/cli/generate-flags.ts'
 import { mergeSettings } from '../../src/cli/settings.ts'
 import type { TrialConfig } from '../../src/trial/input/load-config.ts'
 import { runTrials, type RunTrialsOptions } from '../../src/vitest/index.ts'
+import { LONG } from '../long.ts'
 
 const [ONE, OTHER] = ['KAFKA-14359', 'KAFKA-17754'] as const
 
@@ -30,7 +31,7 @@ it('the source decides which value counts, not the name', () => {
   expect(fixesOf([], { run: { fix: OTHER } }, { TRIAL_MEND: ONE })).toEqual([ONE])
 })
 
-it('runTrials takes fixes under both names', async () => {
+it('runTrials takes fixes under both names', LONG, async () => {
   // The seed gives transaction.version 1, which this fix raises.
   const reached = async (options: Partial<RunTrialsOptions>) =>
     (await runTrials({ workload: 'transactions', seed: 'a', seeds: 1, families: [], operations: 10, ...options })).marks

@@ -28,7 +28,7 @@ function folderWith(files: Readonly<Record<string, string>>): string {
 }
 
 describe("Maelstrom's histories", () => {
-  it('a poll without a result is no empty poll, and a folder is read from history.txt', async () => {
+  it('a poll without a result is no empty poll, and a folder is read from history.txt', LONG, async () => {
     const cwd = folderWith({
       'history.edn': edn(send(0), ASSIGN, poll('')),
       'history.txt': txt(send(0), ASSIGN, poll(' {"9" [[0 0]]}')),

@@ -5,6 +5,7 @@ import { afterAll, expect, it } from 'vitest'
 import { recordSession } from '../../src/cli/serve/record-session.ts'
 import { servedPlan } from '../../src/backend/served/served-plan.ts'
 import { emptyFolder, removeFolders, trial } from './run-cli.ts'
+import { LONG } from '../long.ts'
 
 afterAll(removeFolders)
 
@@ -25,20 +26,25 @@ it('says in one sentence that it cannot record', () => {
   )
 })
 
-it('serves with a seed that is no name of a folder', async () => {
-  const folder = emptyFolder()
-  const { code, stderr } = await trial(
-    folder,
-    'serve',
-    '--port',
-    '0',
-    '--seed',
-    'a/b',
-    '--',
-    process.execPath,
-    '-e',
-    '',
-  )
-  expect([code, stderr]).toEqual([2, expect.stringContaining('seed-a_b')])
-  expect(existsSync(join(folder, 'reports/runs/session-a_b'))).toBe(false)
-}, 120_000)
+it(
+  'serves with a seed that is no name of a folder',
+  LONG,
+  async () => {
+    const folder = emptyFolder()
+    const { code, stderr } = await trial(
+      folder,
+      'serve',
+      '--port',
+      '0',
+      '--seed',
+      'a/b',
+      '--',
+      process.execPath,
+      '-e',
+      '',
+    )
+    expect([code, stderr]).toEqual([2, expect.stringContaining('seed-a_b')])
+    expect(existsSync(join(folder, 'reports/runs/session-a_b'))).toBe(false)
+  },
+  120_000,
+)

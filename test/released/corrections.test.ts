@@ -7,6 +7,7 @@ import { decodeToken, encodeToken, witnessBitsOf } from '../../src/plan/token/to
 import { correctedRules, type Corrections } from '../../src/trial/released/corrections.ts'
 import { buildBitsOf, releaseOfBuildBits, RELEASES } from '../../src/trial/released/releases.ts'
 import { emptyFolder, removeFolders, trials } from '../cli/run-cli.ts'
+import { LONG } from '../long.ts'
 import tokens from './06176e3/tokens.json' with { type: 'json' }
 
 afterAll(removeFolders)
@@ -16,7 +17,7 @@ const content = decodeToken(tokens.find(({ what }) => what.startsWith('kafka-549
 const plan = { ...content.plan, defects: [] }
 const { build } = RELEASES[1]
 
-it('tokens, plan files, run folders and corpora whose anomaly is gone say so, without exit code 3', async () => {
+it('tokens, plan files, run folders and corpora whose anomaly is gone say so, without exit code 3', LONG, async () => {
   const cwd = emptyFolder()
   const file = { format: 1, build, plan, digests: { events: '0', history: '0' } }
   const write = (path: string, value: object) => writeFileSync(join(cwd, path), JSON.stringify(value))

@@ -39,7 +39,7 @@ beforeEach(() => {
 })
 afterAll(() => folders.forEach(folder => rmSync(folder, { recursive: true, force: true })))
 
-it('writes declarations that TypeScript 5.0 reads', () => {
+it('writes declarations that TypeScript 5.0 reads', LONG, () => {
   expect(read('dist/src/index.d.ts')).toBe('export declare const one: Uint8Array;\n')
 })
 
@@ -60,7 +60,7 @@ it('declares NoInfer where a declaration uses it, once', LONG, () => {
   expect(read('dist/src/two.d.ts').match(/^type NoInfer<T>/gm)).toHaveLength(1)
 })
 
-it('bundles what entries share into one file, with a source map that embeds no source', () => {
+it('bundles what entries share into one file, with a source map that embeds no source', LONG, () => {
   expect(read('dist/src/index.js')).toContain('from "./parts/two.js"')
   expect(read('dist/src/vitest/index.js')).toContain('from "../parts/two.js"')
   const { sources, sourcesContent } = JSON.parse(read('dist/src/parts/two.js.map')) as Record<string, string[]>

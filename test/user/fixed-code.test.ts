@@ -66,7 +66,7 @@ describe('a token of a client that was wrong', () => {
     token = /\bt5\w{40,}/.exec(message)?.[0] ?? message
   })
 
-  it('is valid with the fixed client, although its digests are others', async () => {
+  it('is valid with the fixed client, although its digests are others', LONG, async () => {
     expect((await replayToken(token, { expect: 'valid', workloads: [fixed], out })).verdict).toBe('valid')
   })
 

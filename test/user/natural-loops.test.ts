@@ -78,7 +78,7 @@ describe('a right consumer', () => {
     })
   })
 
-  it('reads what another client writes until that one stops', async () => {
+  it('reads what another client writes until that one stops', LONG, async () => {
     expect(
       await trialOf(
         {

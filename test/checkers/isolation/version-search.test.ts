@@ -107,7 +107,7 @@ describe('the verdict on registers', () => {
 
   // Each key has two writers, each with a reader. Readers also read from writers of other keys, so that no order of a
   // key is excluded by itself: only suppositions decide.
-  it('is that of trying all orders, where the search must backtrack', () => {
+  it('is that of trying all orders, where the search must backtrack', LONG, () => {
     const VERSIONS = 14
     const sights = fc.array(fc.tuple(upTo(VERSIONS - 1), upTo(VERSIONS - 1)), { minLength: 35, maxLength: 75 })
     const seen = { valid: 0, invalid: 0, unknown: 0 }

@@ -5,6 +5,7 @@ import { compiledMessage, decodeMessage, encodeMessage, messageTable } from '../
 import { bytesFrameCodec, objectFrameCodec, shareDraft } from '../../../src/kafka/protocol/frame-codec.ts'
 import { MESSAGE_TABLES } from '../../../src/kafka/protocol/generated/tables.ts'
 import { type FieldTable, type MessageTable, within } from '../../../src/kafka/protocol/schema.ts'
+import { LONG } from '../../long.ts'
 
 /** Gives every field of this version a value other than its default; arrays hold two elements. */
 function filled(table: MessageTable, version: number): Record<string, unknown> {
@@ -91,7 +92,7 @@ it('hashes every field of every message', () => {
   expect(changes).toBeGreaterThan(1_000)
 })
 
-it('gives one body, size and hash through objects and through bytes, for every request and response', () => {
+it('gives one body, size and hash through objects and through bytes, for every request and response', LONG, () => {
   for (const apiKey of ALL_API_KEYS) {
     const api = apiDescription(apiKey)
     for (let apiVersion = api.min; apiVersion <= api.max; apiVersion++) {

@@ -32,7 +32,7 @@ async function outcome(given: Partial<ServiceDefinition>, seeds = 1): Promise<st
   }
 }
 
-it('begins each trial with the migrated file, which a check can query', async () => {
+it('begins each trial with the migrated file, which a check can query', LONG, async () => {
   const seen: unknown[] = []
   const check: ServiceDefinition['check'] = ({ sql, sqlite }) => {
     seen.push(sql('SELECT count(note) AS count FROM books WHERE id > ?', [0]), sqlite[0]!.file)

@@ -54,7 +54,7 @@ it.each(['hangs', 'drops-late'])(
   },
 )
 
-it("does not attribute a finding of the user's check by its name", async () => {
+it("does not attribute a finding of the user's check by its name", LONG, async () => {
   const { verdict, findings } = await runSilenced({ check: () => [{ anomaly: 'no-progress', title: 'Mine.' }] })
   expect([verdict, findings.find(({ title }) => title === 'Mine.')?.status]).toEqual(['invalid', 'bad'])
 })

@@ -23,7 +23,7 @@ const wanted = { anomaly: 'repeated-delivery', guarantee: null, key: 'jobs-0', s
 const { plan } = await resolveToken(SHARE_WITNESS, WORKLOADS)
 const workload = findWorkload(plan.workload)!
 
-it('a fault that waits for an event inside a server gets a trigger for the same moment', async () => {
+it('a fault that waits for an event inside a server gets a trigger for the same moment', LONG, async () => {
   const fitted = fitToKafka(plan)
   const seeing = await rehearse(fitted, workload, 0, true)
   const struck = seeing.result.faultPhase!.struck

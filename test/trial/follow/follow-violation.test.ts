@@ -14,6 +14,7 @@ import { guaranteeConfigOf } from '../../../src/backend/plan-guarantees.ts'
 import { runPlan } from '../../../src/trial/run-plan.ts'
 import { produceConsume } from '../../../workloads/produce-consume.ts'
 import { UNHARMED } from './unharmed-plan.ts'
+import { LONG } from '../../long.ts'
 
 const BOUNDS = boundsOf(DEFAULT_GENERATE_OPTIONS)
 const FOLLOW = { shrinkBudget: 0, followWithin: BOUNDS }
@@ -23,7 +24,7 @@ const { violation, lead } = leadsOf(violationsOf(result), UNHARMED, beganAt)[0]!
 const past = { plan: UNHARMED, struck }
 
 describe('a trial that fails only by a monitor', () => {
-  it('is reported by a follow-up that fails for clients, and only with the defect', async () => {
+  it('is reported by a follow-up that fails for clients, and only with the defect', LONG, async () => {
     const { failure, followUps } = await judgePlan(UNHARMED, produceConsume, { ...FOLLOW, shrinkBudget: 4 })
     expect(followUps).toBe(1)
     expect(failure).toMatchObject({
