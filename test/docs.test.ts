@@ -97,7 +97,7 @@ describe('the README and the manual', () => {
     onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
     mkdirSync(join(folder, 'node_modules'))
     symlinkSync(ROOT, join(folder, 'node_modules/kafka-trial'))
-    for (const name of ['@types', 'vitest'])
+    for (const name of ['@types', 'vitest', 'fast-check'])
       symlinkSync(join(ROOT, 'node_modules', name), join(folder, 'node_modules', name))
     const files = [...PAGES].flatMap(([path, page]) =>
       codeBlocks(page)
