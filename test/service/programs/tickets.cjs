@@ -31,7 +31,7 @@ async function take(request, response) {
   const { ticketId, seat } = JSON.parse(text)
   if (ticketId === undefined || seat === undefined) return response.writeHead(400).end('which seat?')
   await WAYS[MODE ?? 'awaited'](ticketId)
-  response.writeHead(202, { ticket: ticketId }).end('booked')
+  response.setHeader('ticket', ticketId).writeHead(202).end('booked')
 }
 
 async function consume() {
