@@ -26,25 +26,20 @@ it('says in one sentence that it cannot record', () => {
   )
 })
 
-it(
-  'serves with a seed that is no name of a folder',
-  LONG,
-  async () => {
-    const folder = emptyFolder()
-    const { code, stderr } = await trial(
-      folder,
-      'serve',
-      '--port',
-      '0',
-      '--seed',
-      'a/b',
-      '--',
-      process.execPath,
-      '-e',
-      '',
-    )
-    expect([code, stderr]).toEqual([2, expect.stringContaining('seed-a_b')])
-    expect(existsSync(join(folder, 'reports/runs/session-a_b'))).toBe(false)
-  },
-  120_000,
-)
+it('serves with a seed that is no name of a folder', LONG, async () => {
+  const folder = emptyFolder()
+  const { code, stderr } = await trial(
+    folder,
+    'serve',
+    '--port',
+    '0',
+    '--seed',
+    'a/b',
+    '--',
+    process.execPath,
+    '-e',
+    '',
+  )
+  expect([code, stderr]).toEqual([2, expect.stringContaining('seed-a_b')])
+  expect(existsSync(join(folder, 'reports/runs/session-a_b'))).toBe(false)
+})
