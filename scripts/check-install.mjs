@@ -122,7 +122,9 @@ function checkContents(path) {
   const maps = namedIn('.js', /^\/\/# sourceMappingURL=(?!data:)(.+)$/gm)
   const missing = [...named, ...links, ...maps].filter(file => !existsSync(join(root, file)))
   expect(missing.length === 0, `${missing.length} files are missing: ${missing.slice(0, 10).join(', ')}`)
-  const needless = files.filter(file => /^(dist\/)?(test|bench|scripts|\.build)(\/|$)|\.test\.|tsbuildinfo/.test(file))
+  const needless = files.filter(file =>
+    /^(dist\/)?(test|bench|scripts|\.build)(\/|$)|^(?!examples\/).*\.test\.|tsbuildinfo/.test(file),
+  )
   expect(needless.length === 0, `needless: ${needless.slice(0, 10).join(', ')}`)
   const sizes = files.map(file => statSync(join(root, file))).flatMap(entry => (entry.isFile() ? [entry.size] : []))
   const bytes = sizes.reduce((sum, size) => sum + size, 0)
