@@ -26,7 +26,7 @@ import { LONG } from './long.ts'
 
 const PAGES: ReadonlyMap<string, string> = new Map(markdownFiles().map(path => [path, readPage(path)]))
 
-/** Without installed or built files, results of runs, and the engine of a release, which names the pages of its time. */
+/** Without installed or built files, results of runs, and the engine of a release, which names older pages. */
 function sourcesIn(folder: string): string[] {
   return readdirSync(join(ROOT, folder), { withFileTypes: true }).flatMap(entry => {
     const path = `${folder}/${entry.name}`

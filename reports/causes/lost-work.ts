@@ -138,7 +138,8 @@ function markedDone({ told, read, commit, writes }: Delivery, scene: Scene): Fou
     return undefined
   const text =
     `The first delivery of ${told.name} wrote to ${mark.place}, but not${told.where || ' its result'}. When it came again, ` +
-    `${scene.nameOf(read.event.host)} met that ${sink.kind === 'key' ? 'key' : 'row'} and committed the offset without the rest of the work.`
+    `${scene.nameOf(read.event.host)} met that ${sink.kind === 'key' ? 'key' : 'row'} ` +
+    `and committed the offset without the rest of the work.`
   const evidence = { ...recordFields(told), place: mark.place }
   return { cause: causeOf('marked-done-before-work', text, evidence, mark.event.source) }
 }

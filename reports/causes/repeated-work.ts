@@ -100,6 +100,7 @@ function retriedForRequest({ finding, attempts, nameOf }: Scene): FoundCause[] {
 
 function retriedWrite(attempt: Attempt, name: string, evidence: Cause['evidence'], nameOf: Scene['nameOf']): Cause {
   const { error = null, event } = attempt
-  const text = `The ${attemptText(attempt)} for ${name} took effect, but ${nameOf(event.host)} got ${error ?? 'no response'}.`
+  const text =
+    `The ${attemptText(attempt)} for ${name} took effect, ` + `but ${nameOf(event.host)} got ${error ?? 'no response'}.`
   return causeOf('retried-write', `${text} It was repeated.`, { ...evidence, error }, event.source)
 }

@@ -24,7 +24,7 @@ export interface ReplayOptions {
   /** `valid`, or the anomaly that the run must show. */
   readonly expect: string
   /**
-   * Workloads in addition to those of this package.
+   * Your own workloads. The built-in workloads are always available.
    * @default []
    */
   readonly workloads?: readonly Workload[]

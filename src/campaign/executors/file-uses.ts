@@ -150,7 +150,7 @@ function intercept(owner: object, name: string, observer: Observer): void {
 function isCalledByHarness(called: Function): boolean {
   const { prepareStackTrace, stackTraceLimit } = Error
   const holder: { stack?: readonly NodeJS.CallSite[] } = {}
-  // The nearest calls may be those of built-in functions such as `map`.
+  // The nearest calls may come from built-in functions such as `map`.
   Object.assign(Error, { prepareStackTrace: (_: Error, calls: unknown) => calls, stackTraceLimit: 3 })
   Error.captureStackTrace(holder, called)
   const file = holder.stack!.map(call => call.getFileName()).find(Boolean)

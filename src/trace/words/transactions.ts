@@ -32,7 +32,8 @@ export const TRANSACTION_WORDS: WordsFor<TransactionObservation> = {
     kind: 'group',
     weight: 2,
     text:
-      `responds from the committed part of ${placeOf(event)}, although it has loaded records up to ${event.loadedOffset}: ` +
+      `responds from the committed part of ${placeOf(event)}, ` +
+      `although it has loaded records up to ${event.loadedOffset}: ` +
       'commits that its predecessor acknowledged may be missing',
     label: 'responds from old state',
   }),

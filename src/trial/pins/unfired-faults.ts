@@ -1,4 +1,4 @@
-/** The faults of a plan that a run did not inject. Tokens and plan files list them, so that a pin does not ask for them. */
+/** The faults that a run did not inject. Tokens and plan files list them, so that a pin does not ask for them. */
 import type { Plan } from '../../plan/plan.ts'
 import type { TrialResult } from '../trial-result.ts'
 

@@ -1,4 +1,4 @@
-/** Later versions of src/main.ts of examples/billing, which commits the offset of an order before it writes the bill. */
+/** Later versions of examples/billing/src/main.ts, which commits the offset of an order before it writes the bill. */
 import { cpSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { type ReplayedPin, replayPin } from '../../../src/artifacts/replay-pin.ts'
