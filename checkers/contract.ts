@@ -8,6 +8,7 @@ import type { Cause } from './catalogue/mistakes.ts'
 import type { GuaranteeSet } from './guarantees.ts'
 import type { Limits } from './isolation/budget.ts'
 import type { VersionOrder } from './isolation/register-versions.ts'
+import type { AbsenceReason, SinkCoverage, SinkRole } from './sinks.ts'
 
 export type Verdict = 'valid' | 'invalid' | 'unknown'
 
@@ -157,8 +158,14 @@ export interface CheckResult {
 
 /** What a service has done badly without any fault, or (`call`) when a call got no response. It fails no trial. */
 export interface Note {
-  /** `setting`: a value that a client gave could not be used. */
-  readonly kind: 'wait' | 'crash' | 'call' | 'setting'
+  /**
+   * `setting`: a value that a client gave could not be used. `race`: the input cannot show a race. The last three are
+   * warnings. `state`: the state differs, and the definition has no `sinks`. `dead-letter`: `amount` records were
+   * excused by a sink whose role was guessed. `sink`: a sink was not checked as the definition suggests.
+   */
+  readonly kind: 'wait' | 'crash' | 'call' | 'setting' | 'race' | 'state' | 'dead-letter' | 'sink'
+  /** The sink that a warning is about. */
+  readonly sink?: string
   /** Milliseconds of the longest wait, or the number of crashes. */
   readonly amount: number
   readonly text: string
@@ -184,7 +191,13 @@ export interface PlaceCounts {
     readonly reached: number
     /** The default check demanded it, or a place that excludes it, of all records of some feed. */
     readonly isRequired: boolean
+    /** Absent for a result. */
+    readonly role?: SinkRole
+    /** For a required sink, the numbers of all other records. Absent if there are none. */
+    readonly absent?: { readonly [Reason in AbsenceReason]?: number }
   }[]
+  /** What the state comparison covered. Absent if it did not run. */
+  readonly state?: readonly SinkCoverage[]
 }
 
 /** One order of the operations, or transactions, that explains every answer. */

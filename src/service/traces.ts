@@ -38,6 +38,12 @@ export interface Trace {
   readonly isInternal?: boolean
   /** Of a row its columns, with bytes in hexadecimal. */
   readonly row?: Readonly<Record<string, unknown>>
+  /** The columns of the row's primary key. */
+  readonly key?: readonly string[]
+  /** Columns that the database numbers itself, in a way that `skipGeneratedKeys` cannot vary. */
+  readonly generated?: readonly string[]
+  /** The machine that has the row in a file of its own. */
+  readonly host?: string
 }
 
 /** Of a row, a document or a key. Their order among the side effects says nothing. */

@@ -11,6 +11,7 @@ import type {
 import type { RequestDefinition } from '../requests/definition.ts'
 import type { FeedOptions } from '../feeds/options.ts'
 import type { EntityDefinition } from '../input/definition.ts'
+import type { SinkRole } from '../../../checkers/sinks.ts'
 
 export type { FedTopicDefinition }
 
@@ -157,6 +158,25 @@ export interface IsolationDefinition {
   readonly passThrough?: readonly string[]
 }
 
+/** How the default check treats one sink. */
+export interface SinkDefinition {
+  /**
+   * A record in a `dead-letter` sink needs no result. A `bookkeeping` sink is not checked.
+   * @default 'result'
+   */
+  readonly role?: SinkRole
+  /**
+   * Columns or fields that are not compared, such as a count of attempts. A name includes the fields below it.
+   * @default []
+   */
+  readonly ignore?: readonly string[]
+  /**
+   * Anomalies that are no failure in this sink.
+   * @default []
+   */
+  readonly allowed?: readonly ('handled-twice' | 'never-handled' | 'wrong-state')[]
+}
+
 /** The argument of `defineService`: a service that takes requests needs no feeds. */
 export type ServiceOptions = Omit<ServiceDefinition, 'feeds'> & Partial<Pick<ServiceDefinition, 'feeds'>>
 
@@ -195,6 +215,12 @@ export interface ServiceDefinition extends ProgramDefinition, FeedOptions {
    * @default []
    */
   readonly writes?: readonly WrittenTopicDefinition[]
+  /**
+   * Settings for tables, collections, Redis keys, topics and HTTP endpoints. A sink that is not listed is a result.
+   * With this field, even as `{}`, a wrong final state fails a trial. Without it, that is a warning.
+   * @example { 'table outbox': { ignore: ['attempts'] }, 'topic orders-dlq': { role: 'dead-letter' } }
+   */
+  readonly sinks?: Readonly<Record<string, SinkDefinition>>
   /**
    * Smallest and largest number of records that the trial sends, and likewise of requests and of steps.
    * @default [20, 60]
@@ -240,7 +266,7 @@ export interface ServiceDefinition extends ProgramDefinition, FeedOptions {
   readonly check?: UserCheck
   /**
    * True: the default check runs beside your `check`.
-   * @default true without a `check`, and false with one
+   * @default false with a `check` and no `sinks`, otherwise true
    */
   readonly defaultCheck?: boolean
   /**

@@ -10,7 +10,7 @@ export interface CampaignNote extends Note {
   readonly seed?: string
 }
 
-const LIMITS = { wait: 'waitMs', crash: 'crashes', call: 'waitMs' }
+const LIMITS: Partial<Record<Note['kind'], string>> = { wait: 'waitMs', crash: 'crashes', call: 'waitMs' }
 
 export const notesOf = (results: readonly CheckResult[]): readonly Note[] => results.flatMap(({ notes = [] }) => notes)
 

@@ -1,0 +1,94 @@
+/** What the verdict on a service says about its sinks: the evidence of a wrong state, and what was checked. */
+
+/** The anomaly of a changed value, and of a row that no serial run writes. */
+export const WRONG_STATE = 'wrong-state'
+
+/**
+ * A `result` is checked. A record in a `dead-letter` sink needs no result. `bookkeeping` is not checked, and does not
+ * show that a record was handled.
+ */
+export type SinkRole = 'result' | 'dead-letter' | 'bookkeeping'
+
+/** A record or a request that wrote a row in the serial run. Only a record has an offset. */
+export type RowWriter = {
+  readonly id: number
+  readonly topic?: string
+  readonly partition?: number
+  readonly offset?: number
+  /** How often the service got it in the trial. */
+  readonly deliveries: number
+}
+
+export type ChangedValue = { readonly column: string; readonly expected: string | null; readonly actual: string | null }
+
+/**
+ * The evidence of a finding of the state comparison. A missing row is `never-handled`, a repeated one `handled-twice`,
+ * and the others are `wrong-state`. The fields of `RowWriter` name the writer that was delivered most often.
+ */
+export type StateEvidence = Partial<RowWriter> & {
+  /** The sink. */
+  readonly place: string
+  readonly difference: 'missing' | 'repeated' | 'unexpected' | 'changed'
+  /** The columns that identify the row, such as `{ account: '7' }`. */
+  readonly row: { readonly [column: string]: string | null }
+  readonly values: readonly ChangedValue[]
+  /** Whether a number shows more work than expected, or less. Absent if that is not known. */
+  readonly drift?: 'surplus' | 'deficit'
+  readonly writers: readonly RowWriter[]
+  /** The row, with `- ` before each expected value and `+ ` before each actual one. */
+  readonly diff: readonly string[]
+}
+
+/** Further evidence that any built-in finding about a service may have. */
+export type BaselineEvidence = {
+  /** The entry of `sinks` that would accept the finding. */
+  readonly accept?: string
+  /** The errors of writes that also occur without faults. `code` is the database's own, or an HTTP status. */
+  readonly baselineErrors?: readonly { readonly place: string; readonly code: string }[]
+}
+
+/** Why a record is not in a required sink. */
+export type AbsenceReason =
+  | 'dead-lettered'
+  /** Its feed does not write there, or it took another branch, as it may without faults. */
+  | 'not-expected'
+  /** It arrives if the trial waits longer, or it was still to be processed. */
+  | 'late'
+  /** A request that got no response may have had no effect. */
+  | 'unacknowledged'
+  /** A finding reports it. */
+  | 'lost'
+
+/** Why values were not compared. */
+export type UncomparedReason =
+  /** Two runs without faults disagree, as on times and random keys. */
+  | 'varies'
+  /** `ignore` names the column. */
+  | 'ignored'
+  /** The database generates the value. */
+  | 'generated'
+  /** The rows depend on how records are batched. */
+  | 'batched'
+  /** The service writes the same without any input. */
+  | 'idle'
+  /** A service reads this topic, or gets these calls, so the sinks of that service are compared. */
+  | 'intermediate'
+  /** Each instance has its own SQLite file. */
+  | 'per-instance'
+  /** A topic or a pattern of Redis keys that the definition does not name. */
+  | 'undeclared'
+
+/** What the state comparison did with one sink. */
+export interface SinkCoverage {
+  readonly sink: string
+  readonly role: SinkRole
+  /**
+   * What was compared: all rows, the rows that have the id of a record, the latest record of each key, or the sum of
+   * each column. Absent: nothing.
+   */
+  readonly method?: 'rows' | 'rows-with-ids' | 'latest' | 'sums'
+  /** Why a result sink has another method than `rows`, or none. */
+  readonly reason?: UncomparedReason
+  readonly compared: readonly string[]
+  readonly uncompared: readonly { readonly column: string; readonly reason: UncomparedReason }[]
+}
