@@ -198,6 +198,8 @@ export interface PlaceCounts {
   }[]
   /** What the state comparison covered. Absent if it did not run. */
   readonly state?: readonly SinkCoverage[]
+  /** Only in a sum that has `state`: the number of `records` in trials that had none. */
+  readonly uncomparedRecords?: number
 }
 
 /** One order of the operations, or transactions, that explains every answer. */

@@ -74,6 +74,7 @@ export interface ReportInput {
   readonly followed?: Finding
   /** What a service did badly without any fault, in words. */
   readonly notes?: readonly string[]
+  readonly warnings?: readonly string[]
   readonly counterexample?: VerdictSection['counterexample'] | undefined
 }
 
@@ -132,6 +133,7 @@ function verdictSection(input: ReportInput): VerdictSection {
     whichFaults: faultSentence(storySection(input), input.firedFaults.length),
     ...(input.followed === undefined ? {} : { howFound: howFound(input.followed) }),
     ...(input.notes?.length ? { notes: input.notes } : {}),
+    ...(input.warnings?.length ? { warnings: input.warnings } : {}),
     howSure: howSure(input),
     seenButAllowed: seenButAllowed(input),
     evidence: finding?.evidence ?? null,

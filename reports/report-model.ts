@@ -65,6 +65,8 @@ export interface VerdictSection {
   readonly counterexample?: CounterexampleSection
   /** What a service did badly without any fault; absent: nothing. */
   readonly notes?: readonly string[]
+  /** What limits the verdict on a service; absent: nothing. */
+  readonly warnings?: readonly string[]
   readonly howSure: readonly string[]
   readonly seenButAllowed: readonly {
     readonly anomaly: string

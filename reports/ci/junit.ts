@@ -10,7 +10,7 @@ export interface JunitCase {
   readonly name: string
   readonly failure?: { readonly message: string; readonly text: string }
   readonly skipped?: string
-  /** Details of a case that is skipped. */
+  /** Details of a case that has not failed. */
   readonly output?: string
   /** Why the test could not be judged: viewers do not count it as passed. */
   readonly error?: string
@@ -61,7 +61,7 @@ function resultOf({ failure, error, skipped, output }: JunitCase): string {
     return `<failure message="${escapeAttribute(failure.message)}">${escapeXml(failure.text)}</failure>`
   const details = output === undefined ? '' : `<system-out>${escapeXml(output)}</system-out>`
   if (error !== undefined) return `<error message="${escapeAttribute(error)}"/>${details}`
-  return skipped === undefined ? '' : `<skipped message="${escapeAttribute(skipped)}"/>${details}`
+  return skipped === undefined ? details : `<skipped message="${escapeAttribute(skipped)}"/>${details}`
 }
 
 /** The outcome of the one case of a single run. `text`: its digest for the terminal. */
@@ -69,5 +69,6 @@ export function outcomeOfRun({ verdict }: ReportModel, text: string): Omit<Junit
   const message = verdict.whatBroke
   if (verdict.isClusterBug === true) return { skipped: `${NOT_YOUR_CODE}: ${message}`, output: text }
   if (verdict.badge === 'UNKNOWN') return { error: message }
-  return verdict.badge === 'VALID' ? {} : { failure: { message, text } }
+  if (verdict.badge !== 'VALID') return { failure: { message, text } }
+  return verdict.warnings === undefined ? {} : { output: text }
 }

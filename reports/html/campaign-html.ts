@@ -19,6 +19,9 @@ export interface CampaignPage {
   readonly problems: readonly string[]
   /** What services did badly without any fault. */
   readonly notes?: readonly string[]
+  readonly warnings?: readonly string[]
+  /** What the verdicts on services cover, as indented lines. */
+  readonly sideEffects?: readonly string[]
   readonly undecided: readonly {
     readonly seed: string
     readonly workload: string
@@ -103,9 +106,10 @@ export function campaignHtml(page: CampaignPage): string {
 <main>
 <h1>${title}</h1>
 ${problems.map(problem => `<p role="note"><strong>${escapeHtml(problem)}</strong></p>`).join('\n')}
+${(page.warnings ?? []).map(text => `<p role="note" class="warning">${escapeHtml(text)}</p>`).join('\n')}
 ${(page.notes ?? []).map(note => `<p role="note">${escapeHtml(note)}</p>`).join('\n')}
 ${[...failures, ...(page.clusterBugs ?? [])].map(failureHtml).join('\n')}
-${resultsHtml(page)}
+${resultsHtml(page)}${sideEffectsHtml(page)}
 ${coverageHtml(page)}
 </main>`,
   })
@@ -150,6 +154,11 @@ ${[...rows, ...(rows.length === 1 ? [] : [['all', totals] as const])].map(([name
 ${undecided.length === 0 ? '' : `<h3>Unknown</h3><ul>${undecided.map(({ seed, workload, reason, command }) => `<li>${escapeHtml(workload)}, seed ${escapeHtml(seed)}: ${escapeHtml(reason)}${commandHtml(command)}</li>`).join('')}</ul>`}
 ${known.length === 0 ? '' : `<h3>Known issues</h3><ul>${known.map(({ seed, workload, anomaly, mend, link: url, command }) => `<li>${escapeHtml(workload)}, seed ${escapeHtml(seed)}: ${escapeHtml(anomaly)} by ${link(url, mend)} (${sourceOf({ mend })})${commandHtml(command)}</li>`).join('')}</ul>`}
 </section>`
+}
+
+function sideEffectsHtml({ sideEffects = [] }: CampaignPage): string {
+  if (sideEffects.length === 0) return ''
+  return `\n<section class="block"><h2>What was checked</h2><pre>${escapeHtml(sideEffects.join('\n'))}</pre></section>`
 }
 
 function coverageHtml({ coverage: { faults, marks } }: CampaignPage): string {

@@ -25,13 +25,17 @@ export function verdictHtml(model: ReportModel): string {
     whatHappened.length === 0
       ? ''
       : `<h2>What happened</h2>\n<ol class="story">\n${storyItems(whatHappened, code).join('\n')}\n</ol>`
+  const details = warningsHtml(verdict) + counterexampleHtml(verdict) + causesHtml(verdict)
   const whyTitle = isAllowed(verdict) ? 'What shows it' : 'Why that is wrong'
   return `<h1>${sentence(whatBroke)}</h1>${clusterNoteHtml(verdict)}${realKafkaNoteHtml(model)}
-<p class="promise">${promiseHtml(verdict)}</p>${counterexampleHtml(verdict)}${causesHtml(verdict)}
+<p class="promise">${promiseHtml(verdict)}</p>${details}
 ${steps}
 ${whyImpossible === '' ? '' : `<p class="why"><b>${whyTitle}:</b> ${sentence(whyImpossible)}</p>`}
 ${faultsHtml(model)}${found}${notes.join('')}`
 }
+
+const warningsHtml = ({ warnings = [] }: VerdictSection): string =>
+  warnings.map(text => `\n<p role="note" class="warning"><b>Warning:</b> ${escapeHtml(text)}</p>`).join('')
 
 const counterexampleHtml = ({ counterexample }: VerdictSection): string =>
   counterexampleParts(counterexample)

@@ -24,6 +24,7 @@ export function terminalDigest(model: ReportModel, reportPath: string): string {
     ...(verdict.howFound === undefined ? [] : [`  found   ${verdict.howFound}`]),
     ...(verdict.clusterNote === undefined ? [] : [`  note    ${verdict.clusterNote}`]),
     ...(verdict.notes ?? []).map(text => `  note    ${text}`),
+    ...(verdict.warnings ?? []).map(text => `  warning ${text}`),
     `  repro   ${reproduce.command}`,
     `  report  ${reportPath}`,
   ]
@@ -48,6 +49,7 @@ export function summaryMarkdown(model: ReportModel): string {
     `**${markdownText(verdict.whatBroke)}**`,
     '',
     ...(verdict.clusterNote === undefined ? [] : [markdownText(verdict.clusterNote), '']),
+    ...(verdict.warnings ?? []).flatMap(text => [`**Warning:** ${markdownText(text)}`, '']),
     // No text of the user can end an indented block, as it could end a fenced one.
     ...counterexampleParts(verdict.counterexample).map(
       ({ title, lines }) => `${title}:\n\n${plainText(lines.join('\n')).replace(/^/gm, '    ')}\n`,

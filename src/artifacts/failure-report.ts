@@ -25,7 +25,7 @@ import { type TrialResult, whyUnknown } from '../trial/trial-result.ts'
 import { whereToLook } from './compare-run.ts'
 import { asInjected } from './element-text.ts'
 import { confirmLines, type Home, homeOf, pinned, reproduceLines } from './reproduce-lines.ts'
-import { notesOf, noteText } from '../trial/users/notes.ts'
+import { notesOf, noteTexts, warningTexts } from '../trial/users/notes.ts'
 import type { SeedOrigin } from './seeds/seed-origin.ts'
 import { filesIn, userCodeOf } from './user-code.ts'
 import { counterexampleOf } from './counterexample.ts'
@@ -160,7 +160,7 @@ export function describeRun(
     story,
     causes: causes.map(({ cause }) => cause),
     findings: result.findings,
-    notes: notesOf(result.results).map(noteText),
+    ...notesAndWarnings(result),
     counterexample: counterexampleOf(plan, workload.input, subject, result.history),
     owed: result.owed,
     checkers: result.checkers,
@@ -191,6 +191,11 @@ export function describeRun(
     ...(userCode && userCodeOf({ plan, timeline, trace, story, findings }, userCode)),
   }
   return { plan, token, home, result, finding, trace, timeline, story, model, userCode, ...passedOn(request) }
+}
+
+function notesAndWarnings({ results }: TrialResult): { notes: string[]; warnings: string[] } {
+  const notes = notesOf(results)
+  return { notes: noteTexts(notes), warnings: warningTexts(notes) }
 }
 
 const passedOn = ({ file, origin, checkers, repeated }: ReportRequest): PassedOn => ({

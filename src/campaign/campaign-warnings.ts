@@ -1,6 +1,12 @@
 /** Warnings about the user's settings that only the trials of a campaign reveal. */
 import { DELIVERY_TIMEOUT_RAISED } from '../config/client-problems.ts'
+import { warningsOn } from '../trial/users/notes.ts'
 import type { CampaignTotals } from './campaign.ts'
+import type { CampaignOutcome } from './campaign-outcome.ts'
+
+/** The warnings that limit the verdict on a service. Every reporter shows them. */
+export const warningLines = ({ workloads }: CampaignOutcome): readonly string[] =>
+  Object.entries(workloads).flatMap(([name, { notes }]) => warningsOn(name, notes))
 
 export function campaignWarnings({ marks }: CampaignTotals): readonly string[] {
   if ((marks[DELIVERY_TIMEOUT_RAISED] ?? 0) === 0) return []

@@ -3,6 +3,8 @@ import { ExitCode } from '../base/exit-code.ts'
 import { TrialError } from '../base/trial-error.ts'
 import { roundText } from '../service/injection/round.ts'
 import { readRoundToken } from '../service/injection/round-token.ts'
+import { warningsOn } from '../trial/users/notes.ts'
+import { placeLines } from '../trial/users/place-counts.ts'
 import type { CommonFlags } from './command-context.ts'
 import { onInterrupt } from './interrupt.ts'
 import type { IsolationFlags } from './isolation-flags.ts'
@@ -46,7 +48,7 @@ export async function replayRound(token: string, flags: Flags, output: CliOutput
       'give --config the file that defines it, or add its flags and -- COMMAND',
     )
   const interrupt = onInterrupt(output, 'interrupted: stopping the processes')
-  const { verdict, reason, reported, pass } = await replayExperiment(
+  const { verdict, reason, reported, pass, notes, sideEffects } = await replayExperiment(
     workload,
     pinned,
     {
@@ -67,6 +69,8 @@ export async function replayRound(token: string, flags: Flags, output: CliOutput
     printFailure(reported, output)
     return ExitCode.Invalid
   }
+  if (sideEffects !== undefined) for (const line of placeLines(sideEffects)) output.note(line)
+  for (const line of warningsOn(name, notes)) output.line(output.style('yellow', line))
   if (verdict === 'unknown') {
     output.line(`unknown: ${reason}`)
     return ExitCode.Unknown

@@ -7,6 +7,7 @@ import { TrialError } from '../base/trial-error.ts'
 import { replayExperiment } from '../campaign/commands/replay-experiment.ts'
 import { readRoundToken } from '../service/injection/round-token.ts'
 import type { TrialResult } from '../trial/trial-result.ts'
+import { warningsOn } from '../trial/users/notes.ts'
 import type { ReplayOptions } from './replay-token.ts'
 import { TestOutput } from './test-output.ts'
 import { configForProcesses } from './test-config.ts'
@@ -30,7 +31,7 @@ export async function replayCommand(
   const home = config === undefined ? await homeOutsideTests(workload) : { config }
   const output = new TestOutput()
   let result: TrialResult | undefined
-  const { verdict, reason, reported } = await replayExperiment(
+  const { verdict, reason, reported, notes } = await replayExperiment(
     workload,
     pinned,
     {
@@ -46,6 +47,7 @@ export async function replayCommand(
     output,
   )
   if (reported === undefined) signal?.throwIfAborted()
+  for (const line of warningsOn(workload.name, notes)) output.warn(line)
   const isExpected = expect === 'valid' ? verdict === 'valid' : result?.findings.some(one => one.anomaly === expect)
   if (isExpected === true && result !== undefined) return result
   const lines =

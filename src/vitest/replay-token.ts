@@ -12,10 +12,12 @@ import { serviceOutputInError } from '../artifacts/service-output.ts'
 import { runWhatIf } from '../artifacts/what-if.ts'
 import { DEFAULT_OUT, prepareOut, prepareReport } from '../artifacts/write-artifacts.ts'
 import { terminalDigest } from '../../reports/text/terminal-digest.ts'
+import { plainText } from '../base/plain-text.ts'
 import { isRoundToken, isToken } from '../base/token-form.ts'
 import { besideClusterBugs } from '../trial/attribution/cluster-bugs.ts'
 import { loadConfiguredWorkloads } from '../trial/input/load-config.ts'
 import type { TrialResult } from '../trial/trial-result.ts'
+import { notesOf, warningsOn } from '../trial/users/notes.ts'
 import { withRealTimers } from './real-timers.ts'
 import { unwritten } from './unwritten.ts'
 
@@ -103,6 +105,7 @@ async function replaySimulated(reproduction: Reproduction, options: ReplayOption
     signal: options.signal,
   })
   const { result } = run
+  for (const line of warningsOn(workload.name, notesOf(result.results))) console.warn(plainText(line))
   const pinLines = (pin?.warnings ?? []).map(sentence => `\n  pin     ${sentence}`).join('')
   if (pinLines !== '' && pin?.failed === undefined) console.warn(`'${reproduction.name}':${pinLines}`)
   const { name, expectedEvents = 'another' } = reproduction

@@ -5,7 +5,7 @@ import { type CampaignTotals, emptyTotals } from '../campaign/campaign.ts'
 import { type CampaignOutcome, failureText } from '../campaign/campaign-outcome.ts'
 import { CampaignRecord } from '../campaign/campaign-record.ts'
 import type { CampaignRequest } from '../campaign/campaign-request.ts'
-import { campaignWarnings } from '../campaign/campaign-warnings.ts'
+import { campaignWarnings, warningLines } from '../campaign/campaign-warnings.ts'
 import { checkRequest, runRequest } from '../campaign/run-request.ts'
 import { isMinor } from '../campaign/seed-queue.ts'
 import { missedThresholds } from '../trial/coverage/coverage.ts'
@@ -50,6 +50,7 @@ async function runUntilFailure(options: RunTrialsOptions): Promise<CampaignTotal
     ...(typeof workload !== 'string' && !isShipped(workload) && { ownWorkloads: [workload] }),
   })
   for (const text of [...campaignWarnings(outcome.totals), ...outcome.clusterBugs.map(failureText)]) output.warn(text)
+  for (const line of warningLines(outcome)) output.warn(line)
   if (outcome.failures.length === 0) signal?.throwIfAborted()
   if (record.exitCode() !== ExitCode.Valid) throw new Error(errorText(outcome, output))
   for (const text of [...output.errors, ...(request.unknown === 'warn' ? unknownLines(outcome) : [])]) output.warn(text)

@@ -57,8 +57,8 @@ function failing(index: number, change: Partial<FoundFailure> = {}): TrialRecord
 }
 
 /** Five of 200 trials, three of them with the same failure, written by every reporter. */
-function written(): Readonly<Record<string, string>> {
-  const trials = [failing(0), failing(1, { isRepeated: false, report: 'r/report.html' }), failing(2), trialOf(3)]
+function written(valid: Partial<TrialRecord> = {}): Readonly<Record<string, string>> {
+  const trials = [failing(0), failing(1, { isRepeated: false, report: 'r/report.html' }), failing(2), trialOf(3, valid)]
   const all = [...trials, trialOf(4, { verdict: 'unknown', reason: 'no budget' })]
   const tally = new CampaignTally(true)
   const reporters = createReporters(
@@ -80,6 +80,12 @@ function written(): Readonly<Record<string, string>> {
   for (const reporter of reporters) reporter.onEnd?.(outcome)
   return Object.fromEntries(REPORTER_NAMES.map(name => [name, readFileSync(join(folder, name), 'utf8')]))
 }
+
+it.each(['state', 'dead-letter', 'sink'] as const)('every reporter shows a warning of the kind %s', kind => {
+  const files = written({ notes: [{ kind, sink: 'table t', amount: 3, text: 'the advice' }] })
+  expect(REPORTER_NAMES.filter(name => !files[name]!.includes('the advice'))).toEqual([])
+  expect(files['github']).toMatch(/^::warning .*the advice/m)
+})
 
 describe('every reporter', () => {
   const files = written()

@@ -15,6 +15,8 @@ import {
   isText,
 } from '../../base/value-checks.ts'
 import { planProblem } from '../../trial/input/plan-problems.ts'
+import { NOTE_LEVELS } from '../../trial/users/notes.ts'
+import { COMPARISON_METHODS, UNCOMPARED_REASONS } from '../../trial/users/sink-coverage.ts'
 import { type CampaignJob, emptyTotals, type TrialSummary } from '../campaign.ts'
 import { JOB } from './messages.ts'
 import { unpack } from './packing.ts'
@@ -23,15 +25,42 @@ export const isCounts = check('an object of numbers', value => isFields(value) &
 const isTexts = isListOf(isString)
 const isAbsent = check('absent', value => value === undefined)
 
+const isRole = isOneOf('result', 'dead-letter', 'bookkeeping')
+const isUncomparedReason = isOneOf(...Object.keys(UNCOMPARED_REASONS))
+
+const isSinkCoverage = isShaped({
+  sink: isString,
+  role: isRole,
+  method: isOptional(isOneOf(...Object.keys(COMPARISON_METHODS))),
+  reason: isOptional(isUncomparedReason),
+  compared: isTexts,
+  uncompared: isListOf(isShaped({ column: isString, reason: isUncomparedReason })),
+})
+
 const isPlaceCounts = isShaped({
   unchecked: isOptional(isTexts),
   records: isCount,
   requests: isOptional(isCount),
   orderedPairs: isOptional(isCount),
-  places: isListOf(isShaped({ place: isString, reached: isCount, isRequired: isFlag })),
+  places: isListOf(
+    isShaped({
+      place: isString,
+      reached: isCount,
+      isRequired: isFlag,
+      role: isOptional(isRole),
+      absent: isOptional(isCounts),
+    }),
+  ),
+  state: isOptional(isListOf(isSinkCoverage)),
+  uncomparedRecords: isOptional(isCount),
 })
 
-const isNote = isShaped({ kind: isOneOf('wait', 'crash', 'call', 'setting'), amount: isNumber, text: isString })
+const isNote = isShaped({
+  kind: isOneOf(...Object.keys(NOTE_LEVELS)),
+  sink: isOptional(isString),
+  amount: isNumber,
+  text: isString,
+})
 const isCause = isShaped({ code: isText, text: isString, source: isOptional(isString), fix: isOptional(isString) })
 
 const COUNTS = {

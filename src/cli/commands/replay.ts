@@ -18,7 +18,7 @@ import { TrialError } from '../../base/trial-error.ts'
 import { firstDifference } from '../../campaign/campaign-trial.ts'
 import { lostTargets } from '../../trial/input/plan-problems.ts'
 import type { PinCheck } from '../../trial/pins/check-pin.ts'
-import { notesOf, noteText } from '../../trial/users/notes.ts'
+import { notesOf, noteTexts, warningsOn } from '../../trial/users/notes.ts'
 import { placeCountsOf, placeLines } from '../../trial/users/place-counts.ts'
 import { type TrialResult, whyUnknown } from '../../trial/trial-result.ts'
 import { CHECKPOINT_EVERY } from '../../sim/digest.ts'
@@ -198,7 +198,9 @@ function printResult(run: TracedRun, output: CliOutput): void {
   const sideEffects = placeCountsOf(result.results)
   if (sideEffects !== undefined) for (const line of placeLines(sideEffects)) output.note(`  ${line}`)
   // A failure has them in its verdict.
-  if (run.finding === undefined) for (const note of notesOf(result.results)) output.note(`  note: ${noteText(note)}`)
+  const notes = run.finding === undefined ? notesOf(result.results) : []
+  for (const text of noteTexts(notes)) output.note(`  note: ${text}`)
+  for (const line of warningsOn(plan.workload, notes)) output.line(output.style('yellow', line))
   for (const finding of result.findings.filter(({ status }) => status !== 'bad').slice(0, 8))
     output.note(
       `  ${finding.status}: ${finding.anomaly}: ${finding.title}` +

@@ -7,6 +7,7 @@ import {
   clusterBugLines,
   failureText,
 } from '../../campaign/campaign-outcome.ts'
+import { warningLines } from '../../campaign/campaign-warnings.ts'
 import { lossLines, noteLines, sideEffectLines } from '../run/campaign-summary.ts'
 import { textReporter } from './reporter.ts'
 
@@ -19,6 +20,7 @@ function agentOf(outcome: CampaignOutcome): string {
   const lines = [
     `trials=${trials} valid=${valid} invalid=${invalid} unknown=${unknown} known=${known} baseSeed=${campaign.baseSeed}` +
       (ended === 'complete' ? '' : ` ended=${ended} planned=${planned ?? 'unlimited'}`),
+    ...warningLines(outcome),
     ...lossLines(totals),
     ...sideEffectLines(outcome),
     ...noteLines(outcome),

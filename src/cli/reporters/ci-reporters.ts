@@ -12,7 +12,8 @@ import {
   failureText,
   othersOf,
 } from '../../campaign/campaign-outcome.ts'
-import { lossLines, sideEffectLines } from '../run/campaign-summary.ts'
+import { warningLines } from '../../campaign/campaign-warnings.ts'
+import { lossLines, noteLines, sideEffectLines } from '../run/campaign-summary.ts'
 import { textReporter } from './reporter.ts'
 import { count, timeSpan } from '../../base/words.ts'
 
@@ -33,8 +34,11 @@ const caseOf = ({ workload, seed, isClusterBug }: DistinctFailure): string =>
 
 function junitOf(outcome: CampaignOutcome): string {
   const { totals, failures, undecided, known } = outcome
+  const covered = [...sideEffectLines(outcome), ...noteLines(outcome)].join('\n')
   const cases = [
-    { name: `${count(totals.valid, 'trial')} without a violation` },
+    { name: `${count(totals.valid, 'trial')} without a violation`, ...(covered !== '' && { output: covered }) },
+    // JUnit has no warnings. Viewers list a skipped case with its message, and it fails no build.
+    ...warningLines(outcome).map((warning, index) => ({ name: `warning ${index + 1}`, skipped: warning })),
     ...allProblems(outcome).map(problem => ({ name: 'campaign', error: problem })),
     ...failures.map(failure => ({
       name: caseOf(failure),
@@ -61,9 +65,11 @@ function junitOf(outcome: CampaignOutcome): string {
 
 function githubOf(outcome: CampaignOutcome): string {
   const { failures } = outcome
+  const warnings = warningLines(outcome)
   const lines = [
     ...allProblems(outcome).map(problem => annotation('campaign', problem)),
     ...failures.slice(0, MAX_ANNOTATIONS).map(failure => annotation(anomalyOf(failure), failureText(failure))),
+    ...(warnings.length === 0 ? [] : [annotation('campaign', warnings.join('\n'), 'warning')]),
     ...outcome.clusterBugs
       .slice(0, MAX_ANNOTATIONS)
       .map(bug => annotation(anomalyOf(bug), failureText(bug), 'warning')),
@@ -95,10 +101,11 @@ export function markdownOf(outcome: CampaignOutcome): string {
     `## Kafka Trial: ${count(totals.trials, 'trial')}, ${totals.invalid} invalid, ${totals.unknown} unknown, ` +
       `${totals.known} known`,
     '',
+    ...warningLines(outcome).flatMap(warning => [`**${markdownText(warning)}**`, '']),
     `${timeSpan(totals.virtualUs / 1000)} of virtual time.`,
     '',
-    ...sideEffectLines(outcome).flatMap(line => [
-      `${line.startsWith(' ') ? '- ' : ''}${markdownText(line.trim())}`,
+    ...[...sideEffectLines(outcome), ...noteLines(outcome)].flatMap(line => [
+      `${/^ */.exec(line)![0].replace(/ {2}$/, '- ')}${markdownText(line.trim())}`,
       '',
     ]),
     ...[...lossLines(totals), ...allProblems(outcome)].flatMap(problem => [`**${markdownText(problem)}**`, '']),

@@ -10,7 +10,8 @@ import {
   othersOf,
   trialsWith,
 } from '../../campaign/campaign-outcome.ts'
-import { noteLines, reachedMarks } from '../run/campaign-summary.ts'
+import { warningLines } from '../../campaign/campaign-warnings.ts'
+import { noteLines, reachedMarks, sideEffectLines } from '../run/campaign-summary.ts'
 import { textReporter } from './reporter.ts'
 
 export const HTML = textReporter('html', (outcome, path) => campaignPage(outcome, dirname(path ?? '')))
@@ -33,6 +34,8 @@ function campaignPage(outcome: CampaignOutcome, folder: string): string {
     baseSeed: outcome.campaign.baseSeed,
     build: outcome.campaign.build,
     problems: allProblems(outcome),
+    warnings: warningLines(outcome),
+    sideEffects: sideEffectLines(outcome),
     notes: noteLines(outcome),
     virtualSeconds: outcome.totals.virtualUs / 1e6,
     coverage: {

@@ -4,6 +4,7 @@ import { isClientBug } from '../../../checkers/known-source.ts'
 import { toJson } from '../../artifacts/write-artifacts.ts'
 import { LineFile } from '../../artifacts/write-file.ts'
 import { allProblems, type CampaignOutcome, type DistinctFailure } from '../../campaign/campaign-outcome.ts'
+import { warningLines } from '../../campaign/campaign-warnings.ts'
 import { type EndRecord, valueOf } from '../../campaign/trial-record.ts'
 import { type ReporterDestination, type Reporter, type ReporterDefinition, textReporter } from './reporter.ts'
 
@@ -37,6 +38,7 @@ function jsonOf(outcome: CampaignOutcome): object {
     notes: Object.entries(outcome.workloads).flatMap(([workload, { notes = [] }]) =>
       notes.map(note => ({ workload, ...note })),
     ),
+    warnings: warningLines(outcome),
     problems: allProblems(outcome),
     baseSeed: campaign.baseSeed,
     build: campaign.build,

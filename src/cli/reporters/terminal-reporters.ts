@@ -12,7 +12,8 @@ import {
   othersOf,
   seedLines,
 } from '../../campaign/campaign-outcome.ts'
-import { lossLines, sideEffectLines, totalsOf } from '../run/campaign-summary.ts'
+import { warningLines } from '../../campaign/campaign-warnings.ts'
+import { lossLines, noteLines, sideEffectLines, totalsOf } from '../run/campaign-summary.ts'
 import { fileReporter, type Reporter, type ReporterDefinition } from './reporter.ts'
 import { printFailure } from '../print-failure.ts'
 import { wrapped } from '../wrap.ts'
@@ -126,7 +127,9 @@ function fileText(outcome: CampaignOutcome, failures: readonly string[], dots?: 
   const lines = [
     ...(dots === undefined ? [] : [dots]),
     ...sideEffectLines(outcome),
+    ...noteLines(outcome),
     ...lossLines(outcome.totals),
+    ...warningLines(outcome),
     totalsOf(outcome),
     ...clusterBugLines(outcome),
     ...allProblems(outcome),

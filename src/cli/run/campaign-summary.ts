@@ -7,13 +7,13 @@ import type { Pass } from '../../base/pass.ts'
 import { FAULT_KINDS } from '../../nemesis/fault.ts'
 import { coreMarksOf, type MarkCounts } from '../../trial/coverage/coverage.ts'
 import { FAULT_EVENTS, firedMark, isFaultMark, underMark } from '../../trial/coverage/fault-coverage.ts'
-import { noteText } from '../../trial/users/notes.ts'
+import { noteTexts } from '../../trial/users/notes.ts'
 import { placeLines } from '../../trial/users/place-counts.ts'
 import type { CliOutput } from '../output.ts'
 import { type CampaignOutcome, clusterBugLines } from '../../campaign/campaign-outcome.ts'
 import { table } from '../table.ts'
 import { count, timeSpan } from '../../base/words.ts'
-import { campaignWarnings } from '../../campaign/campaign-warnings.ts'
+import { campaignWarnings, warningLines } from '../../campaign/campaign-warnings.ts'
 
 export function summarise(outcome: CampaignOutcome, showsMarks: boolean, output: CliOutput): void {
   const { totals, known, unlistedKnown = {}, problems } = outcome
@@ -30,6 +30,7 @@ export function summarise(outcome: CampaignOutcome, showsMarks: boolean, output:
   for (const line of sideEffectLines(outcome)) output.line(line)
   for (const line of noteLines(outcome)) output.line(line)
   for (const line of lossLines(totals)) output.line(line)
+  for (const line of warningLines(outcome)) output.line(output.style('yellow', line))
   output.line(totalsOf(outcome))
   for (const problem of problems) output.line(problem)
 }
@@ -68,7 +69,7 @@ export function lossLines({ anomalies }: CampaignOutcome['totals']): readonly st
 /** For each service, what its verdict rests on. */
 export function sideEffectLines({ workloads, passes = [] }: CampaignOutcome): readonly string[] {
   return Object.entries(workloads).flatMap(([name, { sideEffects, faultsAtWork }]) => [
-    ...(sideEffects === undefined || sideEffects.places.length === 0
+    ...(sideEffects === undefined || sideEffects.places.length + (sideEffects.state?.length ?? 0) === 0
       ? []
       : [`side effects of ${name}:`, ...placeLines(sideEffects).map(line => `  ${line}`)]),
     ...(passes.filter(({ workload }) => workload === name).map(pass => passLines(name, pass))[0] ??
@@ -106,7 +107,7 @@ function triedLines(name: string, faultsAtWork: MarkCounts): string[] {
 }
 
 export const noteLines = ({ workloads }: CampaignOutcome): readonly string[] =>
-  Object.entries(workloads).flatMap(([name, { notes = [] }]) => notes.map(note => `note on ${name}: ${noteText(note)}`))
+  Object.entries(workloads).flatMap(([name, { notes }]) => noteTexts(notes).map(text => `note on ${name}: ${text}`))
 
 export function totalsOf({ totals, wallSeconds }: CampaignOutcome): string {
   const { trials, valid, invalid, unknown, known, virtualUs } = totals

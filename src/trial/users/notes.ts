@@ -1,13 +1,26 @@
-/** Adds up, and puts into words, what services have done badly without any fault. Notes fail no trial. */
+/** Adds up, and puts into words, the notes and warnings about a service. Neither fails a trial. */
 import type { CheckResult, Note } from '../../../checkers/contract.ts'
+import { groupBy } from '../../base/collections.ts'
 import { count } from '../../base/words.ts'
 
-/** The worst note of its kind in a campaign. */
+/** The worst note of its kind and sink in a campaign. */
 export interface CampaignNote extends Note {
-  /** In how many trials the kind occurred; 0: only in the baseline. */
+  /** In how many trials it occurred; 0: only in the baseline. */
   readonly trials: number
-  /** Of the trial with this note; absent for the baseline. */
+  /** The seed of the trial with this note; absent for the baseline. */
   readonly seed?: string
+}
+
+/** A warning limits what the verdict means, so it is shown wherever the verdict is. */
+export const NOTE_LEVELS: Readonly<Record<Note['kind'], 'note' | 'warning'>> = {
+  wait: 'note',
+  crash: 'note',
+  call: 'note',
+  setting: 'note',
+  race: 'note',
+  state: 'warning',
+  'dead-letter': 'warning',
+  sink: 'warning',
 }
 
 const LIMITS: Partial<Record<Note['kind'], string>> = { wait: 'waitMs', crash: 'crashes', call: 'waitMs' }
@@ -16,26 +29,58 @@ export const notesOf = (results: readonly CheckResult[]): readonly Note[] => res
 
 /** The sum does not depend on the order in which trials end. */
 export function addNotes(sum: readonly CampaignNote[] = [], notes: readonly Note[], seed: string): CampaignNote[] {
-  const added = notes.map(note => (note.isOfBaseline ? { ...note, trials: 0 } : { ...note, trials: 1, seed }))
+  const added = mergeTrialNotes(notes).map(note =>
+    note.isOfBaseline ? { ...note, trials: 0 } : { ...note, trials: 1, seed },
+  )
   return mergeNotes([...sum, ...added])
 }
 
-/** The worst note of each kind, with the trials of all. */
-export function mergeNotes(all: readonly CampaignNote[]): CampaignNote[] {
-  return [...new Set(all.map(({ kind }) => kind))].sort().map(kind => {
-    const same = all.filter(note => note.kind === kind)
-    const [worst] = same.sort(
-      (a, b) =>
-        Math.sign(b.trials) - Math.sign(a.trials) || b.amount - a.amount || ((a.seed ?? '') < (b.seed ?? '') ? -1 : 1),
-    )
-    return { ...worst!, trials: same.reduce((trials, note) => trials + note.trials, 0) }
-  })
+/** One note for each kind and sink, from the runs of a single trial. */
+export const mergeTrialNotes = (notes: readonly Note[]): Note[] => byKindAndSink(notes).map(worstOf)
+
+/** One note for each kind and sink, with the trials of all. */
+export const mergeNotes = (notes: readonly CampaignNote[]): CampaignNote[] =>
+  byKindAndSink(notes).map(same => ({ ...worstOf(same), trials: same.reduce((sum, note) => sum + note.trials, 0) }))
+
+const compareTexts = (a = '', b = ''): number => Number(a > b) - Number(a < b)
+
+const byKindAndSink = <N extends Note>(notes: readonly N[]): N[][] =>
+  [...groupBy(notes, ({ kind, sink = '' }) => `${kind} ${sink}`)]
+    .sort(([a], [b]) => compareTexts(a, b))
+    .map(([, same]) => same)
+
+function worstOf<N extends Note & Partial<CampaignNote>>(same: readonly N[]): N {
+  // A partial sum depends on the order of trials, so it must not decide which note is kept.
+  const isSummed = same[0]!.kind === 'dead-letter'
+  const worst = same.toSorted(
+    (a, b) =>
+      Number(a.isOfBaseline === true) - Number(b.isOfBaseline === true) ||
+      (isSummed ? 0 : b.amount - a.amount) ||
+      compareTexts(a.seed, b.seed) ||
+      compareTexts(a.text, b.text),
+  )[0]!
+  return isSummed ? { ...worst, amount: same.reduce((sum, { amount }) => sum + amount, 0) } : worst
 }
 
-export function noteText({ kind, text, isOfBaseline, trials, seed }: Note & Partial<CampaignNote>): string {
+/** The notes that are not warnings, in words. */
+export const noteTexts = (notes: readonly Note[] = []): string[] =>
+  notes.filter(({ kind }) => NOTE_LEVELS[kind] !== 'warning').map(noteText)
+
+export const warningTexts = (notes: readonly Note[] = []): string[] =>
+  notes.filter(({ kind }) => NOTE_LEVELS[kind] === 'warning').map(noteText)
+
+/** The warnings about one service, as lines for a terminal or a test. */
+export const warningsOn = (service: string, notes: readonly Note[] | undefined): string[] =>
+  warningTexts(notes).map(text => `warning: ${service}: ${text}`)
+
+function noteText({ kind, text, amount, isOfBaseline, trials, seed }: Note & Partial<CampaignNote>): string {
+  // These texts may end with a line to copy, so nothing follows them.
+  const inTrials = seed === undefined ? '' : `in ${count(trials!, 'trial')} (seed ${seed})`
+  if (kind === 'dead-letter') return `${`${count(amount, 'record')} excused ${inTrials}`.trim()}: ${text}`
+  if (kind === 'race' || kind === 'state' || kind === 'sink') return inTrials === '' ? text : `${inTrials}: ${text}`
   const where = seed === undefined ? '' : ` (seed ${seed}; ${count(trials!, 'trial')} with such a note)`
   if (kind === 'setting') return `${text}${where}. List the topic in \`writes\`, so that trials are generated for it.`
   const when =
     kind === 'call' ? 'for lack of a timeout' : isOfBaseline ? 'in a run without faults' : 'without any fault'
-  return `${when}, ${text}${where}. ` + `Set \`limits.${LIMITS[kind]}\` to fail on this.`
+  return `${when}, ${text}${where}. Set \`limits.${LIMITS[kind]}\` to fail on this.`
 }

@@ -1,14 +1,34 @@
 /** Adds up, and puts into words, how many records of a service have reached each table, topic and called host. */
 import type { CheckResult, PlaceCounts } from '../../../checkers/contract.ts'
+import type { AbsenceReason, SinkCoverage } from '../../../checkers/sinks.ts'
+import { groupBy } from '../../base/collections.ts'
 import { count } from '../../base/words.ts'
+import { coverageLines, mergeCoverage, shortList } from './sink-coverage.ts'
+
+type Place = PlaceCounts['places'][number]
+
+const ABSENCES: Readonly<Record<AbsenceReason, string>> = {
+  lost: 'lost',
+  'dead-lettered': 'dead-lettered',
+  'not-expected': 'not expected there',
+  late: 'late',
+  unacknowledged: 'unacknowledged',
+}
+const ABSENCE_REASONS = Object.keys(ABSENCES) as AbsenceReason[]
+
+/** Of sinks without ids, such as the endpoints of a host, only so many get lines of their own. */
+const MAX_FURTHER_SINKS = 6
 
 /** Undefined for a trial of anything but a service, or one that could not be checked. */
 export const placeCountsOf = (results: readonly CheckResult[]): PlaceCounts | undefined =>
   results.find(({ sideEffects }) => sideEffects !== undefined)?.sideEffects
 
+/** The sum does not depend on the order in which trials end. */
 export function addPlaceCounts(sum: PlaceCounts | undefined, more: PlaceCounts): PlaceCounts {
   const all = [...(sum?.places ?? []), ...more.places]
-  const unchecked = [...new Set([...(sum?.unchecked ?? []), ...(more.unchecked ?? [])])]
+  const unchecked = [...new Set([...(sum?.unchecked ?? []), ...(more.unchecked ?? [])])].sort()
+  const hasState = (sum?.state ?? more.state) !== undefined
+  const uncomparedRecords = (sum === undefined ? 0 : uncomparedIn(sum)) + uncomparedIn(more)
   return {
     ...(unchecked.length === 0 ? {} : { unchecked }),
     ...((sum?.hasOthers ?? more.hasOthers) === true ? { hasOthers: true } : {}),
@@ -19,11 +39,27 @@ export function addPlaceCounts(sum: PlaceCounts | undefined, more: PlaceCounts):
     ...((sum?.requests ?? more.requests) === undefined
       ? {}
       : { requests: (sum?.requests ?? 0) + (more.requests ?? 0) }),
-    places: [...new Set(all.map(({ place }) => place))].sort().map(place => {
-      const same = all.filter(one => one.place === place)
-      const reached = same.reduce((count, one) => count + one.reached, 0)
-      return { place, reached, isRequired: same.some(({ isRequired }) => isRequired) }
-    }),
+    places: [...new Set(all.map(({ place }) => place))]
+      .sort()
+      .map(place => sumOf(all.filter(one => one.place === place))),
+    ...(hasState && { state: mergeCoverage([...(sum?.state ?? []), ...(more.state ?? [])]) }),
+    ...(hasState && uncomparedRecords > 0 && { uncomparedRecords }),
+  }
+}
+
+const uncomparedIn = ({ state, records, uncomparedRecords = 0 }: PlaceCounts): number =>
+  state === undefined ? records : uncomparedRecords
+
+function sumOf(same: readonly Place[]): Place {
+  const total = (of: (one: Place) => number | undefined): number => same.reduce((sum, one) => sum + (of(one) ?? 0), 0)
+  const absent = ABSENCE_REASONS.map(why => [why, total(one => one.absent?.[why])] as const).filter(([, n]) => n > 0)
+  const [role] = same.flatMap(one => one.role ?? []).sort()
+  return {
+    place: same[0]!.place,
+    reached: total(({ reached }) => reached),
+    isRequired: same.some(({ isRequired }) => isRequired),
+    ...(role !== undefined && { role }),
+    ...(absent.length > 0 && { absent: Object.fromEntries(absent) }),
   }
 }
 
@@ -32,13 +68,57 @@ function inputsOf({ records, requests }: PlaceCounts): string {
   return requests === undefined || requests === 0 ? count(records, 'record') : `${records} records and requests`
 }
 
-/** A line for each place: `table bills: 20 of 30 records, required`. */
+/** Accounts for all records that are not in a required sink. Trials that did not require it leave a remainder. */
+function absenceText({ reached, absent = {} }: Place, records: number): string {
+  const parts = ABSENCE_REASONS.flatMap(why => (absent[why] ? [`${absent[why]} ${ABSENCES[why]}`] : []))
+  const remainder = ABSENCE_REASONS.reduce((left, why) => left - (absent[why] ?? 0), records - reached)
+  if (remainder > 0) parts.push(`${remainder} not checked there`)
+  return parts.length === 0 ? '' : `; ${parts.join(', ')}`
+}
+
+const ROLES = { result: undefined, 'dead-letter': 'dead-letter sink', bookkeeping: 'bookkeeping, not checked' }
+
+const isCompared = ({ method }: SinkCoverage): boolean => method !== undefined
+
+function reachedText(place: Place, counts: PlaceCounts, coverage: readonly SinkCoverage[]): string {
+  const reached = `${place.reached} of ${inputsOf(counts)}`
+  const role = ROLES[place.role ?? 'result']
+  if (place.isRequired) return `${reached}, required${absenceText(place, counts.records)}`
+  if (role !== undefined) return `${reached}, ${role}`
+  if (place.reached > 0) return reached
+  return coverage.some(isCompared) ? `${reached} found by id` : `${reached}, so nothing was checked there`
+}
+
+/** Sinks with the same coverage share a line. What was not compared comes first, so that it is cut last. */
+function furtherLines(state: readonly SinkCoverage[]): string[] {
+  const sinks = [...groupBy(state, ({ sink }) => sink)]
+    .map(([sink, entries]) => ({
+      sink,
+      isCovered: entries.every(isCompared),
+      text: coverageLines(entries).join('; ') || ROLES[entries[0]!.role],
+    }))
+    .sort((a, b) => Number(a.isCovered) - Number(b.isCovered))
+  const groups = [...groupBy(sinks, ({ text }) => text).values()]
+  const rest = groups.splice(MAX_FURTHER_SINKS).flat()
+  const lines = groups.map(same => `${shortList(same.map(({ sink }) => sink))}: ${same[0]!.text}`)
+  if (rest.length === 0) return lines
+  const covered = rest.filter(({ isCovered }) => isCovered).length
+  return [...lines, `and ${count(rest.length, 'more sink')}, ${covered} compared; --reporter json lists all`]
+}
+
+/** A line for each sink, `table bills: 20 of 30 records, required; 10 late`, and indented lines about its values. */
 export function placeLines(counts: PlaceCounts): readonly string[] {
-  const { places, unchecked = [], orderedPairs } = counts
-  const lines = places.map(({ place, reached, isRequired }) => {
-    const remark = isRequired ? ', required' : reached === 0 ? ', so nothing was checked there' : ''
-    return `${place}: ${reached} of ${inputsOf(counts)}${remark}`
+  const { places, unchecked = [], orderedPairs, state = [], uncomparedRecords } = counts
+  const lines = places.flatMap(place => {
+    const coverage = state.filter(({ sink }) => sink === place.place)
+    return [
+      `${place.place}: ${reachedText(place, counts, coverage)}`,
+      ...coverageLines(coverage).map(line => `  ${line}`),
+    ]
   })
+  lines.push(...furtherLines(state.filter(({ sink }) => !places.some(({ place }) => place === sink))))
+  if (uncomparedRecords !== undefined)
+    lines.push(`values were not compared in some trials, which had ${uncomparedRecords} of ${inputsOf(counts)}`)
   if (orderedPairs !== undefined)
     lines.push(
       `order of keys: ${count(orderedPairs, 'pair')} compared${orderedPairs === 0 ? ', so it was not checked' : ''}`,
