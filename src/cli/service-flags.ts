@@ -15,6 +15,7 @@ export interface ServiceFlags extends IsolationFlags {
   readonly instances?: string
   readonly postgres?: string | true
   readonly allow?: string[]
+  readonly checkState?: true
 }
 
 export interface TypedService {
@@ -23,8 +24,9 @@ export interface TypedService {
   readonly words: readonly string[]
 }
 
-const NAMES = ['feed', 'writes', 'value', 'header', 'env', 'instances', 'postgres', 'allow'] as const
-export const SERVICE_FLAGS = [...ISOLATION_FLAGS, ...NAMES.map(name => `--${name}`)]
+const NAMES = ['feed', 'writes', 'value', 'header', 'env', 'instances', 'postgres', 'allow', 'checkState'] as const
+const flagOf = (name: string): string => `--${name.replace(/[A-Z]/g, '-$&').toLowerCase()}`
+export const SERVICE_FLAGS = [...ISOLATION_FLAGS, ...NAMES.map(flagOf)]
 
 export const withServiceFlags = (command: Command): Command =>
   withIsolationFlags(command)
@@ -36,6 +38,7 @@ export const withServiceFlags = (command: Command): Command =>
     .option('--instances <N>', 'how many of its processes run; default: 2')
     .option('--postgres [MIGRATIONS]', 'give it a PostgreSQL, with the tables of this file or folder')
     .option('--allow <ANOMALY...>', 'anomalies of it that are no failure, such as handled-twice')
+    .option('--check-state', 'fail on a wrong final state, and guess no dead-letter sinks: `sinks: {}`')
 
 /** What follows `--` on the command line. */
 export function wordsBehindDashes(): readonly string[] {
@@ -50,12 +53,16 @@ export async function typedService(flags: ServiceFlags, command: readonly string
   if (command.length === 0) {
     const given = NAMES.find(name => flags[name] !== undefined)
     if (given === undefined) return undefined
-    throw new TrialError('usage', `--${given} describes a command, and there is none`, 'add it last: -- python main.py')
+    throw new TrialError(
+      'usage',
+      `${flagOf(given)} describes a command, and there is none`,
+      'add it last: -- python main.py',
+    )
   }
   const { serviceIn } = await import('../service/workload/define-service.ts')
   const words = NAMES.flatMap(name => {
     const value = flags[name]
-    return value === undefined ? [] : value === true ? [`--${name}`] : [`--${name}`, value].flat()
+    return value === undefined ? [] : value === true ? [flagOf(name)] : [flagOf(name), value].flat()
   })
   return { workload: serviceIn(process.cwd(), optionsOf(flags, command)), words: [...words, '--', ...command] }
 }
@@ -83,6 +90,7 @@ function optionsOf(flags: ServiceFlags, command: readonly string[]): ServiceOpti
     writes: listed(flags.writes).map(name => ({ name })),
     env: pairsOf('--env', env),
     allowed: listed(allow),
+    ...(flags.checkState && { sinks: {} }),
     ...(instances !== undefined && { instances: wholeNumber('--instances', instances, 1, 100) }),
     ...(postgres !== undefined && { postgres: postgres === true || { migrations: postgres } }),
   }

@@ -11,7 +11,6 @@ import { Injection } from './inject.ts'
 import { type Round, roundText } from './round.ts'
 import { type Batch, isChecked } from './batches.ts'
 import { FIRST_ID } from '../traces.ts'
-import { isForFailures } from '../verdict/rejected-feeds.ts'
 import type { Passed } from './ways.ts'
 import { patient, type Stage } from './stage.ts'
 
@@ -72,6 +71,10 @@ export class Conductor {
     this.expected = new Expectations(stage.ways, this.calm)
   }
 
+  get checkedIds(): readonly number[] {
+    return this.stage.ways.ids.filter(id => !this.unchecked.has(id))
+  }
+
   get canGoOn(): boolean {
     return this.doubt === undefined && !this.isInLoop
   }
@@ -84,7 +87,7 @@ export class Conductor {
   /** Whether each checked feed has a record that has led to more than a dead letter. A user's check may expect none. */
   get isAtWork(): boolean {
     const { ways } = this.stage
-    const isResult = ({ kind, moment }: Passed): boolean => kind === 'write' && !isForFailures(moment)
+    const isResult = ({ kind }: Passed): boolean => kind === 'write'
     const busy = new Set(this.calm.filter(id => ways.passed(id).some(isResult)).map(id => ways.feedOf(id)))
     return busy.size > 0 && (this.definition.check !== undefined || this.calm.every(id => busy.has(ways.feedOf(id))))
   }
@@ -197,7 +200,7 @@ export class Conductor {
   async stop(): Promise<void> {
     const { stage } = this
     const { ways, instances, trial } = stage
-    const ids = ways.ids.filter(id => !this.unchecked.has(id))
+    const ids = this.checkedIds
     if (this.canGoOn && this.hasWrites) await this.awaitWrites(ids)
     // A user's check may look at what the wire does not show as missing.
     if (this.canGoOn && this.definition.check !== undefined) await this.awaitQuiet(this.lateMs)

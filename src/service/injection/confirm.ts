@@ -88,15 +88,24 @@ export async function confirm(found: Session, finding: Finding, how: Confirming)
   let runs = 1
   if (how.isDefaultCheck && round !== undefined && others.length === 0 && guilty.input === undefined) {
     const session = await run({ ...guilty, rounds: Array<Round>(RUNS - runs).fill(round) })
-    const ids = alike(session) === undefined ? [] : session.failedIds(finding.anomaly)
-    // Other findings, such as a loop, end the session and name no round.
-    if (ids.length > 0 || alike(session) === undefined) {
+    const failed = countFailedRounds(session, finding.anomaly)
+    if (failed !== undefined) {
       runs += session.played.length
-      guilty.failed += session.played.filter(played => played.ids.some(id => ids.includes(id))).length
+      guilty.failed += failed
     }
   }
   for (; runs < RUNS; runs++) if (alike(await run(guilty)) !== undefined) guilty.failed++
   return { ...guilty, sessions }
+}
+
+/** Undefined if the findings do not tell: a loop names no record, and a result lists only the first findings. */
+function countFailedRounds({ result, played }: Session, anomaly: string): number | undefined {
+  const ids = result.findings
+    .filter(finding => finding.anomaly === anomaly && finding.status === 'bad')
+    .map(({ evidence }) => (evidence as { readonly id?: number } | null)?.id)
+  const total = result.results.reduce((sum, { bad }) => sum + (bad?.[anomaly] ?? 0), 0)
+  const failed = played.filter(round => round.ids.some(id => ids.includes(id))).length
+  return failed === played.length || (total <= ids.length && !ids.includes(undefined)) ? failed : undefined
 }
 
 /** The smallest first. The last one is taken if none fails at its first try. */

@@ -12,12 +12,11 @@ import { chooseNetwork, type IsolationOptions, type NetworkChoice } from '../run
 import { networkReport, networkWarnings } from '../runtime/process/network/network-report.ts'
 import { projectSecrets } from '../runtime/process/secrets/project-secrets.ts'
 import type { FedTopicDefinition } from '../definition/definition.ts'
-import { FOR_FAILURES } from '../traffic/parked-records.ts'
-import type { RequestedTopics } from '../traffic/requested-topics.ts'
-import { commandOf, isOwnTopic } from '../workload/command-workload.ts'
+import { commandOf } from '../workload/command-workload.ts'
 import type { PlayedRound } from './conductor.ts'
 import { type Candidate, confirm, type Confirmed, failureOf, roundOf, RUNS } from './confirm.ts'
 import type { Habits } from './habits.ts'
+import { guessedFeeds, inputTopics, learnedFeeds } from './learned-feeds.ts'
 import { PinnedRounds } from './pinned-rounds.ts'
 import { drawPair, singleRounds } from './plan-rounds.ts'
 import { type Pass, type Round, type RoundFault, roundText, type TriedRound } from './round.ts'
@@ -33,6 +32,8 @@ export interface PassOptions extends IsolationOptions {
   readonly rounds?: number | undefined
   /** No round begins after this time. 0: no limit. */
   readonly timeMs?: number
+  /** For `trial init`, which only asks what the service does without faults. */
+  readonly isSurvey?: boolean
   readonly shrinks?: boolean
   /** Limit of candidates for shrinking generated input. */
   readonly shrinkBudget?: number
@@ -73,14 +74,6 @@ const MAX_UNKNOWN = 2
 export async function runPass(workload: Workload, options: PassOptions): Promise<PassResult> {
   const network = await chooseNetwork(commandOf(workload)!, options, sentence => options.warn?.(sentence))
   return new RunningPass(workload, options, network).run()
-}
-
-/** The topics that a service would be fed by. */
-export function readTopics({ reads, lookedUp, writes }: RequestedTopics): readonly string[] {
-  const named = [...(reads.size > 0 ? reads : lookedUp)]
-  return named.filter(
-    name => !writes.has(name) && !isOwnTopic(name) && !FOR_FAILURES.test(name) && !/retry/i.test(name),
-  )
 }
 
 class RunningPass {
@@ -161,7 +154,12 @@ class RunningPass {
 
   private async learnFeeds(): Promise<void> {
     const session = await this.session({ instances: 1, maxRounds: 0, next: () => undefined })
-    const names = readTopics(session.topics)
+    const { topics } = session
+    const { definition } = commandOf(this.workload)!
+    const names = this.options.isSurvey === true ? guessedFeeds(topics) : learnedFeeds(topics, definition)
+    const unfed = inputTopics(topics).filter(name => !names.includes(name))
+    if (unfed.length > 0)
+      this.options.note?.(`no records are fed to ${unfed.join(', ')}; \`feeds\` or --feed changes that`)
     this.feeds = names.map(name => ({ name }))
     if (names.length > 0) return this.options.note?.(`the service reads ${names.join(', ')}`)
     this.sessions.push(session)

@@ -14,9 +14,7 @@ import { realProcesses } from '../runtime/process/real-processes.ts'
 import { projectSecrets } from '../runtime/process/secrets/project-secrets.ts'
 import type { FedTopicDefinition } from '../definition/definition.ts'
 import type { RequestedTopics } from '../traffic/requested-topics.ts'
-import { failedIds, rejectedIn } from '../verdict/judge-rounds.ts'
-import { commandOf, LEARNED } from '../workload/command-workload.ts'
-import { ROUND_STATE } from '../workload/round-state.ts'
+import { commandOf } from '../workload/command-workload.ts'
 import { Conductor, type PlayedRound } from './conductor.ts'
 import type { Habits } from './habits.ts'
 import { limitsMet } from './recording-warnings.ts'
@@ -64,10 +62,8 @@ export interface Session {
   readonly connections: Connections
   /** Those of which a record has led to a write. */
   readonly busyFeeds: ReadonlySet<string>
-  /** The feeds whose records take the failure path without any fault. */
-  rejectedFeeds(): readonly string[]
-  /** The records of the findings of the default check with this anomaly. */
-  failedIds(anomaly: string): readonly number[]
+  /** The records that were fed and must have side effects. */
+  readonly checkedRecords: readonly { readonly id: number; readonly topic: string }[]
 }
 
 /** A second round without faults would only wait for the next commit. */
@@ -123,7 +119,6 @@ export async function runSession(workload: Workload, options: SessionOptions): P
   })
   const { outside } = stage.trial
   const { ways } = stage
-  const ended = { history: result.history, outside, ...ROUND_STATE.in(outside) }
   return {
     ...state,
     plan,
@@ -137,8 +132,7 @@ export async function runSession(workload: Workload, options: SessionOptions): P
     busyFeeds: new Set(
       ways.ids.filter(id => ways.passed(id).some(({ kind }) => kind === 'write')).map(id => ways.feedOf(id)),
     ),
-    rejectedFeeds: () => rejectedIn(LEARNED.in(outside) ?? service.definition, ended),
-    failedIds: anomaly => failedIds(LEARNED.in(outside)!, ended, anomaly),
+    checkedRecords: conductor.checkedIds.map(id => ({ id, topic: ways.feedOf(id) })),
   }
 }
 

@@ -5,9 +5,12 @@ import { knowsCallers } from '../runtime/process/network/fixed-ports.ts'
 import type { ServiceOptions } from '../definition/definition.ts'
 import { isOwnTopic } from '../workload/command-workload.ts'
 import { serviceIn } from '../workload/define-service.ts'
+import { guessedFeeds } from './learned-feeds.ts'
 import { failureOf } from './confirm.ts'
 import type { CommandSurvey, NetworkAbilities } from './round.ts'
-import { type PassOptions, readTopics, runPass } from './run-pass.ts'
+import { type PassOptions, runPass } from './run-pass.ts'
+import { rejectedFeeds } from './survey-rejections.ts'
+import { TRACES } from '../traces.ts'
 
 export const networkAbilities = async (): Promise<NetworkAbilities> => ({
   canIsolate: await canIsolate(),
@@ -23,6 +26,7 @@ export async function surveyCommand(
   const { verdict, reason, pass, sessions, instances, feeds, warnings } = await runPass(serviceIn(folder, options), {
     ...more,
     isolate: true,
+    isSurvey: true,
     seed: 'init',
     faults: [],
     only: { rounds: [], instances: options.instances ?? 2 },
@@ -30,15 +34,19 @@ export async function surveyCommand(
   const session = sessions.at(-1)
   const { places = [] } = (session && placeCountsOf(session.result.results)) ?? {}
   const { reads = new Set<string>(), writes = [] } = session?.topics ?? {}
-  const rejected = session?.rejectedFeeds() ?? []
+  const rejections = session ? [...rejectedFeeds(session.checkedRecords, TRACES.in(session.outside))] : []
+  const rejected = rejections.map(([feed]) => feed)
+  const [rejection] = rejections.map(
+    ([feed, sink]) => `records of ${feed} reach ${sink}, so the service seems to reject them`,
+  )
   const idle = feeds.filter(name => session?.busyFeeds.has(name) !== true || rejected.includes(name))
   const isRejected = rejected.length > 0 && idle.length === feeds.length
   return {
-    verdict,
-    reason: reason ?? (session && failureOf(session)?.title),
+    verdict: verdict === 'valid' && rejection !== undefined ? 'unknown' : verdict,
+    reason: reason ?? (session && failureOf(session)?.title) ?? rejection,
     anomaly: session && failureOf(session)?.anomaly,
     idle,
-    reads: session === undefined ? [] : readTopics(session.topics),
+    reads: session === undefined ? [] : guessedFeeds(session.topics),
     writes: [...writes].filter(name => !reads.has(name) && !isOwnTopic(name)),
     places: places.flatMap(({ place, reached }) => (reached > 0 && !isRejected ? [place] : [])),
     moments: pass.moments,

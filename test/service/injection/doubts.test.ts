@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest'
 import { whyTooFew } from '../../../src/service/injection/run-pass.ts'
 import { type Trace, traceOfRow } from '../../../src/service/traces.ts'
-import { rejectedFeeds } from '../../../src/service/verdict/rejected-feeds.ts'
+import { rejectedFeeds } from '../../../src/service/injection/survey-rejections.ts'
 
 const IDS = [1_000_001, 1_000_002, 1_000_003]
 const record = (topic: string, id: number): Trace => ({ place: `topic ${topic}`, text: String(id) })

@@ -6,7 +6,6 @@
 import { formsOf, MIN_LENGTH, type SecretForm } from '../../../../base/secret-forms.ts'
 import { followsWord, isInWord, type Spelled, SpellingSearch, withSpelling } from '../../../../base/spellings.ts'
 import { idsIn, withoutIds } from '../../../traces.ts'
-import { FOR_FAILURES } from '../../../traffic/parked-records.ts'
 
 interface Form extends SecretForm {
   /** What its mask has after the name of the setting. */
@@ -20,7 +19,9 @@ interface Secret extends SecretForm {
 
 /** An id, and the character beside it that shows where it ends. */
 const ID_CONTEXT = 8
-const FAILURE_WORDS = new RegExp(FOR_FAILURES, 'gi')
+/** Part of the format of a mask: released recordings and tokens have masks with these words, so the list is fixed. */
+export const FAILURE_WORD = /dead|dlq|dlt|fail|error|reject|poison|quarantin|park|un(?:deliver|process|handled|sent)/i
+const FAILURE_WORDS = new RegExp(FAILURE_WORD, 'gi')
 
 /** All texts here have one character for each byte, as Node reads HTTP, so that binary bodies stay intact. */
 export class Masks {
@@ -115,8 +116,8 @@ const spelledMask = ({ label, text }: Secret, spelling: string): string =>
   maskOf(`${label}~${spelling}`, withSpelling(text, spelling))
 
 function maskOf(name: string, text: string): string {
-  // The last word of a sink decides whether it is one for dead letters, and the name of a setting must not.
+  // Without `sinks`, the last word of an endpoint may give it a role, and the name of a setting must not.
   const label = name.replace(/[^\w.~-]/g, '_').replace(FAILURE_WORDS, word => `${word[0]}-${word.slice(1)}`)
-  const failure = FOR_FAILURES.exec(text.split(/[ /]/).at(-1)!) ?? []
+  const failure = FAILURE_WORD.exec(text.split(/[ /]/).at(-1)!) ?? []
   return `${text.startsWith('/') ? '/' : ''}[${[label, ...failure, ...idsIn(text)].join(':')}]`
 }

@@ -9,7 +9,6 @@ import { secretsInData } from '../../../../../src/service/injection/recording-wa
 import { stepOfCall } from '../../../../../src/service/injection/statement-steps.ts'
 import { withCurrentNames } from '../../../../../src/service/injection/stored-names.ts'
 import { idsIn, traceOfCall } from '../../../../../src/service/traces.ts'
-import { isForFailures } from '../../../../../src/service/verdict/rejected-feeds.ts'
 
 const SECRETS = [
   ['HOOK', 'https://chat.test/hooks/DUMMY1'],
@@ -35,7 +34,7 @@ it('sinks stay apart, and only that of dead letters is named like one', () => {
   const sinks = URLS.map(url => traceOfCall(recorded(url)).place)
   expect(sinks.join()).not.toMatch(/dummy|chat/i)
   expect(new Set(sinks).size).toBe(URLS.length)
-  expect(sinks.map(isForFailures)).toEqual(URLS.map(isForFailures))
+  expect(sinks.map(sink => /dead|error/i.test(sink))).toEqual([false, false, false, true, false])
 })
 
 it('ids and topics stay, and credentials of unknown origin do not', () => {
