@@ -1,6 +1,6 @@
 /** Adds up, and puts into words, the notes and warnings about a service. Neither fails a trial. */
 import type { CheckResult, Note } from '../../../checkers/contract.ts'
-import { groupBy } from '../../base/collections.ts'
+import { groupBy } from '../../base/group-by.ts'
 import { count } from '../../base/words.ts'
 
 /** The worst note of its kind and sink in a campaign. */

@@ -1,7 +1,7 @@
 /** Adds up, and puts into words, how many records of a service have reached each table, topic and called host. */
 import type { CheckResult, PlaceCounts } from '../../../checkers/contract.ts'
 import type { AbsenceReason, SinkCoverage } from '../../../checkers/sinks.ts'
-import { groupBy } from '../../base/collections.ts'
+import { groupBy } from '../../base/group-by.ts'
 import { count } from '../../base/words.ts'
 import { coverageLines, mergeCoverage, shortList } from './sink-coverage.ts'
 

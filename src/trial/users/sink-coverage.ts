@@ -1,6 +1,6 @@
 /** Adds up, and puts into words, which sinks and columns the state comparison has covered. */
 import type { SinkCoverage, UncomparedReason } from '../../../checkers/sinks.ts'
-import { groupBy } from '../../base/collections.ts'
+import { groupBy } from '../../base/group-by.ts'
 
 /** Longer lists are cut in text. The JSON reporter has all names. */
 const MAX_NAMES = 6

@@ -1,6 +1,4 @@
-/** Operations on collections that Node 20 lacks. */
-
-/** As `Map.groupBy`: the groups and their items keep the order of `items`. */
+/** `Map.groupBy`, which Node 20 lacks. */
 export function groupBy<T, K>(items: Iterable<T>, keyOf: (item: T) => K): Map<K, T[]> {
   const groups = new Map<K, T[]>()
   for (const item of items) {
