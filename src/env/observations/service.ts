@@ -1,4 +1,5 @@
 /** Observations of a user's service that runs unmodified. All but the first are made only for a trace. */
+import type { SqlAccess } from '../../base/sql/classify.ts'
 
 interface OfLine {
   /**
@@ -75,6 +76,8 @@ export type ServiceObservation =
       readonly connection: number
       /** With the values of its parameters. */
       readonly sql: string
+      /** Only of SQL: what the whole statement does, which `sql` may cut off. Older traces lack it. */
+      readonly access?: SqlAccess
       /** Only if it is no SQL: what it writes, such as `key claim:*`; null: nothing. */
       readonly place?: string | null
     })

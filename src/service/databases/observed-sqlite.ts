@@ -1,4 +1,5 @@
 /** Observes the statements of one connection of a service to SQLite, and their results. */
+import { accessOf } from '../../base/sql/classify.ts'
 import { isUtf8 } from 'node:buffer'
 import type { Env } from '../../env/env.ts'
 import type { Connection, StatementEnd } from './sqlite/connection.ts'
@@ -16,7 +17,7 @@ export function observeSqlite(env: Env, line: () => string | null, number: () =>
     const [id, source] = [number(), line()]
     const text = statement.expanded(parameterText)
     const sql = text.replace(/\s+/g, ' ').trim().slice(0, LONGEST)
-    env.observe({ kind: 'service-queried', id, connection, sql, source })
+    env.observe({ kind: 'service-queried', id, connection, sql, source, access: accessOf(statement.sql, 'sqlite') })
     return end => {
       const error = end.error === undefined ? null : errorText(end.error.thrown)
       const isOpen = statement.connection.isInTransaction
@@ -48,5 +49,5 @@ function resultText({ verb, names, connection }: Statement, { rows, changes }: S
   if (changes !== undefined) return [`${changes} ${changes === 1 ? 'row' : 'rows'} changed`, ...shown].join(' ')
   if (names.length > 0) return shown.join(' ') || 'no row'
   // Releasing the outermost savepoint commits.
-  return verb === 'END' || (verb === 'RELEASE' && !connection.isInTransaction) ? 'COMMIT' : verb
+  return verb === 'RELEASE' && !connection.isInTransaction ? 'COMMIT' : verb
 }

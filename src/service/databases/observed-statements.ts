@@ -1,4 +1,5 @@
 /** Observes the statements that a service sends over one connection to PostgreSQL, and their results. */
+import { accessOf } from '../../base/sql/classify.ts'
 import type { Env } from '../../env/env.ts'
 import { boundValues, guessedText, sizedValues, textOfValue } from './postgres/binary-values.ts'
 import { errorFields, message, type Message, splitMessages, textsOf } from './postgres/protocol.ts'
@@ -102,7 +103,8 @@ export class ObservedStatements implements ByteTap {
     const [id, batch] = [this.number(), this.sentBatches]
     const statement = { id, sql: text, source: this.line(), isSimple, batch, result: '', error: null }
     this.running.push(statement)
-    env.cause = env.observe({ kind: 'service-queried', id: statement.id, connection, sql, source: statement.source })
+    const access = accessOf(text, 'postgres')
+    env.cause = env.observe({ kind: 'service-queried', id, connection, sql, access, source: statement.source })
   }
 
   private takeAnswer(one: Message): void {

@@ -65,15 +65,15 @@ function sqlOf(step: SeedStep): string {
     select ${columns} from json_populate_record((select t from ${table} t limit 0), '${json}')`
 }
 
-export function rowsIn(database: PostgresDatabase): readonly Trace[] {
-  return database.tables().flatMap(({ name, primaryKey, rows }) =>
+export function rowsIn(database: PostgresDatabase, skipsLocked = false): readonly Trace[] {
+  return database.tables(skipsLocked).flatMap(({ name, primaryKey, rows }) =>
     rows.map(row => {
       const key = primaryKey.map(column => `${column} ${row[column]}`).join(', ')
       const values = Object.entries(row).map(([column, value]) => {
         return [column, typeof value === 'string' && BYTEA.test(value) ? Buffer.from(value.slice(2), 'hex') : value]
       })
       const trace = traceOfRow(`table ${name}`, Object.fromEntries(values))
-      return key === '' ? trace : { ...trace, name: `row of ${name} with ${key}` }
+      return key === '' ? trace : { ...trace, key: primaryKey, name: `row of ${name} with ${key}` }
     }),
   )
 }

@@ -21,12 +21,26 @@ const TABLES = `SELECT name FROM pragma_table_list
   WHERE schema = 'main' AND type IN ('table', 'virtual') AND name NOT GLOB 'sqlite_*' ORDER BY name`
 /** Without those that are computed when they are read: they may need functions of the service. */
 const STORED_COLUMNS = 'SELECT name, pk FROM pragma_table_xinfo(?) WHERE hidden IN (0, 3)'
+/** A primary key without an index is an alias of the rowid. */
+const rowidOf = (table: string): string => `SELECT name FROM pragma_table_info(${table})
+  WHERE pk = 1 AND NOT EXISTS (SELECT 1 FROM pragma_index_list(${table}) WHERE origin = 'pk')`
+const GENERATED_COLUMNS = `${rowidOf('?1')} UNION SELECT f."from" FROM pragma_foreign_key_list(?1) f
+  WHERE EXISTS (${rowidOf('f."table"')} AND name = coalesce(f."to", name) COLLATE NOCASE)`
+
+interface Copy {
+  /** What it was made from. */
+  readonly files: DatabaseFiles
+  readonly connection: Connection
+}
+
+const areEqual = (a: DatabaseFiles, b: DatabaseFiles): boolean =>
+  a.size === b.size && [...a].every(([ending, bytes]) => b.has(ending) && Buffer.compare(bytes, b.get(ending)!) === 0)
 
 class SqliteDatabases {
   /** The file with the seeded rows, as every machine has got it. */
   seeded: { readonly path: string; readonly files: DatabaseFiles; readonly ids: ReadonlySet<number> } | undefined
   private readonly opened = new Map<string, OpenedFile>()
-  private readonly copies = new Map<OpenedFile, Connection>()
+  private readonly copies = new Map<OpenedFile, Copy>()
 
   add(file: OpenedFile): void {
     this.opened.set(`${file.host} ${file.path}`, file)
@@ -51,14 +65,17 @@ class SqliteDatabases {
     )
   }
 
+  /** What is committed now. */
+  rows(): readonly Trace[] {
+    return this.files.flatMap(opened => this.rowsOf(opened))
+  }
+
   /** Leaves each row as a trace. The same table on all machines of a program is one place. */
   leaveTraces(outside: Outside): void {
     const { files, seeded } = this
     const start = seeded && new DatabaseCopy(seeded.files).connection
-    const hasSeveralPrograms = new Set(files.map(({ program }) => program)).size > 1
     for (const opened of files) {
-      const database = hasSeveralPrograms ? `${opened.file} of ${opened.program}` : opened.file
-      const rows = rowsIn(() => this.copyOf(opened), opened.host, database)
+      const [database, rows] = [this.nameOf(opened), this.rowsOf(opened)]
       const effects =
         seeded?.path === opened.path
           ? withoutSeeds(
@@ -76,6 +93,16 @@ class SqliteDatabases {
     return [...this.opened].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, file]) => file)
   }
 
+  private nameOf({ file, program }: OpenedFile): string {
+    return this.files.some(other => other.program !== program) ? `${file} of ${program}` : file
+  }
+
+  private rowsOf(opened: OpenedFile): readonly Trace[] {
+    const copy = this.copies.get(opened)
+    if (copy !== undefined && !areEqual(copy.files, filesIn(opened.storage, opened.path))) this.copies.delete(opened)
+    return rowsIn(() => this.copyOf(opened), opened.host, this.nameOf(opened))
+  }
+
   private query(opened: OpenedFile, sql: string, values: readonly SqlValue[] = []): readonly SqlRow[] {
     const given = values.map(value => (Number.isSafeInteger(value) ? BigInt(value!) : value))
     return translating(
@@ -85,9 +112,11 @@ class SqliteDatabases {
   }
 
   private copyOf(opened: OpenedFile): Connection {
-    if (!this.copies.has(opened))
-      this.copies.set(opened, new DatabaseCopy(filesIn(opened.storage, opened.path)).connection)
-    return this.copies.get(opened)!
+    if (!this.copies.has(opened)) {
+      const files = filesIn(opened.storage, opened.path)
+      this.copies.set(opened, { files, connection: new DatabaseCopy(files).connection })
+    }
+    return this.copies.get(opened)!.connection
   }
 }
 
@@ -104,6 +133,8 @@ function rowsIn(copy: () => Connection, host: string, database: string): readonl
   return readable(TABLES).flatMap(({ name: table }) => {
     const columns = readable(STORED_COLUMNS, [table!]).map(shownRow)
     const keys = columns.filter(({ pk }) => pk !== 0).sort((a, b) => Number(a['pk']) - Number(b['pk']))
+    const generated = readable(GENERATED_COLUMNS, [table!]).map(({ name }) => String(name))
+    const ofTable = { host, generated, ...(keys.length > 0 && { key: keys.map(({ name }) => String(name)) }) }
     const names = columns.map(({ name }) => quotedName(String(name))).join(', ')
     return readable(`SELECT ${names} FROM ${quotedName(String(table))}`).map(stored => {
       const row = shownRow(stored)
@@ -111,6 +142,7 @@ function rowsIn(copy: () => Connection, host: string, database: string): readonl
       const blobs = Object.entries(stored).filter(([, value]) => value instanceof Uint8Array)
       return {
         ...traceOfRow(`table ${table} in ${database}`, { ...row, ...Object.fromEntries(blobs) }),
+        ...ofTable,
         name: `row of ${table} on ${host}${key === '' ? `: ${JSON.stringify(row)}` : ` with ${key}`}`,
       }
     })

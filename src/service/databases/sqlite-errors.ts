@@ -7,8 +7,6 @@ import { BUSY, FULL, IOERR, SqliteFailure } from './sqlite/result-codes.ts'
 import type { Statement } from './sqlite/statement.ts'
 
 const IOERR_WRITE = IOERR | (3 << 8)
-const WRITES: ReadonlySet<string> = new Set(['INSERT', 'REPLACE', 'UPDATE', 'DELETE'])
-const LOCKS = /^\s*begin\s+(?:immediate|exclusive)\b/i
 const MAX_SUBJECT = 400
 
 /** For one connection to a file. @returns what is called before a statement runs, and gives the error that it gets */
@@ -16,11 +14,11 @@ export function sqliteErrors(env: Env, dependencies: Dependencies) {
   /** Of the open transaction. */
   let [hasLock, hasWritten, ids] = [false, false, [] as readonly number[]]
   return (statement: Statement): SqliteFailure | undefined => {
-    const { connection, verb, sql } = statement
+    const { connection, verb, classified } = statement
     if (!connection.isInTransaction) [hasLock, hasWritten, ids] = [false, false, []]
-    const isWrite = WRITES.has(verb) || (hasWritten && (verb === 'COMMIT' || verb === 'END'))
+    const isWrite = classified.writes.length > 0 || (hasWritten && verb === 'COMMIT')
     const operations: DependencyOperation[] = isWrite ? ['sqlite-write'] : []
-    if (!hasLock && (isWrite || LOCKS.test(sql))) operations.push('sqlite-lock')
+    if (!hasLock && (isWrite || classified.locks)) operations.push('sqlite-lock')
     if (operations.length === 0) return undefined
     const text = statement.expanded()
     ids = [...new Set([...ids, ...idsIn(text)])]

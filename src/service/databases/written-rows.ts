@@ -1,55 +1,114 @@
 /** Tells `RowWrites` what PostgreSQL and SQLite have run. */
+import { classifySql, classifyStatement, type SqlStatement } from '../../base/sql/classify.ts'
 import type { Env } from '../../env/env.ts'
 import type { Outside } from '../../../workloads/outside.ts'
-import { ROW_WRITES } from '../row-writes.ts'
+import { type DatabaseError, ROW_WRITES } from '../row-writes.ts'
+import { idsIn } from '../traces.ts'
 import { boundValues, textOfValue } from './postgres/binary-values.ts'
-import { commandTags, splitMessages } from './postgres/protocol.ts'
-import type { OnSettled } from './postgres/server.ts'
+import { errorFields, type Message, splitMessages, textsOf } from './postgres/protocol.ts'
+import type { Session } from './postgres/session.ts'
+import { changesRows, type SettledUnit, type Unit } from './postgres/units.ts'
 import type { ConnectionObserver } from './sqlite/connection.ts'
+import { nameOf, SqliteFailure } from './sqlite/result-codes.ts'
 import { literalOf } from './sqlite/values.ts'
 
 type Runs = NonNullable<ConnectionObserver['runs']>
 
-/** A write within `WITH` has the tag of its `SELECT`. */
-const HAS_CHANGED = /^(?:INSERT 0|UPDATE|MERGE|SELECT) [1-9]/
+const UNIQUE_VIOLATION = '23505'
+const SQLITE_CONFLICT = /^SQLITE_CONSTRAINT_(?:UNIQUE|PRIMARYKEY|ROWID)$/
+const UNKNOWN_TABLE = [{ name: '', text: '', operation: 'unknown' }] as const
+const COMMIT = classifyStatement('commit', 'postgres')
 
-const binaryValuesIn = (bytes: Uint8Array): readonly (string | null)[] =>
-  splitMessages(bytes)
-    .messages.flatMap(one => (one.type === 'B' ? boundValues(one.bytes) : []))
-    .flatMap(value => (value.isBinary ? [textOfValue(value)] : []))
+/** For each text of the unit, the ids in it and in its values, which the text may show cut off or in binary. */
+function idsOfUnit({ statements, bytes }: Unit): readonly ReadonlySet<number>[] {
+  const texts: string[] = []
+  for (const one of splitMessages(bytes).messages) {
+    const latin1 = (from: number): string => Buffer.from(one.bytes).toString('latin1', from)
+    if (one.type === 'Q') texts.push(statements[texts.length]!)
+    else if (one.type === 'd' && texts.length > 0) texts[texts.length - 1] += latin1(5)
+    else if (one.type === 'B') {
+      const binary = boundValues(one.bytes).flatMap(value => (value.isBinary ? [textOfValue(value)] : []))
+      texts.push([statements[texts.length]!.replace(/'\\x[\da-f]*'/g, ''), latin1(5), ...binary].join(' '))
+    }
+  }
+  return texts.map(idsIn)
+}
 
-export const notePostgresWrites =
-  (env: Env, outside: Outside): OnSettled =>
-  (session, { statements, bytes }, answer, isDurable) =>
-    ROW_WRITES.of(outside).ran(
-      session,
-      {
-        statements,
-        values: () => [Buffer.from(bytes).toString('latin1'), ...binaryValuesIn(bytes)].join(' '),
-        hasFailed: answer.some(({ type }) => type === 'E'),
-        hasChanged: commandTags(answer).some(tag => HAS_CHANGED.test(tag)),
-        end: isDurable ? 'committed' : session.isInTransaction ? 'open' : 'undone',
-      },
-      env.now(),
-    )
+function postgresError(response: Message): DatabaseError {
+  const fields = errorFields(response)
+  const code = fields.get('C') ?? ''
+  return { code, message: fields.get('M') ?? '', isConflict: code === UNIQUE_VIOLATION }
+}
+
+/** What has failed if no bound statement has: one that was only prepared, or else the implicit commit. */
+function failedWithoutRunning({ unit, response }: SettledUnit): SqlStatement {
+  const parses = unit.prepares.flatMap(({ parse }) => parse ?? [])
+  const refused = parses[response.filter(({ type }) => type === '1').length]
+  return refused === undefined ? COMMIT : classifyStatement(textsOf(refused.bytes, 5)[1] ?? '', 'postgres')
+}
+
+export function notePostgresWrites(env: Env, outside: Outside): (session: Session, settled: SettledUnit) => void {
+  /** Their transaction has an id, which PostgreSQL assigns at the first write. */
+  const writers = new WeakSet<Session>()
+  return (session, settled) => {
+    const { unit, response, volatileRoutines } = settled
+    const [rowWrites, time] = [ROW_WRITES.of(outside), env.now()]
+    if (settled.hasWritten) writers.add(session)
+    const statements = unit.statements.flatMap((sql, text) => classifySql(sql, 'postgres').map(one => ({ one, text })))
+    const results = response.filter(({ type }) => type === 'C' || type === 's' || type === 'E')
+    let allIds: readonly ReadonlySet<number>[] | undefined
+    for (let at = 0; at < Math.max(statements.length, results.length); at++) {
+      const result = results[at]
+      const error = result?.type !== 'E' ? undefined : settled.isInjected ? 'injected' : postgresError(result)
+      if (statements[at] === undefined && error === undefined) continue
+      const { one, text } = statements[at] ?? { one: failedWithoutRunning(settled), text: -1 }
+      const tag = result?.type === 'C' ? textsOf(result.bytes, 5)[0]! : ''
+      const mayHaveWritten = writers.has(session) || error !== undefined
+      const hidesWrite =
+        one.writes.length === 0 &&
+        ((one.verb === 'EXECUTE' && changesRows(tag)) ||
+          (mayHaveWritten && volatileRoutines.some(name => one.calls.has(name))))
+      const writes = hidesWrite ? UNKNOWN_TABLE : one.writes
+      // A write within WITH has the tag of the main statement, and a routine reports no count.
+      const hasChanged = / \d+$/.test(tag) && !hidesWrite ? !tag.endsWith(' 0') : writers.has(session)
+      // A COMMIT after an error rolls back.
+      const statement = { verb: tag === 'ROLLBACK' ? tag : one.verb, writes, savepoint: one.savepoint }
+      const ids = (): ReadonlySet<number> => (allIds ??= idsOfUnit(unit))[text] ?? new Set()
+      rowWrites.ran(session, { statement, ids, error, hasChanged }, time)
+      if (error !== undefined) break
+    }
+    if (session.isInTransaction) return
+    rowWrites.end(session, results.at(-1)?.type !== 'E', time)
+    writers.delete(session)
+  }
+}
+
+function sqliteError(thrown: unknown): DatabaseError {
+  if (!(thrown instanceof SqliteFailure)) return { code: 'SQLITE_ERROR', message: String(thrown), isConflict: false }
+  const code = nameOf(thrown.code)
+  return { code, message: thrown.message, isConflict: SQLITE_CONFLICT.test(code) }
+}
 
 /** @param inner another observer of the connection */
 export const noteSqliteWrites =
   (env: Env, outside: Outside, inner: Runs | undefined): Runs =>
-  statement => {
-    const ended = inner?.(statement)
-    const { connection, verb } = statement
-    const sql =
-      verb === 'SELECT' ? '' : statement.expanded(one => (typeof one === 'number' ? String(one) : literalOf(one)))
+  running => {
+    const ended = inner?.(running)
+    const { connection, classified: statement } = running
+    const ids = () => idsIn(running.expanded(one => (typeof one === 'number' ? String(one) : literalOf(one))))
     return result => {
-      const hasFailed = result.error !== undefined
-      const end = connection.isInTransaction ? 'open' : hasFailed || verb === 'ROLLBACK' ? 'undone' : 'committed'
-      const hasChanged = (result.changes ?? result.rows.length) > 0
-      ROW_WRITES.of(outside).ran(
-        connection,
-        { statements: [sql], values: () => sql, hasFailed, hasChanged, end },
-        env.now(),
-      )
+      const rowWrites = ROW_WRITES.of(outside)
+      const error = result.error && (result.isInjected ? 'injected' : sqliteError(result.error.thrown))
+      rowWrites.ran(connection, { statement, ids, error, hasChanged: (result.changes ?? 0) > 0 }, env.now())
+      if (!connection.isInTransaction) rowWrites.end(connection, error === undefined, env.now())
       ended?.(result)
     }
+  }
+
+/** SQLite finds a missing table or column when it prepares a statement, which then never runs. */
+export const noteSqliteRefusals =
+  (env: Env, outside: Outside): NonNullable<ConnectionObserver['refused']> =>
+  (connection, sql, thrown) => {
+    const ran = { statement: classifyStatement(sql, 'sqlite'), ids: () => idsIn(sql), hasChanged: false }
+    ROW_WRITES.of(outside).ran(connection, { ...ran, error: sqliteError(thrown) }, env.now())
   }

@@ -1,4 +1,5 @@
 /** Tests that traces tell what a service asked of PostgreSQL, and what it got. */
+import { accessOf } from '../../../src/base/sql/classify.ts'
 import { expect, it } from 'vitest'
 import type { Env } from '../../../src/env/env.ts'
 import type { Observation } from '../../../src/env/observation.ts'
@@ -53,7 +54,14 @@ it('observes statements with their values, results and errors', () => {
   expect(sent).toBe(10)
   expect(env.cause).toBe(-1)
   const source = 'billing.js:20'
-  const queried = (id: number, sql: string) => ({ kind: 'service-queried', id, connection: 1, sql, source })
+  const queried = (id: number, sql: string) => ({
+    kind: 'service-queried',
+    id,
+    connection: 1,
+    sql,
+    source,
+    access: accessOf(sql),
+  })
   const ended = (id: number, result: string, error: string | null, isOpen: boolean) => ({
     kind: 'service-query-ended',
     id,

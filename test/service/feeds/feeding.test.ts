@@ -6,7 +6,6 @@ import type { Plan } from '../../../src/plan/plan.ts'
 import type { ServiceDefinition } from '../../../src/service/definition/definition.ts'
 import { withBrokenValues } from '../../../src/service/feeds/broken-records.ts'
 import { lateTopicOffer, nameFor, topicPatterns } from '../../../src/init/learners/topic-patterns.ts'
-import { type RanStatements, RowWrites } from '../../../src/service/row-writes.ts'
 import { defineService } from '../../../src/service/workload/define-service.ts'
 import { baselinePlan } from '../../../src/trial/users/control-runs.ts'
 import { addNotes } from '../../../src/trial/users/notes.ts'
@@ -89,25 +88,6 @@ it.each([
   { limits: { waitMs: '1s' } },
 ])('refuses %j', given => {
   expect(() => service(given)).toThrow(expect.objectContaining({ code: 'config' }))
-})
-
-it('notes only committed writes, with their tables', () => {
-  const [writes, connection] = [new RowWrites(), {}]
-  const ran = (sql: string, end: RanStatements['end'] = 'open'): void =>
-    writes.ran(connection, { statements: [sql], values: () => sql, hasFailed: false, hasChanged: true, end }, 0)
-  ran('INSERT INTO a VALUES (1000001)')
-  ran('ROLLBACK', 'undone')
-  ran('INSERT INTO "shop"."Bills" VALUES (1000002) ON CONFLICT (k) DO UPDATE SET v = 1')
-  ran('SELECT * FROM c WHERE id = 1000003 FOR UPDATE SKIP LOCKED')
-  ran('SAVEPOINT s1')
-  ran('UPDATE d SET v = 1000004')
-  ran('ROLLBACK TO SAVEPOINT s1')
-  ran("insert or ignore into e values (1000005, 'update f')")
-  ran('COMMIT', 'committed')
-  expect(writes.committed.map(({ table, ids, overwrites }) => [table, ...ids, overwrites])).toEqual([
-    ['bills', 1_000_002, true],
-    ['e', 1_000_005, false],
-  ])
 })
 
 it('keeps the worst note of each kind for a campaign, and prefers that of a trial', () => {

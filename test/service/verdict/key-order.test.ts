@@ -15,6 +15,7 @@ function reordered(traces: readonly Trace[], upserts: readonly number[] = []) {
     ROW_WRITES.of(outside).committed.push({
       table: 'parcels',
       ids: new Set([1_000_000 + id]),
+      transactionIds: new Set([1_000_000 + id]),
       hasChanged: true,
       overwrites: true,
       time: 0,

@@ -38,7 +38,7 @@ export class Collections {
   private readonly databases = new Map<string, string>()
   /** Undefined: the schema has changed. */
   private expiring: readonly (Collection & { readonly index: Document })[] | undefined = []
-  /** A result that has expired was still made. By collection and ids, so that a renewed one counts once. */
+  /** A result that has expired was still made. By `identityOf`, so that a renewed one counts once. */
   private readonly expired = new Map<string, readonly [Collection, Document]>()
   private isDefaultFree = false
   private ids = 0
@@ -49,6 +49,10 @@ export class Collections {
 
   newId(ms: number): unknown {
     return objectIdOf(ms, ++this.ids)
+  }
+
+  skipIds(count: number): void {
+    this.ids += count
   }
 
   /** The server's name of a database that a client uses. */
@@ -143,9 +147,11 @@ export class Collections {
       return effectOfDocument(isUnique ? name : `${database}.${name}`, document)
     }
     const live = all.flatMap(one => this.find(one, {}).map(document => effectOf(one, document)))
-    const keyOf = ({ place, text }: Trace): string => `${place} ${[...idsIn(text)]}`
-    const kept = new Set(this.expired.size === 0 ? [] : live.map(keyOf))
-    return [...live, ...[...this.expired.values()].map(one => effectOf(...one)).filter(one => !kept.has(keyOf(one)))]
+    const kept = new Set(this.expired.size === 0 ? [] : live.map(identityOf))
+    return [
+      ...live,
+      ...[...this.expired.values()].map(one => effectOf(...one)).filter(one => !kept.has(identityOf(one))),
+    ]
   }
 
   /** One pass of the TTL monitor. @returns whether it has deleted anything */
@@ -163,7 +169,7 @@ export class Collections {
       const documents = isBusy(`${database}.${name}`) ? [] : this.find(one, q)
       if (documents.length === 0) continue
       for (const document of documents)
-        this.expired.set(`${database}.${name} ${[...idsIn(effectOfDocument(name, document).text)]}`, [one, document])
+        this.expired.set(identityOf(effectOfDocument(`${database}.${name}`, document)), [one, document])
       this.mongod.call(database, { delete: name, deletes: [{ q, limit: 0 }], writeConcern: AT_ONCE })
       hasDeleted = true
     }
@@ -222,6 +228,9 @@ export class Collections {
   }
 }
 
+/** The ids of its records, or else its `_id`. */
+const identityOf = ({ place, text, name }: Trace): string => `${place} ${[...idsIn(text)].join() || name}`
+
 /** The random digits of a generated ObjectId could pass for the id of a record. */
 function withoutGeneratedIds(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withoutGeneratedIds)
@@ -239,5 +248,5 @@ function effectOfDocument(collection: string, document: Document): Trace {
   const place = `collection ${collection}`
   const effect = traceOfRow(place, columnsOf(document))
   const { text } = traceOfRow(place, columnsOf(withoutGeneratedIds(document)))
-  return { ...effect, text, name: `document of ${collection} with _id ${effect.row!['_id']}` }
+  return { ...effect, text, key: ['_id'], name: `document of ${collection} with _id ${effect.row!['_id']}` }
 }

@@ -22,6 +22,10 @@ export const kindOf = (command: Document): CommandKind | undefined => BY_NAME.ge
 
 export const isInTransaction = (command: Document): boolean => command['autocommit'] === false
 
+/** Its last stage writes to a collection. */
+export const isWritingPipeline = ({ pipeline }: Document): boolean =>
+  Array.isArray(pipeline) && /^\$(?:merge|out)$/.test(nameOf(pipeline.at(-1) ?? {}))
+
 /** Undefined for a command on a whole database. */
 export function collectionOf(command: Document): string | undefined {
   const value: unknown = command['getMore'] === undefined ? command[nameOf(command)] : command['collection']

@@ -35,6 +35,8 @@ function start(program: FoundProgram): StoreServer<StoreDefinition, Snapshot> {
     seed: steps => state.collections.seed(steps),
     serve: machine => void new MongodbProcess(machine, state),
     effects: () => state.collections.effects(),
+    rows: () => state.collections.effects(),
+    skipGeneratedKeys: count => state.collections.skipIds(count),
     query: (collection, filter) => state.collections.query(collection, filter),
     stop: () => mongod.real.remove(),
   }

@@ -2,11 +2,20 @@
 import { msToUs } from '../../../base/time.ts'
 import type { Timer } from '../../../env/env.ts'
 import type { DependencyOperation } from '../../../env/injected-errors.ts'
-import { tableOf } from '../../row-writes.ts'
+import { type PendingWrite, tableOf } from '../../row-writes.ts'
 import { idsIn } from '../../traces.ts'
 import type { StoreClient, StoreMachine } from '../stores/store-machine.ts'
 import type { Collections } from './collections.ts'
-import { batchOf, collectionOf, hasChanged, isInTransaction, kindOf, resultOf, textOf } from './commands.ts'
+import {
+  batchOf,
+  collectionOf,
+  hasChanged,
+  isInTransaction,
+  isWritingPipeline,
+  kindOf,
+  resultOf,
+  textOf,
+} from './commands.ts'
 import type { Cursors } from './cursors.ts'
 import type { Document } from './documents.ts'
 import { decode, encode, errorOf, failure, type Message, nameOf, sizeOf } from './messages.ts'
@@ -19,6 +28,7 @@ import type { Transactions } from './transactions.ts'
 const TRANSACTION_LIFETIME_US = msToUs(60_000)
 const TTL_PERIOD_US = msToUs(60_000)
 const AWAIT_MS = 1_000
+const DUPLICATE_KEY = 11_000
 
 const INJECTED = {
   conflict: [112, 'WriteConflict', 'Write conflict during plan execution. Please retry your operation'],
@@ -26,6 +36,12 @@ const INJECTED = {
   full: [14_031, 'OutOfDiskSpace', 'No space left on device'],
   'read-only': [10_107, 'NotWritablePrimary', 'not primary'],
 } as const
+
+const tableIn = (command: Document): string => tableOf(`collection ${collectionOf(command)}`) ?? ''
+
+/** A deletion leaves no id in the database. */
+const storedIds = (writes: readonly PendingWrite[]): number[] =>
+  writes.flatMap(({ ids, isDelete }) => (isDelete ? [] : [...ids]))
 
 /** What outlives a crash of the store. */
 export interface MongodbState {
@@ -122,7 +138,7 @@ export class MongodbProcess {
       ...(commits ? (['store-commit'] as const) : []),
     ]
     const transaction = transactions.of(command)
-    const earlier = transaction?.writes.flatMap(({ ids }) => [...ids]) ?? []
+    const earlier = storedIds(transaction?.writes ?? [])
     // Outside a transaction the server itself retries a write that meets a conflict.
     const impossible = isInTransaction(command) ? undefined : 'conflict'
     const error = client.injected(operations, text, new Set([...earlier, ...idsIn(text)]), impossible)
@@ -181,26 +197,45 @@ export class MongodbProcess {
     if (kind === 'schema') collections.schemaChanged()
     const writes = open?.writes ?? []
     if (kind === 'write' && (errorOf(response) === undefined || (!isInTransaction(command) && hasChanged(response)))) {
-      const isDeletion = command['delete'] !== undefined || command['remove'] === true
       writes.push({
-        table: tableOf(`collection ${collectionOf(command)}`) ?? '',
-        ids: isDeletion ? new Set() : idsIn(text),
+        table: tableIn(command),
+        ids: idsIn(text),
+        isDelete: command['delete'] !== undefined || command['remove'] === true,
         hasChanged: hasChanged(response),
         overwrites: command['update'] !== undefined,
       })
     }
     const isCommit = command['commitTransaction'] !== undefined && errorOf(response) === undefined
     const durable = isCommit ? (before?.writes ?? []) : isInTransaction(command) ? [] : writes
-    const time = this.machine.env.now()
-    for (const write of durable) if (write.ids.size > 0) this.machine.rowWrites.committed.push({ ...write, time })
+    this.machine.rowWrites.commit(durable, this.machine.env.now())
+    if (kind !== 'status') this.noteOutcome(command, text, errorOf(response), before?.writes ?? [])
     const hasWritten = durable.some(write => write.hasChanged)
     if (hasWritten) {
-      client.changed(durable.flatMap(({ ids }) => [...ids]))
+      client.changed(storedIds(durable))
       client.committed()
     }
     const changes = hasWritten || kind === 'schema' || command['pipeline']?.at(-1)?.$merge !== undefined
     if (changes) this.writes++
     if (changes || (before !== undefined && open === undefined)) this.wake()
+  }
+
+  /** @param pending the writes of its transaction */
+  private noteOutcome(
+    command: Document,
+    text: string,
+    error: Document | undefined,
+    pending: readonly PendingWrite[],
+  ): void {
+    const { rowWrites, env } = this.machine
+    const time = (rowWrites.lastStatementAt = env.now())
+    const tables = kindOf(command) === 'write' ? [tableIn(command)] : isWritingPipeline(command) ? [''] : []
+    if (error !== undefined) {
+      const code = Number(error['code'])
+      const refusal = { code: String(code), message: String(error['errmsg']), isConflict: code === DUPLICATE_KEY }
+      if ('commitTransaction' in command) rowWrites.failCommit(pending, refusal, time)
+      else rowWrites.fail(tables, idsIn(text), refusal, time)
+    } else if (isWritingPipeline(command))
+      rowWrites.commit([{ table: '', ids: idsIn(text), hasChanged: true, overwrites: true }], time)
   }
 
   /** @param timeoutMs 0: none */

@@ -2,11 +2,11 @@
  * Follows sessions and their transactions, and tells beforehand whether a command would wait for one. Such a command
  * never reaches the server, where it would wait in real time, or stop half done.
  */
-import { collectionOf, isInTransaction, kindOf, statementsField } from './commands.ts'
+import { collectionOf, isInTransaction, isWritingPipeline, kindOf, statementsField } from './commands.ts'
 import { bson, type Document } from './documents.ts'
-import { errorOf, nameOf } from './messages.ts'
+import { errorOf } from './messages.ts'
 import { AT_ONCE, type Mongod } from './mongod.ts'
-import type { RowWrite } from '../../row-writes.ts'
+import type { PendingWrite } from '../../row-writes.ts'
 
 const WRITE_CONFLICT = 112
 /** Fields that name further collections in a pipeline. */
@@ -23,7 +23,7 @@ export interface Transaction {
   /** `database.collection` */
   readonly locked: Set<string>
   readonly written: Set<string>
-  readonly writes: Omit<RowWrite, 'time'>[]
+  readonly writes: PendingWrite[]
 }
 
 const namespaceOf = (command: Document, collection = collectionOf(command) ?? ANY): string =>
@@ -118,8 +118,7 @@ export class Transactions {
     if (this.open.size === 0 || isInTransaction(command)) return false
     const kind = kindOf(command)
     if (kind === 'write') return this.hasWritten(namespaceOf(command)) && this.conflicts(command)
-    const copies = /^\$(?:merge|out)$/.test(nameOf(command['pipeline']?.at(-1) ?? {}))
-    if (copies || command['renameCollection'] !== undefined) return true
+    if (isWritingPipeline(command) || command['renameCollection'] !== undefined) return true
     if (kind !== 'schema') return false
     const [own, all] = [namespaceOf(command), namespaceOf(command, ANY)]
     const isLocked = [...this.open.values()].some(({ locked }) =>

@@ -2,6 +2,7 @@
 import { columnsOf, type SeedStep } from '../../feeds/seeds.ts'
 import { type Trace, traceOfRow } from '../../traces.ts'
 import { StatementRefused } from '../stores/engine.ts'
+import { advanceCounters, qualified } from './generated-keys.ts'
 import type { Mysqld } from './mysqld.ts'
 import { codeOf, databaseIn, isAboutUsers, repeatableSql, SETS_GLOBAL, statementsOfScript, withValues } from './sql.ts'
 import { literalOf, quoted, type Row } from './values.ts'
@@ -34,6 +35,8 @@ export class Databases {
   private isMainUsed = false
   private known: Set<string> | undefined = undefined
   private draws = 0
+  /** As `advanceCounters` returns them. */
+  private unskipped: ReadonlyMap<string, string> = new Map()
 
   /** Leaves only the data of the snapshot. */
   constructor(mysqld: Mysqld, snapshot: Snapshot | undefined) {
@@ -124,20 +127,26 @@ export class Databases {
     return response.rows()
   }
 
-  effects(): readonly Trace[] {
+  skipGeneratedKeys(count: number): void {
+    this.unskipped = advanceCounters(this.mysqld, `table_schema not in ${SYSTEM}`, count)
+  }
+
+  effects(skipsLocked = false): readonly Trace[] {
     const { control } = this.mysqld
     const tables = control.rows(`select table_schema as home, table_name as name from information_schema.tables
       where table_schema not in ${SYSTEM} and table_type in ('BASE TABLE', 'SYSTEM VERSIONED') order by 1, 2`)
-    const responses = control.call(
-      tables.map(({ home, name }) => `select * from ${quoted(`${home}`)}.${quoted(`${name}`)}`),
-    )
+    const selects = tables.map(table => `select * from ${qualified(table)}`)
+    const responses = skipsLocked ? this.mysqld.withoutWaiting(selects) : control.call(selects)
     return tables.flatMap(({ home, name: table }, at) => {
       const name = tables.some(other => other['name'] === table && other['home'] !== home) ? `${home}.${table}` : table
       const keys = responses[at]!.columns.filter(({ isKey }) => isKey)
+      const counter = this.unskipped.get(qualified(tables[at]!))
       return responses[at]!.rows().map(row => {
-        const effect = traceOfRow(`table ${name}`, row)
+        const effect = { ...traceOfRow(`table ${name}`, row), ...(counter && { generated: [counter] }) }
         const key = keys.map(column => `${column.name} ${effect.row![column.name]}`).join(', ')
-        return key === '' ? effect : { ...effect, name: `row of ${name} with ${key}` }
+        return key === ''
+          ? effect
+          : { ...effect, key: keys.map(column => column.name), name: `row of ${name} with ${key}` }
       })
     })
   }

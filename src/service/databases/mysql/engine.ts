@@ -45,6 +45,8 @@ function start(program: FoundProgram): StoreServer<StoreDefinition, Snapshot> {
       machine.listen(sizeOf, client => new MysqlSession(process, client))
     },
     effects: () => databases.effects(),
+    rows: () => databases.effects(true),
+    skipGeneratedKeys: count => databases.skipGeneratedKeys(count),
     query: (sql, values) => databases.query(sql, values),
     stop: () => mysqld.real.remove(),
   }

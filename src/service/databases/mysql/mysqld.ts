@@ -11,6 +11,8 @@ import type { Row } from './values.ts'
 const SOCKET = 'mysqld.sock'
 /** Waits for rows end by the virtual clock. */
 export const NO_TIMEOUT = 1_000_000
+/** Seconds for which the harness waits for a table. */
+const OWN_TIMEOUT = 10
 /** Nothing needs to be durable, and nothing may happen in the background. */
 const OPTIONS = `--skip-networking --socket=${SOCKET} --innodb-flush-log-at-trx-commit=0 --innodb-doublewrite=0
   --innodb-buffer-pool-size=64M --innodb-file-per-table=0 --innodb-stats-persistent=0 --innodb-use-native-aio=0
@@ -134,12 +136,18 @@ export class Mysqld {
     real.start(path, options)
     this.control = this.connect()
     this.oldestReader = this.connect()
-    this.control.call(['set lock_wait_timeout = 10, innodb_lock_wait_timeout = 1', ...timeZoneInserts()])
+    this.control.call([`set lock_wait_timeout = ${OWN_TIMEOUT}, innodb_lock_wait_timeout = 1`, ...timeZoneInserts()])
     if (this.isMariadb) this.createTableOfRoutines()
   }
 
   connect(login = OWN_LOGIN): Connection {
     return new Connection(this.real, login)
+  }
+
+  /** Runs statements of the harness. One that meets a client's lock on its table gets an error. */
+  withoutWaiting(statements: readonly string[]): Response[] {
+    const timeout = (seconds: number): string => `set lock_wait_timeout = ${seconds}`
+    return this.control.run([timeout(this.metadataTimeout), ...statements, timeout(OWN_TIMEOUT)]).slice(1, -1)
   }
 
   /** Purging a deleted row moves the locks on it, at a time of its own. It must leave what an open snapshot sees. */

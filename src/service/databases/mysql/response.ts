@@ -1,4 +1,5 @@
 /** Collects the packets of one response of MySQL. */
+import { classifyStatement } from '../../../base/sql/classify.ts'
 import { COMMAND, Reader } from './packets.ts'
 import { binaryValue, type Column, isNullAt, NULL_VALUE, readColumn, type Row, textValue } from './values.ts'
 
@@ -109,8 +110,8 @@ export class Response {
   /** For stories. */
   describe(sql: string): string {
     if (this.error !== undefined) return this.error.message
-    const end = /^\s*(commit|rollback)\b/i.exec(sql)?.[1]?.toUpperCase()
-    if (end !== undefined) return end
+    const { verb } = classifyStatement(sql, 'mysql')
+    if (verb === 'COMMIT' || verb === 'ROLLBACK') return verb
     if (this.columns.length === 0) return `${this.changed} ${this.changed === 1 ? 'row' : 'rows'} changed`
     const shown = (_: string, one: unknown) => (one instanceof Uint8Array ? Buffer.from(one).toString('hex') : one)
     const rows = this.rows(MAX_SHOWN_ROWS).map(row => JSON.stringify(row, shown))

@@ -1,4 +1,5 @@
 /** Runs the statements of one session in the real server: in the trial's time, with its faults, and with waits. */
+import { classifyStatement } from '../../../base/sql/classify.ts'
 import { msToUs } from '../../../base/time.ts'
 import type { Timer } from '../../../env/env.ts'
 import type { DependencyOperation } from '../../../env/injected-errors.ts'
@@ -10,10 +11,11 @@ import { type Connection, NO_TIMEOUT } from './mysqld.ts'
 import { COMMAND, command, errorPayload, type Login, okPayload } from './packets.ts'
 import { AUTOCOMMIT, IN_TRANSACTION, Response } from './response.ts'
 import type { MysqlProcess } from './session.ts'
-import { codeOf, databaseIn, isAboutUsers, isQuery, isWrite, outlineOf, secondsOf } from './sql.ts'
+import { codeOf, databaseIn, isAboutUsers, isWrite, outlineOf, secondsOf } from './sql.ts'
 
 const LOCK_WAIT_TIMEOUT = 1205
 const DEADLOCK = 1213
+const DUPLICATE_KEY: ReadonlySet<number> = new Set([1022, 1062, 1586])
 const INJECTED = {
   conflict: [DEADLOCK, '40001', 'Deadlock found when trying to get lock; try restarting transaction'],
   unavailable: [LOCK_WAIT_TIMEOUT, 'HY000', 'Lock wait timeout exceeded; try restarting transaction'],
@@ -24,7 +26,7 @@ const INJECTED = {
 const DEFAULT_TIMEOUTS = { rows: 50, metadata: 86_400 }
 /** They ask about the previous statement, which must not be ours. */
 const LOOKS_BACK = /\brow_count\s*\(|\b(?:warning|error)_count\b|^\s*(?:show\s+(?:warnings|errors)|get\s+diagnostics)/i
-const FREES_LOCKS = /^\s*(?:commit|rollback|begin|start|unlock|lock|call)\b|\brelease_/i
+const FREES_LOCKS: ReadonlySet<string> = new Set(['COMMIT', 'ROLLBACK', 'BEGIN', 'UNLOCK', 'LOCK', 'CALL'])
 const SETS_TIMEOUT = /^\s*set\b[^]*(?:timeout|max_statement_time|max_execution_time)/i
 
 const errorOf = (name: keyof typeof INJECTED): Response => {
@@ -96,10 +98,11 @@ export class SessionStatements {
       done(response)
     }
     const isAlone = !this.isInTransaction && (this.status & AUTOCOMMIT) > 0
-    const commits = isWrite(code) ? isAlone : /^\s*commit\b/i.test(code) && this.changes !== undefined
+    const statement = classifyStatement(runs ? text : '', 'mysql')
+    const commits = isWrite(statement) ? isAlone : statement.verb === 'COMMIT' && this.changes !== undefined
     const operations: DependencyOperation[] = [
-      ...(isWrite(code) ? (['store-write'] as const) : []),
-      ...(isWrite(code) || isQuery(code) ? (['store-statement'] as const) : []),
+      ...(isWrite(statement) ? (['store-write'] as const) : []),
+      ...(isWrite(statement) || statement.verb === 'SELECT' ? (['store-statement'] as const) : []),
       ...(commits ? (['store-commit'] as const) : []),
     ]
     const error = client.injected(operations, text, new Set([...(this.changes ?? []), ...idsIn(text)]))
@@ -142,7 +145,7 @@ export class SessionStatements {
         client.release()
         respond(response!)
       })
-    const canRepeat = !/^\s*call\b/i.test(code)
+    const canRepeat = code === '' || classifyStatement(text, 'mysql').verb !== 'CALL'
     const statement: Statement = {
       connection,
       holdsLocks: this.holdsLocks,
@@ -201,33 +204,34 @@ export class SessionStatements {
 
   /** Tells the trial what a statement has done. @returns whether it may have freed locks */
   private note(text: string, code: string, response: Response): boolean {
-    if (code === '') return false
     const { client, connection } = this
-    const { machine } = this.process
+    const { rowWrites, env } = this.process.machine
     const { error } = response
+    const statement = classifyStatement(text, 'mysql')
+    const { verb } = statement
+    // A procedure reports only its last statement.
+    const hasChanged = error === undefined && isWrite(statement) && (response.count > 0 || verb === 'CALL')
+    const refusal = error && { ...error, code: String(error.code), isConflict: DUPLICATE_KEY.has(error.code) }
+    const ran = { statement, ids: () => idsIn(text), error: refusal, hasChanged: hasChanged || verb === 'TRUNCATE' }
+    // Without code, the statement was only prepared.
+    if (code !== '' || error !== undefined) rowWrites.ran(this, ran, env.now())
+    if (code === '') return false
     const wasInTransaction = this.isInTransaction
     this.status = response.status ?? connection.ask(command(COMMAND.ping))[0]!.status!
     if (SETS_TIMEOUT.test(code)) this.takeTimeouts()
-    // A procedure reports only its last statement.
-    const hasChanged = error === undefined && isWrite(code) && (response.count > 0 || /^\s*call\b/i.test(code))
     if (hasChanged) this.changes = new Set([...(this.changes ?? []), ...idsIn(text)])
-    const isUndone = error?.code === DEADLOCK || /^\s*rollback\b/i.test(code)
+    const isUndone = error?.code === DEADLOCK || verb === 'ROLLBACK'
     const end = this.isInTransaction ? 'open' : isUndone ? 'undone' : 'committed'
-    const ran = {
-      statements: [outlineOf(text)],
-      values: () => text,
-      hasFailed: error !== undefined,
-      hasChanged,
-      end,
-    } as const
-    machine.rowWrites.ran(this, ran, machine.env.now())
+    // BEGIN commits the transaction before it.
+    if (end !== 'open' || verb === 'BEGIN') rowWrites.end(this, !isUndone, env.now())
     if (end === 'committed' && this.changes !== undefined) {
       client.changed(this.changes)
       client.committed()
     }
     if (end !== 'open') this.changes = undefined
-    this.holdsLocks = end === 'open' && (this.holdsLocks || isWrite(code) || isQuery(code))
-    return wasInTransaction ? end !== 'open' || FREES_LOCKS.test(code) : /^\s*(?:un)?lock\b|\brelease_/i.test(code)
+    this.holdsLocks = end === 'open' && (this.holdsLocks || isWrite(statement) || verb === 'SELECT')
+    if (/\brelease_/i.test(code)) return true
+    return wasInTransaction ? end !== 'open' || FREES_LOCKS.has(verb) : verb === 'LOCK' || verb === 'UNLOCK'
   }
 
   /** The server must not count them in real time. */

@@ -1,4 +1,5 @@
 /** Reads MySQL's SQL as far as a trial must, and replaces what would differ from run to run. */
+import type { SqlStatement } from '../../../base/sql/classify.ts'
 import { literalOf } from './values.ts'
 
 /** Comments with `!` hold code. */
@@ -10,11 +11,9 @@ export const codeOf = (sql: string): string =>
     /^['"`]/.test(part) ? part[0] + ' '.repeat(part.length - 2) + part[0] : ' '.repeat(part.length),
   )
 
-/** With the names, but without values, comments, and the words between a verb and its table. */
+/** With the names, but without values and comments. */
 export const outlineOf = (sql: string): string =>
-  sql
-    .replace(NO_CODE, part => (part[0] === '`' ? part : /^['"]/.test(part) ? "''" : ' '))
-    .replace(/\b(insert|replace|update)(?:\s+(?:ignore|low_priority|high_priority))+/gi, '$1')
+  sql.replace(NO_CODE, part => (part[0] === '`' ? part : /^['"]/.test(part) ? "''" : ' '))
 
 export function withValues(sql: string, values: readonly unknown[]): string {
   const code = codeOf(sql)
@@ -73,9 +72,9 @@ export const isAboutUsers = (code: string): boolean =>
   /^\s*(?:(?:create|alter|drop)\s+(?:user|role)|grant|revoke|flush\s+privileges|set\s+password)\b/i.test(code)
 
 export const SETS_GLOBAL = /^\s*(?:\/\*!\d*\s*)?set\s+(?:[^;]*,\s*)?(?:@@)?(?:global|persist)\b/i
-export const isWrite = (code: string): boolean =>
-  /^[\s(]*(?:insert|update|delete|replace|call|with\b[^]*\)\s*(?:update|delete))\b/i.test(code)
-export const isQuery = (code: string): boolean => /^[\s(]*(?:select|with)\b/i.test(code)
+
+/** TRUNCATE is DDL in MySQL: it belongs to no transaction, and reports no rows. */
+export const isWrite = ({ verb, writes }: SqlStatement): boolean => writes.length > 0 && verb !== 'TRUNCATE'
 
 const OF_SERVER = 'it concerns the real server; leave it out when the service runs in a trial'
 const REFUSED: readonly (readonly [RegExp, string])[] = [

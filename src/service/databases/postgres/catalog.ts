@@ -16,13 +16,15 @@ const ROLE_SETTINGS = `
   from pg_db_role_setting order by setrole <> 0, setdatabase <> 0`
 /** 16384 is the first id of an object that is not built in. */
 const ROUTINES = `
-  select pg_get_functiondef(oid) as source from pg_proc
+  select pg_get_functiondef(oid) as source, lower(proname) as name, provolatile as volatility from pg_proc
   where oid >= 16384 and prokind in ('f', 'p') and probin is null and pronamespace <> 'pg_catalog'::regnamespace`
 const UNLOGGED = `select oid::regclass::text as name from pg_class where relkind = 'r' and relpersistence = 'u'`
 
 export class Catalog {
   /** The source of all functions and procedures: any statement may call one, also through a trigger. */
   routines = ''
+  /** The names of the routines that PostgreSQL allows to write, in lower case. */
+  volatileRoutines: readonly string[] = []
   private restricted: readonly unknown[] = []
   private settings: readonly { readonly role: string; readonly setting: Setting }[] = []
   private readonly database: PostgresDatabase
@@ -53,10 +55,9 @@ export class Catalog {
 
   private read(): void {
     const { database } = this
-    this.routines = database
-      .query(ROUTINES)
-      .map(({ source }) => source)
-      .join('\n')
+    const routines = database.query(ROUTINES)
+    this.routines = routines.map(({ source }) => source).join('\n')
+    this.volatileRoutines = routines.flatMap(({ name, volatility }) => (volatility === 'v' ? String(name) : []))
     this.restricted = database.query(RESTRICTED_ROLES).map(({ rolname }) => rolname)
     this.settings = database.query(ROLE_SETTINGS).map(({ role, setting }) => {
       const [name = '', ...value] = String(setting).split('=')

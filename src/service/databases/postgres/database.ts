@@ -4,7 +4,7 @@ import type { PglitePackage } from './pglite-package.ts'
 import type { Outside, PostgresProcess } from './process.ts'
 import { Processes, type ProcessesState, standingStill } from './processes.ts'
 import { message, queryMessage } from './protocol.ts'
-import { type PostgresRow, type PostgresValue, rowsOf, statementMessages } from './rows.ts'
+import { PostgresError, type PostgresRow, type PostgresValue, rowsOf, statementMessages } from './rows.ts'
 import { Statements } from './statements.ts'
 import { CREATED_MS } from './data-directory.ts'
 import { EXTENSIONS } from '../../definition/definition.ts'
@@ -61,6 +61,15 @@ const TABLES = `
     and n.nspname <> 'information_schema' and n.nspname !~ '^pg_'
   order by 1`
 
+/** A statement of the harness is cancelled when it would wait for a lock. */
+const CANCELLED = '57014'
+const SEQUENCES = `select oid from pg_class where relkind = 'S' and relpersistence <> 't' order by 1`
+/** Advances by whole increments, and leaves most of the range to the service. */
+const ADVANCE = `
+  select setval(seqrelid, (next + seqincrement * least(ceil($2::numeric / abs(seqincrement)) - 1,
+    floor((case when seqincrement > 0 then seqmax else seqmin end - next::numeric) / seqincrement / 16)))::bigint)
+  from pg_sequence, nextval($1::oid) as next where seqrelid = $1::oid`
+
 export class PostgresDatabase {
   readonly processes: Processes
   readonly statements: Statements
@@ -68,6 +77,8 @@ export class PostgresDatabase {
   nowMs = CREATED_MS
   /** A commit without `synchronous_commit` is younger than the next flush of the log. */
   hasUnsyncedCommit = false
+  /** The latest result of `tables`. The drain asks more than once. */
+  private read: { readonly transactionId: unknown; readonly tables: readonly PostgresTable[] } | undefined = undefined
   private migrated: ProcessesState
   /** Rows that migrations insert may have random keys, which must differ. */
   private readonly whileMigrating = standingStill()
@@ -130,6 +141,7 @@ export class PostgresDatabase {
   reset(): void {
     this.nowMs = CREATED_MS
     this.hasUnsyncedCommit = false
+    this.changed()
     this.statements.clear()
     this.processes.restore(this.migrated)
   }
@@ -140,12 +152,36 @@ export class PostgresDatabase {
     return rowsOf(run(processes, statementMessages(sql, values), undefined, { ...betweenTrials, clock: () => nowMs }))
   }
 
-  /** All tables that are not PostgreSQL's own. */
-  tables(): readonly PostgresTable[] {
-    return this.query(TABLES).map(({ name, key }) => ({
-      name: String(name),
-      primaryKey: key === '' ? [] : String(key).split(','),
-      rows: this.query(`select * from ${String(name)}`),
-    }))
+  /** Call it when a client may have committed. */
+  changed(): void {
+    this.read = undefined
+  }
+
+  /** All tables that are not PostgreSQL's own. @throws PostgresError for a locked table, unless it `skipsLocked` */
+  tables(skipsLocked = false): readonly PostgresTable[] {
+    const transactionId = this.processes.nextTransactionId
+    if (this.read?.transactionId === transactionId) return this.read.tables
+    const all = this.query(TABLES)
+    const tables = all.flatMap(({ name, key }) => {
+      try {
+        const rows = this.query(`select * from ${String(name)}`)
+        return { name: String(name), primaryKey: key === '' ? [] : String(key).split(','), rows }
+      } catch (error) {
+        if (skipsLocked && error instanceof PostgresError && error.code === CANCELLED) return []
+        throw error
+      }
+    })
+    if (tables.length === all.length) this.read = { transactionId, tables }
+    return tables
+  }
+
+  /** Skips about `count` values of each sequence that is neither locked nor used up. */
+  advanceSequences(count: number): void {
+    for (const { oid } of this.query(SEQUENCES))
+      try {
+        this.query(ADVANCE, [oid!, count])
+      } catch (error) {
+        if (!(error instanceof PostgresError)) throw error
+      }
   }
 }

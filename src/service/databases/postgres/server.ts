@@ -19,7 +19,7 @@ import { maySignal, SESSIONS_SETTING, signalIn } from './session-signals.ts'
 import { type Fatal, SessionTimeout } from './session-timeout.ts'
 import { StatementErrors, type StatementFate } from './statement-errors.ts'
 import type { Signal, Statements } from './statements.ts'
-import type { Unit } from './units.ts'
+import { changesRows, type SettledUnit, type Unit } from './units.ts'
 
 export const POSTGRES_PORT = 5432
 
@@ -37,12 +37,7 @@ const IDLE_US = 10_000_000
 /** Three times wal_writer_delay: so long a commit without `synchronous_commit` may be lost. */
 const UNSYNCED_US = 600_000
 const LOG = 'postgres/wal'
-/** What the database answers to a statement that has changed rows. */
-const HAS_CHANGED = /^(?:INSERT 0|UPDATE|DELETE|MERGE|COPY) [1-9]/
 const TERMINATED: Fatal = { code: '57P01', text: 'terminating connection due to administrator command' }
-
-/** Is told of each unit that has run. `isDurable`: it has committed a transaction. */
-export type OnSettled = (session: Session, unit: Unit, answer: readonly Message[], isDurable: boolean) => void
 
 interface Running {
   readonly session: Session
@@ -57,7 +52,7 @@ interface Running {
 }
 
 export class PostgresServer {
-  onSettled: OnSettled | undefined = undefined
+  onSettled: ((session: Session, settled: SettledUnit) => void) | undefined = undefined
   /** Called when a session has to wait because all processes are in use. */
   onExhausted: (() => void) | undefined = undefined
   private readonly env: Env
@@ -265,7 +260,9 @@ export class PostgresServer {
     this.sessions.get(session)!.arm(process, session.isInTransaction ? 'idle in transaction' : 'idle')
     this.observe(session, unit, messages)
     const isDurable = (isCommit || (wasIdle && hasWritten)) && !session.isInTransaction && hasCommitted(messages)
-    this.onSettled?.(session, unit, messages, isDurable)
+    const [isInjected, { volatileRoutines }] = [this.errors.isInjected(unit), this.catalog]
+    this.database.changed()
+    this.onSettled?.(session, { unit, response: messages, hasWritten, isInjected, volatileRoutines })
     if (isDurable) {
       this.env.observe({ kind: 'database-commit', phase: 'durable', client: session.connection.peer })
       if (running.isUnsynced || process.setting('synchronous_commit') === 'off') this.flushLater()
@@ -273,7 +270,7 @@ export class PostgresServer {
     const outside = this.outsideOf(process)
     this.database.nowMs = outside.latest
     const delay = outside.takeSleep() + TELL_US.least + (this.env.draw('postgres-tell', ++this.told) % TELL_US.range)
-    const hasChanged = (isDurable && !isCommit) || commandTags(messages).some(tag => HAS_CHANGED.test(tag))
+    const hasChanged = (isDurable && !isCommit) || commandTags(messages).some(changesRows)
     this.env.timer(delay, () => this.finish(session, messages, hasChanged))
   }
 

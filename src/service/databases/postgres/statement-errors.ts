@@ -80,6 +80,10 @@ export class StatementErrors {
     return { unit: failing, afterUs: refusal.afterUs }
   }
 
+  isInjected(unit: Unit): boolean {
+    return this.refusals.has(unit)
+  }
+
   /** The response to a unit, with the injected error in the place of PostgreSQL's own. */
   responseTo(unit: Unit, response: Uint8Array): Uint8Array {
     const refusal = this.refusals.get(unit)

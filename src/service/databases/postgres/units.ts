@@ -21,6 +21,21 @@ export interface Unit {
   readonly prepares: readonly Preparation[]
 }
 
+/** A unit that has run. */
+export interface SettledUnit {
+  readonly unit: Unit
+  readonly response: readonly Message[]
+  /** Its transaction has got an id during it, as the first write needs one. */
+  readonly hasWritten: boolean
+  /** Its error comes from a fault. */
+  readonly isInjected: boolean
+  /** As in `Catalog`. */
+  readonly volatileRoutines: readonly string[]
+}
+
+/** Whether a command tag says that the statement has changed rows. */
+export const changesRows = (tag: string): boolean => /^(?:INSERT 0|UPDATE|DELETE|MERGE|COPY) [1-9]/.test(tag)
+
 /** A statement gets a name, or loses it. The name '' stands for the latest one without a name. */
 export interface Preparation {
   readonly name: string

@@ -31,20 +31,45 @@ const valueOf = (text: string): string | Uint8Array => (isText(toBytes(text)) ? 
 const fieldsOf = (reply: Reply | undefined): Readonly<Record<string, unknown>> =>
   Object.fromEntries(pairsOf(textsOf(reply)).map(([field, value]) => [toUtf8(field), valueOf(value)]))
 
+export interface StoredKey {
+  /** It names the sink. */
+  readonly pattern: string
+  readonly database: string
+  readonly key: string
+  readonly type: string
+  readonly content: Reply
+}
+
 /** A string is one, and so is a hash of one record. Each element of anything else is one of its own. */
-export function effectsOfKey(pattern: string, rawKey: string, type: string, content: Reply): readonly Trace[] {
+export function effectsOfKey({ pattern, key: rawKey, type, content }: StoredKey): readonly Trace[] {
   const key = toUtf8(rawKey)
-  const effect = (columns: Readonly<Record<string, unknown>>, part = ''): Trace => ({
+  const effect = (columns: Readonly<Record<string, unknown>>, identity: string[] | undefined, part = ''): Trace => ({
     ...traceOfRow(`key ${pattern}`, { ...columns, $key: key }),
+    ...(identity && { key: ['$key', ...identity] }),
     name: `${part}key ${key}`,
   })
-  if (type === 'string') return [effect({ value: valueOf(textOf(content)) })]
+  if (type === 'string') return [effect({ value: valueOf(textOf(content)) }, [])]
   if (type === 'stream')
-    return itemsOf(content).map(entry => effect(fieldsOf(itemsOf(entry)[1]), `entry ${textsOf(entry)[0]} of `))
-  if (type !== 'hash')
-    return textsOf(content).map((value, at) => effect({ value: valueOf(value) }, `element ${at + 1} of `))
+    return itemsOf(content).map(entry =>
+      effect(fieldsOf(itemsOf(entry)[1]), undefined, `entry ${textsOf(entry)[0]} of `),
+    )
+  if (type !== 'hash') {
+    const values = type === 'zset' ? pairsOf(textsOf(content)).map(([member]) => member) : textsOf(content)
+    const identity = type === 'list' ? undefined : ['value']
+    return values.map((value, at) => effect({ value: valueOf(value) }, identity, `element ${at + 1} of `))
+  }
   const fields = fieldsOf(content)
   return idsIn(key).size > 0 || Object.keys(fields).every(field => idsIn(field).size === 0)
-    ? [effect(fields)]
-    : Object.entries(fields).map(([field, value]) => effect({ field, value }, `field ${field} of `))
+    ? [effect(fields, [])]
+    : Object.entries(fields).map(([field, value]) => effect({ field, value }, ['field'], `field ${field} of `))
+}
+
+/** The side effects with what the search for ids leaves out: scores, and the number of the database. */
+export function rowsOfKey(stored: StoredKey): readonly Trace[] {
+  const { database, type, content } = stored
+  const scores = type === 'zset' ? pairsOf(textsOf(content)) : undefined
+  return effectsOfKey(stored).map((effect, at) => {
+    const $key = database === '0' ? effect.row!['$key'] : `${effect.row!['$key']} in database ${database}`
+    return { ...effect, row: { ...effect.row, ...(scores && { score: scores[at]![1] }), $key } }
+  })
 }

@@ -1,8 +1,8 @@
 /** The data of one trial: expiry in virtual time, snapshots, and the keys that are results. */
-import type { Micros, Millis } from '../../../base/time.ts'
-import type { RowWrite } from '../../row-writes.ts'
+import type { Millis } from '../../../base/time.ts'
+import type { PendingWrite } from '../../row-writes.ts'
 import { idsIn, type Trace } from '../../traces.ts'
-import { effectsOfKey, matchesKey, patternOfKey } from './key-effects.ts'
+import { effectsOfKey, matchesKey, patternOfKey, rowsOfKey, type StoredKey } from './key-effects.ts'
 import { CONTENTS, DUMP, FAR_MS, SWEEP } from './lua.ts'
 import type { RedisProcess } from './redis-process.ts'
 import { type Command, fromUtf8, itemsOf, textOf, textsOf } from './resp.ts'
@@ -12,6 +12,7 @@ export type RedisSnapshot = readonly (readonly string[])[]
 
 const MOVES = /^(?:rename|copy|b?[ls]move|b?rpoplpush)/i
 const OVERWRITES = /^(?:h?m?set|p?setex|getset)$/i
+const DELETES = /^(?:[hx]?del|getdel|unlink|[lsz]rem|zremrange\w+|[lx]trim|b?[lrsz]m?pop(?:min|max)?)$/i
 const EVENTS = 'notify-keyspace-events'
 
 export class Keyspace {
@@ -22,30 +23,33 @@ export class Keyspace {
   private readonly process: RedisProcess
   private readonly results: readonly string[]
   /** A result that has expired was a side effect all the same. By database and key. */
-  private readonly expired = new Map<string, readonly Trace[]>()
+  private readonly expired = new Map<string, StoredKey>()
 
   constructor(process: RedisProcess, results: readonly string[]) {
     this.process = process
     this.results = results
   }
 
-  /** What these commands write to results. */
-  resultsOf(writes: readonly Command[], time: Micros): readonly RowWrite[] {
-    return writes.flatMap(command => {
-      const [name = '', key = '', second = ''] = command
-      const keys = MOVES.test(name) ? [second] : /^mset/i.test(name) ? command.slice(1) : [key]
-      const pattern = this.results.find(one => keys.some(word => matchesKey(fromUtf8(one), word)))
-      if (pattern === undefined) return []
-      const ids = idsIn(command.join())
-      return [{ table: `key ${pattern}`, ids, hasChanged: true, overwrites: OVERWRITES.test(name), time }]
-    })
+  /** What a command writes, if it does. */
+  writeOf(command: Command): PendingWrite {
+    const [name = '', key = '', second = ''] = command
+    const keys = MOVES.test(name) ? [second] : /^mset/i.test(name) ? command.slice(1) : [key]
+    const pattern = this.resultAmong(keys)
+    return {
+      table: `key ${pattern ?? patternOfKey(keys[0] ?? '')}`,
+      ids: idsIn(command.join()),
+      hasChanged: true,
+      overwrites: OVERWRITES.test(name),
+      isDelete: DELETES.test(name),
+      isUndeclared: pattern === undefined,
+    }
   }
 
   /** Deletes the keys whose time is over. @returns whether there were any */
   expire(now: Millis): boolean {
     if (now <= this.soonest) return false
     const { process, events } = this
-    for (const [name, effects] of this.contents(String(now))) this.expired.set(name, effects)
+    for (const [name, stored] of this.contents(String(now))) this.expired.set(name, stored)
     // The server would call it `del`.
     if (events !== '') process.call(['config', 'set', EVENTS, ''])
     const [soonest, gone] = itemsOf(process.evaluate(SWEEP, String(now)))
@@ -82,24 +86,45 @@ export class Keyspace {
   }
 
   effects(): readonly Trace[] {
-    return [...new Map([...this.expired, ...this.contents()]).values()].flat()
+    return this.withExpired().flatMap(effectsOfKey)
+  }
+
+  rows(): readonly Trace[] {
+    return this.withExpired().flatMap(rowsOfKey)
   }
 
   /** Each key as if a pattern for its sort were among the results. */
   all(): readonly Trace[] {
-    return itemsOf(this.process.evaluate(CONTENTS, '*')).flatMap(one => {
-      const [, key = '', type = ''] = textsOf(one)
-      return effectsOfKey(patternOfKey(key), key, type, itemsOf(one)[3]!)
-    })
+    return this.read('*').flatMap(stored => effectsOfKey({ ...stored, pattern: patternOfKey(stored.key) }))
   }
 
-  private contents(...expiredAt: readonly string[]): ReadonlyMap<string, readonly Trace[]> {
-    const found = new Map<string, readonly Trace[]>()
-    for (const pattern of this.results)
-      for (const one of itemsOf(this.process.evaluate(CONTENTS, fromUtf8(pattern), ...expiredAt))) {
-        const [db, key = '', type = ''] = textsOf(one)
-        if (!found.has(`${db} ${key}`)) found.set(`${db} ${key}`, effectsOfKey(pattern, key, type, itemsOf(one)[3]!))
-      }
+  /** The sinks of the keys that are no results. */
+  undeclared(): readonly string[] {
+    const others = this.read('*').filter(({ key }) => this.resultAmong([key]) === undefined)
+    return [...new Set(others.map(({ key }) => `key ${patternOfKey(key)}`))]
+  }
+
+  private resultAmong(keys: readonly string[]): string | undefined {
+    return this.results.find(pattern => keys.some(key => matchesKey(fromUtf8(pattern), key)))
+  }
+
+  private withExpired(): readonly StoredKey[] {
+    return [...new Map([...this.expired, ...this.contents()]).values()]
+  }
+
+  private contents(...expiredAt: readonly string[]): ReadonlyMap<string, StoredKey> {
+    const found = new Map<string, StoredKey>()
+    for (const stored of this.results.flatMap(pattern => this.read(pattern, ...expiredAt))) {
+      const name = `${stored.database} ${stored.key}`
+      if (!found.has(name)) found.set(name, stored)
+    }
     return found
+  }
+
+  private read(pattern: string, ...expiredAt: readonly string[]): readonly StoredKey[] {
+    return itemsOf(this.process.evaluate(CONTENTS, fromUtf8(pattern), ...expiredAt)).map(one => {
+      const [database = '', key = '', type = ''] = textsOf(one)
+      return { pattern, database, key, type, content: itemsOf(one)[3]! }
+    })
   }
 }

@@ -294,7 +294,7 @@ return all`
 /** Database, key, type and content of each key that matches ARGV[1]; with ARGV[2], of those that expire before it. */
 export const CONTENTS = `local all = {}
 local reads = {string = {'get'}, hash = {'hgetall'}, list = {'lrange', 0, -1}, set = {'sort', 'alpha'},
-  zset = {'zrange', 0, -1}, stream = {'xrange', '-', '+'}}
+  zset = {'zrange', 0, -1, 'withscores'}, stream = {'xrange', '-', '+'}}
 ${eachKey(
   DATABASES,
   'ARGV[1]',

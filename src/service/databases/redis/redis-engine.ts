@@ -101,6 +101,14 @@ class RedisServer implements StoreServer<RedisDefinition, RedisSnapshot> {
     return this.keyspace.effects()
   }
 
+  rows(): readonly Trace[] {
+    return this.keyspace.rows()
+  }
+
+  undeclaredKeys(): readonly string[] {
+    return this.keyspace.undeclared()
+  }
+
   otherData(): readonly Trace[] {
     return this.keyspace.all()
   }

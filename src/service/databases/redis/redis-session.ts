@@ -126,7 +126,9 @@ export class RedisSession implements StoreSession {
       return this.send(resp.status('QUEUED'))
     }
     multi.isAborted = true
-    this.send(process.send(process.control, [command])[0]!)
+    const replies = process.send(process.control, [command])
+    this.noteReplies([command], replies)
+    this.send(replies[0]!)
   }
 
   private discard(reply: Reply): void {
@@ -230,21 +232,42 @@ export class RedisSession implements StoreSession {
     const last = replies.at(-1)!
     const fromServer = isMulti ? [...itemsOf(last)] : [last]
     const own = (): Reply[] => steps.map(step => step.reply(step.send === undefined ? OK : fromServer.shift()!))
-    const reply = response(!isMulti ? own()[0]! : Array.isArray(last.value) ? list(own()) : last)
+    const whole = !isMulti ? own()[0]! : Array.isArray(last.value) ? list(own()) : last
+    const reply = response(whole)
+    const refused = this.noteReplies(commands, isMulti ? itemsOf(whole) : [whole])
     const writes = hasChanged ? calls.filter(call => redis.process.commands.writes(call)) : []
     if (hasChanged) {
       redis.log?.wrote(redis.machine)
       client.committed()
       if (isLease) redis.machine.env.observe({ kind: 'database-commit', phase: 'leased', client: client.peer })
-      const results = redis.keyspace.resultsOf(writes, redis.machine.env.now())
-      redis.machine.rowWrites.committed.push(...results)
-      client.changed(results.flatMap(({ ids }) => [...ids]))
+      const done = writes.filter(call => !refused.includes(call)).map(call => redis.keyspace.writeOf(call))
+      redis.machine.rowWrites.commit(done, redis.machine.env.now())
+      client.changed(done.flatMap(({ ids, isUndeclared }) => (isUndeclared ? [] : [...ids])))
     }
     if (reply === undefined) return
     client.ran(() => ({ sql: commands.map(commandText).join('; '), result: replyText(reply) }))
     this.send(reply)
     const hasPublished = calls.some(([name]) => /^s?publish$/i.test(name!))
     redis.settle(hasChanged || hasPublished ? new Set(writes.flat()) : undefined)
+  }
+
+  /** Tells the trial that the commands have run. @returns those that Redis has refused */
+  private noteReplies(commands: readonly Command[], replies: readonly Reply[]): readonly Command[] {
+    const { machine, keyspace, process } = this.redis
+    const [{ rowWrites }, time] = [machine, machine.env.now()]
+    if (commands.every(isChatter)) return []
+    rowWrites.lastStatementAt = time
+    return commands.filter((command, at) => {
+      const reply = replies[at]
+      if (reply === undefined || !resp.isError(reply)) return false
+      const [code = '', ...words] = textOf(reply).split(' ')
+      // The library sends the script itself next.
+      if (code === 'NOSCRIPT') return false
+      const table = process.commands.writes(command) ? keyspace.writeOf(command).table : ''
+      const refusal = { code, message: words.join(' '), isConflict: code === 'BUSYGROUP' }
+      rowWrites.fail(this.mayWrite([command]) ? [table] : [], idsIn(command.join()), refusal, time)
+      return true
+    })
   }
 
   /** @param calls takes the commands that have run, also within scripts */

@@ -10,6 +10,8 @@ export interface StatementEnd {
   /** The first few. */
   readonly rows: readonly (readonly Value[])[]
   readonly error: { readonly thrown: unknown } | undefined
+  /** The error comes from a fault. */
+  readonly isInjected: boolean
   /** Undefined: it is no INSERT, UPDATE or DELETE. */
   readonly changes: number | undefined
 }
@@ -17,6 +19,8 @@ export interface StatementEnd {
 export interface ConnectionObserver {
   /** A statement begins. @returns what is called at its end */
   runs?(statement: Statement): (end: StatementEnd) => void
+  /** SQLite has refused to prepare the first statement of this text. */
+  refused?(connection: Connection, sql: string, thrown: unknown): void
   /** A statement on a file is about to run. @returns the error that it gets instead */
   fails?(statement: Statement): SqliteFailure | undefined
   /** A transaction has changed its first row of a file, and is still open; or it has committed its rows. */
@@ -104,7 +108,12 @@ export class Connection {
     if (SETS_SYNCHRONOUS.test(sql)) this.defaultSync = undefined
     this.followJournalMode()
     return wasm.lend(sql, (text, length) => {
-      this.check(wasm.call('prepare_v2', this.handle, text, length + 1, results, results + 4))
+      const code = wasm.call('prepare_v2', this.handle, text, length + 1, results, results + 4)
+      if (code !== OK) {
+        const { thrown } = this.errorOf(code)
+        this.observer?.refused?.(this, sql, thrown)
+        throw thrown
+      }
       const [handle, end] = [wasm.int(results), wasm.int(results + 4)]
       const statement = handle === 0 ? undefined : new Statement(this, handle, wasm.heap.toString('utf8', text, end))
       if (statement !== undefined) this.statements.add(statement)

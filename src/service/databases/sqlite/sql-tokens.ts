@@ -1,29 +1,14 @@
-/** Reads from the text of a statement what the build of SQLite has no function for: its parameters and its verb. */
+/** Reads from the text of a statement what the build of SQLite has no function for: its parameters. */
 
 const SKIPPED = String.raw`--[^\n]*|/\*[\s\S]*?(?:\*/|$)`
 const QUOTED = String.raw`'[^']*'|"[^"]*"|\x60[^\x60]*\x60|\[[^\]]*\]`
 const NAME = String.raw`[\w$\u0080-\uffff]+`
-/** Groups: a parameter; a word or a parenthesis. */
-const TOKENS = new RegExp(String.raw`${SKIPPED}|${QUOTED}|(\?\d*|[:@$]${NAME})|(${NAME}|[()])`, 'g')
+/** Group: a parameter. */
+const TOKENS = new RegExp(String.raw`${SKIPPED}|${QUOTED}|(\?\d*|[:@$]${NAME})|${NAME}`, 'g')
 const COMMENTS = new RegExp(SKIPPED, 'g')
-const AFTER_WITH = /^(?:SELECT|VALUES|INSERT|REPLACE|UPDATE|DELETE)$/
 
 /** True if the text holds no statement. */
 export const isBlank = (sql: string): boolean => /^[\s;]*$/.test(sql.replace(COMMENTS, ''))
-
-/** The first word in capitals; after `WITH`, that of the main statement. */
-export function verbOf(sql: string): string {
-  let depth = 0
-  let isWith = false
-  for (const [, , token] of sql.matchAll(TOKENS)) {
-    if (token === undefined) continue
-    const word = token.toUpperCase()
-    if (word === '(' || word === ')') depth += word === '(' ? 1 : -1
-    else if (word === 'WITH') isWith = true
-    else if (!isWith || (depth === 0 && AFTER_WITH.test(word))) return word
-  }
-  return ''
-}
 
 /** Calls `replace` for each parameter, with its position from 0 on. @returns the new text, and the names */
 export function withParameters(sql: string, replace: (position: number) => string) {

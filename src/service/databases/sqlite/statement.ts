@@ -1,7 +1,8 @@
 /** A prepared statement of SQLite, as its C interface has it. */
+import { classifyStatement, type SqlStatement } from '../../../base/sql/classify.ts'
 import type { Connection, StatementEnd } from './connection.ts'
 import { DONE, OK, ROW, SqliteFailure } from './result-codes.ts'
-import { verbOf, withParameters } from './sql-tokens.ts'
+import { withParameters } from './sql-tokens.ts'
 import { literalOf, readValue, type Value, writeValue } from './values.ts'
 import type { Wasm } from './wasm.ts'
 
@@ -14,7 +15,6 @@ export interface Column {
   readonly type: string | null
 }
 
-const CHANGES: ReadonlySet<string> = new Set(['INSERT', 'REPLACE', 'UPDATE', 'DELETE'])
 const WRITING_OPCODES: ReadonlySet<Value> = new Set(['Checkpoint', 'Vacuum', 'JournalMode'])
 const SHOWN_ROWS = 3
 /** SQLite's `Mem`, which holds a name: its size, and the offset of its text. */
@@ -24,6 +24,7 @@ const LARGEST_STATEMENT = 256
 export class Statement {
   readonly connection: Connection
   readonly sql: string
+  readonly classified: SqlStatement
   readonly verb: string
   /** Names with their prefix, such as `@id`; null for `?`. */
   readonly parameters: readonly (string | null)[]
@@ -40,7 +41,8 @@ export class Statement {
     this.wasm = connection.engine.wasm
     this.handle = handle
     this.sql = sql
-    this.verb = verbOf(sql)
+    this.classified = classifyStatement(sql, 'sqlite')
+    this.verb = this.classified.verb
     this.parameters = withParameters(sql, () => '').names
   }
 
@@ -74,7 +76,7 @@ export class Statement {
 
   /** As `sqlite3_stmt_readonly`, from the program of the statement. */
   get isReadOnly(): boolean {
-    if (CHANGES.has(this.verb)) return false
+    if (this.classified.writes.length > 0) return false
     if (this.verb === 'SELECT' || this.verb === 'EXPLAIN') return true
     const program = this.connection.unobserved(() => this.connection.all(`EXPLAIN ${this.sql}`))
     return !program.some(({ opcode, p2 }) => (opcode === 'Transaction' ? p2 !== 0n : WRITING_OPCODES.has(opcode!)))
@@ -158,9 +160,9 @@ export class Statement {
     this.running = undefined
     const error = code === OK ? undefined : injected === undefined ? connection.errorOf(code) : { thrown: injected }
     this.wasm.call('reset', this.handle)
-    const isChanging = CHANGES.has(this.verb)
+    const isChanging = this.classified.writes.length > 0
     this.changes = isChanging && error === undefined ? connection.changes : 0
-    ended?.({ rows, error, changes: isChanging ? this.changes : undefined })
+    ended?.({ rows, error, isInjected: injected !== undefined, changes: isChanging ? this.changes : undefined })
     connection.ends(this, code === OK)
     if (error !== undefined) throw error.thrown
   }

@@ -31,6 +31,12 @@ export interface StoreServer<Definition extends StoreDefinition = StoreDefinitio
   serve(machine: StoreMachine): void
   /** What is committed, in an order that repeats. It may be called while clients have open transactions. */
   effects(): readonly Trace[]
+  /** As `databaseRows` describes them. */
+  rows(): readonly Trace[]
+  /** The sinks of the data that `rows` leaves out. */
+  undeclaredKeys?(): readonly string[]
+  /** Skips about `count` values of each counter from which the store generates keys. */
+  skipGeneratedKeys?(count: number): void
   /** For `trial init`: data that are side effects only if the definition says so. */
   otherData?(): readonly Trace[]
   /** The store holds work on records that the services will do later, such as jobs of a queue. */

@@ -1,4 +1,5 @@
 /** Observes the statements that a service sends over one connection to a store, with their results. */
+import { accessOf } from '../../../base/sql/classify.ts'
 import type { Env } from '../../../env/env.ts'
 import type { EndedStatement } from '../../probe.ts'
 import type { ByteTap } from '../../runtime/runtime.ts'
@@ -26,7 +27,9 @@ export function observeStore(
   const transcript = follow((text, place, isClaim = false, connection = own) => {
     const [id, source, sql] = [number(), line(), text.replace(/\s+/g, ' ').trim().slice(0, MAX_TEXT)]
     const placed = place === undefined ? {} : { place }
-    env.cause = env.observe({ kind: 'service-queried', id, connection, sql, source, ...placed })
+    // MySQL is the only store with SQL.
+    const classified = place === undefined ? { access: accessOf(text, 'mysql') } : placed
+    env.cause = env.observe({ kind: 'service-queried', id, connection, sql, source, ...classified })
     return ({ result, rows, error, isOpen = false, isUnchanged = false }) => {
       const fields = error && new Map(Object.entries({ C: error.code, M: error.message }))
       onEnd?.({ sql: text, rows, error: fields, ...placed, isClaim })
