@@ -13,6 +13,7 @@ export default {
     'scripts/browser/{check-matrix.ts,long-plan.mjs}',
     'scripts/mutate/{trial-worker,switches}.ts',
     'test/released/**/{program,trial.config}.ts',
+    'test/e2e/state/trial.config.ts',
     'test/**/*.{test,e2e}.ts',
     'test/setup/{build.ts,progress.ts,runner.ts,*.mjs}',
   ],

@@ -16,6 +16,7 @@ export const CHECKS: Readonly<Record<string, string>> = {
   stores: 'test/e2e/stores/check-stores.ts',
   languages: 'test/e2e/languages/check-languages.ts',
   pins: 'test/e2e/pins/check-pins.ts',
+  state: 'test/e2e/state/check-state.ts',
   services: 'scripts/check-services.mjs',
 }
 

@@ -62,6 +62,8 @@ export async function trial(cwd: string, words: readonly string[], started?: (pi
 export interface Outcome {
   readonly trials: number
   readonly valid: number
+  readonly invalid: number
+  readonly unknown: number
   readonly known: number
   readonly failures: readonly { readonly anomaly: string; readonly title: string; readonly report?: string }[]
   readonly undecided: readonly { readonly reason: string }[]
