@@ -12,6 +12,7 @@ export type {
   RedisDefinition,
   ServiceDefinition,
   ServiceOptions,
+  SinkDefinition,
   SqliteDefinition,
   StoreDefinition,
 } from './service/definition/definition.ts'

@@ -25,7 +25,7 @@ const CLUSTER = [
 ]
 const ZOOKEEPER_MODE = ['kafka/zookeeper/ensemble', 'kafka/zookeeper/metadata', 'kafka/zookeeper/controller']
 const SERVICE_GROUND = [...GROUND, 'kafka/client', 'history', 'checkers', 'kafka/wire', 'workloads']
-const SERVICE_PARTS = ['service', 'service/traffic', 'service/databases']
+const SERVICE_PARTS = ['service', 'service/traffic', 'service/databases', 'service/observation']
 const RUNTIMES = ['service/runtime/node', 'service/runtime/process']
 const REAL_KAFKA = ['backend/kafka', 'backend/kafka/jvm']
 const DATABASE_ENGINES = ['service/databases/postgres', 'service/databases/sqlite']
@@ -76,7 +76,9 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   // Definition, traffic and verdict import neither a runtime nor PostgreSQL. Only `service/workload` chooses a runtime.
   service: [...SERVICE_GROUND, 'service/databases/sqlite'],
   'service/traffic': [...SERVICE_GROUND, 'service'],
-  'service/verdict': [...SERVICE_GROUND, 'service', 'service/traffic'],
+  'service/observation': [...SERVICE_GROUND, 'service', 'service/traffic'],
+  'service/baseline': [...SERVICE_GROUND, 'service', 'service/observation'],
+  'service/verdict': [...SERVICE_GROUND, 'service', 'service/traffic', 'service/observation', 'service/baseline'],
   'service/runtime/node': ['base', 'env', 'kafka/wire', 'workloads', 'service', 'service/databases/sqlite'],
   'service/databases/postgres': ['base', 'env', 'service'],
   'service/databases': [
@@ -96,10 +98,18 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'backend',
     'backend/processes',
   ],
-  'service/workload': [...SERVICE_GROUND, ...SERVICE_PARTS, ...DATABASE_ENGINES, 'service/verdict', ...RUNTIMES],
+  'service/workload': [
+    ...SERVICE_GROUND,
+    ...SERVICE_PARTS,
+    ...DATABASE_ENGINES,
+    'service/baseline',
+    'service/verdict',
+    ...RUNTIMES,
+  ],
   'service/injection': [
     ...SERVICE_GROUND,
     ...SERVICE_PARTS,
+    'service/baseline',
     'service/verdict',
     'service/runtime/process',
     'service/workload',
@@ -109,7 +119,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'backend',
     'trial',
   ],
-  init: ['base', 'checkers', 'workloads', 'plan', 'trial', ...SERVICE_PARTS, 'service/verdict', 'service/injection'],
+  init: ['base', 'checkers', 'workloads', 'plan', 'trial', ...SERVICE_PARTS, 'service/injection'],
   'backend/kafka/jvm': ['base', 'backend/processes'],
   'backend/kafka': [...CLUSTER, 'sim', 'nemesis', 'plan', 'kafka/wire', 'backend', 'backend/kafka/jvm'],
   backend: [

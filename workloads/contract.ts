@@ -156,10 +156,24 @@ export interface FinishedRun {
   readonly isDrained: boolean
 }
 
+/** A run without faults that has one instance of each program, and one machine that sends all the input. */
+export interface SerialRunOptions {
+  /** The size of the baseline, whose cluster the run has. */
+  readonly operations: number
+  /** Whose records and requests the plan has. */
+  readonly input: 'baseline' | 'trial'
+  readonly sender: string
+  /** Another number chooses other instances, and other random numbers. */
+  readonly variant: number
+  /** How long the sender pauses in all. */
+  readonly lastsUs: Micros
+}
+
 /** Further runs of a workload, which get no verdict and no trace. */
 export interface ControlRuns {
   /** A plan without faults that depends only on the workload and this number. */
   baseline(operations: number): Promise<FinishedRun>
+  serial(options: SerialRunOptions, given: ReadonlyOutside): Promise<FinishedRun>
   /** The plan of the trial without its faults. */
   withoutFaults(): Promise<FinishedRun>
   /** The plan of the trial, with these entries in `outside` from the start. With `IS_ONLY_RUN`: the trial itself. */
@@ -201,8 +215,8 @@ export interface Workload extends InModes {
   /** The workload's own check beside the checkers, run once after the trial. */
   check?(history: History, context: CheckContext, outside: ReadonlyOutside): CheckResult
   /**
-   * Only with `isAsync`. Called before `check` if the trial has faults; leaves what it finds in `outside`. Control runs
-   * reset what trials share, such as a database, so `check` must not read that.
+   * Only with `isAsync`. Called before `check` if the trial has faults or tests a service; leaves what it finds in
+   * `outside`. Control runs reset what trials share, such as a database, so `check` must not read that.
    */
   compare?(trial: FinishedRun, runs: ControlRuns): Promise<void>
   /** The partitions and groups behind a finding about the workload's data, where the finding does not name them. */

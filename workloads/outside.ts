@@ -44,6 +44,9 @@ export const optionalKey = <T>(name: string): OutsideKey<T | undefined> =>
  */
 export const IS_ONLY_RUN = new OutsideKey('is-only-run', () => false)
 
+/** A run that is given `false` here stays in its first phase until a client sets it to true, for at most `chaosUs`. */
+export const IS_INPUT_SENT = optionalKey<boolean>('is-input-sent')
+
 /**
  * Says which limit of the harness has held up the clients of a run. The delay may have hidden a race or caused a
  * timeout, so the run proves nothing about them.

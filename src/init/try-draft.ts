@@ -7,15 +7,16 @@ import { evaluateConfig } from '../trial/input/load-config.ts'
 import { runControl } from '../trial/run-plan.ts'
 import { baselinePlan } from '../trial/users/control-runs.ts'
 import { CALLER_HOST } from '../service/requests/sent-requests.ts'
-import { idsIn, TRACES } from '../service/traces.ts'
+import { TRACES } from '../service/traces.ts'
 import { noRequestedTopics, REQUESTED_TOPICS } from '../service/traffic/requested-topics.ts'
 import { TRAFFIC } from '../service/traffic/service-traffic.ts'
-import { processedRecords } from '../service/verdict/default-check.ts'
-import { leftTraces } from '../service/verdict/left-traces.ts'
 import { newWatch, SERVICE_WATCH } from '../service/watch.ts'
 import { configText } from './config-text.ts'
 import type { Draft, DraftFeed, Observed, ObservedRecord, RunOptions } from './draft.ts'
 import { hasLooped } from './repetitions.ts'
+import { observeRun } from '../service/observation/observe-run.ts'
+import { locateSteps } from '../service/observation/locate-steps.ts'
+import { Sinks } from '../service/definition/sinks.ts'
 
 /** A definition needs a feed, even if nobody reads it. */
 export const NO_TOPIC = 'trial-init'
@@ -114,14 +115,14 @@ function recordsOf({ history, outside, isDrained }: FinishedRun, draft: Draft): 
     writes: draft.writes.map(name => ({ name })),
   }
   // Records at which the service got stuck count, too: they are what a learner must correct.
-  const { stuckAt: _, ...left } = leftTraces(definition, history, outside, traffic)
-  const carried = left.traces.map(trace => ({ trace, ids: idsIn(trace.text) }))
-  const all = processedRecords(left)
+  const run = observeRun(definition, { history, outside, isDrained })
+  const steps = run.steps.map(step => ({ ...step, isWaiting: false }))
+  const all = locateSteps({ ...run, steps }, new Sinks(definition)).filter(({ isRequired }) => isRequired)
   // Behind a loop the other records never get their turn.
-  const done = hasLooped({ outside }) ? all.filter(({ places }) => places.size > 0) : []
-  return (done.length > 0 ? done : all).map(({ id, topic }) => ({
+  const done = hasLooped({ outside }) ? all.filter(({ results }) => results.size > 0) : []
+  return (done.length > 0 ? done : all).map(({ id, source, results }) => ({
     id,
-    topic,
-    sideEffects: carried.flatMap(({ trace, ids }) => (ids.has(id) ? trace : [])),
+    topic: source,
+    sideEffects: [...results.values()].flat(),
   }))
 }

@@ -2,12 +2,13 @@
  * What services leave outside themselves: records, rows of databases and calls to other systems. The default check
  * looks for the ids of the fed records in it.
  */
-import { unescape } from 'node:querystring'
+import { parse, unescape } from 'node:querystring'
 import { partitionName } from '../base/partition-name.ts'
 import type { ConsumerRecord } from '../kafka/client/completed-fetch.ts'
 import { OutsideKey } from '../../workloads/outside.ts'
-import { encodedIds, mayHideIds, possibleIds, textOfBytes } from './feeds/encoded-ids.ts'
+import { encodedIds, isText, mayHideIds, possibleIds, textOfBytes } from './feeds/encoded-ids.ts'
 import type { HttpRequest } from './runtime/runtime.ts'
+import type { Micros } from '../base/time.ts'
 
 /**
  * The id in the value of a record is this plus the id of its send: seven digits, which rarely stand there by
@@ -44,6 +45,16 @@ export interface Trace {
   readonly generated?: readonly string[]
   /** The machine that has the row in a file of its own. */
   readonly host?: string
+  /** The contents of a record or a call, as the state comparison reads them. */
+  readonly fields?: Readonly<Record<string, unknown>>
+  /** It replaces earlier side effects with this value: the URL of a PUT, or a key in a compacted topic. */
+  readonly replaces?: string
+  /** The `topic-partition` and offset of a record. */
+  readonly position?: { readonly partition: string; readonly offset: number }
+  /** When a host accepted the call. */
+  readonly time?: Micros
+  /** Present if it is a change of a seeded row: its table, and the column unless the row was deleted. */
+  readonly seeded?: { readonly sink: string; readonly column?: string }
 }
 
 /** Of a row, a document or a key. Their order among the side effects says nothing. */
@@ -61,6 +72,11 @@ const partsOf = ({ key, value, headers }: RecordParts): readonly Uint8Array[] =>
 export const possibleIdsOf = (record: RecordParts): ReadonlySet<number> =>
   new Set(partsOf(record).flatMap(bytes => [...idsIn(textOfBytes(bytes)), ...possibleIds(bytes)]))
 
+const hexOf = (bytes: Uint8Array): string => `\\x${Buffer.from(bytes).toString('hex')}`
+
+const contentOf = (bytes: Uint8Array | null): string | null =>
+  bytes === null ? null : isText(bytes) ? textOfBytes(bytes) : hexOf(bytes)
+
 function binary(parts: readonly Uint8Array[]): Pick<Trace, 'bytes'> {
   const bytes = parts.filter(mayHideIds)
   return bytes.length === 0 ? {} : { bytes }
@@ -70,10 +86,14 @@ function binary(parts: readonly Uint8Array[]): Pick<Trace, 'bytes'> {
 export function traceOf(record: ConsumerRecord, decoded: readonly (string | undefined)[] = []): Trace {
   const { topic, partition, offset } = record
   const parts = partsOf(record)
+  const [key, value] = [record.key, record.value].map((bytes, at) => decoded[at] ?? contentOf(bytes))
+  const headers = Object.fromEntries(record.headers.map(header => [header.key, contentOf(header.value)]))
   return {
     place: `topic ${topic}`,
     text: parts.map((bytes, at) => decoded[at] ?? textOfBytes(bytes)).join(' '),
     name: `${partitionName(topic, partition)} at offset ${offset}`,
+    fields: { key, value, headers },
+    position: { partition: partitionName(topic, partition), offset },
     ...binary(parts),
   }
 }
@@ -89,10 +109,21 @@ export const isTelemetry = ({ url, headers }: HttpRequest): boolean =>
 export const IDEMPOTENCY_HEADER = /idempoten(?:cy|ce)[-_]?(?:key|token)$/
 
 /** PUT and DELETE are idempotent by themselves (RFC 9110), so the same request again changes nothing. */
-function idempotencyOf({ method, url, headers, body }: HttpRequest): Pick<Trace, 'idempotencyKey'> {
+function idempotencyOf({ method, url, headers, body }: HttpRequest): Pick<Trace, 'idempotencyKey' | 'replaces'> {
   const name = Object.keys(headers).find(one => IDEMPOTENCY_HEADER.test(one))
   if (name !== undefined) return { idempotencyKey: String(headers[name]) }
-  return method === 'PUT' || method === 'DELETE' ? { idempotencyKey: `${url} ${body}` } : {}
+  return method === 'PUT' || method === 'DELETE' ? { idempotencyKey: `${url} ${body}`, replaces: url } : {}
+}
+
+/** Headers are left out: they hold credentials, trace ids and counts of retries. */
+function fieldsOfCall({ url, headers, body, bytes }: HttpRequest): NonNullable<Trace['fields']> {
+  const [address = '', query = ''] = url.split(/\?(.*)/s)
+  const isForm = String(headers['content-type']).startsWith('application/x-www-form-urlencoded') && !/^[{[]/.test(body)
+  return {
+    path: `/${address.split('/').slice(3).join('/')}`,
+    query: parse(query),
+    body: isForm ? parse(body) : bytes === undefined || isText(bytes) ? body : hexOf(bytes),
+  }
 }
 
 /** The path without its ids and the query, so that calls for several records have the same place. */
@@ -103,6 +134,7 @@ export function traceOfCall(call: HttpRequest): Trace {
     place: `${method} ${path}`,
     text: withIdsUnescaped(`${url} ${JSON.stringify(headers)} ${body}`),
     name: `${method} ${url}`,
+    fields: fieldsOfCall(call),
     ...idempotencyOf(call),
     ...binary(bytes === undefined ? [] : [bytes]),
   }
@@ -116,7 +148,7 @@ export function traceOfRow(place: string, columns: Readonly<Record<string, unkno
   return {
     place,
     text: JSON.stringify(withBytesAs(textOfBytes)),
-    row: withBytesAs(bytes => `\\x${Buffer.from(bytes).toString('hex')}`),
+    row: withBytesAs(hexOf),
     ...binary(Object.values(columns).filter(one => one instanceof Uint8Array)),
   }
 }

@@ -21,7 +21,7 @@ import { partitionForId } from '../base/java-hash.ts'
 import { partitionName } from '../base/partition-name.ts'
 import { Future } from '../base/task.ts'
 import { type Micros, US_PER_MS, US_PER_SECOND } from '../base/time.ts'
-import { EXCEEDED_LIMIT } from '../../workloads/outside.ts'
+import { EXCEEDED_LIMIT, IS_INPUT_SENT } from '../../workloads/outside.ts'
 import { rejectDatabaseCrash } from '../base/database-failure.ts'
 import { TrialError } from '../base/trial-error.ts'
 import { brokersOf } from '../config/cluster.ts'
@@ -81,10 +81,10 @@ async function runWithAsyncClients(plan: Plan, workload: Workload, options: RunO
     const recovery = await finishAsync(trial)
     await runUserCheck(trial, recovery)
     const hadFaults = (trial.nemesis?.fired.length ?? 0) > 0 || trial.simulation.choicesFired.length > 0
-    // A plan with faults may end before late work, also if none of them fires.
-    if (workload.compare !== undefined && (hadFaults || plan.faults.length > 0) && trial.checkers.names.size > 0) {
+    // A plan with faults may end before late work, also if none of them fires. The race of a service needs no fault.
+    const isCompared = hadFaults || plan.faults.length > 0 || workload.isService === true
+    if (workload.compare !== undefined && isCompared && trial.checkers.names.size > 0)
       await compare(trial, recovery, options)
-    }
     return judge(trial, recovery)
   } finally {
     workload.ended?.()
@@ -160,7 +160,7 @@ export async function runServed(
   plan: Plan,
   workload: Workload,
   serve: (trial: RunningTrial) => Promise<void>,
-  options: RunOptions = {},
+  options: RunOptions & { readonly beforeVerdict?: (run: FinishedRun) => Promise<void> } = {},
 ): Promise<TrialResult> {
   const trial = new RunningTrial(plan, workload, options)
   if (!finish(startCluster(trial)))
@@ -173,6 +173,7 @@ export async function runServed(
   await serve(trial)
   const recovery = finish(endTrial(trial))
   await runUserCheck(trial, recovery)
+  await options.beforeVerdict?.(finishedRun(trial, recovery))
   return judge(trial, recovery)
 }
 
@@ -234,6 +235,8 @@ function* runFaultPhase(trial: RunningTrial): Steps<void> {
   clients.startAll(world)
   for (const at of trial.driver.replayInputs?.() ?? []) yield { simulation, until: start + at }
   const end = Math.max(simulation.now, start + plan.timing.chaosUs)
+  const isSent = (): boolean => IS_INPUT_SENT.in(trial.outside) !== false
+  if (!isSent()) return yield* until(trial, end - simulation.now, isSent)
   if (plan.timing.endsWhenIdle !== true) return yield { simulation, until: end }
   const lastAt = plan.operations.reduce((last, { at }) => Math.max(last, at), 0)
   // One step more, so that the last operation has begun and can bring a fault that waits for it.

@@ -32,9 +32,10 @@ const placeIn = ({ evidence }: Finding): unknown =>
 const isOfUser = (workload: string, { checker, anomaly }: Finding): boolean =>
   checker === workload || anomaly === 'client-error'
 
-/** The title of a failed assertion quotes values, and any title may quote generated ones. */
+/** The title of a failed assertion or a wrong state quotes values, and any title may quote generated ones. */
 function ownReason(finding: Finding, hasGeneratedValues = false): string {
-  const title = hasGeneratedValues || finding.anomaly === CHECK_FAILED ? '' : shapeOf(finding.title)
+  const isOfState = finding.isBuiltIn === true && 'difference' in Object(finding.evidence)
+  const title = hasGeneratedValues || isOfState || finding.anomaly === CHECK_FAILED ? '' : shapeOf(finding.title)
   return JSON.stringify([finding.checker, title, placeIn(finding) ?? null])
 }
 

@@ -2,15 +2,20 @@
 import { expect, it } from 'vitest'
 import type { Scene } from '../../reports/causes/scene.ts'
 import { beganAtEnd } from '../../reports/causes/told-by-finding.ts'
-import { findSkipped, type LeftTraces } from '../../src/service/verdict/default-check.ts'
+import { skippedRecord } from '../../src/service/verdict/record-findings.ts'
 
 it('names the begin at the end of a partition', () => {
-  const [finding] = findSkipped({
-    log: { 'orders-1': [{ id: 7, offset: 0, value: '1000007' }] },
-    history: [{ type: 'ok', f: 'send', value: [['send', 'orders-1', [0, 7]]] }],
-    fed: new Set(['orders']),
-    resets: new Map([['orders-1', 2]]),
-  } as unknown as LeftTraces)
+  const record = { topic: 'orders', partition: 1, offset: 0, value: '1000007' }
+  const finding = skippedRecord({
+    id: 1_000_007,
+    source: 'orders',
+    record,
+    resetTo: 2,
+    isAcknowledged: true,
+    checks: 'all',
+    times: {},
+    deliveries: [],
+  })
   const found = beganAtEnd({ finding } as unknown as Scene)
   expect(found).toMatchObject([
     { cause: { code: 'begins-at-end', evidence: { id: 1_000_007, partition: 'orders-1', offset: 0, beganAt: 2 } } },

@@ -26,6 +26,8 @@ import { checkRequests, REQUESTS_EXAMPLE } from '../requests/problems.ts'
 import { STORE_NAMES, STORES, storesOf } from './stores.ts'
 import { checkFields } from './unknown-fields.ts'
 import { checkEntities } from '../input/entity-problems.ts'
+import { checkSinks } from './sink-problems.ts'
+import { parseSink } from '../../base/sink-name.ts'
 
 const PROGRAM_FIELDS = [
   'entry',
@@ -49,6 +51,7 @@ const FIELDS = [
   'requests',
   'entities',
   'writes',
+  'sinks',
   'records',
   'postgres',
   ...STORE_NAMES,
@@ -108,7 +111,8 @@ export function checkServiceDefinition(definition: ServiceDefinition, folder: st
   for (const topic of writes) checkFields(topic, TOPIC_FIELDS, ' in `writes`', refuse)
   // A topic may be fed and written.
   const topics = [...feeds, ...writes.filter(({ name: one }) => !feeds.some(fed => fed.name === one))]
-  if (needsTopics && topics.length === 0)
+  const hasSinkTopic = Object.keys(definition.sinks ?? {}).some(sink => parseSink(sink).kind === 'topic')
+  if (needsTopics && topics.length === 0 && !hasSinkTopic)
     refuse('has neither feeds nor writes', "name the topics that it writes: writes: [{ name: 'orders' }]")
   if (topics.length > 0)
     checkTopics(topics, refuse, index => {
@@ -122,6 +126,7 @@ export function checkServiceDefinition(definition: ServiceDefinition, folder: st
   checkSqlite(definition, refuse)
   checkStores(definition, refuse)
   checkVerdictOptions(definition, refuse)
+  checkSinks(definition, refuse)
   checkSurroundings(definition, folder, refuse)
   const schemas = new TopicSchemas(definition, folder)
   for (const topic of feeds) checkRecords(topic, { definition, schemas, folder }, refuse)

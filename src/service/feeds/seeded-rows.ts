@@ -50,13 +50,14 @@ export function withoutSeeds(
     }
   }
   const counts = new Map<string, number>()
-  const changes = before.flatMap(row => {
+  const changes = before.flatMap((row): readonly Trace[] => {
     // Two rows of one record in one table are not one side effect twice.
     const key = `${row.place} ${idsOf(row)}`
     const count = counts.set(key, (counts.get(key) ?? 0) + 1).get(key)!
     const place = count === 1 ? row.place : `${row.place} (row ${count})`
     const now = successors.get(row)
-    if (now === undefined) return [{ place: `${place} (deleted)`, text: row.text, name: row.name ?? row.text }]
+    if (now === undefined)
+      return [{ place: `${place} (deleted)`, text: row.text, name: row.name ?? row.text, seeded: { sink: row.place } }]
     return Object.entries(now.row!).flatMap(([column, value]) => {
       const old = row.row![column] ?? null
       if (value === old) return []
@@ -65,6 +66,7 @@ export function withoutSeeds(
         place: place.replace(/^(?:table|collection|key) \S+/, table => `${table}.${column}${word}`),
         text: `${row.text} ${now.text}`,
         name: `${now.name ?? now.text}: ${column} from ${old} to ${value}`,
+        seeded: { sink: row.place, column },
       }
       const from = numbersIn(old)
       for (const [path, to] of numbersIn(value)) {

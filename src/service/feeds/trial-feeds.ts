@@ -14,7 +14,7 @@ import type { Part, TopicSchemas } from '../registry/topic-schemas.ts'
 import { withGeneratedIds } from '../requests/generated-ids.ts'
 import { SENT_REQUESTS } from '../requests/sent-requests.ts'
 import type { OutsideAnswer, OutsideCall } from '../runtime/runtime.ts'
-import { FIRST_ID, idsIn, TRACES, withEncodedIds } from '../traces.ts'
+import { FIRST_ID, idsIn, type Trace, TRACES, withEncodedIds } from '../traces.ts'
 import { isText, shownBytes, textOfBytes } from './encoded-ids.ts'
 import { toJson } from '../../../workloads/user/input/stored-data.ts'
 import { Responses } from './responses.ts'
@@ -150,10 +150,15 @@ export class TrialFeeds {
     return shownBytes(bytes, id => this.ids.has(id))
   }
 
-  /** Called when all side effects are known. Afterwards the text of each has all its ids. */
-  conclude(outside: Outside): void {
+  /** Adds the ids that are encoded, or that only a generated key refers to, to the text of each side effect. */
+  withAllIds(traces: readonly Trace[], outside: Outside): readonly Trace[] {
     const requests = new Set([...SENT_REQUESTS.in(outside).values()].map(({ id }) => id))
-    const traces = withGeneratedIds(withEncodedIds(TRACES.in(outside), this.ids), requests)
+    return withGeneratedIds(withEncodedIds(traces, this.ids), requests)
+  }
+
+  /** Called when all side effects are known. */
+  conclude(outside: Outside): void {
+    const traces = this.withAllIds(TRACES.in(outside), outside)
     TRACES.set(outside, [...(this.seeds === undefined ? traces : withoutDecoyPlaces(traces, this.seeds.decoys))])
   }
 }

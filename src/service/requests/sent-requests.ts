@@ -1,5 +1,5 @@
 /** The requests that the caller of a trial has sent. */
-import { OutsideKey } from '../../../workloads/outside.ts'
+import { OutsideKey, type ReadonlyOutside } from '../../../workloads/outside.ts'
 import type { SentRequest } from '../../../workloads/user/scripts/sent-request.ts'
 import type { Outcome } from './exchange.ts'
 
@@ -15,3 +15,7 @@ export interface StepOutcome {
 
 /** How the requests of entities have ended, including those for which no instance listened. */
 export const STEP_OUTCOMES = new OutsideKey<StepOutcome[]>('service-step-outcomes', () => [])
+
+export const sentRequests = (outside: ReadonlyOutside): readonly SentRequest[] => [
+  ...SENT_REQUESTS.in(outside).values(),
+]

@@ -5,18 +5,30 @@ import type { SilentConnection } from '../../../checkers/contract.ts'
 import type { Micros } from '../../base/time.ts'
 import type { Env } from '../../env/env.ts'
 import { ApiKey } from '../../kafka/protocol/api-keys.ts'
-import { ErrorCode } from '../../kafka/protocol/errors.ts'
-import { batchPositions, isControlOf, lastOffsetOf, producerIdOf } from '../../kafka/protocol/records/record-batch.ts'
+import { ErrorCode, errorName } from '../../kafka/protocol/errors.ts'
+import {
+  batchPositions,
+  isControlOf,
+  isTransactionalOf,
+  lastOffsetOf,
+  producerIdOf,
+} from '../../kafka/protocol/records/record-batch.ts'
 import type { FetchedPartitionData } from '../../kafka/wire/tap/decode.ts'
 import { type FetchOffsets, FetchSessions } from '../../kafka/wire/tap/fetch-sessions.ts'
 import type { TappedExchange, Subscriber } from '../../kafka/wire/tap/tap.ts'
 import { abortedIds, type AbortedTransaction } from './aborted-records.ts'
 import type { ServiceTraffic } from './service-traffic.ts'
+import { sinkName } from '../../base/sink-name.ts'
+import { possibleIdsOf } from '../traces.ts'
+import { dataIn } from './seen-records.ts'
 
 const REBALANCES: ReadonlySet<number> = new Set([ApiKey.JoinGroup, ApiKey.SyncGroup])
 
 /** `topic-partition` of a log, whose name also has the id of its topic. */
 const keyOf = (log: string): string => log.replace(/@.*(?=-\d+$)/, '')
+
+const idsInBatches = (records: Uint8Array): ReadonlySet<number> =>
+  new Set(dataIn(records).flatMap(record => [...possibleIdsOf(record)]))
 
 export class BrokerConnection implements Subscriber {
   readonly program: string
@@ -105,15 +117,15 @@ export class BrokerConnection implements Subscriber {
       if (records === null || records.length === 0) return []
       traffic.producerIds.add(producerIdOf(records, 0))
       traffic.writes(traffic.names.partition(named))
+      if (!expectsResponse) this.sentBlindly(named.name, records)
       return traffic.retries.sent(this.program, named.name, named.partition, records)
     })
     onResponse(results => {
       if (results.every(({ errorCode }) => errorCode === 0)) traffic.retries.stored(keyless)
       for (const { written, errorCode, baseOffset } of results) {
         const log = traffic.names.partition(written)
-        if (errorCode !== 0 || log === undefined || written.records === null) continue
-        const ids = traffic.records.stored(keyOf(log), baseOffset, written.records)
-        traffic.lateWork?.left(`topic ${keyOf(log).replace(/-\d+$/, '')}`, ids)
+        if (log !== undefined && written.records !== null)
+          this.wrote(keyOf(log), written.records, errorCode, baseOffset)
       }
       this.waitsSince = --this.writing === 0 ? undefined : traffic.now()
     })
@@ -124,6 +136,7 @@ export class BrokerConnection implements Subscriber {
     this.fetching.add(fetch)
     this.traffic.fetches(this.program, fetch.offsets)
     for (const [log, offset] of fetch.offsets) {
+      this.traffic.operations.asksFor(keyOf(log))
       this.traffic.groups?.fetches(this.env, keyOf(log), offset)
       this.traffic.rereads.fetches(this.env, keyOf(log), offset)
     }
@@ -146,10 +159,37 @@ export class BrokerConnection implements Subscriber {
         const log = this.traffic.names.partition(committed)
         if (log === undefined) continue
         this.traffic.commits(groupId, log, committed.offset)
+        this.traffic.operations.committed(keyOf(log), committed.offset)
         // A transaction may still be aborted.
         if (producer === undefined) this.traffic.rereads.committed(this.env, keyOf(log), committed.offset)
       }
     })
+  }
+
+  private wrote(partition: string, records: Uint8Array, errorCode: number, offset: number): void {
+    const { traffic } = this
+    const [sink, time] = [sinkName('topic', partition.replace(/-\d+$/, '')), traffic.now()]
+    if (errorCode !== 0) {
+      const ids = idsInBatches(records)
+      return void traffic.operations.errors.push({
+        sink,
+        ids,
+        code: errorName(errorCode),
+        message: '',
+        isConflict: false,
+        time,
+      })
+    }
+    const ids = traffic.records.stored(partition, offset, records)
+    const stored = { partition, offset, isTransactional: isTransactionalOf(records, 0) }
+    traffic.operations.writes.push({ sink, ids: new Set(ids), hasChanged: true, time, stored })
+    traffic.lateWork?.left(sink, ids)
+  }
+
+  /** With `acks=0`, no response says whether the records were stored. */
+  private sentBlindly(topic: string, records: Uint8Array): void {
+    const write = { sink: sinkName('topic', topic), ids: idsInBatches(records), hasChanged: true }
+    this.traffic.operations.writes.push({ ...write, time: this.traffic.now() })
   }
 
   private got(fetched: readonly FetchedPartitionData[], offsets: FetchOffsets): void {
@@ -171,6 +211,7 @@ export class BrokerConnection implements Subscriber {
     if (last === undefined) return
     const lastOffset = lastOffsetOf(records, last)
     this.traffic.ownOffsets.fetched(partition, from, lastOffset)
+    this.traffic.operations.fetched(partition, from, lastOffset, this.traffic.now())
     this.env.observe({ kind: 'service-got-records', partition, lastOffset })
   }
 

@@ -20,11 +20,14 @@ import type { Sight } from './client-libraries.ts'
 import { Blockages, type UnreadPartition } from './client-stalls.ts'
 import { GroupOffsets } from './group-offsets.ts'
 import { KeylessRetries } from './keyless-retries.ts'
-import { LATE_WORK_MS, LateWork, type LateWorkOptions, LONG_QUIET_US, QUIET_US } from './late-work.ts'
+import { LATE_WORK_MS, LateWork, LONG_QUIET_US, QUIET_US } from './late-work.ts'
 import { type Livelock, Rereads } from './rereads.ts'
 import { SeenRecords } from './seen-records.ts'
 import { noteSettings } from './wire-settings.ts'
-import { IS_ONLY_RUN, optionalKey, type Outside, OutsideKey } from '../../../workloads/outside.ts'
+import { IS_ONLY_RUN, optionalKey, type Outside } from '../../../workloads/outside.ts'
+import { OperationLog, OPERATIONS } from '../operation-log.ts'
+import { type Expectations, WAITS_LONG } from './expectations.ts'
+import { topicLookup } from './topic-lookup.ts'
 
 /** As `QUIET_US`, while something that was read is not committed: its handler may wait for a timeout of 30 s. */
 const UNCOMMITTED_QUIET_US = msToUs(32_000)
@@ -35,16 +38,6 @@ const OWN_WORK_US = msToUs(45_000)
 /** A slow handler makes progress within this time, even if a rebalance makes it begin its record again. */
 const SLOW_WORK_US = msToUs(130_000)
 const EXTENSION_US = msToUs(5_000)
-
-/** Whether the services get `LONG_QUIET_US` for work that comes late. */
-export const WAITS_LONG = new OutsideKey('service-waits-long', () => false)
-
-/** What the plan and the definition say about the services. */
-export interface Expectations extends LateWorkOptions {
-  /** Undefined in older plans, which run as they did: with new groups, and without a wait for late work. */
-  readonly deployment: Deployment | undefined
-  readonly lateTopics?: readonly string[]
-}
 
 /** Undefined when no service has started. */
 export const TRAFFIC = optionalKey<ServiceTraffic>('service-traffic')
@@ -60,13 +53,14 @@ export class ServiceTraffic {
   private latestRead: Micros = 0
   /** When a service last got a record, or changed something. */
   private latestWork: Micros = 0
-  private readonly ends: () => Iterable<LogEnd>
+  readonly ends: () => Iterable<LogEnd>
   readonly now: () => Micros
   /** What points to known faults of the clients, by program. */
   readonly sights = new Map<string, Set<Sight>>()
   /** By program, ids in aborted records of the fetches that held two aborted transactions of one producer. */
   readonly abortedIds = new Map<string, Set<number>>()
   readonly blockages = new Blockages()
+  readonly operations: OperationLog
   readonly records = new SeenRecords()
   readonly ownOffsets = new OwnOffsetCommits()
   readonly rereads = new Rereads()
@@ -102,31 +96,24 @@ export class ServiceTraffic {
   /** By group and log. */
   private readonly committed = new Map<string, Map<string, number>>()
 
-  constructor(ends: () => Iterable<LogEnd>, now: () => Micros, settings: ClientSettings, expected: Expectations) {
+  constructor(
+    ends: () => Iterable<LogEnd>,
+    now: () => Micros,
+    settings: ClientSettings,
+    expected: Expectations,
+    operations = new OperationLog(),
+  ) {
+    this.operations = operations
     this.settings = settings
     this.ends = ends
     this.now = now
-    const ids = new Map<string, string>()
-    const topics = new Map<string, string>()
-    const find = (known: ReadonlyMap<string, string>, name: string): string | undefined => {
-      if (!known.has(name)) {
-        for (const { topic, topicId } of ends()) {
-          ids.set(topic, topicId)
-          topics.set(topicId, topic)
-        }
-      }
-      return known.get(name)
-    }
-    this.names = new LogNames({
-      nameOf: id => find(topics, id),
-      idOf: name => find(ids, name),
-      isRecreated: () => false,
-    })
+    const topics = topicLookup(ends)
+    this.names = new LogNames({ ...topics, isRecreated: () => false })
     const { deployment } = expected
     this.deployment = deployment
     this.waitsLong = expected.waitsLong
     this.groups =
-      deployment === undefined ? undefined : new GroupOffsets(deployment, id => find(topics, id), expected.lateTopics)
+      deployment === undefined ? undefined : new GroupOffsets(deployment, topics.nameOf, expected.lateTopics)
     this.lateWork = deployment === undefined ? undefined : new LateWork(now, expected, id => this.rereads.wrote(id))
   }
 
@@ -135,7 +122,13 @@ export class ServiceTraffic {
     const known = TRAFFIC.in(outside)
     if (known !== undefined) return known
     const waitsLong = expected.waitsLong || WAITS_LONG.in(outside) || IS_ONLY_RUN.in(outside)
-    const traffic = new ServiceTraffic(ends, now, CLIENT_SETTINGS.of(outside), { ...expected, waitsLong })
+    const traffic = new ServiceTraffic(
+      ends,
+      now,
+      CLIENT_SETTINGS.of(outside),
+      { ...expected, waitsLong },
+      OPERATIONS.of(outside),
+    )
     TRAFFIC.set(outside, traffic)
     return traffic
   }

@@ -63,7 +63,7 @@ function effectsIn(outside: ReadonlyOutside): readonly Effect[] {
     const lane = place.startsWith('topic ') ? name.replace(/ at offset.*/, '') : place
     return isStored(place) ? [] : [{ place, lane, ids: idsIn(text) }]
   })
-  const rows = ROW_WRITES.in(outside).committed.flatMap(({ table, ids, time, hasChanged }) =>
+  const rows = ROW_WRITES.in(outside).ofRecords.flatMap(({ table, ids, time, hasChanged }) =>
     hasChanged ? [{ place: isStored(table) ? table : `table ${table}`, lane: `table ${table}`, ids, time }] : [],
   )
   return [...sent, ...rows]
@@ -118,7 +118,7 @@ interface Overwritten {
 
 function overwrittenTables(keys: readonly (readonly KeyedRecord[])[], outside: ReadonlyOutside): Overwritten[] {
   if (keys.length === 0) return []
-  const { committed } = ROW_WRITES.in(outside)
+  const { ofRecords: committed } = ROW_WRITES.in(outside)
   return [...new Set(committed.flatMap(({ table, overwrites }) => (overwrites ? [table] : [])))].flatMap(table => {
     const rows = new Map<number, Trace>()
     for (const trace of TRACES.in(outside))

@@ -1,61 +1,108 @@
 /** Why a trial of services proves nothing, although it has run to its end. */
 import type { CheckResult } from '../../../checkers/contract.ts'
-import { type LeftTraces, undeclaredNote } from './default-check.ts'
-import { isStuck } from './left-traces.ts'
-import type { Comparison } from './lost-results.ts'
+import { count } from '../../base/words.ts'
+import { usesDefaultCheck } from '../definition/checks.ts'
+import { resultTopicsOf } from '../definition/sinks.ts'
+import { storesOf } from '../definition/stores.ts'
+import { sinkName } from '../../base/sink-name.ts'
 import type { ServiceActivity } from '../service-activity.ts'
 import type { ServiceTraffic } from '../traffic/service-traffic.ts'
+import type { StateResult } from './comparison.ts'
+import type { CheckedRun } from './id-findings.ts'
+import { undeclaredNote } from './record-findings.ts'
+import type { RunObservation } from '../observation/observation.ts'
+import type { ServiceBaseline } from '../baseline/baseline.ts'
 
-export interface Evidence {
-  readonly traffic: ServiceTraffic
-  readonly activity: ServiceActivity
-  readonly left: LeftTraces
-  readonly comparison: Comparison
-  /** Number of records that the services had to process. */
-  readonly owed: number
-  readonly isDefaultCheck: boolean
-  /** Only of a service without feeds: why none of its requests was accepted. */
-  readonly noneAccepted?: string | undefined
-}
+export type UnknownVerdict = Pick<CheckResult, 'isHopeless'> & { readonly reason: string }
 
-type Unknown = Pick<CheckResult, 'isHopeless'> & { readonly reason: string }
-
-export function whyUnknown({
-  traffic,
-  activity,
-  left,
-  comparison,
-  owed,
-  isDefaultCheck,
-  noneAccepted,
-}: Evidence): Unknown | undefined {
-  const { lastWords, failedPrograms } = activity
-  // A trial without faults has no comparison: it shows by itself what the services do without them.
-  const { withoutFaults = 'get no record', late } = comparison
-  if (activity.refusal !== undefined)
-    return { reason: activity.refusal, ...(traffic.reads === 0 && withoutFaults !== 'work' && { isHopeless: true }) }
-  if (traffic.reads === 0) {
-    const isHopeless = withoutFaults === 'get no record'
-    const start = isHopeless && failedPrograms.length > 0 ? `${failedPrograms.join(' and ')} cannot start, so ` : ''
+/**
+ * The services did not get to do their work, so no finding counts.
+ * @param noneAccepted only for a service without feeds: why none of its requests was accepted
+ */
+export function whyNotRun(
+  run: RunObservation,
+  baseline: ServiceBaseline,
+  { traffic, activity }: { readonly traffic: ServiceTraffic; readonly activity: ServiceActivity },
+  noneAccepted: string | undefined,
+): UnknownVerdict | undefined {
+  const { refusal, failedPrograms } = activity
+  const worksWithoutFaults = Object.keys(baseline.usedBy).length > 0
+  if (refusal !== undefined)
+    return { reason: refusal, ...(!run.gotInput && !worksWithoutFaults && { isHopeless: true }) }
+  if (!run.gotInput) {
+    const start =
+      !baseline.gotInput && failedPrograms.length > 0 ? `${failedPrograms.join(' and ')} cannot start, so ` : ''
     const reason =
       noneAccepted === undefined
-        ? `${start}no service ever got a record: ${beganLate(traffic)}${lastWords}`
-        : `${start}${noneAccepted}; ${lastWords}`
-    return isHopeless ? { reason, isHopeless } : { reason }
+        ? `${start}no service ever got a record: ${beganLate(traffic)}${run.lastOutput}`
+        : `${start}${noneAccepted}; ${run.lastOutput}`
+    return baseline.gotInput ? { reason } : { reason, isHopeless: true }
   }
   if (traffic.wasCutShort) return { reason: 'side effects were still coming when the time of the trial was over' }
-  if (!isDefaultCheck) return undefined
-  if (owed === 0 && !isStuck(traffic, activity))
-    return { reason: 'the services did not have to process any record of a feed that is checked' }
-  // Faults may take all results of a service that has them otherwise.
-  const hasLostAll = withoutFaults === 'work' && (late?.size ?? 0) === 0 && traffic.deployment !== undefined
-  if (left.traces.length > 0 || hasLostAll) return undefined
-  const note = undeclaredNote(left.undeclared)
-  return { reason: `no row, output record or HTTP call contains the id of a record. ${note}At the end, ${lastWords}` }
+  return undefined
 }
 
 /** Many clients begin at the end of a topic by default. Ends with a blank. */
-const beganLate = ({ beginnings }: ServiceTraffic): string =>
+const beganLate = ({ beginnings }: Pick<ServiceTraffic, 'beginnings'>): string =>
   [...beginnings.values()].some(offset => offset > 0)
     ? 'they began to read at the end of the topics, after all records (kafkajs: set `fromBeginning: true`); '
     : ''
+
+/**
+ * Neither ids nor values could be checked, so no finding counts.
+ * @param waitsForLateWork false in plans of the first releases
+ */
+export function whyNothingChecked(checked: CheckedRun, state: StateResult | undefined, waitsForLateWork: boolean) {
+  const { definition, run, steps, baseline, sinks } = checked
+  const end = `At the end, ${run.lastOutput}`
+  if (!usesDefaultCheck(definition)) {
+    const isEmpty = run.realTime !== undefined && run.effects.length === 0 && storesOf(definition).length === 0
+    return isEmpty ? `the service had no side effect for \`check\` to look at. ${end}` : undefined
+  }
+  // Without ids, the state is not compared after a stall or after a record that was never fetched. Those still count.
+  const hasValues =
+    state === undefined ? baseline.hasUnnamedWrites : state.hasComparedValues || state.differences.length > 0
+  if (sinks.areDeclared && hasValues) return undefined
+  const required = steps.filter(({ isRequired }) => isRequired)
+  if (required.length === 0 && !run.isStuck)
+    return 'the services did not have to process any record of a feed that is checked'
+  // Faults may take all results of a service that has them otherwise.
+  const hasLostAll =
+    Object.keys(baseline.usedBy).length > 0 && waitsForLateWork && !steps.some(({ outcome }) => outcome === 'late')
+  if (!hasLostAll && !steps.some(({ results, deadLetters }) => results.size + deadLetters.length > 0)) {
+    const hint = sinks.areDeclared
+      ? 'No value that the input changes could be compared either. '
+      : baseline.hasUnnamedWrites
+        ? 'Add `sinks: {}` to compare the final state. '
+        : ''
+    return `no row, output record or HTTP call contains the id of a record. ${hint}${undeclaredNote(run)}${end}`
+  }
+  // A real process may reject these records, or write where the trial does not see it.
+  const lacking = run.realTime ? required.filter(({ outcome }) => outcome !== 'handled') : []
+  const idle = [...new Set(lacking.map(({ source }) => source))].filter(source => !(source in baseline.usedBy))
+  if (idle.length === 0) return undefined
+  return (
+    `in the baseline run, no record of ${idle.join(' or ')} had a side effect: set \`feeds[].value\`, or ` +
+    `\`checked: false\` if they need none. ${end}`
+  )
+}
+
+/** The baseline shows that the service does not work. */
+export function whyBroken({ definition, run, baseline: { problem } }: CheckedRun): UnknownVerdict | undefined {
+  if (problem?.isCertain !== true) return undefined
+  if (problem.code !== 'empty-topics') return { reason: problem.text, isHopeless: true }
+  // Generated input may reach a topic that the input of the baseline did not.
+  const topics = resultTopicsOf(definition).map(topic => sinkName('topic', topic))
+  return run.state.some(({ place }) => topics.includes(place)) ? undefined : { reason: problem.text }
+}
+
+/** A part of the check could not be made, so the trial is not valid. Findings still count. */
+export function whyIncomplete({ definition, run, steps, sinks }: CheckedRun, state: StateResult | undefined) {
+  const pending = usesDefaultCheck(definition) ? steps.filter(({ outcome }) => outcome === 'pending') : []
+  if (pending.length > 0)
+    return (
+      `${count(pending.length, 'record')}, such as ${pending[0]!.id}, had neither all side effects nor a committed ` +
+      `offset when the service was stopped. At the end, ${run.lastOutput}`
+    )
+  return sinks.areDeclared ? state?.unknown?.text : undefined
+}

@@ -2,7 +2,7 @@
  * The workload of a service with a `command`: that of any service, but the rounds say when records are fed and when the
  * processes stop, and topics that the definition leaves out are learned.
  */
-import type { ClientContext, ClientRecorder, Workload } from '../../../workloads/contract.ts'
+import type { ClientContext, Workload } from '../../../workloads/contract.ts'
 import { optionalKey, type Outside, OutsideKey, type ReadonlyOutside } from '../../../workloads/outside.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import type { ClientSpec, OperationDraft, PlanOperation, WorkloadShape } from '../../config/workload.ts'
@@ -14,12 +14,15 @@ import type { ServiceDefinition } from '../definition/definition.ts'
 import type { Program } from '../definition/programs.ts'
 import { SERVICE_ACTIVITY } from '../service-activity.ts'
 import { FIRST_ID } from '../traces.ts'
-import { FOR_FAILURES } from '../traffic/parked-records.ts'
 import { TRAFFIC } from '../traffic/service-traffic.ts'
-import { judgeRounds } from '../verdict/judge-rounds.ts'
 import { ROUND_STATE, type RoundEvent, ROUNDS_HOST, type RoundState } from './round-state.ts'
 import type { InputDefinition } from '../input/generate-entity.ts'
 import { CLEAN_EXIT } from '../../base/exit-reason.ts'
+import { isOwnTopic } from '../definition/sinks.ts'
+import { suggestsDeadLetters } from '../definition/released-roles.ts'
+import { REAL_TIME_END } from '../observation/observation.ts'
+import { withAcknowledgements } from './acknowledgements.ts'
+import { sinkName } from '../../base/sink-name.ts'
 
 /** What the rounds need for their plans. */
 export interface CommandService extends InputDefinition {
@@ -30,9 +33,6 @@ export interface CommandService extends InputDefinition {
 /** Undefined for any workload but that of a service with a `command`. */
 export const commandOf = (workload: Workload): CommandService | undefined =>
   workload.command as CommandService | undefined
-
-/** Kafka Streams keeps its state and its intermediate records there. */
-export const isOwnTopic = (name: string): boolean => /^__|-(?:changelog|repartition)$/.test(name)
 
 /** The definition with the topics that this trial has shown. */
 export const LEARNED = optionalKey<ServiceDefinition>('service-learned-definition')
@@ -77,34 +77,23 @@ export function commandWorkload(
       usual.restartsAfter!(end.reason === CLEAN_EXIT ? { ...end, faults: 'active' } : end),
     drain(context) {
       const { outside } = context
+      const { calm, uncommitted, doubt } = ROUND_STATE.in(outside)
+      REAL_TIME_END.set(outside, { faultFree: calm, uncommitted, unknownReason: doubt })
       return workloadOf(LEARNED.set(outside, withWrites(learned(outside), outside))!).drain(context)
     },
     runUserCheck: (history, outside) => watchMissingValues(outside, () => usual.runUserCheck!(history, outside)),
     check: (history, context, outside) =>
-      judgeRounds(learned(outside), { history, outside, ...ROUND_STATE.in(outside) }, compared =>
-        withMissingValues(workloadOf(learned(outside)).check!(history, context, compared), outside),
-      ),
+      withMissingValues(workloadOf(learned(outside)).check!(history, context, outside), outside),
   }
 }
 
 function inRounds(context: ClientContext, state: RoundState): ClientContext {
-  const recorder: ClientRecorder = {
-    invoke(f, value, extra) {
-      const open = context.recorder.invoke(f, value, extra)
-      return {
-        fail: error => open.fail(error),
-        info: error => open.info(error),
-        ok(result) {
-          for (const [, partition, [offset, id]] of f === 'send'
-            ? (result as [string, string, [number, number]][])
-            : [])
-            state.stored.set(FIRST_ID + id, { partition, offset })
-          open.ok(result)
-        },
-      }
-    },
+  return {
+    ...withAcknowledgements(context, state.stored),
+    stop: state.stop,
+    isBusy: () => false,
+    isAsked: id => state.isAsked(FIRST_ID + id),
   }
-  return { ...context, recorder, stop: state.stop, isBusy: () => false, isAsked: id => state.isAsked(FIRST_ID + id) }
 }
 
 function apply(event: RoundEvent, outside: Outside): void {
@@ -136,12 +125,19 @@ function withFeeds(definition: ServiceDefinition, operations: readonly PlanOpera
 
 /** A record in a dead-letter topic is not lost, whatever `writes` names. */
 function withWrites(definition: ServiceDefinition, outside: ReadonlyOutside): ServiceDefinition {
-  const { writes = [], feeds } = definition
+  const { writes = [], feeds, sinks } = definition
+  // With `sinks`, the drain reads every topic that may be a result.
+  if (sinks !== undefined) return definition
   const { writtenTopics = [], readTopics = new Set<string>() } = TRAFFIC.in(outside) ?? {}
   const isResult = (name: string): boolean =>
     writes.length === 0 && !readTopics.has(name) && !feeds.some(feed => feed.name === name)
   const further = [...writtenTopics].filter(
-    name => !writes.some(one => one.name === name) && !isOwnTopic(name) && (isResult(name) || FOR_FAILURES.test(name)),
+    name =>
+      !writes.some(one => one.name === name) &&
+      !isOwnTopic(name) &&
+      (isResult(name) || suggestsDeadLetters(sinkName('topic', name))),
   )
   return { ...definition, writes: [...writes, ...further.sort().map(name => ({ name }))] }
 }
+
+export { isOwnTopic }

@@ -24,11 +24,10 @@ import { readableCodecs } from '../traffic/client-libraries.ts'
 import { checkServiceDefinition } from '../definition/definition-problems.ts'
 import type { FedTopicDefinition, ServiceDefinition, ServiceOptions } from '../definition/definition.ts'
 import { feedingOf, withLateFeeds } from '../feeds/options.ts'
-import { RepeatedUpdates } from '../feeds/repeated-updates.ts'
 import { TrialFeeds } from '../feeds/trial-feeds.ts'
 import { mergeWrittenFeeds } from '../feeds/written-feeds.ts'
 import { hasRegistry } from '../registry/addresses.ts'
-import { CALLER_HOST } from '../requests/sent-requests.ts'
+import { CALLER_HOST, sentRequests } from '../requests/sent-requests.ts'
 import { commandRuntime } from '../runtime/process/command-runtime.ts'
 import type { TopicSchemas } from '../registry/topic-schemas.ts'
 import { commandWorkload } from './command-workload.ts'
@@ -36,7 +35,6 @@ import { runCaller } from './run-caller.ts'
 import { withRequests } from '../requests/draw-requests.ts'
 import { drainServices } from './drain-services.ts'
 import { allowedBy, judgeService } from '../verdict/judge-service.ts'
-import { LostResults } from '../verdict/lost-results.ts'
 import { POSTGRES_DATABASE, POSTGRES_HOST, POSTGRES_SEEDS, PostgresHost } from '../databases/postgres-host.ts'
 import { STORE_TRIALS, StoreHost } from '../databases/store-host.ts'
 import { STORES, storesOf } from '../definition/stores.ts'
@@ -56,9 +54,13 @@ import { reloadable } from '../../base/reload.ts'
 import { withEntities } from '../input/draw-entities.ts'
 import { serviceInput } from '../input/service-input.ts'
 import { hasSingleRecords } from '../input/generate-entity.ts'
-import { usesDefaultCheck } from '../definition/checks.ts'
 import { runUserCheck } from '../../../workloads/user/scripts/user-check.ts'
-import { sentRequests } from '../verdict/check-requests.ts'
+import { resultTopicsOf, withDeclaredSinks } from '../definition/sinks.ts'
+import { observeRun } from '../observation/observe-run.ts'
+import { COMPARISON } from '../verdict/comparison.ts'
+import { compareRun } from '../verdict/compare-run.ts'
+import { TRAFFIC } from '../traffic/service-traffic.ts'
+import { SimulatedReferences } from './simulated-references.ts'
 
 const FEEDERS = 2
 const SEEDED_LATE = 'a service got records before the tables of the seeded rows existed: create them in `migrations`'
@@ -92,7 +94,7 @@ export function defineService(options: ServiceOptions): Workload {
 export function serviceIn(folder: string, options: ServiceOptions): Workload {
   const given: ServiceDefinition = withLateFeeds({ ...options, feeds: options.feeds ?? [] })
   const schemas = checkServiceDefinition(given, folder)
-  const { definition, warnings } = mergeWrittenFeeds(given)
+  const { definition, warnings } = mergeWrittenFeeds(withDeclaredSinks(given))
   const programs = programsOf(definition, FEEDERS)
   const postgres = definition.postgres && new PostgresHost(definition.postgres, definition, folder)
   const stores = StoreHost.allOf(definition, folder)
@@ -127,8 +129,7 @@ function workloadOf(definition: ServiceDefinition, runtime: ServiceRuntime, part
     programs.flatMap(({ name: own, definition: { entry } }) => (entry ? [[own, resolve(folder, entry)]] : [])),
   )
   const codecs = readableCodecs([...entries.values()])
-  const lostResults = new LostResults(definition)
-  const repeatedUpdates = new RepeatedUpdates()
+  const references = new SimulatedReferences(definition)
   return {
     name,
     describes: definition.describes ?? 'a service of your own',
@@ -178,8 +179,9 @@ function workloadOf(definition: ServiceDefinition, runtime: ServiceRuntime, part
     runUserCheck: (history, outside) =>
       runUserCheck(definition, history, outside, { databases: databasesIn(outside), requests: sentRequests(outside) }),
     async compare(trial, runs) {
-      if (usesDefaultCheck(definition)) await repeatedUpdates.compare(trial, runs)
-      await lostResults.compare(trial, runs)
+      if (!trial.isDrained || TRAFFIC.in(trial.outside) === undefined) return
+      const observed = observeRun(definition, trial)
+      COMPARISON.set(trial.outside, await compareRun(definition, observed, references.of(observed, runs)))
     },
     check: (history, context, outside) =>
       [POSTGRES_SEEDS.in(outside), ...STORE_TRIALS.in(outside).values()].some(one => one?.wasLate)
@@ -254,7 +256,7 @@ function runProgram(
       lateTopics: context.topics.flatMap(({ name, createdAt }) => (createdAt === undefined ? [] : [name])),
       // What a user's check expects is not known.
       waitsLong: run.deployment !== undefined && (run.waitsLong === true || definition.check !== undefined),
-      expectsRecords: writtenTopics(definition).length > 0,
+      expectsRecords: writtenTopics(definition).some(({ name }) => resultTopicsOf(definition).includes(name)),
     },
     reads: new Set(definition.feeds.map(topic => topic.name)),
   })

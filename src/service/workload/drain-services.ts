@@ -1,18 +1,22 @@
 /**
- * The final drain of trials with services. Records that services have written are traces of their work. They are left
- * out of the history, which is about the records of the reference producers.
+ * The final drain of trials with services. Records that services have written are side effects. They are left out of
+ * the history, which is about the records of the reference producers.
  */
 import type { Task } from '../../base/task.ts'
 import { openTransactions } from '../../../workloads/clients/end-transactions.ts'
 import { type PayloadOf, type ReadRecord, valueOf } from '../../../workloads/clients/records.ts'
 import type { DrainContext, DrainResult } from '../../../workloads/contract.ts'
 import { drainForUser } from '../../../workloads/user/fed-topics.ts'
+import { sinkName } from '../../base/sink-name.ts'
+import type { TopicSpec } from '../../config/workload.ts'
+import { databaseRows, undeclaredKeys } from '../databases/database-state.ts'
 import type { ServiceDefinition } from '../definition/definition.ts'
+import { isOwnTopic } from '../definition/sinks.ts'
 import type { TrialFeeds } from '../feeds/trial-feeds.ts'
+import { FINAL_STATE, ROW_HISTORY } from '../observation/observation.ts'
 import { SERVICE_ACTIVITY } from '../service-activity.ts'
-import { parkedRecords } from '../traffic/parked-records.ts'
-import { TRAFFIC } from '../traffic/service-traffic.ts'
-import { FIRST_ID, traceOf, TRACES } from '../traces.ts'
+import { type ServiceTraffic, TRAFFIC } from '../traffic/service-traffic.ts'
+import { FIRST_ID, isStored, traceOf, TRACES } from '../traces.ts'
 import { BROKEN_IDS, brokenIn } from '../feeds/broken-records.ts'
 import { leaveOverwritten } from '../verdict/key-order.ts'
 
@@ -23,13 +27,18 @@ export function* drainServices(
 ): Task<DrainResult> {
   const { outside, clients } = context
   const { payload } = surroundings
-  const { feeds, writes = [] } = definition
+  const { feeds, writes = [], sinks } = definition
   BROKEN_IDS.set(outside, new Set(brokenIn(context.operations).keys()))
-  const fed = new Set(feeds.map(({ name }) => name))
-  const written = new Set(writes.map(({ name }) => name))
   const traffic = TRAFFIC.in(outside)
+  const fed = new Set(feeds.map(({ name }) => name))
+  const unlisted = sinks === undefined || traffic === undefined ? [] : finalTopics(traffic)
+  const written = new Set([...writes, ...unlisted].map(({ name }) => name))
+  const topics = [...context.topics, ...unlisted.filter(one => !context.topics.some(({ name }) => name === one.name))]
+  const compacted = topics.filter(({ configs }) => configs['cleanup.policy']?.includes('compact'))
   traffic?.concludes(fed)
   SERVICE_ACTIVITY.of(outside).concludes(context.env.now())
+  const [rows, otherKeys] = [databaseRows(outside), undeclaredKeys(outside)]
+  ROW_HISTORY.in(outside)?.update(rows, undefined)
   const producerIds = traffic?.producerIds ?? new Set()
   const areFeedersIdempotent = clients.every(
     ({ kind, config }) => kind !== 'producer' || !('enableIdempotence' in config) || config.enableIdempotence !== false,
@@ -43,16 +52,32 @@ export function* drainServices(
     return surroundings.logged(record, typeof id === 'number' ? FIRST_ID + id : undefined)
   }
   const decoding: PayloadOf = Object.assign(payload.bind(undefined), { texts })
-  const result = yield* drainForUser(context, decoding, yield* openTransactions(context), {
+  const result = yield* drainForUser({ ...context, topics }, decoding, yield* openTransactions(context), {
     isFed: record => fed.has(record.topic!) && !isOfService(record),
     isolationLevel: 'read_committed',
     onRecord: record => {
-      if (written.has(record.topic) && (!fed.has(record.topic) || isOfService(record)))
-        traces.push(traceOf(record, surroundings.decoded(record)))
+      if (!written.has(record.topic) || (fed.has(record.topic) && !isOfService(record))) return
+      const trace = traceOf(record, surroundings.decoded(record))
+      const isCompacted = compacted.some(({ name }) => name === record.topic)
+      traces.push(isCompacted ? { ...trace, replaces: String(trace.fields!['key']) } : trace)
     },
   })
-  traces.push(...parkedRecords(outside, topic => written.has(topic) || fed.has(topic)))
+  const unread = [...(traffic?.writtenTopics ?? [])].filter(topic => !written.has(topic) && !fed.has(topic))
+  FINAL_STATE.set(outside, {
+    state: surroundings.withAllIds([...rows, ...traces.filter(({ place }) => !isStored(place))], outside),
+    undeclared: [...unread.map(topic => sinkName('topic', topic)), ...otherKeys],
+  })
   surroundings.conclude(outside)
   leaveOverwritten(definition, outside)
   return result
+}
+
+/** The topics that the services write, and do not read. The drain only needs their names and partitions. */
+function finalTopics(traffic: ServiceTraffic): readonly TopicSpec[] {
+  const { writtenTopics, readTopics } = traffic
+  const partitionsOf = (name: string): number =>
+    1 + Math.max(...[...traffic.ends()].flatMap(({ topic, partition }) => (topic === name ? partition : [])))
+  return [...writtenTopics]
+    .filter(name => !readTopics.has(name) && !isOwnTopic(name))
+    .map(name => ({ name, partitions: partitionsOf(name), replicationFactor: 1, configs: {} }))
 }

@@ -17,11 +17,13 @@ import type { ByteTap, CallFate, HttpRequest, Surroundings } from '../runtime/ru
 import { idsIn, isTelemetry, traceOfCall, TRACES } from '../traces.ts'
 import type { ServiceTraffic } from '../traffic/service-traffic.ts'
 import { SERVICE_WATCH } from '../watch.ts'
+import { OPERATIONS } from '../operation-log.ts'
 
 /** Calls that change nothing, so they show no work. */
 const READS: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS'])
 /** Characters of a body that traces keep. */
 const MAX_BODY = 1_000
+const CONFLICT = 409
 
 /** `isInternal`: a program of the trial has got it. */
 type NoteCall = (request: HttpRequest, status: number | null, isInternal?: boolean) => void
@@ -62,11 +64,23 @@ function noteCalls({ env, outside }: Context, program: string, traffic: ServiceT
     const isAccepted = status !== null && status < 300
     SERVICE_CALLS.of(outside).push({ program, method, url, headers, body, json: jsonIn(body), status, isAccepted })
     if (env.isTraced) observeCall(env, outside, request, status)
-    if (!isAccepted || READS.has(method.toUpperCase())) return
-    const trace = traceOfCall(request)
+    if (READS.has(method.toUpperCase()) || status === null) return
+    const trace = { ...traceOfCall(request), time: traffic.now() }
+    const operation = { sink: trace.place, ids: idsIn(trace.text), time: trace.time }
+    const { writes, errors } = OPERATIONS.of(outside)
+    // A redirect is followed, and the next call shows the outcome.
+    if (status >= 400)
+      errors.push({
+        ...operation,
+        code: String(status),
+        message: `from ${method} ${url.split('?')[0]}`,
+        isConflict: status === CONFLICT,
+      })
+    if (!isAccepted) return
+    writes.push({ ...operation, hasChanged: true })
     TRACES.of(outside).push(isInternal ? { ...trace, isInternal } : trace)
     // The work of the program that has got the call may still be to come.
-    if (!isInternal) traffic.lateWork?.left(trace.place, idsIn(trace.text))
+    if (!isInternal) traffic.lateWork?.left(trace.place, operation.ids)
   }
 }
 

@@ -16,6 +16,7 @@ import { TRIAL_FEEDS } from '../feeds/trial-feeds.ts'
 import { noteTopics, REQUESTED_TOPICS } from '../traffic/requested-topics.ts'
 import type { Address, ByteTap, CodeLine, ServiceRuntime, Surroundings } from '../runtime/runtime.ts'
 import { SERVICE_WATCH, type ServiceWatch, type WatchedConnection } from '../watch.ts'
+import { topicLookup } from '../traffic/topic-lookup.ts'
 
 /** Characters of a text that traces keep. */
 const LONGEST = 1_000
@@ -27,11 +28,7 @@ export function observeService(
   folder: string,
 ) {
   const surroundings = TRIAL_FEEDS.in(outside)!
-  const topics = new Map<string, string>()
-  const topicOf = (id: string): string | undefined => {
-    if (!topics.has(id)) for (const { topicId, topic } of logEnds()) topics.set(topicId, topic)
-    return topics.get(id)
-  }
+  const topicOf = topicLookup(logEnds).nameOf
   const shown = (line: CodeLine | undefined): string | null =>
     line === undefined ? null : `${pathBelow(folder, line.path)}:${line.line}`
   const line = (call?: RegExp): string | null => shown(runtime.currentLine(call))

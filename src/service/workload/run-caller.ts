@@ -1,37 +1,64 @@
 /** The client that sends the single requests of a plan, and the steps of its entities. */
-import { all, type Future, type Task } from '../../base/task.ts'
-import { TrialError } from '../../base/trial-error.ts'
-import { isEntityStep } from '../../config/input.ts'
+import { all, Future, type Task } from '../../base/task.ts'
+import { inputGroups, type InputOperation, isEntityStep } from '../../config/input.ts'
 import { waitUntil } from '../../../workloads/clients/client-script.ts'
 import type { ClientContext } from '../../../workloads/contract.ts'
+import { SERIAL_INPUT } from '../baseline/reference-runs.ts'
 import type { ServiceDefinition } from '../definition/definition.ts'
 import type { TrialFeeds } from '../feeds/trial-feeds.ts'
 import type { Outcome } from '../requests/exchange.ts'
-import { findRequest, requestOf } from '../requests/http-messages.ts'
-import { FIRST_ID } from '../traces.ts'
-import { Caller } from './caller.ts'
-import { startEntities } from './run-entities.ts'
+import { sendSerially } from './send-serially.ts'
+import { StepSender } from './step-sender.ts'
 
 export function* runCaller(context: ClientContext, definition: ServiceDefinition, feeds: TrialFeeds): Task<void> {
-  const { env, operations } = context
-  const entities = operations.some(isEntityStep) ? startEntities(context, definition, feeds) : undefined
-  const caller = new Caller(context, definition)
+  const { env, operations, outside } = context
+  const serial = SERIAL_INPUT.in(outside)
+  if (serial !== undefined) return yield* sendSerially(context, definition, feeds, serial)
+  const sender = new StepSender(context, definition, feeds)
+  const entities = operations.some(isEntityStep) ? startEntities(context, sender) : undefined
   const open: Future<Outcome>[] = []
   const begin = env.now()
   for (const operation of operations) {
     if (operation.f !== 'request' || isEntityStep(operation)) continue
-    const request = findRequest(definition, operation.route)
-    if (request === undefined)
-      throw new TrialError(
-        'config',
-        `service '${definition.name}' has no request '${operation.route}'`,
-        'the plan was made with another version of the definition',
-      )
     yield* waitUntil(env, begin, operation.at)
-    const body = feeds.input.get(operation.id)?.value
-    const outcome = yield* caller.send(operation, request, () => requestOf(request, FIRST_ID + operation.id, body))
+    const outcome = yield* sender.startRequest(operation)
     if (outcome !== undefined) open.push(outcome)
   }
   yield* all(open)
   if (entities !== undefined) yield* entities.wait()
+}
+
+/**
+ * Starts one task for each entity. A step waits until Kafka has acknowledged the step before it, or the service has
+ * accepted it. An entity ends at a step that fails, because its later steps may rely on that one.
+ * @returns completes when all of them have ended
+ */
+function startEntities({ env, operations, allOperations, isAsked }: ClientContext, sender: StepSender): Future<void> {
+  // A caller that was restarted does not know how far its earlier entities have come.
+  const firstSteps = new Set(inputGroups(allOperations).map(([first]) => first!.id))
+  const entities = inputGroups(operations.filter(isEntityStep)).filter(([first]) => firstSteps.has(first!.id))
+  const startedAt = env.now()
+  function* sendAll(steps: readonly InputOperation[]): Task<void> {
+    if (isAsked !== undefined && !(yield* isAsked(steps[0]!.id))) return
+    // Beside real processes, the times of steps count from the start of their experiment.
+    const begin = isAsked === undefined ? startedAt : env.now()
+    for (const operation of steps) {
+      yield* waitUntil(env, begin, operation.at)
+      if (!(yield* sender.send(operation))) return
+    }
+  }
+  function* closeAfter(running: readonly Future<void>[]): Task<void> {
+    yield* all(running)
+    yield* sender.close()
+  }
+  const start = (task: Task<void>): Future<void> => {
+    const done = new Future<void>()
+    function* run(): Task<void> {
+      yield* task
+      done.complete()
+    }
+    env.spawn('entity', run())
+    return done
+  }
+  return start(closeAfter(entities.map(steps => start(sendAll(steps)))))
 }

@@ -15,7 +15,7 @@ import { runProbe, SERVICE_PROBE } from '../probe.ts'
 import { observeRequests } from '../requests/observe-requests.ts'
 import { routeOf } from '../runtime/routes.ts'
 import { SERVICE_ACTIVITY } from '../service-activity.ts'
-import { type Expectations, ServiceTraffic } from '../traffic/service-traffic.ts'
+import { ServiceTraffic } from '../traffic/service-traffic.ts'
 import { POSTGRES_PORT } from '../databases/postgres/server.ts'
 import { POSTGRES_SEEDS } from '../databases/postgres-host.ts'
 import { STORE_TRIALS } from '../databases/store-host.ts'
@@ -28,10 +28,10 @@ import { sqliteErrors } from '../databases/sqlite-errors.ts'
 import { DELAYED_CALLS } from '../dependencies/delayed-calls.ts'
 import { DEPENDENCIES } from '../dependencies/dependencies.ts'
 import { brokerErrors } from '../traffic/broker-errors.ts'
-import { followParking } from '../traffic/parked-records.ts'
 import { followCalls } from './follow-calls.ts'
 import type { ServiceRuntime, Surroundings } from '../runtime/runtime.ts'
-import { noteSqliteWrites } from '../databases/written-rows.ts'
+import { noteSqliteRefusals, noteSqliteWrites } from '../databases/written-rows.ts'
+import type { Expectations } from '../traffic/expectations.ts'
 
 const GRACE_MS = 10_000
 const LOOK_EVERY_MS = 500
@@ -72,7 +72,7 @@ const seeding = ({ outside }: ClientContext, surroundings: TrialFeeds): Subscrib
 
 function dependencySubscribers({ env, outside }: ClientContext): readonly Subscriber[] {
   const dependencies = DEPENDENCIES.of(outside)
-  return [dependencies.follow(env), brokerErrors(env, dependencies), followParking(outside)]
+  return [dependencies.follow(env), brokerErrors(env, dependencies)]
 }
 
 function awaitQueues({ lateWork }: ServiceTraffic, { outside }: ClientContext): void {
@@ -175,6 +175,7 @@ function sqliteFollower(
     return {
       attached: opened,
       fails: sqliteErrors(env, DEPENDENCIES.of(outside)),
+      refused: noteSqliteRefusals(env, outside),
       runs: noteSqliteWrites(env, outside, observed.followSqlite()),
       wrote(phase) {
         traffic.works()

@@ -6,6 +6,7 @@ import { DEFAULT_GENERATE_OPTIONS } from '../../plan/generate-options.ts'
 import { generatePlan } from '../../plan/generate-plan.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { FEW_EMPTY_RECORDS } from '../../plan/savings.ts'
+import { serialPlan } from './serial-plan.ts'
 
 /** Long enough that records still arrive after a slow service has joined its group. */
 const BASELINE_MS = 15_000
@@ -25,6 +26,7 @@ export function controlRuns(
 ): ControlRuns {
   return {
     baseline: operations => run(baselinePlan(workload, operations)),
+    serial: (options, given) => run(serialPlan(baselinePlan(workload, options.operations), plan, options), given),
     withoutFaults: () => run(withoutFaults(plan)),
     again: given => run(plan, given),
   }

@@ -6,7 +6,7 @@ import { type ActionOf, type Fault, isFault } from '../../../src/nemesis/fault.t
 import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
 import { generatePlan } from '../../../src/plan/generate-plan.ts'
 import { traceOfCall } from '../../../src/service/traces.ts'
-import { withoutFruitlessCalls } from '../../../src/service/verdict/call-effects.ts'
+import { withoutFruitlessCalls } from '../../../src/service/observation/call-effects.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
 import { LONG, oneIn } from '../../long.ts'
 

@@ -1,10 +1,12 @@
 /** Tests where the ids of records are recognised, and what counts as a change of a seeded row. */
 import { describe, expect, it } from 'vitest'
-import { repetitions } from '../../../src/service/feeds/repeated-updates.ts'
+import { repetitions } from '../../../src/service/verdict/repeated-updates.ts'
 import { type Increment, withoutDecoyPlaces, withoutSeeds } from '../../../src/service/feeds/seeded-rows.ts'
 import { uuidOf } from '../../../src/service/feeds/uuid-of.ts'
 import { idsIn, type Trace, traceOfCall, traceOfRow, withEncodedIds } from '../../../src/service/traces.ts'
-import { missedPlaces, requiredPlaces } from '../../../src/service/verdict/required-places.ts'
+import { missedSinks, requiredSinks } from '../../../src/service/baseline/required-sinks.ts'
+import { stepIn } from '../verdict/model-service.ts'
+import { suggestsDeadLetters } from '../../../src/service/definition/released-roles.ts'
 
 const ID = 1_000_001
 const KNOWN = new Set(Array.from({ length: 20 }, (_, index) => ID + index))
@@ -65,10 +67,13 @@ describe('a seeded row', () => {
   })
 
   it('has missed its result if it stays claimed, but not if it has failed', () => {
-    const record = (state: string) => ({ id: ID, topic: 't', places: new Set(places([OPEN], [{ ...OPEN, state }])) })
-    const required = requiredPlaces([record('done')])
-    expect(missedPlaces(required, record('processing'))).toEqual(['table t.state=done'])
-    expect(missedPlaces(required, record('failed'))).toEqual([])
+    const record = (state: string) => stepIn(places([OPEN], [{ ...OPEN, state }]))
+    const required = requiredSinks([record('done')])
+    expect(missedSinks(required, record('processing'))).toEqual(['table t.state=done'])
+    expect(['processing', 'failed'].map(state => [...record(state).results.keys()].some(suggestsDeadLetters))).toEqual([
+      false,
+      true,
+    ])
   })
 
   it('does not count where a decoy has changed, too', () => {

@@ -18,7 +18,8 @@ import { emptyFolder, removeFolders } from '../../cli/run-cli.ts'
 import { addSecret, forgetSecrets } from '../../../src/base/secrets.ts'
 import { serviceIn } from '../../../src/service/workload/define-service.ts'
 import { hasChangedArbitraries } from '../../../src/plan/shrink/shrink-values.ts'
-import { missedPlaces, requiredPlaces } from '../../../src/service/verdict/required-places.ts'
+import { missedSinks, requiredSinks } from '../../../src/service/baseline/required-sinks.ts'
+import { stepIn } from '../verdict/model-service.ts'
 
 type Value = { readonly id: number; readonly cents: number; readonly type?: string }
 
@@ -144,12 +145,9 @@ describe('entities', () => {
   })
 
   it('must reach the sinks of their own kind of step', () => {
-    const record = (kind: string, ...places: string[]) => ({ id: 1, topic: 'events', kind, places: new Set(places) })
-    const required = requiredPlaces([record('open', 'table log'), record('pay', 'table log', 'topic mails')])
-    expect(['open', 'pay'].map(kind => missedPlaces(required, record(kind, 'table log')))).toEqual([
-      [],
-      ['topic mails'],
-    ])
+    const record = (kind: string, ...places: string[]) => stepIn(places, 'events', kind)
+    const required = requiredSinks([record('open', 'table log'), record('pay', 'table log', 'topic mails')])
+    expect(['open', 'pay'].map(kind => missedSinks(required, record(kind, 'table log')))).toEqual([[], ['topic mails']])
   })
 
   it('take fields and headers from a response', () => {

@@ -2,17 +2,17 @@
 import { describe, expect, it, vi } from 'vitest'
 import type { Plan } from '../../../src/plan/plan.ts'
 import { baselinePlan } from '../../../src/trial/users/control-runs.ts'
-import { addPlaceCounts, placeCountsOf } from '../../../src/trial/users/place-counts.ts'
+import { placeCountsOf } from '../../../src/trial/users/place-counts.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { defineService } from '../../../src/service/workload/define-service.ts'
-import { countPlaces, missedPlaces, requiredPlaces } from '../../../src/service/verdict/required-places.ts'
+import { missedSinks, requiredSinks } from '../../../src/service/baseline/required-sinks.ts'
 import { LONG } from '../../long.ts'
+import { stepIn as record } from './model-service.ts'
 
 const [SEEN, OK, NO, MAIL] = ['table seen', 'topic confirmed', 'topic failed', 'POST https://mail.example/send']
-const record = (places: readonly string[], topic = 'orders') => ({ id: 0, topic, places: new Set(places) })
 
-describe('a place', () => {
+describe('a sink', () => {
   const branches = [
     [SEEN, OK, 'table accepted'],
     [SEEN, NO, 'table refused'],
@@ -24,39 +24,16 @@ describe('a place', () => {
     ['counts as one with those that it excludes', branches, [SEEN, NO, 'table refused'], []],
     ['is required of its branch', branches, [SEEN, 'table refused'], [NO]],
     ['is not replaced by one that it does not exclude', [[OK, MAIL], [OK], [NO]], [MAIL], [OK]],
-    ['may be replaced by a dead-letter topic', [[SEEN, OK]], [SEEN, 'topic dlq'], []],
-    ['may be replaced by a dead-letter table', [[SEEN, OK]], [SEEN, 'table failed_events'], []],
     ['is not replaced by a claim that stayed', [[SEEN, OK]], [SEEN, 'table claims'], [OK]],
     ['is not replaced by the report of an error', [[SEEN, OK]], [SEEN, 'POST https://errors.example/'], [OK]],
-    [
-      'may have another path for each record',
-      [
-        [SEEN, `${MAIL}/a`],
-        [SEEN, `${MAIL}/b`],
-      ],
-      [SEEN, `${MAIL}/c`],
-      [],
-    ],
   ])('%s', (_, baseline, reached, missed) => {
-    expect(missedPlaces(requiredPlaces(baseline.map(places => record(places))), record(reached))).toEqual(missed)
+    expect(missedSinks(requiredSinks(baseline.map(places => record(places))), record(reached))).toEqual(missed)
   })
 
   it('is required only of the feed whose records reach it', () => {
-    const required = requiredPlaces([record([SEEN, OK]), record([SEEN], 'returns')])
-    expect(missedPlaces(required, record([SEEN]))).toEqual([OK])
-    expect(missedPlaces(required, record([SEEN], 'returns'))).toEqual([])
-  })
-
-  it('is counted by its host, and over trials', () => {
-    const first = countPlaces([record([`${MAIL}/a`, `${MAIL}/b`]), record([])], [], [])
-    const second = countPlaces([record([SEEN])], requiredPlaces([record([SEEN])]), [])
-    expect(addPlaceCounts(first, second)).toEqual({
-      records: 3,
-      places: [
-        { place: 'host mail.example', reached: 1, isRequired: false },
-        { place: SEEN, reached: 1, isRequired: true },
-      ],
-    })
+    const required = requiredSinks([record([SEEN, OK]), record([SEEN], 'returns')])
+    expect(missedSinks(required, record([SEEN]))).toEqual([OK])
+    expect(missedSinks(required, record([SEEN], 'returns'))).toEqual([])
   })
 })
 
@@ -106,7 +83,7 @@ const counts = (permits: number) => ({
 })
 
 describe('a service with a table of processed events', LONG, () => {
-  it('fails when a crash loses a result, and needs no further run for a trial that loses none', async () => {
+  it('fails when a crash loses a result, and needs one reference run for a trial that loses none', async () => {
     const workload = service('')
     const plan = crashPlan(workload)
     const { verdict, findings, results } = await runTrial(plan, workload)
@@ -118,13 +95,13 @@ describe('a service with a table of processed events', LONG, () => {
         records: [{ key: 'requests-0', offset: 0 }],
       },
     ])
-    expect(placeCountsOf(results)).toEqual(counts(2))
+    expect(placeCountsOf(results)).toMatchObject(counts(2))
 
     const runs = vi.spyOn(workload, 'prepare')
     const early = await runTrial({ ...plan, faults: [{ ...plan.faults[0]!, when: { at: 1_000_000 } }] }, workload)
     expect(early.verdict).toBe('valid')
-    expect(placeCountsOf(early.results)).toEqual(counts(3))
-    expect(runs).toHaveBeenCalledTimes(1)
+    expect(placeCountsOf(early.results)).toMatchObject(counts(3))
+    expect(runs).toHaveBeenCalledTimes(2)
   })
 
   it.each([
@@ -133,7 +110,7 @@ describe('a service with a table of processed events', LONG, () => {
   ])('is valid if it %s the record that lacks its result', async (moods, permits) => {
     const workload = service(moods)
     const { verdict, results } = await runTrial(crashPlan(workload), workload)
-    expect(placeCountsOf(results)).toEqual(counts(permits))
+    expect(placeCountsOf(results)).toMatchObject(counts(permits))
     expect(verdict).toBe('valid')
   })
 })

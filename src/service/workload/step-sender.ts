@@ -1,11 +1,7 @@
-/**
- * Sends the steps of entities. A step waits until Kafka has acknowledged the step before it, or the service has
- * accepted it. An entity ends at a step that fails, because its later steps may rely on that one.
- */
-import { all, Future, type Task } from '../../base/task.ts'
+/** Sends one step of the input: a record or a request, which may belong to an entity. */
+import type { Future, Task } from '../../base/task.ts'
 import { TrialError } from '../../base/trial-error.ts'
-import { inputGroups, type InputOperation, isEntityStep } from '../../config/input.ts'
-import { waitUntil } from '../../../workloads/clients/client-script.ts'
+import { type InputOperation, isEntityStep } from '../../config/input.ts'
 import { RecordedProducer } from '../../../workloads/clients/recorded-producer.ts'
 import { encodeRecord, type SendOperation } from '../../../workloads/clients/records.ts'
 import type { ClientContext } from '../../../workloads/contract.ts'
@@ -16,69 +12,74 @@ import type { StoredStep } from '../input/definition.ts'
 import { referencesIn, resolveReferences, type StepResponse } from '../input/response-references.ts'
 import { recordOfStep, requestOfStep } from '../input/step-messages.ts'
 import { messageOf } from '../registry/codec.ts'
-import { isAccepted } from '../requests/http-messages.ts'
+import { findRequest, isAccepted, requestOf } from '../requests/http-messages.ts'
 import { STEP_OUTCOMES } from '../requests/sent-requests.ts'
 import { Caller } from './caller.ts'
 import { FIRST_ID, idsIn } from '../traces.ts'
 import { usesDefaultCheck } from '../definition/checks.ts'
 import { textOfBytes } from '../feeds/encoded-ids.ts'
 import { toJson } from '../../../workloads/user/input/stored-data.ts'
+import type { Outcome } from '../requests/exchange.ts'
 
-/** Starts one task for each entity. The result completes when all of them have ended. */
-export function startEntities(context: ClientContext, definition: ServiceDefinition, feeds: TrialFeeds): Future<void> {
-  const { env, operations, allOperations } = context
-  // A caller that was restarted does not know how far its earlier entities have come.
-  const firstSteps = new Set(inputGroups(allOperations).map(([first]) => first!.id))
-  const entities = inputGroups(operations.filter(isEntityStep)).filter(([first]) => firstSteps.has(first!.id))
-  const sender = new StepSender(context, definition, feeds)
-  const start = (task: Task<void>): Future<void> => {
-    const done = new Future<void>()
-    function* run(): Task<void> {
-      yield* task
-      done.complete()
-    }
-    env.spawn('entity', run())
-    return done
-  }
-  return start(sender.closeAfter(entities.map(steps => start(sender.sendAll(steps)))))
+type RequestOperation = Extract<InputOperation, { f: 'request' }>
+
+/** What an entity has sent so far. */
+interface EntityProgress {
+  readonly sent: InputOperation[]
+  readonly responses: Map<string, StepResponse>
 }
 
-class StepSender {
+export class StepSender {
   private readonly context: ClientContext
   private readonly definition: ServiceDefinition
   private readonly feeds: TrialFeeds
-  private readonly producer: RecordedProducer
+  /** Undefined if the plan has only requests. */
+  private readonly producer: RecordedProducer | undefined
   private readonly caller: Caller
-  private readonly begin: number
+  private readonly entities = new Map<number, EntityProgress>()
 
   constructor(context: ClientContext, definition: ServiceDefinition, feeds: TrialFeeds) {
     this.context = context
     this.definition = definition
     this.feeds = feeds
-    this.producer = new RecordedProducer(context, feeds.payload)
+    const hasRecords = context.operations.some(operation => operation.f === 'send' || isEntityStep(operation))
+    this.producer = hasRecords ? new RecordedProducer(context, feeds.payload) : undefined
     this.caller = new Caller(context, definition)
-    this.begin = context.env.now()
   }
 
-  *sendAll(steps: readonly InputOperation[]): Task<void> {
-    const { env, isAsked } = this.context
-    if (isAsked !== undefined && !(yield* isAsked(steps[0]!.id))) return
-    // Beside real processes, the times of steps count from the start of their experiment.
-    const begin = isAsked === undefined ? this.begin : env.now()
-    const responses = new Map<string, StepResponse>()
-    for (const operation of steps) {
-      yield* waitUntil(env, begin, operation.at)
-      if (referencesIn(operation.input!.data).some(name => !responses.has(name))) return
-      const step = resolveReferences(storedParts<StoredStep>(operation), responses)
-      this.refuseEarlierIds(step, steps.slice(0, steps.indexOf(operation)))
-      const sent = operation.f === 'send' ? this.send(operation, step) : this.request(operation, step, responses)
-      if (!(yield* sent)) return
+  /** Waits for the acknowledgement or the response. @returns whether the next step of an entity may follow */
+  *send(operation: InputOperation): Task<boolean> {
+    const entity = operation.input?.entity
+    if (entity === undefined) {
+      if (operation.f === 'send') return yield* this.producer!.send(operation).wait()
+      const outcome = yield* this.startRequest(operation)
+      return outcome !== undefined && typeof (yield* outcome.wait()) !== 'string'
     }
+    if (!this.entities.has(entity.firstId)) this.entities.set(entity.firstId, { sent: [], responses: new Map() })
+    const { sent, responses } = this.entities.get(entity.firstId)!
+    if (referencesIn(operation.input!.data).some(name => !responses.has(name))) return false
+    const step = resolveReferences(storedParts<StoredStep>(operation), responses)
+    this.refuseEarlierIds(step, sent)
+    sent.push(operation)
+    return yield* operation.f === 'send' ? this.produce(operation, step) : this.request(operation, step, responses)
   }
 
-  *closeAfter(entities: readonly Future<void>[]): Task<void> {
-    yield* all(entities)
-    yield* this.producer.close()
+  /** Sends a request that belongs to no entity. @returns undefined if no instance listens in time */
+  startRequest(operation: RequestOperation): Task<Future<Outcome> | undefined> {
+    const { definition } = this
+    const request = findRequest(definition, operation.route)
+    if (request === undefined)
+      throw new TrialError(
+        'config',
+        `service '${definition.name}' has no request '${operation.route}'`,
+        'the plan was made with another version of the definition',
+      )
+    const body = this.feeds.input.get(operation.id)?.value
+    return this.caller.send(operation, request, () => requestOf(request, FIRST_ID + operation.id, body))
+  }
+
+  *close(): Task<void> {
+    if (this.producer !== undefined) yield* this.producer.close()
   }
 
   /** The default check would count the side effects of this step for the earlier one, and so hide its loss. */
@@ -93,7 +94,7 @@ class StepSender {
       )
   }
 
-  private *send(operation: SendOperation, step: StoredStep): Task<boolean> {
+  private *produce(operation: SendOperation, step: StoredStep): Task<boolean> {
     const { feeds, context } = this
     feeds.input.set(operation.id, recordOfStep(this.definition, operation, step))
     try {
@@ -103,14 +104,10 @@ class StepSender {
       throw new TrialError('config', what, 'its value, with the fields of `fromResponse`, must fit the schema')
     }
     if (context.env.isTraced) feeds.observeSends(context.env, [operation])
-    return yield* this.producer.send(operation).wait()
+    return yield* this.producer!.send(operation).wait()
   }
 
-  private *request(
-    operation: Extract<InputOperation, { f: 'request' }>,
-    step: StoredStep,
-    responses: Map<string, StepResponse>,
-  ): Task<boolean> {
+  private *request(operation: RequestOperation, step: StoredStep, responses: Map<string, StepResponse>): Task<boolean> {
     const { name = '', checked = true } = step
     const pending = yield* this.caller.send(operation, step, () => requestOfStep(this.definition, operation, step))
     const outcome = pending === undefined ? 'no instance listens' : yield* pending.wait()

@@ -6,7 +6,7 @@ import type { Note } from '../../../checkers/contract.ts'
 import { type Micros, msToUs, US_PER_MS } from '../../base/time.ts'
 import { count, duration } from '../../base/words.ts'
 import type { History } from '../../history/operation.ts'
-import { OutsideKey, type ReadonlyOutside } from '../../../workloads/outside.ts'
+import { type ReadonlyOutside } from '../../../workloads/outside.ts'
 import type { UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
 import type { Crash } from '../crashes.ts'
 import { DELAYED_CALLS } from '../dependencies/delayed-calls.ts'
@@ -21,9 +21,6 @@ import { TRAFFIC } from '../traffic/service-traffic.ts'
 const LONG_WAIT_US = msToUs(20_000)
 /** Longer than any late response, and than timeouts that a service sets. `fetch` gives up after 300 s. */
 const NO_TIMEOUT_US = msToUs(150_000)
-
-/** Those of the run without faults with which a trial is compared. */
-export const BASELINE_NOTES = new OutsideKey<readonly Note[]>('service-baseline-notes', () => [])
 
 interface Run {
   readonly history: History
@@ -43,7 +40,12 @@ export const baselineNotes = (run: Run): readonly Note[] =>
   withoutFaults(run, Infinity).notes.map(note => ({ ...note, isOfBaseline: true }))
 
 /** @param untilUs when the first fault was injected */
-export function withoutFaults(run: Run, untilUs: Micros, { waitMs, crashes: maxCrashes }: ServiceLimits = {}) {
+export function withoutFaults(
+  run: Run,
+  untilUs: Micros,
+  { waitMs, crashes: maxCrashes }: ServiceLimits = {},
+  ofBaseline: readonly Note[] = [],
+) {
   const [wait, crashes] = [longestWait(run, untilUs), crashesIn(run.outside, untilUs)]
   const own: Note[] = []
   const findings: UserFinding[] = []
@@ -91,8 +93,11 @@ export function withoutFaults(run: Run, untilUs: Micros, { waitMs, crashes: maxC
         evidence: { id: call.id, call: call.subject, waitedMs: ms },
       })
   }
-  const others = BASELINE_NOTES.in(run.outside).filter(
-    ({ kind }) => !own.some(note => note.kind === kind) && (kind === 'wait' ? waitMs : maxCrashes) === undefined,
+  const others = ofBaseline.filter(
+    ({ kind }) =>
+      !own.some(note => note.kind === kind) &&
+      !(kind === 'wait' && waitMs !== undefined) &&
+      !(kind === 'crash' && maxCrashes !== undefined),
   )
   return { notes: [...own, ...others], findings }
 }
@@ -112,7 +117,7 @@ function longestWait({ history, outside }: Run, untilUs: Micros): Wait | undefin
   const lateWork = TRAFFIC.in(outside)?.lateWork
   if (lateWork?.firstFetchAt === undefined) return undefined
   const tables = new Map<string, readonly [number, Micros]>()
-  for (const { table, ids, time } of ROW_WRITES.in(outside).committed)
+  for (const { table, ids, time } of ROW_WRITES.in(outside).ofRecords)
     for (const id of ids) if (!tables.has(`${table} ${id}`)) tables.set(`${table} ${id}`, [id, time])
   const doneAt = new Map<number, Micros>()
   // A record that has a side effect before the first fault may have the later ones because of that fault.

@@ -1,0 +1,92 @@
+/** What the baseline says about a service. It is JSON, because the recording of a real process stores it. */
+import type { Note } from '../../../checkers/contract.ts'
+import type { BaselineEvidence } from '../../../checkers/sinks.ts'
+import type { ServiceDefinition } from '../definition/definition.ts'
+import { type KnownSinks, Sinks } from '../definition/sinks.ts'
+import { isTopic, locateSteps } from '../observation/locate-steps.ts'
+import type { RunObservation } from '../observation/observation.ts'
+import { idsIn } from '../traces.ts'
+import { type BaselineProblem, findProblem } from './broken-service.ts'
+import { type RequiredSink, requiredSinks } from './required-sinks.ts'
+import { groupBy } from '../../base/group-by.ts'
+
+export interface ServiceBaseline extends KnownSinks {
+  readonly gotInput: boolean
+  readonly required: readonly RequiredSink[]
+  /** By each feed or route whose ids have reached a result sink, these sinks. */
+  readonly usedBy: Readonly<Record<string, readonly string[]>>
+  /** The input has led to a change that has no id. */
+  readonly hasUnnamedWrites: boolean
+  readonly errors: NonNullable<BaselineEvidence['baselineErrors']>
+  readonly problem: BaselineProblem | undefined
+  readonly notes: readonly Note[]
+}
+
+const NO_RACE =
+  'No two records or requests wrote the same row or key in the baseline, so this input cannot show a lost update. ' +
+  'Let records share entities, as in `value: id => ({ id, account: id % 3 })`, or define `entities`.'
+
+/** @param runs the baseline, and further runs without faults that may show other paths through the service */
+export function learnBaseline(
+  definition: ServiceDefinition,
+  runs: readonly [RunObservation, ...RunObservation[]],
+  endpoints: readonly string[],
+): ServiceBaseline {
+  const [baseline] = runs
+  const used = [...new Set(runs.flatMap(usedSinks))]
+  const sinks = new Sinks(definition, { used, endpoints })
+  const steps = runs
+    .flatMap(run => locateSteps(run, sinks))
+    .filter(({ isRequired, missedBy, deadLetters }) => isRequired && missedBy === undefined && deadLetters.length === 0)
+  const errors = baseline.errors.flatMap(({ sink, code }) => (sink === undefined ? [] : { place: sink, code }))
+  const handled = groupBy(
+    steps.filter(({ results }) => results.size > 0),
+    ({ source }) => source,
+  )
+  const start = baseline.intervals[0]?.from ?? Infinity
+  const problem = findProblem(definition, baseline, sinks)
+  return {
+    used,
+    endpoints,
+    gotInput: baseline.gotInput,
+    required: requiredSinks(steps),
+    usedBy: Object.fromEntries(
+      [...handled].map(([source, own]) => [source, [...new Set(own.flatMap(({ results }) => [...results.keys()]))]]),
+    ),
+    hasUnnamedWrites: baseline.writes.some(
+      ({ sink, ids, hasChanged, time }) =>
+        hasChanged && ids.size === 0 && time >= start && sinks.of(sink).role === 'result',
+    ),
+    errors: [...new Map(errors.map(error => [`${error.place} ${error.code}`, error])).values()],
+    problem: problem && {
+      ...problem,
+      text: `in the baseline run, ${problem.text}. At the end, ${baseline.lastOutput}`,
+    },
+    notes: [...baseline.notes, ...raceNotes(baseline)],
+  }
+}
+
+function usedSinks({ steps, effects, writes, intervals, rowHistory }: RunObservation): readonly string[] {
+  const sent = new Set(steps.map(({ id }) => id))
+  const hasStep = (ids: Iterable<number>): boolean => [...ids].some(id => sent.has(id))
+  return [
+    ...effects.flatMap(({ place, seeded, text }) => (hasStep(idsIn(text)) ? (seeded?.sink ?? place) : [])),
+    ...writes.flatMap(({ sink, ids }) => (intervals.length > 0 || hasStep(ids) ? sink : [])),
+    ...(rowHistory?.changes.keys() ?? []),
+  ]
+}
+
+/** The keys of output records only count for a service without a database, whose state they may be. */
+function raceNotes({ rowHistory, state }: RunObservation): readonly Note[] {
+  if (rowHistory === undefined || rowHistory.hasSharedRows) return []
+  const keys = state.flatMap(({ place, fields }) => (isTopic(place) && fields?.['key'] ? place + fields['key'] : []))
+  const cannotRace = rowHistory.changes.size > 0 || (keys.length > 0 && new Set(keys).size === keys.length)
+  return cannotRace ? [{ kind: 'race', amount: 0, text: NO_RACE, isOfBaseline: true }] : []
+}
+
+/** The part of a run on a real clock that came before any fault. */
+export function faultFreePart(run: RunObservation): RunObservation {
+  const steps = run.steps.filter(({ id }) => run.realTime?.faultFree.has(id) === true)
+  const errors = run.errors.filter(({ ids }) => steps.some(({ id }) => ids.has(id)))
+  return { ...run, steps, errors }
+}

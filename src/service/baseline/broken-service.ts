@@ -1,0 +1,82 @@
+/** Finds signs in the baseline that the service does not work. Trials of such a service prove nothing. */
+import { groupBy } from '../../base/group-by.ts'
+import { parseSink, sinkName } from '../../base/sink-name.ts'
+import type { ServiceDefinition } from '../definition/definition.ts'
+import { isNamedDeadLetterTopic, suggestsDeadLetters } from '../definition/released-roles.ts'
+import { hostOf, resultTopicsOf, type Sinks } from '../definition/sinks.ts'
+import { storesOf } from '../definition/stores.ts'
+import { isTopic, locateSteps } from '../observation/locate-steps.ts'
+import { byStep, type RunObservation } from '../observation/observation.ts'
+import type { SinkError } from '../operation-log.ts'
+
+export interface BaselineProblem {
+  readonly code: 'failing-write' | 'dead-lettered' | 'empty-topics'
+  readonly sink: string
+  readonly text: string
+  /** Without `sinks`, an empty topic may be meant for failures. That is only a warning. */
+  readonly isCertain: boolean
+}
+
+const MAX_MESSAGE = 300
+
+const errorText = ({ code, message }: SinkError): string => `${code} ${message}`.trim().slice(0, MAX_MESSAGE)
+
+export function findProblem(definition: ServiceDefinition, baseline: RunObservation, sinks: Sinks) {
+  if (!baseline.gotInput) return undefined
+  return failingWrite(baseline, sinks) ?? deadLettered(definition, baseline, sinks) ?? emptyTopics(definition, baseline)
+}
+
+/** A write fails for every step of a feed or route, or for every step that tries it, and no retry succeeds. */
+function failingWrite({ steps, intervals, writes, errors }: RunObservation, sinks: Sinks): BaselineProblem | undefined {
+  const checked = steps.filter(({ checks }) => checks !== 'none')
+  const refused = errors.filter(({ sink, isConflict }) => sink !== undefined && !isConflict)
+  for (const [sink, own] of groupBy(refused, error => sinks.endpointOf(error.sink!))) {
+    if (sinks.of(sink).role !== 'result') continue
+    // A PUT that gets 404 may be retried as a POST to the same host.
+    const successes = writes.filter(write => hostOf(write.sink) === hostOf(sink))
+    const [failures, retries] = [byStep(intervals, own), byStep(intervals, successes)]
+    const hasFailed = ({ id }: { readonly id: number }): boolean => {
+      const last = own.findLast(({ ids }) => ids.has(id)) ?? failures.get(id)?.at(-1)
+      const later = [...(retries.get(id) ?? []), ...successes.filter(({ ids }) => ids.has(id))]
+      return last !== undefined && later.every(({ time }) => time < last.time)
+    }
+    const isNeverWritten = successes.length === 0 && checked.some(({ id }) => own.some(({ ids }) => ids.has(id)))
+    const groups = [...groupBy(checked, ({ source, kind }) => `${source} ${kind}`).values()]
+    if (!isNeverWritten && !groups.some(group => group.every(hasFailed))) continue
+    const text = `a write to ${sink} fails for every record, and no retry succeeds: ${errorText(own.at(-1)!)}`
+    return { code: 'failing-write', sink, text, isCertain: true }
+  }
+  return undefined
+}
+
+/** One record may get through: the first of equal records passes a unique key. */
+function deadLettered(definition: ServiceDefinition, run: RunObservation, sinks: Sinks): BaselineProblem | undefined {
+  const { writes = [], postgres, sqlite } = definition
+  // A service whose only sink has such a name may have the job of writing there.
+  const hasOneSink = writes.length === 1 && (postgres ?? sqlite ?? storesOf(definition)[0]) === undefined
+  const isGuessed = (sink: string): boolean =>
+    !sinks.areDeclared && !hasOneSink && isTopic(sink) && isNamedDeadLetterTopic(parseSink(sink).name)
+  const checked = locateSteps(run, sinks).filter(({ checks }) => checks === 'all')
+  for (const [source, steps] of groupBy(checked, step => step.source)) {
+    const ends = steps.flatMap(({ deadLetters, reached }) => deadLetters[0] ?? reached.find(isGuessed) ?? [])
+    if (ends.length < Math.max(1, steps.length - 1) || isGuessed(sinkName('topic', source))) continue
+    const text =
+      `the records of ${source} reach ${ends[0]}, so the service seems to reject them. ` +
+      'Set `feeds[].value` to a payload that it accepts'
+    return { code: 'dead-lettered', sink: ends[0]!, text, isCertain: true }
+  }
+  return undefined
+}
+
+function emptyTopics(definition: ServiceDefinition, run: RunObservation): BaselineProblem | undefined {
+  const isDeclared = definition.sinks !== undefined
+  const topics = resultTopicsOf(definition).map(topic => sinkName('topic', topic))
+  const expected = topics.filter(sink => !run.intermediate.has(sink) && (isDeclared || !suggestsDeadLetters(sink)))
+  if (expected.length === 0 || run.state.some(({ place }) => topics.includes(place))) return undefined
+  const error = run.errors.findLast(({ isConflict }) => !isConflict)
+  const text =
+    `no record reaches ${expected.join(' or ')}. ` +
+    (error === undefined ? '' : `The last error was: ${errorText(error)}. `) +
+    `If a topic is only for failures, add to \`sinks\`: '${expected[0]}': { role: 'dead-letter' }`
+  return { code: 'empty-topics', sink: expected[0]!, text, isCertain: isDeclared || error !== undefined || run.isStuck }
+}

@@ -1,0 +1,96 @@
+/**
+ * The serial orders that may explain a trial. Each keeps the order of every partition and delivers a step once:
+ * otherwise it would repeat the trial's mistake.
+ */
+import { groupBy } from '../../base/group-by.ts'
+import { isSameSink } from '../../base/sink-name.ts'
+import type { Micros } from '../../base/time.ts'
+import type { ObservedStep, RunObservation } from '../observation/observation.ts'
+import type { SinkWrite } from '../operation-log.ts'
+import type { ReferenceStep } from './reference-runs.ts'
+
+type Order = readonly ReferenceStep[]
+
+/** Keeps the order of the writes that one commit makes visible together. */
+const TIE_US = 1e-6
+
+/** By the first write of each step. A step whose id is in no write counts from its delivery. */
+export function commitOrder(steps: readonly ObservedStep[], writes: readonly SinkWrite[]): Order {
+  const times = writeTimes(writes)
+  return inOrder(steps, step => times.get(step.id)?.[0] ?? step.deliveries[0] ?? 0)
+}
+
+/**
+ * Steps overlap in a trial, so each sink may have seen them in another order: by their first write to it, by their last
+ * write after a redelivery, or by their start, when they read what they wrote later.
+ */
+export function ordersFor(
+  sink: string,
+  steps: readonly ObservedStep[],
+  writes: readonly SinkWrite[],
+): readonly Order[] {
+  const [all, own] = [writeTimes(writes), writeTimes(writes.filter(write => isSameSink(write.sink, sink)))]
+  const first = ({ id, deliveries }: ObservedStep): Micros => (own.get(id) ?? all.get(id) ?? deliveries)[0] ?? 0
+  const last = ({ id, deliveries }: ObservedStep): Micros => (own.get(id) ?? deliveries).at(-1) ?? 0
+  const start = (step: ObservedStep, previous: ObservedStep | undefined): Micros =>
+    own.has(step.id)
+      ? Math.max(step.deliveries.findLast(time => time <= first(step)) ?? 0, previous ? first(previous) : 0)
+      : first(step)
+  return [first, last, start].map(timeOf => inOrder(steps, timeOf))
+}
+
+/** Two orders that disagree on every pair of steps from different partitions. They show what depends on the order. */
+export function oppositeOrders(steps: readonly ObservedStep[]): readonly Order[] {
+  const queues = queuesOf(steps)
+  return [queues, queues.toReversed()].map(all => all.flat().map(step => referenceStep(step, 0)))
+}
+
+/** Whether every change names its steps, so that the writes show which steps took effect, and in which order. */
+export function areWritesAttributed({ steps, writes }: Pick<RunObservation, 'steps' | 'writes'>): boolean {
+  const sent = new Set(steps.map(({ id }) => id))
+  const start = steps.reduce((first, { deliveries }) => Math.min(first, deliveries[0] ?? Infinity), Infinity)
+  return writes.every(write => !write.hasChanged || write.time < start || idsOf(write).some(id => sent.has(id)))
+}
+
+export const idsOf = ({ ids, transactionIds = ids }: SinkWrite): readonly number[] => [
+  ...(ids.size > 0 ? ids : transactionIds),
+]
+
+/** A write that changed nothing only counts for a step that has no other. */
+function writeTimes(writes: readonly SinkWrite[]): ReadonlyMap<number, readonly Micros[]> {
+  const named = writes.flatMap(write => idsOf(write).map(id => ({ ...write, id })))
+  const timed = named.map((write, index) => ({ ...write, time: write.time + index * TIE_US }))
+  const groups = [timed, timed.filter(({ hasChanged }) => hasChanged)].flatMap(all => [...groupBy(all, ({ id }) => id)])
+  return new Map(groups.map(([id, own]) => [id, own.map(({ time }) => time)]))
+}
+
+/** The records of a partition by their offsets, and the requests of an entity as they were sent. */
+function queuesOf(steps: readonly ObservedStep[]): readonly (readonly ObservedStep[])[] {
+  const queueOf = ({ id, record, request }: ObservedStep) =>
+    record === undefined ? (request?.key ?? id) : `${record.topic} ${record.partition}`
+  const position = ({ id, record }: ObservedStep): number => record?.offset ?? id
+  return [...groupBy(steps, queueOf).values()].map(queue => queue.sort((a, b) => position(a) - position(b)))
+}
+
+function inOrder(
+  steps: readonly ObservedStep[],
+  timeOf: (step: ObservedStep, previous: ObservedStep | undefined) => Micros,
+): Order {
+  const timed = queuesOf(steps).flatMap(queue => {
+    let at = 0
+    return queue.map((step, index) => referenceStep(step, (at = Math.max(at, timeOf(step, queue[index - 1])))))
+  })
+  return timed.sort((a, b) => a.at - b.at).map(step => ({ ...step, at: Math.floor(step.at) }))
+}
+
+const referenceStep = ({ id, record }: ObservedStep, at: Micros): ReferenceStep => ({
+  id,
+  partition: record?.partition,
+  at,
+})
+
+/** The order in which a serial run has sent its steps, with this time between them. */
+export function repeatedOrder({ steps, intervals }: RunObservation, from: Micros, gapUs: Micros): Order {
+  const byId = new Map(steps.map(step => [step.id, step]))
+  return intervals.flatMap(({ id }) => byId.get(id) ?? []).map((step, at) => referenceStep(step, from + at * gapUs))
+}

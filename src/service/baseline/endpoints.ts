@@ -1,0 +1,41 @@
+/** Finds the segments of called paths that are data, such as a key or a UUID, so that their calls form one sink. */
+import { groupBy } from '../../base/group-by.ts'
+import { parseSink } from '../../base/sink-name.ts'
+import type { RunObservation } from '../observation/observation.ts'
+
+/** A segment with more values than this is data, even if they repeat. */
+const MAX_FIXED_VALUES = 8
+/** `POST http:`, an empty one, and the host. */
+const HOST_SEGMENTS = 3
+
+/** A random path comes again when its call is retried, but not this often. */
+const MAX_RETRIES = 3
+
+interface CalledPath {
+  readonly segments: readonly string[]
+  readonly run: number
+}
+
+/** @param runs with a trial and its reference run among them, every path that is not random occurs in two runs */
+export function learnEndpoints(runs: readonly Pick<RunObservation, 'state'>[]): readonly string[] {
+  const paths = [...new Set(runs)].flatMap(({ state }, run) =>
+    state.flatMap(({ place }) => (parseSink(place).kind === 'call' ? { segments: place.split('/'), run } : [])),
+  )
+  const byHost = groupBy(paths, ({ segments }) => `${segments.length} ${segments.slice(0, HOST_SEGMENTS)}`)
+  return [...byHost.values()].flatMap(same => endpointsOf(same, same[0]!.segments.slice(0, HOST_SEGMENTS)))
+}
+
+/** Fixed segments come before `*`, because the first endpoint that matches a call counts. */
+function endpointsOf(paths: readonly CalledPath[], prefix: readonly string[]): readonly string[] {
+  if (prefix.length >= paths[0]!.segments.length) return [prefix.join('/')]
+  const groups = [...groupBy(paths, ({ segments }) => segments[prefix.length]!)]
+  const repeated = groups.filter(
+    ([, same]) => same.length > MAX_RETRIES || same.some(({ run }) => run !== same[0]!.run),
+  )
+  const fixed = repeated.length > MAX_FIXED_VALUES ? [] : groups.length - repeated.length > 1 ? repeated : groups
+  const others = groups.flatMap(group => (fixed.includes(group) ? [] : group[1]))
+  return [
+    ...fixed.flatMap(([segment, same]) => endpointsOf(same, [...prefix, segment])),
+    ...(others.length === 0 ? [] : endpointsOf(others, [...prefix, '*'])),
+  ]
+}

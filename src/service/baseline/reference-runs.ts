@@ -1,0 +1,72 @@
+/**
+ * The runs with which a trial is compared. A reference run has no faults and one instance of each program, and gets
+ * one step at a time: a concurrent run would contain the races that the comparison is to find.
+ */
+import { optionalKey } from '../../../workloads/outside.ts'
+import type { Micros } from '../../base/time.ts'
+import type { RunObservation } from '../observation/observation.ts'
+
+export interface ReferenceStep {
+  readonly id: number
+  /** The partition that had the record in the trial. */
+  readonly partition: number | undefined
+  /** When it took effect in the trial. */
+  readonly at: Micros
+}
+
+/**
+ * - `quick`: as fast as the baseline allows. Such a run can clear a suspicion, but is not enough for a failure.
+ * - `patient`: waits as long as the baseline does.
+ * - `as-trial`: keeps the trial's pauses and length, so that the same timers fire and the same keys expire. It has
+ *   other random numbers and generated keys than a patient run, and follows the rows.
+ * - `at-once`: sends all steps together. It only shows which sinks get batches.
+ */
+export type ReferencePace = 'quick' | 'patient' | 'as-trial' | 'at-once'
+
+/** What a runtime provides for one trial. */
+export interface ReferenceRuns {
+  /** A patient run that follows the rows. All trials of a definition share it. */
+  baseline(): Promise<RunObservation>
+  /** The steps of the baseline in the same order, with other times, random numbers and generated keys. */
+  repeatedBaseline(): Promise<RunObservation>
+  /** These steps of the trial. Without any, the run shows the idle service. */
+  serial(steps: readonly ReferenceStep[], pace: ReferencePace): Promise<RunObservation>
+  /** The trial again, with a long wait for late work. Absent if the runtime cannot repeat a run exactly. */
+  longer?(): Promise<RunObservation>
+  /** The trial with all its instances and without its faults. Absent if the runtime cannot repeat a run exactly. */
+  withoutFaults?(): Promise<RunObservation>
+}
+
+/** Tells the caller's machine to send the input of its plan serially. */
+export interface SerialInput {
+  /** No step is sent before its `at`. Undefined: all steps of the plan, in its order. */
+  readonly steps: readonly ReferenceStep[] | undefined
+  /** How long a step has at least, from its delivery. Undefined: no step waits for another. */
+  readonly stepUs: Micros | undefined
+  /** How long a step's commit is waited for. A service may wait for a full batch, or commit by a timer. */
+  readonly commitUs: Micros
+  /** A step is over when the services have done nothing for this time. */
+  readonly quietUs: Micros
+  readonly followsRows: boolean
+  readonly skipsGeneratedKeys: boolean
+  /** The services run at least until this time. */
+  readonly endsAt: Micros
+  /** True: they are stopped after the last step, without the usual wait for late work. */
+  readonly stopsAtOnce: boolean
+}
+
+export const SERIAL_INPUT = optionalKey<SerialInput>('service-serial-input')
+
+/** How long the baseline's steps took from their delivery to their last write, and whether writes came even later. */
+export function timingOf({ steps, intervals, writes }: RunObservation): { stepUs: Micros; hasLateWork: boolean } {
+  const changes = writes.filter(({ hasChanged }) => hasChanged)
+  const deliveredAt = new Map(steps.map(({ id, deliveries }) => [id, deliveries[0]]))
+  // The first step also waits for new connections.
+  const durations = intervals.slice(intervals.length > 1 ? 1 : 0).map(({ id, from, until }) => {
+    return (changes.findLast(({ time }) => time <= until)?.time ?? from) - (deliveredAt.get(id) ?? from)
+  })
+  return {
+    stepUs: Math.max(0, ...durations),
+    hasLateWork: (changes.at(-1)?.time ?? 0) > (intervals.at(-1)?.until ?? 0),
+  }
+}

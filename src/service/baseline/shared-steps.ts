@@ -1,0 +1,38 @@
+/**
+ * Lets trials share the baseline as their reference run. Values are mostly functions of the id, so a trial sends some
+ * of the baseline's steps. If steps do not affect each other, the baseline shows what any choice of them leaves.
+ */
+import { groupBy } from '../../base/group-by.ts'
+import type { ObservedStep, RunObservation } from '../observation/observation.ts'
+import { idsIn } from '../traces.ts'
+
+const contentOf = ({ source, record, request, checks }: ObservedStep): string =>
+  JSON.stringify([source, checks, record?.value, request?.path, request?.body])
+
+/**
+ * The baseline without the other steps and their side effects. It can only confirm a state, never refute one.
+ * @returns undefined if it lacks one of these steps, or its steps may affect each other
+ */
+export function baselineFor(steps: readonly ObservedStep[], baseline: RunObservation): RunObservation | undefined {
+  const known = new Map(baseline.steps.map(step => [step.id, contentOf(step)]))
+  const { rowHistory, state, effects } = baseline
+  if (rowHistory?.hasSharedRows !== false || steps.some(step => known.get(step.id) !== contentOf(step)))
+    return undefined
+  const ownersOf = ({ text }: { readonly text: string }): number[] => [...idsIn(text)].filter(id => known.has(id))
+  const written = state.filter(({ place, row }) => row === undefined || rowHistory.changes.has(place))
+  if (written.some(effect => ownersOf(effect).length !== 1)) return undefined
+  // If some steps take another path, that may depend on their keys or on earlier steps.
+  const byOwner = groupBy(written, effect => ownersOf(effect)[0])
+  const paths = baseline.steps.map(
+    ({ id, source }) =>
+      `${source} ${byOwner
+        .get(id)
+        ?.map(({ place }) => place)
+        .sort()}`,
+  )
+  if (new Set(paths).size > new Set(baseline.steps.map(({ source }) => source)).size) return undefined
+  const wanted = new Set(steps.map(({ id }) => id))
+  const isKept = (effect: { readonly text: string }): boolean => ownersOf(effect).every(id => wanted.has(id))
+  const kept = baseline.steps.filter(({ id }) => wanted.has(id))
+  return { ...baseline, steps: kept, state: state.filter(isKept), effects: effects.filter(isKept) }
+}

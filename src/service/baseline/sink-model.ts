@@ -1,0 +1,169 @@
+/**
+ * Learns what can be compared in a sink, from pairs of runs that got the same steps in the same order. Whatever differs
+ * within a pair, such as a time or a random key, says nothing about faults.
+ */
+import type { SinkCoverage, UncomparedReason } from '../../../checkers/sinks.ts'
+import { isWithin, type Sink } from '../definition/sinks.ts'
+import { ITEM_SEPARATOR, type StateRow } from '../observation/rows.ts'
+import { idsIn } from '../traces.ts'
+
+type Rows = readonly StateRow[]
+export type RowsPair = readonly [Rows, Rows]
+type Method = NonNullable<SinkCoverage['method']>
+
+export interface SinkModel extends Pick<SinkCoverage, 'method' | 'reason'> {
+  /** Columns that are not compared, each with the fields below it. The empty name stands for all columns. */
+  readonly skipped: ReadonlyMap<string, UncomparedReason>
+  /** Columns whose values vary, but which are null in the same rows. */
+  readonly onlyNullness: ReadonlySet<string>
+  /** Only for the method `sums`. */
+  readonly sums?: readonly string[]
+}
+
+/** Stands for a value that varies. */
+export const ANY_VALUE = '(any value)'
+const SUM_DIGITS = 13
+
+export const uncomparable = (reason: UncomparedReason): SinkModel => ({
+  reason,
+  skipped: new Map(),
+  onlyNullness: new Set(),
+})
+
+export const columnsOf = (rows: Rows): readonly string[] => {
+  const columns = new Set<string>()
+  for (const { cells } of rows) for (const column of cells.keys()) columns.add(column)
+  return [...columns]
+}
+
+/**
+ * Takes the most exact method on which all pairs agree.
+ * @param seen all rows of the sink that are known
+ */
+export function learnModel(sink: Sink, pairs: readonly RowsPair[], seen: Rows, isBatched: boolean): SinkModel {
+  const skipped = new Map<string, UncomparedReason>([
+    ...(seen[0]?.source.generated ?? []).map(column => [column, 'generated'] as const),
+    ...sink.ignore.map(column => [column, 'ignored'] as const),
+  ])
+  const reason: UncomparedReason = isBatched ? 'batched' : 'varies'
+  // Runs that group their records alike agree on any sum, which proves nothing about another grouping.
+  const isRegrouped = pairs.some(([a, b]) => a.length !== b.length)
+  const methods: readonly (Method | false)[] = [
+    !isBatched && 'rows',
+    !isBatched && seen.some(({ ids }) => ids.length > 0) && 'rows-with-ids',
+    isRegrouped && 'sums',
+    isRegrouped && sink.kind === 'topic' && seen.every(({ ids }) => ids.length < 2) && 'latest',
+  ]
+  for (const method of methods) {
+    if (method === false) continue
+    const start: SinkModel = { method, ...(method !== 'rows' && { reason }), skipped, onlyNullness: new Set() }
+    const model = method === 'sums' ? withSums(start, pairs) : pairs.reduce(withoutVarying, start)
+    if (model !== undefined && (method !== 'latest' || whyUncompared(model, 'key') === undefined)) return model
+  }
+  return uncomparable(reason)
+}
+
+function whySkipped({ skipped }: SinkModel, column: string): UncomparedReason | undefined {
+  for (const [parent, reason] of skipped) if (parent === '' || isWithin(column, parent)) return reason
+  return undefined
+}
+
+export function whyUncompared(model: SinkModel, column: string): UncomparedReason | undefined {
+  const varies = model.onlyNullness.has(column) || model.sums?.includes(column) === false
+  return whySkipped(model, column) ?? (varies ? 'varies' : undefined)
+}
+
+/** The rows as they are compared: selected by the method, and without the values that say nothing. */
+export function comparedRows(model: SinkModel, rows: Rows): Rows {
+  if (model.method === 'sums') {
+    const cells = new Map(model.sums!.map(column => [column, sumOf(rows, column)]))
+    return [{ cells, ids: [], source: { place: '', text: '' } }]
+  }
+  const skipped = new Set(columnsOf(rows).filter(column => whySkipped(model, column) !== undefined))
+  return selected(model.method, rows).map(row => {
+    const cells = new Map<string, string>()
+    for (const [column, value] of row.cells)
+      if (!skipped.has(column)) cells.set(column, model.onlyNullness.has(column) ? ANY_VALUE : value)
+    return { ...row, cells }
+  })
+}
+
+function selected(method: Method | undefined, rows: Rows): Rows {
+  if (method === 'rows-with-ids') return rows.filter(({ ids }) => ids.length > 0)
+  if (method === 'latest') return [...new Map(rows.map(row => [row.source.fields?.['key'], row])).values()]
+  return method === undefined ? [] : rows
+}
+
+/** @returns undefined if the two runs do not even have the same rows */
+function withoutVarying(model: SinkModel | undefined, pair: RowsPair): SinkModel | undefined {
+  if (model === undefined) return undefined
+  const [a, b] = pair.map(rows => comparedRows(model, rows)) as unknown as RowsPair
+  const rows = [...a, ...b]
+  let classes = refined(
+    rows.map(() => 0),
+    rows.map(({ ids }) => ids.join()),
+    a.length,
+  )
+  if (classes === undefined) return undefined
+  const [skipped, onlyNullness] = [new Map(model.skipped), new Set(model.onlyNullness)]
+  const [inA, inB] = [new Set(columnsOf(a)), new Set(columnsOf(b))]
+  const columns = columnsOf(rows).map(column => {
+    const values = rows.map(({ cells }) => cells.get(column))
+    return { column, values, distinct: new Set(values).size }
+  })
+  // The columns that tell most rows apart come first, so that the others are compared row by row.
+  for (const { column, values } of columns.sort((x, y) => y.distinct - x.distinct)) {
+    const exact: readonly number[] | undefined = refined(classes, values, a.length)
+    const nullness = values.map(value => value === undefined)
+    if (exact !== undefined) classes = exact
+    else if (refined(classes, nullness, a.length) !== undefined) onlyNullness.add(column)
+    else skipped.set(varyingPart(column, inA, inB), 'varies')
+  }
+  return { ...model, skipped, onlyNullness }
+}
+
+/** If each run has fields that the other lacks, their names may be data too, such as times or random keys. */
+function varyingPart(column: string, inA: ReadonlySet<string>, inB: ReadonlySet<string>): string {
+  const others = [...(inA.has(column) ? inB : inA)]
+  const path = column.split('.')
+  const unknownAt = path.findIndex((_, at) => !others.some(other => isWithin(other, path.slice(0, at + 1).join('.'))))
+  const isOnlyNull = others.every(other => inA.has(other) && inB.has(other))
+  return unknownAt < 0 || isOnlyNull ? column : path.slice(0, unknownAt).join('.')
+}
+
+/**
+ * Splits classes of equal rows by one more value.
+ * @param firstRun the number of rows, at the start, that belong to the first run
+ * @returns undefined if a class then has more rows of one run than of the other
+ */
+function refined(classes: readonly number[], values: readonly unknown[], firstRun: number) {
+  const numbers = new Map<string, number>()
+  const balances: number[] = []
+  const next = classes.map((old, at) => {
+    const key = `${old} ${JSON.stringify(values[at])}`
+    if (!numbers.has(key)) numbers.set(key, balances.push(0) - 1)
+    balances[numbers.get(key)!]! += at < firstRun ? 1 : -1
+    return numbers.get(key)!
+  })
+  return balances.every(balance => balance === 0) ? (next as readonly number[]) : undefined
+}
+
+/** Windows and batches differ from run to run, but the amounts and counts in them add up to the same. */
+function withSums(model: SinkModel, pairs: readonly RowsPair[]): SinkModel | undefined {
+  const regrouped = pairs.filter(([a, b]) => a.length !== b.length).flat(2)
+  const hasId = ({ cells, ids }: StateRow, column: string): boolean =>
+    [...idsIn(cells.get(column) ?? '')].some(id => ids.includes(id))
+  const sums = columnsOf(regrouped).filter(
+    column =>
+      whySkipped(model, column) === undefined &&
+      Math.abs(Number(sumOf(regrouped, column))) > 0 &&
+      !regrouped.some(row => hasId(row, column)) &&
+      pairs.every(([a, b]) => sumOf(a, column) === sumOf(b, column)),
+  )
+  return sums.length === 0 ? undefined : { ...model, sums }
+}
+
+function sumOf(rows: Rows, column: string): string {
+  const items = rows.flatMap(({ cells }) => cells.get(column)?.split(ITEM_SEPARATOR) ?? [])
+  return String(Number(items.reduce((sum, item) => sum + Number(item), 0).toPrecision(SUM_DIGITS)))
+}

@@ -1,0 +1,33 @@
+/** Rejects `sinks` that cannot be used. */
+import { WRONG_STATE } from '../../../checkers/sinks.ts'
+import type { Refuse } from '../../../workloads/user/scripts/definition-problems.ts'
+import { shownValue as shown } from '../../base/shown-value.ts'
+import { parseSink } from '../../base/sink-name.ts'
+import type { ServiceDefinition } from './definition.ts'
+import { checkFields } from './unknown-fields.ts'
+
+const ROLES = ['result', 'dead-letter', 'bookkeeping']
+const ANOMALIES = ['handled-twice', 'never-handled', WRONG_STATE]
+const ENDPOINT = /^(?:host [^\s/]+|[A-Z-]+ https?:\/\/[^\s?]+)$/
+const TOPIC = /^[\w.-]{1,249}$/
+const NAMES =
+  "write 'table NAME', 'collection NAME', 'key PATTERN', 'topic NAME', 'host NAME' or 'POST http://HOST/PATH'"
+
+export function checkSinks({ sinks = {}, redis }: ServiceDefinition, refuse: Refuse): void {
+  if (typeof sinks !== 'object' || sinks === null || Array.isArray(sinks))
+    refuse(`has sinks: ${shown(sinks)}`, "give settings by sink: { 'topic orders-dlq': { role: 'dead-letter' } }")
+  for (const [entry, settings] of Object.entries(sinks)) {
+    const { kind, name } = parseSink(entry)
+    const isNamed = kind === 'call' ? ENDPOINT.test(name) : kind === 'topic' ? TOPIC.test(name) : name.trim() !== ''
+    if (!isNamed) refuse(`has '${entry}' in \`sinks\`, which is not the name of a sink`, NAMES)
+    if (kind === 'key' && redis === undefined) refuse(`has '${entry}' in \`sinks\`, but no Redis`, 'add `redis: true`')
+    const where = ` for the sink '${entry}'`
+    checkFields(settings, ['role', 'ignore', 'allowed'], where, refuse)
+    const { role = 'result', ignore = [], allowed = [] } = settings
+    if (!ROLES.includes(role)) refuse(`has role: ${shown(role)}${where}`, `one of: ${ROLES.join(', ')}`)
+    if (!Array.isArray(ignore) || !ignore.every(column => typeof column === 'string' && column !== ''))
+      refuse(`has ignore: ${shown(ignore)}${where}`, "a list of columns, such as ['attempts']")
+    if (!Array.isArray(allowed) || !allowed.every(anomaly => ANOMALIES.includes(anomaly)))
+      refuse(`has allowed: ${shown(allowed)}${where}`, `a list of: ${ANOMALIES.join(', ')}`)
+  }
+}

@@ -1,0 +1,127 @@
+/** The sinks of a service, each with the role and the settings that the definition gives it. */
+import type { SinkRole } from '../../../checkers/sinks.ts'
+import { parseSink, type SinkName, sinkName } from '../../base/sink-name.ts'
+import type { ServiceDefinition, SinkDefinition } from './definition.ts'
+import { suggestsDeadLetters } from './released-roles.ts'
+
+export interface Sink extends SinkName, Required<SinkDefinition> {
+  /** The key in `sinks` that names it. */
+  readonly entry: string | undefined
+}
+
+/** What runs without faults have shown about the sinks. */
+export interface KnownSinks {
+  /** The sinks that the baseline wrote. */
+  readonly used: readonly string[]
+  /** HTTP endpoints, with `*` for each segment of a path that differs from call to call. */
+  readonly endpoints: readonly string[]
+}
+
+type WithSinks = Pick<ServiceDefinition, 'sinks' | 'writes'>
+
+export class Sinks {
+  /** False: the definition has no `sinks`, so dead-letter sinks are guessed and a wrong state is only a warning. */
+  readonly areDeclared: boolean
+  private readonly definition: WithSinks
+  private readonly known: KnownSinks | undefined
+  private readonly sinks = new Map<string, Sink>()
+
+  constructor(definition: WithSinks, known?: KnownSinks) {
+    this.areDeclared = definition.sinks !== undefined
+    this.definition = definition
+    this.known = known
+  }
+
+  of(sink: string): Sink {
+    let found = this.sinks.get(sink)
+    if (found === undefined) {
+      const entry = this.entryOf(sink)
+      const given = entry === undefined ? {} : this.definition.sinks![entry]!
+      const { role = this.defaultRole(sink), ignore = [], allowed = [] } = given
+      this.sinks.set(sink, (found = { ...parseSink(sink), entry, role, ignore, allowed }))
+    }
+    return found
+  }
+
+  /** The sink to which a call belongs. Any other sink is returned as it is. */
+  endpointOf(sink: string): string {
+    const { kind, entry } = this.of(sink)
+    const { endpoints = [] } = this.known ?? {}
+    if (kind !== 'call' || endpoints.includes(sink)) return sink
+    // Calls that have settings of their own must not be merged with others.
+    if (entry !== undefined && entry !== hostOf(sink)) return entry
+    return endpoints.find(endpoint => matchesEndpoint(endpoint, sink)) ?? sink
+  }
+
+  /** The entry of `sinks` with these further settings, as a user would write it. */
+  line(sink: string, more: SinkDefinition): string {
+    const { entry = sink, ignore, allowed } = this.of(sink)
+    const lists = { ignore: [...ignore, ...(more.ignore ?? [])], allowed: [...allowed, ...(more.allowed ?? [])] }
+    const fields = Object.entries(lists).flatMap(([field, names]) =>
+      names.length === 0 ? [] : `${field}: [${[...new Set(names)].map(quoted).join(', ')}]`,
+    )
+    if (more.role !== undefined) return `${quoted(entry === hostOf(sink) ? sink : entry)}: { role: '${more.role}' }`
+    return `${quoted(entry)}: ${fields.length === 0 ? '{}' : `{ ${fields.join(', ')} }`}`
+  }
+
+  private entryOf(sink: string): string | undefined {
+    const entries = Object.keys(this.definition.sinks ?? {})
+    const longestFirst = entries.filter(entry => matchesEntry(entry, sink)).sort((a, b) => b.length - a.length)
+    return entries.includes(sink) ? sink : longestFirst[0]
+  }
+
+  private defaultRole(sink: string): SinkRole {
+    if (this.areDeclared || this.known === undefined || this.known.used.includes(sink)) return 'result'
+    const isInWrites = this.definition.writes?.some(({ name }) => sinkName('topic', name) === sink) === true
+    return isInWrites || suggestsDeadLetters(sink) ? 'dead-letter' : 'result'
+  }
+}
+
+const quoted = (text: string): string => `'${text.replace(/['\\]/g, '\\$&')}'`
+
+/** `host pay.example` for a call. Any other sink is returned as it is. */
+export const hostOf = (sink: string): string => sink.replace(/^[A-Z-]+ \w+:\/\/(?:[^/]*@)?([^/]*).*/is, 'host $1')
+
+/** Whether a column is this one, or a field below it. */
+export const isWithin = (column: string, parent: string): boolean =>
+  column === parent || column.startsWith(`${parent}.`) || column.startsWith(`${parent}[]`)
+
+function matchesEndpoint(pattern: string, endpoint: string): boolean {
+  const [wanted, given] = [pattern.split('/'), endpoint.split('/')]
+  return wanted.length === given.length && wanted.every((segment, at) => segment === '*' || segment === given[at])
+}
+
+/** An entry may leave out the schema of a table, and its file. */
+function matchesEntry(entry: string, sink: string): boolean {
+  const [wanted, given] = [parseSink(entry), parseSink(sink)]
+  if (wanted.kind !== given.kind || given.kind === 'topic' || given.kind === 'key') return false
+  if (given.kind === 'call') return entry === hostOf(sink) || matchesEndpoint(entry, sink)
+  const [name, whole] = [wanted.name, given.name].map(text => text.replaceAll('"', '').toLowerCase())
+  const table = whole!.split(' in ')[0]!
+  return [whole, table, `public.${table}`, table.slice(table.indexOf('.') + 1)].includes(name)
+}
+
+/** A topic in `sinks` need not be in `writes`, nor a pattern of keys in `redis.results`. */
+export function withDeclaredSinks(definition: ServiceDefinition): ServiceDefinition {
+  const { sinks = {}, writes = [], redis } = definition
+  const declared = Object.keys(sinks).map(parseSink)
+  const topics = declared.filter(({ kind, name }) => kind === 'topic' && !writes.some(topic => topic.name === name))
+  const keys = declared.flatMap(({ kind, name }) => (kind === 'key' ? name : []))
+  const given = redis === true ? {} : redis
+  return {
+    ...definition,
+    ...(topics.length > 0 && { writes: [...writes, ...topics.map(({ name }) => ({ name }))] }),
+    ...(given && keys.length > 0 && { redis: { ...given, results: [...new Set(keys.concat(given.results ?? []))] } }),
+  }
+}
+
+/** The topics of `writes` that `sinks` gives no other role than `result`. */
+export function resultTopicsOf(definition: WithSinks): readonly string[] {
+  const sinks = new Sinks(definition)
+  return (definition.writes ?? []).flatMap(({ name }) =>
+    sinks.of(sinkName('topic', name)).role === 'result' ? name : [],
+  )
+}
+
+/** Kafka Streams keeps its state and its intermediate records there. */
+export const isOwnTopic = (name: string): boolean => /^__|-(?:changelog|repartition)$/.test(name)

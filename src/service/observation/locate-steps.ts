@@ -1,0 +1,73 @@
+/** Finds the sinks that have the id of each step. */
+import { parseSink } from '../../base/sink-name.ts'
+import { suggestsAttempts } from '../definition/released-roles.ts'
+import type { Sinks } from '../definition/sinks.ts'
+import { idsIn, isStored, type Trace } from '../traces.ts'
+import { withoutFruitlessCalls } from './call-effects.ts'
+import type { ObservedStep, RunObservation } from './observation.ts'
+
+export interface LocatedStep extends ObservedStep {
+  /** Its side effects in result sinks. Each changed column of a seeded row counts as a sink of its own. */
+  readonly results: ReadonlyMap<string, readonly Trace[]>
+  readonly deadLetters: readonly string[]
+  /** All sinks with its id, with intermediate topics and without bookkeeping. */
+  readonly reached: readonly string[]
+  /** The services had to process it. */
+  readonly isRequired: boolean
+}
+
+export const isTopic = (sink: string): boolean => parseSink(sink).kind === 'topic'
+
+/** Whether a row in this sink shows that the work on a request has begun. */
+export const isResultRow = (sink: string, sinks: Sinks): boolean =>
+  isStored(sink) && (sinks.areDeclared || !suggestsAttempts(sink))
+
+export function locateSteps(run: RunObservation, sinks: Sinks): readonly LocatedStep[] {
+  const sent = new Set(run.steps.map(({ id }) => id))
+  const sinkOf = ({ place, seeded }: Trace) => sinks.of(seeded?.sink ?? place)
+  const named = [...run.effects, ...unreadDeadLetters(run, sinks)].flatMap(effect => {
+    const { role, ignore } = sinkOf(effect)
+    const isIgnored = role === 'bookkeeping' || ignore.includes(effect.seeded?.column ?? '')
+    if (isIgnored || ![...idsIn(effect.text)].some(id => sent.has(id))) return []
+    return sinks.areDeclared ? { ...effect, place: sinks.endpointOf(effect.place) } : effect
+  })
+  const final = named.filter(({ place }) => !run.intermediate.has(place))
+  const [all, ends] = [byId(named), byId(withoutFruitlessCalls(final.length > 0 || sinks.areDeclared ? final : named))]
+  return run.steps.map(step => {
+    const own = [...(ends.get(step.id) ?? [])]
+    const results = new Map(own.filter(([, [effect]]) => sinkOf(effect!).role === 'result'))
+    const deadLetters = own.flatMap(([sink]) => (results.has(sink) ? [] : sink))
+    const reached = [...(all.get(step.id)?.keys() ?? [])]
+    return { ...step, results, deadLetters, reached, isRequired: isRequired(step, reached, sinks) }
+  })
+}
+
+/** A request without a response may have all of its side effects, or none. */
+function isRequired(step: ObservedStep, reached: readonly string[], sinks: Sinks): boolean {
+  const { checks, missedBy, isWaiting, isAcknowledged, record, request } = step
+  if (checks !== 'all' || missedBy === 'all' || isWaiting === true) return false
+  if (request === undefined) return isAcknowledged && record !== undefined
+  const hasBegun = reached.some(sink => isTopic(sink) || isResultRow(sink, sinks))
+  return isAcknowledged || (request.response === undefined && hasBegun)
+}
+
+/** No run without faults shows a dead-letter topic, so `writes` often lacks it and the drain has not read it. */
+function unreadDeadLetters({ writes, undeclared }: RunObservation, sinks: Sinks): readonly Trace[] {
+  return writes.flatMap(({ sink, ids, stored }) =>
+    stored?.isTransactional === false && undeclared.includes(sink) && sinks.of(sink).role === 'dead-letter'
+      ? { place: sink, text: [...ids].join(' ') }
+      : [],
+  )
+}
+
+function byId(effects: readonly Trace[]): ReadonlyMap<number, ReadonlyMap<string, readonly Trace[]>> {
+  const found = new Map<number, Map<string, Trace[]>>()
+  for (const effect of effects)
+    for (const id of idsIn(effect.text)) {
+      const bySink = found.get(id) ?? new Map<string, Trace[]>()
+      const same = bySink.get(effect.place) ?? []
+      same.push(effect)
+      found.set(id, bySink.set(effect.place, same))
+    }
+  return found
+}

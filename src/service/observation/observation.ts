@@ -1,0 +1,116 @@
+/** What a finished run of services did. The baseline and the verdict read this, whichever runtime made the run. */
+import { optionalKey, OutsideKey } from '../../../workloads/outside.ts'
+import type { SentRequest } from '../../../workloads/user/scripts/sent-request.ts'
+import type { Note } from '../../../checkers/contract.ts'
+import type { Micros } from '../../base/time.ts'
+import type { SinkError, SinkWrite } from '../operation-log.ts'
+import type { Trace } from '../traces.ts'
+import type { RowHistory } from './row-history.ts'
+import type { Increment } from '../feeds/seeded-rows.ts'
+
+/** A record of the input, as the final drain found it. */
+export interface LoggedInput {
+  readonly topic: string
+  readonly partition: number
+  readonly offset: number
+  readonly value: string | null
+}
+
+/** A record or a request that the run has sent. */
+export interface ObservedStep {
+  readonly id: number
+  /** Its topic or route. */
+  readonly source: string
+  /** The entity and the name of the step, if it has one. */
+  readonly kind?: string | undefined
+  readonly record?: LoggedInput | undefined
+  readonly request?: SentRequest | undefined
+  /** Kafka has acknowledged the record, or the request got a 2xx. */
+  readonly isAcknowledged: boolean
+  /** `repeats`: it needs no side effect, but must not have one twice. */
+  readonly checks: 'all' | 'repeats' | 'none'
+  /** By sink, how many side effects it has there, if not one. */
+  readonly times: Readonly<Record<string, number>>
+  /** When a service got it. */
+  readonly deliveries: readonly Micros[]
+  /** Which programs began to read after it, as new groups do by default. They need not process it. */
+  readonly missedBy?: 'all' | 'some' | undefined
+  /** The offset after it at which a group without a committed offset began to read. */
+  readonly resetTo?: number | undefined
+  /** The services are stuck before it, so it is consumer lag and not lost. */
+  readonly isWaiting?: boolean
+}
+
+/** The time in which a serial run worked on one step. */
+export interface StepInterval {
+  readonly id: number
+  readonly from: Micros
+  readonly until: Micros
+}
+
+/** What only the runtime knows about a run on a real clock, where waiting cannot prove that work is over. */
+export interface RealTimeEnd {
+  /** The steps that were sent before any fault. */
+  readonly faultFree: ReadonlySet<number>
+  /** The service may still get to these steps. */
+  readonly uncommitted: ReadonlySet<number>
+  /** Why the run could not wait for the end of the work. */
+  readonly unknownReason: string | undefined
+}
+
+export interface RunObservation {
+  readonly steps: readonly ObservedStep[]
+  /** The side effects in which ids are looked for. A seeded row is none, but each change of it is. */
+  readonly effects: readonly Trace[]
+  /** How far the numbers in seeded rows have moved. */
+  readonly increments: readonly Increment[]
+  /** The final state: all rows, written records and accepted calls. */
+  readonly state: readonly Trace[]
+  /** In the order in which they took effect. */
+  readonly writes: readonly SinkWrite[]
+  readonly errors: readonly SinkError[]
+  /** The topics, as sinks, from which a service has to take a record further. */
+  readonly intermediate: ReadonlySet<string>
+  /** Sinks that were written, but not read at the end, because the definition does not name them. */
+  readonly undeclared: readonly string[]
+  readonly gotInput: boolean
+  /** The services had not finished their work when their time was over. */
+  readonly isStuck: boolean
+  /** The run waited only briefly for late work. */
+  readonly wasShort: boolean
+  /** When the services were told to stop. */
+  readonly endedAt: Micros
+  readonly lastOutput: string
+  readonly notes: readonly Note[]
+  /** Only for a serial run. */
+  readonly intervals: readonly StepInterval[]
+  /** Only for a serial run that has read the databases after each step. */
+  readonly rowHistory?: RowHistory | undefined
+  readonly realTime?: RealTimeEnd | undefined
+}
+
+/** The drain leaves this, because later runs reset the databases. */
+export const FINAL_STATE = new OutsideKey<Pick<RunObservation, 'state' | 'undeclared'>>('service-final-state', () => ({
+  state: [],
+  undeclared: [],
+}))
+
+export const STEP_INTERVALS = new OutsideKey<StepInterval[]>('service-step-intervals', () => [])
+export const ROW_HISTORY = optionalKey<RowHistory>('service-row-history')
+export const REAL_TIME_END = optionalKey<RealTimeEnd>('service-real-time-end')
+
+/** By the id of each step of a serial run, the events that happened during it. Both lists are sorted by time. */
+export function byStep<T extends { readonly time: Micros }>(
+  intervals: readonly StepInterval[],
+  events: readonly T[],
+): ReadonlyMap<number, readonly T[]> {
+  let next = 0
+  return new Map(
+    intervals.map(({ id, from, until }) => {
+      const own: T[] = []
+      for (; next < events.length && events[next]!.time <= until; next++)
+        if (events[next]!.time >= from) own.push(events[next]!)
+      return [id, own]
+    }),
+  )
+}

@@ -1,0 +1,98 @@
+/** Collects the observation of a finished run. */
+import type { ReadonlyOutside } from '../../../workloads/outside.ts'
+import { isSameSink, sinkName } from '../../base/sink-name.ts'
+import type { History } from '../../history/operation.ts'
+import type { ServiceDefinition } from '../definition/definition.ts'
+import { isNamedDeadLetterTopic } from '../definition/released-roles.ts'
+import { OPERATIONS } from '../operation-log.ts'
+import { ROW_WRITES } from '../row-writes.ts'
+import { SERVICE_ACTIVITY } from '../service-activity.ts'
+import { isStored, TRACES } from '../traces.ts'
+import { type ServiceTraffic, TRAFFIC } from '../traffic/service-traffic.ts'
+import { baselineNotes } from './notes.ts'
+import { FINAL_STATE, REAL_TIME_END, ROW_HISTORY, type RunObservation, STEP_INTERVALS } from './observation.ts'
+import { observeSteps, type ReadPositions } from './observe-steps.ts'
+import { INCREMENTS } from '../feeds/seeded-rows.ts'
+
+interface EndedRun {
+  readonly history: History
+  readonly outside: ReadonlyOutside
+  readonly isDrained: boolean
+}
+
+export function observeRun(definition: ServiceDefinition, run: EndedRun): RunObservation {
+  const { history, outside, isDrained } = run
+  const [traffic, activity] = [TRAFFIC.in(outside), SERVICE_ACTIVITY.in(outside)]
+  const { neverRead = [], wasRebalancing = false, readTopics = new Set<string>(), reads = 0 } = traffic ?? {}
+  const isStuck = !isDrained || neverRead.length > 0 || activity.failedPrograms.length > 0 || wasRebalancing
+  const intervals = STEP_INTERVALS.in(outside)
+  return {
+    steps: traffic && isDrained ? observeSteps(definition, history, outside, positionsOf(traffic, isStuck)) : [],
+    effects: TRACES.in(outside),
+    increments: INCREMENTS.in(outside),
+    ...FINAL_STATE.in(outside),
+    ...operationsIn(definition, outside),
+    intermediate: new Set(intermediateTopics(definition, readTopics).map(topic => sinkName('topic', topic))),
+    gotInput: reads > 0,
+    isStuck,
+    wasShort: traffic?.lateWork?.wasShort ?? true,
+    endedAt: activity.crashes.concludedAt ?? 0,
+    lastOutput: activity.lastWords,
+    notes: intervals.length > 0 ? baselineNotes(run) : [],
+    intervals,
+    rowHistory: ROW_HISTORY.in(outside),
+    realTime: REAL_TIME_END.in(outside),
+  }
+}
+
+function positionsOf(traffic: ServiceTraffic, isStuck: boolean): ReadPositions {
+  // All records of a topic that appears later are younger than the service.
+  const inOldTopics = (offsets: ReadonlyMap<string, number>) =>
+    new Map([...offsets].filter(([name]) => !traffic.groups?.lateTopics.has(name.replace(/-\d+$/, ''))))
+  return {
+    beginnings: inOldTopics(traffic.beginnings),
+    latestBeginnings: inOldTopics(traffic.latestBeginnings),
+    resets: traffic.groups?.resets ?? new Map(),
+    // A livelock stops the services in the middle of their work, so all records may still wait.
+    stuckAt: traffic.livelock ? new Map() : isStuck ? traffic.committedOffsets : undefined,
+  }
+}
+
+function operationsIn(
+  { sinks = {} }: ServiceDefinition,
+  outside: ReadonlyOutside,
+): Pick<RunObservation, 'writes' | 'errors'> {
+  const [{ writes, errors }, { committed, failed }] = [OPERATIONS.in(outside), ROW_WRITES.in(outside)]
+  // A statement names its table without schema and file.
+  const known = [...new Set(FINAL_STATE.in(outside).state.map(({ place }) => place)), ...Object.keys(sinks)]
+  const names = new Map<string, string>()
+  const sinkOf = (table: string): string => {
+    const plain = isStored(table) ? table : sinkName('table', table)
+    if (!names.has(plain)) names.set(plain, known.find(sink => isSameSink(sink, plain)) ?? plain)
+    return names.get(plain)!
+  }
+  // A claim in Redis is no result. A counter there stays among the writes, because it may decide an order.
+  const rows = committed
+    .filter(({ isUndeclared, ids }) => !isUndeclared || ids.size === 0)
+    .map(write => ({ ...write, sink: sinkOf(write.table) }))
+  const refused = failed.map(error => ({ ...error, sink: error.table === undefined ? undefined : sinkOf(error.table) }))
+  return {
+    writes: [...rows, ...writes].sort((a, b) => a.time - b.time),
+    errors: [...refused, ...errors].sort((a, b) => a.time - b.time),
+  }
+}
+
+/**
+ * A topic that a service reads is no result yet, unless `sinks` lists it. Without `sinks`, a record may end in a
+ * dead-letter topic whose reader needs no side effect.
+ */
+export function intermediateTopics(
+  { feeds, sinks }: Pick<ServiceDefinition, 'feeds' | 'sinks'>,
+  readTopics: ReadonlySet<string>,
+): readonly string[] {
+  const isEnd = (topic: string): boolean =>
+    sinks === undefined
+      ? isNamedDeadLetterTopic(topic) && feeds.some(({ name, checked }) => name === topic && checked === false)
+      : sinkName('topic', topic) in sinks
+  return [...readTopics].filter(topic => !isEnd(topic))
+}

@@ -1,0 +1,137 @@
+/** The steps of a finished run: where Kafka has each record, and what each request got as its response. */
+import type { ReadonlyOutside } from '../../../workloads/outside.ts'
+import { DRAINED_LOG, type FinishedTrial } from '../../../workloads/user/scripts/finished-trial.ts'
+import { partitionName } from '../../base/partition-name.ts'
+import type { History } from '../../history/operation.ts'
+import type { ServiceDefinition } from '../definition/definition.ts'
+import { BROKEN_IDS } from '../feeds/broken-records.ts'
+import { TRIAL_FEEDS } from '../feeds/trial-feeds.ts'
+import { OPERATIONS } from '../operation-log.ts'
+import { isAccepted, routeNames } from '../requests/http-messages.ts'
+import { SENT_REQUESTS } from '../requests/sent-requests.ts'
+import { FIRST_ID, idsIn } from '../traces.ts'
+import type { LoggedInput, ObservedStep } from './observation.ts'
+
+/** By `topic-partition`. */
+type Offsets = ReadonlyMap<string, number>
+type Log = FinishedTrial['log']
+
+/** Where the services began to read, and where they stopped. */
+export interface ReadPositions {
+  /** The first offsets that any program asked for. */
+  readonly beginnings: Offsets
+  /** The same for the program that began last. */
+  readonly latestBeginnings: Offsets
+  /** Where groups without a committed offset began. */
+  readonly resets: Offsets
+  /** The committed offsets of services that are stuck. */
+  readonly stuckAt: Offsets | undefined
+}
+
+export function observeSteps(
+  definition: ServiceDefinition,
+  history: History,
+  outside: ReadonlyOutside,
+  positions: ReadPositions,
+): readonly ObservedStep[] {
+  const log = DRAINED_LOG.in(outside).records
+  const feeds = TRIAL_FEEDS.in(outside)
+  const unchecked = new Set([...BROKEN_IDS.in(outside), ...(feeds?.uncheckedSteps ?? [])])
+  const [byAll, bySome] = [idsBefore(positions.beginnings, log), idsBefore(positions.latestBeginnings, log)]
+  const steps = [
+    ...recordSteps(definition, history, outside, log, positions),
+    ...requestSteps(definition, history, outside, idsBefore(positions.resets, log)),
+  ]
+  return steps.map(step => ({
+    ...step,
+    kind: step.request === undefined ? feeds?.stepKinds.get(step.id) : undefined,
+    checks: unchecked.has(step.id) ? 'none' : step.checks,
+    missedBy: byAll.has(step.id) ? 'all' : bySome.has(step.id) ? 'some' : undefined,
+  }))
+}
+
+function recordSteps(
+  { feeds }: ServiceDefinition,
+  history: History,
+  outside: ReadonlyOutside,
+  log: Log,
+  { resets, stuckAt }: ReadPositions,
+): readonly ObservedStep[] {
+  const [sent, acknowledged] = [new Map<number, string>(), new Set<number>()]
+  for (const { type, f, value } of history) {
+    if (f !== 'send') continue
+    for (const [, topic, id] of value as readonly (readonly [string, string, number | readonly [number, number]])[]) {
+      if (typeof id === 'number') sent.set(FIRST_ID + id, topic)
+      else if (type === 'ok') acknowledged.add(FIRST_ID + id[1])
+    }
+  }
+  const logged = loggedInput(log, new Set(feeds.map(({ name }) => name)))
+  return [...new Set([...logged.keys(), ...sent.keys()])].map((id): ObservedStep => {
+    const record = logged.get(id)
+    const source = record?.topic ?? sent.get(id)!
+    const { checked = true, times = {} } = feeds.find(({ name }) => name === source) ?? {}
+    const step = {
+      id,
+      source,
+      isAcknowledged: acknowledged.has(id),
+      checks: checked ? 'all' : 'repeats',
+      times,
+    } as const
+    if (record === undefined) return { ...step, deliveries: [] }
+    const partition = partitionName(record.topic, record.partition)
+    return {
+      ...step,
+      record,
+      deliveries: OPERATIONS.in(outside).deliveriesOf(partition, record.offset),
+      resetTo: record.offset < (resets.get(partition) ?? 0) ? resets.get(partition) : undefined,
+      isWaiting: stuckAt !== undefined && record.offset >= (stuckAt.get(partition) ?? 0),
+    }
+  })
+}
+
+/** @param resets by the ids in records that the services wrote for each other */
+function requestSteps(
+  { requests = [] }: ServiceDefinition,
+  history: History,
+  outside: ReadonlyOutside,
+  resets: ReadonlyMap<number, number>,
+): readonly ObservedStep[] {
+  const routes = routeNames(requests)
+  const invoked = history.filter(({ type, f }) => type === 'invoke' && f === 'request')
+  const sentAt = new Map(invoked.map(({ value, time }) => [(value as readonly [string, number])[1], time]))
+  return [...SENT_REQUESTS.in(outside).values()].map(request => {
+    const { id, route, key, response } = request
+    const { checked = true, times = {} } = (key === undefined && requests[routes.indexOf(route)]) || {}
+    return {
+      id,
+      source: route,
+      request,
+      isAcknowledged: isAccepted(response?.status),
+      checks: checked ? 'all' : 'none',
+      times,
+      deliveries: [sentAt.get(id) ?? 0],
+      resetTo: resets.get(id),
+    }
+  })
+}
+
+function loggedInput(log: Log, fed: ReadonlySet<string>): ReadonlyMap<number, LoggedInput> {
+  const records = new Map<number, LoggedInput>()
+  for (const [name, content] of Object.entries(log)) {
+    const dash = name.lastIndexOf('-')
+    const [topic, partition] = [name.slice(0, dash), Number(name.slice(dash + 1))]
+    for (const { id, offset, value = null } of fed.has(topic) ? content : [])
+      if (typeof id === 'number' && !records.has(FIRST_ID + id))
+        records.set(FIRST_ID + id, { topic, partition, offset, value })
+  }
+  return records
+}
+
+/** The ids in the records before these offsets, each with the offset. One service may have written them for another. */
+function idsBefore(offsets: Offsets, log: Log): ReadonlyMap<number, number> {
+  const ids = new Map<number, number>()
+  for (const [partition, first] of offsets)
+    for (const { offset, key, value, headers = {} } of log[partition] ?? [])
+      if (offset < first) for (const id of idsIn([key, value, ...Object.values(headers)].join(' '))) ids.set(id, first)
+  return ids
+}

@@ -1,0 +1,83 @@
+/** Follows the rows of the databases through a serial run. A change belongs to the step during which it happened. */
+import { groupBy } from '../../base/group-by.ts'
+import { idsIn, type Trace } from '../traces.ts'
+import { cellsOf } from './rows.ts'
+
+interface Version {
+  readonly row: Trace
+  readonly writers: readonly number[]
+}
+
+export interface SinkChanges {
+  /** By each updated column, the directions in which it has moved: 1, -1, or 0 for a change that has none. */
+  readonly updates: Map<string, Set<number>>
+  /** By each column of a new row, the signs of its numbers. */
+  readonly inserts: Map<string, Set<number>>
+  /** It also changed between steps, so its changes belong to the whole input. */
+  hasLateChanges: boolean
+}
+
+const identityOf = ({ key = [], row = {}, text }: Trace): string =>
+  key.length === 0 ? text : JSON.stringify(key.map(column => row[column]))
+
+export class RowHistory {
+  /** The sinks that have changed since the first step was sent. */
+  readonly changes = new Map<string, SinkChanges>()
+  /** Two steps have written the same row. */
+  hasSharedRows = false
+  /** By sink and identity. Equal rows of a table without a primary key share their identity. */
+  private readonly versions = new Map<string, ReadonlyMap<string, readonly Version[]>>()
+
+  constructor(initial: readonly Trace[]) {
+    this.update(initial, undefined)
+    this.changes.clear()
+  }
+
+  /** @param step undefined: no step has been at work since the last call */
+  update(rows: readonly Trace[], step: number | undefined): void {
+    const bySink = groupBy(rows, ({ place }) => place)
+    for (const sink of new Set([...this.versions.keys(), ...bySink.keys()]))
+      this.updateSink(sink, groupBy(bySink.get(sink) ?? [], identityOf), step)
+  }
+
+  writersOf(row: Trace): readonly number[] {
+    if (this.changes.get(row.place)?.hasLateChanges !== false) return []
+    return (this.versions.get(row.place)?.get(identityOf(row)) ?? []).flatMap(({ writers }) => writers)
+  }
+
+  private updateSink(sink: string, now: ReadonlyMap<string, readonly Trace[]>, step: number | undefined): void {
+    const before = this.versions.get(sink) ?? new Map<string, readonly Version[]>()
+    const gone = [...before].flatMap(([identity, all]) => all.slice(now.get(identity)?.length ?? 0))
+    if (gone.length > 0) this.changesOf(sink, step)
+    const next = (row: Trace, same: Version | undefined): Version => {
+      if (same?.row.text === row.text) return same
+      // Without a primary key, an update looks like a row that goes and another one that comes.
+      const old = same ?? (row.key?.length ? undefined : gone.shift())
+      noteDirections(this.changesOf(sink, step), old?.row, row)
+      const [oldIds, ids] = [old?.row, row].map(one => [...idsIn(one?.text ?? '')].join())
+      // A relay may finish the row of one step while the next step is at work.
+      this.hasSharedRows ||= (old?.writers.length ?? 0) > 0 && (ids === '' || ids !== oldIds)
+      return { row, writers: (old?.writers ?? []).concat(step ?? []) }
+    }
+    const versions = [...now].map(
+      ([identity, rows]) => [identity, rows.map((row, at) => next(row, before.get(identity)?.[at]))] as const,
+    )
+    this.versions.set(sink, new Map(versions))
+  }
+
+  private changesOf(sink: string, step: number | undefined): SinkChanges {
+    const changes = this.changes.get(sink) ?? { updates: new Map(), inserts: new Map(), hasLateChanges: false }
+    changes.hasLateChanges ||= step === undefined
+    this.changes.set(sink, changes)
+    return changes
+  }
+}
+
+function noteDirections({ updates, inserts }: SinkChanges, old: Trace | undefined, row: Trace): void {
+  const [before, directions] = old === undefined ? [undefined, inserts] : [cellsOf(old), updates]
+  for (const [column, value] of cellsOf(row)) {
+    if (before?.get(column) === value) continue
+    const direction = Math.sign(Number(value) - Number(before?.get(column) ?? 0)) || 0
+    directions.set(column, (directions.get(column) ?? new Set<number>()).add(direction))
+  }
+}

@@ -1,0 +1,64 @@
+/** When the services got their input, and what they wrote to topics and HTTP hosts. `RowWrites` has the databases. */
+import { OutsideKey } from '../../workloads/outside.ts'
+import type { Micros } from '../base/time.ts'
+
+export const OPERATIONS = new OutsideKey('service-operations', () => new OperationLog())
+
+export interface SinkWrite {
+  /** A statement names its table without schema and file: compare with `isSameSink`. */
+  readonly sink: string
+  readonly ids: ReadonlySet<number>
+  /** The ids in all writes of its database transaction. */
+  readonly transactionIds?: ReadonlySet<number>
+  /** False: the statement succeeded, but changed no row. */
+  readonly hasChanged: boolean
+  readonly time: Micros
+  /** Only for records: where the broker put the first one. A transaction may still be aborted. */
+  readonly stored?: { readonly partition: string; readonly offset: number; readonly isTransactional: boolean }
+}
+
+/** An operation that a database, a broker or a host has refused. */
+export interface SinkError {
+  /** Undefined: it was no write. */
+  readonly sink: string | undefined
+  readonly ids: ReadonlySet<number>
+  readonly code: string
+  readonly message: string
+  /** The row or resource exists already, which many services expect. */
+  readonly isConflict: boolean
+  readonly time: Micros
+}
+
+export class OperationLog {
+  readonly writes: SinkWrite[] = []
+  readonly errors: SinkError[] = []
+  /** By `topic-partition` and offset, when a service fetched the record. */
+  private readonly fetches = new Map<string, Micros[][]>()
+  private readonly commits = new Map<string, number>()
+
+  asksFor(partition: string): void {
+    if (!this.fetches.has(partition)) this.fetches.set(partition, [])
+  }
+
+  fetched(partition: string, firstOffset: number, lastOffset: number, time: Micros): void {
+    this.asksFor(partition)
+    const times = this.fetches.get(partition)!
+    for (let offset = firstOffset; offset <= lastOffset; offset++) (times[offset] ??= []).push(time)
+  }
+
+  committed(partition: string, offset: number): void {
+    this.commits.set(partition, offset)
+  }
+
+  isRead(partition: string): boolean {
+    return this.fetches.has(partition)
+  }
+
+  deliveriesOf(partition: string, offset: number): readonly Micros[] {
+    return this.fetches.get(partition)?.[offset] ?? []
+  }
+
+  isCommitted(partition: string, offset: number): boolean {
+    return (this.commits.get(partition) ?? 0) > offset
+  }
+}

@@ -1,0 +1,62 @@
+/** Says whether a difference shows more work or less, and whether the definition accepts it. */
+import { type ChangedValue, type StateEvidence, WRONG_STATE } from '../../../checkers/sinks.ts'
+import type { Sink } from '../definition/sinks.ts'
+import type { SinkChanges } from '../observation/row-history.ts'
+import { changedValues, type RowDifference } from './row-differences.ts'
+
+/** `either`: a total that records move up and down, so that a loss and a repeat look alike. */
+export type Drift = NonNullable<StateEvidence['drift']> | 'either'
+
+export interface SinkBehaviour {
+  /** What the baseline did to the rows. Undefined for a topic or an endpoint. */
+  readonly changes: SinkChanges | undefined
+  /** Only the sums of its columns are compared. */
+  readonly isSummed: boolean
+}
+
+export const ANOMALY_OF = {
+  missing: 'never-handled',
+  repeated: 'handled-twice',
+  unexpected: WRONG_STATE,
+  changed: WRONG_STATE,
+} as const
+
+export function driftOf(difference: RowDifference, behaviour: SinkBehaviour): Drift | undefined {
+  if (difference.kind === 'unexpected') return difference.expected === undefined ? undefined : 'surplus'
+  const drifts = new Set(changedValues(difference).map(value => driftOfValue(value, behaviour)))
+  if (drifts.size > 1) drifts.delete('either')
+  return drifts.size === 1 ? [...drifts][0] : undefined
+}
+
+function driftOfValue(value: ChangedValue, { changes, isSummed }: SinkBehaviour): Drift | undefined {
+  const [expected, actual] = [Number(value.expected ?? NaN), Number(value.actual ?? NaN)]
+  if (Number.isNaN(actual - expected)) return undefined
+  const directions = isSummed ? [Math.sign(expected)] : [...(changes?.updates.get(value.column) ?? [])]
+  // A total that only one record adds to is never updated in the baseline.
+  if (directions.length === 0)
+    return Number.isInteger(actual / expected) && actual / expected > 1 ? 'surplus' : undefined
+  if (directions.length > 1) return 'either'
+  return (actual - expected) * directions[0]! > 0 ? 'surplus' : 'deficit'
+}
+
+/**
+ * The service's `allowed` accepts whole rows, records and calls. A changed value needs `allowed` on its own sink, or a
+ * service that may send a mail twice could also credit a balance twice.
+ */
+export function isAllowed(
+  difference: RowDifference,
+  behaviour: SinkBehaviour,
+  sink: Pick<Sink, 'allowed'>,
+  ofService: readonly string[],
+): boolean {
+  const all = [...sink.allowed, ...ofService]
+  if (all.includes(ANOMALY_OF[difference.kind])) return true
+  const drift = driftOf(difference, behaviour)
+  // The sum over batches that are never updated grows and shrinks by whole rows.
+  const allowed = behaviour.isSummed && (behaviour.changes?.updates.size ?? 0) === 0 ? all : sink.allowed
+  return (
+    drift !== undefined &&
+    ((drift !== 'deficit' && allowed.includes('handled-twice')) ||
+      (drift !== 'surplus' && allowed.includes('never-handled')))
+  )
+}

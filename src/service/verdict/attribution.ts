@@ -1,0 +1,48 @@
+/** Attributes findings about a service to what Kafka was permitted to do, or to a known bug of a client library. */
+import { type Judging, type UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
+import { ClientBugs } from '../traffic/client-libraries.ts'
+import { type ServiceActivity } from '../service-activity.ts'
+import { type ServiceTraffic } from '../traffic/service-traffic.ts'
+import { NEW_GROUP } from './record-findings.ts'
+
+/** Only for findings of the default check. */
+const idOf = ({ evidence }: UserFinding): number | undefined => (evidence as { readonly id?: number } | undefined)?.id
+
+/** The default check follows ids, and the traffic shows at which offsets an id has been. */
+export function breachesById(
+  { records }: ServiceTraffic,
+  ofUser: readonly UserFinding[],
+): NonNullable<Judging['breachesOf']> {
+  return (found, breaches, log) => {
+    const id = idOf(found)
+    if (id === undefined || breaches.length === 0 || ofUser.includes(found)) return undefined
+    // Any of the records that wrote a row may explain its value.
+    if ('difference' in Object(found.evidence)) return undefined
+    const isLack = found.anomaly === 'never-handled' || found.anomaly === NEW_GROUP
+    return [isLack ? records.causeOfLack(id, breaches, log) : records.causeOfSurplus(id, breaches, log)]
+  }
+}
+
+interface Observed {
+  readonly traffic: ServiceTraffic
+  readonly activity: ServiceActivity
+  readonly entries: ReadonlyMap<string, string>
+}
+
+/** @param stalls our own findings: a user's check may yield others with the same name */
+export function attribution(
+  ofUser: readonly UserFinding[],
+  stalls: readonly UserFinding[],
+  { traffic, activity: { failedPrograms }, entries }: Observed,
+): NonNullable<Judging['attribute']> {
+  const { sights, blockages, abortedIds, neverRead: unread = [], wasRebalancing, livelock } = traffic
+  const bugs = new ClientBugs({ entries, sights, blockages: blockages.all, abortedIds })
+  return (finding, found) => {
+    if (stalls.includes(found) && livelock !== undefined) return bugs.mention(finding)
+    if (stalls.includes(found)) return bugs.ofStall(finding, { unread, failedPrograms, wasRebalancing })
+    if (ofUser.includes(found)) return bugs.ofOwnCheck(finding)
+    return (found.anomaly === 'handled-twice' || found.anomaly === 'commit-off-by-one') && idOf(found) !== undefined
+      ? bugs.ofRepetition(finding, idOf(found)!)
+      : bugs.mention(finding)
+  }
+}

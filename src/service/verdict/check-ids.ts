@@ -1,0 +1,95 @@
+/** Decides by their ids which steps were lost, and which were handled more than once. */
+import { parseSink } from '../../base/sink-name.ts'
+import type { ServiceBaseline } from '../baseline/baseline.ts'
+import { missedSinks } from '../baseline/required-sinks.ts'
+import { suggestsDeadLetters } from '../definition/released-roles.ts'
+import type { Sinks } from '../definition/sinks.ts'
+import { withoutHarmlessRepeats } from '../observation/call-effects.ts'
+import { isTopic, type LocatedStep, locateSteps } from '../observation/locate-steps.ts'
+import type { RunObservation } from '../observation/observation.ts'
+import type { Trace } from '../traces.ts'
+import type { ServiceComparison } from './comparison.ts'
+
+export interface RepeatedEffect {
+  readonly sink: string
+  readonly effects: readonly Trace[]
+  readonly expected: number
+}
+
+export interface CheckedStep extends LocatedStep {
+  /**
+   * `lost`: it lacks all results, or the ones in `missed`. `pending`: the same, but a run on a real clock has ended
+   * before its offset was committed. `accepted`: the same, but the sinks allow that.
+   */
+  readonly outcome: 'handled' | 'dead-lettered' | 'late' | 'pending' | 'accepted' | 'lost'
+  readonly missed: readonly string[]
+  readonly repeats: readonly RepeatedEffect[]
+}
+
+const isCall = (sink: string): boolean => parseSink(sink).kind === 'call'
+
+export function checkIds(run: RunObservation, comparison: ServiceComparison, sinks: Sinks): readonly CheckedStep[] {
+  return locateSteps(run, sinks).map(step => {
+    const found = { ...step, ...outcomeOf(step, comparison, sinks), repeats: repeatsOf(step, comparison, sinks) }
+    const mayCome = run.realTime?.unknownReason !== undefined || run.realTime?.uncommitted.has(step.id) === true
+    return found.outcome === 'lost' && mayCome ? { ...found, outcome: 'pending' } : found
+  })
+}
+
+/** The table of a seeded column has its settings. */
+export const settingsName = (sink: string, { required }: ServiceBaseline): string =>
+  required.find(one => one.sink === sink)?.table ?? sink
+
+function outcomeOf(
+  step: LocatedStep,
+  { baseline, exceptions }: ServiceComparison,
+  sinks: Sinks,
+): Pick<CheckedStep, 'outcome' | 'missed'> & Partial<Pick<CheckedStep, 'deadLetters'>> {
+  const { id, results, deadLetters } = step
+  const hasNone = results.size === 0
+  // Each program may begin at the end of a topic, and then owes its sinks nothing for earlier records.
+  const isExempt = hasNone ? exceptions.withoutId?.includes(id) === true : step.missedBy !== undefined
+  if (!step.isRequired || isExempt) return { outcome: 'handled', missed: [] }
+  const lacking = missedSinks(baseline.required, step).filter(sink => !exceptions.notExpected?.[id]?.includes(sink))
+  if (lacking.length === 0 && !hasNone) return { outcome: 'handled', missed: [] }
+  if (deadLetters.length > 0) return { outcome: 'dead-lettered', missed: lacking }
+  const substitute = sinks.areDeclared ? undefined : substituteFor(lacking, step, baseline)
+  if (substitute !== undefined) {
+    const isSameEndpoint = lacking.some(sink => sinks.endpointOf(sink) === sinks.endpointOf(substitute))
+    return isSameEndpoint
+      ? { outcome: 'handled', missed: [] }
+      : { outcome: 'dead-lettered', missed: lacking, deadLetters: [sinks.endpointOf(substitute)] }
+  }
+  const late = exceptions.late?.[id]
+  if (late?.length === 0) return { outcome: 'late', missed: lacking }
+  const isAllowed = (sink: string): boolean => sinks.of(settingsName(sink, baseline)).allowed.includes('never-handled')
+  const missed = lacking.filter(sink => !late?.includes(sink) && !isAllowed(sink))
+  return missed.length === 0 && lacking.length > 0
+    ? { outcome: 'accepted', missed: lacking }
+    : { outcome: 'lost', missed }
+}
+
+/**
+ * Without `sinks`, nothing says which sinks are for failures. A correct service may share a dead-letter sink between
+ * its feeds, or call another host when the first one fails.
+ */
+function substituteFor(missed: readonly string[], { source, results }: LocatedStep, { usedBy }: ServiceBaseline) {
+  return [...results.keys()]
+    .filter(sink => !usedBy[source]?.includes(sink))
+    .find(sink => (isCall(sink) ? missed.every(isCall) : isTopic(sink) || suggestsDeadLetters(sink)))
+}
+
+function repeatsOf(step: LocatedStep, comparison: ServiceComparison, sinks: Sinks): readonly RepeatedEffect[] {
+  const { id, checks, results, times } = step
+  return [...(checks === 'none' ? [] : results)].flatMap(([sink, all]) => {
+    const [first] = all as readonly [Trace]
+    const updates = Array.from({ length: (comparison.repeatedUpdates?.[id]?.[sink] ?? 1) - 1 }, (_, at) => ({
+      ...first,
+      name: `${first.name} (update ${at + 2})`,
+    }))
+    const effects = [...withoutHarmlessRepeats(all, results.values()), ...updates]
+    const expected = times[sink] ?? comparison.exceptions.copies?.[id]?.[sink] ?? 1
+    const isAllowed = sinks.of(first.seeded?.sink ?? sink).allowed.includes('handled-twice')
+    return effects.length > expected && !isAllowed ? { sink, effects, expected } : []
+  })
+}

@@ -1,0 +1,57 @@
+/** Compares a trial with its baseline and its reference runs. Both runtimes call this before the verdict. */
+import { faultFreePart, learnBaseline } from '../baseline/baseline.ts'
+import { learnEndpoints } from '../baseline/endpoints.ts'
+import type { ReferenceRuns } from '../baseline/reference-runs.ts'
+import { usesDefaultCheck } from '../definition/checks.ts'
+import type { ServiceDefinition } from '../definition/definition.ts'
+import { Sinks } from '../definition/sinks.ts'
+import type { RunObservation } from '../observation/observation.ts'
+import { checkIds } from './check-ids.ts'
+import { compareState } from './compare-state.ts'
+import type { ServiceComparison } from './comparison.ts'
+import { findExceptions } from './id-exceptions.ts'
+import { idFindings } from './id-findings.ts'
+import { NEW_GROUP } from './record-findings.ts'
+import { repeatedUpdates } from './repeated-updates.ts'
+import { selectSteps, TrialReferences } from './trial-references.ts'
+
+/** @returns undefined if the verdict needs no comparison */
+export async function compareRun(
+  definition: ServiceDefinition,
+  trial: RunObservation,
+  runs: ReferenceRuns,
+): Promise<ServiceComparison | undefined> {
+  if (!usesDefaultCheck(definition) && trial.gotInput) return undefined
+  const { allowed = [] } = definition
+  const faultFree = [await runs.baseline(), ...(trial.realTime ? [faultFreePart(trial)] : [])] as const
+  let baseline = learnBaseline(definition, faultFree, learnEndpoints([faultFree[0], trial]))
+  if (!trial.gotInput) return { baseline, exceptions: {} }
+  let sinks = new Sinks(definition, baseline)
+  const steps = checkIds(trial, { baseline, exceptions: {} }, sinks)
+  const selection = selectSteps(steps, trial, sinks, allowed.includes('never-handled'))
+  const references = new TrialReferences(trial, runs, selection, faultFree[0])
+  if (references.shared === undefined) {
+    // The trial may have feeds and paths that the baseline lacks.
+    const quick = await references.quick()
+    const unseen = { ...quick, steps: quick.steps.filter(({ source }) => !(source in baseline.usedBy)), intervals: [] }
+    baseline = learnBaseline(definition, [...faultFree, unseen], learnEndpoints([faultFree[0], trial, quick]))
+    sinks = new Sinks(definition, baseline)
+  }
+  const hasUpdates = !sinks.areDeclared && trial.increments.length > 0
+  const byIds: ServiceComparison = {
+    baseline,
+    exceptions: await findExceptions(references, baseline, sinks),
+    ...(hasUpdates && { repeatedUpdates: repeatedUpdates(trial, await references.quick()) }),
+  }
+  const found = idFindings({ definition, run: trial, steps: checkIds(trial, byIds, sinks), baseline, sinks })
+  const hasFailed = found.some(({ anomaly }) => anomaly !== NEW_GROUP && !allowed.includes(anomaly))
+  if (hasFailed || trial.isStuck || trial.realTime?.unknownReason !== undefined) return byIds
+  return { ...byIds, state: await compareState(references, sinks, allowed) }
+}
+
+/** For a run without reference runs, such as a released recording: its own steps before any fault are the baseline. */
+export function ownComparison(definition: ServiceDefinition, run: RunObservation): ServiceComparison {
+  const baseline = learnBaseline(definition, [faultFreePart(run)], learnEndpoints([run]))
+  const hasBaseline = run.realTime !== undefined
+  return { baseline: hasBaseline ? baseline : { ...baseline, problem: undefined }, exceptions: {} }
+}

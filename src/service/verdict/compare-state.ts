@@ -1,0 +1,262 @@
+/**
+ * The state comparison: the final state must be one that the service also reaches without faults, one step at a time.
+ * Most trials equal their first reference run. For the others, each stage tries one harmless explanation, and only a
+ * difference that none of them explains is reported.
+ */
+import type { SinkCoverage, StateEvidence } from '../../../checkers/sinks.ts'
+import { isSameSink } from '../../base/sink-name.ts'
+import { areWritesAttributed, commitOrder, oppositeOrders, ordersFor } from '../baseline/commit-order.ts'
+import type { Sinks } from '../definition/sinks.ts'
+import type { RunObservation } from '../observation/observation.ts'
+import { isStored } from '../traces.ts'
+import { driftOf, isAllowed, type SinkBehaviour } from './allowed-differences.ts'
+import type { StateResult } from './comparison.ts'
+import { type RowDifference, signatureOf } from './row-differences.ts'
+import { SinkComparer } from './sink-comparer.ts'
+import { evidenceOf, writersOf } from './state-evidence.ts'
+import { subjectOf, unknownText, whyUncertain } from './state-uncertainty.ts'
+import type { TrialReferences } from './trial-references.ts'
+
+/** For each sink. */
+const MAX_REPORTED = 20
+
+const rowsOf = ({ expected, actual }: RowDifference) => [expected ?? [], actual ?? []].flat()
+const hasNoId = (difference: RowDifference): boolean => rowsOf(difference).every(({ ids }) => ids.length === 0)
+
+/** A run that has not processed its input cannot say what the state should be. */
+const hasFailed = ({ isStuck, steps }: RunObservation): boolean =>
+  isStuck || steps.some(({ deliveries, checks }) => deliveries.length === 0 && checks === 'all')
+
+/** @param allowed the anomalies that the whole service accepts */
+export async function compareState(references: TrialReferences, sinks: Sinks, allowed: readonly string[]) {
+  const runs = { baseline: await references.runs.baseline(), first: await references.cheapest() }
+  return new StateComparison(references, sinks, allowed, runs).run()
+}
+
+class StateComparison {
+  private readonly references: TrialReferences
+  private readonly sinks: Sinks
+  private readonly allowed: readonly string[]
+  private readonly comparer: SinkComparer
+  private readonly baseline: RunObservation
+  /** The steps whose own rows may be anything. */
+  private readonly excused: ReadonlySet<number>
+  private actual: RunObservation
+  /** The reference run in the order of the commits. */
+  private expected: RunObservation
+  private readonly inOtherOrders = new Set<RunObservation>()
+  private withAllSteps: RunObservation | undefined = undefined
+  private idle: RunObservation | undefined = undefined
+  private failed: RunObservation | undefined = undefined
+
+  constructor(
+    references: TrialReferences,
+    sinks: Sinks,
+    allowed: readonly string[],
+    runs: { readonly baseline: RunObservation; readonly first: RunObservation },
+  ) {
+    const { trial, selection } = references
+    this.references = references
+    this.sinks = sinks
+    this.allowed = allowed
+    this.comparer = new SinkComparer(sinks, trial)
+    this.baseline = runs.baseline
+    this.excused = new Set([
+      ...selection.optional,
+      ...trial.steps.flatMap(one => (one.checks === 'none' ? one.id : [])),
+    ])
+    this.actual = trial
+    this.expected = runs.first
+  }
+
+  async run(): Promise<StateResult> {
+    if (hasFailed(this.expected)) this.expected = this.checked(await this.references.serial('patient'))
+    if (this.differ(this.expected, this.actual))
+      this.learn(this.baseline, await this.references.runs.repeatedBaseline())
+    const stages = [
+      this.runQuickly,
+      this.tryAllSteps,
+      this.tryBatches,
+      this.tryOrders,
+      this.waitLonger,
+      this.keepTimes,
+      this.watchIdle,
+    ]
+    let suspects = this.suspects()
+    for (const stage of [...stages, this.tryOrders, this.tryOppositeOrders]) {
+      if (suspects.size === 0 || this.failed !== undefined) break
+      await stage.call(this, suspects)
+      suspects = this.suspects()
+    }
+    return this.result(suspects)
+  }
+
+  private async runQuickly(): Promise<void> {
+    if (this.expected === this.references.shared) this.expected = await this.references.quick()
+  }
+
+  /** A step that was dead-lettered, or got no response, may have had an effect that does not name it. */
+  private async tryAllSteps(): Promise<void> {
+    const { selection, trial } = this.references
+    if (selection.possible.length > selection.effective.length)
+      this.withAllSteps = await this.references.quick(commitOrder(selection.possible, trial.writes))
+  }
+
+  /** A service may write one row, record or call for all the records that it got together. */
+  private async tryBatches(suspects: Suspects): Promise<void> {
+    const { comparer, expected } = this
+    for (const [sink, differences] of suspects) {
+      if ((this.behaviourOf(sink).changes?.updates.size ?? 0) > 0) continue
+      const ungrouped = differences.filter(one => one.expected?.ids.join() !== one.actual?.ids.join())
+      const sharesRows = ungrouped.some(one => rowsOf(one).some(({ ids }) => ids.length > 1))
+      if (!sharesRows && !differences.some(one => hasNoId(one) && one.kind !== 'repeated')) continue
+      const atOnce = await this.references.serial('at-once')
+      const hasFewer = comparer.rowsOf(atOnce, sink).length < comparer.rowsOf(expected, sink).length
+      // A topic may get only the latest value of each key, but rows that are merely missing from a table are lost.
+      const isMerged = !isStored(sink) || comparer.differences(sink, expected, atOnce).some(one => one.actual)
+      if (sharesRows || (hasFewer && isMerged && !hasFailed(atOnce))) comparer.learnBatches(sink, expected, atOnce)
+    }
+  }
+
+  private async tryOrders(suspects: Suspects): Promise<void> {
+    for (const sink of suspects.keys())
+      for (const order of ordersFor(sink, this.references.selection.effective, this.actual.writes))
+        if (this.unexplained(sink).length > 0) this.addOrder(await this.references.quick(order))
+  }
+
+  private async waitLonger(): Promise<void> {
+    this.actual = (await this.references.longer()) ?? this.actual
+  }
+
+  /** This input may have values that vary, or depend on time, where the baseline's had none. */
+  private async keepTimes(): Promise<void> {
+    const quick = this.expected
+    this.expected = this.checked(await this.references.asTrial())
+    this.inOtherOrders.add(quick)
+    if (!this.differ(quick, this.expected) || this.suspects().size === 0) return
+    this.learn(await this.references.serial('patient'), this.expected)
+  }
+
+  /** A trial has more instances and more starts than a reference run, and each may announce itself. */
+  private async watchIdle(suspects: Suspects): Promise<void> {
+    const { comparer, expected, baseline } = this
+    for (const [sink, differences] of suspects) {
+      if (!differences.some(one => hasNoId(one) && writersOf(one, expected).length === 0)) continue
+      const idle = (this.idle ??= await this.references.serial('patient', []))
+      const isSame = [baseline, expected].every(run => comparer.differences(sink, run, idle).length === 0)
+      if (isSame && this.isWritten(sink, idle)) comparer.exclude(sink, 'idle')
+    }
+  }
+
+  private async tryOppositeOrders(): Promise<void> {
+    if (areWritesAttributed(this.actual)) return
+    for (const order of oppositeOrders(this.references.selection.effective))
+      this.addOrder(await this.references.quick(order))
+  }
+
+  private addOrder(run: RunObservation): void {
+    if (!hasFailed(run)) this.inOtherOrders.add(run)
+  }
+
+  private learn(first: RunObservation, second: RunObservation): void {
+    if (!hasFailed(first) && !hasFailed(second)) this.comparer.learn(first, second)
+  }
+
+  private checked(run: RunObservation): RunObservation {
+    if (hasFailed(run)) this.failed ??= run
+    return run
+  }
+
+  private differ(one: RunObservation, other: RunObservation): boolean {
+    return this.comparer.sinksIn([one, other]).some(sink => this.comparer.differences(sink, one, other).length > 0)
+  }
+
+  private suspects(): Suspects {
+    const all = this.comparer.sinksIn([this.expected, this.actual]).map(sink => [sink, this.unexplained(sink)] as const)
+    return new Map(all.filter(([, { length }]) => length > 0))
+  }
+
+  /** One order must explain a whole sink: two equal seat numbers are each correct in some order. */
+  private unexplained(sink: string): readonly RowDifference[] {
+    const found = this.differencesFrom(this.expected, sink)
+    if (found.length === 0 || [...this.inOtherOrders].some(run => this.differencesFrom(run, sink).length === 0))
+      return []
+    if (this.withAllSteps === undefined) return found
+    const alsoWithAll = new Set(this.differencesFrom(this.withAllSteps, sink).map(subjectOf))
+    return found.filter(one => alsoWithAll.has(subjectOf(one)))
+  }
+
+  private differencesFrom(reference: RunObservation, sink: string): readonly RowDifference[] {
+    const { comparer, idle } = this
+    const ofIdle = new Set(
+      idle && this.isWritten(sink, idle) ? comparer.comparedRowsOf(idle, sink).map(signatureOf) : [],
+    )
+    const behaviour = this.behaviourOf(sink)
+    return comparer.differences(sink, reference, this.actual).filter(one => {
+      if (rowsOf(one).some(({ ids }) => ids.some(id => this.excused.has(id)))) return false
+      if (one.kind === 'repeated' && ofIdle.has(signatureOf(one.actual!))) return false
+      return !isAllowed(one, behaviour, this.sinks.of(sink), this.allowed)
+    })
+  }
+
+  private behaviourOf(sink: string): SinkBehaviour {
+    const changes = this.baseline.rowHistory?.changes.get(sink) ?? this.expected.rowHistory?.changes.get(sink)
+    return { changes, isSummed: this.comparer.modelOf(sink).method === 'sums' }
+  }
+
+  private isWritten(sink: string, run: RunObservation): boolean {
+    if (!isStored(sink)) return this.comparer.rowsOf(run, sink).length > 0
+    return [...new Set(run.writes.map(write => write.sink))].some(written => isSameSink(written, sink))
+  }
+
+  private result(suspects: Suspects): StateResult {
+    const { comparer, actual: trial, expected: reference, failed } = this
+    if (failed !== undefined) {
+      const text = `the service did not finish the input of this trial without faults: ${failed.lastOutput}`
+      const unknown = { code: 'reference-failed', text } as const
+      return { differences: [], coverage: [], hasComparedValues: false, unused: [], unknown }
+    }
+    const differences: StateEvidence[] = []
+    let unknown: StateResult['unknown']
+    for (const [sink, found] of suspects) {
+      const uncertain = whyUncertain({
+        trial,
+        reference,
+        selection: this.references.selection,
+        inOtherOrders: [...this.inOtherOrders],
+        withAllSteps: this.withAllSteps,
+        differences: (one, other) => comparer.differences(sink, one, other),
+      })
+      for (const difference of found.slice(0, MAX_REPORTED)) {
+        const evidence = evidenceOf(sink, difference, driftOf(difference, this.behaviourOf(sink)), { trial, reference })
+        const code = uncertain(difference)
+        if (code === undefined) differences.push(evidence)
+        else unknown ??= { code, text: unknownText(code, evidence) }
+      }
+    }
+    // Tables of reference data are compared too, but listing them would suggest that the input has tested them.
+    const written = comparer
+      .sinksIn([reference, trial])
+      .filter(sink => this.behaviourOf(sink).changes ?? (this.isWritten(sink, trial) || suspects.has(sink)))
+    const coverage = [...new Set([...written, ...trial.undeclared])].map(sink =>
+      comparer.coverageOf(sink, [reference, trial]),
+    )
+    const isUnused = (sink: string): boolean =>
+      [this.baseline, reference].every(run => !this.isWritten(sink, run) && comparer.rowsOf(run, sink).length === 0)
+    const hasComparedValues = coverage.some(one => this.showsWork(one))
+    return { differences, coverage, hasComparedValues, unused: [...suspects.keys()].filter(isUnused), unknown }
+  }
+
+  /** Where the input updates rows, comparing their keys alone shows nothing. */
+  private showsWork({ sink, method, compared }: SinkCoverage): boolean {
+    const { changes } = this.behaviourOf(sink)
+    if (method === undefined) return false
+    if (changes !== undefined) return changes.updates.size === 0 || compared.some(column => changes.updates.has(column))
+    const { writes, intervals } = this.baseline
+    const start = intervals[1]?.from ?? intervals[0]?.from ?? 0
+    return !isStored(sink) && writes.some(write => write.time >= start && this.sinks.endpointOf(write.sink) === sink)
+  }
+}
+
+/** By sink. */
+type Suspects = ReadonlyMap<string, readonly RowDifference[]>

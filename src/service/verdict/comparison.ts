@@ -1,0 +1,41 @@
+/** What the comparison of a trial with its reference runs has found. It is JSON, because recordings store it. */
+import type { SinkCoverage, StateEvidence } from '../../../checkers/sinks.ts'
+import { optionalKey } from '../../../workloads/outside.ts'
+import type { ServiceBaseline } from '../baseline/baseline.ts'
+
+type ByStep<T> = { readonly [id: number]: T }
+
+/** Where the steps of this trial differ from the baseline's also without faults. */
+export interface IdExceptions {
+  /** The required sinks that need not have the id of a step. */
+  readonly notExpected?: ByStep<readonly string[]>
+  /** Steps that write, but leave their id in no sink. Only the state shows whether they were handled. */
+  readonly withoutId?: readonly number[]
+  /** The required sinks that a step reaches if the trial waits longer. An empty list stands for all of them. */
+  readonly late?: ByStep<readonly string[]>
+  /** By sink, how many different side effects a step has there. */
+  readonly copies?: ByStep<Readonly<Record<string, number>>>
+}
+
+export interface StateResult {
+  readonly differences: readonly StateEvidence[]
+  readonly coverage: readonly SinkCoverage[]
+  /** A value that the input changes was compared. */
+  readonly hasComparedValues: boolean
+  /** The result sinks that stay empty without faults. */
+  readonly unused: readonly string[]
+  readonly unknown?: { readonly code: StateUnknown; readonly text: string } | undefined
+}
+
+export type StateUnknown = 'reference-failed' | 'order-unknown' | 'indeterminate-step' | 'work-pending'
+
+export interface ServiceComparison {
+  readonly baseline: ServiceBaseline
+  readonly exceptions: IdExceptions
+  /** By a column of seeded rows, how often the update of a step was applied. Only without `sinks`. */
+  readonly repeatedUpdates?: ByStep<Readonly<Record<string, number>>>
+  /** Absent if the ids already show a failure, or the services did not finish. */
+  readonly state?: StateResult
+}
+
+export const COMPARISON = optionalKey<ServiceComparison>('service-comparison')

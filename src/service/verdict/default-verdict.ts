@@ -1,0 +1,76 @@
+/** What the default check makes of an observation and its comparison. It knows nothing of the runtime. */
+import type { Note, PlaceCounts } from '../../../checkers/contract.ts'
+import type { UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
+import { usesDefaultCheck } from '../definition/checks.ts'
+import type { ServiceDefinition } from '../definition/definition.ts'
+import { Sinks } from '../definition/sinks.ts'
+import type { RunObservation } from '../observation/observation.ts'
+import { checkIds } from './check-ids.ts'
+import type { ServiceComparison } from './comparison.ts'
+import { type CheckedRun, idFindings } from './id-findings.ts'
+import { NEW_GROUP, skippedRecord } from './record-findings.ts'
+import { countSinks, sinkWarnings } from './sink-counts.ts'
+import { stateFindings } from './state-findings.ts'
+import { type UnknownVerdict, whyBroken, whyIncomplete, whyNothingChecked } from './unknown-reasons.ts'
+
+export interface DefaultVerdict {
+  readonly findings: readonly UserFinding[]
+  /** New groups began after all records. The findings say so, and nothing else can be checked. */
+  readonly isAllSkipped: boolean
+  /** Nothing could be checked, so no finding counts. */
+  readonly unchecked: UnknownVerdict | undefined
+  /** The trial cannot be valid, but findings count. */
+  readonly incomplete: UnknownVerdict | undefined
+  readonly counts: PlaceCounts
+  readonly warnings: readonly Note[]
+}
+
+/** @param waitsForLateWork false in plans of the first releases */
+export function defaultVerdict(
+  definition: ServiceDefinition,
+  run: RunObservation,
+  comparison: ServiceComparison,
+  waitsForLateWork = true,
+): DefaultVerdict {
+  const { baseline, state } = comparison
+  const sinks = new Sinks(definition, baseline)
+  const checked = { definition, run, steps: checkIds(run, comparison, sinks), baseline, sinks }
+  const isDefault = usesDefaultCheck(definition)
+  const skipped = allSkipped(checked)
+  const found = isDefault
+    ? [...idFindings(checked), ...(state && sinks.areDeclared ? stateFindings(state, sinks) : [])]
+    : []
+  const withErrors = (finding: UserFinding): UserFinding =>
+    baseline.errors.length === 0
+      ? finding
+      : { ...finding, evidence: { ...(finding.evidence as object), baselineErrors: baseline.errors } }
+  // The first finding names the failure of the trial.
+  found.sort((a, b) => Number(a.anomaly === NEW_GROUP) - Number(b.anomaly === NEW_GROUP))
+  const broken = whyBroken(checked)
+  const [unchecked, incomplete] = [whyNothingChecked(checked, state, waitsForLateWork), whyIncomplete(checked, state)]
+  const uncheckedFeeds = definition.feeds.flatMap(feed => (feed.checked === false ? feed.name : []))
+  const hasValues = sinks.areDeclared && state?.hasComparedValues === true
+  return {
+    findings: skipped.length > 0 ? skipped : found.map(withErrors),
+    isAllSkipped: skipped.length > 0,
+    unchecked: unchecked === undefined ? undefined : (broken ?? { reason: unchecked }),
+    incomplete: broken ?? (incomplete === undefined ? undefined : { reason: incomplete }),
+    counts: {
+      ...countSinks(checked),
+      ...(isDefault && uncheckedFeeds.length > 0 && { unchecked: uncheckedFeeds }),
+      ...((isDefault ? hasValues : run.effects.length > 0) && { hasOthers: true }),
+      ...(state && { state: state.coverage }),
+    },
+    warnings: isDefault ? sinkWarnings(checked, state) : [],
+  }
+}
+
+function allSkipped({ run, steps }: CheckedRun): readonly UserFinding[] {
+  if (run.isStuck || (run.gotInput && steps.some(({ isRequired }) => isRequired))) return []
+  return steps
+    .filter(
+      ({ record, isAcknowledged, resetTo, checks }) =>
+        record && isAcknowledged && resetTo !== undefined && checks === 'all',
+    )
+    .map(skippedRecord)
+}

@@ -1,0 +1,125 @@
+/** Clears the suspicions of the id check that reference runs explain: filters, overwritten rows and late work. */
+import { groupBy } from '../../base/group-by.ts'
+import { isSameSink } from '../../base/sink-name.ts'
+import type { ServiceBaseline } from '../baseline/baseline.ts'
+import { missedSinks } from '../baseline/required-sinks.ts'
+import { comparedRows, learnModel } from '../baseline/sink-model.ts'
+import type { Sinks } from '../definition/sinks.ts'
+import { locateSteps } from '../observation/locate-steps.ts'
+import { byStep, type RunObservation } from '../observation/observation.ts'
+import { stateOf } from '../observation/rows.ts'
+import { isStored } from '../traces.ts'
+import { type CheckedStep, checkIds } from './check-ids.ts'
+import type { IdExceptions } from './comparison.ts'
+import { signatureOf } from './row-differences.ts'
+import type { TrialReferences } from './trial-references.ts'
+
+const isLacking = ({ outcome }: CheckedStep): boolean => outcome === 'lost' || outcome === 'pending'
+
+export async function findExceptions(references: TrialReferences, baseline: ServiceBaseline, sinks: Sinks) {
+  const { trial, runs } = references
+  const steps = checkIds(trial, { baseline, exceptions: {} }, sinks)
+  const lacking = steps.filter(isLacking)
+  let exceptions: IdExceptions = {}
+  if (sinks.areDeclared)
+    exceptions = {
+      ...(await explainedSerially(lacking, references, baseline, sinks)),
+      copies: await copiesOf(steps, references, sinks),
+    }
+  else if (lacking.some(({ results }) => results.size > 0))
+    exceptions = { notExpected: missedIn(await (runs.withoutFaults?.() ?? references.quick()), baseline, sinks) }
+  const left = checkIds(trial, { baseline, exceptions }, sinks).filter(isLacking)
+  // The relay of an outbox, or a worker that waits for a lease to expire, may only be late.
+  const longer = left.length === 0 ? undefined : await references.longer()
+  if (longer === undefined) return exceptions
+  const later = new Map(checkIds(longer, { baseline, exceptions }, sinks).map(step => [step.id, step]))
+  const late = left.flatMap(({ id, missed }) => {
+    const step = later.get(id)
+    if (step === undefined || !step.isRequired) return []
+    const arrived = missed.filter(sink => !step.missed.includes(sink))
+    return !isLacking(step) ? [[id, []]] : arrived.length > 0 ? [[id, arrived]] : []
+  })
+  return { ...exceptions, late: Object.fromEntries(late) } satisfies IdExceptions
+}
+
+/** A filter that no record of the baseline met drops the record without faults, too. */
+function missedIn(run: RunObservation, { required }: ServiceBaseline, sinks: Sinks): Record<number, readonly string[]> {
+  const handled = locateSteps(run, sinks).filter(({ results }) => results.size > 0)
+  const missed = handled.map(step => [step.id, missedSinks(required, step)] as const)
+  return Object.fromEntries(missed.filter(([, { length }]) => length > 0))
+}
+
+async function explainedSerially(
+  lacking: readonly CheckedStep[],
+  references: TrialReferences,
+  baseline: ServiceBaseline,
+  sinks: Sinks,
+): Promise<IdExceptions> {
+  if (lacking.length === 0) return {}
+  const quick = await references.quick()
+  const written = writtenSinks(references.trial)
+  const hasWritten = (id: number, sink: string): boolean => written.get(id)?.some(one => isSameSink(one, sink)) === true
+  const transient = [await references.runs.baseline(), quick].flatMap(run => transientSinks(run, sinks))
+  const isTransient = (sink: string): boolean => transient.some(one => isSameSink(one, sink))
+  // A key may expire later than the baseline has ended.
+  if (lacking.some(({ id, missed }) => missed.some(sink => hasWritten(id, sink) && !isTransient(sink))))
+    transient.push(...transientSinks(await references.asTrial(), sinks))
+  const [filtered, unnamed] = [missedIn(quick, baseline, sinks), stepsWithoutId(quick, baseline, sinks)]
+  const notExpected: Record<number, readonly string[]> = {}
+  const withoutId: number[] = []
+  for (const { id, missed, deliveries } of lacking) {
+    const gone = missed.filter(sink => hasWritten(id, sink) && isTransient(sink))
+    notExpected[id] = [...(filtered[id] ?? []), ...gone]
+    const isAllGone = gone.length > 0 && missed.every(sink => notExpected[id]!.includes(sink))
+    if (isAllGone || (unnamed.has(id) && deliveries.length > 0)) withoutId.push(id)
+  }
+  return { notExpected, withoutId }
+}
+
+/** By the id of a step, the tables and keys to which a statement with that id was committed. */
+function writtenSinks({ writes }: RunObservation): ReadonlyMap<number, readonly string[]> {
+  const named = writes.flatMap(({ sink, ids }) => (isStored(sink) ? [...ids].map(id => ({ id, sink })) : []))
+  return new Map([...groupBy(named, ({ id }) => id)].map(([id, own]) => [id, own.map(({ sink }) => sink)]))
+}
+
+/** The sinks that lose ids without any fault, because rows are overwritten or deleted, or because keys expire. */
+function transientSinks(run: RunObservation, sinks: Sinks): readonly string[] {
+  const written = writtenSinks(run)
+  const gone = locateSteps(run, sinks).flatMap(({ id, results }) => {
+    const kept = [...results].map(([sink, [effect]]) => effect!.seeded?.sink ?? sink)
+    return (written.get(id) ?? []).filter(sink => !kept.some(one => isSameSink(one, sink)))
+  })
+  return [...new Set(gone)]
+}
+
+/**
+ * The steps that leave their id nowhere, although the service writes for them. A step for which it writes nothing was
+ * dropped, unless the service keeps no ids of its feed at all, and may write later.
+ */
+function stepsWithoutId(run: RunObservation, { usedBy }: ServiceBaseline, sinks: Sinks): ReadonlySet<number> {
+  const results = run.writes.filter(({ sink }) => sinks.of(sink).role === 'result' && !run.intermediate.has(sink))
+  const during = byStep(run.intervals, results)
+  const sent = new Set(run.steps.map(({ id }) => id))
+  const named = new Set(results.flatMap(({ ids }) => [...ids]))
+  const isUnnamed = ({ ids }: (typeof results)[number]): boolean => ![...ids].some(id => sent.has(id))
+  const hasUnnamed = results.some(write => isUnnamed(write) && write.time >= (run.intervals[0]?.from ?? 0))
+  const writesFor = ({ id, source }: { readonly id: number; readonly source: string }): boolean =>
+    named.has(id) || during.get(id)?.some(isUnnamed) === true || (usedBy[source] === undefined && hasUnnamed)
+  return new Set(locateSteps(run, sinks).flatMap(step => (step.results.size === 0 && writesFor(step) ? step.id : [])))
+}
+
+/** A debit and a credit are two side effects of one record. Rows that only differ in times or random keys are one. */
+async function copiesOf(steps: readonly CheckedStep[], references: TrialReferences, sinks: Sinks) {
+  const copies: Record<number, Record<string, number>> = {}
+  const repeated = new Set(steps.flatMap(({ repeats }) => repeats.map(({ sink }) => sink)))
+  for (const sink of repeated) {
+    const rowsIn = (run: RunObservation) => stateOf(run, sinks).get(sink) ?? []
+    const rows = rowsIn(await references.cheapest()).filter(({ ids }) => ids.length === 1)
+    if (new Set(rows.map(({ ids }) => ids[0])).size === rows.length) continue
+    const pair = [rowsIn(await references.runs.baseline()), rowsIn(await references.runs.repeatedBaseline())] as const
+    const compared = comparedRows(learnModel(sinks.of(sink), [pair], rows, false), rows)
+    for (const [id, own] of groupBy(compared, ({ ids }) => ids[0]))
+      if (id !== undefined) (copies[id] ??= {})[sink] = new Set(own.map(signatureOf)).size
+  }
+  return copies
+}

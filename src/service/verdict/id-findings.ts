@@ -1,0 +1,61 @@
+/** The findings of the id check, each with the entry of `sinks` that would accept it. */
+import type { UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
+import type { ServiceBaseline } from '../baseline/baseline.ts'
+import type { ServiceDefinition } from '../definition/definition.ts'
+import type { Sinks } from '../definition/sinks.ts'
+import { isTopic } from '../observation/locate-steps.ts'
+import type { RunObservation } from '../observation/observation.ts'
+import { type CheckedStep, settingsName } from './check-ids.ts'
+import { handledUncommitted, lostRecord, NEW_GROUP, repeatedRecord } from './record-findings.ts'
+import { lostRequest, repeatedRequest } from './request-findings.ts'
+
+/** A run whose ids have been checked. */
+export interface CheckedRun {
+  readonly definition: ServiceDefinition
+  readonly run: RunObservation
+  readonly steps: readonly CheckedStep[]
+  readonly baseline: ServiceBaseline
+  readonly sinks: Sinks
+}
+
+/** Configurations with which Kafka removes records by itself. */
+const REMOVES = /^(?:retention\.|cleanup\.policy$)/
+
+export function idFindings(checked: CheckedRun): readonly UserFinding[] {
+  const { definition, steps, sinks } = checked
+  const losses = steps.flatMap(step => {
+    if (step.outcome !== 'lost') return []
+    const finding = step.request === undefined ? lostRecord(step, checked) : lostRequest(step, checked)
+    if (finding === undefined) return []
+    return finding.anomaly === NEW_GROUP ? finding : accepting(finding, lineForLoss(step, checked))
+  })
+  const repeats = steps.flatMap(step =>
+    step.repeats.map(repeat => {
+      const finding = step.request === undefined ? repeatedRecord(step, repeat) : repeatedRequest(step, repeat)
+      const sink = sinks.endpointOf(repeat.effects[0]!.seeded?.sink ?? repeat.sink)
+      return accepting(finding, sinks.line(sink, { allowed: ['handled-twice'] }))
+    }),
+  )
+  const isKept = !definition.feeds.some(({ configs = {} }) => Object.keys(configs).some(name => REMOVES.test(name)))
+  const uncommitted = steps.filter(
+    ({ record, request, isAcknowledged, checks, results }) =>
+      isKept && (record ?? request) === undefined && !isAcknowledged && checks !== 'none' && results.size > 0,
+  )
+  return [...losses, ...repeats, ...uncommitted.map(handledUncommitted)]
+}
+
+const accepting = (finding: UserFinding, accept: string): UserFinding =>
+  accept === '' ? finding : { ...finding, evidence: { ...(finding.evidence as object), accept } }
+
+/** A sink that has the record only after a fault may be a dead-letter sink. The user decides that. */
+function lineForLoss({ id, results, missed }: CheckedStep, { run, baseline, sinks }: CheckedRun): string {
+  const used = new Set(baseline.used.map(sink => sinks.endpointOf(sink)))
+  const unread = run.undeclared.filter(sink => isTopic(sink) && !run.intermediate.has(sink))
+  const other = [
+    ...[...results].map(([sink, [effect]]) => sinks.endpointOf(effect!.seeded?.sink ?? sink)),
+    ...unread.filter(sink => run.writes.some(write => write.sink === sink && write.ids.has(id))),
+  ].find(sink => !used.has(sink))
+  if (other !== undefined) return sinks.line(other, { role: 'dead-letter' })
+  const lacking = new Set(missed.map(sink => sinks.endpointOf(settingsName(sink, baseline))))
+  return [...lacking].map(sink => sinks.line(sink, { allowed: ['never-handled'] })).join(', ')
+}

@@ -1,0 +1,118 @@
+/** Words the findings about records that were lost or repeated. */
+import type { UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
+import { partitionName } from '../../base/partition-name.ts'
+import { parseSink } from '../../base/sink-name.ts'
+import { isTopic } from '../observation/locate-steps.ts'
+import type { LoggedInput, ObservedStep, RunObservation } from '../observation/observation.ts'
+import type { CheckedStep, RepeatedEffect } from './check-ids.ts'
+import type { CheckedRun } from './id-findings.ts'
+
+const ON_PURPOSE = 'A service that drops records on purpose needs `checked: false` for their feed, and `sinks`.'
+const MAX_NAMED = 4
+export const NEW_GROUP = 'skipped-by-new-group'
+
+const nameOf = ({ topic, partition, offset }: LoggedInput): string =>
+  `${partitionName(topic, partition)} at offset ${offset}`
+
+const positionOf = ({ topic, partition, offset }: LoggedInput) => ({ topic, partition, offset })
+
+function about({ id, record }: ObservedStep, more: object): Pick<UserFinding, 'evidence' | 'records'> {
+  return { evidence: { id, record: nameOf(record!), ...record!, ...more }, records: [positionOf(record!)] }
+}
+
+export function lostRecord(step: CheckedStep, { steps, run }: CheckedRun): UserFinding {
+  const { id, source, record, results } = step
+  if (step.resetTo !== undefined) return skippedRecord(step)
+  if (results.size > 0) return lostResult(step)
+  const records = steps.filter(one => one.record !== undefined)
+  const handled = records.filter(one => one.results.size > 0)
+  const where = [...new Set(handled.flatMap(one => [...one.results.keys()]))]
+  return {
+    anomaly: 'never-handled',
+    title: `Record ${id} of topic ${source} was never handled: no row, output record or HTTP call contains its id.`,
+    because:
+      `Kafka acknowledged it, in ${nameOf(record!)}. ${handled.length} of ${records.length} records had a side effect` +
+      `${where.length === 0 ? '' : ` (${listed(where)})`}, but this one had none. ${undeclaredNote(run)}${ON_PURPOSE}`,
+    ...about(step, {}),
+  }
+}
+
+export function skippedRecord(step: ObservedStep): UserFinding {
+  const { id, source, record, resetTo } = step
+  return {
+    anomaly: NEW_GROUP,
+    title: `Record ${id} of topic ${source} was skipped: the group had no committed offset and started after it.`,
+    because:
+      `It is ${nameOf(record!)}. The group had no committed offset for ${partitionName(source, record!.partition)}, ` +
+      `so the service began at offset ${resetTo}.`,
+    ...about(step, { beganAt: resetTo }),
+  }
+}
+
+function lostResult(step: CheckedStep): UserFinding {
+  const { id, source, kind, record, results, missed } = step
+  const reached = [...results.keys()]
+  const short = missed.find(sink => results.has(sink))
+  const lack =
+    short === undefined
+      ? `it is in ${listed(reached)}, but not in ${listed(missed, ' or ')}`
+      : `${short} has it ${times(results.get(short)!.length)}, not ${times(step.times[short]!)}`
+  return {
+    anomaly: 'never-handled',
+    title: `Record ${id} of topic ${source} was handled only in part: ${lack}.`,
+    because:
+      `Kafka acknowledged it, in ${nameOf(record!)}. In the baseline run, every ` +
+      `${kind === undefined ? `record of ${source}` : 'such step'} reaches ` +
+      `${missed.length === 1 ? missed[0] : 'these sinks, or one of them if they exclude each other'}.`,
+    ...about(step, { reached, missed }),
+  }
+}
+
+export function repeatedRecord({ id, record }: CheckedStep, { sink, effects, expected }: RepeatedEffect): UserFinding {
+  const { length } = effects
+  return {
+    anomaly: 'handled-twice',
+    title: `Record ${id} was handled ${times(Math.ceil(length / expected))}: ${sink} has it ${times(length)}.`,
+    because: `${record ? `It is the record in ${nameOf(record)}, and` : 'It'} must be there only ${times(expected)}.`,
+    evidence: {
+      id,
+      record: record ? nameOf(record) : null,
+      ...(record && positionOf(record)),
+      place: sink,
+      copies: effects.map(({ name, text }) => name ?? text),
+    },
+    records: record ? [positionOf(record)] : [],
+  }
+}
+
+/** Kafka may lose records that it has not acknowledged, but no reader must have got them. */
+export function handledUncommitted({ id, results }: CheckedStep): UserFinding {
+  const places = [...results.keys()]
+  return {
+    anomaly: 'handled-uncommitted',
+    title: `Record ${id} was handled, but it is in no topic.`,
+    because:
+      `${listed(places)} ${places.length === 1 ? 'has' : 'have'} its id, so the service got a record that was never ` +
+      'committed.',
+    evidence: { id, places },
+  }
+}
+
+export const undeclaredTopics = ({ undeclared }: RunObservation): readonly string[] =>
+  undeclared.filter(isTopic).map(sink => parseSink(sink).name)
+
+/** Names topics whose records might be results. Ends with a blank. */
+export function undeclaredNote(run: RunObservation): string {
+  const topics = undeclaredTopics(run)
+  return topics.length === 0
+    ? ''
+    : `The services also wrote to ${listed(topics)}, which the trial does not check. A final result belongs in ` +
+        '`writes` or `sinks`; a topic that a service should read does not, because that would hide its unread records. '
+}
+
+const times = (count: number): string => ['once', 'twice'][count - 1] ?? `${count} times`
+
+function listed(names: readonly string[], between = ', '): string {
+  const named = names.slice(0, MAX_NAMED).join(between)
+  return names.length > MAX_NAMED ? `${named} and ${names.length - MAX_NAMED} more` : named
+}

@@ -1,0 +1,101 @@
+/**
+ * The findings about requests. One that got a 2xx must have its side effects, as a record must. One that was refused
+ * owes nothing. Nor does one without a response, unless it has left a row without its record, or the other way round.
+ */
+import type { UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
+import type { SentRequest } from '../../../workloads/user/scripts/sent-request.ts'
+import { isResultRow, isTopic } from '../observation/locate-steps.ts'
+import type { CheckedStep, RepeatedEffect } from './check-ids.ts'
+import type { CheckedRun } from './id-findings.ts'
+import { NEW_GROUP, undeclaredTopics } from './record-findings.ts'
+
+const MAX_SHOWN = 300
+
+const hasRecord = ({ reached }: CheckedStep): boolean => reached.some(isTopic)
+
+export function lostRequest(step: CheckedStep, checked: CheckedRun): UserFinding | undefined {
+  const { source, missed, results } = step
+  // Its record still waits for a consumer that is stuck, which is a finding of its own.
+  if (checked.run.isStuck && hasRecord(step)) return undefined
+  if (step.resetTo !== undefined) return skippedByNewGroup(step.request!)
+  const accepted = checked.steps.filter(one => one.source === source && one.isAcknowledged)
+  if (step.isAcknowledged) return notHandled(step, accepted, checked)
+  // The record may be one for another of the services: then only what that one does with it is among `missed`.
+  const isHalfWritten = hasRecord(step)
+    ? missed.some(sink => isResultRow(sink, checked.sinks))
+    : missed.some(isTopic) || (accepted.length > 0 && accepted.every(hasRecord))
+  return isHalfWritten && results.size > 0 ? halfWritten(step) : undefined
+}
+
+const evidenceOf = ({ id, route, body, host, response }: SentRequest) => ({
+  id,
+  request: route,
+  value: body.slice(0, MAX_SHOWN),
+  host,
+  status: response?.status ?? null,
+})
+
+const DUAL_WRITE =
+  'A process can end between a write to the database and one to Kafka (a dual write). Write the record to an outbox ' +
+  'table in the transaction of the row, and let a relay send it.'
+
+function notHandled(step: CheckedStep, others: readonly CheckedStep[], { run, sinks }: CheckedRun): UserFinding {
+  const { reached, missed, results } = step
+  const { id, route, response } = step.request!
+  const undeclared = undeclaredTopics(run)
+  const start = `Request ${id} (${route}) got ${response!.status}, but`
+  const isPartial = results.size > 0
+  const working = others.filter(one => one.reached.length > 0)
+  const usual = [...new Set(working.flatMap(one => one.reached))].slice(0, 4).join(', ')
+  const advice =
+    isPartial && reached.some(sink => isResultRow(sink, sinks)) && !hasRecord(step) && others.some(hasRecord)
+      ? DUAL_WRITE
+      : reached.some(isTopic)
+        ? 'Its record is in Kafka, so the step after that has failed.'
+        : 'Respond only when the work is safe: await each send and COMMIT, and respond with an error if one fails.'
+  const unread = undeclared.length === 0 ? '' : ` The trial does not read ${undeclared.join(', ')}: see \`writes\`.`
+  return {
+    anomaly: 'never-handled',
+    title: isPartial
+      ? `${start} was handled only in part: it is in ${reached.join(', ')}, but not in ${missed.join(' or ')}.`
+      : reached.length === 0
+        ? `${start} was never handled: no row, output record or HTTP call contains its id.`
+        : `${start} was never handled: it only got as far as ${reached.join(', ')}.`,
+    because:
+      `Its caller will not send it again. ${working.length} of ${others.length} accepted requests had a side effect` +
+      `${usual === '' ? '' : ` (${usual})`}. ${advice}${unread}`,
+    evidence: { ...evidenceOf(step.request!), reached, ...(isPartial && { missed }) },
+  }
+}
+
+function halfWritten({ id, source: route, request, reached, missed }: CheckedStep): UserFinding {
+  return {
+    anomaly: 'never-handled',
+    title:
+      `Request ${id} (${route}) got no response, and was handled only in part: it is in ${reached.join(', ')}, but ` +
+      `not in ${missed.join(' or ')}.`,
+    because: `It may have all of its side effects or none. ${DUAL_WRITE}`,
+    evidence: { ...evidenceOf(request!), reached, missed },
+  }
+}
+
+export function repeatedRequest(step: CheckedStep, { sink: place, effects: same }: RepeatedEffect): UserFinding {
+  const request = step.request!
+  return {
+    anomaly: 'handled-twice',
+    title: `Request ${request.id} (${request.route}) was sent once, but ${place} has it ${same.length} times.`,
+    because: 'The service has repeated a write.',
+    evidence: { ...evidenceOf(request), place, copies: same.map(({ name, text }) => name ?? text) },
+  }
+}
+
+function skippedByNewGroup(request: SentRequest): UserFinding {
+  return {
+    anomaly: NEW_GROUP,
+    title: `The record of request ${request.id} was skipped: the group had no committed offset and started after it.`,
+    because:
+      'Begin at the earliest offset (kafkajs: `fromBeginning: true`). If the group of your service has long had ' +
+      "offsets, accept this with `allowed: ['skipped-by-new-group']`.",
+    evidence: evidenceOf(request),
+  }
+}

@@ -1,0 +1,87 @@
+/** Compares two lists of rows, in any order, in linear time. */
+import type { ChangedValue, StateEvidence } from '../../../checkers/sinks.ts'
+import { groupBy } from '../../base/group-by.ts'
+import { ANY_VALUE, columnsOf } from '../baseline/sink-model.ts'
+import type { StateRow } from '../observation/rows.ts'
+
+type Rows = readonly StateRow[]
+
+export interface RowDifference {
+  readonly kind: StateEvidence['difference']
+  /** For an unexpected row: another row of the same record, if there is one. */
+  readonly expected: StateRow | undefined
+  readonly actual: StateRow | undefined
+  /** The columns that tell this row from the others. */
+  readonly key: readonly string[]
+}
+
+export function signatureOf({ cells }: StateRow): string {
+  return JSON.stringify([...cells].sort(([a], [b]) => (a < b ? -1 : 1)))
+}
+
+export function rowDifferences(expected: Rows, actual: Rows): readonly RowDifference[] {
+  let [missing, surplus] = [expected, actual]
+  const pairBy = (keyOf: (row: StateRow) => string | undefined) => {
+    const waiting = groupBy(missing.toReversed(), keyOf)
+    waiting.delete(undefined)
+    const pairs = new Map<StateRow, StateRow>()
+    surplus = surplus.filter(row => {
+      const partner = waiting.get(keyOf(row))?.pop()
+      if (partner !== undefined) pairs.set(partner, row)
+      return partner === undefined
+    })
+    missing = missing.filter(row => !pairs.has(row))
+    return [...pairs]
+  }
+  pairBy(signatureOf)
+  if (missing.length + surplus.length === 0) return []
+  const key = keyColumns(expected, actual)
+  const originals = new Map(expected.map(row => [signatureOf(row), row]))
+  const repeated = surplus.filter(row => originals.has(signatureOf(row)))
+  surplus = surplus.filter(row => !originals.has(signatureOf(row)))
+  const idsOf = ({ ids }: StateRow): string | undefined => ids.join() || undefined
+  const changed = [
+    ...pairBy(row => (key.length === 0 ? undefined : valuesIn(row, key))),
+    ...pairBy(idsOf),
+    ...pairBy(({ ids }) => (key.length === 0 && ids.length === 0 ? '' : undefined)),
+  ]
+  const byIds = new Map(expected.map(row => [row.ids.join(), row]))
+  const sibling = (row: StateRow) => (row.ids.length === 0 ? undefined : byIds.get(row.ids.join()))
+  return [
+    ...missing.map(row => ({ kind: 'missing', expected: row, actual: undefined, key }) as const),
+    ...changed.map(([before, row]) => ({ kind: 'changed', expected: before, actual: row, key }) as const),
+    ...surplus.map(row => ({ kind: 'unexpected', expected: sibling(row), actual: row, key }) as const),
+    ...repeated.map(
+      row => ({ kind: 'repeated', expected: originals.get(signatureOf(row)), actual: row, key }) as const,
+    ),
+  ]
+}
+
+const valuesIn = ({ cells }: StateRow, columns: readonly string[]): string =>
+  JSON.stringify(columns.map(column => cells.get(column)))
+
+/** The primary key, if it is compared. Otherwise the unique column whose values the two sides share most. */
+function keyColumns(expected: Rows, actual: Rows): readonly string[] {
+  const { key: primary = [] } = (expected[0] ?? actual[0])!.source
+  const usable = [primary, ...columnsOf(expected).map(column => [column])].flatMap(columns => {
+    const values = new Set(expected.map(row => valuesIn(row, columns)))
+    const isShown = [...expected, ...actual].every(({ cells }) => columns.every(one => isValue(cells.get(one))))
+    if (columns.length === 0 || !isShown || values.size < expected.length) return []
+    const shared = new Set(actual.map(row => valuesIn(row, columns)).filter(value => values.has(value))).size
+    return columns === primary ? { columns, shared: Infinity } : shared > 0 ? { columns, shared } : []
+  })
+  return usable.sort((a, b) => b.shared - a.shared)[0]?.columns ?? []
+}
+
+const isValue = (cell: string | undefined): boolean => cell !== undefined && cell !== ANY_VALUE
+
+export function changedValues({ kind, expected, actual }: RowDifference): readonly ChangedValue[] {
+  if (kind !== 'changed') return []
+  return columnsOf([expected!, actual!])
+    .map(column => ({
+      column,
+      expected: expected!.cells.get(column) ?? null,
+      actual: actual!.cells.get(column) ?? null,
+    }))
+    .filter(value => value.expected !== value.actual)
+}

@@ -1,0 +1,102 @@
+/** Compares the sinks of two runs, as far as the runs without faults that it has learned from permit. */
+import type { SinkCoverage, UncomparedReason } from '../../../checkers/sinks.ts'
+import {
+  columnsOf,
+  comparedRows,
+  learnModel,
+  type RowsPair,
+  type SinkModel,
+  uncomparable,
+  whyUncompared,
+} from '../baseline/sink-model.ts'
+import type { Sinks } from '../definition/sinks.ts'
+import type { RunObservation } from '../observation/observation.ts'
+import { type RunState, stateOf, type StateRow } from '../observation/rows.ts'
+import { type RowDifference, rowDifferences } from './row-differences.ts'
+
+export class SinkComparer {
+  private readonly sinks: Sinks
+  private readonly states = new Map<RunObservation, RunState>()
+  private readonly pairs: (readonly [RunObservation, RunObservation])[] = []
+  /** For each sink that gets batches, the pairs of runs that group its records differently. */
+  private readonly batched = new Map<string, readonly RowsPair[]>()
+  private readonly excluded = new Map<string, UncomparedReason>()
+  private readonly models = new Map<string, SinkModel>()
+
+  constructor(sinks: Sinks, trial: RunObservation) {
+    this.sinks = sinks
+    for (const sink of trial.undeclared) this.excluded.set(sink, 'undeclared')
+    for (const sink of trial.intermediate) this.excluded.set(sink, 'intermediate')
+    for (const [sink, rows] of this.stateOf(trial)) {
+      if (rows.some(({ source }) => source.isInternal)) this.excluded.set(sink, 'intermediate')
+      if (rows.some(({ source }) => source.host !== rows[0]!.source.host)) this.excluded.set(sink, 'per-instance')
+    }
+  }
+
+  /** The sinks that have rows in any of these runs. */
+  sinksIn(runs: readonly RunObservation[]): readonly string[] {
+    return [...new Set(runs.flatMap(run => [...this.stateOf(run).keys()]))].sort()
+  }
+
+  rowsOf(run: RunObservation, sink: string): readonly StateRow[] {
+    return this.stateOf(run).get(sink) ?? []
+  }
+
+  /** @param second got the same steps in the same order as `first` */
+  learn(first: RunObservation, second: RunObservation): void {
+    this.pairs.push([first, second])
+    this.models.clear()
+  }
+
+  learnBatches(sink: string, serial: RunObservation, atOnce: RunObservation): void {
+    this.batched.set(sink, [[this.rowsOf(serial, sink), this.rowsOf(atOnce, sink)]])
+    this.models.delete(sink)
+  }
+
+  exclude(sink: string, reason: UncomparedReason): void {
+    this.excluded.set(sink, reason)
+  }
+
+  modelOf(sink: string): SinkModel {
+    const reason = this.excluded.get(sink)
+    if (reason !== undefined) return uncomparable(reason)
+    if (!this.models.has(sink)) {
+      const pairs = this.pairs.map(([a, b]): RowsPair => [this.rowsOf(a, sink), this.rowsOf(b, sink)])
+      const seen = [...this.states.values()].flatMap(state => state.get(sink) ?? [])
+      const batches = this.batched.get(sink) ?? []
+      this.models.set(sink, learnModel(this.sinks.of(sink), [...pairs, ...batches], seen, batches.length > 0))
+    }
+    return this.models.get(sink)!
+  }
+
+  comparedRowsOf(run: RunObservation, sink: string): readonly StateRow[] {
+    const rows = this.rowsOf(run, sink)
+    return this.sinks.of(sink).role === 'result' ? comparedRows(this.modelOf(sink), rows) : []
+  }
+
+  differences(sink: string, expected: RunObservation, actual: RunObservation): readonly RowDifference[] {
+    return rowDifferences(this.comparedRowsOf(expected, sink), this.comparedRowsOf(actual, sink))
+  }
+
+  coverageOf(sink: string, runs: readonly RunObservation[]): SinkCoverage {
+    const { role } = this.sinks.of(sink)
+    if (role !== 'result') return { sink, role, compared: [], uncompared: [] }
+    const model = this.modelOf(sink)
+    const { method, reason } = model
+    const columns = method === undefined ? [] : columnsOf(runs.flatMap(run => this.rowsOf(run, sink)))
+    const reasons = columns.map(column => ({ column, reason: whyUncompared(model, column) }))
+    return {
+      sink,
+      role,
+      ...(method && { method }),
+      ...(reason && { reason }),
+      compared: reasons.flatMap(one => (one.reason === undefined ? one.column : [])),
+      uncompared: reasons.flatMap(one => (one.reason === undefined ? [] : { ...one, reason: one.reason })),
+    }
+  }
+
+  private stateOf(run: RunObservation): RunState {
+    if (!this.states.has(run)) this.states.set(run, stateOf(run, this.sinks))
+    return this.states.get(run)!
+  }
+}

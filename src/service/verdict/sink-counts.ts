@@ -1,0 +1,86 @@
+/** Says what a verdict covers: how many steps have reached each sink, why the others have not, and the warnings. */
+import type { Note, PlaceCounts } from '../../../checkers/contract.ts'
+import type { AbsenceReason } from '../../../checkers/sinks.ts'
+import { groupBy } from '../../base/group-by.ts'
+import { sinkName } from '../../base/sink-name.ts'
+import { hostOf } from '../definition/sinks.ts'
+import type { CheckedStep } from './check-ids.ts'
+import type { StateResult } from './comparison.ts'
+import type { CheckedRun } from './id-findings.ts'
+import { acceptingLine, differenceText } from './state-findings.ts'
+
+const ABSENCES: Readonly<Record<CheckedStep['outcome'], AbsenceReason>> = {
+  handled: 'not-expected',
+  'dead-lettered': 'dead-lettered',
+  late: 'late',
+  pending: 'late',
+  accepted: 'lost',
+  lost: 'lost',
+}
+
+/** Calls count by their host, because paths may differ for each record. */
+export function countSinks({ definition, steps, baseline, sinks }: CheckedRun): PlaceCounts {
+  const required = steps.filter(({ isRequired }) => isRequired)
+  const demanded = new Set(baseline.required.map(({ sink }) => hostOf(sink)))
+  const reached = new Map(required.map(step => [step, new Set(step.reached.map(hostOf))]))
+  const written = (definition.writes ?? []).map(({ name }) => sinkName('topic', name))
+  const all = new Set([...written, ...demanded, ...[...reached.values()].flatMap(own => [...own])])
+  const places = [...all].sort().map(place => {
+    const others = required.filter(step => !reached.get(step)!.has(place))
+    const absent = [...groupBy(others, step => whyAbsent(step, place))].map(([reason, { length }]) => [reason, length])
+    const { role } = sinks.of(place)
+    return {
+      place,
+      reached: required.length - others.length,
+      isRequired: demanded.has(place),
+      ...(role !== 'result' && sinks.areDeclared && { role }),
+      ...(demanded.has(place) && others.length > 0 && { absent: Object.fromEntries(absent) }),
+    }
+  })
+  const hasRequests = (definition.requests ?? []).length > 0 || steps.some(({ request }) => request)
+  const requests = required.filter(({ request }) => request).length
+  return { records: required.length, places, ...(hasRequests && { requests }) }
+}
+
+function whyAbsent({ outcome, missed, isAcknowledged }: CheckedStep, place: string): AbsenceReason {
+  if (!missed.some(sink => hostOf(sink) === place)) return 'not-expected'
+  return isAcknowledged ? ABSENCES[outcome] : 'unacknowledged'
+}
+
+export function sinkWarnings(checked: CheckedRun, state: StateResult | undefined): readonly Note[] {
+  return checked.sinks.areDeclared ? unmatchedEntries(checked) : withoutSinks(checked, state)
+}
+
+/** A misspelled result would otherwise seem to be checked. */
+function unmatchedEntries({ definition, run, baseline, sinks }: CheckedRun): readonly Note[] {
+  const seen = [...baseline.used, ...run.state.map(({ place }) => place), ...run.writes.map(({ sink }) => sink)]
+  const matched = new Set([...new Set(seen)].flatMap(sink => [sinks.of(sink).entry, hostOf(sink)]))
+  return Object.keys(definition.sinks!)
+    .filter(entry => !matched.has(entry) && sinks.of(entry).role === 'result')
+    .map(sink => ({
+      kind: 'sink',
+      sink,
+      amount: 0,
+      text: `\`sinks\` lists ${sink}, but the service wrote nothing there. Check its name, and the input.`,
+    }))
+}
+
+function withoutSinks({ steps, baseline: { problem }, sinks }: CheckedRun, state: StateResult | undefined): Note[] {
+  const excused = steps.filter(({ outcome }) => outcome === 'dead-lettered')
+  const notes = [...groupBy(excused, ({ deadLetters }) => deadLetters[0]!)].map(([sink, { length }]): Note => {
+    const text =
+      `${sink} was taken for a dead-letter sink, so its records needed no result. If it is one, add ` +
+      `\`sinks: { ${sinks.line(sink, { role: 'dead-letter' })} }\`. If not, add \`sinks: {}\`.`
+    return { kind: 'dead-letter', sink, amount: length, text }
+  })
+  for (const [sink, differences] of groupBy(state?.differences ?? [], ({ place }) => place)) {
+    const text =
+      `${differenceText(differences[0]!)}. Add \`sinks: {}\` to fail on this, or ` +
+      `\`sinks: { ${acceptingLine(sink, state!, sinks)} }\` if it is intended.`
+    notes.push({ kind: 'state', sink, amount: differences.length, text })
+  }
+  if (state?.unknown !== undefined)
+    notes.push({ kind: 'sink', amount: 0, text: `The state could not be checked: ${state.unknown.text}.` })
+  if (problem?.isCertain === false) notes.push({ kind: 'sink', sink: problem.sink, amount: 0, text: problem.text })
+  return notes
+}

@@ -1,0 +1,64 @@
+/** Describes a difference of the state: the row, its values, and the steps that wrote it in the reference run. */
+import type { RowWriter, StateEvidence } from '../../../checkers/sinks.ts'
+import { ANY_VALUE, columnsOf } from '../baseline/sink-model.ts'
+import type { RunObservation } from '../observation/observation.ts'
+import type { Trace } from '../traces.ts'
+import type { Drift } from './allowed-differences.ts'
+import { changedValues, type RowDifference } from './row-differences.ts'
+
+const MAX_COLUMNS = 12
+const MAX_NAMING_COLUMNS = 3
+
+/** The ids of the steps during which the reference run wrote the row. Empty: the row belongs to the whole input. */
+export function writersOf({ expected, actual }: RowDifference, reference: RunObservation): readonly number[] {
+  const { ids } = (expected ?? actual)!
+  if (expected === undefined) return ids
+  const { source } = expected
+  const byTime = source.row === undefined ? stepAt(source, reference) : (reference.rowHistory?.writersOf(source) ?? [])
+  return byTime.length > 1 || ids.length === 0 ? [...new Set(byTime)] : ids
+}
+
+function stepAt({ position, time }: Trace, { writes, intervals }: RunObservation): readonly number[] {
+  const produced =
+    position &&
+    writes.findLast(({ stored }) => stored?.partition === position.partition && stored.offset <= position.offset)
+  const at = time ?? produced?.time ?? -1
+  return intervals.flatMap(({ id, from, until }) => (from <= at && at <= until ? id : []))
+}
+
+export function evidenceOf(
+  place: string,
+  difference: RowDifference,
+  drift: Drift | undefined,
+  { trial, reference }: { readonly trial: RunObservation; readonly reference: RunObservation },
+): StateEvidence {
+  const { kind, expected, actual, key } = difference
+  const ids = new Set(writersOf(difference, reference))
+  const writers = trial.steps
+    .filter(({ id }) => ids.has(id))
+    .map(({ id, record, deliveries }): RowWriter => {
+      const where = record && { topic: record.topic, partition: record.partition, offset: record.offset }
+      return { id, ...where, deliveries: deliveries.length }
+    })
+    .sort((a, b) => b.deliveries - a.deliveries || a.id - b.id)
+  const values = changedValues(difference)
+  const { cells } = (actual ?? expected)!
+  const equal = columnsOf([(actual ?? expected)!]).filter(
+    column => cells.get(column) !== ANY_VALUE && !values.some(value => value.column === column),
+  )
+  const naming = key.length > 0 ? key : equal.slice(0, MAX_NAMING_COLUMNS)
+  const sign = kind === 'changed' ? ' ' : kind === 'missing' ? '-' : '+'
+  return {
+    ...writers[0],
+    place,
+    difference: kind,
+    row: Object.fromEntries(naming.map(column => [column, cells.get(column) ?? null])),
+    values,
+    ...(drift !== undefined && drift !== 'either' && { drift }),
+    writers,
+    diff: [
+      ...equal.slice(0, MAX_COLUMNS).map(column => `${sign} ${column}: ${cells.get(column)}`),
+      ...values.flatMap(value => [`- ${value.column}: ${value.expected}`, `+ ${value.column}: ${value.actual}`]),
+    ],
+  }
+}

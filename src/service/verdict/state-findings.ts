@@ -1,0 +1,55 @@
+/** Words the differences of the state as findings, each with the entry of `sinks` that would accept it. */
+import { type StateEvidence, WRONG_STATE } from '../../../checkers/sinks.ts'
+import type { UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
+import { parseSink } from '../../base/sink-name.ts'
+import type { SinkDefinition } from '../definition/definition.ts'
+import type { Sinks } from '../definition/sinks.ts'
+import { ANOMALY_OF } from './allowed-differences.ts'
+import type { StateResult } from './comparison.ts'
+
+const NOUNS = { table: 'row', collection: 'document', key: 'entry', topic: 'record', call: 'call' }
+const MAX_SHOWN = 200
+
+/** A long value is left out whole, because a secret that is cut in two would not be masked. */
+const shown = (value: string | null): string =>
+  value === '' ? 'empty' : (value?.length ?? 0) > MAX_SHOWN ? `a text of ${value!.length} characters` : String(value)
+
+/** Such as `balances.amount of account 7 is 24, expected 12`. */
+export function differenceText({ place, difference, row, values }: StateEvidence): string {
+  const { kind, name } = parseSink(place)
+  const names = Object.entries(row).map(([column, value]) => `${column} ${shown(value)}`)
+  const which = `${NOUNS[kind]}${names.length === 0 ? '' : ` with ${names.join(', ')}`}`
+  if (difference === 'missing') return `${place} lacks one ${which}`
+  if (difference === 'repeated') return `${place} has one ${which} too many`
+  if (difference === 'unexpected') return `${place} has an unexpected ${which}`
+  const { column, expected, actual } = values[0]!
+  const subject = kind === 'table' && !name.includes(' ') ? `${name}.${column}` : `${column} in ${place}`
+  const of = names.length === 0 ? '' : ` of ${names.join(', ')}`
+  return `${subject}${of} is ${shown(actual)}, expected ${shown(expected)}`
+}
+
+/** One entry for all differences of the sink. */
+export function acceptingLine(sink: string, { differences, unused }: StateResult, sinks: Sinks): string {
+  if (unused.includes(sink)) return sinks.line(sink, { role: 'bookkeeping' })
+  const own = differences.filter(({ place }) => place === sink)
+  const allowed = own.flatMap(({ difference, drift }): NonNullable<SinkDefinition['allowed']> => {
+    if (difference === 'unexpected') return [drift === 'surplus' ? 'handled-twice' : WRONG_STATE]
+    return difference === 'changed' ? [] : [ANOMALY_OF[difference]]
+  })
+  return sinks.line(sink, { allowed, ignore: own.flatMap(({ values }) => values.map(({ column }) => column)) })
+}
+
+export function stateFindings(state: StateResult, sinks: Sinks): readonly UserFinding[] {
+  return state.differences.map(evidence => {
+    const isSum = state.coverage.some(({ sink, method }) => sink === evidence.place && method === 'sums')
+    return {
+      anomaly: ANOMALY_OF[evidence.difference],
+      title: `${isSum ? `The sum of ${differenceText({ ...evidence, row: {} })}` : differenceText(evidence)}.`,
+      because: 'The service reaches another state when it gets the same input without faults, one step at a time.',
+      evidence: { ...evidence, accept: acceptingLine(evidence.place, state, sinks) },
+      records: evidence.writers.flatMap(({ topic, partition, offset }) =>
+        topic === undefined ? [] : { topic, partition: partition!, offset: offset! },
+      ),
+    }
+  })
+}

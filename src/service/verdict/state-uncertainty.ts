@@ -1,0 +1,74 @@
+/** Decides whether a difference that no reference run explains proves a mistake, or leaves the verdict unknown. */
+import type { StateEvidence } from '../../../checkers/sinks.ts'
+import { areWritesAttributed, idsOf } from '../baseline/commit-order.ts'
+import type { RunObservation } from '../observation/observation.ts'
+import type { StateUnknown } from './comparison.ts'
+import { changedValues, type RowDifference, signatureOf } from './row-differences.ts'
+import { writersOf } from './state-evidence.ts'
+import { differenceText } from './state-findings.ts'
+import type { StepSelection } from './trial-references.ts'
+
+type Uncertainty = Exclude<StateUnknown, 'reference-failed'>
+
+/** What is known about one sink. */
+interface ComparedRuns {
+  readonly trial: RunObservation
+  /** In the order of the commits. */
+  readonly reference: RunObservation
+  readonly selection: StepSelection
+  readonly inOtherOrders: readonly RunObservation[]
+  readonly withAllSteps: RunObservation | undefined
+  differences(expected: RunObservation, actual: RunObservation): readonly RowDifference[]
+}
+
+/** Identifies a difference across reference runs: the row that the trial has, or the one that it lacks. */
+export function subjectOf({ expected, actual, key }: RowDifference): string {
+  if (actual !== undefined) return `has ${signatureOf(actual)}`
+  const name = expected!.ids.join() || key.map(column => expected!.cells.get(column)).join()
+  return `lacks ${name || signatureOf(expected!)}`
+}
+
+export function whyUncertain(runs: ComparedRuns): (difference: RowDifference) => Uncertainty | undefined {
+  const { trial, reference, selection, inOtherOrders, withAllSteps, differences } = runs
+  const isAttributed = areWritesAttributed(trial)
+  const subjects = inOtherOrders.map(run => new Set(differences(run, trial).map(subjectOf)))
+  const reordered = inOtherOrders.flatMap(run => differences(reference, run))
+  const reorderedColumns = new Set(reordered.flatMap(changedValues).map(({ column }) => column))
+  const dependsOnOrder = (difference: RowDifference): boolean =>
+    reordered.some(({ kind }) => kind !== 'changed') ||
+    (difference.kind === 'changed' && changedValues(difference).every(({ column }) => reorderedColumns.has(column)))
+  const partial = selection.effective.flatMap(({ id }) =>
+    selection.optional.has(id) && !(isAttributed && hasAllWrites(id, trial, reference)) ? id : [],
+  )
+  // If every write names its step, the steps that were left out have certainly had no effect.
+  const ofLeftOut = withAllSteps === undefined || isAttributed ? [] : differences(reference, withAllSteps)
+  const touched = new Set(ofLeftOut.map(({ expected }) => expected && signatureOf(expected)))
+  return difference => {
+    const writers = writersOf(difference, reference)
+    const mayHaveWritten = (ids: readonly number[]): boolean =>
+      ids.some(id => writers.length === 0 || writers.includes(id))
+    if (difference.kind !== 'repeated' && mayHaveWritten([...(trial.realTime?.uncommitted ?? [])]))
+      return 'work-pending'
+    if (mayHaveWritten(partial) || touched.has(difference.expected && signatureOf(difference.expected)))
+      return 'indeterminate-step'
+    const isRightInSomeOrder = subjects.some(found => !found.has(subjectOf(difference)))
+    return isRightInSomeOrder || (!isAttributed && dependsOnOrder(difference)) ? 'order-unknown' : undefined
+  }
+}
+
+function hasAllWrites(id: number, trial: RunObservation, reference: RunObservation): boolean {
+  const [done, all] = [trial, reference].map(({ writes }) =>
+    writes.flatMap(write => (write.hasChanged && idsOf(write).includes(id) ? write.sink : [])),
+  )
+  return done!.length >= all!.length && all!.every(sink => done!.includes(sink))
+}
+
+const REASONS: Readonly<Record<Uncertainty, string>> = {
+  'order-unknown': 'it depends on the order of the records, which the writes of this trial do not show',
+  'indeterminate-step':
+    'a record that was dead-lettered or skipped, or a request that failed, may have written it in part',
+  'work-pending': 'the service had not committed all its records when it was stopped',
+}
+
+export const unknownText = (code: Uncertainty, evidence: StateEvidence): string =>
+  `${differenceText(evidence)}. That may be correct, because ${REASONS[code]}`

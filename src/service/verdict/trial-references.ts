@@ -1,0 +1,90 @@
+/** The reference runs of one trial. Each is made when it is first needed, and only once. */
+import { commitOrder, idsOf } from '../baseline/commit-order.ts'
+import type { ReferencePace, ReferenceRuns, ReferenceStep } from '../baseline/reference-runs.ts'
+import type { Sinks } from '../definition/sinks.ts'
+import type { RunObservation } from '../observation/observation.ts'
+import type { CheckedStep } from './check-ids.ts'
+import { baselineFor } from '../baseline/shared-steps.ts'
+
+/** Which steps the final state must show. */
+export interface StepSelection {
+  /** Steps that may have all, some or none of their effects: dead letters, failed requests, skipped records. */
+  readonly optional: ReadonlySet<number>
+  /** The steps that a reference run gets: all others, and the optional ones that seem to have had an effect. */
+  readonly effective: readonly CheckedStep[]
+  /** With all optional steps. */
+  readonly possible: readonly CheckedStep[]
+}
+
+/** @param allowsLoss the definition accepts `never-handled` */
+export function selectSteps(
+  steps: readonly CheckedStep[],
+  { writes, intermediate }: RunObservation,
+  sinks: Sinks,
+  allowsLoss: boolean,
+): StepSelection {
+  const isResult = (sink: string): boolean => sinks.of(sink).role === 'result' && !intermediate.has(sink)
+  const written = new Set(writes.flatMap(write => (write.hasChanged && isResult(write.sink) ? idsOf(write) : [])))
+  const hasEffect = ({ id, results }: CheckedStep): boolean => results.size > 0 || written.has(id)
+  const followed = new Set(steps.filter(hasEffect).map(({ source }) => source))
+  const hasFailed = ({ deadLetters, request, isAcknowledged, record }: CheckedStep): boolean =>
+    deadLetters.length > 0 || (request === undefined ? record === undefined : !isAcknowledged)
+  const isOptional = (step: CheckedStep): boolean =>
+    hasFailed(step) ||
+    (step.missedBy ?? step.resetTo) !== undefined ||
+    (allowsLoss && step.outcome === 'lost' && followed.has(step.source))
+  const isLikely = (step: CheckedStep): boolean =>
+    !hasFailed(step) && step.deliveries.length > 0 && !followed.has(step.source)
+  // A send that never reached the log is no input.
+  const possible = steps.filter(
+    step => (step.record ?? step.request) !== undefined || step.isAcknowledged || hasEffect(step),
+  )
+  return {
+    optional: new Set(possible.filter(isOptional).map(({ id }) => id)),
+    effective: possible.filter(step => !isOptional(step) || hasEffect(step) || isLikely(step)),
+    possible,
+  }
+}
+
+export class TrialReferences {
+  readonly trial: RunObservation
+  readonly runs: ReferenceRuns
+  readonly selection: StepSelection
+  /** The effective steps in the order of their commits. */
+  readonly order: readonly ReferenceStep[]
+  /** What the baseline has for the same steps, if that can stand for a quick run. */
+  readonly shared: RunObservation | undefined
+  private readonly made = new Map<string, Promise<RunObservation>>()
+  private repeated: Promise<RunObservation> | undefined = undefined
+
+  constructor(trial: RunObservation, runs: ReferenceRuns, selection: StepSelection, baseline: RunObservation) {
+    this.shared = baselineFor(selection.effective, baseline)
+    this.trial = trial
+    this.runs = runs
+    this.selection = selection
+    this.order = commitOrder(selection.effective, trial.writes)
+  }
+
+  serial(pace: ReferencePace, order = this.order): Promise<RunObservation> {
+    const key = `${pace} ${order.map(({ id }) => id)}`
+    if (!this.made.has(key)) this.made.set(key, this.runs.serial(order, pace))
+    return this.made.get(key)!
+  }
+
+  quick(order = this.order): Promise<RunObservation> {
+    return this.serial('quick', order)
+  }
+
+  async cheapest(): Promise<RunObservation> {
+    return this.shared ?? this.quick()
+  }
+
+  asTrial(): Promise<RunObservation> {
+    return this.serial('as-trial')
+  }
+
+  /** Undefined: the trial has waited long already, or cannot be repeated. */
+  async longer(): Promise<RunObservation | undefined> {
+    return this.trial.wasShort ? (this.repeated ??= this.runs.longer?.()) : undefined
+  }
+}

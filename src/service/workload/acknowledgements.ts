@@ -1,0 +1,27 @@
+/** Notes where Kafka has put the records that a client sends. */
+import type { ClientContext, ClientRecorder } from '../../../workloads/contract.ts'
+import { FIRST_ID } from '../traces.ts'
+
+type Acknowledged = readonly (readonly [string, partition: string, readonly [offset: number, id: number]])[]
+
+/** @param stored gets the `topic-partition` and offset of each record, by the id that the service sees */
+export function withAcknowledgements(
+  context: ClientContext,
+  stored: Map<number, { readonly partition: string; readonly offset: number }>,
+): ClientContext {
+  const recorder: ClientRecorder = {
+    invoke(f, value, extra) {
+      const open = context.recorder.invoke(f, value, extra)
+      return {
+        fail: error => open.fail(error),
+        info: error => open.info(error),
+        ok(result) {
+          for (const [, partition, [offset, id]] of f === 'send' ? (result as Acknowledged) : [])
+            stored.set(FIRST_ID + id, { partition, offset })
+          open.ok(result)
+        },
+      }
+    },
+  }
+  return { ...context, recorder }
+}

@@ -1,0 +1,90 @@
+/** The reference runs of a service in virtual time. Each is a simulation of its own. */
+import type { ControlRuns, FinishedRun } from '../../../workloads/contract.ts'
+import { msToUs } from '../../base/time.ts'
+import { repeatedOrder } from '../baseline/commit-order.ts'
+import {
+  type ReferencePace,
+  type ReferenceRuns,
+  SERIAL_INPUT,
+  type SerialInput,
+  timingOf,
+} from '../baseline/reference-runs.ts'
+import type { ServiceDefinition } from '../definition/definition.ts'
+import type { RunObservation } from '../observation/observation.ts'
+import { observeRun } from '../observation/observe-run.ts'
+import { CALLER_HOST } from '../requests/sent-requests.ts'
+import { WAITS_LONG } from '../traffic/expectations.ts'
+import { IS_INPUT_SENT } from '../../../workloads/outside.ts'
+
+const MIN_BASELINE_STEPS = 60
+const BASELINE_STEPS_PER_FEED = 10
+/** The repeated baseline begins in another second, and lasts beyond the end of a window of one minute. */
+const REPEATED = { fromUs: msToUs(7_300), lastsUs: msToUs(75_000) }
+/** A write that comes later after the delivery may be the work of a timer, which the last step must wait for. */
+const PROMPT_US = msToUs(100)
+
+const PATIENT: SerialInput = {
+  steps: undefined,
+  stepUs: msToUs(250),
+  commitUs: msToUs(2_000),
+  quietUs: msToUs(10),
+  followsRows: false,
+  skipsGeneratedKeys: false,
+  endsAt: 0,
+  stopsAtOnce: false,
+}
+
+export class SimulatedReferences {
+  private readonly definition: ServiceDefinition
+  /** These runs depend on the definition alone, so every worker and every replay gets the same ones. */
+  private readonly shared: { baseline?: RunObservation; repeated?: RunObservation; idle?: RunObservation } = {}
+
+  constructor(definition: ServiceDefinition) {
+    this.definition = definition
+  }
+
+  of(trial: RunObservation, runs: ControlRuns): ReferenceRuns {
+    const { definition, shared } = this
+    const { records, feeds } = definition
+    const operations = records?.[1] ?? Math.max(MIN_BASELINE_STEPS, BASELINE_STEPS_PER_FEED * feeds.length)
+    const observed = async (run: Promise<FinishedRun>) => observeRun(definition, await run)
+    const serial = (input: 'baseline' | 'trial', changes: Partial<SerialInput>) => {
+      const given = { ...PATIENT, ...changes }
+      const lastsUs = Math.max(given.endsAt, given.steps?.at(-1)?.at ?? 0)
+      const variant = (input === 'trial' ? 2 : 0) + (given.skipsGeneratedKeys ? 1 : 0)
+      const outside = new Map([...SERIAL_INPUT.given(given), ...IS_INPUT_SENT.given(false)])
+      return observed(runs.serial({ operations, input, sender: CALLER_HOST, variant, lastsUs }, outside))
+    }
+    const baseline = async () => (shared.baseline ??= await serial('baseline', { followsRows: true }))
+    return {
+      baseline,
+      async repeatedBaseline() {
+        const first = await baseline()
+        const gapUs = Math.ceil(REPEATED.lastsUs / Math.max(1, first.intervals.length - 1))
+        const steps = repeatedOrder(first, REPEATED.fromUs, gapUs)
+        return (shared.repeated ??= await serial('baseline', { steps, skipsGeneratedKeys: true }))
+      },
+      async serial(order, pace) {
+        if (order.length === 0 && pace === 'patient') return (shared.idle ??= await serial('baseline', { steps: [] }))
+        const steps = pace === 'as-trial' ? order : order.map(step => ({ ...step, at: 0 }))
+        return serial('trial', { steps, ...settingsOf(pace, await baseline(), trial) })
+      },
+      longer: () => observed(runs.again(WAITS_LONG.given(true))),
+      withoutFaults: () => observed(runs.withoutFaults()),
+    }
+  }
+}
+
+function settingsOf(pace: ReferencePace, baseline: RunObservation, trial: RunObservation): Partial<SerialInput> {
+  const { stepUs, hasLateWork } = timingOf(baseline)
+  switch (pace) {
+    case 'patient':
+      return {}
+    case 'at-once':
+      return { stepUs: undefined }
+    case 'as-trial':
+      return { followsRows: true, skipsGeneratedKeys: true, endsAt: trial.endedAt }
+    case 'quick':
+      return { stepUs, commitUs: PROMPT_US, stopsAtOnce: !hasLateWork && stepUs < PROMPT_US }
+  }
+}

@@ -1,0 +1,249 @@
+/**
+ * A third runtime for tests of the verdict: a service is a function, and a trial is a list of deliveries. It makes the
+ * same observations as the real runtimes, in microseconds instead of seconds.
+ */
+import { draw32 } from '../../../src/base/random.ts'
+import { repeatedOrder } from '../../../src/service/baseline/commit-order.ts'
+import type { ReferenceRuns, ReferenceStep } from '../../../src/service/baseline/reference-runs.ts'
+import type { ServiceDefinition } from '../../../src/service/definition/definition.ts'
+import { withDeclaredSinks } from '../../../src/service/definition/sinks.ts'
+import type { ObservedStep, RunObservation, StepInterval } from '../../../src/service/observation/observation.ts'
+import { RowHistory } from '../../../src/service/observation/row-history.ts'
+import type { SinkError, SinkWrite } from '../../../src/service/operation-log.ts'
+import { FIRST_ID, idsIn, type Trace, traceOfCall, traceOfRow } from '../../../src/service/traces.ts'
+import { compareRun } from '../../../src/service/verdict/compare-run.ts'
+import type { ServiceComparison } from '../../../src/service/verdict/comparison.ts'
+import { defaultVerdict } from '../../../src/service/verdict/default-verdict.ts'
+
+type Row = Record<string, string | number | null>
+
+/** A record `n` lies in partition `n % 2`. A fault is a word that the handler reacts to. */
+export type Delivery = number | readonly [n: number, fault: string]
+
+export interface Delivered {
+  readonly n: number
+  readonly id: number
+  readonly fault: string | undefined
+}
+
+export type Handler = (record: Delivered, world: World) => void
+
+const SECOND = 1_000_000
+const BASELINE_RECORDS = 12
+export const idOf = (n: number): number => FIRST_ID + n
+export const upTo = (count: number): number[] => Array.from({ length: count }, (_, n) => n)
+
+export class World {
+  now = 0
+  readonly memory: number[] = []
+  readonly writes: SinkWrite[] = []
+  readonly errors: SinkError[] = []
+  readonly sent: Trace[] = []
+  /** The id that the writes of the open transaction share. */
+  transaction: number | undefined = undefined
+  private readonly tables = new Map<string, Map<unknown, Row>>()
+  private readonly variant: number
+  private draws = 0
+
+  constructor(variant: number) {
+    this.variant = variant
+  }
+
+  get rows(): readonly Trace[] {
+    return [...this.tables].flatMap(([table, rows]) =>
+      [...rows.values()].map(row => ({ ...traceOfRow(`table ${table}`, row), key: 'key' in row ? ['key'] : [] })),
+    )
+  }
+
+  /** Never looks like an id. */
+  random(): number {
+    return 1e10 + draw32(this.variant, 'model', ++this.draws)
+  }
+
+  get(table: string, key: unknown): Row | undefined {
+    return this.tables.get(table)?.get(key)
+  }
+
+  /** The column `key` is the primary key. */
+  put(table: string, row: Row): void {
+    this.tables.set(table, (this.tables.get(table) ?? new Map()).set(row['key'] ?? row, row))
+    this.wrote(`table ${table}`, row)
+  }
+
+  add(table: string, key: string | number, amount: number): void {
+    this.put(table, { key, total: Number(this.get(table, key)?.['total'] ?? 0) + amount })
+  }
+
+  /** @returns whether the row is new */
+  claim(table: string, key: number): boolean {
+    if (this.get(table, key) !== undefined) return false
+    this.put(table, { key })
+    return true
+  }
+
+  expire(table: string, isOld: (row: Row) => boolean): void {
+    for (const [key, row] of this.tables.get(table) ?? []) if (isOld(row)) this.tables.get(table)!.delete(key)
+  }
+
+  send(topic: string, value: unknown, key: string | null = null): void {
+    this.sent.push({ place: `topic ${topic}`, text: JSON.stringify(value), fields: { key, value }, time: this.now })
+    this.wrote(`topic ${topic}`, value)
+  }
+
+  call(url: string, body: unknown, headers: Record<string, string> = {}, method = 'POST'): void {
+    this.sent.push({ ...traceOfCall({ method, url, headers, body: JSON.stringify(body) }), time: this.now })
+    this.wrote(this.sent.at(-1)!.place, body)
+  }
+
+  refuse(sink: string | undefined, id: number | undefined, isConflict = false): void {
+    const ids = new Set(id === undefined ? [] : [id])
+    this.errors.push({ sink, ids, code: '23514', message: 'refused', isConflict, time: ++this.now })
+  }
+
+  private wrote(sink: string, content: unknown): void {
+    const [ids, { transaction }] = [idsIn(JSON.stringify(content)), this]
+    const transactionIds = transaction === undefined ? ids : new Set([transaction])
+    this.writes.push({ sink, ids, transactionIds, hasChanged: true, time: ++this.now })
+  }
+}
+
+export interface Model extends Partial<ServiceDefinition> {
+  readonly handle: Handler
+  /** Runs at each start. The fault `restart` is one. */
+  readonly start?: (world: World) => void
+  /** Runs after the wait for late work. */
+  readonly end?: (world: World, hasWaitedLong: boolean) => void
+  readonly hasRequests?: boolean
+  /** Changes the observation of the trial. */
+  readonly trial?: Partial<RunObservation>
+  readonly step?: (n: number) => Partial<ObservedStep> | false
+  /** Changes the observation of each reference run of the trial's input. */
+  readonly reference?: Partial<RunObservation>
+}
+
+interface Timed extends Delivered {
+  readonly at: number
+}
+
+function observe(model: Model, all: readonly Timed[], variant: number, hasWaitedLong = true): RunObservation {
+  const world = new World(variant)
+  model.start?.(world)
+  const rowHistory = new RowHistory(world.rows)
+  const intervals = all.map((record): StepInterval => {
+    const from = (world.now = Math.max(world.now + 100, record.at))
+    if (record.fault === 'restart') model.start?.(world)
+    if (record.fault !== 'drop') model.handle(record, world)
+    world.transaction = undefined
+    rowHistory.update(world.rows, record.id)
+    return { id: record.id, from, until: world.now }
+  })
+  world.now += 100
+  model.end?.(world, hasWaitedLong)
+  rowHistory.update(world.rows, undefined)
+  const state = [...world.rows, ...world.sent]
+  const { writes, errors, now: endedAt } = world
+  return {
+    steps: [...new Set(all.map(({ n }) => n))].map(n => stepOf(model, n, intervals)),
+    intervals,
+    rowHistory,
+    effects: state,
+    state,
+    writes,
+    errors,
+    endedAt,
+    increments: [],
+    intermediate: new Set(),
+    undeclared: [],
+    gotInput: true,
+    isStuck: false,
+    wasShort: !hasWaitedLong,
+    lastOutput: '',
+    notes: [],
+  }
+}
+
+export const requestOf = (n: number, status: number | undefined): Partial<ObservedStep> => ({
+  isAcknowledged: status === 200,
+  request: {
+    id: idOf(n),
+    route: 'POST /',
+    method: 'POST',
+    path: '/',
+    headers: {},
+    body: '',
+    host: 'client-3',
+    response: status === undefined ? undefined : { status, headers: {}, body: '' },
+  },
+})
+
+function stepOf({ feeds = [], hasRequests }: Model, n: number, intervals: readonly StepInterval[]): ObservedStep {
+  const { name: source = 'orders', checked = true, times = {} } = feeds[n % feeds.length] ?? {}
+  return {
+    id: idOf(n),
+    source,
+    times,
+    isAcknowledged: true,
+    checks: checked ? 'all' : 'repeats',
+    ...(hasRequests ? requestOf(n, 200) : { record: { topic: source, partition: n % 2, offset: n >> 1, value: '' } }),
+    deliveries: intervals.flatMap(({ id, from }) => (id === idOf(n) ? from : [])),
+  }
+}
+
+/** Runs the deliveries, one each second, and checks them. The definition has `sinks` unless the model unsets it. */
+export async function verdictOf(model: Model, deliveries: readonly Delivery[], hasSinks = true) {
+  const definition = withDeclaredSinks({
+    name: 'model',
+    feeds: [{ name: 'orders' }],
+    ...(hasSinks && { sinks: {} }),
+    ...model,
+  })
+  const timed = deliveries.map((delivery, at): Timed => {
+    const [n, fault] = typeof delivery === 'number' ? [delivery] : delivery
+    return { n, id: idOf(n), fault, at: (at + 1) * SECOND }
+  })
+  const trialOf = (hasWaitedLong: boolean): RunObservation => {
+    const run = observe(model, timed, 4, hasWaitedLong)
+    const steps = run.steps.map(step => ({ ...step, ...model.step?.(step.id - FIRST_ID) }))
+    return { ...run, steps, intervals: [], rowHistory: undefined, ...model.trial }
+  }
+  const serial = (steps: readonly ReferenceStep[], variant: number, fault?: string) =>
+    observe(
+      model,
+      steps.map(({ id, at }) => ({ id, n: id - FIRST_ID, fault, at: (variant % 2) * at })),
+      variant,
+    )
+  const baseline = serial(
+    upTo(BASELINE_RECORDS).map(n => ({ id: idOf(n), partition: n % 2, at: 0 })),
+    0,
+  )
+  const paces: string[] = []
+  const runs: ReferenceRuns = {
+    baseline: async () => baseline,
+    repeatedBaseline: async () => serial(repeatedOrder(baseline, 0, SECOND / 4), 1),
+    async serial(steps, pace) {
+      paces.push(pace)
+      return {
+        ...serial(steps, pace === 'as-trial' ? 3 : 2, pace === 'at-once' ? 'batch' : undefined),
+        ...model.reference,
+      }
+    },
+    ...(model.trial?.realTime === undefined && { longer: async () => trialOf(true) }),
+  }
+  const trial = trialOf(false)
+  // A recording stores the comparison.
+  const comparison = JSON.parse(JSON.stringify(await compareRun(definition, trial, runs))) as ServiceComparison
+  const verdict = defaultVerdict(definition, trial, comparison)
+  const findings = verdict.findings.filter(({ anomaly }) => !definition.allowed?.includes(anomaly))
+  const outcome = verdict.unchecked ? 'unknown' : (findings[0]?.anomaly ?? (verdict.incomplete ? 'unknown' : 'valid'))
+  return { ...verdict, ...comparison, findings, outcome, evidence: findings[0]?.evidence, paces }
+}
+
+export const outcomeOf = async (...trial: Parameters<typeof verdictOf>) => (await verdictOf(...trial)).outcome
+
+/** A step that has one side effect in each of these sinks. */
+export const stepIn = (sinks: readonly string[], source = 'orders', kind?: string) => ({
+  source,
+  kind,
+  times: {},
+  results: new Map(sinks.map(place => [place, [{ place, text: '' }]])),
+})
