@@ -1,4 +1,5 @@
 /** Finds tables, columns and values in the text of a statement. It is no parser: what it misses is only a hint less. */
+import { classifySql, dialectOf } from '../../base/sql/classify.ts'
 import type { EndedStatement } from '../../service/probe.ts'
 
 export interface Assignment {
@@ -20,6 +21,8 @@ const EQUALS = new RegExp(
   'gi',
 )
 const INSERT = new RegExp(String.raw`insert\s+into\s+(${TABLE})(?:\s+as\s+${NAME})?\s*\(([^)]*)\)\s*values\s*\(`, 'i')
+
+const statementsIn = (sql: string) => classifySql(sql, dialectOf(sql))
 
 const plain = (name: string): string => (/^["`]/.test(name) ? name.slice(1, -1) : name.toLowerCase())
 
@@ -48,7 +51,7 @@ function equalities(sql: string, part: string): readonly Assignment[] {
 /** What a row must hold for a SELECT, UPDATE or DELETE to find it. */
 export function conditionsOf(sql: string): readonly Assignment[] {
   const at = sql.search(/\bwhere\b/i)
-  return at < 0 || /^\s*insert\b/i.test(sql) ? [] : equalities(sql, sql.slice(at))
+  return at < 0 || statementsIn(sql)[0]?.verb === 'INSERT' ? [] : equalities(sql, sql.slice(at))
 }
 
 /** Every value that a statement gives to a column or compares with one. */
@@ -77,13 +80,13 @@ function listAt(sql: string): readonly string[] {
 
 /** The first table that a SELECT reads. */
 export const readTable = (sql: string): string | undefined =>
-  /^\s*select\b/i.test(sql) ? [...sql.matchAll(TABLES)][0]?.[1] : undefined
+  statementsIn(sql).find(({ verb, writes }) => verb === 'SELECT' && writes.length === 0)?.reads[0]?.text
 
-/** The table that a statement writes to. */
+/** The first table that a statement writes to. */
 export const writtenTable = (sql: string): string | undefined =>
-  new RegExp(String.raw`^\s*(?:(?:insert|replace)\b[\w\s]*?\binto|update|delete\s+from)\s+(${TABLE})`, 'i').exec(
-    sql,
-  )?.[1]
+  statementsIn(sql)
+    .flatMap(({ writes }) => writes)
+    .find(({ name }) => name !== '')?.text
 
 /** What a statement to any database writes. A claim is no side effect. */
 export function placeOf({ sql, place, isClaim }: EndedStatement): string | undefined {

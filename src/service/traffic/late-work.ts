@@ -4,6 +4,7 @@
  * or a retry that never ends is none.
  */
 import { type Micros, msToUs } from '../../base/time.ts'
+import { SentWrites } from '../databases/postgres/sent-writes.ts'
 import type { ByteTap } from '../runtime/runtime.ts'
 import { idsIn } from '../traces.ts'
 
@@ -15,9 +16,6 @@ export const LONG_QUIET_US = msToUs(65_000)
 const OWN_WRITES_US = 2 * LONG_QUIET_US
 /** The part of a plan's time for recovery that is meant for late work. */
 export const LATE_WORK_MS = 600_000
-
-const WRITES = /\b(?:insert|update|merge|delete)\b/i
-const READS = /\bselect\b/i
 
 export interface LateWorkOptions {
   /** The services get `LONG_QUIET_US` even if each record has had a side effect. */
@@ -74,14 +72,13 @@ export class LateWork {
     }
   }
 
-  /** Follows a connection to PostgreSQL. The values of a statement may come after its text. */
+  /** Follows a connection to PostgreSQL. */
   followStatements(inner: ByteTap | undefined): ByteTap {
-    let isWriting = false
+    const writes = new SentWrites()
     return {
       sends: (bytes, send) => {
-        const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1')
-        isWriting = WRITES.test(text) || (isWriting && !READS.test(text))
-        if (isWriting) this.left('database', idsIn(text))
+        const texts = writes.read(bytes).map(message => Buffer.from(message).toString('latin1', 5))
+        this.left('database', idsIn(texts.join(' ')))
         if (inner === undefined) send()
         else inner.sends(bytes, send)
       },

@@ -1,4 +1,5 @@
 /** What users' services do that run unmodified. */
+import { accessOf } from '../../base/sql/classify.ts'
 import { messageOf } from '../../base/log-message.ts'
 import type { ServiceObservation } from '../../env/observations/service.ts'
 import { commitLabel } from './groups.ts'
@@ -16,7 +17,6 @@ import {
 /** Records of one request that its sentence shows. */
 const MAX_RECORDS = 3
 const LONGEST_LINE = 160
-const CHANGES_ROWS = /\b(?:insert|update|delete|merge)\b/i
 
 /** The message in a line of a service's log, without the stack that follows an error. */
 export const loggedMessage = (line: string): string => shownWithin(messageOf(line.split('\n', 1)[0]!), LONGEST_LINE)
@@ -83,9 +83,9 @@ export const SERVICE_WORDS: WordsFor<ServiceObservation> = {
     label: `responds ${status}`,
     about: [],
   }),
-  'service-queried': ({ sql }) => ({
+  'service-queried': ({ sql, place, access }) => ({
     kind: 'database',
-    weight: CHANGES_ROWS.test(sql) ? 1 : 0,
+    weight: (place === undefined ? (access ?? accessOf(sql)).writes.length > 0 : place !== null) ? 1 : 0,
     text: `asks its database: ${shownWithin(sql, LONGEST_LINE)}`,
     label: label(sql, 'SQL'),
     about: [],

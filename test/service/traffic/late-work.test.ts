@@ -1,5 +1,6 @@
 /** Tests how long a trial waits for late work. */
 import { expect, it } from 'vitest'
+import { message, queryMessage } from '../../../src/service/databases/postgres/protocol.ts'
 import { LateWork, type LateWorkOptions } from '../../../src/service/traffic/late-work.ts'
 
 const ID = 1_000_001
@@ -17,7 +18,7 @@ function endOf(work: (late: LateWork, second: number) => unknown, options: Parti
   return second
 }
 
-const sends = (late: LateWork, sql: string): void => late.followStatements(undefined).sends(Buffer.from(sql), () => {})
+const sends = (late: LateWork, sql: string): void => late.followStatements(undefined).sends(queryMessage(sql), () => {})
 const inserts = (late: LateWork): void => sends(late, `INSERT INTO outbox VALUES (${ID})`)
 
 it('is short when each record has been written somewhere', () => {
@@ -37,4 +38,18 @@ it('ends although a heartbeat goes on, also one with the same id or with numbers
     return true
   }
   expect(endOf(beats, { waitsLong: true })).toBe(130)
+})
+
+it('takes the values of a prepared write for progress, and those of a locking read for none', () => {
+  const binds = (name: string) => (late: LateWork) => {
+    const tap = late.followStatements(undefined)
+    const bytes = Buffer.concat([
+      Buffer.of(0, 0, 0, 9, 0, 3, 0, 0, 0),
+      message('P', 'write', 'insert into bills values ($1)'),
+      message('P', 'read', 'select * from bills where id = $1 for update'),
+      message('B', '', name, String(ID)),
+    ])
+    for (const byte of bytes) tap.sends(Buffer.of(byte), () => {})
+  }
+  expect([endOf(binds('write')), endOf(binds('read'))]).toEqual([8, 65])
 })

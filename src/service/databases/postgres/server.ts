@@ -2,6 +2,7 @@
  * The database as a process of the simulation, on port 5432 of its machine. What was committed outlives the process.
  * All else ends with it: sessions, open transactions, locks and the rows of unlogged tables.
  */
+import { classifyStatement } from '../../../base/sql/classify.ts'
 import type { Task } from '../../../base/task.ts'
 import { msToUs } from '../../../base/time.ts'
 import { TrialError } from '../../../base/trial-error.ts'
@@ -24,9 +25,9 @@ import { changesRows, type SettledUnit, type Unit } from './units.ts'
 export const POSTGRES_PORT = 5432
 
 /** Statements outside of a transaction that only read, unless they call a function. */
-const ONLY_READS =
-  /^\s*(?:select|show|set|reset|begin|start|rollback|abort|listen|unlisten|discard|explain|values|table)\b/i
-const COMMITS = /^\s*(?:commit|end)\b/i
+const ONLY_READS = new Set(
+  'SELECT SHOW SET RESET BEGIN ROLLBACK LISTEN UNLISTEN DISCARD EXPLAIN VALUES TABLE'.split(' '),
+)
 const NEVER_WAITS = /^\s*(?:begin|start transaction|rollback)[\w\s]*;?\s*$/i
 const SLEEPS = /pg_sleep/i
 const UNSYNCED = /synchronous_commit\W+(?:to\W+)?(?:off|false|no|0)\b/i
@@ -187,8 +188,9 @@ export class PostgresServer {
   }
 
   private isCommit({ status, hasEffects }: Session, { statements }: Unit): boolean {
-    if (status === 'I') return statements.some(sql => !ONLY_READS.test(sql))
-    return (hasEffects || statements.length > 1) && statements.some(sql => COMMITS.test(sql))
+    const classified = statements.map(sql => classifyStatement(sql, 'postgres'))
+    if (status === 'I') return classified.some(({ verb, writes }) => writes.length > 0 || !ONLY_READS.has(verb))
+    return (hasEffects || statements.length > 1) && classified.some(({ verb }) => verb === 'COMMIT')
   }
 
   /** The log reaches the disk before the commit counts. A crash before that undoes it. */

@@ -2,6 +2,7 @@
  * Injects errors into the statements of PostgreSQL. The statement is replaced by one that PostgreSQL itself refuses, so
  * that transaction, locks and protocol are as after any error. Only the error's message is exchanged afterwards.
  */
+import { classifySql, type SqlStatement } from '../../../base/sql/classify.ts'
 import { type Micros, msToUs } from '../../../base/time.ts'
 import type { Env } from '../../../env/env.ts'
 import type { InjectedErrorName, DependencyOperation } from '../../../env/injected-errors.ts'
@@ -18,11 +19,7 @@ const MISSING = 'kafka_trial_injected_error'
 const WAITED_US = msToUs(1_000)
 const MAX_SUBJECT = 400
 
-const COMMENTS_AND_TEXTS = /'(?:[^']|'')*'|--[^\n]*|\/\*.*?\*\//gs
-const BEGIN = /^\s*(?:begin|start\s+transaction)\b[^;]*;/i
-const QUERIES = /^[\s(]*(?:select|with|insert|update|delete|merge|call)\b/i
-const WRITES = /\b(?:insert|(?<!\b(?:for|key)\s+)update|delete|merge|call)\b/i
-const COMMITS = /^\s*(?:commit|end)\b/i
+const QUERIES: ReadonlySet<string> = new Set(['SELECT', 'INSERT', 'UPDATE', 'DELETE', 'MERGE', 'CALL'])
 
 interface Refusal extends Fatal {
   readonly afterUs: Micros
@@ -65,17 +62,18 @@ export class StatementErrors {
     const earlier = session.isInTransaction ? (this.ids.get(session) ?? []) : []
     const ids = [...new Set([...earlier, ...idsIn(first)])]
     this.ids.set(session, ids)
-    const code = first.replace(COMMENTS_AND_TEXTS, ' ')
+    const statements = classifySql(first, 'postgres')
+    const begins = statements[0]?.verb === 'BEGIN'
     const injected = this.dependencies.use(this.env, {
       client: session.connection.peer,
-      operations: operationsOf(code.replace(BEGIN, ''), session, isCommit),
+      operations: operationsOf(statements.slice(begins ? 1 : 0), session, isCommit),
       subject: first.replace(/\s+/g, ' ').trim().slice(0, MAX_SUBJECT),
       ids,
     })
     if (injected === undefined) return undefined
     const refusal = REFUSALS[injected.error]
     if (refusal === undefined) return injected.error === 'terminated' ? 'terminated' : 'connection-lost'
-    const failing = { ...unit, bytes: failingBytes(unit, BEGIN.test(code)) }
+    const failing = { ...unit, bytes: failingBytes(unit, begins) }
     this.refusals.set(failing, refusal)
     return { unit: failing, afterUs: refusal.afterUs }
   }
@@ -99,10 +97,15 @@ export class StatementErrors {
 }
 
 /** BEGIN, SET, ROLLBACK and the like are none: they take no locks and write nothing. */
-function operationsOf(code: string, session: Session, isCommit: boolean): readonly DependencyOperation[] {
-  if (COMMITS.test(code)) return isCommit && session.isInTransaction ? ['commit'] : []
-  if (!QUERIES.test(code)) return []
-  if (!WRITES.test(code)) return ['statement']
+function operationsOf(
+  statements: readonly SqlStatement[],
+  session: Session,
+  isCommit: boolean,
+): readonly DependencyOperation[] {
+  const verb = statements[0]?.verb ?? ''
+  if (verb === 'COMMIT') return isCommit && session.isInTransaction ? ['commit'] : []
+  if (!QUERIES.has(verb)) return []
+  if (statements.every(({ writes }) => writes.length === 0)) return ['statement']
   const isIsolated =
     session.isInTransaction && /^(?:repeatable|serializable)/.test(session.process!.setting('transaction_isolation'))
   return [
