@@ -221,8 +221,11 @@ export interface Workload extends InModes {
   compare?(trial: FinishedRun, runs: ControlRuns): Promise<void>
   /** The partitions and groups behind a finding about the workload's data, where the finding does not name them. */
   subjectsOf?(finding: Finding, topics: readonly TopicSpec[]): Subjects
-  /** Called before each trial; loads once what all trials of this process need, such as a database. */
-  prepare?(): Promise<void>
+  /**
+   * Called before each trial; loads once what all trials of this process need, such as a database.
+   * @param migratedAtMs the time that its migrations see, if the trial has real processes
+   */
+  prepare?(migratedAtMs?: number): Promise<void>
   /** Sentences on what has changed outside the user's code since the plan with these operations was made. */
   differences?(operations: readonly PlanOperation[]): readonly string[]
   /** Called after each trial, also after one that has thrown an error. */

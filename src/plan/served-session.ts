@@ -30,14 +30,20 @@ export type SessionInput =
 /**
  * Raise it when an older version would misread or refuse new recordings, and keep reading the older formats.
  * From format 2, the HTTP calls of real processes are masked and have the status of their response.
+ * From format 3, a session may have `migratedAtMs`.
  */
-export const RECORDING_FORMAT = 2
+export const RECORDING_FORMAT = 3
 
 export interface ServedSession {
   /** The format of `inputs`, whether they are in the plan or in a file beside it. Absent: 1. */
   readonly format?: number
   /** Wall clock of all machines at virtual time 0: real clients refuse to work with a cluster of another year. */
   readonly epochMs: Millis
+  /**
+   * The time that the migrations and seeds of a service see. All sessions of one run share it, so that their databases
+   * begin with the same rows. Absent: the start of a simulated trial.
+   */
+  readonly migratedAtMs?: Millis
   /** In the order of their times. A long session is read from its file, part by part. */
   readonly inputs: Iterable<SessionInput>
 }

@@ -1,4 +1,5 @@
 /** Runs a program that migrates the database, in a small simulation with the two machines that it needs. */
+import { EPOCH_MS, type Millis } from '../../base/time.ts'
 import { databaseFailure } from '../../base/database-failure.ts'
 import { CLEAN_EXIT } from '../../base/exit-reason.ts'
 import { TrialError } from '../../base/trial-error.ts'
@@ -42,7 +43,7 @@ export async function runMigrationProgram(
   runtime: ServiceRuntime,
   database: PostgresDatabase | MigratedStore | undefined,
   name: string,
-  options: StartOptions,
+  { nowMs = EPOCH_MS, ...options }: StartOptions & { readonly nowMs?: Millis },
   starts?: (process: ServiceProcess) => void,
 ): Promise<void> {
   const lines: string[] = []
@@ -59,7 +60,7 @@ export async function runMigrationProgram(
     fixes: new Set(),
     buggify: new Set(),
     observers: [],
-    epochMs: START_MS,
+    epochMs: nowMs,
     connectionsTimeOut: false,
   })
   const store =
@@ -92,6 +93,3 @@ export async function runMigrationProgram(
     lines.length === 0 ? 'it wrote nothing' : `it wrote: ${lines.filter(isNoCall).slice(-SHOWN_LINES).join('\n')}`,
   )
 }
-
-/** 2026-01-01 */
-const START_MS = 1_767_225_600_000

@@ -1,4 +1,5 @@
 /** The PostgreSQL database of a service: a machine of the plan, which faults can hit like any client. */
+import { EPOCH_MS } from '../../base/time.ts'
 import type { ClientSpec, OperationDraft, WorkloadShape } from '../../config/workload.ts'
 import { PostgresDatabase } from './postgres/database.ts'
 import { loadPglite } from './postgres/pglite-package.ts'
@@ -40,6 +41,7 @@ export class PostgresHost {
   private readonly service: ProgramDefinition
   private readonly folder: string
   private database: Promise<PostgresDatabase> | undefined = undefined
+  private migratedAtMs = EPOCH_MS
   private loaded: PostgresDatabase | undefined = undefined
 
   /** `folder`: that of the file with the definition. */
@@ -49,8 +51,10 @@ export class PostgresHost {
     this.folder = folder
   }
 
-  /** Starts the database and creates its tables, once for all trials. */
-  async prepare(runtime: ServiceRuntime): Promise<void> {
+  /** Starts the database and creates its tables, once for all trials whose migrations see the same time. */
+  async prepare(runtime: ServiceRuntime, migratedAtMs = EPOCH_MS): Promise<void> {
+    if (migratedAtMs !== this.migratedAtMs) this.database = undefined
+    this.migratedAtMs = migratedAtMs
     this.loaded = await (this.database ??= this.create(runtime))
   }
 
@@ -93,7 +97,7 @@ export class PostgresHost {
   }
 
   private async create(runtime: ServiceRuntime): Promise<PostgresDatabase> {
-    const { folder, definition } = this
+    const { folder, definition, migratedAtMs: nowMs } = this
     // Programs may check all variables of the service, also those that name brokers.
     const options = startOptions(this.service, folder, ['broker-1'], true)
     const migrations = readMigrations(folder, definition.migrations, options.folder, sql => sql)
@@ -103,17 +107,22 @@ export class PostgresHost {
         if ('sql' in migration) applyScript(database, migration.name, migration.sql)
         else {
           const { name, program, args = [] } = migration
-          await runMigrationProgram(runtime, database, name, { ...options, entry: program, args })
+          await runMigrationProgram(runtime, database, name, { ...options, entry: program, args, nowMs })
         }
       }
     }
     const extensions = [...(definition.extensions ?? []), ...inSql]
-    const [key, kept] = [JSON.stringify([folder, migrations]), migrated.get(definition)]
+    const [key, kept] = [JSON.stringify([folder, migrations, nowMs]), migrated.get(definition)]
     // Without a reload in between, another service with the same definition may still use that database.
     const isKept = kept?.key === key && kept.reloads < reloads && migrations.every(migration => 'sql' in migration)
     const database = isKept
       ? kept.database
-      : await PostgresDatabase.create(await loadPglite(folder), empty => withMissingRoles(empty, migrate), extensions)
+      : await PostgresDatabase.create(
+          await loadPglite(folder),
+          empty => withMissingRoles(empty, migrate),
+          extensions,
+          nowMs,
+        )
     migrated.set(definition, { key, reloads, database })
     return database
   }

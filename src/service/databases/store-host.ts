@@ -1,4 +1,5 @@
 /** A store of a service: a machine of the plan, which faults can hit like any client, with a real server behind it. */
+import { EPOCH_MS } from '../../base/time.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import type { ClientSpec, OperationDraft, PlanOperation, WorkloadShape } from '../../config/workload.ts'
 import type { Env } from '../../env/env.ts'
@@ -40,6 +41,7 @@ export class StoreHost {
   private readonly service: ServiceDefinition
   private readonly folder: string
   private found: FoundProgram | undefined = undefined
+  private migratedAtMs = EPOCH_MS
   private migrated: { readonly snapshot: unknown } | undefined = undefined
 
   /** @param folder that of the file with the definition */
@@ -88,11 +90,13 @@ export class StoreHost {
       : [`other server: this was recorded with ${made} and runs with ${version}, so the run may differ`]
   }
 
-  /** Before each trial. The migrations run only before the first. */
-  async prepare(runtime: ServiceRuntime): Promise<void> {
+  /** Before each trial. The migrations run again only if they are to see another time. */
+  async prepare(runtime: ServiceRuntime, migratedAtMs = EPOCH_MS): Promise<void> {
+    if (migratedAtMs !== this.migratedAtMs) this.migrated = undefined
+    this.migratedAtMs = migratedAtMs
     try {
       this.migrated ??= await this.migrate(runtime)
-      this.server.reset(this.definition, this.migrated.snapshot)
+      this.server.reset(this.definition, this.migrated.snapshot, migratedAtMs)
     } catch (error) {
       this.fail(error)
     }
@@ -143,11 +147,11 @@ export class StoreHost {
   }
 
   private async migrate(runtime: ServiceRuntime): Promise<{ readonly snapshot: unknown }> {
-    const { folder, definition, name: host } = this
+    const { folder, definition, name: host, migratedAtMs: nowMs } = this
     const options = startOptions(this.service, folder, ['broker-1'], [host])
     const migrations = readMigrations(folder, definition.migrations, options.folder)
     if (migrations.length === 0) return { snapshot: undefined }
-    this.server.reset(definition, undefined)
+    this.server.reset(definition, undefined, nowMs)
     let runs = 0
     const database = {
       // Other stores would answer in another protocol.
@@ -160,7 +164,7 @@ export class StoreHost {
       else {
         const { name, program } = migration
         const args = [...(migration.args ?? []), ...(program === RUNNER ? [STORES[host].url] : [])]
-        await runMigrationProgram(runtime, database, name, { ...options, entry: program, args })
+        await runMigrationProgram(runtime, database, name, { ...options, entry: program, args, nowMs })
       }
     }
     if (this.failure !== undefined) throw this.failure

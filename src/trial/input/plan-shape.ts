@@ -191,6 +191,7 @@ const isChoices = isShapedBy(({ mode }) => isShaped({ mode: isMode, ...(isMode(m
 const isSession = isShaped({
   format: isOptional(isWholeWithin(1)),
   epochMs: isCount,
+  migratedAtMs: isOptional(isCount),
   inputs: check(
     'a list of inputs, or the name of a file with them',
     value => typeof value === 'object' && value !== null && Symbol.iterator in value,

@@ -1,4 +1,5 @@
 /** The data of one trial, as the harness reads and writes it: snapshots, seeds, expiry and side effects. */
+import { EPOCH_MS, type Millis } from '../../../base/time.ts'
 import { textOfBytes } from '../../feeds/encoded-ids.ts'
 import { toJson } from '../../../../workloads/user/input/stored-data.ts'
 import type { SeedStep } from '../../feeds/seeds.ts'
@@ -13,8 +14,6 @@ import { askWithUpsertIds } from './replacing-upserts.ts'
 
 /** Takes what names no database. The first database that a service uses is this one, if it has anything. */
 const DEFAULT_DATABASE = 'app'
-/** 2026-01-01, for migrations and seeds. */
-const START_MS = 1_767_225_600_000
 /** Generated ids begin with their second, and no clock of a trial is further from the start. */
 const CLOCK_RANGE_MS = 5 * 365 * 86_400_000
 const MAX_BATCH = 1_000
@@ -34,6 +33,8 @@ export interface Snapshot {
 
 export class Collections {
   private readonly mongod: Mongod
+  /** The time that migrations and seeds see. */
+  private readonly startMs: Millis
   /** The databases that may exist, by the names that clients have for them. */
   private readonly databases = new Map<string, string>()
   /** Undefined: the schema has changed. */
@@ -43,7 +44,8 @@ export class Collections {
   private isDefaultFree = false
   private ids = 0
 
-  constructor(mongod: Mongod) {
+  constructor(mongod: Mongod, startMs = EPOCH_MS) {
+    this.startMs = startMs
     this.mongod = mongod
   }
 
@@ -144,7 +146,7 @@ export class Collections {
     const all = this.list().filter(({ isView }) => !isView)
     const effectOf = ({ database, name }: Collection, document: Document): Trace => {
       const isUnique = all.every(other => other.name !== name || other.database === database)
-      return effectOfDocument(isUnique ? name : `${database}.${name}`, document)
+      return effectOfDocument(isUnique ? name : `${database}.${name}`, document, this.startMs)
     }
     const live = all.flatMap(one => this.find(one, {}).map(document => effectOf(one, document)))
     const kept = new Set(this.expired.size === 0 ? [] : live.map(identityOf))
@@ -169,7 +171,7 @@ export class Collections {
       const documents = isBusy(`${database}.${name}`) ? [] : this.find(one, q)
       if (documents.length === 0) continue
       for (const document of documents)
-        this.expired.set(identityOf(effectOfDocument(`${database}.${name}`, document)), [one, document])
+        this.expired.set(identityOf(effectOfDocument(`${database}.${name}`, document, this.startMs)), [one, document])
       this.mongod.call(database, { delete: name, deletes: [{ q, limit: 0 }], writeConcern: AT_ONCE })
       hasDeleted = true
     }
@@ -187,7 +189,7 @@ export class Collections {
     const refuse = (what: string): never => {
       throw new StatementRefused(`a trial cannot repeat ${what}`, step)
     }
-    const pins = { now: new Date(START_MS), newId: () => this.newId(START_MS), refuse }
+    const pins = { now: new Date(this.startMs), newId: () => this.newId(this.startMs), refuse }
     makeRepeatable(command, pins)
     const whole = { ...command, writeConcern: AT_ONCE, $db: this.own(database) }
     const error = errorOf(askWithUpsertIds(this.mongod, whole, pins))
@@ -232,21 +234,22 @@ export class Collections {
 const identityOf = ({ place, text, name }: Trace): string => `${place} ${[...idsIn(text)].join() || name}`
 
 /** The random digits of a generated ObjectId could pass for the id of a record. */
-function withoutGeneratedIds(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(withoutGeneratedIds)
-  if (isDocument(value)) return mapFields(value, withoutGeneratedIds)
+function withoutGeneratedIds(value: unknown, startMs: Millis): unknown {
+  const within = (inner: unknown): unknown => withoutGeneratedIds(inner, startMs)
+  if (Array.isArray(value)) return value.map(within)
+  if (isDocument(value)) return mapFields(value, within)
   const isGenerated =
-    value instanceof bson().ObjectId && Math.abs(value.getTimestamp().getTime() - START_MS) < CLOCK_RANGE_MS
+    value instanceof bson().ObjectId && Math.abs(value.getTimestamp().getTime() - startMs) < CLOCK_RANGE_MS
   return isGenerated ? 'ObjectId' : value
 }
 
-function effectOfDocument(collection: string, document: Document): Trace {
+function effectOfDocument(collection: string, document: Document, startMs: Millis): Trace {
   const columnsOf = (one: unknown) =>
     mapFields(plain(one) as Document, value =>
       Array.isArray(value) || isDocument(value) ? toJson(value, textOfBytes) : value,
     )
   const place = `collection ${collection}`
   const effect = traceOfRow(place, columnsOf(document))
-  const { text } = traceOfRow(place, columnsOf(withoutGeneratedIds(document)))
+  const { text } = traceOfRow(place, columnsOf(withoutGeneratedIds(document, startMs)))
   return { ...effect, text, key: ['_id'], name: `document of ${collection} with _id ${effect.row!['_id']}` }
 }

@@ -11,19 +11,19 @@ import { followMongodb } from './transcript.ts'
 
 function start(program: FoundProgram): StoreServer<StoreDefinition, Snapshot> {
   const mongod = new Mongod(program)
-  const newState = (): MongodbState => ({
+  const newState = (startMs?: number): MongodbState => ({
     mongod,
-    collections: new Collections(mongod),
+    collections: new Collections(mongod, startMs),
     transactions: new Transactions(mongod),
     cursors: new Cursors(mongod),
   })
   let state = newState()
   return {
-    reset(_, snapshot) {
+    reset(_, snapshot, startMs) {
       state.transactions.end()
       state.cursors.kill()
       state.collections.dropAll()
-      state = newState()
+      state = newState(startMs)
       if (snapshot !== undefined) state.collections.restore(snapshot)
     },
     execute(text) {

@@ -1,4 +1,5 @@
 /** The data of one trial, as the harness reads and writes it: migrations, snapshots, seeds and side effects. */
+import { EPOCH_MS, type Millis } from '../../../base/time.ts'
 import { columnsOf, type SeedStep } from '../../feeds/seeds.ts'
 import { type Trace, traceOfRow } from '../../traces.ts'
 import { StatementRefused } from '../stores/engine.ts'
@@ -9,8 +10,6 @@ import { literalOf, quoted, type Row } from './values.ts'
 
 const DEFAULT_DATABASE = 'app'
 const SYSTEM = "('mysql', 'information_schema', 'performance_schema', 'sys')"
-/** 2026-01-01, for migrations and seeds. */
-const START_SECONDS = 1_767_225_600
 /** No such table, column or routine; or a lock is held. The service may be migrating at its start. */
 const MAY_PASS: ReadonlySet<number> = new Set([1049, 1146, 1054, 1305, 1205])
 const DEFINER = /\sDEFINER=\S*/
@@ -30,6 +29,8 @@ export const unlessExists = (sql: string): string =>
 
 export class Databases {
   private readonly mysqld: Mysqld
+  /** The time that migrations and seeds see. */
+  private readonly startMs: Millis
   /** Has what names no database. It takes the name that the first client asks for. */
   private main = DEFAULT_DATABASE
   private isMainUsed = false
@@ -39,7 +40,8 @@ export class Databases {
   private unskipped: ReadonlyMap<string, string> = new Map()
 
   /** Leaves only the data of the snapshot. */
-  constructor(mysqld: Mysqld, snapshot: Snapshot | undefined) {
+  constructor(mysqld: Mysqld, snapshot: Snapshot | undefined, startMs = EPOCH_MS) {
+    this.startMs = startMs
     this.mysqld = mysqld
     this.main = snapshot?.main ?? DEFAULT_DATABASE
     mysqld.control.call([
@@ -153,7 +155,7 @@ export class Databases {
 
   private pin(): string {
     const draw = (): number => Math.imul(++this.draws, 0x9e37_79b1)
-    return pinning(START_SECONDS, draw(), draw())
+    return pinning(this.startMs / 1_000, draw(), draw())
   }
 
   private rewritten(sql: string, step: SeedStep | undefined): string {

@@ -21,10 +21,10 @@ function start(program: FoundProgram): StoreServer<StoreDefinition, Snapshot> {
     sessions.clear()
   }
   return {
-    reset(_, snapshot) {
+    reset(_, snapshot, startMs) {
       endSessions()
       mysqld.holdPurge(false)
-      databases = new Databases(mysqld, snapshot)
+      databases = new Databases(mysqld, snapshot, startMs)
     },
     execute(script) {
       endSessions()

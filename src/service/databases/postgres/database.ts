@@ -27,8 +27,8 @@ function startOnce(pglite: PglitePackage, wanted: readonly string[]): Started {
   return known
 }
 
-/** After all times for which PostgreSQL can have asked, also in a simulation. */
-const LATER_MS = CREATED_MS + 10 * 365 * 86_400_000
+/** So long after the migrations, all times have passed for which PostgreSQL can have asked. */
+const LATER_MS = 10 * 365 * 86_400_000
 const betweenTrials: Outside = { clock: () => CREATED_MS, byte: () => 1, sleep() {}, alarm() {} }
 
 /** One process belongs to the harness, which must see only what is committed. */
@@ -81,9 +81,12 @@ export class PostgresDatabase {
   private read: { readonly transactionId: unknown; readonly tables: readonly PostgresTable[] } | undefined = undefined
   private migrated: ProcessesState
   /** Rows that migrations insert may have random keys, which must differ. */
-  private readonly whileMigrating = standingStill()
+  private readonly whileMigrating: Outside
+  private readonly migratedAtMs: number
 
-  private constructor(processes: Processes, empty: ProcessesState) {
+  private constructor(processes: Processes, empty: ProcessesState, migratedAtMs: number) {
+    this.migratedAtMs = migratedAtMs
+    this.whileMigrating = standingStill(migratedAtMs)
     this.processes = processes
     this.statements = new Statements(processes)
     this.migrated = empty
@@ -99,9 +102,10 @@ export class PostgresDatabase {
     pglite: PglitePackage,
     migrate: (database: PostgresDatabase) => Promise<void>,
     extensions: readonly string[] = [],
+    migratedAtMs = CREATED_MS,
   ): Promise<PostgresDatabase> {
     const { processes, empty } = await startOnce(pglite, extensions)
-    const database = new PostgresDatabase(processes, empty)
+    const database = new PostgresDatabase(processes, empty, migratedAtMs)
     database.reset()
     await migrate(database)
     database.keep()
@@ -130,7 +134,7 @@ export class PostgresDatabase {
     for (const process of processes.all) {
       for (const sql of ['rollback', 'discard all']) run(processes, queryMessage(sql), process)
       // PostgreSQL has asked for a signal long ago, and asks for no other before it has got this one.
-      process.outside = { ...betweenTrials, clock: () => LATER_MS }
+      process.outside = { ...betweenTrials, clock: () => this.migratedAtMs + LATER_MS }
       process.signalAlarm()
     }
     this.execute('checkpoint')
@@ -139,7 +143,7 @@ export class PostgresDatabase {
 
   /** Goes back to the content after the migrations. */
   reset(): void {
-    this.nowMs = CREATED_MS
+    this.nowMs = this.migratedAtMs
     this.hasUnsyncedCommit = false
     this.changed()
     this.statements.clear()

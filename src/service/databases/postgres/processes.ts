@@ -41,10 +41,10 @@ const FIRST_ID = 0x3a5c_7100
 const NEXT_XID_OFFSET = 8
 
 /** A clock that is frozen, and random bytes that are the same each time. */
-export const standingStill = (): Outside => {
+export const standingStill = (nowMs = CREATED_MS): Outside => {
   let state = 1
   return {
-    clock: () => CREATED_MS,
+    clock: () => nowMs,
     byte: () => ((state = (Math.imul(state, 1_103_515_245) + 12_345) & 0x7fff_ffff) >>> 16) & 255,
     sleep() {},
     alarm() {},

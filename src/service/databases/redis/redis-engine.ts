@@ -1,5 +1,5 @@
 /** Redis and Valkey as stores of a trial. */
-import type { Millis } from '../../../base/time.ts'
+import { EPOCH_MS, type Millis } from '../../../base/time.ts'
 import type { RedisDefinition } from '../../definition/definition.ts'
 import type { SeedStep } from '../../feeds/seeds.ts'
 import { idsIn, type Trace } from '../../traces.ts'
@@ -16,8 +16,6 @@ import { followRedis } from './redis-transcript.ts'
 import { type Command, fromUtf8, isError, plainOf, type Reply, textOf, textsOf, wordsOf } from './resp.ts'
 import { dataStep } from './steps.ts'
 
-/** 2026-01-01, when migrations run. */
-const START_MS = 1_767_225_600_000
 /** A job that is to run later than this is the service's result, and no work that is still to come. */
 const MAX_AWAITED_DELAY_MS = 300_000
 /** They would change the host's own connection. */
@@ -49,6 +47,8 @@ class RedisServer implements StoreServer<RedisDefinition, RedisSnapshot> {
   private keyspace: Keyspace
   private log: EverySecond | undefined = undefined
   private incarnation: RedisIncarnation | undefined = undefined
+  /** The time that migrations see. */
+  private startMs = EPOCH_MS
   private hadWorkers = false
   /** Of seeds, and then of the check. */
   private database = 0
@@ -58,7 +58,8 @@ class RedisServer implements StoreServer<RedisDefinition, RedisSnapshot> {
     this.keyspace = new Keyspace(this.process, [])
   }
 
-  reset({ results = [], appendfsync }: RedisDefinition, snapshot: RedisSnapshot = []): void {
+  reset({ results = [], appendfsync }: RedisDefinition, snapshot: RedisSnapshot = [], startMs = EPOCH_MS): void {
+    this.startMs = startMs
     this.process.takeBackAll()
     this.keyspace = new Keyspace(this.process, results)
     this.keyspace.forgetSettings()
@@ -128,7 +129,7 @@ class RedisServer implements StoreServer<RedisDefinition, RedisSnapshot> {
   }
 
   private get now(): Millis {
-    return this.incarnation?.now ?? START_MS
+    return this.incarnation?.now ?? this.startMs
   }
 
   /** A command of the definition. */

@@ -2,6 +2,7 @@
  * What the protocol of one store implements. Its real server runs in lockstep: virtual time stands still while it works
  * on a request. Each byte that a client gets must depend on the plan only.
  */
+import type { Millis } from '../../../base/time.ts'
 import type { StoreDefinition } from '../../definition/definition.ts'
 import type { SeedStep } from '../../feeds/seeds.ts'
 import type { Trace } from '../../traces.ts'
@@ -19,8 +20,11 @@ export interface StoreEngine<Definition extends StoreDefinition = StoreDefinitio
 
 /** One server serves all definitions of a thread, one trial after the other. */
 export interface StoreServer<Definition extends StoreDefinition = StoreDefinition, Snapshot = unknown> {
-  /** Ends all sessions, and leaves only the data of the snapshot; undefined: none. Called before each trial. */
-  reset(definition: Definition, snapshot: Snapshot | undefined): void
+  /**
+   * Ends all sessions, and leaves only the data of the snapshot; undefined: none. Called before each trial.
+   * @param startMs the time that migrations and seeds see; by default the start of a simulated trial
+   */
+  reset(definition: Definition, snapshot: Snapshot | undefined, startMs?: Millis): void
   /** Runs a migration that is text. @throws StatementRefused */
   execute(text: string): void
   /** What the migrations have left. */
