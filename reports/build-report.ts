@@ -24,6 +24,7 @@ import {
   type VerdictSection,
 } from './report-model.ts'
 import { keyEvents } from './story/key-events.ts'
+import { acceptingEntry } from './story/finding-fields.ts'
 import type { StoryStep } from './story/story.ts'
 
 export interface ReportSize {
@@ -112,6 +113,7 @@ const howFound = ({ checker, title }: Finding): string =>
 
 function verdictSection(input: ReportInput): VerdictSection {
   const { finding, whyUnknown, counterexample, causes = [] } = input
+  const accept = finding && acceptingEntry(finding)
   const clusterNote = finding && clusterNoteOf(finding, input.findings, input.plan)
   return {
     badge: input.isValid !== true ? badgeOf(finding) : whyUnknown === undefined ? 'VALID' : 'UNKNOWN',
@@ -130,6 +132,7 @@ function verdictSection(input: ReportInput): VerdictSection {
     whatHappened: input.story.map(reportStep),
     whyImpossible: finding?.contradiction ?? '',
     ...(causes.length === 0 ? {} : { causes }),
+    ...(accept !== undefined && { accept }),
     whichFaults: faultSentence(storySection(input), input.firedFaults.length),
     ...(input.followed === undefined ? {} : { howFound: howFound(input.followed) }),
     ...(input.notes?.length ? { notes: input.notes } : {}),

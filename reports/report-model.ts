@@ -33,8 +33,10 @@ export interface KeyEvent {
 export interface CounterexampleSection {
   /** One line for each record or request. The steps of an entity follow each other. */
   readonly input: readonly string[]
-  /** The lines of a failed assertion after its first one. */
+  /** The lines of a failed assertion after its first one, or a row with its expected and actual values. */
   readonly diff: readonly string[]
+  /** Only for a row: one line for each record or request that writes it. */
+  readonly writers?: readonly string[]
 }
 
 /** Section 1 of the report: the verdict in six parts. */
@@ -58,6 +60,8 @@ export interface VerdictSection {
   readonly whyImpossible: string
   /** Why the user's code has failed; absent: the run shows no known cause. */
   readonly causes?: readonly Cause[]
+  /** The entry of `sinks` that would accept the failure. */
+  readonly accept?: string
   readonly whichFaults: string
   /** Which monitor has led to this plan; absent: none has. */
   readonly howFound?: string

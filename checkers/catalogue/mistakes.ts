@@ -81,6 +81,22 @@ export const MISTAKES = {
       'Make the retry idempotent (kafkajs: `idempotent: true`; a unique key; an idempotency key). Only if a ' +
       "repetition does no harm, accept it with `allowed: ['handled-twice']`.",
   },
+  'applied-twice': {
+    evidence: 'A value shows too much work, and the write for one record was repeated by a redelivery or a retry.',
+    fix:
+      "Store the record's id under a unique key in the same transaction, and change the value only if that insert " +
+      'has added a row.',
+  },
+  'lost-update': {
+    evidence: 'Two handlers read the same value without a lock, and the write of one overwrote the write of the other.',
+    fix:
+      'Change the value in one statement (`SET total = total + $1`, `$inc`, `INCRBY`), or lock the row when you read ' +
+      'it (`SELECT ... FOR UPDATE` in a transaction), or check a version and retry.',
+  },
+  'check-then-insert': {
+    evidence: 'Two handlers looked for the same row before either had committed it, and both inserted it.',
+    fix: 'Add a unique constraint, and let the insert decide (`ON CONFLICT DO NOTHING`, or an upsert).',
+  },
   'key-in-parallel': {
     evidence: 'One process began the write for a record before that for an earlier record of its key had ended.',
     fix: 'Process the records of one key one after the other. Run only different keys in parallel.',

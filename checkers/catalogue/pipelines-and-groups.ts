@@ -296,11 +296,25 @@ export const PIPELINE_AND_GROUP_ANOMALIES = defineAnomalies([
     id: 'handled-twice',
     title: 'Service handled a record twice',
     checker: 'defineService',
-    definition: 'One sink, such as a table or a topic, has the id of a record more than once.',
+    definition: 'One sink, such as a table or a topic, has the id of a record more than once, or a repeated row.',
     forbiddenBy: ['read-stays'],
     promise: 'A service handles each record once.',
     example: ['write the row  ok, order 1000007', 'the process is killed', 'write the row  ok, order 1000007'],
     falseAlarm: "A service that works at least once on purpose: accept it with `allowed: ['handled-twice']`.",
+  },
+  {
+    id: 'wrong-state',
+    title: 'Service left a wrong value or an unexpected row',
+    checker: 'defineService',
+    definition:
+      'The final state of a sink differs from the state that the service reaches without faults, when it handles ' +
+      'the same records one at a time in the order of their commits.',
+    forbiddenBy: ['read-stays'],
+    promise: 'A service reaches the same state as it does without faults, one record at a time.',
+    example: ['add 12 to the balance  ok, 12', 'the process is killed', 'add 12 to the balance  ok, 24'],
+    falseAlarm:
+      'A column that records faults, such as a count of attempts, or an intended fallback: add the entry of `sinks` ' +
+      'that the failure prints.',
   },
   {
     id: 'commit-off-by-one',

@@ -3,19 +3,22 @@
  * catalogue of mistakes (checkers/catalogue/mistakes.ts). To name a further mistake, add its entry and its detector.
  */
 import { findSubject, holds } from '../story/find-subject.ts'
+import { stateEvidenceOf } from '../story/finding-fields.ts'
 import { recordCase, type ServiceRun } from '../story/service-steps.ts'
 import { isHarness } from '../story/telling-events.ts'
 import { factsOf } from '../story/user-facts.ts'
-import { attemptsIn } from './attempts.ts'
+import { attemptsIn } from '../story/attempts.ts'
 import { keyInParallel } from './key-order.ts'
 import { lostRequest } from './lost-request.ts'
 import { lostWork } from './lost-work.ts'
+import { racingDeliveries } from './races.ts'
 import { repeatedWork } from './repeated-work.ts'
 import type { Detector, FoundCause, Scene } from './scene.ts'
 import { slowHandler } from './slow-handler.ts'
 import { stuckPartitions } from './stuck-partitions.ts'
 import { beganAtEnd, callWithoutTimeout, endlessLoop } from './told-by-finding.ts'
 import { unreadResult } from './unread-topics.ts'
+import { stateCauses } from './wrong-state.ts'
 
 /** The first that finds anything has the last word: those that explain more come before those that they lead to. */
 const DETECTORS: readonly Detector[] = [
@@ -28,6 +31,7 @@ const DETECTORS: readonly Detector[] = [
   keyInParallel,
   lostRequest,
   lostWork,
+  racingDeliveries,
   repeatedWork,
 ]
 
@@ -44,6 +48,9 @@ export function findCauses(run: ServiceRun, textOf: Scene['textOf']): readonly F
   const own = record === undefined ? [] : reads.filter(read => holds(read, record))
   const told = own.length === 0 ? undefined : recordCase(subject!, record!, own, run)
   const scene: Scene = { ...run, told, reads, attempts: attemptsIn(timeline, trace), textOf }
+  const state = stateEvidenceOf(finding)
+  // The other detectors follow an id, and would take a write without it for a missing write.
+  if (state !== undefined) return [...stateCauses(state, scene), ...given]
   for (const detect of DETECTORS) {
     const found = detect(scene)
     if (found.length > 0) return [...found, ...given]

@@ -2,7 +2,8 @@
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
 import { isOfReordering, reportedIds, userText } from '../story/finding-fields.ts'
-import { type Detector, idAt, idsIn, isSameProcess, type Scene } from './scene.ts'
+import { idsIn, isSameProcess } from '../story/user-facts.ts'
+import { type Detector, idAt, type Scene } from './scene.ts'
 
 const TOGETHER_US = 50_000
 

@@ -3,10 +3,10 @@ import { type Cause, causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { isSameSink } from '../../src/base/sink-name.ts'
 import { hasName } from '../../src/trace/timeline/causes.ts'
 import { isAboutId } from '../story/finding-fields.ts'
-import { type Fact, factsOf } from '../story/user-facts.ts'
-import { type Attempt, hasSucceeded, attemptText } from './attempts.ts'
+import { type Fact, factsOf, isSameProcess } from '../story/user-facts.ts'
+import { type Attempt, hasSucceeded, attemptText } from '../story/attempts.ts'
 import { droppedAtSigterm, endOfProcess } from './process-ends.ts'
-import { type Detector, faultsDuring, isSameProcess, type Scene } from './scene.ts'
+import { type Detector, faultsDuring, type Scene } from './scene.ts'
 
 interface LostRequest {
   readonly request: Fact<'service-requested'>

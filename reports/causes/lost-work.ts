@@ -5,14 +5,15 @@
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
 import { parseSink, type SinkName } from '../../src/base/sink-name.ts'
+import { isBaselineError } from '../story/finding-fields.ts'
 import { commitAfter, type ServiceCommit } from '../story/service-commits.ts'
 import { failureStep } from '../story/service-failures.ts'
 import { isMissing, type RecordCase } from '../story/service-steps.ts'
-import { type Fact, factsOf } from '../story/user-facts.ts'
-import { type Attempt, attemptText } from './attempts.ts'
+import { type Fact, factsOf, isSameProcess } from '../story/user-facts.ts'
+import { type Attempt, attemptText, withTransactionEnd } from '../story/attempts.ts'
 import { overtaken } from './overtaken-work.ts'
 import { droppedAtSigterm, endOfProcess, type ProcessEnd } from './process-ends.ts'
-import { type Detector, faultsDuring, type FoundCause, idAt, isSameProcess, recordFields, type Scene } from './scene.ts'
+import { type Detector, faultsDuring, type FoundCause, idAt, recordFields, type Scene } from './scene.ts'
 
 /** The delivery of the record whose commit has counted. */
 export interface Delivery {
@@ -63,9 +64,11 @@ function countedDelivery(told: RecordCase, scene: Scene): Delivery | undefined {
   for (const read of told.reads.toReversed()) {
     const commit = commitAfter(read, told.record, scene.timeline, scene.trace)
     if (commit === undefined || !(commit.isConfirmed || commit.isStored)) continue
-    const writes = scene.attempts.filter(
-      one => one.ids.includes(told.id) && isWanted(one, told) && one.index > read.index && isSameProcess(one, read),
-    )
+    const writes = scene.attempts
+      .filter(
+        one => one.ids.includes(told.id) && isWanted(one, told) && one.index > read.index && isSameProcess(one, read),
+      )
+      .map(one => withTransactionEnd(one, told.queries))
     return { told, read, commit, writes, end: endOfProcess(read, scene) }
   }
   return undefined
@@ -160,19 +163,25 @@ function metOwnClaim({ told, read, writes }: Delivery, scene: Scene): FoundCause
 
 function swallowed(delivery: Delivery, samples: readonly Sample[], scene: Scene): FoundCause | undefined {
   const { told, read, commit, writes } = delivery
-  // The process has not given up on a write that it begins, or repeats, after the commit.
-  if (writes.some(({ index, end }) => (end?.index ?? index) > commit.index)) return undefined
+  const isPending = ({ end }: Attempt): boolean => (end?.index ?? Infinity) > commit.index
+  // The process has not given up on a write that it still repeats at the time of the commit.
+  const abandoned = writes.filter(
+    (one, at) =>
+      one.index < commit.index &&
+      !writes.slice(at + 1).some(later => later.work === one.work && (later.end?.index ?? later.index) > commit.index),
+  )
+  const isUnusual = (one: Attempt): boolean => one.error !== undefined && !isBaselineError(scene.finding, one)
   const named = (what: string, error: string | null, source: string | null): FoundCause => {
     const text = `${what} All the same, it committed offset ${commit.offset} of ${told.record.partition}.`
     return { cause: causeOf('swallowed-error', text, { ...recordFields(told), error }, source) }
   }
   const who = scene.nameOf(read.event.host)
   const failed =
-    writes.findLast(({ error }) => error !== undefined) ??
+    abandoned.findLast(one => isUnusual(one) && !isPending(one)) ??
     scene.attempts.find(
       one =>
         one.ids.includes(told.id) &&
-        one.error !== undefined &&
+        isUnusual(one) &&
         one.index > read.index &&
         one.end!.index < commit.index &&
         isSameProcess(one, read) &&
@@ -184,26 +193,39 @@ function swallowed(delivery: Delivery, samples: readonly Sample[], scene: Scene)
       failed.error!,
       failed.event.source,
     )
-  const unanswered = writes.findLast(({ end }) => end === undefined)
+  const unanswered = abandoned.findLast(isPending)
   if (unanswered !== undefined) {
-    const waits = samples.length > 0 ? samples.every(({ isEarly }) => !isEarly) : hasFailed(unanswered, commit, scene)
     const what = `${who} got no response for ${told.name} to its ${attemptText(unanswered)}.`
-    const isHit = faultsDuring(unanswered.event.time, commit.event.time, scene.timeline).length > 0
-    return waits && isHit ? named(what, null, unanswered.event.source) : undefined
+    return hasGivenUp(unanswered, delivery, samples, scene) ? named(what, null, unanswered.event.source) : undefined
   }
-  if (samples.some(({ isEarly }) => isEarly)) return undefined
+  if (writes.some(isPending) || samples.some(({ isEarly }) => isEarly)) return undefined
   // Without a connection there is no write, only an error. One during an earlier record of the fetch is not this one's.
   const before = scene.attempts.findLast(
     one => one.index < commit.index && isSameProcess(one, read) && isOfEarlier(one, told, scene),
   )
-  const since = before === undefined || before.index < read.index ? read : { ...read, index: before.index }
+  const since = { ...read, index: Math.max(read.index, before?.index ?? 0, writes.at(-1)?.index ?? 0) }
   const handling = { id: told.id, read: since, until: commit.index, queries: told.queries }
-  const step = failureStep(who, handling, scene.timeline, scene.trace)
+  const step = failureStep(who, handling, scene)
   return step && named(`While it had ${told.name}, ${step.text}`, null, step.source)
 }
 
 function isOfEarlier({ ids }: Attempt, { record: { partition, offset } }: RecordCase, { timeline }: Scene): boolean {
   return ids.includes(idAt(partition, offset - 1, timeline) ?? '')
+}
+
+/** Whether the process waited for a write, and then committed without its response. */
+function hasGivenUp(
+  write: Attempt,
+  { told, read, commit }: Delivery,
+  samples: readonly Sample[],
+  scene: Scene,
+): boolean {
+  if (samples.some(({ isEarly }) => isEarly)) return false
+  // A timeout in the client shows only in the log, and the response may still come.
+  const waiting = { id: told.id, read: { ...read, index: write.index }, until: commit.index, queries: told.queries }
+  if (failureStep('', waiting, scene)?.code === 'logged') return true
+  const isHit = faultsDuring(write.event.time, commit.event.time, scene.timeline).length > 0
+  return write.end === undefined && isHit && (samples.length > 0 || hasFailed(write, commit, scene))
 }
 
 /** Whether the process waited long, or saw an error, between a write and the commit. */

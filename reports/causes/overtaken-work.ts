@@ -1,10 +1,10 @@
 /** Finds a commit for a later record that has passed one which its process still had in work. */
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
-import { factsOf } from '../story/user-facts.ts'
-import type { Attempt } from './attempts.ts'
+import { factsOf, isSameProcess } from '../story/user-facts.ts'
+import type { Attempt } from '../story/attempts.ts'
 import type { Delivery } from './lost-work.ts'
-import { type FoundCause, idAt, isSameProcess, recordFields, type Scene } from './scene.ts'
+import { type FoundCause, idAt, recordFields, type Scene } from './scene.ts'
 
 /** A process that has not repeated a failed write after so long has given it up. */
 const MAX_BACKOFF_US = 10_000_000

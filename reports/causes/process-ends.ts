@@ -3,8 +3,7 @@ import { type Cause, causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { killedBy } from '../../src/base/exit-reason.ts'
 import { duration, listed } from '../../src/base/words.ts'
 import { howEnded, isEndOfTrial, type ServiceRun } from '../story/service-steps.ts'
-import { type Fact, factsOf } from '../story/user-facts.ts'
-import { type Act, isSameProcess } from './scene.ts'
+import { type Fact, factsOf, type Act, isSameProcess } from '../story/user-facts.ts'
 
 export interface ProcessEnd extends Fact<'process-stopped'> {
   /** `was killed` */

@@ -8,9 +8,9 @@ import { commitAfter } from '../story/service-commits.ts'
 import { isSameWork, type RecordCase } from '../story/service-steps.ts'
 import type { ServiceWrite } from '../story/service-writes.ts'
 import { stepAt } from '../story/story.ts'
-import { type Fact, factsOf } from '../story/user-facts.ts'
-import { type Attempt, attemptText } from './attempts.ts'
-import { type Detector, type FoundCause, isSameProcess, recordFields, type Scene } from './scene.ts'
+import { type Fact, factsOf, isSameProcess } from '../story/user-facts.ts'
+import { type Attempt, attemptText } from '../story/attempts.ts'
+import { type Detector, type FoundCause, recordFields, type Scene } from './scene.ts'
 
 export const repeatedWork: Detector = scene => {
   const { told, finding } = scene

@@ -1,11 +1,10 @@
 /** What the search for causes looks at, and the questions that several of its parts ask of a run. */
 import type { Cause } from '../../checkers/catalogue/mistakes.ts'
-import type { ObservationKind } from '../../src/env/observation.ts'
 import type { FaultSpan, Timeline } from '../../src/trace/timeline/timeline.ts'
 import type { RecordCase, ServiceRun } from '../story/service-steps.ts'
 import type { StoryStep } from '../story/story.ts'
-import { type Fact, processOf } from '../story/user-facts.ts'
-import type { Attempt } from './attempts.ts'
+import { type Fact, idsIn } from '../story/user-facts.ts'
+import type { Attempt } from '../story/attempts.ts'
 
 export interface Scene extends ServiceRun {
   /** The record that the finding is about; undefined: it names none, or no service has read it. */
@@ -26,15 +25,6 @@ export interface FoundCause {
 
 /** Returns nothing unless the run has the evidence. */
 export type Detector = (scene: Scene) => readonly FoundCause[]
-
-/** Something that a process did. */
-export type Act = Pick<Fact<ObservationKind>, 'index' | 'event' | 'incarnation'>
-
-export const isSameProcess = (one: Act, other: Act): boolean => processOf(one) === processOf(other)
-
-const RECORD_IDS = /(?<!\d)1\d{6}(?!\d)/g
-
-export const idsIn = (text: string): readonly string[] => [...new Set(text.match(RECORD_IDS))]
 
 /** Undefined: the record shows none. */
 export const idAt = (partition: string, offset: number, { partitions }: Timeline): string | undefined =>

@@ -9,20 +9,10 @@ import { duration } from '../../src/base/words.ts'
 import { hasName } from '../../src/trace/timeline/causes.ts'
 import { withProgram } from '../story/host-names.ts'
 import { stepAt, type StoryStep, untimed } from '../story/story.ts'
-import { type Fact, factsOf } from '../story/user-facts.ts'
+import { type Fact, factsOf, type Act, idsIn, isSameProcess } from '../story/user-facts.ts'
 import { holds } from '../story/find-subject.ts'
-import { hasSucceeded, attemptText } from './attempts.ts'
-import {
-  type Act,
-  type Detector,
-  faultsDuring,
-  type FoundCause,
-  idAt,
-  idsIn,
-  isSameProcess,
-  requestsOf,
-  type Scene,
-} from './scene.ts'
+import { hasSucceeded, attemptText } from '../story/attempts.ts'
+import { type Detector, faultsDuring, type FoundCause, idAt, requestsOf, type Scene } from './scene.ts'
 import { type Failure, failuresIn } from './thrown-errors.ts'
 import { topicOf, unreadFeed } from './unread-topics.ts'
 

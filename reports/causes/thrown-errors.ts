@@ -2,8 +2,8 @@
 import { CLEAN_EXIT } from '../../src/base/exit-reason.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
 import type { PartitionOffset } from '../story/find-subject.ts'
-import { factsOf } from '../story/user-facts.ts'
-import { type Act, isSameProcess, type Scene } from './scene.ts'
+import { factsOf, type Act, isSameProcess } from '../story/user-facts.ts'
+import type { Scene } from './scene.ts'
 
 export interface Failure extends Act {
   /** `SyntaxError: Unexpected token`, or `exit code 1`. */

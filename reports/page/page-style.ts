@@ -39,6 +39,8 @@ const FRAME = `
 .top nav a { color: var(--dim); text-decoration: none; }
 .top nav a:hover { color: var(--ink); }
 .badge { color: var(--card); border-radius: 4px; padding: 1px 8px; font-size: 12px; }
+pre .minus { color: var(--ok); }
+pre .plus { color: var(--bad); }
 p.warning { background: var(--warn-bg); box-shadow: inset 3px 0 var(--warn); padding: 6px 10px; }
 .badge.bad { background: var(--bad); }
 .badge.good { background: var(--ok); }

@@ -1,10 +1,11 @@
 /** What the user's code logged and which rows it wrote, as lists that follow the cursor of the page. */
 import { showInvisible } from '../../src/base/plain-text.ts'
+import { accessOf } from '../../src/base/sql/classify.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import { hasName } from '../../src/trace/timeline/causes.ts'
 import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
 import { messageOf } from '../../src/base/log-message.ts'
-import { type Effect, effectOf, isChange, queriesIn, tableOf } from '../story/service-queries.ts'
+import { type Effect, effectOf, isChange, queriesIn } from '../story/service-queries.ts'
 import { factsOf } from '../story/user-facts.ts'
 import type { OutputLine, UserPart } from './page-data.ts'
 
@@ -37,7 +38,7 @@ export function userOutput(timeline: Timeline, trace: ColumnarTrace, focus: Focu
   const ofServices = changes.kept.map((query): OutputLine => {
     const effect = effectOf(query, queries, losses)
     const line = lineOf(query.event, rowText(query.data.sql))
-    return { ...line, failure: failureOf(effect), endedAt: effect.endedAt ?? line.time }
+    return { ...line, failure: failureOf(effect), endedAt: effect.last.end?.event.time ?? line.time }
   })
   const written = nearest(factsOf('database-written', 'database', timeline, trace), focus)
   const ofScripts = written.kept.flatMap(({ event, data }) =>
@@ -72,5 +73,5 @@ export function rowText(sql: string): string {
   const columns = names.split(',').map(name => name.trim().replaceAll(/["`]/g, ''))
   const values = list!.match(/(?:'(?:[^']|'')*'|[^',])+/g)!
   if (values.length !== columns.length) return sql
-  return `${tableOf(sql)}: ${columns.map((column, at) => `${column}=${values[at]!.trim()}`).join(', ')}`
+  return `${accessOf(sql).writes[0]}: ${columns.map((column, at) => `${column}=${values[at]!.trim()}`).join(', ')}`
 }

@@ -7,7 +7,7 @@ import { count } from '../../src/base/words.ts'
 import { faultList, type Need } from '../fault-sentence.ts'
 import { escapeHtml, link } from '../html/escape.ts'
 import type { ReportModel, ReportStep } from '../report-model.ts'
-import { toldCauses } from '../text/cause-lines.ts'
+import { ONLY_IF_INTENDED, toldCauses } from '../text/cause-lines.ts'
 import { type CodeExcerpts, frameOf, placeOf } from './code-frame.ts'
 import { sentence } from './page-text.ts'
 import { realKafkaNoteHtml } from './server-logs-html.ts'
@@ -31,7 +31,7 @@ export function verdictHtml(model: ReportModel): string {
 <p class="promise">${promiseHtml(verdict)}</p>${details}
 ${steps}
 ${whyImpossible === '' ? '' : `<p class="why"><b>${whyTitle}:</b> ${sentence(whyImpossible)}</p>`}
-${faultsHtml(model)}${found}${notes.join('')}`
+${acceptHtml(verdict)}${faultsHtml(model)}${found}${notes.join('')}`
 }
 
 const warningsHtml = ({ warnings = [] }: VerdictSection): string =>
@@ -39,8 +39,19 @@ const warningsHtml = ({ warnings = [] }: VerdictSection): string =>
 
 const counterexampleHtml = ({ counterexample }: VerdictSection): string =>
   counterexampleParts(counterexample)
-    .map(({ title, lines }) => `\n<h2>${title}</h2>\n<pre>${escapeHtml(lines.join('\n'))}</pre>`)
+    .map(({ label, title, lines }) => {
+      const shown = lines.map(line => (label === 'diff' ? diffLineHtml(line) : escapeHtml(line)))
+      return `\n<h2>${title}</h2>\n<pre>${shown.join('\n')}</pre>`
+    })
     .join('')
+
+function diffLineHtml(line: string): string {
+  const side = { '- ': 'minus', '+ ': 'plus' }[line.slice(0, 2)]
+  return side === undefined ? escapeHtml(line) : `<span class="${side}">${escapeHtml(line)}</span>`
+}
+
+const acceptHtml = ({ accept }: VerdictSection): string =>
+  accept === undefined ? '' : `<p class="faults">${sentence(ONLY_IF_INTENDED)}</p>\n<pre>${escapeHtml(accept)}</pre>\n`
 
 function causesHtml({ causes }: VerdictSection): string {
   const items = toldCauses(causes).map(({ code, texts, fix }) => {

@@ -12,7 +12,7 @@ import { checkerSteps, namesInSteps } from './checker-steps.ts'
 import { coordinatorSteps } from './coordinator-steps.ts'
 import { withDeploys } from './deploy-steps.ts'
 import { faultSteps } from './fault-steps.ts'
-import { userText } from './finding-fields.ts'
+import { stateEvidenceOf, userText } from './finding-fields.ts'
 import { forgottenSteps } from './forgotten-state.ts'
 import { withFatesOfSends } from './fate-of-sends.ts'
 import { programsOf, withProgram } from './host-names.ts'
@@ -48,6 +48,11 @@ export function buildStory(input: StoryInput): StoryStep[] {
     // All else that happens around a stuck record, such as restarts and rebalances, is a symptom.
     const story = ofCauses.slice(0, MAX_STEPS + 1)
     return inOrder([...story, ...faultSteps(finding, { timeline, trace, history, story }, 0)])
+  }
+  if (finding !== undefined && stateEvidenceOf(finding) !== undefined && ofCauses.length > 0) {
+    // A row may have dozens of writers, and the cause has chosen the ones that matter.
+    const story = inOrder(ofCauses)
+    return inOrder([...story, ...faultSteps(finding, { timeline, trace, history, story }, story[0]!.time ?? 0)])
   }
   const steps = ownSteps(input)
   return ofCauses.length === 0 ? steps : inOrder([...steps.filter(isNews(ofCauses)), ...ofCauses])

@@ -3,12 +3,15 @@
  * A user's `check` need not give more than a title, so only text that the user wrote is searched.
  */
 import type { Finding } from '../../checkers/contract.ts'
+import type { BaselineEvidence, StateEvidence } from '../../checkers/sinks.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
 import type { Json } from '../../src/history/operation.ts'
 import { hasName } from '../../src/trace/timeline/causes.ts'
+import type { Attempt } from './attempts.ts'
+import { isInSink } from './row-match.ts'
 
 /** The evidence of the checks in src/service/verdict. */
-interface BuiltInEvidence {
+interface BuiltInEvidence extends BaselineEvidence {
   readonly id?: number
   /** The record that overtook the record `id`. */
   readonly later?: { readonly id: number }
@@ -17,6 +20,21 @@ interface BuiltInEvidence {
 }
 
 const builtInEvidence = ({ isBuiltIn, evidence }: Finding): BuiltInEvidence => (isBuiltIn ? Object(evidence) : {})
+
+/** Undefined unless the state comparison has made the finding. */
+export const stateEvidenceOf = (finding: Finding): StateEvidence | undefined =>
+  'difference' in builtInEvidence(finding) ? (finding.evidence as StateEvidence) : undefined
+
+/** The entry of `sinks` that would accept a failure. */
+export const acceptingEntry = (finding: Finding): string | undefined =>
+  finding.status === 'bad' ? builtInEvidence(finding).accept : undefined
+
+/** Whether the service also gets this error without faults. An error begins with its code, or is an HTTP status. */
+export function isBaselineError(finding: Finding, { place, error }: Pick<Attempt, 'place' | 'error'>): boolean {
+  const { baselineErrors = [] } = builtInEvidence(finding)
+  const code = error?.replace(/^status /, '').split(' ', 1)[0]
+  return baselineErrors.some(known => known.code === code && isInSink(place, known.place))
+}
 
 /** For a finding about a user's code: the title from the user's `check`, or the error with which a service crashed. */
 export const userText = (finding: Finding): string =>

@@ -3,6 +3,7 @@
  * failed to change it. Reads are steps if they explain the failure: a client decided by a row that another write had
  * changed since (a lost update), or found the row already written when it got a record again.
  */
+import { accessOf } from '../../src/base/sql/classify.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import { hasName } from '../../src/trace/timeline/causes.ts'
 import type { Subject } from './find-subject.ts'
@@ -110,7 +111,7 @@ function namesRow(sql: string, row: string): boolean {
   return end > 0 && hasName(sql, row.slice(0, end)) && hasName(sql, row.slice(end + 1))
 }
 
-const isQuery = (sql: string): boolean => /^\s*(?:select|values)\b/i.test(sql)
+const isQuery = (sql: string): boolean => accessOf(sql).writes.length === 0
 
 function readText(read: Read, { nameOf }: RowRun): string {
   const client = nameOf(read.event.host)

@@ -1,8 +1,10 @@
 /** What failed in a process of a service while it had a record that it then did not write. */
+import type { Finding } from '../../checkers/contract.ts'
 import { loggedMessage } from '../../src/trace/words/services.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
-import type { Query } from './service-queries.ts'
+import { isBaselineError } from './finding-fields.ts'
+import { placeOf, type Query } from './service-queries.ts'
 import { stepAt, type StoryStep } from './story.ts'
 import { type Fact, factsOf, processOf } from './user-facts.ts'
 
@@ -28,15 +30,20 @@ const OF_KAFKA_CLIENT = /"logger":\s*"kafkajs"/
 export function failureStep(
   name: string,
   { id, read, until, queries }: Handling,
-  timeline: Timeline,
-  trace: ColumnarTrace,
+  {
+    finding,
+    timeline,
+    trace,
+  }: { readonly finding: Finding; readonly timeline: Timeline; readonly trace: ColumnarTrace },
 ): StoryStep | undefined {
   const isDuring = (one: Pick<Query, 'index' | 'event' | 'incarnation'>, text: string): boolean =>
     one.index > read.index &&
     one.index < until &&
     processOf(one) === processOf(read) &&
     (text.match(RECORD_IDS)?.includes(id) ?? true)
-  const failed = queries.find(one => one.end?.data.error !== null && isDuring(one, one.data.sql))
+  const isUsual = ({ data, end }: Query): boolean =>
+    isBaselineError(finding, { place: placeOf(data), error: end?.data.error ?? undefined })
+  const failed = queries.find(one => one.end?.data.error !== null && isDuring(one, one.data.sql) && !isUsual(one))
   if (failed !== undefined) {
     const outcome = failed.end === undefined ? 'no response' : `the error ${failed.end.data.error}`
     return stepAt(
@@ -46,6 +53,8 @@ export function failureStep(
       failed.event,
     )
   }
+  // The log may be about an error that the service also gets without faults.
+  if (queries.some(one => isDuring(one, '') && isUsual(one))) return undefined
   const logged = factsOf('service-wrote', 'note', timeline, trace).find(
     one =>
       isDuring(one, one.data.line) &&

@@ -1,5 +1,7 @@
 /** What an unmodified service asked of its database for a record: the statements that carry the record's id. */
-import { parseSink, sinkName } from '../../src/base/sink-name.ts'
+import { isSameSink, parseSink, sinkName } from '../../src/base/sink-name.ts'
+import { accessOf, classifyStatement, dialectOf, type SqlAccess } from '../../src/base/sql/classify.ts'
+import { normalizeSql } from '../../src/base/sql/tokens.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import { hasName } from '../../src/trace/timeline/causes.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
@@ -20,32 +22,55 @@ export interface Queries {
   readonly reads: readonly ServiceWrite[]
 }
 
-/** `FOR UPDATE` only locks. */
-const CHANGES = /\b(?:insert|(?<!\b(?:for|key)\s+)update|delete|merge|replace\s+into)\b/i
-/** Group: the table, without its schema. */
-const TABLE = /\b(?:into|update(?:\s+or\s+\w+)?|delete\s+from)\s+(?:only\s+)?(?:["`]?\w+["`]?\.)?["`]?(\w+)/i
-const READS = /^\s*(?:select|with)\b/i
-/** Parameters in the text of a statement. */
-const VALUES = /'(?:[^']|'')*'|\b\d[\w.]*/g
+/** Groups: a text or a number in SQL, and in the documents of a MongoDB command. */
+const SQL_VALUES = /'((?:[^']|'')*)'|\b(\d[\w.]*)/g
+const DOCUMENT_VALUES = /(?<=[:[]\s*)(?:"((?:[^"\\]|\\.)*)"|(-?\d[\w.]*))/g
+const UNCONFIRMED = 'gets no response to its COMMIT'
 const CHANGED_NONE = /^(?:INSERT 0|UPDATE|DELETE|MERGE) 0\b|^0 rows changed/
-/** Groups: the verb, and the name of the savepoint. */
-const OF_SAVEPOINT = /^(savepoint|release|rollback(?: transaction| work)? to)(?: savepoint)? ([^;]+);?$/
 
 type Statement = Query['data']
 
-export const isChange = ({ sql, place }: Statement): boolean =>
-  place === undefined ? CHANGES.test(sql.replace(VALUES, '?')) : place !== null
+/** Commands of Redis and MongoDB come with their `place`. */
+const sqlAccessOf = ({ sql, place, access }: Statement): SqlAccess | undefined =>
+  place === undefined ? (access ?? accessOf(sql)) : undefined
 
-const isRead = (data: Statement): boolean => !isChange(data) && (data.place === null || READS.test(data.sql))
+export const isChange = (data: Statement): boolean => typeof (data.place ?? sqlAccessOf(data)?.writes[0]) === 'string'
 
-export const placeOf = ({ sql, place }: Statement): string => place ?? sinkName('table', tableOf(sql))
+const isRead = (data: Statement): boolean => !isChange(data) && (data.place === null || verbOf(data) === 'SELECT')
+
+const verbOf = (data: Statement): string => sqlAccessOf(data)?.verb ?? data.sql.split(' ', 1)[0]!.toUpperCase()
+
+export const isInsert = (data: Statement): boolean => verbOf(data) === 'INSERT'
+
+/** Outside a transaction a lock ends with its statement. */
+export const holdsLock = ({ data, end }: Query): boolean =>
+  sqlAccessOf(data)?.locks === true && end?.data.isOpen === true
+
+export const placeOf = (data: Statement): string => data.place ?? sinkName('table', sqlAccessOf(data)?.writes[0] ?? '')
+
+export function readsFrom(data: Statement, sink: string): boolean {
+  const tables = sqlAccessOf(data)?.reads
+  if (tables !== undefined) return tables.some(table => isSameSink(sinkName('table', table), sink))
+  const { kind, name } = parseSink(sink)
+  const [, target = ''] = data.sql.split(' ', 2)
+  return kind === 'key' ? target.startsWith(name.split('*')[0]!) : isSameSink(sinkName('collection', target), sink)
+}
+
+/** Equal for all executions of a statement, whatever their values. */
+export function workOf(data: Statement): string {
+  const { sql, place } = data
+  if (place === undefined) return normalizeSql(sql, dialectOf(sql))
+  return storeOf(data) === 'Redis'
+    ? `${verbOf(data)} ${place}`
+    : sql.replace(DOCUMENT_VALUES, '?').replace(SQL_VALUES, '?')
+}
+
+export const valuesIn = ({ sql, place }: Statement): string[] =>
+  [...sql.matchAll(place === undefined ? SQL_VALUES : DOCUMENT_VALUES)].map(([, text, number]) => text ?? number!)
 
 /** Only the commands of Redis have keys. */
 const storeOf = ({ sql, place }: Statement): string =>
   (place === null ? /^[A-Z]+ /.test(sql) : parseSink(place ?? '').kind === 'key') ? 'Redis' : 'its database'
-
-/** The table that a statement changes; empty: it is not known. */
-export const tableOf = (sql: string): string => TABLE.exec(sql)?.[1] ?? ''
 
 /** All statements of a run, each with its result. */
 export function queriesIn(timeline: Timeline, trace: ColumnarTrace): Query[] {
@@ -79,16 +104,21 @@ export interface Effect {
   readonly outcome: string | undefined
   /** The power failure that took it after its commit. */
   readonly loss: Loss | undefined
-  /** When the service learned of the end of its transaction; undefined: never. */
-  readonly endedAt: number | undefined
+  /** The statement that would commit it got no response. */
+  readonly isUnknown: boolean
+  /** The last statement of its transaction. */
+  readonly last: Query
 }
 
 export function effectOf(query: Query, all: readonly Query[], losses: readonly Loss[]): Effect {
   const transaction = restOfTransaction(query, all)
   const outcome = outcomeOf(query, transaction)
-  const { end } = transaction.at(-1)!
+  const last = transaction.at(-1)!
+  const { end } = last
   const loss = outcome === undefined ? lossOf(end!, all, losses) : undefined
-  return { outcome, loss, endedAt: end?.event.time }
+  const isUnknown =
+    end === undefined && (last === query ? transactionOf(query, all).length === 1 : outcome === UNCONFIRMED)
+  return { outcome, loss, isUnknown, last }
 }
 
 function writeOf(query: Query, all: readonly Query[], losses: readonly Loss[]): ServiceWrite {
@@ -98,7 +128,7 @@ function writeOf(query: Query, all: readonly Query[], losses: readonly Loss[]): 
   return {
     index,
     event,
-    work: data.sql.replace(VALUES, '?'),
+    work: workOf(data),
     place: placeOf(data),
     text: (name, again) => `writes ${name}${again} to ${storeOf(data)}${but}: ${resultText(data.sql, end)}`,
     isDone: outcome === undefined && loss === undefined,
@@ -120,14 +150,23 @@ const resultText = (sql: string, end: Query['end']): string =>
   end === undefined || end.data.error !== null ? sql : `${sql} → ${end.data.result}`
 
 /** The statement, and those that follow on its connection up to the end of its transaction. */
-function restOfTransaction(query: Query, all: readonly Query[]): readonly Query[] {
-  const rest = all.filter(
-    one =>
-      one.index >= query.index && processOf(one) === processOf(query) && one.data.connection === query.data.connection,
-  )
+export function restOfTransaction(query: Query, all: readonly Query[]): readonly Query[] {
+  const rest = all.filter(one => one.index >= query.index && isSameConnection(one, query))
   const last = rest.findIndex(({ end }) => end === undefined || !end.data.isOpen)
   return last < 0 ? rest : rest.slice(0, last + 1)
 }
+
+/** All statements of its transaction, or else the statement alone. */
+export function transactionOf(query: Query, all: readonly Query[]): readonly Query[] {
+  const earlier = all.filter(one => one.index < query.index && isSameConnection(one, query))
+  const from = earlier.findLastIndex(({ end }) => end?.data.isOpen !== true) + 1
+  return [...earlier.slice(from), ...restOfTransaction(query, all)]
+}
+
+const isSameConnection = (one: Query, other: Query): boolean =>
+  one.data.connection === other.data.connection && processOf(one) === processOf(other)
+
+const isCommit = ({ data }: Query): boolean => ['COMMIT', 'RELEASE', 'EXEC', 'COMMITTRANSACTION'].includes(verbOf(data))
 
 /** Why the statement had no effect; undefined: it had one. */
 function outcomeOf({ end }: Query, transaction: readonly Query[]): string | undefined {
@@ -139,11 +178,9 @@ function outcomeOf({ end }: Query, transaction: readonly Query[]): string | unde
   if (returnsToEarlierSavepoint(transaction)) return 'rolls it back to a savepoint'
   // The statement counts when its transaction is committed.
   const last = transaction.at(-1)!
-  if (last.end === undefined) return 'gets no response to its COMMIT'
+  if (last.end === undefined) return isCommit(last) ? UNCONFIRMED : 'never commits it'
   if (last.end.data.isOpen) return 'never commits it'
-  return /^commit|^end|^release|^exec$/i.test(last.data.sql) && last.end.data.result.startsWith('COMMIT')
-    ? undefined
-    : 'rolls it back'
+  return isCommit(last) && last.end.data.result.startsWith('COMMIT') ? undefined : 'rolls it back'
 }
 
 /** True if one of the statements rolls back to a savepoint from before the first of them. */
@@ -151,11 +188,11 @@ function returnsToEarlierSavepoint(queries: readonly Query[]): boolean {
   // Those that were set since, oldest first. better-sqlite3 gives all the same name.
   const later: string[] = []
   for (const { data, end } of queries) {
-    const [, verb, name] = OF_SAVEPOINT.exec(data.sql.trim().toLowerCase()) ?? []
+    const { verb, savepoint: name } = classifyStatement(data.sql, dialectOf(data.sql))
     if (name === undefined || end?.data.error !== null) continue
     const at = later.lastIndexOf(name)
-    if (verb === 'savepoint') later.push(name)
-    else if (verb === 'release') later.length = Math.max(0, at)
+    if (verb === 'SAVEPOINT') later.push(name)
+    else if (verb === 'RELEASE') later.length = Math.max(0, at)
     else if (at < 0) return true
     else later.length = at + 1
   }

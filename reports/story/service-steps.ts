@@ -205,7 +205,7 @@ function afterRead(read: Fact<'client-polled'>, told: Case, run: ServiceRun): Ra
   }
   const isLost = isMissing(told, run) && !hasWritten && (commit?.mayCount === true || read === told.reads.at(-1))
   const until = Math.min(end, endOfHandling(read, commit?.index ?? read.index, run))
-  const failure = isLost ? failureStep(nameOf(host), { id, read, until, queries }, timeline, trace) : undefined
+  const failure = isLost ? failureStep(nameOf(host), { id, read, until, queries }, run) : undefined
   if (failure !== undefined) steps.push({ step: failure, worth: 10 })
   const stop = timeline.events[end]
   // After an error that the service has swallowed, a later end of its process explains nothing.

@@ -17,6 +17,15 @@ export interface Fact<K extends ObservationKind> {
 export const processOf = ({ event, incarnation }: Pick<Fact<ObservationKind>, 'event' | 'incarnation'>): string =>
   `${event.host} ${incarnation}`
 
+/** Something that a process did. */
+export type Act = Pick<Fact<ObservationKind>, 'index' | 'event' | 'incarnation'>
+
+export const isSameProcess = (one: Act, other: Act): boolean => processOf(one) === processOf(other)
+
+const RECORD_IDS = /(?<!\d)1\d{6}(?!\d)/g
+
+export const idsIn = (text: string): readonly string[] => [...new Set(text.match(RECORD_IDS))]
+
 export interface RowWrite {
   readonly index: number
   readonly event: TimelineEvent

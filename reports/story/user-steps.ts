@@ -19,6 +19,7 @@ import { repeatedSteps } from './repeated-record.ts'
 import { requestStory } from './request-steps.ts'
 import { rowSteps } from './row-steps.ts'
 import { serviceSteps } from './service-steps.ts'
+import { stateStory } from './state-steps.ts'
 import { stepAt, type StoryStep, untimed } from './story.ts'
 import { isHarness } from './telling-events.ts'
 import { processOf, type UserFacts, userFacts } from './user-facts.ts'
@@ -52,7 +53,7 @@ export interface UserStory {
 const MAX_POLLS = 3
 
 export function userSteps(run: UserRun): UserStory {
-  const own = requestStory(run) ?? orderStory(run)
+  const own = stateStory(run) ?? requestStory(run) ?? orderStory(run)
   if (own !== undefined) return own
   const { finding, timeline, trace } = run
   const all = userFacts(timeline, trace)

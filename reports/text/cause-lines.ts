@@ -8,6 +8,12 @@ export interface ToldCause {
   readonly fix: string | undefined
 }
 
+/** Stands before the entry that would accept a failure. Most failures need a fix instead. */
+export const ONLY_IF_INTENDED = 'Only if this behaviour is intended, add to `sinks`:'
+
+export const acceptLines = (entry: string | undefined): string[] =>
+  entry === undefined ? [] : [`  accept  ${ONLY_IF_INTENDED} ${entry}`]
+
 /** A topic may have dozens of partitions. The JSON has all. */
 const MAX_TEXTS = 6
 

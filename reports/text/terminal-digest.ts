@@ -3,8 +3,8 @@ import { plainText } from '../../src/base/plain-text.ts'
 import { NOT_YOUR_CODE } from '../cluster-bug-words.ts'
 import { withLabels } from '../host-labels.ts'
 import type { ReportModel, ReportStep } from '../report-model.ts'
-import { causeLines, toldCauses } from './cause-lines.ts'
-import { markdownText } from './markdown.ts'
+import { acceptLines, causeLines, ONLY_IF_INTENDED, toldCauses } from './cause-lines.ts'
+import { markdownCode, markdownText } from './markdown.ts'
 import { counterexampleParts } from '../counterexample.ts'
 
 /** The HTML page has all steps. */
@@ -20,6 +20,7 @@ export function terminalDigest(model: ReportModel, reportPath: string): string {
     ...verdict.whatHappened.slice(0, MAX_STEPS).map((step, index) => `  ${index + 1}. ${withLine(step)}`),
     ...(verdict.whyImpossible === '' ? [] : [`  why     ${verdict.whyImpossible}`]),
     ...causeLines(verdict.causes),
+    ...acceptLines(verdict.accept),
     `  faults  ${verdict.whichFaults}`,
     ...(verdict.howFound === undefined ? [] : [`  found   ${verdict.howFound}`]),
     ...(verdict.clusterNote === undefined ? [] : [`  note    ${verdict.clusterNote}`]),
@@ -66,6 +67,7 @@ export function summaryMarkdown(model: ReportModel): string {
       '',
       ...(fix === undefined ? [] : [`**Usual fix:** ${markdownText(fix)}`, '']),
     ]),
+    ...(verdict.accept === undefined ? [] : [`${ONLY_IF_INTENDED} ${markdownCode(verdict.accept)}`, '']),
     `Which faults mattered: ${markdownText(verdict.whichFaults)}`,
     '',
     ...(verdict.howFound === undefined ? [] : [markdownText(verdict.howFound), '']),

@@ -1,5 +1,8 @@
-/** What a failure of a property shows beside its story: the input that is left after shrinking, and a diff. */
+/** What a failure shows beside its story: the input that is left after shrinking, and a diff. */
 import { CHECK_FAILED, type Finding } from '../../checkers/contract.ts'
+import type { RowWriter, StateEvidence } from '../../checkers/sinks.ts'
+import { stateEvidenceOf } from '../../reports/story/finding-fields.ts'
+import { partitionName } from '../base/partition-name.ts'
 import { masked } from '../base/secrets.ts'
 import { hasStoredInput, inputGroups, type WorkloadInput } from '../config/input.ts'
 import type { History } from '../history/operation.ts'
@@ -8,15 +11,41 @@ import type { CounterexampleSection } from '../../reports/report-model.ts'
 
 /** More than this is no counterexample that anyone reads. The plan file has all of the input. */
 const MAX_LINES = 12
+const MAX_WRITERS = 5
 
-/** Input without generated values is only shown if it is short, and the finding names no record of its own. */
 export function counterexampleOf(
-  { operations }: Plan,
+  plan: Plan,
   input: WorkloadInput | undefined,
   finding: Finding | undefined,
   history: History,
 ): CounterexampleSection | undefined {
-  if (input === undefined || finding === undefined || finding.isClusterBug === true) return undefined
+  if (finding === undefined || finding.isClusterBug === true) return undefined
+  const lines = input === undefined ? [] : inputLines(plan, input, finding, history)
+  const state = stateEvidenceOf(finding)
+  if (state !== undefined) {
+    const diff = [`${state.place} (- expected, + actual)`, ...state.diff]
+    return masked({ input: lines, diff, writers: writerLines(state) })
+  }
+  const evidence = finding.evidence as { readonly diff?: unknown } | null
+  const diff = finding.anomaly === CHECK_FAILED && Array.isArray(evidence?.diff) ? evidence.diff.map(String) : []
+  return input === undefined || lines.length + diff.length === 0 ? undefined : masked({ input: lines, diff })
+}
+
+/** Writers that were delivered more than once come first, so that they are not cut. */
+function writerLines({ writers }: StateEvidence): string[] {
+  const lines = writers.toSorted((a, b) => b.deliveries - a.deliveries).map(writerText)
+  if (lines.length <= MAX_WRITERS) return lines
+  return [...lines.slice(0, MAX_WRITERS - 1), `... and ${lines.length - MAX_WRITERS + 1} more`]
+}
+
+function writerText({ id, topic, partition, offset, deliveries }: RowWriter): string {
+  if (topic === undefined || partition === undefined || offset === undefined) return `request ${id}`
+  const times = deliveries === 1 ? '' : `, delivered ${deliveries} times`
+  return `record ${id} at offset ${offset} of ${partitionName(topic, partition)}${times}`
+}
+
+/** Input without generated values is only shown if it is short, and the finding names no record of its own. */
+function inputLines({ operations }: Plan, input: WorkloadInput, finding: Finding, history: History): string[] {
   const sends = history.filter(({ type, f }) => type === 'invoke' && f === 'send')
   const sent = new Set(sends.map(({ value }) => (value as readonly (readonly unknown[])[] | null)?.[0]?.[2]))
   // The plan of real processes also has the records of experiments that did not run.
@@ -29,7 +58,5 @@ export function counterexampleOf(
     hasStoredInput(shown) || (finding.isUsers === true && finding.records === undefined && shown.length <= MAX_LINES)
   const lines = shown.slice(0, isWanted ? MAX_LINES : 0).map(operation => input.describe(operation))
   if (isWanted && shown.length > MAX_LINES) lines.push(`... and ${shown.length - MAX_LINES} more in the plan file`)
-  const evidence = finding.evidence as { readonly diff?: unknown } | null
-  const diff = finding.anomaly === CHECK_FAILED && Array.isArray(evidence?.diff) ? evidence.diff.map(String) : []
-  return lines.length + diff.length === 0 ? undefined : masked({ input: lines, diff })
+  return lines
 }

@@ -1,7 +1,8 @@
 /** Turns a judged failure into its output for people and machines: digest, command, token, and the report on disk. */
 import type { Cause } from '../../checkers/catalogue/mistakes.ts'
 import { clusterNoteOf, NOT_YOUR_CODE } from '../../reports/cluster-bug-words.ts'
-import { causeLines } from '../../reports/text/cause-lines.ts'
+import { acceptingEntry } from '../../reports/story/finding-fields.ts'
+import { acceptLines, causeLines } from '../../reports/text/cause-lines.ts'
 import { terminalDigest } from '../../reports/text/terminal-digest.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import type { Repetition } from '../base/pass.ts'
@@ -46,6 +47,8 @@ export interface ReportedFailure {
   readonly faults?: string
   /** Why the user's code has failed; absent: no cause is known. */
   readonly causes?: readonly Cause[]
+  /** The entry of `sinks` that would accept the failure. */
+  readonly accept?: string
   /** Only of a service with a `command`. */
   readonly repetition?: Repetition
 }
@@ -128,6 +131,7 @@ export function withoutReport(
     `${wordFor(summary)} ${finding.anomaly}  ${finding.title}   workload ${plan.workload}`,
     `  why     ${finding.contradiction}`,
     ...causeLines(finding.causes),
+    ...acceptLines(summary.accept),
     ...(summary.clusterNote === undefined ? [] : [`  note    ${summary.clusterNote}`]),
     `  repro   ${command}`,
     '  report  (not written)',
@@ -146,6 +150,7 @@ function summaryOf({
   result,
   origin,
 }: SeededFailure): Omit<ReportedFailure, 'report' | 'command' | 'text'> {
+  const accept = acceptingEntry(finding)
   const clusterNote = clusterNoteOf(finding, result.findings, plan)
   return {
     token: token ?? null,
@@ -153,6 +158,7 @@ function summaryOf({
     ...(finding.isClusterBug === true ? { isClusterBug: true } : {}),
     ...(clusterNote === undefined ? {} : { clusterNote }),
     ...(finding.causes === undefined ? {} : { causes: finding.causes }),
+    ...(accept !== undefined && { accept }),
     digest: result.digests.events,
     title: finding.title,
     key: finding.key ?? null,

@@ -16,9 +16,9 @@ export type PrintedFailure = Pick<ReportedFailure, 'text' | 'token' | 'report'>
 /** Longer lines are hard to read, even if the terminal has room for them. */
 const MAX_COLUMNS = 120
 /** The number of a step, or a label such as `why`, with the spaces around it. */
-const LABEL = /^ {2}(?:\d+\. |warning |[a-z]+ {2,})/
-/** Commands and paths stay on one line, so that they can be copied. */
-const COPIED = /^ {2}(?:repro|report|token) /
+const LABEL = /^ {2}(?:\d+\. |[a-z]{7} |[a-z]+ {2,})/
+/** Commands, paths and settings stay on one line, so that they can be copied. */
+const COPIED = /^ {2}(?:repro|report|token|accept) /
 
 export function printFailure(failure: PrintedFailure, output: CliOutput): void {
   const { columns } = output

@@ -162,6 +162,7 @@ const isFound = isShaped({
   text: isString,
   story: isOptional(isTexts),
   why: isOptional(isString),
+  accept: isOptional(isString),
   causes: isOptional(isListOf(isCause)),
   faults: isOptional(isString),
   reason: isString,

@@ -2,6 +2,7 @@
 import { sourceOf } from '../../../checkers/known-source.ts'
 import { junitXml } from '../../../reports/ci/junit.ts'
 import { NOT_YOUR_CODE } from '../../../reports/cluster-bug-words.ts'
+import { ONLY_IF_INTENDED } from '../../../reports/text/cause-lines.ts'
 import { markdownCode, markdownText } from '../../../reports/text/markdown.ts'
 import { showInvisible } from '../../base/plain-text.ts'
 import {
@@ -88,6 +89,7 @@ function annotation(title: string, text: string, level: 'error' | 'warning' = 'e
 function markdownTable(failures: readonly DistinctFailure[]): string[] {
   const rows = failures.map(failure => {
     const broke = [failure.title, failure.clusterNote, othersOf(failure)].flatMap(part => part ?? []).map(markdownText)
+    if (failure.accept !== undefined) broke.push(`${ONLY_IF_INTENDED} ${markdownCode(failure.accept, true)}`)
     return `| ${markdownText(anomalyOf(failure))} | ${broke.join('<br>')} | ${markdownCode(failure.command, true)} |`
   })
   return rows.length === 0 ? [] : ['| anomaly | what broke | reproduce |', '|---|---|---|', ...rows, '']

@@ -108,6 +108,12 @@ export class ServiceTrace {
     return this.observe(time + 1_000, host, end)
   }
 
+  /** The latest statement, which has had no result, gets an error. */
+  fail(time: number, host: string, error: string): this {
+    const id = this.process(host).next - 1
+    return this.observe(time, host, { kind: 'service-query-ended', id, result: '', error, isOpen: false, source: null })
+  }
+
   /** A statement that SQLite commits with so many writes to its log. */
   committed(time: number, host: string, sql: string, count: number): this {
     this.query(time, host, sql, null)

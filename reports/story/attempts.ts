@@ -5,9 +5,8 @@ import { sendRequest } from '../../src/env/observations/service.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import { shownWithin } from '../../src/trace/words/phrases.ts'
-import { isChange, placeOf, queriesIn } from '../story/service-queries.ts'
-import { factsOf } from '../story/user-facts.ts'
-import { type Act, idsIn, isSameProcess } from './scene.ts'
+import { isChange, placeOf, queriesIn, type Query, restOfTransaction, workOf } from './service-queries.ts'
+import { factsOf, type Act, idsIn, isSameProcess } from './user-facts.ts'
 
 export interface Attempt extends Act {
   readonly kind: 'send' | 'statement' | 'call'
@@ -15,6 +14,11 @@ export interface Attempt extends Act {
   readonly detail: string
   /** Equal for attempts that do the same work for different records. */
   readonly place: string
+  /** Tells apart the kinds of access to one sink: a statement without its values. */
+  readonly work: string
+  /** The statement, the URL with the body, or each record of a send. */
+  readonly contents: readonly string[]
+  readonly query?: Query
   readonly isWrite: boolean
   /** Of the records that it carries. */
   readonly ids: readonly string[]
@@ -22,6 +26,10 @@ export interface Attempt extends Act {
   readonly end: Pick<Act, 'index' | 'event'> | undefined
   /** Undefined: it has succeeded, or had no response. */
   readonly error: string | undefined
+  /** The error shows that it had no effect. */
+  readonly isRefused: boolean
+  /** A fault of a dependency has hit it. */
+  readonly isInjected: boolean
 }
 
 const LONGEST = 120
@@ -54,6 +62,10 @@ function sendsIn(timeline: Timeline, trace: ColumnarTrace): Attempt[] {
         kind: 'send',
         detail,
         place,
+        work: place,
+        contents: records,
+        isRefused: false,
+        isInjected: false,
         isWrite: true,
         ids,
         end: success ?? refusal,
@@ -63,17 +75,48 @@ function sendsIn(timeline: Timeline, trace: ColumnarTrace): Attempt[] {
   )
 }
 
-const statementsIn = (timeline: Timeline, trace: ColumnarTrace): Attempt[] =>
-  queriesIn(timeline, trace).map(({ data, end, ...query }) => ({
-    ...query,
-    kind: 'statement',
-    detail: shownWithin(data.sql, LONGEST),
-    place: placeOf(data),
-    isWrite: isChange(data),
-    ids: idsIn(data.sql),
+function statementsIn(timeline: Timeline, trace: ColumnarTrace): Attempt[] {
+  const hits = factsOf('dependency-failed', 'failed', timeline, trace)
+  return queriesIn(timeline, trace).map(query => {
+    const { data, end, ...act } = query
+    const error = end?.data.error ?? undefined
+    return {
+      ...act,
+      kind: 'statement',
+      detail: shownWithin(data.sql, LONGEST),
+      place: placeOf(data),
+      work: workOf(data),
+      contents: [data.sql],
+      query,
+      isWrite: isChange(data),
+      ids: idsIn(data.sql),
+      end,
+      error,
+      isRefused: error !== undefined,
+      isInjected: hits.some(
+        hit => hit.data.client === act.event.host && hit.index > act.index && hit.index < (end?.index ?? Infinity),
+      ),
+    }
+  })
+}
+
+/** A write in a transaction has its response only when the transaction ends, and fails with the transaction. */
+export function withTransactionEnd(attempt: Attempt, queries: readonly Query[]): Attempt {
+  if (attempt.query?.end?.data.isOpen !== true || attempt.error !== undefined) return attempt
+  const rest = restOfTransaction(attempt.query, queries)
+  const { data, end } = rest.find(one => typeof one.end?.data.error === 'string' && isFatal(one, rest)) ?? rest.at(-1)!
+  const error = end?.data.error ?? undefined
+  return {
+    ...attempt,
     end,
-    error: end?.data.error ?? undefined,
-  }))
+    error,
+    ...((end === undefined || error !== undefined) && { detail: shownWithin(data.sql, LONGEST) }),
+  }
+}
+
+/** A transaction that writes on after an error has recovered from it. */
+const isFatal = (failed: Query, transaction: readonly Query[]): boolean =>
+  !transaction.some(({ index, data, end }) => index > failed.index && isChange(data) && end?.data.error === null)
 
 /** The host of a call responds at once, unless a fault has hit the call. */
 function callsIn(timeline: Timeline, trace: ColumnarTrace): Attempt[] {
@@ -90,12 +133,17 @@ function callsIn(timeline: Timeline, trace: ColumnarTrace): Attempt[] {
         isSameProcess(one, call),
     )
     const injected = hit?.data.error
+    const place = `${method} ${url.replace(/\?.*/s, '').replace(/(?<!\d)1\d{6}(?!\d)/g, '{id}')}`
     return {
       ...call,
       event: { ...call.event, source: call.event.source ?? hit?.event.source ?? null },
       kind: 'call',
       detail: `${method} ${shownWithin(url, LONGEST)}`,
-      place: `${method} ${url.replace(/\?.*/s, '').replace(/(?<!\d)1\d{6}(?!\d)/g, '{id}')}`,
+      place,
+      work: method,
+      contents: [`${url} ${body}`.trim()],
+      isRefused: (status ?? 0) >= 300 || injected === 'reset-before',
+      isInjected: hit !== undefined,
       isWrite: !/^(?:GET|HEAD|OPTIONS)$/i.test(method),
       ids: [...new Set([...idsIn(`${url} ${body}`), ...(hit?.data.ids.map(String) ?? [])])],
       end: injected === 'no-response' ? undefined : call,

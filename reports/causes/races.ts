@@ -1,0 +1,128 @@
+/** Finds two handlers that read a row before the write of either was visible, and then both acted on what they read. */
+import { causeOf } from '../../checkers/catalogue/mistakes.ts'
+import type { StateEvidence } from '../../checkers/sinks.ts'
+import { hasName } from '../../src/trace/timeline/causes.ts'
+import { isOfDuplicate } from '../story/finding-fields.ts'
+import { mayHaveChanged, type RowAccess, type RowCase, rowCase, writerOf } from '../story/row-case.ts'
+import { hasValue } from '../story/row-match.ts'
+import { holdsLock, isInsert, valuesIn } from '../story/service-queries.ts'
+import { accessStep } from '../story/state-steps.ts'
+import { isSameProcess } from '../story/user-facts.ts'
+import type { Detector, FoundCause, Scene } from './scene.ts'
+
+interface ReadThenWrite {
+  readonly read: RowAccess
+  readonly write: RowAccess
+}
+
+/** Gives each write the latest read of its process that no earlier write has taken. */
+function readsThenWrites(
+  accesses: readonly RowAccess[],
+  isPair: (read: RowAccess, write: RowAccess) => boolean,
+): ReadThenWrite[] {
+  const reads = accesses.filter(({ isWrite, effect }) => !isWrite && effect === 'done')
+  return accesses.flatMap(write => {
+    const at = write.isWrite ? reads.findLastIndex(read => mayLeadTo(read, write) && isPair(read, write)) : -1
+    return at < 0 ? [] : [{ read: reads.splice(at, 1)[0]!, write }]
+  })
+}
+
+const mayLeadTo = (read: RowAccess, write: RowAccess): boolean =>
+  read.settled < write.index &&
+  isSameProcess(read, write) &&
+  (!read.query!.end!.data.isOpen || read.query!.data.connection === write.query?.data.connection)
+
+const resultOf = ({ query }: RowAccess): string => query!.end!.data.result
+
+/** Both got the same result, and each asked before the write of the other was known to be committed. */
+const overlap = (one: ReadThenWrite, other: ReadThenWrite): boolean =>
+  one !== other &&
+  one.read.contents[0] === other.read.contents[0] &&
+  resultOf(one.read) === resultOf(other.read) &&
+  one.read.index < other.write.settled &&
+  other.read.index < one.write.settled
+
+function handlerOf(write: RowAccess, { nameOf }: Scene): string {
+  const writer = writerOf(write)
+  return `${nameOf(write.event.host)}${writer === undefined ? '' : ` for ${writer.name}`}`
+}
+
+const idsOf = (...writes: RowAccess[]): number[] => writes.flatMap(one => writerOf(one)?.id ?? []).map(Number)
+
+/** The write has the wrong value itself, so the service has computed it. An increment has only its amount. */
+export const setsActualValue = ({ contents }: RowAccess, { values }: StateEvidence): boolean =>
+  values.some(({ actual }) => actual !== null && contents.some(text => hasValue(text, actual)))
+
+export function lostUpdate({ evidence, accesses }: RowCase, scene: Scene): FoundCause | undefined {
+  const { place, difference, drift } = evidence
+  if (difference !== 'changed' || drift === 'surplus') return undefined
+  const done = accesses.filter(({ isWrite, effect }) => isWrite && effect === 'done')
+  const overwriting = new Set(
+    accesses.flatMap(one => (mayHaveChanged(one) && setsActualValue(one, evidence) ? one.work : [])),
+  )
+  const pairs = readsThenWrites(accesses, (_, { work }) => overwriting.has(work)).filter(one =>
+    done.includes(one.write),
+  )
+  for (const pair of pairs) {
+    const { read, write } = pair
+    // A second delivery of the same record computes the same value, and loses nothing.
+    const isOverwritten = (other: RowAccess): boolean =>
+      other.settled < write.settled && (writerOf(other) === undefined || writerOf(other) !== writerOf(write))
+    const other = pairs.find(one => overlap(one, pair) && isOverwritten(one.write))
+    if (other === undefined || holdsLock(read.query!)) continue
+    const text =
+      `${handlerOf(other.write, scene)} and ${handlerOf(write, scene)} read the same value from ${place} before ` +
+      'either had committed its write. The second write then overwrote the first.'
+    return {
+      cause: causeOf('lost-update', text, { place, ids: idsOf(other.write, write) }, read.event.source),
+      steps: [other.read, read, other.write, write].map(one => accessStep(one, scene)),
+    }
+  }
+  return undefined
+}
+
+/** The other row may differ in all but the values that were looked up, so this searches the whole sink. */
+export function checkThenInsert({ evidence, accesses, ofSink }: RowCase, scene: Scene): FoundCause | undefined {
+  const { place, difference } = evidence
+  if (difference !== 'repeated' && difference !== 'unexpected') return undefined
+  const pairs = readsThenWrites(ofSink, looksFor).filter(({ write }) => mayHaveChanged(write))
+  for (const second of pairs) {
+    // If an earlier insert was visible, the service has inserted whatever it read.
+    if (ofSink.some(one => one.effect === 'done' && one.settled < second.read.index && looksFor(second.read, one)))
+      continue
+    const first = pairs.find(
+      one =>
+        one.write.index < second.write.index &&
+        overlap(one, second) &&
+        (accesses.includes(one.write) || accesses.includes(second.write)),
+    )
+    if (first === undefined) continue
+    const text =
+      `${handlerOf(first.write, scene)} and ${handlerOf(second.write, scene)} looked for the same row in ${place} ` +
+      'before either had committed it. Then both inserted it.'
+    const fields = { place, ids: idsOf(first.write, second.write) }
+    return {
+      cause: causeOf('check-then-insert', text, fields, second.read.event.source),
+      steps: [first.read, second.read, first.write, second.write].map(one => accessStep(one, scene)),
+    }
+  }
+  return undefined
+}
+
+function looksFor(read: RowAccess, { query }: RowAccess): boolean {
+  if (query === undefined || !isInsert(query.data)) return false
+  // `SELECT 1`, `LIMIT 1` and `OFFSET 0` say nothing about the row.
+  const wanted = valuesIn(read.query!.data).filter(value => value !== '0' && value !== '1')
+  return wanted.length > 0 && wanted.every(value => hasName(query.data.sql, value))
+}
+
+/** Two deliveries of one record can race too. The check of ids reports that, with the id in place of a row. */
+export const racingDeliveries: Detector = scene => {
+  const { finding, attempts } = scene
+  const { id, place } = Object(finding.evidence) as Partial<StateEvidence>
+  if (finding.isBuiltIn !== true || !isOfDuplicate(finding) || id === undefined || place === undefined) return []
+  const row = { '': String(id) }
+  const evidence: StateEvidence = { place, difference: 'repeated', row, values: [], writers: [], diff: [] }
+  const found = checkThenInsert(rowCase(evidence, attempts, scene), scene)
+  return found === undefined ? [] : [found]
+}

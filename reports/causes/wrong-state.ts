@@ -1,0 +1,194 @@
+/** Why a row differs from the row of the serial run. Its reads and writes decide, whether or not they have an id. */
+import { type Cause, causeOf } from '../../checkers/catalogue/mistakes.ts'
+import { type StateEvidence, WRONG_STATE } from '../../checkers/sinks.ts'
+import { type Attempt, attemptText, hasSucceeded } from '../story/attempts.ts'
+import { holds } from '../story/find-subject.ts'
+import { isBaselineError } from '../story/finding-fields.ts'
+import {
+  mayBeOf,
+  mayHaveChanged,
+  type RowAccess,
+  type RowCase,
+  rowCase,
+  type WritingStep,
+  type WriterDelivery,
+  writerOf,
+} from '../story/row-case.ts'
+import { isInSink } from '../story/row-match.ts'
+import { recordCase } from '../story/service-steps.ts'
+import { accessStep, commitOf, deliverySteps, failedStep, writerSteps } from '../story/state-steps.ts'
+import { stepAt } from '../story/story.ts'
+import { isSameProcess } from '../story/user-facts.ts'
+import { lostWork } from './lost-work.ts'
+import { checkThenInsert, lostUpdate, setsActualValue } from './races.ts'
+import { type FoundCause, recordFields, type Scene } from './scene.ts'
+
+type WriterDetector = (writer: WritingStep, row: RowCase, scene: Scene) => FoundCause | undefined
+
+export function stateCauses(evidence: StateEvidence, scene: Scene): readonly FoundCause[] {
+  const row = rowCase(evidence, scene.attempts, scene)
+  let found = lostUpdate(row, scene) ?? checkThenInsert(row, scene)
+  for (const detect of [usedFallback, appliedTwice, leftUnfinished, lostWrite])
+    for (const writer of row.writers) found ??= detect(writer, row, scene)
+  return found === undefined ? [] : [found]
+}
+
+const fieldsOf = ({ id, record }: WritingStep, { evidence: { place } }: RowCase): Cause['evidence'] => ({
+  ...(record === undefined ? { id: Number(id) } : recordFields({ id, record })),
+  place,
+})
+
+const deliveryOf = ({ during }: RowAccess, writer: WritingStep): WriterDelivery =>
+  during.find(one => one.writer === writer)!
+
+/** Failures for other records, and errors that the baseline has too, explain nothing. */
+const failuresIn = ({ writer, start, until }: WriterDelivery, { attempts, finding }: Scene): Attempt[] =>
+  attempts.filter(
+    one =>
+      one.index > start.index &&
+      one.index < until &&
+      isSameProcess(one, start) &&
+      !hasSucceeded(one) &&
+      !isBaselineError(finding, one) &&
+      (one.ids.length === 0 || one.ids.includes(writer.id)),
+  )
+
+/** A lookup failed, and the next thing that the process wrote to the sink was the wrong value. */
+const usedFallback: WriterDetector = (writer, row, scene) => {
+  const { evidence, accesses, ofSink } = row
+  const write = accesses.findLast(mayHaveChanged)
+  if (write === undefined || writerOf(write) !== writer || !setsActualValue(write, evidence)) return undefined
+  const delivery = deliveryOf(write, writer)
+  const failed = failuresIn(delivery, scene).findLast(
+    one => one.index < write.index && one.isInjected && !isInSink(one.place, evidence.place),
+  )
+  if (failed === undefined) return undefined
+  const isBetween = (one: Attempt): boolean =>
+    one.index > failed.index && one.index < write.index && isSameProcess(one, write)
+  const isRetried = scene.attempts.some(one => isBetween(one) && one.detail === failed.detail && hasSucceeded(one))
+  if (isRetried || ofSink.some(one => one.isWrite && isBetween(one))) return undefined
+  const { error = null } = failed
+  const text =
+    `${scene.nameOf(write.event.host)} got ${error ?? 'no response'} from its ${attemptText(failed)}. ` +
+    `It did not try again, and wrote the differing value for ${writer.name} to ${evidence.place}.`
+  return {
+    cause: causeOf('swallowed-error', text, { ...fieldsOf(writer, row), error }, failed.event.source),
+    steps: [...deliverySteps(delivery, row, scene), failedStep(failed, scene), accessStep(write, scene)],
+  }
+}
+
+/** Pairs of writes that may be the same work for one writer. */
+function repetitions(
+  writer: WritingStep,
+  { evidence, accesses, writers }: RowCase,
+): (readonly [RowAccess, RowAccess])[] {
+  const changes = accesses.filter(mayHaveChanged)
+  const isRepeated = (first: RowAccess, second: RowAccess): boolean => {
+    if (first.work !== second.work) return false
+    const isEqual = first.contents.join() === second.contents.join()
+    // Setting the same value again changes nothing.
+    if (isEqual && setsActualValue(second, evidence)) return false
+    if (writerOf(first) === writer && writerOf(second) === writer) return true
+    // Equal writes may belong to two writers, unless there are too many for that.
+    return isEqual && changes.filter(({ work }) => work === first.work).length > writers.length
+  }
+  const own = changes.filter(one => mayBeOf(one, writer))
+  const pairs = own.flatMap((second, at) =>
+    own.slice(0, at).flatMap(first => (isRepeated(first, second) ? [[first, second] as const] : [])),
+  )
+  // A write without a response has had its effect only if the confirmed ones cannot explain the surplus.
+  const isExplained = ({ work }: RowAccess): boolean =>
+    changes.filter(one => one.work === work && one.effect === 'done').length > writers.length
+  return pairs.filter(pair => pair.every(({ effect }) => effect === 'done') || !isExplained(pair[0]))
+}
+
+const appliedTwice: WriterDetector = (writer, row, scene) => {
+  const { difference, drift, place } = row.evidence
+  if (difference !== 'repeated' && drift !== 'surplus') return undefined
+  for (const [first, second] of repetitions(writer, row)) {
+    const [delivery, again] = [deliveryOf(first, writer), deliveryOf(second, writer)]
+    const isRetry = delivery === again
+    // After a confirmed commit, something else has set the consumer back.
+    if (isRetry ? first.effect === 'done' : commitOf(delivery, row, scene)?.isConfirmed === true) continue
+    const name =
+      writerOf(first) === writer || writerOf(second) === writer ? writer.name : `the batch with ${writer.name}`
+    const text =
+      `${scene.nameOf(first.event.host)} wrote to ${place} for ${name}, but ` +
+      (isRetry
+        ? 'got no confirmation, and repeated the write.'
+        : `the offset was not committed. Kafka delivered the record again, and ${scene.nameOf(second.event.host)} ` +
+          'repeated the write.')
+    const code = difference !== 'repeated' ? 'applied-twice' : isRetry ? 'retried-write' : 'not-idempotent'
+    return {
+      cause: causeOf(code, text, fieldsOf(writer, row), second.event.source),
+      steps: [
+        ...[...new Set([delivery, again])].flatMap(one => deliverySteps(one, row, scene)),
+        ...[first, second].map(one => accessStep(one, scene)),
+      ],
+    }
+  }
+  return undefined
+}
+
+/** One delivery wrote the row and was interrupted. The last one met the row, did nothing else, and committed. */
+const leftUnfinished: WriterDetector = (writer, row, scene) => {
+  const { evidence, accesses, ofSink, deliveries } = row
+  const mark = accesses.findLast(one => one.isWrite && one.effect === 'done') ?? accesses.find(mayHaveChanged)
+  if (evidence.difference !== 'changed' || mark === undefined || writerOf(mark) !== writer) return undefined
+  const [first, last] = [deliveryOf(mark, writer), deliveries.findLast(one => one.writer === writer)!]
+  const met = accesses.filter(({ during }) => during.includes(last))
+  const isSkipped =
+    met.length > 0 &&
+    met.every(one => hasSucceeded(one) && (!one.isWrite || (one.work === mark.work && one.effect === 'none')))
+  if (first === last || !isSkipped || commitOf(first, row, scene) || !commitOf(last, row, scene)) return undefined
+  // If other rows get no further write either, the first delivery was complete, and its value is wrong.
+  const isLacking = ({ isWrite, work }: RowAccess): boolean =>
+    isWrite && work !== mark.work && !accesses.some(one => one.work === work && one.effect === 'done')
+  if (ofSink.length > accesses.length && !ofSink.some(isLacking)) return undefined
+  const text =
+    `One delivery of ${writer.name} wrote the row in ${evidence.place}, and did not finish. When the record came ` +
+    `again, ${scene.nameOf(last.start.event.host)} met that row and committed the offset without the rest of the work.`
+  const failed = failuresIn(first, scene).find(one => one.index > mark.index && !isInSink(one.place, evidence.place))
+  return {
+    cause: causeOf('marked-done-before-work', text, fieldsOf(writer, row), mark.event.source),
+    steps: [...writerSteps(writer, row, scene), ...(failed === undefined ? [] : [failedStep(failed, scene)])],
+  }
+}
+
+/** A write to the row is lost for the same reasons as a whole record, so `lostWork` gets it with the writer's id. */
+const lostWrite: WriterDetector = (writer, row, scene) => {
+  const { id, name, record } = writer
+  const { place, difference, drift } = row.evidence
+  if (record === undefined || drift === 'surplus' || (difference !== 'missing' && difference !== 'changed'))
+    return undefined
+  const writes = row.accesses.filter(one => one.isWrite && (mayBeOf(one, writer) || one.during.length === 0))
+  const failed = writes.filter(
+    write =>
+      (row.writers.length === 1 || writerOf(write) === writer) &&
+      write.isInterrupted &&
+      !writes.some(({ work, isInterrupted }) => work === write.work && !isInterrupted),
+  )
+  // If no statement names the row, any writer may have written it, as through a trigger.
+  const isSkipped =
+    writes.length === 0 && (row.accesses.some(mayHaveChanged) ? drift === 'deficit' : difference === 'missing')
+  if (failed.length === 0 && !isSkipped) return undefined
+  const attempts = scene.attempts.flatMap(one => {
+    if (!one.isWrite || !isInSink(one.place, place)) return [one]
+    if (failed.some(({ index }) => index === one.index)) return [{ ...one, ids: [id] }]
+    return one.ids.includes(id) ? [] : [one]
+  })
+  const finding = { ...scene.finding, anomaly: WRONG_STATE, evidence: { ...row.evidence, missed: [place] } }
+  const reads = scene.reads.filter(read => holds(read, record))
+  const told = {
+    ...recordCase({ id, name, row: null, record }, record, reads, { ...scene, finding }),
+    writes: [],
+    isInQuestion: (other: string) => isInSink(other, place),
+  }
+  const [found] = lostWork({ ...scene, finding, attempts, told })
+  if (found === undefined) return undefined
+  const marks = (found.cause.code === 'marked-done-before-work' ? told.elsewhere.slice(0, 2) : []).map(one =>
+    stepAt({ code: 'written' }, `${scene.nameOf(one.event.host)} ${one.text(name, '')}.`, one.index, one.event),
+  )
+  const late = failed.filter(({ during }) => during.length === 0).slice(-1)
+  return { ...found, steps: [...writerSteps(writer, row, scene), ...marks, ...late.map(one => accessStep(one, scene))] }
+}

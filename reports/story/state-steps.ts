@@ -1,0 +1,107 @@
+/** Tells how a row got its state: the deliveries of the records that wrote it, and the writes, with or without ids. */
+import { shownWithin } from '../../src/trace/words/phrases.ts'
+import { type Attempt, attemptsIn, attemptText } from './attempts.ts'
+import { stateEvidenceOf } from './finding-fields.ts'
+import {
+  mayBeOf,
+  mayHaveChanged,
+  type RowAccess,
+  type RowCase,
+  rowCase,
+  type WritingStep,
+  type WriterDelivery,
+  writerOf,
+} from './row-case.ts'
+import { commitAfter, commitFact, commitText, type ServiceCommit } from './service-commits.ts'
+import { howEnded, isEndOfTrial, type ServiceRun } from './service-steps.ts'
+import { stepAt, type StoryStep } from './story.ts'
+import { type Fact, factsOf, isSameProcess } from './user-facts.ts'
+import type { UserStory } from './user-steps.ts'
+
+const MAX_ACCESSES = 4
+const LONGEST = 200
+
+/** For a finding without a known cause. A cause brings the steps that show it. */
+export function stateStory(run: ServiceRun): UserStory | undefined {
+  const { finding, timeline, trace } = run
+  const evidence = stateEvidenceOf(finding)
+  if (evidence === undefined) return undefined
+  const row = rowCase(evidence, attemptsIn(timeline, trace), run)
+  const writer = row.writers.find(({ id }) => id === String(evidence.id)) ?? row.writers.at(-1)
+  const own = writer === undefined ? [] : writerSteps(writer, row, run)
+  const latest = row.accesses
+    .filter(one => mayHaveChanged(one) && !own.some(({ event }) => event === one.index))
+    .slice(-MAX_ACCESSES)
+    .reverse()
+  const steps = [
+    ...own.map(step => ({ step, worth: step.code === 'written' ? 10 : 9 })),
+    ...latest.map((one, nth) => ({ step: accessStep(one, run), worth: nth === 0 ? 10 : 8 })),
+  ]
+  return {
+    steps,
+    partition: writer?.record?.partition ?? null,
+    hosts: new Set(steps.map(({ step }) => timeline.events[step.event!]!.host)),
+    since: steps.length === 0 ? 0 : Math.min(...steps.map(({ step }) => step.time!)),
+    isOfReading: false,
+  }
+}
+
+/** The first and the last delivery of a writer, with what they did to the row. */
+export function writerSteps(writer: WritingStep, row: RowCase, run: ServiceRun): StoryStep[] {
+  const all = row.deliveries.filter(one => one.writer === writer)
+  const accesses = row.accesses.filter(one => mayBeOf(one, writer))
+  const first = accesses[0]?.during.find(one => one.writer === writer) ?? all[0]
+  const shown = all.filter(one => one === first || one === all.at(-1))
+  const own = accesses.filter(({ during }) => during.some(one => shown.includes(one)))
+  const kept = own.length <= MAX_ACCESSES ? own : own.filter(({ isWrite }) => isWrite).slice(-MAX_ACCESSES)
+  return [...shown.flatMap(one => deliverySteps(one, row, run)), ...kept.map(one => accessStep(one, run))]
+}
+
+export function accessStep(access: RowAccess, { nameOf }: ServiceRun): StoryStep {
+  const { index, event, isWrite, query, outcome, place, contents } = access
+  const writer = writerOf(access)
+  const result = query?.end?.data.error === null ? ` → ${shownWithin(query.end.data.result, LONGEST)}` : ''
+  const text =
+    `${nameOf(event.host)} ${isWrite ? `writes to ${place}` : 'reads'}${writer ? ` for ${writer.name}` : ''}` +
+    `${outcome === undefined ? '' : `, but ${outcome}`}: ${shownWithin(contents.join(', '), LONGEST)}${result}.`
+  return stepAt({ code: isWrite ? 'written' : 'row-read' }, text, index, event)
+}
+
+export function failedStep(attempt: Attempt, { nameOf }: ServiceRun): StoryStep {
+  const { index, event, error = 'no response' } = attempt
+  const text = `${nameOf(event.host)} gets ${error} from its ${attemptText(attempt)}.`
+  return stepAt({ code: 'query-failed' }, text, index, event)
+}
+
+/** Undefined for a request, and if the process asked for no commit before it got the record again. */
+export function commitOf({ writer, start }: WriterDelivery, row: RowCase, run: ServiceRun): ServiceCommit | undefined {
+  const again = row.deliveries.find(
+    one => one.writer === writer && one.start.index > start.index && isSameProcess(one.start, start),
+  )
+  const read = start as Fact<'client-polled'>
+  return writer.record && commitAfter(read, writer.record, run.timeline, run.trace, again?.start.index)
+}
+
+/** How a delivery began, and how it ended: with a commit, or with the end of its process. */
+export function deliverySteps(delivery: WriterDelivery, row: RowCase, run: ServiceRun): StoryStep[] {
+  const { writer, start } = delivery
+  const { name, record } = writer
+  const who = run.nameOf(start.event.host)
+  if (record === undefined) return [stepAt({ code: 'request' }, `${who} gets ${name}.`, start.index, start.event)]
+  const all = row.deliveries.filter(one => one.writer === writer)
+  const again = delivery === all[0] ? '' : ' again'
+  const read = `${who} reads ${name}${again}, at offset ${record.offset} of ${record.partition}.`
+  const steps = [stepAt({ code: 'polled' }, read, start.index, start.event)]
+  const commit = commitOf(delivery, row, run)
+  if (commit !== undefined) {
+    const text = `${who} ${commitText(commit, `offset ${commit.offset} of ${record.partition}`, name)}.`
+    steps.push(stepAt(commitFact(commit, record), text, commit.index, commit.event))
+  }
+  const next = all[all.indexOf(delivery) + 1]?.start.index ?? 0
+  const end = factsOf('process-stopped', 'stopped', run.timeline, run.trace).find(
+    ({ index, event }) => index > start.index && index < next && event.host === start.event.host,
+  )
+  if (end === undefined || commit?.isConfirmed === true || isEndOfTrial(end.index, run)) return steps
+  const text = `${who} ${howEnded(end.event, run.trace)} before it has committed an offset after ${name}.`
+  return [...steps, stepAt({ code: 'process-ended' }, text, end.index, end.event)]
+}

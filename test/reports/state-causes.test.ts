@@ -1,0 +1,203 @@
+/** Tests the causes and stories of wrong values. Each cause has twins without its evidence, which must not get it. */
+import { describe, expect, it } from 'vitest'
+import type { Finding } from '../../checkers/contract.ts'
+import type { StateEvidence } from '../../checkers/sinks.ts'
+import { findCauses } from '../../reports/causes/find-causes.ts'
+import { buildStory } from '../../reports/story/build-story.ts'
+import { buildTimeline } from '../../src/trace/timeline/build-timeline.ts'
+import { SMALL } from '../plan/fixture.ts'
+import { ServiceTrace } from './story/service-trace.ts'
+
+const [A, B] = ['client-3', 'client-4']
+type Step = (run: ServiceTrace, time: number) => unknown
+
+const read =
+  (host: string, offset: number): Step =>
+  (run, time) =>
+    run.read(time, host, offset)
+const commit =
+  (host: string, offset: number): Step =>
+  (run, time) =>
+    run.commit(time, host, offset, null)
+const kill =
+  (host: string): Step =>
+  (run, time) =>
+    run.observe(time, host, { kind: 'process-stopped', how: 'crash', reason: 'killed' })
+const sql =
+  (host: string, text: string, result: string | null = 'UPDATE 1', isOpen = false): Step =>
+  (run, time) =>
+    run.query(time, host, text, result, isOpen)
+const fails =
+  (host: string, error: string): Step =>
+  (run, time) =>
+    run.fail(time, host, error)
+const logs =
+  (host: string, line: string): Step =>
+  (run, time) =>
+    run.observe(time, host, { kind: 'service-wrote', line })
+
+const writer = (offset: number) => ({ id: 1_000_000 + offset, topic: 'orders', partition: 0, offset, deliveries: 1 })
+
+function explain(evidence: Finding['evidence'], steps: readonly Step[], anomaly = 'wrong-state') {
+  const service = new ServiceTrace()
+  for (const offset of [0, 1])
+    service.write(offset * 2_000, 'client-1', 'orders', offset, `{"id":${writer(offset).id}}`)
+  steps.forEach((step, nth) => step(service, (nth + 1) * 10_000))
+  const finding: Finding = {
+    anomaly,
+    checker: SMALL.workload,
+    status: 'bad',
+    title: '',
+    guarantee: null,
+    evidence,
+    steps: [],
+    contradiction: '',
+    isUsers: true,
+    isBuiltIn: true,
+  }
+  const { trace } = service
+  const run = { finding, trace, timeline: buildTimeline(trace, { servers: [], faults: [] }), nameOf: String }
+  const found = findCauses(run, () => undefined)
+  const story = buildStory({ ...run, plan: SMALL, history: [], ofCauses: found.flatMap(one => one.steps ?? []) })
+  return { codes: found.map(({ cause }) => cause.code), evidence: found[0]?.cause.evidence, story }
+}
+
+const balance = (actual: number, more: Partial<StateEvidence> = {}): StateEvidence => ({
+  place: 'table balances',
+  difference: 'changed',
+  row: { account: '7' },
+  values: [{ column: 'cents', expected: '130', actual: String(actual) }],
+  drift: actual > 130 ? 'surplus' : 'deficit',
+  writers: [writer(0), writer(1)],
+  diff: [],
+  ...more,
+})
+const get = (host: string, cents: number, account = 7) =>
+  sql(host, `SELECT cents FROM balances WHERE account = ${account}`, `SELECT 1 {"cents":${cents}}`)
+const set = (host: string, cents: number, account = 7) =>
+  sql(host, `UPDATE balances SET cents = ${cents} WHERE account = ${account}`)
+const add = (host: string, cents: number, result?: string | null, isOpen?: boolean) =>
+  sql(host, `UPDATE balances SET cents = cents + ${cents} WHERE account = 7`, result, isOpen)
+const BOTH = [read(A, 0), read(B, 1)]
+
+describe('a lost update', () => {
+  it('is told by both reads and both writes, although none has an id', () => {
+    expect(explain(balance(120), [...BOTH, get(A, 100), get(B, 100), set(A, 110), set(B, 120)])).toMatchObject({
+      codes: ['lost-update'],
+      evidence: { ids: [1_000_000, 1_000_001] },
+      story: [{ code: 'row-read' }, { code: 'row-read' }, { code: 'written' }, { code: 'written' }],
+    })
+  })
+
+  it.each([
+    ['one handler follows the other', [...BOTH, get(A, 100), set(A, 100), get(B, 100), set(B, 120)]],
+    ['the writes are increments', [...BOTH, get(A, 100), get(B, 100), add(A, 5), add(B, 15)]],
+    ['the rows differ', [...BOTH, get(A, 100, 8), get(B, 100), set(A, 7, 8), set(B, 120)]],
+    ['both have one record', [read(A, 1), read(B, 1), get(A, 100), get(B, 100), set(A, 120), set(B, 120)]],
+  ])('is not named if %s', (_, steps) => {
+    expect(explain(balance(120), steps).codes).toEqual([])
+  })
+})
+
+describe('a check before an insert', () => {
+  const user = (id: number): StateEvidence =>
+    balance(0, { place: 'table users', difference: 'unexpected', row: { signup: `${id}` }, values: [], writers: [] })
+  const check = (host: string, key = 'a') => sql(host, `SELECT 1 FROM users WHERE email = '${key}'`, 'SELECT 0')
+  const insert = (host: string, id: number, key = 'a') =>
+    sql(host, `INSERT INTO users VALUES ('${key}', ${id})`, 'INSERT 0 1')
+  const [first, second] = [insert(A, 1_000_000), insert(B, 1_000_001)]
+
+  it.each([
+    [['check-then-insert'], [check(A), check(B), first, second]],
+    [[], [check(A), first, check(B), second]],
+    [[], [check(A, 'b'), check(B), insert(A, 1_000_000, 'b'), second]],
+    [[], [first, second]],
+  ])('has the causes %j in interleaving %#', (codes, steps) => {
+    expect(explain(user(1_000_001), [...BOTH, ...steps]).codes).toEqual(codes)
+  })
+
+  it('is also named for two deliveries of one record', () => {
+    const steps = [read(A, 0), check(A), read(B, 0), check(B), insert(B, 1_000_000), first]
+    const evidence = { id: 1_000_000, place: 'table users', copies: [] }
+    expect(explain(evidence, steps, 'handled-twice').codes).toEqual(['check-then-insert'])
+  })
+})
+
+describe('a value with too much work', () => {
+  const done = [read(A, 0), add(A, 10), commit(A, 1), read(A, 1)]
+  const again = [kill(A), read(B, 1), add(B, 20), commit(B, 2)]
+
+  it('is blamed on the redelivery of the record that was written twice', () => {
+    const { codes, evidence, story } = explain(balance(150), [...done, add(A, 20), ...again])
+    expect({ codes, evidence }).toMatchObject({ codes: ['applied-twice'], evidence: { id: 1_000_001 } })
+    expect(story.map(({ code }) => code)).toEqual([
+      'polled',
+      'written',
+      'process-ended',
+      'polled',
+      'written',
+      'committed',
+    ])
+  })
+
+  it('has no cause if the first write was never committed, but its story has the writes', () => {
+    const { codes, story } = explain(balance(150), [...done, add(A, 20, 'UPDATE 1', true), ...again])
+    expect(codes).toEqual([])
+    expect(story.filter(({ code }) => code === 'written').length).toBeGreaterThanOrEqual(2)
+  })
+
+  it('has no cause if both deliveries set the same value', () => {
+    expect(explain(balance(150), [...done, set(A, 150), kill(A), read(B, 1), set(B, 150)]).codes).toEqual([])
+  })
+})
+
+describe('a value with too little work', () => {
+  const begun = [read(A, 0), add(A, 10), commit(A, 1), read(A, 1), add(A, 20, null)]
+  const timeout = fails(A, '57014 timeout')
+
+  it.each([
+    [['swallowed-error'], [timeout, commit(A, 2)]],
+    [['write-not-awaited'], [commit(A, 2), timeout]],
+    [[], [timeout, add(A, 20), commit(A, 2)]],
+  ])('has the causes %j', (codes, steps) => {
+    expect(explain(balance(110), [...begun, ...steps]).codes).toEqual(codes)
+  })
+})
+
+describe('a lost record', () => {
+  const lost = { id: 1_000_001, missed: ['table bills'] }
+  const bill = (id: number, result: string | null, isOpen = false) =>
+    sql(A, `UPDATE bills SET paid = true WHERE id = ${id}`, result, isOpen)
+  const codesOf = (steps: readonly Step[], more = {}) =>
+    explain(
+      { ...lost, ...more },
+      [read(A, 0), bill(1_000_000, 'UPDATE 1'), commit(A, 1), read(A, 1), ...steps],
+      'never-handled',
+    ).codes
+  const audit = (id: number | string) => [
+    sql(A, `INSERT INTO audit VALUES (${id})`, null),
+    fails(A, '23514 no partition'),
+    logs(A, 'error: no partition'),
+  ]
+
+  it('was not awaited if its COMMIT is pending, whatever failed before its write', () => {
+    const steps = [...audit(3), bill(lost.id, 'UPDATE 1', true), sql(A, 'COMMIT', null), commit(A, 2), kill(A)]
+    expect(codesOf(steps)).toEqual(['write-not-awaited'])
+  })
+
+  it('has a swallowed error if the service gave up waiting, and the error came after the commit', () => {
+    const steps = [bill(lost.id, null), logs(A, 'Error: Query read timeout'), commit(A, 2), fails(A, '57014 timeout')]
+    expect(codesOf(steps)).toEqual(['swallowed-error'])
+  })
+
+  it('has a swallowed error although another statement with its id follows the commit', () => {
+    const later = sql(A, `UPDATE bills SET sent = true WHERE paid AND id = ${lost.id}`, 'UPDATE 0')
+    expect(codesOf([bill(lost.id, null), fails(A, '57014 timeout'), commit(A, 2), later])).toEqual(['swallowed-error'])
+  })
+
+  it.each([lost.id, 3])('is not blamed on an error that the baseline has too, in a statement with %d', id => {
+    const steps = [...audit(id), commit(A, 2)]
+    expect(codesOf(steps, { baselineErrors: [{ place: 'table audit', code: '23505' }] })).toEqual(['swallowed-error'])
+    expect(codesOf(steps, { baselineErrors: [{ place: 'table audit', code: '23514' }] })).toEqual([])
+  })
+})
