@@ -24,6 +24,7 @@
  *                 seconds per wall second
  *   services      a service that runs as it is, relative to the same service written with `defineWorkload`: processor
  *                 time of the same plans, median of pairs. A path after it measures another program that does the same
+ *   state         only by name: the state comparison of a table, and of one with ten times the rows
  *
  * Only by name, because they need `redis-server`. Numbers after the name are numbers of trials.
  *
@@ -209,6 +210,7 @@ const MEASUREMENTS: Readonly<Record<string, () => unknown>> = {
   groups: () => benchGroups(),
   transactions: () => benchTransactions(),
   services: () => benchServices(20, entry),
+  state: async () => (await import('./state-comparison.ts')).benchStateComparison(Number(entry ?? 1_000)),
   watch: async () => (await import('./watch.ts')).benchWatch(15, Number(entry ?? 2)),
   'watch-memory': async () => (await import('./watch.ts')).benchWatch(2, Number(entry ?? 20)),
   'fleet-overhead': async () => (await fleet()).measureOverhead(Number(entry ?? 600)),
