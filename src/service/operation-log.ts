@@ -24,7 +24,7 @@ export interface SinkError {
   readonly ids: ReadonlySet<number>
   readonly code: string
   readonly message: string
-  /** The row or resource exists already, which many services expect. */
+  /** The row or resource exists already, or is gone already, which many services expect. */
   readonly isConflict: boolean
   readonly time: Micros
 }

@@ -13,22 +13,29 @@ export interface BaselineProblem {
   readonly code: 'failing-write' | 'dead-lettered' | 'empty-topics'
   readonly sink: string
   readonly text: string
-  /** Without `sinks`, an empty topic may be meant for failures. That is only a warning. */
+  /** False: it may be intended, and a definition without `sinks` cannot say so. That is only a warning. */
   readonly isCertain: boolean
 }
 
 const MAX_MESSAGE = 300
+/** SQLSTATEs of a statement that the database cannot run at all. No service expects them, unlike a missing table. */
+const NOT_SUPPORTED = ['42601', '0A000']
 
 const errorText = ({ code, message }: SinkError): string => `${code} ${message}`.trim().slice(0, MAX_MESSAGE)
 
 export function findProblem(definition: ServiceDefinition, baseline: RunObservation, sinks: Sinks) {
   if (!baseline.gotInput) return undefined
-  return failingWrite(baseline, sinks) ?? deadLettered(definition, baseline, sinks) ?? emptyTopics(definition, baseline)
+  const all = [
+    failingWrite(baseline, sinks),
+    deadLettered(definition, baseline, sinks),
+    emptyTopics(definition, baseline),
+  ]
+  return all.find(problem => problem?.isCertain) ?? all.find(problem => problem !== undefined)
 }
 
 /** A write fails for every step of a feed or route, or for every step that tries it, and no retry succeeds. */
 function failingWrite({ steps, intervals, writes, errors }: RunObservation, sinks: Sinks): BaselineProblem | undefined {
-  const checked = steps.filter(({ checks }) => checks !== 'none')
+  const checked = steps.filter(({ checks }) => checks === 'all' || (sinks.areDeclared && checks !== 'none'))
   const refused = errors.filter(({ sink, isConflict }) => sink !== undefined && !isConflict)
   for (const [sink, own] of groupBy(refused, error => sinks.endpointOf(error.sink!))) {
     if (sinks.of(sink).role !== 'result') continue
@@ -41,10 +48,14 @@ function failingWrite({ steps, intervals, writes, errors }: RunObservation, sink
       return last !== undefined && later.every(({ time }) => time < last.time)
     }
     const isNeverWritten = successes.length === 0 && checked.some(({ id }) => own.some(({ ids }) => ids.has(id)))
-    const groups = [...groupBy(checked, ({ source, kind }) => `${source} ${kind}`).values()]
-    if (!isNeverWritten && !groups.some(group => group.every(hasFailed))) continue
-    const text = `a write to ${sink} fails for every record, and no retry succeeds: ${errorText(own.at(-1)!)}`
-    return { code: 'failing-write', sink, text, isCertain: true }
+    const isAlways = [...groupBy(checked, ({ source }) => source).values()].some(group => group.every(hasFailed))
+    if (!isNeverWritten && !isAlways) continue
+    const text =
+      `a write to ${sink} fails for every record that tries it, and no retry succeeds: ${errorText(own.at(-1)!)}. ` +
+      `If that is intended, add to \`sinks\`: ${sinks.line(sink, { role: 'bookkeeping' })}`
+    // A host only refuses a call if `responses` says so, and a refusal of some records may be intended too.
+    const isCertain = sinks.areDeclared || (isAlways && parseSink(sink).kind !== 'call')
+    return { code: 'failing-write', sink, text, isCertain }
   }
   return undefined
 }
@@ -63,7 +74,12 @@ function deadLettered(definition: ServiceDefinition, run: RunObservation, sinks:
     const text =
       `the records of ${source} reach ${ends[0]}, so the service seems to reject them. ` +
       'Set `feeds[].value` to a payload that it accepts'
-    return { code: 'dead-lettered', sink: ends[0]!, text, isCertain: true }
+    return {
+      code: 'dead-lettered',
+      sink: ends[0]!,
+      text,
+      isCertain: sinks.areDeclared || steps.length === checked.length || run.realTime !== undefined,
+    }
   }
   return undefined
 }
@@ -73,10 +89,11 @@ function emptyTopics(definition: ServiceDefinition, run: RunObservation): Baseli
   const topics = resultTopicsOf(definition).map(topic => sinkName('topic', topic))
   const expected = topics.filter(sink => !run.intermediate.has(sink) && (isDeclared || !suggestsDeadLetters(sink)))
   if (expected.length === 0 || run.state.some(({ place }) => topics.includes(place))) return undefined
-  const error = run.errors.findLast(({ isConflict }) => !isConflict)
+  const cause = run.errors.findLast(({ sink = '', code }) => topics.includes(sink) || NOT_SUPPORTED.includes(code))
+  const error = cause ?? run.errors.findLast(({ isConflict }) => !isConflict)
   const text =
     `no record reaches ${expected.join(' or ')}. ` +
     (error === undefined ? '' : `The last error was: ${errorText(error)}. `) +
     `If a topic is only for failures, add to \`sinks\`: '${expected[0]}': { role: 'dead-letter' }`
-  return { code: 'empty-topics', sink: expected[0]!, text, isCertain: isDeclared || error !== undefined || run.isStuck }
+  return { code: 'empty-topics', sink: expected[0]!, text, isCertain: isDeclared || run.isStuck || cause !== undefined }
 }

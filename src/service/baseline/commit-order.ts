@@ -42,7 +42,14 @@ export function ordersFor(
 /** Two orders that disagree on every pair of steps from different partitions. They show what depends on the order. */
 export function oppositeOrders(steps: readonly ObservedStep[]): readonly Order[] {
   const queues = queuesOf(steps)
-  return [queues, queues.toReversed()].map(all => all.flat().map(step => referenceStep(step, 0)))
+  // A record may use the response to a request of its entity.
+  const requestsFirst = (a: ObservedStep, b: ObservedStep): number => Number(!a.request) - Number(!b.request)
+  return [queues, queues.toReversed()].map(all =>
+    all
+      .flat()
+      .sort(requestsFirst)
+      .map(step => referenceStep(step, 0)),
+  )
 }
 
 /** Whether every change names its steps, so that the writes show which steps took effect, and in which order. */

@@ -35,6 +35,8 @@ export interface ReferenceRuns {
   longer?(): Promise<RunObservation>
   /** The trial with all its instances and without its faults. Absent if the runtime cannot repeat a run exactly. */
   withoutFaults?(): Promise<RunObservation>
+  /** The baseline's input with all instances. A run on a real clock has its own steps before any fault instead. */
+  concurrentBaseline?(): Promise<RunObservation>
 }
 
 /** Tells the caller's machine to send the input of its plan serially. */

@@ -52,16 +52,24 @@ export function learnModel(sink: Sink, pairs: readonly RowsPair[], seen: Rows, i
     !isBatched && 'rows',
     !isBatched && seen.some(({ ids }) => ids.length > 0) && 'rows-with-ids',
     isRegrouped && 'sums',
-    isRegrouped && sink.kind === 'topic' && seen.every(({ ids }) => ids.length < 2) && 'latest',
+    isRegrouped &&
+      sink.kind === 'topic' &&
+      seen.every(({ ids, source }) => ids.length < 2 && source.fields?.['key'] !== null) &&
+      'latest',
   ]
   for (const method of methods) {
     if (method === false) continue
     const start: SinkModel = { method, ...(method !== 'rows' && { reason }), skipped, onlyNullness: new Set() }
     const model = method === 'sums' ? withSums(start, pairs) : pairs.reduce(withoutVarying, start)
-    if (model !== undefined && (method !== 'latest' || whyUncompared(model, 'key') === undefined)) return model
+    if (model !== undefined && (method !== 'latest' || hasKeysAndValues(model, seen))) return model
   }
   return uncomparable(reason)
 }
+
+const hasKeysAndValues = (model: SinkModel, rows: Rows): boolean =>
+  ['key', 'value'].every(part =>
+    columnsOf(rows).some(column => isWithin(column, part) && whyUncompared(model, column) === undefined),
+  )
 
 function whySkipped({ skipped }: SinkModel, column: string): UncomparedReason | undefined {
   for (const [parent, reason] of skipped) if (parent === '' || isWithin(column, parent)) return reason
@@ -107,12 +115,12 @@ function withoutVarying(model: SinkModel | undefined, pair: RowsPair): SinkModel
   if (classes === undefined) return undefined
   const [skipped, onlyNullness] = [new Map(model.skipped), new Set(model.onlyNullness)]
   const [inA, inB] = [new Set(columnsOf(a)), new Set(columnsOf(b))]
-  const columns = columnsOf(rows).map(column => {
-    const values = rows.map(({ cells }) => cells.get(column))
-    return { column, values, distinct: new Set(values).size }
-  })
+  const distinct = new Map(columnsOf(rows).map(column => [column, new Set<string>()]))
+  for (const { cells } of rows) for (const [column, value] of cells) distinct.get(column)!.add(value)
   // The columns that tell most rows apart come first, so that the others are compared row by row.
-  for (const { column, values } of columns.sort((x, y) => y.distinct - x.distinct)) {
+  for (const [column] of [...distinct].sort(([, x], [, y]) => y.size - x.size)) {
+    if (whySkipped({ ...model, skipped }, column) !== undefined) continue
+    const values = rows.map(({ cells }) => cells.get(column))
     const exact: readonly number[] | undefined = refined(classes, values, a.length)
     const nullness = values.map(value => value === undefined)
     if (exact !== undefined) classes = exact

@@ -15,6 +15,8 @@ export interface SinkChanges {
   readonly inserts: Map<string, Set<number>>
   /** It also changed between steps, so its changes belong to the whole input. */
   hasLateChanges: boolean
+  /** Two steps have written the same row. */
+  hasSharedRows: boolean
 }
 
 const identityOf = ({ key = [], row = {}, text }: Trace): string =>
@@ -23,8 +25,6 @@ const identityOf = ({ key = [], row = {}, text }: Trace): string =>
 export class RowHistory {
   /** The sinks that have changed since the first step was sent. */
   readonly changes = new Map<string, SinkChanges>()
-  /** Two steps have written the same row. */
-  hasSharedRows = false
   /** By sink and identity. Equal rows of a table without a primary key share their identity. */
   private readonly versions = new Map<string, ReadonlyMap<string, readonly Version[]>>()
 
@@ -38,6 +38,10 @@ export class RowHistory {
     const bySink = groupBy(rows, ({ place }) => place)
     for (const sink of new Set([...this.versions.keys(), ...bySink.keys()]))
       this.updateSink(sink, groupBy(bySink.get(sink) ?? [], identityOf), step)
+  }
+
+  get hasSharedRows(): boolean {
+    return [...this.changes.values()].some(({ hasSharedRows }) => hasSharedRows)
   }
 
   writersOf(row: Trace): readonly number[] {
@@ -56,7 +60,7 @@ export class RowHistory {
       noteDirections(this.changesOf(sink, step), old?.row, row)
       const [oldIds, ids] = [old?.row, row].map(one => [...idsIn(one?.text ?? '')].join())
       // A relay may finish the row of one step while the next step is at work.
-      this.hasSharedRows ||= (old?.writers.length ?? 0) > 0 && (ids === '' || ids !== oldIds)
+      this.changesOf(sink, step).hasSharedRows ||= (old?.writers.length ?? 0) > 0 && (ids === '' || ids !== oldIds)
       return { row, writers: (old?.writers ?? []).concat(step ?? []) }
     }
     const versions = [...now].map(
@@ -66,7 +70,12 @@ export class RowHistory {
   }
 
   private changesOf(sink: string, step: number | undefined): SinkChanges {
-    const changes = this.changes.get(sink) ?? { updates: new Map(), inserts: new Map(), hasLateChanges: false }
+    const changes = this.changes.get(sink) ?? {
+      updates: new Map(),
+      inserts: new Map(),
+      hasLateChanges: false,
+      hasSharedRows: false,
+    }
     changes.hasLateChanges ||= step === undefined
     this.changes.set(sink, changes)
     return changes

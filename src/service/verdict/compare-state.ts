@@ -14,8 +14,8 @@ import type { StateResult } from './comparison.ts'
 import { type RowDifference, signatureOf } from './row-differences.ts'
 import { SinkComparer } from './sink-comparer.ts'
 import { evidenceOf, writersOf } from './state-evidence.ts'
-import { subjectOf, unknownText, whyUncertain } from './state-uncertainty.ts'
-import type { TrialReferences } from './trial-references.ts'
+import { unknownText, whyUncertain } from './state-uncertainty.ts'
+import { otherSelections, type TrialReferences } from './trial-references.ts'
 
 /** For each sink. */
 const MAX_REPORTED = 20
@@ -45,7 +45,7 @@ class StateComparison {
   /** The reference run in the order of the commits. */
   private expected: RunObservation
   private readonly inOtherOrders = new Set<RunObservation>()
-  private withAllSteps: RunObservation | undefined = undefined
+  private readonly withOtherSteps = new Set<RunObservation>()
   private idle: RunObservation | undefined = undefined
   private failed: RunObservation | undefined = undefined
 
@@ -75,7 +75,7 @@ class StateComparison {
       this.learn(this.baseline, await this.references.runs.repeatedBaseline())
     const stages = [
       this.runQuickly,
-      this.tryAllSteps,
+      this.tryOtherSteps,
       this.tryBatches,
       this.tryOrders,
       this.waitLonger,
@@ -95,11 +95,12 @@ class StateComparison {
     if (this.expected === this.references.shared) this.expected = await this.references.quick()
   }
 
-  /** A step that was dead-lettered, or got no response, may have had an effect that does not name it. */
-  private async tryAllSteps(): Promise<void> {
+  /** The writes need not show whether a step that was dead-lettered, or got no response, has taken effect. */
+  private async tryOtherSteps(): Promise<void> {
     const { selection, trial } = this.references
-    if (selection.possible.length > selection.effective.length)
-      this.withAllSteps = await this.references.quick(commitOrder(selection.possible, trial.writes))
+    for (const steps of otherSelections(selection, areWritesAttributed(trial)))
+      if (this.suspects().size > 0)
+        this.withOtherSteps.add(await this.references.quick(commitOrder(steps, trial.writes)))
   }
 
   /** A service may write one row, record or call for all the records that it got together. */
@@ -112,9 +113,11 @@ class StateComparison {
       if (!sharesRows && !differences.some(one => hasNoId(one) && one.kind !== 'repeated')) continue
       const atOnce = await this.references.serial('at-once')
       const hasFewer = comparer.rowsOf(atOnce, sink).length < comparer.rowsOf(expected, sink).length
-      // A topic may get only the latest value of each key, but rows that are merely missing from a table are lost.
-      const isMerged = !isStored(sink) || comparer.differences(sink, expected, atOnce).some(one => one.actual)
-      if (sharesRows || (hasFewer && isMerged && !hasFailed(atOnce))) comparer.learnBatches(sink, expected, atOnce)
+      if (!sharesRows && (!hasFewer || hasFailed(atOnce))) continue
+      const isMerged = sharesRows || comparer.differences(sink, expected, atOnce).some(({ actual }) => actual)
+      comparer.learnBatches(sink, expected, atOnce)
+      // Rows that are merely missing are lost, unless a topic still has the latest value of each key.
+      if (!isMerged && comparer.modelOf(sink).method !== 'latest') comparer.forgetBatches(sink)
     }
   }
 
@@ -155,7 +158,7 @@ class StateComparison {
   }
 
   private addOrder(run: RunObservation): void {
-    if (!hasFailed(run)) this.inOtherOrders.add(run)
+    if (!hasFailed(run) && run.steps.length >= run.intervals.length) this.inOtherOrders.add(run)
   }
 
   private learn(first: RunObservation, second: RunObservation): void {
@@ -176,14 +179,11 @@ class StateComparison {
     return new Map(all.filter(([, { length }]) => length > 0))
   }
 
-  /** One order must explain a whole sink: two equal seat numbers are each correct in some order. */
+  /** One run must explain a whole sink: two equal seat numbers are each correct in some order. */
   private unexplained(sink: string): readonly RowDifference[] {
     const found = this.differencesFrom(this.expected, sink)
-    if (found.length === 0 || [...this.inOtherOrders].some(run => this.differencesFrom(run, sink).length === 0))
-      return []
-    if (this.withAllSteps === undefined) return found
-    const alsoWithAll = new Set(this.differencesFrom(this.withAllSteps, sink).map(subjectOf))
-    return found.filter(one => alsoWithAll.has(subjectOf(one)))
+    const others = found.length === 0 ? [] : [...this.inOtherOrders, ...this.withOtherSteps]
+    return others.some(run => this.differencesFrom(run, sink).length === 0) ? [] : found
   }
 
   private differencesFrom(reference: RunObservation, sink: string): readonly RowDifference[] {
@@ -193,7 +193,8 @@ class StateComparison {
     )
     const behaviour = this.behaviourOf(sink)
     return comparer.differences(sink, reference, this.actual).filter(one => {
-      if (rowsOf(one).some(({ ids }) => ids.some(id => this.excused.has(id)))) return false
+      const isOwnRow = one.kind !== 'changed' || behaviour.changes?.hasSharedRows !== true
+      if (isOwnRow && rowsOf(one).some(({ ids }) => ids.some(id => this.excused.has(id)))) return false
       if (one.kind === 'repeated' && ofIdle.has(signatureOf(one.actual!))) return false
       return !isAllowed(one, behaviour, this.sinks.of(sink), this.allowed)
     })
@@ -224,7 +225,7 @@ class StateComparison {
         reference,
         selection: this.references.selection,
         inOtherOrders: [...this.inOtherOrders],
-        withAllSteps: this.withAllSteps,
+        withOtherSteps: [...this.withOtherSteps],
         differences: (one, other) => comparer.differences(sink, one, other),
       })
       for (const difference of found.slice(0, MAX_REPORTED)) {

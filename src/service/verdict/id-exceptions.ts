@@ -2,7 +2,7 @@
 import { groupBy } from '../../base/group-by.ts'
 import { isSameSink } from '../../base/sink-name.ts'
 import type { ServiceBaseline } from '../baseline/baseline.ts'
-import { missedSinks } from '../baseline/required-sinks.ts'
+import { missedSinks, requiredSinks } from '../baseline/required-sinks.ts'
 import { comparedRows, learnModel } from '../baseline/sink-model.ts'
 import type { Sinks } from '../definition/sinks.ts'
 import { locateSteps } from '../observation/locate-steps.ts'
@@ -13,11 +13,13 @@ import { type CheckedStep, checkIds } from './check-ids.ts'
 import type { IdExceptions } from './comparison.ts'
 import { signatureOf } from './row-differences.ts'
 import type { TrialReferences } from './trial-references.ts'
+import type { SinkWrite } from '../operation-log.ts'
+import { ordersFor } from '../baseline/commit-order.ts'
 
 const isLacking = ({ outcome }: CheckedStep): boolean => outcome === 'lost' || outcome === 'pending'
 
 export async function findExceptions(references: TrialReferences, baseline: ServiceBaseline, sinks: Sinks) {
-  const { trial, runs } = references
+  const { trial } = references
   const steps = checkIds(trial, { baseline, exceptions: {} }, sinks)
   const lacking = steps.filter(isLacking)
   let exceptions: IdExceptions = {}
@@ -27,7 +29,7 @@ export async function findExceptions(references: TrialReferences, baseline: Serv
       copies: await copiesOf(steps, references, sinks),
     }
   else if (lacking.some(({ results }) => results.size > 0))
-    exceptions = { notExpected: missedIn(await (runs.withoutFaults?.() ?? references.quick()), baseline, sinks) }
+    exceptions = await explainedConcurrently(lacking, references, baseline, sinks)
   const left = checkIds(trial, { baseline, exceptions }, sinks).filter(isLacking)
   // The relay of an outbox, or a worker that waits for a lease to expire, may only be late.
   const longer = left.length === 0 ? undefined : await references.longer()
@@ -49,6 +51,26 @@ function missedIn(run: RunObservation, { required }: ServiceBaseline, sinks: Sin
   return Object.fromEntries(missed.filter(([, { length }]) => length > 0))
 }
 
+/** Without `sinks`, nothing can accept a sink that gets one id for each batch, so concurrent runs decide. */
+async function explainedConcurrently(
+  lacking: readonly CheckedStep[],
+  references: TrialReferences,
+  baseline: ServiceBaseline,
+  sinks: Sinks,
+): Promise<IdExceptions> {
+  const { runs } = references
+  const notExpected = missedIn(await (runs.withoutFaults?.() ?? references.quick()), baseline, sinks)
+  const concurrent = await runs.concurrentBaseline?.()
+  const steps = concurrent === undefined ? [] : locateSteps(concurrent, sinks).filter(({ isRequired }) => isRequired)
+  const required = requiredSinks(steps)
+  for (const step of lacking.filter(({ source }) => required.some(({ group }) => group === source))) {
+    const missed = new Set(missedSinks(required, step).map(sink => sinks.endpointOf(sink)))
+    const optional = step.missed.filter(sink => !missed.has(sinks.endpointOf(sink)))
+    notExpected[step.id] = [...(notExpected[step.id] ?? []), ...optional]
+  }
+  return { notExpected }
+}
+
 async function explainedSerially(
   lacking: readonly CheckedStep[],
   references: TrialReferences,
@@ -65,6 +87,11 @@ async function explainedSerially(
   if (lacking.some(({ id, missed }) => missed.some(sink => hasWritten(id, sink) && !isTransient(sink))))
     transient.push(...transientSinks(await references.asTrial(), sinks))
   const [filtered, unnamed] = [missedIn(quick, baseline, sinks), stepsWithoutId(quick, baseline, sinks)]
+  // If other steps miss the sink in the reference run, the order may decide which ones do.
+  for (const sink of new Set(Object.values(filtered).flat()))
+    for (const order of ordersFor(sink, references.selection.effective, references.trial.writes))
+      if (lacking.some(({ id, missed }) => missed.includes(sink) && !filtered[id]?.includes(sink)))
+        Object.assign(filtered, missedIn(await references.quick(order), baseline, sinks))
   const notExpected: Record<number, readonly string[]> = {}
   const withoutId: number[] = []
   for (const { id, missed, deliveries } of lacking) {
@@ -78,9 +105,15 @@ async function explainedSerially(
 
 /** By the id of a step, the tables and keys to which a statement with that id was committed. */
 function writtenSinks({ writes }: RunObservation): ReadonlyMap<number, readonly string[]> {
-  const named = writes.flatMap(({ sink, ids }) => (isStored(sink) ? [...ids].map(id => ({ id, sink })) : []))
-  return new Map([...groupBy(named, ({ id }) => id)].map(([id, own]) => [id, own.map(({ sink }) => sink)]))
+  const byId = writesById(writes.filter(({ sink }) => isStored(sink)))
+  return new Map([...byId].map(([id, own]) => [id, own.map(({ sink }) => sink)]))
 }
+
+const writesById = (writes: readonly SinkWrite[]): ReadonlyMap<number, readonly SinkWrite[]> =>
+  groupBy(
+    writes.flatMap(write => [...write.ids].map(id => ({ ...write, id }))),
+    ({ id }) => id,
+  )
 
 /** The sinks that lose ids without any fault, because rows are overwritten or deleted, or because keys expire. */
 function transientSinks(run: RunObservation, sinks: Sinks): readonly string[] {
@@ -97,15 +130,21 @@ function transientSinks(run: RunObservation, sinks: Sinks): readonly string[] {
  * dropped, unless the service keeps no ids of its feed at all, and may write later.
  */
 function stepsWithoutId(run: RunObservation, { usedBy }: ServiceBaseline, sinks: Sinks): ReadonlySet<number> {
-  const results = run.writes.filter(({ sink }) => sinks.of(sink).role === 'result' && !run.intermediate.has(sink))
-  const during = byStep(run.intervals, results)
+  const isResult = (sink: string): boolean =>
+    sinks.of(sink).role === 'result' && !run.intermediate.has(sink) && !run.undeclared.includes(sink)
+  const results = run.writes.filter(({ sink }) => isResult(sink))
   const sent = new Set(run.steps.map(({ id }) => id))
-  const named = new Set(results.flatMap(({ ids }) => [...ids]))
-  const isUnnamed = ({ ids }: (typeof results)[number]): boolean => ![...ids].some(id => sent.has(id))
-  const hasUnnamed = results.some(write => isUnnamed(write) && write.time >= (run.intervals[0]?.from ?? 0))
-  const writesFor = ({ id, source }: { readonly id: number; readonly source: string }): boolean =>
-    named.has(id) || during.get(id)?.some(isUnnamed) === true || (usedBy[source] === undefined && hasUnnamed)
-  return new Set(locateSteps(run, sinks).flatMap(step => (step.results.size === 0 && writesFor(step) ? step.id : [])))
+  const unnamed = results.filter(({ ids }) => ![...ids].some(id => sent.has(id)))
+  const [during, named] = [byStep(run.intervals, unnamed), writesById(results)]
+  const writesFor = (id: number) => [...(named.get(id) ?? []), ...(during.get(id) ?? [])]
+  const hasLate = unnamed.some(({ time, hasChanged }) => hasChanged && time > (run.intervals.at(-1)?.until ?? 0))
+  const ids = [...groupBy(locateSteps(run, sinks), ({ source }) => source)].flatMap(([source, steps]) => {
+    // An update may find no row, but not for all records of a feed.
+    const works = steps.some(({ id }) => writesFor(id).some(({ hasChanged }) => hasChanged))
+    const isHandled = (id: number): boolean => (source in usedBy ? writesFor(id).length > 0 : works || hasLate)
+    return steps.flatMap(step => (step.results.size === 0 && isHandled(step.id) ? step.id : []))
+  })
+  return new Set(ids)
 }
 
 /** A debit and a credit are two side effects of one record. Rows that only differ in times or random keys are one. */
@@ -117,9 +156,18 @@ async function copiesOf(steps: readonly CheckedStep[], references: TrialReferenc
     const rows = rowsIn(await references.cheapest()).filter(({ ids }) => ids.length === 1)
     if (new Set(rows.map(({ ids }) => ids[0])).size === rows.length) continue
     const pair = [rowsIn(await references.runs.baseline()), rowsIn(await references.runs.repeatedBaseline())] as const
-    const compared = comparedRows(learnModel(sinks.of(sink), [pair], rows, false), rows)
-    for (const [id, own] of groupBy(compared, ({ ids }) => ids[0]))
-      if (id !== undefined) (copies[id] ??= {})[sink] = new Set(own.map(signatureOf)).size
+    const model = learnModel(sinks.of(sink), [pair], rows, false)
+    const distinctIn = (all: typeof rows) => {
+      const byId = groupBy(
+        comparedRows(model, all).filter(({ ids }) => ids.length === 1),
+        ({ ids }) => ids[0]!,
+      )
+      return [...byId].map(([id, own]) => ({ id, count: new Set(own.map(signatureOf)).size }))
+    }
+    // Which step has how many may depend on the order. The state comparison decides that.
+    const most = Math.max(1, ...distinctIn(rows).map(({ count }) => count))
+    for (const { id, count } of distinctIn([...rowsIn(references.trial)]))
+      (copies[id] ??= {})[sink] = Math.min(count, most)
   }
   return copies
 }

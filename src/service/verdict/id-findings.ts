@@ -6,7 +6,7 @@ import type { Sinks } from '../definition/sinks.ts'
 import { isTopic } from '../observation/locate-steps.ts'
 import type { RunObservation } from '../observation/observation.ts'
 import { type CheckedStep, settingsName } from './check-ids.ts'
-import { handledUncommitted, lostRecord, NEW_GROUP, repeatedRecord } from './record-findings.ts'
+import { handledText, handledUncommitted, lostRecord, NEW_GROUP, repeatedRecord } from './record-findings.ts'
 import { lostRequest, repeatedRequest } from './request-findings.ts'
 
 /** A run whose ids have been checked. */
@@ -23,9 +23,10 @@ const REMOVES = /^(?:retention\.|cleanup\.policy$)/
 
 export function idFindings(checked: CheckedRun): readonly UserFinding[] {
   const { definition, steps, sinks } = checked
+  const handled = handledText(steps)
   const losses = steps.flatMap(step => {
     if (step.outcome !== 'lost') return []
-    const finding = step.request === undefined ? lostRecord(step, checked) : lostRequest(step, checked)
+    const finding = step.request === undefined ? lostRecord(step, checked.run, handled) : lostRequest(step, checked)
     if (finding === undefined) return []
     return finding.anomaly === NEW_GROUP ? finding : accepting(finding, lineForLoss(step, checked))
   })

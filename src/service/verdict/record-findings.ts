@@ -5,7 +5,6 @@ import { parseSink } from '../../base/sink-name.ts'
 import { isTopic } from '../observation/locate-steps.ts'
 import type { LoggedInput, ObservedStep, RunObservation } from '../observation/observation.ts'
 import type { CheckedStep, RepeatedEffect } from './check-ids.ts'
-import type { CheckedRun } from './id-findings.ts'
 
 const ON_PURPOSE = 'A service that drops records on purpose needs `checked: false` for their feed, and `sinks`.'
 const MAX_NAMED = 4
@@ -20,19 +19,25 @@ function about({ id, record }: ObservedStep, more: object): Pick<UserFinding, 'e
   return { evidence: { id, record: nameOf(record!), ...record!, ...more }, records: [positionOf(record!)] }
 }
 
-export function lostRecord(step: CheckedStep, { steps, run }: CheckedRun): UserFinding {
+/** Such as `2 of 3 records had a side effect (table bills)`. */
+export function handledText(steps: readonly CheckedStep[]): string {
+  const records = steps.filter(({ record }) => record !== undefined)
+  const handled = records.filter(({ results }) => results.size > 0)
+  const where = [...new Set(handled.flatMap(({ results }) => [...results.keys()]))]
+  return `${handled.length} of ${records.length} records had a side effect${where.length === 0 ? '' : ` (${listed(where)})`}`
+}
+
+/** @param handled from `handledText` */
+export function lostRecord(step: CheckedStep, run: RunObservation, handled: string): UserFinding {
   const { id, source, record, results } = step
   if (step.resetTo !== undefined) return skippedRecord(step)
   if (results.size > 0) return lostResult(step)
-  const records = steps.filter(one => one.record !== undefined)
-  const handled = records.filter(one => one.results.size > 0)
-  const where = [...new Set(handled.flatMap(one => [...one.results.keys()]))]
   return {
     anomaly: 'never-handled',
     title: `Record ${id} of topic ${source} was never handled: no row, output record or HTTP call contains its id.`,
     because:
-      `Kafka acknowledged it, in ${nameOf(record!)}. ${handled.length} of ${records.length} records had a side effect` +
-      `${where.length === 0 ? '' : ` (${listed(where)})`}, but this one had none. ${undeclaredNote(run)}${ON_PURPOSE}`,
+      `Kafka acknowledged it, in ${nameOf(record!)}. ${handled}, but this one had none. ` +
+      `${undeclaredNote(run)}${ON_PURPOSE}`,
     ...about(step, {}),
   }
 }

@@ -53,6 +53,11 @@ export class SinkComparer {
     this.models.delete(sink)
   }
 
+  forgetBatches(sink: string): void {
+    this.batched.delete(sink)
+    this.models.delete(sink)
+  }
+
   exclude(sink: string, reason: UncomparedReason): void {
     this.excluded.set(sink, reason)
   }

@@ -17,19 +17,19 @@ interface ComparedRuns {
   readonly reference: RunObservation
   readonly selection: StepSelection
   readonly inOtherOrders: readonly RunObservation[]
-  readonly withAllSteps: RunObservation | undefined
+  readonly withOtherSteps: readonly RunObservation[]
   differences(expected: RunObservation, actual: RunObservation): readonly RowDifference[]
 }
 
 /** Identifies a difference across reference runs: the row that the trial has, or the one that it lacks. */
-export function subjectOf({ expected, actual, key }: RowDifference): string {
+function subjectOf({ expected, actual, key }: RowDifference): string {
   if (actual !== undefined) return `has ${signatureOf(actual)}`
   const name = expected!.ids.join() || key.map(column => expected!.cells.get(column)).join()
   return `lacks ${name || signatureOf(expected!)}`
 }
 
 export function whyUncertain(runs: ComparedRuns): (difference: RowDifference) => Uncertainty | undefined {
-  const { trial, reference, selection, inOtherOrders, withAllSteps, differences } = runs
+  const { trial, reference, selection, inOtherOrders, withOtherSteps, differences } = runs
   const isAttributed = areWritesAttributed(trial)
   const subjects = inOtherOrders.map(run => new Set(differences(run, trial).map(subjectOf)))
   const reordered = inOtherOrders.flatMap(run => differences(reference, run))
@@ -41,7 +41,7 @@ export function whyUncertain(runs: ComparedRuns): (difference: RowDifference) =>
     selection.optional.has(id) && !(isAttributed && hasAllWrites(id, trial, reference)) ? id : [],
   )
   // If every write names its step, the steps that were left out have certainly had no effect.
-  const ofLeftOut = withAllSteps === undefined || isAttributed ? [] : differences(reference, withAllSteps)
+  const ofLeftOut = isAttributed ? [] : withOtherSteps.flatMap(run => differences(reference, run))
   const touched = new Set(ofLeftOut.map(({ expected }) => expected && signatureOf(expected)))
   return difference => {
     const writers = writersOf(difference, reference)

@@ -46,6 +46,23 @@ export function selectSteps(
   }
 }
 
+/** Each further choice costs a reference run. */
+const MAX_SINGLE_CHOICES = 4
+
+/**
+ * With all optional steps, with none, and with the opposite guess for one of them.
+ * @param isAttributed every write names its step, so a step without one has had no effect
+ */
+export function otherSelections({ optional, effective, possible }: StepSelection, isAttributed: boolean) {
+  const included = new Set(effective)
+  const open = possible.filter(step => optional.has(step.id) && (included.has(step) || !isAttributed))
+  const singles = open
+    .slice(0, MAX_SINGLE_CHOICES)
+    .map(one => possible.filter(step => included.has(step) !== (step === one)))
+  const all = [possible, possible.filter(({ id }) => !optional.has(id)), ...singles]
+  return all.filter(({ length }) => length !== effective.length)
+}
+
 export class TrialReferences {
   readonly trial: RunObservation
   readonly runs: ReferenceRuns

@@ -23,6 +23,7 @@ import { OPERATIONS } from '../operation-log.ts'
 const READS: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS'])
 /** Characters of a body that traces keep. */
 const MAX_BODY = 1_000
+const NOT_FOUND = 404
 const CONFLICT = 409
 
 /** `isInternal`: a program of the trial has got it. */
@@ -74,7 +75,7 @@ function noteCalls({ env, outside }: Context, program: string, traffic: ServiceT
         ...operation,
         code: String(status),
         message: `from ${method} ${url.split('?')[0]}`,
-        isConflict: status === CONFLICT,
+        isConflict: status === (method === 'DELETE' ? NOT_FOUND : CONFLICT),
       })
     if (!isAccepted) return
     writes.push({ ...operation, hasChanged: true })

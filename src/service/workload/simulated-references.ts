@@ -37,7 +37,7 @@ const PATIENT: SerialInput = {
 export class SimulatedReferences {
   private readonly definition: ServiceDefinition
   /** These runs depend on the definition alone, so every worker and every replay gets the same ones. */
-  private readonly shared: { baseline?: RunObservation; repeated?: RunObservation; idle?: RunObservation } = {}
+  private readonly shared: Partial<Record<'baseline' | 'repeated' | 'idle' | 'concurrent', RunObservation>> = {}
 
   constructor(definition: ServiceDefinition) {
     this.definition = definition
@@ -70,6 +70,7 @@ export class SimulatedReferences {
         return serial('trial', { steps, ...settingsOf(pace, await baseline(), trial) })
       },
       longer: () => observed(runs.again(WAITS_LONG.given(true))),
+      concurrentBaseline: async () => (shared.concurrent ??= await observed(runs.baseline(operations))),
       withoutFaults: () => observed(runs.withoutFaults()),
     }
   }

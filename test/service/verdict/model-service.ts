@@ -97,7 +97,7 @@ export class World {
 
   refuse(sink: string | undefined, id: number | undefined, isConflict = false): void {
     const ids = new Set(id === undefined ? [] : [id])
-    this.errors.push({ sink, ids, code: '23514', message: 'refused', isConflict, time: ++this.now })
+    this.errors.push({ sink, ids, code: '42601', message: 'refused', isConflict, time: ++this.now })
   }
 
   private wrote(sink: string, content: unknown): void {

@@ -276,8 +276,12 @@ describe('a step that may have no effect', () => {
     expect(await outcomeOf(model, [...withFault(2, fault), 3])).toBe('wrong-state')
   })
 
-  it('leaves a total unknown that it may have written', async () => {
-    const { outcome, state } = await verdictOf({ handle: readings(false), sinks }, withFault(2, 'between'))
+  it('may leave its own row, and no part of a total', async () => {
+    expect(await outcomeOf({ handle: readings(false), sinks }, withFault(2, 'between'))).toBe('valid')
+  })
+
+  it('leaves a wrong total unknown if it may have written there', async () => {
+    const { outcome, state } = await verdictOf({ handle: readings(false), sinks }, [...withFault(2, 'between'), 3])
     expect([outcome, state?.unknown?.code]).toEqual(['unknown', 'indeterminate-step'])
   })
 
@@ -301,4 +305,49 @@ it.each<[string, Partial<Model>]>([
 ])('is unknown for the reason %s', async (code, model) => {
   const verdict = await verdictOf({ handle: deposits, ...model }, withFault(4, 'crash'))
   expect(verdict).toMatchObject({ outcome: 'unknown', state: { unknown: { code } } })
+})
+
+describe('no valid verdict is given for', () => {
+  it('a feed that is dropped beside one that writes without ids', async () => {
+    const model: Model = {
+      feeds: [{ name: 'orders' }, { name: 'refunds' }],
+      handle: (one, world) => one.n % 2 === 0 && deposits(one, world),
+    }
+    expect(await outcomeOf(model, SIX)).toBe('never-handled')
+  })
+
+  it('a feed whose updates never find their rows', async () => {
+    const handle: Handler = (one, world) =>
+      one.n % 2 === 0
+        ? deposits(one, world)
+        : world.writes.push({ sink: 'table ledger', ids: new Set([one.id]), hasChanged: false, time: ++world.now })
+    expect(await outcomeOf({ feeds: [{ name: 'orders' }, { name: 'payments' }], handle }, SIX)).toBe('never-handled')
+  })
+
+  it('half of a transfer', async () => {
+    const handle: Handler = ({ fault }, world) => (
+      world.add('accounts', 'a', -1),
+      fault ?? world.add('accounts', 'b', 1)
+    )
+    expect(
+      await outcomeOf(
+        { handle, hasRequests: true, step: n => n === 2 && requestOf(n, undefined) },
+        withFault(2, 'crash'),
+      ),
+    ).toBe('unknown')
+  })
+
+  it('records that are dropped whenever the service is busy', async () => {
+    const handle: Handler = ({ id, n, fault }, world) => (
+      world.claim('orders', id),
+      fault ?? world.send('mails', `to ${n}`)
+    )
+    expect(await outcomeOf({ handle }, withFault(2, 'batch'))).toBe('never-handled')
+  })
+
+  it('a wrong total whose last writer is not checked', async () => {
+    const handle: Handler = ({ id }, world) =>
+      world.put('accounts', { key: 'a', last: id, total: Number(world.get('accounts', 'a')?.['total'] ?? 0) + 1 })
+    expect(await outcomeOf({ handle, step: n => n === 5 && { checks: 'none' } }, [0, ...SIX])).toBe('wrong-state')
+  })
 })
