@@ -75,7 +75,7 @@ export async function runUnmasked(plan: Plan, workload: Workload, options: RunOp
 }
 
 async function runWithAsyncClients(plan: Plan, workload: Workload, options: RunOptions): Promise<TrialResult> {
-  await workload.prepare?.()
+  await workload.prepare?.(plan.served?.migratedAtMs)
   try {
     const trial = new RunningTrial(plan, workload, options)
     const recovery = await finishAsync(trial)
@@ -135,7 +135,7 @@ export async function runControl(
 ): Promise<FinishedRun> {
   // Nothing of the trial that asks for this run may stay in the thread.
   workload.ended?.()
-  await workload.prepare?.()
+  await workload.prepare?.(plan.served?.migratedAtMs)
   try {
     const options = { checkers: [], coverage: false, observers, ...(progress === undefined ? {} : { progress }) }
     const trial = new RunningTrial(plan, workload, { ...options, backend })

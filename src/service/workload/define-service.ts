@@ -139,8 +139,9 @@ function workloadOf(definition: ServiceDefinition, runtime: ServiceRuntime, part
       return withEntities(drafts, { definition, schemas, folder }, shape).map(drawn => ({ ...drawn, codecs }))
     },
     input: serviceInput({ definition, schemas, folder }),
-    async prepare() {
-      for (const database of [...databases, sqlite]) await database?.prepare(inProcessNode)
+    async prepare(migratedAtMs) {
+      for (const database of databases) await database.prepare(inProcessNode, migratedAtMs)
+      await sqlite?.prepare(inProcessNode)
     },
     ended() {
       runtime.ended()
