@@ -21,6 +21,7 @@ const python: ServiceOptions = {
   isolate: true,
   feeds: [{ name: 'orders', value: id => ({ order_id: id, customer: 'ada', cents: 12 }) }],
   postgres: { migrations: './python-invoices/schema.sql' },
+  sinks: {},
 }
 
 const go: ServiceOptions = {
@@ -30,6 +31,7 @@ const go: ServiceOptions = {
   isolate: true,
   env: { PARTNER_URL: 'http://partner.example' },
   feeds: [{ name: 'orders', value: order }],
+  sinks: {},
 }
 
 const spring: ServiceOptions = {
@@ -38,9 +40,8 @@ const spring: ServiceOptions = {
   command: ['java', '-jar', 'target/shipping.jar'],
   isolate: true,
   feeds: [{ name: 'orders', headers: { __TypeId__: 'com.example.shipping.Order' }, value: order }],
-  writes: [{ name: 'shipments' }],
   // It promises at least once.
-  allowed: ['handled-twice'],
+  sinks: { 'topic shipments': { allowed: ['handled-twice'] } },
 }
 
 const streams: ServiceOptions = {
@@ -50,8 +51,9 @@ const streams: ServiceOptions = {
   isolate: true,
   env: { STATE_DIR: '{disk}' },
   feeds: [{ name: 'orders', value: order }],
-  writes: [{ name: 'numbered-orders' }],
-  // The default check counts side effects, and would not see a wrong number in one.
+  sinks: { 'topic numbered-orders': {} },
+  // This check states the whole promise: one number for each order, without gaps.
+  defaultCheck: false,
   *check({ log }) {
     const recordsOf = (topic: string) =>
       Object.entries(log).flatMap(([partition, records]) => (partition.startsWith(`${topic}-`) ? records : []))

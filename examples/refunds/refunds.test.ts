@@ -18,6 +18,9 @@ const refunds = defineService({
   postgres: { migrations: './schema.sql' },
   feeds: [{ name: 'payments' }],
   entities: [{ name: 'order', steps: fc.array(event, { maxLength: 6 }).map(events => [open, ...events]) }],
+  sinks: {},
+  // The model below takes the place of the default check.
+  defaultCheck: false,
   check({ log, sql }) {
     const model = new Map<unknown, number>()
     for (const { value } of Object.values(log).flat()) {

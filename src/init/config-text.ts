@@ -96,13 +96,23 @@ function fieldsText(draft: Draft, root: string, here: string): string {
           '// Each instance would have a file of its own, and would not see what the other has done.',
         ]),
     ...own({ ...(sqlite && { instances: '1' }), ...others }),
+    SINKS,
+    sinksText(draft),
     ...offerComments(draft).map(line => written.text(line).replaceAll('{root}', root)),
   ]
   return fields.map(text => (text.startsWith('//') ? text : `${text},`)).join('\n')
 }
 
-const FEEDS = '// The trial fills these topics. Each record must leave one row, record or call that carries its `id`.'
+const FEEDS = '// The trial fills these topics. Each record must have its side effects exactly once.'
 const REQUESTS = '// The trial sends these requests. Each that gets a 2xx must leave its `id`.'
+const SINKS = '// Results must end as they do without faults. Each sink takes `role`, `ignore` and `allowed`.'
+
+function sinksText({ sinks = {} }: Draft): string {
+  const entries = Object.entries(sinks).map(
+    ([sink, role]) => `${quoted(sink)}: ${role === 'result' ? '{}' : `{ role: '${role}' }`}`,
+  )
+  return entries.length === 0 ? 'sinks: {}' : block('sinks: ', entries, '{}')
+}
 
 const inputs = (feeds: readonly string[], requests: readonly string[]): readonly string[] => [
   ...(feeds.length > 0 || requests.length === 0 ? [FEEDS, block('feeds: ', feeds, '[]')] : []),

@@ -1,4 +1,5 @@
 /** A config file that is not written yet, what a try of it has shown, and the learners that improve it. */
+import type { SinkRole } from '../../checkers/sinks.ts'
 import type { ReadonlyOutside } from '../../workloads/outside.ts'
 import type { MigrationCommand, PortProtocol } from '../service/definition/definition.ts'
 import type { OutsideCall } from '../service/runtime/runtime.ts'
@@ -22,6 +23,8 @@ export interface Draft {
   readonly ports: Readonly<Record<number, PortProtocol>>
   readonly feeds: readonly DraftFeed[]
   readonly writes: readonly string[]
+  /** Roles by the names of sinks. They are proposed after the last try. */
+  readonly sinks?: Readonly<Record<string, SinkRole>>
   readonly postgres?: DraftPostgres
   readonly stores?: { readonly [Name in StoreName]?: DraftStore }
   readonly sqlite?: { readonly file: string | undefined; readonly migrations: readonly DraftMigration[] }
@@ -108,6 +111,10 @@ export interface Observed {
   readonly isStuck: boolean
   /** All rows, written records and calls, also those without an id. */
   readonly sideEffects: readonly Trace[]
+  /** The sinks that it has changed since its first input, with or without ids. */
+  readonly written: readonly string[]
+  /** All tables of its PostgreSQL, as sinks. */
+  readonly tables: readonly string[]
   /** Of the run: it has the given entries, and the database until the next try. */
   readonly outside: ReadonlyOutside
 }

@@ -1,5 +1,6 @@
 /** Learns the definition of one service: makes a first draft from its source, and lets the learners improve it. */
 import { CLEAN_EXIT } from '../base/exit-reason.ts'
+import { sinkName } from '../base/sink-name.ts'
 import type { Draft, Learner, Observed, Run } from './draft.ts'
 import { sqliteFileOf, usesPostgres, usesSqlite } from './find-database.ts'
 import { findMigrations } from './find-migrations.ts'
@@ -14,6 +15,7 @@ import { subscribedTopics, TopicsLearner } from './learners/topics-learner.ts'
 import { VariablesLearner } from './learners/variables-learner.ts'
 import { absentSystems, type Obstacle, obstacleOf } from './obstacles.ts'
 import { isReading } from './progress.ts'
+import { withSinks } from './propose-sinks.ts'
 import { recordsLearner } from './records/records-learner.ts'
 import { subjectsLearner } from './records/schemas.ts'
 import { learnRequests } from './requests/learn-requests.ts'
@@ -112,7 +114,6 @@ export async function learnService(
   const { draft: first, tables, variables } = begin(service, true)
   const records = recordsLearner({ project: service.sources.project, files: service.files })
   const whileReading: Learner = {
-    ...(records.prepare && { prepare: draft => records.prepare!(draft) }),
     propose: (draft, observed) => (isReading(observed) ? records.propose(draft, observed, run) : undefined),
   }
   const checks = new ChecksLearner()
@@ -132,7 +133,7 @@ export async function learnService(
   ]
   const { draft: tried, observed } = await learn(first, learners, run, tries)
   const draft = checks.finished(tried, observed)
-  const hasSideEffects = checks.working(tried, observed).length > 0
+  const hasSideEffects = checks.working(tried, observed).length + records.withoutIds(tried, observed).length > 0
   const lacksTables = tables.tell(draft, observed).lacks !== undefined
   // Without its tables no record can work, so the tables are all that the user must write.
   const knowsRecords = isReading(observed) && (hasSideEffects || !lacksTables)
@@ -153,7 +154,7 @@ export async function learnService(
   const learned: LearnedService = {
     service,
     draft,
-    observed,
+    observed: { ...observed, written: [...observed.written, ...checks.lateSinks] },
     obstacle: hasSideEffects ? undefined : obstacleOf(service, observed),
     hasSideEffects,
     lacksTables,
@@ -162,6 +163,22 @@ export async function learnService(
   }
   const learning = { learners: [connectionsLearner, variables, tables], run, tries }
   return { ...learned, withRequests: () => learnRequests(learned, learning) }
+}
+
+/** The draft that is written. */
+export function finalDraft({ service, draft, observed, hasSideEffects }: LearnedService): Draft {
+  const { records = [], written = [], tables = [], topics } = observed ?? {}
+  const reads = [...(topics?.reads ?? [])]
+  const withIds = records.flatMap(({ sideEffects }) => sideEffects.map(({ place, seeded }) => seeded?.sink ?? place))
+  // A listed topic counts as the end of a record's way, which would hide a loss after a retry topic.
+  const ends = written.filter(sink => !reads.some(topic => sinkName('topic', topic) === sink))
+  return withSinks(draft, {
+    project: service.sources.project,
+    files: ownFiles(service),
+    results: hasSideEffects ? [...withIds, ...ends] : [],
+    reads,
+    known: [...written, ...tables],
+  })
 }
 
 function whyNot({ feeds }: Draft, observed: Observed): readonly string[] {

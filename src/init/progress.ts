@@ -1,15 +1,15 @@
 /** How far a service got in a try, and what stopped it. */
 import { stripVTControlCharacters } from 'node:util'
-import { DEAD_LETTERS } from '../service/traces.ts'
+import { namesDeadLetters } from './dead-letters.ts'
 import type { Draft, Observed } from './draft.ts'
 
-const FAILURE = new RegExp(`${DEAD_LETTERS.source}|^topic .*retry`, 'i')
+const RETRIES = /^topic .*retry/i
 
 /** Topics all of whose records had a side effect. A dead letter or a retry shows that a record did not fit. */
 export function workingTopics({ records }: Observed): readonly string[] {
   // To store dead letters is the regular work of a service that reads them.
   const isFailure = (place: string, topic: string): boolean =>
-    FAILURE.test(place) && !(DEAD_LETTERS.test(topic) && !place.startsWith('topic '))
+    (namesDeadLetters(place) || RETRIES.test(place)) && !(namesDeadLetters(topic) && !place.startsWith('topic '))
   const failed = records.filter(({ topic, sideEffects }) => sideEffects.every(({ place }) => isFailure(place, topic)))
   return [...new Set(records.map(({ topic }) => topic))].filter(topic => !failed.some(one => one.topic === topic))
 }

@@ -1,18 +1,22 @@
 /** Tries a draft in one short run without faults and with one instance, and returns what the service did. */
 import type { FinishedRun, Workload } from '../../workloads/contract.ts'
+import { parseSink, sinkName } from '../base/sink-name.ts'
 import { msToUs } from '../base/time.ts'
 import type { TrialError } from '../base/trial-error.ts'
 import type { Plan } from '../plan/plan.ts'
 import { evaluateConfig } from '../trial/input/load-config.ts'
 import { runControl } from '../trial/run-plan.ts'
 import { baselinePlan } from '../trial/users/control-runs.ts'
+import { POSTGRES_DATABASE } from '../service/databases/postgres-host.ts'
+import type { RunObservation } from '../service/observation/observation.ts'
 import { CALLER_HOST } from '../service/requests/sent-requests.ts'
 import { TRACES } from '../service/traces.ts'
 import { noRequestedTopics, REQUESTED_TOPICS } from '../service/traffic/requested-topics.ts'
 import { TRAFFIC } from '../service/traffic/service-traffic.ts'
 import { newWatch, SERVICE_WATCH } from '../service/watch.ts'
 import { configText } from './config-text.ts'
-import type { Draft, DraftFeed, Observed, ObservedRecord, RunOptions } from './draft.ts'
+import type { Draft, DraftFeed, Observed, RunOptions } from './draft.ts'
+import { Tables } from './records/tables.ts'
 import { hasLooped } from './repetitions.ts'
 import { observeRun } from '../service/observation/observe-run.ts'
 import { locateSteps } from '../service/observation/locate-steps.ts'
@@ -56,7 +60,8 @@ export async function tryDraft(
     return {
       ...seen,
       isStuck,
-      records: recordsOf(run, draft),
+      ...workOf(run, draft),
+      tables: tablesOf(run),
       sideEffects: TRACES.in(run.outside),
       outside: run.outside,
     }
@@ -66,7 +71,16 @@ export async function tryDraft(
     // No other definition would help against a full folder.
     if ((error as TrialError).code === 'output') throw error
     const { message, hint } = error as TrialError
-    return { ...seen, refusal: { message, hint }, isStuck: true, records: [], sideEffects: [], outside }
+    return {
+      ...seen,
+      refusal: { message, hint },
+      isStuck: true,
+      records: [],
+      sideEffects: [],
+      written: [],
+      tables: [],
+      outside,
+    }
   }
 }
 
@@ -105,9 +119,23 @@ function requestsOf(workload: Workload, { operations, clients }: Plan): Plan['op
     .map((request, index) => ({ ...request, id: first + index }))
 }
 
-function recordsOf({ history, outside, isDrained }: FinishedRun, draft: Draft): readonly ObservedRecord[] {
+function tablesOf({ outside }: FinishedRun): readonly string[] {
+  const database = POSTGRES_DATABASE.in(outside)
+  return database === undefined
+    ? []
+    : new Tables(database).names().map(name => sinkName('table', name.replaceAll('"', '')))
+}
+
+/** Redis keys are left out: they may be claims or caches, and only `redis.results` makes them results. */
+function writtenSinks({ steps, writes }: RunObservation): readonly string[] {
+  const start = Math.min(...steps.flatMap(({ deliveries }) => deliveries))
+  const sinks = new Set(writes.flatMap(({ sink, time, hasChanged }) => (hasChanged && time >= start ? sink : [])))
+  return [...sinks].filter(sink => parseSink(sink).kind !== 'key' && parseSink(sink).name !== '')
+}
+
+function workOf({ history, outside, isDrained }: FinishedRun, draft: Draft): Pick<Observed, 'records' | 'written'> {
   const traffic = TRAFFIC.in(outside)
-  if (!isDrained || traffic === undefined || traffic.reads === 0) return []
+  if (!isDrained || traffic === undefined || traffic.reads === 0) return { records: [], written: [] }
   const definition = {
     name: draft.name,
     entry: draft.entry,
@@ -120,9 +148,10 @@ function recordsOf({ history, outside, isDrained }: FinishedRun, draft: Draft): 
   const all = locateSteps({ ...run, steps }, new Sinks(definition)).filter(({ isRequired }) => isRequired)
   // Behind a loop the other records never get their turn.
   const done = hasLooped({ outside }) ? all.filter(({ results }) => results.size > 0) : []
-  return (done.length > 0 ? done : all).map(({ id, source, results }) => ({
+  const records = (done.length > 0 ? done : all).map(({ id, source, results }) => ({
     id,
     topic: source,
     sideEffects: [...results.values()].flat(),
   }))
+  return { records, written: writtenSinks(run) }
 }

@@ -28,6 +28,8 @@ export const observed = (parts: Partial<Observed>): Observed => ({
   records: [],
   isStuck: true,
   sideEffects: [],
+  written: [],
+  tables: [],
   outside: new Map(),
   ...parts,
 })

@@ -16,6 +16,7 @@ import {
 } from '../../init/command/learn-command.ts'
 import { configText, definitionText } from '../../init/config-text.ts'
 import { offerLines } from '../../init/offers.ts'
+import { sinkAssumptions } from '../../init/propose-sinks.ts'
 import { networkAbilities, surveyCommand } from '../../service/injection/survey-command.ts'
 import { STORES } from '../../service/definition/stores.ts'
 import { evaluateConfig } from '../../trial/input/load-config.ts'
@@ -175,6 +176,7 @@ function factsOf({ draft, survey, records, tables, unfed, untriedMigration }: Le
         ? ['an id is there more than once even without faults, so `handled-twice` is allowed']
         : [],
     ),
+    ...sinkAssumptions(draft),
   ]
 }
 

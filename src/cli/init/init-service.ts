@@ -9,7 +9,7 @@ import { commandOfService, findCommands } from '../../init/command/find-commands
 import type { FoundCommand } from '../../init/command/found-command.ts'
 import { configText } from '../../init/config-text.ts'
 import type { Run } from '../../init/draft.ts'
-import { type LearnedService, learnService, surmiseService } from '../../init/learn-service.ts'
+import { finalDraft, type LearnedService, learnService, surmiseService } from '../../init/learn-service.ts'
 import { addOnOf } from '../../init/obstacles.ts'
 import { offerLines } from '../../init/offers.ts'
 import { progressOf } from '../../init/progress.ts'
@@ -93,7 +93,7 @@ export async function initService(request: ServiceRequest, output: CliOutput): P
     tellOthers(service.entry.file)
     return ExitCode.Unknown
   }
-  return writeAndTell(learned, { ...request, isTried, place, tellOthers }, output)
+  return writeAndTell({ ...learned, draft: finalDraft(learned) }, { ...request, isTried, place, tellOthers }, output)
 }
 
 async function writeAndTell(learned: LearnedService, request: PlacedRequest, output: CliOutput): Promise<ExitCode> {
@@ -169,10 +169,9 @@ async function confirmed(file: string, inputs: string, output: CliOutput): Promi
   const start = 'tried it once, without faults'
   // The config is right, and a run has something to find.
   const loops = verdict === 'invalid' && 'livelock' in Object(finding?.evidence)
-  const works =
-    verdict === 'valid' ||
-    loops ||
-    (verdict === 'invalid' && ['handled-twice', 'commit-off-by-one'].includes(finding?.anomaly ?? ''))
+  const repeats = verdict === 'invalid' && ['handled-twice', 'commit-off-by-one'].includes(finding?.anomaly ?? '')
+  // With a reason, the trial would be unknown even without its duplicates.
+  const works = verdict === 'valid' || loops || (repeats && reason === undefined)
   // Not done for the user: a loss without faults may be the worst finding of all.
   const { topic } = (finding?.anomaly === 'never-handled' ? Object(finding.evidence) : {}) as { topic?: string }
   tell(output, [
@@ -180,7 +179,7 @@ async function confirmed(file: string, inputs: string, output: CliOutput): Promi
       ? `${start}: all ${records} ${inputs} were processed`
       : works
         ? `${start}: it ${loops ? 'already fails, in an endless loop' : 'works, but does its work twice'}. ${finding!.title} A run with \`--faults none\` shows why`
-        : `${start}, and it does not work yet: ${finding?.title ?? reason ?? verdict}`,
+        : `${start}, and it does not work yet: ${reason ?? finding?.title ?? verdict}`,
     ...(sideEffects === undefined ? [] : placeLines(sideEffects).map(line => `  ${line}`)),
     ...(works ? [] : logLines(log)),
     ...(topic === undefined ? [] : [`If that is no loss, write in the feed ${topic}:`, '  checked: false,']),

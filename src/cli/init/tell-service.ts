@@ -5,6 +5,7 @@ import type { LearnedService } from '../../init/learn-service.ts'
 import { migrationText } from '../../init/learners/tables-learner.ts'
 import { wordsOf } from '../../init/progress.ts'
 import { placeText } from '../../init/project.ts'
+import { sinkAssumptions } from '../../init/propose-sinks.ts'
 import { lastLinesOf } from '../../trial/service-log.ts'
 import type { CliOutput } from '../output.ts'
 
@@ -61,7 +62,7 @@ export function assumptionsOf({
       const own = draft.stores![store]!.migrations.map(migrationText).join(', ')
       return factLine('database', [STORES[store].title, ...(own ? [`tables from ${own}`] : [])])
     }),
-    ...masked(assumes),
+    ...masked([...assumes, ...sinkAssumptions(draft)]),
   ].map(text => `  ${text}`)
 }
 

@@ -1,9 +1,11 @@
 /** Learns the definition of a service that runs as a real process: a first draft from its files, then tries. */
+import { parseSink, sinkName } from '../../base/sink-name.ts'
 import type { PortProtocol } from '../../service/definition/definition.ts'
 import type { CommandSurvey, NetworkAbilities } from '../../service/injection/round.ts'
 import { OTHER_PROTOCOLS } from '../../service/runtime/routes.ts'
 import type { Draft } from '../draft.ts'
 import { guessedValue } from '../learners/variable-values.ts'
+import { withSinks } from '../propose-sinks.ts'
 import { isForFailures } from '../records/outcome.ts'
 import type { FoundCommand } from './found-command.ts'
 import { type RecordGuess, RecordShapes } from './record-shapes.ts'
@@ -60,6 +62,13 @@ export interface LearnedCommand {
 
 export const regularPlaces = ({ places }: CommandSurvey): readonly string[] =>
   places.filter(place => !isForFailures(place))
+
+/** `places` also has the topics that the service reads back, and those are no results. */
+function resultsOf(survey: CommandSurvey): readonly string[] {
+  if (regularPlaces(survey).length === 0) return []
+  const others = survey.places.filter(place => parseSink(place).kind !== 'topic')
+  return [...others, ...survey.writes.map(topic => sinkName('topic', topic))]
+}
 
 export const wordsOf = ({ reason = '', output }: CommandSurvey): string => [reason, ...output].join('\n')
 
@@ -202,9 +211,16 @@ export class CommandLearner {
   private learned(choices: Choices, survey: CommandSurvey | undefined): LearnedCommand {
     const { found, tables } = this
     const { unfed } = choices
+    const draft = withSinks(this.draftOf(choices), {
+      project: found.project,
+      files: found.files,
+      results: survey === undefined ? [] : resultsOf(survey),
+      reads: unfed,
+      known: survey?.places ?? [],
+    })
     return {
       found,
-      draft: this.draftOf(choices),
+      draft,
       survey,
       records: this.recordsOf(choices),
       tables: tables[choices.tables],

@@ -65,6 +65,11 @@ export class ChecksLearner implements Learner {
     return [...workingTopics(observed).filter(isChecked), ...this.late]
   }
 
+  /** The sinks that were written in the try that has waited for late work. */
+  get lateSinks(): readonly string[] {
+    return this.patient?.written ?? []
+  }
+
   /** The draft that is written. These changes need no further try. */
   finished(draft: Draft, observed: Observed): Draft {
     const working = this.working(draft, observed)

@@ -1,7 +1,7 @@
 /** Learns the topics of a service from its requests to the brokers. */
 import { idsIn } from '../../service/traces.ts'
 import type { Draft, Learner, Observed, Proposal } from '../draft.ts'
-import { DEAD_LETTERS } from '../../service/traces.ts'
+import { deadLetterTopicsIn, namesDeadLetters } from '../dead-letters.ts'
 import { named } from '../progress.ts'
 import { isForFailures } from '../records/outcome.ts'
 import { type FoundService, ownFiles, textOf } from '../survey.ts'
@@ -101,7 +101,7 @@ export class TopicsLearner implements Learner {
       starts.has(startOf(name) ?? ''),
     )
     for (const topic of [...subscribedTopics(this.service), ...alike])
-      if (!DEAD_LETTERS.test(topic)) this.surmised.add(topic)
+      if (!namesDeadLetters(topic)) this.surmised.add(topic)
     return [...this.surmised]
   }
 
@@ -126,16 +126,6 @@ export class TopicsLearner implements Learner {
   /** Only faults may lead there. A record in a topic that the trial does not read would seem lost. */
   private deadLetters({ env }: Draft, reads: readonly string[], lookedUp: ReadonlySet<string>): readonly string[] {
     const source = textOf(this.service, ownFiles(this.service))
-    const suffixes = [...source.matchAll(/(?:\}|\+\s*['"])([._-][\w.-]+)['"`]/g)].map(([, suffix]) => suffix!)
-    const names = [...source.matchAll(/(?:topic|dlq|dlt|dead)\w*['"]?\s*(?:[:=]|\|\||\?\?)\s*['"]([\w.-]+)['"]/gi)].map(
-      ([, name]) => name!,
-    )
-    const values = Object.entries(env).flatMap(([name, value]) => (/TOPIC|DL[QT]$/.test(name) ? value : []))
-    return [
-      ...[...names, ...values, ...lookedUp].filter(name => DEAD_LETTERS.test(name) && /^[a-z\d]/i.test(name)),
-      ...suffixes
-        .filter(suffix => DEAD_LETTERS.test(suffix))
-        .flatMap(suffix => reads.filter(topic => !DEAD_LETTERS.test(topic)).map(topic => topic + suffix)),
-    ]
+    return [...deadLetterTopicsIn(source, env, reads), ...lookedUp].filter(namesDeadLetters)
   }
 }

@@ -68,6 +68,10 @@ export function hasEffect(topic: string, outcome: Outcome): boolean {
   return regular.length > 0 && !outcome.isFatal && !isDeadLetter
 }
 
+/** The service has handled the record, but keeps its id nowhere. Only the state comparison can check such records. */
+export const writesWithoutId = ({ sideEffects, writes, error }: Outcome): boolean =>
+  sideEffects.length === 0 && writes > 0 && error === undefined
+
 /** What counts in a shape, without the amount of code: equal for two shapes that do the same. */
 export function rankOf(topic: string, outcome: Outcome): number {
   const { sideEffects, error, writes } = outcome

@@ -9,7 +9,7 @@ import { named } from '../progress.ts'
 import type { Project } from '../project.ts'
 import { FeedCode } from './feed-code.ts'
 import { type Hints, hintsOf } from './hints.ts'
-import { regularPlaces, REPLIES } from './outcome.ts'
+import { regularPlaces, REPLIES, writesWithoutId } from './outcome.ts'
 import { type Learned, MAX_PROBE_MS, Probe } from './probe.ts'
 import { type Encoding, encodingsOf } from './schemas.ts'
 import { type Change, constant, ID, pathOf, shownPath, text } from './shape.ts'
@@ -28,7 +28,7 @@ interface Source {
   readonly files: readonly string[]
 }
 
-export const recordsLearner = (source: Source): Learner => new RecordsLearner(source)
+export const recordsLearner = (source: Source): RecordsLearner => new RecordsLearner(source)
 
 class RecordsLearner implements Learner {
   private readonly source: Source
@@ -74,7 +74,17 @@ class RecordsLearner implements Learner {
     return isSame ? undefined : { draft: next, because: `with the records that it wants in ${named(topics)}` }
   }
 
-  tell({ feeds }: Draft, { records }: Observed) {
+  /** The fed topics for whose records the service writes, but without their ids. */
+  withoutIds({ feeds }: Draft, { written, isStuck }: Observed): readonly string[] {
+    if (isStuck || written.length === 0) return []
+    return feeds.flatMap(({ topic }) => {
+      const { outcome } = this.learned.get(topic) ?? {}
+      return outcome !== undefined && writesWithoutId(outcome) ? topic : []
+    })
+  }
+
+  tell(draft: Draft, observed: Observed) {
+    const [{ feeds }, { records }] = [draft, observed]
     const topics = [...new Set([...feeds.map(({ topic }) => topic), ...this.probed.keys()])]
     const works = (topic: string): boolean =>
       this.learned.get(topic)?.hasEffect ?? records.some(one => one.topic === topic && one.sideEffects.length > 0)
@@ -83,7 +93,11 @@ class RecordsLearner implements Learner {
       return error === undefined ? [] : `records   ${topic}: they have side effects, but also lead to: ${error}`
     })
     if (this.queries.length > 0) assumes.push(`unchecked ${named(this.queries)}: gets no records, since it only reads`)
-    return { assumes, lacks: topics.filter(topic => !works(topic)).flatMap(topic => this.lacking(topic)) }
+    const withoutIds = this.withoutIds(draft, observed)
+    if (withoutIds.length > 0)
+      assumes.push(`records   ${named(withoutIds)}: no side effect has their ids, so only the final state is compared`)
+    const failing = topics.filter(topic => !works(topic) && !withoutIds.includes(topic))
+    return { assumes, lacks: failing.flatMap(topic => this.lacking(topic)) }
   }
 
   private async probe(draft: Draft, topics: ReadonlyMap<string, Encoding | undefined>, run: Run): Promise<Observed> {

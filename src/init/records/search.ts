@@ -6,7 +6,7 @@
 import { masked } from '../../base/secrets.ts'
 import { type Demand, guess, isIdentity, meeting, otherForms } from './demands.ts'
 import type { Hints } from './hints.ts'
-import { type Experiment, hasEffect, type Outcome, rankOf, regularPlaces } from './outcome.ts'
+import { type Experiment, hasEffect, type Outcome, rankOf, regularPlaces, writesWithoutId } from './outcome.ts'
 import {
   ABSENT,
   type Change,
@@ -97,7 +97,8 @@ export class Search {
     }
     const steady = this.works(best) ? yield* this.finished(best) : undefined
     const { shape, outcome } = steady ?? best
-    const shown = without(shape, steady === undefined ? [PROBE_HEADER, 'key', 'rows', 'responses'] : [PROBE_HEADER])
+    const unneeded = writesWithoutId(outcome) ? ['key'] : ['key', 'rows', 'responses']
+    const shown = without(shape, steady === undefined ? [PROBE_HEADER, ...unneeded] : [PROBE_HEADER])
     return {
       shape: carriesId(shown) ? shown : changed(shown, START.slice(0, 1)),
       outcome,

@@ -68,8 +68,12 @@ export class Tables {
     return this.columns.get(table)!
   }
 
+  names(): readonly string[] {
+    return (this.query(TABLES) ?? []).map(({ name }) => String(name))
+  }
+
   rowsWith(id: number): readonly Trace[] {
-    const selects = (this.query(TABLES) ?? []).map(({ name }) => {
+    const selects = this.names().map(name => {
       const place = `table ${name}`.replaceAll("'", "''")
       return `select '${place}' as place, to_json(t.*)::text as text from ${name} t where (t.*)::text like '%${id}%'`
     })

@@ -1,0 +1,90 @@
+/** Proposes the `sinks` of a definition, from what the service wrote without faults and from names. */
+import type { SinkRole } from '../../checkers/sinks.ts'
+import { masked } from '../base/secrets.ts'
+import { isSameSink, parseSink, sinkName } from '../base/sink-name.ts'
+import { hostOf } from '../service/definition/sinks.ts'
+import { idsIn } from '../service/traces.ts'
+import { deadLetterTablesIn, deadLetterTopicsIn, namesDeadLetters, suggestsDeadLetters } from './dead-letters.ts'
+import type { Draft } from './draft.ts'
+import { named } from './progress.ts'
+import { isBelow, type Project } from './project.ts'
+
+export interface SinkEvidence {
+  readonly project: Project
+  /** The source files of the service. */
+  readonly files: readonly string[]
+  /** The sinks in which its work ended. Empty unless the service works: it may have rejected its records. */
+  readonly results: readonly string[]
+  /** The topics that it reads, beside the feeds. */
+  readonly reads: readonly string[]
+  /** Further sinks that are known to exist. */
+  readonly known: readonly string[]
+}
+
+const topicSink = (topic: string): string => sinkName('topic', topic)
+const isTopic = (sink: string): boolean => parseSink(sink).kind === 'topic'
+
+export function withSinks(draft: Draft, evidence: SinkEvidence): Draft {
+  const reads = [...draft.feeds.map(({ topic }) => topic), ...evidence.reads]
+  const isRead = (sink: string): boolean => reads.map(topicSink).includes(sink)
+  // A dead-letter topic keeps its role even if some records got there.
+  const results = evidence.results.filter(sink => !(isTopic(sink) && namesDeadLetters(sink))).map(entryOf)
+  // A topic such as `payment.failed` that the service reads is an ordinary input.
+  const deadLetters = candidates(draft, evidence, reads).filter(sink =>
+    isRead(sink) ? namesDeadLetters(sink) && !reads.every(namesDeadLetters) : suggestsDeadLetters(sink),
+  )
+  // Some topics are only in `writes` so that they exist. As the only result topics, they would leave trials unknown.
+  const unused =
+    results.length === 0 || results.some(isTopic) ? [] : draft.writes.map(topicSink).filter(sink => !isRead(sink))
+
+  const sinks: Record<string, SinkRole> = {}
+  const add = (names: readonly string[], role: SinkRole): void => {
+    for (const sink of names.toSorted())
+      if (!Object.keys(sinks).some(other => (isTopic(sink) ? other === sink : isSameSink(other, sink))))
+        sinks[sink] = role
+  }
+  add(results, 'result')
+  add(deadLetters, 'dead-letter')
+  add(unused, 'bookkeeping')
+  // A name with an id is another one in each trial, and the name of a host may be a secret.
+  const isWritable = (sink: string): boolean =>
+    idsIn(sink).size === 0 &&
+    !sink.includes('{id}') &&
+    draft.written.text(sink) === sink &&
+    (parseSink(sink).kind !== 'call' || masked(sink) === sink)
+  return { ...draft, sinks: Object.fromEntries(Object.entries(sinks).filter(([sink]) => isWritable(sink))) }
+}
+
+/** A call stands for its host, since paths vary. A table is named without its file, or the change of a seeded row. */
+function entryOf(sink: string): string {
+  const { kind, name } = parseSink(sink)
+  return kind === 'table' || kind === 'collection' ? sinkName(kind, name.replace(/ (?:in |\().*/, '')) : hostOf(sink)
+}
+
+/** The topics, tables and collections that the service may write. */
+function candidates(draft: Draft, { project, files, known }: SinkEvidence, reads: readonly string[]) {
+  const { postgres, sqlite, stores = {}, written } = draft
+  const databases = [postgres, sqlite, stores.mysql, stores.mongodb].filter(database => database !== undefined)
+  const paths = databases.flatMap(({ migrations }) => migrations).filter(one => typeof one === 'string')
+  const migrations = project.files.filter(file => paths.some(path => isBelow(path, file)))
+  const textOf = (all: readonly string[]): string => all.map(file => project.text(file) ?? '').join('\n')
+  const env = Object.entries(draft.env).map(([name, value]) => [name, written.setting(name, value)] as const)
+  const topics = [...draft.writes, ...reads, ...deadLetterTopicsIn(textOf(files), Object.fromEntries(env), reads)]
+  return [
+    ...topics.map(topicSink),
+    ...known.filter(sink => !['call', 'key'].includes(parseSink(sink).kind)).map(entryOf),
+    ...(databases.length > 0 ? deadLetterTablesIn(textOf([...files, ...migrations])) : []),
+  ]
+}
+
+/** Lines for the user about the roles that weaken the check. */
+export function sinkAssumptions({ sinks = {} }: Draft): readonly string[] {
+  const line = (role: SinkRole, label: string, text: string): readonly string[] => {
+    const names = Object.keys(sinks).filter(sink => sinks[sink] === role)
+    return names.length === 0 ? [] : [`${label} ${named(names)}: ${text}`]
+  }
+  return [
+    ...line('dead-letter', 'guessed  ', 'for dead letters, by name. A record there needs no result; check `sinks`'),
+    ...line('bookkeeping', 'unchecked', 'got no record. If results belong there, remove the role in `sinks`'),
+  ]
+}

@@ -1,0 +1,93 @@
+/** Tests the `sinks` that `trial init` proposes. */
+import { afterAll, expect, it } from 'vitest'
+import { configText } from '../../src/init/config-text.ts'
+import { suggestsDeadLetters } from '../../src/init/dead-letters.ts'
+import type { Draft, Observed } from '../../src/init/draft.ts'
+import { finalDraft, surmiseService } from '../../src/init/learn-service.ts'
+import { noRequestedTopics } from '../../src/service/traffic/requested-topics.ts'
+import { removeFolders, trial } from '../cli/run-cli.ts'
+import { LONG } from '../long.ts'
+import { configIn, CONSUMER, type Files, installed, observed, program, serviceOf } from './projects.ts'
+
+afterAll(removeFolders)
+
+function proposed(seen: Partial<Observed>, draft: Partial<Draft> = {}, files: Files = {}, hasSideEffects = true) {
+  const first = surmiseService(serviceOf({ 'index.js': CONSUMER, ...files }))
+  return finalDraft({ ...first, draft: { ...first.draft, ...draft }, observed: observed(seen), hasSideEffects }).sinks
+}
+
+it('reads names as whole words', () => {
+  const suggestive = ['orders.DLT', 'ordersDLQ', 'dead_letters', 'deadletter', 'FailedEvents', 'orders-errors']
+  const others = ['spark-metrics', 'deadlines', 'terrors', 'failover', 'parking_tickets', 'cache-invalidations']
+  expect([...suggestive, ...others].filter(suggestsDeadLetters)).toEqual(suggestive)
+})
+
+it('writes `sinks` without a try', () => {
+  expect(configText(finalDraft(surmiseService(serviceOf({ 'index.js': CONSUMER }))), './')).toContain(' sinks: {},')
+})
+
+it('lists results by names that hold in every trial', () => {
+  const written = ['table bills in a.db', 'POST http://pay.example/7f3a', 'topic replies-1000004']
+  expect(proposed({ written })).toEqual({ 'table bills': 'result', 'host pay.example': 'result' })
+})
+
+it('proposes empty sinks for dead letters, from the source, the migrations and the database', () => {
+  const files = {
+    'index.js': `${CONSUMER}; send({ topic: 'orders.rejected' }); send({ topic: topic + '-dlq' })`,
+    'sql/1.sql': 'CREATE TABLE IF NOT EXISTS shop.failed_orders (); CREATE TABLE errors (); CREATE TABLE rates ()',
+  }
+  const seen = { written: ['table shop.errors'], tables: ['table parked', 'table rates'] }
+  expect(proposed(seen, { postgres: { migrations: ['sql'], extensions: [] } }, files)).toEqual({
+    'table shop.errors': 'result',
+    'table failed_orders': 'dead-letter',
+    'table parked': 'dead-letter',
+    'topic orders-dlq': 'dead-letter',
+    'topic orders.rejected': 'dead-letter',
+  })
+})
+
+it('does not take the failure path for the result of a service that rejects all records', () => {
+  expect(proposed({ written: ['topic orders.failed'] }, {}, {}, false)).toEqual({
+    'topic orders.failed': 'dead-letter',
+  })
+})
+
+it('lists no topic that the service reads, except its dead-letter topic', () => {
+  const writes = ['orders-retry', 'payment.failed', 'orders-dlq']
+  const seen = {
+    written: ['table bills', 'topic orders-retry'],
+    topics: { ...noRequestedTopics(), reads: new Set(writes) },
+  }
+  expect(proposed(seen, { writes })).toEqual({ 'table bills': 'result', 'topic orders-dlq': 'dead-letter' })
+})
+
+it('takes an unused topic out of the check only if no topic has results', () => {
+  const writes = ['mails', 'bills']
+  expect(proposed({ written: ['topic bills'] }, { writes })).toEqual({ 'topic bills': 'result' })
+  expect(proposed({ written: ['table bills'] }, { writes })).toMatchObject({ 'topic mails': 'bookkeeping' })
+})
+
+const withTables = (schema: string, handler: string): string =>
+  installed({
+    'schema.sql': schema,
+    'main.js': program({ before: "const pool = new (require('pg').Pool)({ host: 'db', user: 'me' })", handler }),
+  })
+
+it('writes a working config for a service that keeps no ids', LONG, async () => {
+  const cwd = withTables(
+    'CREATE TABLE visits (hash text PRIMARY KEY); CREATE TABLE t (id text); ALTER TABLE t RENAME TO failed_visits',
+    "await pool.query('INSERT INTO visits VALUES ($1) ON CONFLICT DO NOTHING', [btoa(record.visitId)])",
+  )
+  const { code, stdout } = await trial(cwd, 'init')
+  expect(code, stdout).toBe(0)
+  expect(configIn(cwd)).toContain("sinks: { 'table visits': {}, 'table failed_visits': { role: 'dead-letter' } }")
+})
+
+it('ends with exit code 2 and the error if one of two writes always fails', LONG, async () => {
+  const cwd = withTables(
+    'CREATE TABLE parcels (id text PRIMARY KEY); CREATE TABLE scans (id text) PARTITION BY LIST (id)',
+    `await pool.query('INSERT INTO parcels VALUES ($1) ON CONFLICT DO NOTHING', [record.parcelId])
+    await pool.query('INSERT INTO scans VALUES ($1)', [record.parcelId]).catch(() => {})`,
+  )
+  expect(await trial(cwd, 'init')).toMatchObject({ code: 2, stdout: expect.stringContaining('23514') })
+})
