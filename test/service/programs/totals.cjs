@@ -28,18 +28,27 @@ const STORES = {
   async postgres() {
     const client = new (require('pg').Client)(DATABASE_URL)
     await client.connect()
-    return withSql(async sql => (await client.query(sql)).rowCount, rest => `insert ${rest} on conflict do nothing`)
+    return withSql(
+      async sql => (await client.query(sql)).rowCount,
+      rest => `insert ${rest} on conflict do nothing`,
+    )
   },
   sqlite() {
     const database = new (require('node:sqlite').DatabaseSync)('totals.db')
-    return withSql(async sql => database.prepare(sql).run().changes, rest => `insert or ignore ${rest}`)
+    return withSql(
+      async sql => database.prepare(sql).run().changes,
+      rest => `insert or ignore ${rest}`,
+    )
   },
   async mysql() {
     const socket = net.connect(3306, 'mysql')
     const ask = (number, text) => exchange(socket, Buffer.of(text.length, 0, 0, number), Buffer.from(text, 'latin1'))
     await exchange(socket)
     await ask(1, `${'\x08\x82\0\0\0\0\0\x01\x2d'.padEnd(32, '\0')}root\0\0app\0`)
-    return withSql(async sql => (await ask(0, `\x03${sql}`))[5], rest => `insert ignore ${rest}`)
+    return withSql(
+      async sql => (await ask(0, `\x03${sql}`))[5],
+      rest => `insert ignore ${rest}`,
+    )
   },
   mongodb() {
     const socket = net.connect(27017, 'mongodb')
@@ -71,7 +80,10 @@ const STORES = {
 async function main() {
   const store = await STORES[STORE]()
   for (const statement of JSON.parse(STATEMENTS)) await store.run(statement).catch(() => {})
-  const consumer = new Kafka({ brokers: KAFKA_BROKERS.split(',') }).consumer({ groupId: 'totals', sessionTimeout: 10_000 })
+  const consumer = new Kafka({ brokers: KAFKA_BROKERS.split(',') }).consumer({
+    groupId: 'totals',
+    sessionTimeout: 10_000,
+  })
   await consumer.connect()
   await consumer.subscribe({ topic: 'payments', fromBeginning: true })
   await consumer.run({
