@@ -90,12 +90,12 @@ export const MISTAKES = {
   'lost-update': {
     evidence: 'Two handlers read the same value without a lock, and the write of one overwrote the write of the other.',
     fix:
-      'Change the value in one statement (`SET total = total + $1`, `$inc`, `INCRBY`), or lock the row when you read ' +
-      'it (`SELECT ... FOR UPDATE` in a transaction), or check a version and retry.',
+      'Change the value in one statement, such as `SET total = total + $1`, `$inc` or `INCRBY`. Or read it with ' +
+      '`FOR UPDATE` in a transaction, or check a version and retry.',
   },
   'check-then-insert': {
     evidence: 'Two handlers looked for the same row before either had committed it, and both inserted it.',
-    fix: 'Add a unique constraint, and let the insert decide (`ON CONFLICT DO NOTHING`, or an upsert).',
+    fix: 'Add a unique constraint, and let the insert decide, with `ON CONFLICT DO NOTHING` or an upsert.',
   },
   'key-in-parallel': {
     evidence: 'One process began the write for a record before that for an earlier record of its key had ended.',

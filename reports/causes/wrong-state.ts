@@ -72,7 +72,12 @@ const usedFallback: WriterDetector = (writer, row, scene) => {
     `${scene.nameOf(write.event.host)} got ${error ?? 'no response'} from its ${attemptText(failed)}. ` +
     `It did not try again, and wrote the differing value for ${writer.name} to ${evidence.place}.`
   return {
-    cause: causeOf('swallowed-error', text, { ...fieldsOf(writer, row), error }, failed.event.source),
+    cause: causeOf(
+      'swallowed-error',
+      text,
+      { ...fieldsOf(writer, row), error },
+      failed.event.source ?? write.event.source,
+    ),
     steps: [...deliverySteps(delivery, row, scene), failedStep(failed, scene), accessStep(write, scene)],
   }
 }

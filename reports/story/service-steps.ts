@@ -211,8 +211,11 @@ function afterRead(read: Fact<'client-polled'>, told: Case, run: ServiceRun): Ra
   // After an error that the service has swallowed, a later end of its process explains nothing.
   if (stop === undefined || (failure !== undefined && stop.time - failure.time! > SOON_US)) return steps
   const isLast = isEndOfTrial(end, run)
-  const isRepeated = writes.length > 1 && hasWritten && commit?.isConfirmed !== true && isReadAgain
+  const isHalfDone = isMissing(told, run) && told.elsewhere.some(({ index }) => index > read.index && index < end)
+  const isRepeated = (isHalfDone || (writes.length > 1 && hasWritten)) && commit?.isConfirmed !== true && isReadAgain
   if (!isLost && !isRepeated) return steps
+  // If an earlier delivery has left the work half done, the end of the trial explains nothing.
+  if (isLast && told.elsewhere.some(({ index }) => index < read.index)) return steps
   const waited = stop.time - read.event.time
   const after = waited < SOON_US ? '' : ` ${duration(waited)} after the read,`
   const text = !isLost

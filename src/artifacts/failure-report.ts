@@ -193,8 +193,9 @@ export function describeRun(
   return { plan, token, home, result, finding, trace, timeline, story, model, userCode, ...passedOn(request) }
 }
 
-function notesAndWarnings({ results }: TrialResult): { notes: string[]; warnings: string[] } {
-  const notes = notesOf(results)
+function notesAndWarnings({ results, verdict }: TrialResult): { notes: string[]; warnings: string[] } {
+  // What the input cannot show limits a pass, but would distract from a failure.
+  const notes = notesOf(results).filter(({ kind }) => kind !== 'race' || verdict !== 'invalid')
   return { notes: noteTexts(notes), warnings: warningTexts(notes) }
 }
 

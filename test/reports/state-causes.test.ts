@@ -3,9 +3,14 @@ import { describe, expect, it } from 'vitest'
 import type { Finding } from '../../checkers/contract.ts'
 import type { StateEvidence } from '../../checkers/sinks.ts'
 import { findCauses } from '../../reports/causes/find-causes.ts'
+import { verdictHtml } from '../../reports/page/verdict-html.ts'
 import { buildStory } from '../../reports/story/build-story.ts'
+import { acceptingEntry } from '../../reports/story/finding-fields.ts'
+import { summaryMarkdown, terminalDigest } from '../../reports/text/terminal-digest.ts'
+import { counterexampleOf } from '../../src/artifacts/counterexample.ts'
 import { buildTimeline } from '../../src/trace/timeline/build-timeline.ts'
 import { SMALL } from '../plan/fixture.ts'
+import { model } from './model.ts'
 import { ServiceTrace } from './story/service-trace.ts'
 
 const [A, B] = ['client-3', 'client-4']
@@ -59,7 +64,7 @@ function explain(evidence: Finding['evidence'], steps: readonly Step[], anomaly 
   const run = { finding, trace, timeline: buildTimeline(trace, { servers: [], faults: [] }), nameOf: String }
   const found = findCauses(run, () => undefined)
   const story = buildStory({ ...run, plan: SMALL, history: [], ofCauses: found.flatMap(one => one.steps ?? []) })
-  return { codes: found.map(({ cause }) => cause.code), evidence: found[0]?.cause.evidence, story }
+  return { finding, codes: found.map(({ cause }) => cause.code), evidence: found[0]?.cause.evidence, story }
 }
 
 const balance = (actual: number, more: Partial<StateEvidence> = {}): StateEvidence => ({
@@ -79,6 +84,16 @@ const set = (host: string, cents: number, account = 7) =>
 const add = (host: string, cents: number, result?: string | null, isOpen?: boolean) =>
   sql(host, `UPDATE balances SET cents = cents + ${cents} WHERE account = 7`, result, isOpen)
 const BOTH = [read(A, 0), read(B, 1)]
+
+it('shows the diff, the writers, the accepting entry and the warnings in every form of a report', () => {
+  const diff = ['- cents: 130', '+ cents: 150']
+  const { finding } = explain({ ...balance(150, { diff }), accept: 'the entry' }, [])
+  const counterexample = counterexampleOf(SMALL, undefined, finding, [])!
+  const verdict = { ...model().verdict, counterexample, accept: acceptingEntry(finding)!, warnings: ['the warning'] }
+  const report = { ...model(), verdict }
+  for (const text of [terminalDigest(report, ''), summaryMarkdown(report), verdictHtml(report)])
+    for (const part of [...diff, '1000000', '1000001', 'the entry', 'the warning']) expect(text).toContain(part)
+})
 
 describe('a lost update', () => {
   it('is told by both reads and both writes, although none has an id', () => {
@@ -179,6 +194,15 @@ describe('a lost record', () => {
     fails(A, '23514 no partition'),
     logs(A, 'error: no partition'),
   ]
+
+  it('has the crash between its two writes in its story, and not the end of the trial', () => {
+    const parent = (result: string) => sql(A, `INSERT INTO orders VALUES (${lost.id}) ON CONFLICT DO NOTHING`, result)
+    const stop: Step = (run, time) =>
+      run.observe(time, A, { kind: 'process-stopped', how: 'shutdown', reason: 'shutdown' })
+    const first = [read(A, 1), parent('INSERT 0 1'), bill(lost.id, null), kill(A)]
+    const { story } = explain(lost, [...first, read(A, 1), parent('INSERT 0 0'), commit(A, 2), stop], 'never-handled')
+    expect(story.filter(({ code }) => code === 'process-ended')).toMatchObject([{ time: 40_000 }])
+  })
 
   it('was not awaited if its COMMIT is pending, whatever failed before its write', () => {
     const steps = [...audit(3), bill(lost.id, 'UPDATE 1', true), sql(A, 'COMMIT', null), commit(A, 2), kill(A)]
