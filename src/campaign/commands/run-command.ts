@@ -18,6 +18,7 @@ import { commandOf } from '../../service/workload/command-workload.ts'
 import { ROUND_STATE } from '../../service/workload/round-state.ts'
 import { findConfigFile } from '../../trial/input/load-config.ts'
 import { type ShrunkFailure, unshrunk } from '../../trial/shrink-failure.ts'
+import { mergeTrialNotes, NOTE_LEVELS } from '../../trial/users/notes.ts'
 import { addPlaceCounts } from '../../trial/users/place-counts.ts'
 import type { CampaignOutput } from '../campaign-record.ts'
 
@@ -92,7 +93,12 @@ function sumOf({ sessions }: PassResult) {
     return sums
   }
   const [places, ...further] = all.flatMap(({ sideEffects }) => sideEffects ?? [])
+  // Waits on a real clock depend on the load of the machine, and a crash may follow from a cut connection.
+  const notes = mergeTrialNotes(all.flatMap(one => one.notes ?? [])).filter(
+    ({ kind }) => kind === 'race' || NOTE_LEVELS[kind] === 'warning',
+  )
   return {
+    ...(notes.length > 0 && { notes: masked(notes) }),
     virtualUs: all.reduce((sum, { virtualUs }) => sum + virtualUs, 0),
     events: all.reduce((sum, { events }) => sum + events, 0),
     digest: all.at(-1)?.digest ?? '',

@@ -1,46 +1,20 @@
-/** Takes the processes of a session through their start, the rounds and an orderly stop, and decides how long to wait. */
+/** Takes the processes of a run through their start, the experiments and an orderly stop. */
 import { type Millis, msToUs } from '../../base/time.ts'
 import { count, timeSpan } from '../../base/words.ts'
 import { isIdle } from '../../trial/cluster-health.ts'
 import type { ServiceDefinition } from '../definition/definition.ts'
+import { Sinks } from '../definition/sinks.ts'
 import { SERVICE_ACTIVITY } from '../service-activity.ts'
 import { TRAFFIC } from '../traffic/service-traffic.ts'
 import { ROUND_STATE } from '../workload/round-state.ts'
-import { Expectations, type Habits, habitsOf } from './habits.ts'
+import { commitMsOf, Expectations, type Habits, habitsOf } from './habits.ts'
 import { Injection } from './inject.ts'
 import { type Round, roundText } from './round.ts'
 import { type Batch, isChecked } from './batches.ts'
 import { FIRST_ID } from '../traces.ts'
 import type { Passed } from './ways.ts'
 import { patient, type Stage } from './stage.ts'
-
-/** All times are those of a free machine. A build tool may compile before it starts the service. */
-const START_MS = 60_000
-/** From then on the user is shown what a command writes that has not connected. */
-const SILENCE_MS = 10_000
-/** A client that has connected asks for its topics within this time. */
-const SUBSCRIBE_MS = 20_000
-/** Longer than the timeouts and pauses of the clients, after which they try again. */
-const STALL_MS = 45_000
-/** Longer than `commit.interval.ms` of Kafka Streams. */
-const FIRST_COMMIT_MS = 35_000
-/** Rounds do not wait for the commits of a service that commits more rarely. */
-const RARE_COMMITS_MS = 8_000
-/** How long the first write of a service is waited for, and that of a record whose offset is committed. */
-const FIRST_WRITE_MS = 12_000
-const LATE_MS = 1_500
-/** For a service that keeps asking its database: longer than the period of a job that runs every minute. */
-const POLLED_MS = 65_000
-/** A write that comes so long after the message before it is made by a timer. */
-const DETACHED_MS = 150
-/** A response has no further message as its consequence after this time. */
-const SETTLE_MS = 100
-const MAX_FAILED_STARTS = 2
-const MAX_GRACE_MS = 130_000
-/** Ends a wait for quiet that never comes, as when each retry of a call has another path. */
-const MAX_WAIT_MS = 180_000
-/** From then on the user is told what is waited for. */
-const LONG_WAIT_MS = 15_000
+import { DETACHED_MS, FIRST_COMMIT_MS, FIRST_WRITE_MS, IDLE_MS, LATE_MS, LONG_WAIT_MS, MAX_FAILED_STARTS, MAX_GRACE_MS, MAX_WAIT_MS, POLLED_MS, RARE_COMMITS_MS, RELAY_MS, SETTLE_MS, SILENCE_MS, STALL_MS, START_MS, SUBSCRIBE_MS } from './wait-limits.ts'
 
 export interface PlayedRound {
   readonly round: Round
@@ -85,9 +59,11 @@ export class Conductor {
   }
 
   /** Whether each checked feed has a record that has led to more than a dead letter. A user's check may expect none. */
-  get isAtWork(): boolean {
+  private get isAtWork(): boolean {
     const { ways } = this.stage
-    const isResult = ({ kind }: Passed): boolean => kind === 'write'
+    const sinks = new Sinks(this.definition)
+    const isResult = ({ kind, sink }: Passed): boolean =>
+      kind === 'write' && (sink === undefined || sinks.of(sink).role === 'result')
     const busy = new Set(this.calm.filter(id => ways.passed(id).some(isResult)).map(id => ways.feedOf(id)))
     return busy.size > 0 && (this.definition.check !== undefined || this.calm.every(id => busy.has(ways.feedOf(id))))
   }
@@ -121,18 +97,49 @@ export class Conductor {
     else if (hasOneFailed()) this.goAlone('a second instance ends as soon as it has started')
     else if (!all().some(one => one.isReading) && !stage.endsWhenIdle)
       this.giveUp(
-        `the command connected to Kafka, but read no topic; it asks for ${[...stage.topics.lookedUp].join(', ') || 'none'}`,
+        `the command connected to Kafka, but read no topic; ` +
+ `it asks for ${[...stage.topics.lookedUp].join(', ') || 'none'}`,
       )
   }
 
-  /** A round without faults. @param known from an earlier session */
-  async playCalm(batch: Batch, known: Habits | undefined): Promise<Habits> {
+  /**
+   * Feeds the batches without faults.
+   * @param known from an earlier run
+   * @returns undefined if the service does no work at which a fault could be aimed
+   */
+  async playBaseline(batches: readonly Batch[], known: Habits | undefined): Promise<Habits | undefined> {
+    const { stage, expected } = this
+    const { ways, attribution } = stage
+    const observeIdle = (ms: Millis) => attribution.observeIdle(() => stage.until(() => false, ms))
+    let batch = batches[0]!
+    this.knownLateMs = known?.lateMs ?? 0
+    if (known === undefined) await observeIdle(IDLE_MS)
+    await this.playCalm(batch, known)
+    if (!this.canGoOn || !this.isAtWork) return undefined
+    if (known !== undefined) return known
+    attribution.learnEndpoints()
+    // With rare commits, a second batch would only wait for the next one.
+    if (commitMsOf(ways, batch.targets) < RARE_COMMITS_MS) await this.playCalm((batch = batches[1]!), undefined)
+    const periodMs = attribution.longestPeriodMs
+    if (periodMs !== undefined) {
+      await this.awaitQuiet(LATE_MS / 3)
+      await observeIdle(Math.min(periodMs, FIRST_WRITE_MS))
+      // Periodic work may have been taken for the writes of these records.
+      await stage.until(() => this.isAtWork || stage.isQuietFor(FIRST_WRITE_MS), MAX_WAIT_MS)
+    }
+    const rules = attribution.endBaseline()
+    const checked = this.definition.feeds.filter(feed => feed.checked !== false)
+    return this.isAtWork ? habitsOf(ways, batch.targets, expected.lateMs, checked.length > 1, rules) : undefined
+  }
+
+  private async playCalm(batch: Batch, known: Habits | undefined): Promise<void> {
     const { stage, expected } = this
     const { ways } = stage
     const isFirst = this.calm.length === 0
     // Without a group, a consumer that fetches one partition may still look for the end of the others.
     if (isFirst && ways.readers.size === 0) await stage.until(() => false, patient(LATE_MS))
     const usual = known?.usualWrites ?? expected.usualWrites
+    stage.attribution.beginBatch()
     const ids = this.feed(batch.records, true)
     this.calm.push(...ids)
     await this.awaitFetches(ids)
@@ -140,9 +147,13 @@ export class Conductor {
     const endsBefore = ends()
     const isOver = (ms: Millis): boolean =>
       !this.canGoOn || stage.isQuietFor(ms) || (!this.hasWrites && ends() >= endsBefore + MAX_FAILED_STARTS)
+    const mayBeRelayed = (): boolean =>
+      isFirst &&
+      ids.some(id => expected.isOnlyStored(id)) &&
+      (stage.attribution.pollsResults || stage.now - ways.progressAt < msToUs(RELAY_MS))
     const haveWrites = (): boolean =>
       ids.every(id => !expected.isLacking(id) && expected.hasAll(id, usual)) &&
-      (known !== undefined || (this.hasDeclaredWrites && !(isFirst && ids.some(id => expected.isInOutbox(id)))))
+      (known !== undefined || (this.hasDeclaredWrites && !mayBeRelayed()))
     const writeMs = Math.max(FIRST_WRITE_MS, 2 * (known?.lateMs ?? expected.lateMs))
     await this.wait('the writes for the baseline records', () => haveWrites() || isOver(writeMs))
     const firstCommitMs =
@@ -151,9 +162,6 @@ export class Conductor {
     await this.wait('a commit of offsets', () => ids.every(id => ways.isCommitted(id)) || isOver(commitMs))
     await this.awaitQuiet(known === undefined && isFirst ? LATE_MS / 3 : SETTLE_MS)
     if (isFirst && stage.instances.size > 1 && this.definition.services === undefined) this.checkSharing(ids)
-    this.knownLateMs = known?.lateMs ?? 0
-    const checked = this.definition.feeds.filter(feed => feed.checked !== false)
-    return known ?? habitsOf(ways, batch.targets, expected.lateMs, checked.length > 1)
   }
 
   /** @param waitsLate false: missing writes are waited for at the end of the session only */
@@ -161,8 +169,9 @@ export class Conductor {
     const { stage, expected } = this
     const began = performance.now()
     await this.wait('all instances to read', () => this.isReady || this.isInLoop, patient(STALL_MS))
-    const injection = new Injection(stage, round, batch.targets, habits)
+    const injection = new Injection(stage, round, batch, habits)
     stage.aim = injection.aim
+    stage.attribution.beginBatch()
     const ids = this.feed(batch.records, false)
     const isSettled = async (): Promise<boolean> => {
       await this.wait(
@@ -202,8 +211,9 @@ export class Conductor {
     const { ways, instances, trial } = stage
     const ids = this.checkedIds
     if (this.canGoOn && this.hasWrites) await this.awaitWrites(ids)
-    // A user's check may look at what the wire does not show as missing.
-    if (this.canGoOn && this.definition.check !== undefined) await this.awaitQuiet(this.lateMs)
+    // The wire shows neither what a user's check looks at, nor how many writes without an id are still to come.
+    const hasWritesWithoutId = ids.some(id => ways.passed(id).some(one => one.isByTime && one.kind === 'write'))
+    if (this.canGoOn && (this.definition.check !== undefined || hasWritesWithoutId)) await this.awaitQuiet(this.lateMs)
     stage.enter(['heal'])
     stage.tell({ stop: true })
     const haveEnded = (): boolean => [...instances.values()].every(one => !one.isRunning)

@@ -1,11 +1,16 @@
 /** What the rounds without faults show of a service: the moments of a record, and how long each part of its work takes. */
 import { type Millis, US_PER_MS } from '../../base/time.ts'
+import type { AttributionRules } from './attribution.ts'
 import type { Passed, Step, Ways } from './ways.ts'
 
 export interface KnownMoment {
   /** As in `AimedFault`. */
   readonly name: string
   readonly kind: Step['kind']
+  /** Only some records of the baseline have reached it, so a fault waits for any record of its experiment. */
+  readonly isBranch?: boolean
+  /** It has no id, or no target of the baseline has reached it, so it may not come again. */
+  readonly isUncertain?: boolean
 }
 
 export interface Habits {
@@ -20,6 +25,7 @@ export interface Habits {
   readonly lateMs: Millis
   /** As in `Expectations`. */
   readonly usualWrites: UsualWrites
+  readonly rules: AttributionRules | undefined
 }
 
 /** By feed, the writes that each of its records has without faults. */
@@ -34,18 +40,50 @@ const MAX_OCCURRENCES = 3
 export const momentName = (moment: string, occurrence: number, feed: string | undefined): string =>
   `${moment}${occurrence > 1 ? ` #${occurrence}` : ''}${feed === undefined ? '' : ` for ${feed}`}`
 
-export function habitsOf(ways: Ways, targets: readonly number[], lateMs: Millis, namesFeeds = false): Habits {
-  const all = targets.flatMap(id => {
-    const counts = new Map<string, number>()
-    return ways.passed(id).flatMap(({ moment, kind }) => {
-      const occurrence = (counts.get(moment) ?? 0) + 1
-      counts.set(moment, occurrence)
-      // A consumer that has dropped a response fetches the same records again.
-      if (occurrence > (kind === 'fetch' ? 1 : MAX_OCCURRENCES)) return []
-      return [{ kind, name: momentName(moment, occurrence, namesFeeds ? ways.feedOf(id) : undefined) }]
-    })
+/** The injection points of one record, in their order. */
+function momentsOf(ways: Ways, id: number, namesFeeds: boolean, rules?: AttributionRules): readonly KnownMoment[] {
+  const counts = new Map<string, number>()
+  return ways.passed(id).flatMap(({ moment, kind, isByTime = false }) => {
+    const before = counts.get(moment) ?? 0
+    // A consumer that has dropped a response fetches the same records again.
+    const count = Math.min(rules?.occurrences.get(moment) ?? before + 1, kind === 'fetch' ? 1 : MAX_OCCURRENCES)
+    counts.set(moment, count)
+    return Array.from({ length: count - before }, (_, at) => ({
+      kind,
+      name: momentName(moment, before + at + 1, namesFeeds ? ways.feedOf(id) : undefined),
+      isUncertain: isByTime,
+    }))
   })
-  const moments = [...new Map(all.map(moment => [moment.name, moment])).values()]
+}
+
+/** The points of the targets, and the writes of other kinds of record. */
+function injectionPoints(ways: Ways, targets: readonly number[], ofRecord: (id: number) => readonly KnownMoment[]) {
+  const points = new Map<string, KnownMoment>()
+  const records = ways.ids.map(id => ({ id, feed: ways.feedOf(id), moments: ofRecord(id) }))
+  const ofTargets = records.filter(({ id }) => targets.includes(id))
+  for (const { id, feed, moments } of [...ofTargets, ...records]) {
+    if (!ofTargets.some(target => target.feed === feed)) continue
+    const peers = records.filter(other => other.feed === feed)
+    for (const moment of moments.filter(({ name }) => !points.has(name))) {
+      const reached = peers.filter(peer => peer.moments.some(({ name }) => name === moment.name)).length
+      const isBranch = reached < peers.length && (moment.kind === 'write' || moment.kind === 'read')
+      if (targets.includes(id)) points.set(moment.name, { ...moment, isBranch })
+      // A second occurrence in other records is mostly a retry while the service warms up.
+      else if (moment.kind === 'write' && reached > 1 && !moment.name.includes(' #'))
+        points.set(moment.name, { ...moment, isBranch, isUncertain: true })
+    }
+  }
+  return [...points.values()]
+}
+
+export function habitsOf(
+  ways: Ways,
+  targets: readonly number[],
+  lateMs: Millis,
+  namesFeeds = false,
+  rules?: AttributionRules,
+): Habits {
+  const moments = injectionPoints(ways, targets, id => momentsOf(ways, id, namesFeeds, rules))
   const commitsEarly = ways.ids.some(id => {
     const passed = ways.passed(id)
     const commit = passed.findIndex(({ moment }) => moment.startsWith('before OffsetCommit'))
@@ -56,6 +94,7 @@ export function habitsOf(ways: Ways, targets: readonly number[], lateMs: Millis,
     moments,
     namesFeeds,
     lateMs,
+    rules,
     commitsEarly,
     commitMs,
     usualWrites: new Expectations(ways, ways.ids).usualWrites,
@@ -63,7 +102,7 @@ export function habitsOf(ways: Ways, targets: readonly number[], lateMs: Millis,
 }
 
 /** A timer may have been about to fire, so its period counts: the time since the commit before. */
-function commitMsOf(ways: Ways, targets: readonly number[]): Millis {
+export function commitMsOf(ways: Ways, targets: readonly number[]): Millis {
   const times = ways.ids.flatMap(id => ways.committedAt(id) ?? [])
   const delays = ways.ids.map(id => {
     const at = ways.committedAt(id) ?? 0
@@ -121,10 +160,9 @@ export class Expectations {
     return done.some(isStored) && lacking.some(name => !isStored(name)) && !lacking.some(name => /commit/i.test(name))
   }
 
-  /** It is in a table that is called an outbox, and has gone nowhere from there. */
-  isInOutbox(id: number): boolean {
-    const done = confirmedIn(this.ways.passed(id))
-    return done.every(isStored) && done.some(name => /outbox/i.test(name))
+  /** All its writes went to databases. A relay may still take it from there. */
+  isOnlyStored(id: number): boolean {
+    return confirmedIn(this.ways.passed(id)).every(isStored)
   }
 
   get usualWrites(): UsualWrites {
@@ -157,9 +195,11 @@ export class Expectations {
   /** The longest time between two messages of a record, of which the second is a write. */
   get lateMs(): Millis {
     const gaps = this.calm.flatMap(id =>
-      this.ways
-        .passed(id)
-        .map(({ kind, time }, at, all) => (kind === 'write' ? time - (all[at - 1]?.time ?? time) : 0)),
+      this.ways.passed(id).map(({ kind, time }, at, all) => {
+        // A message without an id may be part of the timer's own work.
+        const before = all.slice(0, at).findLast(({ isByTime }) => isByTime !== true)
+        return kind === 'write' ? time - (before?.time ?? time) : 0
+      }),
     )
     return Math.max(0, ...gaps) / US_PER_MS
   }

@@ -4,6 +4,9 @@ import type { FaultAction } from '../../nemesis/fault.ts'
 import { type Millis, msToUs } from '../../base/time.ts'
 import { brokersOf } from '../../config/cluster.ts'
 import type { Hold } from '../runtime/process/contract.ts'
+import { hasStoredInput } from '../../config/input.ts'
+import { FIRST_ID } from '../traces.ts'
+import type { Batch } from './batches.ts'
 import { type Habits, momentName, PERIODIC_MS } from './habits.ts'
 import type { Round, RoundFault } from './round.ts'
 import { type Moment, patient, type Stage } from './stage.ts'
@@ -89,13 +92,13 @@ export class Injection {
   private readonly seen = new Map<string, number>()
   private readonly stage: Stage
   private readonly round: Round
-  private readonly targets: readonly number[]
+  private readonly batch: Batch
   private readonly habits: Habits
 
-  constructor(stage: Stage, round: Round, targets: readonly number[], habits: Habits) {
+  constructor(stage: Stage, round: Round, batch: Batch, habits: Habits) {
     this.stage = stage
     this.round = round
-    this.targets = targets
+    this.batch = batch
     this.habits = habits
   }
 
@@ -104,11 +107,11 @@ export class Injection {
   }
 
   readonly aim = (moment: Moment): Hold => {
-    const { stage, targets, habits } = this
+    const { stage, habits } = this
     const next = this.round[this.count]
     if (next === undefined || !this.isArmed) return undefined
     if (next.fault === 'crash') this.delayReplication(next.moment, moment)
-    const target = targets
+    const target = this.targetsAt(next.moment)
       .filter(id => moment.step.ids.includes(id))
       .find(id => this.nameFor(id, moment) === next.moment)
     if (target === undefined || (next.fault === 'crash' && !moment.isKafka)) return undefined
@@ -142,11 +145,18 @@ export class Injection {
   /** Followers fetch within a millisecond, so otherwise no crash would show what acks=1 risks. */
   private delayReplication(wanted: string, { name, step, peer }: Moment): void {
     const isAimed = name.startsWith('before') && wanted.split(/ #| for /)[0] === `after ${step.name}`
-    if (!isAimed || step.acks !== 1 || !step.ids.some(id => this.targets.includes(id))) return
+    if (!isAimed || step.acks !== 1 || !step.ids.some(id => this.targetsAt(wanted).includes(id))) return
     const { stage } = this
     for (const { host } of brokersOf(stage.trial.plan.cluster))
       if (host !== peer)
         stage.enter(['fault', { kind: 'clog', from: { host: peer! }, to: { host }, durationUs: CLOG_US }])
+  }
+
+  /** With generated input, the batch has already chosen targets that may take different paths. */
+  private targetsAt(moment: string): readonly number[] {
+    const { records, targets } = this.batch
+    const isBranch = this.habits.moments.find(({ name }) => name === moment)?.isBranch === true
+    return isBranch && !hasStoredInput(records) ? records.map(({ id }) => FIRST_ID + id) : targets
   }
 
   private nameFor(id: number, { name }: Moment): string {

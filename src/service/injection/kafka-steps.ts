@@ -107,7 +107,7 @@ export class KafkaSteps implements StepReader, Subscriber {
   write({ request, onResponse }: TappedExchange<'write'>): void {
     const add = (named: NamedPartition, ids: readonly number[]): void => {
       if (!isChangelog(this.topic(named)))
-        this.add('write', `Produce ${this.topic(named)}`, ids, { acks: request.acks })
+        this.add('write', `Produce ${this.topic(named)}`, ids, { acks: request.acks, sink: `topic ${this.topic(named)}` })
     }
     for (const written of request.partitions)
       add(
@@ -148,8 +148,8 @@ export class KafkaSteps implements StepReader, Subscriber {
       inTransaction.set(transactionalId, new Set([...(inTransaction.get(transactionalId) ?? []), ...ids]))
   }
 
-  private add(kind: Step['kind'], name: string, ids: readonly number[], more: Pick<Step, 'acks'> = {}): void {
-    if (ids.length > 0) this.found.push({ kind, name, ids, ...more })
+  private add(kind: Step['kind'], name: string, ids: readonly number[], more: Pick<Step, 'acks' | 'sink'> = {}): void {
+    if (ids.length > 0 || kind === 'write') this.found.push({ kind, name, ids, ...more })
   }
 
   /** Notes where the records lie. @returns their ids */

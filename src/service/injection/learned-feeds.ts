@@ -1,6 +1,6 @@
 /** Chooses the topics to feed when the definition has no `feeds`. */
 import type { ServiceDefinition } from '../definition/definition.ts'
-import { FAILURE_WORD } from '../runtime/process/secrets/masks.ts'
+import { suggestsDeadLetters } from '../definition/released-roles.ts'
 import type { RequestedTopics } from '../traffic/requested-topics.ts'
 import { isOwnTopic } from '../workload/command-workload.ts'
 
@@ -11,7 +11,7 @@ export const inputTopics = ({ reads, lookedUp, writes }: RequestedTopics): reado
 /** Leaves out topics that are named like retry or dead-letter topics, unless the service reads no others. */
 export function guessedFeeds(topics: RequestedTopics): readonly string[] {
   const all = inputTopics(topics)
-  const regular = all.filter(name => !FAILURE_WORD.test(name) && !/retry/i.test(name))
+  const regular = all.filter(name => !suggestsDeadLetters(`topic ${name}`) && !/retry/i.test(name))
   return regular.length > 0 ? regular : all
 }
 

@@ -15,7 +15,7 @@ import type { FedTopicDefinition } from '../definition/definition.ts'
 import { commandOf } from '../workload/command-workload.ts'
 import type { PlayedRound } from './conductor.ts'
 import { type Candidate, confirm, type Confirmed, failureOf, roundOf, RUNS } from './confirm.ts'
-import type { Habits } from './habits.ts'
+import type { Habits, KnownMoment } from './habits.ts'
 import { guessedFeeds, inputTopics, learnedFeeds } from './learned-feeds.ts'
 import { PinnedRounds } from './pinned-rounds.ts'
 import { drawPair, singleRounds } from './plan-rounds.ts'
@@ -122,9 +122,9 @@ class RunningPass {
     )
       this.doubts.push('no fault was injected, since no injection point of the chosen faults was reached in time')
     if (!hasAims && this.options.faults.length + (this.options.only?.rounds.length ?? 0) > 0)
-      this.doubts.push('no write that carries the id of a record was seen on the wire, so no fault could be aimed')
+      this.doubts.push('no write for a record was seen on the wire, so no fault could be aimed')
     // The few records of a pin need not reach every point to which its fault is moved.
-    if (this.pinned === undefined) this.doubts.push(...whyTooFew(tried))
+    if (this.pinned === undefined) this.doubts.push(...whyTooFew(tried, this.habits?.moments))
     if (this.waiting.length > 0 && !this.isTimeOver)
       this.doubts.push(`${count(this.waiting.length, 'experiment')} could not run, since the service did no work`)
     const reason = failure === undefined ? this.doubts[0] : undefined
@@ -248,7 +248,7 @@ class RunningPass {
   private resolved(stored: readonly Round[]): readonly Round[] {
     const { definition, folder } = commandOf(this.workload)!
     const known = this.habits?.moments.map(({ name }) => name) ?? []
-    return withCurrentNames(stored, known, projectSecrets(definition, folder))
+    return withCurrentNames(stored, known, projectSecrets(definition, folder), this.habits?.rules?.endpoints)
   }
 
   private next(habits: Habits, played: readonly PlayedRound[]): Round | undefined {
@@ -324,8 +324,11 @@ const takesOtherPath = ({ input, rounds, finding }: Confirmed): boolean =>
   'missed' in Object(finding.evidence)
 
 /** A pass says little if most of its moments never came. Pairs do not count: the first fault often ends the work. */
-export function whyTooFew(tried: readonly TriedRound[]): readonly string[] {
-  const singles = tried.filter(({ faults }) => faults === 1)
+export function whyTooFew(tried: readonly TriedRound[], points: readonly KnownMoment[] = []): readonly string[] {
+  // A write that only the first records cause is no reason for doubt, as long as the service has other writes.
+  const hasCertainWrites = points.some(({ kind, isUncertain }) => kind === 'write' && isUncertain !== true)
+  const optional = points.filter(({ isUncertain }) => hasCertainWrites && isUncertain === true)
+  const singles = tried.filter(({ faults, round }) => faults === 1 && !optional.some(({ name }) => round.endsWith(name)))
   const all = [...new Set(singles.map(({ round }) => round))]
   const missed = all.filter(text => !singles.some(({ round, isInjected }) => round === text && isInjected))
   if (2 * missed.length <= all.length) return []

@@ -66,9 +66,6 @@ export interface Session {
   readonly checkedRecords: readonly { readonly id: number; readonly topic: string }[]
 }
 
-/** A second round without faults would only wait for the next commit. */
-const SLOW_COMMIT_MS = 8_000
-
 export async function runSession(workload: Workload, options: SessionOptions): Promise<Session> {
   const service = commandOf(workload)!
   const {
@@ -76,7 +73,7 @@ export async function runSession(workload: Workload, options: SessionOptions): P
     batches,
     hosts,
   } = sessionPlan(service, { ...options, rounds: BASELINE_BATCHES + options.maxRounds })
-  const stage = new Stage(hosts, projectSecrets(service.definition, service.folder).masks)
+  const stage = new Stage(hosts, projectSecrets(service.definition, service.folder).masks, options.habits?.rules)
   const conductor = new Conductor(stage, { ...service.definition, feeds: options.feeds }, options.note)
   const programs = service.programs.map(one => ({ ...one, hosts: one.hosts.filter(host => hosts.includes(host)) }))
   const real = realProcesses(
@@ -146,10 +143,8 @@ interface Progress {
 
 async function playAll(conductor: Conductor, batches: readonly Batch[], options: SessionOptions, state: Progress) {
   if (!conductor.canGoOn) return
-  let habits = await conductor.playCalm(batches[0]!, options.habits)
-  if (!conductor.canGoOn || !conductor.isAtWork) return
-  if (options.habits === undefined && (habits.commitMs ?? 0) < SLOW_COMMIT_MS)
-    habits = await conductor.playCalm(batches[1]!, undefined)
+  const habits = await conductor.playBaseline(batches, options.habits)
+  if (habits === undefined) return
   state.habits = habits
   for (const batch of batches.slice(BASELINE_BATCHES)) {
     const round = conductor.canGoOn ? options.next(habits, state.played) : undefined

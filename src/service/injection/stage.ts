@@ -19,6 +19,7 @@ import { isTelemetry } from '../traces.ts'
 import { noRequestedTopics } from '../traffic/requested-topics.ts'
 import { CLEAN_EXIT } from '../../base/exit-reason.ts'
 import { type RoundEvent, ROUNDS_HOST } from '../workload/round-state.ts'
+import { Attribution, type AttributionRules } from './attribution.ts'
 import { type KafkaProcess, KafkaSteps } from './kafka-steps.ts'
 import { StatementSteps, stepOfCall } from './statement-steps.ts'
 import { type Step, Ways } from './ways.ts'
@@ -54,6 +55,7 @@ const LOAD_EVERY_MS = 2_000
 export class Stage implements LiveSession, Observer {
   readonly inputs: SessionInput[] = []
   readonly ways = new Ways(() => this.now)
+  readonly attribution: Attribution
   readonly topics = noRequestedTopics()
   readonly instances = new Map<string, Instance>()
   /** The first ones, each with its error. */
@@ -72,7 +74,8 @@ export class Stage implements LiveSession, Observer {
   private readonly topicNames = new Map<string, string>()
   private readonly masks: Masks
 
-  constructor(hosts: readonly string[], masks: Masks) {
+  constructor(hosts: readonly string[], masks: Masks, rules?: AttributionRules) {
+    this.attribution = new Attribution(this.ways, () => this.now, rules)
     this.masks = masks
     for (const host of hosts) this.instances.set(host, instanceOf(false, 0))
   }
@@ -197,11 +200,9 @@ export class Stage implements LiveSession, Observer {
 
   private pass(phase: 'before' | 'after', steps: readonly Step[], place: Omit<Moment, 'name' | 'step'>): Hold {
     const holds: Promise<void>[] = []
-    for (const step of merged(steps)) {
-      const name = `${phase} ${step.name}`
-      for (const id of step.ids)
-        this.ways.pass(id, { moment: name, kind: step.kind, acks: step.acks, host: place.host })
-      const hold = this.aim({ ...place, name, step })
+    for (const message of merged(steps)) {
+      const step = this.attribution.pass(phase, message, place.host)
+      const hold = step && this.aim({ ...place, name: `${phase} ${step.name}`, step })
       if (hold !== undefined) holds.push(hold.catch((error: unknown) => this.fail(error)))
     }
     return holds.length === 0 ? undefined : Promise.all(holds).then(() => undefined)

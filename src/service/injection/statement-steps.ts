@@ -11,9 +11,11 @@ import { idsIn, traceOfCall } from '../traces.ts'
 import type { StepReader } from './kafka-steps.ts'
 import type { Step } from './ways.ts'
 
-const ENDS = /^(?:commit|end|exec|commitTransaction)$/i
-const WRITES = /\b(?:insert|(?<!for )update|merge|delete|replace|call|copy)\b/i
-const TABLE = /\b(?:into|update|from)\s+(?:only\s+)?([\w."`]+)/i
+type Statement = Extract<Observation, { readonly kind: 'service-queried' }>
+
+/** In SQL, Redis and MongoDB. */
+const COMMITS = new Set(['COMMIT', 'EXEC', 'COMMITTRANSACTION'])
+const BOUNDARIES = new Set(['BEGIN', 'SET', 'SAVEPOINT', 'RELEASE', 'ROLLBACK'])
 const READING_METHODS = /^(?:GET|HEAD|OPTIONS)$/
 
 /** Drivers send ids as text or in binary. */
@@ -26,9 +28,9 @@ export class StatementSteps implements StepReader {
   private readonly isKnown: (id: number) => boolean
   private readonly onError: (text: string) => void
   private readonly tap: ByteTap | undefined
-  private readonly running = new Map<number, Step>()
-  /** The records in the open transaction. */
-  private readonly open = new Set<number>()
+  private readonly running = new Map<number, { readonly name: string; readonly step: Step | undefined }>()
+  /** The writes of the open transaction. */
+  private open: Step[] = []
   /** Of the bytes since the last statement: its values may come in a chunk of their own. */
   private ids: number[] = []
   private found: Step[] = []
@@ -65,32 +67,51 @@ export class StatementSteps implements StepReader {
 
   private take(event: Observation): number {
     if (event.kind === 'service-queried') {
-      const step = this.stepOf(event.sql, event.place)
-      this.running.set(event.id, step)
-      if (step.kind === 'write') for (const id of step.ids) this.open.add(id)
-      if (step.ids.length > 0) this.found.push(step)
+      const step = this.stepOf(event)
+      this.running.set(event.id, { name: nameOf(this.wire.protocol, event), step })
+      if (step?.kind === 'write') this.open.push(step)
+      if (step !== undefined) this.found.push(step)
     } else if (event.kind === 'service-query-ended') {
-      const step = this.running.get(event.id)
+      const { name, step } = this.running.get(event.id) ?? {}
       this.running.delete(event.id)
-      if (step !== undefined && event.error !== null) this.onError(`${step.name} failed: ${event.error}`)
-      if (step !== undefined && step.ids.length > 0 && event.error === null) this.found.push(step)
-      if (!event.isOpen && this.running.size === 0) this.open.clear()
+      if (name !== undefined && event.error !== null) this.onError(`${name} failed: ${event.error}`)
+      if (step !== undefined && event.error === null) this.found.push(step)
+      if (!event.isOpen && this.running.size === 0) this.open = []
     }
     return 0
   }
 
-  /** @param place only if it is no SQL: what it writes */
-  private stepOf(text: string, place: string | null | undefined): Step {
-    const verb = /\w+/.exec(text)?.[0] ?? ''
-    const table = place === undefined ? TABLE.exec(text)?.[1]?.replace(/["`]/g, '') : place?.split(' ').at(-1)
-    const name = [this.wire.protocol, place === undefined ? verb.toUpperCase() : verb, table ?? []].flat().join(' ')
-    if (ENDS.test(verb)) return { name, kind: 'write', ids: [...this.open] }
-    const own = idsAmong(text, undefined, this.isKnown)
-    const isWrite = place === undefined ? WRITES.test(text) : place !== null
-    const isBoundary = /^(?:begin|start|set|savepoint|release|rollback|multi)$/i.test(verb) && place === undefined
-    return { name, kind: isWrite ? 'write' : 'read', ids: isBoundary ? [] : own.length > 0 ? own : [...this.ids] }
+  /** @returns undefined for a statement that neither reads nor changes data */
+  private stepOf(statement: Statement): Step | undefined {
+    const { sql, place, access } = statement
+    const name = nameOf(this.wire.protocol, statement)
+    if (COMMITS.has(access?.verb ?? firstWordOf(sql).toUpperCase())) {
+      const [first] = this.open
+      const ids = [...new Set(this.open.flatMap(step => step.ids))]
+      return first && { name, kind: 'write', ids, shape: `${name} ${first.shape ?? first.name}` }
+    }
+    const own = idsAmong(sql, undefined, this.isKnown)
+    const ids = own.length > 0 ? own : [...this.ids]
+    if (access === undefined) return { name, kind: place ? 'write' : 'read', ids, sink: place ?? undefined }
+    const { verb, writes, reads, locks } = access
+    const tables = [...writes, ...reads]
+    if (BOUNDARIES.has(verb) || (ids.length === 0 && tables.length === 0 && !locks)) return undefined
+    const sink = writes.length === 1 ? `table ${writes[0]}` : undefined
+    return { name, kind: writes.length > 0 ? 'write' : 'read', ids, sink, tables, shape: shapeOf(sql) }
   }
 }
+
+const firstWordOf = (text: string): string => /\w+/.exec(text)?.[0] ?? ''
+
+/** Only a label. Released tokens contain it, so it must not follow improvements of the SQL classifier. */
+function nameOf(protocol: string, { sql, place }: Statement): string {
+  if (place !== undefined) return [protocol, firstWordOf(sql), place?.split(' ').at(-1) ?? []].flat().join(' ')
+  const table = /\b(?:into|update|from)\s+(?:only\s+)?([\w."`]+)/i.exec(sql)?.[1]?.replace(/["`]/g, '')
+  return [protocol, firstWordOf(sql).toUpperCase(), table ?? []].flat().join(' ')
+}
+
+/** The distinct words outside strings, so that neither values nor the length of a list matter. */
+const shapeOf = (sql: string): string => [...new Set(sql.replace(/'[^']*'?/g, ' ').match(/\b[a-z_]\w*/gi))].join(' ')
 
 /** Named without its host, which may have another port in each session. */
 export function stepOfCall(call: HttpRequest, isKnown: (id: number) => boolean): Step {
@@ -99,5 +120,7 @@ export function stepOfCall(call: HttpRequest, isKnown: (id: number) => boolean):
     name: place.replace(/ \w+:\/\/[^/]*\/?/, ' /'),
     kind: READING_METHODS.test(call.method) ? 'read' : 'write',
     ids: idsAmong(text, call.bytes, isKnown),
+    sink: place,
+    isCall: true,
   }
 }

@@ -1,6 +1,7 @@
 /** Finds the injection points that a token names. Released tokens have names from before secrets were masked. */
 import { isSecretName } from '../../base/env-file.ts'
 import type { ProjectSecrets } from '../runtime/process/secrets/project-secrets.ts'
+import { withEndpoint } from './call-names.ts'
 import type { Round } from './round.ts'
 
 /** Without ` #2` and ` for orders`. */
@@ -11,6 +12,7 @@ export function withCurrentNames(
   rounds: readonly Round[],
   known: readonly string[],
   { masks, settings }: Pick<ProjectSecrets, 'masks' | 'settings'>,
+  endpoints: readonly string[] = [],
 ): readonly Round[] {
   const messages = new Set(known.map(messageOf))
   // In the path of a call, that release wrote the bare name of such a variable in place of its value.
@@ -22,7 +24,8 @@ export function withCurrentNames(
     const expanded = [String, encodeURIComponent].map(encode =>
       named.reduce((rest, { name, value }) => rest.replaceAll(name, () => encode(value)), message),
     )
-    const found = [message, ...[message, ...expanded].map(one => masks.hideInName(one))].find(one => messages.has(one))
+    const spellings = [message, ...[message, ...expanded].map(one => masks.hideInName(one))]
+    const found = [...spellings, ...spellings.map(one => withEndpoint(one, endpoints))].find(one => messages.has(one))
     // An unknown path may be a secret that the project has replaced since, or that only the token's author has.
     return (found ?? masks.hideInName(message).replace(/ \/.+/, ' /…')) + stored.slice(message.length)
   }

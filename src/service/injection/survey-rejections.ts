@@ -2,9 +2,9 @@
  * Guesses from the names of topics and columns whether a service has rejected the records that `trial init` made up.
  * `init` then proposes other records. No verdict depends on this guess.
  */
+import { isNamedDeadLetterTopic } from '../definition/released-roles.ts'
 import { idsIn, type Trace } from '../traces.ts'
 
-const DEAD_LETTERS = /dlq|dlt|dead[-_. ]?letter/i
 const ERROR_COLUMN = /^(?:last_?)?(?:error|exception|stack_?trace)(?:_?(?:message|msg|text|details?))?$/i
 const NO_ERROR = /^(?:\W*|0|ok|none|null|nil|false)$/i
 const SUCCESS_COLUMN = /^(?:is_?|was_?)?(?:success(?:ful)?|succeeded)$/i
@@ -23,7 +23,7 @@ function errorIn({ place, row = {} }: Trace): string | undefined {
 /** @param traces all side effects of one record */
 function failureIn(traces: readonly Trace[]): string | undefined {
   // A row in an inbox, or a record in a topic for retries, may have come before.
-  const deadLetter = traces.find(({ place }) => place.startsWith('topic ') && DEAD_LETTERS.test(place))
+  const deadLetter = traces.find(({ place }) => place.startsWith('topic ') && isNamedDeadLetterTopic(place))
   const failures = traces.map(trace => (RETRIES.test(trace.place) ? trace.place : errorIn(trace)))
   return deadLetter?.place ?? (failures.includes(undefined) ? undefined : failures[0])
 }
@@ -38,7 +38,7 @@ export function rejectedFeeds(
 ): ReadonlyMap<string, string> {
   const rejected = new Map<string, string>()
   for (const feed of new Set(records.map(({ topic }) => topic))) {
-    if (DEAD_LETTERS.test(feed) || RETRIES.test(`topic ${feed}`)) continue
+    if (isNamedDeadLetterTopic(feed) || RETRIES.test(`topic ${feed}`)) continue
     const own = records
       .filter(({ topic }) => topic === feed)
       .map(({ id }) => traces.filter(({ text }) => idsIn(text).has(id)))

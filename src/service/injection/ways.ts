@@ -6,7 +6,7 @@ import { partitionName } from '../../base/partition-name.ts'
 import type { Micros } from '../../base/time.ts'
 import type { Observation, ObservationKind, Observer } from '../../env/observation.ts'
 
-/** A message that concerns records. */
+/** A message that may concern records. */
 export interface Step {
   /** Such as `Produce shipments` or `postgres INSERT bills`. */
   readonly name: string
@@ -15,6 +15,13 @@ export interface Step {
   readonly ids: readonly number[]
   /** Only of a Produce request. */
   readonly acks?: number
+  readonly isCall?: true
+  /** What it writes, if that is one sink. */
+  readonly sink?: string | undefined
+  /** A statement without its values. It tells a periodic statement from others with the same name. */
+  readonly shape?: string
+  /** The tables that an SQL statement uses. */
+  readonly tables?: readonly string[]
 }
 
 export interface Passed {
@@ -22,13 +29,16 @@ export interface Passed {
   readonly moment: string
   readonly kind: Step['kind']
   readonly acks: number | undefined
+  readonly sink?: string | undefined
   readonly host: string
   readonly time: Micros
+  /** The message has no id, and came while the record was being processed. */
+  readonly isByTime?: true
 }
 
 interface Way {
   readonly feed: string
-  readonly passed: Passed[]
+  passed: Passed[]
   /** By `topic-partition` the last offset that has its id. */
   readonly offsets: Map<string, number>
   committedAt?: Micros
@@ -110,6 +120,11 @@ export class Ways implements Observer {
     const way = this.ways.get(id)!
     if (!way.passed.some(({ moment }) => moment === passed.moment)) this.progressAt = this.now()
     way.passed.push({ ...passed, time: this.now() })
+  }
+
+  /** Replaces or drops messages that have passed. */
+  revise(replace: (passed: Passed, id: number) => readonly Passed[]): void {
+    for (const [id, way] of this.ways) way.passed = way.passed.flatMap(passed => replace(passed, id))
   }
 
   passed(id: number): readonly Passed[] {

@@ -20,7 +20,7 @@ interface Secret extends SecretForm {
 /** An id, and the character beside it that shows where it ends. */
 const ID_CONTEXT = 8
 /** Part of the format of a mask: released recordings and tokens have masks with these words, so the list is fixed. */
-export const FAILURE_WORD = /dead|dlq|dlt|fail|error|reject|poison|quarantin|park|un(?:deliver|process|handled|sent)/i
+const FAILURE_WORD = /dead|dlq|dlt|fail|error|reject|poison|quarantin|park|un(?:deliver|process|handled|sent)/i
 const FAILURE_WORDS = new RegExp(FAILURE_WORD, 'gi')
 
 /** All texts here have one character for each byte, as Node reads HTTP, so that binary bodies stay intact. */
