@@ -30,7 +30,7 @@ export type SessionInput =
 /**
  * Raise it when an older version would misread or refuse new recordings, and keep reading the older formats.
  * From format 2, the HTTP calls of real processes are masked and have the status of their response.
- * From format 3, a session may have `migratedAtMs`.
+ * From format 3, a session may have `migratedAtMs`, and may end with what its reference runs have shown.
  */
 export const RECORDING_FORMAT = 3
 

@@ -93,7 +93,7 @@ function sumOf({ sessions }: PassResult) {
     return sums
   }
   const [places, ...further] = all.flatMap(({ sideEffects }) => sideEffects ?? [])
-  // Waits on a real clock depend on the load of the machine, and a crash may follow from a cut connection.
+  // Notes about waits and early crashes would depend on the load of the machine.
   const notes = mergeTrialNotes(all.flatMap(one => one.notes ?? [])).filter(
     ({ kind }) => kind === 'race' || NOTE_LEVELS[kind] === 'warning',
   )
@@ -134,7 +134,7 @@ async function report(
   const token = roundToken({ workload: workload.name, anomaly: finding.anomaly, instances, rounds, input })
   const isFound = configFile === undefined || resolve(configFile) === findConfigFile(process.cwd())
   const repetition = {
-    round: rounds.length === 0 ? roundText([]) : rounds.map(roundText).join('; '),
+    round: rounds.flat().length === 0 ? roundText([]) : rounds.map(roundText).join('; '),
     faults: rounds.flat().length,
     failed,
     runs: confirmed.sessions === 0 ? 1 : RUNS,

@@ -144,7 +144,7 @@ export class Attribution {
     return { ...step, name, ids }
   }
 
-  /** After its commits, a process may still write from a timer. One that has fetched nothing may work for the others. */
+  /** After its commits, a process may still write from a timer. One that has fetched nothing may work for others. */
   private recordsAt(host: string): readonly number[] {
     const all = [...this.fetchedBy.keys()]
     const own = all.filter(id => this.fetchedBy.get(id)!.has(host))

@@ -1,20 +1,36 @@
 /** Takes the processes of a run through their start, the experiments and an orderly stop. */
 import { type Millis, msToUs } from '../../base/time.ts'
 import { count, timeSpan } from '../../base/words.ts'
-import { isIdle } from '../../trial/cluster-health.ts'
 import type { ServiceDefinition } from '../definition/definition.ts'
-import { Sinks } from '../definition/sinks.ts'
+import { resultTopicsOf, Sinks } from '../definition/sinks.ts'
 import { SERVICE_ACTIVITY } from '../service-activity.ts'
 import { TRAFFIC } from '../traffic/service-traffic.ts'
 import { ROUND_STATE } from '../workload/round-state.ts'
 import { commitMsOf, Expectations, type Habits, habitsOf } from './habits.ts'
+import { awaitStart, type InstanceProblem, isReady, sharingProblem } from './instances.ts'
 import { Injection } from './inject.ts'
 import { type Round, roundText } from './round.ts'
 import { type Batch, isChecked } from './batches.ts'
 import { FIRST_ID } from '../traces.ts'
 import type { Passed } from './ways.ts'
 import { patient, type Stage } from './stage.ts'
-import { DETACHED_MS, FIRST_COMMIT_MS, FIRST_WRITE_MS, IDLE_MS, LATE_MS, LONG_WAIT_MS, MAX_FAILED_STARTS, MAX_GRACE_MS, MAX_WAIT_MS, POLLED_MS, RARE_COMMITS_MS, RELAY_MS, SETTLE_MS, SILENCE_MS, STALL_MS, START_MS, SUBSCRIBE_MS } from './wait-limits.ts'
+import {
+  DETACHED_MS,
+  FIRST_COMMIT_MS,
+  FIRST_WRITE_MS,
+  IDLE_MS,
+  LATE_MS,
+  LONG_WAIT_MS,
+  MAX_FAILED_STARTS,
+  MAX_GRACE_MS,
+  MAX_WAIT_MS,
+  POLLED_MS,
+  RARE_COMMITS_MS,
+  RELAY_MS,
+  SETTLE_MS,
+  STALL_MS,
+  SUBSCRIBE_MS,
+} from './wait-limits.ts'
 
 export interface PlayedRound {
   readonly round: Round
@@ -68,38 +84,8 @@ export class Conductor {
     return busy.size > 0 && (this.definition.check !== undefined || this.calm.every(id => busy.has(ways.feedOf(id))))
   }
 
-  /** @param feeds without any, the topics do not exist, so the service may get no further than to ask for them */
   async start(feeds: readonly string[], onSilence: () => void): Promise<void> {
-    const { stage } = this
-    const all = () => [...stage.instances.values()]
-    const hasFailed = (): boolean => all().every(({ ends }) => ends >= MAX_FAILED_STARTS)
-    const hasConnected = (): boolean => all().some(one => one.hasConnected) || hasFailed()
-    if (!(await stage.until(hasConnected, patient(SILENCE_MS)))) onSilence()
-    if (!(await stage.until(hasConnected, patient(START_MS - SILENCE_MS))))
-      return this.giveUp('the command never connected to Kafka; does it take its brokers from KAFKA_BOOTSTRAP_SERVERS?')
-    if (feeds.length === 0) {
-      await stage.until(
-        () => stage.topics.reads.size + stage.topics.lookedUp.size > 0 || hasFailed(),
-        patient(SUBSCRIBE_MS),
-      )
-      await stage.until(() => this.isReady || hasFailed(), patient(2 * LATE_MS))
-      await stage.until(hasFailed, patient(LATE_MS))
-      return
-    }
-    const hasOneFailed = (): boolean =>
-      all().some(one => one.isReading) && all().some(one => one.ends >= MAX_FAILED_STARTS)
-    const isDecided = (): boolean => this.isReady || hasFailed() || hasOneFailed()
-    const asksForFeed = (): boolean =>
-      feeds.some(name => stage.topics.lookedUp.has(name) || stage.topics.reads.has(name))
-    if (!(await stage.until(isDecided, patient(SUBSCRIBE_MS))) && asksForFeed())
-      await this.wait('all instances to read', isDecided, patient(STALL_MS))
-    if (hasFailed()) this.giveUp('the command ends as soon as it has started')
-    else if (hasOneFailed()) this.goAlone('a second instance ends as soon as it has started')
-    else if (!all().some(one => one.isReading) && !stage.endsWhenIdle)
-      this.giveUp(
-        `the command connected to Kafka, but read no topic; ` +
- `it asks for ${[...stage.topics.lookedUp].join(', ') || 'none'}`,
-      )
+    this.report(await awaitStart(this.stage, this.definition, feeds, { onSilence, wait: this.wait.bind(this) }))
   }
 
   /**
@@ -161,7 +147,8 @@ export class Conductor {
     const commitMs = known === undefined ? firstCommitMs : this.commitWaitMs(known)
     await this.wait('a commit of offsets', () => ids.every(id => ways.isCommitted(id)) || isOver(commitMs))
     await this.awaitQuiet(known === undefined && isFirst ? LATE_MS / 3 : SETTLE_MS)
-    if (isFirst && stage.instances.size > 1 && this.definition.services === undefined) this.checkSharing(ids)
+    if (isFirst && stage.instances.size > 1 && this.definition.services === undefined)
+      this.report(sharingProblem(stage, this.definition, ids))
   }
 
   /** @param waitsLate false: missing writes are waited for at the end of the session only */
@@ -205,6 +192,22 @@ export class Conductor {
     }
   }
 
+  /** Lets the sender of a reference run begin, and waits for it and for late work. */
+  async playSerial(records: Batch['records'], isSent: () => boolean, habits: Habits | undefined): Promise<void> {
+    const { stage, expected } = this
+    const { lateMs = 0, commitMs = 0, usualWrites = new Map() } = habits ?? {}
+    this.knownLateMs = lateMs
+    if (stage.ways.readers.size === 0) await stage.until(() => false, patient(LATE_MS))
+    const ids = this.feed(records, true)
+    this.calm.push(...ids)
+    // Each wait of the sender has a limit.
+    await stage.until(() => isSent() || !this.canGoOn)
+    const isDone = (id: number): boolean => stage.ways.isCommitted(id) && expected.hasAll(id, usualWrites)
+    const isOver = (): boolean => !this.canGoOn || stage.isQuietFor(commitMs + this.lateMs)
+    await this.wait('the records of a reference run', () => ids.every(isDone) || isOver())
+    await this.awaitQuiet(SETTLE_MS)
+  }
+
   /** Only what is still missing after an orderly stop is lost. */
   async stop(): Promise<void> {
     const { stage } = this
@@ -212,8 +215,8 @@ export class Conductor {
     const ids = this.checkedIds
     if (this.canGoOn && this.hasWrites) await this.awaitWrites(ids)
     // The wire shows neither what a user's check looks at, nor how many writes without an id are still to come.
-    const hasWritesWithoutId = ids.some(id => ways.passed(id).some(one => one.isByTime && one.kind === 'write'))
-    if (this.canGoOn && (this.definition.check !== undefined || hasWritesWithoutId)) await this.awaitQuiet(this.lateMs)
+    const mayGoOn = this.definition.check !== undefined || ids.some(id => this.expected.mayWriteWithoutId(id))
+    if (this.canGoOn && mayGoOn) await this.awaitQuiet(this.lateMs)
     stage.enter(['heal'])
     stage.tell({ stop: true })
     const haveEnded = (): boolean => [...instances.values()].every(one => !one.isRunning)
@@ -228,14 +231,7 @@ export class Conductor {
   }
 
   private get isReady(): boolean {
-    const { instances, ways, trial } = this.stage
-    const all = [...instances.values()]
-    // Such processes come and go, and may never all be there at once.
-    if (this.stage.endsWhenIdle) return all.some(one => one.isReading) && !ways.isRebalancing && isIdle(trial)
-    // A program beside the main one may be a server that reads no topic.
-    const areReading =
-      this.definition.services === undefined ? all.every(one => one.isReading) : all.some(one => one.isReading)
-    return areReading && all.every(one => one.isRunning) && !ways.isRebalancing && isIdle(trial)
+    return isReady(this.stage, this.definition)
   }
 
   private get isInLoop(): boolean {
@@ -243,8 +239,8 @@ export class Conductor {
   }
 
   private get hasDeclaredWrites(): boolean {
-    const { writes = [] } = this.definition
-    return writes.length === 0 || writes.some(({ name }) => this.stage.topics.writes.has(name))
+    const writes = resultTopicsOf(this.definition)
+    return writes.length === 0 || writes.some(name => this.stage.topics.writes.has(name))
   }
 
   private get lateMs(): Millis {
@@ -344,26 +340,9 @@ export class Conductor {
     return ids.filter(id => !this.unchecked.has(id))
   }
 
-  /** Instances that assign their partitions themselves, or have a group each, would do all work twice. */
-  private checkSharing(ids: readonly number[]): void {
-    const { ways, instances } = this.stage
-    const readersOf = (id: number) => new Set(ways.passed(id).flatMap(one => (one.kind === 'fetch' ? [one.host] : [])))
-    const isInOneGroup =
-      ids.every(id => ways.readers.get(ways.feedOf(id))?.size === 1) && this.stage.topics.groups.size === 1
-    if (
-      this.definition.instances === undefined &&
-      !isInOneGroup &&
-      ids.every(id => readersOf(id).size === instances.size)
-    )
-      this.goAlone('each instance reads all records, since they share no group')
-    const ends = [...instances.values()].map(one => one.ends)
-    if (ends.includes(0) && ends.some(one => one >= MAX_FAILED_STARTS))
-      this.goAlone('a second instance does not stay up')
-  }
-
-  private goAlone(reason: string): void {
-    this.whyAlone ??= reason
-    this.giveUp(reason)
+  private report(problem: InstanceProblem | undefined): void {
+    if (problem?.isOfSecond === true) this.whyAlone ??= problem.reason
+    if (problem !== undefined) this.giveUp(problem.reason)
   }
 
   private giveUp(reason: string): void {

@@ -1,4 +1,4 @@
-/** What the rounds without faults show of a service: the moments of a record, and how long each part of its work takes. */
+/** What the baseline shows of a service: the injection points of a record, and how long its work takes. */
 import { type Millis, US_PER_MS } from '../../base/time.ts'
 import type { AttributionRules } from './attribution.ts'
 import type { Passed, Step, Ways } from './ways.ts'
@@ -163,6 +163,12 @@ export class Expectations {
   /** All its writes went to databases. A relay may still take it from there. */
   isOnlyStored(id: number): boolean {
     return confirmedIn(this.ways.passed(id)).every(isStored)
+  }
+
+  /** It has writes without an id, and no commit after them shows that they were all. */
+  mayWriteWithoutId(id: number): boolean {
+    const committedAt = this.ways.committedAt(id) ?? -Infinity
+    return this.ways.passed(id).some(({ kind, isByTime, time }) => isByTime && kind === 'write' && time > committedAt)
   }
 
   get usualWrites(): UsualWrites {

@@ -107,7 +107,10 @@ export class KafkaSteps implements StepReader, Subscriber {
   write({ request, onResponse }: TappedExchange<'write'>): void {
     const add = (named: NamedPartition, ids: readonly number[]): void => {
       if (!isChangelog(this.topic(named)))
-        this.add('write', `Produce ${this.topic(named)}`, ids, { acks: request.acks, sink: `topic ${this.topic(named)}` })
+        this.add('write', `Produce ${this.topic(named)}`, ids, {
+          acks: request.acks,
+          sink: `topic ${this.topic(named)}`,
+        })
     }
     for (const written of request.partitions)
       add(

@@ -2,7 +2,7 @@
 import type { ServiceDefinition } from '../definition/definition.ts'
 import { suggestsDeadLetters } from '../definition/released-roles.ts'
 import type { RequestedTopics } from '../traffic/requested-topics.ts'
-import { isOwnTopic } from '../workload/command-workload.ts'
+import { isOwnTopic } from '../definition/sinks.ts'
 
 /** The topics that the service reads and has not written. */
 export const inputTopics = ({ reads, lookedUp, writes }: RequestedTopics): readonly string[] =>

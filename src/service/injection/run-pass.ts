@@ -20,7 +20,9 @@ import { guessedFeeds, inputTopics, learnedFeeds } from './learned-feeds.ts'
 import { PinnedRounds } from './pinned-rounds.ts'
 import { drawPair, singleRounds } from './plan-rounds.ts'
 import { type Pass, type Round, type RoundFault, roundText, type TriedRound } from './round.ts'
-import { INTERRUPTED, runSession, type Session, type SessionOptions } from './run-session.ts'
+import { INTERRUPTED } from './live-run.ts'
+import { ProcessReferences } from './process-references.ts'
+import { runSession, type Session, type SessionOptions } from './run-session.ts'
 import { withCurrentNames } from './stored-names.ts'
 import { generateBatches, sendsOf } from './batches.ts'
 import { hasStoredInput } from '../../config/input.ts'
@@ -88,6 +90,7 @@ class RunningPass {
   private readonly doubts: string[] = []
   private feeds: readonly FedTopicDefinition[]
   private instances: number
+  private references: ProcessReferences
   private habits: Habits | undefined = undefined
   private planned: readonly Round[] | undefined = undefined
   private readonly waiting: Round[] = []
@@ -99,6 +102,7 @@ class RunningPass {
     this.workload = workload
     this.options = options
     this.network = network
+    this.references = new ProcessReferences(workload)
     this.feeds = definition.feeds
     this.instances = options.only?.instances ?? Math.max(...programs.map(({ hosts }) => hosts.length))
   }
@@ -145,9 +149,10 @@ class RunningPass {
   }
 
   private async session(own: Pick<SessionOptions, 'maxRounds' | 'next'> & Partial<SessionOptions>): Promise<Session> {
-    const { seed, signal, note } = this.options
-    const { feeds, instances, habits, network } = this
-    const session = await runSession(this.workload, { seed, signal, note, feeds, instances, habits, network, ...own })
+    const { seed, signal, note, isSurvey } = this.options
+    const { feeds, instances, habits, network, references } = this
+    const common = { seed, signal, note, isSurvey, feeds, instances, habits, network, references }
+    const session = await runSession(this.workload, { ...common, ...own })
     this.connections.push(session.connections)
     return session
   }
@@ -216,6 +221,7 @@ class RunningPass {
   private forget(): void {
     this.habits = this.planned = this.pinned = undefined
     this.waiting.length = 0
+    this.references = new ProcessReferences(this.workload)
   }
 
   private get hasGeneratedInput(): boolean {
@@ -328,7 +334,9 @@ export function whyTooFew(tried: readonly TriedRound[], points: readonly KnownMo
   // A write that only the first records cause is no reason for doubt, as long as the service has other writes.
   const hasCertainWrites = points.some(({ kind, isUncertain }) => kind === 'write' && isUncertain !== true)
   const optional = points.filter(({ isUncertain }) => hasCertainWrites && isUncertain === true)
-  const singles = tried.filter(({ faults, round }) => faults === 1 && !optional.some(({ name }) => round.endsWith(name)))
+  const singles = tried.filter(
+    ({ faults, round }) => faults === 1 && !optional.some(({ name }) => round.endsWith(name)),
+  )
   const all = [...new Set(singles.map(({ round }) => round))]
   const missed = all.filter(text => !singles.some(({ round, isInjected }) => round === text && isInjected))
   if (2 * missed.length <= all.length) return []

@@ -1,38 +1,33 @@
 /** One session: a new cluster and new processes, rounds without faults, rounds with faults, and the check. */
 import { MechanismRecorder } from '../../../checkers/known-issues/mechanism-recorder.ts'
-import type { Workload } from '../../../workloads/contract.ts'
-import { masked } from '../../base/secrets.ts'
-import { brokersOf } from '../../config/cluster.ts'
+import type { FinishedRun, Workload } from '../../../workloads/contract.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { attributeRun } from '../../trial/attribution/attribute-findings.ts'
 import { runServed } from '../../trial/run-plan.ts'
 import type { TrialResult } from '../../trial/trial-result.ts'
 import { runMasked } from '../../trial/users/masked-run.ts'
 import type { Connections } from '../runtime/process/contract.ts'
-import type { NetworkChoice } from '../runtime/process/network/choose-network.ts'
-import { realProcesses } from '../runtime/process/real-processes.ts'
-import { projectSecrets } from '../runtime/process/secrets/project-secrets.ts'
-import type { FedTopicDefinition } from '../definition/definition.ts'
 import type { RequestedTopics } from '../traffic/requested-topics.ts'
-import { commandOf } from '../workload/command-workload.ts'
-import { Conductor, type PlayedRound } from './conductor.ts'
+import { commandOf, LEARNED } from '../workload/command-workload.ts'
+import type { Conductor, PlayedRound } from './conductor.ts'
 import type { Habits } from './habits.ts'
+import type { RunningTrial } from '../../trial/running-trial.ts'
+import { observeRun } from '../observation/observe-run.ts'
+import { type LiveOptions, LiveRun } from './live-run.ts'
+import type { ProcessReferences } from './process-references.ts'
 import { limitsMet } from './recording-warnings.ts'
 import type { Round } from './round.ts'
 import { sessionPlan } from './session-plan.ts'
-import { Stage } from './stage.ts'
 import type { Outside } from '../../../workloads/outside.ts'
 import { BASELINE_BATCHES, type Batch } from './batches.ts'
 import { hasStoredInput } from '../../config/input.ts'
 
-export interface SessionOptions {
+export interface SessionOptions extends LiveOptions {
   readonly seed: string
-  /** Empty: the session only learns which topics the service asks for. */
-  readonly feeds: readonly FedTopicDefinition[]
   readonly instances: number
-  readonly network: NetworkChoice
-  /** From an earlier session; undefined: this one learns them. */
-  readonly habits: Habits | undefined
+  readonly references: ProcessReferences
+  /** True: the run only has to show that the service works. */
+  readonly isSurvey?: boolean | undefined
   readonly maxRounds: number
   /** Sessions with different numbers generate different values. */
   readonly inputSeed?: number
@@ -42,8 +37,6 @@ export interface SessionOptions {
   next(habits: Habits, played: readonly PlayedRound[]): Round | undefined
   /** True: `next` does not look at suspicions. */
   readonly isBlind?: boolean
-  readonly signal?: AbortSignal | undefined
-  readonly note?: ((sentence: string) => void) | undefined
 }
 
 export interface Session {
@@ -68,52 +61,30 @@ export interface Session {
 
 export async function runSession(workload: Workload, options: SessionOptions): Promise<Session> {
   const service = commandOf(workload)!
-  const {
-    plan: empty,
-    batches,
-    hosts,
-  } = sessionPlan(service, { ...options, rounds: BASELINE_BATCHES + options.maxRounds })
-  const stage = new Stage(hosts, projectSecrets(service.definition, service.folder).masks, options.habits?.rules)
-  const conductor = new Conductor(stage, { ...service.definition, feeds: options.feeds }, options.note)
-  const programs = service.programs.map(one => ({ ...one, hosts: one.hosts.filter(host => hosts.includes(host)) }))
-  const real = realProcesses(
-    { ...service, programs, brokers: brokersOf(empty.cluster), network: options.network },
-    stage,
-  )
+  const planned = sessionPlan(service, { ...options, rounds: BASELINE_BATCHES + options.maxRounds })
+  const { plan: empty, batches } = planned
+  const live = new LiveRun(service, planned, options)
+  const { stage, conductor } = live
   const plan = { ...empty, served: { ...empty.served!, inputs: stage.inputs } }
   const mechanisms = new MechanismRecorder()
-  const lastOutput = () =>
-    masked(hosts.map(host => [...real.output(host)]).sort((a, b) => b.length - a.length)[0] ?? [])
   const state: Progress = { habits: options.habits, played: [] }
-  let output: readonly string[] = []
-  let connections: Connections = { used: new Set(), refused: [] }
-  const serve: Parameters<typeof runServed>[2] = async trial => {
-    stage.attach(trial)
-    const interrupt = (): void => stage.fail(INTERRUPTED)
-    options.signal?.addEventListener('abort', interrupt)
-    try {
-      await real.open(trial.outside)
-      stage.begin(() => real.turned())
-      if (options.signal?.aborted === true) interrupt()
-      await conductor.start(
-        options.feeds.map(({ name }) => name),
-        () => options.note?.(['the command has not connected to Kafka yet', ...lastOutput().slice(-5)].join('\n  | ')),
-      )
-      if (options.feeds.length > 0) await playAll(conductor, batches, options, state)
-      await conductor.stop()
-    } finally {
-      options.signal?.removeEventListener('abort', interrupt)
-      stage.end()
-      output = [...lastOutput(), ...masked([...stage.failedStatements])]
-      connections = await real.close()
-    }
+  const serve = (trial: RunningTrial) => live.serve(trial, () => playAll(conductor, batches, options, state))
+  const beforeVerdict = async (run: FinishedRun): Promise<void> => {
+    if (!run.isDrained || !needsReferences(live, options, state)) return
+    const definition = LEARNED.in(run.outside)!
+    const source = { ...options, habits: state.habits, batches }
+    const comparison = await options.references.compare(definition, observeRun(definition, run), source)
+    if (comparison !== undefined) stage.append({ comparison })
   }
   const result = await runMasked(plan, workload, {}, async () => {
-    await workload.prepare?.()
-    const observers = [stage, stage.ways, real.observer, mechanisms]
-    const live = await runServed(empty, workload, serve, { observers }).finally(() => workload.ended?.())
-    return attributeRun({ plan, result: live, seen: mechanisms.seen }, workload)
+    await workload.prepare?.(plan.served.migratedAtMs)
+    const observers = [...live.observers, mechanisms]
+    const checked = await runServed(empty, workload, serve, { observers, beforeVerdict }).finally(() =>
+      workload.ended?.(),
+    )
+    return attributeRun({ plan, result: checked, seen: mechanisms.seen }, workload)
   })
+  const { output, connections } = live
   const { outside } = stage.trial
   const { ways } = stage
   return {
@@ -133,8 +104,16 @@ export async function runSession(workload: Workload, options: SessionOptions): P
   }
 }
 
-/** Thrown by a session that its signal has ended. */
-export const INTERRUPTED = new Error('interrupted')
+function needsReferences({ stage, conductor }: LiveRun, { isSurvey }: SessionOptions, { habits }: Progress): boolean {
+  const ways = conductor.checkedIds.map(id => stage.ways.passed(id))
+  if (conductor.whyAlone !== undefined || ways.every(passed => passed.length === 0)) return false
+  const hasSinks = LEARNED.in(stage.trial.outside)!.sinks !== undefined
+  // The wire has shown no write, but a function of the database may have made one.
+  if (habits === undefined) return hasSinks && isSurvey !== true && conductor.doubt === undefined
+  if (isSurvey !== true) return true
+  const writes = ways.map(passed => passed.filter(({ kind }) => kind === 'write'))
+  return hasSinks && writes.some(own => own.length > 0 && own.every(({ isByTime }) => isByTime))
+}
 
 interface Progress {
   habits: Habits | undefined
@@ -142,7 +121,6 @@ interface Progress {
 }
 
 async function playAll(conductor: Conductor, batches: readonly Batch[], options: SessionOptions, state: Progress) {
-  if (!conductor.canGoOn) return
   const habits = await conductor.playBaseline(batches, options.habits)
   if (habits === undefined) return
   state.habits = habits

@@ -32,6 +32,9 @@ export interface SessionPlan {
   readonly hosts: readonly string[]
 }
 
+/** When the first session of each service began. */
+const migrationTimes = new WeakMap<CommandService, number>()
+
 export function sessionPlan(service: CommandService, wanted: SessionShape): SessionPlan {
   const { definition, programs } = service
   const { seed, feeds, instances } = wanted
@@ -39,6 +42,7 @@ export function sessionPlan(service: CommandService, wanted: SessionShape): Sess
   const topics = [...feeds, ...written]
   const brokers = Math.max(BROKERS, brokersNeeded({ topics }))
   const base = servedPlan({ brokers, topics: [], server: COMMAND_SERVER, seed, beyondBudget: false }, Date.now())
+  if (!migrationTimes.has(service)) migrationTimes.set(service, base.served!.epochMs)
   const shape = shapeOf(base)
   const [feeder = ''] = feederHosts(1)
   const starts = programs.flatMap(({ name, hosts }) =>
@@ -58,6 +62,7 @@ export function sessionPlan(service: CommandService, wanted: SessionShape): Sess
   const nextId = Math.max(0, ...sends.map(({ id }) => id)) + 1
   const plan: Plan = {
     ...base,
+    served: { ...base.served!, migratedAtMs: migrationTimes.get(service)! },
     workload: definition.name,
     topics: topics.map(topic => userTopicSpec(shape, topic)),
     clients: [

@@ -141,6 +141,13 @@ export class Stage implements LiveSession, Observer {
     this.enter(['service', ROUNDS_HOST, event])
   }
 
+  /** Adds what is known only after the run to the end of its recording. */
+  append(event: RoundEvent): void {
+    const input: SessionInput = [this.inputs.at(-1)![0], 'service', ROUNDS_HOST, event]
+    this.inputs.splice(-1, 0, input)
+    ;(this.trial.driver as ServiceDriver).apply(input)
+  }
+
   accepts(host: string, port: number): boolean {
     return this.trial.simulation.machine(host).process?.network.acceptor(port) !== undefined
   }

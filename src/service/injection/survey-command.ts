@@ -1,9 +1,9 @@
-/** Runs a service with a `command` without faults, and tells what it did. `trial init` writes a definition from that. */
+/** Runs a service with a `command` without faults, and tells `trial init` what it did. */
 import { placeCountsOf } from '../../trial/users/place-counts.ts'
 import { canIsolate } from '../runtime/process/network/choose-network.ts'
 import { knowsCallers } from '../runtime/process/network/fixed-ports.ts'
 import type { ServiceOptions } from '../definition/definition.ts'
-import { isOwnTopic } from '../workload/command-workload.ts'
+import { isOwnTopic } from '../definition/sinks.ts'
 import { serviceIn } from '../workload/define-service.ts'
 import { guessedFeeds } from './learned-feeds.ts'
 import { failureOf } from './confirm.ts'
@@ -32,7 +32,7 @@ export async function surveyCommand(
     only: { rounds: [], instances: options.instances ?? 2 },
   })
   const session = sessions.at(-1)
-  const { places = [] } = (session && placeCountsOf(session.result.results)) ?? {}
+  const { places = [], state = [] } = (session && placeCountsOf(session.result.results)) ?? {}
   const { reads = new Set<string>(), writes = [] } = session?.topics ?? {}
   const rejections = session ? [...rejectedFeeds(session.checkedRecords, TRACES.in(session.outside))] : []
   const rejected = rejections.map(([feed]) => feed)
@@ -41,6 +41,8 @@ export async function surveyCommand(
   )
   const idle = feeds.filter(name => session?.busyFeeds.has(name) !== true || rejected.includes(name))
   const isRejected = rejected.length > 0 && idle.length === feeds.length
+  const withIds = places.flatMap(({ place, reached }) => (reached > 0 ? place : []))
+  const compared = state.flatMap(({ sink, method }) => (method === undefined ? [] : sink))
   return {
     verdict: verdict === 'valid' && rejection !== undefined ? 'unknown' : verdict,
     reason: reason ?? (session && failureOf(session)?.title) ?? rejection,
@@ -48,7 +50,7 @@ export async function surveyCommand(
     idle,
     reads: session === undefined ? [] : guessedFeeds(session.topics),
     writes: [...writes].filter(name => !reads.has(name) && !isOwnTopic(name)),
-    places: places.flatMap(({ place, reached }) => (reached > 0 && !isRejected ? [place] : [])),
+    places: isRejected ? [] : [...new Set([...withIds, ...compared])],
     moments: pass.moments,
     instances,
     output: session?.output ?? [],

@@ -21,6 +21,7 @@ import { CLEAN_EXIT } from '../../base/exit-reason.ts'
 import { isOwnTopic } from '../definition/sinks.ts'
 import { suggestsDeadLetters } from '../definition/released-roles.ts'
 import { REAL_TIME_END } from '../observation/observation.ts'
+import { COMPARISON } from '../verdict/comparison.ts'
 import { withAcknowledgements } from './acknowledgements.ts'
 import { sinkName } from '../../base/sink-name.ts'
 
@@ -82,8 +83,13 @@ export function commandWorkload(
       return workloadOf(LEARNED.set(outside, withWrites(learned(outside), outside))!).drain(context)
     },
     runUserCheck: (history, outside) => watchMissingValues(outside, () => usual.runUserCheck!(history, outside)),
-    check: (history, context, outside) =>
-      withMissingValues(workloadOf(learned(outside)).check!(history, context, outside), outside),
+    check(history, context, outside) {
+      const faultFreeUntil = Math.min(context.faultFreeUntil ?? 0, ROUND_STATE.in(outside).firstCutAt)
+      return withMissingValues(
+        workloadOf(learned(outside)).check!(history, { ...context, faultFreeUntil }, outside),
+        outside,
+      )
+    },
   }
 }
 
@@ -100,7 +106,9 @@ function apply(event: RoundEvent, outside: Outside): void {
   const state = ROUND_STATE.of(outside)
   const processes = PROCESSES.in(outside)
   if ('feed' in event) state.feed(event.feed, event.isCalm)
+  else if ('comparison' in event) COMPARISON.set(outside, event.comparison)
   else if ('cut' in event) {
+    state.firstCutAt = Math.min(state.firstCutAt, TRAFFIC.in(outside)?.now() ?? 0)
     const id = FIRST_CUT + state.cuts++
     processes.get(event.cut)?.observe({ kind: 'fault', phase: 'start', id, fault: 'break', text: event.text })
   } else if ('stop' in event) {
@@ -139,5 +147,3 @@ function withWrites(definition: ServiceDefinition, outside: ReadonlyOutside): Se
   )
   return { ...definition, writes: [...writes, ...further.sort().map(name => ({ name }))] }
 }
-
-export { isOwnTopic }

@@ -1,6 +1,9 @@
 /** What the rounds of a service with a `command` tell its workload. They do so by recorded inputs, so replays agree. */
 import { Future, type Task } from '../../base/task.ts'
+import type { Micros } from '../../base/time.ts'
+import { FIRST_ID } from '../traces.ts'
 import { OutsideKey } from '../../../workloads/outside.ts'
+import type { ServiceComparison } from '../verdict/comparison.ts'
 
 /** The host of the inputs that come from the rounds, and not from a process. */
 export const ROUNDS_HOST = 'rounds'
@@ -18,6 +21,8 @@ export type RoundEvent =
    * for the end of its work.
    */
   | { readonly uncommitted: readonly number[]; readonly doubt?: string }
+  /** What the reference runs have shown. A replay starts no process, so it cannot make them again. */
+  | { readonly comparison: ServiceComparison }
 
 export const ROUND_STATE = new OutsideKey('service-round-state', () => new RoundState())
 
@@ -30,6 +35,8 @@ export class RoundState {
   uncommitted: ReadonlySet<number> = new Set()
   doubt: string | undefined = 'the recording ends before the processes have'
   cuts = 0
+  /** A cut is a fault, although the nemesis does not inject it. */
+  firstCutAt: Micros = Infinity
   private readonly asked = new Set<number>()
   private last = 0
   private changed = new Future<void>()
@@ -39,7 +46,8 @@ export class RoundState {
       this.asked.add(id)
       if (isCalm) this.calm.add(id)
     }
-    this.last = Math.max(this.last, ...ids)
+    // Also an empty list starts the sender of a reference run, which waits for the id before the first.
+    this.last = Math.max(this.last, FIRST_ID, ...ids)
     const { changed } = this
     this.changed = new Future()
     changed.complete()

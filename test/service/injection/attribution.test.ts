@@ -34,7 +34,11 @@ async function baseline(handle: (write: Write, id: number) => unknown, whileIdle
 }
 
 it('counts writes without an id for each record, and apart from the writes with one', async () => {
-  const { names } = await baseline((write, id) => [write('UPDATE t'), write('UPDATE t'), write('UPDATE t', { ids: [id] })])
+  const { names } = await baseline((write, id) => [
+    write('UPDATE t'),
+    write('UPDATE t'),
+    write('UPDATE t', { ids: [id] }),
+  ])
   expect(names).toEqual(['before UPDATE t (no id)', 'before UPDATE t (no id) #2', 'before UPDATE t'])
 })
 
