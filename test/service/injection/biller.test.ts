@@ -1,23 +1,27 @@
 /** Real processes with PostgreSQL: a user's check, an outbox, a failure path, and a process that ends when it is idle. */
-import { writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, describe, expect, it } from 'vitest'
 import type { Pass } from '../../../src/base/pass.ts'
+import { roundToken } from '../../../src/service/injection/round-token.ts'
 import { emptyFolder, ENTRY, removeFolders, trial } from '../../cli/run-cli.ts'
 import { LONG } from '../../long.ts'
 
 const BILLER = [process.execPath, fileURLToPath(new URL('../programs/real-biller.cjs', import.meta.url))]
 const TABLES = `CREATE TABLE bills (id int PRIMARY KEY, error_message text);
-  CREATE TABLE outbox (id int PRIMARY KEY, error_message text, sent bool DEFAULT false)`
+  CREATE TABLE outbox (id int PRIMARY KEY, error_message text, sent bool DEFAULT false);
+  CREATE TABLE totals (cents int);
+  INSERT INTO totals VALUES (0)`
 const CHECK = `*check(trial) {
   const [bills, orders] = [trial.sql('SELECT id FROM bills').length, Object.values(trial.log).flat().length]
   if (bills !== orders) yield { anomaly: 'unbilled', title: bills + ' bills for ' + orders + ' orders.' }
 }`
+const CONFIG = ['--config', 'trial.config.mjs']
 
 afterAll(removeFolders)
 
-async function run(variant: string, more: string, ...flags: readonly string[]) {
+function project(variant: string, more: string): string {
   const folder = emptyFolder()
   const fields = {
     name: 'biller',
@@ -33,24 +37,37 @@ async function run(variant: string, more: string, ...flags: readonly string[]) {
     const fields = { ...${JSON.stringify(fields)}, postgres: { migrations: './schema.sql' }, ${more} }
     export default { workloads: [defineService(fields)] }`,
   )
-  const { code, stdout, stderr } = await trial(
-    folder,
-    'run',
-    '--config',
-    'trial.config.mjs',
-    '--reporter',
-    'json',
-    ...flags,
-  )
+  return folder
+}
+
+async function run(variant: string, more: string, ...flags: readonly string[]) {
+  const { code, stdout, stderr } = await trial(project(variant, more), 'run', ...CONFIG, '--reporter', 'json', ...flags)
   expect(stdout, stderr).not.toBe('')
   return { code, stderr, ...(JSON.parse(stdout) as { passes: readonly Pass[]; failures: readonly object[] }) }
 }
 
 describe.skipIf(process.platform === 'win32')('a real process with PostgreSQL', LONG, () => {
-  it('gets no verdict if it only logs errors', async () => {
-    const { code, stderr } = await run('logs-errors', '', '--faults', 'none')
+  it('gets no verdict if it only writes dead letters', async () => {
+    const { code, stderr } = await run('logs-errors', `sinks: { 'table bills': { role: 'dead-letter' } }`)
     expect(code, stderr).toBe(2)
-    expect(stderr).toContain('expected a number')
+    expect(stderr).toContain('table bills')
+  })
+
+  it('fails for a total without ids, and its recording fails without any process', { timeout: 600_000 }, async () => {
+    const rounds = [[{ fault: 'cut', moment: 'after postgres UPDATE totals (no id)' } as const]]
+    const token = roundToken({ workload: 'biller', anomaly: 'wrong-state', instances: 1, rounds })
+    const folder = project('adds-again', 'sinks: {}')
+    const live = await trial(folder, 'replay', token, ...CONFIG, '--out', 'runs')
+    const [stored = ''] = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter(path =>
+      path.endsWith('verdict.json'),
+    )
+    expect(live.code, live.stderr).toBe(1)
+    expect(JSON.parse(readFileSync(join(folder, stored), 'utf8'))).toMatchObject({
+      finding: { anomaly: 'wrong-state', evidence: { place: 'table totals', drift: 'surplus' } },
+    })
+    const withoutProcess = project('', `sinks: {}, command: ['false']`)
+    const replayed = await trial(withoutProcess, 'replay', join(folder, dirname(stored)), ...CONFIG, '--no-report')
+    expect(replayed.code, replayed.stderr).toBe(1)
   })
 
   it("passes a user's check, although it ends whenever it is idle", async () => {

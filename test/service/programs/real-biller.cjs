@@ -25,6 +25,7 @@ async function bill({ topic, partition, message }) {
   const table = variant.startsWith('outbox') ? 'outbox' : 'bills'
   const error = variant === 'logs-errors' ? 'expected a number' : null
   await pool.query(`INSERT INTO ${table} VALUES ($1, $2) ON CONFLICT DO NOTHING`, [id, error])
+  if (variant === 'adds-again') await pool.query('UPDATE totals SET cents = cents + 12')
   done()
   if (variant !== 'commits-rarely') await commit()
 }
