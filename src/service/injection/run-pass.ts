@@ -205,7 +205,9 @@ class RunningPass {
     // The rest of a sequence with stored input would get the wrong records in a new session.
     const needed = only?.input === undefined ? 1 : only.rounds.length
     const canGoOn = this.failure === undefined && played.length >= needed && this.doubts.length < MAX_UNKNOWN
-    return canGoOn && this.waiting.length > 0 && !this.isTimeOver
+    // The baseline is shared, so a service that does not work there gets no verdict in any later run.
+    const isHopeless = result.results.some(one => one.isHopeless === true)
+    return canGoOn && !isHopeless && this.waiting.length > 0 && !this.isTimeOver
   }
 
   /** A topic that was only learned is no feed if the service fills it itself. */

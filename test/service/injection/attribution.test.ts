@@ -1,8 +1,11 @@
 /** Messages without an id belong to the records that their process is working on. */
+import { serialize } from 'pg-protocol'
 import { expect, it } from 'vitest'
 import { Attribution } from '../../../src/service/injection/attribution.ts'
 import { habitsOf } from '../../../src/service/injection/habits.ts'
 import { learnedFeeds } from '../../../src/service/injection/learned-feeds.ts'
+import { StatementSteps } from '../../../src/service/injection/statement-steps.ts'
+import type { Wire } from '../../../src/service/runtime/process/contract.ts'
 import { withCurrentNames } from '../../../src/service/injection/stored-names.ts'
 import { type Step, Ways } from '../../../src/service/injection/ways.ts'
 import { Masks } from '../../../src/service/runtime/process/secrets/masks.ts'
@@ -69,6 +72,29 @@ it('reaches a call with a random path again, also from a token that has one such
   const stored = [[{ fault: 'cut', moment: 'before POST /charges/y' } as const]]
   const [round] = withCurrentNames(stored, names, { masks: new Masks([]), settings: [] }, rules.endpoints)
   expect(round![0]!.moment).toBe(names[0])
+})
+
+it.each([
+  ['/* insert Bill */ insert into shop."Bills" values (1000001)', 'write postgres INSERT shop.Bills'],
+  ['WITH new AS (SELECT 1000001) INSERT INTO bills TABLE new', 'write postgres WITH bills'],
+  ['SELECT replace(a, 1000001) FROM bills FOR NO KEY UPDATE', 'read postgres SELECT bills'],
+  ['UPDATE totals SET cents = cents + 12', 'write postgres UPDATE totals'],
+  ['SELECT 1', ''],
+])('classifies %s, and names it as released tokens do', (sql, expected) => {
+  const wire = { protocol: 'postgres', host: 'a', peer: 'postgres' } as Wire
+  const reader = new StatementSteps(
+    wire,
+    new Map(),
+    id => id === 1_000_001,
+    () => {},
+  )
+  reader.request(serialize.startup({ user: 'postgres' }))
+  expect(
+    reader
+      .request(serialize.query(sql))
+      .map(({ kind, name }) => `${kind} ${name}`)
+      .join(),
+  ).toBe(expected)
 })
 
 it('chooses feeds by their names only without `sinks`, and only if others remain', () => {

@@ -1,4 +1,4 @@
-/** Real processes with PostgreSQL: a user's check, an outbox, a failure path, and a process that ends when it is idle. */
+/** Real processes with PostgreSQL: a wrong total, a user's check, an outbox, dead letters, and an end when idle. */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
