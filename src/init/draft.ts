@@ -75,7 +75,7 @@ interface DraftStore {
   readonly fields: Code
 }
 
-export interface ObservedRecord {
+interface ObservedRecord {
   readonly id: number
   readonly topic: string
   /** The rows, records and calls that carry its id. */

@@ -9,7 +9,7 @@ import type { Draft } from './draft.ts'
 import { named } from './progress.ts'
 import { isBelow, type Project } from './project.ts'
 
-export interface SinkEvidence {
+interface SinkEvidence {
   readonly project: Project
   /** The source files of the service. */
   readonly files: readonly string[]
