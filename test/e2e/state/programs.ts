@@ -4,7 +4,7 @@ import type { ServiceOptions } from 'kafka-trial'
 /** With this variable set, every service has `sinks: {}`. */
 export const EMPTY_SINKS = 'STATE_EMPTY_SINKS'
 
-type Definition = Pick<ServiceOptions, 'feeds' | 'writes' | 'env' | 'sinks'>
+type Definition = Pick<ServiceOptions, 'feeds' | 'writes' | 'env' | 'sinks' | 'redis' | 'allowed'>
 
 /** The definitions with `env` were written by `trial init`. Most others share entities or mix kinds of event. */
 const env = { DATABASE_URL: '{postgres}', KAFKA_BROKERS: '{kafka}' }
@@ -105,6 +105,23 @@ const WITHOUT_MISTAKE: Readonly<Record<string, Definition>> = {
     sinks: { 'topic readings-dlq': { role: 'dead-letter' } },
   },
   'first-come': { feeds: [{ name: 'seat-requests', value: id => ({ requestId: `request-${id}` }) }] },
+  'clock-windows': {
+    feeds: [{ name: 'views', value: id => ({ viewId: `view-${id}`, page: `/p${id % 3}`, seconds: 1 + (id % 97) }) }],
+  },
+  'expiring-keys': {
+    feeds: [{ name: 'logins', value: id => ({ loginId: `login-${id}`, user: `u${id % 5}` }) }],
+    redis: true,
+    sinks: { 'key session:*': {}, 'key online:*': {} },
+  },
+  'random-routing': {
+    feeds: [{ name: 'tickets', value: id => ({ ticketId: `ticket-${id}` }) }],
+    writes: [{ name: 'team-north' }, { name: 'team-south' }],
+    allowed: ['handled-twice'],
+  },
+  batching: { feeds: [{ name: 'payments', value: id => ({ paymentId: `payment-${id}`, cents: 1 + (id % 97) }) }] },
+  'periodic-job': {
+    feeds: [{ name: 'sales', value: id => ({ saleId: `sale-${id}`, shop: `s${id % 3}`, cents: 1 + (id % 97) }) }],
+  },
 }
 
 export interface Program {

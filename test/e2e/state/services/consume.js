@@ -28,14 +28,15 @@ function fail(error) {
   process.exit(1)
 }
 
-async function consume({ groupId, topics, producer }, handle) {
+async function consume({ groupId, topics, producer, eachBatch }, handle) {
   const consumer = kafka.consumer({ groupId })
   consumer.on(consumer.events.CRASH, ({ payload }) => payload.restart || fail(payload.error))
   try {
     await producer?.connect()
     await consumer.connect()
     await consumer.subscribe({ topics, fromBeginning: true })
-    await consumer.run({ eachMessage: record => handle(JSON.parse(record.message.value.toString()), record) })
+    const eachMessage = record => handle(JSON.parse(record.message.value.toString()), record)
+    await consumer.run(eachBatch ? { eachBatch } : { eachMessage })
   } catch (error) {
     fail(error)
   }

@@ -1,0 +1,1 @@
+CREATE TABLE logins (id text PRIMARY KEY, name text NOT NULL);

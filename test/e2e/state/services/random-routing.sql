@@ -1,0 +1,1 @@
+CREATE TABLE tickets (id text PRIMARY KEY, team text NOT NULL);
