@@ -5,6 +5,7 @@
 import { spawn } from 'node:child_process'
 import { readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { flagsFor } from '../../test/setup/v8-flags.ts'
 import { differences } from '../digests-of.mjs'
 import { ROOT } from './install.mjs'
 
@@ -27,7 +28,8 @@ const THRESHOLDS = {
 
 /** Runs a command of `trial`. @returns its exit code, and what it has printed */
 export async function trial({ path, node }, words, timeout = LONGEST_MS) {
-  const child = spawn(node, [TRIAL, ...words], { cwd: path, stdio: ['ignore', 'pipe', 'pipe'], timeout })
+  const flags = node === process.execPath ? flagsFor(words) : []
+  const child = spawn(node, [...flags, TRIAL, ...words], { cwd: path, stdio: ['ignore', 'pipe', 'pipe'], timeout })
   const output = { stdout: '', stderr: '' }
   for (const stream of ['stdout', 'stderr']) child[stream].on('data', part => (output[stream] += part))
   const code = await new Promise((resolve, reject) => child.on('error', reject).on('close', resolve))

@@ -4,6 +4,7 @@ import { cpSync, existsSync, readFileSync, rmSync, symlinkSync, writeFileSync } 
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
+import { flagsFor } from '../../setup/v8-flags.ts'
 
 const HERE = fileURLToPath(new URL('.', import.meta.url))
 const ROOT = join(HERE, '../../..')
@@ -46,7 +47,7 @@ export default defineConfig({ workloads: [defineService(${definition})] })
 
 /** @param started is told the id of the process */
 export async function trial(cwd: string, words: readonly string[], started?: (pid: number) => void) {
-  const child = spawn(process.execPath, [TRIAL, ...words], {
+  const child = spawn(process.execPath, [...flagsFor(words), TRIAL, ...words], {
     cwd,
     stdio: ['ignore', 'pipe', 'pipe'],
     timeout: MAX_COMMAND_MS,
