@@ -83,10 +83,10 @@ export interface SinkCoverage {
   readonly sink: string
   readonly role: SinkRole
   /**
-   * What was compared: all rows, the rows that have the id of a record, the latest record of each key, or the sum of
-   * each column. Absent: nothing.
+   * What was compared: all rows, the rows that have the id of a record, the items of a list that have one, the latest
+   * record of each key, or the sum of each column. Absent: nothing.
    */
-  readonly method?: 'rows' | 'rows-with-ids' | 'latest' | 'sums'
+  readonly method?: 'rows' | 'rows-with-ids' | 'items' | 'latest' | 'sums'
   /** Why a result sink has another method than `rows`, or none. */
   readonly reason?: UncomparedReason
   readonly compared: readonly string[]

@@ -58,6 +58,10 @@ class Masker {
   constructor() {
     const shown = [...visible]
     const all = [...names]
+      // The state comparison decodes queries and forms, into which a service may have put the value unescaped.
+      .flatMap(([value, name]) =>
+        [...new Set([value, unescape(value.replaceAll('+', ' '))])].map(text => [text, name] as const),
+      )
       .flatMap(([value, name]) => formsOf(value).map(form => ({ ...form, name })))
       .filter(({ text }) => text.length >= MIN_LENGTH && !shown.some(name => name.includes(text)))
     this.search = new SpellingSearch(all.sort((a, b) => b.text.length - a.text.length))

@@ -17,8 +17,6 @@ import type { Micros } from '../base/time.ts'
 export const FIRST_ID = 1_000_000
 const IDS = /(?<!\d)1\d{6}(?!\d)/g
 
-export const DEAD_LETTERS = /dlq|dlt|dead[-_. ]?letter/i
-
 /** The ids that a text carries, each once. */
 export const idsIn = (text: string): ReadonlySet<number> => new Set((text.match(IDS) ?? []).map(Number))
 

@@ -103,14 +103,19 @@ describe('a repeated record', LONG, () => {
     expect(story).toContain('bills-0 at offset 3')
   })
 
-  it("fails in spite of `allowed` if the service commits the record's own offset", async () => {
-    const { anomaly, causes, model } = await run('off-by-one', [afterAll], service({ allowed: ['handled-twice'] }))
-    expect({ anomaly, causes }).toMatchObject({
-      anomaly: 'commit-off-by-one',
-      causes: [{ code: 'commit-off-by-one', source: inCode, evidence: { offset: 2, committed: 2, group: 'billing' } }],
-    })
-    expect(terminalDigest(model, '')).not.toContain('allowed')
-  })
+  it.each([{ allowed: ['handled-twice'] }, { sinks: { 'topic bills': { allowed: ['handled-twice'] } } }] as const)(
+    "fails in spite of %j if the service commits the record's own offset",
+    async options => {
+      const { anomaly, causes, model } = await run('off-by-one', [afterAll], service(options))
+      expect({ anomaly, causes }).toMatchObject({
+        anomaly: 'commit-off-by-one',
+        causes: [
+          { code: 'commit-off-by-one', source: inCode, evidence: { offset: 2, committed: 2, group: 'billing' } },
+        ],
+      })
+      expect(terminalDigest(model, '')).not.toContain('allowed')
+    },
+  )
 
   it('is not off by one if the service only left its last record uncommitted', async () => {
     const { anomaly, causes, result } = await run(['right', 'right', 'never-commits'], [afterAll])

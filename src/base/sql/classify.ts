@@ -4,14 +4,14 @@
  */
 import { type Dialect, isName, normalizeSql, splitStatements, type Token, unquoted } from './tokens.ts'
 
-export interface SqlTable {
+interface SqlTable {
   /** Without its schema and quotes. Empty: the text does not tell, as with `CALL`. */
   readonly name: string
   /** As the statement writes it, such as `shop."Bills"`. */
   readonly text: string
 }
 
-export interface SqlWrite extends SqlTable {
+interface SqlWrite extends SqlTable {
   /** An insert that may replace a row is an `update`. */
   readonly operation: 'insert' | 'update' | 'delete' | 'unknown'
 }

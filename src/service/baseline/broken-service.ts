@@ -3,7 +3,7 @@ import { groupBy } from '../../base/group-by.ts'
 import { parseSink, sinkName } from '../../base/sink-name.ts'
 import type { ServiceDefinition } from '../definition/definition.ts'
 import { isNamedDeadLetterTopic, suggestsDeadLetters } from '../definition/released-roles.ts'
-import { hostOf, resultTopicsOf, type Sinks } from '../definition/sinks.ts'
+import { resultTopicsOf, type Sinks } from '../definition/sinks.ts'
 import { storesOf } from '../definition/stores.ts'
 import { isTopic, locateSteps } from '../observation/locate-steps.ts'
 import { byStep, type RunObservation } from '../observation/observation.ts'
@@ -39,25 +39,35 @@ function failingWrite({ steps, intervals, writes, errors }: RunObservation, sink
   const refused = errors.filter(({ sink, isConflict }) => sink !== undefined && !isConflict)
   for (const [sink, own] of groupBy(refused, error => sinks.endpointOf(error.sink!))) {
     if (sinks.of(sink).role !== 'result') continue
-    // A PUT that gets 404 may be retried as a POST to the same host.
-    const successes = writes.filter(write => hostOf(write.sink) === hostOf(sink))
+    const successes = writes.filter(write => isSameResource(sinks.endpointOf(write.sink), sink))
     const [failures, retries] = [byStep(intervals, own), byStep(intervals, successes)]
     const hasFailed = ({ id }: { readonly id: number }): boolean => {
       const last = own.findLast(({ ids }) => ids.has(id)) ?? failures.get(id)?.at(-1)
       const later = [...(retries.get(id) ?? []), ...successes.filter(({ ids }) => ids.has(id))]
       return last !== undefined && later.every(({ time }) => time < last.time)
     }
-    const isNeverWritten = successes.length === 0 && checked.some(({ id }) => own.some(({ ids }) => ids.has(id)))
+    const isNeverWritten = successes.length === 0 && checked.some(hasFailed)
     const isAlways = [...groupBy(checked, ({ source }) => source).values()].some(group => group.every(hasFailed))
     if (!isNeverWritten && !isAlways) continue
+    const { kind, name } = parseSink(sink)
+    const failure = `fails for every record that tries it, and no retry succeeds: ${errorText(own.at(-1)!)}`
+    // A routine does not say which tables it writes, so no entry can name it.
     const text =
-      `a write to ${sink} fails for every record that tries it, and no retry succeeds: ${errorText(own.at(-1)!)}. ` +
-      `If that is intended, add to \`sinks\`: ${sinks.line(sink, { role: 'bookkeeping' })}`
+      name === ''
+        ? `a routine of the database ${failure}`
+        : `a write to ${sink} ${failure}. If that is intended, add to \`sinks\`: ${sinks.line(sink, { role: 'bookkeeping' })}`
     // A host only refuses a call if `responses` says so, and a refusal of some records may be intended too.
-    const isCertain = sinks.areDeclared || (isAlways && parseSink(sink).kind !== 'call')
+    const isCertain = sinks.areDeclared || (isAlways && kind !== 'call' && name !== '')
     return { code: 'failing-write', sink, text, isCertain }
   }
   return undefined
+}
+
+/** A `PUT /users/7` that gets 404 may be retried as a `POST /users`, or the other way round. */
+function isSameResource(one: string, other: string): boolean {
+  if (parseSink(one).kind !== 'call') return one === other
+  const [shorter, longer] = [one, other].map(sink => `${sink.slice(sink.indexOf(' '))}/`).sort()
+  return longer!.startsWith(shorter!)
 }
 
 /** One record may get through: the first of equal records passes a unique key. */

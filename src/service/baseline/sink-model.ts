@@ -4,7 +4,7 @@
  */
 import type { SinkCoverage, UncomparedReason } from '../../../checkers/sinks.ts'
 import { isWithin, type Sink } from '../definition/sinks.ts'
-import { ITEM_SEPARATOR, type StateRow } from '../observation/rows.ts'
+import { ITEM_SEPARATOR, itemsOf, type StateRow } from '../observation/rows.ts'
 import { idsIn } from '../traces.ts'
 
 type Rows = readonly StateRow[]
@@ -51,6 +51,7 @@ export function learnModel(sink: Sink, pairs: readonly RowsPair[], seen: Rows, i
   const methods: readonly (Method | false)[] = [
     !isBatched && 'rows',
     !isBatched && seen.some(({ ids }) => ids.length > 0) && 'rows-with-ids',
+    isBatched && seen.every(row => itemsOf(row).length > 0) && 'items',
     isRegrouped && 'sums',
     isRegrouped &&
       sink.kind === 'topic' &&
@@ -87,8 +88,9 @@ export function comparedRows(model: SinkModel, rows: Rows): Rows {
     const cells = new Map(model.sums!.map(column => [column, sumOf(rows, column)]))
     return [{ cells, ids: [], source: { place: '', text: '' } }]
   }
-  const skipped = new Set(columnsOf(rows).filter(column => whySkipped(model, column) !== undefined))
-  return selected(model.method, rows).map(row => {
+  const chosen = selected(model.method, rows)
+  const skipped = new Set(columnsOf(chosen).filter(column => whySkipped(model, column) !== undefined))
+  return chosen.map(row => {
     const cells = new Map<string, string>()
     for (const [column, value] of row.cells)
       if (!skipped.has(column)) cells.set(column, model.onlyNullness.has(column) ? ANY_VALUE : value)
@@ -98,6 +100,7 @@ export function comparedRows(model: SinkModel, rows: Rows): Rows {
 
 function selected(method: Method | undefined, rows: Rows): Rows {
   if (method === 'rows-with-ids') return rows.filter(({ ids }) => ids.length > 0)
+  if (method === 'items') return rows.flatMap(itemsOf)
   if (method === 'latest') return [...new Map(rows.map(row => [row.source.fields?.['key'], row])).values()]
   return method === undefined ? [] : rows
 }

@@ -1,5 +1,6 @@
 /** The sinks of a service, each with the role and the settings that the definition gives it. */
 import type { SinkRole } from '../../../checkers/sinks.ts'
+import { isRandom } from '../../base/secret-forms.ts'
 import { parseSink, type SinkName, sinkName } from '../../base/sink-name.ts'
 import type { ServiceDefinition, SinkDefinition } from './definition.ts'
 import { suggestsDeadLetters } from './released-roles.ts'
@@ -55,12 +56,14 @@ export class Sinks {
 
   /** The entry of `sinks` with these further settings, as a user would write it. */
   line(sink: string, more: SinkDefinition): string {
-    const { entry = sink, ignore, allowed } = this.of(sink)
+    const { entry: given = sink, ignore, allowed } = this.of(sink)
+    // The entry of a host would also accept the same at its other endpoints.
+    const entry = given === hostOf(sink) ? sink : given
     const lists = { ignore: [...ignore, ...(more.ignore ?? [])], allowed: [...allowed, ...(more.allowed ?? [])] }
     const fields = Object.entries(lists).flatMap(([field, names]) =>
       names.length === 0 ? [] : `${field}: [${[...new Set(names)].map(quoted).join(', ')}]`,
     )
-    if (more.role !== undefined) return `${quoted(entry === hostOf(sink) ? sink : entry)}: { role: '${more.role}' }`
+    if (more.role !== undefined) return `${quoted(entry)}: { role: '${more.role}' }`
     return `${quoted(entry)}: ${fields.length === 0 ? '{}' : `{ ${fields.join(', ')} }`}`
   }
 
@@ -81,6 +84,12 @@ const quoted = (text: string): string => `'${text.replace(/['\\]/g, '\\$&')}'`
 
 /** `host pay.example` for a call. Any other sink is returned as it is. */
 export const hostOf = (sink: string): string => sink.replace(/^[A-Z-]+ \w+:\/\/(?:[^/]*@)?([^/]*).*/is, 'host $1')
+
+/** The address of a webhook may contain its token, which the output of a passing run must not show. */
+export function withoutCredentials(sink: string): string {
+  const [, method, host, path] = /^([A-Z-]+ \w+:\/\/)(?:[^/]*@)?([^/]*)(.*)/is.exec(sink) ?? []
+  return path === undefined ? sink : method! + host + path.replace(/[^/]+/g, part => (isRandom(part) ? '*' : part))
+}
 
 /** Whether a column is this one, or a field below it. */
 export const isWithin = (column: string, parent: string): boolean =>

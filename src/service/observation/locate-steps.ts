@@ -10,6 +10,7 @@ export interface LocatedStep extends ObservedStep {
   /** Its side effects in result sinks. Each changed column of a seeded row counts as a sink of its own. */
   readonly results: ReadonlyMap<string, readonly Trace[]>
   readonly deadLetters: readonly string[]
+  readonly deadLetterEffects: ReadonlyMap<string, readonly Trace[]>
   /** All sinks with its id, with intermediate topics and without bookkeeping. */
   readonly reached: readonly string[]
   /** The services had to process it. */
@@ -36,9 +37,10 @@ export function locateSteps(run: RunObservation, sinks: Sinks): readonly Located
   return run.steps.map(step => {
     const own = [...(ends.get(step.id) ?? [])]
     const results = new Map(own.filter(([, [effect]]) => sinkOf(effect!).role === 'result'))
-    const deadLetters = own.flatMap(([sink]) => (results.has(sink) ? [] : sink))
+    const deadLetterEffects = new Map(own.filter(([sink]) => !results.has(sink)))
+    const deadLetters = [...deadLetterEffects.keys()]
     const reached = [...(all.get(step.id)?.keys() ?? [])]
-    return { ...step, results, deadLetters, reached, isRequired: isRequired(step, reached, sinks) }
+    return { ...step, results, deadLetters, deadLetterEffects, reached, isRequired: isRequired(step, reached, sinks) }
   })
 }
 

@@ -2,6 +2,7 @@
 import { optionalKey, OutsideKey } from '../../../workloads/outside.ts'
 import type { SentRequest } from '../../../workloads/user/scripts/sent-request.ts'
 import type { Note } from '../../../checkers/contract.ts'
+import { groupBy } from '../../base/group-by.ts'
 import type { Micros } from '../../base/time.ts'
 import type { SinkError, SinkWrite } from '../operation-log.ts'
 import type { Trace } from '../traces.ts'
@@ -114,3 +115,9 @@ export function byStep<T extends { readonly time: Micros }>(
     }),
   )
 }
+
+export const writesById = (writes: readonly SinkWrite[]): ReadonlyMap<number, readonly SinkWrite[]> =>
+  groupBy(
+    writes.flatMap(write => [...write.ids].map(id => ({ ...write, id }))),
+    ({ id }) => id,
+  )

@@ -1,5 +1,6 @@
 /** The final state as rows of text, so that tables, documents, keys, records and calls are compared in one way. */
 import { groupBy } from '../../base/group-by.ts'
+import { parseSink } from '../../base/sink-name.ts'
 import type { Sinks } from '../definition/sinks.ts'
 import { idsIn, type Trace } from '../traces.ts'
 import type { RunObservation } from './observation.ts'
@@ -24,13 +25,16 @@ const SIGNIFICANT_DIGITS = 13
 
 export function cellsOf({ row, fields }: Trace): Cells {
   const cells = new Map<string, string>()
+  const put = (column: string, text: string) =>
+    cells.set(column, (cells.has(column) ? cells.get(column) + ITEM_SEPARATOR : '') + text)
   const add = (column: string, given: unknown): void => {
     const value = typeof given === 'string' ? parsed(given) : given
     if (value === null || value === undefined) return
-    if (Array.isArray(value)) for (const item of value) add(`${column}[]`, item)
+    if (typeof value === 'object' && Object.keys(value).length === 0) put(column, JSON.stringify(value))
+    else if (Array.isArray(value)) for (const item of value) add(`${column}[]`, item)
     else if (typeof value === 'object')
       for (const [name, inner] of Object.entries(value)) add(`${column}.${name}`, inner)
-    else cells.set(column, (cells.has(column) ? cells.get(column) + ITEM_SEPARATOR : '') + rounded(String(value)))
+    else put(column, rounded(String(value)))
   }
   for (const [column, value] of Object.entries(row ?? fields ?? {})) add(column, value)
   return cells
@@ -39,13 +43,31 @@ export function cellsOf({ row, fields }: Trace): Cells {
 const rounded = (text: string): string =>
   LONG_FRACTION.test(text) ? String(Number(Number(text).toPrecision(SIGNIFICANT_DIGITS))) : text
 
+/** An integer of JSON may have more digits than a number of JavaScript. */
+const withExactIntegers = (json: string): string =>
+  json.replace(/"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*/g, token => (/^-?\d{16,}$/.test(token) ? `"${token}"` : token))
+
 function parsed(text: string): unknown {
   if (!text.startsWith('{') && !text.startsWith('[')) return text
   try {
-    return JSON.parse(text)
+    return JSON.parse(/\d{16}/.test(text) ? withExactIntegers(text) : text)
   } catch {
     return text
   }
+}
+
+/** A row for each item of a list that has the id of a step and further fields. Empty: the row has no such list. */
+export function itemsOf({ source, ids }: StateRow): readonly StateRow[] {
+  const search = (column: string, given: unknown, isItem: boolean): readonly StateRow[] => {
+    const value = typeof given === 'string' ? parsed(given) : given
+    if (typeof value !== 'object' || value === null) return []
+    if (Array.isArray(value)) return value.flatMap(item => search(`${column}[]`, item, true))
+    if (!isItem) return Object.entries(value).flatMap(([name, inner]) => search(`${column}.${name}`, inner, false))
+    const [own, cells] = [idsIn(JSON.stringify(value)), cellsOf({ ...source, row: { [column]: value } })]
+    const named = ids.filter(id => own.has(id))
+    return named.length === 0 || cells.size < 2 ? [] : [{ cells, ids: named, source: { ...source, key: [] } }]
+  }
+  return Object.entries(source.row ?? source.fields ?? {}).flatMap(([column, value]) => search(column, value, false))
 }
 
 export function stateOf({ state, steps }: Pick<RunObservation, 'state' | 'steps'>, sinks: Sinks): RunState {
@@ -54,7 +76,14 @@ export function stateOf({ state, steps }: Pick<RunObservation, 'state' | 'steps'
     const ids = [...idsIn(source.text)].filter(id => sent.has(id)).sort((a, b) => a - b)
     return { cells: cellsOf(source), ids, source }
   }
-  const bySink = groupBy(state, ({ place }) => sinks.endpointOf(place))
+  // A PUT and a DELETE of one URL are two sinks, and the later call replaces the other.
+  const latest = new Map(state.map(effect => [effect.replaces, effect]))
+  const isReplaced = (effect: Trace): boolean =>
+    effect.replaces !== undefined && parseSink(effect.place).kind === 'call' && latest.get(effect.replaces) !== effect
+  const bySink = groupBy(
+    state.filter(effect => !isReplaced(effect)),
+    ({ place }) => sinks.endpointOf(place),
+  )
   return new Map([...bySink].map(([sink, effects]) => [sink, lasting(effects).map(rowOf)]))
 }
 

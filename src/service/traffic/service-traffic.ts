@@ -307,6 +307,11 @@ export class ServiceTraffic {
     return [...this.firstFetched.values()].flatMap(offsets => offsets.get(log) ?? [])
   }
 
+  /** The groups that have committed an offset. */
+  get groupIds(): readonly string[] {
+    return [...this.committed.keys()]
+  }
+
   /** For each `topic-partition` the smallest offset that a group of the services has committed. */
   get committedOffsets(): ReadonlyMap<string, number> {
     const groups = [...this.committed.values()]

@@ -14,6 +14,8 @@ export interface RepeatedEffect {
   readonly sink: string
   readonly effects: readonly Trace[]
   readonly expected: number
+  /** The sink accepts repeats. */
+  readonly isAllowed: boolean
 }
 
 export interface CheckedStep extends LocatedStep {
@@ -80,8 +82,10 @@ function substituteFor(missed: readonly string[], { source, results }: LocatedSt
 }
 
 function repeatsOf(step: LocatedStep, comparison: ServiceComparison, sinks: Sinks): readonly RepeatedEffect[] {
-  const { id, checks, results, times } = step
-  return [...(checks === 'none' ? [] : results)].flatMap(([sink, all]) => {
+  const { id, checks, results, deadLetterEffects, times } = step
+  // A topic of `writes` that the baseline did not reach is only guessed to be for failures. It may be a rare result.
+  const guessed = sinks.areDeclared ? [] : [...deadLetterEffects].filter(([sink]) => !suggestsDeadLetters(sink))
+  return (checks === 'none' ? [] : [...results, ...guessed]).flatMap(([sink, all]) => {
     const [first] = all as readonly [Trace]
     const updates = Array.from({ length: (comparison.repeatedUpdates?.[id]?.[sink] ?? 1) - 1 }, (_, at) => ({
       ...first,
@@ -90,6 +94,6 @@ function repeatsOf(step: LocatedStep, comparison: ServiceComparison, sinks: Sink
     const effects = [...withoutHarmlessRepeats(all, results.values()), ...updates]
     const expected = times[sink] ?? comparison.exceptions.copies?.[id]?.[sink] ?? 1
     const isAllowed = sinks.of(first.seeded?.sink ?? sink).allowed.includes('handled-twice')
-    return effects.length > expected && !isAllowed ? { sink, effects, expected } : []
+    return effects.length > expected ? { sink, effects, expected, isAllowed } : []
   })
 }

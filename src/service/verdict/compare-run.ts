@@ -37,7 +37,8 @@ export async function compareRun(
     baseline = learnBaseline(definition, [...faultFree, unseen], learnEndpoints([faultFree[0], trial, quick]))
     sinks = new Sinks(definition, baseline)
   }
-  const hasUpdates = !sinks.areDeclared && trial.increments.length > 0
+  // Without `sinks`, only runs in virtual time have failed for this. Elsewhere it is a warning about the state.
+  const hasUpdates = !sinks.areDeclared && trial.realTime === undefined && trial.increments.length > 0
   const byIds: ServiceComparison = {
     baseline,
     exceptions: await findExceptions(references, baseline, sinks),

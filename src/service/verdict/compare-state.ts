@@ -10,8 +10,9 @@ import type { Sinks } from '../definition/sinks.ts'
 import type { RunObservation } from '../observation/observation.ts'
 import { isStored } from '../traces.ts'
 import { driftOf, isAllowed, type SinkBehaviour } from './allowed-differences.ts'
+import { type BatchSuspicion, explainBatches } from './batches.ts'
 import type { StateResult } from './comparison.ts'
-import { type RowDifference, signatureOf } from './row-differences.ts'
+import { hasNoId, type RowDifference, rowsOf, signatureOf } from './row-differences.ts'
 import { SinkComparer } from './sink-comparer.ts'
 import { evidenceOf, writersOf } from './state-evidence.ts'
 import { unknownText, whyUncertain } from './state-uncertainty.ts'
@@ -19,9 +20,6 @@ import { otherSelections, type TrialReferences } from './trial-references.ts'
 
 /** For each sink. */
 const MAX_REPORTED = 20
-
-const rowsOf = ({ expected, actual }: RowDifference) => [expected ?? [], actual ?? []].flat()
-const hasNoId = (difference: RowDifference): boolean => rowsOf(difference).every(({ ids }) => ids.length === 0)
 
 /** A run that has not processed its input cannot say what the state should be. */
 const hasFailed = ({ isStuck, steps }: RunObservation): boolean =>
@@ -46,6 +44,7 @@ class StateComparison {
   private expected: RunObservation
   private readonly inOtherOrders = new Set<RunObservation>()
   private readonly withOtherSteps = new Set<RunObservation>()
+  private readonly batched = new Map<string, BatchSuspicion | undefined>()
   private idle: RunObservation | undefined = undefined
   private failed: RunObservation | undefined = undefined
 
@@ -103,21 +102,12 @@ class StateComparison {
         this.withOtherSteps.add(await this.references.quick(commitOrder(steps, trial.writes)))
   }
 
-  /** A service may write one row, record or call for all the records that it got together. */
   private async tryBatches(suspects: Suspects): Promise<void> {
-    const { comparer, expected } = this
+    const { comparer, actual: trial, expected: serial } = this
+    const atOnce = () => this.references.serial('at-once').then(run => (hasFailed(run) ? undefined : run))
     for (const [sink, differences] of suspects) {
-      if ((this.behaviourOf(sink).changes?.updates.size ?? 0) > 0) continue
-      const ungrouped = differences.filter(one => one.expected?.ids.join() !== one.actual?.ids.join())
-      const sharesRows = ungrouped.some(one => rowsOf(one).some(({ ids }) => ids.length > 1))
-      if (!sharesRows && !differences.some(one => hasNoId(one) && one.kind !== 'repeated')) continue
-      const atOnce = await this.references.serial('at-once')
-      const hasFewer = comparer.rowsOf(atOnce, sink).length < comparer.rowsOf(expected, sink).length
-      if (!sharesRows && (!hasFewer || hasFailed(atOnce))) continue
-      const isMerged = sharesRows || comparer.differences(sink, expected, atOnce).some(({ actual }) => actual)
-      comparer.learnBatches(sink, expected, atOnce)
-      // Rows that are merely missing are lost, unless a topic still has the latest value of each key.
-      if (!isMerged && comparer.modelOf(sink).method !== 'latest') comparer.forgetBatches(sink)
+      const isUpdated = (this.behaviourOf(sink).changes?.updates.size ?? 0) > 0
+      this.batched.set(sink, await explainBatches({ sink, comparer, trial, serial, isUpdated, atOnce }, differences))
     }
   }
 
@@ -145,9 +135,11 @@ class StateComparison {
     const { comparer, expected, baseline } = this
     for (const [sink, differences] of suspects) {
       if (!differences.some(one => hasNoId(one) && writersOf(one, expected).length === 0)) continue
-      const idle = (this.idle ??= await this.references.serial('patient', []))
+      const idle = (this.idle ??= await this.references.idle())
       const isSame = [baseline, expected].every(run => comparer.differences(sink, run, idle).length === 0)
-      if (isSame && this.isWritten(sink, idle)) comparer.exclude(sink, 'idle')
+      // A cleanup at the start that finds no row says nothing about the rows that a trial leaves.
+      const changes = { ...idle, writes: idle.writes.filter(({ hasChanged }) => hasChanged) }
+      if (isSame && this.isWritten(sink, isStored(sink) ? changes : idle)) comparer.exclude(sink, 'idle')
     }
   }
 
@@ -230,9 +222,9 @@ class StateComparison {
       })
       for (const difference of found.slice(0, MAX_REPORTED)) {
         const evidence = evidenceOf(sink, difference, driftOf(difference, this.behaviourOf(sink)), { trial, reference })
-        const code = uncertain(difference)
+        const code = uncertain(difference) ?? (this.batched.get(sink)?.(difference) ? 'batch-unknown' : undefined)
         if (code === undefined) differences.push(evidence)
-        else unknown ??= { code, text: unknownText(code, evidence) }
+        else unknown ??= { code, text: unknownText(code, evidence, this.sinks) }
       }
     }
     // Tables of reference data are compared too, but listing them would suggest that the input has tested them.

@@ -27,7 +27,12 @@ export interface StateResult {
   readonly unknown?: { readonly code: StateUnknown; readonly text: string } | undefined
 }
 
-export type StateUnknown = 'reference-failed' | 'order-unknown' | 'indeterminate-step' | 'work-pending'
+export type StateUnknown =
+  | 'reference-failed'
+  | 'order-unknown'
+  | 'batch-unknown'
+  | 'indeterminate-step'
+  | 'work-pending'
 
 export interface ServiceComparison {
   readonly baseline: ServiceBaseline

@@ -3,11 +3,11 @@ import type { Note, PlaceCounts } from '../../../checkers/contract.ts'
 import type { UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
 import { usesDefaultCheck } from '../definition/checks.ts'
 import type { ServiceDefinition } from '../definition/definition.ts'
-import { Sinks } from '../definition/sinks.ts'
+import { Sinks, withoutCredentials } from '../definition/sinks.ts'
 import type { RunObservation } from '../observation/observation.ts'
 import { checkIds } from './check-ids.ts'
 import type { ServiceComparison } from './comparison.ts'
-import { type CheckedRun, idFindings } from './id-findings.ts'
+import { type CheckedRun, idFindings, repeatFindings } from './id-findings.ts'
 import { NEW_GROUP, skippedRecord } from './record-findings.ts'
 import { countSinks, sinkWarnings } from './sink-counts.ts'
 import { stateFindings } from './state-findings.ts'
@@ -15,6 +15,8 @@ import { type UnknownVerdict, whyBroken, whyIncomplete, whyNothingChecked } from
 
 export interface DefaultVerdict {
   readonly findings: readonly UserFinding[]
+  /** Repeats that a sink accepts. They may still show that the service commits the wrong offsets. */
+  readonly acceptedRepeats: readonly UserFinding[]
   /** New groups began after all records. The findings say so, and nothing else can be checked. */
   readonly isAllSkipped: boolean
   /** Nothing could be checked, so no finding counts. */
@@ -52,6 +54,7 @@ export function defaultVerdict(
   const hasValues = sinks.areDeclared && state?.hasComparedValues === true
   return {
     findings: skipped.length > 0 ? skipped : found.map(withErrors),
+    acceptedRepeats: isDefault ? repeatFindings(checked, true) : [],
     isAllSkipped: skipped.length > 0,
     unchecked: unchecked === undefined ? undefined : (broken ?? { reason: unchecked }),
     incomplete: broken ?? (incomplete === undefined ? undefined : { reason: incomplete }),
@@ -59,7 +62,7 @@ export function defaultVerdict(
       ...countSinks(checked),
       ...(isDefault && uncheckedFeeds.length > 0 && { unchecked: uncheckedFeeds }),
       ...((isDefault ? hasValues : run.effects.length > 0) && { hasOthers: true }),
-      ...(state && { state: state.coverage }),
+      ...(state && { state: state.coverage.map(one => ({ ...one, sink: withoutCredentials(one.sink) })) }),
     },
     warnings: isDefault ? sinkWarnings(checked, state) : [],
   }

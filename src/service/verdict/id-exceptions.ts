@@ -6,14 +6,14 @@ import { missedSinks, requiredSinks } from '../baseline/required-sinks.ts'
 import { comparedRows, learnModel } from '../baseline/sink-model.ts'
 import type { Sinks } from '../definition/sinks.ts'
 import { locateSteps } from '../observation/locate-steps.ts'
-import { byStep, type RunObservation } from '../observation/observation.ts'
+import { type RunObservation, writesById } from '../observation/observation.ts'
 import { stateOf } from '../observation/rows.ts'
 import { isStored } from '../traces.ts'
 import { type CheckedStep, checkIds } from './check-ids.ts'
 import type { IdExceptions } from './comparison.ts'
 import { signatureOf } from './row-differences.ts'
 import type { TrialReferences } from './trial-references.ts'
-import type { SinkWrite } from '../operation-log.ts'
+import { stepsWithoutId } from './steps-without-id.ts'
 import { ordersFor } from '../baseline/commit-order.ts'
 
 const isLacking = ({ outcome }: CheckedStep): boolean => outcome === 'lost' || outcome === 'pending'
@@ -86,7 +86,7 @@ async function explainedSerially(
   // A key may expire later than the baseline has ended.
   if (lacking.some(({ id, missed }) => missed.some(sink => hasWritten(id, sink) && !isTransient(sink))))
     transient.push(...transientSinks(await references.asTrial(), sinks))
-  const [filtered, unnamed] = [missedIn(quick, baseline, sinks), stepsWithoutId(quick, baseline, sinks)]
+  const [filtered, unnamed] = [missedIn(quick, baseline, sinks), await stepsWithoutId(references, baseline, sinks)]
   // If other steps miss the sink in the reference run, the order may decide which ones do.
   for (const sink of new Set(Object.values(filtered).flat()))
     for (const order of ordersFor(sink, references.selection.effective, references.trial.writes))
@@ -109,12 +109,6 @@ function writtenSinks({ writes }: RunObservation): ReadonlyMap<number, readonly 
   return new Map([...byId].map(([id, own]) => [id, own.map(({ sink }) => sink)]))
 }
 
-const writesById = (writes: readonly SinkWrite[]): ReadonlyMap<number, readonly SinkWrite[]> =>
-  groupBy(
-    writes.flatMap(write => [...write.ids].map(id => ({ ...write, id }))),
-    ({ id }) => id,
-  )
-
 /** The sinks that lose ids without any fault, because rows are overwritten or deleted, or because keys expire. */
 function transientSinks(run: RunObservation, sinks: Sinks): readonly string[] {
   const written = writtenSinks(run)
@@ -125,44 +119,23 @@ function transientSinks(run: RunObservation, sinks: Sinks): readonly string[] {
   return [...new Set(gone)]
 }
 
-/**
- * The steps that leave their id nowhere, although the service writes for them. A step for which it writes nothing was
- * dropped, unless the service keeps no ids of its feed at all, and may write later.
- */
-function stepsWithoutId(run: RunObservation, { usedBy }: ServiceBaseline, sinks: Sinks): ReadonlySet<number> {
-  const isResult = (sink: string): boolean =>
-    sinks.of(sink).role === 'result' && !run.intermediate.has(sink) && !run.undeclared.includes(sink)
-  const results = run.writes.filter(({ sink }) => isResult(sink))
-  const sent = new Set(run.steps.map(({ id }) => id))
-  const unnamed = results.filter(({ ids }) => ![...ids].some(id => sent.has(id)))
-  const [during, named] = [byStep(run.intervals, unnamed), writesById(results)]
-  const writesFor = (id: number) => [...(named.get(id) ?? []), ...(during.get(id) ?? [])]
-  const hasLate = unnamed.some(({ time, hasChanged }) => hasChanged && time > (run.intervals.at(-1)?.until ?? 0))
-  const ids = [...groupBy(locateSteps(run, sinks), ({ source }) => source)].flatMap(([source, steps]) => {
-    // An update may find no row, but not for all records of a feed.
-    const works = steps.some(({ id }) => writesFor(id).some(({ hasChanged }) => hasChanged))
-    const isHandled = (id: number): boolean => (source in usedBy ? writesFor(id).length > 0 : works || hasLate)
-    return steps.flatMap(step => (step.results.size === 0 && isHandled(step.id) ? step.id : []))
-  })
-  return new Set(ids)
-}
-
 /** A debit and a credit are two side effects of one record. Rows that only differ in times or random keys are one. */
 async function copiesOf(steps: readonly CheckedStep[], references: TrialReferences, sinks: Sinks) {
   const copies: Record<number, Record<string, number>> = {}
-  const repeated = new Set(steps.flatMap(({ repeats }) => repeats.map(({ sink }) => sink)))
+  const repeated = new Set(
+    steps.flatMap(({ repeats }) => repeats.flatMap(({ sink, isAllowed }) => (isAllowed ? [] : sink))),
+  )
   for (const sink of repeated) {
     const rowsIn = (run: RunObservation) => stateOf(run, sinks).get(sink) ?? []
-    const rows = rowsIn(await references.cheapest()).filter(({ ids }) => ids.length === 1)
-    if (new Set(rows.map(({ ids }) => ids[0])).size === rows.length) continue
+    const rows = rowsIn(await references.cheapest())
+    const named = rows.flatMap(({ ids }) => ids)
+    if (new Set(named).size === named.length) continue
     const pair = [rowsIn(await references.runs.baseline()), rowsIn(await references.runs.repeatedBaseline())] as const
     const model = learnModel(sinks.of(sink), [pair], rows, false)
     const distinctIn = (all: typeof rows) => {
-      const byId = groupBy(
-        comparedRows(model, all).filter(({ ids }) => ids.length === 1),
-        ({ ids }) => ids[0]!,
-      )
-      return [...byId].map(([id, own]) => ({ id, count: new Set(own.map(signatureOf)).size }))
+      const signed = comparedRows(model, all).flatMap(row => row.ids.map(id => ({ id, signature: signatureOf(row) })))
+      const byId = groupBy(signed, ({ id }) => id)
+      return [...byId].map(([id, own]) => ({ id, count: new Set(own.map(({ signature }) => signature)).size }))
     }
     // Which step has how many may depend on the order. The state comparison decides that.
     const most = Math.max(1, ...distinctIn(rows).map(({ count }) => count))

@@ -1,4 +1,5 @@
 /** The findings of the id check, each with the entry of `sinks` that would accept it. */
+import type { BaselineEvidence } from '../../../checkers/sinks.ts'
 import type { UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
 import type { ServiceBaseline } from '../baseline/baseline.ts'
 import type { ServiceDefinition } from '../definition/definition.ts'
@@ -22,7 +23,7 @@ export interface CheckedRun {
 const REMOVES = /^(?:retention\.|cleanup\.policy$)/
 
 export function idFindings(checked: CheckedRun): readonly UserFinding[] {
-  const { definition, steps, sinks } = checked
+  const { definition, steps } = checked
   const handled = handledText(steps)
   const losses = steps.flatMap(step => {
     if (step.outcome !== 'lost') return []
@@ -30,19 +31,30 @@ export function idFindings(checked: CheckedRun): readonly UserFinding[] {
     if (finding === undefined) return []
     return finding.anomaly === NEW_GROUP ? finding : accepting(finding, lineForLoss(step, checked))
   })
-  const repeats = steps.flatMap(step =>
-    step.repeats.map(repeat => {
-      const finding = step.request === undefined ? repeatedRecord(step, repeat) : repeatedRequest(step, repeat)
-      const sink = sinks.endpointOf(repeat.effects[0]!.seeded?.sink ?? repeat.sink)
-      return accepting(finding, sinks.line(sink, { allowed: ['handled-twice'] }))
-    }),
-  )
   const isKept = !definition.feeds.some(({ configs = {} }) => Object.keys(configs).some(name => REMOVES.test(name)))
   const uncommitted = steps.filter(
     ({ record, request, isAcknowledged, checks, results }) =>
       isKept && (record ?? request) === undefined && !isAcknowledged && checks !== 'none' && results.size > 0,
   )
-  return [...losses, ...repeats, ...uncommitted.map(handledUncommitted)]
+  return [...losses, ...repeatFindings(checked, false), ...uncommitted.map(handledUncommitted)]
+}
+
+/** @param isAllowed whether the repeats are wanted that their sinks accept, or the others */
+export function repeatFindings({ steps, sinks }: CheckedRun, isAllowed: boolean): readonly UserFinding[] {
+  return steps.flatMap(step =>
+    step.repeats.flatMap(repeat => {
+      if (repeat.isAllowed !== isAllowed) return []
+      const finding = step.request === undefined ? repeatedRecord(step, repeat) : repeatedRequest(step, repeat)
+      const sink = sinks.endpointOf(repeat.effects[0]!.seeded?.sink ?? repeat.sink)
+      return accepting(finding, sinks.line(sink, { allowed: ['handled-twice'] }))
+    }),
+  )
+}
+
+/** The same finding as an anomaly that no entry of `sinks` accepts. */
+export function renamed(finding: UserFinding, anomaly: string, because: string): UserFinding {
+  const { accept: _, ...evidence } = (finding.evidence ?? {}) as BaselineEvidence
+  return { ...finding, anomaly, because, evidence }
 }
 
 const accepting = (finding: UserFinding, accept: string): UserFinding =>

@@ -3,8 +3,8 @@ import type { CheckContext, CheckResult } from '../../../checkers/contract.ts'
 import type { History } from '../../history/operation.ts'
 import { judgeFindings, type Judging, type UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
 import type { ServiceDefinition } from '../definition/definition.ts'
-import { withNeverCommits } from './never-commits.ts'
-import { withOffByOne } from './off-by-one.ts'
+import { findNeverCommits } from './never-commits.ts'
+import { findOffByOne } from './off-by-one.ts'
 import { SERVICE_ACTIVITY } from '../service-activity.ts'
 import { TRAFFIC } from '../traffic/service-traffic.ts'
 import type { ReadonlyOutside } from '../../../workloads/outside.ts'
@@ -63,11 +63,18 @@ export function judgeService(
 
   const stalls = run.isStuck ? [noProgress(traffic, activity)] : []
   const tooEarly = run.isStuck ? traffic.settings.whyTooEarly : undefined
+  const accepted = [
+    ...verdict.findings.filter(one => definition.allowed?.includes(one.anomaly)),
+    ...verdict.acceptedRepeats,
+  ]
   const builtIn = [
     ...(tooEarly === undefined ? stalls : []),
     ...order.findings,
     ...limits.findings,
-    ...withNeverCommits(withOffByOne(verdict.findings, traffic.ownOffsets), traffic.rereads, definition),
+    // The first finding names the failure of the trial.
+    ...findNeverCommits(accepted, traffic.rereads, definition),
+    ...findOffByOne([...verdict.findings, ...verdict.acceptedRepeats], traffic.ownOffsets),
+    ...verdict.findings,
   ]
   // What is there twice stays so, however long one waits. What a user's check misses may still have come.
   const ofUser = verdict.isAllSkipped || unfinished !== undefined ? [] : userJudgement(outside).findings

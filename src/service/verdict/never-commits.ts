@@ -7,14 +7,15 @@ import { partitionName } from '../../base/partition-name.ts'
 import type { ServiceDefinition } from '../definition/definition.ts'
 import { type StoreName, storesOf } from '../definition/stores.ts'
 import type { Rereads } from '../traffic/rereads.ts'
+import { renamed } from './id-findings.ts'
 
-/** Without that allowance the duplicates fail the trial themselves, and their cause says the same. */
-export function withNeverCommits(
+/** @param findings the accepted ones. Other duplicates fail the trial themselves, and their cause says the same */
+export function findNeverCommits(
   findings: readonly UserFinding[],
   { keepsOffsets, rewinds }: Pick<Rereads, 'keepsOffsets' | 'rewinds'>,
-  { allowed = [], postgres, sqlite, ...stores }: Pick<ServiceDefinition, 'allowed' | 'postgres' | 'sqlite' | StoreName>,
+  { postgres, sqlite, ...stores }: Pick<ServiceDefinition, 'postgres' | 'sqlite' | StoreName>,
 ): readonly UserFinding[] {
-  if (keepsOffsets || !allowed.includes('handled-twice')) return findings
+  if (keepsOffsets) return []
   for (const [partition, { passed, passedLongAgo }] of rewinds) {
     // With a database it may keep its offsets there, and have been stopped before it stored the first.
     const end = postgres === undefined && sqlite === undefined && storesOf(stores).length === 0 ? passed : passedLongAgo
@@ -30,7 +31,7 @@ export function withNeverCommits(
     const because =
       `No process ever asked to commit an offset, and one began ${partition} anew: ${repeated.size} records that were ` +
       'long done were handled again. So each restart and each rebalance repeats all that the topic holds.'
-    return [{ ...first, anomaly: 'never-commits', because }, ...findings]
+    return [renamed(first, 'never-commits', because)]
   }
-  return findings
+  return []
 }

@@ -5,10 +5,9 @@
 import type { OwnOffsetCommits } from '../../../checkers/groups/own-offset-commits.ts'
 import type { UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
 import { partitionName } from '../../base/partition-name.ts'
+import { renamed } from './id-findings.ts'
 
-/** Puts the new finding first, because the first finding names the failure of the trial. */
-export function withOffByOne(found: Iterable<UserFinding>, commits: OwnOffsetCommits): readonly UserFinding[] {
-  const findings = [...found]
+export function findOffByOne(findings: readonly UserFinding[], commits: OwnOffsetCommits): readonly UserFinding[] {
   for (const duplicate of findings) {
     const record = duplicate.anomaly === 'handled-twice' ? duplicate.records?.[0] : undefined
     if (record === undefined) continue
@@ -18,7 +17,7 @@ export function withOffByOne(found: Iterable<UserFinding>, commits: OwnOffsetCom
     const because =
       `Group ${group} committed ${record.offset} for the record at offset ${record.offset} of ${partition}, and ` +
       'never the offset after its last record. So each restart and each rebalance repeats a record of each partition.'
-    return [{ ...duplicate, anomaly: 'commit-off-by-one', because }, ...findings]
+    return [renamed(duplicate, 'commit-off-by-one', because)]
   }
-  return findings
+  return []
 }

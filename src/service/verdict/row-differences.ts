@@ -15,6 +15,9 @@ export interface RowDifference {
   readonly key: readonly string[]
 }
 
+export const rowsOf = ({ expected, actual }: RowDifference): Rows => [expected ?? [], actual ?? []].flat()
+export const hasNoId = (difference: RowDifference): boolean => rowsOf(difference).every(({ ids }) => ids.length === 0)
+
 export function signatureOf({ cells }: StateRow): string {
   return JSON.stringify([...cells].sort(([a], [b]) => (a < b ? -1 : 1)))
 }

@@ -11,7 +11,7 @@ import {
 } from '../baseline/sink-model.ts'
 import type { Sinks } from '../definition/sinks.ts'
 import type { RunObservation } from '../observation/observation.ts'
-import { type RunState, stateOf, type StateRow } from '../observation/rows.ts'
+import { itemsOf, type RunState, stateOf, type StateRow } from '../observation/rows.ts'
 import { type RowDifference, rowDifferences } from './row-differences.ts'
 
 export class SinkComparer {
@@ -89,7 +89,12 @@ export class SinkComparer {
     const model = this.modelOf(sink)
     const { method, reason } = model
     const columns = method === undefined ? [] : columnsOf(runs.flatMap(run => this.rowsOf(run, sink)))
-    const reasons = columns.map(column => ({ column, reason: whyUncompared(model, column) }))
+    const inItems =
+      method === 'items' ? columnsOf(runs.flatMap(run => this.rowsOf(run, sink).flatMap(itemsOf))) : columns
+    const reasons = columns.map(column => ({
+      column,
+      reason: inItems.includes(column) ? whyUncompared(model, column) : 'batched',
+    }))
     return {
       sink,
       role,

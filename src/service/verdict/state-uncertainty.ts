@@ -1,6 +1,7 @@
 /** Decides whether a difference that no reference run explains proves a mistake, or leaves the verdict unknown. */
 import type { StateEvidence } from '../../../checkers/sinks.ts'
 import { areWritesAttributed, idsOf } from '../baseline/commit-order.ts'
+import type { Sinks } from '../definition/sinks.ts'
 import type { RunObservation } from '../observation/observation.ts'
 import type { StateUnknown } from './comparison.ts'
 import { changedValues, type RowDifference, signatureOf } from './row-differences.ts'
@@ -65,10 +66,16 @@ function hasAllWrites(id: number, trial: RunObservation, reference: RunObservati
 
 const REASONS: Readonly<Record<Uncertainty, string>> = {
   'order-unknown': 'it depends on the order of the records, which the writes of this trial do not show',
+  'batch-unknown': 'it also differs without faults if the service gets several records together',
   'indeterminate-step':
     'a record that was dead-lettered or skipped, or a request that failed, may have written it in part',
   'work-pending': 'the service had not committed all its records when it was stopped',
 }
 
-export const unknownText = (code: Uncertainty, evidence: StateEvidence): string =>
-  `${differenceText(evidence)}. That may be correct, because ${REASONS[code]}`
+export function unknownText(code: Uncertainty, evidence: StateEvidence, sinks: Sinks): string {
+  const text = `${differenceText(evidence)}. That may be correct, because ${REASONS[code]}`
+  if (code !== 'batch-unknown') return text
+  const ignore = evidence.values.map(({ column }) => column)
+  const line = sinks.line(evidence.place, ignore.length > 0 ? { ignore } : { role: 'bookkeeping' })
+  return `${text}. Check how it handles a batch. If the difference is intended, add to \`sinks\`: ${line}`
+}

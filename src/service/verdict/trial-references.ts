@@ -96,6 +96,10 @@ export class TrialReferences {
     return this.shared ?? this.quick()
   }
 
+  idle(): Promise<RunObservation> {
+    return this.serial('patient', [])
+  }
+
   asTrial(): Promise<RunObservation> {
     return this.serial('as-trial')
   }

@@ -77,7 +77,11 @@ function finalTopics(traffic: ServiceTraffic): readonly TopicSpec[] {
   const { writtenTopics, readTopics } = traffic
   const partitionsOf = (name: string): number =>
     1 + Math.max(...[...traffic.ends()].flatMap(({ topic, partition }) => (topic === name ? partition : [])))
+  // Kafka Streams names its topics after the group and a store. Another topic may end with the same word.
+  const isInternal = (name: string): boolean =>
+    isOwnTopic(name) &&
+    (name.startsWith('__') || traffic.groupIds.some(id => name.replace(/-[^-]*$/, '').startsWith(`${id}-`)))
   return [...writtenTopics]
-    .filter(name => !readTopics.has(name) && !isOwnTopic(name))
+    .filter(name => !readTopics.has(name) && !isInternal(name))
     .map(name => ({ name, partitions: partitionsOf(name), replicationFactor: 1, configs: {} }))
 }

@@ -25,7 +25,7 @@ const START_US = msToUs(40_000)
 const DELIVERY_US = msToUs(6_000)
 /** A service that polls its database is never quiet. */
 const MAX_QUIET_WAITS = 10
-/** After so many waits in a row that were in vain, a topic's deliveries or commits are not waited for. */
+/** After so many timeouts in a row, a topic's deliveries or commits are not waited for. */
 const MAX_TIMEOUTS = 2
 /** Reading all rows after each step takes quadratic time. */
 const MAX_FOLLOWED_STEPS = 300
@@ -109,8 +109,8 @@ class SerialSender {
     const deliveredAt = (): Micros | undefined => record && log.deliveriesOf(record.partition, record.offset)[0]
     if (record !== undefined && operation.f === 'send') {
       const isCommitted = (): boolean => log.isCommitted(record.partition, record.offset)
-      yield* this.unlessInVain(`delivery ${operation.topic}`, () => deliveredAt() !== undefined, DELIVERY_US)
-      yield* this.unlessInVain(`commit ${operation.topic}`, isCommitted, input.commitUs)
+      yield* this.waitFor(`delivery ${operation.topic}`, () => deliveredAt() !== undefined, DELIVERY_US)
+      yield* this.waitFor(`commit ${operation.topic}`, isCommitted, input.commitUs)
     }
     yield* this.sleepUntil((deliveredAt() ?? sentAt) + stepUs)
     const activeAt = (): Micros =>
@@ -118,7 +118,7 @@ class SerialSender {
     yield* this.until(() => context.env.now() - activeAt() >= input.quietUs, MAX_QUIET_WAITS * input.quietUs)
   }
 
-  private *unlessInVain(name: string, condition: () => boolean, limitUs: Micros): Task<void> {
+  private *waitFor(name: string, condition: () => boolean, limitUs: Micros): Task<void> {
     const timeouts = this.timeouts.get(name) ?? 0
     if (timeouts >= MAX_TIMEOUTS) return
     yield* this.until(condition, limitUs)

@@ -81,6 +81,10 @@ const CORRECTIONS: Corrections = {
       rule: 'a database ends the session of a client whose last packet was lost in a power failure',
     },
     {
+      concerns: ({ workload, served }) => served === undefined && findWorkload(workload) === undefined,
+      rule: 'a statement of SQL is a write or a commit by what it does, also after WITH or a comment',
+    },
+    {
       concerns: ({ operations }) => operations.some(({ client }) => client === 'mongodb'),
       rule: 'in MongoDB, a replacement with upsert has the change event `replace`, with the whole document',
     },

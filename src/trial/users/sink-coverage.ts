@@ -19,6 +19,7 @@ export const UNCOMPARED_REASONS: Readonly<Record<UncomparedReason, string>> = {
 export const COMPARISON_METHODS: Readonly<Record<NonNullable<SinkCoverage['method']>, string>> = {
   rows: 'compared',
   'rows-with-ids': 'compared only in rows with an id',
+  items: 'compared only in the items of lists',
   latest: 'compared only in the latest record of each key',
   sums: 'compared only as sums',
 }

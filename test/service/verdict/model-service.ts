@@ -20,7 +20,7 @@ type Row = Record<string, string | number | null>
 /** A record `n` lies in partition `n % 2`. A fault is a word that the handler reacts to. */
 export type Delivery = number | readonly [n: number, fault: string]
 
-export interface Delivered {
+interface Delivered {
   readonly n: number
   readonly id: number
   readonly fault: string | undefined
@@ -33,14 +33,14 @@ const BASELINE_RECORDS = 12
 export const idOf = (n: number): number => FIRST_ID + n
 export const upTo = (count: number): number[] => Array.from({ length: count }, (_, n) => n)
 
-export class World {
+class World {
   now = 0
   readonly memory: number[] = []
   readonly writes: SinkWrite[] = []
   readonly errors: SinkError[] = []
   readonly sent: Trace[] = []
-  /** The id that the writes of the open transaction share. */
-  transaction: number | undefined = undefined
+  /** The ids that the writes of the open transaction share. */
+  transaction: number | readonly number[] | undefined = undefined
   private readonly tables = new Map<string, Map<unknown, Row>>()
   private readonly variant: number
   private draws = 0
@@ -102,7 +102,7 @@ export class World {
 
   private wrote(sink: string, content: unknown): void {
     const [ids, { transaction }] = [idsIn(JSON.stringify(content)), this]
-    const transactionIds = transaction === undefined ? ids : new Set([transaction])
+    const transactionIds = transaction === undefined ? ids : new Set([transaction].flat())
     this.writes.push({ sink, ids, transactionIds, hasChanged: true, time: ++this.now })
   }
 }

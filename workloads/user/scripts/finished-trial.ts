@@ -89,7 +89,7 @@ export interface UserFinding {
   readonly records?: readonly (NamedRecord | undefined)[]
 }
 
-export interface NamedRecord {
+interface NamedRecord {
   readonly topic: string
   readonly partition: number
   readonly offset: number

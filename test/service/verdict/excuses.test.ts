@@ -1,0 +1,175 @@
+/** Tests that each harmless explanation of a difference excuses only what it explains. */
+import { afterEach, describe, expect, it } from 'vitest'
+import { addSecret, forgetSecrets, masked } from '../../../src/base/secrets.ts'
+import { type Delivery, type Handler, type Model, outcomeOf, upTo, verdictOf } from './model-service.ts'
+
+const SIX = upTo(6)
+const withFault = (at: number, fault: string): readonly Delivery[] => SIX.map(n => (n === at ? [n, fault] : n))
+const allWith = (fault: string): readonly Delivery[] => SIX.map(n => [n, fault])
+
+describe('work that the idle service also does', () => {
+  const feeds = [{ name: 'orders' }, { name: 'refunds' }]
+  const heartbeat: Model['end'] = world => world.put('heartbeats', { key: 'billing', at: world.random() })
+  const billsOrders =
+    (refund: Handler): Handler =>
+    (record, world) =>
+      record.n % 2 === 0 ? world.claim('bills', record.id) : refund(record, world)
+
+  it('does not show that a feed was handled', async () => {
+    expect(await outcomeOf({ feeds, handle: billsOrders(() => {}), end: heartbeat }, SIX)).toBe('never-handled')
+  })
+
+  it('does not hide a total that the service creates at its start', async () => {
+    const handle = billsOrders((_, world) => world.add('refunded', 'all', 5))
+    const start: Model['start'] = world => world.add('refunded', 'all', 0)
+    expect(await outcomeOf({ feeds, handle, start, end: heartbeat }, SIX)).toBe('valid')
+  })
+
+  it('does not excuse a row that is left over, if it has changed nothing', async () => {
+    const model: Model = {
+      start: world => world.writes.push({ sink: 'table holds', ids: new Set(), hasChanged: false, time: 0 }),
+      handle({ id, n, fault }, world) {
+        world.claim('orders', id)
+        world.put('holds', { key: `seat ${n}` })
+        if (fault === undefined) world.expire('holds', ({ key }) => key === `seat ${n}`)
+      },
+    }
+    expect(await outcomeOf(model, withFault(2, 'crash'))).toBe('wrong-state')
+  })
+})
+
+describe('batching', () => {
+  /** Without a fault, each record is a batch of its own. */
+  const inBatches =
+    (write: (ids: readonly number[], ...given: Parameters<Handler>) => void): Handler =>
+    (record, world) => {
+      world.memory.push(record.id)
+      if (record.fault !== undefined && world.memory.length < 3) return
+      const ids = world.memory.splice(0)
+      world.transaction = ids
+      for (const id of ids) world.claim('processed', id)
+      write(ids, record, world)
+    }
+
+  it('leaves the verdict unknown if no sum of a sink without ids is kept', async () => {
+    const handle = inBatches((ids, _, world) => world.put('payouts', { cents: ids.length === 1 ? 10 : 1_000 }))
+    expect(await verdictOf({ handle }, allWith('batch'))).toMatchObject({
+      outcome: 'unknown',
+      state: { unknown: { code: 'batch-unknown' } },
+    })
+  })
+
+  it.each([
+    ['batch', 'valid'],
+    ['down', 'wrong-state'],
+  ])('compares the items of a list, after the fault %s', async (fault, outcome) => {
+    const handle = inBatches((ids, record, world) => {
+      const items = ids.map(id => ({ id, status: record.fault === 'down' ? 'UNKNOWN' : 'OK' }))
+      world.call('http://shop.test/bulk', { items })
+    })
+    const { state, ...verdict } = await verdictOf({ handle }, allWith(fault))
+    expect([verdict.outcome, state?.coverage[0]]).toMatchObject([outcome, { method: 'items' }])
+  })
+
+  it('leaves a column unknown that depends on it, and still reports another one', async () => {
+    const handle = inBatches((ids, { fault }, world) => {
+      const { total = 0, version = 0 } = world.get('totals', 'all') ?? {}
+      const added = fault === 'down' ? 1 : ids.length
+      world.put('totals', { key: 'all', total: Number(total) + added, version: Number(version) + 1 })
+    })
+    expect((await verdictOf({ handle }, allWith('batch'))).state?.unknown?.code).toBe('batch-unknown')
+    expect(await outcomeOf({ handle }, allWith('down'))).toBe('wrong-state')
+    expect(await outcomeOf({ handle, sinks: { 'table totals': { ignore: ['version'] } } }, allWith('batch'))).toBe(
+      'valid',
+    )
+  })
+})
+
+describe('a write that fails without faults', () => {
+  it.each<[string, Handler, string]>([
+    [
+      'has no id, and only some records try it',
+      ({ n }, world) => n % 3 || world.refuse('table x', undefined),
+      'unknown',
+    ],
+    [
+      'is followed by a call to another resource',
+      ({ id }, world) => (world.refuse('POST http://pay.test/charges', id), world.call('http://pay.test/events', id)),
+      'unknown',
+    ],
+    [
+      'is retried with another method',
+      ({ id }, world) => (world.refuse('PUT http://pay.test/users/{id}', id), world.call('http://pay.test/users', id)),
+      'valid',
+    ],
+  ])('and %s', async (_, more, outcome) => {
+    const handle: Handler = (record, world) => (world.claim('orders', record.id), more(record, world))
+    expect(await outcomeOf({ handle }, SIX)).toBe(outcome)
+  })
+
+  it('in a routine is only a warning without `sinks`', async () => {
+    const handle: Handler = ({ id }, world) => (world.refuse('table ', id), world.claim('orders', id))
+    expect(await outcomeOf({ handle }, SIX)).toBe('unknown')
+    expect(await verdictOf({ handle }, SIX, false)).toMatchObject({ outcome: 'valid', warnings: [{ kind: 'sink' }] })
+  })
+})
+
+it('the entry that accepts one endpoint does not accept the others of its host', async () => {
+  const handle: Handler = ({ id, fault }, world) => {
+    if (fault === undefined) world.call('http://pay.test/charges', { id })
+    world.call('http://pay.test/receipts', { id })
+  }
+  const { evidence } = await verdictOf({ handle, sinks: { 'host pay.test': {} } }, [...SIX, [2, 'mail']])
+  expect(evidence).toMatchObject({ accept: "'POST http://pay.test/receipts': { allowed: ['handled-twice'] }" })
+})
+
+it('a topic that the baseline does not reach may not have a record twice, also without `sinks`', async () => {
+  const handle: Handler = ({ id, n }, world) => (world.claim('seen', id), n === 20 && world.send('fraud-alerts', id))
+  const model = { handle, writes: [{ name: 'fraud-alerts' }] }
+  expect(await outcomeOf(model, [0, 20, 20], false)).toBe('handled-twice')
+})
+
+it('a row may have the id of the record before its own', async () => {
+  const handle: Handler = ({ id }, world) => {
+    world.put('chain', { id, previous: world.memory.at(-1) ?? null })
+    world.memory.push(id)
+  }
+  expect(await outcomeOf({ handle }, SIX)).toBe('valid')
+  expect(await outcomeOf({ handle }, [...SIX, 5])).not.toBe('valid')
+})
+
+it.each([
+  ['large integers', '{"account":9007199254740992}', '{"account":9007199254740993}'],
+  ['an empty list and null', '{"tags":[]}', '{"tags":null}'],
+  ['an empty object and null', '{"address":{}}', '{"address":null}'],
+])('tells %s apart', async (_, right, wrong) => {
+  const handle: Handler = ({ id, fault }, world) => world.put('orders', { key: id, data: fault ? wrong : right })
+  expect(await outcomeOf({ handle }, withFault(2, 'down'))).toBe('wrong-state')
+})
+
+it('finds a resource that is put again after it was deleted', async () => {
+  const handle: Handler = ({ id, n }, world) => {
+    world.claim('seen', id)
+    world.call('http://crm.test/users/ada', { name: 'Ada' }, {}, n === 4 ? 'DELETE' : 'PUT')
+  }
+  expect(await outcomeOf({ handle }, [0, 2, 4])).toBe('valid')
+  expect(await outcomeOf({ handle }, [0, 2, 4, 2])).not.toBe('valid')
+})
+
+describe('a secret in an address', () => {
+  afterEach(forgetSecrets)
+
+  it.each(['Qx7+fakeZr9Lm2Vb8Kp4+Tw6', 'Qx7%2FfakeZr9Lm2Vb8Kp4%3D'])('%s is not in the diff', async key => {
+    addSecret('API_KEY', key)
+    const handle: Handler = ({ id, fault }, world) =>
+      world.call(`http://pay.test/?key=${key}`, { id, tax: fault ?? 19 })
+    const { outcome, findings } = await verdictOf({ handle }, withFault(2, 'none'))
+    expect(outcome).toBe('wrong-state')
+    expect(JSON.stringify(masked(findings))).not.toContain('fakeZr9')
+  })
+
+  it('is not in the list of what was compared', async () => {
+    const handle: Handler = ({ id }, world) => world.call('https://ada:pw@chat.test/hooks/fakeXk29Lq8Zp3', { id })
+    expect((await verdictOf({ handle }, SIX)).counts.state).toMatchObject([{ sink: 'POST https://chat.test/hooks/*' }])
+  })
+})
