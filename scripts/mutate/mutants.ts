@@ -29,7 +29,7 @@ const OF_COLLECTIONS = new Set(['set', 'add', 'delete', 'clear'])
 /** Calls that are no write: waiting, pause points, and the constructor of a base class. */
 const NO_WRITE = /^(super|pause|wait|sleep)/
 
-export function sitesOf(source: Source, scope: Scope): Site[] {
+export function sitesOf(source: Source, scope: Pick<Scope, 'has'>): Site[] {
   return source.nodes.flatMap(node => {
     const changes = scope.has(node) ? changesAt(source, node) : []
     const inFunction = changes.length === 0 ? '' : source.functionAround(node)

@@ -14,9 +14,7 @@ if (chosen !== undefined && !names.includes(chosen))
   throw new Error(`there is no check called '${chosen}'\nhint: known: ${names.join(', ')}`)
 
 it.for(chosen === undefined ? names : [chosen])('%s', async (name, { signal }) => {
-  const program = CHECKS[name]!
-  const loader = program.endsWith('.ts') ? ['--import', './scripts/run-typescript.mjs'] : []
-  const args = [...loader, program, ...options]
+  const args = ['--import', './scripts/run-typescript.mjs', CHECKS[name]!, ...options]
   const check = spawn(process.execPath, args, { cwd: ROOT, env: SHELL_ENV, stdio: ['ignore', 1, 2], signal })
   const [code] = await once(check, 'close')
   expect(code, 'the exit code').toBe(0)
