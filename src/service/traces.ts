@@ -39,8 +39,11 @@ export interface Trace {
   readonly row?: Readonly<Record<string, unknown>>
   /** The columns of the row's primary key. */
   readonly key?: readonly string[]
-  /** Columns that the database numbers itself, in a way that `skipGeneratedKeys` cannot vary. */
-  readonly generated?: readonly string[]
+  /**
+   * Columns that the database may number itself, in a way that `skipGeneratedKeys` cannot vary. Each has the table whose
+   * key it is, or to whose key it refers.
+   */
+  readonly generated?: Readonly<Record<string, string>>
   /** The machine that has the row in a file of its own. */
   readonly host?: string
   /** The contents of a record or a call, as the state comparison reads them. */
@@ -90,7 +93,7 @@ export function traceOf(record: ConsumerRecord, decoded: readonly (string | unde
     place: `topic ${topic}`,
     text: parts.map((bytes, at) => decoded[at] ?? textOfBytes(bytes)).join(' '),
     name: `${partitionName(topic, partition)} at offset ${offset}`,
-    fields: { key, value, headers },
+    fields: { key, value, headers: record.headers.length === 0 ? null : headers },
     position: { partition: partitionName(topic, partition), offset },
     ...binary(parts),
   }
@@ -119,7 +122,7 @@ function fieldsOfCall({ url, headers, body, bytes }: HttpRequest): NonNullable<T
   const isForm = String(headers['content-type']).startsWith('application/x-www-form-urlencoded') && !/^[{[]/.test(body)
   return {
     path: `/${address.split('/').slice(3).join('/')}`,
-    query: parse(query),
+    query: query === '' ? null : parse(query),
     body: isForm ? parse(body) : bytes === undefined || isText(bytes) ? body : hexOf(bytes),
   }
 }

@@ -6,6 +6,7 @@ import type { SinkCoverage, UncomparedReason } from '../../../checkers/sinks.ts'
 import { isWithin, type Sink } from '../definition/sinks.ts'
 import { ITEM_SEPARATOR, itemsOf, type StateRow } from '../observation/rows.ts'
 import { idsIn } from '../traces.ts'
+import { isSummed, roundedSum, sumColumn, type SummedFields, withSummedFields } from './summed-fields.ts'
 
 type Rows = readonly StateRow[]
 export type RowsPair = readonly [Rows, Rows]
@@ -18,11 +19,11 @@ export interface SinkModel extends Pick<SinkCoverage, 'method' | 'reason'> {
   readonly onlyNullness: ReadonlySet<string>
   /** Only for the method `sums`. */
   readonly sums?: readonly string[]
+  readonly summedFields?: SummedFields | undefined
 }
 
 /** Stands for a value that varies. */
 export const ANY_VALUE = '(any value)'
-const SUM_DIGITS = 13
 
 export const uncomparable = (reason: UncomparedReason): SinkModel => ({
   reason,
@@ -39,10 +40,18 @@ export const columnsOf = (rows: Rows): readonly string[] => {
 /**
  * Takes the most exact method on which all pairs agree.
  * @param seen all rows of the sink that are known
+ * @param isNumbered whether the database, and not the service, gives the rows of a table their keys
  */
-export function learnModel(sink: Sink, pairs: readonly RowsPair[], seen: Rows, isBatched: boolean): SinkModel {
+export function learnModel(
+  sink: Sink,
+  pairs: readonly RowsPair[],
+  seen: Rows,
+  isBatched: boolean,
+  isNumbered = (_table: string): boolean => true,
+): SinkModel {
+  const generated = Object.entries(seen[0]?.source.generated ?? {}).filter(([, table]) => isNumbered(table))
   const skipped = new Map<string, UncomparedReason>([
-    ...(seen[0]?.source.generated ?? []).map(column => [column, 'generated'] as const),
+    ...generated.map(([column]) => [column, 'generated'] as const),
     ...sink.ignore.map(column => [column, 'ignored'] as const),
   ])
   const reason: UncomparedReason = isBatched ? 'batched' : 'varies'
@@ -61,7 +70,7 @@ export function learnModel(sink: Sink, pairs: readonly RowsPair[], seen: Rows, i
   for (const method of methods) {
     if (method === false) continue
     const start: SinkModel = { method, ...(method !== 'rows' && { reason }), skipped, onlyNullness: new Set() }
-    const model = method === 'sums' ? withSums(start, pairs) : pairs.reduce(withoutVarying, start)
+    const model = method === 'sums' ? withSums(start, pairs) : pairs.reduce(learnFrom, start)
     if (model !== undefined && (method !== 'latest' || hasKeysAndValues(model, seen))) return model
   }
   return uncomparable(reason)
@@ -78,7 +87,8 @@ function whySkipped({ skipped }: SinkModel, column: string): UncomparedReason | 
 }
 
 export function whyUncompared(model: SinkModel, column: string): UncomparedReason | undefined {
-  const varies = model.onlyNullness.has(column) || model.sums?.includes(column) === false
+  const varies =
+    model.onlyNullness.has(column) || isSummed(column, model.summedFields) || model.sums?.includes(column) === false
   return whySkipped(model, column) ?? (varies ? 'varies' : undefined)
 }
 
@@ -88,7 +98,7 @@ export function comparedRows(model: SinkModel, rows: Rows): Rows {
     const cells = new Map(model.sums!.map(column => [column, sumOf(rows, column)]))
     return [{ cells, ids: [], source: { place: '', text: '' } }]
   }
-  const chosen = selected(model.method, rows)
+  const chosen = withSummedFields(selected(model.method, rows), model.summedFields)
   const skipped = new Set(columnsOf(chosen).filter(column => whySkipped(model, column) !== undefined))
   return chosen.map(row => {
     const cells = new Map<string, string>()
@@ -103,6 +113,23 @@ function selected(method: Method | undefined, rows: Rows): Rows {
   if (method === 'items') return rows.flatMap(itemsOf)
   if (method === 'latest') return [...new Map(rows.map(row => [row.source.fields?.['key'], row])).values()]
   return method === undefined ? [] : rows
+}
+
+/** Compares the sum of fields whose names vary, if that is the same in both runs. */
+function learnFrom(model: SinkModel | undefined, pair: RowsPair): SinkModel | undefined {
+  const plain = withoutVarying(model, pair)
+  if (plain === undefined || plain.summedFields !== undefined) return plain
+  const [a = [], b = []] = pair.map(rows => columnsOf(selected(plain.method, rows)))
+  const unshared = [...a, ...b].filter(column => a.includes(column) !== b.includes(column))
+  const named = unshared.find(column => whySkipped(model!, column) === undefined)
+  if (named === undefined) return plain
+  const kept = new Set(a.filter(column => b.includes(column) && whySkipped(model!, column) !== undefined))
+  for (const column of a) if (whyUncompared(plain, column) === undefined) kept.add(column)
+  const summedFields = { parent: parentOfName(named, a.includes(named) ? b : a), kept }
+  const summed = withoutVarying({ ...model!, summedFields }, pair)
+  const sum = sumColumn(summedFields)
+  const hasSum = summed !== undefined && columnsOf(comparedRows(summed, pair[0])).includes(sum)
+  return hasSum && whyUncompared(summed, sum) === undefined ? summed : plain
 }
 
 /** @returns undefined if the two runs do not even have the same rows */
@@ -136,10 +163,15 @@ function withoutVarying(model: SinkModel | undefined, pair: RowsPair): SinkModel
 /** If each run has fields that the other lacks, their names may be data too, such as times or random keys. */
 function varyingPart(column: string, inA: ReadonlySet<string>, inB: ReadonlySet<string>): string {
   const others = [...(inA.has(column) ? inB : inA)]
+  const isOnlyNull = others.every(other => inA.has(other) && inB.has(other))
+  return isOnlyNull ? column : parentOfName(column, others)
+}
+
+/** The longest beginning of a column's path that the other columns know too. */
+function parentOfName(column: string, others: readonly string[]): string {
   const path = column.split('.')
   const unknownAt = path.findIndex((_, at) => !others.some(other => isWithin(other, path.slice(0, at + 1).join('.'))))
-  const isOnlyNull = others.every(other => inA.has(other) && inB.has(other))
-  return unknownAt < 0 || isOnlyNull ? column : path.slice(0, unknownAt).join('.')
+  return unknownAt < 0 ? column : path.slice(0, unknownAt).join('.')
 }
 
 /**
@@ -176,5 +208,5 @@ function withSums(model: SinkModel, pairs: readonly RowsPair[]): SinkModel | und
 
 function sumOf(rows: Rows, column: string): string {
   const items = rows.flatMap(({ cells }) => cells.get(column)?.split(ITEM_SEPARATOR) ?? [])
-  return String(Number(items.reduce((sum, item) => sum + Number(item), 0).toPrecision(SUM_DIGITS)))
+  return roundedSum(items)
 }

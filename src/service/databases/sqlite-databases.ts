@@ -24,7 +24,8 @@ const STORED_COLUMNS = 'SELECT name, pk FROM pragma_table_xinfo(?) WHERE hidden 
 /** A primary key without an index is an alias of the rowid. */
 const rowidOf = (table: string): string => `SELECT name FROM pragma_table_info(${table})
   WHERE pk = 1 AND NOT EXISTS (SELECT 1 FROM pragma_index_list(${table}) WHERE origin = 'pk')`
-const GENERATED_COLUMNS = `${rowidOf('?1')} UNION SELECT f."from" FROM pragma_foreign_key_list(?1) f
+const GENERATED_COLUMNS = `SELECT name, ?1 AS parent FROM (${rowidOf('?1')})
+  UNION ALL SELECT f."from", f."table" FROM pragma_foreign_key_list(?1) f
   WHERE EXISTS (${rowidOf('f."table"')} AND name = coalesce(f."to", name) COLLATE NOCASE)`
 
 interface Copy {
@@ -133,7 +134,9 @@ function rowsIn(copy: () => Connection, host: string, database: string): readonl
   return readable(TABLES).flatMap(({ name: table }) => {
     const columns = readable(STORED_COLUMNS, [table!]).map(shownRow)
     const keys = columns.filter(({ pk }) => pk !== 0).sort((a, b) => Number(a['pk']) - Number(b['pk']))
-    const generated = readable(GENERATED_COLUMNS, [table!]).map(({ name }) => String(name))
+    const generated = Object.fromEntries(
+      readable(GENERATED_COLUMNS, [table!]).map(({ name, parent }) => [name, `table ${parent} in ${database}`]),
+    )
     const ofTable = { host, generated, ...(keys.length > 0 && { key: keys.map(({ name }) => String(name)) }) }
     const names = columns.map(({ name }) => quotedName(String(name))).join(', ')
     return readable(`SELECT ${names} FROM ${quotedName(String(table))}`).map(stored => {

@@ -17,10 +17,30 @@ export interface SinkChanges {
   hasLateChanges: boolean
   /** Two steps have written the same row. */
   hasSharedRows: boolean
+  /** A new row has got a key that no counter of the database would have given it. */
+  hasChosenKeys: boolean
 }
 
 const identityOf = ({ key = [], row = {}, text }: Trace): string =>
   key.length === 0 ? text : JSON.stringify(key.map(column => row[column]))
+
+/** The text of a row has what may be an id, which the score of a sorted set is not. */
+const isUnchanged = (old: Trace, { text, row = {} }: Trace): boolean =>
+  old.text === text &&
+  Object.entries(row).every(([column, value]) => typeof value === 'object' || old.row?.[column] === value)
+
+/** A counter leaves gaps for rows that were refused or deleted, but few within one step. */
+const MAX_GAP = 1_000
+
+const keyOf = ({ key = [], row = {} }: Trace): number => Number(row[key[0] ?? ''])
+
+const largestKey = (rows: ReadonlyMap<string, readonly Version[]>): number =>
+  [...rows.values()].reduce((largest, [version]) => Math.max(largest, keyOf(version!.row)), 0)
+
+function isCounted(row: Trace, largest: () => number): boolean {
+  if (row.generated?.[row.key?.[0] ?? ''] !== row.place) return true
+  return keyOf(row) > largest() && keyOf(row) <= largest() + MAX_GAP
+}
 
 export class RowHistory {
   /** The sinks that have changed since the first step was sent. */
@@ -53,11 +73,14 @@ export class RowHistory {
     const before = this.versions.get(sink) ?? new Map<string, readonly Version[]>()
     const gone = [...before].flatMap(([identity, all]) => all.slice(now.get(identity)?.length ?? 0))
     if (gone.length > 0) this.changesOf(sink, step)
+    let largest: number | undefined
     const next = (row: Trace, same: Version | undefined): Version => {
-      if (same?.row.text === row.text) return same
+      if (same !== undefined && isUnchanged(same.row, row)) return same
       // Without a primary key, an update looks like a row that goes and another one that comes.
       const old = same ?? (row.key?.length ? undefined : gone.shift())
       noteDirections(this.changesOf(sink, step), old?.row, row)
+      if (old === undefined && !isCounted(row, () => (largest ??= largestKey(before))))
+        this.changesOf(sink, step).hasChosenKeys = true
       const [oldIds, ids] = [old?.row, row].map(one => [...idsIn(one?.text ?? '')].join())
       // A relay may finish the row of one step while the next step is at work.
       this.changesOf(sink, step).hasSharedRows ||= (old?.writers.length ?? 0) > 0 && (ids === '' || ids !== oldIds)
@@ -75,6 +98,7 @@ export class RowHistory {
       inserts: new Map(),
       hasLateChanges: false,
       hasSharedRows: false,
+      hasChosenKeys: false,
     }
     changes.hasLateChanges ||= step === undefined
     this.changes.set(sink, changes)

@@ -1,5 +1,6 @@
 /** Says whether a difference shows more work or less, and whether the definition accepts it. */
 import { type ChangedValue, type StateEvidence, WRONG_STATE } from '../../../checkers/sinks.ts'
+import { isSumColumn } from '../baseline/summed-fields.ts'
 import type { Sink } from '../definition/sinks.ts'
 import type { SinkChanges } from '../observation/row-history.ts'
 import { changedValues, type RowDifference } from './row-differences.ts'
@@ -31,7 +32,8 @@ export function driftOf(difference: RowDifference, behaviour: SinkBehaviour): Dr
 function driftOfValue(value: ChangedValue, { changes, isSummed }: SinkBehaviour): Drift | undefined {
   const [expected, actual] = [Number(value.expected ?? NaN), Number(value.actual ?? NaN)]
   if (Number.isNaN(actual - expected)) return undefined
-  const directions = isSummed ? [Math.sign(expected)] : [...(changes?.updates.get(value.column) ?? [])]
+  const directions =
+    isSummed || isSumColumn(value.column) ? [Math.sign(expected)] : [...(changes?.updates.get(value.column) ?? [])]
   // A total that only one record adds to is never updated in the baseline.
   if (directions.length === 0)
     return Number.isInteger(actual / expected) && actual / expected > 1 ? 'surplus' : undefined

@@ -6,6 +6,7 @@
 import type { SinkCoverage, StateEvidence } from '../../../checkers/sinks.ts'
 import { isSameSink } from '../../base/sink-name.ts'
 import { areWritesAttributed, commitOrder, oppositeOrders, ordersFor } from '../baseline/commit-order.ts'
+import { isSumColumn } from '../baseline/summed-fields.ts'
 import type { Sinks } from '../definition/sinks.ts'
 import type { RunObservation } from '../observation/observation.ts'
 import { isStored } from '../traces.ts'
@@ -58,7 +59,7 @@ class StateComparison {
     this.references = references
     this.sinks = sinks
     this.allowed = allowed
-    this.comparer = new SinkComparer(sinks, trial)
+    this.comparer = new SinkComparer(sinks, trial, runs.baseline)
     this.baseline = runs.baseline
     this.excused = new Set([
       ...selection.optional,
@@ -244,7 +245,8 @@ class StateComparison {
   private showsWork({ sink, method, compared }: SinkCoverage): boolean {
     const { changes } = this.behaviourOf(sink)
     if (method === undefined) return false
-    if (changes !== undefined) return changes.updates.size === 0 || compared.some(column => changes.updates.has(column))
+    if (changes !== undefined)
+      return changes.updates.size === 0 || compared.some(column => changes.updates.has(column) || isSumColumn(column))
     const { writes, intervals } = this.baseline
     const start = intervals[1]?.from ?? intervals[0]?.from ?? 0
     return !isStored(sink) && writes.some(write => write.time >= start && this.sinks.endpointOf(write.sink) === sink)

@@ -11,6 +11,8 @@ export interface RowDifference {
   /** For an unexpected row: another row of the same record, if there is one. */
   readonly expected: StateRow | undefined
   readonly actual: StateRow | undefined
+  /** The expected rows that cannot be told from `expected`, with that one. The difference may be in any of them. */
+  readonly equals: Rows
   /** The columns that tell this row from the others. */
   readonly key: readonly string[]
 }
@@ -39,7 +41,7 @@ export function rowDifferences(expected: Rows, actual: Rows): readonly RowDiffer
   pairBy(signatureOf)
   if (missing.length + surplus.length === 0) return []
   const key = keyColumns(expected, actual)
-  const originals = new Map(expected.map(row => [signatureOf(row), row]))
+  const originals = groupBy(expected, signatureOf)
   const repeated = surplus.filter(row => originals.has(signatureOf(row)))
   surplus = surplus.filter(row => !originals.has(signatureOf(row)))
   const idsOf = ({ ids }: StateRow): string | undefined => ids.join() || undefined
@@ -50,13 +52,14 @@ export function rowDifferences(expected: Rows, actual: Rows): readonly RowDiffer
   ]
   const byIds = new Map(expected.map(row => [row.ids.join(), row]))
   const sibling = (row: StateRow) => (row.ids.length === 0 ? undefined : byIds.get(row.ids.join()))
+  const difference = (kind: RowDifference['kind'], before: StateRow | undefined, row: StateRow | undefined) => {
+    return { kind, expected: before, actual: row, equals: before ? originals.get(signatureOf(before))! : [], key }
+  }
   return [
-    ...missing.map(row => ({ kind: 'missing', expected: row, actual: undefined, key }) as const),
-    ...changed.map(([before, row]) => ({ kind: 'changed', expected: before, actual: row, key }) as const),
-    ...surplus.map(row => ({ kind: 'unexpected', expected: sibling(row), actual: row, key }) as const),
-    ...repeated.map(
-      row => ({ kind: 'repeated', expected: originals.get(signatureOf(row)), actual: row, key }) as const,
-    ),
+    ...missing.map(row => difference('missing', row, undefined)),
+    ...changed.map(([before, row]) => difference('changed', before, row)),
+    ...surplus.map(row => difference('unexpected', sibling(row), row)),
+    ...repeated.map(row => difference('repeated', originals.get(signatureOf(row))![0], row)),
   ]
 }
 

@@ -1,5 +1,6 @@
 /** Compares the sinks of two runs, as far as the runs without faults that it has learned from permit. */
 import type { SinkCoverage, UncomparedReason } from '../../../checkers/sinks.ts'
+import { isSameSink } from '../../base/sink-name.ts'
 import {
   columnsOf,
   comparedRows,
@@ -11,11 +12,12 @@ import {
 } from '../baseline/sink-model.ts'
 import type { Sinks } from '../definition/sinks.ts'
 import type { RunObservation } from '../observation/observation.ts'
-import { itemsOf, type RunState, stateOf, type StateRow } from '../observation/rows.ts'
+import { type RunState, stateOf, type StateRow } from '../observation/rows.ts'
 import { type RowDifference, rowDifferences } from './row-differences.ts'
 
 export class SinkComparer {
   private readonly sinks: Sinks
+  private readonly runs: { readonly trial: RunObservation; readonly baseline: RunObservation }
   private readonly states = new Map<RunObservation, RunState>()
   private readonly pairs: (readonly [RunObservation, RunObservation])[] = []
   /** For each sink that gets batches, the pairs of runs that group its records differently. */
@@ -23,8 +25,9 @@ export class SinkComparer {
   private readonly excluded = new Map<string, UncomparedReason>()
   private readonly models = new Map<string, SinkModel>()
 
-  constructor(sinks: Sinks, trial: RunObservation) {
+  constructor(sinks: Sinks, trial: RunObservation, baseline: RunObservation) {
     this.sinks = sinks
+    this.runs = { trial, baseline }
     for (const sink of trial.undeclared) this.excluded.set(sink, 'undeclared')
     for (const sink of trial.intermediate) this.excluded.set(sink, 'intermediate')
     for (const [sink, rows] of this.stateOf(trial)) {
@@ -69,7 +72,10 @@ export class SinkComparer {
       const pairs = this.pairs.map(([a, b]): RowsPair => [this.rowsOf(a, sink), this.rowsOf(b, sink)])
       const seen = [...this.states.values()].flatMap(state => state.get(sink) ?? [])
       const batches = this.batched.get(sink) ?? []
-      this.models.set(sink, learnModel(this.sinks.of(sink), [...pairs, ...batches], seen, batches.length > 0))
+      this.models.set(
+        sink,
+        learnModel(this.sinks.of(sink), [...pairs, ...batches], seen, batches.length > 0, this.isNumbered),
+      )
     }
     return this.models.get(sink)!
   }
@@ -88,12 +94,11 @@ export class SinkComparer {
     if (role !== 'result') return { sink, role, compared: [], uncompared: [] }
     const model = this.modelOf(sink)
     const { method, reason } = model
-    const columns = method === undefined ? [] : columnsOf(runs.flatMap(run => this.rowsOf(run, sink)))
-    const inItems =
-      method === 'items' ? columnsOf(runs.flatMap(run => this.rowsOf(run, sink).flatMap(itemsOf))) : columns
-    const reasons = columns.map(column => ({
+    const rows = method === undefined ? [] : runs.flatMap(run => this.rowsOf(run, sink))
+    const compared = new Set(columnsOf(runs.flatMap(run => this.comparedRowsOf(run, sink))))
+    const reasons = [...new Set([...columnsOf(rows), ...compared])].map(column => ({
       column,
-      reason: inItems.includes(column) ? whyUncompared(model, column) : 'batched',
+      reason: whyUncompared(model, column) ?? (compared.has(column) ? undefined : reason),
     }))
     return {
       sink,
@@ -103,6 +108,15 @@ export class SinkComparer {
       compared: reasons.flatMap(one => (one.reason === undefined ? one.column : [])),
       uncompared: reasons.flatMap(one => (one.reason === undefined ? [] : { ...one, reason: one.reason })),
     }
+  }
+
+  /** The keys that new rows get in the baseline show who chooses them. Without new rows, nobody does. */
+  private readonly isNumbered = (table: string): boolean => {
+    const { trial, baseline } = this.runs
+    const sink = this.sinksIn([baseline]).find(one => isSameSink(one, table)) ?? table
+    const changes = baseline.rowHistory?.changes.get(sink)
+    if (changes !== undefined && changes.inserts.size > 0) return !changes.hasChosenKeys
+    return this.rowsOf(trial, sink).length !== this.rowsOf(baseline, sink).length
   }
 
   private stateOf(run: RunObservation): RunState {

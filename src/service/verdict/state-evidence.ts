@@ -10,11 +10,12 @@ const MAX_COLUMNS = 12
 const MAX_NAMING_COLUMNS = 3
 
 /** The ids of the steps during which the reference run wrote the row. Empty: the row belongs to the whole input. */
-export function writersOf({ expected, actual }: RowDifference, reference: RunObservation): readonly number[] {
+export function writersOf({ expected, actual, equals }: RowDifference, reference: RunObservation): readonly number[] {
   const { ids } = (expected ?? actual)!
   if (expected === undefined) return ids
-  const { source } = expected
-  const byTime = source.row === undefined ? stepAt(source, reference) : (reference.rowHistory?.writersOf(source) ?? [])
+  const byTime = (ids.length === 0 ? equals : [expected]).flatMap(({ source }) =>
+    source.row === undefined ? stepAt(source, reference) : (reference.rowHistory?.writersOf(source) ?? []),
+  )
   return byTime.length > 1 || ids.length === 0 ? [...new Set(byTime)] : ids
 }
 

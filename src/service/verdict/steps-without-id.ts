@@ -50,9 +50,9 @@ async function withoutIdleWork(
   const idle = await references.idle()
   const written = [...new Set(idle.writes.map(({ sink }) => sinks.endpointOf(sink)))]
   const suspects = writes.filter(({ sink }) => written.some(one => isSameSink(one, sinks.endpointOf(sink))))
-  const comparer = new SinkComparer(sinks, run)
-  if (suspects.some(({ hasChanged }) => hasChanged))
-    comparer.learn(await references.runs.baseline(), await references.runs.repeatedBaseline())
+  const baseline = await references.runs.baseline()
+  const comparer = new SinkComparer(sinks, run, baseline)
+  if (suspects.some(({ hasChanged }) => hasChanged)) comparer.learn(baseline, await references.runs.repeatedBaseline())
   const ofIdle = [...groupBy(suspects, ({ sink }) => sinks.endpointOf(sink))].flatMap(([sink, own]) =>
     comparer.differences(sink, idle, run).length === 0 ? own : own.filter(({ hasChanged }) => !hasChanged),
   )

@@ -130,7 +130,9 @@ describe('the writes, errors and rows', LONG, () => {
       { key: ['id'], row: { payment: 1_000_001 } },
       { key: ['name'], row: { amount: 5 } },
     ])
-    expect(rows.flatMap(({ generated = [] }) => generated)).toEqual(store === 'sqlite' ? ['payment_id', 'id'] : [])
+    expect(rows.flatMap(({ generated = {} }) => Object.keys(generated))).toEqual(
+      store === 'sqlite' ? ['payment_id', 'id'] : [],
+    )
     expect(failed).toEqual([
       ['notes', '12', true],
       [undefined, '', false],
@@ -216,7 +218,11 @@ describe('while a client holds locks, rows are read and keys are skipped', LONG,
     databases.skipGeneratedKeys(1_000)
     expect(databases.effects(true)).toEqual([])
     client.call(['insert into a values ()', 'insert into b values ()', 'commit'])
-    expect(databases.effects(true)).toMatchObject([{ row: { n: 1_001 } }, { row: { n: 8 } }, { generated: ['n'] }])
+    expect(databases.effects(true)).toMatchObject([
+      { row: { n: 1_001 } },
+      { row: { n: 8 } },
+      { generated: { n: expect.any(String) } },
+    ])
     client.call(['lock tables a write'])
     expect(databases.effects(true).map(({ place }) => place)).toEqual(['table b', 'table c'])
   })

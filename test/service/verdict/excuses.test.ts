@@ -1,7 +1,7 @@
 /** Tests that each harmless explanation of a difference excuses only what it explains. */
 import { afterEach, describe, expect, it } from 'vitest'
 import { addSecret, forgetSecrets, masked } from '../../../src/base/secrets.ts'
-import { type Delivery, type Handler, type Model, outcomeOf, upTo, verdictOf } from './model-service.ts'
+import { type Delivery, type Handler, idOf, type Model, outcomeOf, upTo, verdictOf } from './model-service.ts'
 
 const SIX = upTo(6)
 const withFault = (at: number, fault: string): readonly Delivery[] => SIX.map(n => (n === at ? [n, fault] : n))
@@ -172,4 +172,49 @@ describe('a secret in an address', () => {
     const handle: Handler = ({ id }, world) => world.call('https://ada:pw@chat.test/hooks/fakeXk29Lq8Zp3', { id })
     expect((await verdictOf({ handle }, SIX)).counts.state).toMatchObject([{ sink: 'POST https://chat.test/hooks/*' }])
   })
+})
+
+describe('fields that are named after windows of the clock', () => {
+  const handle: Handler = ({ id, n }, world) => {
+    const [row, window] = [world.get('usage', n % 2) ?? { key: n % 2, unit: 'call' }, `t${Math.floor(world.now / 2e6)}`]
+    world.claim('seen', id)
+    world.put('usage', { ...row, [window]: Number(row[window] ?? 0) + 5 })
+  }
+
+  it('are compared as their sum', async () => {
+    const { outcome, state } = await verdictOf({ handle }, SIX)
+    expect([outcome, state?.coverage[1]?.compared]).toEqual(['valid', ['key', 'unit', '*']])
+    expect((await verdictOf({ handle }, [...SIX, 2])).evidence).toMatchObject({
+      values: [{ column: '*', expected: '15', actual: '20' }],
+    })
+  })
+
+  it('may have a sum that is too large, if the sink allows repeats', async () => {
+    const model = { handle, sinks: { 'table usage': { allowed: ['handled-twice'] } } } as const
+    expect(await outcomeOf(model, [...SIX, 2])).toBe('valid')
+  })
+})
+
+describe('a key that the database may number', () => {
+  const storing = (keyOf: (...given: Parameters<Handler>) => number): Model => ({
+    numbered: ['table prices'],
+    handle: (record, world) => (world.claim('seen', record.id), world.put('prices', { key: keyOf(record, world) })),
+  })
+
+  it('is compared if the service chooses it', async () => {
+    const model = storing(({ n, fault }) => (fault === undefined ? 5_000 + n : n))
+    expect(await outcomeOf(model, withFault(2, 'down'))).not.toBe('valid')
+  })
+
+  it('may have gaps if it counts up', async () => {
+    const model = storing(({ fault }, world) => (fault && world.memory.push(0), world.memory.push(0)))
+    expect(await outcomeOf(model, withFault(2, 'rollback'))).toBe('valid')
+  })
+})
+
+it('names all records that write equal rows, if one of these is missing', async () => {
+  const handle: Handler = ({ id, fault }, world) =>
+    world.claim('invoices', id) && fault === undefined && world.put('lines', { cents: 12, invoice: world.random() })
+  const { evidence } = await verdictOf({ handle }, [0, [1, 'crash'], 1, 2, 3])
+  expect(evidence).toMatchObject({ id: idOf(1), writers: { length: 4 } })
 })

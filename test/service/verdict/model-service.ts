@@ -43,15 +43,21 @@ class World {
   transaction: number | readonly number[] | undefined = undefined
   private readonly tables = new Map<string, Map<unknown, Row>>()
   private readonly variant: number
+  private readonly numbered: readonly string[]
   private draws = 0
 
-  constructor(variant: number) {
+  constructor(variant: number, numbered: readonly string[] = []) {
+    this.numbered = numbered
     this.variant = variant
   }
 
   get rows(): readonly Trace[] {
     return [...this.tables].flatMap(([table, rows]) =>
-      [...rows.values()].map(row => ({ ...traceOfRow(`table ${table}`, row), key: 'key' in row ? ['key'] : [] })),
+      [...rows.values()].map(row => ({
+        ...traceOfRow(`table ${table}`, row),
+        key: 'key' in row ? ['key'] : [],
+        ...(this.numbered.includes(`table ${table}`) && { generated: { key: `table ${table}` } }),
+      })),
     )
   }
 
@@ -114,6 +120,8 @@ export interface Model extends Partial<ServiceDefinition> {
   /** Runs after the wait for late work. */
   readonly end?: (world: World, hasWaitedLong: boolean) => void
   readonly hasRequests?: boolean
+  /** The tables whose column `key` the database would number if the service left it out. */
+  readonly numbered?: readonly string[]
   /** Changes the observation of the trial. */
   readonly trial?: Partial<RunObservation>
   readonly step?: (n: number) => Partial<ObservedStep> | false
@@ -126,7 +134,7 @@ interface Timed extends Delivered {
 }
 
 function observe(model: Model, all: readonly Timed[], variant: number, hasWaitedLong = true): RunObservation {
-  const world = new World(variant)
+  const world = new World(variant, model.numbered)
   model.start?.(world)
   const rowHistory = new RowHistory(world.rows)
   const intervals = all.map((record): StepInterval => {

@@ -144,7 +144,10 @@ export class Databases {
       const keys = responses[at]!.columns.filter(({ isKey }) => isKey)
       const counter = this.unskipped.get(qualified(tables[at]!))
       return responses[at]!.rows().map(row => {
-        const effect = { ...traceOfRow(`table ${name}`, row), ...(counter && { generated: [counter] }) }
+        const effect = {
+          ...traceOfRow(`table ${name}`, row),
+          ...(counter && { generated: { [counter]: `table ${name}` } }),
+        }
         const key = keys.map(column => `${column.name} ${effect.row![column.name]}`).join(', ')
         return key === ''
           ? effect
