@@ -139,12 +139,31 @@ function markedDone({ told, read, commit, writes }: Delivery, scene: Scene): Fou
   // A row that something reads later, without asking for the id, is an outbox: its relay has lost the record.
   if (told.queries.some(({ data, end }) => !data.sql.includes(told.id) && end?.data.result.includes(told.id)))
     return undefined
+  const failed = failedBefore(mark.index, told, scene)
+  if (failed !== undefined) {
+    const text =
+      `${scene.nameOf(failed.event.host)} got ${failed.error} for ${told.name}, from its ${attemptText(failed)}. ` +
+      `All the same, it marked the record as done in ${mark.place}.`
+    return {
+      cause: causeOf('swallowed-error', text, { ...recordFields(told), error: failed.error! }, failed.event.source),
+    }
+  }
   const text =
     `The first delivery of ${told.name} wrote to ${mark.place}, but not${told.where || ' its result'}. When it came again, ` +
     `${scene.nameOf(read.event.host)} met that ${sink.kind === 'key' ? 'key' : 'row'} ` +
     `and committed the offset without the rest of the work.`
   const evidence = { ...recordFields(told), place: mark.place }
   return { cause: causeOf('marked-done-before-work', text, evidence, mark.event.source) }
+}
+
+/** The delivery that wrote the marker had tried the missing work first, so the marker did not come too early. */
+function failedBefore(markIndex: number, told: RecordCase, scene: Scene): Attempt | undefined {
+  const mark = scene.attempts.find(({ index }) => index === markIndex)
+  if (mark === undefined) return undefined
+  const read = told.reads.findLast(one => one.index < mark.index && isSameProcess(one, mark))
+  const own = scene.attempts.filter(one => one.ids.includes(told.id) && isWanted(one, told) && isSameProcess(one, mark))
+  const last = own.findLast(({ index }) => index > (read?.index ?? Infinity) && index < mark.index)
+  return last?.error !== undefined && last.end!.index < mark.index ? last : undefined
 }
 
 /** A claim had its effect but no response, so its repetition found the record claimed. */

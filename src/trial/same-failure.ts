@@ -6,6 +6,7 @@
  * record that a script expects, and mistake the resulting finding for the original failure.
  */
 import { CHECK_FAILED, type Finding } from '../../checkers/contract.ts'
+import type { StateEvidence } from '../../checkers/sinks.ts'
 import type { Plan } from '../plan/plan.ts'
 import { sameAnomaly, type TrialResult } from './trial-result.ts'
 import { hasStoredInput } from '../config/input.ts'
@@ -47,6 +48,8 @@ export function sameReason(workload: string, a: Finding, b: Finding, hasGenerate
 /** The reason of a failure as a text. Campaigns treat failures with equal texts as one failure. */
 export function reasonOf(workload: string, finding: Finding): string {
   const { anomaly, guarantee, status } = finding
+  // A total that is too high has another cause than one that is too low.
+  const { drift } = Object(finding.isBuiltIn === true ? finding.evidence : null) as Partial<StateEvidence>
   return [
     workload,
     anomaly,
@@ -54,6 +57,7 @@ export function reasonOf(workload: string, finding: Finding): string {
     status,
     ...(finding.isClusterBug === true ? ['cluster'] : []),
     ...(isOfUser(workload, finding) ? [ownReason(finding)] : []),
+    ...(drift === undefined ? [] : [drift]),
   ].join(' ')
 }
 

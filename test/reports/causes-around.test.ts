@@ -6,7 +6,7 @@ import type { ServiceDefinition } from '../../src/service/definition/definition.
 import { baselinePlan } from '../../src/trial/users/control-runs.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import { LONG } from '../long.ts'
-import { KILL, run, service } from './planted-mistakes.ts'
+import { KILL, run, SERVICE, service } from './planted-mistakes.ts'
 
 const stock = (MISTAKE: string, more: Partial<ServiceDefinition> = {}) =>
   service({
@@ -35,6 +35,16 @@ describe('a kill between a row and its record', LONG, () => {
   it('is blamed on the marker that makes the next delivery skip the work', async () => {
     expect((await run('k', [afterSecondRow], stock('marks-first'))).causes).toMatchObject([
       { code: 'marked-done-before-work', source: inCode, evidence: { offset: 1, place: 'table seen' } },
+    ])
+  })
+
+  it('is blamed on a swallowed error, if the marker came after a write that failed', async () => {
+    const refused: Omit<Fault, 'id'> = {
+      when: { on: { kind: 'dependency-used', name: 'call' }, nth: 2, after: 0 },
+      action: { kind: 'http-error', target: SERVICE, operation: 'call', error: '503', once: true, durationUs: 0 },
+    }
+    expect((await run('k', [refused, afterSecondRow], stock('marks-last'))).causes).toMatchObject([
+      { code: 'swallowed-error', evidence: { offset: 1 } },
     ])
   })
 

@@ -14,6 +14,10 @@ let handled = 0
 
 async function handle(order) {
   const { orderId } = JSON.parse(order)
+  if (MISTAKE === 'marks-last') {
+    if ((await database.query('SELECT FROM seen WHERE id = $1', [orderId])).rowCount > 0) return
+    await fetch('http://bank.test/charges', { method: 'POST', body: order })
+  }
   const { rowCount } = await database.query('INSERT INTO seen VALUES ($1) ON CONFLICT DO NOTHING', [orderId])
   if (rowCount === 0 && MISTAKE === 'marks-first') return
   if (MISTAKE === 'locks-itself' && ++handled === 2) {
