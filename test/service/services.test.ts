@@ -57,8 +57,8 @@ describe('a service without a check', () => {
   it('is told which record it has handled twice, unless that is allowed', LONG, async () => {
     const text = await outcome('doubles')
     expect(text).toContain('FAIL handled-twice')
-    // Nothing was delivered again, so this is no price of at-least-once delivery.
-    expect(text).not.toContain('allowed')
+    // Nothing was delivered again, so this is no price of at-least-once delivery. Only its sink can accept it.
+    expect(text.replace(/^ +accept .*/m, '')).not.toContain('allowed')
     expect(await outcome('doubles', { allowed: ['handled-twice'] })).toBe('valid')
   })
 

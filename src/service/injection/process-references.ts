@@ -2,6 +2,7 @@
 import type { Workload } from '../../../workloads/contract.ts'
 import { masked } from '../../base/secrets.ts'
 import { msToUs } from '../../base/time.ts'
+import { count } from '../../base/words.ts'
 import { commitOrder, repeatedOrder } from '../baseline/commit-order.ts'
 import type { ReferenceRuns, ReferenceStep } from '../baseline/reference-runs.ts'
 import type { ServiceDefinition } from '../definition/definition.ts'
@@ -99,6 +100,7 @@ export class ProcessReferences {
     // Runs with the same batches repeat an experiment, so their times are close enough.
     const order = steps.map(({ id, partition }) => [id, partition])
     const key = JSON.stringify([source.batches, order, { ...changes, endsAt: 0 }])
+    if (!kept.has(key)) source.note?.(`reference run with ${count(steps.length, 'record')}, without faults`)
     const run = kept.get(key) ?? (await runReference(this.workload, source, serialInput(steps, changes)))
     if (!run.observation.isStuck) kept.set(key, run)
     if (kept.size > MAX_KEPT_RUNS) kept.delete(kept.keys().next().value!)

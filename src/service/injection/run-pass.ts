@@ -113,7 +113,8 @@ class RunningPass {
       if (this.feeds.length > 0) while (await this.search());
     } catch (error) {
       if (error !== INTERRUPTED) throw error
-      this.doubts.unshift('interrupted before all experiments were checked')
+      const earlier = this.doubts.length === 0 ? '' : `; before that, ${this.doubts[0]}`
+      this.doubts.unshift(`interrupted before all experiments were checked${earlier}`)
     }
     const { failure, tried, planned, sessions, instances } = this
     this.doubts.push(...(this.pinned?.unfired(tried) ?? []))
@@ -304,7 +305,8 @@ class RunningPass {
       input: this.workload.input,
       shrinkBudget: this.options.shrinkBudget,
       run: ({ rounds, instances, input }) => {
-        onRound?.(`again: ${roundText(rounds[0] ?? [])}`)
+        const others = rounds.length > 1 ? `, and ${count(rounds.length - 1, 'more experiment')}` : ''
+        onRound?.(`again: ${roundText(rounds[0] ?? [])}${others}`)
         return this.session({
           instances,
           maxRounds: rounds.length,

@@ -2,7 +2,7 @@
 import type { StateEvidence } from '../../../checkers/sinks.ts'
 import { areWritesAttributed, idsOf } from '../baseline/commit-order.ts'
 import type { Sinks } from '../definition/sinks.ts'
-import type { RunObservation } from '../observation/observation.ts'
+import { type RunObservation, writesById } from '../observation/observation.ts'
 import type { StateUnknown } from './comparison.ts'
 import { changedValues, type RowDifference, signatureOf } from './row-differences.ts'
 import { writersOf } from './state-evidence.ts'
@@ -44,17 +44,25 @@ export function whyUncertain(runs: ComparedRuns): (difference: RowDifference) =>
   // If every write names its step, the steps that were left out have certainly had no effect.
   const ofLeftOut = isAttributed ? [] : withOtherSteps.flatMap(run => differences(reference, run))
   const touched = new Set(ofLeftOut.map(({ expected }) => expected && signatureOf(expected)))
+  const pending = pendingSteps(trial, reference)
   return difference => {
     const writers = writersOf(difference, reference)
     const mayHaveWritten = (ids: readonly number[]): boolean =>
       ids.some(id => writers.length === 0 || writers.includes(id))
-    if (difference.kind !== 'repeated' && mayHaveWritten([...(trial.realTime?.uncommitted ?? [])]))
-      return 'work-pending'
+    if (difference.kind !== 'repeated' && mayHaveWritten(pending)) return 'work-pending'
     if (mayHaveWritten(partial) || touched.has(difference.expected && signatureOf(difference.expected)))
       return 'indeterminate-step'
     const isRightInSomeOrder = subjects.some(found => !found.has(subjectOf(difference)))
     return isRightInSomeOrder || (!isAttributed && dependsOnOrder(difference)) ? 'order-unknown' : undefined
   }
+}
+
+/** A service that keeps its offsets in its database never commits. Its writes show how far it has come. */
+function pendingSteps(trial: RunObservation, reference: RunObservation): readonly number[] {
+  const uncommitted = [...(trial.realTime?.uncommitted ?? [])]
+  const commits = reference.steps.some(({ id, checks }) => checks === 'all' && !reference.realTime?.uncommitted.has(id))
+  const written = writesById(trial.writes)
+  return commits ? uncommitted : uncommitted.filter(id => !written.has(id))
 }
 
 function hasAllWrites(id: number, trial: RunObservation, reference: RunObservation): boolean {

@@ -218,3 +218,18 @@ it('names all records that write equal rows, if one of these is missing', async 
   const { evidence } = await verdictOf({ handle }, [0, [1, 'crash'], 1, 2, 3])
   expect(evidence).toMatchObject({ id: idOf(1), writers: { length: 4 } })
 })
+
+describe('a real process that has not committed a record', () => {
+  const handle: Handler = ({ id, fault }, world) => world.claim('seen', id) && (fault ?? world.add('totals', 'all', 5))
+  const without = (records: readonly number[]) => ({
+    realTime: { faultFree: new Set<number>(), uncommitted: new Set(records.map(idOf)), unknownReason: undefined },
+  })
+
+  it.each([
+    ['may still work on it', [], 'unknown'],
+    ['is done with it if it never commits, and has written for it', SIX, 'wrong-state'],
+  ])('%s', async (_, inReference, outcome) => {
+    const model = { handle, trial: without(SIX), reference: without(inReference) }
+    expect(await outcomeOf(model, withFault(2, 'crash'))).toBe(outcome)
+  })
+})

@@ -96,7 +96,9 @@ describe.skipIf(process.platform !== 'linux')("beside the user's servers", LONG,
     ["6379, 'localhost'", ['localhost:6379']],
   ])('a definition without `isolate` runs after a warning, and connect(%s) reaches %j', async (cache, reached) => {
     const outcome = await run({ decoys: LAPTOP }, project(cache))
-    expect(outcome, outcome.output).toMatchObject({ code: 0, reached, network: { kind: 'open' } })
+    expect(outcome, outcome.output).toMatchObject({ code: 0, network: { kind: 'open' } })
+    // Each start of the service connects, also that of a reference run.
+    expect([...new Set(outcome.reached)]).toEqual(reached)
     expect(outcome.output).toMatch(/^warning: .*localhost:5432.*localhost:6379/m)
   })
 
