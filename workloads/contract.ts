@@ -169,8 +169,16 @@ export interface SerialRunOptions {
   readonly lastsUs: Micros
 }
 
+/**
+ * How far the state of a service is compared. Confirming a difference takes several runs, which the candidates of
+ * shrinking can do without: `unconfirmed` reports each difference from the first reference run.
+ */
+export type StateCheck = 'full' | 'unconfirmed' | 'none'
+
 /** Further runs of a workload, which get no verdict and no trace. */
 export interface ControlRuns {
+  /** Equal for trials whose serial runs are equal. */
+  inputKey(): string
   /** A plan without faults that depends only on the workload and this number. */
   baseline(operations: number): Promise<FinishedRun>
   serial(options: SerialRunOptions, given: ReadonlyOutside): Promise<FinishedRun>
@@ -218,7 +226,7 @@ export interface Workload extends InModes {
    * Only with `isAsync`. Called before `check` if the trial has faults or tests a service; leaves what it finds in
    * `outside`. Control runs reset what trials share, such as a database, so `check` must not read that.
    */
-  compare?(trial: FinishedRun, runs: ControlRuns): Promise<void>
+  compare?(trial: FinishedRun, runs: ControlRuns, stateCheck?: StateCheck): Promise<void>
   /** The partitions and groups behind a finding about the workload's data, where the finding does not name them. */
   subjectsOf?(finding: Finding, topics: readonly TopicSpec[]): Subjects
   /**

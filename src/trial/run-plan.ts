@@ -103,7 +103,11 @@ class ExceededLimit extends Error {}
 async function compare(trial: RunningTrial, recovery: Recovery | undefined, options: RunOptions): Promise<void> {
   if (EXCEEDED_LIMIT.in(trial.outside) !== undefined) return
   try {
-    await trial.workload.compare?.(finishedRun(trial, recovery), controlRunsOf(trial, recovery, options))
+    await trial.workload.compare?.(
+      finishedRun(trial, recovery),
+      controlRunsOf(trial, recovery, options),
+      options.stateCheck,
+    )
   } catch (error) {
     if (!(error instanceof ExceededLimit)) throw error
     EXCEEDED_LIMIT.set(trial.outside, error.message)

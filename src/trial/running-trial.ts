@@ -8,7 +8,7 @@ import { Invariants } from '../../checkers/invariants/invariants.ts'
 import type { Setting } from '../../checkers/invariants/rules/watch.ts'
 import { LostMarkers } from '../../checkers/liveness/lost-markers.ts'
 import { recreatedTopics } from '../../workloads/clients/topic-incarnations.ts'
-import type { Workload } from '../../workloads/contract.ts'
+import type { StateCheck, Workload } from '../../workloads/contract.ts'
 import { isShipped } from '../../workloads/index.ts'
 import { IS_ONLY_RUN } from '../../workloads/outside.ts'
 import { type Backend, backendOf, type Driver } from '../backend/backend.ts'
@@ -50,6 +50,8 @@ export interface RunOptions extends Pick<WorldOptions, 'trace' | 'flip'> {
   readonly situations?: boolean
   /** True: monitors that are not among the checkers run as well, and the result has their findings in `guides`. */
   readonly guides?: boolean
+  /** Absent: `full`. */
+  readonly stateCheck?: StateCheck
   /** Fixes that are switched on in the middle of this run. */
   readonly lateFixes?: LateFixes
 }

@@ -122,7 +122,10 @@ export async function shrinkFailure(failed: FailedTrial, options: ShrinkFailureO
   // A bad finding must stay bad, but a smaller plan may show the same anomaly by a known issue of Kafka. This is
   // rare, and `runAttributed`, which finds it by further runs, is slow. The first attempt therefore uses it only for
   // the final plan; if that fails, the second attempt uses it for every plan.
-  for (const runCandidate of finding.status === 'bad' ? [runTrial, runAttributed] : [runSmallest]) {
+  // The same holds for the runs that confirm a wrong state.
+  const stateCheck = finding.isBuiltIn === true && 'difference' in Object(finding.evidence) ? 'unconfirmed' : 'none'
+  const runCheaply: Run = (plan, workload, given) => runTrial(plan, workload, { ...given, stateCheck })
+  for (const runCandidate of finding.status === 'bad' ? [runCheaply, runAttributed] : [runSmallest]) {
     const spent = executions
     const { onExecution } = options
     const attempt = new ShrinkAttempt(

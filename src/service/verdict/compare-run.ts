@@ -1,4 +1,5 @@
 /** Compares a trial with its baseline and its reference runs. Both runtimes call this before the verdict. */
+import type { StateCheck } from '../../../workloads/contract.ts'
 import { faultFreePart, learnBaseline } from '../baseline/baseline.ts'
 import { learnEndpoints } from '../baseline/endpoints.ts'
 import type { ReferenceRuns } from '../baseline/reference-runs.ts'
@@ -20,6 +21,7 @@ export async function compareRun(
   definition: ServiceDefinition,
   trial: RunObservation,
   runs: ReferenceRuns,
+  stateCheck: StateCheck = 'full',
 ): Promise<ServiceComparison | undefined> {
   if (!usesDefaultCheck(definition) && trial.gotInput) return undefined
   const { allowed = [] } = definition
@@ -46,8 +48,8 @@ export async function compareRun(
   }
   const found = idFindings({ definition, run: trial, steps: checkIds(trial, byIds, sinks), baseline, sinks })
   const hasFailed = found.some(({ anomaly }) => anomaly !== NEW_GROUP && !allowed.includes(anomaly))
-  if (hasFailed || trial.isStuck || trial.realTime?.unknownReason !== undefined) return byIds
-  return { ...byIds, state: await compareState(references, sinks, allowed) }
+  if (stateCheck === 'none' || hasFailed || trial.isStuck || trial.realTime?.unknownReason !== undefined) return byIds
+  return { ...byIds, state: await compareState(references, sinks, allowed, stateCheck === 'full') }
 }
 
 /** For a run without reference runs, such as a released recording: its own steps before any fault are the baseline. */

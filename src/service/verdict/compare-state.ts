@@ -26,10 +26,18 @@ const MAX_REPORTED = 20
 const hasFailed = ({ isStuck, steps }: RunObservation): boolean =>
   isStuck || steps.some(({ deliveries, checks }) => deliveries.length === 0 && checks === 'all')
 
-/** @param allowed the anomalies that the whole service accepts */
-export async function compareState(references: TrialReferences, sinks: Sinks, allowed: readonly string[]) {
+/**
+ * @param allowed the anomalies that the whole service accepts
+ * @param confirms false: differences are reported without the search for a harmless explanation
+ */
+export async function compareState(
+  references: TrialReferences,
+  sinks: Sinks,
+  allowed: readonly string[],
+  confirms: boolean,
+) {
   const runs = { baseline: await references.runs.baseline(), first: await references.cheapest() }
-  return new StateComparison(references, sinks, allowed, runs).run()
+  return new StateComparison(references, sinks, allowed, runs).run(confirms)
 }
 
 class StateComparison {
@@ -69,7 +77,7 @@ class StateComparison {
     this.expected = runs.first
   }
 
-  async run(): Promise<StateResult> {
+  async run(confirms: boolean): Promise<StateResult> {
     if (hasFailed(this.expected)) this.expected = this.checked(await this.references.serial('patient'))
     if (this.differ(this.expected, this.actual))
       this.learn(this.baseline, await this.references.runs.repeatedBaseline())
@@ -81,9 +89,11 @@ class StateComparison {
       this.waitLonger,
       this.keepTimes,
       this.watchIdle,
+      this.tryOrders,
+      this.tryOppositeOrders,
     ]
     let suspects = this.suspects()
-    for (const stage of [...stages, this.tryOrders, this.tryOppositeOrders]) {
+    for (const stage of confirms ? stages : []) {
       if (suspects.size === 0 || this.failed !== undefined) break
       await stage.call(this, suspects)
       suspects = this.suspects()

@@ -179,10 +179,10 @@ function workloadOf(definition: ServiceDefinition, runtime: ServiceRuntime, part
     restartsAfter: end => restartsAfter(programs, end),
     runUserCheck: (history, outside) =>
       runUserCheck(definition, history, outside, { databases: databasesIn(outside), requests: sentRequests(outside) }),
-    async compare(trial, runs) {
+    async compare(trial, runs, stateCheck) {
       if (!trial.isDrained || TRAFFIC.in(trial.outside) === undefined) return
       const observed = observeRun(definition, trial)
-      COMPARISON.set(trial.outside, await compareRun(definition, observed, references.of(observed, runs)))
+      COMPARISON.set(trial.outside, await compareRun(definition, observed, references.of(observed, runs), stateCheck))
     },
     check: (history, context, outside) =>
       [POSTGRES_SEEDS.in(outside), ...STORE_TRIALS.in(outside).values()].some(one => one?.wasLate)

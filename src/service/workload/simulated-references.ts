@@ -16,6 +16,7 @@ import { CALLER_HOST } from '../requests/sent-requests.ts'
 import { WAITS_LONG } from '../traffic/expectations.ts'
 import { IS_INPUT_SENT } from '../../../workloads/outside.ts'
 
+const MAX_RECENT_RUNS = 12
 const MIN_BASELINE_STEPS = 60
 const BASELINE_STEPS_PER_FEED = 10
 /** The repeated baseline begins in another second, and lasts beyond the end of a window of one minute. */
@@ -38,13 +39,15 @@ export class SimulatedReferences {
   private readonly definition: ServiceDefinition
   /** These runs depend on the definition alone, so every worker and every replay gets the same ones. */
   private readonly shared: Partial<Record<'baseline' | 'repeated' | 'idle' | 'concurrent', RunObservation>> = {}
+  /** The report of a failure runs its trial again, also without each of its faults, and needs the same serial runs. */
+  private readonly recent = new Map<string, RunObservation>()
 
   constructor(definition: ServiceDefinition) {
     this.definition = definition
   }
 
   of(trial: RunObservation, runs: ControlRuns): ReferenceRuns {
-    const { definition, shared } = this
+    const { definition, shared, recent } = this
     const { records, feeds } = definition
     const operations = records?.[1] ?? Math.max(MIN_BASELINE_STEPS, BASELINE_STEPS_PER_FEED * feeds.length)
     const observed = async (run: Promise<FinishedRun>) => observeRun(definition, await run)
@@ -67,7 +70,12 @@ export class SimulatedReferences {
       async serial(order, pace) {
         if (order.length === 0 && pace === 'patient') return (shared.idle ??= await serial('baseline', { steps: [] }))
         const steps = pace === 'as-trial' ? order : order.map(step => ({ ...step, at: 0 }))
-        return serial('trial', { steps, ...settingsOf(pace, await baseline(), trial) })
+        const changes = { steps, ...settingsOf(pace, await baseline(), trial) }
+        const key = JSON.stringify([runs.inputKey(), changes])
+        const run = recent.get(key) ?? (await serial('trial', changes))
+        recent.set(key, run)
+        if (recent.size > MAX_RECENT_RUNS) recent.delete(recent.keys().next().value!)
+        return run
       },
       longer: () => observed(runs.again(WAITS_LONG.given(true))),
       concurrentBaseline: async () => (shared.concurrent ??= await observed(runs.baseline(operations))),

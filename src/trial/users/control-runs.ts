@@ -6,7 +6,7 @@ import { DEFAULT_GENERATE_OPTIONS } from '../../plan/generate-options.ts'
 import { generatePlan } from '../../plan/generate-plan.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { FEW_EMPTY_RECORDS } from '../../plan/savings.ts'
-import { serialPlan } from './serial-plan.ts'
+import { serialPlan, serialSteps } from './serial-plan.ts'
 
 /** Long enough that records still arrive after a slow service has joined its group. */
 const BASELINE_MS = 15_000
@@ -25,6 +25,7 @@ export function controlRuns(
   run: (plan: Plan, given?: ReadonlyMap<string, unknown>) => Promise<FinishedRun>,
 ): ControlRuns {
   return {
+    inputKey: () => JSON.stringify([serialSteps(plan, ''), plan.topics]),
     baseline: operations => run(baselinePlan(workload, operations)),
     serial: (options, given) => run(serialPlan(baselinePlan(workload, options.operations), plan, options), given),
     withoutFaults: () => run(withoutFaults(plan)),

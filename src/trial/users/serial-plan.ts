@@ -9,11 +9,14 @@ import type { Plan } from '../../plan/plan.ts'
 const START_US = msToUs(40_000)
 const STEP_US = msToUs(9_000)
 
+/** All steps stay in the plan, also the ones that are not sent, because each may have seeded rows. */
+export const serialSteps = ({ operations }: Plan, sender: string) =>
+  operations.filter(isInputOperation).map(step => ({ ...step, client: sender, at: 0 }))
+
 export function serialPlan(baseline: Plan, trial: Plan, options: SerialRunOptions): Plan {
   const { input, sender, variant, lastsUs } = options
   const source = input === 'trial' ? trial : baseline
-  // All steps stay in the plan, also the ones that are not sent, because each may have seeded rows.
-  const steps = source.operations.filter(isInputOperation).map(step => ({ ...step, client: sender, at: 0 }))
+  const steps = serialSteps(source, sender)
   const nextId = steps.reduce((last, { id }) => Math.max(last, id), 0) + 1
   const programs = groupBy(
     baseline.operations.filter(operation => operation.f === 'run'),

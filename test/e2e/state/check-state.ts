@@ -1,10 +1,9 @@
 /** `npm run check -- state`: the default check must find each mistake in `services`, and pass each correct program. */
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { dirname, join, resolve } from 'node:path'
+import { join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Command, InvalidArgumentError, Option } from 'commander'
-import type { BaselineEvidence, StateEvidence } from '../../../checkers/sinks.ts'
 import { check, counts } from '../../../scripts/check-report.ts'
 import { campaign, type Outcome } from '../stores/projects.ts'
 import { EMPTY_SINKS, type Program, PROGRAMS } from './programs.ts'
@@ -38,21 +37,18 @@ const options = new Command('check-state')
 
 const out = resolve(options.out ?? mkdtempSync(join(tmpdir(), 'kafka-trial-state-')))
 
-function describeFailure({ anomaly, title, report }: Outcome['failures'][number]): readonly string[] {
-  if (report === undefined) return [`${anomaly}: ${title}`]
-  const { finding } = JSON.parse(readFileSync(resolve(HERE, dirname(report), 'verdict.json'), 'utf8')) as {
-    finding: { evidence: (Partial<StateEvidence> & BaselineEvidence) | null } | null
-  }
-  const { place, accept } = finding?.evidence ?? {}
-  return [`${anomaly}${place ? ` in ${place}` : ''}: ${title}`, ...(accept ? [`accept: ${accept}`] : [])]
-}
+const describeFailure = ({ anomaly, title, accept }: Outcome['failures'][number]): readonly string[] => [
+  `${anomaly}: ${title}`,
+  ...(accept ? [`accept: ${accept}`] : []),
+]
 
 async function run({ name, isCorrect }: Program): Promise<string> {
   const { runtime, seeds, rounds, seed } = options
   const flags = [
     ...(runtime === 'entry' ? [name, '--seeds', `${seeds}`] : [`${name}-command`]),
     ...(rounds === undefined ? [] : ['--rounds', `${rounds}`]),
-    ...(isCorrect ? [] : ['--max-failures', '1']),
+    // The report of an expected failure would take longer than finding it.
+    ...(isCorrect ? [] : ['--max-failures', '1', '--report', 'never']),
   ]
   const outcome = await campaign(HERE, [
     ...flags,

@@ -66,7 +66,12 @@ export interface Outcome {
   readonly invalid: number
   readonly unknown: number
   readonly known: number
-  readonly failures: readonly { readonly anomaly: string; readonly title: string; readonly report?: string }[]
+  readonly failures: readonly {
+    readonly anomaly: string
+    readonly title: string
+    readonly report?: string
+    readonly accept?: string
+  }[]
   readonly undecided: readonly { readonly reason: string }[]
   readonly problems: readonly unknown[]
   readonly marks: Readonly<Record<string, number>>
