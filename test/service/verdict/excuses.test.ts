@@ -233,3 +233,13 @@ describe('a real process that has not committed a record', () => {
     expect(await outcomeOf(model, withFault(2, 'crash'))).toBe(outcome)
   })
 })
+
+it.each([
+  ['full', 'wrong-state', true],
+  ['unconfirmed', 'wrong-state', false],
+  ['none', 'valid', false],
+] as const)('the state check %s gives %s, and repeats the times of the trial: %s', async (stateCheck, ...expected) => {
+  const handle: Handler = ({ id }, world) => (world.claim('seen', id), world.add('totals', 'all', 5))
+  const { outcome, paces } = await verdictOf({ handle, stateCheck }, [...SIX, 2])
+  expect([outcome, paces.includes('as-trial')]).toEqual(expected)
+})

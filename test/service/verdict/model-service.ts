@@ -2,6 +2,7 @@
  * A third runtime for tests of the verdict: a service is a function, and a trial is a list of deliveries. It makes the
  * same observations as the real runtimes, in microseconds instead of seconds.
  */
+import type { StateCheck } from '../../../workloads/contract.ts'
 import { draw32 } from '../../../src/base/random.ts'
 import { repeatedOrder } from '../../../src/service/baseline/commit-order.ts'
 import type { ReferenceRuns, ReferenceStep } from '../../../src/service/baseline/reference-runs.ts'
@@ -120,6 +121,7 @@ export interface Model extends Partial<ServiceDefinition> {
   /** Runs after the wait for late work. */
   readonly end?: (world: World, hasWaitedLong: boolean) => void
   readonly hasRequests?: boolean
+  readonly stateCheck?: StateCheck
   /** The tables whose column `key` the database would number if the service left it out. */
   readonly numbered?: readonly string[]
   /** Changes the observation of the trial. */
@@ -239,7 +241,9 @@ export async function verdictOf(model: Model, deliveries: readonly Delivery[], h
   }
   const trial = trialOf(false)
   // A recording stores the comparison.
-  const comparison = JSON.parse(JSON.stringify(await compareRun(definition, trial, runs))) as ServiceComparison
+  const comparison = JSON.parse(
+    JSON.stringify(await compareRun(definition, trial, runs, model.stateCheck)),
+  ) as ServiceComparison
   const verdict = defaultVerdict(definition, trial, comparison)
   const findings = verdict.findings.filter(({ anomaly }) => !definition.allowed?.includes(anomaly))
   const outcome = verdict.unchecked ? 'unknown' : (findings[0]?.anomaly ?? (verdict.incomplete ? 'unknown' : 'valid'))
