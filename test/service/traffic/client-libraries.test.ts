@@ -13,6 +13,8 @@ import {
   type Sight,
 } from '../../../src/service/traffic/client-libraries.ts'
 import { type Blockage, Blockages, type Stall } from '../../../src/service/traffic/client-stalls.ts'
+import { ServiceActivity } from '../../../src/service/service-activity.ts'
+import { attribution } from '../../../src/service/verdict/attribution.ts'
 import { ServiceTraffic } from '../../../src/service/traffic/service-traffic.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
@@ -127,6 +129,21 @@ describe('a stall', () => {
     expect(statusOf(withPlatformatic, 'stalled-before')).toBe('bad')
     expect(statusOf(withPlatformatic, 'stalled-later')).toBe('bad')
     expect(statusOf(withKafkajs, 'stalled-then')).toBe('bad')
+  })
+
+  it('that a bug of the client explains does not excuse a lost record of the same trial', () => {
+    const blockages = new Blockages()
+    blockages.fetches('main', 'orders-0', 4, 0)
+    blockages.failsAtAbortMarker('main', 100_000)
+    const sights = new Map([['main', new Set(['abort marker'])]])
+    const traffic = { sights, blockages, abortedIds: new Map(), neverRead: stallOf('main', 'orders-0').unread }
+    const [stall, loss] = [found('no-progress'), found('never-handled')]
+    const attribute = attribution([], [stall as never], {
+      traffic: traffic as unknown as ServiceTraffic,
+      activity: new ServiceActivity(),
+      entries: new Map([['main', withPlatformatic]]),
+    })
+    expect([stall, loss].map(one => attribute(one, one as never).status)).toEqual(['known', 'bad'])
   })
 })
 

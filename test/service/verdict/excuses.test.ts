@@ -1,6 +1,10 @@
 /** Tests that each harmless explanation of a difference excuses only what it explains. */
 import { afterEach, describe, expect, it } from 'vitest'
 import { addSecret, forgetSecrets, masked } from '../../../src/base/secrets.ts'
+import { learnEndpoints } from '../../../src/service/baseline/endpoints.ts'
+import { withoutFaults } from '../../../src/service/observation/notes.ts'
+import { SERVICE_ACTIVITY } from '../../../src/service/service-activity.ts'
+import { TRAFFIC } from '../../../src/service/traffic/service-traffic.ts'
 import { type Delivery, type Handler, idOf, type Model, outcomeOf, upTo, verdictOf } from './model-service.ts'
 
 const SIX = upTo(6)
@@ -9,7 +13,7 @@ const allWith = (fault: string): readonly Delivery[] => SIX.map(n => [n, fault])
 
 describe('work that the idle service also does', () => {
   const feeds = [{ name: 'orders' }, { name: 'refunds' }]
-  const heartbeat: Model['end'] = world => world.put('heartbeats', { key: 'billing', at: world.random() })
+  const heartbeat: Model['end'] = world => world.put('heartbeats', { key: 'billing', at: world.now })
   const billsOrders =
     (refund: Handler): Handler =>
     (record, world) =>
@@ -17,6 +21,15 @@ describe('work that the idle service also does', () => {
 
   it('does not show that a feed was handled', async () => {
     expect(await outcomeOf({ feeds, handle: billsOrders(() => {}), end: heartbeat }, SIX)).toBe('never-handled')
+  })
+
+  it('does not show it either if it happens to come during a step', async () => {
+    const model: Model = {
+      feeds,
+      handle: billsOrders(({ n }, world) => n === 1 && heartbeat(world, true)),
+      end: world => world.get('heartbeats', 'billing') ?? heartbeat(world, true),
+    }
+    expect(await outcomeOf(model, SIX)).toBe('never-handled')
   })
 
   it('does not hide a total that the service creates at its start', async () => {
@@ -69,6 +82,15 @@ describe('batching', () => {
     })
     const { state, ...verdict } = await verdictOf({ handle }, allWith(fault))
     expect([verdict.outcome, state?.coverage[0]]).toMatchObject([outcome, { method: 'items' }])
+  })
+
+  it('does not take records without a key for older values of one key', async () => {
+    const handle: Handler = ({ id, n, fault }, world) => {
+      world.claim('seen', id)
+      if (n === 0) world.send('alerts', 'first', 'status')
+      else if (fault === undefined || n === 5) world.send('alerts', `alert ${n}`)
+    }
+    expect(await outcomeOf({ handle }, allWith('batch'))).toBe('never-handled')
   })
 
   it('leaves a column unknown that depends on it, and still reports another one', async () => {
@@ -242,4 +264,24 @@ it.each([
   const handle: Handler = ({ id }, world) => (world.claim('seen', id), world.add('totals', 'all', 5))
   const { outcome, paces } = await verdictOf({ handle, stateCheck }, [...SIX, 2])
   expect([outcome, paces.includes('as-trial')]).toEqual(expected)
+})
+
+it('rounds the last digits of a sum of floating-point numbers', async () => {
+  const handle: Handler = ({ id, fault }, world) => world.put('sums', { key: id, sum: fault ? 0.1 + 0.2 : 0.3 })
+  expect(await outcomeOf({ handle }, withFault(2, 'reordered'))).toBe('valid')
+})
+
+it('keeps two endpoints apart that only one run calls, if it calls them often', () => {
+  const sinks = ['charges', 'refunds'].map(path => `POST http://pay.test/${path}`)
+  const state = sinks.flatMap(place => upTo(4).map(() => ({ place, text: '' })))
+  expect(learnEndpoints([{ state }])).toEqual(sinks)
+})
+
+it('fails a crash without any fault only beyond `limits.crashes`', () => {
+  const outside = new Map<string, unknown>()
+  TRAFFIC.set(outside, { lateWork: { firstFetchAt: 0, arrivals: [] } } as never)
+  SERVICE_ACTIVITY.of(outside).crashes.ends('client-3', 'billing', 'exit code 1', 5)
+  const anomalies = (crashes: number) =>
+    withoutFaults({ history: [], outside }, Infinity, { crashes }).findings.map(({ anomaly }) => anomaly)
+  expect([anomalies(0), anomalies(1)]).toEqual([['consumer-crashed'], []])
 })
