@@ -4,7 +4,6 @@
  * or a retry that never ends is none.
  */
 import { type Micros, msToUs } from '../../base/time.ts'
-import { SentWrites } from '../databases/postgres/sent-writes.ts'
 import type { ByteTap } from '../runtime/runtime.ts'
 import { idsIn } from '../traces.ts'
 
@@ -72,9 +71,8 @@ export class LateWork {
     }
   }
 
-  /** Follows a connection to PostgreSQL. */
-  followStatements(inner: ByteTap | undefined): ByteTap {
-    const writes = new SentWrites()
+  /** Follows a connection to a database. @param writes picks the messages of writes out of what the client sends */
+  followStatements(inner: ByteTap | undefined, writes: { read(bytes: Uint8Array): readonly Uint8Array[] }): ByteTap {
     return {
       sends: (bytes, send) => {
         const texts = writes.read(bytes).map(message => Buffer.from(message).toString('latin1', 5))

@@ -16,6 +16,7 @@ import { observeRequests } from '../requests/observe-requests.ts'
 import { routeOf } from '../runtime/routes.ts'
 import { SERVICE_ACTIVITY } from '../service-activity.ts'
 import { ServiceTraffic } from '../traffic/service-traffic.ts'
+import { SentWrites } from '../databases/postgres/sent-writes.ts'
 import { POSTGRES_PORT } from '../databases/postgres/server.ts'
 import { POSTGRES_SEEDS } from '../databases/postgres-host.ts'
 import { STORE_TRIALS } from '../databases/store-host.ts'
@@ -124,7 +125,7 @@ export function* runService(runtime: ServiceRuntime, context: ClientContext, pro
           : undefined,
       followBytes(address) {
         const tap = observed.followBytes(address)
-        return address.port === POSTGRES_PORT ? (traffic.lateWork?.followStatements(tap) ?? tap) : tap
+        return address.port === POSTGRES_PORT ? (traffic.lateWork?.followStatements(tap, new SentWrites()) ?? tap) : tap
       },
       followSqlite: sqliteFollower(context, program, traffic, observed),
       wrote: line => {

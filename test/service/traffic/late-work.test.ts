@@ -1,6 +1,7 @@
 /** Tests how long a trial waits for late work. */
 import { expect, it } from 'vitest'
 import { message, queryMessage } from '../../../src/service/databases/postgres/protocol.ts'
+import { SentWrites } from '../../../src/service/databases/postgres/sent-writes.ts'
 import { LateWork, type LateWorkOptions } from '../../../src/service/traffic/late-work.ts'
 
 const ID = 1_000_001
@@ -18,7 +19,8 @@ function endOf(work: (late: LateWork, second: number) => unknown, options: Parti
   return second
 }
 
-const sends = (late: LateWork, sql: string): void => late.followStatements(undefined).sends(queryMessage(sql), () => {})
+const sends = (late: LateWork, sql: string): void =>
+  late.followStatements(undefined, new SentWrites()).sends(queryMessage(sql), () => {})
 const inserts = (late: LateWork): void => sends(late, `INSERT INTO outbox VALUES (${ID})`)
 
 it('is short when each record has been written somewhere', () => {
@@ -42,7 +44,7 @@ it('ends although a heartbeat goes on, also one with the same id or with numbers
 
 it('takes the values of a prepared write for progress, and those of a locking read for none', () => {
   const binds = (name: string) => (late: LateWork) => {
-    const tap = late.followStatements(undefined)
+    const tap = late.followStatements(undefined, new SentWrites())
     const bytes = Buffer.concat([
       Buffer.of(0, 0, 0, 9, 0, 3, 0, 0, 0),
       message('P', 'write', 'insert into bills values ($1)'),
