@@ -98,9 +98,18 @@ describe('a service with a table of processed events', LONG, () => {
     expect(placeCountsOf(results)).toMatchObject(counts(2))
 
     const runs = vi.spyOn(workload, 'prepare')
-    const early = await runTrial({ ...plan, faults: [{ ...plan.faults[0]!, when: { at: 1_000_000 } }] }, workload)
+    const faults = [{ ...plan.faults[0]!, when: { at: 1_000_000 } }]
+    const early = await runTrial({ ...plan, faults }, workload)
     expect(early.verdict).toBe('valid')
     expect(placeCountsOf(early.results)).toMatchObject(counts(3))
+    // The first trial had the same input, so its reference run serves again.
+    expect(runs).toHaveBeenCalledTimes(1)
+
+    runs.mockClear()
+    const operations = plan.operations.map(one =>
+      one.f === 'send' && one.key === 'slow' ? { ...one, key: 'new' } : one,
+    )
+    expect((await runTrial({ ...plan, faults, operations }, workload)).verdict).toBe('valid')
     expect(runs).toHaveBeenCalledTimes(2)
   })
 
