@@ -152,6 +152,8 @@ export interface CheckResult {
   readonly sideEffects?: PlaceCounts
   /** With the verdict `unknown`: its reason does not depend on faults, so further trials would show nothing. */
   readonly isHopeless?: true
+  /** With the verdict `unknown`: the service works in this trial, but a single instance does not finish its input. */
+  readonly isReferenceStuck?: true
   /** Only of services; absent: none. */
   readonly notes?: readonly Note[]
 }

@@ -17,6 +17,7 @@ export interface TriedService {
   readonly finding: Finding | undefined
   /** Why the trial could not be judged. */
   readonly reason: string | undefined
+  readonly isReferenceStuck: boolean
   /** What the service printed last. */
   readonly log: readonly string[]
 }
@@ -41,6 +42,7 @@ export async function tryService(file: string): Promise<TriedService> {
     sideEffects: placeCountsOf(result.results),
     finding,
     reason: result.results.find(({ reason }) => reason !== undefined)?.reason,
+    isReferenceStuck: result.results.some(({ isReferenceStuck }) => isReferenceStuck),
     log: log.lastLines,
   }
 }

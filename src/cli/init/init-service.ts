@@ -165,21 +165,24 @@ function isWorthMore(one: LearnedService, other: LearnedService): boolean {
 /** One whole trial without faults, from the file as it is written. */
 async function confirmed(file: string, inputs: string, output: CliOutput): Promise<boolean> {
   output.progress('a whole trial without faults', true)
-  const { verdict, records, sideEffects, finding, reason, log } = await tryService(file)
+  const { verdict, records, sideEffects, finding, reason, isReferenceStuck, log } = await tryService(file)
   const start = 'tried it once, without faults'
   // The config is right, and a run has something to find.
   const loops = verdict === 'invalid' && 'livelock' in Object(finding?.evidence)
   const repeats = verdict === 'invalid' && ['handled-twice', 'commit-off-by-one'].includes(finding?.anomaly ?? '')
+  const stalls = verdict === 'unknown' && isReferenceStuck
   // With a reason, the trial would be unknown even without its duplicates.
-  const works = verdict === 'valid' || loops || (repeats && reason === undefined)
+  const works = verdict === 'valid' || loops || stalls || (repeats && reason === undefined)
   // Not done for the user: a loss without faults may be the worst finding of all.
   const { topic } = (finding?.anomaly === 'never-handled' ? Object(finding.evidence) : {}) as { topic?: string }
   tell(output, [
     verdict === 'valid'
       ? `${start}: all ${records} ${inputs} were processed`
-      : works
-        ? `${start}: it ${loops ? 'already fails, in an endless loop' : 'works, but does its work twice'}. ${finding!.title} A run with \`--faults none\` shows why`
-        : `${start}, and it does not work yet: ${reason ?? finding?.title ?? verdict}`,
+      : stalls
+        ? `${start}: it works, but stalls as a single instance. A run with \`instances: 1\` shows why`
+        : works
+          ? `${start}: it ${loops ? 'already fails, in an endless loop' : 'works, but does its work twice'}. ${finding!.title} A run with \`--faults none\` shows why`
+          : `${start}, and it does not work yet: ${reason ?? finding?.title ?? verdict}`,
     ...(sideEffects === undefined ? [] : placeLines(sideEffects).map(line => `  ${line}`)),
     ...(works ? [] : logLines(log)),
     ...(topic === undefined ? [] : [`If that is no loss, write in the feed ${topic}:`, '  checked: false,']),

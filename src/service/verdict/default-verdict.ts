@@ -51,13 +51,16 @@ export function defaultVerdict(
   const broken = whyBroken(checked)
   const [unchecked, incomplete] = [whyNothingChecked(checked, state, waitsForLateWork), whyIncomplete(checked, state)]
   const uncheckedFeeds = definition.feeds.flatMap(feed => (feed.checked === false ? feed.name : []))
+  const isStuck = state?.unknown?.code === 'reference-failed'
   const hasValues = sinks.areDeclared && state?.hasComparedValues === true
   return {
     findings: skipped.length > 0 ? skipped : found.map(withErrors),
     acceptedRepeats: isDefault ? repeatFindings(checked, true) : [],
     isAllSkipped: skipped.length > 0,
     unchecked: unchecked === undefined ? undefined : (broken ?? { reason: unchecked }),
-    incomplete: broken ?? (incomplete === undefined ? undefined : { reason: incomplete }),
+    incomplete:
+      broken ??
+      (incomplete === undefined ? undefined : { reason: incomplete, ...(isStuck && { isReferenceStuck: true }) }),
     counts: {
       ...countSinks(checked),
       ...(isDefault && uncheckedFeeds.length > 0 && { unchecked: uncheckedFeeds }),

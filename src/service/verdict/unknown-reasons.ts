@@ -13,7 +13,7 @@ import { undeclaredNote } from './record-findings.ts'
 import type { RunObservation } from '../observation/observation.ts'
 import type { ServiceBaseline } from '../baseline/baseline.ts'
 
-export type UnknownVerdict = Pick<CheckResult, 'isHopeless'> & { readonly reason: string }
+export type UnknownVerdict = Pick<CheckResult, 'isHopeless' | 'isReferenceStuck'> & { readonly reason: string }
 
 /**
  * The services did not get to do their work, so no finding counts.
