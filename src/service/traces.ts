@@ -40,8 +40,8 @@ export interface Trace {
   /** The columns of the row's primary key. */
   readonly key?: readonly string[]
   /**
-   * Columns that the database may number itself, in a way that `skipGeneratedKeys` cannot vary. Each has the table whose
-   * key it is, or to whose key it refers.
+   * Columns that the database may number itself, in a way that `skipGeneratedKeys` cannot vary. Each has the table
+   * whose key it is, or to whose key it refers.
    */
   readonly generated?: Readonly<Record<string, string>>
   /** The machine that has the row in a file of its own. */

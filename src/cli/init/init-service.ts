@@ -175,13 +175,14 @@ async function confirmed(file: string, inputs: string, output: CliOutput): Promi
   const works = verdict === 'valid' || loops || stalls || (repeats && reason === undefined)
   // Not done for the user: a loss without faults may be the worst finding of all.
   const { topic } = (finding?.anomaly === 'never-handled' ? Object(finding.evidence) : {}) as { topic?: string }
+  const problem = loops ? 'already fails, in an endless loop' : 'works, but does its work twice'
   tell(output, [
     verdict === 'valid'
       ? `${start}: all ${records} ${inputs} were processed`
       : stalls
         ? `${start}: it works, but stalls as a single instance. A run with \`instances: 1\` shows why`
         : works
-          ? `${start}: it ${loops ? 'already fails, in an endless loop' : 'works, but does its work twice'}. ${finding!.title} A run with \`--faults none\` shows why`
+          ? `${start}: it ${problem}. ${finding!.title} A run with \`--faults none\` shows why`
           : `${start}, and it does not work yet: ${reason ?? finding?.title ?? verdict}`,
     ...(sideEffects === undefined ? [] : placeLines(sideEffects).map(line => `  ${line}`)),
     ...(works ? [] : logLines(log)),

@@ -51,11 +51,12 @@ function failingWrite({ steps, intervals, writes, errors }: RunObservation, sink
     if (!isNeverWritten && !isAlways) continue
     const { kind, name } = parseSink(sink)
     const failure = `fails for every record that tries it, and no retry succeeds: ${errorText(own.at(-1)!)}`
+    const line = sinks.line(sink, { role: 'bookkeeping' })
     // A routine does not say which tables it writes, so no entry can name it.
     const text =
       name === ''
         ? `a routine of the database ${failure}`
-        : `a write to ${sink} ${failure}. If that is intended, add to \`sinks\`: ${sinks.line(sink, { role: 'bookkeeping' })}`
+        : `a write to ${sink} ${failure}. If that is intended, add to \`sinks\`: ${line}`
     // A host only refuses a call if `responses` says so, and a refusal of some records may be intended too.
     const isCertain = sinks.areDeclared || (isAlways && kind !== 'call' && name !== '')
     return { code: 'failing-write', sink, text, isCertain }

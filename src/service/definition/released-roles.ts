@@ -5,14 +5,15 @@
 import { parseSink } from '../../base/sink-name.ts'
 
 const DEAD_LETTER_TABLE = /^\S*(?:dead|dlq|fail|error|reject|poison|quarantin|parked)/i
-const DEAD_LETTER_TOPIC = /dead|dlq|dlt|fail|error|reject|poison|quarantin|park|un(?:deliver|process|handled|sent)/i
+/** The masks of secrets in released recordings keep these words too. */
+export const FAILURE_WORD = /dead|dlq|dlt|fail|error|reject|poison|quarantin|park|un(?:deliver|process|handled|sent)/i
 const UNMISTAKABLE = /dlq|dlt|dead[-_. ]?letter/i
 const ATTEMPTS = /idempoten|dedup|audit|attempt|(?:\b|_)(?:logs?|locks?|claims?|requests?_?(?:keys?|ids?))\b/i
 
 /** Such a sink is taken for a dead-letter sink if it is empty in the baseline. */
 export function suggestsDeadLetters(sink: string): boolean {
   const { kind, name } = parseSink(sink)
-  return kind !== 'call' && (kind === 'topic' ? DEAD_LETTER_TOPIC : DEAD_LETTER_TABLE).test(name)
+  return kind !== 'call' && (kind === 'topic' ? FAILURE_WORD : DEAD_LETTER_TABLE).test(name)
 }
 
 export const isNamedDeadLetterTopic = (topic: string): boolean => UNMISTAKABLE.test(topic)

@@ -12,7 +12,7 @@ export const STALL_MS = 45_000
 export const FIRST_COMMIT_MS = 35_000
 /** Rounds do not wait for the commits of a service that commits more rarely. */
 export const RARE_COMMITS_MS = 8_000
-/** How long the first write of a service is waited for, and that of a record whose offset is committed. */
+/** The timeout for a service's first write. It also applies to the write for a record whose offset is committed. */
 export const FIRST_WRITE_MS = 12_000
 export const LATE_MS = 1_500
 /** For a service that keeps asking its database: longer than the period of a job that runs every minute. */

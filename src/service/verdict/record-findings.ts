@@ -24,7 +24,8 @@ export function handledText(steps: readonly CheckedStep[]): string {
   const records = steps.filter(({ record }) => record !== undefined)
   const handled = records.filter(({ results }) => results.size > 0)
   const where = [...new Set(handled.flatMap(({ results }) => [...results.keys()]))]
-  return `${handled.length} of ${records.length} records had a side effect${where.length === 0 ? '' : ` (${listed(where)})`}`
+  const sinks = where.length === 0 ? '' : ` (${listed(where)})`
+  return `${handled.length} of ${records.length} records had a side effect${sinks}`
 }
 
 /** @param handled from `handledText` */

@@ -61,7 +61,9 @@ function unmatchedEntries({ definition, run, baseline, sinks }: CheckedRun): rea
       kind: 'sink',
       sink,
       amount: 0,
-      text: `\`sinks\` lists ${sink} as a result, but the baseline writes nothing there. Check its name, its role and the input.`,
+      text:
+        `\`sinks\` lists ${sink} as a result, but the baseline writes nothing there. ` +
+        'Check its name, its role and the input.',
     }))
 }
 

@@ -1,4 +1,4 @@
-/** Finds the steps that leave their id nowhere, although the service writes for them. Only the state can check these. */
+/** Finds the steps that leave their id nowhere, although the service writes for them. Only the state checks these. */
 import { groupBy } from '../../base/group-by.ts'
 import { isSameSink } from '../../base/sink-name.ts'
 import type { ServiceBaseline } from '../baseline/baseline.ts'

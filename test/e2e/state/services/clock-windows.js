@@ -1,4 +1,4 @@
-// Counts each view once, in the window of the wall clock in which it was processed. A fault moves views to later windows.
+// Counts each view once, in the window of the wall clock in which it was processed. Faults move views to later ones.
 const { consume, inTransaction } = require('./consume.js')
 
 const WINDOW_MS = 5000

@@ -97,7 +97,7 @@ describe.skipIf(process.platform !== 'linux')("beside the user's servers", LONG,
   ])('a definition without `isolate` runs after a warning, and connect(%s) reaches %j', async (cache, reached) => {
     const outcome = await run({ decoys: LAPTOP }, project(cache))
     expect(outcome, outcome.output).toMatchObject({ code: 0, network: { kind: 'open' } })
-    // Each start of the service connects, also that of a reference run.
+    // The reference run starts the service again, so it connects more than once.
     expect([...new Set(outcome.reached)]).toEqual(reached)
     expect(outcome.output).toMatch(/^warning: .*localhost:5432.*localhost:6379/m)
   })

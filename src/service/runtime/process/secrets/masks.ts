@@ -3,6 +3,7 @@
  * verdict depends on: different texts stay different, ids stay, and a dead-letter sink is still named like one. A mask
  * is named after its setting, so a token also works for a colleague who has other secrets.
  */
+import { FAILURE_WORD } from '../../../definition/released-roles.ts'
 import { formsOf, MIN_LENGTH, type SecretForm } from '../../../../base/secret-forms.ts'
 import { followsWord, isInWord, type Spelled, SpellingSearch, withSpelling } from '../../../../base/spellings.ts'
 import { idsIn, withoutIds } from '../../../traces.ts'
@@ -19,8 +20,6 @@ interface Secret extends SecretForm {
 
 /** An id, and the character beside it that shows where it ends. */
 const ID_CONTEXT = 8
-/** Part of the format of a mask: released recordings and tokens have masks with these words, so the list is fixed. */
-const FAILURE_WORD = /dead|dlq|dlt|fail|error|reject|poison|quarantin|park|un(?:deliver|process|handled|sent)/i
 const FAILURE_WORDS = new RegExp(FAILURE_WORD, 'gi')
 
 /** All texts here have one character for each byte, as Node reads HTTP, so that binary bodies stay intact. */
