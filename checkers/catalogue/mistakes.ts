@@ -126,6 +126,12 @@ export const MISTAKES = {
     evidence: 'The process runs, but since an error or since it left its group it has sent no fetch and no heartbeat.',
     fix: 'Exit or start the consumer again when it has crashed (kafkajs: the event `CRASH` with `restart: false`).',
   },
+  'error-repeats': {
+    evidence: 'A real process keeps getting the same error, although all faults have ended.',
+    fix:
+      'Some errors leave a client unusable, such as those of a fenced producer. Create the client again after such ' +
+      'an error, or exit, so that the process is started again.',
+  },
   'process-fails': { evidence: 'The process ends with an error at each start, or is not started again.' },
   'stuck-partition': { evidence: 'The partition stands at this record, and the run shows no reason of its own.' },
   'topic-after-subscription': {

@@ -8,6 +8,7 @@ import { recordCase, type ServiceRun } from '../story/service-steps.ts'
 import { isHarness } from '../story/telling-events.ts'
 import { factsOf } from '../story/user-facts.ts'
 import { attemptsIn } from '../story/attempts.ts'
+import { withClientAdvice } from './client-advice.ts'
 import { keyInParallel } from './key-order.ts'
 import { lostRequest } from './lost-request.ts'
 import { lostWork } from './lost-work.ts'
@@ -15,6 +16,7 @@ import { racingDeliveries } from './races.ts'
 import { repeatedWork } from './repeated-work.ts'
 import type { Detector, FoundCause, Scene } from './scene.ts'
 import { slowHandler } from './slow-handler.ts'
+import { stalledProcess } from './stalled-process.ts'
 import { stuckPartitions } from './stuck-partitions.ts'
 import { beganAtEnd, callWithoutTimeout, endlessLoop } from './told-by-finding.ts'
 import { unreadResult } from './unread-topics.ts'
@@ -23,6 +25,7 @@ import { stateCauses } from './wrong-state.ts'
 /** The first that finds anything has the last word: those that explain more come before those that they lead to. */
 const DETECTORS: readonly Detector[] = [
   endlessLoop,
+  stalledProcess,
   beganAtEnd,
   callWithoutTimeout,
   slowHandler,
@@ -53,7 +56,8 @@ export function findCauses(run: ServiceRun, textOf: Scene['textOf']): readonly F
   if (state !== undefined) return [...stateCauses(state, scene), ...given]
   for (const detect of DETECTORS) {
     const found = detect(scene)
-    if (found.length > 0) return [...found, ...given]
+    if (found.length > 0)
+      return [...found.map(one => ({ ...one, cause: withClientAdvice(one.cause, scene) })), ...given]
   }
   return given
 }

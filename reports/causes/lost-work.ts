@@ -11,6 +11,7 @@ import { failureStep } from '../story/service-failures.ts'
 import { isMissing, type RecordCase } from '../story/service-steps.ts'
 import { type Fact, factsOf, isSameProcess } from '../story/user-facts.ts'
 import { type Attempt, attemptText, withTransactionEnd } from '../story/attempts.ts'
+import { passedHeldWrite } from './held-write.ts'
 import { overtaken } from './overtaken-work.ts'
 import { droppedAtSigterm, endOfProcess, type ProcessEnd } from './process-ends.ts'
 import { type Detector, faultsDuring, type FoundCause, idAt, recordFields, type Scene } from './scene.ts'
@@ -55,6 +56,7 @@ export const lostWork: Detector = scene => {
     markedDone(delivery, scene) ??
     metOwnClaim(delivery, scene) ??
     overtaken(delivery, scene) ??
+    passedHeldWrite(delivery, scene) ??
     swallowed(delivery, samples, scene) ??
     committedEarly(delivery, samples, scene)
   return found === undefined ? [] : [found]

@@ -22,6 +22,8 @@ export interface CampaignPage {
   readonly warnings?: readonly string[]
   /** What the verdicts on services cover, as indented lines. */
   readonly sideEffects?: readonly string[]
+  /** The HTML of the table of each sweep. */
+  readonly sweeps?: readonly string[]
   readonly undecided: readonly {
     readonly seed: string
     readonly workload: string
@@ -84,6 +86,7 @@ main { max-width: 1100px; }
 .failure h2 { display: flex; gap: 10px; align-items: baseline; }
 .failure h2 a { overflow-wrap: anywhere; }
 .number { text-align: right; }
+.sweep { overflow-x: auto; }
 .plain td.number, .plain th.number { width: 90px; }
 .columns { display: grid; grid-template-columns: repeat(auto-fit, minmax(290px, 1fr)); gap: 0 28px; align-items: start; }
 `.replace(/\n\s*/g, '\n')
@@ -109,7 +112,7 @@ ${problems.map(problem => `<p role="note"><strong>${escapeHtml(problem)}</strong
 ${(page.warnings ?? []).map(text => `<p role="note" class="warning">${escapeHtml(text)}</p>`).join('\n')}
 ${(page.notes ?? []).map(note => `<p role="note">${escapeHtml(note)}</p>`).join('\n')}
 ${[...failures, ...(page.clusterBugs ?? [])].map(failureHtml).join('\n')}
-${resultsHtml(page)}${sideEffectsHtml(page)}
+${(page.sweeps ?? []).join('\n')}${resultsHtml(page)}${sideEffectsHtml(page)}
 ${coverageHtml(page)}
 </main>`,
   })

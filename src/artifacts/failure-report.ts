@@ -38,6 +38,8 @@ export interface ReportRequest {
   readonly finding?: Finding
   /** Selects the finding from those of the run, when it is not known in advance. */
   readonly choose?: (findings: readonly Finding[]) => Finding | undefined
+  /** What the report of a run without a failure is about. */
+  readonly subject?: Finding
   /** The finding of a monitor that has led to this plan; absent: none has. */
   readonly followed?: Finding
   /** Digests that the run must give. */
@@ -62,7 +64,7 @@ export interface ReportRequest {
   readonly file?: string
   /** How the trial was generated from its seed. */
   readonly origin?: SeedOrigin | undefined
-  /** Only of real processes: the sentences on the guilty round, and the command that runs it again. */
+  /** Only of real processes: the sentences on the failing experiment, and the command that runs it again. */
   readonly repeated?: {
     readonly faults: string
     readonly isolate?: boolean
@@ -133,7 +135,7 @@ export function describeRun(
   // The report of a valid run explains the known issue of Kafka that it showed, if any.
   const known = result.findings.find(({ status }) => status === 'known')
   // The report of a session is also about anomalies that its settings allow.
-  const subject = finding ?? known ?? (plan.served === undefined ? undefined : result.findings[0])
+  const subject = finding ?? request.subject ?? known ?? (plan.served === undefined ? undefined : result.findings[0])
   const { home = homeOf(workload, undefined), file, origin } = request
   const expect = pinned(finding, plan, home)
   const timeline = buildTimeline(trace, { servers: plan.cluster.servers, faults: result.faults })

@@ -8,7 +8,7 @@ import type { ReproduceSection } from '../../reports/report-model.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import { isShipped } from '../../workloads/index.ts'
 import type { Plan } from '../plan/plan.ts'
-import { isRoundToken, isToken } from '../base/token-form.ts'
+import { isExperimentToken, isToken } from '../base/token-form.ts'
 import { findConfigFile, loadConfig } from '../trial/input/load-config.ts'
 import { seedArguments } from './seeds/seed-arguments.ts'
 import type { SeedOrigin } from './seeds/seed-origin.ts'
@@ -60,7 +60,7 @@ export function reproduceLines(run: Reproducible): Pick<ReproduceSection, 'comma
   const bySeed = origin === undefined || isToken(target ?? '') ? undefined : seedCommand(origin, home)
   if (target === undefined)
     return { command: bySeed ?? 'repeat this run with a report, whose folder gets the plan as a file', vitest: '' }
-  const name = isToken(target) || isRoundToken(target) ? target : pathHere(target)
+  const name = isToken(target) || isExperimentToken(target) ? target : pathHere(target)
   if (home === 'test') {
     const option = `regressions: [${inCode(name)}]`
     return {

@@ -11,7 +11,7 @@ import { PLAN_FILE } from './failure-report.ts'
 import { TrialError } from '../base/trial-error.ts'
 import type { Plan } from '../plan/plan.ts'
 import { witnessBitsOf } from '../plan/token/token.ts'
-import { isRoundToken, isToken } from '../base/token-form.ts'
+import { isExperimentToken, isToken } from '../base/token-form.ts'
 import { buildId } from '../trial/build-id.ts'
 import { type PlanFile, readPlanFile } from '../trial/input/plan-file.ts'
 import { type Release, releaseOfBuild } from '../trial/released/releases.ts'
@@ -82,7 +82,7 @@ export async function findReproduction(input: string, workloads: readonly Worklo
       sameBuild: isOfThisBuild,
     }
   }
-  if (isRoundToken(input) && !existsSync(input))
+  if (isExperimentToken(input) && !existsSync(input))
     throw new TrialError(
       'input',
       'this token starts the real processes of a `command` again, which only `trial replay` does',

@@ -8,5 +8,5 @@ const LONG_WORD = /^t\d[\da-zA-Z]{24}/
 export const isDashedToken = (name: string): boolean => DASHED.test(name)
 export const isToken = (name: string): boolean => isDashedToken(name) || LONG_WORD.test(name)
 
-/** It holds no plan, but the rounds that a service with a `command` is to run again. */
-export const isRoundToken = (name: string): boolean => /^r[12]-[\w-]+$/.test(name)
+/** It holds no plan, but the experiments that a service with a `command` is to run again. */
+export const isExperimentToken = (name: string): boolean => /^r[12]-[\w-]+$/.test(name)

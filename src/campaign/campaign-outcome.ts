@@ -1,6 +1,6 @@
 /** The result of a finished campaign, as the summary on the terminal and the reporters receive it. */
 import type { ReportedFailure } from '../artifacts/report-failure.ts'
-import type { Pass } from '../base/pass.ts'
+import type { Sweep } from '../base/sweep.ts'
 import type { CampaignTotals } from './campaign.ts'
 import type { CampaignName, Ending } from './trial-record.ts'
 import { count } from '../base/words.ts'
@@ -13,7 +13,7 @@ export interface CampaignOutcome {
   /** Findings about the simulated servers alone that do not fail the campaign, each once. */
   readonly clusterBugs: readonly DistinctFailure[]
   /** Of the services with a `command`; absent: there is none. */
-  readonly passes?: readonly (Pass & { readonly workload: string })[]
+  readonly passes?: readonly (Sweep & { readonly workload: string })[]
   readonly undecided: readonly UnknownTrial[]
   readonly known: readonly KnownIssueFinding[]
   /** Findings of folded trials (folded-trials.ts), which `known` does not list, by their fix. */

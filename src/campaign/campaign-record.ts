@@ -167,9 +167,10 @@ export class CampaignRecord {
   }
 
   private ending(planned: number | null): Ending {
-    const { totals, mistake } = this.tally
-    if (mistake !== undefined) return 'mistake'
+    const { totals, mistake, passes = [] } = this.tally.result
+    if (mistake !== null) return 'mistake'
     if (this.hopeless !== undefined) return 'unknown'
+    if (passes.some(({ cutShort }) => cutShort === 'time')) return 'time'
     if (planned !== null && totals.trials >= planned) return 'complete'
     const { maxFailures } = this.request
     return maxFailures > 0 && totals.invalid >= maxFailures ? 'failures' : 'time'
@@ -198,7 +199,8 @@ export class CampaignRecord {
   ): Promise<void> {
     // Later trials in which only the same monitor fails are not followed, and belong to this failure.
     const reason = reasonOf(trial.workload, failed.followed ?? failed.finding)
-    if (reported !== undefined) for (const reporter of this.reporters) reporter.onFailure?.(reported)
+    for (const one of reported === undefined ? [] : [reported, ...(trial.furtherFailures ?? [])])
+      for (const reporter of this.reporters) reporter.onFailure?.(one)
     const found =
       reported ?? (isRepeated ? this.brief(failed, trial.workload) : await this.report(failed, trial.workload))
     this.keep({ ...trial, [field]: { ...found, reason, isRepeated } })

@@ -43,8 +43,9 @@ export class CampaignTally {
     addWithoutMarks(this.counts, trial)
     addToTotals(this.totalsOf(workload), trial)
     const found = failure ?? trial.clusterBug
-    if (found !== undefined) this.trials.set(found, { index: trial.index, ...replayed })
-    if (failure !== undefined) this.found.push(failure)
+    for (const one of found === undefined ? [] : [found, ...(trial.furtherFailures ?? [])])
+      this.trials.set(one, { index: trial.index, ...replayed })
+    if (failure !== undefined) this.found.push(failure, ...(trial.furtherFailures ?? []))
     if (trial.clusterBug !== undefined) this.clusterBugs.push(trial.clusterBug)
     for (const { anomaly, mend, link } of trial.known)
       this.known.push({ seed, workload, anomaly, mend, link, ...replayed })

@@ -3,7 +3,7 @@
  * once. After an interrupt no trial starts any more, and trials on worker threads have some seconds to finish. Each
  * trial depends only on the options and its index, never on the number of workers, also in the learning search.
  */
-import type { Pass } from '../base/pass.ts'
+import type { Sweep } from '../base/sweep.ts'
 import { availableParallelism } from 'node:os'
 import type { Note, PlaceCounts, Verdict } from '../../checkers/contract.ts'
 import type { Workload } from '../../workloads/contract.ts'
@@ -90,8 +90,10 @@ export interface TrialSummary extends CampaignJob {
   readonly sideEffects?: PlaceCounts
   /** Only of services: what they did badly without any fault. */
   readonly notes?: readonly Note[]
-  /** Only of a service with a `command`: its rounds, which all together are one trial. */
-  readonly pass?: Pass
+  /** Only of a service with a `command`: its experiments, which all together are one trial. */
+  readonly pass?: Sweep
+  /** The other failures of those experiments, which have their reports. */
+  readonly furtherFailures?: readonly (ReportedFailure & { readonly reason: string; readonly isRepeated: boolean })[]
   /** Why the verdict is `unknown`. */
   readonly reason?: string
   readonly failure?: ShrunkFailure

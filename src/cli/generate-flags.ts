@@ -2,7 +2,7 @@
 import type { Command } from 'commander'
 import { DEFECTS } from '../config/defects.ts'
 import { KNOWN_ISSUES } from '../config/known-issues/known-issues.ts'
-import { ROUND_FAULTS } from '../service/injection/round.ts'
+import { EXPERIMENT_FAULTS } from '../service/injection/fault-catalogue.ts'
 import { FAULT_FAMILIES } from '../nemesis/fault.ts'
 import { FAULT_RATES, PROFILE_NAMES } from '../plan/generate-options.ts'
 import { metadataOption } from './metadata-option.ts'
@@ -15,7 +15,8 @@ export function withGenerateFlags(command: Command): Command {
     .option(
       '--faults <LIST>',
       `families of faults: ${Object.keys(FAULT_FAMILIES).join(', ')}; all or none. A service with a command ` +
-        `takes ${ROUND_FAULTS.join(', ')} instead, where crash hits a broker and kill the service; ` +
+        `also takes ${EXPERIMENT_FAULTS.join(', ')}; ` +
+        'there kill hits the service, and crash or broker-crash a broker; ' +
         'default: all, and the typical ones for a service with an entry',
     )
     .option('--fault-rate <RATE>', FAULT_RATES.join(', '), 'normal')

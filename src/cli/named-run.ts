@@ -5,7 +5,7 @@ import { findReproduction, type Reproduction } from '../artifacts/reproduction.t
 import { findSeed, type FoundSeed, reproductionOfSeed } from '../artifacts/seeds/find-seed.ts'
 import { storedRun, tokenIn } from '../artifacts/stored-runs.ts'
 import { DEFAULT_OUT } from '../artifacts/write-artifacts.ts'
-import { isRoundToken, isToken } from '../base/token-form.ts'
+import { isExperimentToken, isToken } from '../base/token-form.ts'
 import type { TrialConfig } from '../trial/input/load-config.ts'
 import type { CommonFlags } from './command-context.ts'
 import { type LoadedConfig, loadWorkloads } from './load-workloads.ts'
@@ -24,7 +24,7 @@ export interface NamedRun extends LoadedConfig {
  */
 export async function findRun(name: string, flags: Flags, output: CliOutput): Promise<NamedRun> {
   const loaded = await loadWorkloads(flags)
-  if (isToken(name) || isRoundToken(name)) return { ...loaded, source: name }
+  if (isToken(name) || isExperimentToken(name)) return { ...loaded, source: name }
   const outs = foldersOfRuns(flags.out, loaded.config)
   const folder = storedRun(name, outs)
   if (folder !== undefined) return { ...loaded, source: tokenIn(folder) ?? folder }

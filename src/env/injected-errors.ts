@@ -63,6 +63,7 @@ export const BROKER_ERRORS = {
   GROUP_AUTHORIZATION_FAILED: kind('GROUP_AUTHORIZATION_FAILED', 'offset-commit'),
   UNKNOWN_SERVER_ERROR: kind('UNKNOWN_SERVER_ERROR', 'produce', 'offset-commit'),
   NOT_ENOUGH_REPLICAS: kind('NOT_ENOUGH_REPLICAS', 'produce-all'),
+  COORDINATOR_NOT_AVAILABLE: kind('COORDINATOR_NOT_AVAILABLE', 'offset-commit'),
 } as const
 
 /** Of Redis, MongoDB and MySQL. Each store responds with its own code for the condition. */

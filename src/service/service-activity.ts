@@ -137,7 +137,7 @@ export class ServiceActivity {
   }
 
   /** What the services did last, in one sentence for each program. */
-  get lastWords(): string {
+  get lastOutput(): string {
     const byProgram = new Map<string, Process>()
     for (const process of this.processes.values())
       if (process.ends >= (byProgram.get(process.program)?.ends ?? 0)) byProgram.set(process.program, process)

@@ -5,7 +5,7 @@ import { workloadNamed } from '../artifacts/reproduction.ts'
 import { DEFAULT_OUT } from '../artifacts/write-artifacts.ts'
 import { TrialError } from '../base/trial-error.ts'
 import { replayExperiment } from '../campaign/commands/replay-experiment.ts'
-import { readRoundToken } from '../service/injection/round-token.ts'
+import { readExperimentToken } from '../service/injection/experiment-token.ts'
 import type { TrialResult } from '../trial/trial-result.ts'
 import { warningsOn } from '../trial/users/notes.ts'
 import type { ReplayOptions } from './replay-token.ts'
@@ -20,7 +20,7 @@ export async function replayCommand(
 ): Promise<TrialResult> {
   const { expect, signal, config, isolate, allowRealServers, out = DEFAULT_OUT } = options
   signal?.throwIfAborted()
-  const pinned = readRoundToken(token)
+  const pinned = readExperimentToken(token)
   const workload = workloadNamed(pinned.workload, workloads)
   if (workload.command === undefined)
     throw new TrialError(
@@ -42,7 +42,7 @@ export async function replayCommand(
       config: await configForProcesses(config),
       configFile: typeof home === 'string' ? undefined : home.config,
       failsOnClusterBug: options.failOnClusterBug === true,
-      onSession: last => (result = last),
+      onResult: last => (result = last),
     },
     output,
   )

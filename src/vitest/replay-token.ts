@@ -13,7 +13,7 @@ import { runWhatIf } from '../artifacts/what-if.ts'
 import { DEFAULT_OUT, prepareOut, prepareReport } from '../artifacts/write-artifacts.ts'
 import { terminalDigest } from '../../reports/text/terminal-digest.ts'
 import { plainText } from '../base/plain-text.ts'
-import { isRoundToken, isToken } from '../base/token-form.ts'
+import { isExperimentToken, isToken } from '../base/token-form.ts'
 import { besideClusterBugs } from '../trial/attribution/cluster-bugs.ts'
 import { loadConfiguredWorkloads } from '../trial/input/load-config.ts'
 import type { TrialResult } from '../trial/trial-result.ts'
@@ -83,7 +83,7 @@ async function replay(tokenOrFile: string, options: ReplayOptions): Promise<Tria
   const workloads = await workloadsOf(options)
   const runCommand = async (token: string): Promise<TrialResult> =>
     (await import('./replay-command.ts')).replayCommand(token, workloads, options)
-  if (isRoundToken(tokenOrFile) && !existsSync(tokenOrFile)) return runCommand(tokenOrFile)
+  if (isExperimentToken(tokenOrFile) && !existsSync(tokenOrFile)) return runCommand(tokenOrFile)
   const reproduction = await reproductionOf(tokenOrFile, workloads, options.out ?? DEFAULT_OUT)
   // A recording shows its anomaly whatever the code is now.
   if (reproduction.workload.command !== undefined && !isExact(options)) {

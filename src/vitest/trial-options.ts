@@ -1,7 +1,7 @@
 /** The options of `runTrials`. Most have the name and the meaning of a flag of `trial run`. */
 import type { Workload } from '../../workloads/contract.ts'
 import type { GenerateOptions } from '../plan/generate-options.ts'
-import type { RoundFault } from '../service/injection/round.ts'
+import type { ExperimentFault } from '../service/injection/fault-catalogue.ts'
 
 /** The argument of `runTrials`. */
 export interface RunTrialsOptions extends Partial<Omit<GenerateOptions, 'workload' | 'small'>> {
@@ -62,10 +62,10 @@ export interface RunTrialsOptions extends Partial<Omit<GenerateOptions, 'workloa
   /** Path of a config file that defines the workload. Its trials then run on worker threads. */
   readonly config?: string
   /**
-   * Families of faults; for a `command`: `kill`, `pause`, `deploy`, `cut` and `crash`.
+   * Families of faults. A `command` also takes the faults of its sweep, such as `kill` and `refuse`.
    * @default all, and the typical ones for a service with an `entry`
    */
-  readonly faults?: readonly (GenerateOptions['families'][number] | RoundFault)[] | 'all' | 'none'
+  readonly faults?: readonly (GenerateOptions['families'][number] | ExperimentFault | 'broker-crash')[] | 'all' | 'none'
   /**
    * Number of experiments for a `command`.
    * @default each fault at each injection point, and a few pairs

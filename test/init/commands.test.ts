@@ -9,7 +9,7 @@ import { CommandLearner } from '../../src/init/command/learn-command.ts'
 import { configText } from '../../src/init/config-text.ts'
 import type { Draft } from '../../src/init/draft.ts'
 import { openProject } from '../../src/init/project.ts'
-import type { CommandSurvey } from '../../src/service/injection/round.ts'
+import type { CommandSurvey } from '../../src/service/injection/command-survey.ts'
 import { emptyFolder, removeFolders } from '../cli/run-cli.ts'
 import { DJANGO, FASTAPI, GO, PLAIN_JAVA, SCRIPT, SPRING } from './other-languages.ts'
 import type { Files } from './projects.ts'
@@ -140,7 +140,6 @@ const idle: CommandSurvey = {
   reads: ['sales'],
   writes: [],
   places: [],
-  moments: [],
   instances: 2,
   output: [],
 }

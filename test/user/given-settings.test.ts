@@ -15,7 +15,7 @@ import {
 import { DEFAULT_GENERATE_OPTIONS, type GenerateOptions } from '../../src/plan/generate-options.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'
 import type { Plan } from '../../src/plan/plan.ts'
-import { sessionPlan } from '../../src/service/injection/session-plan.ts'
+import { processPlan } from '../../src/service/injection/process-plan.ts'
 import type { CommandService } from '../../src/service/workload/command-workload.ts'
 import { runAttributed } from '../../src/trial/attribution/attribute-findings.ts'
 import { notesOf } from '../../src/trial/users/notes.ts'
@@ -91,7 +91,7 @@ it.each([1, 4])('the topics of services have %i replicas as given, with `entry` 
   ]
   const simulated = serviceWith({ entry, feeds })
   const real = serviceWith({ command: ['node', entry], feeds }).command as CommandService
-  const session = sessionPlan(real, { seed: 'a', feeds, instances: 1, rounds: 1 })
+  const session = processPlan(real, { seed: 'a', feeds, instances: 1, experiments: 1 })
   for (const plan of [...plansOf(simulated, 2), baselinePlan(simulated, 3), session.plan]) {
     expect(durabilityOf(plan)).toEqual([replicas, replicas, true])
     expect(brokersOf(plan.cluster).length).toBeGreaterThanOrEqual(replicas)

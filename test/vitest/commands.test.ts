@@ -5,47 +5,47 @@ import { fileURLToPath } from 'node:url'
 import { afterAll, describe, expect, it, vi } from 'vitest'
 import { replayExperiment } from '../../src/campaign/commands/replay-experiment.ts'
 import { defineService } from '../../src/index.ts'
-import { PinnedRounds } from '../../src/service/injection/pinned-rounds.ts'
-import { type Round, roundText } from '../../src/service/injection/round.ts'
+import { PinnedExperiments } from '../../src/service/injection/pinned-experiments.ts'
+import { type Experiment, experimentText } from '../../src/service/injection/experiment.ts'
 import { runTrials } from '../../src/vitest/index.ts'
 import { TestOutput } from '../../src/vitest/test-output.ts'
 import { emptyFolder, removeFolders } from '../cli/run-cli.ts'
 import { LONG } from '../long.ts'
 
 const COPIER = fileURLToPath(new URL('../service/programs/real-copier.cjs', import.meta.url))
-const kill = (moment: string): Round => [{ fault: 'kill', moment }]
+const kill = (point: string): Experiment => [{ fault: 'kill', point }]
 
 afterAll(removeFolders)
 
 describe('a pinned fault', () => {
   const points = [
-    { name: 'before Produce a', kind: 'write' },
-    { name: 'before OffsetCommit', kind: 'commit' },
+    { name: 'before Produce a', kind: 'write', protocol: 'kafka' },
+    { name: 'before OffsetCommit', kind: 'commit', protocol: 'kafka' },
   ] as const
   const everywhere = ['kill before OffsetCommit', 'kill before Produce a']
 
   it('is moved only if it does not reach its point', () => {
     const round = kill('before Produce a')
-    const pinned = new PinnedRounds({ rounds: [round] }, points)
+    const pinned = new PinnedExperiments({ experiments: [round] }, points)
     expect(pinned.first()).toEqual([round])
-    expect(pinned.after([{ round, isInjected: true }])).toEqual([])
-    const moved = pinned.after([{ round, isInjected: false }])
-    expect(moved.map(roundText)).toEqual(everywhere)
-    expect(pinned.after(moved.map(one => ({ round: one, isInjected: false })))).toEqual([])
+    expect(pinned.after([{ experiment: round, isInjected: true }])).toEqual([])
+    const moved = pinned.after([{ experiment: round, isInjected: false }])
+    expect(moved.map(experimentText)).toEqual(everywhere)
+    expect(pinned.after(moved.map(one => ({ experiment: one, isInjected: false })))).toEqual([])
   })
 
   it('with stored input runs first, and then keeps its position in the sequence', () => {
     const [before, rare] = [[], kill('before Produce rare')]
-    const pinned = new PinnedRounds({ rounds: [before, rare], input: [] }, points)
+    const pinned = new PinnedExperiments({ experiments: [before, rare], input: [] }, points)
     expect(pinned.first()).toEqual([before, rare])
-    const played = pinned.first().map(round => ({ round, isInjected: false }))
-    expect(pinned.after(played).map(roundText)).toEqual(everywhere.flatMap(text => [roundText(before), text]))
+    const played = pinned.first().map(experiment => ({ experiment, isInjected: false }))
+    expect(pinned.after(played).map(experimentText)).toEqual(everywhere.flatMap(text => [experimentText(before), text]))
     expect(pinned.after(played)).toEqual([])
   })
 
   it('is named if it is injected nowhere', () => {
-    const pinned = new PinnedRounds({ rounds: [kill('before Produce gone')] }, points)
-    expect(pinned.first().map(roundText)).toEqual(everywhere)
+    const pinned = new PinnedExperiments({ experiments: [kill('before Produce gone')] }, points)
+    expect(pinned.first().map(experimentText)).toEqual(everywhere)
     const tried = (isInjected: boolean) => everywhere.map(round => ({ round, isInjected }))
     expect(pinned.unfired(tried(false))).toEqual([expect.stringContaining('kill before Produce gone')])
     expect(pinned.unfired(tried(true))).toEqual([])
@@ -73,7 +73,12 @@ describe.skipIf(process.platform === 'win32')('real processes', LONG, () => {
     ['none', 'valid'],
   ])('with the mistake %s are %s for a pin whose point is gone', async (MISTAKE, verdict) => {
     const workload = defineService({ ...common, command: [process.execPath, COPIER], env: { MISTAKE } })
-    const pin = { workload: 'copier', anomaly: 'never-handled', instances: 1, rounds: [kill('before Produce old')] }
+    const pin = {
+      workload: 'copier',
+      anomaly: 'never-handled',
+      instances: 1,
+      experiments: [kill('before Produce old')],
+    }
     const output = new TestOutput()
     const warn = vi.spyOn(output, 'warn').mockImplementation(() => {})
     const result = await replayExperiment(workload, pin, { out: emptyFolder(), writesReports: false }, output)

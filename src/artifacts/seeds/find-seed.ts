@@ -3,7 +3,7 @@ import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import type { ReportModel } from '../../../reports/report-model.ts'
 import type { Workload } from '../../../workloads/contract.ts'
-import { isRoundToken } from '../../base/token-form.ts'
+import { isExperimentToken } from '../../base/token-form.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { buildId } from '../../trial/build-id.ts'
 import { PLAN_FILE } from '../failure-report.ts'
@@ -56,7 +56,7 @@ export async function reproductionOfSeed(
   warn: Warn,
 ): Promise<Reproduction> {
   const known = { origin, checkers: origin?.checkers }
-  const stored = token === undefined || isRoundToken(token) ? (run ?? token) : token
+  const stored = token === undefined || isExperimentToken(token) ? (run ?? token) : token
   if (stored !== undefined) return { ...(await findReproduction(stored, workloads)), ...known }
   if (origin === undefined)
     throw new TrialError(

@@ -1,7 +1,7 @@
 /** Runs the experiment of a token on the current code of a service with a `command`. */
 import type { Workload } from '../../../workloads/contract.ts'
 import { prepareOut } from '../../artifacts/write-artifacts.ts'
-import type { GuiltyRounds } from '../../service/injection/round-token.ts'
+import type { PinnedFailure } from '../../service/injection/experiment-token.ts'
 import type { TrialConfig } from '../../trial/input/load-config.ts'
 import type { TrialSummary } from '../campaign.ts'
 import type { CampaignOutput } from '../campaign-record.ts'
@@ -17,7 +17,7 @@ interface ExperimentReplay extends Partial<Omit<CommandRun, 'seed' | 'faults' | 
 /** The verdict is valid only if each fault was injected, at its own injection point or at the current ones. */
 export function replayExperiment(
   workload: Workload,
-  pinned: GuiltyRounds,
+  pinned: PinnedFailure,
   options: ExperimentReplay,
   output: CampaignOutput,
 ): Promise<Omit<TrialSummary, 'index'>> {

@@ -14,7 +14,7 @@ import { type Search, SEARCHES, type CampaignShard } from '../search/blocks.ts'
 import { readCorpus } from '../corpus-file.ts'
 import { duration, oneOf, wholeNumber } from '../../base/setting-values.ts'
 import type { Workload } from '../../../workloads/contract.ts'
-import { areAllCommands, roundFaultsOf } from './command-settings.ts'
+import { areAllCommands, experimentFaultsOf } from './command-settings.ts'
 import { type GenerateFlags, generateOptionsOf } from './generate-settings.ts'
 
 /** Names and values are written as on the command line. */
@@ -91,7 +91,7 @@ export function campaignRequestOf(flags: CampaignSettings, subject: Subject): Ca
     saveCorpus: flags.saveCorpus,
     commands: {
       // Beside simulated workloads the setting names their families.
-      faults: roundFaultsOf(hasOnlyCommands || faults === 'none' ? faults : undefined),
+      faults: experimentFaultsOf(hasOnlyCommands || faults === 'none' ? faults : undefined),
       rounds: flags.rounds === undefined ? undefined : wholeNumber('--rounds', flags.rounds, 0, 100_000),
       shrinks: flags.shrink,
       isolate: flags.isolate,

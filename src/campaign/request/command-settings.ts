@@ -1,6 +1,7 @@
 /** What a campaign's settings mean for services with a `command`, which run in real time and on this machine. */
 import { TrialError } from '../../base/trial-error.ts'
-import { ROUND_FAULTS, type RoundFault } from '../../service/injection/round.ts'
+import { FAMILIES } from '../../nemesis/faults/define-fault.ts'
+import { EXPERIMENT_FAULTS, type ExperimentFault, FAULT_CATALOGUE } from '../../service/injection/fault-catalogue.ts'
 import { oneOf } from '../../base/setting-values.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 
@@ -59,8 +60,21 @@ export function refuseUnfitSettings(
   )
 }
 
-/** @throws TrialError('usage') */
-export function roundFaultsOf(text = 'all'): readonly RoundFault[] {
-  if (text === 'all' || text === 'none') return text === 'all' ? ROUND_FAULTS : []
-  return text.split(',').map(name => oneOf('fault for a command', name.trim(), ROUND_FAULTS))
+/** For a `command`, the released name `crash` means only this. */
+const BROKER_CRASH = 'broker-crash'
+const FAULT_NAMES = [...new Set([...EXPERIMENT_FAULTS, BROKER_CRASH, ...FAMILIES] as const)]
+
+/** A family of simulated faults selects those of its faults that real processes have. @throws TrialError('usage') */
+export function experimentFaultsOf(text = 'all'): readonly ExperimentFault[] {
+  if (text === 'all' || text === 'none') return text === 'all' ? EXPERIMENT_FAULTS : []
+  const names = text.split(',').map(name => oneOf('fault for a command', name.trim(), FAULT_NAMES))
+  const isNamed = (fault: ExperimentFault): boolean =>
+    names.some(name => [fault, FAULT_CATALOGUE[fault].family].includes(name === BROKER_CRASH ? 'crash' : name))
+  const faults = EXPERIMENT_FAULTS.filter(isNamed)
+  if (faults.length > 0) return faults
+  throw new TrialError(
+    'usage',
+    `real processes get no faults of ${names.join(' or ')}`,
+    `choose among ${EXPERIMENT_FAULTS.join(', ')}`,
+  )
 }

@@ -33,7 +33,7 @@ import type { CliOutput } from '../output.ts'
 import { loadWorkloads } from '../load-workloads.ts'
 import { findRun, foldersOfRuns, type NamedRun, noteSimulated, reproductionOf } from '../named-run.ts'
 import { checkSeedFlags, originOfFlags, type SeedFlags, withSeedFlags } from '../seed-flags.ts'
-import { isRoundToken, isToken } from '../../base/token-form.ts'
+import { isExperimentToken, isToken } from '../../base/token-form.ts'
 import { type ServiceFlags, typedService, withServiceFlags, wordsBehindDashes } from '../service-flags.ts'
 import { isSwitchedOn } from '../../campaign/request/switches.ts'
 import { showUntil, stepThrough } from '../step/look-at-run.ts'
@@ -85,15 +85,19 @@ export function defineReplay(command: Command): void {
         const named = await (flags.workload === undefined ? findRun : findGenerated)(input, all, output)
         const { source } = named
         const token = typeof source === 'string' ? source : (source.token ?? '')
-        if (!isRoundToken(token) || existsSync(token)) return replay(named, all, output)
+        if (!isExperimentToken(token) || existsSync(token)) return replay(named, all, output)
         refuseInspectOfCommand(flags)
-        return (await import('../replay-round.ts')).replayRound(token, { ...all, ...flagsOfSeed(named) }, output)
+        return (await import('../replay-experiment.ts')).replayExperimentToken(
+          token,
+          { ...all, ...flagsOfSeed(named) },
+          output,
+        )
       }),
     )
 }
 
 async function findGenerated(seed: string, flags: ReplayFlags, output: CliOutput): Promise<NamedRun> {
-  if (isToken(seed) || isRoundToken(seed) || !/^[\w-]+$/.test(seed) || seed === LATEST)
+  if (isToken(seed) || isExperimentToken(seed) || !/^[\w-]+$/.test(seed) || seed === LATEST)
     throw new TrialError('usage', '--workload is only for a seed', 'tokens, plan files and runs name their workload')
   const loaded = await loadWorkloads(flags)
   const origin = originOfFlags(seed, flags, loaded.workloads)

@@ -126,7 +126,6 @@ function tries({ name }: FoundCommand, { place, allowRealServers }: PlacedReques
         reads: [],
         writes: [],
         places: [],
-        moments: [],
         instances: 2,
         output: [],
         isRejected: true,

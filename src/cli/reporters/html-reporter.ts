@@ -1,6 +1,7 @@
 /** Reporter that makes an HTML page of the campaign, with links to the reports of its failures. */
 import { dirname, relative, sep } from 'node:path'
 import { type CampaignFailure, campaignHtml } from '../../../reports/html/campaign-html.ts'
+import { sweepHtml } from '../../../reports/html/sweep-html.ts'
 import { FAULT_KINDS } from '../../nemesis/fault.ts'
 import { firedMark } from '../../trial/coverage/fault-coverage.ts'
 import {
@@ -12,6 +13,7 @@ import {
 } from '../../campaign/campaign-outcome.ts'
 import { warningLines } from '../../campaign/campaign-warnings.ts'
 import { noteLines, reachedMarks, sideEffectLines } from '../run/campaign-summary.ts'
+import { sweepTablesOf } from '../run/sweep-lines.ts'
 import { textReporter } from './reporter.ts'
 
 export const HTML = textReporter('html', (outcome, path) => campaignPage(outcome, dirname(path ?? '')))
@@ -35,7 +37,8 @@ function campaignPage(outcome: CampaignOutcome, folder: string): string {
     build: outcome.campaign.build,
     problems: allProblems(outcome),
     warnings: warningLines(outcome),
-    sideEffects: sideEffectLines(outcome),
+    sideEffects: sideEffectLines(outcome, () => []),
+    sweeps: [...sweepTablesOf(outcome).values()].map(table => sweepHtml(table, linkTo)),
     notes: noteLines(outcome),
     virtualSeconds: outcome.totals.virtualUs / 1e6,
     coverage: {

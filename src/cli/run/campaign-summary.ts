@@ -3,7 +3,6 @@
  * campaign from being passed; with `--marks` also each mark, a count of how often something rare happened.
  */
 import { sourceOf } from '../../../checkers/known-source.ts'
-import type { Pass } from '../../base/pass.ts'
 import { FAULT_KINDS } from '../../nemesis/fault.ts'
 import { coreMarksOf, type MarkCounts } from '../../trial/coverage/coverage.ts'
 import { FAULT_EVENTS, firedMark, isFaultMark, underMark } from '../../trial/coverage/fault-coverage.ts'
@@ -11,6 +10,7 @@ import { noteTexts } from '../../trial/users/notes.ts'
 import { placeLines } from '../../trial/users/place-counts.ts'
 import type { CliOutput } from '../output.ts'
 import { type CampaignOutcome, clusterBugLines } from '../../campaign/campaign-outcome.ts'
+import { sweepLines, sweepTablesOf } from './sweep-lines.ts'
 import { table } from '../table.ts'
 import { count, timeSpan } from '../../base/words.ts'
 import { campaignWarnings, warningLines } from '../../campaign/campaign-warnings.ts'
@@ -67,32 +67,14 @@ export function lossLines({ anomalies }: CampaignOutcome['totals']): readonly st
 }
 
 /** For each service, what its verdict rests on. */
-export function sideEffectLines({ workloads, passes = [] }: CampaignOutcome): readonly string[] {
-  return Object.entries(workloads).flatMap(([name, { sideEffects, faultsAtWork }]) => [
+export function sideEffectLines(outcome: CampaignOutcome, linesOf = sweepLines): readonly string[] {
+  const sweeps = sweepTablesOf(outcome)
+  return Object.entries(outcome.workloads).flatMap(([name, { sideEffects, faultsAtWork }]) => [
     ...(sideEffects === undefined || sideEffects.places.length + (sideEffects.state?.length ?? 0) === 0
       ? []
       : [`side effects of ${name}:`, ...placeLines(sideEffects).map(line => `  ${line}`)]),
-    ...(passes.filter(({ workload }) => workload === name).map(pass => passLines(name, pass))[0] ??
-      (faultsAtWork === undefined ? [] : triedLines(name, faultsAtWork))),
+    ...(sweeps.has(name) ? linesOf(sweeps.get(name)!) : faultsAtWork ? triedLines(name, faultsAtWork) : []),
   ])
-}
-
-/** A line for each injection point, with the faults that were injected there. */
-function passLines(name: string, { moments, planned, tried, isComplete }: Pass): string[] {
-  if (moments.length === 0) return []
-  const injected = tried.filter(({ isInjected }) => isInjected)
-  const singles = injected.filter(({ faults }) => faults === 1).map(({ round }) => round)
-  const faultsAt = (moment: string): string[] => [
-    ...new Set(singles.flatMap(round => (round.replace(/^\w+ /, '') === moment ? round.split(' ', 1) : []))),
-  ]
-  const missed = new Set(tried.flatMap(one => (one.faults > 1 || singles.includes(one.round) ? [] : [one.round])))
-  const pairs = injected.length - singles.length
-  return [
-    `${name}: faults by injection point (${isComplete ? planned : tried.length} of ${count(planned, 'experiment')})`,
-    ...moments.map(moment => `  ${moment}: ${faultsAt(moment).join(', ') || 'not tried'}`),
-    ...(pairs === 0 ? [] : [`  and ${count(pairs, 'pair')} of them`]),
-    ...(missed.size === 0 ? [] : [`  injection point never reached: ${[...missed].join(', ')}`]),
-  ]
 }
 
 function triedLines(name: string, faultsAtWork: MarkCounts): string[] {

@@ -16,6 +16,8 @@ export type ServiceObservation =
   | (OfLine & { readonly kind: 'service-threw'; readonly error: string })
   /** A fetch has brought records of this `topic-partition`. Also made without a trace. */
   | { readonly kind: 'service-got-records'; readonly partition: string; readonly lastOffset: number }
+  /** The first ApiVersions request of a process that names the software of its client. */
+  | { readonly kind: 'service-names-client'; readonly name: string; readonly version: string }
   /** It sends a JoinGroup. */
   | { readonly kind: 'service-joins'; readonly groupId: string; readonly sessionTimeoutMs: number }
   /** What a binary key or value holds that it reads or writes. */
@@ -113,6 +115,9 @@ export type ServiceObservation =
       readonly request: string
       readonly error: string
     })
+
+/** The fault that has held a write until the offset of its record was committed. */
+export const HELD_WRITE = 'held-write'
 
 /** How `request` of `service-refused` begins for a commit of offsets. The name of the group follows. */
 export const COMMIT_REQUEST = 'commit offsets for group'

@@ -1,4 +1,4 @@
-/** Rejects a `command` that is none, and the parts of a definition that only programs inside the simulation can have. */
+/** Rejects a `command` that is none, and the parts of a definition that its runtime cannot have. */
 import type { Refuse } from '../../../workloads/user/scripts/definition-problems.ts'
 import { shownValue as shown } from '../../base/shown-value.ts'
 import type { ProgramDefinition, ServiceDefinition } from './definition.ts'
@@ -21,9 +21,13 @@ const OF_SERVICE: { readonly [Field in keyof ServiceDefinition]?: string } = {
   requests: 'a real process is only fed with records',
 }
 
+const MIN_WAIT_MS = 1_000
+const MAX_WAIT_MS = 900_000
+
 export function checkCommands(definition: ServiceDefinition, refuse: Refuse): void {
   checkIsolation(definition, refuse)
   const programs = [definition, ...Object.values(definition.services ?? {})]
+  checkWaits(definition, programs, refuse)
   if (programs.every(({ command }) => command === undefined)) return
   const refuseFields = (given: object, hints: object): void => {
     for (const [field, hint] of Object.entries(hints))
@@ -38,6 +42,26 @@ export function checkCommands(definition: ServiceDefinition, refuse: Refuse): vo
     refuseFields(program, OF_PROGRAM)
   }
   refuseFields(definition, OF_SERVICE)
+}
+
+function checkWaits(definition: ServiceDefinition, programs: readonly ProgramDefinition[], refuse: Refuse): void {
+  const needsCommand = (field: string): void => {
+    if (definition.command === undefined)
+      refuse(`has both \`entry\` and \`${field}\``, 'a simulated service is judged in virtual time; leave it out')
+  }
+  for (const field of ['outageMs', 'recoveryMs'] as const) {
+    const value = definition[field]
+    if (value === undefined) continue
+    needsCommand(field)
+    if (!Number.isInteger(value) || value < MIN_WAIT_MS || value > MAX_WAIT_MS)
+      refuse(`has ${field}: ${shown(value)}`, `a whole number of milliseconds from ${MIN_WAIT_MS} to ${MAX_WAIT_MS}`)
+  }
+  for (const { ready } of programs) {
+    if (ready === undefined) continue
+    needsCommand('ready')
+    if (!(ready instanceof RegExp) && (typeof ready !== 'string' || ready === ''))
+      refuse(`has ready: ${shown(ready)}`, "a text or a pattern that a line of its output has, such as 'Started'")
+  }
 }
 
 function checkIsolation({ isolate = false, command }: ServiceDefinition, refuse: Refuse): void {

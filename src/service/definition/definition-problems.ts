@@ -41,12 +41,15 @@ const PROGRAM_FIELDS = [
   'restart',
   'gracePeriodMs',
   'scales',
+  'ready',
 ]
 const FIELDS = [
   'name',
   'describes',
   'services',
   'isolate',
+  'outageMs',
+  'recoveryMs',
   'feeds',
   'requests',
   'entities',

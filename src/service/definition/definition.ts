@@ -76,6 +76,12 @@ export interface ProgramDefinition {
    * @default true, except with `instances: 1`, with `sqlite`, or with another `restart` than `always`
    */
   readonly scales?: boolean
+  /**
+   * Only with `command`: a text or pattern in the line that an instance writes when it is ready for experiments.
+   * @default an instance is ready when it reads its topics
+   * @example 'Started Application'
+   */
+  readonly ready?: string | RegExp
 }
 
 /** A program with arguments that migrates the database, such as the command of knex. */
@@ -197,6 +203,16 @@ export interface ServiceDefinition extends ProgramDefinition, FeedOptions {
    * @default false
    */
   readonly isolate?: boolean | IsolationDefinition
+  /**
+   * Only with `command`: for how long a database, host or broker keeps failing, unless the service gives up earlier.
+   * @default 10000
+   */
+  readonly outageMs?: number
+  /**
+   * Only with `command`: how long the service may go without progress after a fault. A longer stall is a failure.
+   * @default a stall fails only with evidence, such as an error that keeps coming, and is otherwise unknown
+   */
+  readonly recoveryMs?: number
   /** Topics that the services read, and that the trial fills. May be left out beside `requests`. */
   readonly feeds: readonly FedTopicDefinition[]
   /**

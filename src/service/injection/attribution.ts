@@ -5,7 +5,7 @@
 import { groupBy } from '../../base/group-by.ts'
 import { type Micros, type Millis, US_PER_MS } from '../../base/time.ts'
 import { endpointsOf, withEndpoint } from './call-names.ts'
-import type { Step, Ways } from './ways.ts'
+import type { Step, RecordTracker } from './record-tracker.ts'
 
 /** These messages have names of their own, so that `#2` in a token keeps counting only the messages with an id. */
 const NO_ID = ' (no id)'
@@ -22,7 +22,7 @@ export interface AttributionRules {
 }
 
 interface Attributed {
-  readonly moment: string
+  readonly point: string
   readonly shape: string
   readonly ids: readonly number[]
   readonly batch: number
@@ -30,7 +30,7 @@ interface Attributed {
 }
 
 export class Attribution {
-  private readonly ways: Ways
+  private readonly tracker: RecordTracker
   private readonly now: () => Micros
   private rules: AttributionRules | undefined
   private endpoints: readonly string[]
@@ -47,8 +47,8 @@ export class Attribution {
   private batches = 0
   private isIdle = false
 
-  constructor(ways: Ways, now: () => Micros, rules?: AttributionRules) {
-    this.ways = ways
+  constructor(tracker: RecordTracker, now: () => Micros, rules?: AttributionRules) {
+    this.tracker = tracker
     this.now = now
     this.rules = rules
     this.endpoints = rules?.endpoints ?? []
@@ -61,15 +61,15 @@ export class Attribution {
     this.counts.clear()
   }
 
-  /** Adds a message to the ways of its records. @returns it with its final name; undefined: it concerns no record */
+  /** Notes a message for its records. @returns it with its final name; undefined: it concerns no record */
   pass(phase: 'before' | 'after', message: Step, host: string): Step | undefined {
-    const { ways, fetchedBy } = this
-    const { kind, acks, sink, ids, tables = [] } = message
-    if (message.isCall === true && phase === 'before' && this.rules === undefined) this.calls.push(message.name)
+    const { tracker, fetchedBy } = this
+    const { kind, protocol, acks, sink, ids, tables = [] } = message
+    if (protocol === 'http' && phase === 'before' && this.rules === undefined) this.calls.push(message.name)
     const step = { ...message, name: withEndpoint(message.name, this.endpoints) }
     if (ids.length === 0) return this.passWithoutId(phase, step, host)
     for (const id of ids) {
-      ways.pass(id, { moment: `${phase} ${step.name}`, kind, acks, sink, host })
+      tracker.pass(id, { point: `${phase} ${step.name}`, kind, protocol, acks, sink, host })
       if (kind === 'fetch') fetchedBy.set(id, (fetchedBy.get(id) ?? new Set<string>()).add(host))
     }
     if (kind === 'write') for (const table of tables) this.written.add(table)
@@ -95,9 +95,9 @@ export class Attribution {
     await wait()
     this.isIdle = false
     this.baseline = this.baseline.filter(({ shape }) => !this.periodic.has(shape))
-    const kept = groupBy(this.baseline, ({ moment }) => moment)
-    this.ways.revise((passed, id) =>
-      passed.isByTime !== true || kept.get(passed.moment)?.some(({ ids }) => ids.includes(id)) ? [passed] : [],
+    const kept = groupBy(this.baseline, ({ point }) => point)
+    this.tracker.revise((passed, id) =>
+      passed.isByTime !== true || kept.get(passed.point)?.some(({ ids }) => ids.includes(id)) ? [passed] : [],
     )
   }
 
@@ -106,40 +106,40 @@ export class Attribution {
     this.endpoints = endpointsOf(this.calls)
     const renamed = (name: string): string => withEndpoint(name, this.endpoints)
     this.periodic = new Set([...this.periodic].map(renamed))
-    this.baseline = this.baseline.map(one => ({ ...one, moment: renamed(one.moment), shape: renamed(one.shape) }))
-    this.ways.revise(passed => [{ ...passed, moment: renamed(passed.moment) }])
+    this.baseline = this.baseline.map(one => ({ ...one, point: renamed(one.point), shape: renamed(one.shape) }))
+    this.tracker.revise(passed => [{ ...passed, point: renamed(passed.point) }])
   }
 
   /** A message that is missing in one batch of the baseline opens a connection, fills a cache, or is a rare job. */
   endBaseline(): AttributionRules {
     const occurrences = new Map<string, number>()
-    for (const [moment, same] of groupBy(this.baseline, one => one.moment)) {
+    for (const [point, same] of groupBy(this.baseline, one => one.point)) {
       const records = new Set(same.flatMap(({ ids }) => ids)).size
       if (new Set(same.map(({ batch }) => batch)).size === this.batches)
-        occurrences.set(moment, Math.max(1, Math.round(same.length / records)))
+        occurrences.set(point, Math.max(1, Math.round(same.length / records)))
     }
-    this.ways.revise(passed => (passed.isByTime !== true || occurrences.has(passed.moment) ? [passed] : []))
+    this.tracker.revise(passed => (passed.isByTime !== true || occurrences.has(passed.point) ? [passed] : []))
     return (this.rules = { periodic: this.periodic, endpoints: this.endpoints, occurrences })
   }
 
   private passWithoutId(phase: 'before' | 'after', step: Step, host: string): Step | undefined {
-    const { ways, rules } = this
-    const { kind, acks, sink, shape = step.name, tables = [] } = step
+    const { tracker, rules } = this
+    const { kind, protocol, acks, sink, shape = step.name, tables = [] } = step
     for (const table of tables) this.polled.add(table)
     if (this.isIdle) this.periodic.add(shape)
     const ids = this.periodic.has(shape) ? [] : this.recordsAt(host)
     if (ids.length === 0) return undefined
     const name = step.name + NO_ID
-    const moment = `${phase} ${name}`
-    if (rules === undefined) this.baseline.push({ moment, shape, ids, batch: this.batches, time: this.now() })
-    if (rules?.occurrences.has(moment) !== false) {
-      const count = (this.counts.get(moment) ?? 0) + 1
-      this.counts.set(moment, count)
-      if (count <= MAX_PER_RECORD * this.fetchedBy.size) ways.progressAt = this.now()
+    const point = `${phase} ${name}`
+    if (rules === undefined) this.baseline.push({ point, shape, ids, batch: this.batches, time: this.now() })
+    if (rules?.occurrences.has(point) !== false) {
+      const count = (this.counts.get(point) ?? 0) + 1
+      this.counts.set(point, count)
+      if (count <= MAX_PER_RECORD * this.fetchedBy.size) tracker.progressAt = this.now()
       // The records of one fetch share these messages, so a second one is no repetition.
       for (const id of ids)
-        if (!ways.passed(id).some(passed => passed.moment === moment))
-          ways.pass(id, { moment, kind, acks, sink, host, isByTime: true })
+        if (!tracker.passed(id).some(passed => passed.point === point))
+          tracker.pass(id, { point, kind, protocol, acks, sink, host, isByTime: true })
     }
     return { ...step, name, ids }
   }
@@ -148,6 +148,6 @@ export class Attribution {
   private recordsAt(host: string): readonly number[] {
     const all = [...this.fetchedBy.keys()]
     const own = all.filter(id => this.fetchedBy.get(id)!.has(host))
-    return [own.filter(id => !this.ways.isCommitted(id)), own].find(ids => ids.length > 0) ?? all
+    return [own.filter(id => !this.tracker.isCommitted(id)), own].find(ids => ids.length > 0) ?? all
   }
 }

@@ -27,7 +27,7 @@ export interface Batch {
   readonly records: readonly SendOperation[]
   /** The ids, as the service sees them, of the records at whose injection points a fault may be injected. */
   readonly targets: readonly number[]
-  /** Fed only if offsets stay uncommitted: clients do not repeat a commit that failed, but the next one covers it. */
+  /** Fed after the faults, to see that the service has recovered. */
   readonly trailers: readonly SendOperation[]
 }
 

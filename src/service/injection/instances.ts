@@ -2,8 +2,17 @@
 import type { Millis } from '../../base/time.ts'
 import { isIdle } from '../../trial/cluster-health.ts'
 import type { ServiceDefinition } from '../definition/definition.ts'
-import { patient, type Stage } from './stage.ts'
-import { LATE_MS, MAX_FAILED_STARTS, SILENCE_MS, STALL_MS, START_MS, SUBSCRIBE_MS } from './wait-limits.ts'
+import type { LiveCluster } from './live-cluster.ts'
+import {
+  LATE_MS,
+  MAX_FAILED_STARTS,
+  MAX_WAIT_MS,
+  scaledTimeout,
+  SILENCE_MS,
+  STALL_MS,
+  START_MS,
+  SUBSCRIBE_MS,
+} from './wait-limits.ts'
 
 export interface InstanceProblem {
   readonly reason: string
@@ -20,60 +29,66 @@ interface StartListener {
 const ofAll = (reason: string): InstanceProblem => ({ reason, isOfSecond: false })
 const ofSecond = (reason: string): InstanceProblem => ({ reason, isOfSecond: true })
 
-export function isReady(stage: Stage, definition: ServiceDefinition): boolean {
-  const { instances, ways, trial } = stage
+export function isReady(cluster: LiveCluster, definition: ServiceDefinition): boolean {
+  const { instances, tracker, trial } = cluster
   const all = [...instances.values()]
+  if (all.some(one => one.isRunning && one.awaitsReadyLine)) return false
   // Such processes come and go, and may never all be there at once.
-  if (stage.endsWhenIdle) return all.some(one => one.isReading) && !ways.isRebalancing && isIdle(trial)
+  if (cluster.endsWhenIdle) return all.some(one => one.isReading) && !tracker.isRebalancing && isIdle(trial)
   // A program beside the main one may be a server that reads no topic.
   const areReading =
     definition.services === undefined ? all.every(one => one.isReading) : all.some(one => one.isReading)
-  return areReading && all.every(one => one.isRunning) && !ways.isRebalancing && isIdle(trial)
+  return areReading && all.every(one => one.isRunning) && !tracker.isRebalancing && isIdle(trial)
 }
 
 /** @param feeds without any, the topics do not exist, so the service may get no further than to ask for them */
 export async function awaitStart(
-  stage: Stage,
+  cluster: LiveCluster,
   definition: ServiceDefinition,
   feeds: readonly string[],
   { onSilence, wait }: StartListener,
 ): Promise<InstanceProblem | undefined> {
-  const all = () => [...stage.instances.values()]
+  const all = () => [...cluster.instances.values()]
   const hasFailed = (): boolean => all().every(({ ends }) => ends >= MAX_FAILED_STARTS)
   const hasConnected = (): boolean => all().some(one => one.hasConnected) || hasFailed()
-  if (!(await stage.until(hasConnected, patient(SILENCE_MS)))) onSilence()
-  if (!(await stage.until(hasConnected, patient(START_MS - SILENCE_MS))))
+  if (!(await cluster.until(hasConnected, scaledTimeout(SILENCE_MS)))) onSilence()
+  if (!(await cluster.until(hasConnected, scaledTimeout(START_MS - SILENCE_MS))))
     return ofAll('the command never connected to Kafka; does it take its brokers from KAFKA_BOOTSTRAP_SERVERS?')
+  const haveReadyLines = (): boolean => all().every(one => !one.awaitsReadyLine || one.ends >= MAX_FAILED_STARTS)
+  await wait('the `ready` line', haveReadyLines, scaledTimeout(MAX_WAIT_MS))
+  if (!haveReadyLines()) return ofAll('a process wrote no line that matches `ready`')
   if (feeds.length === 0) {
-    await stage.until(
-      () => stage.topics.reads.size + stage.topics.lookedUp.size > 0 || hasFailed(),
-      patient(SUBSCRIBE_MS),
+    await cluster.until(
+      () => cluster.topics.reads.size + cluster.topics.lookedUp.size > 0 || hasFailed(),
+      scaledTimeout(SUBSCRIBE_MS),
     )
-    await stage.until(() => isReady(stage, definition) || hasFailed(), patient(2 * LATE_MS))
-    await stage.until(hasFailed, patient(LATE_MS))
+    await cluster.until(() => isReady(cluster, definition) || hasFailed(), scaledTimeout(2 * LATE_MS))
+    await cluster.until(hasFailed, scaledTimeout(LATE_MS))
     return undefined
   }
   const hasOneFailed = (): boolean =>
     all().some(one => one.isReading) && all().some(one => one.ends >= MAX_FAILED_STARTS)
-  const isDecided = (): boolean => isReady(stage, definition) || hasFailed() || hasOneFailed()
-  const asksForFeed = (): boolean => feeds.some(name => stage.topics.lookedUp.has(name) || stage.topics.reads.has(name))
-  if (!(await stage.until(isDecided, patient(SUBSCRIBE_MS))) && asksForFeed())
-    await wait('all instances to read', isDecided, patient(STALL_MS))
+  const isDecided = (): boolean => isReady(cluster, definition) || hasFailed() || hasOneFailed()
+  const asksForFeed = (): boolean =>
+    feeds.some(name => cluster.topics.lookedUp.has(name) || cluster.topics.reads.has(name))
+  if (!(await cluster.until(isDecided, scaledTimeout(SUBSCRIBE_MS))) && asksForFeed())
+    await wait('all instances to read', isDecided, scaledTimeout(STALL_MS))
   if (hasFailed()) return ofAll('the command ends as soon as it has started')
   if (hasOneFailed()) return ofSecond('a second instance ends as soon as it has started')
-  if (!all().some(one => one.isReading) && !stage.endsWhenIdle)
+  if (!all().some(one => one.isReading) && !cluster.endsWhenIdle)
     return ofAll(
       `the command connected to Kafka, but read no topic; ` +
-        `it asks for ${[...stage.topics.lookedUp].join(', ') || 'none'}`,
+        `it asks for ${[...cluster.topics.lookedUp].join(', ') || 'none'}`,
     )
   return undefined
 }
 
 /** Instances that assign their partitions themselves, or have a group each, would do all work twice. */
-export function sharingProblem(stage: Stage, definition: ServiceDefinition, ids: readonly number[]) {
-  const { ways, instances } = stage
-  const readersOf = (id: number) => new Set(ways.passed(id).flatMap(one => (one.kind === 'fetch' ? [one.host] : [])))
-  const isInOneGroup = ids.every(id => ways.readers.get(ways.feedOf(id))?.size === 1) && stage.topics.groups.size === 1
+export function sharingProblem(cluster: LiveCluster, definition: ServiceDefinition, ids: readonly number[]) {
+  const { tracker, instances } = cluster
+  const readersOf = (id: number) => new Set(tracker.passed(id).flatMap(one => (one.kind === 'fetch' ? [one.host] : [])))
+  const isInOneGroup =
+    ids.every(id => tracker.readers.get(tracker.feedOf(id))?.size === 1) && cluster.topics.groups.size === 1
   if (definition.instances === undefined && !isInOneGroup && ids.every(id => readersOf(id).size === instances.size))
     return ofSecond('each instance reads all records, since they share no group')
   const ends = [...instances.values()].map(one => one.ends)

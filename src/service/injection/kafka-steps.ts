@@ -2,7 +2,7 @@
 import { decodeSubscription } from '../../kafka/client/group/consumer-protocol.ts'
 import { partitionName } from '../../base/partition-name.ts'
 import type { Frame } from '../../env/network.ts'
-import { ApiKey } from '../../kafka/protocol/api-keys.ts'
+import { ApiKey, apiName } from '../../kafka/protocol/api-keys.ts'
 import { decodeRequest, decodeResponse } from '../../kafka/protocol/frame-bytes.ts'
 import { baseOffsetOf } from '../../kafka/protocol/records/record-batch.ts'
 import { unlessMalformed } from '../../kafka/wire/tap/decode.ts'
@@ -11,7 +11,8 @@ import { ConnectionTap, type TappedExchange, type Subscriber } from '../../kafka
 import { possibleIdsOf } from '../traces.ts'
 import { noteTopics, type RequestedTopics } from '../traffic/requested-topics.ts'
 import { dataIn } from '../traffic/seen-records.ts'
-import type { Step, Ways } from './ways.ts'
+import type { ProcessActivity } from './process-activity.ts'
+import type { RecordTracker, Step } from './record-tracker.ts'
 
 /** Of one connection. */
 export interface StepReader {
@@ -29,12 +30,21 @@ export interface KafkaProcess {
 }
 
 export interface KafkaSurroundings {
-  readonly ways: Ways
+  readonly tracker: RecordTracker
   readonly topics: RequestedTopics
+  readonly activity: ProcessActivity
   topicOf(id: string): string | undefined
 }
 
 const CORRELATION_ID_AT = 4
+/** These requests are injection points only for the records that they carry or commit. */
+const OF_RECORDS: ReadonlySet<number> = new Set([
+  ApiKey.Fetch,
+  ApiKey.Produce,
+  ApiKey.OffsetCommit,
+  ApiKey.TxnOffsetCommit,
+  ApiKey.EndTxn,
+])
 
 export class KafkaSteps implements StepReader, Subscriber {
   private readonly process: KafkaProcess
@@ -42,6 +52,7 @@ export class KafkaSteps implements StepReader, Subscriber {
   private readonly tap: ConnectionTap
   private readonly asked = new Map<number, Frame>()
   private found: Step[] = []
+  private produceTimeoutMs = 0
 
   constructor(process: KafkaProcess, around: KafkaSurroundings) {
     this.process = process
@@ -70,16 +81,29 @@ export class KafkaSteps implements StepReader, Subscriber {
     return this.found
   }
 
+  any({ apiKey, onResponse }: TappedExchange): void {
+    if (OF_RECORDS.has(apiKey)) return
+    const add = (): void => void this.found.push({ kind: 'start', protocol: 'kafka', name: apiName(apiKey), ids: [] })
+    add()
+    onResponse(add)
+  }
+
+  heartbeat({ request: { groupId } }: TappedExchange<'heartbeat'>): void {
+    this.around.activity.staysMember(groupId)
+  }
+
   joinGroup({ request: { groupId, protocols } }: TappedExchange<'joinGroup'>): void {
+    this.around.activity.staysMember(groupId)
     for (const { metadata } of protocols)
       for (const topic of unlessMalformed(() => decodeSubscription(metadata))?.topics ?? [])
-        this.around.ways.reads(groupId, topic)
+        this.around.tracker.reads(groupId, topic)
   }
 
   consumerGroupHeartbeat({
     request: { groupId, subscribedTopicNames },
   }: TappedExchange<'consumerGroupHeartbeat'>): void {
-    for (const topic of subscribedTopicNames ?? []) this.around.ways.reads(groupId, topic)
+    this.around.activity.staysMember(groupId)
+    for (const topic of subscribedTopicNames ?? []) this.around.tracker.reads(groupId, topic)
   }
 
   membership({ onResponse }: TappedExchange<'membership'>): void {
@@ -88,6 +112,7 @@ export class KafkaSteps implements StepReader, Subscriber {
 
   read({ onResponse }: TappedExchange<'read'>): void {
     this.process.isReading = true
+    this.around.activity.fetches()
     onResponse(({ fetched }) => {
       for (const { data, ...named } of fetched) {
         const ids = this.place(named, data.records, 0)
@@ -96,7 +121,8 @@ export class KafkaSteps implements StepReader, Subscriber {
     })
   }
 
-  produce({ request: { transactionalId, topicData } }: TappedExchange<'produce'>): void {
+  produce({ request: { transactionalId, topicData, timeoutMs } }: TappedExchange<'produce'>): void {
+    this.produceTimeoutMs = timeoutMs
     const batches = topicData.flatMap(({ partitionData }) => partitionData)
     this.joinTransaction(
       transactionalId,
@@ -109,6 +135,7 @@ export class KafkaSteps implements StepReader, Subscriber {
       if (!isChangelog(this.topic(named)))
         this.add('write', `Produce ${this.topic(named)}`, ids, {
           acks: request.acks,
+          timeoutMs: this.produceTimeoutMs,
           sink: `topic ${this.topic(named)}`,
         })
     }
@@ -126,7 +153,7 @@ export class KafkaSteps implements StepReader, Subscriber {
 
   commit({ request: { groupId, offsets, producer }, onResponse }: TappedExchange<'commit'>): void {
     const ids = offsets.flatMap(one =>
-      this.around.ways.passedBy(groupId, partitionName(this.topic(one), one.partition), one.offset),
+      this.around.tracker.passedBy(groupId, partitionName(this.topic(one), one.partition), one.offset),
     )
     const name = producer === undefined ? 'OffsetCommit' : 'TxnOffsetCommit'
     this.joinTransaction(producer?.transactionalId ?? null, ids)
@@ -151,15 +178,15 @@ export class KafkaSteps implements StepReader, Subscriber {
       inTransaction.set(transactionalId, new Set([...(inTransaction.get(transactionalId) ?? []), ...ids]))
   }
 
-  private add(kind: Step['kind'], name: string, ids: readonly number[], more: Pick<Step, 'acks' | 'sink'> = {}): void {
-    if (ids.length > 0 || kind === 'write') this.found.push({ kind, name, ids, ...more })
+  private add(kind: Step['kind'], name: string, ids: readonly number[], more: Partial<Step> = {}): void {
+    if (ids.length > 0 || kind === 'write') this.found.push({ kind, protocol: 'kafka', name, ids, ...more })
   }
 
   /** Notes where the records lie. @returns their ids */
   private place(named: NamedPartition, records: Uint8Array | null, shift: number): readonly number[] {
     const partition = partitionName(this.topic(named), named.partition)
     return this.recordsIn(records).flatMap(({ ids, offset }) => {
-      for (const id of ids) this.around.ways.liesAt(id, partition, offset + shift)
+      for (const id of ids) this.around.tracker.liesAt(id, partition, offset + shift)
       return ids
     })
   }
@@ -167,7 +194,7 @@ export class KafkaSteps implements StepReader, Subscriber {
   private recordsIn(records: Uint8Array | null): { readonly offset: number; readonly ids: readonly number[] }[] {
     return (records === null ? [] : dataIn(records)).map(record => ({
       offset: record.offset,
-      ids: [...possibleIdsOf(record)].filter(this.around.ways.has),
+      ids: [...possibleIdsOf(record)].filter(this.around.tracker.has),
     }))
   }
 

@@ -16,7 +16,7 @@ import {
   type ReferenceSource,
   runReference,
 } from './run-reference.ts'
-import { patient } from './stage.ts'
+import { scaledTimeout } from './wait-limits.ts'
 
 /** The repeated baseline that crosses the end of a minute has this much time on each side of it. */
 const AROUND_MINUTE_MS = 4_000
@@ -25,9 +25,9 @@ const MAX_KEPT_RUNS = 20
 
 const serialInput = (steps: readonly ReferenceStep[], changes: Partial<ReferenceInput> = {}): ReferenceInput => ({
   steps,
-  stepUs: msToUs(patient(30)),
-  commitUs: msToUs(patient(500)),
-  quietUs: msToUs(patient(20)),
+  stepUs: msToUs(scaledTimeout(30)),
+  commitUs: msToUs(scaledTimeout(500)),
+  quietUs: msToUs(scaledTimeout(20)),
   followsRows: true,
   skipsGeneratedKeys: false,
   endsAt: 0,

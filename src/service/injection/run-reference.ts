@@ -11,7 +11,7 @@ import { FIRST_ID } from '../traces.ts'
 import { commandOf, LEARNED } from '../workload/command-workload.ts'
 import { type Batch, sendsOf } from './batches.ts'
 import { type LiveOptions, LiveRun } from './live-run.ts'
-import { sessionPlan } from './session-plan.ts'
+import { processPlan } from './process-plan.ts'
 
 export const MINUTE_MS = 60_000
 
@@ -41,28 +41,28 @@ export async function runReference(
 ): Promise<ReferenceRun> {
   const service = commandOf(workload)!
   const records = sendsOf(source.batches).map(send => ({ ...send, client: CALLER_HOST }))
-  const planned = sessionPlan(service, {
+  const planned = processPlan(service, {
     // Random numbers of the databases must differ between the two runs of a pair.
     seed: `${source.seed}/reference/${input.skipsGeneratedKeys}`,
     feeds: source.feeds,
     instances: 1,
-    rounds: 1,
+    experiments: 1,
     input: [{ records, targets: [], trailers: [] }],
   })
   const live = new LiveRun(service, planned, source)
-  const { stage, conductor } = live
+  const { cluster, runner } = live
   const sent = new Set(input.steps.map(({ id }) => id))
   let beganAt = Date.now()
-  const play = async (): Promise<void> => {
+  const work = async (): Promise<void> => {
     const { beforeMinuteMs } = input
     beganAt = Date.now()
     if (beforeMinuteMs !== undefined) beganAt += MINUTE_MS - ((beganAt + beforeMinuteMs) % MINUTE_MS)
-    await stage.until(() => Date.now() >= beganAt)
-    const isSent = (): boolean => IS_INPUT_SENT.in(stage.trial.outside) === true
-    await conductor.playSerial(
+    await cluster.until(() => Date.now() >= beganAt)
+    const isSent = (): boolean => IS_INPUT_SENT.in(cluster.trial.outside) === true
+    await runner.runSerial(
       records.filter(({ id }) => sent.has(FIRST_ID + id)),
       isSent,
-      source.habits,
+      source.baseline,
     )
   }
   let finished!: FinishedRun
@@ -74,12 +74,12 @@ export async function runReference(
     workload,
     trial => {
       SERIAL_INPUT.set(trial.outside, input)
-      return live.serve(trial, play)
+      return live.serve(trial, work)
     },
     { observers: live.observers, checkers: [], coverage: false, beforeVerdict: async run => void (finished = run) },
   ).finally(() => workload.ended?.())
   const observation = observeRun(LEARNED.in(finished.outside)!, finished)
-  const failure = conductor.doubt ?? EXCEEDED_LIMIT.in(finished.outside)
+  const failure = runner.unknownReason ?? EXCEEDED_LIMIT.in(finished.outside)
   return {
     observation: failure === undefined ? observation : { ...observation, isStuck: true, lastOutput: failure },
     // The clock of a database may be a second behind.

@@ -16,7 +16,7 @@ export async function shrinkBatches(
   budget: number,
   fails: (candidate: readonly Batch[]) => Promise<boolean>,
 ): Promise<void> {
-  // A failure that needs no fault has only the records of the baseline, whose first batch runs in every session.
+  // A failure that needs no fault has only the records of the baseline, whose first batch runs in every run.
   const isShrunk = (index: number): boolean =>
     index >= BASELINE_BATCHES || (index === 0 && batches.length === BASELINE_BATCHES)
   const deadline = Date.now() + MAX_MS

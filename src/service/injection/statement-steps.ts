@@ -9,7 +9,7 @@ import { possibleIds } from '../feeds/encoded-ids.ts'
 import type { ByteTap, HttpRequest } from '../runtime/runtime.ts'
 import { idsIn, traceOfCall } from '../traces.ts'
 import type { StepReader } from './kafka-steps.ts'
-import type { Step } from './ways.ts'
+import type { Step } from './record-tracker.ts'
 
 type Statement = Extract<Observation, { readonly kind: 'service-queried' }>
 
@@ -84,20 +84,30 @@ export class StatementSteps implements StepReader {
   /** @returns undefined for a statement that neither reads nor changes data */
   private stepOf(statement: Statement): Step | undefined {
     const { sql, place, access } = statement
-    const name = nameOf(this.wire.protocol, statement)
+    const { protocol } = this.wire
+    const name = nameOf(protocol, statement)
     if (COMMITS.has(access?.verb ?? firstWordOf(sql).toUpperCase())) {
       const [first] = this.open
       const ids = [...new Set(this.open.flatMap(step => step.ids))]
-      return first && { name, kind: 'write', ids, shape: `${name} ${first.shape ?? first.name}` }
+      return (
+        first && {
+          name,
+          protocol,
+          kind: 'write',
+          ids,
+          endsTransaction: true,
+          shape: `${name} ${first.shape ?? first.name}`,
+        }
+      )
     }
     const own = idsAmong(sql, undefined, this.isKnown)
     const ids = own.length > 0 ? own : [...this.ids]
-    if (access === undefined) return { name, kind: place ? 'write' : 'read', ids, sink: place ?? undefined }
+    if (access === undefined) return { name, protocol, kind: place ? 'write' : 'read', ids, sink: place ?? undefined }
     const { verb, writes, reads, locks } = access
     const tables = [...writes, ...reads]
     if (BOUNDARIES.has(verb) || (ids.length === 0 && tables.length === 0 && !locks)) return undefined
     const sink = writes.length === 1 ? `table ${writes[0]}` : undefined
-    return { name, kind: writes.length > 0 ? 'write' : 'read', ids, sink, tables, shape: shapeOf(sql) }
+    return { name, protocol, kind: writes.length > 0 ? 'write' : 'read', ids, sink, tables, shape: shapeOf(sql) }
   }
 }
 
@@ -113,7 +123,7 @@ function nameOf(protocol: string, { sql, place }: Statement): string {
 /** The distinct words outside strings, so that neither values nor the length of a list matter. */
 const shapeOf = (sql: string): string => [...new Set(sql.replace(/'[^']*'?/g, ' ').match(/\b[a-z_]\w*/gi))].join(' ')
 
-/** Named without its host, which may have another port in each session. */
+/** Named without its host, which may have another port in each run. */
 export function stepOfCall(call: HttpRequest, isKnown: (id: number) => boolean): Step {
   const { place, text } = traceOfCall(call)
   return {
@@ -121,6 +131,6 @@ export function stepOfCall(call: HttpRequest, isKnown: (id: number) => boolean):
     kind: READING_METHODS.test(call.method) ? 'read' : 'write',
     ids: idsAmong(text, call.bytes, isKnown),
     sink: place,
-    isCall: true,
+    protocol: 'http',
   }
 }

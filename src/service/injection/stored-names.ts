@@ -2,18 +2,18 @@
 import { isSecretName } from '../../base/env-file.ts'
 import type { ProjectSecrets } from '../runtime/process/secrets/project-secrets.ts'
 import { withEndpoint } from './call-names.ts'
-import type { Round } from './round.ts'
+import type { Experiment } from './experiment.ts'
 
 /** Without ` #2` and ` for orders`. */
 const messageOf = (name: string): string => name.replace(/(?: #\d+)?(?: for \S+)?$/, '')
 
 /** @param known the injection points of the baseline */
 export function withCurrentNames(
-  rounds: readonly Round[],
+  experiments: readonly Experiment[],
   known: readonly string[],
   { masks, settings }: Pick<ProjectSecrets, 'masks' | 'settings'>,
   endpoints: readonly string[] = [],
-): readonly Round[] {
+): readonly Experiment[] {
   const messages = new Set(known.map(messageOf))
   // In the path of a call, that release wrote the bare name of such a variable in place of its value.
   const named = settings
@@ -29,5 +29,5 @@ export function withCurrentNames(
     // An unknown path may be a secret that the project has replaced since, or that only the token's author has.
     return (found ?? masks.hideInName(message).replace(/ \/.+/, ' /…')) + stored.slice(message.length)
   }
-  return rounds.map(round => round.map(({ fault, moment }) => ({ fault, moment: current(moment) })))
+  return experiments.map(experiment => experiment.map(({ fault, point }) => ({ fault, point: current(point) })))
 }

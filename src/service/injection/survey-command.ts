@@ -6,9 +6,9 @@ import type { ServiceOptions } from '../definition/definition.ts'
 import { isOwnTopic } from '../definition/sinks.ts'
 import { serviceIn } from '../workload/define-service.ts'
 import { guessedFeeds } from './learned-feeds.ts'
-import { failureOf } from './confirm.ts'
-import type { CommandSurvey, NetworkAbilities } from './round.ts'
-import { type PassOptions, runPass } from './run-pass.ts'
+import { failuresOf } from './run-findings.ts'
+import type { CommandSurvey, NetworkAbilities } from './command-survey.ts'
+import { type SweepOptions, runSweep } from './run-sweep.ts'
 import { rejectedFeeds } from './survey-rejections.ts'
 import { TRACES } from '../traces.ts'
 
@@ -21,40 +21,40 @@ export const networkAbilities = async (): Promise<NetworkAbilities> => ({
 export async function surveyCommand(
   options: ServiceOptions,
   folder: string,
-  more: Pick<PassOptions, 'allowRealServers' | 'warn'> = {},
+  more: Pick<SweepOptions, 'allowRealServers' | 'warn'> = {},
 ): Promise<CommandSurvey> {
-  const { verdict, reason, pass, sessions, instances, feeds, warnings } = await runPass(serviceIn(folder, options), {
+  const { verdict, reason, sweep, runs, instances, feeds, warnings } = await runSweep(serviceIn(folder, options), {
     ...more,
     isolate: true,
     isSurvey: true,
     seed: 'init',
     faults: [],
-    only: { rounds: [], instances: options.instances ?? 2 },
+    only: { experiments: [], instances: options.instances ?? 2 },
   })
-  const session = sessions.at(-1)
-  const { places = [], state = [] } = (session && placeCountsOf(session.result.results)) ?? {}
-  const { reads = new Set<string>(), writes = [] } = session?.topics ?? {}
-  const rejections = session ? [...rejectedFeeds(session.checkedRecords, TRACES.in(session.outside))] : []
+  const run = runs.at(-1)
+  const failure = run && failuresOf(run)[0]
+  const { places = [], state = [] } = (run && placeCountsOf(run.result.results)) ?? {}
+  const { reads = new Set<string>(), writes = [] } = run?.topics ?? {}
+  const rejections = run ? [...rejectedFeeds(run.checkedRecords, TRACES.in(run.outside))] : []
   const rejected = rejections.map(([feed]) => feed)
   const [rejection] = rejections.map(
     ([feed, sink]) => `records of ${feed} reach ${sink}, so the service seems to reject them`,
   )
-  const idle = feeds.filter(name => session?.busyFeeds.has(name) !== true || rejected.includes(name))
+  const idle = feeds.filter(name => run?.busyFeeds.has(name) !== true || rejected.includes(name))
   const isRejected = rejected.length > 0 && idle.length === feeds.length
   const withIds = places.flatMap(({ place, reached }) => (reached > 0 ? place : []))
   const compared = state.flatMap(({ sink, method }) => (method === undefined ? [] : sink))
   return {
     verdict: verdict === 'valid' && rejection !== undefined ? 'unknown' : verdict,
-    reason: reason ?? (session && failureOf(session)?.title) ?? rejection,
-    anomaly: session && failureOf(session)?.anomaly,
+    reason: reason ?? failure?.title ?? rejection,
+    anomaly: failure?.anomaly,
     idle,
-    reads: session === undefined ? [] : guessedFeeds(session.topics),
+    reads: run === undefined ? [] : guessedFeeds(run.topics),
     writes: [...writes].filter(name => !reads.has(name) && !isOwnTopic(name)),
     places: isRejected ? [] : [...new Set([...withIds, ...compared])],
-    moments: pass.moments,
     instances,
-    output: session?.output ?? [],
-    refused: pass.network!.refused,
+    output: run?.output ?? [],
+    refused: sweep.network!.refused,
     warnings,
   }
 }

@@ -1,4 +1,6 @@
-/** How long real processes are waited for on a free machine. `patient` scales a time to the present load. */
+/** How long real processes are waited for on a free machine. `scaledTimeout` scales a time to the present load. */
+import { availableParallelism, loadavg } from 'node:os'
+import type { Millis } from '../../base/time.ts'
 
 /** A build tool may compile before it starts the service. */
 export const START_MS = 60_000
@@ -8,9 +10,15 @@ export const SILENCE_MS = 10_000
 export const SUBSCRIBE_MS = 20_000
 /** Longer than the timeouts and pauses of the clients, after which they try again. */
 export const STALL_MS = 45_000
+/** A stall with evidence must last so long: a circuit breaker usually stays open for a minute, and logs errors. */
+export const CERTAIN_STALL_MS = 75_000
+/** Default of `outageMs`. It outlasts the retries of most frameworks, and no client's session. */
+export const OUTAGE_MS = 10_000
+/** Longer than the usual `heartbeat.interval.ms`. */
+export const HEARTBEAT_MS = 3_500
 /** Longer than `commit.interval.ms` of Kafka Streams. */
 export const FIRST_COMMIT_MS = 35_000
-/** Rounds do not wait for the commits of a service that commits more rarely. */
+/** Experiments do not wait for the commits of a service that commits more rarely. */
 export const RARE_COMMITS_MS = 8_000
 /** The timeout for a service's first write. It also applies to the write for a record whose offset is committed. */
 export const FIRST_WRITE_MS = 12_000
@@ -31,3 +39,17 @@ export const LONG_WAIT_MS = 15_000
 export const IDLE_MS = 1_200
 /** How long a relay that has not shown itself yet gets to send what the first records have stored. */
 export const RELAY_MS = 5_500
+
+const MAX_SLOWDOWN = 4
+const LOAD_EVERY_MS = 2_000
+/** Both numbers come from files of the system, and waits ask for them all the time. */
+const slowdown = { factor: 1, readAt: -Infinity }
+
+/** A time that is enough on a free machine, for the present load. */
+export function scaledTimeout(ms: Millis): Millis {
+  if (performance.now() - slowdown.readAt > LOAD_EVERY_MS) {
+    slowdown.readAt = performance.now()
+    slowdown.factor = Math.min(MAX_SLOWDOWN, Math.max(1, loadavg()[0]! / availableParallelism() / 2))
+  }
+  return Math.round(ms * slowdown.factor)
+}

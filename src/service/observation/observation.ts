@@ -6,6 +6,7 @@ import { groupBy } from '../../base/group-by.ts'
 import type { Micros } from '../../base/time.ts'
 import type { SinkError, SinkWrite } from '../operation-log.ts'
 import type { Trace } from '../traces.ts'
+import type { Stall } from '../../../checkers/stall.ts'
 import type { RowHistory } from './row-history.ts'
 import type { Increment } from '../feeds/seeded-rows.ts'
 
@@ -57,6 +58,7 @@ export interface RealTimeEnd {
   readonly uncommitted: ReadonlySet<number>
   /** Why the run could not wait for the end of the work. */
   readonly unknownReason: string | undefined
+  readonly stall?: Stall | undefined
 }
 
 export interface RunObservation {

@@ -37,7 +37,7 @@ export function observeRun(definition: ServiceDefinition, run: EndedRun): RunObs
     isStuck,
     wasShort: traffic?.lateWork?.wasShort ?? true,
     endedAt: activity.crashes.concludedAt ?? 0,
-    lastOutput: activity.lastWords,
+    lastOutput: activity.lastOutput,
     notes: intervals.length > 0 ? baselineNotes(run) : [],
     intervals,
     rowHistory: ROW_HISTORY.in(outside),

@@ -21,7 +21,7 @@ import { ownComparison } from './compare-run.ts'
 import { defaultVerdict } from './default-verdict.ts'
 import { whyNoneAccepted, whyStepsRefused } from './refused-steps.ts'
 import { type UnknownVerdict, whyNotRun } from './unknown-reasons.ts'
-import { noProgress } from './no-progress.ts'
+import { noProgress, stallFinding } from './no-progress.ts'
 import { attribution, breachesById } from './attribution.ts'
 
 /** @param entries the files that the programs start with, by their names */
@@ -39,7 +39,7 @@ export function judgeService(
     return { checker: name, verdict: 'unknown', findings: [], counts: {}, reason: unfinished ?? reason }
   }
   if (!context.drained) return unknown('the final drain did not reach the end, so the log is not known')
-  if (traffic === undefined) return unknown(`no service ever got a record: ${activity.lastWords}`)
+  if (traffic === undefined) return unknown(`no service ever got a record: ${activity.lastOutput}`)
   const run = observeRun(definition, { history, outside, isDrained: true })
   const comparison = COMPARISON.in(outside) ?? ownComparison(definition, run)
   const verdict = defaultVerdict(definition, run, comparison, traffic.deployment !== undefined)
@@ -67,7 +67,9 @@ export function judgeService(
     ...verdict.findings.filter(one => definition.allowed?.includes(one.anomaly)),
     ...verdict.acceptedRepeats,
   ]
+  const { stall } = run.realTime ?? {}
   const builtIn = [
+    ...(stall?.evidence === undefined ? [] : [stallFinding(stall)]),
     ...(tooEarly === undefined ? stalls : []),
     ...order.findings,
     ...limits.findings,

@@ -1,11 +1,13 @@
 /** The finding about services that were stuck when their time was over. */
 import { type UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
+import { timeSpan } from '../../base/words.ts'
+import type { Stall, StallEvidence } from '../../../checkers/stall.ts'
 import { type ServiceActivity } from '../service-activity.ts'
 import { type ServiceTraffic } from '../traffic/service-traffic.ts'
 
 export function noProgress(traffic: ServiceTraffic, activity: ServiceActivity): UserFinding {
   const neverRead = (traffic.neverRead ?? []).map(({ text }) => text)
-  const { failedPrograms, lastWords } = activity
+  const { failedPrograms, lastOutput } = activity
   const { livelock } = traffic
   return {
     anomaly: 'no-progress',
@@ -17,7 +19,7 @@ export function noProgress(traffic: ServiceTraffic, activity: ServiceActivity): 
           : 'The group of the services was still in a rebalance when their time was over.',
     because:
       livelock === undefined
-        ? `All faults had ended, and the cluster worked; however, ${lastWords}.`
+        ? `All faults had ended, and the cluster worked; however, ${lastOutput}.`
         : 'A process got the same records again and again, and no fault made it do so. The trial was ended early.',
     evidence: {
       neverRead,
@@ -25,5 +27,28 @@ export function noProgress(traffic: ServiceTraffic, activity: ServiceActivity): 
       failedPrograms,
       ...(livelock && { livelock: { ...livelock } }),
     },
+  }
+}
+
+const BECAUSE: Readonly<Record<StallEvidence, string>> = {
+  'stopped-fetching': 'the process runs, and its consumer sends no more requests',
+  'repeats-error': 'the service keeps getting the same error',
+  exits: 'the process keeps ending with an error',
+  'recovery-time': 'the service has not recovered within its `recoveryMs`',
+}
+
+/** Without evidence, the finding only gives a report its subject. */
+export function stallFinding(stall: Stall): UserFinding {
+  const { id, partition, offset, waitedMs, evidence } = stall
+  const unread = partition === undefined || offset === undefined ? [] : [{ partition, offset }]
+  const where = unread.length === 0 ? '' : `, at offset ${offset} of ${partition},`
+  return {
+    anomaly: 'no-progress',
+    title: `The service made no progress for ${timeSpan(waitedMs)}: record ${id}${where} still waits.`,
+    because:
+      evidence === undefined
+        ? 'All faults had ended, but the service may be backing off. `recoveryMs` says how long it may take.'
+        : `All faults had ended, and the cluster worked; however, ${BECAUSE[evidence]}.`,
+    evidence: { id, neverRead: [], unread, failedPrograms: [], stall: { ...stall } },
   }
 }

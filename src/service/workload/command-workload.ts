@@ -1,6 +1,6 @@
 /**
- * The workload of a service with a `command`: that of any service, but the rounds say when records are fed and when the
- * processes stop, and topics that the definition leaves out are learned.
+ * The workload of a service with a `command`: that of any service, but the experiment runner says when records are fed
+ * and when the processes stop, and topics that the definition leaves out are learned.
  */
 import type { ClientContext, Workload } from '../../../workloads/contract.ts'
 import { optionalKey, type Outside, OutsideKey, type ReadonlyOutside } from '../../../workloads/outside.ts'
@@ -15,7 +15,7 @@ import type { Program } from '../definition/programs.ts'
 import { SERVICE_ACTIVITY } from '../service-activity.ts'
 import { FIRST_ID } from '../traces.ts'
 import { TRAFFIC } from '../traffic/service-traffic.ts'
-import { ROUND_STATE, type RoundEvent, ROUNDS_HOST, type RoundState } from './round-state.ts'
+import { EXPERIMENT_STATE, type ExperimentEvent, RUNNER_HOST, type ExperimentState } from './experiment-state.ts'
 import type { InputDefinition } from '../input/generate-entity.ts'
 import { CLEAN_EXIT } from '../../base/exit-reason.ts'
 import { isOwnTopic } from '../definition/sinks.ts'
@@ -25,7 +25,7 @@ import { COMPARISON } from '../verdict/comparison.ts'
 import { withAcknowledgements } from './acknowledgements.ts'
 import { sinkName } from '../../base/sink-name.ts'
 
-/** What the rounds need for their plans. */
+/** What a sweep needs for its plans. */
 export interface CommandService extends InputDefinition {
   readonly programs: readonly Program[]
   databases(shape: WorkloadShape): readonly { readonly client: ClientSpec; readonly start: OperationDraft }[]
@@ -63,28 +63,28 @@ export function commandWorkload(
     },
     client(context) {
       const { env, outside, allOperations } = context
-      const state = ROUND_STATE.of(outside)
+      const state = EXPERIMENT_STATE.of(outside)
       if (LEARNED.in(outside) === undefined) LEARNED.set(outside, withFeeds(definition, allOperations))
       PROCESSES.of(outside).set(env.node, env)
-      return workloadOf(learned(outside)).client(inRounds(context, state))
+      return workloadOf(learned(outside)).client(inExperiments(context, state))
     },
     receive(host, event, outside) {
-      if (host === ROUNDS_HOST) apply(event as RoundEvent, outside)
+      if (host === RUNNER_HOST) apply(event as ExperimentEvent, outside)
       else runtime.receive(outside, host, event as Json)
     },
     restartsAfter: end =>
-      !ROUND_STATE.in(end.outside).stop.isSettled &&
+      !EXPERIMENT_STATE.in(end.outside).stop.isSettled &&
       // One that ends whenever it is idle has not failed to start, so its supervisor is as patient as during faults.
       usual.restartsAfter!(end.reason === CLEAN_EXIT ? { ...end, faults: 'active' } : end),
     drain(context) {
       const { outside } = context
-      const { calm, uncommitted, doubt } = ROUND_STATE.in(outside)
-      REAL_TIME_END.set(outside, { faultFree: calm, uncommitted, unknownReason: doubt })
+      const { faultFree, uncommitted, unknownReason, stall } = EXPERIMENT_STATE.in(outside)
+      REAL_TIME_END.set(outside, { faultFree, uncommitted, unknownReason, stall })
       return workloadOf(LEARNED.set(outside, withWrites(learned(outside), outside))!).drain(context)
     },
     runUserCheck: (history, outside) => watchMissingValues(outside, () => usual.runUserCheck!(history, outside)),
     check(history, context, outside) {
-      const faultFreeUntil = Math.min(context.faultFreeUntil ?? 0, ROUND_STATE.in(outside).firstCutAt)
+      const faultFreeUntil = Math.min(context.faultFreeUntil ?? 0, EXPERIMENT_STATE.in(outside).firstCutAt)
       return withMissingValues(
         workloadOf(learned(outside)).check!(history, { ...context, faultFreeUntil }, outside),
         outside,
@@ -93,7 +93,7 @@ export function commandWorkload(
   }
 }
 
-function inRounds(context: ClientContext, state: RoundState): ClientContext {
+function inExperiments(context: ClientContext, state: ExperimentState): ClientContext {
   return {
     ...withAcknowledgements(context, state.stored),
     stop: state.stop,
@@ -102,24 +102,26 @@ function inRounds(context: ClientContext, state: RoundState): ClientContext {
   }
 }
 
-function apply(event: RoundEvent, outside: Outside): void {
-  const state = ROUND_STATE.of(outside)
+function apply(event: ExperimentEvent, outside: Outside): void {
+  const state = EXPERIMENT_STATE.of(outside)
   const processes = PROCESSES.in(outside)
   if ('feed' in event) state.feed(event.feed, event.isCalm)
   else if ('comparison' in event) COMPARISON.set(outside, event.comparison)
   else if ('cut' in event) {
     state.firstCutAt = Math.min(state.firstCutAt, TRAFFIC.in(outside)?.now() ?? 0)
     const id = FIRST_CUT + state.cuts++
-    processes.get(event.cut)?.observe({ kind: 'fault', phase: 'start', id, fault: 'break', text: event.text })
+    const { fault = 'break', text } = event
+    processes.get(event.cut)?.observe({ kind: 'fault', phase: 'start', id, fault, text })
   } else if ('stop' in event) {
-    // In real time only the rounds can tell a slow machine from a service that is stuck.
+    // In real time only the runner can tell a slow machine from a service that is stuck.
     const traffic = TRAFFIC.in(outside)
     traffic?.finishes()
     SERVICE_ACTIVITY.of(outside).finishes(traffic?.now() ?? 0)
     state.finish()
   } else {
     state.uncommitted = new Set(event.uncommitted)
-    state.doubt = event.doubt
+    state.unknownReason = event.doubt
+    state.stall = event.stall
   }
 }
 

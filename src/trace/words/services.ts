@@ -33,6 +33,13 @@ export const SERVICE_WORDS: WordsFor<ServiceObservation> = {
     label: label(error, 'throws'),
   }),
   'service-got-records': ({ partition, lastOffset }) => unlisted(() => `has ${partition} up to offset ${lastOffset}`),
+  'service-names-client': ({ name, version }) => ({
+    kind: 'note',
+    weight: 1,
+    text: `uses the client ${shown(name)} ${shown(version)}`,
+    label: 'client',
+    about: [],
+  }),
   'service-joins': ({ groupId, sessionTimeoutMs }) => ({
     kind: 'call',
     weight: 1,

@@ -7,7 +7,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { Command, InvalidArgumentError, Option } from 'commander'
-import type { Pass, Repetition } from '../../../src/service/injection/round.ts'
+import type { Repetition, Sweep } from '../../../src/base/sweep.ts'
 import { check, counts } from '../../../scripts/check-report.ts'
 import { campaign, expectValid, type Outcome, trial } from '../stores/projects.ts'
 import { build, type Example, EXAMPLES, MAX_REPORT_SECONDS, missingTools, type Mistake } from './examples.ts'
@@ -52,7 +52,7 @@ const options = new Command('check-languages')
   }>()
 
 interface OutcomeOfRounds extends Outcome {
-  readonly passes: readonly Pass[]
+  readonly passes: readonly Sweep[]
   readonly clusterBugs?: readonly unknown[]
   readonly failures: readonly (Outcome['failures'][number] & { readonly token: string; repetition: Repetition })[]
 }
@@ -96,7 +96,12 @@ async function passes({ name, passSeconds }: Example): Promise<string> {
   expectValid(outcome, 1)
   const { tried, moments, isComplete } = outcome.passes[0]!
   const injected = tried.filter(({ isInjected }) => isInjected).length
-  const text = `${tried.length} rounds valid in ${outcome.seconds} s, ${injected} with their faults, at ${moments.length} moments`
+  // The second tier begins at the fetch.
+  const firstTier = tried.slice(0, tried.findIndex(({ round }) => round.includes(' after Fetch ')) >>> 0)
+  const text =
+    `${tried.length} experiments valid in ${outcome.seconds} s, ${injected} with their faults, at ${moments.length} ` +
+    `injection points of a record; those of the first tier took ` +
+    `${Math.round(firstTier.reduce((sum, { seconds }) => sum + seconds, 0))} s`
   if (outcome.clusterBugs?.length) throw new Error(`${text}; the cluster: ${JSON.stringify(outcome.clusterBugs)}`)
   if (!isComplete || injected === 0) throw new Error(`${text}; the pass is not complete`)
   if (rounds === undefined && isLate(outcome.seconds, passSeconds))

@@ -2,12 +2,12 @@
 import { serialize } from 'pg-protocol'
 import { expect, it } from 'vitest'
 import { Attribution } from '../../../src/service/injection/attribution.ts'
-import { habitsOf } from '../../../src/service/injection/habits.ts'
+import { processBaselineOf } from '../../../src/service/injection/process-baseline.ts'
 import { learnedFeeds } from '../../../src/service/injection/learned-feeds.ts'
 import { StatementSteps } from '../../../src/service/injection/statement-steps.ts'
 import type { Wire } from '../../../src/service/runtime/process/contract.ts'
 import { withCurrentNames } from '../../../src/service/injection/stored-names.ts'
-import { type Step, Ways } from '../../../src/service/injection/ways.ts'
+import { type Step, RecordTracker } from '../../../src/service/injection/record-tracker.ts'
 import { Masks } from '../../../src/service/runtime/process/secrets/masks.ts'
 import { noRequestedTopics } from '../../../src/service/traffic/requested-topics.ts'
 
@@ -15,12 +15,13 @@ type Write = (name: string, more?: Partial<Step>) => Step | undefined
 
 /** Two batches of three records, and then an idle time. The target is record 4. */
 async function baseline(handle: (write: Write, id: number) => unknown, whileIdle?: (write: Write) => unknown) {
-  const ways = new Ways(() => 0)
+  const ways = new RecordTracker(() => 0)
   const attribution = new Attribution(ways, () => 0)
-  const write: Write = (name, more) => attribution.pass('before', { name, kind: 'write', ids: [], ...more }, 'a')
+  const write: Write = (name, more) =>
+    attribution.pass('before', { name, kind: 'write', protocol: 'postgres', ids: [], ...more }, 'a')
   const fetch = (ids: readonly number[], host = 'a'): void => {
     for (const id of ids) ways.add(id, 'orders')
-    attribution.pass('after', { name: 'Fetch orders', kind: 'fetch', ids }, host)
+    attribution.pass('after', { name: 'Fetch orders', kind: 'fetch', protocol: 'kafka', ids }, host)
   }
   for (const first of [1, 4]) {
     const ids = [first, first + 1, first + 2]
@@ -31,7 +32,7 @@ async function baseline(handle: (write: Write, id: number) => unknown, whileIdle
   }
   await attribution.observeIdle(async () => whileIdle?.(write))
   const rules = attribution.endBaseline()
-  const points = habitsOf(ways, [4], 0, false, rules).moments.slice(1)
+  const points = processBaselineOf(ways, [4], 0, false, rules).points.slice(1)
   attribution.beginBatch()
   return { names: points.map(({ name }) => name), points, rules, write, fetch }
 }
@@ -65,13 +66,13 @@ it('has points for the kinds of record that the target is not', async () => {
 })
 
 it('reaches a call with a random path again, also from a token that has one such path', async () => {
-  const call = (write: Write, id: number) => write(`POST /charges/x${id}`, { ids: [id], isCall: true })
+  const call = (write: Write, id: number) => write(`POST /charges/x${id}`, { ids: [id], protocol: 'http' })
   const { names, rules, write, fetch } = await baseline(call)
   fetch([7])
   expect([...names, call(write, 7)?.name]).toEqual(['before POST /charges/*', 'POST /charges/*'])
-  const stored = [[{ fault: 'cut', moment: 'before POST /charges/y' } as const]]
+  const stored = [[{ fault: 'cut', point: 'before POST /charges/y' } as const]]
   const [round] = withCurrentNames(stored, names, { masks: new Masks([]), settings: [] }, rules.endpoints)
-  expect(round![0]!.moment).toBe(names[0])
+  expect(round![0]!.point).toBe(names[0])
 })
 
 it.each([

@@ -3,8 +3,8 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, describe, expect, it } from 'vitest'
-import type { Pass } from '../../../src/base/pass.ts'
-import { roundToken } from '../../../src/service/injection/round-token.ts'
+import type { Sweep } from '../../../src/base/sweep.ts'
+import { experimentToken } from '../../../src/service/injection/experiment-token.ts'
 import { emptyFolder, ENTRY, removeFolders, trial } from '../../cli/run-cli.ts'
 import { LONG } from '../../long.ts'
 
@@ -43,7 +43,7 @@ function project(variant: string, more: string): string {
 async function run(variant: string, more: string, ...flags: readonly string[]) {
   const { code, stdout, stderr } = await trial(project(variant, more), 'run', ...CONFIG, '--reporter', 'json', ...flags)
   expect(stdout, stderr).not.toBe('')
-  return { code, stderr, ...(JSON.parse(stdout) as { passes: readonly Pass[]; failures: readonly object[] }) }
+  return { code, stderr, ...(JSON.parse(stdout) as { passes: readonly Sweep[]; failures: readonly object[] }) }
 }
 
 describe.skipIf(process.platform === 'win32')('a real process with PostgreSQL', LONG, () => {
@@ -54,8 +54,8 @@ describe.skipIf(process.platform === 'win32')('a real process with PostgreSQL', 
   })
 
   it('fails for a total without ids, and its recording fails without any process', { timeout: 600_000 }, async () => {
-    const rounds = [[{ fault: 'cut', moment: 'after postgres UPDATE totals (no id)' } as const]]
-    const token = roundToken({ workload: 'biller', anomaly: 'wrong-state', instances: 1, rounds })
+    const experiments = [[{ fault: 'cut', point: 'after postgres UPDATE totals (no id)' } as const]]
+    const token = experimentToken({ workload: 'biller', anomaly: 'wrong-state', instances: 1, experiments })
     const folder = project('adds-again', 'sinks: {}')
     const live = await trial(folder, 'replay', token, ...CONFIG, '--out', 'runs')
     const [stored = ''] = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter(path =>

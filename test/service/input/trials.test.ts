@@ -11,8 +11,8 @@ import {
   type JudgedTrial,
   type ServiceOptions,
 } from '../../../src/index.ts'
-import { readRoundToken, roundToken } from '../../../src/service/injection/round-token.ts'
-import { runPass } from '../../../src/service/injection/run-pass.ts'
+import { readExperimentToken, experimentToken } from '../../../src/service/injection/experiment-token.ts'
+import { runSweep } from '../../../src/service/injection/run-sweep.ts'
 import { judgePlan } from '../../../src/trial/judge-trial.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
 import { baselinePlan } from '../../../src/trial/users/control-runs.ts'
@@ -131,9 +131,12 @@ it('keeps the steps of a real process in the token of its failure', LONG, async 
     return defineService({ ...WALLET, command, env, feeds, entities: [{ name: 'order', steps }], check: paysOnce })
   }
   const options = { seed: 'a', faults: [] }
-  const only = { instances: 1, rounds: [[{ fault: 'kill', moment: 'after Produce transfers for events' }] as const] }
-  const { session } = (await runPass(service(50), { ...options, only })).failure!
-  const token = roundToken({ workload: 'wallet', anomaly: 'check-failed', ...only, input: session.input })
+  const only = {
+    instances: 1,
+    experiments: [[{ fault: 'kill', point: 'after Produce transfers for events' }] as const],
+  }
+  const { run } = (await runSweep(service(50), { ...options, only })).failures[0]!
+  const token = experimentToken({ workload: 'wallet', anomaly: 'check-failed', ...only, input: run.input })
   expect(token).toMatch(/^r2-/)
-  expect((await runPass(service(0), { ...options, only: readRoundToken(token) })).verdict).toBe('invalid')
+  expect((await runSweep(service(0), { ...options, only: readExperimentToken(token) })).verdict).toBe('invalid')
 })

@@ -210,7 +210,7 @@ interface JudgedFinding {
   readonly cause: FindingOrigin
 }
 
-function findingOf(checker: string, { anomaly, title, because, evidence, records }: UserFinding): Finding {
+export function findingOf(checker: string, { anomaly, title, because, evidence, records }: UserFinding): Finding {
   return {
     anomaly,
     checker,

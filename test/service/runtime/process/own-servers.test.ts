@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { PACKAGE } from '../../../../src/base/package-folder.ts'
-import type { Pass } from '../../../../src/base/pass.ts'
+import type { Sweep } from '../../../../src/base/sweep.ts'
 import { emptyFolder, ENTRY, removeFolders } from '../../../cli/run-cli.ts'
 import { LONG } from '../../../long.ts'
 import { requireNamespaces, type Machine, trialOn } from './decoys.ts'
@@ -33,7 +33,7 @@ async function run(machine: Machine, cwd: string, ...flags: readonly string[]) {
   const usual =
     '--feed orders --instances 1 --faults none --add-reporter json=result --env HOOK={http} REDIS_HOST=cache'
   const outcome = await trialOn(machine, cwd, 'run', ...usual.split(' '), ...flags, '--', ...COMMAND)
-  const passes: readonly Pass[] = outcome.code > 2 ? [] : JSON.parse(readFileSync(join(cwd, 'result'), 'utf8')).passes
+  const passes: readonly Sweep[] = outcome.code > 2 ? [] : JSON.parse(readFileSync(join(cwd, 'result'), 'utf8')).passes
   return { ...outcome, network: passes[0]?.network, hasStarted: existsSync(join(cwd, 'started')) }
 }
 

@@ -24,6 +24,7 @@ export class ObservedMembers implements Subscriber<string> {
   private readonly context: ServiceContext
   /** By group and member id. */
   private readonly owned = new Map<string, Membership>()
+  private hasNamedClient = false
 
   constructor(context: ServiceContext) {
     this.context = context
@@ -41,6 +42,13 @@ export class ObservedMembers implements Subscriber<string> {
       this.owned.set(`${groupId} ${memberId}`, membership)
       this.context.env.observe({ kind: 'client-rebalance', change: 'assigned', ...membership })
     })
+  }
+
+  apiVersions({ request: { clientSoftwareName, clientSoftwareVersion } }: TappedExchange<'apiVersions'>): void {
+    const { env } = this.context
+    if (!env.isTraced || this.hasNamedClient || !clientSoftwareName) return
+    this.hasNamedClient = true
+    env.observe({ kind: 'service-names-client', name: clientSoftwareName, version: clientSoftwareVersion })
   }
 
   joinGroup({ request: { groupId, sessionTimeoutMs } }: TappedExchange<'joinGroup'>): void {

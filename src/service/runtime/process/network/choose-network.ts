@@ -1,5 +1,5 @@
 /** Decides, before any process starts, whether a service is isolated, and what protects the user's servers if not. */
-import type { NetworkKind } from '../../../../base/pass.ts'
+import type { NetworkKind } from '../../../../base/sweep.ts'
 import { masked } from '../../../../base/secrets.ts'
 import { TrialError } from '../../../../base/trial-error.ts'
 import { boundSocketPaths } from '../../../../backend/processes/listening-sockets.ts'

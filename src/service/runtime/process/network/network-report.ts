@@ -1,5 +1,5 @@
 /** Tells the user which connections were refused and which databases were not used, with the lines that change that. */
-import type { NetworkKind, NetworkReport, RefusedConnection } from '../../../../base/pass.ts'
+import type { NetworkKind, NetworkReport, RefusedConnection } from '../../../../base/sweep.ts'
 import { masked } from '../../../../base/secrets.ts'
 import type { ServiceDefinition } from '../../../definition/definition.ts'
 import { addressText, passThroughOf } from '../../../definition/isolation.ts'

@@ -64,8 +64,8 @@ it.each(URLS)("the user's check gets the call to %s as it was sent, also from a 
   expect(originalCall({ ...call, headers: { ...call.headers } }, masks)).toEqual(sent)
 })
 
-const resolved = (moment: string, known: string): string =>
-  withCurrentNames([[{ fault: 'kill', moment }]], [known], { masks, settings })[0]![0]!.moment
+const resolved = (point: string, known: string): string =>
+  withCurrentNames([[{ fault: 'kill', point }]], [known], { masks, settings })[0]![0]!.point
 
 it.each([
   ['/hooks/DUMMY2', '/hooks/DUMMY2'],

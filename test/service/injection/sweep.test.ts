@@ -1,57 +1,32 @@
-/** A service with a `command`: its rounds, its verdict, and what every other entry says to it. */
+/** A service with a `command`: its experiments, its verdict, and what every other entry says to it. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, describe, expect, it } from 'vitest'
-import type { Pass, Repetition } from '../../../src/base/pass.ts'
-import { isRoundToken } from '../../../src/base/token-form.ts'
-import type { KnownMoment } from '../../../src/service/injection/habits.ts'
-import { drawPair, singleRounds } from '../../../src/service/injection/plan-rounds.ts'
-import { ROUND_FAULTS, roundText } from '../../../src/service/injection/round.ts'
-import { readRoundToken, roundToken } from '../../../src/service/injection/round-token.ts'
-import { Ways } from '../../../src/service/injection/ways.ts'
+import type { Sweep, Repetition } from '../../../src/base/sweep.ts'
+import { isExperimentToken } from '../../../src/base/token-form.ts'
+import { readExperimentToken, experimentToken } from '../../../src/service/injection/experiment-token.ts'
+import { RecordTracker } from '../../../src/service/injection/record-tracker.ts'
 import { emptyFolder, ENTRY, removeFolders, trial } from '../../cli/run-cli.ts'
 import { LONG } from '../../long.ts'
 
 const COPIER = [process.execPath, fileURLToPath(new URL('../programs/real-copier.cjs', import.meta.url))]
-const MOMENTS: readonly KnownMoment[] = [
-  { name: 'after Fetch orders', kind: 'fetch' },
-  { name: 'before Produce copies', kind: 'write' },
-  { name: 'after Produce copies', kind: 'write' },
-  { name: 'before OffsetCommit', kind: 'commit' },
-  { name: 'after OffsetCommit', kind: 'commit' },
-]
-
 interface Outcome {
-  readonly passes: readonly Pass[]
+  readonly passes: readonly Sweep[]
   readonly failures: readonly { token: string; anomaly: string; report: string; repetition: Repetition }[]
   readonly sideEffects: readonly { places: readonly { place: string; isRequired: boolean }[] }[]
 }
 
 afterAll(removeFolders)
 
-describe('a pass', () => {
-  it('has a fault at every moment, and begins with the kill before the last request', () => {
-    const rounds = singleRounds(MOMENTS, ROUND_FAULTS)
-    expect(roundText(rounds[0]!)).toBe('kill before OffsetCommit')
-    expect(new Set(rounds.flat().map(({ moment }) => moment)).size).toBe(MOMENTS.length)
-    expect(new Set(rounds.flat().map(({ fault }) => fault))).toEqual(new Set(ROUND_FAULTS))
-  })
-
-  it('draws pairs whose first fault leaves work to be done again', () => {
-    const singles = singleRounds(MOMENTS, ROUND_FAULTS)
-    const pairs = Array.from({ length: 20 }, (_, index) => roundText(drawPair(singles, 'seed', index)))
-    expect(pairs.filter(pair => !/^(?:kill|pause) before .*, then /.test(pair))).toEqual([])
-    expect(new Set(pairs).size).toBeGreaterThan(10)
-  })
-
+describe('the tracker', () => {
   it('takes a record for committed only when its transaction is, and in every topic that the service reads', () => {
-    const ways = new Ways(() => 0)
+    const ways = new RecordTracker(() => 0)
     const commit = (topic: string, state: string): void => {
       const offsets = [{ topic, partition: 0, offset: 4 }]
       ways.observe({ kind: 'offset-committed', groupId: 'g', memberId: '', producerId: 7, offsets })
       expect(ways.isCommitted(1)).toBe(false)
-      ways.observe({ kind: 'transaction-state', producerId: 7, state } as Parameters<Ways['observe']>[0])
+      ways.observe({ kind: 'transaction-state', producerId: 7, state } as Parameters<RecordTracker['observe']>[0])
     }
     ways.add(1, 'orders')
     for (const topic of ['orders', 'inner', 'results']) ways.liesAt(1, `${topic}-0`, 3)
@@ -64,12 +39,17 @@ describe('a pass', () => {
   })
 })
 
-it('a token holds the guilty rounds, and is refused when it is cut off', () => {
-  const guilty = { workload: 'a', anomaly: 'never-handled', instances: 1, rounds: singleRounds(MOMENTS, ['cut']) }
-  const token = roundToken(guilty)
-  expect(isRoundToken(token)).toBe(true)
-  expect(readRoundToken(token)).toEqual(guilty)
-  expect(() => readRoundToken(token.slice(0, -8))).toThrow(expect.objectContaining({ code: 'token' }))
+it.each([
+  ['cut', 'r1-'],
+  ['refuse', 'r2-'],
+] as const)('a token with the fault %s has format %s, and is refused when it is cut off', (fault, prefix) => {
+  const experiments = [[{ fault, point: 'before Produce copies' }]]
+  const pinned = { workload: 'a', anomaly: 'never-handled', instances: 1, experiments }
+  const token = experimentToken(pinned)
+  expect(token.slice(0, 3)).toBe(prefix)
+  expect(isExperimentToken(token)).toBe(true)
+  expect(readExperimentToken(token)).toEqual(pinned)
+  expect(() => readExperimentToken(token.slice(0, -8))).toThrow(expect.objectContaining({ code: 'token' }))
 })
 
 describe.skipIf(process.platform === 'win32')('real processes', LONG, () => {

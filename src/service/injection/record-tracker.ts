@@ -1,21 +1,28 @@
 /**
- * Where the records of a session are on their way through the service: the messages that have concerned each, and
+ * Follows the records of a run through the service: the messages that have concerned each, and
  * whether its offsets are committed. It only decides when to inject a fault and how long to wait, and judges nothing.
  */
 import { partitionName } from '../../base/partition-name.ts'
 import type { Micros } from '../../base/time.ts'
 import type { Observation, ObservationKind, Observer } from '../../env/observation.ts'
+import type { PortProtocol } from '../definition/definition.ts'
 
 /** A message that may concern records. */
 export interface Step {
   /** Such as `Produce shipments` or `postgres INSERT bills`. */
   readonly name: string
-  /** `write`: it is a side effect, or makes others count. `commit`: of offsets. */
-  readonly kind: 'fetch' | 'read' | 'write' | 'commit'
+  /**
+   * `write`: it is a side effect, or makes others count. `commit`: of offsets. `start`: any other request to a broker,
+   * such as those that join a group.
+   */
+  readonly kind: 'fetch' | 'read' | 'write' | 'commit' | 'start'
+  readonly protocol: PortProtocol
   readonly ids: readonly number[]
   /** Only of a Produce request. */
   readonly acks?: number
-  readonly isCall?: true
+  readonly timeoutMs?: number
+  /** It is the COMMIT of a database. */
+  readonly endsTransaction?: true
   /** What it writes, if that is one sink. */
   readonly sink?: string | undefined
   /** A statement without its values. It tells a periodic statement from others with the same name. */
@@ -26,8 +33,9 @@ export interface Step {
 
 export interface Passed {
   /** Such as `before OffsetCommit`. */
-  readonly moment: string
+  readonly point: string
   readonly kind: Step['kind']
+  readonly protocol: PortProtocol
   readonly acks: number | undefined
   readonly sink?: string | undefined
   readonly host: string
@@ -36,7 +44,7 @@ export interface Passed {
   readonly isByTime?: true
 }
 
-interface Way {
+interface TrackedRecord {
   readonly feed: string
   passed: Passed[]
   /** By `topic-partition` the last offset that has its id. */
@@ -48,12 +56,12 @@ const KINDS: readonly ObservationKind[] = ['offset-committed', 'transaction-stat
 const SETTLED_GROUP = /^(?:stable|empty|dead)$/i
 const topicOf = (partition: string): string => partition.slice(0, partition.lastIndexOf('-'))
 
-export class Ways implements Observer {
+export class RecordTracker implements Observer {
   /** When something last happened to a record for the first time. */
   progressAt: Micros = 0
   /** By topic, the groups that have subscribed to it or have committed offsets of it. */
   readonly readers = new Map<string, Set<string>>()
-  private readonly ways = new Map<number, Way>()
+  private readonly records = new Map<number, TrackedRecord>()
   /** By group and `topic-partition`. */
   private readonly committed = new Map<string, number>()
   /** By the id of a producer, the offsets of its open transaction. */
@@ -96,14 +104,14 @@ export class Ways implements Observer {
     return this.committed.size > 0
   }
 
-  readonly has = (id: number): boolean => this.ways.has(id)
+  readonly has = (id: number): boolean => this.records.has(id)
 
   get ids(): readonly number[] {
-    return [...this.ways.keys()]
+    return [...this.records.keys()]
   }
 
   add(id: number, feed: string): void {
-    this.ways.set(id, { feed, passed: [], offsets: new Map() })
+    this.records.set(id, { feed, passed: [], offsets: new Map() })
     this.progressAt = this.now()
   }
 
@@ -112,49 +120,60 @@ export class Ways implements Observer {
   }
 
   liesAt(id: number, partition: string, offset: number): void {
-    const offsets = this.ways.get(id)?.offsets
+    const offsets = this.records.get(id)?.offsets
     offsets?.set(partition, Math.max(offset, offsets.get(partition) ?? 0))
   }
 
   pass(id: number, passed: Omit<Passed, 'time'>): void {
-    const way = this.ways.get(id)!
-    if (!way.passed.some(({ moment }) => moment === passed.moment)) this.progressAt = this.now()
-    way.passed.push({ ...passed, time: this.now() })
+    const record = this.records.get(id)!
+    if (!record.passed.some(({ point }) => point === passed.point)) this.progressAt = this.now()
+    record.passed.push({ ...passed, time: this.now() })
   }
 
   /** Replaces or drops messages that have passed. */
   revise(replace: (passed: Passed, id: number) => readonly Passed[]): void {
-    for (const [id, way] of this.ways) way.passed = way.passed.flatMap(passed => replace(passed, id))
+    for (const [id, record] of this.records) record.passed = record.passed.flatMap(passed => replace(passed, id))
   }
 
   passed(id: number): readonly Passed[] {
-    return this.ways.get(id)?.passed ?? []
+    return this.records.get(id)?.passed ?? []
   }
 
   feedOf(id: number): string {
-    return this.ways.get(id)!.feed
+    return this.records.get(id)!.feed
   }
 
   /** When the first offset behind it was committed. */
   committedAt(id: number): Micros | undefined {
-    return this.ways.get(id)?.committedAt
+    return this.records.get(id)?.committedAt
   }
 
   /** The records that a commit of this offset would pass for the first time. */
   passedBy(group: string, partition: string, offset: number): readonly number[] {
     const from = this.committed.get(`${group} ${partition}`) ?? 0
     return this.ids.filter(id => {
-      const own = this.ways.get(id)!.offsets.get(partition)
+      const own = this.records.get(id)!.offsets.get(partition)
       return own !== undefined && own >= from && own < offset
     })
   }
 
   /** Also in the topics that the service writes for itself: Kafka Streams commits its input before it has a result. */
   isCommitted(id: number): boolean {
-    const read = [...this.ways.get(id)!.offsets].flatMap(([partition, offset]) =>
+    const read = [...this.records.get(id)!.offsets].flatMap(([partition, offset]) =>
       [...(this.readers.get(topicOf(partition)) ?? [])].map(group => [`${group} ${partition}`, offset] as const),
     )
     return read.length > 0 && read.every(([key, offset]) => (this.committed.get(key) ?? 0) > offset)
+  }
+
+  /** The groups that have yet to commit the record, in its feed or in a topic that the service writes for itself. */
+  groupsAwaitedBy(id: number): readonly string[] {
+    const { feed, offsets } = this.records.get(id)!
+    if (offsets.size === 0) return [...(this.readers.get(feed) ?? [])]
+    return [...offsets].flatMap(([partition, offset]) =>
+      [...(this.readers.get(topicOf(partition)) ?? [])].filter(
+        group => (this.committed.get(`${group} ${partition}`) ?? 0) <= offset,
+      ),
+    )
   }
 
   private commit(offsets: Iterable<readonly [string, number]>): void {
@@ -162,7 +181,7 @@ export class Ways implements Observer {
       if (offset > (this.committed.get(key) ?? 0)) this.progressAt = this.now()
       const blank = key.lastIndexOf(' ')
       for (const id of this.passedBy(key.slice(0, blank), key.slice(blank + 1), offset))
-        this.ways.get(id)!.committedAt ??= this.now()
+        this.records.get(id)!.committedAt ??= this.now()
       this.committed.set(key, offset)
     }
   }

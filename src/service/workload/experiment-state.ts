@@ -1,39 +1,41 @@
-/** What the rounds of a service with a `command` tell its workload. They do so by recorded inputs, so replays agree. */
+/** What the experiment runner tells the workload of a `command`. It does so by recorded inputs, so replays agree. */
 import { Future, type Task } from '../../base/task.ts'
 import type { Micros } from '../../base/time.ts'
 import { FIRST_ID } from '../traces.ts'
 import { OutsideKey } from '../../../workloads/outside.ts'
+import type { Stall } from '../../../checkers/stall.ts'
 import type { ServiceComparison } from '../verdict/comparison.ts'
 
-/** The host of the inputs that come from the rounds, and not from a process. */
-export const ROUNDS_HOST = 'rounds'
+/** The host of the inputs that come from the runner, and not from a process. */
+export const RUNNER_HOST = 'rounds'
 
-/** Ids are those that the service sees. */
-export type RoundEvent =
+/** Ids are those that the service sees. Recordings hold these fields. */
+export type ExperimentEvent =
   /** Sends these records. Those of the plan with smaller ids that were not asked for are left out. */
   | { readonly feed: readonly number[]; readonly isCalm: boolean }
-  /** The rounds have reset a connection of a real process. */
-  | { readonly cut: string; readonly text: string }
+  /** The runner has reset a connection of the process on this host, or has injected another `fault` into one. */
+  | { readonly cut: string; readonly text: string; readonly fault?: string }
   /** All processes get SIGTERM, and none starts again. */
   | { readonly stop: true }
   /**
-   * They have ended. `uncommitted`: records that the service may still get to. `doubt`: why the rounds could not wait
+   * They have ended. `uncommitted`: records that the service may still get to. `doubt`: why the runner could not wait
    * for the end of its work.
    */
-  | { readonly uncommitted: readonly number[]; readonly doubt?: string }
+  | { readonly uncommitted: readonly number[]; readonly doubt?: string; readonly stall?: Stall }
   /** What the reference runs have shown. A replay starts no process, so it cannot make them again. */
   | { readonly comparison: ServiceComparison }
 
-export const ROUND_STATE = new OutsideKey('service-round-state', () => new RoundState())
+export const EXPERIMENT_STATE = new OutsideKey('service-round-state', () => new ExperimentState())
 
-export class RoundState {
+export class ExperimentState {
   readonly stop = new Future<void>()
   /** Records that were fed before any fault. */
-  readonly calm = new Set<number>()
+  readonly faultFree = new Set<number>()
   /** By id, the `topic-partition` and offset of each record that Kafka has acknowledged. */
   readonly stored = new Map<number, { readonly partition: string; readonly offset: number }>()
   uncommitted: ReadonlySet<number> = new Set()
-  doubt: string | undefined = 'the recording ends before the processes have'
+  unknownReason: string | undefined = 'the recording ends before the processes have'
+  stall: Stall | undefined = undefined
   cuts = 0
   /** A cut is a fault, although the nemesis does not inject it. */
   firstCutAt: Micros = Infinity
@@ -41,10 +43,10 @@ export class RoundState {
   private last = 0
   private changed = new Future<void>()
 
-  feed(ids: readonly number[], isCalm: boolean): void {
+  feed(ids: readonly number[], isBaseline: boolean): void {
     for (const id of ids) {
       this.asked.add(id)
-      if (isCalm) this.calm.add(id)
+      if (isBaseline) this.faultFree.add(id)
     }
     // Also an empty list starts the sender of a reference run, which waits for the id before the first.
     this.last = Math.max(this.last, FIRST_ID, ...ids)

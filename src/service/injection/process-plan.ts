@@ -1,4 +1,4 @@
-/** The plan of one session: the cluster, the instances, and the records that its rounds may ask for. */
+/** The plan of one run: the cluster, the instances, and the records that its experiments may ask for. */
 import { consumerSpec } from '../../../workloads/draft-parts.ts'
 import { feederHosts, feederSpec, userTopicSpec } from '../../../workloads/user/fed-topics.ts'
 import { servedPlan } from '../../backend/served/served-plan.ts'
@@ -13,29 +13,29 @@ import { BASELINE_BATCHES, type Batch, generateBatches, sendsOf } from './batche
 
 const BROKERS = 3
 
-export interface SessionShape {
+export interface RunShape {
   readonly seed: string
   readonly feeds: readonly FedTopicDefinition[]
   /** Of each program, at most. */
   readonly instances: number
   /** With those that have no faults. */
-  readonly rounds: number
+  readonly experiments: number
   readonly inputSeed?: number
   /** Stored input, in place of new batches. */
   readonly input?: readonly Batch[] | undefined
 }
 
-export interface SessionPlan {
+export interface ProcessPlan {
   readonly plan: Plan
   readonly batches: readonly Batch[]
   /** The machines of the real processes. */
   readonly hosts: readonly string[]
 }
 
-/** When the first session of each service began. */
+/** When the first run of each service began. */
 const migrationTimes = new WeakMap<CommandService, number>()
 
-export function sessionPlan(service: CommandService, wanted: SessionShape): SessionPlan {
+export function processPlan(service: CommandService, wanted: RunShape): ProcessPlan {
   const { definition, programs } = service
   const { seed, feeds, instances } = wanted
   const written = (definition.writes ?? []).filter(({ name }) => !feeds.some(feed => feed.name === name))
@@ -56,7 +56,7 @@ export function sessionPlan(service: CommandService, wanted: SessionShape): Sess
     generateBatches(
       { ...service, definition: { ...definition, feeds } },
       `${seed}/${wanted.inputSeed ?? 0}`,
-      wanted.rounds - BASELINE_BATCHES,
+      wanted.experiments - BASELINE_BATCHES,
     )
   const sends = sendsOf(batches)
   const nextId = Math.max(0, ...sends.map(({ id }) => id)) + 1
@@ -95,7 +95,7 @@ function shapeOf({ cluster }: Plan): WorkloadShape {
     clientTimeouts: {
       requestTimeoutMs: 5_000,
       deliveryTimeoutMs: 60_000,
-      // The records of a round arrive as one batch.
+      // The records of an experiment arrive as one batch.
       lingerMs: 5,
       bootstrapServers: brokers.map(({ host }) => host),
     },

@@ -1,8 +1,8 @@
-/** `trial replay r1-...`: runs the guilty round of a service with a `command` again, with real processes. */
+/** `trial replay r1-...`: runs the failing experiment of a service with a `command` again, with real processes. */
 import { ExitCode } from '../base/exit-code.ts'
 import { TrialError } from '../base/trial-error.ts'
-import { roundText } from '../service/injection/round.ts'
-import { readRoundToken } from '../service/injection/round-token.ts'
+import { experimentText } from '../service/injection/experiment.ts'
+import { readExperimentToken } from '../service/injection/experiment-token.ts'
 import { warningsOn } from '../trial/users/notes.ts'
 import { placeLines } from '../trial/users/place-counts.ts'
 import type { CommonFlags } from './command-context.ts'
@@ -29,8 +29,8 @@ const NEED_RECORDING = {
   markdown: 'markdown',
 }
 
-export async function replayRound(token: string, flags: Flags, output: CliOutput): Promise<ExitCode> {
-  const pinned = readRoundToken(token)
+export async function replayExperimentToken(token: string, flags: Flags, output: CliOutput): Promise<ExitCode> {
+  const pinned = readExperimentToken(token)
   const { workload: name, anomaly } = pinned
   for (const [field, flag] of Object.entries(NEED_RECORDING))
     if (Reflect.get(flags, field) !== undefined)
@@ -75,11 +75,11 @@ export async function replayRound(token: string, flags: Flags, output: CliOutput
     output.line(`unknown: ${reason}`)
     return ExitCode.Unknown
   }
-  const rounds =
+  const tried =
     pass!.tried
       .filter(({ isInjected }) => isInjected)
       .map(({ round }) => round)
-      .join('; ') || roundText([])
-  output.line(`valid: '${rounds}' did not lead to ${anomaly} in this run`)
+      .join('; ') || experimentText([])
+  output.line(`valid: '${tried}' did not lead to ${anomaly} in this run`)
   return ExitCode.Valid
 }

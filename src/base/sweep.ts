@@ -1,25 +1,33 @@
-/** What reporters tell of a service whose instances are real processes: its rounds, and how often a failure came back. */
+/** What reporters say about the sweep of a service with real processes. The names of the fields are released JSON. */
 
-export interface TriedRound {
+export interface TriedExperiment {
   /** Such as `kill before OffsetCommit`. */
   readonly round: string
   readonly faults: number
-  /** False: one of its moments never came. */
+  /** False: one of its injection points never came. */
   readonly isInjected: boolean
   readonly verdict: 'valid' | 'invalid' | 'unknown'
   readonly seconds: number
+  /** Of its failure. */
+  readonly anomaly?: string
 }
 
-/** What the rounds of one service have covered. */
-export interface Pass {
-  /** Those of a record without faults, in their order. */
+/** What the experiments of one service have covered. */
+export interface Sweep {
+  /** The injection points of a record, in their order. */
   readonly moments: readonly string[]
-  /** Number of rounds of a full pass. */
+  /** Number of experiments that were to run. */
   readonly planned: number
-  /** Without the rounds that only repeat a failure. */
-  readonly tried: readonly TriedRound[]
-  /** Every planned round has been tried. */
+  /** Without the experiments that only repeat a failure. */
+  readonly tried: readonly TriedExperiment[]
+  /** Every planned experiment has been tried. */
   readonly isComplete: boolean
+  /** The single faults of the whole sweep that did not run, as in `TriedExperiment`. */
+  readonly untried?: readonly string[]
+  /** What has ended the sweep early: `--time`, `--rounds`, its failures, an interrupt, or runs without a verdict. */
+  readonly cutShort?: 'time' | 'rounds' | 'failures' | 'interrupt' | 'unknown'
+  /** A stall without evidence, which has left the verdict unknown. */
+  readonly stall?: { readonly round: string; readonly token: string; readonly report: string | null }
   /** Absent in the results of earlier releases. */
   readonly network?: NetworkReport
 }
@@ -45,10 +53,10 @@ export interface NetworkReport {
 
 /** How a failure of real processes was confirmed. */
 export interface Repetition {
-  /** The guilty round, as in `TriedRound`. */
+  /** The failing experiment, as in `TriedExperiment`. */
   readonly round: string
   readonly faults: number
-  /** It failed again in `failed` of `runs` runs. */
+  /** It failed again in `failed` of `runs` runs. Both are 0 if an interrupt came before the first. */
   readonly failed: number
   readonly runs: number
 }

@@ -1,24 +1,5 @@
-/** Rounds, as reports and tokens name them. A round feeds a few records, and injects faults at moments of one. */
-import type { RefusedConnection } from '../../base/pass.ts'
-
-/** `cut`: the connection of the message. `crash`: the broker that it goes to or comes from. */
-export const ROUND_FAULTS = ['kill', 'pause', 'deploy', 'cut', 'crash'] as const
-export type RoundFault = (typeof ROUND_FAULTS)[number]
-
-export interface AimedFault {
-  readonly fault: RoundFault
-  /** Such as `after Fetch orders`, `before OffsetCommit`, `after Produce shipments` or `before postgres COMMIT`. */
-  readonly moment: string
-}
-
-/** None: a round without faults. Of two, the second waits until the first has been injected. */
-export type Round = readonly AimedFault[]
-
-/** Such as `kill before OffsetCommit`. */
-export const roundText = (round: Round): string =>
-  round.length === 0 ? 'no fault' : round.map(({ fault, moment }) => `${fault} ${moment}`).join(', then ')
-
-export type { Pass, Repetition, TriedRound } from '../../base/pass.ts'
+/** What `trial init` learns about this machine, and about a service with a `command`. */
+import type { RefusedConnection } from '../../base/sweep.ts'
 
 /** What this machine can do for real processes. */
 export interface NetworkAbilities {
@@ -42,7 +23,6 @@ export interface CommandSurvey {
   readonly writes: readonly string[]
   /** Where records have side effects: `topic shipments`, `table bills`, `POST http://example.com/mails`. */
   readonly places: readonly string[]
-  readonly moments: readonly string[]
   /** How many instances run side by side: 1 if a second one cannot start, or gets the same records. */
   readonly instances: number
   /** The last lines of its output, and the statements that have failed. */

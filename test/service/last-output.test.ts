@@ -8,7 +8,7 @@ it.each([
   const activity = new ServiceActivity()
   activity.starts('client-3', 'billing', 0)
   for (const text of [line, '  code: 42', '}']) activity.writes('client-3', text)
-  expect(activity.lastWords).toBe(`billing ran, and logged last: ${told}`)
+  expect(activity.lastOutput).toBe(`billing ran, and logged last: ${told}`)
 })
 
 it('tells what a service logged after its latest restart, beside the error that had ended it', () => {
@@ -17,7 +17,7 @@ it('tells what a service logged after its latest restart, beside the error that 
   activity.ends('client-3', { reason: 'exit code 1, Error: reset', time: 1, isMissed: true })
   activity.starts('client-3', 'billing', 2)
   activity.writes('client-3', 'no table')
-  expect(activity.lastWords).toBe(
+  expect(activity.lastOutput).toBe(
     'billing ended with exit code 1: Error: reset; started again, it logged last: no table',
   )
 })

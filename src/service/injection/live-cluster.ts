@@ -1,8 +1,7 @@
 /**
- * A session while it runs: the simulation on a real clock, the real processes, and the gates at which their messages
+ * A run in progress: the simulation on a real clock, the real processes, and the gates at which their messages
  * pass or are held. Everything that enters the simulation is recorded.
  */
-import { availableParallelism, loadavg } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { LiveClock } from '../../backend/served/live-clock.ts'
 import type { ServiceDriver } from '../../backend/served/service-backend.ts'
@@ -18,50 +17,59 @@ import type { HttpRequest } from '../runtime/runtime.ts'
 import { isTelemetry } from '../traces.ts'
 import { noRequestedTopics } from '../traffic/requested-topics.ts'
 import { CLEAN_EXIT } from '../../base/exit-reason.ts'
-import { type RoundEvent, ROUNDS_HOST } from '../workload/round-state.ts'
+import { type ExperimentEvent, RUNNER_HOST } from '../workload/experiment-state.ts'
 import { Attribution, type AttributionRules } from './attribution.ts'
 import { type KafkaProcess, KafkaSteps } from './kafka-steps.ts'
 import { StatementSteps, stepOfCall } from './statement-steps.ts'
-import { type Step, Ways } from './ways.ts'
+import { isOfStart } from './injection-point.ts'
+import { ProcessActivity } from './process-activity.ts'
+import { RecordTracker, type Step } from './record-tracker.ts'
+import { scaledTimeout } from './wait-limits.ts'
+import type { RecordedEvent } from '../runtime/process/events.ts'
 
 type Rest<T> = T extends readonly [unknown, ...infer R] ? R : never
 
-/** A message of a record that is about to pass. */
-export interface Moment {
+/** A request or response that is about to pass. */
+export interface PassingMessage {
   /** Such as `before OffsetCommit`. */
   readonly name: string
   readonly step: Step
   readonly host: string
   /** Undefined: a host outside. */
   readonly peer: string | undefined
-  readonly isKafka: boolean
   cut(): void
 }
 
 export interface Instance extends KafkaProcess {
   isRunning: boolean
+  /** Its program has a `ready` line, which this process has not written yet. */
+  awaitsReadyLine: boolean
   /** How often a process of this machine has ended by itself, other than in good order after reading. */
   readonly ends: number
 }
+
+/** For the machine of each instance, the `ready` of its program. */
+type ReadyLines = ReadonlyMap<string, string | RegExp | undefined>
 
 const KINDS: readonly ObservationKind[] = ['process-started', 'process-stopped', 'became-leader']
 const LOOK_EVERY_MS = 20
 /** The wall clocks of the cluster are set when they are off by more. */
 const CLOCK_ERROR_MS = 1_000
 const MAX_FAILED_STATEMENTS = 3
-const MAX_SLOWDOWN = 4
-const LOAD_EVERY_MS = 2_000
 
-export class Stage implements LiveSession, Observer {
+export class LiveCluster implements LiveSession, Observer {
   readonly inputs: SessionInput[] = []
-  readonly ways = new Ways(() => this.now)
+  readonly tracker = new RecordTracker(() => this.now)
   readonly attribution: Attribution
+  readonly activity = new ProcessActivity(() => this.now)
+  /** The injection points of requests that belong to no record, in the order in which they first came. */
+  readonly startPoints = new Set<string>()
   readonly topics = noRequestedTopics()
   readonly instances = new Map<string, Instance>()
   /** The first ones, each with its error. */
   readonly failedStatements = new Set<string>()
-  /** Called for each moment. */
-  aim: (moment: Moment) => Hold = () => undefined
+  /** Called at each injection point. */
+  aim: (message: PassingMessage) => Hold = () => undefined
   /** When a process last sent something to a database. */
   queriedAt: Micros = -Infinity
   /** A process has read its topics and then ended in good order by itself: it relies on being started again. */
@@ -73,11 +81,13 @@ export class Stage implements LiveSession, Observer {
   private failure: { readonly error: unknown } | undefined = undefined
   private readonly topicNames = new Map<string, string>()
   private readonly masks: Masks
+  private readonly readyLines: ReadyLines
 
-  constructor(hosts: readonly string[], masks: Masks, rules?: AttributionRules) {
-    this.attribution = new Attribution(this.ways, () => this.now, rules)
+  constructor(readyLines: ReadyLines, masks: Masks, rules?: AttributionRules) {
+    this.attribution = new Attribution(this.tracker, () => this.now, rules)
     this.masks = masks
-    for (const host of hosts) this.instances.set(host, instanceOf(false, 0))
+    this.readyLines = readyLines
+    for (const host of readyLines.keys()) this.newInstance(host, false, 0)
   }
 
   wants(kind: ObservationKind): boolean {
@@ -91,7 +101,8 @@ export class Stage implements LiveSession, Observer {
     const hasEnded = event.kind === 'process-stopped' && event.how === 'halt'
     const wasIdle = hasEnded && isReading && event.reason === CLEAN_EXIT
     this.endsWhenIdle ||= wasIdle
-    this.instances.set(host, instanceOf(event.kind === 'process-started', hasEnded && !wasIdle ? ends + 1 : ends))
+    if (hasEnded && !wasIdle) this.activity.fails(event.reason, true)
+    this.newInstance(host, event.kind === 'process-started', hasEnded && !wasIdle ? ends + 1 : ends)
     // Nobody waits for the session of a dead member.
     if (event.kind === 'process-stopped') setImmediate(() => this.enter(['expire', host]))
   }
@@ -134,16 +145,18 @@ export class Stage implements LiveSession, Observer {
   }
 
   input(host: string, event: Json): void {
+    const recorded = event as RecordedEvent
+    if (recorded.kind === 'line') this.readLine(host, recorded.text)
     this.enter(['service', host, event])
   }
 
-  tell(event: RoundEvent): void {
-    this.enter(['service', ROUNDS_HOST, event])
+  tell(event: ExperimentEvent): void {
+    this.enter(['service', RUNNER_HOST, event])
   }
 
   /** Adds what is known only after the run to the end of its recording. */
-  append(event: RoundEvent): void {
-    const input: SessionInput = [this.inputs.at(-1)![0], 'service', ROUNDS_HOST, event]
+  append(event: ExperimentEvent): void {
+    const input: SessionInput = [this.inputs.at(-1)![0], 'service', RUNNER_HOST, event]
     this.inputs.splice(-1, 0, input)
     ;(this.trial.driver as ServiceDriver).apply(input)
   }
@@ -157,15 +170,16 @@ export class Stage implements LiveSession, Observer {
   }
 
   gate(wire: Wire, cut: () => void): WireGate {
-    const { ways, topics } = this
+    const { tracker, topics, activity } = this
     const { host, peer } = wire
     const isKafka = wire.protocol === 'kafka'
     const reader = isKafka
-      ? new KafkaSteps(this.instances.get(host)!, { ways, topics, topicOf: id => this.topicNames.get(id) })
-      : new StatementSteps(wire, this.trial.outside, ways.has, text => {
+      ? new KafkaSteps(this.instances.get(host)!, { tracker, topics, activity, topicOf: id => this.topicNames.get(id) })
+      : new StatementSteps(wire, this.trial.outside, tracker.has, text => {
+          activity.fails(text)
           if (this.failedStatements.size < MAX_FAILED_STATEMENTS) this.failedStatements.add(text)
         })
-    const place = { host, peer, isKafka, cut }
+    const place = { host, peer, cut }
     // Statements are recorded as they are, but a secret in a key of Redis must not get into a token.
     const named = (steps: readonly Step[]): readonly Step[] =>
       isKafka ? steps : steps.map(step => ({ ...step, name: this.masks.hideInName(step.name) }))
@@ -179,15 +193,15 @@ export class Stage implements LiveSession, Observer {
   }
 
   callGate(host: string, call: HttpRequest, cut: () => void): CallGate {
-    const steps = isTelemetry(call) ? [] : [stepOfCall(call, this.ways.has)]
-    const place = { host, peer: undefined, isKafka: false, cut }
+    const steps = isTelemetry(call) ? [] : [stepOfCall(call, this.tracker.has)]
+    const place = { host, peer: undefined, cut }
     return { request: () => this.pass('before', steps, place), response: () => this.pass('after', steps, place) }
   }
 
   /**
    * Waits in virtual time, which is paused while this process does not get the processor.
    * @returns false if the time is over first
-   * @throws what has ended the session
+   * @throws what has ended the run
    */
   async until(condition: () => boolean, limitMs: Millis = Infinity): Promise<boolean> {
     const end = this.now + limitMs * 1_000
@@ -200,19 +214,37 @@ export class Stage implements LiveSession, Observer {
     }
   }
 
-  /** Whether nothing new has happened to any record for this time, or for longer on a busy machine. */
-  isQuietFor(ms: Millis): boolean {
-    return this.now - this.ways.progressAt >= msToUs(patient(ms))
+  async sleep(ms: Millis): Promise<void> {
+    await this.until(() => false, ms)
   }
 
-  private pass(phase: 'before' | 'after', steps: readonly Step[], place: Omit<Moment, 'name' | 'step'>): Hold {
+  /** Whether nothing new has happened to any record for this time, or for longer on a busy machine. */
+  isQuietFor(ms: Millis): boolean {
+    return this.now - this.tracker.progressAt >= msToUs(scaledTimeout(ms))
+  }
+
+  private pass(phase: 'before' | 'after', steps: readonly Step[], place: Omit<PassingMessage, 'name' | 'step'>): Hold {
     const holds: Promise<void>[] = []
     for (const message of merged(steps)) {
-      const step = this.attribution.pass(phase, message, place.host)
+      if (isOfStart(message)) this.startPoints.add(`${phase} ${message.name}`)
+      const step = isOfStart(message) ? message : this.attribution.pass(phase, message, place.host)
       const hold = step && this.aim({ ...place, name: `${phase} ${step.name}`, step })
-      if (hold !== undefined) holds.push(hold.catch((error: unknown) => this.fail(error)))
+      if (hold !== undefined) holds.push(hold)
     }
     return holds.length === 0 ? undefined : Promise.all(holds).then(() => undefined)
+  }
+
+  private newInstance(host: string, isRunning: boolean, ends: number): void {
+    const awaitsReadyLine = this.readyLines.get(host) !== undefined
+    const kafka = { hasConnected: false, isReading: false, inTransaction: new Map() }
+    this.instances.set(host, { ...kafka, isRunning, ends, awaitsReadyLine })
+  }
+
+  private readLine(host: string, line: string): void {
+    const ready = this.readyLines.get(host)
+    this.activity.logs(line)
+    if (ready !== undefined && (typeof ready === 'string' ? line.includes(ready) : line.search(ready) >= 0))
+      this.instances.get(host)!.awaitsReadyLine = false
   }
 
   private setClocks(): void {
@@ -220,26 +252,6 @@ export class Stage implements LiveSession, Observer {
     if (behindMs > CLOCK_ERROR_MS) this.enter(['clock', behindMs])
   }
 }
-
-/** Both numbers come from files of the system, and waits ask for them all the time. */
-const slowdown = { factor: 1, readAt: -Infinity }
-
-/** A time that is enough on a free machine, for the present load. */
-export function patient(ms: Millis): Millis {
-  if (performance.now() - slowdown.readAt > LOAD_EVERY_MS) {
-    slowdown.readAt = performance.now()
-    slowdown.factor = Math.min(MAX_SLOWDOWN, Math.max(1, loadavg()[0]! / availableParallelism() / 2))
-  }
-  return Math.round(ms * slowdown.factor)
-}
-
-const instanceOf = (isRunning: boolean, ends: number): Instance => ({
-  isRunning,
-  ends,
-  hasConnected: false,
-  isReading: false,
-  inTransaction: new Map(),
-})
 
 /** One message may name a topic for each of its partitions. */
 function merged(steps: readonly Step[]): readonly Step[] {

@@ -1,0 +1,22 @@
+/** Why a real process has stalled, by the evidence that its run has collected while it waited. */
+import { type CauseCode, causeOf } from '../../checkers/catalogue/mistakes.ts'
+import type { Stall } from '../../checkers/stall.ts'
+import { untimed } from '../story/story.ts'
+import type { Detector } from './scene.ts'
+
+export const stalledProcess: Detector = ({ finding }) => {
+  const { stall } = Object(finding.evidence) as { readonly stall?: Stall }
+  if (finding.anomaly !== 'no-progress' || stall === undefined) return []
+  const [code, text] = explain(stall)
+  return [{ cause: causeOf(code, text, { ...stall }), steps: [untimed({ code: 'cause' }, text)] }]
+}
+
+function explain({ id, evidence, error, times, lastPoint }: Stall): readonly [CauseCode, string] {
+  const errors = error === undefined ? '' : ` Since the last progress it has had this error ${times} times: ${error}`
+  if (evidence === 'exits') return ['process-fails', `The process has ended ${times} times with ${error}.`]
+  if (evidence === 'stopped-fetching')
+    return ['consumer-stopped', `The process runs, but its consumer sends no fetch or heartbeat any more.${errors}`]
+  if (evidence === 'repeats-error') return ['error-repeats', `The service does not get past record ${id}.${errors}`]
+  const last = lastPoint === undefined ? 'No instance has fetched it' : `Its last injection point was '${lastPoint}'`
+  return ['stuck-partition', `Record ${id} waits. ${last}.`]
+}

@@ -1,0 +1,28 @@
+/** The table of a sweep on the page of a campaign. */
+import type { SweepCell, SweepTable } from '../../src/base/sweep-table.ts'
+import { escapeHtml } from './escape.ts'
+
+const CLASSES: Partial<Record<SweepCell['outcome'], string>> = { passed: 'pill ok', failed: 'pill bad' }
+
+/** @param linkTo turns the path of a report into its address */
+export function sweepHtml({ title, faults, rows, notes }: SweepTable, linkTo: (report: string) => string): string {
+  const cellHtml = (cell: SweepCell | undefined): string => {
+    if (cell === undefined) return '<td></td>'
+    const { outcome, anomaly = outcome, report } = cell
+    const text = `<span class="${CLASSES[outcome] ?? 'dim'}">${escapeHtml(anomaly)}</span>`
+    return `<td>${report === undefined ? text : `<a href="${escapeHtml(linkTo(report))}">${text}</a>`}</td>`
+  }
+  const head = ['injection point', ...faults].map(name => `<th scope="col">${escapeHtml(name)}</th>`)
+  const body = rows.map(
+    ({ point, cells }) => `<tr><th scope="row">${escapeHtml(point)}</th>${cells.map(cellHtml).join('')}</tr>`,
+  )
+  return [
+    `<section class="block"><h2>${escapeHtml(title)}</h2>`,
+    `<div class="sweep" role="region" aria-label="${escapeHtml(title)}" tabindex="0"><table class="plain">`,
+    `<thead><tr>${head.join('')}</tr></thead><tbody>`,
+    ...body,
+    '</tbody></table></div>',
+    ...notes.map(note => `<p>${escapeHtml(note)}</p>`),
+    '</section>',
+  ].join('\n')
+}

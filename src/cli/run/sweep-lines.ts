@@ -1,0 +1,53 @@
+/** The tables of a campaign's sweeps, and their form in the terminal. */
+import { type SweepCell, type SweepTable, sweepTable } from '../../base/sweep-table.ts'
+import type { CampaignOutcome } from '../../campaign/campaign-outcome.ts'
+import { table } from '../table.ts'
+
+const WORDS: Readonly<Record<SweepCell['outcome'], string>> = {
+  passed: 'ok',
+  failed: 'FAIL',
+  unknown: '?',
+  missed: 'missed',
+  'not tried': '-',
+}
+const LEGEND: Partial<typeof WORDS> = {
+  unknown: 'no verdict',
+  missed: 'the injection point did not come',
+  'not tried': 'not tried',
+}
+
+/** By workload. A sweep that got no baseline has none. */
+export function sweepTablesOf({ passes = [], failures }: CampaignOutcome): ReadonlyMap<string, SweepTable> {
+  const failuresOf = (name: string) => failures.filter(({ workload }) => workload === name)
+  return new Map(
+    passes
+      .filter(({ moments }) => moments.length > 0)
+      .map(sweep => [sweep.workload, sweepTable(sweep.workload, sweep, failuresOf(sweep.workload))]),
+  )
+}
+
+export function sweepLines({ title, faults, rows, notes }: SweepTable): readonly string[] {
+  const cells = rows.flatMap(row => row.cells).filter(cell => cell !== undefined)
+  const footnoteOf = ({ anomaly, report }: SweepCell): string => [anomaly, report].filter(Boolean).join(': ')
+  const footnotes = [...new Set(cells.map(footnoteOf).filter(Boolean))]
+  const textOf = (cell: SweepCell | undefined): string => {
+    const number = cell === undefined ? 0 : footnotes.indexOf(footnoteOf(cell)) + 1
+    return cell === undefined ? '' : `${WORDS[cell.outcome]}${number === 0 ? '' : `[${number}]`}`
+  }
+  const legend = [...new Set(cells.map(({ outcome }) => outcome))].flatMap(outcome =>
+    LEGEND[outcome] === undefined ? [] : `${WORDS[outcome]}: ${LEGEND[outcome]}`,
+  )
+  const body = table(
+    ['', ...faults],
+    rows.map(row => [row.point, ...row.cells.map(textOf)]),
+  )
+  return [
+    title,
+    ...[
+      ...(faults.length === 0 ? body.slice(1) : body),
+      ...(legend.length === 0 ? [] : [legend.join('; ')]),
+      ...footnotes.map((text, at) => `[${at + 1}] ${text}`),
+      ...notes,
+    ].map(line => `  ${line}`),
+  ]
+}

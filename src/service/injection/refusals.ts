@@ -1,0 +1,36 @@
+/** The error with which a database, a host or a broker keeps refusing a request. The real server could give each. */
+import type { ActionOf } from '../../nemesis/fault.ts'
+import { UNTIL_HEALED } from '../../nemesis/faults/define-fault.ts'
+import type { Step } from './record-tracker.ts'
+
+type Refusal = ActionOf<'sql-error' | 'store-error' | 'http-error' | 'broker-error'>
+type Choice = readonly [kind: Refusal['kind'], operation: Refusal['operation'], error: Refusal['error']]
+
+/** @param host the machine on which the operation is observed */
+export function refusalOf(step: Step, host: string): Refusal {
+  const [kind, operation, error] = choiceFor(step)
+  return { kind, operation, error, target: { host }, once: false, durationUs: UNTIL_HEALED }
+}
+
+/** Each error comes at once. One that comes after a timeout would leave time for only a few retries. */
+function choiceFor({ protocol, kind, endsTransaction }: Step): Choice {
+  switch (protocol) {
+    case 'http':
+      return ['http-error', 'call', '503']
+    case 'kafka':
+      // Clients retry the other errors of Produce for minutes, so the service would never see them.
+      return kind === 'commit'
+        ? ['broker-error', 'offset-commit', 'COORDINATOR_NOT_AVAILABLE']
+        : ['broker-error', 'produce', 'UNKNOWN_SERVER_ERROR']
+    case 'postgres':
+      if (endsTransaction === true) return ['sql-error', 'commit', 'terminated']
+      return kind === 'write' ? ['sql-error', 'write', 'disk-full'] : ['sql-error', 'statement', 'terminated']
+    case 'redis':
+    case 'mongodb':
+    case 'mysql':
+      if (endsTransaction === true) return ['store-error', 'store-commit', 'closed']
+      return kind === 'write'
+        ? ['store-error', 'store-write', 'read-only']
+        : ['store-error', 'store-statement', 'unavailable']
+  }
+}

@@ -1,0 +1,97 @@
+/** Real processes under faults that outlast a retry, their stalls, and a duplicate beside a loss. */
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { afterAll, describe, expect, it } from 'vitest'
+import type { Repetition, Sweep } from '../../../src/base/sweep.ts'
+import { defineService } from '../../../src/index.ts'
+import { readExperimentToken } from '../../../src/service/injection/experiment-token.ts'
+import { emptyFolder, ENTRY, removeFolders, trial } from '../../cli/run-cli.ts'
+import { LONG } from '../../long.ts'
+
+const MAILER = fileURLToPath(new URL('../programs/real-mailer.cjs', import.meta.url))
+const COMMON = { name: 'mailer', instances: 1, feeds: [{ name: 'orders' }] }
+const REFUSAL = 'refuse before POST /send'
+
+interface Outcome {
+  readonly passes: readonly [Sweep]
+  readonly failures: readonly {
+    readonly anomaly: string
+    readonly report: string
+    readonly repetition: Repetition
+    readonly causes: readonly { readonly code: string }[]
+  }[]
+}
+
+afterAll(removeFolders)
+
+async function run(env: object, more: object, ...flags: readonly string[]) {
+  const folder = emptyFolder()
+  const fields = {
+    ...COMMON,
+    command: [process.execPath, MAILER],
+    env: { MAIL_URL: 'http://mail.example.com/send', ...env },
+    outageMs: 2_000,
+    ...more,
+  }
+  writeFileSync(
+    join(folder, 'trial.config.mjs'),
+    `import { defineService } from ${JSON.stringify(ENTRY)}
+    export default { workloads: [defineService(${JSON.stringify(fields)})] }`,
+  )
+  const reporters = ['--reporter', 'json', '--reporter', 'html=page.html']
+  const { code, stdout, stderr } = await trial(folder, 'run', '--config', 'trial.config.mjs', ...reporters, ...flags)
+  expect(stdout, stderr).not.toBe('')
+  return { code, stderr, folder, ...(JSON.parse(stdout) as Outcome) }
+}
+
+it.each([
+  { entry: MAILER, recoveryMs: 5_000 },
+  { entry: MAILER, ready: 'up' },
+  { command: ['node'], outageMs: 0.5 },
+  { command: ['node'], ready: '' },
+])('a definition with %j is refused', fields => {
+  expect(() => defineService({ ...COMMON, ...fields })).toThrow(expect.objectContaining({ code: 'config' }))
+})
+
+describe.skipIf(process.platform === 'win32')('a real process whose host keeps failing', LONG, () => {
+  it('passes if it retries until the host is back', async () => {
+    const { code, stderr, passes } = await run({}, { ready: 'is up' }, '--faults', 'refuse,delay', '--rounds', '4')
+    expect(code, stderr).toBe(0)
+    expect(passes[0].tried.filter(({ isInjected }) => isInjected).map(({ round }) => round)).toEqual([
+      REFUSAL,
+      'delay after POST /send',
+      'refuse before OffsetCommit',
+      'delay after OffsetCommit',
+    ])
+    expect(passes[0].cutShort).toBe('rounds')
+  })
+
+  it('fails if it gives up, and that loss is reported before the duplicate that was seen first', async () => {
+    const env = { ON_ERROR: 'gives-up', REPEATS: '1' }
+    const { code, failures, folder } = await run(env, {}, '--faults', 'kill,refuse', '--max-failures', '1')
+    expect(code).toBe(1)
+    expect(failures).toMatchObject([
+      { anomaly: 'never-handled', repetition: { round: REFUSAL }, causes: [{ code: 'swallowed-error' }] },
+      { anomaly: 'handled-twice', repetition: { round: 'kill before OffsetCommit' } },
+    ])
+    const [table] = /<section class="block"><h2>mailer.*?<\/section>/s.exec(
+      readFileSync(join(folder, 'page.html'), 'utf8'),
+    )!
+    for (const { report } of failures) expect(table).toContain(`href="${report}"`)
+  })
+
+  it('fails with no-progress if it has not recovered within the time of its definition', async () => {
+    const { code, failures } = await run({ ON_ERROR: 'hangs' }, { recoveryMs: 3_000 }, '--faults', 'refuse')
+    expect(code).toBe(1)
+    expect(failures).toMatchObject([{ anomaly: 'no-progress', repetition: { round: REFUSAL, failed: 1, runs: 1 } }])
+  })
+
+  it('gets no verdict without that time, since it may be backing off, but a token and a report', async () => {
+    const { code, passes, folder } = await run({ ON_ERROR: 'hangs' }, {}, '--faults', 'refuse', '--rounds', '1')
+    const { round, token, report } = passes[0].stall!
+    expect({ code, round }).toEqual({ code: 2, round: REFUSAL })
+    expect(readExperimentToken(token).experiments).toEqual([[{ fault: 'refuse', point: 'before POST /send' }]])
+    expect(existsSync(join(folder, report!))).toBe(true)
+  })
+})

@@ -1,0 +1,120 @@
+/** Which experiments a sweep has, in which order, and what its result says about those that did not run. */
+import { describe, expect, it } from 'vitest'
+import type { TriedExperiment } from '../../../src/base/sweep.ts'
+import { sweepTable } from '../../../src/base/sweep-table.ts'
+import { experimentFaultsOf } from '../../../src/campaign/request/command-settings.ts'
+import { INJECTED_ERRORS } from '../../../src/env/injected-errors.ts'
+import { experimentText } from '../../../src/service/injection/experiment.ts'
+import { BASIC_FAULTS, EXPERIMENT_FAULTS } from '../../../src/service/injection/fault-catalogue.ts'
+import type { InjectionPoint } from '../../../src/service/injection/injection-point.ts'
+import { planSweep } from '../../../src/service/injection/plan-sweep.ts'
+import { refusalOf } from '../../../src/service/injection/refusals.ts'
+import { SweepQueue } from '../../../src/service/injection/sweep-queue.ts'
+
+const around = (name: string, point: Omit<InjectionPoint, 'name'>): InjectionPoint[] =>
+  ['before', 'after'].map(phase => ({ ...point, name: `${phase} ${name}` }))
+const POINTS: readonly InjectionPoint[] = [
+  { name: 'after Fetch orders', kind: 'fetch', protocol: 'kafka' },
+  ...around('postgres SELECT rates', { kind: 'read', protocol: 'postgres' }),
+  ...around('Produce copies', { kind: 'write', protocol: 'kafka', acks: -1 }),
+  ...around('OffsetCommit', { kind: 'commit', protocol: 'kafka' }),
+  ...['Metadata', 'JoinGroup', 'OffsetFetch'].flatMap(api => around(api, { kind: 'start', protocol: 'kafka' })),
+]
+const plan = (length?: number) => planSweep(POINTS, { faults: EXPERIMENT_FAULTS, seed: 'a', length })
+
+describe('a sweep', () => {
+  const { experiments, firstTier, singles } = plan()
+  const texts = experiments.map(experimentText)
+
+  it('begins with the writes and commits, and has each kind of fault among its first experiments', () => {
+    expect(experiments.slice(0, firstTier.length)).toEqual(firstTier)
+    expect(firstTier.flat().filter(({ point }) => !/Produce|OffsetCommit/.test(point))).toEqual([])
+    expect(texts[0]).toBe('kill before OffsetCommit')
+    expect(experiments.slice(0, 8).map(([aimed]) => aimed!.fault)).toEqual(EXPERIMENT_FAULTS.slice(0, 8))
+  })
+
+  it('has a fault at each point of a record, and at each request of a start', () => {
+    const aimedAt = new Set(singles.flat().map(({ point }) => point))
+    expect(POINTS.map(({ name }) => name).filter(name => !aimedAt.has(name))).toEqual(['before Metadata'])
+    expect(new Set(singles.map(experimentText)).size).toBe(singles.length)
+  })
+
+  it('fills a larger number with pairs whose first fault leaves work to be done again', () => {
+    const pairs = plan(texts.length + 20).experiments.filter(({ length }) => length === 2)
+    expect(pairs).toHaveLength(23)
+    expect(pairs.filter(([first]) => !/^(?:kill|pause) before /.test(experimentText([first!])))).toEqual([])
+    expect(new Set(pairs.map(experimentText)).size).toBeGreaterThan(10)
+  })
+
+  it('refuses no Produce request that gets no response', () => {
+    const points = around('Produce copies', { kind: 'write', protocol: 'kafka', acks: 0 })
+    expect(planSweep(points, { faults: ['refuse', 'stall-replication'], seed: 'a' }).experiments).toEqual([])
+  })
+})
+
+it('a refusal is an error that the real server gives for that operation', () => {
+  const protocols = ['kafka', 'http', 'postgres', 'redis', 'mongodb', 'mysql'] as const
+  const shapes = [
+    { kind: 'read' },
+    { kind: 'write' },
+    { kind: 'write', endsTransaction: true },
+    { kind: 'commit' },
+  ] as const
+  const refusals = protocols.flatMap(protocol =>
+    shapes.map(shape => refusalOf({ name: '', ids: [], protocol, ...shape }, 'host')),
+  )
+  expect(refusals.filter(({ error, operation }) => !INJECTED_ERRORS[error].operations.includes(operation))).toEqual([])
+  expect(refusals.filter(({ once }) => once)).toEqual([])
+})
+
+describe('a sweep that is cut short', () => {
+  function after(count: number, changes: Partial<TriedExperiment> = {}): SweepQueue {
+    const queue = new SweepQueue(POINTS, plan())
+    for (let at = 0; at < count; at++) {
+      const round = experimentText(queue.take()!)
+      queue.tried.push({ round, faults: 1, isInjected: true, verdict: 'valid', seconds: 1, ...(at === 0 && changes) })
+    }
+    return queue
+  }
+
+  it('has a verdict only when each basic fault was injected', () => {
+    const lengths = [BASIC_FAULTS.length - 1, BASIC_FAULTS.length].map(count => after(count).whyTooShort().length)
+    expect(lengths).toEqual([1, 0])
+    expect(after(BASIC_FAULTS.length, { isInjected: false }).whyTooShort()).toHaveLength(1)
+  })
+
+  it('is past its first tier only after the last experiment of that tier', () => {
+    const { length } = plan().firstTier
+    expect([after(length - 1).isFirstTierOver, after(length).isFirstTierOver]).toEqual([false, true])
+  })
+
+  it('shows what failed, what passed and what was not tried', () => {
+    const sweep = {
+      ...after(2, { verdict: 'invalid', anomaly: 'never-handled' }).coverage(),
+      cutShort: 'time' as const,
+    }
+    const { faults, rows } = sweepTable('copier', sweep, [{ anomaly: 'never-handled', report: 'a.html' }])
+    const cell = (fault: string, point: string) => rows.find(row => row.point === point)!.cells[faults.indexOf(fault)]
+    expect(cell('kill', 'before OffsetCommit')).toEqual({
+      outcome: 'failed',
+      anomaly: 'never-handled',
+      report: 'a.html',
+    })
+    expect(cell('cut', 'before Produce copies')).toEqual({ outcome: 'passed' })
+    expect(cell('cut', 'after JoinGroup')).toEqual({ outcome: 'not tried' })
+    expect(cell('kill', 'after OffsetCommit')).toBeUndefined()
+  })
+})
+
+describe('--faults for a command', () => {
+  it.each([
+    ['crash', ['crash']],
+    ['broker-crash,kill', ['kill', 'crash']],
+    ['network', ['cut', 'delay']],
+    ['dependency,disk', ['refuse']],
+  ])('%s selects %j', (text, faults) => expect(experimentFaultsOf(text)).toEqual(faults))
+
+  it.each(['disk', 'kil'])('%s is refused', text =>
+    expect(() => experimentFaultsOf(text)).toThrow(expect.objectContaining({ code: 'usage' })),
+  )
+})
