@@ -51,10 +51,11 @@ const CLIENTS: readonly KnownClient[] = [
   },
 ]
 
-/** Each with what it logs when it has caught the error of a handler and skips the record. */
+/** Each with its client, and with what it logs when it has caught the error of a handler and skips the record. */
 const ERROR_POLICIES = [
   {
     name: 'Spring for Apache Kafka',
+    client: "Kafka's Java client",
     logs: /Backoff .* exhausted for /,
     fix:
       'Its `DefaultErrorHandler` skips a record after ten attempts by default. Give it ' +
@@ -62,6 +63,7 @@ const ERROR_POLICIES = [
   },
   {
     name: 'FastStream',
+    client: 'aiokafka',
     logs: /File ".*[/\\]faststream[/\\]/,
     fix: 'Its other policies commit a record whose handler has failed. Set `ack_policy=AckPolicy.NACK_ON_ERROR`.',
   },
@@ -83,11 +85,14 @@ export function withClientAdvice(cause: Cause, scene: Scene): Cause {
   }
 }
 
-function withErrorPolicy(cause: Cause, { timeline, trace, told }: Scene): Cause {
+function withErrorPolicy(cause: Cause, scene: Scene): Cause {
+  const { timeline, trace, told } = scene
   const since = told?.reads[0]?.index ?? 0
   const lines = factsOf('service-wrote', 'note', timeline, trace).filter(({ index }) => index > since)
   const policy = ERROR_POLICIES.find(({ logs }) => lines.some(({ data }) => logs.test(data.line)))
-  if (policy === undefined) return cause
+  const usual = ERROR_POLICIES.find(({ client }) => client === clientOf(scene)?.name)
+  if (policy === undefined)
+    return usual ? { ...cause, fix: `${cause.fix} If you do, ${usual.name} may drop it. ${usual.fix}` } : cause
   return {
     ...cause,
     fix: `The handler threw the error, and ${policy.name} dropped the record. ${policy.fix}`,

@@ -7,7 +7,7 @@ import type { Repetition, Sweep } from '../../../src/base/sweep.ts'
 import { defineService } from '../../../src/index.ts'
 import { readExperimentToken } from '../../../src/service/injection/experiment-token.ts'
 import { emptyFolder, ENTRY, removeFolders, trial } from '../../cli/run-cli.ts'
-import { LONG } from '../../long.ts'
+import { LONG, NIGHTLY } from '../../long.ts'
 
 const MAILER = fileURLToPath(new URL('../programs/real-mailer.cjs', import.meta.url))
 const COMMON = { name: 'mailer', instances: 1, feeds: [{ name: 'orders' }] }
@@ -69,8 +69,9 @@ describe.skipIf(process.platform === 'win32')('a real process whose host keeps f
 
   it('fails if it gives up, and that loss is reported before the duplicate that was seen first', async () => {
     const env = { ON_ERROR: 'gives-up', REPEATS: '1' }
-    const { code, failures, folder } = await run(env, {}, '--faults', 'kill,refuse', '--max-failures', '1')
+    const { code, failures, folder, passes } = await run(env, {}, '--faults', 'kill,refuse', '--max-failures', '1')
     expect(code).toBe(1)
+    expect(passes[0].tried.at(-1)).toMatchObject({ round: REFUSAL, verdict: 'invalid' })
     expect(failures).toMatchObject([
       { anomaly: 'never-handled', repetition: { round: REFUSAL }, causes: [{ code: 'swallowed-error' }] },
       { anomaly: 'handled-twice', repetition: { round: 'kill before OffsetCommit' } },
@@ -87,7 +88,7 @@ describe.skipIf(process.platform === 'win32')('a real process whose host keeps f
     expect(failures).toMatchObject([{ anomaly: 'no-progress', repetition: { round: REFUSAL, failed: 1, runs: 1 } }])
   })
 
-  it('gets no verdict without that time, since it may be backing off, but a token and a report', async () => {
+  it('gets no verdict without that time, since it may be backing off, but a token and a report', NIGHTLY, async () => {
     const { code, passes, folder } = await run({ ON_ERROR: 'hangs' }, {}, '--faults', 'refuse', '--rounds', '1')
     const { round, token, report } = passes[0].stall!
     expect({ code, round }).toEqual({ code: 2, round: REFUSAL })

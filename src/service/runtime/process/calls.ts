@@ -143,9 +143,10 @@ export class Calls {
     const simulated = await responded
     this.waiting.delete(id)
     if (simulated === undefined) return cut()
-    // A fault may have replaced the response by an error.
+    // A fault may have replaced the response by an error. Such a call has had no effect.
+    const isRefused = answer !== undefined && (simulated.status ?? 200) !== (answer.status ?? 200)
     const given = answer !== undefined && simulated.status === (answer.status ?? 200) ? answer : simulated
-    await gate?.response()
+    if (!isRefused) await gate?.response()
     const { status = 200, body = '{}' } = given
     const length = Buffer.byteLength(body)
     response.writeHead(status, { 'content-type': 'application/json', 'content-length': length, ...given.headers })
