@@ -1,4 +1,6 @@
 /** The test projects, which CONTRIBUTING.md describes. */
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import { setFlagsFromString } from 'node:v8'
@@ -10,7 +12,8 @@ import { COMPILER_FLAGS, HEAP_FLAGS } from './test/setup/v8-flags.ts'
 // Vitest cannot pass flags of V8 to its threads, but they start with the flags of this process.
 for (const flag of [...COMPILER_FLAGS, ...HEAP_FLAGS]) setFlagsFromString(flag)
 
-const longFiles = findLongFiles(fileURLToPath(new URL('.', import.meta.url)))
+const ROOT = fileURLToPath(new URL('.', import.meta.url))
+const longFiles = findLongFiles(ROOT)
 const checkArguments = process.argv.includes('--') ? process.argv.slice(process.argv.indexOf('--') + 1) : []
 const testsIn = (...folders: string[]): string[] => folders.map(folder => `test/${folder}/**/*.test.ts`)
 
@@ -30,15 +33,19 @@ const PROJECTS: Record<string, ProjectConfig> = {
   // The four above in one. Projects share no workers, and each new worker loads and optimizes the simulator again.
   short: { include: ALL },
   long: { include: longFiles },
+  nightly: { include: longFiles.filter(file => readFileSync(join(ROOT, file), 'utf8').includes('NIGHTLY')) },
   e2e: { include: ['test/e2e/*.e2e.ts'], provide: { longFiles, checkArguments }, testTimeout: 0 },
 }
 
 // Vitest would run all projects by default, which would repeat the short tests and need real servers.
 const { values } = parseArgs({ strict: false, options: { project: { type: 'string', multiple: true } } })
-const names = values.project === undefined ? ['short', 'long'] : Object.keys(PROJECTS)
+const names = values.project === undefined ? ['short', 'long', 'nightly'] : Object.keys(PROJECTS)
 
 const COMMON: ProjectConfig = {
-  tags: [{ name: 'long', description: 'run by `npm run test:long`, not by `npm test`' }],
+  tags: [
+    { name: 'long', description: 'run by `npm run test:long`, not by `npm test`' },
+    { name: 'nightly', description: 'run only by `npm run test:nightly`' },
+  ],
   provide: { longFiles },
   isolate: false,
   pool: 'threads',

@@ -59,6 +59,23 @@ tests() {
   failed=$((failed + failures))
 }
 
+# together FIRST SECOND: runs two functions at the same time, and prints the output of the second afterwards.
+together() {
+  folder=$(mktemp -d)
+  (
+    passed=0 failed=0
+    "$2"
+    echo "$passed $failed" > "$folder/counts"
+  ) > "$folder/output" 2>&1 &
+  "$1"
+  wait
+  cat "$folder/output"
+  read -r second_passed second_failed < "$folder/counts" || give_up "$2 has not ended in order"
+  passed=$((passed + second_passed))
+  failed=$((failed + second_failed))
+  rm -r "$folder"
+}
+
 # Only root and GitHub's runners install packages. On a developer's machine, the check names what is missing.
 install_packages() {
   [ "$(id -u)" -eq 0 ] || [ -n "${GITHUB_ACTIONS:-}" ] || return

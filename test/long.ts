@@ -1,11 +1,13 @@
 /**
- * Divides the tests between two commands: `npm run test:long` runs those with the tag `long`, `npm test` all others.
- * `npx vitest run FILE` runs both kinds. A sweep always leaves the same share to `npm test`.
+ * Divides the tests by their tags between `npm test`, `npm run test:long` and `npm run test:nightly`.
+ * `npx vitest run FILE` runs all kinds. A sweep always leaves the same share to `npm test`.
  */
 import { describe, it, type TestOptions } from 'vitest'
 
 /** Options of a slow `it` or `describe`. */
 export const LONG: TestOptions = { tags: ['long'] }
+/** Options of a test that takes too long for every commit, also within a long `describe`. */
+export const NIGHTLY: TestOptions = { tags: ['nightly'] }
 
 /** @returns the first of every `n` cases for `npm test`, then the others as long ones, each with its options */
 export function shares<T>(cases: readonly T[], n: number): readonly (readonly [readonly T[], TestOptions])[] {

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { afterAll, expect, it, vi } from 'vitest'
 import { emptyFolder, ENTRY, type Outcome, removeFolders, trial, trials } from './run-cli.ts'
-import { LONG } from '../long.ts'
+import { LONG, NIGHTLY } from '../long.ts'
 
 afterAll(removeFolders)
 
@@ -76,7 +76,7 @@ it("fails on request, and hides no finding about the user's code", LONG, async (
   })
 })
 
-it('is a warning in a test suite, unless that asks for a failure', LONG, async () => {
+it('is a warning in a test suite, unless that asks for a failure', NIGHTLY, async () => {
   const { runTrials } = await import(pathToFileURL(join(ENTRY, '../vitest/index.js')).href)
   const { right: workload } = await import(pathToFileURL(join(folder, 'workloads.mjs')).href)
   const faults = { defects: ['KAFKA-13790'], faultRate: 'high' }

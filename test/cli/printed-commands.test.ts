@@ -19,7 +19,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { ReportModel } from '../../reports/report-model.ts'
 import { emptyFolder, type Outcome, paste, removeFolders, trial } from './run-cli.ts'
 import { QUICK, speakerConfig } from './speaker.ts'
-import { LONG } from '../long.ts'
+import { LONG, NIGHTLY } from '../long.ts'
 
 afterAll(removeFolders)
 
@@ -129,24 +129,28 @@ test('the speaker is right', () => runTrials({ workload: speaker, seeds: 1, fami
     writeFileSync(join(cwd, 'speaker.test.ts'), suite(options))
   }
 
-  it('a failure has a command where a config file knows the workload, and otherwise an option for that very test', async () => {
-    write("'wrong'")
-    const alone = await vitest(cwd)
-    const [option] = /regressions: \['t5\w{40,}'\]/.exec(alone.stderr) ?? []
-    expect(option, alone.stderr).toBeDefined()
-    write("'right'", option)
-    expect(await vitest(cwd)).toMatchObject({ code: 0 })
+  it(
+    'a failure has a command where a config file knows the workload, and otherwise an option for that very test',
+    NIGHTLY,
+    async () => {
+      write("'wrong'")
+      const alone = await vitest(cwd)
+      const [option] = /regressions: \['t5\w{40,}'\]/.exec(alone.stderr) ?? []
+      expect(option, alone.stderr).toBeDefined()
+      write("'right'", option)
+      expect(await vitest(cwd)).toMatchObject({ code: 0 })
 
-    write("'wrong'", option)
-    writeFileSync(join(cwd, 'trial.config.ts'), speakerConfig("'wrong'", 'kafka-trial'))
-    const known = await vitest(cwd)
-    expect(known.stderr).toMatch(/expected valid\s+FAIL wrong-word/)
-    const [line] = /npx trial replay t5\w{40,}/.exec(known.stderr) ?? [known.stderr]
-    expect(await paste(cwd, `${line} --no-report`)).toMatchObject({
-      code: 1,
-      stdout: expect.stringContaining('FAIL wrong-word'),
-    })
-  })
+      write("'wrong'", option)
+      writeFileSync(join(cwd, 'trial.config.ts'), speakerConfig("'wrong'", 'kafka-trial'))
+      const known = await vitest(cwd)
+      expect(known.stderr).toMatch(/expected valid\s+FAIL wrong-word/)
+      const [line] = /npx trial replay t5\w{40,}/.exec(known.stderr) ?? [known.stderr]
+      expect(await paste(cwd, `${line} --no-report`)).toMatchObject({
+        code: 1,
+        stdout: expect.stringContaining('FAIL wrong-word'),
+      })
+    },
+  )
 })
 
 describe('in a clone', () => {

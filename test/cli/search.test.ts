@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
 import { RELEASES } from '../../src/trial/released/releases.ts'
 import { emptyFolder, removeFolders, trial, trials } from './run-cli.ts'
-import { LONG, oneIn } from '../long.ts'
+import { LONG, NIGHTLY, oneIn } from '../long.ts'
 
 afterAll(removeFolders)
 
@@ -22,7 +22,7 @@ function linesIn(cwd: string, name: string): Line[] {
   return lines.map(line => JSON.parse(line) as Line).sort((a, b) => a.index - b.index)
 }
 
-it('saves a corpus with which a later campaign begins, and merges a shard that has no block', LONG, async () => {
+it('saves a corpus with which a later campaign begins, and merges a shard that has no block', NIGHTLY, async () => {
   const cwd = emptyFolder()
   const learn = [...SMALL, '--seeds', '50', '--corpus', 'c.json']
   writeFileSync(join(cwd, 'none.json'), '{"corpusFormat":1,"plans":[]}')

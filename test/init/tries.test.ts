@@ -3,7 +3,7 @@ import { existsSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
 import { removeFolders, trial } from '../cli/run-cli.ts'
-import { LONG } from '../long.ts'
+import { LONG, NIGHTLY } from '../long.ts'
 import { configIn, installed, program } from './projects.ts'
 
 afterAll(removeFolders)
@@ -57,7 +57,7 @@ it.each([
   ['RabbitMQ', { 'main.js': program({ before: connects(7_000, "'AMQP0091'") }) }],
   ['node-rdkafka', { 'main.js': "new (require('node-rdkafka').KafkaConsumer)()" }],
   ['real process', { 'main.js': program({ before: "const { PrismaClient } = require('@prisma/client')" }) }],
-])('names %s for a service that cannot run, and writes no config', LONG, async (name, files) => {
+])('names %s for a service that cannot run, and writes no config', NIGHTLY, async (name, files) => {
   const cwd = installed(files)
   expect(await trial(cwd, 'init')).toMatchObject({ code: 2, stdout: expect.stringContaining(name) })
   expect(existsSync(join(cwd, 'trial.config.ts'))).toBe(false)
@@ -94,7 +94,7 @@ it('says what to write for a service that subscribes to nothing, without the val
   expect(code).toBe(2)
 })
 
-it('tells the failure of the program that the project starts, even if another gets further', LONG, async () => {
+it('tells the failure of the program that the project starts, even if another gets further', NIGHTLY, async () => {
   const cwd = installed({ 'main.js': program({ before: 'process.exit(1)' }), 'src/worker.js': program({}) })
   const { code, stdout, stderr } = await trial(cwd, 'init')
   expect(stdout + stderr).toContain('with topic parcels')
@@ -102,7 +102,7 @@ it('tells the failure of the program that the project starts, even if another ge
   expect(code).toBe(2)
 })
 
-it('lists the consumers of a workspace, and takes the one that --service names', LONG, async () => {
+it('lists the consumers of a workspace, and takes the one that --service names', NIGHTLY, async () => {
   const cwd = installed({
     'apps/bills/src/main.js': program({}),
     'apps/mails/src/main.js': program({ topics: "['letters']" }),

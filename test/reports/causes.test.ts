@@ -8,7 +8,7 @@ import { LATE_WORK_MS } from '../../src/service/traffic/late-work.ts'
 import { faultsAtWorkIn } from '../../src/trial/coverage/faults-at-work.ts'
 import type { TrialResult } from '../../src/trial/trial-result.ts'
 import { baselinePlan } from '../../src/trial/users/control-runs.ts'
-import { LONG } from '../long.ts'
+import { LONG, NIGHTLY } from '../long.ts'
 import { KILL, run, sent, SERVICE, service } from './planted-mistakes.ts'
 
 const judged = async (...given: Parameters<typeof run>) => (await run(...given)).result
@@ -65,7 +65,7 @@ describe('a lost record', LONG, () => {
     ])
   })
 
-  it('is blamed on the commit of a later record, if the process still retried it', async () => {
+  it('is blamed on the commit of a later record, if the process still retried it', NIGHTLY, async () => {
     const kill = { when: { at: 11_000_000 }, action: KILL }
     const failing = firstCall('503')
     const again = { ...failing, when: { ...failing.when, nth: 4 } }
@@ -117,7 +117,7 @@ describe('a repeated record', LONG, () => {
     },
   )
 
-  it('is not off by one if the service only left its last record uncommitted', async () => {
+  it('is not off by one if the service only left its last record uncommitted', NIGHTLY, async () => {
     const { anomaly, causes, result } = await run(['right', 'right', 'never-commits'], [afterAll])
     expect({ anomaly, causes }).toMatchObject({ anomaly: 'handled-twice', causes: [{ code: 'not-idempotent' }] })
     expect(faultsAtWorkIn(result.marks)).toMatchObject({ kill: 1 })
@@ -133,17 +133,21 @@ describe('a repeated record', LONG, () => {
     expect((await run('never-commits', [afterAll])).causes).toMatchObject([{ code: 'never-commits' }])
   })
 
-  it('fails in spite of `allowed` if the service never commits, but not for its last record alone', async () => {
-    const allowing = service({ allowed: ['handled-twice'] })
-    const kill = { when: { at: 12_000_000 }, action: KILL }
-    expect(await run('never-commits', [kill], allowing)).toMatchObject({
-      anomaly: 'never-commits',
-      causes: [{ code: 'never-commits' }],
-    })
-    expect((await judged(['right', 'right', 'never-commits'], [kill], allowing)).verdict).toBe('valid')
-  })
+  it(
+    'fails in spite of `allowed` if the service never commits, but not for its last record alone',
+    NIGHTLY,
+    async () => {
+      const allowing = service({ allowed: ['handled-twice'] })
+      const kill = { when: { at: 12_000_000 }, action: KILL }
+      expect(await run('never-commits', [kill], allowing)).toMatchObject({
+        anomaly: 'never-commits',
+        causes: [{ code: 'never-commits' }],
+      })
+      expect((await judged(['right', 'right', 'never-commits'], [kill], allowing)).verdict).toBe('valid')
+    },
+  )
 
-  it('is blamed on a handler that is slower than the session, but not if a pause made it so', async () => {
+  it('is blamed on a handler that is slower than the session, but not if a pause made it so', NIGHTLY, async () => {
     // As long as one of its fetchers has no records, kafkajs sends heartbeats.
     const wide = service({ feeds: [{ name: 'orders', partitions: 3 }] })
     expect((await run('is-slow', [], wide)).causes[0]).toMatchObject({
@@ -164,7 +168,7 @@ it('names two records of one key that are in work at once', LONG, async () => {
   ])
 })
 
-it('notes a call without a timeout, and fails it beyond `limits`; one that gives up passes', LONG, async () => {
+it('notes a call without a timeout, and fails it beyond `limits`; one that gives up passes', NIGHTLY, async () => {
   const [silent, limited] = [[firstCall('no-response')], service({ limits: { waitMs: 200_000 } })]
   const notesOf = ({ results }: TrialResult) => results.flatMap(({ notes = [] }) => notes.map(({ kind }) => kind))
   const patient = await judged('retries-call', silent)
@@ -203,11 +207,11 @@ describe('a service without progress', LONG, () => {
     expect(causes[0]!.evidence['rounds']).toBeLessThan(500)
   })
 
-  it('is not one that is slow, and makes progress', async () => {
+  it('is not one that is slow, and makes progress', NIGHTLY, async () => {
     expect((await judged('takes-long', [], ...hurried())).verdict).toBe('valid')
   })
 
-  it('is told the exception that only NestJS has logged', async () => {
+  it('is told the exception that only NestJS has logged', NIGHTLY, async () => {
     expect((await run(['right', 'throws-as-nest', 'right'], [], ...hurried())).causes).toMatchObject([
       { code: 'poison-record', evidence: { offset: 1, error: 'QueryFailedError: no such user' } },
     ])

@@ -6,7 +6,7 @@ import { afterAll, describe, expect, it } from 'vitest'
 import type { ServiceDefinition } from '../../src/service/definition/definition.ts'
 import { defineService } from '../../src/index.ts'
 import { runTrials } from '../../src/vitest/index.ts'
-import { LONG } from '../long.ts'
+import { LONG, NIGHTLY } from '../long.ts'
 
 const out = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
 afterAll(() => rmSync(out, { recursive: true, force: true }))
@@ -40,13 +40,13 @@ describe('a service without a check', () => {
     expect(await outcome('drops')).toMatch(/never-handled +Record 100000\d .*orders/)
   })
 
-  it('has not handled a record that it has only reported to Sentry', LONG, async () => {
+  it('has not handled a record that it has only reported to Sentry', NIGHTLY, async () => {
     const text = await outcome('drops reports')
     expect(text).toMatch(/never-handled +Record 100000\d .*orders/)
     expect(text).not.toContain('envelope')
   })
 
-  it('proves nothing when it has called a native add-on, although it catches the error', LONG, async () => {
+  it('proves nothing when it has called a native add-on, although it catches the error', NIGHTLY, async () => {
     const addOn = join(out, 'hash.node')
     writeFileSync(addOn, '')
     const text = await outcome('hashes', { env: { ADD_ON: addOn } })
@@ -62,7 +62,7 @@ describe('a service without a check', () => {
     expect(await outcome('doubles', { allowed: ['handled-twice'] })).toBe('valid')
   })
 
-  it('may write a record back to its own topic, with all headers, to try again later', LONG, async () => {
+  it('may write a record back to its own topic, with all headers, to try again later', NIGHTLY, async () => {
     expect(await outcome('tries-again')).toBe('valid')
   })
 
@@ -82,7 +82,7 @@ describe('a service with TLS and SASL', () => {
     expect(await login('scram-sha-512', 'secret')).toBe('valid')
   })
 
-  it('is told which password SCRAM takes', LONG, async () => {
+  it('is told which password SCRAM takes', NIGHTLY, async () => {
     expect(await login('scram-sha-256', 'mine')).toContain("SCRAM with the password 'secret'")
   })
 })
@@ -92,11 +92,11 @@ describe('what counts as handled', () => {
     expect(await outcome('begins-at-the-end', { records: [60, 60] })).toBe('valid')
   })
 
-  it('is no question to another system, which changes nothing there', LONG, async () => {
+  it('is no question to another system, which changes nothing there', NIGHTLY, async () => {
     expect(await outcome('only-asks')).toContain('no row, output record or HTTP call contains the id of a record')
   })
 
-  it('may be in a topic that `writes` does not name: the message says so', LONG, async () => {
+  it('may be in a topic that `writes` does not name: the message says so', NIGHTLY, async () => {
     expect(await outcome('', { writes: [] })).toMatch(/ bills\b.*`writes`/)
   })
 })
@@ -106,7 +106,7 @@ describe('the end of a trial', () => {
     expect(await outcome('sleeps')).toBe('valid')
   })
 
-  it('kills a service that ignores SIGTERM', LONG, async () => {
+  it('kills a service that ignores SIGTERM', NIGHTLY, async () => {
     expect(await outcome('ignores-sigterm')).toBe('valid')
   })
 
@@ -122,7 +122,7 @@ describe('the end of a trial', () => {
     }
   })
 
-  it('reports another program that dies at every start, unless it is never started again', LONG, async () => {
+  it('reports another program that dies at every start, unless it is never started again', NIGHTLY, async () => {
     const dies = { entry: './programs/copier.cjs', env: { KAFKA_BROKERS: '' } }
     const text = await outcome('', { services: { prices: dies } })
     expect(text).toMatch(/no-progress +The services did not stay up: all processes of prices ended with an error/)
@@ -131,7 +131,7 @@ describe('the end of a trial', () => {
   })
 })
 
-it('runs the modules of `preload` before the entry', LONG, async () => {
+it('runs the modules of `preload` before the entry', NIGHTLY, async () => {
   const first = join(out, 'first.cjs')
   writeFileSync(first, "process.env.KAFKA_BROKERS = 'broker-1:9092'")
   expect(await outcome('', { env: { KAFKA_BROKERS: '' }, preload: [first] })).toBe('valid')

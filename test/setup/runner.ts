@@ -1,15 +1,18 @@
 /**
- * Gives the long tests of a file to the project `long`, and the others to the other projects. Vitest's own filter for
- * tags would report the tests of the other kind as skipped, which hides the tests that really were skipped.
+ * Gives the tagged tests of a file to the projects `nightly` and `long`, and the others to the other projects. Vitest's
+ * own filter for tags would report the tests of another kind as skipped, which hides those that really were skipped.
  */
 import { inject, type RunnerTestFile, type RunnerTestSuite, TestRunner } from 'vitest'
 
-function keepTests(suite: RunnerTestSuite, long: boolean): void {
+const kindOf = (names: readonly (string | undefined)[]): string =>
+  ['nightly', 'long'].find(kind => names.includes(kind)) ?? 'short'
+
+function keepTests(suite: RunnerTestSuite, kind: string): void {
   suite.tasks = suite.tasks.filter(task => {
-    if (task.type === 'test') return (task.tags ?? []).includes('long') === long
+    if (task.type === 'test') return kindOf(task.tags ?? []) === kind
     // A suite that was written without tests stays, so that vitest reports it.
     if (task.tasks.length === 0) return true
-    keepTests(task, long)
+    keepTests(task, kind)
     return task.tasks.length > 0
   })
 }
@@ -34,7 +37,7 @@ export default class Runner extends TestRunner {
 
   private divide(file: RunnerTestFile): void {
     const hadTests = file.tasks.length > 0
-    if (inject('longFiles').includes(file.name)) keepTests(file, file.projectName === 'long')
+    if (inject('longFiles').includes(file.name)) keepTests(file, kindOf([file.projectName]))
     const isEmptied = hadTests && file.tasks.length === 0
     this.config.passWithNoTests = isEmptied
     if (isEmptied) Object.assign(TestRunner.getSuiteHooks(file), { beforeAll: [], afterAll: [] })

@@ -14,7 +14,7 @@ import { type RunOptions, runPlan } from '../../src/trial/run-plan.ts'
 import type { TrialResult } from '../../src/trial/trial-result.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import { WORKLOADS } from '../../workloads/index.ts'
-import { LONG } from '../long.ts'
+import { LONG, NIGHTLY } from '../long.ts'
 
 interface Sample {
   readonly seed: string
@@ -72,7 +72,7 @@ describe('the same plan', () => {
     )
   })
 
-  it('gives the same digests when every message is encoded and decoded', LONG, () => {
+  it('gives the same digests when every message is encoded and decoded', NIGHTLY, () => {
     for (const sample of SAMPLES.slice(0, 4)) {
       const bytes = run(sample, {}, { wire: 'bytes' })
       expect(bytes.digests, nameOf(sample)).toEqual(firstRun(sample).digests)

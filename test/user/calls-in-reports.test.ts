@@ -5,7 +5,6 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { afterAll, describe, expect, it } from 'vitest'
 import { withCalls } from '../../reports/page/page-calls.ts'
 import { type TracedRun, traceRun } from '../../src/artifacts/failure-report.ts'
@@ -17,15 +16,14 @@ import { trialSeed } from '../../src/plan/seed-random.ts'
 import { loadConfiguredWorkloads } from '../../src/trial/input/load-config.ts'
 import { runTrial } from '../../src/trial/run-plan.ts'
 import { sizeOf } from '../../src/trial/shrink-failure.ts'
+import { ENTRY } from '../cli/run-cli.ts'
 import { LONG } from '../long.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
-const PACKAGE = fileURLToPath(new URL('../../src/index.ts', import.meta.url))
-
 /** `at`: comments that mark the lines of the calls. */
-const code = (types: boolean): string => `import { defineWorkload } from '${PACKAGE}'
+const code = (types: boolean): string => `import { defineWorkload } from '${ENTRY}'
 
 ${types ? 'interface Order {\n  readonly id: number\n}\n' : ''}
 /** Commits before it writes. */

@@ -8,7 +8,7 @@ import { afterAll, describe, expect, it } from 'vitest'
 import { careless, eager, ordersToDatabase } from '../../examples/trial.config.ts'
 import { defineWorkload } from '../../src/index.ts'
 import { replayToken, runTrials } from '../../src/vitest/index.ts'
-import { LONG } from '../long.ts'
+import { LONG, NIGHTLY } from '../long.ts'
 
 const out = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
 afterAll(() => rmSync(out, { recursive: true, force: true }))
@@ -29,7 +29,7 @@ const tokenIn = (message: string): string => /\bt5\w{40,}|[^\s']+\.trial\.json/.
 describe('a consumer that keeps its offsets in its own database', () => {
   it(
     'is exactly once when result and offset are written in one transaction, on the seeds that catch the other two',
-    LONG,
+    NIGHTLY,
     async () => {
       const totals = await runTrials({ workload: ordersToDatabase, ...CRASHES, seeds: 45, out })
       // Kafka's own known duplicates reach no database twice here, but are counted by themselves.

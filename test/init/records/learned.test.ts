@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, expect, it } from 'vitest'
 import { removeFolders, trial } from '../../cli/run-cli.ts'
-import { LONG } from '../../long.ts'
+import { LONG, NIGHTLY } from '../../long.ts'
 import { configIn, installed, program } from '../projects.ts'
 
 afterAll(removeFolders)
@@ -39,7 +39,7 @@ it('learns types from PostgreSQL, and seeds the rows that are looked for or refe
   expect(code).toBe(0)
 })
 
-it('seeds reference data and full rows, and goes on when failed records have used up the pool', LONG, async () => {
+it('seeds reference data and full rows, and goes on when failed records have used up the pool', NIGHTLY, async () => {
   const cwd = installed({
     'schema.sql': `CREATE TABLE users (id integer GENERATED ALWAYS AS IDENTITY PRIMARY KEY, wants boolean DEFAULT false);
       CREATE TABLE texts (code text PRIMARY KEY, body text NOT NULL);
@@ -60,7 +60,7 @@ it('seeds reference data and full rows, and goes on when failed records have use
   expect(code).toBe(0)
 })
 
-it('learns headers, responses and late batches, and leaves a topic unchecked that only fails', LONG, async () => {
+it('learns headers, responses and late batches, and leaves a topic unchecked that only fails', NIGHTLY, async () => {
   const cwd = installed({
     'main.js': program({
       topics: "['quotes', 'batches', 'signed']",
@@ -84,7 +84,7 @@ it('learns headers, responses and late batches, and leaves a topic unchecked tha
   expect(stdout).toContain('topic signed.failed')
 })
 
-it("encodes records with the project's schema, and makes the topic that they lead to", LONG, async () => {
+it("encodes records with the project's schema, and makes the topic that they lead to", NIGHTLY, async () => {
   const fields = [
     { name: 'tripId', type: 'string' },
     { name: 'metres', type: 'int' },

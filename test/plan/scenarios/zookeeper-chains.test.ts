@@ -11,7 +11,7 @@ import { CHAINS } from '../../../src/plan/scenarios/zookeeper/zookeeper.ts'
 import { runPlan, runServed } from '../../../src/trial/run-plan.ts'
 import { produceConsume } from '../../../workloads/produce-consume.ts'
 import { served } from '../../../workloads/served.ts'
-import { LONG } from '../../long.ts'
+import { LONG, NIGHTLY } from '../../long.ts'
 
 const OPTIONS: GenerateOptions = { ...DEFAULT_GENERATE_OPTIONS, metadata: 'zookeeper' }
 
@@ -48,7 +48,7 @@ const SIGNS: Readonly<Record<string, string | object>> = {
 const has = (event: Observation, fields: object): boolean =>
   Object.entries(fields).every(([name, value]) => (event as Record<string, unknown>)[name] === value)
 
-it('every chain shows its sign in one of its first plans', { ...LONG, timeout: 240_000 }, () => {
+it('every chain shows its sign in one of its first plans', NIGHTLY, () => {
   const missing = new Set(CHAINS.map(({ words }) => words))
   for (let n = 0; n < 2_000 && missing.size > 0; n++) {
     const plan = generatePlan(`p${n}`, OPTIONS, produceConsume)

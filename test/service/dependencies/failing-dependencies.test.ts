@@ -8,7 +8,7 @@ import { generatePlan } from '../../../src/plan/generate-plan.ts'
 import { traceOfCall } from '../../../src/service/traces.ts'
 import { withoutFruitlessCalls } from '../../../src/service/observation/call-effects.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
-import { LONG, oneIn } from '../../long.ts'
+import { LONG, NIGHTLY, oneIn } from '../../long.ts'
 
 type Action = ActionOf<'sql-error' | 'http-error' | 'broker-error'>
 const ENTRY = '../programs/pusher.cjs'
@@ -80,7 +80,7 @@ it('takes a call between programs for a result only if no such call leads furthe
   expect(withoutFruitlessCalls([...calls, row])).toEqual([calls[0], row])
 })
 
-it('waits for a late response and for the timeout of fetch, but not for a client without one', LONG, async () => {
+it('waits for a late response and for the timeout of fetch, but not for a client without one', NIGHTLY, async () => {
   expect((await run([call('late', 40_000_000)], { VIA: 'http' }, { allowed: ['handled-twice'] })).verdict).toBe('valid')
   expect((await run([call('no-response')], { VIA: 'fetch' }, { allowed: ['handled-twice'] })).verdict).toBe('valid')
   expect((await run([call('no-response')], { VIA: 'http' })).anomalies).toEqual(['no-progress'])
@@ -91,7 +91,7 @@ it('stores nothing of a commit that a broker refuses', LONG, async () => {
   expect(new Set((await run([refused], { VIA: 'fetch' })).anomalies)).toEqual(new Set(['handled-twice']))
 })
 
-it('counts the calls that an own program accepts, and gives all calls to a check', LONG, async () => {
+it('counts the calls that an own program accepts, and gives all calls to a check', NIGHTLY, async () => {
   const services = { crm: { entry: ENTRY, instances: 1, env: { VIA: 'serve', KAFKA_BROKERS: '{kafka}' } } }
   const env = { VIA: 'fetch', TARGET: 'http://crm/contacts' }
   expect((await run([], { ...env, SWALLOWS: 'yes' }, { services })).anomalies).toEqual(['never-handled'])

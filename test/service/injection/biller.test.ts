@@ -6,7 +6,7 @@ import { afterAll, describe, expect, it } from 'vitest'
 import type { Sweep } from '../../../src/base/sweep.ts'
 import { experimentToken } from '../../../src/service/injection/experiment-token.ts'
 import { emptyFolder, ENTRY, removeFolders, trial } from '../../cli/run-cli.ts'
-import { LONG } from '../../long.ts'
+import { LONG, NIGHTLY } from '../../long.ts'
 
 const BILLER = [process.execPath, fileURLToPath(new URL('../programs/real-biller.cjs', import.meta.url))]
 const TABLES = `CREATE TABLE bills (id int PRIMARY KEY, error_message text);
@@ -70,13 +70,13 @@ describe.skipIf(process.platform === 'win32')('a real process with PostgreSQL', 
     expect(replayed.code, replayed.stderr).toBe(1)
   })
 
-  it("passes a user's check, although it ends whenever it is idle", async () => {
+  it("passes a user's check, although it ends whenever it is idle", NIGHTLY, async () => {
     const { code, stderr, passes } = await run('ends-when-idle', `instances: 2, ${CHECK}`, '--rounds', '1')
     expect(code, stderr).toBe(0)
     expect(passes[0]!.tried).toMatchObject([{ isInjected: true }])
   })
 
-  it('gets a fault in the relay of its outbox', async () => {
+  it('gets a fault in the relay of its outbox', NIGHTLY, async () => {
     const { code, stderr, passes } = await run('outbox', `allowed: ['handled-twice']`, '--rounds', '1')
     expect(code, stderr).toBe(0)
     expect(passes[0]!.tried).toMatchObject([{ round: 'kill before postgres UPDATE outbox', isInjected: true }])

@@ -8,7 +8,7 @@ import { isExperimentToken } from '../../../src/base/token-form.ts'
 import { readExperimentToken, experimentToken } from '../../../src/service/injection/experiment-token.ts'
 import { RecordTracker } from '../../../src/service/injection/record-tracker.ts'
 import { emptyFolder, ENTRY, removeFolders, trial } from '../../cli/run-cli.ts'
-import { LONG } from '../../long.ts'
+import { LONG, NIGHTLY } from '../../long.ts'
 
 const COPIER = [process.execPath, fileURLToPath(new URL('../programs/real-copier.cjs', import.meta.url))]
 interface Outcome {
@@ -74,7 +74,7 @@ describe.skipIf(process.platform === 'win32')('real processes', LONG, () => {
     expect((await trial(folder, 'replay', token, ...service('none'))).code).toBe(0)
   })
 
-  it('that reject every record get no verdict', async () => {
+  it('that reject every record get no verdict', NIGHTLY, async () => {
     expect(await run(emptyFolder(), ...service('rejects-all'))).toMatchObject({ code: 2, unknown: 1, failures: [] })
   })
 

@@ -8,7 +8,7 @@ import { inputGroups } from '../../../src/config/input.ts'
 import type { Plan } from '../../../src/plan/plan.ts'
 import { storedParts } from '../../../workloads/user/input/store-input.ts'
 import { emptyFolder, removeFolders } from '../../cli/run-cli.ts'
-import { LONG } from '../../long.ts'
+import { NIGHTLY } from '../../long.ts'
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
 /** Vite would transform a linked package, which it does not do with an installed one. */
@@ -27,7 +27,7 @@ function copyExample(): string {
   return folder
 }
 
-it('finds the mistake that needs three steps and a fault, and passes after the fix', LONG, () => {
+it('finds the mistake that needs three steps and a fault, and passes after the fix', NIGHTLY, () => {
   const cwd = copyExample()
   const vitest = () => spawnSync(process.execPath, ['node_modules/vitest/vitest.mjs', 'run'], { cwd, encoding: 'utf8' })
   const replace = (file: string, from: string, to: string): void =>

@@ -17,7 +17,7 @@ import { judgePlan } from '../../../src/trial/judge-trial.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
 import { baselinePlan } from '../../../src/trial/users/control-runs.ts'
 import { storedParts } from '../../../workloads/user/input/store-input.ts'
-import { LONG } from '../../long.ts'
+import { LONG, NIGHTLY } from '../../long.ts'
 import { event, paysOnce, planOf, recordsOf, WALLET, wallet } from './wallet.ts'
 
 async function runWithoutFaults(options: Partial<ServiceOptions>) {
@@ -82,7 +82,7 @@ it('refuses the default check for a step with the id of an earlier step', LONG, 
   })
 })
 
-it('has no verdict if the service refuses one kind of step', LONG, async () => {
+it('has no verdict if the service refuses one kind of step', NIGHTLY, async () => {
   const steps = ['/tickets', '/missing', '/tickets'].map(path => ({ path, port: 8080, body: ticket }))
   const { result, trial } = await runWithoutFaults({ ...TICKETS, entities: [{ name: 'visit', steps }] })
   expect(trial.requests.filter(({ key }) => key === 'visit-1')).toHaveLength(2)
@@ -116,7 +116,7 @@ it('shrinks the values of defineWorkload', LONG, async () => {
   expect(plan.operations.filter(isInputOperation).map(one => storedParts(one))).toEqual([{ key: ' ', value: 300 }])
 })
 
-it('keeps the steps of a real process in the token of its failure', LONG, async () => {
+it('keeps the steps of a real process in the token of its failure', NIGHTLY, async () => {
   const command = [process.execPath, fileURLToPath(new URL('../programs/wallet.cjs', import.meta.url))]
   const service = (cents: number) => {
     const steps = [
