@@ -1,8 +1,9 @@
 /** What `--redis` decides without a server: addresses, credentials, stored flags, and the fingerprint of a project. */
-import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
+import { PACKAGE } from '../../src/base/package-folder.ts'
 import { differenceOf } from '../../src/campaign/fleet/fingerprint.ts'
 import { parseRedisUrl, serverProblem } from '../../src/campaign/fleet/redis.ts'
 import { fingerprintOf } from '../../src/cli/fleet/project-fingerprint.ts'
@@ -96,6 +97,14 @@ function fingerprint(changed: Record<string, string>, env = {}) {
 it('gives a project the same fingerprint in another folder, with other line ends, results and tests', () => {
   const other = { 'src/main.ts': FILES['src/main.ts'].replaceAll('\n', '\r\n'), 'result.json': '', 'src/a.test.ts': '' }
   expect(fingerprint(other)).toEqual(fingerprint({}))
+})
+
+it('has no file of this package in the fingerprint of a project that links to it', () => {
+  const folder = mkdtempSync(join(top, 'linked-'))
+  mkdirSync(join(folder, 'node_modules'))
+  symlinkSync(PACKAGE, join(folder, 'node_modules/kafka-trial'))
+  writeFileSync(join(folder, 'trial.config.ts'), "import 'kafka-trial'\nimport 'kafka-trial/vitest'\n")
+  expect(Object.keys(fingerprintOf(join(folder, 'trial.config.ts'), []).parts)).toEqual(['trial.config.ts'])
 })
 
 it.each([

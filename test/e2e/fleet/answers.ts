@@ -57,7 +57,7 @@ export async function killStarter(
 
 /** From the files of the reporters, without what depends on the clock. */
 export async function answersOf(fleet: LocalFleet, machine: string, run: Running) {
-  await until(`the campaign on ${machine}`, () => run.code !== undefined, 3_600)
+  await until(`the campaign on ${machine}`, () => run.code !== undefined, 1_200)
   assert.notEqual(fleet.read(machine, 'result.json'), '', run.output)
   const result = JSON.parse(fleet.read(machine, 'result.json')) as Result
   return {
