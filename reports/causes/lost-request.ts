@@ -60,7 +60,9 @@ function halfWritten(lost: LostRequest, missed: readonly string[] | undefined, s
   if (first === undefined || missed === undefined || isRelayed) return undefined
   const error = wanted.findLast(one => one.error !== undefined)?.error
   const end = endOfProcess(request, scene)
-  const isCut = end !== undefined && (wanted.length > 0 || end.event.time - first.event.time < 1_000_000)
+  // The write of a real process is held outside the simulation for a while, before the process is killed.
+  const wasHeld = scene.isReal === true && lost.response === undefined
+  const isCut = end !== undefined && (wanted.length > 0 || wasHeld || end.event.time - first.event.time < 1_000_000)
   if (error === undefined && !isCut) return undefined
   const text =
     `${scene.nameOf(request.event.host)} wrote request ${id} to ${first.place}, and ` +

@@ -18,9 +18,11 @@ export function counterexampleOf(
   input: WorkloadInput | undefined,
   finding: Finding | undefined,
   history: History,
+  /** Added to the id of an operation, it gives the id that a service sees. */
+  firstId = 0,
 ): CounterexampleSection | undefined {
   if (finding === undefined || finding.isClusterBug === true) return undefined
-  const lines = input === undefined ? [] : inputLines(plan, input, finding, history)
+  const lines = input === undefined ? [] : inputLines(plan, input, finding, history, firstId)
   const state = stateEvidenceOf(finding)
   if (state !== undefined) {
     const diff = [`${state.place} (- expected, + actual)`, ...state.diff]
@@ -45,14 +47,21 @@ function writerText({ id, topic, partition, offset, deliveries }: RowWriter): st
 }
 
 /** Input without generated values is only shown if it is short, and the finding names no record of its own. */
-function inputLines({ operations }: Plan, input: WorkloadInput, finding: Finding, history: History): string[] {
+function inputLines(
+  { operations, served }: Plan,
+  input: WorkloadInput,
+  finding: Finding,
+  history: History,
+  firstId: number,
+) {
   const sends = history.filter(({ type, f }) => type === 'invoke' && f === 'send')
   const sent = new Set(sends.map(({ value }) => (value as readonly (readonly unknown[])[] | null)?.[0]?.[2]))
+  const requested = new Set(history.flatMap(({ f, value }) => (f === 'request' ? (value as unknown[])?.[1] : [])))
   // The plan of real processes also has the records of experiments that did not run.
   const all = inputGroups(operations)
-    .filter(([first]) => first!.f === 'request' || sent.has(first!.id))
+    .filter(([first]) => (first!.f === 'request' ? !served || requested.has(firstId + first!.id) : sent.has(first!.id)))
     .flat()
-  const tested = all.filter(one => one.f !== 'send' || one.isBaseline !== true)
+  const tested = all.filter(one => one.isBaseline !== true)
   const shown = tested.length > 0 ? tested : all
   const isWanted =
     hasStoredInput(shown) || (finding.isUsers === true && finding.records === undefined && shown.length <= MAX_LINES)

@@ -163,7 +163,7 @@ export function describeRun(
     causes: causes.map(({ cause }) => cause),
     findings: result.findings,
     ...notesAndWarnings(result),
-    counterexample: counterexampleOf(plan, workload.input, subject, result.history),
+    counterexample: counterexampleOf(plan, workload.input, subject, result.history, userCode?.firstId),
     owed: result.owed,
     checkers: result.checkers,
     history: result.history,

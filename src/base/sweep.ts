@@ -26,7 +26,7 @@ export interface Sweep {
   readonly untried?: readonly string[]
   /** What has ended the sweep early: `--time`, `--rounds`, its failures, an interrupt, or runs without a verdict. */
   readonly cutShort?: 'time' | 'rounds' | 'failures' | 'interrupt' | 'unknown'
-  /** A stall without evidence, which has left the verdict unknown. */
+  /** A stall that is no failure, since it has no evidence or never came back. */
   readonly stall?: { readonly round: string; readonly token: string; readonly report: string | null }
   /** Absent in the results of earlier releases. */
   readonly network?: NetworkReport

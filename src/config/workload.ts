@@ -77,7 +77,7 @@ export type PlanOperation = { readonly id: number; readonly at: Micros; readonly
         readonly isBaseline?: true
       }
     /** An HTTP request to a user's service. `route` names one of its definition's, such as `POST /orders`. */
-    | { readonly f: 'request'; readonly route: string; readonly input?: StoredInput }
+    | { readonly f: 'request'; readonly route: string; readonly input?: StoredInput; readonly isBaseline?: true }
     /** Reads the partitions from `from` until the faults have healed. */
     | {
         readonly f: 'consume'

@@ -92,6 +92,8 @@ export interface InjectedError {
   readonly once: boolean
   /** Only for `late`. */
   readonly delayUs?: Micros
+  /** The only topic or host that it hits. Absent: the first that is used. */
+  readonly scope?: string
 }
 
 /** The errors that are injected on one machine. */
@@ -102,7 +104,7 @@ export class InjectedErrors {
   /** @returns how to end it */
   inject(error: InjectedError): () => void {
     const own = { ...error }
-    this.active.set(own, undefined)
+    this.active.set(own, error.scope)
     return () => void this.active.delete(own)
   }
 

@@ -48,7 +48,7 @@ export async function runCommand(
   const bug = failures.length === 0 ? clusterBugOf(runs, workload) : undefined
   const reports = []
   for (const failure of failures) reports.push(await reportConfirmed(failure, workload, run, output))
-  const stalled = verdict === 'unknown' ? runs.find(hasStalled) : undefined
+  const stalled = failures.some(one => one.finding.anomaly === 'no-progress') ? undefined : runs.find(hasStalled)
   const stall = stalled && (await reportStall(stalled, workload, run, output))
   const stored = run.writesReports ? [...failures.map(one => one.run), stalled, bug] : []
   new Set(runs.flatMap(({ plan }) => limitsMet(plan))).forEach(warn)

@@ -13,6 +13,7 @@ import type { Candidate } from '../../service/injection/candidates.ts'
 import type { Confirmed } from '../../service/injection/confirm.ts'
 import { experimentText } from '../../service/injection/experiment.ts'
 import { experimentToken } from '../../service/injection/experiment-token.ts'
+import { isOfStart } from '../../service/injection/injection-point.ts'
 import type { ProcessRun } from '../../service/injection/run-processes.ts'
 import { describeStall } from '../../service/injection/stalled-run.ts'
 import { findConfigFile } from '../../trial/input/load-config.ts'
@@ -72,7 +73,7 @@ export async function reportStall(
   output: CampaignOutput,
 ): Promise<{ readonly fields: NonNullable<Sweep['stall']>; readonly lines: readonly string[] }> {
   const { subject, candidate, experiment } = describeStall(run)
-  const repeated = repetitionOf(candidate, subject.anomaly, 'It was seen once.', workload, options)
+  const repeated = repetitionOf({ ...candidate, run }, subject.anomaly, 'It was seen once.', workload, options)
   let report: string | null = null
   if (options.writesReports) {
     const { finding: _, ...request } = recorded({ plan: run.plan, result: run.result, finding: subject, workload })
@@ -88,18 +89,20 @@ export async function reportStall(
 }
 
 function repetitionOf(
-  candidate: Candidate,
+  candidate: Candidate & Pick<Confirmed, 'run'>,
   anomaly: string,
   howOften: string,
   workload: Workload,
   { configFile, words, isolate = false }: SweepReports,
 ): NonNullable<ReportRequest['repeated']> {
-  const { experiments, instances, input } = candidate
+  const { experiments, instances, input, run } = candidate
   const token = experimentToken({ workload: workload.name, anomaly, instances, experiments, input })
   const isFound = configFile === undefined || resolve(configFile) === findConfigFile(process.cwd())
   const home = homeOf(workload, configFile)
   const definedBy = masked(words) ?? (isFound ? [] : ['--config', pathHere(configFile)])
   const faults = experiments.flat().length
+  const startPoints = (run.baseline?.points ?? []).filter(isOfStart).map(({ name }) => name)
+  const restart = experiments.flat().some(({ point }) => startPoints.includes(point)) ? ', after a kill' : ''
   return {
     token,
     isolate,
@@ -110,7 +113,7 @@ function repetitionOf(
     faults:
       faults === 0
         ? 'None: it happens without any fault.'
-        : `${faults === 1 ? 'One fault' : `${faults} faults`}: ${textOf(candidate)}.`,
+        : `${faults === 1 ? 'One fault' : `${faults} faults`}: ${textOf(candidate)}${restart}.`,
     howFound: `${howOften} The token repeats that experiment; the folder of the report replays this run exactly.`,
   }
 }

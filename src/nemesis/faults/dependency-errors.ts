@@ -3,7 +3,7 @@
  * which the operation is observed: a database's for its statements, and otherwise the instance of the service.
  */
 import fc from 'fast-check'
-import { isCount, isFlag, isOneOf, isOptional } from '../../base/value-checks.ts'
+import { isCount, isFlag, isOneOf, isOptional, isText } from '../../base/value-checks.ts'
 import { duration } from '../../base/words.ts'
 import {
   BROKER_ERRORS,
@@ -27,6 +27,7 @@ function dependencyError<const K extends string>(kind: K, errors: object, summar
     error: isOneOf(...names),
     once: isFlag,
     delayUs: isOptional(isCount),
+    scope: isOptional(isText),
     durationUs: isCount,
   }
   return defineFault(kind, fields, {

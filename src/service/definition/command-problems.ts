@@ -18,7 +18,6 @@ const OF_SERVICE: { readonly [Field in keyof ServiceDefinition]?: string } = {
   backlog: 'a real process gets a few records in each experiment',
   lateTopics: 'a real process gets a few records in each experiment',
   brokenRecords: 'a real process gets a few records in each experiment',
-  requests: 'a real process is only fed with records',
 }
 
 const MIN_WAIT_MS = 1_000

@@ -1,15 +1,15 @@
-/** The records that a real process gets: one batch for each baseline run and each experiment. */
+/** The records and requests that a real process gets: one batch for each baseline run and each experiment. */
 import type { Random } from 'fast-check'
-import type { SendOperation } from '../../../workloads/clients/records.ts'
 import { feederHosts } from '../../../workloads/user/fed-topics.ts'
-import { storedParts } from '../../../workloads/user/input/store-input.ts'
 import { rootOf } from '../../base/seeded-random.ts'
 import { msToUs } from '../../base/time.ts'
-import type { FedTopicDefinition } from '../definition/definition.ts'
-import type { StoredStep } from '../input/definition.ts'
+import type { InputOperation } from '../../config/input.ts'
 import { hasSingleRecords, type InputDefinition, newEntity } from '../input/generate-entity.ts'
 import { serviceInput } from '../input/service-input.ts'
+import { routeNames } from '../requests/http-messages.ts'
+import { CALLER_HOST } from '../requests/sent-requests.ts'
 import { FIRST_ID } from '../traces.ts'
+import { isChecked, sourceOf } from './input-steps.ts'
 
 /** The first batch warms the service up; the second shows what is usual. */
 export const BASELINE_BATCHES = 2
@@ -24,18 +24,15 @@ const ENTITIES = { baseline: 5, experiment: 3, trailers: 2 }
 const BETWEEN_TOPICS_US = msToUs(50)
 
 export interface Batch {
-  readonly records: readonly SendOperation[]
+  readonly records: readonly InputOperation[]
   /** The ids, as the service sees them, of the records at whose injection points a fault may be injected. */
   readonly targets: readonly number[]
   /** Fed after the faults, to see that the service has recovered. */
-  readonly trailers: readonly SendOperation[]
+  readonly trailers: readonly InputOperation[]
 }
 
-export const sendsOf = (batches: readonly Batch[]): readonly SendOperation[] =>
+export const sendsOf = (batches: readonly Batch[]): readonly InputOperation[] =>
   batches.flatMap(({ records, trailers }) => [...records, ...trailers])
-
-export const isChecked = (feeds: readonly FedTopicDefinition[], send: SendOperation): boolean =>
-  feeds[send.size]?.checked !== false && storedParts<StoredStep>(send).checked !== false
 
 export function generateBatches(service: InputDefinition, seed: string, experiments: number): readonly Batch[] {
   const generator = new BatchGenerator(service, seed)
@@ -63,29 +60,36 @@ class BatchGenerator {
         ? Array.from({ length: Math.min(Math.max(MIN_FIRST_RECORDS, partitions), MAX_FIRST_RECORDS) }, (_, at) => at)
         : [...Array<number>(1 + BEHIND).fill(index), index + 1],
     )
+    const singles = [...ofFeeds, ...this.requests(index === 0 ? MIN_FIRST_RECORDS : 1 + BEHIND)]
     const entities = this.entities(isBaseline ? ENTITIES.baseline : ENTITIES.experiment)
-    const records = [...ofFeeds, ...entities].flat()
+    const records = [...singles, ...entities].flat()
     const targets = [
       // Generated records may take different paths, so a fault hits the first one that reaches its injection point.
-      ...ofFeeds.flatMap(sends => (sends.some(({ input }) => input) ? sends : sends.slice(0, 1))),
+      ...singles.flatMap(sends => (sends.some(({ input }) => input) ? sends : sends.slice(0, 1))),
       ...(isBaseline ? entities.flat() : this.laterSteps(entities)),
     ]
     const trailers =
-      index === 0 ? [] : [...this.singleRecords(() => [index, index + 1]), ...this.entities(ENTITIES.trailers)]
+      index === 0
+        ? []
+        : [
+            ...this.singleRecords(() => [index, index, index + 1, index + 1]),
+            ...this.requests(1),
+            ...this.entities(ENTITIES.trailers),
+          ]
     return {
       records: isBaseline ? records.map(send => ({ ...send, isBaseline })) : records,
-      targets: targets.filter(send => isChecked(this.service.definition.feeds, send)).map(({ id }) => FIRST_ID + id),
+      targets: targets.filter(send => isChecked(this.service.definition, send)).map(({ id }) => FIRST_ID + id),
       trailers: trailers.flat(),
     }
   }
 
-  private singleRecords(partitionsOf: (count: number) => readonly number[]): readonly (readonly SendOperation[])[] {
+  private singleRecords(partitionsOf: (count: number) => readonly number[]): readonly (readonly InputOperation[])[] {
     const { definition } = this.service
     const [client = ''] = feederHosts(1)
     return definition.feeds.map((feed, size) => {
       const { name: topic, partitions = 3 } = feed
       const sends = (hasSingleRecords(definition, feed) ? partitionsOf(partitions) : []).map(
-        (wanted): SendOperation => {
+        (wanted): InputOperation => {
           const partition = wanted % partitions
           // The records of a key stay in one partition.
           const key = `k${partition + partitions * (this.lastId % KEYS_OF_PARTITION)}`
@@ -101,29 +105,38 @@ class BatchGenerator {
           }
         },
       )
-      return serviceInput(this.service).generate(sends, this.rootKey) as readonly SendOperation[]
+      return serviceInput(this.service).generate(sends, this.rootKey) as readonly InputOperation[]
     })
   }
 
-  private entities(ofEachKind: number): readonly (readonly SendOperation[])[] {
+  private requests(ofEachRoute: number): readonly (readonly InputOperation[])[] {
+    return routeNames(this.service.definition.requests ?? []).map(route => {
+      const next = (): InputOperation => ({ at: 0, client: CALLER_HOST, f: 'request', route, id: ++this.lastId })
+      const requests = Array.from({ length: ofEachRoute }, next)
+      return serviceInput(this.service).generate(requests, this.rootKey) as readonly InputOperation[]
+    })
+  }
+
+  private entities(ofEachKind: number): readonly (readonly InputOperation[])[] {
     const { entities = [] } = this.service.definition
     return Array.from({ length: ofEachKind * entities.length }, (_, index) => {
       const number = ++this.entityCount
       const start = { number, firstId: this.lastId + 1, seed: this.rootKey + number }
-      const steps = newEntity(this.service, entities[index % entities.length]!, start) as readonly SendOperation[]
+      const steps = newEntity(this.service, entities[index % entities.length]!, start) as readonly InputOperation[]
       this.lastId += steps.length
       let at = 0
       return steps.map((step, position) => {
-        if (position > 0 && step.topic !== steps[position - 1]!.topic) at += BETWEEN_TOPICS_US
+        if (position > 0 && sourceOf(step) !== sourceOf(steps[position - 1]!)) at += BETWEEN_TOPICS_US
         return { ...step, at }
       })
     })
   }
 
-  /** For each topic, the steps from a random position on. Otherwise faults would only ever hit first steps. */
-  private laterSteps(entities: readonly (readonly SendOperation[])[]): readonly SendOperation[] {
-    return this.service.definition.feeds.flatMap(({ name }) => {
-      const lists = entities.map(steps => steps.filter(({ topic }) => topic === name))
+  /** For each topic and route, the steps from a random position on. Otherwise faults would only ever hit first steps. */
+  private laterSteps(entities: readonly (readonly InputOperation[])[]): readonly InputOperation[] {
+    const sources = [...this.service.definition.feeds.map(({ name }) => name), ...entities.flat().map(sourceOf)]
+    return [...new Set(sources)].flatMap(source => {
+      const lists = entities.map(steps => steps.filter(step => sourceOf(step) === source))
       const from = this.random.nextInt(0, Math.max(0, ...lists.map(({ length }) => length - 1)))
       return lists.flatMap(steps => steps.slice(from))
     })

@@ -37,12 +37,14 @@ export class Expectations {
 
   isLacking(id: number): boolean {
     const { done, lacking } = this.compare(id)
-    return done.length === 0 || lacking.length > 0
+    // A request that has failed may have all of its writes or none.
+    return done.length === 0 ? !this.tracker.hasFailed(id) : lacking.length > 0
   }
 
   /** It is stored in a database, and only what goes elsewhere is missing: the relay of an outbox may still send it. */
   isHandedOver(id: number): boolean {
     const { done, lacking } = this.compare(id)
+    if (this.tracker.isRequest(id) && !this.baselineIds.some(other => this.writesAfterResponse(other))) return false
     return done.some(isStored) && lacking.some(name => !isStored(name)) && !lacking.some(name => /commit/i.test(name))
   }
 
@@ -67,6 +69,11 @@ export class Expectations {
   hasAll(id: number, usual: UsualWrites): boolean {
     const done = confirmedIn(this.tracker.passed(id))
     return (usual.get(this.tracker.feedOf(id)) ?? []).every(name => done.includes(name))
+  }
+
+  private writesAfterResponse(id: number): boolean {
+    const respondedAt = this.tracker.committedAt(id) ?? Infinity
+    return this.tracker.passed(id).some(({ kind, time }) => kind === 'write' && time > respondedAt)
   }
 
   private usualFor(id: number): readonly string[] {

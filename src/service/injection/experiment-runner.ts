@@ -1,12 +1,14 @@
 /** Takes the processes of a run through their start, the experiments and an orderly stop. */
 import { type Millis, msToUs } from '../../base/time.ts'
 import { count } from '../../base/words.ts'
+import { inputGroups } from '../../config/input.ts'
 import type { ServiceDefinition } from '../definition/definition.ts'
 import { resultTopicsOf, Sinks } from '../definition/sinks.ts'
 import type { Stall } from '../../../checkers/stall.ts'
 import { FIRST_ID } from '../traces.ts'
 import { EXPERIMENT_STATE } from '../workload/experiment-state.ts'
-import { type Batch, isChecked } from './batches.ts'
+import type { Batch } from './batches.ts'
+import { isChecked } from './input-steps.ts'
 import { Expectations } from './expectations.ts'
 import type { InjectionPoint } from './injection-point.ts'
 import { awaitStart, type InstanceProblem, sharingProblem } from './instances.ts'
@@ -111,9 +113,10 @@ export class ExperimentRunner {
       await cluster.until(() => this.isAtWork || cluster.isQuietFor(FIRST_WRITE_MS), MAX_WAIT_MS)
     }
     const rules = attribution.endBaseline()
-    const checked = this.definition.feeds.filter(feed => feed.checked !== false)
+    const routes = new Set(this.baselineIds.filter(id => tracker.isRequest(id)).map(id => tracker.feedOf(id)))
+    const sources = this.definition.feeds.filter(feed => feed.checked !== false).length + routes.size
     if (!this.isAtWork) return undefined
-    const baseline = processBaselineOf(tracker, batch.targets, expected.lateMs, checked.length > 1, rules)
+    const baseline = processBaselineOf(tracker, batch.targets, expected.lateMs, sources > 1, rules)
     const ofStart = [...cluster.startPoints].map((name): InjectionPoint => ({ name, kind: 'start', protocol: 'kafka' }))
     return { ...baseline, points: [...baseline.points, ...ofStart] }
   }
@@ -156,7 +159,7 @@ export class ExperimentRunner {
   }
 
   async runExperiment(input: Omit<ExperimentInput, 'feed'>): Promise<FinishedExperiment> {
-    this.cluster.activity.endBaseline()
+    this.cluster.activity.beginExperiment()
     const feed = (records: Batch['records']): readonly number[] => this.feed(records, false)
     const finished = await new RunningExperiment(this.waits, { ...input, feed }).run()
     this.stall = finished.stall
@@ -213,10 +216,15 @@ export class ExperimentRunner {
 
   /** @returns the ids of those that must have side effects */
   private feed(records: Batch['records'], isBaseline: boolean): number[] {
-    for (const send of records) {
-      this.cluster.tracker.add(FIRST_ID + send.id, send.topic)
-      if (!isChecked(this.definition.feeds, send)) this.unchecked.add(FIRST_ID + send.id)
-    }
+    const { tracker, masks } = this.cluster
+    for (const steps of inputGroups(records))
+      for (const [at, step] of steps.entries()) {
+        const isRequest = step.f === 'request'
+        const follows = at === 0 ? undefined : FIRST_ID + steps[at - 1]!.id
+        // The route becomes a part of the names of injection points.
+        tracker.add(FIRST_ID + step.id, isRequest ? masks.hideInName(step.route) : step.topic, { isRequest, follows })
+        if (!isChecked(this.definition, step)) this.unchecked.add(FIRST_ID + step.id)
+      }
     const ids = records.map(({ id }) => FIRST_ID + id)
     this.cluster.tell({ feed: ids, isCalm: isBaseline })
     return ids.filter(id => !this.unchecked.has(id))

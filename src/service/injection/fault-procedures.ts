@@ -4,6 +4,7 @@ import { brokersOf } from '../../config/cluster.ts'
 import type { FaultAction } from '../../nemesis/fault.ts'
 import { UNTIL_HEALED } from '../../nemesis/faults/define-fault.ts'
 import { HELD_WRITE } from '../../env/observations/service.ts'
+import { DEPENDENCIES } from '../dependencies/dependencies.ts'
 import type { ExperimentFault } from './fault-catalogue.ts'
 import type { LiveCluster, PassingMessage } from './live-cluster.ts'
 import { PERIODIC_MS, type ProcessBaseline } from './process-baseline.ts'
@@ -37,6 +38,8 @@ export interface AimedMessage extends PassingMessage {
   readonly outageMs: Millis
   /** Injects the actions, and counts the fault unless the nemesis refuses the first of them. */
   inject(...actions: readonly FaultAction[]): void
+  /** The fault was injected, but has hit nothing. */
+  missed(): void
   /** Lets the message pass before the procedure has ended. */
   release(): void
 }
@@ -95,7 +98,10 @@ export const FAULT_PROCEDURES: Readonly<Record<ExperimentFault, (aimed: AimedMes
     const pausedAt = cluster.now
     const ofOthers = () => tracker.passed(target).filter(one => one.host !== host && one.time >= pausedAt)
     const isPassed = (): boolean => tracker.isCommitted(target)
-    if (instances.size > 1) await cluster.until(() => isPassed() || ofOthers().length > 0, scaledTimeout(TAKE_OVER_MS))
+    // Nobody sends a request again.
+    const comesAgain = tracker.passed(target).some(({ kind, protocol }) => kind === 'fetch' && protocol === 'kafka')
+    if (instances.size > 1 && (comesAgain || !tracker.isRequest(target)))
+      await cluster.until(() => isPassed() || ofOthers().length > 0, scaledTimeout(TAKE_OVER_MS))
     await cluster.until(() => isPassed() && ofOthers().length > 0, scaledTimeout(LOCKED_MS))
     cluster.enter(['heal', host])
   },
@@ -112,8 +118,10 @@ export const FAULT_PROCEDURES: Readonly<Record<ExperimentFault, (aimed: AimedMes
     if (step.acks !== 1 || name.startsWith('before')) cut()
   },
 
-  async refuse({ cluster, step, peer, host, target, outageMs, inject, release }) {
+  async refuse({ cluster, step, peer, host, target, outageMs, inject, missed, release }) {
     const { tracker, instances } = cluster
+    const errors = (): number => DEPENDENCIES.in(cluster.trial.outside).failures.length
+    const errorsBefore = errors()
     // The errors of brokers and of hosts outside are injected at their clients, and any instance may get the record.
     const isOfClients = step.protocol === 'kafka' || step.protocol === 'http'
     const hosts = isOfClients ? [...new Set([host, ...instances.keys()])] : [peer!]
@@ -122,6 +130,8 @@ export const FAULT_PROCEDURES: Readonly<Record<ExperimentFault, (aimed: AimedMes
     release()
     await cluster.until(() => !wasCommitted && tracker.isCommitted(target), outageMs)
     for (const one of hosts) cluster.enter(['heal', one])
+    // Some kinds of statement get no injected error.
+    if (errors() === errorsBefore) missed()
   },
 
   async delay(aimed) {

@@ -24,6 +24,8 @@ export interface InjectionPlan {
 export class Injection {
   /** Number of faults that were injected. */
   count = 0
+  /** False: one of them has had no effect. */
+  hasHit = true
   /** Number of faults whose procedure is running. */
   private running = 0
   /** Whether the next fault waits for its injection point. */
@@ -53,7 +55,8 @@ export class Injection {
     this.running++
     return new Promise(release => {
       const inject = (...actions: readonly FaultAction[]): void => this.inject(actions)
-      const aimed = { ...message, ...this.plan, cluster, target, inject, release }
+      const missed = (): void => void (this.hasHit = false)
+      const aimed = { ...message, ...this.plan, cluster, target, inject, missed, release }
       // A procedure enters the simulation, so it must not run within the event that has sent this message.
       setImmediate(() => {
         FAULT_PROCEDURES[next.fault](aimed)

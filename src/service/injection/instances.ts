@@ -32,13 +32,14 @@ const ofSecond = (reason: string): InstanceProblem => ({ reason, isOfSecond: tru
 export function isReady(cluster: LiveCluster, definition: ServiceDefinition): boolean {
   const { instances, tracker, trial } = cluster
   const all = [...instances.values()]
-  if (all.some(one => one.isRunning && one.awaitsReadyLine)) return false
+  if (all.some(one => one.isRunning && (one.awaitsReadyLine || one.closedPorts.size > 0))) return false
   // Such processes come and go, and may never all be there at once.
   if (cluster.endsWhenIdle) return all.some(one => one.isReading) && !tracker.isRebalancing && isIdle(trial)
   // A program beside the main one may be a server that reads no topic.
   const areReading =
     definition.services === undefined ? all.every(one => one.isReading) : all.some(one => one.isReading)
-  return areReading && all.every(one => one.isRunning) && !tracker.isRebalancing && isIdle(trial)
+  const onlyServes = cluster.takesRequests && definition.feeds.length === 0
+  return (areReading || onlyServes) && all.every(one => one.isRunning) && !tracker.isRebalancing && isIdle(trial)
 }
 
 /** @param feeds without any, the topics do not exist, so the service may get no further than to ask for them */
@@ -50,13 +51,18 @@ export async function awaitStart(
 ): Promise<InstanceProblem | undefined> {
   const all = () => [...cluster.instances.values()]
   const hasFailed = (): boolean => all().every(({ ends }) => ends >= MAX_FAILED_STARTS)
-  const hasConnected = (): boolean => all().some(one => one.hasConnected) || hasFailed()
+  const problem = cluster.takesRequests ? await awaitListeners(cluster, onSilence) : undefined
+  if (problem !== undefined) return problem
+  // A server may connect to Kafka only for its first request.
+  const onlyServes = cluster.takesRequests && feeds.length === 0
+  const hasConnected = (): boolean => onlyServes || all().some(one => one.hasConnected) || hasFailed()
   if (!(await cluster.until(hasConnected, scaledTimeout(SILENCE_MS)))) onSilence()
   if (!(await cluster.until(hasConnected, scaledTimeout(START_MS - SILENCE_MS))))
     return ofAll('the command never connected to Kafka; does it take its brokers from KAFKA_BOOTSTRAP_SERVERS?')
   const haveReadyLines = (): boolean => all().every(one => !one.awaitsReadyLine || one.ends >= MAX_FAILED_STARTS)
   await wait('the `ready` line', haveReadyLines, scaledTimeout(MAX_WAIT_MS))
   if (!haveReadyLines()) return ofAll('a process wrote no line that matches `ready`')
+  if (onlyServes) return undefined
   if (feeds.length === 0) {
     await cluster.until(
       () => cluster.topics.reads.size + cluster.topics.lookedUp.size > 0 || hasFailed(),
@@ -81,6 +87,17 @@ export async function awaitStart(
         `it asks for ${[...cluster.topics.lookedUp].join(', ') || 'none'}`,
     )
   return undefined
+}
+
+async function awaitListeners(cluster: LiveCluster, onSilence: () => void): Promise<InstanceProblem | undefined> {
+  const all = () => [...cluster.instances.values()]
+  const closed = () => all().filter(one => one.closedPorts.size > 0)
+  const isDecided = (): boolean => closed().every(one => one.ends >= MAX_FAILED_STARTS)
+  if (!(await cluster.until(isDecided, scaledTimeout(SILENCE_MS)))) onSilence()
+  await cluster.until(isDecided, scaledTimeout(START_MS))
+  if (closed().length === 0) return undefined
+  if (closed().length < all().length) return ofSecond('a second instance does not listen for HTTP')
+  return ofAll('the command never listened for HTTP; it must take its port from PORT, or the request needs a `port`')
 }
 
 /** Instances that assign their partitions themselves, or have a group each, would do all work twice. */

@@ -136,6 +136,7 @@ export class KafkaSteps implements StepReader, Subscriber {
         this.add('write', `Produce ${this.topic(named)}`, ids, {
           acks: request.acks,
           timeoutMs: this.produceTimeoutMs,
+          scope: named.name || named.topicId,
           sink: `topic ${this.topic(named)}`,
         })
     }

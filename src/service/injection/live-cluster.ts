@@ -17,7 +17,7 @@ import type { HttpRequest } from '../runtime/runtime.ts'
 import { isTelemetry } from '../traces.ts'
 import { noRequestedTopics } from '../traffic/requested-topics.ts'
 import { CLEAN_EXIT } from '../../base/exit-reason.ts'
-import { type ExperimentEvent, RUNNER_HOST } from '../workload/experiment-state.ts'
+import { EXPERIMENT_STATE, type ExperimentEvent, RUNNER_HOST } from '../workload/experiment-state.ts'
 import { Attribution, type AttributionRules } from './attribution.ts'
 import { type KafkaProcess, KafkaSteps } from './kafka-steps.ts'
 import { StatementSteps, stepOfCall } from './statement-steps.ts'
@@ -44,14 +44,21 @@ export interface Instance extends KafkaProcess {
   isRunning: boolean
   /** Its program has a `ready` line, which this process has not written yet. */
   awaitsReadyLine: boolean
+  /** The ports for the requests of the trial at which it does not listen yet. */
+  readonly closedPorts: Set<number>
   /** How often a process of this machine has ended by itself, other than in good order after reading. */
   readonly ends: number
 }
 
-/** For the machine of each instance, the `ready` of its program. */
-type ReadyLines = ReadonlyMap<string, string | RegExp | undefined>
+/** What the process of a machine must do before it is ready, apart from reading its topics. */
+interface Readiness {
+  readonly ready: string | RegExp | undefined
+  readonly ports: readonly number[]
+}
 
-const KINDS: readonly ObservationKind[] = ['process-started', 'process-stopped', 'became-leader']
+const KINDS: readonly ObservationKind[] = ['process-started', 'process-stopped', 'became-leader', 'service-requested']
+/** A request of the trial counts as the fetch of a record does. */
+const REQUEST = { name: 'Request', kind: 'fetch', protocol: 'http' } as const
 const LOOK_EVERY_MS = 20
 /** The wall clocks of the cluster are set when they are off by more. */
 const CLOCK_ERROR_MS = 1_000
@@ -59,7 +66,10 @@ const MAX_FAILED_STATEMENTS = 3
 
 export class LiveCluster implements LiveSession, Observer {
   readonly inputs: SessionInput[] = []
-  readonly tracker = new RecordTracker(() => this.now)
+  readonly tracker = new RecordTracker(
+    () => this.now,
+    id => EXPERIMENT_STATE.in(this.trial.outside).requestOutcomes.get(id),
+  )
   readonly attribution: Attribution
   readonly activity = new ProcessActivity(() => this.now)
   /** The injection points of requests that belong to no record, in the order in which they first came. */
@@ -80,14 +90,14 @@ export class LiveCluster implements LiveSession, Observer {
   private start: Micros = 0
   private failure: { readonly error: unknown } | undefined = undefined
   private readonly topicNames = new Map<string, string>()
-  private readonly masks: Masks
-  private readonly readyLines: ReadyLines
+  readonly masks: Masks
+  private readonly readiness: ReadonlyMap<string, Readiness>
 
-  constructor(readyLines: ReadyLines, masks: Masks, rules?: AttributionRules) {
+  constructor(readiness: ReadonlyMap<string, Readiness>, masks: Masks, rules?: AttributionRules) {
     this.attribution = new Attribution(this.tracker, () => this.now, rules)
     this.masks = masks
-    this.readyLines = readyLines
-    for (const host of readyLines.keys()) this.newInstance(host, false, 0)
+    this.readiness = readiness
+    for (const host of readiness.keys()) this.newInstance(host, false, 0)
   }
 
   wants(kind: ObservationKind): boolean {
@@ -96,6 +106,8 @@ export class LiveCluster implements LiveSession, Observer {
 
   observe(event: Observation, host: string): void {
     if (event.kind === 'became-leader') return void this.topicNames.set(event.topicId, event.topic)
+    if (event.kind === 'service-requested')
+      return void this.attribution.pass('after', { ...REQUEST, ids: [event.id] }, host)
     const { ends, isReading = false } = this.instances.get(host) ?? {}
     if (ends === undefined) return
     const hasEnded = event.kind === 'process-stopped' && event.how === 'halt'
@@ -132,6 +144,10 @@ export class LiveCluster implements LiveSession, Observer {
     this.clock?.stop()
   }
 
+  get takesRequests(): boolean {
+    return [...this.readiness.values()].some(({ ports }) => ports.length > 0)
+  }
+
   get now(): Micros {
     return this.trial?.world.now ?? 0
   }
@@ -147,6 +163,7 @@ export class LiveCluster implements LiveSession, Observer {
   input(host: string, event: Json): void {
     const recorded = event as RecordedEvent
     if (recorded.kind === 'line') this.readLine(host, recorded.text)
+    if (recorded.kind === 'listens') this.instances.get(host)!.closedPorts.delete(recorded.port)
     this.enter(['service', host, event])
   }
 
@@ -235,13 +252,19 @@ export class LiveCluster implements LiveSession, Observer {
   }
 
   private newInstance(host: string, isRunning: boolean, ends: number): void {
-    const awaitsReadyLine = this.readyLines.get(host) !== undefined
+    const { ready, ports } = this.readiness.get(host)!
     const kafka = { hasConnected: false, isReading: false, inTransaction: new Map() }
-    this.instances.set(host, { ...kafka, isRunning, ends, awaitsReadyLine })
+    this.instances.set(host, {
+      ...kafka,
+      isRunning,
+      ends,
+      awaitsReadyLine: ready !== undefined,
+      closedPorts: new Set(ports),
+    })
   }
 
   private readLine(host: string, line: string): void {
-    const ready = this.readyLines.get(host)
+    const { ready } = this.readiness.get(host)!
     this.activity.logs(line)
     if (ready !== undefined && (typeof ready === 'string' ? line.includes(ready) : line.search(ready) >= 0))
       this.instances.get(host)!.awaitsReadyLine = false

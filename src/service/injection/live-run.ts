@@ -11,12 +11,13 @@ import { realProcesses } from '../runtime/process/real-processes.ts'
 import { projectSecrets } from '../runtime/process/secrets/project-secrets.ts'
 import type { CommandService } from '../workload/command-workload.ts'
 import { ExperimentRunner } from './experiment-runner.ts'
+import { servedPorts } from './input-steps.ts'
 import type { ProcessBaseline } from './process-baseline.ts'
 import type { ProcessPlan } from './process-plan.ts'
 import { LiveCluster } from './live-cluster.ts'
 
 export interface LiveOptions {
-  /** Empty: the run only learns which topics the service asks for. */
+  /** Empty, for a service without requests: the run only learns which topics the service asks for. */
   readonly feeds: readonly FedTopicDefinition[]
   readonly network: NetworkChoice
   /** From an earlier run; undefined: this one learns them. */
@@ -42,14 +43,21 @@ export class LiveRun {
     const { feeds, network, baseline, note } = options
     const programs = service.programs.map(one => ({ ...one, hosts: one.hosts.filter(host => hosts.includes(host)) }))
     this.options = options
-    const readyLines = new Map(hosts.map(host => [host, programOn(programs, host)?.definition.ready]))
+    const served = servedPorts(service.definition, plan.operations)
+    const readiness = hosts.map(host => {
+      const { name, definition } = programOn(programs, host)!
+      return [host, { ready: definition.ready, ports: served.get(name) ?? [] }] as const
+    })
     this.cluster = new LiveCluster(
-      readyLines,
+      new Map(readiness),
       projectSecrets(service.definition, service.folder).masks,
       baseline?.rules,
     )
     this.runner = new ExperimentRunner(this.cluster, { ...service.definition, feeds }, note)
-    this.real = realProcesses({ ...service, programs, brokers: brokersOf(plan.cluster), network }, this.cluster)
+    this.real = realProcesses(
+      { ...service, programs, brokers: brokersOf(plan.cluster), network, servedPorts: served },
+      this.cluster,
+    )
     this.observers = [this.cluster, this.cluster.tracker, this.real.observer]
   }
 
@@ -68,7 +76,7 @@ export class LiveRun {
         feeds.map(({ name }) => name),
         () => note?.(['the command has not connected to Kafka yet', ...this.lastOutput().slice(-5)].join('\n  | ')),
       )
-      if (feeds.length > 0 && runner.canGoOn) await work()
+      if ((feeds.length > 0 || cluster.takesRequests) && runner.canGoOn) await work()
       await runner.stop()
     } finally {
       signal?.removeEventListener('abort', interrupt)

@@ -33,7 +33,9 @@ export function planSweep(points: readonly InjectionPoint[], request: SweepReque
   const isFirstTier = ({ kind }: InjectionPoint): boolean => kind === 'write' || kind === 'commit'
   const firstTier = tier(fault => recordPointsFor(fault, points).filter(isFirstTier))
   const ofRecords = [...firstTier, ...tier(fault => recordPointsFor(fault, points).filter(one => !isFirstTier(one)))]
-  const ofStart = tier(fault => points.filter(one => isOfStart(one) && FAULT_CATALOGUE[fault].ofStart?.(one) === true))
+  // These experiments kill the service first, which a user who leaves out that fault does not want.
+  const startPoints = faults.includes('kill') ? points.filter(isOfStart) : []
+  const ofStart = tier(fault => startPoints.filter(one => FAULT_CATALOGUE[fault].ofStart?.(one) === true))
   const singles = [...ofRecords, ...ofStart]
   if (ofRecords.length === 0) return { experiments: [], firstTier, singles: [] }
   const brief = ofRecords.filter(([aimed]) => FAULT_CATALOGUE[aimed!.fault].isLasting !== true)

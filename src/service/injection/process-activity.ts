@@ -1,5 +1,6 @@
 /** What real processes do apart from their records. It tells a consumer that has stopped from one that backs off. */
 import { messageOf } from '../../base/log-message.ts'
+import { masked } from '../../base/secrets.ts'
 import type { Micros } from '../../base/time.ts'
 
 /** An error that comes so often is no longer the echo of a fault. */
@@ -31,8 +32,10 @@ export class ProcessActivity {
   /** By group, when a member last joined it or sent a heartbeat. */
   private readonly heardAt = new Map<string, Micros>()
   private readonly errors = new Map<string, Occurrences>()
-  /** The errors that the service also has without faults. Undefined until the baseline has ended. */
-  private usual: ReadonlySet<string> | undefined = undefined
+  /** The shapes of errors that are no evidence. Undefined until the baseline has ended. */
+  private usual: Set<string> | undefined = undefined
+  /** The shapes of the errors that only a line of output has shown. */
+  private readonly logged = new Set<string>()
 
   constructor(now: () => Micros) {
     this.now = now
@@ -49,20 +52,25 @@ export class ProcessActivity {
   logs(line: string): void {
     const message = messageOf(line)
     // The indented lines of a stack belong to the line before them.
-    if (/^\S/.test(message) && NAMES_ERROR.test(message)) this.fails(message)
+    if (/^\S/.test(message) && NAMES_ERROR.test(message)) this.logged.add(this.fails(message))
   }
 
-  fails(text: string, isExit = false): void {
+  /** @returns the shape of the error */
+  fails(text: string, isExit = false): string {
     const { errors } = this
-    const short = text.slice(0, MAX_LENGTH)
+    const short = masked(text).slice(0, MAX_LENGTH)
     const shape = shapeOf(short)
     if (!errors.has(shape)) errors.set(shape, { text: short, isExit, times: [] })
     errors.get(shape)!.times.push(this.now())
     if (errors.size > MAX_SHAPES) errors.delete(errors.keys().next().value!)
+    return shape
   }
 
-  endBaseline(): void {
+  /** The errors of the baseline are usual. So is each earlier line, which may be periodic and only look like an error. */
+  beginExperiment(): void {
     this.usual ??= new Set(this.errors.keys())
+    for (const shape of this.logged) this.usual.add(shape)
+    this.logged.clear()
   }
 
   /**

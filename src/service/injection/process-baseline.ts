@@ -71,7 +71,8 @@ function injectionPoints(
         found.set(point.name, { ...point, isBranch, isUncertain: true })
     }
   }
-  return [...found.values()]
+  // A request that is cut off before it arrives leaves nothing to check.
+  return [...found.values()].filter(({ kind, protocol }) => kind !== 'fetch' || protocol === 'kafka')
 }
 
 export function processBaselineOf(

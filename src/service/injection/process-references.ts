@@ -68,7 +68,7 @@ export class ProcessReferences {
 
   private runsFor(trial: RunObservation, source: ReferenceSource): ReferenceRuns {
     const baseline = async () => {
-      const logged = trial.steps.filter(({ record }) => record !== undefined)
+      const logged = trial.steps.filter(({ record, request }) => (record ?? request) !== undefined)
       return (this.baseline ??= { ...(await this.withoutPauses(source, commitOrder(logged, trial.writes))), source })
     }
     return {

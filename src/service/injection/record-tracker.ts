@@ -21,6 +21,8 @@ export interface Step {
   /** Only of a Produce request. */
   readonly acks?: number
   readonly timeoutMs?: number
+  /** The topic as its Produce request names it, or the origin of a call. */
+  readonly scope?: string
   /** It is the COMMIT of a database. */
   readonly endsTransaction?: true
   /** What it writes, if that is one sink. */
@@ -44,7 +46,14 @@ export interface Passed {
   readonly isByTime?: true
 }
 
-interface TrackedRecord {
+/** How a step of the input is sent, if it is no single record. */
+export interface StepOrigin {
+  readonly isRequest?: boolean
+  /** The id of the step of its entity that must succeed first. */
+  readonly follows?: number | undefined
+}
+
+interface TrackedRecord extends StepOrigin {
   readonly feed: string
   passed: Passed[]
   /** By `topic-partition` the last offset that has its id. */
@@ -52,7 +61,7 @@ interface TrackedRecord {
   committedAt?: Micros
 }
 
-const KINDS: readonly ObservationKind[] = ['offset-committed', 'transaction-state', 'group-state']
+const KINDS: readonly ObservationKind[] = ['offset-committed', 'transaction-state', 'group-state', 'service-responded']
 const SETTLED_GROUP = /^(?:stable|empty|dead)$/i
 const topicOf = (partition: string): string => partition.slice(0, partition.lastIndexOf('-'))
 
@@ -68,9 +77,12 @@ export class RecordTracker implements Observer {
   private readonly pending = new Map<number, Map<string, number>>()
   private readonly rebalancing = new Set<string>()
   private readonly now: () => Micros
+  private readonly outcomeOf: (id: number) => boolean | undefined
 
-  constructor(now: () => Micros) {
+  /** @param outcomeOf whether a request was accepted; undefined until it has ended */
+  constructor(now: () => Micros, outcomeOf: RecordTracker['outcomeOf'] = () => undefined) {
     this.now = now
+    this.outcomeOf = outcomeOf
   }
 
   wants(kind: ObservationKind): boolean {
@@ -78,7 +90,10 @@ export class RecordTracker implements Observer {
   }
 
   observe(event: Observation): void {
-    if (event.kind === 'group-state') {
+    if (event.kind === 'service-responded') {
+      this.progressAt = this.now()
+      this.records.get(event.id)!.committedAt ??= this.now()
+    } else if (event.kind === 'group-state') {
       if (SETTLED_GROUP.test(event.to)) this.rebalancing.delete(event.groupId)
       else this.rebalancing.add(event.groupId)
     } else if (event.kind === 'offset-committed') {
@@ -110,8 +125,8 @@ export class RecordTracker implements Observer {
     return [...this.records.keys()]
   }
 
-  add(id: number, feed: string): void {
-    this.records.set(id, { feed, passed: [], offsets: new Map() })
+  add(id: number, feed: string, origin: StepOrigin = {}): void {
+    this.records.set(id, { ...origin, feed, passed: [], offsets: new Map() })
     this.progressAt = this.now()
   }
 
@@ -143,7 +158,7 @@ export class RecordTracker implements Observer {
     return this.records.get(id)!.feed
   }
 
-  /** When the first offset behind it was committed. */
+  /** When the first offset after it was committed, or when it got its response as a request. */
   committedAt(id: number): Micros | undefined {
     return this.records.get(id)?.committedAt
   }
@@ -157,12 +172,23 @@ export class RecordTracker implements Observer {
     })
   }
 
+  isRequest(id: number): boolean {
+    return this.records.get(id)!.isRequest === true
+  }
+
+  /** It is a request that was not accepted, or a later step of that entity, which is then not sent. */
+  hasFailed(id: number): boolean {
+    const { follows, passed } = this.records.get(id)!
+    return this.outcomeOf(id) === false || (follows !== undefined && passed.length === 0 && this.hasFailed(follows))
+  }
+
   /** Also in the topics that the service writes for itself: Kafka Streams commits its input before it has a result. */
   isCommitted(id: number): boolean {
     const read = [...this.records.get(id)!.offsets].flatMap(([partition, offset]) =>
       [...(this.readers.get(topicOf(partition)) ?? [])].map(group => [`${group} ${partition}`, offset] as const),
     )
-    return read.length > 0 && read.every(([key, offset]) => (this.committed.get(key) ?? 0) > offset)
+    const hasEnded = this.isRequest(id) ? this.outcomeOf(id) !== undefined : read.length > 0
+    return (hasEnded || this.hasFailed(id)) && read.every(([key, offset]) => (this.committed.get(key) ?? 0) > offset)
   }
 
   /** The groups that have yet to commit the record, in its feed or in a topic that the service writes for itself. */

@@ -58,7 +58,8 @@ export class RecordWaits {
     return LATE_MS + 2 * Math.max(this.expected.lateMs, this.knownLateMs)
   }
 
-  readonly isFetched = (id: number): boolean => this.cluster.tracker.passed(id).length > 0
+  readonly isFetched = (id: number): boolean =>
+    this.cluster.tracker.passed(id).length > 0 || this.cluster.tracker.hasFailed(id)
 
   /** A record without a commit is done if it has all its writes, and the commit is overdue. */
   isDone(ids: readonly number[], baseline: ProcessBaseline): boolean {

@@ -9,7 +9,16 @@ type Choice = readonly [kind: Refusal['kind'], operation: Refusal['operation'], 
 /** @param host the machine on which the operation is observed */
 export function refusalOf(step: Step, host: string): Refusal {
   const [kind, operation, error] = choiceFor(step)
-  return { kind, operation, error, target: { host }, once: false, durationUs: UNTIL_HEALED }
+  const { scope } = step
+  return {
+    kind,
+    operation,
+    error,
+    ...(scope !== undefined && { scope }),
+    target: { host },
+    once: false,
+    durationUs: UNTIL_HEALED,
+  }
 }
 
 /** Each error comes at once. One that comes after a timeout would leave time for only a few retries. */

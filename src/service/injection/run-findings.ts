@@ -4,7 +4,7 @@ import type { RowWriter, StateEvidence } from '../../../checkers/sinks.ts'
 import type { TriedExperiment } from '../../base/sweep.ts'
 import { idsIn } from '../traces.ts'
 import { EXPERIMENT_STATE } from '../workload/experiment-state.ts'
-import { experimentText } from './experiment.ts'
+import { type Experiment, experimentText } from './experiment.ts'
 import type { ProcessRun } from './run-processes.ts'
 
 /** The findings about the service. */
@@ -56,13 +56,13 @@ export const listsAll = (run: ProcessRun, anomaly: string): boolean =>
  */
 export function triedIn(run: ProcessRun, verdict: TriedExperiment['verdict']): readonly TriedExperiment[] {
   const located = failuresOf(run).map(finding => ({ finding, at: experimentOf(run, finding) }))
-  // A failure that names no experiment is shown at the last one, until its confirmation knows better.
+  // A failure that names no experiment is shown at the last one, until `withConfirmation` knows better.
   const failureAt = (index: number): Finding | undefined =>
     located.find(({ at = run.finished.length - 1 }) => at === index)?.finding
   // The others have passed if the check was complete, and each of its findings belongs to one experiment.
   const areOthersValid =
     run.result.results.every(({ reason }) => reason === undefined) &&
-    located.every(({ finding, at }) => at !== undefined && listsAll(run, finding.anomaly))
+    located.every(({ finding, at }) => at !== undefined && at >= 0 && listsAll(run, finding.anomaly))
   return run.finished.map(({ experiment, isInjected, seconds }, index) => {
     const failure = failureAt(index)
     return {
@@ -73,5 +73,27 @@ export function triedIn(run: ProcessRun, verdict: TriedExperiment['verdict']): r
       seconds,
       ...(failure && { anomaly: failure.anomaly }),
     }
+  })
+}
+
+/**
+ * A fault may show only in the records of a later experiment, so the confirmation decides which one has failed.
+ * @param tried the result of `triedIn` for the run that has failed
+ * @param suspect the index of the experiment at which that shows the failure
+ * @param failing the experiments that have failed again; empty if the failure needs none, or never came back
+ */
+export function withConfirmation(
+  tried: readonly TriedExperiment[],
+  suspect: number,
+  anomaly: string,
+  failing: readonly Experiment[],
+): readonly TriedExperiment[] {
+  const texts = failing.map(experimentText)
+  const isAlone = (index: number): boolean => texts.length === 1 && tried[index]!.round === texts[0]
+  return tried.map(({ anomaly: own, ...one }, index) => {
+    if (isAlone(index) || (index === suspect && texts.includes(one.round)))
+      return { ...one, verdict: 'invalid', anomaly }
+    const isDoubtful = index === suspect || (one.verdict === 'valid' && texts.includes(one.round))
+    return isDoubtful ? { ...one, verdict: 'unknown' } : { ...one, ...(own !== undefined && { anomaly: own }) }
   })
 }

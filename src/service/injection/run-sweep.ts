@@ -26,7 +26,7 @@ import { PinnedExperiments } from './pinned-experiments.ts'
 import { planSweep } from './plan-sweep.ts'
 import type { ProcessBaseline } from './process-baseline.ts'
 import { ProcessReferences } from './process-references.ts'
-import { failuresOf, isDuplicate, kindOf, triedIn } from './run-findings.ts'
+import { experimentOf, failuresOf, isDuplicate, kindOf, triedIn, withConfirmation } from './run-findings.ts'
 import { type ProcessRun, type ProcessRunOptions, runProcesses } from './run-processes.ts'
 import type { FinishedExperiment } from './running-experiment.ts'
 import { withCurrentNames } from './stored-names.ts'
@@ -71,6 +71,13 @@ export interface SweepResult {
   readonly failures: readonly Confirmed[]
 }
 
+interface Suspect {
+  readonly run: ProcessRun
+  readonly finding: Finding
+  /** The position of the experiments of its run among all that were tried. */
+  readonly firstTried: number
+}
+
 /** The first runs are short, since most failures show early. */
 const EXPERIMENTS_PER_RUN = [6, 16, 40]
 /** After so many runs that a suspicion has ended in vain, it ends no further one. */
@@ -95,8 +102,8 @@ class RunningSweep {
   private readonly vain = { lacking: 0, repeated: 0 }
   private readonly unknownReasons: string[] = []
   private readonly failures: Confirmed[] = []
-  /** The first duplicate. It is confirmed last, so that it cannot keep the sweep from finding a loss. */
-  private duplicate: { readonly run: ProcessRun; readonly finding: Finding } | undefined = undefined
+  /** They are confirmed last, so that they cannot keep the sweep from finding a loss. */
+  private readonly duplicates: Suspect[] = []
   private feeds: readonly FedTopicDefinition[]
   private instances: number
   private references: ProcessReferences
@@ -118,8 +125,10 @@ class RunningSweep {
   async run(): Promise<SweepResult> {
     const { unknownReasons, failures, runs, service } = this
     try {
-      if (this.feeds.length === 0) await this.learnFeeds()
-      if (this.feeds.length > 0) while (await this.search());
+      const { requests = [], entities = [] } = service.definition
+      const hasOtherInput = requests.length + entities.length > 0
+      if (this.feeds.length === 0 && !hasOtherInput) await this.learnFeeds()
+      if (this.feeds.length > 0 || hasOtherInput) while (await this.search());
     } catch (error) {
       if (error !== INTERRUPTED) throw error
       const earlier = unknownReasons.length === 0 ? '' : `; before that, ${unknownReasons[0]}`
@@ -127,7 +136,8 @@ class RunningSweep {
     }
     const coverage = this.queue?.coverage() ?? { moments: [], planned: 0, tried: [], isComplete: false, untried: [] }
     const cutShort = this.whatCutItShort(coverage)
-    if (this.duplicate !== undefined) await this.confirm(this.duplicate.run, this.duplicate.finding)
+    for (const duplicate of this.duplicates.slice(0, MAX_UNKNOWN))
+      if (!failures.some(({ finding }) => isDuplicate(finding))) await this.confirm(duplicate)
     const reason = failures.length === 0 ? (unknownReasons[0] ?? this.whyIncomplete(cutShort)[0]) : undefined
     const network = networkReport(this.network.kind, this.connections, service.definition)
     return {
@@ -226,24 +236,23 @@ class RunningSweep {
     // The baseline is shared, so a service that does not work there gets no verdict in any later run.
     const isHopeless = run.result.results.some(one => one.isHopeless === true)
     const canGoOn = run.finished.length >= needed && this.unknownReasons.length < MAX_UNKNOWN && !isHopeless
-    return canGoOn && this.queue!.length > 0 && !this.isTimeOver && !this.hasEnoughFailures
+    return canGoOn && (this.queue?.length ?? 0) > 0 && !this.isTimeOver && !this.hasEnoughFailures
   }
 
   private async judge(run: ProcessRun): Promise<void> {
     const { result, finished } = run
     const { verdict, reason = whyUnknown(result) ?? '' } = besideClusterBugs(result) ?? { verdict: result.verdict }
+    const firstTried = this.queue?.tried.length ?? 0
     this.queue?.tried.push(...triedIn(run, verdict))
     const isNew = (finding: Finding): boolean => !this.failures.some(one => kindOf(one.finding) === kindOf(finding))
     const found = failuresOf(run).filter(isNew)
     // A token asks only whether its experiment fails.
     const urgent = this.options.only === undefined ? found.find(one => !isDuplicate(one)) : found[0]
     const duplicate = this.options.only === undefined ? found.find(isDuplicate) : undefined
-    if (duplicate !== undefined && this.duplicate === undefined) {
-      this.duplicate = { run, finding: duplicate }
-      if (urgent === undefined && !this.hasEnoughFailures)
-        this.options.note?.(`${duplicate.anomaly} was seen; the sweep goes on, since it may still find a loss`)
-    }
-    if (urgent !== undefined) return this.confirm(run, urgent)
+    const isFirst = duplicate !== undefined && this.duplicates.push({ run, finding: duplicate, firstTried }) === 1
+    if (urgent !== undefined) return this.confirm({ run, finding: urgent, firstTried })
+    if (isFirst && !this.hasEnoughFailures)
+      this.options.note?.(`${duplicate.anomaly} was seen; the sweep goes on, since it may still find a loss`)
     if (verdict === 'unknown') return void this.unknownReasons.push(reason)
     const suspicion = finished.at(-1)?.suspicion
     if (suspicion !== undefined) this.vain[suspicion]++
@@ -272,7 +281,7 @@ class RunningSweep {
   }
 
   private get hasEnoughFailures(): boolean {
-    const countsDuplicate = this.duplicate !== undefined && this.queue?.isFirstTierOver !== false
+    const countsDuplicate = this.duplicates.length > 0 && this.queue?.isFirstTierOver !== false
     return this.failures.length + Number(countsDuplicate) >= Math.max(1, this.options.maxFailures ?? 1)
   }
 
@@ -312,7 +321,7 @@ class RunningSweep {
     return experiment
   }
 
-  private async confirm(run: ProcessRun, finding: Finding): Promise<void> {
+  private async confirm({ run, finding, firstTried }: Suspect): Promise<void> {
     const { only, shrinks = true, shrinkBudget, note, onExperiment, signal } = this.options
     if (only !== undefined && this.pinned?.isMoved !== true) {
       const experiments = this.resolved(only.experiments)
@@ -332,6 +341,12 @@ class RunningSweep {
       },
     })
     const { failed, runs, isInterrupted = false } = confirmed
+    const { length } = run.finished
+    const { tried = [] } = this.queue ?? {}
+    const failing = failed > 0 || isInterrupted ? confirmed.experiments : []
+    const own = tried.slice(firstTried, firstTried + length)
+    const suspect = experimentOf(run, finding) ?? length - 1
+    tried.splice(firstTried, length, ...withConfirmation(own, suspect, finding.anomaly, failing))
     if (takesOtherPath(confirmed))
       this.unknownReasons.push(
         `without any fault, a generated record reaches fewer sinks than all records of the baseline, ` +

@@ -74,7 +74,7 @@ export class RunningExperiment {
       experiment,
       ids,
       uncommitted: (this.trailers ?? []).filter(id => !cluster.tracker.isCommitted(id)),
-      isInjected: injection.count === experiment.length,
+      isInjected: injection.count === experiment.length && injection.hasHit,
       suspicion: ids.some(id => expected.isLacking(id)) ? 'lacking' : isRepeated ? 'repeated' : undefined,
       stall,
       seconds: Math.round(performance.now() - began) / 1_000,
@@ -147,26 +147,32 @@ export class RunningExperiment {
 
   /** A consumer may stop after its last record, and the kill of a later experiment would hide that. */
   private async checkRecovery(): Promise<Stall | undefined> {
-    const { waits, cluster } = this
+    const { waits } = this
     const { experiment } = this.input
     const isReplaced = ['kill', 'deploy'].includes(experiment.at(-1)?.fault ?? '')
     const needsProof = (this.injection.count > 0 && !isReplaced) || this.waiting.length > 0
-    if (this.trailers === undefined && needsProof && this.isDone && waits.canGoOn) {
+    if (this.trailers === undefined && waits.canGoOn && (!waits.isReady || (needsProof && this.isDone))) {
       this.feedTrailers()
       await this.settle(() => this.waiting.length === 0)
     }
-    const watch = { stuckRecord: () => this.stuckRecord, recoveryMs: waits.definition.recoveryMs }
-    let stall = await watchStall(cluster, watch)
+    const { recoveryMs } = waits.definition
+    // A record that went to a dead-letter sink, or needs no write, waits until the next commit.
+    const commitMs = (this.input.baseline.commitMs ?? 0) + waits.lateMs
+    const watch = { stuckRecord: () => this.stuckRecord, recoveryMs: recoveryMs && Math.max(recoveryMs, commitMs) }
+    let stall = await watchStall(waits, watch)
     // Whoever accepts a stall relies on a liveness probe.
     if (stall !== undefined && waits.definition.allowed?.includes('no-progress') === true) {
       this.restartInstances()
-      stall = await watchStall(cluster, watch)
+      stall = await watchStall(waits, watch)
     }
-    if (stall === undefined) await this.settle(() => this.waiting.length === 0 && waits.isReady)
+    const startMs = scaledTimeout(Math.max(STALL_MS, recoveryMs ?? 0))
+    if (stall === undefined)
+      await waits.until('all instances to read', () => waits.isReady || this.isDone || !waits.canGoOn, startMs)
+    if (stall === undefined && waits.isReady) await this.settle(() => this.waiting.length === 0)
     const after = `after '${experimentText(experiment)}'`
     if (stall !== undefined) waits.giveUp(`${after} ${stallText(stall)}`)
     else if (!this.isDone && !waits.isReady && !waits.isInLoop)
-      waits.giveUp(`${after} an instance did not read again within ${timeSpan(scaledTimeout(STALL_MS))}`)
+      waits.giveUp(`${after} an instance did not read again within ${timeSpan(startMs)}`)
     return stall
   }
 

@@ -1,6 +1,5 @@
 /** Shrinks the generated input of a failed experiment. Each candidate needs new processes, so the limits are low. */
-import type { SendOperation } from '../../../workloads/clients/records.ts'
-import type { WorkloadInput } from '../../config/input.ts'
+import type { InputOperation, WorkloadInput } from '../../config/input.ts'
 import { type FailingInput, shrinkValues } from '../../plan/shrink/shrink-values.ts'
 import { removeGroups } from '../../plan/shrink/shrink-with-input.ts'
 import { FIRST_ID } from '../traces.ts'
@@ -31,7 +30,7 @@ export async function shrinkBatches(
     async tryOperations(operations) {
       const candidate = smallest.map((batch, index) => {
         if (!isShrunk(index)) return batch
-        const records = operations.filter(one => batch.records.some(({ id }) => id === one.id)) as SendOperation[]
+        const records = operations.filter(one => batch.records.some(({ id }) => id === one.id)) as InputOperation[]
         return {
           ...batch,
           records,

@@ -132,5 +132,6 @@ export function stepOfCall(call: HttpRequest, isKnown: (id: number) => boolean):
     ids: idsAmong(text, call.bytes, isKnown),
     sink: place,
     protocol: 'http',
+    scope: call.url.split('/', 3).join('/'),
   }
 }

@@ -5,7 +5,8 @@ import { isIdle } from '../../trial/cluster-health.ts'
 import type { Stall } from '../../../checkers/stall.ts'
 import { EXPERIMENT_STATE } from '../workload/experiment-state.ts'
 import type { LiveCluster } from './live-cluster.ts'
-import { CERTAIN_STALL_MS, STALL_MS } from './wait-limits.ts'
+import type { RecordWaits } from './record-waits.ts'
+import { CERTAIN_STALL_MS, MAX_WAIT_MS, scaledTimeout, STALL_MS } from './wait-limits.ts'
 
 const SETTLE_CLUSTER_MS = 5_000
 
@@ -17,14 +18,19 @@ export interface StallWatch {
 }
 
 /** @returns undefined if the service recovers */
-export async function watchStall(cluster: LiveCluster, watch: StallWatch): Promise<Stall | undefined> {
+export async function watchStall({ cluster, until }: RecordWaits, watch: StallWatch): Promise<Stall | undefined> {
   const { recoveryMs } = watch
   const after = async (ms: Millis): Promise<Stall | undefined> => {
-    await cluster.until(() => watch.stuckRecord() === undefined || cluster.isQuietFor(ms))
+    const isOver = (): boolean => watch.stuckRecord() === undefined || cluster.isQuietFor(ms)
+    // A service that moves its records round a retry topic is never quiet.
+    await until('the service to recover', isOver, scaledTimeout(ms + MAX_WAIT_MS))
+    const isQuiet = cluster.now - cluster.tracker.progressAt >= ms * US_PER_MS
     // A process that ends again and again is down for a part of the time.
     await cluster.until(() => watch.stuckRecord() === undefined || isIdle(cluster.trial), SETTLE_CLUSTER_MS)
     const id = watch.stuckRecord()
-    return id === undefined ? undefined : stallAt(id, cluster, recoveryMs)
+    if (id === undefined) return undefined
+    const { evidence, ...stall } = stallAt(id, cluster, recoveryMs)
+    return isQuiet && evidence !== undefined ? { ...stall, evidence } : stall
   }
   if (recoveryMs !== undefined) return after(recoveryMs)
   const stall = await after(STALL_MS)
@@ -37,7 +43,9 @@ function stallAt(id: number, cluster: LiveCluster, recoveryMs: Millis | undefine
   const middle = (since + now) / 2
   const error = activity.repeatedError(since, middle)
   const isRunning = [...instances.values()].some(one => one.isRunning)
-  const hasStopped = isRunning && !activity.hasConsumedSince(middle, tracker.groupsAwaitedBy(id))
+  const groups = tracker.groupsAwaitedBy(id)
+  const needsConsumer = groups.length > 0 || !tracker.isRequest(id)
+  const hasStopped = isRunning && needsConsumer && !activity.hasConsumedSince(middle, groups)
   const seen = error?.isExit === true ? 'exits' : hasStopped ? 'stopped-fetching' : error && 'repeats-error'
   // A cluster that has not recovered itself would explain all of this.
   const evidence = isIdle(trial) ? (seen ?? (recoveryMs === undefined ? undefined : 'recovery-time')) : undefined

@@ -38,7 +38,6 @@ export function checkStep(given: unknown, definition: ServiceDefinition): Entity
       refuse(`has the late topic '${step.topic}'`, 'the topics of steps must exist from the start')
     if (step.value === undefined) refuse('has no `value`', 'a tombstone has `value: null`')
   } else {
-    if (definition.command !== undefined) refuse('is a request', 'a real process is only fed with records')
     if (step.name !== undefined && !STEP_NAME.test(step.name))
       refuse(`has the name ${shown(step.name)}`, 'use letters, digits and dashes')
   }

@@ -1,4 +1,4 @@
-/** Notes where Kafka has put the records that a client sends. */
+/** Notes where Kafka has put the records that a client sends, and how its requests have ended. */
 import type { ClientContext, ClientRecorder } from '../../../workloads/contract.ts'
 import { FIRST_ID } from '../traces.ts'
 
@@ -20,6 +20,23 @@ export function withAcknowledgements(
             stored.set(FIRST_ID + id, { partition, offset })
           open.ok(result)
         },
+      }
+    },
+  }
+  return { ...context, recorder }
+}
+
+/** @param outcomes gets, by the id of each request that has ended, whether the service has accepted it */
+export function withRequestOutcomes(context: ClientContext, outcomes: Map<number, boolean>): ClientContext {
+  const recorder: ClientRecorder = {
+    invoke(f, value, extra) {
+      const open = context.recorder.invoke(f, value, extra)
+      if (f !== 'request') return open
+      const [, id] = value as readonly [route: string, id: number]
+      return {
+        fail: error => (outcomes.set(id, false), open.fail(error)),
+        info: error => (outcomes.set(id, false), open.info(error)),
+        ok: result => (outcomes.set(id, true), open.ok(result)),
       }
     },
   }

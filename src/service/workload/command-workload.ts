@@ -22,7 +22,7 @@ import { isOwnTopic } from '../definition/sinks.ts'
 import { suggestsDeadLetters } from '../definition/released-roles.ts'
 import { REAL_TIME_END } from '../observation/observation.ts'
 import { COMPARISON } from '../verdict/comparison.ts'
-import { withAcknowledgements } from './acknowledgements.ts'
+import { withAcknowledgements, withRequestOutcomes } from './acknowledgements.ts'
 import { sinkName } from '../../base/sink-name.ts'
 
 /** What a sweep needs for its plans. */
@@ -95,7 +95,7 @@ export function commandWorkload(
 
 function inExperiments(context: ClientContext, state: ExperimentState): ClientContext {
   return {
-    ...withAcknowledgements(context, state.stored),
+    ...withAcknowledgements(withRequestOutcomes(context, state.requestOutcomes), state.stored),
     stop: state.stop,
     isBusy: () => false,
     isAsked: id => state.isAsked(FIRST_ID + id),

@@ -33,6 +33,8 @@ export class ExperimentState {
   readonly faultFree = new Set<number>()
   /** By id, the `topic-partition` and offset of each record that Kafka has acknowledged. */
   readonly stored = new Map<number, { readonly partition: string; readonly offset: number }>()
+  /** By the id of each request that has ended, whether the service has accepted it. */
+  readonly requestOutcomes = new Map<number, boolean>()
   uncommitted: ReadonlySet<number> = new Set()
   unknownReason: string | undefined = 'the recording ends before the processes have'
   stall: Stall | undefined = undefined

@@ -11,7 +11,7 @@ import { sendSerially } from './send-serially.ts'
 import { StepSender } from './step-sender.ts'
 
 export function* runCaller(context: ClientContext, definition: ServiceDefinition, feeds: TrialFeeds): Task<void> {
-  const { env, operations, outside } = context
+  const { env, operations, outside, isAsked } = context
   const serial = SERIAL_INPUT.in(outside)
   if (serial !== undefined) return yield* sendSerially(context, definition, feeds, serial)
   const sender = new StepSender(context, definition, feeds)
@@ -20,6 +20,7 @@ export function* runCaller(context: ClientContext, definition: ServiceDefinition
   const begin = env.now()
   for (const operation of operations) {
     if (operation.f !== 'request' || isEntityStep(operation)) continue
+    if (isAsked !== undefined && !(yield* isAsked(operation.id))) continue
     yield* waitUntil(env, begin, operation.at)
     const outcome = yield* sender.startRequest(operation)
     if (outcome !== undefined) open.push(outcome)

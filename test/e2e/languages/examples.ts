@@ -22,7 +22,7 @@ export interface Example {
   readonly tools: Readonly<Record<string, readonly string[]>>
   readonly build: readonly (readonly string[])[]
   readonly mistakes: readonly Mistake[]
-  /** Limit of a full pass on two free cores. */
+  /** Limit of a whole sweep on two free cores. */
   readonly passSeconds: number
   /** A variable and its value, which plant a loss that the default check finds. */
   readonly planted: readonly [string, string]
@@ -48,7 +48,7 @@ export const EXAMPLES: readonly Example[] = [
       { name: 'commit-before-write', anomaly: 'never-handled', faults: ['kill'], seconds: 30 },
       { name: 'check-then-insert', anomaly: 'handled-twice', faults: ['pause'] },
     ],
-    passSeconds: 120,
+    passSeconds: 360,
     planted: ['MISTAKE', 'commit-before-write'],
   },
   {
@@ -60,7 +60,7 @@ export const EXAMPLES: readonly Example[] = [
       { name: 'error-only-logged', anomaly: 'never-handled', faults: ['cut'] },
       { name: 'commit-on-shutdown', anomaly: 'never-handled', faults: ['deploy'] },
     ],
-    passSeconds: 120,
+    passSeconds: 360,
     planted: ['MISTAKE', 'error-only-logged'],
   },
   {
@@ -71,7 +71,7 @@ export const EXAMPLES: readonly Example[] = [
       { name: 'send-not-awaited', anomaly: 'never-handled', faults: ['kill'], seconds: 90 },
       { name: 'acks-1', anomaly: 'never-handled', faults: ['crash'] },
     ],
-    passSeconds: 120,
+    passSeconds: 360,
     planted: ['SPRING_PROFILES_ACTIVE', 'send-not-awaited'],
   },
   {
@@ -82,7 +82,7 @@ export const EXAMPLES: readonly Example[] = [
       { name: 'at-least-once', anomaly: 'numbered-twice', faults: ['kill'] },
       { name: 'no-changelog', anomaly: 'wrong-number', faults: ['kill'] },
     ],
-    passSeconds: 300,
+    passSeconds: 900,
     planted: ['MISTAKE', 'at-least-once'],
   },
 ]

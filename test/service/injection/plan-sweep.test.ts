@@ -9,6 +9,7 @@ import { BASIC_FAULTS, EXPERIMENT_FAULTS } from '../../../src/service/injection/
 import type { InjectionPoint } from '../../../src/service/injection/injection-point.ts'
 import { planSweep } from '../../../src/service/injection/plan-sweep.ts'
 import { refusalOf } from '../../../src/service/injection/refusals.ts'
+import { withConfirmation } from '../../../src/service/injection/run-findings.ts'
 import { SweepQueue } from '../../../src/service/injection/sweep-queue.ts'
 
 const around = (name: string, point: Omit<InjectionPoint, 'name'>): InjectionPoint[] =>
@@ -44,6 +45,16 @@ describe('a sweep', () => {
     expect(pairs).toHaveLength(23)
     expect(pairs.filter(([first]) => !/^(?:kill|pause) before /.test(experimentText([first!])))).toEqual([])
     expect(new Set(pairs.map(experimentText)).size).toBeGreaterThan(10)
+  })
+
+  it('restarts no service whose faults leave out kills', () => {
+    const { singles: cuts } = planSweep(POINTS, { faults: ['cut'], seed: 'a' })
+    expect(
+      cuts
+        .flat()
+        .map(({ point }) => point)
+        .filter(point => point.includes('JoinGroup')),
+    ).toEqual([])
   })
 
   it('refuses no Produce request that gets no response', () => {
@@ -104,6 +115,24 @@ describe('a sweep that is cut short', () => {
     expect(cell('cut', 'after JoinGroup')).toEqual({ outcome: 'not tried' })
     expect(cell('kill', 'after OffsetCommit')).toBeUndefined()
   })
+})
+
+it('shows a failure at the experiment that its confirmation has found', () => {
+  const [kill, cut] = [[{ fault: 'kill', point: 'a' }], [{ fault: 'cut', point: 'a' }]] as const
+  const common = { faults: 1, isInjected: true, seconds: 1 }
+  const tried = [
+    { ...common, round: 'kill a', verdict: 'valid' },
+    { ...common, round: 'cut a', verdict: 'invalid', anomaly: 'never-handled' },
+  ] as const
+  const verdicts = [[kill], [cut], [kill, cut], []].map(failing =>
+    withConfirmation(tried, 1, 'never-handled', failing).map(({ verdict }) => verdict),
+  )
+  expect(verdicts).toEqual([
+    ['invalid', 'unknown'],
+    ['valid', 'invalid'],
+    ['unknown', 'invalid'],
+    ['valid', 'unknown'],
+  ])
 })
 
 describe('--faults for a command', () => {

@@ -23,7 +23,7 @@ it('takes a member that sends heartbeats for one that consumes, whatever else it
 
 it('counts an error whose times and ids differ as one, and only while it keeps coming', () => {
   const { activity, at } = activityAt()
-  activity.endBaseline()
+  activity.beginExperiment()
   for (const time of [1, 2, 3, 4]) at(time).logs(`10:00:0${time} ERROR epoch ${time}a is fenced`)
   expect(activity.repeatedError(2, 4)).toMatchObject({ times: 3, isExit: false })
   expect([activity.repeatedError(3, 4), activity.repeatedError(2, 5)]).toEqual([undefined, undefined])
@@ -32,7 +32,18 @@ it('counts an error whose times and ids differ as one, and only while it keeps c
 it('ignores errors that also come without faults, and lines that name none', () => {
   const { activity, at } = activityAt()
   activity.logs('metrics export failed')
-  activity.endBaseline()
+  activity.beginExperiment()
   for (const time of [1, 2, 3]) for (const line of ['metrics export failed', 'backing off']) at(time).logs(line)
   expect(activity.repeatedError(0, 0)).toBeUndefined()
+})
+
+it('ignores a line that an earlier experiment has had, but not an exit', () => {
+  const { activity, at } = activityAt()
+  for (const time of [1, 2, 3]) {
+    activity.beginExperiment()
+    at(time).logs('requests failed=0')
+    at(time).logs('requests failed=0')
+    at(time).fails('exit code 1', true)
+  }
+  expect(activity.repeatedError(0, 0)).toMatchObject({ isExit: true, times: 3 })
 })

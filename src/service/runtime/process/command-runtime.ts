@@ -66,6 +66,7 @@ class CommandProcess implements ServiceProcess {
   private readonly clientIds: Subscriber
   private readonly pipes = new Map<number, Pipe>()
   private isStopping = false
+  private requests = 0
 
   constructor(surroundings: Surroundings, definition: ServiceDefinition, masks: Masks) {
     const outside = surroundings.trial as Outside
@@ -110,6 +111,8 @@ class CommandProcess implements ServiceProcess {
         return void pipes.delete(event.id)
       case 'call':
         return this.call(event)
+      case 'listens':
+        return this.listen(event.port)
       case 'line':
         return surroundings.wrote(event.text)
       case 'exit':
@@ -117,6 +120,28 @@ class CommandProcess implements ServiceProcess {
         else surroundings.ended?.(event.reason)
         return env.halt(this.isStopping ? 'shutdown' : event.reason)
     }
+  }
+
+  private listen(port: number): void {
+    const { surroundings, real } = this
+    surroundings.listens?.(port)
+    surroundings.env.network.listen(port, connection => {
+      const id = -++this.requests
+      const tap = surroundings.followAccepted?.(connection)
+      const push = (bytes: Uint8Array): void => {
+        const send = (): void => connection.send(chunkFrame(bytes))
+        if (tap === undefined) send()
+        else tap.sends(bytes, send)
+      }
+      // An empty chunk ends the stream, after the response. A close could overtake that.
+      this.pipes.set(id, { push, close: () => connection.send(chunkFrame(new Uint8Array())) })
+      connection.onClose = () => real?.end(id)
+      connection.onFrame = ({ body }) => {
+        const { bytes } = body as Chunk
+        tap?.received(bytes)
+        real?.request(id, port, bytes)
+      }
+    })
   }
 
   private toBroker(id: number, broker: string): Pipe {

@@ -20,6 +20,8 @@ export type ProcessEvent =
       /** Of the response. Absent for the schema registry and in format 1, where the simulation decides it. */
       readonly status?: number
     }
+  /** Its HTTP server accepts connections. The requests of the trial have negative numbers. */
+  | { readonly kind: 'listens'; readonly port: number }
   | { readonly kind: 'line'; readonly text: string }
   | { readonly kind: 'exit'; readonly reason: string }
 
@@ -34,6 +36,8 @@ export interface RealHalf {
   /** The peer has ended a connection or call. */
   end(id: number): void
   respond(id: number, response: OutsideAnswer): void
+  /** Sends a whole request of the trial to its HTTP server. */
+  request(id: number, port: number, bytes: Uint8Array): void
 }
 
 /** Starts the real process for a simulated one. Absent in a replay. */

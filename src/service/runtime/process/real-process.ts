@@ -13,6 +13,7 @@ import type { InstanceNetwork } from './network/network.ts'
 import type { CommandOptions, Processes, ProcessGroup } from '../../../backend/processes/process-group.ts'
 import { type Caller, Relay, reset } from './relay.ts'
 import type { ProjectSecrets } from './secrets/project-secrets.ts'
+import { ServedRequests } from './served-requests.ts'
 
 /** Where a port leads. `origin`: to that host outside. */
 export type Destination = Omit<Wire, 'host'> | { readonly origin: string }
@@ -26,6 +27,8 @@ export interface Machine extends Hosts {
   readonly options: CommandOptions
   readonly archive: ClassArchive | undefined
   readonly network: InstanceNetwork
+  /** The ports at which its program takes the requests of the trial. */
+  readonly servedPorts: readonly number[]
   wrote(line: string): void
   /** A process has spoken to Kafka or to a database. */
   used(protocol: Wire['protocol']): void
@@ -48,6 +51,7 @@ export class RealProcess implements RealHalf, Caller {
   private readonly env: Env
   private readonly machine: Machine
   private readonly calls: Calls
+  private readonly served: ServedRequests
   private readonly relays = new Map<number, Relay>()
   private readonly sockets = new Set<Socket>()
   private readonly told = new Set<string>()
@@ -68,6 +72,7 @@ export class RealProcess implements RealHalf, Caller {
     this.addressOf = machine.addressOf
     this.secrets = machine.secrets
     this.calls = new Calls(this, () => ++this.ids, machine)
+    this.served = new ServedRequests(this, machine.network)
     this.ended = this.run(predecessor).catch((error: unknown) => this.session.fail(error))
   }
 
@@ -123,6 +128,11 @@ export class RealProcess implements RealHalf, Caller {
   end(id: number): void {
     this.relays.get(id)?.end()
     this.calls.respond(id, undefined)
+    this.served.end(id)
+  }
+
+  request(id: number, port: number, bytes: Uint8Array): void {
+    this.served.send(id, port, bytes)
   }
 
   respond(id: number, response: OutsideAnswer): void {
@@ -155,6 +165,7 @@ export class RealProcess implements RealHalf, Caller {
     const archiving = archive?.use(options)
     this.group = processes.start({ ...(archiving?.options ?? options), wrapper, onLine: line => this.wrote(line) })
     this.follow()
+    for (const port of this.machine.servedPorts) void this.served.awaitListener(port, () => this.isKilled)
     const { reason, error } = await this.group.ended
     archiving?.ended(reason, this.stopSignal !== undefined)
     if (error !== undefined) throw error

@@ -35,6 +35,8 @@ export interface RealProcessesOptions {
   readonly folder: string
   readonly brokers: readonly { readonly nodeId: number; readonly host: string }[]
   readonly network: NetworkChoice
+  /** By program, the ports at which it takes the requests of the trial. */
+  readonly servedPorts?: ReadonlyMap<string, readonly number[]>
 }
 
 const MAX_KEPT_LINES = 200
@@ -182,6 +184,7 @@ class Instances implements RealProcesses {
     const isPassedThrough = (address: Address): boolean => includesAddress(passThrough, address.host, address.port)
     const machine: Machine = {
       network,
+      servedPorts: this.options.servedPorts?.get(program.name) ?? [],
       session: this.session,
       processes: this.processes!,
       options,

@@ -91,7 +91,11 @@ export class IsolatedNetwork implements Network {
       wrapper: cwd =>
         namespace.wrapper(cwd, [...new Set([...boundSocketPaths(), ...databaseSockets()])]).catch(rethrow),
       // A service that takes its port from a variable listens at `own`, whatever its callers think.
-      connect: port => namespace.connect(fixed.includes(port) ? own : port).catch(() => namespace.connect(own)),
+      connect: port => {
+        // If this is refused, it is no attempt of the service to reach a server.
+        this.assigned.add(port)
+        return namespace.connect(fixed.includes(port) ? own : port).catch(() => namespace.connect(own))
+      },
     }
   }
 

@@ -1,0 +1,86 @@
+/** Carries the requests of a trial to the HTTP server of a real process, and records its responses. */
+import type { Socket } from 'node:net'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { decodeResponse, type ResponseMessage } from '../../requests/http-messages.ts'
+import type { InstanceNetwork } from './network/network.ts'
+import type { Caller } from './relay.ts'
+import { maskedCall } from './secrets/masked-call.ts'
+
+/** Stands for the port in the variable PORT, which differs between instances and runs. */
+export const OWN_PORT = 80
+const PROBE_EVERY_MS = 100
+/** They describe how the body was sent. */
+const FRAMING = ['transfer-encoding', 'content-length', 'connection', 'keep-alive']
+
+export class ServedRequests {
+  private readonly caller: Caller
+  private readonly network: InstanceNetwork
+  private readonly sockets = new Map<number, Promise<Socket | undefined>>()
+
+  constructor(caller: Caller, network: InstanceNetwork) {
+    this.caller = caller
+    this.network = network
+  }
+
+  /** Tries to connect until the process listens, as the health check of a load balancer does. */
+  async awaitListener(port: number, hasEnded: () => boolean): Promise<void> {
+    for (; !hasEnded(); await sleep(PROBE_EVERY_MS)) {
+      const socket = await this.connect(port)
+      socket?.destroy()
+      if (socket !== undefined) return this.caller.enter({ kind: 'listens', port })
+    }
+  }
+
+  send(id: number, port: number, request: Uint8Array): void {
+    // The simulation may use its buffer again.
+    const bytes = Buffer.from(request)
+    const connected = this.connect(port)
+    this.sockets.set(id, connected)
+    connected
+      .then(socket => socket && this.exchange(socket, bytes))
+      .then(response => {
+        if (response !== undefined) this.caller.enter({ kind: 'data', id, bytes: this.recorded(response) })
+        this.caller.enter({ kind: 'close', id })
+        this.end(id)
+      })
+      .catch((error: unknown) => this.caller.session.fail(error))
+  }
+
+  end(id: number): void {
+    void this.sockets.get(id)?.then(socket => socket?.destroy())
+    this.sockets.delete(id)
+  }
+
+  private connect(port: number): Promise<Socket | undefined> {
+    const { network } = this
+    return network.connect(port === OWN_PORT ? network.own : port).then(
+      socket => socket.on('error', () => {}),
+      () => undefined,
+    )
+  }
+
+  /** @returns undefined if the connection ends before the headers of the response are complete */
+  private exchange(socket: Socket, request: Uint8Array): Promise<ResponseMessage | undefined> {
+    const pieces: Buffer[] = []
+    return new Promise(resolve => {
+      socket.on('close', () => resolve(decodeResponse(pieces)))
+      socket.on('data', (piece: Buffer) => {
+        pieces.push(piece)
+        const response = decodeResponse(pieces)
+        if (response?.isComplete === true) resolve(response)
+      })
+      socket.resume().write(request)
+    })
+  }
+
+  /** The response without secrets, in base64. A body that was cut off stays shorter than its length. */
+  private recorded({ status, headers, body, isComplete }: ResponseMessage): string {
+    const kept = Object.fromEntries(Object.entries(headers).filter(([name]) => !FRAMING.includes(name)))
+    const sent = { method: '', url: '', headers: kept, bytes: Buffer.from(body), body }
+    const { headers: masked, bytes } = maskedCall(sent, this.caller.secrets.masks)
+    const isCut = !isComplete && ('content-length' in headers || 'transfer-encoding' in headers)
+    const lines = Object.entries({ ...masked, 'content-length': bytes.length + Number(isCut) })
+    const head = `HTTP/1.1 ${status} \r\n${lines.map(([name, value]) => `${name}: ${value}\r\n`).join('')}\r\n`
+    return Buffer.concat([Buffer.from(head, 'latin1'), bytes]).toString('base64')
+  }
+}
