@@ -132,7 +132,7 @@ class BatchGenerator {
     })
   }
 
-  /** For each topic and route, the steps from a random position on. Otherwise faults would only ever hit first steps. */
+  /** For each topic and route, the steps from a random position on. Otherwise faults would only hit first steps. */
   private laterSteps(entities: readonly (readonly InputOperation[])[]): readonly InputOperation[] {
     const sources = [...this.service.definition.feeds.map(({ name }) => name), ...entities.flat().map(sourceOf)]
     return [...new Set(sources)].flatMap(source => {

@@ -66,7 +66,7 @@ export class ProcessActivity {
     return shape
   }
 
-  /** The errors of the baseline are usual. So is each earlier line, which may be periodic and only look like an error. */
+  /** The errors of the baseline are usual. So is each earlier line, which may be periodic and no error at all. */
   beginExperiment(): void {
     this.usual ??= new Set(this.errors.keys())
     for (const shape of this.logged) this.usual.add(shape)
