@@ -1,6 +1,4 @@
 /** The test projects, which CONTRIBUTING.md describes. */
-import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import { setFlagsFromString } from 'node:v8'
@@ -12,8 +10,7 @@ import { COMPILER_FLAGS, HEAP_FLAGS } from './test/setup/v8-flags.ts'
 // Vitest cannot pass flags of V8 to its threads, but they start with the flags of this process.
 for (const flag of [...COMPILER_FLAGS, ...HEAP_FLAGS]) setFlagsFromString(flag)
 
-const ROOT = fileURLToPath(new URL('.', import.meta.url))
-const longFiles = findLongFiles(ROOT)
+const longFiles = findLongFiles(fileURLToPath(new URL('.', import.meta.url)))
 const checkArguments = process.argv.includes('--') ? process.argv.slice(process.argv.indexOf('--') + 1) : []
 const testsIn = (...folders: string[]): string[] => folders.map(folder => `test/${folder}/**/*.test.ts`)
 
@@ -33,7 +30,7 @@ const PROJECTS: Record<string, ProjectConfig> = {
   // The four above in one. Projects share no workers, and each new worker loads and optimizes the simulator again.
   short: { include: ALL },
   long: { include: longFiles },
-  nightly: { include: longFiles.filter(file => readFileSync(join(ROOT, file), 'utf8').includes('NIGHTLY')) },
+  nightly: { include: longFiles },
   e2e: { include: ['test/e2e/*.e2e.ts'], provide: { longFiles, checkArguments }, testTimeout: 0 },
 }
 

@@ -67,8 +67,11 @@ together() {
     "$2"
     echo "$passed $failed" > "$folder/counts"
   ) > "$folder/output" 2>&1 &
+  # A background job ignores Ctrl-C, and would go on to its next check.
+  trap "kill $!; exit 130" INT TERM
   "$1"
   wait
+  trap - INT TERM
   cat "$folder/output"
   read -r second_passed second_failed < "$folder/counts" || give_up "$2 has not ended in order"
   passed=$((passed + second_passed))

@@ -181,4 +181,4 @@ try {
   if (pages === undefined) rmSync(folder, { recursive: true, force: true })
 }
 console.log(`${passed} checks passed, ${failed} failed`)
-process.exitCode = failed === 0 ? 0 : 1
+process.exitCode = failed === 0 && passed > 0 ? 0 : 1

@@ -18,26 +18,28 @@ const REAL = [
   'vitest',
   'backend/kafka',
   'backend/processes',
-  'backend/served',
   'service/injection',
 ].map(name => `src/${name}/`)
 
-it('rejects Date.now() in each folder of simulated code', () => {
-  const sources = ['src', 'checkers', 'workloads'].flatMap(top =>
-    readdirSync(join(PACKAGE, top), { recursive: true, encoding: 'utf8' }).map(path => `${top}/${path}`),
-  )
-  const planted = [...new Set(sources.map(path => `${dirname(path)}/planted.ts`))].filter(
-    path => path !== 'src/planted.ts' && !path.includes('/generated/') && !REAL.some(start => path.startsWith(start)),
-  )
-  const cwd = emptyFolder()
-  cpSync(join(PACKAGE, '.oxlintrc.json'), join(cwd, '.oxlintrc.json'))
-  for (const path of planted) {
-    mkdirSync(join(cwd, dirname(path)), { recursive: true })
-    writeFileSync(join(cwd, path), 'export const now = Date.now()\n')
-  }
-  const oxlint = join(PACKAGE, 'node_modules/oxlint/bin/oxlint')
-  const { stdout } = spawnSync(process.execPath, [oxlint, '--format=json'], { cwd, encoding: 'utf8' })
-  const { diagnostics } = JSON.parse(stdout) as { diagnostics: readonly { filename: string }[] }
-  expect(planted).toContain('src/kafka/zookeeper/controller/planted.ts')
-  expect(planted.filter(path => !diagnostics.some(({ filename }) => filename === path))).toEqual([])
-})
+it.each(['export const now = Date.now()', "export { setTimeout } from 'node:timers/promises'"])(
+  'rejects `%s` in each folder of simulated code',
+  code => {
+    const sources = ['src', 'checkers', 'workloads'].flatMap(top =>
+      readdirSync(join(PACKAGE, top), { recursive: true, encoding: 'utf8' }).map(path => `${top}/${path}`),
+    )
+    const planted = [...new Set(sources.map(path => `${dirname(path)}/planted.ts`))].filter(
+      path => path !== 'src/planted.ts' && !path.includes('/generated/') && !REAL.some(start => path.startsWith(start)),
+    )
+    const cwd = emptyFolder()
+    cpSync(join(PACKAGE, '.oxlintrc.json'), join(cwd, '.oxlintrc.json'))
+    for (const path of planted) {
+      mkdirSync(join(cwd, dirname(path)), { recursive: true })
+      writeFileSync(join(cwd, path), `${code}\n`)
+    }
+    const oxlint = join(PACKAGE, 'node_modules/oxlint/bin/oxlint')
+    const { stdout } = spawnSync(process.execPath, [oxlint, '--format=json'], { cwd, encoding: 'utf8' })
+    const { diagnostics } = JSON.parse(stdout) as { diagnostics: readonly { filename: string }[] }
+    expect(planted).toContain('src/kafka/zookeeper/controller/planted.ts')
+    expect(planted.filter(path => !diagnostics.some(({ filename }) => filename === path))).toEqual([])
+  },
+)

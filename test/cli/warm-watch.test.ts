@@ -11,7 +11,7 @@ import { type Aspect, stateOf } from '../../src/campaign/executors/file-uses.ts'
 import { lostTrial } from '../../src/campaign/executors/thread-executor.ts'
 import { WatchedFiles } from '../../src/cli/watch/watched-files.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
-import { NIGHTLY } from '../long.ts'
+import { LONG } from '../long.ts'
 import { folderWith, type ProjectFiles } from './project-folder.ts'
 import { MAIN, removeFolders } from './run-cli.ts'
 
@@ -52,7 +52,7 @@ const PROJECT = {
     throw new Error('<' + [aliased, installed, Kind.A, lib, v, process.env.GIVEN].join(' ') + '>')`,
 }
 
-it('sees every edit, and restarts only for those that a warm process cannot take in', NIGHTLY, async () => {
+it('sees every edit, and restarts only for those that a warm process cannot take in', LONG, async () => {
   const cwd = folderWith(PROJECT)
   const flags =
     '--watch --progress none --seeds 1 --faults none --nodes 1 --sim-time 1s --reporter jsonl=out.jsonl'.split(' ')

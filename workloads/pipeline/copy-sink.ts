@@ -15,7 +15,7 @@ import { DEFAULT_PRODUCER_CONFIG } from '../../src/config/client.ts'
 import type { Json } from '../../src/history/operation.ts'
 import type { OpenOperation } from '../contract.ts'
 import type { GroupMember } from '../clients/group-member.ts'
-import { type Instance, positionsAfter, recordOutputs, type Sink, type PipelineStep, work } from './pipeline.ts'
+import { type Instance, positionsAfter, recordOutputs, type PipelineSink, type PipelineStep, work } from './pipeline.ts'
 import { recordIfFenced, recordInit } from '../clients/recorded-fencing.ts'
 import { encodeRecord, type PayloadOf } from '../clients/records.ts'
 import { type Outside, OutsideKey } from '../outside.ts'
@@ -81,7 +81,7 @@ type Failure = Extract<TransactionOutcome, { ok: false }>
 
 const FAILED_WORK: Failure = { ok: false, error: 'the work failed', remedy: 'abort', definite: true }
 
-export class CopySink implements Sink {
+export class CopySink implements PipelineSink {
   private readonly instance: Instance
   private readonly output: Output
   private readonly producer: Producer

@@ -12,7 +12,7 @@ import type { ConsumerRecord } from '../../src/kafka/client/completed-fetch.ts'
 import type { OffsetToCommit } from '../../src/kafka/client/group/group-metadata.ts'
 import type { Json } from '../../src/history/operation.ts'
 import { commitRecorded, type GroupMember } from '../clients/group-member.ts'
-import { type Instance, positionsAfter, recordOutputs, type Sink, type PipelineStep, work } from './pipeline.ts'
+import { type Instance, positionsAfter, recordOutputs, type PipelineSink, type PipelineStep, work } from './pipeline.ts'
 import { SqlDatabase, type SqlTransaction } from '../clients/sql-database.ts'
 import { OutsideKey } from '../outside.ts'
 
@@ -34,7 +34,7 @@ export function outputsOf(database: SqlDatabase): Json[] {
 /** Another instance has moved the position: this instance no longer owns the partition. */
 class Overtaken extends Error {}
 
-export function databaseSink(instance: Instance, ordering: Ordering): Sink {
+export function databaseSink(instance: Instance, ordering: Ordering): PipelineSink {
   const { env, recorder, outside } = instance
   const database = OUTBOX.of(outside)
   /** Positions as this instance last saw them. A row with another position was moved by another instance. */

@@ -19,7 +19,7 @@ import { inputOf } from './copy-sink.ts'
 import { drawPipeline, type PipelinePlans } from './draw-pipeline.ts'
 import { finishImport, runImportJob } from './import-job.ts'
 import { Interruptions } from './interruptions.ts'
-import { inputKey, type Instance, runInstance, type Sink, untilProcessed } from './pipeline.ts'
+import { inputKey, type Instance, runInstance, type PipelineSink, untilProcessed } from './pipeline.ts'
 
 export type Semantics = 'exactly-once' | 'at-least-once' | 'at-most-once'
 
@@ -28,7 +28,7 @@ export interface PipelineDefinition extends PipelinePlans {
   readonly describes: string
   readonly semantics: Semantics
   /** Creates the part of an instance that writes its outputs and stores its position. */
-  readonly makeSink: (instance: Instance, outputPartitions: number) => Sink
+  readonly makeSink: (instance: Instance, outputPartitions: number) => PipelineSink
   /**
    * Returns, for each committed output, the input from which it was made. `read`: these inputs for the outputs that the
    * drain has read from topics. A sink that writes to no topic ignores `read` and returns what it has stored itself.

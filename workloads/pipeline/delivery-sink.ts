@@ -17,7 +17,7 @@ import {
   type Instance,
   positionsAfter,
   recordOutputs,
-  type Sink,
+  type PipelineSink,
   type PipelineStep,
   work,
 } from './pipeline.ts'
@@ -27,7 +27,7 @@ import { OutsideKey } from '../outside.ts'
 export const DELIVERED = new OutsideKey<Json[]>('delivered', () => [])
 
 /** `process` always returns `on`: after a failed commit, too, the instance continues with its next poll. */
-export function deliverySink(instance: Instance): Sink {
+export function deliverySink(instance: Instance): PipelineSink {
   const { recorder, outside, consumer } = instance
   const delivered = DELIVERED.of(outside)
   /** Processes records. They count as processed only after the work: a crash during the work has processed nothing. */

@@ -9,12 +9,12 @@ import { Producer } from '../../src/kafka/client/producer.ts'
 import { DEFAULT_PRODUCER_CONFIG } from '../../src/config/client.ts'
 import { encodeOutput, nextOutputId } from './copy-sink.ts'
 import { commitRecorded, type GroupMember } from '../clients/group-member.ts'
-import { type Instance, positionsAfter, recordOutputs, type Sink, type PipelineStep, work } from './pipeline.ts'
+import { type Instance, positionsAfter, recordOutputs, type PipelineSink, type PipelineStep, work } from './pipeline.ts'
 
 export function idempotentCopySink(
   instance: Instance,
   output: { readonly topic: string; readonly partitions: number },
-): Sink {
+): PipelineSink {
   const { env, recorder, name, outside, payload } = instance
   const producer = new Producer(env, { ...DEFAULT_PRODUCER_CONFIG, ...instance.producer })
   return {

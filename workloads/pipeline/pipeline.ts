@@ -61,7 +61,7 @@ export interface Instance {
  */
 export type PipelineStep = 'on' | 'rewind' | 'restart'
 
-export interface Sink {
+export interface PipelineSink {
   /** Called before the first poll. */
   open?(): Task<PipelineStep>
   /** Start positions of newly assigned partitions; absent: the group's committed offsets. */
@@ -110,7 +110,7 @@ export function positionsAfter(records: readonly ConsumerRecord[]): OffsetToComm
 /** Runs until `isOver`, and restarts the instance after errors that it cannot handle. */
 export function* runInstance(
   instance: Instance,
-  makeSink: (instance: Instance) => Sink,
+  makeSink: (instance: Instance) => PipelineSink,
   isOver: (member: GroupMember) => Task<boolean>,
 ): Task<void> {
   for (let attempt = 0; ; attempt++) {
@@ -123,7 +123,7 @@ export function* runInstance(
 /** Returns true when the run is over, false when the instance must restart. */
 function* runOnce(
   instance: Instance,
-  makeSink: (instance: Instance) => Sink,
+  makeSink: (instance: Instance) => PipelineSink,
   isOver: (member: GroupMember) => Task<boolean>,
 ): Task<boolean> {
   const { env, recorder, name, consumer: config, input, alsoSubscribes, payload } = instance
@@ -164,7 +164,7 @@ function* runOnce(
  * Returns to the stored positions: records polled since then have no effect. False when the positions cannot be
  * fetched.
  */
-function* rewind(sink: Sink, member: GroupMember): Task<boolean> {
+function* rewind(sink: PipelineSink, member: GroupMember): Task<boolean> {
   const { assignment } = member.consumer
   const known = new Map<string, number>()
   if (sink.positions !== undefined)

@@ -8,7 +8,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { Finding } from '../../../checkers/contract.ts'
 import type { CompressionType } from '../../base/compression-type.ts'
-import { type Blockage, blockagesBehind, type Stall } from './client-stalls.ts'
+import { type Blockage, blockagesBehind, type StuckServices } from './client-stalls.ts'
 import { decodeLeniently } from '../../base/file-text.ts'
 
 /** What was seen of a client. */
@@ -173,7 +173,7 @@ export class ClientBugs {
   }
 
   /** With a silent connection the finding stays bad until a run without its cause confirms `suspected`. */
-  ofStall(finding: Finding, stall: Stall): Finding {
+  ofStall(finding: Finding, stall: StuckServices): Finding {
     const behind = blockagesBehind(
       stall,
       this.seen.blockages.flatMap(blockage => {

@@ -30,7 +30,7 @@ export interface UnreadPartition {
   readonly text: string
 }
 
-export interface Stall {
+export interface StuckServices {
   readonly unread: readonly UnreadPartition[]
   readonly failedPrograms: readonly string[]
   readonly wasRebalancing: boolean
@@ -80,7 +80,10 @@ export class Blockages {
 }
 
 /** @returns the blockages that explain all of the stall; undefined: a part of it has another cause */
-export function blockagesBehind<B extends Blockage>(stall: Stall, blockages: readonly B[]): readonly B[] | undefined {
+export function blockagesBehind<B extends Blockage>(
+  stall: StuckServices,
+  blockages: readonly B[],
+): readonly B[] | undefined {
   const of = (program: string): B[] => blockages.filter(one => one.program === program)
   const parts = [
     ...stall.unread.flatMap(({ log, programs }) =>

@@ -12,7 +12,7 @@ import {
   type SeenOfClients,
   type Sight,
 } from '../../../src/service/traffic/client-libraries.ts'
-import { type Blockage, Blockages, type Stall } from '../../../src/service/traffic/client-stalls.ts'
+import { type Blockage, Blockages, type StuckServices } from '../../../src/service/traffic/client-stalls.ts'
 import { ServiceActivity } from '../../../src/service/service-activity.ts'
 import { attribution } from '../../../src/service/verdict/attribution.ts'
 import { ServiceTraffic } from '../../../src/service/traffic/service-traffic.ts'
@@ -72,7 +72,7 @@ const bugsOf = (entry: string, sight: Sight, more: Partial<SeenOfClients> = {}):
     ...more,
   })
 
-const stallOf = (program: string, ...logs: string[]): Stall => ({
+const stallOf = (program: string, ...logs: string[]): StuckServices => ({
   unread: logs.map(log => ({ log, programs: [program], text: log })),
   failedPrograms: [],
   wasRebalancing: false,
@@ -84,7 +84,7 @@ describe('a stall', () => {
 
   it('is suspected of a silent connection only if all its partitions wait behind it', () => {
     const bugs = bugsOf(withKafkajs, 'silent connection', { blockages: [silent] })
-    const of = (stall: Stall): Finding => bugs.ofStall(found('no-progress'), stall)
+    const of = (stall: StuckServices): Finding => bugs.ofStall(found('no-progress'), stall)
     expect(of(stallOf('main', 'orders-0'))).toMatchObject({
       status: 'bad',
       suspected: {
