@@ -78,7 +78,7 @@ export function statusOf(
   requires?: readonly GuaranteeId[] | 'never',
 ): { readonly status: 'bad' | 'allowed'; readonly guarantee: GuaranteeId | null } {
   const anomaly = byId.get(id)
-  invariant(anomaly !== undefined, `anomaly ${id} is in the catalogue`)
+  invariant(anomaly !== undefined, `the catalogue in checkers/anomalies.ts must list the anomaly ${id}`)
   const forbidding = requires ?? anomaly.forbiddenBy
   if (forbidding === 'never') return { status: 'allowed', guarantee: null }
   const missing = forbidding.find(one => !set.owed.has(one))

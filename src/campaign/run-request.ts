@@ -1,5 +1,5 @@
 /** Runs the campaign that a user has requested. Both `trial run` and `runTrials` call `runRequest`. */
-import { findChecker } from '../../checkers/index.ts'
+import { findChecker, HISTORY_CHECKERS } from '../../checkers/index.ts'
 import { withoutReport } from '../artifacts/report-failure.ts'
 import { homeOf } from '../artifacts/reproduce-lines.ts'
 import { checkWritable } from '../artifacts/write-file.ts'
@@ -30,6 +30,9 @@ export function checkRequest(request: CampaignRequest, output: CampaignOutput): 
   for (const workload of workloads)
     for (const sentence of settingWarnings(workload.given, isSimulated(workload) ? generate.brokers : 0))
       output.warn(`warning: ${workload.name}: ${sentence}`)
+  for (const { name } of HISTORY_CHECKERS)
+    if (request.checkers?.includes(name) === true && !workloads.some(({ checkers }) => checkers.includes(name)))
+      output.warn(`warning: the checker ${name} judges none of these workloads, so it does not run`)
   if (saveCorpus !== undefined) checkWritable(saveCorpus)
 }
 

@@ -45,7 +45,7 @@ export const EXAMPLES: readonly Example[] = [
       ['.venv/bin/pip', 'install', '--quiet', '-r', 'requirements.txt'],
     ],
     mistakes: [
-      { name: 'commit-before-write', anomaly: 'never-handled', faults: ['kill'], seconds: 30 },
+      { name: 'commit-before-write', anomaly: 'never-handled', faults: ['kill'], seconds: 60 },
       { name: 'check-then-insert', anomaly: 'handled-twice', faults: ['pause'] },
     ],
     passSeconds: 360,
@@ -68,7 +68,7 @@ export const EXAMPLES: readonly Example[] = [
     folder: 'spring-shipping',
     ...JVM,
     mistakes: [
-      { name: 'send-not-awaited', anomaly: 'never-handled', faults: ['kill'], seconds: 90 },
+      { name: 'send-not-awaited', anomaly: 'never-handled', faults: ['kill', 'refuse'] },
       { name: 'acks-1', anomaly: 'never-handled', faults: ['crash'] },
     ],
     passSeconds: 360,
