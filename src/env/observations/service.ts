@@ -116,8 +116,8 @@ export type ServiceObservation =
       readonly error: string
     })
 
-/** The fault that has held a write until the offset of its record was committed. */
-export const HELD_WRITE = 'held-write'
+/** The kind of fault that stands for holding the write of a real process until its record is committed. */
+export const HELD_WRITE = 'clog'
 
 /** How `request` of `service-refused` begins for a commit of offsets. The name of the group follows. */
 export const COMMIT_REQUEST = 'commit offsets for group'

@@ -74,6 +74,14 @@ describe.skipIf(process.platform === 'win32')('real processes', LONG, () => {
     expect((await trial(folder, 'replay', token, ...service('none'))).code).toBe(0)
   })
 
+  it('that commit by a timer while their write is held get that cause', async () => {
+    const experiments = [[{ fault: 'kill', point: 'before Produce copies' } as const]]
+    const token = experimentToken({ workload: 'node', anomaly: 'never-handled', instances: 1, experiments })
+    const { code, stdout, stderr } = await trial(emptyFolder(), 'replay', token, ...service('commits-by-timer'))
+    expect(code, stderr).toBe(1)
+    expect(stdout).toContain('write-not-awaited')
+  })
+
   it('that reject every record get no verdict', NIGHTLY, async () => {
     expect(await run(emptyFolder(), ...service('rejects-all'))).toMatchObject({ code: 2, unknown: 1, failures: [] })
   })

@@ -9,9 +9,10 @@ const producer = kafka.producer({ createPartitioner: () => () => 0 })
 async function copy({ topic, partition, message }) {
   const commit = () => consumer.commitOffsets([{ topic, partition, offset: String(Number(message.offset) + 1) }])
   if (mistake === 'commits-first') await commit()
+  if (mistake === 'commits-by-timer') setTimeout(() => commit().catch(() => {}), 400)
   const to = mistake === 'rejects-all' ? 'orders.DLT' : 'copies'
   await producer.send({ topic: to, acks: mistake === 'acks-1' ? 1 : -1, messages: [{ value: message.value }] })
-  if (mistake !== 'commits-first') await commit()
+  if (!mistake?.startsWith('commits-')) await commit()
 }
 
 async function main() {
