@@ -12,8 +12,10 @@ async function checkCopying({ page }) {
   for (const name of names) {
     const button = await page.$(`[data-copy="${name}"]`)
     await button.evaluate(element => {
-      window.said = []
-      new MutationObserver(() => window.said.push(element.textContent)).observe(element, { childList: true })
+      // Each button has its own list, because the button before it may get its label back meanwhile.
+      const said = []
+      window.said = said
+      new MutationObserver(() => said.push(element.textContent)).observe(element, { childList: true })
     })
     await button.click()
     await eventually(page, () => window.said[0] === 'Copied', `the button "${name}" says that it has copied`)
