@@ -210,6 +210,7 @@ export interface ServiceDefinition extends ProgramDefinition, FeedOptions {
   readonly outageMs?: number
   /**
    * Only with `command`: how long the service may go without progress after a fault. A longer stall is a failure.
+   * The trial always waits at least for the next offset commit that the baseline predicts.
    * @default a stall fails only with evidence, such as an error that keeps coming, and is otherwise unknown
    */
   readonly recoveryMs?: number

@@ -41,10 +41,14 @@ export class Expectations {
     return done.length === 0 ? !this.tracker.hasFailed(id) : lacking.length > 0
   }
 
-  /** It is stored in a database, and only what goes elsewhere is missing: the relay of an outbox may still send it. */
-  isHandedOver(id: number): boolean {
+  /**
+   * It is stored in a database, and only what goes elsewhere is missing: the relay of an outbox may still send it.
+   * @param pollsResults the service searches what it has stored, even if its requests send their records themselves
+   */
+  isHandedOver(id: number, pollsResults: boolean): boolean {
     const { done, lacking } = this.compare(id)
-    if (this.tracker.isRequest(id) && !this.baselineIds.some(other => this.writesAfterResponse(other))) return false
+    const hasRelay = pollsResults || this.baselineIds.some(other => this.writesAfterResponse(other))
+    if (this.tracker.isRequest(id) && !hasRelay) return false
     return done.some(isStored) && lacking.some(name => !isStored(name)) && !lacking.some(name => /commit/i.test(name))
   }
 
@@ -55,10 +59,10 @@ export class Expectations {
 
   /** It has writes without an id, and no commit after them shows that they were all. */
   mayWriteWithoutId(id: number): boolean {
-    const committedAt = this.tracker.committedAt(id) ?? -Infinity
+    const acknowledgedAt = this.tracker.acknowledgedAt(id) ?? -Infinity
     return this.tracker
       .passed(id)
-      .some(({ kind, isByTime, time }) => isByTime && kind === 'write' && time > committedAt)
+      .some(({ kind, isByTime, time }) => isByTime && kind === 'write' && time > acknowledgedAt)
   }
 
   get usualWrites(): UsualWrites {
@@ -72,7 +76,7 @@ export class Expectations {
   }
 
   private writesAfterResponse(id: number): boolean {
-    const respondedAt = this.tracker.committedAt(id) ?? Infinity
+    const respondedAt = this.tracker.respondedAt(id) ?? Infinity
     return this.tracker.passed(id).some(({ kind, time }) => kind === 'write' && time > respondedAt)
   }
 

@@ -71,14 +71,20 @@ function watchForRetry({ cluster, target, step }: AimedMessage): () => boolean {
   return () => sent() > before
 }
 
+/** @returns whether the service has since given up on the record, or has finished it */
+function watchForEnd({ cluster: { tracker }, target }: AimedMessage): () => boolean {
+  const wasFinal = tracker.isFinal(target)
+  return () => !wasFinal && tracker.isFinal(target)
+}
+
 export const FAULT_PROCEDURES: Readonly<Record<ExperimentFault, (aimed: AimedMessage) => Promise<void>>> = {
   async kill({ cluster, step, host, target, baseline, inject, release, name }) {
     // A process that is killed after its fetch has got the records.
     if (step.kind === 'fetch') await letPass(release)
-    const isCommitted = (): boolean => cluster.tracker.committedAt(target) !== undefined
-    const isHeld = step.kind === 'write' && name.startsWith('before') && !isCommitted()
+    const isAcknowledged = (): boolean => cluster.tracker.acknowledgedAt(target) !== undefined
+    const isHeld = step.kind === 'write' && name.startsWith('before') && !isAcknowledged()
     // The request never enters the simulation, so a report would not know of it otherwise.
-    if (isHeld && (await cluster.until(isCommitted, holdMsOf(baseline))))
+    if (isHeld && (await cluster.until(isAcknowledged, holdMsOf(baseline))))
       cluster.tell({ cut: host, fault: HELD_WRITE, text: `the request ${step.name} of ${host} has not arrived yet` })
     inject(killOf(host))
     await cluster.sleep(RESTART_US / US_PER_MS)
@@ -99,7 +105,7 @@ export const FAULT_PROCEDURES: Readonly<Record<ExperimentFault, (aimed: AimedMes
     const ofOthers = () => tracker.passed(target).filter(one => one.host !== host && one.time >= pausedAt)
     const isPassed = (): boolean => tracker.isCommitted(target)
     // Nobody sends a request again.
-    const comesAgain = tracker.passed(target).some(({ kind, protocol }) => kind === 'fetch' && protocol === 'kafka')
+    const comesAgain = tracker.consumersOf(target).size > 0
     if (instances.size > 1 && (comesAgain || !tracker.isRequest(target)))
       await cluster.until(() => isPassed() || ofOthers().length > 0, scaledTimeout(TAKE_OVER_MS))
     await cluster.until(() => isPassed() && ofOthers().length > 0, scaledTimeout(LOCKED_MS))
@@ -118,17 +124,17 @@ export const FAULT_PROCEDURES: Readonly<Record<ExperimentFault, (aimed: AimedMes
     if (step.acks !== 1 || name.startsWith('before')) cut()
   },
 
-  async refuse({ cluster, step, peer, host, target, outageMs, inject, missed, release }) {
-    const { tracker, instances } = cluster
+  async refuse(aimed) {
+    const { cluster, step, peer, host, outageMs, inject, missed, release } = aimed
     const errors = (): number => DEPENDENCIES.in(cluster.trial.outside).failures.length
     const errorsBefore = errors()
     // The errors of brokers and of hosts outside are injected at their clients, and any instance may get the record.
     const isOfClients = step.protocol === 'kafka' || step.protocol === 'http'
-    const hosts = isOfClients ? [...new Set([host, ...instances.keys()])] : [peer!]
-    const wasCommitted = tracker.isCommitted(target)
+    const hosts = isOfClients ? [...new Set([host, ...cluster.instances.keys()])] : [peer!]
+    const hasGivenUp = watchForEnd(aimed)
     inject(...hosts.map(one => refusalOf(step, one)))
     release()
-    await cluster.until(() => !wasCommitted && tracker.isCommitted(target), outageMs)
+    await cluster.until(hasGivenUp, outageMs)
     for (const one of hosts) cluster.enter(['heal', one])
     // Some kinds of statement get no injected error.
     if (errors() === errorsBefore) missed()
@@ -146,11 +152,10 @@ export const FAULT_PROCEDURES: Readonly<Record<ExperimentFault, (aimed: AimedMes
   },
 
   async 'stall-replication'(aimed) {
-    const { cluster, peer, step, target, inject, release } = aimed
-    const [hasRetried, wasCommitted] = [watchForRetry(aimed), cluster.tracker.isCommitted(target)]
+    const { cluster, peer, step, inject, release } = aimed
+    const [hasRetried, hasGivenUp] = [watchForRetry(aimed), watchForEnd(aimed)]
     inject(...clogsOfReplication(cluster, peer!, UNTIL_HEALED))
     release()
-    const hasGivenUp = (): boolean => !wasCommitted && cluster.tracker.isCommitted(target)
     // Followers that lag for so long leave the ISR, and the request gets its response then.
     const limitMs = Math.min(step.timeoutMs ?? Infinity, cluster.trial.plan.cluster.server.replicaLagTimeMaxMs)
     await cluster.until(() => hasRetried() || hasGivenUp(), limitMs + BEYOND_TIMEOUT_MS)

@@ -103,10 +103,11 @@ async function awaitListeners(cluster: LiveCluster, onSilence: () => void): Prom
 /** Instances that assign their partitions themselves, or have a group each, would do all work twice. */
 export function sharingProblem(cluster: LiveCluster, definition: ServiceDefinition, ids: readonly number[]) {
   const { tracker, instances } = cluster
-  const readersOf = (id: number) => new Set(tracker.passed(id).flatMap(one => (one.kind === 'fetch' ? [one.host] : [])))
+  const records = ids.filter(id => !tracker.isRequest(id) || tracker.consumersOf(id).size > 0)
+  const areReadByAll = records.length > 0 && records.every(id => tracker.consumersOf(id).size === instances.size)
   const isInOneGroup =
-    ids.every(id => tracker.readers.get(tracker.feedOf(id))?.size === 1) && cluster.topics.groups.size === 1
-  if (definition.instances === undefined && !isInOneGroup && ids.every(id => readersOf(id).size === instances.size))
+    records.every(id => tracker.readers.get(tracker.feedOf(id))?.size === 1) && cluster.topics.groups.size === 1
+  if (definition.instances === undefined && !isInOneGroup && areReadByAll)
     return ofSecond('each instance reads all records, since they share no group')
   const ends = [...instances.values()].map(one => one.ends)
   if (ends.includes(0) && ends.some(one => one >= MAX_FAILED_STARTS))

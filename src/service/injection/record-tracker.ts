@@ -6,6 +6,7 @@ import { partitionName } from '../../base/partition-name.ts'
 import type { Micros } from '../../base/time.ts'
 import type { Observation, ObservationKind, Observer } from '../../env/observation.ts'
 import type { PortProtocol } from '../definition/definition.ts'
+import type { RequestOutcome } from '../workload/experiment-state.ts'
 
 /** A message that may concern records. */
 export interface Step {
@@ -59,6 +60,7 @@ interface TrackedRecord extends StepOrigin {
   /** By `topic-partition` the last offset that has its id. */
   readonly offsets: Map<string, number>
   committedAt?: Micros
+  respondedAt?: Micros
 }
 
 const KINDS: readonly ObservationKind[] = ['offset-committed', 'transaction-state', 'group-state', 'service-responded']
@@ -77,9 +79,9 @@ export class RecordTracker implements Observer {
   private readonly pending = new Map<number, Map<string, number>>()
   private readonly rebalancing = new Set<string>()
   private readonly now: () => Micros
-  private readonly outcomeOf: (id: number) => boolean | undefined
+  /** Undefined until the request has ended. */
+  readonly outcomeOf: (id: number) => RequestOutcome | undefined
 
-  /** @param outcomeOf whether a request was accepted; undefined until it has ended */
   constructor(now: () => Micros, outcomeOf: RecordTracker['outcomeOf'] = () => undefined) {
     this.now = now
     this.outcomeOf = outcomeOf
@@ -92,7 +94,7 @@ export class RecordTracker implements Observer {
   observe(event: Observation): void {
     if (event.kind === 'service-responded') {
       this.progressAt = this.now()
-      this.records.get(event.id)!.committedAt ??= this.now()
+      this.records.get(event.id)!.respondedAt ??= this.now()
     } else if (event.kind === 'group-state') {
       if (SETTLED_GROUP.test(event.to)) this.rebalancing.delete(event.groupId)
       else this.rebalancing.add(event.groupId)
@@ -158,9 +160,34 @@ export class RecordTracker implements Observer {
     return this.records.get(id)!.feed
   }
 
-  /** When the first offset after it was committed, or when it got its response as a request. */
+  /** When the first offset after it was committed. */
   committedAt(id: number): Micros | undefined {
     return this.records.get(id)?.committedAt
+  }
+
+  respondedAt(id: number): Micros | undefined {
+    return this.records.get(id)?.respondedAt
+  }
+
+  /** When the service acknowledged what it is working on: a request, or a record that has come of it. */
+  acknowledgedAt(id: number): Micros | undefined {
+    return this.consumersOf(id).size > 0 ? this.committedAt(id) : (this.respondedAt(id) ?? this.committedAt(id))
+  }
+
+  /** The hosts that have fetched it from Kafka. */
+  consumersOf(id: number): ReadonlySet<string> {
+    const fetches = this.passed(id).filter(({ kind, protocol }) => kind === 'fetch' && protocol === 'kafka')
+    return new Set(fetches.map(({ host }) => host))
+  }
+
+  /** It is a request that has arrived at an instance, and whose caller still waits. */
+  awaitsResponse(id: number): boolean {
+    return this.isRequest(id) && this.passed(id).length > 0 && this.outcomeOf(id) === undefined
+  }
+
+  /** The service does not try again. After it has accepted a request, it may still do so in the background. */
+  isFinal(id: number): boolean {
+    return this.isCommitted(id) && (!this.isRequest(id) || this.hasFailed(id) || this.committedAt(id) !== undefined)
   }
 
   /** The records that a commit of this offset would pass for the first time. */
@@ -179,7 +206,8 @@ export class RecordTracker implements Observer {
   /** It is a request that was not accepted, or a later step of that entity, which is then not sent. */
   hasFailed(id: number): boolean {
     const { follows, passed } = this.records.get(id)!
-    return this.outcomeOf(id) === false || (follows !== undefined && passed.length === 0 && this.hasFailed(follows))
+    const isRefused = (this.outcomeOf(id) ?? 'accepted') !== 'accepted'
+    return isRefused || (follows !== undefined && passed.length === 0 && this.hasFailed(follows))
   }
 
   /** Also in the topics that the service writes for itself: Kafka Streams commits its input before it has a result. */

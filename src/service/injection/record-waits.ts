@@ -94,7 +94,7 @@ export class RecordWaits {
     const lacking = (): readonly number[] => (isNeedless() ? [] : ids.filter(id => expected.isLacking(id)))
     // The relay of an outbox may wait for its next turn, or for the lease of a dead process.
     const isPolled = (): boolean =>
-      lacking().some(id => expected.isHandedOver(id)) &&
+      lacking().some(id => expected.isHandedOver(id, cluster.attribution.pollsResults)) &&
       (cluster.queriedAt > cluster.tracker.progressAt + msToUs(LATE_MS / 3) || this.lateMs > LATE_MS + 2 * DETACHED_MS)
     // A successor may find work that its predecessor has left.
     await this.forInstances(() => lacking().length === 0)

@@ -81,16 +81,19 @@ export function triedIn(run: ProcessRun, verdict: TriedExperiment['verdict']): r
  * @param tried the result of `triedIn` for the run that has failed
  * @param suspect the index of the experiment at which that shows the failure
  * @param failing the experiments that have failed again; empty if the failure needs none, or never came back
+ * @param confirmed the anomalies that were confirmed before, and keep their experiments
  */
 export function withConfirmation(
   tried: readonly TriedExperiment[],
   suspect: number,
   anomaly: string,
   failing: readonly Experiment[],
+  confirmed: readonly string[] = [],
 ): readonly TriedExperiment[] {
   const texts = failing.map(experimentText)
   const isAlone = (index: number): boolean => texts.length === 1 && tried[index]!.round === texts[0]
   return tried.map(({ anomaly: own, ...one }, index) => {
+    if (own !== undefined && own !== anomaly && confirmed.includes(own)) return tried[index]!
     if (isAlone(index) || (index === suspect && texts.includes(one.round)))
       return { ...one, verdict: 'invalid', anomaly }
     const isDoubtful = index === suspect || (one.verdict === 'valid' && texts.includes(one.round))

@@ -346,7 +346,8 @@ class RunningSweep {
     const failing = failed > 0 || isInterrupted ? confirmed.experiments : []
     const own = tried.slice(firstTried, firstTried + length)
     const suspect = experimentOf(run, finding) ?? length - 1
-    tried.splice(firstTried, length, ...withConfirmation(own, suspect, finding.anomaly, failing))
+    const earlier = this.failures.map(one => one.finding.anomaly)
+    tried.splice(firstTried, length, ...withConfirmation(own, suspect, finding.anomaly, failing, earlier))
     if (takesOtherPath(confirmed))
       this.unknownReasons.push(
         `without any fault, a generated record reaches fewer sinks than all records of the baseline, ` +

@@ -1,6 +1,7 @@
 /** One experiment with real processes. It feeds its records, injects its faults, and checks the recovery. */
 import { timeSpan } from '../../base/words.ts'
 import type { Stall } from '../../../checkers/stall.ts'
+import { RESPONSE_TIMEOUT_MS } from '../requests/exchange.ts'
 import type { Batch } from './batches.ts'
 import { type Experiment, experimentText } from './experiment.ts'
 import { killOf } from './fault-procedures.ts'
@@ -50,6 +51,7 @@ export class RunningExperiment {
   private readonly ids: number[] = []
   /** Undefined until they are fed. */
   private trailers: readonly number[] | undefined = undefined
+  private faultsBeforeTrailers = 0
 
   constructor(waits: RecordWaits, input: ExperimentInput) {
     this.waits = waits
@@ -122,6 +124,7 @@ export class RunningExperiment {
 
   private feedTrailers(): readonly number[] {
     this.trailers = this.input.feed(this.input.batch.trailers)
+    this.faultsBeforeTrailers = this.injection.count
     this.ids.push(...this.trailers)
     return this.trailers
   }
@@ -170,10 +173,22 @@ export class RunningExperiment {
       await waits.until('all instances to read', () => waits.isReady || this.isDone || !waits.canGoOn, startMs)
     if (stall === undefined && waits.isReady) await this.settle(() => this.waiting.length === 0)
     const after = `after '${experimentText(experiment)}'`
+    const timedOut = stall === undefined ? this.timedOutTrailer : undefined
+    if (timedOut !== undefined) {
+      // Nobody sends a request again, so the trial cannot see whether the service recovers later.
+      waits.giveUp(`${after} the service did not respond to request ${timedOut} before its caller gave up`)
+      return { id: timedOut, waitedMs: RESPONSE_TIMEOUT_MS }
+    }
     if (stall !== undefined) waits.giveUp(`${after} ${stallText(stall)}`)
     else if (!this.isDone && !waits.isReady && !waits.isInLoop)
       waits.giveUp(`${after} an instance did not read again within ${timeSpan(startMs)}`)
     return stall
+  }
+
+  /** A request that was sent after all faults had ended, and never got a response. */
+  private get timedOutTrailer(): number | undefined {
+    if (this.injection.count > this.faultsBeforeTrailers) return undefined
+    return this.trailers?.find(id => this.cluster.tracker.outcomeOf(id) === 'timed-out')
   }
 
   /** The records that have neither all their writes nor a committed offset. */
@@ -190,7 +205,8 @@ export class RunningExperiment {
     const { commitMs, holdsRecords } = this.input.baseline
     const isConclusive = commitMs !== undefined && !holdsRecords && waiting.length > 1
     const isStuck = isConclusive || !waiting.every(waits.isFetched) || !waits.isReady
-    return isStuck && waits.canGoOn ? waiting[0] : undefined
+    if (!waits.canGoOn) return undefined
+    return (isStuck ? waiting[0] : undefined) ?? this.ids.find(id => this.cluster.tracker.awaitsResponse(id))
   }
 }
 

@@ -40,7 +40,10 @@ export function fromResponse(step: string, field: string): string {
 /** The names of the steps to which a text refers. */
 export const referencesIn = (text: string): readonly string[] => [...text.matchAll(REFERENCES)].map(match => match[1]!)
 
-/** @throws TrialError('config') if a response lacks a field */
+/** Stands for a header in the response of a real process. */
+const MASKED = /\[masked:[a-z]+/
+
+/** @throws TrialError('config') if a response lacks a field, or has it masked */
 export function resolveReferences<T>(data: T, responses: ReadonlyMap<string, StepResponse>): T {
   const resolve = (one: unknown): unknown => {
     if (typeof one === 'string') return resolveText(one, responses)
@@ -54,6 +57,12 @@ export function resolveReferences<T>(data: T, responses: ReadonlyMap<string, Ste
 function resolveText(text: string, responses: ReadonlyMap<string, StepResponse>): unknown {
   const lookUp = (step: string, field: string): unknown => {
     const value = fieldOf(responses.get(step)!, field)
+    if (typeof value === 'string' && MASKED.test(value))
+      throw new TrialError(
+        'config',
+        `${field} of the response to step '${step}' may be a credential, so it is masked`,
+        'refer to a field of the body, or to the header `location` or `etag`',
+      )
     if (value !== undefined) return value
     throw new TrialError(
       'config',

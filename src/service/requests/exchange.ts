@@ -7,8 +7,12 @@ import { decodeResponse, encodeRequest, type RequestMessage, type ResponseMessag
 import type { Listener } from './load-balancer.ts'
 
 /** As long as many proxies wait. */
-const RESPONSE_TIMEOUT_MS = 30_000
+export const RESPONSE_TIMEOUT_MS = 30_000
 const HEALTH_CHECK_MS = 1_000
+
+/** The outcomes of a request whose caller has waited in vain. */
+export const TIMED_OUT = `timeout after ${RESPONSE_TIMEOUT_MS / 1_000} s`
+export const NO_LISTENER = 'no instance listens'
 
 /** A response, or why there was none. */
 export type Outcome = ResponseMessage | string
@@ -37,7 +41,7 @@ export function exchange(env: Env, to: Listener, request: RequestMessage): Excha
   const check = (waitedMs: number, wasDown: boolean): void => {
     if (outcome.isSettled) return
     if (wasDown) return end('the instance went down')
-    if (waitedMs >= RESPONSE_TIMEOUT_MS) return end(`timeout after ${RESPONSE_TIMEOUT_MS / 1_000} s`)
+    if (waitedMs >= RESPONSE_TIMEOUT_MS) return end(TIMED_OUT)
     const isDown = !to.env.isAlive
     env.timer(msToUs(HEALTH_CHECK_MS), () => check(waitedMs + HEALTH_CHECK_MS, isDown))
   }

@@ -1,6 +1,8 @@
 /** Notes where Kafka has put the records that a client sends, and how its requests have ended. */
 import type { ClientContext, ClientRecorder } from '../../../workloads/contract.ts'
 import { FIRST_ID } from '../traces.ts'
+import { NO_LISTENER, TIMED_OUT } from '../requests/exchange.ts'
+import type { RequestOutcome } from './experiment-state.ts'
 
 type Acknowledged = readonly (readonly [string, partition: string, readonly [offset: number, id: number]])[]
 
@@ -26,17 +28,20 @@ export function withAcknowledgements(
   return { ...context, recorder }
 }
 
-/** @param outcomes gets, by the id of each request that has ended, whether the service has accepted it */
-export function withRequestOutcomes(context: ClientContext, outcomes: Map<number, boolean>): ClientContext {
+const failureOf = (error: unknown): RequestOutcome =>
+  error === TIMED_OUT || error === NO_LISTENER ? 'timed-out' : 'failed'
+
+/** @param outcomes gets the outcome of each request that has ended, by its id */
+export function withRequestOutcomes(context: ClientContext, outcomes: Map<number, RequestOutcome>): ClientContext {
   const recorder: ClientRecorder = {
     invoke(f, value, extra) {
       const open = context.recorder.invoke(f, value, extra)
       if (f !== 'request') return open
       const [, id] = value as readonly [route: string, id: number]
       return {
-        fail: error => (outcomes.set(id, false), open.fail(error)),
-        info: error => (outcomes.set(id, false), open.info(error)),
-        ok: result => (outcomes.set(id, true), open.ok(result)),
+        fail: error => (outcomes.set(id, failureOf(error)), open.fail(error)),
+        info: error => (outcomes.set(id, failureOf(error)), open.info(error)),
+        ok: result => (outcomes.set(id, 'accepted'), open.ok(result)),
       }
     },
   }

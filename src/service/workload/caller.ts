@@ -6,7 +6,7 @@ import type { PlanOperation } from '../../config/workload.ts'
 import type { ClientContext } from '../../../workloads/contract.ts'
 import type { ServiceDefinition } from '../definition/definition.ts'
 import type { RequestDefinition } from '../requests/definition.ts'
-import { exchange, type Outcome } from '../requests/exchange.ts'
+import { exchange, NO_LISTENER, type Outcome } from '../requests/exchange.ts'
 import { isAccepted, type RequestMessage } from '../requests/http-messages.ts'
 import { type Listener, LOAD_BALANCER } from '../requests/load-balancer.ts'
 import { SENT_REQUESTS } from '../requests/sent-requests.ts'
@@ -44,7 +44,7 @@ export class Caller {
     const invoked = recorder.invoke('request', [route, id])
     if (to === undefined) {
       this.absent.add(route)
-      invoked.fail('no instance listens')
+      invoked.fail(NO_LISTENER)
       return undefined
     }
     const listener = to

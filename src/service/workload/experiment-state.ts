@@ -25,6 +25,9 @@ export type ExperimentEvent =
   /** What the reference runs have shown. A replay starts no process, so it cannot make them again. */
   | { readonly comparison: ServiceComparison }
 
+/** `failed`: the response was an error, or the connection was closed. `timed-out`: the caller has waited in vain. */
+export type RequestOutcome = 'accepted' | 'failed' | 'timed-out'
+
 export const EXPERIMENT_STATE = new OutsideKey('service-round-state', () => new ExperimentState())
 
 export class ExperimentState {
@@ -33,8 +36,8 @@ export class ExperimentState {
   readonly faultFree = new Set<number>()
   /** By id, the `topic-partition` and offset of each record that Kafka has acknowledged. */
   readonly stored = new Map<number, { readonly partition: string; readonly offset: number }>()
-  /** By the id of each request that has ended, whether the service has accepted it. */
-  readonly requestOutcomes = new Map<number, boolean>()
+  /** By the id of each request that has ended. */
+  readonly requestOutcomes = new Map<number, RequestOutcome>()
   uncommitted: ReadonlySet<number> = new Set()
   unknownReason: string | undefined = 'the recording ends before the processes have'
   stall: Stall | undefined = undefined

@@ -133,6 +133,8 @@ it('shows a failure at the experiment that its confirmation has found', () => {
     ['unknown', 'invalid'],
     ['valid', 'unknown'],
   ])
+  for (const failing of [[cut], []])
+    expect(withConfirmation(tried, 1, 'handled-twice', failing, ['never-handled'])).toEqual(tried)
 })
 
 describe('--faults for a command', () => {

@@ -36,7 +36,22 @@ describe.skipIf(process.platform !== 'linux')('a real process that takes request
     const recording = gunzipSync(readFileSync(join(folder, stored, 'session.jsonl.gz'))).toString()
     const bytes = [...recording.matchAll(/"bytes":"([^"]*)"/g)].map(([, text]) => atob(text!)).join()
     expect([bytes.includes('set-cookie'), bytes.includes('Zq8sLm2Xv7Rt')]).toEqual([true, false])
+    expect(bytes).toContain('location: /bookings/7')
     expect((await trial(folder, 'replay', stored, ...CONFIG, '--no-report')).code).toBe(1)
+  })
+
+  it('fails if it accepts a request, and gives up in the background during an outage', NIGHTLY, async () => {
+    const fields = `env: { TRIES: '3' }, outageMs: 3000, requests: [{ path: '/bookings' }]`
+    const { code, failures } = await run(fields, '--faults', 'refuse', '--rounds', '1')
+    expect({ code, failures }).toMatchObject({ code: 1, failures: [{ anomaly: 'never-handled' }] })
+  })
+
+  it.each([
+    ['recoveryMs: 3000,', { code: 1, failures: [{ anomaly: 'no-progress' }] }],
+    ['', { code: 2, failures: [] }],
+  ])('does not pass if it stops responding after a fault, with {%s}', NIGHTLY, async (limit, expected) => {
+    const fields = `${limit} env: { HANGS: '1' }, requests: [{ path: '/bookings' }]`
+    expect(await run(fields, '--faults', 'refuse', '--rounds', '1')).toMatchObject(expected)
   })
 
   it('passes if it awaits its write, also at a port of its own and with the steps of entities', NIGHTLY, async () => {

@@ -160,6 +160,9 @@ describe('entities', () => {
     expect(resolveReferences(fromResponse('open', 'body.id'), responses)).toBe('9007199254740993')
     const missing = () => resolveReferences(fromResponse('open', 'body.n'), responses)
     expect(missing).toThrow(expect.objectContaining({ code: 'config' }))
+    const masked = new Map([['open', { ...responses.get('open')!, headers: { token: '[masked:abcdefghijkl]' } }]])
+    const hidden = () => resolveReferences(fromResponse('open', 'headers.token'), masked)
+    expect(hidden).toThrow(expect.objectContaining({ code: 'config' }))
   })
 })
 

@@ -11,6 +11,8 @@ export const OWN_PORT = 80
 const PROBE_EVERY_MS = 100
 /** They describe how the body was sent. */
 const FRAMING = ['transfer-encoding', 'content-length', 'connection', 'keep-alive']
+/** They name the resource, as the body does, and a later step may need them. */
+const OF_RESOURCE = ['location', 'content-location', 'etag']
 
 export class ServedRequests {
   private readonly caller: Caller
@@ -77,9 +79,13 @@ export class ServedRequests {
   private recorded({ status, headers, body, isComplete }: ResponseMessage): string {
     const kept = Object.fromEntries(Object.entries(headers).filter(([name]) => !FRAMING.includes(name)))
     const sent = { method: '', url: '', headers: kept, bytes: Buffer.from(body), body }
-    const { headers: masked, bytes } = maskedCall(sent, this.caller.secrets.masks)
+    const { masks } = this.caller.secrets
+    const { headers: masked, bytes } = maskedCall(sent, masks)
+    const open = Object.fromEntries(
+      OF_RESOURCE.flatMap(name => (name in kept ? [[name, masks.hide(kept[name]!)]] : [])),
+    )
     const isCut = !isComplete && ('content-length' in headers || 'transfer-encoding' in headers)
-    const lines = Object.entries({ ...masked, 'content-length': bytes.length + Number(isCut) })
+    const lines = Object.entries({ ...masked, ...open, 'content-length': bytes.length + Number(isCut) })
     const head = `HTTP/1.1 ${status} \r\n${lines.map(([name, value]) => `${name}: ${value}\r\n`).join('')}\r\n`
     return Buffer.concat([Buffer.from(head, 'latin1'), bytes]).toString('base64')
   }
