@@ -64,7 +64,8 @@ describe.skipIf(process.platform === 'win32')('a real process whose host keeps f
       'refuse before OffsetCommit',
       'delay after OffsetCommit',
     ])
-    expect(passes[0].cutShort).toBe('rounds')
+    // These are all single faults, since those at the start of a process need `kill`.
+    expect(passes[0].cutShort).toBeUndefined()
   })
 
   it('fails if it gives up, and that loss is reported before the duplicate that was seen first', async () => {

@@ -60,6 +60,7 @@ describe.skipIf(process.platform !== 'linux')('a real process that takes request
     const { code, stderr, passes } = await run(fields, '--faults', 'kill,refuse,deploy', '--rounds', '3')
     expect(code, stderr).toBe(0)
     expect(passes[0].tried.map(({ isInjected }) => isInjected)).toEqual([true, true, true])
+    expect(passes[0].cutShort).toBe('rounds')
     expect(passes[0].network!.refused).toEqual([])
   })
 })
