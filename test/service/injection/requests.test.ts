@@ -57,7 +57,7 @@ describe.skipIf(process.platform !== 'linux')('a real process that takes request
   it('passes if it awaits its write, also at a port of its own and with the steps of entities', NIGHTLY, async () => {
     const step = `{ path: '/bookings', port: 8080, body: id => ({ id }) }`
     const fields = `isolate: true, env: { FIXED_PORT: '8080' }, entities: [{ name: 'trip', steps: [${step}, ${step}] }]`
-    const { code, stderr, passes } = await run(fields, '--faults', 'kill,refuse,deploy', '--rounds', '3')
+    const { code, stderr, passes } = await run(fields, '--faults', 'kill,refuse,deploy,move-leader', '--rounds', '3')
     expect(code, stderr).toBe(0)
     expect(passes[0].tried.map(({ isInjected }) => isInjected)).toEqual([true, true, true])
     expect(passes[0].cutShort).toBe('rounds')
