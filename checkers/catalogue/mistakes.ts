@@ -129,8 +129,8 @@ export const MISTAKES = {
   'error-repeats': {
     evidence: 'A real process keeps getting the same error, although all faults have ended.',
     fix:
-      'Some errors leave a client unusable, such as those of a fenced producer. Create the client again after such ' +
-      'an error, or exit, so that the process is started again.',
+      'Some errors leave a client unusable, such as the error of a fenced producer. Create the client again ' +
+      'after such an error, or exit, so that the process is started again.',
   },
   'process-fails': { evidence: 'The process ends with an error at each start, or is not started again.' },
   'stuck-partition': { evidence: 'The partition stands at this record, and the run shows no reason of its own.' },

@@ -36,7 +36,7 @@ const CUT_SHORT: Readonly<Record<NonNullable<Sweep['cutShort']>, string>> = {
 const faultOf = (text: string): string => text.slice(0, text.indexOf(' '))
 const pointOf = (text: string): string => text.slice(text.indexOf(' ') + 1)
 
-/** @param failures those of this workload */
+/** @param failures the failures of this workload */
 export function sweepTable(workload: string, sweep: Sweep, failures: readonly SweepFailure[]): SweepTable {
   const { moments, planned, tried, isComplete, untried = [], cutShort, stall } = sweep
   const singles = [...tried.flatMap(({ faults, round }) => (faults === 1 ? round : [])), ...untried]

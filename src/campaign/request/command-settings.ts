@@ -64,7 +64,10 @@ export function refuseUnfitSettings(
 const BROKER_CRASH = 'broker-crash'
 const FAULT_NAMES = [...new Set([...EXPERIMENT_FAULTS, BROKER_CRASH, ...FAMILIES] as const)]
 
-/** A family of simulated faults selects those of its faults that real processes have. @throws TrialError('usage') */
+/**
+ * The name of a family of faults selects each of its faults that can be injected into a real process.
+ * @throws TrialError('usage')
+ */
 export function experimentFaultsOf(text = 'all'): readonly ExperimentFault[] {
   if (text === 'all' || text === 'none') return text === 'all' ? EXPERIMENT_FAULTS : []
   const names = text.split(',').map(name => oneOf('fault for a command', name.trim(), FAULT_NAMES))

@@ -1,6 +1,6 @@
 /**
- * The workload of a service with a `command`: that of any service, but the experiment runner says when records are fed
- * and when the processes stop, and topics that the definition leaves out are learned.
+ * The workload of a service with a `command`. It is the usual workload of a service, but the experiment runner
+ * says when records are fed and when the processes stop, and topics that the definition leaves out are learned.
  */
 import type { ClientContext, Workload } from '../../../workloads/contract.ts'
 import { optionalKey, type Outside, OutsideKey, type ReadonlyOutside } from '../../../workloads/outside.ts'
