@@ -18,7 +18,7 @@ const REAL = [
   'vitest',
   'backend/kafka',
   'backend/processes',
-  'service/injection',
+  'service/injection/live',
 ].map(name => `src/${name}/`)
 
 it.each(['export const now = Date.now()', "export { setTimeout } from 'node:timers/promises'"])(

@@ -17,6 +17,7 @@ import type { Env } from '../src/env/env.ts'
 import type { History, Json } from '../src/history/operation.ts'
 import type { WorkloadDefinition } from './user/define-workload.ts'
 import type { Outside, ReadonlyOutside } from './outside.ts'
+import type { SurveyedPoints } from '../src/config/injection-point.ts'
 import type { WorkloadInput } from '../src/config/input.ts'
 
 /**
@@ -227,6 +228,10 @@ export interface Workload extends InModes {
    * `outside`. Control runs reset what trials share, such as a database, so `check` must not read that.
    */
   compare?(trial: FinishedRun, runs: ControlRuns, stateCheck?: StateCheck): Promise<void>
+  /** Only of a simulated service. They depend on the workload alone. */
+  injectionPoints?(runs: ControlRuns): Promise<SurveyedPoints>
+  /** As in the definition of a service. */
+  readonly outageMs?: number | undefined
   /** The partitions and groups behind a finding about the workload's data, where the finding does not name them. */
   subjectsOf?(finding: Finding, topics: readonly TopicSpec[]): Subjects
   /**

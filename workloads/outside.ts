@@ -44,6 +44,9 @@ export const optionalKey = <T>(name: string): OutsideKey<T | undefined> =>
  */
 export const IS_ONLY_RUN = new OutsideKey('is-only-run', () => false)
 
+/** True in a run whose faults wait for injection points. Other runs need not look for them. */
+export const AWAITS_POINTS = new OutsideKey('awaits-injection-points', () => false)
+
 /** A run that is given `false` here stays in its first phase until a client sets it to true, for at most `chaosUs`. */
 export const IS_INPUT_SENT = optionalKey<boolean>('is-input-sent')
 

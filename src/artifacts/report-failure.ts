@@ -118,6 +118,16 @@ export async function reportFailure(
   }
 }
 
+/** Runs the plan once more with the trace on. @returns undefined if no cause is known */
+export async function causeCodeOf(
+  { result: _, ...failure }: ShrunkFailure,
+  workload: Workload,
+  { checkers }: Pick<ReportOptions, 'checkers'>,
+): Promise<string | undefined> {
+  const { model } = await traceRun({ ...failure, ...(checkers && { checkers }) }, workload)
+  return model.verdict.causes?.[0]?.code
+}
+
 /** The output for a failure without a report. */
 export function withoutReport(
   failure: SeededFailure,

@@ -27,6 +27,7 @@ interface SweepFailure {
 const CUT_SHORT: Readonly<Record<NonNullable<Sweep['cutShort']>, string>> = {
   time: '--time has ended the sweep',
   rounds: '--rounds has limited the sweep',
+  seeds: '--seeds or --shard has limited the sweep',
   failures: 'the sweep has ended at its limit of failures',
   interrupt: 'the sweep was interrupted',
   unknown: 'the sweep has ended without a verdict',
@@ -50,7 +51,7 @@ export function sweepTable(workload: string, sweep: Sweep, failures: readonly Sw
   }
   const pairs = tried.filter(one => one.faults > 1 && one.isInjected)
   const failedPairs = pairs.flatMap(({ round, anomaly }) => (anomaly === undefined ? [] : `${anomaly}: ${round}`))
-  const share = `${isComplete ? planned : tried.length} of ${count(planned, 'experiment')}`
+  const share = `${isComplete ? planned : Math.min(planned, tried.length)} of ${count(planned, 'experiment')}`
   return {
     title: `${workload}: faults by injection point (${share})`,
     faults,

@@ -1,4 +1,4 @@
-/** What reporters say about the sweep of a service with real processes. The names of the fields are released JSON. */
+/** What reporters say about the sweep of a service. The names of the fields are released JSON. */
 
 export interface TriedExperiment {
   /** Such as `kill before OffsetCommit`. */
@@ -24,8 +24,8 @@ export interface Sweep {
   readonly isComplete: boolean
   /** The single faults of the whole sweep that did not run, as in `TriedExperiment`. */
   readonly untried?: readonly string[]
-  /** What has ended the sweep early: `--time`, `--rounds`, its failures, an interrupt, or runs without a verdict. */
-  readonly cutShort?: 'time' | 'rounds' | 'failures' | 'interrupt' | 'unknown'
+  /** What has ended the sweep early: a limit, its failures, an interrupt, or runs without a verdict. */
+  readonly cutShort?: 'time' | 'rounds' | 'seeds' | 'failures' | 'interrupt' | 'unknown'
   /** A stall that is no failure, since it has no evidence or never came back. */
   readonly stall?: { readonly round: string; readonly token: string; readonly report: string | null }
   /** Absent in the results of earlier releases. */

@@ -12,7 +12,7 @@ export interface CampaignOutcome {
   readonly failures: readonly DistinctFailure[]
   /** Findings about the simulated servers alone that do not fail the campaign, each once. */
   readonly clusterBugs: readonly DistinctFailure[]
-  /** Of the services with a `command`; absent: there is none. */
+  /** The sweeps of services; absent: there is none. */
   readonly passes?: readonly (Sweep & { readonly workload: string })[]
   readonly undecided: readonly UnknownTrial[]
   readonly known: readonly KnownIssueFinding[]

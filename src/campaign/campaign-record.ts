@@ -7,6 +7,7 @@ import { type FailureReport, reportFailure, type ReportedFailure, withoutReport 
 import { homeOf } from '../artifacts/reproduce-lines.ts'
 import { trialSeedHint } from '../artifacts/seeds/find-seed.ts'
 import { findWorkload } from '../../workloads/index.ts'
+import type { Sweep } from '../base/sweep.ts'
 import { TrialError } from '../base/trial-error.ts'
 import type { CampaignJob, TrialSummary } from './campaign.ts'
 import { missedThresholds } from '../trial/coverage/coverage.ts'
@@ -54,6 +55,16 @@ export interface CampaignOutput {
   attempt(write: () => unknown): boolean
 }
 
+/** What has limited the sweep of a simulated service, by the end of its campaign. */
+const CUT_SHORT: Readonly<Record<Ending, NonNullable<Sweep['cutShort']>>> = {
+  complete: 'seeds',
+  interrupted: 'interrupt',
+  time: 'time',
+  failures: 'failures',
+  mistake: 'unknown',
+  unknown: 'unknown',
+}
+
 export class CampaignRecord {
   private request: CampaignRequest
   private readonly reporters: readonly TrialListener[]
@@ -71,6 +82,9 @@ export class CampaignRecord {
   private readonly earlier: number
   private readonly isOnFleet: boolean
   private workers: string | undefined
+  /** The highest index of a finished trial. */
+  private reached = 0
+  private untold: { readonly failure: ReportedFailure; readonly countsFrom: number }[] = []
 
   /** `fleet`: keeps the trials of a campaign on a fleet, in place of a file. */
   constructor(
@@ -117,6 +131,8 @@ export class CampaignRecord {
       this.pendingReports.push(this.keepFailing(record, 'failure', failure, isRepeated, reported))
     else if (clusterBug === undefined) this.keep(record)
     else this.pendingReports.push(this.keepFailing(record, 'clusterBug', clusterBug, isRepeated))
+    this.reached = Math.max(this.reached, summary.index)
+    this.tellUntil(this.reached)
     this.printProgress()
   }
 
@@ -137,17 +153,22 @@ export class CampaignRecord {
   /** Waits for the reports that are still being made. */
   async finish(isInterrupted: boolean): Promise<CampaignOutcome> {
     await Promise.all(this.pendingReports)
+    this.tellUntil(Infinity)
     this.state?.close(!isInterrupted)
     const { tally, request, campaign } = this
     if (this.isOnFleet) tally.sortFailures()
     const { trials, marks } = tally.totals
     const planned = plannedTrials(request)
     const ran = planned === null ? count(trials, 'trial') : `${trials} of ${count(planned, 'trial')}`
+    const { result } = tally
+    const ended = isInterrupted ? 'interrupted' : this.ending(planned)
+    const passes = result.passes?.map(one => (one.cutShort === 'seeds' ? { ...one, cutShort: CUT_SHORT[ended] } : one))
     return {
-      ...tally.result,
+      ...result,
+      ...(passes && { passes }),
       campaign,
       planned,
-      ended: isInterrupted ? 'interrupted' : this.ending(planned),
+      ended,
       wallSeconds: (Date.now() - this.startedAt + (request.stored?.elapsedMs ?? 0)) / 1000,
       problems: [
         ...(isInterrupted ? [`interrupted: ${ran} ran`] : []),
@@ -198,12 +219,24 @@ export class CampaignRecord {
     reported?: ReportedFailure,
   ): Promise<void> {
     // Later trials in which only the same monitor fails are not followed, and belong to this failure.
-    const reason = reasonOf(trial.workload, failed.followed ?? failed.finding)
-    for (const one of reported === undefined ? [] : [reported, ...(trial.furtherFailures ?? [])])
-      for (const reporter of this.reporters) reporter.onFailure?.(one)
-    const found =
-      reported ?? (isRepeated ? this.brief(failed, trial.workload) : await this.report(failed, trial.workload))
+    const reason = reasonOf(trial.workload, failed.followed ?? failed.finding, trial.cause)
+    for (const one of reported === undefined ? [] : [reported, ...(trial.furtherFailures ?? [])]) this.tell(one, trial)
+    const found = reported ?? (isRepeated ? this.brief(failed, trial.workload) : await this.report(failed, trial))
     this.keep({ ...trial, [field]: { ...found, reason, isRepeated } })
+  }
+
+  /** A duplicate is held back until the first tier is over, so that a loss is printed before it. */
+  private tell(failure: ReportedFailure, { countsFrom = 0, workload }: TrialRecord): void {
+    this.untold.push({ failure, countsFrom })
+    if (countsFrom > this.reached)
+      this.output.note(`${workload}: ${failure.anomaly} was seen; the sweep goes on, since it may still find a loss`)
+    this.tellUntil(this.reached)
+  }
+
+  private tellUntil(index: number): void {
+    const due = this.untold.filter(({ countsFrom }) => countsFrom <= index)
+    this.untold = this.untold.filter(one => !due.includes(one))
+    for (const { failure } of due) for (const reporter of this.reporters) reporter.onFailure?.(failure)
   }
 
   /**
@@ -219,8 +252,9 @@ export class CampaignRecord {
   /** Runs a failing plan once more for its report. The text goes to the reporters before the files are written. */
   private async report(
     failed: ShrunkFailure,
-    workloadName: string,
+    trial: TrialRecord,
   ): Promise<Omit<FoundFailure, 'reason' | 'isRepeated'>> {
+    const { workload: workloadName } = trial
     if (this.request.configFile === undefined && this.request.findConfig !== undefined)
       this.request = { ...this.request, configFile: await this.request.findConfig() }
     const { out, configFile, workloads, checkers, writesReports, keepsTraces } = this.request
@@ -237,7 +271,7 @@ export class CampaignRecord {
       error = exitCodeOf(reason)
       return { failure: this.brief(failed, workloadName), write: () => undefined }
     })
-    for (const reporter of this.reporters) reporter.onFailure?.(failure)
+    this.tell(failure, trial)
     const isWritten = this.output.attempt(write)
     return { ...failure, ...(isWritten ? {} : { report: null }), ...(error === undefined ? {} : { error }) }
   }

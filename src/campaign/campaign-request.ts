@@ -46,7 +46,10 @@ export interface CampaignRequest {
   /** The file for the corpus of the search that learns. */
   readonly saveCorpus: string | undefined
   /** For the services with a `command`. */
-  readonly commands: Pick<CommandRun, 'faults' | 'rounds' | 'shrinks' | 'isolate' | 'allowRealServers' | 'words'>
+  readonly commands: Pick<
+    CommandRun,
+    'faults' | 'rounds' | 'scenario' | 'shrinks' | 'isolate' | 'allowRealServers' | 'words'
+  >
   /** Absent: the cluster is simulated. */
   readonly kafka?: NonNullable<WorkerOptions['kafka']>
   /** Stored in the file of the campaign, so that `--resume` can continue it; absent: no such file is kept. */

@@ -4,6 +4,8 @@ import { ExitCode, strongest } from '../base/exit-code.ts'
 import type { CampaignOutcome, DistinctFailure, KnownIssueFinding, UnknownTrial } from './campaign-outcome.ts'
 import { addMarks, addTotals, addTotalsWithoutMarks, emptySums, type Sums } from './folded-trials.ts'
 import type { FoundFailure, TrialRecord } from './trial-record.ts'
+import { SweepTally } from './sweep-trials.ts'
+import { includesReason } from '../trial/same-failure.ts'
 import { count } from '../base/words.ts'
 
 type Tallied = Pick<
@@ -23,10 +25,14 @@ export class CampaignTally {
   private readonly found: FoundFailure[] = []
   private readonly clusterBugs: FoundFailure[] = []
   private readonly passes: NonNullable<Tallied['passes']>[number][] = []
+  /** Of simulated services, by workload. */
+  private readonly sweeps = new Map<string, SweepTally>()
   private readonly undecided: UnknownTrial[] = []
   private readonly known: KnownIssueFinding[] = []
   /** The trial of each failure and cluster bug. */
   private readonly trials = new Map<FoundFailure, Pick<TrialRecord, 'index' | 'command'>>()
+  /** The failures that are duplicates. They are listed last. */
+  private readonly duplicates = new Set<FoundFailure>()
   private folded = emptySums()
   /** Exit code for errors of the harness; `Valid`: there was none. */
   private harnessError: ExitCode = ExitCode.Valid
@@ -52,6 +58,11 @@ export class CampaignTally {
     if (verdict === 'unknown') {
       const isFailing = this.isUnknownFailing || crash !== undefined
       this.undecided.push({ seed, workload, reason, isFailing, ...replayed })
+    }
+    if (failure !== undefined && trial.countsFrom !== undefined) this.duplicates.add(failure)
+    if (trial.experiment !== undefined) {
+      if (!this.sweeps.has(workload)) this.sweeps.set(workload, new SweepTally(trial.experiment))
+      this.sweeps.get(workload)!.add(trial, trial.experiment)
     }
     if (trial.pass !== undefined) this.passes.push({ workload, ...trial.pass })
     this.mistake ??= trial.mistake
@@ -91,14 +102,16 @@ export class CampaignTally {
   get result(): Tallied {
     const { totals, undecided, known } = this
     const commandOf = (found: FoundFailure): string | undefined => this.trials.get(found)?.command
+    const passes = [...this.passes, ...[...this.sweeps].map(([workload, { result }]) => ({ workload, ...result }))]
+    const found = this.found.toSorted((a, b) => Number(this.duplicates.has(a)) - Number(this.duplicates.has(b)))
     return {
       totals,
       workloads: Object.fromEntries(this.workloads),
       undecided,
       known,
-      ...(this.passes.length > 0 && { passes: this.passes }),
+      ...(passes.length > 0 && { passes }),
       ...(Object.keys(this.folded.known).length === 0 ? {} : { unlistedKnown: this.folded.known }),
-      failures: distinct(this.found, this.folded, commandOf),
+      failures: distinct(found, this.folded, commandOf),
       clusterBugs: distinct(this.clusterBugs, this.folded, commandOf),
       mistake: this.mistake?.message ?? null,
     }
@@ -149,9 +162,12 @@ function distinct(
   commandOf: (found: FoundFailure) => string | undefined,
 ): DistinctFailure[] {
   const groups = new Map<string, FoundFailure[]>()
+  const reported = [...new Set(found.flatMap(({ isRepeated, reason }) => (isRepeated ? [] : reason)))]
   for (const failure of found) {
-    const group = groups.get(failure.reason)
-    if (group === undefined) groups.set(failure.reason, [failure])
+    const { reason } = failure
+    const key = reported.includes(reason) ? reason : (reported.find(one => includesReason(one, reason)) ?? reason)
+    const group = groups.get(key)
+    if (group === undefined) groups.set(key, [failure])
     else group.push(failure)
   }
   return [...groups.values()].map(group => {

@@ -26,6 +26,7 @@ import type { CampaignHost, Executor } from './executors/executor.ts'
 import { inProcessExecutor } from './executors/in-process-executor.ts'
 import { threadExecutor } from './executors/thread-executor.ts'
 import type { FoldedTrials } from './folded-trials.ts'
+import type { TrialExperiment } from './sweep-trials.ts'
 import { SeedQueue } from './seed-queue.ts'
 import type { WorkerPool } from './executors/worker-pool.ts'
 
@@ -61,6 +62,8 @@ export interface WorkerOptions {
   readonly pace?: Pace
   /** The trials run on real brokers: those of `home`, or else of the release that the simulation follows. */
   readonly kafka?: { readonly home?: string }
+  /** The number of workloads that take turns. Absent: services get only random trials, and no sweep. */
+  readonly sweepsEvery?: number
   /** Lets workers write the reports of services. `startedAs`: `process.argv[1]` of the main thread. */
   readonly reports?: Pick<ReportOptions, 'out' | 'write' | 'trace'> & { readonly startedAs: string }
 }
@@ -92,6 +95,12 @@ export interface TrialSummary extends CampaignJob {
   readonly notes?: readonly Note[]
   /** Only of a service with a `command`: its experiments, which all together are one trial. */
   readonly pass?: Sweep
+  /** Only of a simulated service: this trial is one experiment of its sweep. */
+  readonly experiment?: TrialExperiment
+  /** The failure is a duplicate, which does not end the campaign before the trial with this index. */
+  readonly countsFrom?: number
+  /** The code of the cause of a service's failure, before it was shrunk. */
+  readonly cause?: string
   /** The other failures of those experiments, which have their reports. */
   readonly furtherFailures?: readonly (ReportedFailure & { readonly reason: string; readonly isRepeated: boolean })[]
   /** Why the verdict is `unknown`. */
@@ -172,7 +181,10 @@ export interface CampaignOptions extends WorkerOptions {
   readonly signal?: AbortSignal
 }
 
-export interface EarlierTrial extends Pick<TrialSummary, 'index' | 'verdict' | 'events' | 'known' | 'reached'> {
+export interface EarlierTrial extends Pick<
+  TrialSummary,
+  'index' | 'verdict' | 'events' | 'known' | 'reached' | 'countsFrom'
+> {
   readonly isFailed: boolean
   readonly clusterBug?: object
   /** The reason of its failure, as `reasonOf` names it, if the failure was shrunk and reported. */
@@ -308,6 +320,7 @@ function workerOptionsOf(options: CampaignOptions): WorkerOptions {
     ...(options.follows === true ? { follows: true } : {}),
     ...(options.failOnClusterBug === true ? { failOnClusterBug: true } : {}),
     ...(options.pace === undefined ? {} : { pace: options.pace }),
+    ...(options.sweepsEvery === undefined ? {} : { sweepsEvery: options.sweepsEvery }),
     ...(options.reports === undefined ? {} : { reports: options.reports }),
     ...(options.kafka === undefined ? {} : { kafka: options.kafka }),
   }

@@ -12,7 +12,7 @@ import type { Plan } from '../plan/plan.ts'
 import { type ShrunkFailure, unshrunk } from '../trial/shrink-failure.ts'
 import { firstBad, whyUnknown } from '../trial/trial-result.ts'
 import type { CampaignJob, TrialSummary, WorkerOptions } from './campaign.ts'
-import type { TrialHost } from './campaign-trial.ts'
+import type { TrialHost } from './simulated-trial.ts'
 
 const INTERRUPTED = Symbol('interrupted')
 

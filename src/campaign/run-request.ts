@@ -112,6 +112,7 @@ async function runSimulated(
       }
     }),
     workloads: workloads.map(({ name }) => name),
+    ...(request.kafka === undefined && { sweepsEvery: workloads.length }),
     ...more,
     ...(stored?.folded === undefined ? {} : { folded: stored.folded }),
     ...(shard === undefined ? {} : { shard }),

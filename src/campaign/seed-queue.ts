@@ -2,7 +2,7 @@
  * Hands out the trials of a campaign until its trials, its time or its failures are used up, and knows which failures
  * are new.
  */
-import { reasonOf, shapeOf } from '../trial/same-failure.ts'
+import { includesReason, reasonOf, shapeOf } from '../trial/same-failure.ts'
 import { indexInCampaign, placeInShard, WHOLE } from './search/blocks.ts'
 import { LearningSearch } from './search/learning-search.ts'
 import type { CampaignJob, CampaignOptions, CampaignTotals, EarlierTrial, TrialSummary } from './campaign.ts'
@@ -37,6 +37,8 @@ export class SeedQueue {
   private readonly failing = new Set<number>()
   /** Those of them that are minor (`isMinor`). */
   private readonly minor = new Set<number>()
+  /** For each that is a duplicate, the index of the trial from which it counts. */
+  private readonly countsFrom = new Map<number, number>()
   /** Reasons of the failures so far, as `reasonOf` gives them. Equal reasons mean equal failures. */
   private readonly reasons: Set<string>
   /** A user's workload has an error that would prevent the judgement of all further trials. */
@@ -56,7 +58,10 @@ export class SeedQueue {
     this.taken = folded?.count ?? 0
     this.foldedFailures = Object.values(folded?.totals ?? {}).reduce((sum, { invalid }) => sum + invalid, 0)
     this.finished = new Map(earlier.map(trial => [trial.index, trial]))
-    for (const { index, isFailed } of earlier) if (isFailed) this.failing.add(index)
+    for (const { index, isFailed, countsFrom } of earlier) {
+      if (isFailed) this.failing.add(index)
+      if (countsFrom !== undefined) this.countsFrom.set(index, countsFrom)
+    }
     this.reasons = new Set(earlier.flatMap(({ reason }) => reason ?? []))
     const mayStop = options.onHopeless !== undefined && earlier.every(({ verdict }) => verdict === 'unknown')
     this.unknownAtStart = mayStop && this.taken === 0 ? [] : undefined
@@ -96,9 +101,10 @@ export class SeedQueue {
     // Shrinking takes long, and other workers need not wait for it.
     this.learnFrom(summary)
     if (this.options.mergesFailures !== true || failure === undefined) return true
-    const reason = reasonOf(workload, failure.finding)
-    const isNew = !this.reasons.has(reason)
-    this.reasons.add(reason)
+    const reason = reasonOf(workload, failure.finding, summary.cause)
+    // A failure without a known cause adds nothing to an equal one that has a cause.
+    const isNew = ![...this.reasons].some(earlier => includesReason(earlier, reason))
+    if (isNew) this.reasons.add(reason)
     return isNew
   }
 
@@ -112,6 +118,7 @@ export class SeedQueue {
 
   private fails(summary: TrialSummary): void {
     this.failing.add(summary.index)
+    if (summary.countsFrom !== undefined) this.countsFrom.set(summary.index, summary.countsFrom)
     if (isMinor(summary.failure?.finding.anomaly)) this.minor.add(summary.index)
   }
 
@@ -150,8 +157,11 @@ export class SeedQueue {
 
   /** True if the results so far end the campaign after this number of trials. */
   private isStopped(taken: number): boolean {
-    const { maxFailures } = this.options
-    const failures = this.foldedFailures + this.failing.size - (taken < MIN_TRIALS_BEFORE_MINOR ? this.minor.size : 0)
+    const { maxFailures, search = 'random', shard = WHOLE } = this.options
+    const next = indexInCampaign(taken, search, shard)
+    const duplicates = maxFailures === 0 ? 0 : [...this.countsFrom.values()].filter(from => next < from).length
+    const minor = taken < MIN_TRIALS_BEFORE_MINOR ? this.minor.size : 0
+    const failures = this.foldedFailures + this.failing.size - minor - duplicates
     return this.isMistaken || this.isHopeless || (maxFailures > 0 && failures >= maxFailures)
   }
 

@@ -2,7 +2,7 @@
 import type { Command } from 'commander'
 import { DEFECTS } from '../config/defects.ts'
 import { KNOWN_ISSUES } from '../config/known-issues/known-issues.ts'
-import { EXPERIMENT_FAULTS } from '../service/injection/fault-catalogue.ts'
+import { FAULT_NAMES } from '../plan/sweep/fault-catalogue.ts'
 import { FAULT_FAMILIES } from '../nemesis/fault.ts'
 import { FAULT_RATES, PROFILE_NAMES } from '../plan/generate-options.ts'
 import { metadataOption } from './metadata-option.ts'
@@ -14,11 +14,11 @@ export function withGenerateFlags(command: Command): Command {
     .option('--nodes <N>', 'number of brokers; default: random, 3 to 5, and 3 for a service')
     .option(
       '--faults <LIST>',
-      `families of faults: ${Object.keys(FAULT_FAMILIES).join(', ')}; all or none. A service with a command ` +
-        `also takes ${EXPERIMENT_FAULTS.join(', ')}; ` +
-        'there kill hits the service, and crash or broker-crash a broker; ' +
+      `families of faults: ${Object.keys(FAULT_FAMILIES).join(', ')}; all or none. A service also takes the faults of ` +
+        `its sweep: ${FAULT_NAMES.join(', ')}. For a command, crash means broker-crash; ` +
         'default: all, and the typical ones for a service with an entry',
     )
+    .option('--scenario <TEXT>', "the only faults of a service's trials, such as 'kill before OffsetCommit'")
     .option('--fault-rate <RATE>', FAULT_RATES.join(', '), 'normal')
     .option('--sim-time <TIME>', 'length of the fault phase in virtual time, such as 10s; default: random, 3 to 9 s')
     .option('--ops <N>', 'client operations of each trial; default: random')

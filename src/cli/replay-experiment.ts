@@ -1,8 +1,8 @@
 /** `trial replay r1-...`: runs the failing experiment of a service with a `command` again, with real processes. */
 import { ExitCode } from '../base/exit-code.ts'
 import { TrialError } from '../base/trial-error.ts'
-import { experimentText } from '../service/injection/experiment.ts'
-import { readExperimentToken } from '../service/injection/experiment-token.ts'
+import { experimentText } from '../plan/sweep/experiment.ts'
+import { readExperimentToken } from '../service/injection/live/experiment-token.ts'
 import { warningsOn } from '../trial/users/notes.ts'
 import { placeLines } from '../trial/users/place-counts.ts'
 import type { CommonFlags } from './command-context.ts'

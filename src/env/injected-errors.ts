@@ -22,6 +22,7 @@ export const OPERATIONS = {
   'store-statement': 'statement',
   'store-write': 'write',
   'store-commit': 'commit',
+  message: 'message to or from a broker or database',
 } as const
 export type DependencyOperation = keyof typeof OPERATIONS
 
@@ -82,7 +83,9 @@ export const STORE_ERRORS = {
 } as const
 export type StoreErrorName = keyof typeof STORE_ERRORS
 
-export const INJECTED_ERRORS = { ...SQL_ERRORS, ...STORE_ERRORS, ...HTTP_ERRORS, ...BROKER_ERRORS }
+const MESSAGE_ERRORS = { delayed: kind('a delay', 'message'), dropped: kind('a connection reset', 'message') } as const
+
+export const INJECTED_ERRORS = { ...SQL_ERRORS, ...STORE_ERRORS, ...HTTP_ERRORS, ...BROKER_ERRORS, ...MESSAGE_ERRORS }
 export type InjectedErrorName = keyof typeof INJECTED_ERRORS
 
 export interface InjectedError {
@@ -90,7 +93,7 @@ export interface InjectedError {
   readonly error: InjectedErrorName
   /** False: each such operation fails until the fault ends. */
   readonly once: boolean
-  /** Only for `late`. */
+  /** Only for `late` and `delayed`. */
   readonly delayUs?: Micros
   /** The only topic or host that it hits. Absent: the first that is used. */
   readonly scope?: string

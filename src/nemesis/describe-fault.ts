@@ -68,7 +68,8 @@ export function describeInjected(
   if ('at' in when) return describe(affected.name)
   if (cause === undefined) return `${describeTimeout(when)}, ${describe(affected.name)}`
   const isActor = targetsOf(action).some(target => 'role' in target && target.role === 'subject')
-  if (isActor && when.on.kind !== 'dependency-used' && when.after === 0 && affected.name === cause.node)
+  const isOfOperation = when.on.kind === 'dependency-used' || when.on.kind === 'injection-point'
+  if (isActor && !isOfOperation && when.after === 0 && affected.name === cause.node)
     return describe(`${affected.name}, which had just ${deedOf(when)},`)
   return `${when.after === 0 ? 'at ' : ''}${describeOccurrence(when)}, ${describe(affected.name)}`
 }

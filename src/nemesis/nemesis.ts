@@ -106,7 +106,10 @@ export class Nemesis implements Observer {
         continue
       }
       const counts = (host: string): boolean => when.onStruck !== true || this.injected.hostsOf(when.since)[0] === host
-      const isInline = when.on.kind === 'point-reached' && fault.action.kind === 'stall'
+      const isInline =
+        (when.on.kind === 'point-reached' && fault.action.kind === 'stall') ||
+        // The message is about to ask what happens to it.
+        (when.on.kind === 'injection-point' && definitionOf(fault.action.kind).needs.includes('dependencies'))
       this.wait({ when, place: from + index, counts, isInline, proceed: happening => this.comeDue(fault, happening) })
     }
   }
@@ -160,6 +163,7 @@ export class Nemesis implements Observer {
     if (happening === undefined) return undefined
     const { node, event } = happening
     if (event?.kind === 'request-sent' || event?.kind === 'message-held') return { node, other: event.to }
+    if (event?.kind === 'injection-point') return { node, other: event.peer ?? undefined }
     if (event?.kind === 'database-commit' || event?.kind === 'dependency-used') return { node, other: event.client }
     if (event?.kind === 'zk-proposed' || event?.kind === 'zk-committed' || event?.kind === 'zk-session-expired')
       return { node, other: this.view.ensemble.clientOf(event.sessionId) }
@@ -243,13 +247,15 @@ export class Nemesis implements Observer {
     return this.fired.filter(({ id }) => this.healers.has(id))
   }
 
-  /** True when no fault lasts, and only an event can still bring one. */
+  /** True when no fault lasts, and only an event can still bring one. An injection point is expected to come. */
   get isIdle(): boolean {
     const { hosts, clients } = this.world
     return (
       this.healers.size === 0 &&
       !this.waits.hasTimers &&
-      !this.faults.some(({ id, when }) => 'at' in when && this.pending.has(id)) &&
+      !this.faults.some(
+        ({ id, when }) => ('at' in when || when.on.kind === 'injection-point') && this.pending.has(id),
+      ) &&
       [...hosts, ...clients].every(host => this.permanent.has(host) || this.world.machine(host).isRunning)
     )
   }

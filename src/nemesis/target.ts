@@ -42,6 +42,11 @@ interface RoleDefinition {
   readonly find: (search: Search) => string | undefined
 }
 
+const SUBJECTS: Partial<Record<TriggerEvent['kind'], string>> = {
+  'request-sent': 'the sender of that request',
+  'injection-point': 'the instance',
+}
+
 const OTHER_ENDS: Partial<Record<TriggerEvent['kind'], string>> = {
   'broker-registered': 'that broker',
   'message-held': 'the receiver of that message',
@@ -50,12 +55,13 @@ const OTHER_ENDS: Partial<Record<TriggerEvent['kind'], string>> = {
   'zk-committed': 'the client of that write',
   'zk-session-expired': 'the client of that session',
   'zk-sync': 'that follower',
+  'injection-point': 'that server',
 }
 
 const ROLES = {
   /** The node that reported the event that set the fault off; the leader, if no event did. */
   subject: {
-    describe: (_, event) => (event === 'request-sent' ? 'the sender of that request' : 'the node where that happened'),
+    describe: (_, event) => SUBJECTS[event ?? 'fault'] ?? 'the node where that happened',
     find: ({ cause, leader }) => cause?.node || leader,
   },
   'other-end': {
@@ -92,6 +98,10 @@ const ROLES = {
     find: ({ view, choose }) => choose(view.controllers.filter(host => host !== view.activeController)),
   },
   'any-broker': { describe: () => 'a broker', find: ({ view, choose }) => choose(view.brokers) },
+  'other-broker': {
+    describe: () => 'another broker',
+    find: ({ view, cause, choose }) => choose(view.brokers.filter(host => host !== cause?.other)),
+  },
   'any-server': { describe: () => 'a server', find: ({ hosts, choose }) => choose(hosts) },
   'former-leader': {
     describe: where => `the previous leader${where}`,

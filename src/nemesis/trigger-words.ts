@@ -107,6 +107,7 @@ const EVENTS: { readonly [K in TriggerEvent['kind']]?: (details: Details) => Eve
       `${OPERATIONS[name as DependencyOperation] ?? 'use of a dependency'} for a record`,
       'come to work on a record',
     ),
+  'injection-point': ({ name = '' }) => injectionPoint(name),
   'transaction-state': ({ state }) => words(`transaction in state ${state}`, `moved a transaction to state ${state}`),
   'transaction-decided': () => words('decision of a transaction', 'decided a transaction'),
   'group-state': () => words('change of a consumer group', 'changed the state of a consumer group'),
@@ -136,6 +137,13 @@ function clientTransaction(phase: string | undefined): EventWords {
     default:
       return words(`transaction event (${phase})`, `reported a transaction event (${phase})`)
   }
+}
+
+function injectionPoint(name: string): EventWords {
+  const request = name.slice(name.indexOf(' ') + 1)
+  return name.startsWith('before')
+    ? words(`request ${request}`, `sent ${request}`)
+    : words(`response to ${request}`, `been sent the response to ${request}`)
 }
 
 function wordsOf(on: TriggerEvent): EventWords {

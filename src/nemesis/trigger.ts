@@ -4,6 +4,7 @@
  */
 import type { Micros } from '../base/time.ts'
 import { isCount, isFlag, isOptional, isShaped, isShapedBy, isText, isWholeWithin } from '../base/value-checks.ts'
+import { fitsPoint } from '../config/injection-point.ts'
 import type { Observation, ObservationKind, ObservationOf, RaftRole } from '../env/observation.ts'
 
 /** The events that are no observations. */
@@ -30,7 +31,7 @@ export interface TriggerEvent {
   readonly partition?: number
   /** True: only what a leader reports; false: only what a follower reports. */
   readonly asLeader?: boolean
-  /** For mark the name of the coverage mark, for dependency-used that of the operation. */
+  /** For mark the name of the coverage mark, for dependency-used that of the operation, or that of the injection point. */
   readonly name?: string
   /** Only for raft-role and zk-role: the new role. */
   readonly role?: RaftRole | ObservationOf<'zk-role'>['role']
@@ -111,6 +112,8 @@ export function matches(on: TriggerEvent, event: Observation, node: string): boo
     return on.apiKey === undefined || on.apiKey === event.apiKey || on.orApiKey === event.apiKey
   if (event.kind === 'mark' && on.name !== undefined) return on.name === event.name
   if (event.kind === 'dependency-used' && on.name !== undefined) return event.operations.some(one => one === on.name)
+  if (event.kind === 'injection-point' && on.name !== undefined)
+    return event.names.some(one => fitsPoint(one, on.name!))
   if (on.asLeader !== undefined && (!('asLeader' in event) || event.asLeader !== on.asLeader)) return false
   if (on.role !== undefined && (!('role' in event) || event.role !== on.role)) return false
   if (on.phase !== undefined && (!('phase' in event) || event.phase !== on.phase)) return false

@@ -5,6 +5,8 @@ import type { DefectId } from '../config/defects.ts'
 import type { KnownIssueId } from '../config/known-issues/known-issues.ts'
 import type { PinnedClientConfig } from '../config/workload.ts'
 import { CLUSTER_FAMILIES, FAULT_FAMILIES, type FaultFamily } from '../nemesis/fault.ts'
+import type { Experiment } from './sweep/experiment.ts'
+import type { ExperimentFault } from './sweep/fault-catalogue.ts'
 
 /** How many faults a plan has. */
 export const FAULT_RATES = ['low', 'normal', 'high'] as const
@@ -193,6 +195,10 @@ export interface GenerateOptions {
    * @default 'kraft'
    */
   readonly metadata?: MetadataMode
+  /** Faults that the sweep of a service has beside those of `families`. */
+  readonly experiments?: readonly ExperimentFault[]
+  /** The only faults of each trial of a service. */
+  readonly scenario?: Experiment
 }
 
 export const ALL_FAMILIES = Object.keys(FAULT_FAMILIES) as readonly FaultFamily[]
@@ -203,13 +209,21 @@ export const hasClusterFamilies = (families: readonly FaultFamily[]): boolean =>
 
 /** @throws TrialError('config') if the workload could get none of the requested faults, because it is no service */
 export function checkFamilies(
-  { families }: Pick<GenerateOptions, 'families'>,
+  { families, experiments = [], scenario }: Pick<GenerateOptions, 'families' | 'experiments' | 'scenario'>,
   { name, isService }: { readonly name: string; readonly isService?: boolean },
 ): void {
-  if (isService === true || families.length === 0 || CLUSTER_FAMILIES.some(family => families.includes(family))) return
+  if (isService === true) return
+  if (scenario !== undefined)
+    throw new TrialError(
+      'config',
+      `a scenario aims at the requests of a service, and '${name}' is no service`,
+      'name a workload made with defineService',
+    )
+  const named = [...families, ...experiments]
+  if (named.length === 0 || CLUSTER_FAMILIES.some(family => families.includes(family))) return
   throw new TrialError(
     'config',
-    `only services get faults of ${families.join(' and ')}, and '${name}' is no service`,
+    `only services get faults of ${named.join(' and ')}, and '${name}' is no service`,
     `name a workload made with defineService, or choose among ${CLUSTER_FAMILIES.join(', ')}`,
   )
 }

@@ -98,7 +98,7 @@ async function runUserCheck(trial: RunningTrial, recovery: Recovery | undefined)
 }
 
 /** Ends a comparison before the workload can learn from a control run that has exceeded a limit of the harness. */
-class ExceededLimit extends Error {}
+export class ExceededLimit extends Error {}
 
 async function compare(trial: RunningTrial, recovery: Recovery | undefined, options: RunOptions): Promise<void> {
   if (EXCEEDED_LIMIT.in(trial.outside) !== undefined) return
@@ -120,14 +120,21 @@ async function compare(trial: RunningTrial, recovery: Recovery | undefined, opti
  */
 function controlRunsOf(trial: RunningTrial, recovery: Recovery | undefined, options: RunOptions): ControlRuns {
   const { plan, workload, backend } = trial
-  const controlOptions = { ...options, backend: backend.isDeterministic ? options.backend : undefined, observers: [] }
-  const runs = controlRuns(plan, workload, async (other, given) => {
-    const run = await runControl(other, workload, given, controlOptions)
+  const runs = limitedControlRuns(plan, workload, {
+    ...options,
+    backend: backend.isDeterministic ? options.backend : undefined,
+  })
+  return backend.isDeterministic ? runs : { ...runs, again: async () => finishedRun(trial, recovery) }
+}
+
+/** Each of these runs throws `ExceededLimit` if a limit of the harness has held it up. */
+export function limitedControlRuns(plan: Plan, workload: Workload, options: RunOptions): ControlRuns {
+  return controlRuns(plan, workload, async (other, given) => {
+    const run = await runControl(other, workload, given, { ...options, observers: [] })
     const limit = EXCEEDED_LIMIT.in(run.outside)
     if (limit !== undefined) throw new ExceededLimit(limit)
     return run
   })
-  return backend.isDeterministic ? runs : { ...runs, again: async () => finishedRun(trial, recovery) }
 }
 
 /** Runs a plan without checkers, to see what its workload leaves. `given` is in `outside` from the start. */

@@ -10,7 +10,7 @@ import { LostMarkers } from '../../checkers/liveness/lost-markers.ts'
 import { recreatedTopics } from '../../workloads/clients/topic-incarnations.ts'
 import type { StateCheck, Workload } from '../../workloads/contract.ts'
 import { isShipped } from '../../workloads/index.ts'
-import { IS_ONLY_RUN } from '../../workloads/outside.ts'
+import { AWAITS_POINTS, IS_ONLY_RUN } from '../../workloads/outside.ts'
 import { type Backend, backendOf, type Driver } from '../backend/backend.ts'
 import { STRAY_HOST } from '../backend/reserved-hosts.ts'
 import type { World, WorldOptions } from '../backend/simulated/world.ts'
@@ -21,6 +21,7 @@ import type { TopicSpec } from '../config/workload.ts'
 import type { Observation, Observer } from '../env/observation.ts'
 import { HistoryRecorder } from '../history/history-recorder.ts'
 import { ObservedCluster } from '../nemesis/cluster-view.ts'
+import { eventsOf } from '../nemesis/fault.ts'
 import { Nemesis } from '../nemesis/nemesis.ts'
 import type { Plan } from '../plan/plan.ts'
 import type { Simulation } from '../sim/simulation.ts'
@@ -98,6 +99,8 @@ export class RunningTrial {
     this.workload = workload
     this.backend = backendOf(plan, options)
     if (!this.backend.isDeterministic) IS_ONLY_RUN.set(this.outside, true)
+    if (plan.faults.flatMap(eventsOf).some(({ kind }) => kind === 'injection-point'))
+      AWAITS_POINTS.set(this.outside, true)
     const servers = plan.cluster.servers.map(({ host }) => host)
     this.situations = options.situations === true ? new SituationRecorder(servers) : undefined
     this.coverage = new Coverage(this.situations, plan.cluster.metadata)

@@ -45,8 +45,12 @@ export function sameReason(workload: string, a: Finding, b: Finding, hasGenerate
   return !isOfUser(workload, a) || ownReason(a, hasGeneratedValues) === ownReason(b, hasGeneratedValues)
 }
 
+/** True if `reason` is `general` itself, or the same with a cause. */
+export const includesReason = (reason: string, general: string): boolean =>
+  reason === general || reason.startsWith(`${general} by `)
+
 /** The reason of a failure as a text. Campaigns treat failures with equal texts as one failure. */
-export function reasonOf(workload: string, finding: Finding): string {
+export function reasonOf(workload: string, finding: Finding, cause?: string): string {
   const { anomaly, guarantee, status } = finding
   // A total that is too high has another cause than one that is too low.
   const { drift } = Object(finding.isBuiltIn === true ? finding.evidence : null) as Partial<StateEvidence>
@@ -58,6 +62,7 @@ export function reasonOf(workload: string, finding: Finding): string {
     ...(finding.isClusterBug === true ? ['cluster'] : []),
     ...(isOfUser(workload, finding) ? [ownReason(finding)] : []),
     ...(drift === undefined ? [] : [drift]),
+    ...(cause === undefined ? [] : ['by', cause]),
   ].join(' ')
 }
 

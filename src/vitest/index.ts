@@ -7,5 +7,6 @@
 import '../base/require-node.ts'
 
 export type { RunTrialsOptions } from './trial-options.ts'
+export type { RequestName, ScenarioStep } from '../plan/sweep/scenario.ts'
 export { runTrials } from './run-trials.ts'
 export { type ReplayOptions, replayToken } from './replay-token.ts'

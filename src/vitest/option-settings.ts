@@ -56,6 +56,13 @@ const OPTIONS: Readonly<Record<keyof RunTrialsOptions, readonly [ValueType, (key
   allowRealServers: [SWITCH],
   faults: [FAULTS],
   families: [FAULTS, 'faults'],
+  scenario: [
+    type(
+      'a list of steps',
+      value => isText(value) || Array.isArray(value),
+      value => value,
+    ),
+  ],
   faultRate: [TEXT],
   beyondBudget: [SWITCH],
   exotic: [SWITCH],

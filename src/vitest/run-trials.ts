@@ -52,7 +52,9 @@ async function runUntilFailure(options: RunTrialsOptions): Promise<CampaignTotal
   for (const text of [...campaignWarnings(outcome.totals), ...outcome.clusterBugs.map(failureText)]) output.warn(text)
   for (const line of warningLines(outcome)) output.warn(line)
   if (outcome.failures.length === 0) signal?.throwIfAborted()
-  if (record.exitCode() !== ExitCode.Valid) throw new Error(errorText(outcome, output))
+  // `unknown` may accept single trials, but a scenario that never fires has tested nothing.
+  const hasNeverFired = options.scenario !== undefined && outcome.totals.unknown === outcome.totals.trials
+  if (record.exitCode() !== ExitCode.Valid || hasNeverFired) throw new Error(errorText(outcome, output))
   for (const text of [...output.errors, ...(request.unknown === 'warn' ? unknownLines(outcome) : [])]) output.warn(text)
   return outcome.totals
 }

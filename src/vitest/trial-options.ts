@@ -1,10 +1,13 @@
 /** The options of `runTrials`. Most have the name and the meaning of a flag of `trial run`. */
 import type { Workload } from '../../workloads/contract.ts'
 import type { GenerateOptions } from '../plan/generate-options.ts'
-import type { ExperimentFault } from '../service/injection/fault-catalogue.ts'
+import type { ExperimentFault } from '../plan/sweep/fault-catalogue.ts'
+import type { ScenarioStep } from '../plan/sweep/scenario.ts'
 
 /** The argument of `runTrials`. */
-export interface RunTrialsOptions extends Partial<Omit<GenerateOptions, 'workload' | 'small'>> {
+export interface RunTrialsOptions extends Partial<
+  Omit<GenerateOptions, 'workload' | 'small' | 'experiments' | 'scenario'>
+> {
   /** A workload made with `defineService` or `defineWorkload`, or the name of one in `config` or in this package. */
   readonly workload: Workload | string
   /**
@@ -62,10 +65,15 @@ export interface RunTrialsOptions extends Partial<Omit<GenerateOptions, 'workloa
   /** Path of a config file that defines the workload. Its trials then run on worker threads. */
   readonly config?: string
   /**
-   * Families of faults. A `command` also takes the faults of its sweep, such as `kill` and `refuse`.
+   * Families of faults. A service also takes the faults of its sweep, such as `kill` and `refuse`.
    * @default all, and the typical ones for a service with an `entry`
    */
   readonly faults?: readonly (GenerateOptions['families'][number] | ExperimentFault | 'broker-crash')[] | 'all' | 'none'
+  /**
+   * The only faults of each trial of a service. A trial in which one of them does not fire is unknown.
+   * @example [{ after: 'OffsetCommit', nth: 2, fault: 'broker-crash', leaderOf: 'orders' }]
+   */
+  readonly scenario?: readonly ScenarioStep[] | string
   /**
    * Number of experiments for a `command`.
    * @default each fault at each injection point, and a few pairs
@@ -89,7 +97,7 @@ export interface RunTrialsOptions extends Partial<Omit<GenerateOptions, 'workloa
    */
   readonly untilFailure?: boolean
   /**
-   * Stop after this many failing trials.
+   * Stop after this many failing trials. A duplicate of a service counts only after the first tier of its sweep.
    * @default 1
    */
   readonly maxFailures?: number

@@ -5,6 +5,7 @@
 import { deflateRawSync, inflateRawSync } from 'node:zlib'
 import { TrialError } from '../../base/trial-error.ts'
 import { ALL_FAMILIES, type GenerateOptions, hasClusterFamilies } from '../../plan/generate-options.ts'
+import { experimentText } from '../../plan/sweep/experiment.ts'
 import { isSeedOrigin, type SeedOrigin } from './seed-origin.ts'
 
 const PREFIX = 'd1'
@@ -22,6 +23,8 @@ const FLAGS: Flags = {
     const impliesExotic = isService === true && hasClusterFamilies(families) && options.exotic !== true
     return isInOrder && !impliesExotic && ['--faults', families.join() || 'none']
   },
+  scenario: steps =>
+    steps.every(one => (one.nth ?? one.leaderOf) === undefined) && ['--scenario', experimentText(steps)],
   faultRate: rate => ['--fault-rate', rate],
   chaosMs: ms => Number.isInteger(ms) && ms >= 100 && ms <= 3_600_000 && ['--sim-time', `${ms}ms`],
   operations: operations => operations <= 60_000 && ['--ops', String(operations)],

@@ -9,7 +9,9 @@ import {
   type GenerateOptions,
   PROFILE_NAMES,
 } from '../../plan/generate-options.ts'
-import { generatePlan } from '../../plan/generate-plan.ts'
+import type { Experiment } from '../../plan/sweep/experiment.ts'
+import { isScenario } from '../../plan/sweep/scenario.ts'
+import { planOfSeed } from '../../trial/users/scenario-trial.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { type Descent, isVariation, variedPlan } from '../../plan/vary-plan.ts'
 import { boundsOf } from '../../trial/follow/follow-violation.ts'
@@ -39,6 +41,7 @@ export const isSeedOrigin = isShaped({
     brokers: isOptional(isCount),
     defects: isOptional(isListOf(isText)),
     mends: isOptional(isListOf(isText)),
+    scenario: isOptional(isScenario),
   }),
   checkers: isOptional(isListOf(isText)),
   descent: isOptional(isShaped({ seed: isText, variations: isListOf(isVariation) })),
@@ -51,13 +54,20 @@ const defaultsOf = ({ name, isService }: Workload): GenerateOptions => ({
   families: isService === true ? ALL_FAMILIES : CLUSTER_FAMILIES,
 })
 
+interface OfSweep {
+  readonly experiment?: { readonly faults: Experiment } | undefined
+}
+
 export function originOf(
-  { seed, descent }: Pick<SeedOrigin, 'seed' | 'descent'>,
+  { seed, descent, experiment }: Pick<SeedOrigin, 'seed' | 'descent'> & OfSweep,
   { generate, checkers }: { readonly generate: GenerateOptions; readonly checkers?: readonly string[] | undefined },
   workload: Workload,
 ): SeedOrigin {
   const defaults = defaultsOf(workload)
-  const differing = Object.entries({ ...generate, workload: workload.name }).filter(
+  const { experiments: _, scenario = experiment?.faults, ...others } = generate
+  // The families do not change the plan of a scenario.
+  const deciding = { ...others, workload: workload.name, ...(scenario && { scenario, families: defaults.families }) }
+  const differing = Object.entries(deciding).filter(
     ([name, value]) => JSON.stringify(value) !== JSON.stringify(Reflect.get(defaults, name)),
   )
   return {
@@ -74,7 +84,7 @@ export function originOf(
 export async function planOfOrigin(origin: SeedOrigin, workload: Workload): Promise<Plan> {
   const { seed, descent, checkers, isFollowed } = origin
   const options = { ...defaultsOf(workload), ...origin.options }
-  const plan = descent ? variedPlan(seed, descent, options, workload) : generatePlan(seed, options, workload)
+  const plan = descent ? variedPlan(seed, descent, options, workload) : await planOfSeed(seed, options, workload)
   if (isFollowed !== true) return plan
   const judge = { shrinkBudget: 0, followWithin: boundsOf(options), failOnClusterBug: true }
   return (await judgePlan(plan, workload, { ...judge, ...(checkers && { checkers }) })).failure?.plan ?? plan

@@ -1,7 +1,7 @@
 /** Runs the experiment of a token on the current code of a service with a `command`. */
 import type { Workload } from '../../../workloads/contract.ts'
 import { prepareOut } from '../../artifacts/write-artifacts.ts'
-import type { PinnedFailure } from '../../service/injection/experiment-token.ts'
+import type { PinnedFailure } from '../../service/injection/live/experiment-token.ts'
 import type { TrialConfig } from '../../trial/input/load-config.ts'
 import type { TrialSummary } from '../campaign.ts'
 import type { CampaignOutput } from '../campaign-record.ts'

@@ -3,7 +3,8 @@ import { getEnvironmentData, parentPort } from 'node:worker_threads'
 import { reload } from '../../base/reload.ts'
 import { SERVER_WAITS } from '../../base/server-waits.ts'
 import type { CampaignJob, TrialSummary, WorkerOptions } from '../campaign.ts'
-import { createTrialRunner, type TrialHost } from '../campaign-trial.ts'
+import { createTrialRunner } from '../campaign-trial.ts'
+import type { TrialHost } from '../simulated-trial.ts'
 import { reportFileUses, WATCHED_THREADS } from './file-uses.ts'
 
 export type ToWorker =

@@ -15,6 +15,8 @@ import {
   isWholeWithin,
 } from '../../base/value-checks.ts'
 import { ALL_FAMILIES, FAULT_RATES, PROFILE_NAMES } from '../../plan/generate-options.ts'
+import { EXPERIMENT_FAULTS } from '../../plan/sweep/fault-catalogue.ts'
+import { isScenario } from '../../plan/sweep/scenario.ts'
 import { isVariation } from '../../plan/vary-plan.ts'
 import type { CampaignJob, WorkerOptions } from '../campaign.ts'
 import { SEARCHES } from '../search/blocks.ts'
@@ -68,11 +70,14 @@ const OPTIONS = {
     brokers: isWholeWithin(0, 9),
     exotic: isOptional(isFlag),
     metadata: isOneOf(undefined, 'kraft', 'zookeeper'),
+    experiments: isOptional(isListOf(isOneOf(...EXPERIMENT_FAULTS))),
+    scenario: isOptional(isScenario),
   }),
   search: isOptional(isOneOf(...SEARCHES)),
   checkers: isOptional(isListOf(isText)),
   shrinkBudget: isWholeWithin(0, 1_000_000),
   verifyEvery: isWholeWithin(0, 1_000_000),
+  sweepsEvery: isOptional(isWholeWithin(1)),
   follows: isOptional(isFlag),
   failOnClusterBug: isOptional(isFlag),
 }

@@ -14,6 +14,7 @@ import {
   isString,
   isText,
 } from '../../base/value-checks.ts'
+import { isScenario } from '../../plan/sweep/scenario.ts'
 import { planProblem } from '../../trial/input/plan-problems.ts'
 import { NOTE_LEVELS } from '../../trial/users/notes.ts'
 import { COMPARISON_METHODS, UNCOMPARED_REASONS } from '../../trial/users/sink-coverage.ts'
@@ -89,6 +90,9 @@ const TRIAL = {
   known: isListOf(isShaped({ anomaly: isString, mend: isString, link: isString })),
   owed: isTexts,
   reason: isOptional(isString),
+  experiment: isOptional(isShaped({ faults: isScenario, isInjected: isFlag, points: isTexts, sweep: isTexts })),
+  countsFrom: isOptional(isCount),
+  cause: isOptional(isText),
   followUps: isOptional(isCount),
   guided: isOptional(isTexts),
   nondeterminism: isOptional(isShaped({ first: isString, second: isString, checkpoint: isCount })),

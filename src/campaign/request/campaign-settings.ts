@@ -14,7 +14,7 @@ import { type Search, SEARCHES, type CampaignShard } from '../search/blocks.ts'
 import { readCorpus } from '../corpus-file.ts'
 import { duration, oneOf, wholeNumber } from '../../base/setting-values.ts'
 import type { Workload } from '../../../workloads/contract.ts'
-import { areAllCommands, experimentFaultsOf } from './command-settings.ts'
+import { areAllCommands, checkScenario, experimentFaultsOf } from './command-settings.ts'
 import { type GenerateFlags, generateOptionsOf } from './generate-settings.ts'
 
 /** Names and values are written as on the command line. */
@@ -66,6 +66,9 @@ export function campaignRequestOf(flags: CampaignSettings, subject: Subject): Ca
   const baseSeed = baseSeedOf(flags.seed)
   const trials = trialsOf(flags, hasDefaultSeeds)
   const search = searchOf(flags)
+  checkScenario(generate, workloads, search)
+  if (search === 'learning' && generate.experiments !== undefined)
+    throw new TrialError('usage', 'the search that learns takes only families in --faults', 'use --search random')
   const corpus = flags.corpus === undefined ? [] : readCorpus(flags.corpus, flags.corpus === flags.saveCorpus)
   return {
     out: flags.out,
@@ -93,6 +96,7 @@ export function campaignRequestOf(flags: CampaignSettings, subject: Subject): Ca
       // Beside simulated workloads the setting names their families.
       faults: experimentFaultsOf(hasOnlyCommands || faults === 'none' ? faults : undefined),
       rounds: flags.rounds === undefined ? undefined : wholeNumber('--rounds', flags.rounds, 0, 100_000),
+      scenario: generate.scenario,
       shrinks: flags.shrink,
       isolate: flags.isolate,
       allowRealServers: flags.allowRealServers,

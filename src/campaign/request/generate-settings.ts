@@ -2,7 +2,7 @@
 import { DEFECTS, type DefectId } from '../../config/defects.ts'
 import { KNOWN_ISSUES, type KnownIssueId } from '../../config/known-issues/known-issues.ts'
 import { MAX_BROKERS } from '../../config/given-settings.ts'
-import { CLUSTER_FAMILIES, type FaultFamily } from '../../nemesis/fault.ts'
+import { CLUSTER_FAMILIES } from '../../nemesis/fault.ts'
 import {
   ALL_FAMILIES,
   DEFAULT_GENERATE_OPTIONS,
@@ -12,6 +12,8 @@ import {
   hasClusterFamilies,
   PROFILE_NAMES,
 } from '../../plan/generate-options.ts'
+import { FAULT_NAMES, faultNamed } from '../../plan/sweep/fault-catalogue.ts'
+import { scenarioOf, type ScenarioStep } from '../../plan/sweep/scenario.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { duration, oneOf, wholeNumber } from '../../base/setting-values.ts'
 import { METADATA_MODES } from '../../config/cluster.ts'
@@ -20,6 +22,7 @@ export interface GenerateFlags {
   readonly metadata?: string
   readonly nodes?: string
   readonly faults?: string
+  readonly scenario?: string | readonly ScenarioStep[]
   readonly faultRate?: string
   readonly simTime?: string
   readonly ops?: string
@@ -57,9 +60,10 @@ export function knownIssueIds(values: readonly string[]): KnownIssueId[] {
   )
 }
 
-function families(text: string, hasServices: boolean): readonly FaultFamily[] {
-  if (text === 'all') return hasServices ? ALL_FAMILIES : CLUSTER_FAMILIES
-  if (text === 'none') return []
+/** A name that is both a family and a fault of the sweep means the family. */
+function faultsOf(text: string, hasServices: boolean): Pick<GenerateOptions, 'families' | 'experiments'> {
+  if (text === 'all') return { families: hasServices ? ALL_FAMILIES : CLUSTER_FAMILIES }
+  if (text === 'none') return { families: [] }
   const names = listed([text])
   if (names.length === 0)
     throw new TrialError(
@@ -67,15 +71,19 @@ function families(text: string, hasServices: boolean): readonly FaultFamily[] {
       '--faults takes a list of families, all or none',
       `families: ${ALL_FAMILIES.join(', ')}`,
     )
-  const chosen = new Set(names.map(name => oneOf('family of faults', name, ALL_FAMILIES)))
-  return ALL_FAMILIES.filter(family => chosen.has(family))
+  const known = [...new Set<string>([...ALL_FAMILIES, ...FAULT_NAMES])]
+  const chosen = new Set(names.map(name => oneOf('family of faults', name, known)))
+  const families = ALL_FAMILIES.filter(family => chosen.delete(family))
+  const experiments = FAULT_NAMES.filter(name => chosen.has(name)).map(faultNamed)
+  return { families, ...(experiments.length > 0 && { experiments }) }
 }
 
 /** @throws TrialError('usage') */
 export function generateOptionsOf(flags: GenerateFlags, workload: string, hasServices = false): GenerateOptions {
-  const chosen = families(flags.faults ?? 'all', hasServices)
+  const chosen = faultsOf(flags.faults ?? 'all', hasServices)
   // Whoever asks for all faults, or for any configuration, gets more than a typical cluster has.
-  const asksForAll = (flags.faults !== undefined && hasClusterFamilies(chosen)) || flags.configuration === 'any'
+  const asksForAll =
+    (flags.faults !== undefined && hasClusterFamilies(chosen.families)) || flags.configuration === 'any'
   return {
     ...DEFAULT_GENERATE_OPTIONS,
     workload,
@@ -83,7 +91,8 @@ export function generateOptionsOf(flags: GenerateFlags, workload: string, hasSer
     operations: flags.ops === undefined ? 0 : wholeNumber('--ops', flags.ops, 1, 60_000),
     chaosMs:
       flags.simTime === undefined ? 0 : within('--sim-time', duration('--sim-time', flags.simTime), 100, 3_600_000),
-    families: chosen,
+    ...chosen,
+    ...(flags.scenario !== undefined && { scenario: scenarioOf(flags.scenario) }),
     faultRate: oneOf<FaultRate>('fault rate', flags.faultRate ?? 'normal', FAULT_RATES),
     defects: defectIds(flags.defect ?? []),
     mends: knownIssueIds(flags.mend ?? []),

@@ -15,7 +15,7 @@ import { runWhatIf, WHAT_IF_BUDGET, type WhatIfBudget } from '../../artifacts/wh
 import { DEFAULT_OUT, planFileOf, prepareOut, prepareReport, toJson } from '../../artifacts/write-artifacts.ts'
 import { checkWritable, writeWhole } from '../../artifacts/write-file.ts'
 import { TrialError } from '../../base/trial-error.ts'
-import { firstDifference } from '../../campaign/campaign-trial.ts'
+import { firstDifference } from '../../campaign/simulated-trial.ts'
 import { lostTargets } from '../../trial/input/plan-problems.ts'
 import type { PinCheck } from '../../trial/pins/check-pin.ts'
 import { notesOf, noteTexts, warningsOn } from '../../trial/users/notes.ts'

@@ -17,7 +17,7 @@ import {
 import { configText, definitionText } from '../../init/config-text.ts'
 import { offerLines } from '../../init/offers.ts'
 import { sinkAssumptions } from '../../init/propose-sinks.ts'
-import { networkAbilities, surveyCommand } from '../../service/injection/survey-command.ts'
+import { networkAbilities, surveyCommand } from '../../service/injection/live/survey-command.ts'
 import { STORES } from '../../service/definition/stores.ts'
 import { evaluateConfig } from '../../trial/input/load-config.ts'
 import { lastLinesOf } from '../../trial/service-log.ts'

@@ -69,11 +69,14 @@ export function lossLines({ anomalies }: CampaignOutcome['totals']): readonly st
 /** For each service, what its verdict rests on. */
 export function sideEffectLines(outcome: CampaignOutcome, linesOf = sweepLines): readonly string[] {
   const sweeps = sweepTablesOf(outcome)
+  const commands = outcome.passes?.flatMap(({ workload, network }) => (network ? workload : [])) ?? []
   return Object.entries(outcome.workloads).flatMap(([name, { sideEffects, faultsAtWork }]) => [
     ...(sideEffects === undefined || sideEffects.places.length + (sideEffects.state?.length ?? 0) === 0
       ? []
       : [`side effects of ${name}:`, ...placeLines(sideEffects).map(line => `  ${line}`)]),
-    ...(sweeps.has(name) ? linesOf(sweeps.get(name)!) : faultsAtWork ? triedLines(name, faultsAtWork) : []),
+    ...(sweeps.has(name) ? linesOf(sweeps.get(name)!) : []),
+    // Each fault of real processes is in the table.
+    ...(faultsAtWork && !commands.includes(name) ? triedLines(name, faultsAtWork) : []),
   ])
 }
 

@@ -5,6 +5,8 @@ import { plannedJobs, planOfJob } from '../../campaign/jobs.ts'
 import { ALL_FAMILIES, hasClusterFamilies } from '../../plan/generate-options.ts'
 import { metadataOf } from '../../plan/metadata-mode.ts'
 import { allowsTypical } from '../../plan/service/typical-cluster.ts'
+import { positionAt, sweptFaults } from '../../plan/sweep/sweep-turns.ts'
+import { experimentText } from '../../plan/sweep/experiment.ts'
 import { releaseOfBuild } from '../../trial/released/releases.ts'
 import { BLOCK_TRIALS } from '../../campaign/search/blocks.ts'
 import { packageVersion } from '../command-context.ts'
@@ -55,12 +57,20 @@ export function listTrials(request: RunRequest, output: CliOutput): ExitCode {
     output.line(
       `${seed} ${workload.name}: ${count(plan.operations.length, 'operation')}, ` +
         `${count(plan.faults.length, 'fault')}; ` +
-        `${plan.swarm.join(', ')}`,
+        `${plan.swarm.join(', ')}${workload.isService === true ? replacementOf(job.index, request) : ''}`,
     )
   }
   if (search === 'learning')
     output.warn('further trials depend on the results of these; with --search random all are known in advance')
   return listed === 0 ? ExitCode.NothingRun : ExitCode.Valid
+}
+
+/** The length of a sweep is known only after the baseline, which `--list` does not run. */
+function replacementOf(index: number, { generate, workloads, search, kafka }: RunRequest): string {
+  if (generate.scenario !== undefined) return `; the scenario replaces these faults`
+  const hasSweep = search === 'random' && kafka === undefined && sweptFaults(generate).length > 0
+  const position = hasSweep ? positionAt(Math.floor(index / workloads.length), generate) : undefined
+  return position === undefined ? '' : `; experiment ${position + 1} of the sweep replaces these faults, if it exists`
 }
 
 /** The lines above a campaign: what is needed to run the same one again. */
@@ -74,7 +84,17 @@ export function printHeader(request: RunRequest, output: CliOutput): void {
       ? ` for ${timeSpan(request.timeMs)}`
       : ' until stopped'
   const part = shard === undefined ? '' : `; shard ${shard.index + 1} of ${shard.of}`
-  const { families, faultRate, profile, defects, mends: fixes, wire, beyondBudget } = generate
+  const {
+    families,
+    faultRate,
+    profile,
+    defects,
+    mends: fixes,
+    wire,
+    beyondBudget,
+    experiments = [],
+    scenario,
+  } = generate
   output.note(`kafka-trial ${packageVersion()}, build ${buildId()}, Node ${process.versions.node}`)
   const workers = request.starter === undefined ? count(jobs, 'worker') : `the workers of ${request.starter.shown}`
   output.note(`base seed ${baseSeed}; ${planned} of ${names}${until}; ${workers}${part}`)
@@ -91,7 +111,9 @@ export function printHeader(request: RunRequest, output: CliOutput): void {
     [
       ...(metadataOf(generate) === 'zookeeper' ? ['ZooKeeper mode'] : []),
       ...(typical.length === 0 ? [] : ['typical cluster for services (more with --exotic)']),
-      `faults ${hasAll ? all : families.join(',') || 'none'} at ${faultRate} rate`,
+      scenario === undefined
+        ? `faults ${hasAll ? all : [...families, ...experiments].join(',') || 'none'} at ${faultRate} rate`
+        : `scenario ${experimentText(scenario)}`,
       `configuration ${areAllTypical ? 'safe' : profile}`,
       `defects ${defects.join(',') || 'none'}`,
       `fixes ${fixes.join(',') || 'none'}`,

@@ -15,5 +15,15 @@ export interface DependencyFailure {
 export type DependencyObservation =
   /** An operation is about to be done. A fault that fires at this event hits this very operation. */
   | { readonly kind: 'dependency-used'; readonly client: string; readonly operations: readonly DependencyOperation[] }
-  /** A fault has hit it. */
+  /** A message is about to pass an injection point. Only in runs that ask for these points. */
+  | {
+      readonly kind: 'injection-point'
+      /** First without a feed, and then with each feed of its records. */
+      readonly names: readonly string[]
+      /** False: it belongs to no record, as a request to join a group. */
+      readonly isOfRecord: boolean
+      /** The broker or database; null for an HTTP call. */
+      readonly peer: string | null
+    }
+  /** A fault has hit an operation. */
   | (DependencyFailure & { readonly kind: 'dependency-failed' })

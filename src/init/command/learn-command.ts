@@ -1,7 +1,7 @@
 /** Learns the definition of a service that runs as a real process: a first draft from its files, then tries. */
 import { parseSink, sinkName } from '../../base/sink-name.ts'
 import type { PortProtocol } from '../../service/definition/definition.ts'
-import type { CommandSurvey, NetworkAbilities } from '../../service/injection/command-survey.ts'
+import type { CommandSurvey, NetworkAbilities } from '../../service/injection/live/command-survey.ts'
 import { OTHER_PROTOCOLS } from '../../service/runtime/routes.ts'
 import type { Draft } from '../draft.ts'
 import { guessedValue } from '../learners/variable-values.ts'

@@ -33,6 +33,8 @@ export interface GatewayConnectionOptions {
   /** In ZooKeeper mode brokers also serve versions that Kafka 4.0 removed. */
   readonly readsOldVersions?: boolean
   readonly socket: ClientSocket | undefined
+  /** Called with each request before the tap sees it. */
+  readonly onRequest?: ((frame: Frame) => void) | undefined
 }
 
 export class GatewayConnection {
@@ -107,6 +109,7 @@ export class GatewayConnection {
 
   private send(frame: Frame): void {
     const { tap, connection } = this.inside!
+    this.options.onRequest?.(frame)
     connection.send(tap.request(frame))
     tap.sent()
   }

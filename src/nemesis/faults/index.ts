@@ -24,8 +24,10 @@ import { pause } from './pause.ts'
 import { replaceDisk } from './replace-disk.ts'
 import { restart } from './restart.ts'
 import { rollingRestart } from './rolling-restart.ts'
+import { delayMessage, dropMessage } from './service-messages.ts'
 import { slow } from './slow.ts'
 import { stall } from './stall.ts'
+import { stallReplication } from './stall-replication.ts'
 import { swizzle } from './swizzle.ts'
 import { removeVoter, replaceVoter } from './voters.ts'
 
@@ -33,10 +35,13 @@ export const FAULTS = [
   networkPartition,
   clog,
   swizzle,
+  stallReplication,
   slow,
   breakConnections,
   halfOpen,
   holdMessage,
+  delayMessage,
+  dropMessage,
   crash,
   pause,
   restart,

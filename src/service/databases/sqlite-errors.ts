@@ -10,7 +10,11 @@ const IOERR_WRITE = IOERR | (3 << 8)
 const MAX_SUBJECT = 400
 
 /** For one connection to a file. @returns what is called before a statement runs, and gives the error that it gets */
-export function sqliteErrors(env: Env, dependencies: Dependencies) {
+export function sqliteErrors(
+  env: Env,
+  dependencies: Dependencies,
+  onWrite: (name: string, ids: readonly number[]) => void,
+) {
   /** Of the open transaction. */
   let [hasLock, hasWritten, ids] = [false, false, [] as readonly number[]]
   return (statement: Statement): SqliteFailure | undefined => {
@@ -23,6 +27,7 @@ export function sqliteErrors(env: Env, dependencies: Dependencies) {
     const text = statement.expanded()
     ids = [...new Set([...ids, ...idsIn(text)])]
     const subject = text.replace(/\s+/g, ' ').trim().slice(0, MAX_SUBJECT)
+    if (isWrite) onWrite([verb, ...classified.writes].join(' '), ids)
     const injected = dependencies.use(env, { client: env.node, operations, subject, ids })
     // Another process, such as a backup, has the lock. An open transaction stays open.
     if (injected?.error === 'SQLITE_BUSY') return new SqliteFailure(BUSY)

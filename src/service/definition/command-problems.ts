@@ -51,7 +51,7 @@ function checkWaits(definition: ServiceDefinition, programs: readonly ProgramDef
   for (const field of ['outageMs', 'recoveryMs'] as const) {
     const value = definition[field]
     if (value === undefined) continue
-    needsCommand(field)
+    if (field === 'recoveryMs') needsCommand(field)
     if (!Number.isInteger(value) || value < MIN_WAIT_MS || value > MAX_WAIT_MS)
       refuse(`has ${field}: ${shown(value)}`, `a whole number of milliseconds from ${MIN_WAIT_MS} to ${MAX_WAIT_MS}`)
   }

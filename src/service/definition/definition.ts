@@ -204,8 +204,8 @@ export interface ServiceDefinition extends ProgramDefinition, FeedOptions {
    */
   readonly isolate?: boolean | IsolationDefinition
   /**
-   * Only with `command`: for how long a database, host or broker keeps failing, unless the service gives up earlier.
-   * @default 10000
+   * For how long a database, host or broker keeps failing in the experiments `refuse` and `delay`.
+   * @default 10000 for a `command`; in virtual time 15000 for `refuse`, and 35000 for `delay`
    */
   readonly outageMs?: number
   /**

@@ -1,9 +1,8 @@
-/** Reads the frames between a real process and a broker, and finds the records that each concerns. */
+/** Reads the frames between a service and a broker, and finds the records that each concerns. */
 import { decodeSubscription } from '../../kafka/client/group/consumer-protocol.ts'
 import { partitionName } from '../../base/partition-name.ts'
 import type { Frame } from '../../env/network.ts'
 import { ApiKey, apiName } from '../../kafka/protocol/api-keys.ts'
-import { decodeRequest, decodeResponse } from '../../kafka/protocol/frame-bytes.ts'
 import { baseOffsetOf } from '../../kafka/protocol/records/record-batch.ts'
 import { unlessMalformed } from '../../kafka/wire/tap/decode.ts'
 import type { NamedPartition } from '../../kafka/wire/tap/log-names.ts'
@@ -11,14 +10,7 @@ import { ConnectionTap, type TappedExchange, type Subscriber } from '../../kafka
 import { possibleIdsOf } from '../traces.ts'
 import { noteTopics, type RequestedTopics } from '../traffic/requested-topics.ts'
 import { dataIn } from '../traffic/seen-records.ts'
-import type { ProcessActivity } from './process-activity.ts'
-import type { RecordTracker, Step } from './record-tracker.ts'
-
-/** Of one connection. */
-export interface StepReader {
-  request(bytes: Uint8Array): readonly Step[]
-  response(bytes: Uint8Array): readonly Step[]
-}
+import type { Step, StepReader } from './step.ts'
 
 /** What the connections of one process share. */
 export interface KafkaProcess {
@@ -29,14 +21,22 @@ export interface KafkaProcess {
   readonly inTransaction: Map<string, Set<number>>
 }
 
+/** Knows where the records of the input lie. */
+export interface RecordOffsets {
+  readonly has: (id: number) => boolean
+  reads?(group: string, topic: string): void
+  liesAt(id: number, partition: string, offset: number): void
+  /** The records that a commit of this offset would pass for the first time. */
+  passedBy(group: string, partition: string, offset: number): readonly number[]
+}
+
 export interface KafkaSurroundings {
-  readonly tracker: RecordTracker
+  readonly tracker: RecordOffsets
   readonly topics: RequestedTopics
-  readonly activity: ProcessActivity
+  readonly activity?: { staysMember(group: string): void; fetches(): void }
   topicOf(id: string): string | undefined
 }
 
-const CORRELATION_ID_AT = 4
 /** These requests are injection points only for the records that they carry or commit. */
 const OF_RECORDS: ReadonlySet<number> = new Set([
   ApiKey.Fetch,
@@ -46,11 +46,10 @@ const OF_RECORDS: ReadonlySet<number> = new Set([
   ApiKey.EndTxn,
 ])
 
-export class KafkaSteps implements StepReader, Subscriber {
+export class KafkaSteps implements StepReader<Frame>, Subscriber {
   private readonly process: KafkaProcess
   private readonly around: KafkaSurroundings
   private readonly tap: ConnectionTap
-  private readonly asked = new Map<number, Frame>()
   private found: Step[] = []
   private produceTimeoutMs = 0
 
@@ -60,50 +59,43 @@ export class KafkaSteps implements StepReader, Subscriber {
     this.tap = new ConnectionTap().subscribe(undefined, noteTopics(around.topics, around.topicOf), this)
   }
 
-  request(bytes: Uint8Array): readonly Step[] {
-    this.process.hasConnected = true
+  request(frame: Frame): readonly Step[] {
     this.found = []
-    const frame = unlessMalformed(() => decodeRequest(bytes.slice()))
-    // The response may have another version.
-    if (frame === undefined || frame.apiKey === ApiKey.ApiVersions) return []
-    this.asked.set(frame.correlationId, frame)
     this.tap.request(frame)
     return this.found
   }
 
-  response(bytes: Uint8Array): readonly Step[] {
+  response(frame: Frame): readonly Step[] {
     this.found = []
-    const correlationId = new DataView(bytes.buffer, bytes.byteOffset).getInt32(CORRELATION_ID_AT)
-    const request = this.asked.get(correlationId)
-    this.asked.delete(correlationId)
-    const frame = request && unlessMalformed(() => decodeResponse(bytes.slice(), request.apiKey, request.apiVersion))
-    if (frame !== undefined) this.tap.response(frame)
+    this.tap.response(frame)
     return this.found
   }
 
-  any({ apiKey, onResponse }: TappedExchange): void {
-    if (OF_RECORDS.has(apiKey)) return
-    const add = (): void => void this.found.push({ kind: 'start', protocol: 'kafka', name: apiName(apiKey), ids: [] })
+  any({ apiKey, request, onResponse }: TappedExchange): void {
+    if (OF_RECORDS.has(apiKey) || apiKey === ApiKey.ApiVersions) return
+    const timeoutMs = 'sessionTimeoutMs' in request ? request.sessionTimeoutMs : undefined
+    const step: Step = { kind: 'start', protocol: 'kafka', name: apiName(apiKey), ids: [], timeoutMs }
+    const add = (): void => void this.found.push(step)
     add()
     onResponse(add)
   }
 
   heartbeat({ request: { groupId } }: TappedExchange<'heartbeat'>): void {
-    this.around.activity.staysMember(groupId)
+    this.around.activity?.staysMember(groupId)
   }
 
   joinGroup({ request: { groupId, protocols } }: TappedExchange<'joinGroup'>): void {
-    this.around.activity.staysMember(groupId)
+    this.around.activity?.staysMember(groupId)
     for (const { metadata } of protocols)
       for (const topic of unlessMalformed(() => decodeSubscription(metadata))?.topics ?? [])
-        this.around.tracker.reads(groupId, topic)
+        this.around.tracker.reads?.(groupId, topic)
   }
 
   consumerGroupHeartbeat({
     request: { groupId, subscribedTopicNames },
   }: TappedExchange<'consumerGroupHeartbeat'>): void {
-    this.around.activity.staysMember(groupId)
-    for (const topic of subscribedTopicNames ?? []) this.around.tracker.reads(groupId, topic)
+    this.around.activity?.staysMember(groupId)
+    for (const topic of subscribedTopicNames ?? []) this.around.tracker.reads?.(groupId, topic)
   }
 
   membership({ onResponse }: TappedExchange<'membership'>): void {
@@ -112,7 +104,7 @@ export class KafkaSteps implements StepReader, Subscriber {
 
   read({ onResponse }: TappedExchange<'read'>): void {
     this.process.isReading = true
-    this.around.activity.fetches()
+    this.around.activity?.fetches()
     onResponse(({ fetched }) => {
       for (const { data, ...named } of fetched) {
         const ids = this.place(named, data.records, 0)

@@ -1,15 +1,19 @@
-/** Reads the bytes between a real process and its database, and finds the records that each statement concerns. */
+/** Reads the bytes between a service and its database, and finds the records that each statement concerns. */
 import type { Outside } from '../../../workloads/outside.ts'
 import type { Env } from '../../env/env.ts'
 import type { Observation } from '../../env/observation.ts'
-import type { Wire } from '../runtime/process/contract.ts'
 import { ObservedStatements } from '../databases/observed-statements.ts'
 import { STORE_TRIALS } from '../databases/store-host.ts'
 import { possibleIds } from '../feeds/encoded-ids.ts'
 import type { ByteTap, HttpRequest } from '../runtime/runtime.ts'
 import { idsIn, traceOfCall } from '../traces.ts'
-import type { StepReader } from './kafka-steps.ts'
-import type { Step } from './record-tracker.ts'
+import type { Step, StepReader } from './step.ts'
+
+/** The database at the other end of a connection. */
+interface Wire {
+  readonly protocol: Step['protocol']
+  readonly peer: string
+}
 
 type Statement = Extract<Observation, { readonly kind: 'service-queried' }>
 

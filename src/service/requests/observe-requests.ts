@@ -13,6 +13,7 @@ export function observeRequests(
   runtime: ServiceRuntime,
   { env, outside }: Pick<ClientContext, 'env' | 'outside'>,
   { name, root }: { readonly name: string; readonly root: string },
+  onRequest: (id: number) => void,
 ): Pick<Surroundings, 'listens' | 'followAccepted'> {
   return {
     listens: port => LOAD_BALANCER.of(outside).add({ program: name, env, port }),
@@ -25,6 +26,7 @@ export function observeRequests(
       let pieces: Uint8Array[] | undefined = []
       return {
         received() {
+          onRequest(id)
           env.observe({ kind: 'service-requested', id, method, path, body: request.body.slice(0, MAX_SHOWN) })
         },
         sends(bytes, send) {

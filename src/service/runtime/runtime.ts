@@ -2,7 +2,7 @@
 import type { Micros } from '../../base/time.ts'
 import type { Env } from '../../env/env.ts'
 import type { HTTP_ERRORS } from '../../env/injected-errors.ts'
-import type { Connection } from '../../env/network.ts'
+import type { Connection, Frame } from '../../env/network.ts'
 import type { ConnectionTap } from '../../kafka/wire/tap/tap.ts'
 import type { ConnectionObserver } from '../databases/sqlite/connection.ts'
 import type { Storage } from '../databases/sqlite/storage.ts'
@@ -101,6 +101,12 @@ export interface ByteTap {
   received(bytes: Uint8Array): void
 }
 
+/** Sees each message of one connection before a fault can refuse, delay or drop it. */
+export interface MessageGate {
+  readonly request: (frame: Frame) => void
+  readonly response: (frame: Frame) => void
+}
+
 /** What a service needs of its surroundings. */
 export interface Surroundings {
   readonly env: Env
@@ -122,6 +128,8 @@ export interface Surroundings {
   readonly hasOldVersions?: boolean
   /** Follows a connection to a broker; undefined: another protocol is spoken there. */
   followBroker(host: string, port: number): ConnectionTap | undefined
+  /** Undefined: no fault aims at single messages of a connection to this broker or database. */
+  gate?(address: Address): MessageGate | undefined
   /** Follows the bytes of a connection to any other host of the simulation, for traces. */
   followBytes?(address: Address): ByteTap | undefined
   /** Follows the bytes of a connection that a server of the service has accepted. */

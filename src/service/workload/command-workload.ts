@@ -49,7 +49,7 @@ export function commandWorkload(
   workloadOf: (definition: ServiceDefinition) => Workload,
 ): Workload {
   const { definition } = service
-  const { compare: _compare, ...usual } = workloadOf(definition)
+  const { compare: _compare, injectionPoints: _injectionPoints, ...usual } = workloadOf(definition)
   const learned = (outside: ReadonlyOutside): ServiceDefinition => LEARNED.in(outside) ?? definition
   return {
     ...usual,

@@ -60,6 +60,7 @@ import { observeRun } from '../observation/observe-run.ts'
 import { COMPARISON } from '../verdict/comparison.ts'
 import { compareRun } from '../verdict/compare-run.ts'
 import { TRAFFIC } from '../traffic/service-traffic.ts'
+import { ProcessPoints } from '../injection/process-points.ts'
 import { SimulatedReferences } from './simulated-references.ts'
 
 const FEEDERS = 2
@@ -179,6 +180,8 @@ function workloadOf(definition: ServiceDefinition, runtime: ServiceRuntime, part
     restartsAfter: end => restartsAfter(programs, end),
     runUserCheck: (history, outside) =>
       runUserCheck(definition, history, outside, { databases: databasesIn(outside), requests: sentRequests(outside) }),
+    injectionPoints: runs => references.injectionPoints(runs),
+    outageMs: definition.outageMs,
     async compare(trial, runs, stateCheck) {
       if (!trial.isDrained || TRAFFIC.in(trial.outside) === undefined) return
       const observed = observeRun(definition, trial)
@@ -252,6 +255,7 @@ function runProgram(
     feeders: [...feederHosts(FEEDERS), CALLER_HOST],
     standIns: new Map(Object.entries(definition.standIns ?? {}).map(([id, path]) => [id, resolve(folder, path)])),
     sqlite,
+    points: ProcessPoints.of(context, definition),
     expected: {
       deployment: run.deployment,
       lateTopics: context.topics.flatMap(({ name, createdAt }) => (createdAt === undefined ? [] : [name])),

@@ -12,6 +12,7 @@ import { DELAYED_CALLS, MAX_CALL_US } from '../dependencies/delayed-calls.ts'
 import { DEPENDENCIES } from '../dependencies/dependencies.ts'
 import { type ReadRequest, RequestReader, statusIn } from '../dependencies/http-requests.ts'
 import { jsonIn } from '../feeds/responses.ts'
+import type { ProcessPoints } from '../injection/process-points.ts'
 import { TRIAL_FEEDS } from '../feeds/trial-feeds.ts'
 import type { ByteTap, CallFate, HttpRequest, Surroundings } from '../runtime/runtime.ts'
 import { idsIn, isTelemetry, traceOfCall, TRACES } from '../traces.ts'
@@ -34,12 +35,25 @@ const CALLERS = new OutsideKey('service-callers', () => new Map<string, NoteCall
 
 type Context = Pick<ClientContext, 'env' | 'outside'>
 
-export function followCalls(context: Context, program: string, traffic: ServiceTraffic) {
+interface Caller {
+  readonly name: string
+  readonly points: ProcessPoints | undefined
+}
+
+export function followCalls(context: Context, { name, points }: Caller, traffic: ServiceTraffic) {
   const { env, outside } = context
-  const note = noteCalls(context, program, traffic)
+  const noteCall = noteCalls(context, name, traffic)
+  const note: NoteCall = (request, status, isInternal) => {
+    noteCall(request, status, isInternal)
+    if (status !== null && status < 300) points?.call('after', request)
+  }
   CALLERS.of(outside).set(env.node, note)
   const surroundings: Pick<Surroundings, 'calls' | 'called'> = {
-    calls: request => (isTelemetry(request) ? undefined : fateOf(context, request, note)),
+    calls(request) {
+      if (isTelemetry(request)) return undefined
+      points?.call('before', request)
+      return fateOf(context, request, note)
+    },
     called(call) {
       const { response, isOfRegistry } = TRIAL_FEEDS.in(outside)!.respond(call)
       if (isOfRegistry || isTelemetry(call)) return response

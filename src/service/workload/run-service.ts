@@ -32,6 +32,7 @@ import { brokerErrors } from '../traffic/broker-errors.ts'
 import { followCalls } from './follow-calls.ts'
 import type { ServiceRuntime, Surroundings } from '../runtime/runtime.ts'
 import { noteSqliteRefusals, noteSqliteWrites } from '../databases/written-rows.ts'
+import type { ProcessPoints } from '../injection/process-points.ts'
 import type { Expectations } from '../traffic/expectations.ts'
 
 const GRACE_MS = 10_000
@@ -50,6 +51,8 @@ export interface ServiceProgram extends StartOptions {
   readonly stores: readonly StoreName[]
   readonly sqlite: SqliteStart | undefined
   readonly expected: Expectations
+  /** Undefined: the run does not ask for injection points. */
+  readonly points: ProcessPoints | undefined
 }
 
 /** A service may create its tables when it starts. Their seeded rows are then inserted before it gets a record. */
@@ -101,8 +104,8 @@ export function* runService(runtime: ServiceRuntime, context: ClientContext, pro
   const surroundings = TRIAL_FEEDS.in(outside)!
   const observed = observeService(runtime, context, program.root)
   const subscribers = [seeding(context, surroundings), ...dependencySubscribers(context), { read: endAtLivelock }]
-  const calls = followCalls(context, program.name, traffic)
-  const requests = observeRequests(runtime, context, program)
+  const calls = followCalls(context, program, traffic)
+  const requests = observeRequests(runtime, context, program, id => program.points?.requested(id))
   const brokers = spec.config.bootstrapServers ?? []
   const termination = new Termination(runtime, context, program)
   const process = runtime.start(
@@ -123,6 +126,7 @@ export function* runService(runtime: ServiceRuntime, context: ClientContext, pro
         port === BROKER_PORT && brokers.includes(host)
           ? observed.follow(host, traffic.follow(program.name, env, host).subscribe(undefined, ...subscribers))
           : undefined,
+      gate: address => program.points?.gate(address),
       followBytes(address) {
         const tap = observed.followBytes(address)
         return address.port === POSTGRES_PORT ? (traffic.lateWork?.followStatements(tap, new SentWrites()) ?? tap) : tap
@@ -175,7 +179,7 @@ function sqliteFollower(
     if (path !== undefined) opened(path)
     return {
       attached: opened,
-      fails: sqliteErrors(env, DEPENDENCIES.of(outside)),
+      fails: sqliteErrors(env, DEPENDENCIES.of(outside), (...write) => program.points?.writesToSqlite(...write)),
       refused: noteSqliteRefusals(env, outside),
       runs: noteSqliteWrites(env, outside, observed.followSqlite()),
       wrote(phase) {

@@ -14,7 +14,9 @@ import type { RunObservation } from '../observation/observation.ts'
 import { observeRun } from '../observation/observe-run.ts'
 import { CALLER_HOST } from '../requests/sent-requests.ts'
 import { WAITS_LONG } from '../traffic/expectations.ts'
-import { IS_INPUT_SENT } from '../../../workloads/outside.ts'
+import { IS_INPUT_SENT, type ReadonlyOutside } from '../../../workloads/outside.ts'
+import type { SurveyedPoints } from '../../config/injection-point.ts'
+import { POINT_SURVEY, PointSurvey } from '../injection/point-survey.ts'
 
 const MAX_RECENT_RUNS = 12
 const MIN_BASELINE_STEPS = 60
@@ -41,24 +43,23 @@ export class SimulatedReferences {
   private readonly shared: Partial<Record<'baseline' | 'repeated' | 'idle' | 'concurrent', RunObservation>> = {}
   /** The report of a failure runs its trial again, also without each of its faults, and needs the same serial runs. */
   private readonly recent = new Map<string, RunObservation>()
+  private points: SurveyedPoints | undefined = undefined
 
   constructor(definition: ServiceDefinition) {
     this.definition = definition
   }
 
+  /** The baseline of the verdict also shows them, so they cost no run of their own. */
+  async injectionPoints(runs: ControlRuns): Promise<SurveyedPoints> {
+    await this.baseline(runs)
+    return this.points!
+  }
+
   of(trial: RunObservation, runs: ControlRuns): ReferenceRuns {
-    const { definition, shared, recent } = this
-    const { records, feeds } = definition
-    const operations = records?.[1] ?? Math.max(MIN_BASELINE_STEPS, BASELINE_STEPS_PER_FEED * feeds.length)
+    const { definition, shared, recent, operations } = this
     const observed = async (run: Promise<FinishedRun>) => observeRun(definition, await run)
-    const serial = (input: 'baseline' | 'trial', changes: Partial<SerialInput>) => {
-      const given = { ...PATIENT, ...changes }
-      const lastsUs = Math.max(given.endsAt, given.steps?.at(-1)?.at ?? 0)
-      const variant = (input === 'trial' ? 2 : 0) + (given.skipsGeneratedKeys ? 1 : 0)
-      const outside = new Map([...SERIAL_INPUT.given(given), ...IS_INPUT_SENT.given(false)])
-      return observed(runs.serial({ operations, input, sender: CALLER_HOST, variant, lastsUs }, outside))
-    }
-    const baseline = async () => (shared.baseline ??= await serial('baseline', { followsRows: true }))
+    const serial = (input: 'baseline' | 'trial', changes: Partial<SerialInput>) => this.serial(runs, input, changes)
+    const baseline = () => this.baseline(runs)
     return {
       baseline,
       async repeatedBaseline() {
@@ -81,6 +82,34 @@ export class SimulatedReferences {
       concurrentBaseline: async () => (shared.concurrent ??= await observed(runs.baseline(operations))),
       withoutFaults: () => observed(runs.withoutFaults()),
     }
+  }
+
+  private get operations(): number {
+    const { records, feeds } = this.definition
+    return records?.[1] ?? Math.max(MIN_BASELINE_STEPS, BASELINE_STEPS_PER_FEED * feeds.length)
+  }
+
+  private async baseline(runs: ControlRuns): Promise<RunObservation> {
+    if (this.shared.baseline !== undefined) return this.shared.baseline
+    const survey = new PointSurvey()
+    const run = await this.serial(runs, 'baseline', { followsRows: true }, POINT_SURVEY.given(survey))
+    this.points = survey.result()
+    return (this.shared.baseline = run)
+  }
+
+  private async serial(
+    runs: ControlRuns,
+    input: 'baseline' | 'trial',
+    changes: Partial<SerialInput>,
+    more: ReadonlyOutside = new Map(),
+  ): Promise<RunObservation> {
+    const { definition, operations } = this
+    const given = { ...PATIENT, ...changes }
+    const lastsUs = Math.max(given.endsAt, given.steps?.at(-1)?.at ?? 0)
+    const variant = (input === 'trial' ? 2 : 0) + (given.skipsGeneratedKeys ? 1 : 0)
+    const outside = new Map([...SERIAL_INPUT.given(given), ...IS_INPUT_SENT.given(false), ...more])
+    const options = { operations, input, sender: CALLER_HOST, variant, lastsUs }
+    return observeRun(definition, await runs.serial(options, outside))
   }
 }
 

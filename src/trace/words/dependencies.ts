@@ -8,6 +8,7 @@ const MAX_SUBJECT = 160
 export const DEPENDENCY_WORDS: WordsFor<DependencyObservation> = {
   'dependency-used': ({ client, operations }) =>
     unlisted(() => `sees the next ${OPERATIONS[operations[0]!]} of ${client}`),
+  'injection-point': ({ names }) => unlisted(() => `is at the injection point ${names[0]}`),
   'dependency-failed': ({ operation, error, subject }) => ({
     kind: 'failed',
     weight: 1,

@@ -8,12 +8,15 @@
  *   service-rebalanced-in-work  a consumer lost partitions after a write, before it committed the offset, or could not
  *                               commit it because of a rebalance
  *   database-killed-at-commit   the database was killed between a COMMIT and its response
+ *   service-got-injected-error  a statement, call, send or commit has failed by a fault
  */
 import { partitionName } from '../../base/partition-name.ts'
 import { type Micros, US_PER_MS } from '../../base/time.ts'
 import type { Observation, ObservationKind, ObservationOf, Observer } from '../../env/observation.ts'
 import { ApiKey } from '../../kafka/protocol/api-keys.ts'
 import type { MarkCounts } from './coverage.ts'
+
+export const GOT_INJECTED_ERROR = 'service-got-injected-error'
 
 const SOON_US = 10 * US_PER_MS
 /** The group has given the partitions to another member, or is about to. */
@@ -30,6 +33,7 @@ const KINDS: ReadonlySet<ObservationKind> = new Set<ObservationKind>([
   'client-rebalance',
   'process-stopped',
   'database-commit',
+  'dependency-failed',
 ])
 
 /** What a process has done last. */
@@ -58,6 +62,7 @@ export class ServiceCoverage implements Observer {
   }
 
   observe(event: Observation, node: string, _incarnation: number, time: Micros): void {
+    if (event.kind === 'dependency-failed') return this.hit(GOT_INJECTED_ERROR)
     if (event.kind === 'database-commit') return this.commits(event, node, time)
     if (event.kind === 'process-stopped' && this.durable?.host === node && time - this.durable.time < ANSWER_US)
       return this.hit('database-killed-at-commit')

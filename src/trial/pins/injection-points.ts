@@ -34,7 +34,11 @@ export class InjectionPoints implements Observer {
   private readonly points: InjectionPoint[] = []
 
   constructor({ faults }: Pick<Plan, 'faults'>) {
-    this.events = [...WORK_STEPS, ...faults.flatMap(({ when }) => ('at' in when ? [] : [onAnyHost(when.on)]))]
+    this.events = [
+      { kind: 'injection-point' },
+      ...WORK_STEPS,
+      ...faults.flatMap(({ when }) => ('at' in when ? [] : [onAnyHost(when.on)])),
+    ]
   }
 
   wants(kind: ObservationKind): boolean {

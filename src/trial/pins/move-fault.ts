@@ -49,7 +49,24 @@ const EVENTS_OF_PROGRAMS: readonly TriggerEvent['kind'][] = [
 
 /** One list of plans for each event, the fault's own event first. */
 export function plansWithMoved(fault: Fault, run: RunWithPoints): Plan[][] {
+  const own = 'at' in fault.when ? undefined : fault.when.on
+  if (own?.kind === 'injection-point') return [atOwnEvent(fault, run), atOtherPoints(fault, own.name ?? '', run)]
   return [atOwnEvent(fault, run), ...WORK_STEPS.map(step => atStep(fault, step, run))]
+}
+
+/** The first occurrence of each other injection point of a record, on the same side of its request. */
+function atOtherPoints(fault: Fault, own: string, run: RunWithPoints): Plan[] {
+  const [side = ''] = own.split(' ')
+  const firsts = new Map<string, InjectionPoint>()
+  for (const point of pointsFor(fault, { kind: 'injection-point' }, run)) {
+    const [name] = point.event.kind === 'injection-point' && point.event.isOfRecord ? point.event.names : []
+    if (name?.startsWith(side) === true && name !== own && !firsts.has(name)) firsts.set(name, point)
+  }
+  return [...firsts]
+    .slice(0, MAX_POINTS)
+    .map(([name, point]) =>
+      withMoved(fault, fault.action, { on: { kind: 'injection-point', name }, nth: 1, point }, run),
+    )
 }
 
 const predecessorOf = ({ when }: Fault, { faults }: Plan): Fault | undefined =>

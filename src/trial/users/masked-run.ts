@@ -15,13 +15,19 @@ export async function runMasked<Options extends RunOptions>(
 ): Promise<TrialResult> {
   // Only users' code reads files.
   if (workload.isAsync !== true) return run(options)
-  const hosts = [...plan.cluster.servers, ...plan.clients].map(({ host }) => host)
-  keepVisible([workload.name, ...hosts, ...plan.topics.map(({ name }) => name)])
-  try {
+  return withMaskedErrors(plan, workload, async () => {
     const result = await run({ ...options, observers: (options.observers ?? []).map(maskedObserver) })
     // The other fields hold only what the simulator has named, and runs are compared and repeated by them.
     const { results, findings, history } = result
     return { ...result, ...masked({ results, findings, history }) }
+  })
+}
+
+export async function withMaskedErrors<T>(plan: Plan, workload: Workload, run: () => Promise<T>): Promise<T> {
+  const hosts = [...plan.cluster.servers, ...plan.clients].map(({ host }) => host)
+  keepVisible([workload.name, ...hosts, ...plan.topics.map(({ name }) => name)])
+  try {
+    return await run()
   } catch (error) {
     if (!isError(error)) throw masked(error)
     for (const field of ['stack', 'message', 'hint'])

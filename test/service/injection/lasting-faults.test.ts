@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url'
 import { afterAll, describe, expect, it } from 'vitest'
 import type { Repetition, Sweep } from '../../../src/base/sweep.ts'
 import { defineService } from '../../../src/index.ts'
-import { readExperimentToken } from '../../../src/service/injection/experiment-token.ts'
+import { readExperimentToken } from '../../../src/service/injection/live/experiment-token.ts'
 import { emptyFolder, ENTRY, removeFolders, trial } from '../../cli/run-cli.ts'
 import { LONG, NIGHTLY } from '../../long.ts'
 

@@ -4,13 +4,13 @@ import type { TriedExperiment } from '../../../src/base/sweep.ts'
 import { sweepTable } from '../../../src/base/sweep-table.ts'
 import { experimentFaultsOf } from '../../../src/campaign/request/command-settings.ts'
 import { INJECTED_ERRORS } from '../../../src/env/injected-errors.ts'
-import { experimentText } from '../../../src/service/injection/experiment.ts'
-import { BASIC_FAULTS, EXPERIMENT_FAULTS } from '../../../src/service/injection/fault-catalogue.ts'
-import type { InjectionPoint } from '../../../src/service/injection/injection-point.ts'
-import { planSweep } from '../../../src/service/injection/plan-sweep.ts'
-import { refusalOf } from '../../../src/service/injection/refusals.ts'
-import { withConfirmation } from '../../../src/service/injection/run-findings.ts'
-import { SweepQueue } from '../../../src/service/injection/sweep-queue.ts'
+import { experimentText } from '../../../src/plan/sweep/experiment.ts'
+import { BASIC_FAULTS, EXPERIMENT_FAULTS } from '../../../src/plan/sweep/fault-catalogue.ts'
+import type { InjectionPoint } from '../../../src/config/injection-point.ts'
+import { planSweep } from '../../../src/plan/sweep/plan-sweep.ts'
+import { refusalOf } from '../../../src/plan/sweep/refusals.ts'
+import { withConfirmation } from '../../../src/service/injection/live/run-findings.ts'
+import { SweepQueue } from '../../../src/service/injection/live/sweep-queue.ts'
 
 const around = (name: string, point: Omit<InjectionPoint, 'name'>): InjectionPoint[] =>
   ['before', 'after'].map(phase => ({ ...point, name: `${phase} ${name}` }))
@@ -72,7 +72,7 @@ it('a refusal is an error that the real server gives for that operation', () => 
     { kind: 'commit' },
   ] as const
   const refusals = protocols.flatMap(protocol =>
-    shapes.map(shape => refusalOf({ name: '', ids: [], protocol, ...shape }, 'host')),
+    shapes.map(shape => refusalOf({ name: '', protocol, ...shape }, { host: 'host' }, 1)),
   )
   expect(refusals.filter(({ error, operation }) => !INJECTED_ERRORS[error].operations.includes(operation))).toEqual([])
   expect(refusals.filter(({ once }) => once)).toEqual([])

@@ -1,6 +1,6 @@
 /** The evidence by which a stall is told from a service that backs off. */
 import { expect, it } from 'vitest'
-import { ProcessActivity } from '../../../src/service/injection/process-activity.ts'
+import { ProcessActivity } from '../../../src/service/injection/live/process-activity.ts'
 
 function activityAt() {
   let now = 0

@@ -1,7 +1,7 @@
 /** What is learned from the experiments without faults. */
 import { expect, it } from 'vitest'
-import { processBaselineOf } from '../../../src/service/injection/process-baseline.ts'
-import { RecordTracker } from '../../../src/service/injection/record-tracker.ts'
+import { processBaselineOf } from '../../../src/service/injection/live/process-baseline.ts'
+import { RecordTracker } from '../../../src/service/injection/live/record-tracker.ts'
 
 it('holds a write for the whole period of automatic commits, whenever the record came', () => {
   let now = 0

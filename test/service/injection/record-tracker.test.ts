@@ -1,6 +1,6 @@
 /** A request whose record the service consumes itself is acknowledged twice: by the response, and by a commit. */
 import { expect, it } from 'vitest'
-import { RecordTracker } from '../../../src/service/injection/record-tracker.ts'
+import { RecordTracker } from '../../../src/service/injection/live/record-tracker.ts'
 
 it('takes neither the response for the commit of a record, nor for the end of the work', () => {
   let now = 1

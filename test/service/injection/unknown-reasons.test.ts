@@ -1,8 +1,8 @@
 /** What keeps a pass of real processes from being valid. */
 import { expect, it } from 'vitest'
-import { whyTooFew } from '../../../src/service/injection/sweep-queue.ts'
+import { whyTooFew } from '../../../src/service/injection/live/sweep-queue.ts'
 import { type Trace, traceOfRow } from '../../../src/service/traces.ts'
-import { rejectedFeeds } from '../../../src/service/injection/survey-rejections.ts'
+import { rejectedFeeds } from '../../../src/service/injection/live/survey-rejections.ts'
 
 const IDS = [1_000_001, 1_000_002, 1_000_003]
 const record = (topic: string, id: number): Trace => ({ place: `topic ${topic}`, text: String(id) })

@@ -11,8 +11,8 @@ import {
   type JudgedTrial,
   type ServiceOptions,
 } from '../../../src/index.ts'
-import { readExperimentToken, experimentToken } from '../../../src/service/injection/experiment-token.ts'
-import { runSweep } from '../../../src/service/injection/run-sweep.ts'
+import { readExperimentToken, experimentToken } from '../../../src/service/injection/live/experiment-token.ts'
+import { runSweep } from '../../../src/service/injection/live/run-sweep.ts'
 import { judgePlan } from '../../../src/trial/judge-trial.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
 import { baselinePlan } from '../../../src/trial/users/control-runs.ts'

@@ -5,9 +5,9 @@ import { forgetSecrets } from '../../../../../src/base/secrets.ts'
 import type { Plan } from '../../../../../src/plan/plan.ts'
 import { type Call, maskedCall, originalCall } from '../../../../../src/service/runtime/process/secrets/masked-call.ts'
 import { Masks } from '../../../../../src/service/runtime/process/secrets/masks.ts'
-import { secretsInData } from '../../../../../src/service/injection/recording-warnings.ts'
+import { secretsInData } from '../../../../../src/service/injection/live/recording-warnings.ts'
 import { stepOfCall } from '../../../../../src/service/injection/statement-steps.ts'
-import { withCurrentNames } from '../../../../../src/service/injection/stored-names.ts'
+import { withCurrentNames } from '../../../../../src/service/injection/live/stored-names.ts'
 import { idsIn, traceOfCall } from '../../../../../src/service/traces.ts'
 
 const SECRETS = [

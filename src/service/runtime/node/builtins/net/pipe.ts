@@ -8,6 +8,7 @@ import { GatewayConnection, isBadRequest } from '../../../../../kafka/wire/gatew
 import { Authentication, SCRAM_PASSWORD } from '../../../../../kafka/wire/sasl/authentication.ts'
 import type { Incarnation } from '../../incarnation.ts'
 import type { Address, ByteTap } from '../../../runtime.ts'
+import { FailingConnection } from './failing-connection.ts'
 
 export interface Pipe {
   readonly isOpen: boolean
@@ -34,11 +35,16 @@ export interface PipeEnd {
 export function openPipe(incarnation: Incarnation, { host, port }: Address, end: PipeEnd): Pipe {
   const { env, surroundings } = incarnation
   const tap = surroundings.followBroker(host, port)
-  const connection = env.network.connect(host, port)
+  const gate = surroundings.gate?.({ host, port })
+  const direct = env.network.connect(host, port)
+  // The tap of a broker injects its errors, so the gate must see a request before the tap does.
+  const behindTap = tap === undefined ? gate : gate && { response: gate.response }
+  const connection = behindTap === undefined ? direct : new FailingConnection(env, direct, behindTap)
   if (tap === undefined) return new ChunkPipe(connection, end, surroundings.followBytes?.({ host, port }))
   const gateway = new GatewayConnection({
     connect: () => ({ connection, tap }),
     addressOf: () => undefined,
+    onRequest: gate?.request,
     readsOldVersions: surroundings.hasOldVersions === true,
     socket: {
       opened: () => end.opened(),

@@ -1,0 +1,159 @@
+/** Plans, runs, shrinks and reports one trial of a campaign on the simulated cluster. */
+import type { Workload } from '../../workloads/contract.ts'
+import { causeCodeOf, type SeededFailure } from '../artifacts/report-failure.ts'
+import { originOf } from '../artifacts/seeds/seed-origin.ts'
+import type { Plan } from '../plan/plan.ts'
+import { experimentText } from '../plan/sweep/experiment.ts'
+import { hasRandomTrials } from '../plan/sweep/sweep-turns.ts'
+import { besideClusterBugs } from '../trial/attribution/cluster-bugs.ts'
+import { isDuplicate } from '../trial/duplicates.ts'
+import { type Judged, judgePlan, type JudgeOptions } from '../trial/judge-trial.ts'
+import { runTrial } from '../trial/run-plan.ts'
+import type { ShrunkFailure } from '../trial/shrink-failure.ts'
+import type { TrialResult } from '../trial/trial-result.ts'
+import { planOfSeed, recordPointNames, surveyPoints, wasInjected } from '../trial/users/scenario-trial.ts'
+import type { CampaignJob, TrialSummary, WorkerOptions } from './campaign.ts'
+import { planOfJob } from './jobs.ts'
+import { type SweepTurn, sweepTurnOf } from './sweep-trials.ts'
+import { summaryOf } from './trial-summary.ts'
+import { reportInWorker } from './worker-report.ts'
+
+/** Callbacks from a running trial to its campaign. */
+export interface TrialHost {
+  /** Called before a failure is shrunk. Returns false when it equals an earlier failure, and so need not be shrunk. */
+  readonly onFailure: (summary: TrialSummary) => Promise<boolean>
+  /** Called before each execution of a smaller plan, with the number of executions including this one. */
+  readonly onExecution: (executions: number) => void
+  /** True stops shrinking. */
+  readonly isInterrupted?: () => boolean
+  /** Called as long as virtual time advances, so that an executor can tell a trial that hangs. */
+  readonly onProgress?: () => void
+}
+
+export interface Running {
+  readonly judge: JudgeOptions
+  readonly host: TrialHost
+}
+
+export class SimulatedTrial {
+  private readonly job: CampaignJob
+  private readonly options: WorkerOptions
+  private readonly workload: Workload
+  private readonly running: Running
+  private readonly started = performance.now()
+  private turn: SweepTurn | undefined = undefined
+  /** What the campaign needs to know of a failure before it is shrunk. */
+  private beforeShrinking: Pick<TrialSummary, 'cause' | 'countsFrom'> = {}
+  private isRepeated = false
+
+  constructor(job: CampaignJob, options: WorkerOptions, workload: Workload, running: Running) {
+    this.job = job
+    this.options = options
+    this.workload = workload
+    this.running = running
+  }
+
+  async run(): Promise<TrialSummary> {
+    const { job, options, workload } = this
+    const { judge, host } = this.running
+    this.turn = await sweepTurnOf(job, options, workload, this.progress)
+    const plan = await this.plan()
+    const judged = await judgePlan(plan, workload, { ...judge, mayShrink: (...found) => this.mayShrink(...found) })
+    const { result, failure } = judged
+    const isVerified = options.verifyEvery > 0 && job.index % options.verifyEvery === 0
+    const again = isVerified ? await runTrial(await this.plan(), workload, judge) : undefined
+    const nondeterminism = again && differenceOf(result, again)
+    const summary = summaryOf(result, performance.now() - this.started)
+    const failed = failure === undefined ? {} : this.failing(result, failure)
+    const { isRepeated, turn } = this
+    const reported =
+      failed.failure === undefined || isRepeated
+        ? undefined
+        : await reportInWorker(failed.failure, workload, options, host.onProgress)
+    const reason = result.verdict === 'valid' ? await this.whyUntested(plan, result) : undefined
+    return {
+      ...job,
+      ...summary,
+      ...followingOf(judged),
+      ...failed,
+      ...(turn?.experiment && { experiment: { ...turn.experiment, isInjected: wasInjected(plan, result) } }),
+      ...(reason !== undefined && { verdict: 'unknown', reason }),
+      ...(reported && { reported }),
+      ...(isRepeated && { isRepeated }),
+      ...(nondeterminism && { nondeterminism }),
+    }
+  }
+
+  private get progress(): Pick<JudgeOptions, 'progress'> {
+    const { progress } = this.running.judge
+    return progress === undefined ? {} : { progress }
+  }
+
+  private async plan(): Promise<Plan> {
+    const { job, options, workload, turn } = this
+    const scenario = turn?.experiment?.faults ?? options.generate.scenario
+    if (scenario === undefined) return planOfJob(job, options.generate, workload)
+    return planOfSeed(job.seed, { ...options.generate, scenario }, workload, this.progress)
+  }
+
+  /** A user who names a fault must not get a valid trial in which it did not happen. */
+  private async whyUntested(plan: Plan, result: TrialResult): Promise<string | undefined> {
+    const { generate } = this.options
+    const { scenario } = generate
+    const hasNoFault = this.turn !== undefined && this.turn.experiment === undefined && !hasRandomTrials(generate)
+    if (!hasNoFault && (scenario === undefined || wasInjected(plan, result))) return undefined
+    const names = recordPointNames(await surveyPoints(this.workload)).join(', ') || 'none'
+    const what = scenario ? `'${experimentText(scenario)}' did not fire` : 'the chosen faults fit no injection point'
+    return `${what}; the injection points of a record are: ${names}`
+  }
+
+  private failing(result: TrialResult, shrunk: ShrunkFailure): Partial<TrialSummary> {
+    const { job, options, workload, turn } = this
+    const origin = originOf({ ...job, ...turn }, options, workload)
+    const failure: SeededFailure = { ...shrunk, origin: shrunk.followed ? { ...origin, isFollowed: true } : origin }
+    const beside = options.failOnClusterBug === true ? undefined : besideClusterBugs(result)
+    return beside === undefined ? { failure, ...this.beforeShrinking } : { ...beside, clusterBug: failure }
+  }
+
+  private async mayShrink(result: TrialResult, failure: ShrunkFailure): Promise<boolean> {
+    const { job, options, workload, turn } = this
+    if (turn !== undefined) {
+      // A service with one duplicate has them in many trials, and a traced run for each would take long.
+      const cause = isDuplicate(failure.finding) ? undefined : await causeCodeOf(failure, workload, options)
+      this.beforeShrinking = isDuplicate(failure.finding)
+        ? { countsFrom: turn.firstTierEnd }
+        : { ...(cause && { cause }) }
+    }
+    const summary = summaryOf(result, performance.now() - this.started)
+    this.isRepeated = !(await this.running.host.onFailure({ ...job, ...summary, ...this.failing(result, failure) }))
+    return !this.isRepeated
+  }
+}
+
+function followingOf({ result, failure, followUps }: Judged): Partial<TrialSummary> {
+  const guided = [...new Set(result.guides?.filter(({ status }) => status === 'bad').map(({ anomaly }) => anomaly))]
+  const marks = {
+    ...result.marks,
+    'violation-followed': 1,
+    ...(failure?.followed === undefined ? {} : { 'violation-reached-clients': 1 }),
+  }
+  return { ...(guided.length === 0 ? {} : { guided }), ...(followUps === 0 ? {} : { followUps, marks }) }
+}
+
+/** Compares two runs of the same plan; undefined when they do not differ. */
+function differenceOf(first: TrialResult, second: TrialResult): TrialSummary['nondeterminism'] {
+  const isSame = first.digests.events === second.digests.events && first.digests.history === second.digests.history
+  if (isSame) return undefined
+  return {
+    first: first.digests.events,
+    second: second.digests.events,
+    checkpoint: firstDifference(first.checkpoints, second.checkpoints),
+  }
+}
+
+/** Index of the first checkpoint that differs; if one list is the beginning of the other, the shorter length. */
+export function firstDifference(a: readonly string[], b: readonly string[]): number {
+  const length = Math.min(a.length, b.length)
+  for (let index = 0; index < length; index++) if (a[index] !== b[index]) return index
+  return length
+}

@@ -1,0 +1,89 @@
+/** Decides which trials of a simulated service are the experiments of its sweep, and sums up their results. */
+import type { Workload } from '../../workloads/contract.ts'
+import type { Sweep, TriedExperiment } from '../base/sweep.ts'
+import { type Experiment, experimentText } from '../plan/sweep/experiment.ts'
+import { planSweep } from '../plan/sweep/plan-sweep.ts'
+import { hasRandomTrials, positionAt, sweptFaults, turnsFor } from '../plan/sweep/sweep-turns.ts'
+import type { RunOptions } from '../trial/run-plan.ts'
+import { recordPointNames, surveyPoints } from '../trial/users/scenario-trial.ts'
+import type { CampaignJob, WorkerOptions } from './campaign.ts'
+import type { TrialRecord } from './trial-record.ts'
+
+/** Each experiment names the whole sweep, so that any shard or part of a file gives a table. */
+export interface TrialExperiment {
+  readonly faults: Experiment
+  readonly isInjected: boolean
+  /** The injection points of a record, in their order. */
+  readonly points: readonly string[]
+  /** All experiments of the sweep, such as `kill before OffsetCommit`. */
+  readonly sweep: readonly string[]
+}
+
+export interface SweepTurn {
+  /** Undefined: the trial is a random combination of faults. */
+  readonly experiment: Omit<TrialExperiment, 'isInjected'> | undefined
+  /** The index of the first trial of the campaign after the first tier. */
+  readonly firstTierEnd: number
+}
+
+/** @returns undefined if the workload has no sweep in this campaign */
+export async function sweepTurnOf(
+  { index, seed }: CampaignJob,
+  { generate, sweepsEvery, search }: WorkerOptions,
+  workload: Workload,
+  progress: Pick<RunOptions, 'progress'>,
+): Promise<SweepTurn | undefined> {
+  const faults = sweptFaults(generate)
+  if (sweepsEvery === undefined || workload.injectionPoints === undefined || faults.length === 0) return undefined
+  if (search === 'learning' || generate.scenario !== undefined) return undefined
+  const survey = await surveyPoints(workload, progress)
+  const { singles, firstTier } = planSweep(survey.points, { faults, seed })
+  const position = positionAt(Math.floor(index / sweepsEvery), generate)
+  const chosen =
+    position === undefined ? undefined : singles[hasRandomTrials(generate) ? position : position % singles.length]
+  return {
+    experiment: chosen && { faults: chosen, points: recordPointNames(survey), sweep: singles.map(experimentText) },
+    firstTierEnd: turnsFor(firstTier.length, generate) * sweepsEvery,
+  }
+}
+
+/** The experiments that the trials of one workload have tried. */
+export class SweepTally {
+  private readonly experiment: TrialExperiment
+  /** A sweep that repeats keeps the first run of each outcome, so that it does not grow without end. */
+  private readonly tried = new Map<string, TriedExperiment>()
+
+  constructor(first: TrialExperiment) {
+    this.experiment = first
+  }
+
+  add({ verdict, wallMs, failure }: TrialRecord, { faults, isInjected }: TrialExperiment): void {
+    const round = experimentText(faults)
+    const key = `${round} ${verdict} ${isInjected}`
+    const seconds = Math.round(wallMs) / 1_000
+    if (!this.tried.has(key))
+      this.tried.set(key, {
+        round,
+        faults: 1,
+        isInjected,
+        verdict,
+        seconds,
+        ...(failure && { anomaly: failure.anomaly }),
+      })
+  }
+
+  get result(): Sweep {
+    const { points, sweep } = this.experiment
+    const tried = [...this.tried.values()].sort((a, b) => sweep.indexOf(a.round) - sweep.indexOf(b.round))
+    const untried = sweep.filter(text => !tried.some(({ round }) => round === text))
+    const isComplete = untried.length === 0
+    return {
+      moments: points,
+      planned: sweep.length,
+      tried,
+      isComplete,
+      untried,
+      ...(!isComplete && { cutShort: 'seeds' }),
+    }
+  }
+}

@@ -1,0 +1,53 @@
+/** A place at which a fault can be injected: before a request of a service arrives, or before its response does. */
+import type { Millis } from '../base/time.ts'
+
+export interface InjectionPoint {
+  /** Such as `after Fetch orders`, `before OffsetCommit`, `before postgres COMMIT` or `after JoinGroup`. */
+  readonly name: string
+  /**
+   * `write`: it is a side effect, or makes others count. `commit`: of offsets. `start`: any other request to a broker,
+   * such as those that join a group.
+   */
+  readonly kind: 'fetch' | 'read' | 'write' | 'commit' | 'start'
+  readonly protocol: 'kafka' | 'http' | 'postgres' | 'mysql' | 'mongodb' | 'redis' | 'sqlite'
+  /** Only of a Produce request. */
+  readonly acks?: number | undefined
+  /** The timeout of a Produce request, or the session timeout of a JoinGroup request. */
+  readonly timeoutMs?: Millis | undefined
+  /** The topic as its Produce request names it, or the origin of a call. */
+  readonly scope?: string | undefined
+  /** It is the COMMIT of a database. */
+  readonly endsTransaction?: true | undefined
+  /** Only some records of the baseline have reached it, so a fault waits for any record of its experiment. */
+  readonly isBranch?: boolean
+  /** It has no id, or no target of the baseline has reached it, so it may not come again. */
+  readonly isUncertain?: boolean
+}
+
+/** What the baseline of a simulated service has shown. */
+export interface SurveyedPoints {
+  /** In the order in which they first came, each with the number of its occurrences. */
+  readonly points: readonly (InjectionPoint & { readonly count: number })[]
+  readonly commitsByTimer: boolean
+}
+
+/** A message that comes more often for one record is a loop, whose further turns are alike. */
+export const MAX_OCCURRENCES = 3
+/** A commit that comes later after the work counts as one that a timer makes. */
+export const PERIODIC_MS = 250
+
+/** @param feed only if the service has several */
+export const pointName = (point: string, occurrence: number, feed: string | undefined): string =>
+  `${point}${occurrence > 1 ? ` #${occurrence}` : ''}${feed === undefined ? '' : ` for ${feed}`}`
+
+/** Such a request belongs to no record, so its experiment restarts the service to bring it about. */
+export const isOfStart = ({ kind }: Pick<InjectionPoint, 'kind'>): boolean => kind === 'start'
+
+const wordsOf = (name: string): readonly string[] => name.split(/[ /]/)
+
+/** In `pattern`, a `*` stands for one word or one segment of a path, such as a UUID or a secret. */
+export function fitsPoint(name: string, pattern: string): boolean {
+  if (name === pattern || !pattern.includes('*')) return name === pattern
+  const [words, wanted] = [wordsOf(name), wordsOf(pattern)]
+  return words.length === wanted.length && wanted.every((word, at) => word === '*' || word === words[at])
+}

@@ -1,0 +1,141 @@
+/** The faults of a plan that make up one fault of the catalogue in virtual time. */
+import { type Micros, type Millis, msToUs } from '../../base/time.ts'
+import type { InjectionPoint } from '../../config/injection-point.ts'
+import type { ActionOf, FaultAction, Occurrence, Target } from '../../nemesis/fault.ts'
+import { type Chain, RECEIVER, SENDER } from '../scenarios/services.ts'
+import type { AimedFault } from './experiment.ts'
+import type { ExperimentFault } from './fault-catalogue.ts'
+import { refusalOf } from './refusals.ts'
+
+/** The rest of the process goes on for this time while a write is held. */
+const HOLD_US = msToUs(1_000)
+/** Longer than the usual interval of automatic commits. */
+const TIMER_HOLD_US = msToUs(7_000)
+const MOMENT_US = msToUs(1)
+const RESTART_US = msToUs(50)
+/** Longer than the session of a broker in a typical cluster, so that a follower becomes the leader. */
+const BROKER_DOWN_US = msToUs(6_000)
+/** The controller has elected the new leaders by then, and the brokers know them. */
+const ELECTION_US = msToUs(300)
+/** After a session has expired, another instance needs this time to take over and to work. */
+const TAKE_OVER_US = msToUs(6_000)
+const BEYOND_TIMEOUT_US = msToUs(1_000)
+/** Longer than the retries of kafkajs. */
+const REFUSAL_MS = 15_000
+/** Longer than the request timeout of most clients. */
+const DELAY_MS = 35_000
+
+export interface FaultSetting {
+  /** The machines of all instances. */
+  readonly instances: readonly string[]
+  readonly sessionMs: Millis
+  readonly replicaLagMs: Millis
+  readonly commitsByTimer: boolean
+  /** As the user has set it. */
+  readonly outageMs: Millis | undefined
+}
+
+interface Aim extends FaultSetting, Pick<AimedFault, 'leaderOf'> {
+  readonly point: InjectionPoint
+  readonly nth: number
+}
+
+const isBefore = ({ point }: Aim): boolean => point.name.startsWith('before')
+const isCall = ({ point }: Aim): boolean => point.protocol === 'http'
+
+const atPoint = ({ point, nth }: Aim, name = point.name): Occurrence => ({
+  on: { kind: 'injection-point', name },
+  nth,
+  after: 0,
+})
+const atRequest = (aim: Aim): Occurrence => atPoint(aim, aim.point.name.replace(/^after/, 'before'))
+
+/** What happens to the response of a call is decided when the call is made. */
+function callError(aim: Aim, error: ActionOf<'http-error'>['error'], delayUs?: Micros): Chain {
+  const action = { kind: 'http-error', target: SENDER, operation: 'call', error, once: true } as const
+  return [{ when: atRequest(aim), action: { ...action, ...(delayUs && { delayUs }), durationUs: 0 } }]
+}
+
+function delay(aim: Aim, durationUs: Micros): Chain {
+  if (isCall(aim)) return callError(aim, 'late', durationUs)
+  if (aim.point.protocol === 'sqlite') return []
+  return [{ when: atPoint(aim), action: { kind: 'delay-message', target: SENDER, durationUs } }]
+}
+
+function drop(aim: Aim): Chain {
+  if (isCall(aim)) return callError(aim, isBefore(aim) ? 'reset-before' : 'reset-after')
+  return [{ when: atPoint(aim), action: { kind: 'drop-message', target: SENDER } }]
+}
+
+/** The second fault waits for the first, so both move together when a pin or shrinking moves the first. */
+function whileHeld(aim: Aim, held: Chain, after: Micros, actionFor: (instance: Target) => FaultAction): Chain {
+  if (held.length === 0) return [{ when: atPoint(aim), action: actionFor(SENDER) }]
+  const when = { on: { kind: 'fault' }, nth: 1, after, since: 0 } as const
+  return [...held, { when, action: actionFor({ role: 'struck', pick: 0 }) }]
+}
+
+export const killOf = (target: Target, durationUs = RESTART_US): FaultAction => ({
+  kind: 'crash',
+  machine: false,
+  target,
+  durationUs,
+})
+
+const brokerOf = ({ leaderOf }: Aim): Target => (leaderOf ? { role: 'leader', ...leaderOf, pick: 0 } : RECEIVER)
+
+const CHAINS: Readonly<Record<ExperimentFault, (aim: Aim) => Chain>> = {
+  kill(aim) {
+    if (!isBefore(aim)) return whileHeld(aim, [], 0, killOf)
+    // A commit by a timer, or by code that does not wait, passes a record whose write is still on its way.
+    const heldUs = aim.point.kind !== 'write' ? 0 : aim.commitsByTimer ? TIMER_HOLD_US : HOLD_US
+    return whileHeld(aim, isCall(aim) ? callError(aim, 'no-response') : delay(aim, heldUs + MOMENT_US), heldUs, killOf)
+  },
+
+  cut: drop,
+
+  pause(aim) {
+    const durationUs = msToUs(aim.sessionMs) + TAKE_OVER_US
+    // The timers of a paused process wait too, so its request arrives after the pause.
+    const held = isCall(aim) ? [] : delay(aim, MOMENT_US)
+    return whileHeld(aim, held, 0, target => ({ kind: 'pause', target, durationUs }))
+  },
+
+  deploy(aim) {
+    const held = isCall(aim) && !isBefore(aim) ? [] : delay(aim, HOLD_US)
+    return whileHeld(aim, held, 0, target => ({ kind: 'deploy', target, gapUs: RESTART_US }))
+  },
+
+  crash(aim) {
+    const crash = { when: atPoint(aim), action: killOf(brokerOf(aim), BROKER_DOWN_US) }
+    if (aim.leaderOf !== undefined) return [crash]
+    if (aim.point.acks !== 1 || isBefore(aim)) return [...drop(aim), crash]
+    // Followers fetch within a millisecond, so otherwise no crash would show what acks=1 risks.
+    const stall = { kind: 'stall-replication', target: RECEIVER, durationUs: BROKER_DOWN_US } as const
+    return [{ when: atRequest(aim), action: stall }, crash]
+  },
+
+  refuse(aim) {
+    const { point, instances, outageMs = REFUSAL_MS } = aim
+    // The errors of brokers and of hosts outside are injected at their clients, and any instance may get the record.
+    const isOfClients = point.protocol === 'kafka' || point.protocol === 'http'
+    const targets = isOfClients ? instances.map(host => ({ host })) : [point.protocol === 'sqlite' ? SENDER : RECEIVER]
+    return targets.map(target => ({ when: atPoint(aim), action: refusalOf(point, target, msToUs(outageMs)) }))
+  },
+
+  delay: aim => delay(aim, msToUs(aim.outageMs ?? DELAY_MS)),
+
+  'stall-replication'(aim) {
+    // Followers that lag for so long leave the ISR, and the request gets its response then.
+    const durationUs = msToUs(Math.min(aim.point.timeoutMs ?? Infinity, 1.5 * aim.replicaLagMs)) + BEYOND_TIMEOUT_US
+    return [{ when: atPoint(aim), action: { kind: 'stall-replication', target: brokerOf(aim), durationUs } }]
+  },
+
+  'move-leader'(aim) {
+    const action: FaultAction = aim.leaderOf
+      ? { kind: 'move-leader', target: { role: 'isr-follower', ...aim.leaderOf, pick: 0 }, scope: 'partition' }
+      : { kind: 'move-leader', target: { role: 'other-broker', pick: 0 }, scope: 'all' }
+    return [...(aim.leaderOf ? [] : delay(aim, ELECTION_US)), { when: atPoint(aim), action }]
+  },
+}
+
+export const chainOf = (fault: ExperimentFault, aim: Aim): Chain => CHAINS[fault](aim)

@@ -1,0 +1,74 @@
+/** Which faults a sweep injects at which injection points, and in which order. */
+import { below, draw32 } from '../../base/random.ts'
+import { rootOf } from '../seed-random.ts'
+import type { AimedFault, Experiment } from './experiment.ts'
+import { EXPERIMENT_FAULTS, type ExperimentFault, FAULT_CATALOGUE } from './fault-catalogue.ts'
+import { type InjectionPoint, isOfStart } from '../../config/injection-point.ts'
+
+const PAIRS = 3
+/** Generated records differ, so a fault that one of them survives may harm another. */
+const INPUTS_PER_FAULT = 3
+
+export interface SweepRequest {
+  readonly faults: readonly ExperimentFault[]
+  readonly seed: string
+  readonly hasGeneratedInput?: boolean
+  /** Absent: the whole sweep. A larger number is filled with pairs of faults. */
+  readonly length?: number | undefined
+}
+
+export interface SweepPlan {
+  readonly experiments: readonly Experiment[]
+  /** Those at writes and commits, which come first. */
+  readonly firstTier: readonly Experiment[]
+  /** Each single fault of the whole sweep, whatever its length. */
+  readonly singles: readonly Experiment[]
+}
+
+export function planSweep(points: readonly InjectionPoint[], request: SweepRequest): SweepPlan {
+  const { faults, seed, hasGeneratedInput = false } = request
+  const chosen = EXPERIMENT_FAULTS.filter(fault => faults.includes(fault))
+  const tier = (among: (fault: ExperimentFault) => readonly InjectionPoint[]): readonly Experiment[] =>
+    inTurn(chosen.map(fault => among(fault).map(({ name }) => [{ fault, point: name }])))
+  const isFirstTier = ({ kind }: InjectionPoint): boolean => kind === 'write' || kind === 'commit'
+  const firstTier = tier(fault => recordPointsFor(fault, points).filter(isFirstTier))
+  const ofRecords = [...firstTier, ...tier(fault => recordPointsFor(fault, points).filter(one => !isFirstTier(one)))]
+  // These experiments kill the service first, which a user who leaves out that fault does not want.
+  const startPoints = faults.includes('kill') ? points.filter(isOfStart) : []
+  const ofStart = tier(fault => startPoints.filter(one => FAULT_CATALOGUE[fault].ofStart?.(one) === true))
+  const singles = [...ofRecords, ...ofStart]
+  if (ofRecords.length === 0) return { experiments: [], firstTier, singles: [] }
+  const brief = ofRecords.filter(([aimed]) => FAULT_CATALOGUE[aimed!.fault].isLasting !== true)
+  const repeated = Array.from({ length: hasGeneratedInput ? INPUTS_PER_FAULT - 1 : 0 }, () => brief).flat()
+  const pair = (index: number): Experiment => drawPair(ofRecords, seed, index)
+  const whole = [...ofRecords, ...repeated, ...Array.from({ length: PAIRS }, (_, at) => pair(at)), ...ofStart]
+  const { length = whole.length } = request
+  return { experiments: Array.from({ length }, (_, at) => whole[at] ?? pair(at)), firstTier, singles }
+}
+
+export const recordPointsFor = (fault: ExperimentFault, points: readonly InjectionPoint[]): readonly InjectionPoint[] =>
+  FAULT_CATALOGUE[fault].ofRecord(points.filter(point => !isOfStart(point)))
+
+/**
+ * The kinds of fault take turns, so that a sweep which is cut short has tried each. Leader moves come last, because
+ * they leave all leaders on one broker, whose crash would then hit the coordinator too.
+ */
+function inTurn(byFault: readonly (readonly Experiment[])[]): readonly Experiment[] {
+  const turnOf = ([aimed]: Experiment, at: number): number => (aimed!.fault === 'move-leader' ? 1e6 + at : at)
+  return byFault
+    .flatMap(experiments => experiments.map((experiment, at) => ({ experiment, turn: turnOf(experiment, at) })))
+    .sort((a, b) => a.turn - b.turn)
+    .map(({ experiment }) => experiment)
+}
+
+/** The first fault comes before the work on the record is done, so that the second finds it at work again. */
+function drawPair(singles: readonly Experiment[], seed: string, index: number): Experiment {
+  const { rootKey } = rootOf(seed)
+  const all = singles.flat()
+  const pick = (among: readonly AimedFault[], purpose: string): AimedFault =>
+    among[below(draw32(rootKey, purpose, index), among.length)]!
+  const interrupting = all.filter(
+    ({ fault, point }) => (fault === 'kill' || fault === 'pause') && point.startsWith('before'),
+  )
+  return [pick(interrupting.length > 0 ? interrupting : all, 'first'), pick(all, 'second')]
+}

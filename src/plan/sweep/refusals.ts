@@ -1,0 +1,48 @@
+/** The error with which a database, a host or a broker keeps refusing a request. The real server could give each. */
+import type { ActionOf } from '../../nemesis/fault.ts'
+import type { Micros } from '../../base/time.ts'
+import type { Target } from '../../nemesis/target.ts'
+import type { InjectionPoint } from '../../config/injection-point.ts'
+
+type Refusal = ActionOf<'sql-error' | 'store-error' | 'http-error' | 'broker-error'>
+type Choice = readonly [kind: Refusal['kind'], operation: Refusal['operation'], error: Refusal['error']]
+
+/** @param target the machine on which the operation is observed */
+export function refusalOf(step: InjectionPoint, target: Target, durationUs: Micros): Refusal {
+  const [kind, operation, error] = choiceFor(step)
+  const { scope } = step
+  return {
+    kind,
+    operation,
+    error,
+    ...(scope !== undefined && { scope }),
+    target,
+    once: false,
+    durationUs,
+  }
+}
+
+/** Each error comes at once. One that comes after a timeout would leave time for only a few retries. */
+function choiceFor({ protocol, kind, endsTransaction }: InjectionPoint): Choice {
+  switch (protocol) {
+    case 'http':
+      return ['http-error', 'call', '503']
+    case 'kafka':
+      // Clients retry the other errors of Produce for minutes, so the service would never see them.
+      return kind === 'commit'
+        ? ['broker-error', 'offset-commit', 'COORDINATOR_NOT_AVAILABLE']
+        : ['broker-error', 'produce', 'UNKNOWN_SERVER_ERROR']
+    case 'postgres':
+      if (endsTransaction === true) return ['sql-error', 'commit', 'terminated']
+      return kind === 'write' ? ['sql-error', 'write', 'disk-full'] : ['sql-error', 'statement', 'terminated']
+    case 'sqlite':
+      return ['sql-error', 'sqlite-write', 'SQLITE_FULL']
+    case 'redis':
+    case 'mongodb':
+    case 'mysql':
+      if (endsTransaction === true) return ['store-error', 'store-commit', 'closed']
+      return kind === 'write'
+        ? ['store-error', 'store-write', 'read-only']
+        : ['store-error', 'store-statement', 'unavailable']
+  }
+}

@@ -1,0 +1,88 @@
+/** The plan of a simulated service whose only faults are those of one experiment or scenario. */
+import { below, draw32 } from '../../base/random.ts'
+import { type Micros, type Millis, msToUs } from '../../base/time.ts'
+import { type InjectionPoint, isOfStart, type SurveyedPoints } from '../../config/injection-point.ts'
+import type { PlanOperation } from '../../config/workload.ts'
+import type { Fault } from '../../nemesis/fault.ts'
+import type { Plan } from '../plan.ts'
+import { numberChains } from '../scenarios/services.ts'
+import { type AimedFault, type Experiment, experimentText } from './experiment.ts'
+import { chainOf, type FaultSetting, killOf } from './experiment-faults.ts'
+import { pointOfName } from './scenario.ts'
+
+/** How long a fault waits for its injection point. A service may start slowly, or wait for the session of a member. */
+const WAIT_US = msToUs(40_000)
+/** Without a classic group: the usual lease of a lock, and more than the session of the newer protocol. */
+const DEFAULT_SESSION_MS = 30_000
+/** Early occurrences need little input to reproduce. The first alone would always find cold connections. */
+const MAX_NTH = 3
+const OCCURRENCES_PER_NTH = 8
+
+export interface ScenarioSetting extends SurveyedPoints {
+  readonly outageMs: Millis | undefined
+}
+
+type Run = Extract<PlanOperation, { readonly f: 'run' }>
+const isInstance = (operation: PlanOperation): operation is Run =>
+  operation.f === 'run' && operation.deployment !== undefined
+
+/** @param calm a plan without faults */
+export function withScenario(calm: Plan, scenario: Experiment, setting: ScenarioSetting): Plan {
+  const { points } = setting
+  const pointOf = ({ point }: AimedFault): InjectionPoint & { readonly count?: number } => ({
+    ...(points.find(({ name }) => name === point || name.startsWith(`${point} for `)) ?? pointOfName(point)),
+    name: point,
+  })
+  const [first] = scenario
+  const restarts = scenario.length === 1 && first!.nth === undefined && isOfStart(pointOf(first!))
+  const plan = restarts ? withOneInstance(calm) : calm
+  const around: FaultSetting = {
+    ...setting,
+    instances: plan.operations.filter(isInstance).map(({ client }) => client),
+    sessionMs: points.find(({ name }) => name === 'before JoinGroup')?.timeoutMs ?? DEFAULT_SESSION_MS,
+    replicaLagMs: plan.cluster.server.replicaLagTimeMaxMs,
+  }
+  const when = { at: Math.floor(plan.timing.chaosUs / 2) }
+  const faults: Fault[] = restarts ? around.instances.map((host, id) => ({ id, when, action: killOf({ host }) })) : []
+  for (const aimed of scenario) {
+    const point = pointOf(aimed)
+    const choices = faults.length > 0 ? 1 : Math.min(MAX_NTH, Math.ceil((point.count ?? 1) / OCCURRENCES_PER_NTH))
+    const { nth = 1 + below(draw32(plan.rootKey, 'nth'), choices), leaderOf } = aimed
+    const chain = chainOf(aimed.fault, { ...around, point, nth, ...(leaderOf && { leaderOf }) })
+    faults.push(...numberChains([chain], faults.length).map(after(faults.at(-1)?.id)))
+  }
+  const waitUs = (scenario.length + Number(restarts)) * WAIT_US + (restarts ? msToUs(around.sessionMs) : 0)
+  return {
+    ...plan,
+    faults,
+    operations: plan.operations.map(one => (isInstance(one) ? withoutLongWait(one) : one)),
+    timing: {
+      ...plan.timing,
+      chaosUs: faults.reduce((us, fault) => us + lengthOf(fault), plan.timing.chaosUs + waitUs),
+      endsWhenIdle: true,
+    },
+    swarm: [...plan.swarm.filter(word => word !== 'no faults'), experimentText(scenario)],
+  }
+}
+
+const withoutLongWait = ({ waitsLong: _, ...run }: Run): Run => run
+
+const after =
+  (since: number | undefined) =>
+  (fault: Fault): Fault =>
+    since === undefined || 'at' in fault.when ? fault : { ...fault, when: { since, ...fault.when } }
+
+const lengthOf = ({ when, action }: Fault): Micros =>
+  ('after' in when ? when.after : 0) + ('durationUs' in action ? action.durationUs : 0)
+
+/** A second instance would hide that the one which a fault has hit at its start does not recover. */
+function withOneInstance(plan: Plan): Plan {
+  const instances = plan.operations.filter(isInstance)
+  const further = instances.filter(one => instances.find(({ script }) => script === one.script) !== one)
+  const isKept = (host: string): boolean => !further.some(({ client }) => client === host)
+  return {
+    ...plan,
+    clients: plan.clients.filter(({ host }) => isKept(host)),
+    operations: plan.operations.filter(({ client }) => isKept(client)),
+  }
+}

@@ -1,0 +1,129 @@
+/** Scenarios: experiments that a user writes, in code or on the command line. */
+import { oneOf } from '../../base/setting-values.ts'
+import { shownValue } from '../../base/shown-value.ts'
+import { TrialError } from '../../base/trial-error.ts'
+import { isCount, isListOf, isOneOf, isOptional, isShaped, isText, isWholeWithin } from '../../base/value-checks.ts'
+import type { InjectionPoint } from '../../config/injection-point.ts'
+import { ApiKey, type ApiName } from '../../kafka/protocol/api-keys.ts'
+import type { AimedFault, Experiment } from './experiment.ts'
+import { EXPERIMENT_FAULTS, type ExperimentFault, FAULT_NAMES, type FaultName, faultNamed } from './fault-catalogue.ts'
+
+const DATABASES = ['postgres', 'mysql', 'mongodb', 'redis', 'sqlite'] as const
+
+/** A request of a service, as the table of `trial run` names it. */
+export type RequestName =
+  | Exclude<ApiName, 'Produce' | 'Fetch'>
+  | `${'Produce' | 'Fetch' | (typeof DATABASES)[number]} ${string}`
+  | `${'OffsetCommit' | 'TxnOffsetCommit' | 'EndTxn'} for ${string}`
+  | `${'GET' | 'HEAD' | 'POST' | 'PUT' | 'PATCH' | 'DELETE'} /${string}`
+
+/** One fault of a scenario, with either `before` or `after`. It waits until the step before it has fired. */
+export interface ScenarioStep {
+  /** What happens. `broker-crash`, `stall-replication` and `move-leader` hit the broker of the request. */
+  readonly fault: FaultName
+  /** The fault fires when the service has sent this request, and before it arrives. */
+  readonly before?: RequestName
+  /** The fault fires when this request has had its effect, and before its response arrives. */
+  readonly after?: RequestName
+  /**
+   * Which occurrence, counted over all instances. Not for a `command`.
+   * @default one of the first three, chosen by the seed; in later steps the first
+   */
+  readonly nth?: number
+  /** A topic: the fault hits the leader of its `partition`, and not the broker of the request. Not for a `command`. */
+  readonly leaderOf?: string
+  /**
+   * The partition of `leaderOf`.
+   * @default 0
+   */
+  readonly partition?: number
+}
+
+const FIELDS: Readonly<Record<keyof ScenarioStep, (value: unknown) => boolean>> = {
+  fault: isText,
+  before: isOptional(isText),
+  after: isOptional(isText),
+  nth: isOptional(isWholeWithin(1)),
+  leaderOf: isOptional(isText),
+  partition: isOptional(isCount),
+}
+const OF_BROKERS: readonly ExperimentFault[] = ['crash', 'stall-replication', 'move-leader']
+const COMMITS: readonly string[] = ['OffsetCommit', 'TxnOffsetCommit', 'EndTxn']
+const EXAMPLE = "for example { after: 'OffsetCommit', nth: 2, fault: 'broker-crash', leaderOf: 'orders' }"
+
+/** Checks a scenario from a file or from another machine. */
+export const isScenario = isListOf(
+  isShaped({
+    fault: isOneOf(...EXPERIMENT_FAULTS),
+    point: isText,
+    nth: isOptional(isWholeWithin(1)),
+    leaderOf: isOptional(isShaped({ topic: isText, partition: isCount })),
+  }),
+)
+
+/**
+ * @param given steps, or a text such as `kill before OffsetCommit, then cut after JoinGroup`
+ * @throws TrialError('usage')
+ */
+export function scenarioOf(given: string | readonly ScenarioStep[]): Experiment {
+  const steps = typeof given === 'string' ? given.split(', then ').map(stepOfText) : given
+  if (steps.length === 0) throw new TrialError('usage', '--scenario has no step', EXAMPLE)
+  return steps.map(aimedFaultOf)
+}
+
+function stepOfText(text: string): ScenarioStep {
+  const [fault, phase, ...request] = text.trim().split(/ +/)
+  if (phase === 'before' || phase === 'after') return { fault: fault as FaultName, [phase]: request.join(' ') }
+  throw new TrialError('usage', `--scenario cannot read '${text}'`, "for example 'kill before OffsetCommit'")
+}
+
+function aimedFaultOf(step: ScenarioStep): AimedFault {
+  const refuse = (problem: string, hint = EXAMPLE): never => {
+    throw new TrialError('usage', `a step of --scenario ${problem}`, hint)
+  }
+  const given: Record<string, unknown> = { ...step }
+  for (const name of Object.keys(given)) oneOf('field of a step', name, Object.keys(FIELDS))
+  for (const [name, isValid] of Object.entries(FIELDS))
+    if (!isValid(given[name])) refuse(`has ${name}: ${shownValue(given[name])}`)
+  const { before, after, nth, leaderOf, partition } = step
+  if ((before === undefined) === (after === undefined)) refuse('needs either `before` or `after`')
+  const fault = faultNamed(oneOf<FaultName | 'crash'>('fault', step.fault, [...FAULT_NAMES, 'crash']))
+  const point = pointOfName(before === undefined ? `after ${after}` : `before ${before}`)
+  const hitsBroker = OF_BROKERS.includes(fault)
+  if (leaderOf === undefined ? partition !== undefined : !hitsBroker)
+    refuse(
+      leaderOf === undefined ? 'has `partition` without `leaderOf`' : `has \`leaderOf\`, but ${fault} hits no broker`,
+    )
+  if (hitsBroker && leaderOf === undefined && point.protocol !== 'kafka')
+    refuse(`aims ${step.fault} at a request that goes to no broker`, 'name the broker with `leaderOf`')
+  if (fault === 'refuse' && (before === undefined || !isRefusable(point)))
+    refuse(
+      `cannot refuse ${point.name}`,
+      'give `before` with a statement, a call, a Produce request or an offset commit',
+    )
+  if (point.protocol === 'sqlite' && (before === undefined || fault === 'cut' || fault === 'delay'))
+    refuse(`has ${fault} ${point.name}, but SQLite sends no messages`, "for example 'kill before sqlite COMMIT'")
+  return {
+    fault,
+    point: point.name,
+    ...(nth !== undefined && { nth }),
+    ...(leaderOf !== undefined && { leaderOf: { topic: leaderOf, partition: partition ?? 0 } }),
+  }
+}
+
+const isRefusable = ({ name, kind }: InjectionPoint): boolean =>
+  kind !== 'start' && kind !== 'fetch' && !name.startsWith('before EndTxn')
+
+/**
+ * What its name says about a point. The baseline knows more, but some requests come only after a fault.
+ * @throws TrialError('usage')
+ */
+export function pointOfName(name: string): InjectionPoint {
+  const [, first = '', second] = name.split(' ')
+  const database = DATABASES.find(one => one === first)
+  if (database !== undefined) return { name, protocol: database, kind: 'write' }
+  if (second?.startsWith('/') === true) return { name, protocol: 'http', kind: 'write' }
+  const api = oneOf('request', first, [...Object.keys(ApiKey), ...DATABASES])
+  const kind = api === 'Produce' ? 'write' : api === 'Fetch' ? 'fetch' : COMMITS.includes(api) ? 'commit' : 'start'
+  return { name, protocol: 'kafka', kind }
+}

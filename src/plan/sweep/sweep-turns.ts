@@ -1,0 +1,32 @@
+/** Which trials of a simulated service are experiments of its sweep, and which are random combinations of faults. */
+import type { GenerateOptions } from '../generate-options.ts'
+import { allowsTypical } from '../service/typical-cluster.ts'
+import { EXPERIMENT_FAULTS, type ExperimentFault, simulatedFamilyOf } from './fault-catalogue.ts'
+
+/** The first of so many trials is random, so that a short campaign has both kinds. */
+const RANDOM_EVERY = 3
+
+/** Whoever asks for another cluster, rate or length of the faults wants random trials. */
+export function sweptFaults(options: GenerateOptions): readonly ExperimentFault[] {
+  const { families, experiments = [], faultRate, chaosMs } = options
+  const isUsual = allowsTypical(options) && faultRate === 'normal' && chaosMs === 0
+  return EXPERIMENT_FAULTS.filter(
+    fault => experiments.includes(fault) || (isUsual && families.includes(simulatedFamilyOf(fault))),
+  )
+}
+
+/** `--faults` may name single faults and no family. Then no trial is random, and the sweep repeats with other input. */
+export const hasRandomTrials = ({ families }: GenerateOptions): boolean => families.length > 0
+
+/**
+ * @param turn the number of earlier trials of this workload
+ * @returns the position of its experiment in the sweep, if the sweep is that long; undefined for a random trial
+ */
+export function positionAt(turn: number, options: GenerateOptions): number | undefined {
+  if (!hasRandomTrials(options)) return turn
+  return turn % RANDOM_EVERY === 0 ? undefined : turn - Math.ceil(turn / RANDOM_EVERY)
+}
+
+/** The number of trials of a workload after which so many experiments have begun. */
+export const turnsFor = (experiments: number, options: GenerateOptions): number =>
+  hasRandomTrials(options) ? experiments + Math.ceil(experiments / (RANDOM_EVERY - 1)) : experiments

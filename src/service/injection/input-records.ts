@@ -1,0 +1,37 @@
+/** The checked records and requests of a simulated trial, and the offsets at which a service has met them. */
+import { isInputOperation } from '../../config/input.ts'
+import type { PlanOperation } from '../../config/workload.ts'
+import type { ServiceDefinition } from '../definition/definition.ts'
+import { FIRST_ID } from '../traces.ts'
+import { isChecked, sourceOf } from './input-steps.ts'
+import type { RecordOffsets } from './kafka-steps.ts'
+
+export class InputRecords implements RecordOffsets {
+  private readonly feeds: ReadonlyMap<number, string>
+  /** By `topic-partition`, the offset of each record that no commit has passed. */
+  private readonly uncommitted = new Map<string, Map<number, number>>()
+
+  constructor(definition: ServiceDefinition, operations: readonly PlanOperation[]) {
+    const steps = operations.filter(isInputOperation).filter(step => isChecked(definition, step))
+    this.feeds = new Map(steps.map(step => [FIRST_ID + step.id, sourceOf(step)]))
+  }
+
+  readonly has = (id: number): boolean => this.feeds.has(id)
+
+  /** Its topic or route. */
+  feedOf(id: number): string {
+    return this.feeds.get(id)!
+  }
+
+  liesAt(id: number, partition: string, offset: number): void {
+    this.uncommitted.set(partition, (this.uncommitted.get(partition) ?? new Map<number, number>()).set(id, offset))
+  }
+
+  passedBy(_group: string, partition: string, offset: number): readonly number[] {
+    return [...(this.uncommitted.get(partition) ?? [])].flatMap(([id, own]) => (own < offset ? id : []))
+  }
+
+  commit(ids: readonly number[]): void {
+    for (const offsets of this.uncommitted.values()) for (const id of ids) offsets.delete(id)
+  }
+}

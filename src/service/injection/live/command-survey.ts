@@ -1,0 +1,35 @@
+/** What `trial init` learns about this machine, and about a service with a `command`. */
+import type { RefusedConnection } from '../../../base/sweep.ts'
+
+/** What this machine can do for real processes. */
+export interface NetworkAbilities {
+  readonly canIsolate: boolean
+  /** Several instances can connect to one port of `ports`. */
+  readonly canSharePorts: boolean
+}
+
+/** What a run without faults shows of a service with a `command`. */
+export interface CommandSurvey {
+  readonly verdict: 'valid' | 'invalid' | 'unknown'
+  /** Why it is not valid. */
+  readonly reason: string | undefined
+  /** Of the finding, if it is invalid. */
+  readonly anomaly: string | undefined
+  /** Topics that were fed, and of which no record had a side effect. */
+  readonly idle: readonly string[]
+  /** Topics that it reads and does not write itself. They are known even if the definition has no feeds. */
+  readonly reads: readonly string[]
+  /** Topics that it writes, without those that it reads itself and without changelogs. */
+  readonly writes: readonly string[]
+  /** Where records have side effects: `topic shipments`, `table bills`, `POST http://example.com/mails`. */
+  readonly places: readonly string[]
+  /** How many instances run side by side: 1 if a second one cannot start, or gets the same records. */
+  readonly instances: number
+  /** The last lines of its output, and the statements that have failed. */
+  readonly output: readonly string[]
+  readonly refused?: readonly RefusedConnection[]
+  /** About refused connections and unused databases. */
+  readonly warnings?: readonly string[]
+  /** No process was started: the reason says what is wrong with the definition or the machine. */
+  readonly isRejected?: boolean
+}

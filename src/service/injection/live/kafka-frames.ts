@@ -1,0 +1,37 @@
+/** Decodes the bytes between a real process and a broker for `KafkaSteps`. */
+import type { Frame } from '../../../env/network.ts'
+import { ApiKey } from '../../../kafka/protocol/api-keys.ts'
+import { decodeRequest, decodeResponse } from '../../../kafka/protocol/frame-bytes.ts'
+import { unlessMalformed } from '../../../kafka/wire/tap/decode.ts'
+import { type KafkaProcess, KafkaSteps, type KafkaSurroundings } from '../kafka-steps.ts'
+import type { Step, StepReader } from '../step.ts'
+
+const CORRELATION_ID_AT = 4
+
+export class KafkaFrames implements StepReader {
+  private readonly process: KafkaProcess
+  private readonly steps: KafkaSteps
+  private readonly asked = new Map<number, Frame>()
+
+  constructor(process: KafkaProcess, around: KafkaSurroundings) {
+    this.process = process
+    this.steps = new KafkaSteps(process, around)
+  }
+
+  request(bytes: Uint8Array): readonly Step[] {
+    this.process.hasConnected = true
+    const frame = unlessMalformed(() => decodeRequest(bytes.slice()))
+    // The response may have another version.
+    if (frame === undefined || frame.apiKey === ApiKey.ApiVersions) return []
+    this.asked.set(frame.correlationId, frame)
+    return this.steps.request(frame)
+  }
+
+  response(bytes: Uint8Array): readonly Step[] {
+    const correlationId = new DataView(bytes.buffer, bytes.byteOffset).getInt32(CORRELATION_ID_AT)
+    const request = this.asked.get(correlationId)
+    this.asked.delete(correlationId)
+    const frame = request && unlessMalformed(() => decodeResponse(bytes.slice(), request.apiKey, request.apiVersion))
+    return frame === undefined ? [] : this.steps.response(frame)
+  }
+}

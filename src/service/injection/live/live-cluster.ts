@@ -1,0 +1,284 @@
+/**
+ * A run in progress: the simulation on a real clock, the real processes, and the gates at which their messages
+ * pass or are held. Everything that enters the simulation is recorded.
+ */
+import { setTimeout as sleep } from 'node:timers/promises'
+import { LiveClock } from '../../../backend/served/live-clock.ts'
+import type { ServiceDriver } from '../../../backend/served/service-backend.ts'
+import { rejectDatabaseCrash } from '../../../base/database-failure.ts'
+import { type Micros, type Millis, msToUs } from '../../../base/time.ts'
+import type { Observation, ObservationKind, Observer } from '../../../env/observation.ts'
+import type { Json } from '../../../history/operation.ts'
+import type { SessionInput } from '../../../plan/served-session.ts'
+import type { RunningTrial } from '../../../trial/running-trial.ts'
+import type { CallGate, Hold, LiveSession, Wire, WireGate } from '../../runtime/process/contract.ts'
+import type { Masks } from '../../runtime/process/secrets/masks.ts'
+import type { HttpRequest } from '../../runtime/runtime.ts'
+import { isTelemetry } from '../../traces.ts'
+import { noRequestedTopics } from '../../traffic/requested-topics.ts'
+import { CLEAN_EXIT } from '../../../base/exit-reason.ts'
+import { EXPERIMENT_STATE, type ExperimentEvent, RUNNER_HOST } from '../../workload/experiment-state.ts'
+import { Attribution, type AttributionRules } from './attribution.ts'
+import type { KafkaProcess } from '../kafka-steps.ts'
+import { StatementSteps, stepOfCall } from '../statement-steps.ts'
+import { isOfStart } from '../../../config/injection-point.ts'
+import { ProcessActivity } from './process-activity.ts'
+import { RecordTracker } from './record-tracker.ts'
+import { mergeSteps, type Step } from '../step.ts'
+import { KafkaFrames } from './kafka-frames.ts'
+import { scaledTimeout } from './wait-limits.ts'
+import type { RecordedEvent } from '../../runtime/process/events.ts'
+
+type Rest<T> = T extends readonly [unknown, ...infer R] ? R : never
+
+/** A request or response that is about to pass. */
+export interface PassingMessage {
+  /** Such as `before OffsetCommit`. */
+  readonly name: string
+  readonly step: Step
+  readonly host: string
+  /** Undefined: a host outside. */
+  readonly peer: string | undefined
+  cut(): void
+}
+
+export interface Instance extends KafkaProcess {
+  isRunning: boolean
+  /** Its program has a `ready` line, which this process has not written yet. */
+  awaitsReadyLine: boolean
+  /** The ports for the requests of the trial at which it does not listen yet. */
+  readonly closedPorts: Set<number>
+  /** How often a process of this machine has ended by itself, other than in good order after reading. */
+  readonly ends: number
+}
+
+/** What the process of a machine must do before it is ready, apart from reading its topics. */
+interface Readiness {
+  readonly ready: string | RegExp | undefined
+  readonly ports: readonly number[]
+}
+
+const KINDS: readonly ObservationKind[] = ['process-started', 'process-stopped', 'became-leader', 'service-requested']
+/** A request of the trial counts as the fetch of a record does. */
+const REQUEST = { name: 'Request', kind: 'fetch', protocol: 'http' } as const
+const LOOK_EVERY_MS = 20
+/** The wall clocks of the cluster are set when they are off by more. */
+const CLOCK_ERROR_MS = 1_000
+const MAX_FAILED_STATEMENTS = 3
+
+export class LiveCluster implements LiveSession, Observer {
+  readonly inputs: SessionInput[] = []
+  readonly tracker = new RecordTracker(
+    () => this.now,
+    id => EXPERIMENT_STATE.in(this.trial.outside).requestOutcomes.get(id),
+  )
+  readonly attribution: Attribution
+  readonly activity = new ProcessActivity(() => this.now)
+  /** The injection points of requests that belong to no record, in the order in which they first came. */
+  readonly startPoints = new Set<string>()
+  readonly topics = noRequestedTopics()
+  readonly instances = new Map<string, Instance>()
+  /** The first ones, each with its error. */
+  readonly failedStatements = new Set<string>()
+  /** Called at each injection point. */
+  aim: (message: PassingMessage) => Hold = () => undefined
+  /** When a process last sent something to a database. */
+  queriedAt: Micros = -Infinity
+  /** A process has read its topics and then ended in good order by itself: it relies on being started again. */
+  endsWhenIdle = false
+  /** Set by `attach`. */
+  trial!: RunningTrial
+  private clock: LiveClock | undefined = undefined
+  private start: Micros = 0
+  private failure: { readonly error: unknown } | undefined = undefined
+  private readonly topicNames = new Map<string, string>()
+  readonly masks: Masks
+  private readonly readiness: ReadonlyMap<string, Readiness>
+
+  constructor(readiness: ReadonlyMap<string, Readiness>, masks: Masks, rules?: AttributionRules) {
+    this.attribution = new Attribution(this.tracker, () => this.now, rules)
+    this.masks = masks
+    this.readiness = readiness
+    for (const host of readiness.keys()) this.newInstance(host, false, 0)
+  }
+
+  wants(kind: ObservationKind): boolean {
+    return KINDS.includes(kind)
+  }
+
+  observe(event: Observation, host: string): void {
+    if (event.kind === 'became-leader') return void this.topicNames.set(event.topicId, event.topic)
+    if (event.kind === 'service-requested')
+      return void this.attribution.pass('after', { ...REQUEST, ids: [event.id] }, host)
+    const { ends, isReading = false } = this.instances.get(host) ?? {}
+    if (ends === undefined) return
+    const hasEnded = event.kind === 'process-stopped' && event.how === 'halt'
+    const wasIdle = hasEnded && isReading && event.reason === CLEAN_EXIT
+    this.endsWhenIdle ||= wasIdle
+    if (hasEnded && !wasIdle) this.activity.fails(event.reason, true)
+    this.newInstance(host, event.kind === 'process-started', hasEnded && !wasIdle ? ends + 1 : ends)
+    // Nobody waits for the session of a dead member.
+    if (event.kind === 'process-stopped') setImmediate(() => this.enter(['expire', host]))
+  }
+
+  attach(trial: RunningTrial): void {
+    this.trial = trial
+    this.start = trial.world.now
+  }
+
+  /** Starts the clients, and lets virtual time follow real time. */
+  begin(turned: () => void): void {
+    const { trial } = this
+    trial.clients.startAll(trial.world)
+    this.clock = new LiveClock(trial.simulation, {
+      turned: () => {
+        this.setClocks()
+        turned()
+      },
+      failed: error => this.fail(error),
+    })
+    this.clock.start()
+    this.setClocks()
+  }
+
+  end(): void {
+    this.enter(['end'])
+    this.clock?.stop()
+  }
+
+  get takesRequests(): boolean {
+    return [...this.readiness.values()].some(({ ports }) => ports.length > 0)
+  }
+
+  get now(): Micros {
+    return this.trial?.world.now ?? 0
+  }
+
+  enter(input: Rest<SessionInput>): void {
+    this.clock?.enter(() => {
+      const dated = [this.now - this.start, ...input] as unknown as SessionInput
+      this.inputs.push(dated)
+      ;(this.trial.driver as ServiceDriver).apply(dated)
+    })
+  }
+
+  input(host: string, event: Json): void {
+    const recorded = event as RecordedEvent
+    if (recorded.kind === 'line') this.readLine(host, recorded.text)
+    if (recorded.kind === 'listens') this.instances.get(host)!.closedPorts.delete(recorded.port)
+    this.enter(['service', host, event])
+  }
+
+  tell(event: ExperimentEvent): void {
+    this.enter(['service', RUNNER_HOST, event])
+  }
+
+  /** Adds what is known only after the run to the end of its recording. */
+  append(event: ExperimentEvent): void {
+    const input: SessionInput = [this.inputs.at(-1)![0], 'service', RUNNER_HOST, event]
+    this.inputs.splice(-1, 0, input)
+    ;(this.trial.driver as ServiceDriver).apply(input)
+  }
+
+  accepts(host: string, port: number): boolean {
+    return this.trial.simulation.machine(host).process?.network.acceptor(port) !== undefined
+  }
+
+  fail(error: unknown): void {
+    this.failure ??= { error }
+  }
+
+  gate(wire: Wire, cut: () => void): WireGate {
+    const { tracker, topics, activity } = this
+    const { host, peer } = wire
+    const isKafka = wire.protocol === 'kafka'
+    const reader = isKafka
+      ? new KafkaFrames(this.instances.get(host)!, {
+          tracker,
+          topics,
+          activity,
+          topicOf: id => this.topicNames.get(id),
+        })
+      : new StatementSteps(wire, this.trial.outside, tracker.has, text => {
+          activity.fails(text)
+          if (this.failedStatements.size < MAX_FAILED_STATEMENTS) this.failedStatements.add(text)
+        })
+    const place = { host, peer, cut }
+    // Statements are recorded as they are, but a secret in a key of Redis must not get into a token.
+    const named = (steps: readonly Step[]): readonly Step[] =>
+      isKafka ? steps : steps.map(step => ({ ...step, name: this.masks.hideInName(step.name) }))
+    return {
+      request: bytes => {
+        if (!isKafka) this.queriedAt = this.now
+        return this.pass('before', named(reader.request(bytes)), place)
+      },
+      response: bytes => this.pass('after', named(reader.response(bytes)), place),
+    }
+  }
+
+  callGate(host: string, call: HttpRequest, cut: () => void): CallGate {
+    const steps = isTelemetry(call) ? [] : [stepOfCall(call, this.tracker.has)]
+    const place = { host, peer: undefined, cut }
+    return { request: () => this.pass('before', steps, place), response: () => this.pass('after', steps, place) }
+  }
+
+  /**
+   * Waits in virtual time, which is paused while this process does not get the processor.
+   * @returns false if the time is over first
+   * @throws what has ended the run
+   */
+  async until(condition: () => boolean, limitMs: Millis = Infinity): Promise<boolean> {
+    const end = this.now + limitMs * 1_000
+    for (;;) {
+      if (this.failure !== undefined) throw this.failure.error
+      rejectDatabaseCrash(this.trial.simulation.crashes, this.trial.workload.database)
+      if (condition()) return true
+      if (this.now >= end) return false
+      await sleep(LOOK_EVERY_MS)
+    }
+  }
+
+  async sleep(ms: Millis): Promise<void> {
+    await this.until(() => false, ms)
+  }
+
+  /** Whether nothing new has happened to any record for this time, or for longer on a busy machine. */
+  isQuietFor(ms: Millis): boolean {
+    return this.now - this.tracker.progressAt >= msToUs(scaledTimeout(ms))
+  }
+
+  private pass(phase: 'before' | 'after', steps: readonly Step[], place: Omit<PassingMessage, 'name' | 'step'>): Hold {
+    const holds: Promise<void>[] = []
+    for (const message of mergeSteps(steps)) {
+      if (isOfStart(message)) this.startPoints.add(`${phase} ${message.name}`)
+      const step = isOfStart(message) ? message : this.attribution.pass(phase, message, place.host)
+      const hold = step && this.aim({ ...place, name: `${phase} ${step.name}`, step })
+      if (hold !== undefined) holds.push(hold)
+    }
+    return holds.length === 0 ? undefined : Promise.all(holds).then(() => undefined)
+  }
+
+  private newInstance(host: string, isRunning: boolean, ends: number): void {
+    const { ready, ports } = this.readiness.get(host)!
+    const kafka = { hasConnected: false, isReading: false, inTransaction: new Map() }
+    this.instances.set(host, {
+      ...kafka,
+      isRunning,
+      ends,
+      awaitsReadyLine: ready !== undefined,
+      closedPorts: new Set(ports),
+    })
+  }
+
+  private readLine(host: string, line: string): void {
+    const { ready } = this.readiness.get(host)!
+    this.activity.logs(line)
+    if (ready !== undefined && (typeof ready === 'string' ? line.includes(ready) : line.search(ready) >= 0))
+      this.instances.get(host)!.awaitsReadyLine = false
+  }
+
+  private setClocks(): void {
+    const behindMs = Date.now() - this.trial.simulation.wallClock
+    if (behindMs > CLOCK_ERROR_MS) this.enter(['clock', behindMs])
+  }
+}

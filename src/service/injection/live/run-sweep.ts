@@ -1,0 +1,378 @@
+/**
+ * A sweep: all experiments for one service, in as few runs as can be. Only the end of a run is checked, so a run ends
+ * early when the wire suggests a failure.
+ */
+import type { Finding } from '../../../../checkers/contract.ts'
+import type { Workload } from '../../../../workloads/contract.ts'
+import type { Sweep } from '../../../base/sweep.ts'
+import { count } from '../../../base/words.ts'
+import { hasStoredInput } from '../../../config/input.ts'
+import { besideClusterBugs } from '../../../trial/attribution/cluster-bugs.ts'
+import { isDuplicate } from '../../../trial/duplicates.ts'
+import { whyUnknown } from '../../../trial/trial-result.ts'
+import type { FedTopicDefinition } from '../../definition/definition.ts'
+import type { Connections } from '../../runtime/process/contract.ts'
+import {
+  chooseNetwork,
+  type IsolationOptions,
+  type NetworkChoice,
+} from '../../runtime/process/network/choose-network.ts'
+import { networkReport, networkWarnings } from '../../runtime/process/network/network-report.ts'
+import { projectSecrets } from '../../runtime/process/secrets/project-secrets.ts'
+import { type CommandService, commandOf } from '../../workload/command-workload.ts'
+import { generateBatches, sendsOf } from './batches.ts'
+import type { Candidate } from './candidates.ts'
+import { confirm, type Confirmed } from './confirm.ts'
+import { type Experiment, experimentText } from '../../../plan/sweep/experiment.ts'
+import type { ExperimentFault } from '../../../plan/sweep/fault-catalogue.ts'
+import { guessedFeeds, inputTopics, learnedFeeds } from './learned-feeds.ts'
+import { INTERRUPTED } from './live-run.ts'
+import { PinnedExperiments } from './pinned-experiments.ts'
+import { planSweep } from '../../../plan/sweep/plan-sweep.ts'
+import type { ProcessBaseline } from './process-baseline.ts'
+import { ProcessReferences } from './process-references.ts'
+import { experimentOf, failuresOf, kindOf, triedIn, withConfirmation } from './run-findings.ts'
+import { type ProcessRun, type ProcessRunOptions, runProcesses } from './run-processes.ts'
+import type { FinishedExperiment } from './running-experiment.ts'
+import { withCurrentNames } from './stored-names.ts'
+import { SweepQueue, whyTooFew } from './sweep-queue.ts'
+import { OUTAGE_MS } from './wait-limits.ts'
+
+export interface SweepOptions extends IsolationOptions {
+  readonly seed: string
+  readonly faults: readonly ExperimentFault[]
+  /** The number of experiments. Absent: each single fault at each of its injection points, and a few pairs. */
+  readonly rounds?: number | undefined
+  /** The only experiment, which the user has written. */
+  readonly scenario?: Experiment | undefined
+  /** No experiment begins after this time. 0: no limit. */
+  readonly timeMs?: number
+  /** The sweep ends with this many different failures. Absent or 0: one. */
+  readonly maxFailures?: number
+  /** For `trial init`, which only asks what the service does without faults. */
+  readonly isSurvey?: boolean
+  readonly shrinks?: boolean
+  /** Limit of candidates for shrinking generated input. */
+  readonly shrinkBudget?: number
+  /** Runs only this, once. A fault that does not reach its injection point is moved to the other points. */
+  readonly only?: Candidate | undefined
+  readonly signal?: AbortSignal | undefined
+  readonly note?: (sentence: string) => void
+  /** Gets what the user must see also in a quiet run, before any process starts. */
+  readonly warn?: (sentence: string) => void
+  readonly onExperiment?: (text: string) => void
+}
+
+export interface SweepResult {
+  readonly verdict: 'valid' | 'invalid' | 'unknown'
+  /** Why it is unknown. */
+  readonly reason: string | undefined
+  readonly sweep: Sweep
+  /** About refused connections and unused databases. */
+  readonly warnings: readonly string[]
+  /** Without those that confirm a failure. */
+  readonly runs: readonly ProcessRun[]
+  readonly feeds: readonly string[]
+  readonly instances: number
+  /** Each kind of failure once. A duplicate comes last. */
+  readonly failures: readonly Confirmed[]
+}
+
+interface Suspect {
+  readonly run: ProcessRun
+  readonly finding: Finding
+  /** The position of the experiments of its run among all that were tried. */
+  readonly firstTried: number
+}
+
+/** The first runs are short, since most failures show early. */
+const EXPERIMENTS_PER_RUN = [6, 16, 40]
+/** After so many runs that a suspicion has ended in vain, it ends no further one. */
+const MAX_VAIN = { lacking: 3, repeated: 1 }
+/** A sweep gives up after so many runs without a verdict. */
+const MAX_UNKNOWN = 2
+
+/** @throws TrialError('config') also if the processes could reach real servers, and are not allowed to */
+export async function runSweep(workload: Workload, options: SweepOptions): Promise<SweepResult> {
+  const network = await chooseNetwork(commandOf(workload)!, options, sentence => options.warn?.(sentence))
+  return new RunningSweep(workload, options, network).run()
+}
+
+class RunningSweep {
+  private readonly workload: Workload
+  private readonly service: CommandService
+  private readonly options: SweepOptions
+  private readonly network: NetworkChoice
+  private readonly connections: Connections[] = []
+  private readonly began = Date.now()
+  private readonly runs: ProcessRun[] = []
+  private readonly vain = { lacking: 0, repeated: 0 }
+  private readonly unknownReasons: string[] = []
+  private readonly failures: Confirmed[] = []
+  /** They are confirmed last, so that they cannot keep the sweep from finding a loss. */
+  private readonly duplicates: Suspect[] = []
+  private feeds: readonly FedTopicDefinition[]
+  private instances: number
+  private references: ProcessReferences
+  private baseline: ProcessBaseline | undefined = undefined
+  private queue: SweepQueue | undefined = undefined
+  private plannedAt = 0
+  private pinned: PinnedExperiments | undefined = undefined
+
+  constructor(workload: Workload, options: SweepOptions, network: NetworkChoice) {
+    this.workload = workload
+    this.service = commandOf(workload)!
+    this.options = options
+    this.network = network
+    this.references = new ProcessReferences(workload)
+    this.feeds = this.service.definition.feeds
+    this.instances = options.only?.instances ?? Math.max(...this.service.programs.map(({ hosts }) => hosts.length))
+  }
+
+  async run(): Promise<SweepResult> {
+    const { unknownReasons, failures, runs, service } = this
+    try {
+      const { requests = [], entities = [] } = service.definition
+      const hasOtherInput = requests.length + entities.length > 0
+      if (this.feeds.length === 0 && !hasOtherInput) await this.learnFeeds()
+      if (this.feeds.length > 0 || hasOtherInput) while (await this.search());
+    } catch (error) {
+      if (error !== INTERRUPTED) throw error
+      const earlier = unknownReasons.length === 0 ? '' : `; before that, ${unknownReasons[0]}`
+      unknownReasons.unshift(`interrupted before all experiments were checked${earlier}`)
+    }
+    const coverage = this.queue?.coverage() ?? { moments: [], planned: 0, tried: [], isComplete: false, untried: [] }
+    const cutShort = this.whatCutItShort(coverage)
+    for (const duplicate of this.duplicates.slice(0, MAX_UNKNOWN))
+      if (!failures.some(({ finding }) => isDuplicate(finding))) await this.confirm(duplicate)
+    const reason = failures.length === 0 ? (unknownReasons[0] ?? this.whyIncomplete(cutShort)[0]) : undefined
+    const network = networkReport(this.network.kind, this.connections, service.definition)
+    return {
+      verdict: failures.length > 0 ? 'invalid' : reason === undefined ? 'valid' : 'unknown',
+      reason,
+      sweep: { ...coverage, ...(cutShort && { cutShort }), network },
+      warnings: networkWarnings(network, service.definition),
+      runs,
+      feeds: this.feeds.map(({ name }) => name),
+      instances: this.instances,
+      failures,
+    }
+  }
+
+  private whatCutItShort({ isComplete, untried = [] }: Partial<Sweep>): Sweep['cutShort'] {
+    if (isComplete === true) return untried.length > 0 ? 'rounds' : undefined
+    if (this.options.signal?.aborted === true) return 'interrupt'
+    return this.hasEnoughFailures ? 'failures' : this.queue !== undefined && this.isTimeOver ? 'time' : 'unknown'
+  }
+
+  private whyIncomplete(cutShort: Sweep['cutShort']): readonly string[] {
+    const { faults, rounds, only } = this.options
+    const { queue, pinned, baseline } = this
+    const { tried = [], length = 0, hasFaults = false } = queue ?? {}
+    const hasWrites = baseline?.points.some(({ kind }) => kind === 'write') === true
+    const wantsFaults = (faults.length > 0 && rounds !== 0) || hasFaults
+    const { scenario } = this.options
+    const pinnedScenario = scenario && new PinnedExperiments({ experiments: [scenario] }, baseline?.points ?? [])
+    return [
+      ...((pinned ?? pinnedScenario)?.unfired(tried) ?? []),
+      ...(cutShort === 'time' ? queue!.whyTooShort() : []),
+      ...(hasWrites && wantsFaults && !tried.some(({ isInjected }) => isInjected)
+        ? ['no fault was injected, since no injection point of the chosen faults was reached in time']
+        : []),
+      ...(!hasWrites && faults.length + (only?.experiments.length ?? 0) > 0
+        ? ['no write for a record was seen on the wire, so no fault could be aimed']
+        : []),
+      // The few records of a pin need not reach every point to which its fault is moved.
+      ...(pinned === undefined ? whyTooFew(tried, baseline?.points) : []),
+      ...(length > 0 && !this.isTimeOver
+        ? [`${count(length, 'experiment')} could not run, since the service did no work`]
+        : []),
+    ]
+  }
+
+  private async start(own: Pick<ProcessRunOptions, 'maxExperiments' | 'next'> & Partial<ProcessRunOptions>) {
+    const { seed, signal, note, isSurvey } = this.options
+    if (signal?.aborted === true) throw INTERRUPTED
+    const { feeds, instances, baseline, network, references } = this
+    const common = { seed, signal, note, isSurvey, feeds, instances, baseline, network, references }
+    const run = await runProcesses(this.workload, { ...common, ...own })
+    this.connections.push(run.connections)
+    return run
+  }
+
+  private async learnFeeds(): Promise<void> {
+    const run = await this.start({ instances: 1, maxExperiments: 0, next: () => undefined })
+    const { topics } = run
+    const { isSurvey, note } = this.options
+    const names = isSurvey === true ? guessedFeeds(topics) : learnedFeeds(topics, this.service.definition)
+    const unfed = inputTopics(topics).filter(name => !names.includes(name))
+    if (unfed.length > 0) note?.(`no records are fed to ${unfed.join(', ')}; \`feeds\` or --feed changes that`)
+    this.feeds = names.map(name => ({ name }))
+    if (names.length > 0) return note?.(`the service reads ${names.join(', ')}`)
+    this.runs.push(run)
+    this.unknownReasons.push(`no topic was seen that the service reads; name it with --feed: ${whyUnknown(run.result)}`)
+  }
+
+  /** A second instance would hide that the one which a fault has hit at its start does not recover. */
+  private get nextInstances(): number {
+    return this.options.only === undefined && this.queue?.isAtStartPoint === true ? 1 : this.instances
+  }
+
+  /** Makes one run. @returns whether another is to follow */
+  private async search(): Promise<boolean> {
+    const { only, note } = this.options
+    const { runs, nextInstances: instances } = this
+    const isFirstOfPin = only !== undefined && runs.length === 0
+    const run = await this.start({
+      instances,
+      maxExperiments: isFirstOfPin ? only.experiments.length : EXPERIMENTS_PER_RUN.slice(0, runs.length + 1).at(-1)!,
+      input: only?.input,
+      inputSeed: runs.length,
+      next: (baseline, finished) => this.next(baseline, finished, instances),
+    })
+    if (run.whyAlone !== undefined && this.instances > 1) {
+      note?.(`${run.whyAlone}, so only one runs`)
+      this.instances = 1
+      if (runs.length === 0) this.forget()
+      return true
+    }
+    if (this.dropsFeeds(run)) return true
+    runs.push(run)
+    if (run.baseline !== undefined) this.plan(run.baseline)
+    await this.judge(run)
+    // The rest of a sequence with stored input would get the wrong records in a new run.
+    const needed = only?.input === undefined ? 1 : only.experiments.length
+    // The baseline is shared, so a service that does not work there gets no verdict in any later run.
+    const isHopeless = run.result.results.some(one => one.isHopeless === true)
+    const canGoOn = run.finished.length >= needed && this.unknownReasons.length < MAX_UNKNOWN && !isHopeless
+    return canGoOn && (this.queue?.length ?? 0) > 0 && !this.isTimeOver && !this.hasEnoughFailures
+  }
+
+  private async judge(run: ProcessRun): Promise<void> {
+    const { result, finished } = run
+    const { verdict, reason = whyUnknown(result) ?? '' } = besideClusterBugs(result) ?? { verdict: result.verdict }
+    const firstTried = this.queue?.tried.length ?? 0
+    this.queue?.tried.push(...triedIn(run, verdict))
+    const isNew = (finding: Finding): boolean => !this.failures.some(one => kindOf(one.finding) === kindOf(finding))
+    const found = failuresOf(run).filter(isNew)
+    // A token asks only whether its experiment fails.
+    const urgent = this.options.only === undefined ? found.find(one => !isDuplicate(one)) : found[0]
+    const duplicate = this.options.only === undefined ? found.find(isDuplicate) : undefined
+    const isFirst = duplicate !== undefined && this.duplicates.push({ run, finding: duplicate, firstTried }) === 1
+    if (urgent !== undefined) return this.confirm({ run, finding: urgent, firstTried })
+    if (isFirst && !this.hasEnoughFailures)
+      this.options.note?.(`${duplicate.anomaly} was seen; the sweep goes on, since it may still find a loss`)
+    if (verdict === 'unknown') return void this.unknownReasons.push(reason)
+    const suspicion = finished.at(-1)?.suspicion
+    if (suspicion !== undefined) this.vain[suspicion]++
+    this.queue?.add(this.pinned?.after(finished) ?? [])
+    if (this.options.only === undefined && this.options.rounds === undefined) this.queue?.retryMissed(finished)
+  }
+
+  /** A topic that was only learned is no feed if the service fills it itself. */
+  private dropsFeeds({ topics }: ProcessRun): boolean {
+    const feeds = this.feeds.filter(({ name }) => !topics.writes.has(name))
+    const isLearned = this.service.definition.feeds.length === 0
+    if (!isLearned || this.runs.length > 0 || feeds.length === 0 || feeds.length === this.feeds.length) return false
+    this.feeds = feeds
+    this.forget()
+    return true
+  }
+
+  private forget(): void {
+    this.baseline = this.queue = this.pinned = undefined
+    this.references = new ProcessReferences(this.workload)
+  }
+
+  private get isTimeOver(): boolean {
+    const { timeMs = 0 } = this.options
+    return timeMs > 0 && Date.now() - this.began >= timeMs
+  }
+
+  private get hasEnoughFailures(): boolean {
+    const countsDuplicate = this.duplicates.length > 0 && this.queue?.isFirstTierOver !== false
+    return this.failures.length + Number(countsDuplicate) >= Math.max(1, this.options.maxFailures ?? 1)
+  }
+
+  private plan(baseline: ProcessBaseline): SweepQueue {
+    if (this.queue !== undefined) return this.queue
+    const { faults, seed, only, scenario, rounds: length, note, warn } = this.options
+    const { points } = baseline
+    this.baseline = baseline
+    this.plannedAt = Date.now()
+    if (only !== undefined) {
+      this.pinned = new PinnedExperiments({ ...only, experiments: this.resolved(only.experiments) }, points, warn)
+      return (this.queue = new SweepQueue(points, { experiments: this.pinned.first(), firstTier: [], singles: [] }))
+    }
+    if (scenario !== undefined)
+      return (this.queue = new SweepQueue(points, { experiments: [scenario], firstTier: [], singles: [] }))
+    const hasGeneratedInput = hasStoredInput(sendsOf(generateBatches(this.service, seed, 0)))
+    const queue = new SweepQueue(points, planSweep(points, { faults, seed, hasGeneratedInput, length }))
+    const names = queue.coverage().moments.join(', ')
+    if (queue.length > 0) note?.(`${count(queue.length, 'experiment')}; a record has these injection points: ${names}`)
+    return (this.queue = queue)
+  }
+
+  private resolved(stored: readonly Experiment[]): readonly Experiment[] {
+    const { definition, folder } = this.service
+    const known = this.baseline?.points.map(({ name }) => name) ?? []
+    return withCurrentNames(stored, known, projectSecrets(definition, folder), this.baseline?.rules?.endpoints)
+  }
+
+  private next(baseline: ProcessBaseline, finished: readonly FinishedExperiment[], instances: number) {
+    const queue = this.plan(baseline)
+    const mayEndEarly = this.pinned?.isMoved !== false && this.options.only?.input === undefined
+    const suspicion = mayEndEarly ? finished.at(-1)?.suspicion : undefined
+    const isSuspect = suspicion !== undefined && this.vain[suspicion] < MAX_VAIN[suspicion]
+    const needsOtherRun = finished.length > 0 && this.nextInstances !== instances
+    if (this.isTimeOver || this.hasEnoughFailures || isSuspect || needsOtherRun) return undefined
+    const experiment = queue.take()
+    const { outageMs = OUTAGE_MS } = this.service.definition
+    if (experiment) this.options.onExperiment?.(queue.progress(experiment, Date.now() - this.plannedAt, outageMs))
+    return experiment
+  }
+
+  private async confirm({ run, finding, firstTried }: Suspect): Promise<void> {
+    const { only, shrinks = true, shrinkBudget, note, onExperiment, signal } = this.options
+    if (only !== undefined && this.pinned?.isMoved !== true) {
+      const experiments = this.resolved(only.experiments)
+      return void this.failures.push({ ...only, experiments, run, finding, failed: 1, runs: 1 })
+    }
+    if (signal?.aborted !== true) note?.(`${finding.anomaly} was seen; its experiment runs again to confirm it`)
+    const confirmed = await confirm(run, finding, {
+      isDefaultCheck: this.service.definition.check === undefined,
+      shrinks,
+      input: this.workload.input,
+      shrinkBudget,
+      run: ({ experiments, instances, input }) => {
+        const others = experiments.length > 1 ? `, and ${count(experiments.length - 1, 'more experiment')}` : ''
+        onExperiment?.(`again: ${experimentText(experiments[0] ?? [])}${others}`)
+        const next: ProcessRunOptions['next'] = (_, { length }) => experiments[length]
+        return this.start({ instances, maxExperiments: experiments.length, input, isBlind: true, next })
+      },
+    })
+    const { failed, runs, isInterrupted = false } = confirmed
+    const { length } = run.finished
+    const { tried = [] } = this.queue ?? {}
+    const failing = failed > 0 || isInterrupted ? confirmed.experiments : []
+    const own = tried.slice(firstTried, firstTried + length)
+    const suspect = experimentOf(run, finding) ?? length - 1
+    const earlier = this.failures.map(one => one.finding.anomaly)
+    tried.splice(firstTried, length, ...withConfirmation(own, suspect, finding.anomaly, failing, earlier))
+    if (takesOtherPath(confirmed))
+      this.unknownReasons.push(
+        `without any fault, a generated record reaches fewer sinks than all records of the baseline, ` +
+          `which needs a \`check\` of your own if it is intended: ${confirmed.finding.title}`,
+      )
+    else if (failed > 0 || isInterrupted) this.failures.push(confirmed)
+    else
+      this.unknownReasons.push(`${finding.anomaly} was seen once, but in none of ${runs} more runs: ${finding.title}`)
+  }
+}
+
+/** The few records of the baseline cannot show every path that generated records take through the service. */
+const takesOtherPath = ({ input, experiments, finding }: Confirmed): boolean =>
+  input !== undefined &&
+  experiments.flat().length === 0 &&
+  finding.anomaly === 'never-handled' &&
+  'missed' in Object(finding.evidence)

@@ -1,0 +1,33 @@
+/** Finds the injection points that a token names. Released tokens have names from before secrets were masked. */
+import { isSecretName } from '../../../base/env-file.ts'
+import type { ProjectSecrets } from '../../runtime/process/secrets/project-secrets.ts'
+import { withEndpoint } from '../call-names.ts'
+import type { Experiment } from '../../../plan/sweep/experiment.ts'
+
+/** Without ` #2` and ` for orders`. */
+const messageOf = (name: string): string => name.replace(/(?: #\d+)?(?: for \S+)?$/, '')
+
+/** @param known the injection points of the baseline */
+export function withCurrentNames(
+  experiments: readonly Experiment[],
+  known: readonly string[],
+  { masks, settings }: Pick<ProjectSecrets, 'masks' | 'settings'>,
+  endpoints: readonly string[] = [],
+): readonly Experiment[] {
+  const messages = new Set(known.map(messageOf))
+  // In the path of a call, that release wrote the bare name of such a variable in place of its value.
+  const named = settings
+    .filter(({ name, isPrivate }) => isPrivate && isSecretName(name))
+    .sort((a, b) => b.name.length - a.name.length)
+  const current = (stored: string): string => {
+    const message = messageOf(stored)
+    const expanded = [String, encodeURIComponent].map(encode =>
+      named.reduce((rest, { name, value }) => rest.replaceAll(name, () => encode(value)), message),
+    )
+    const spellings = [message, ...[message, ...expanded].map(one => masks.hideInName(one))]
+    const found = [...spellings, ...spellings.map(one => withEndpoint(one, endpoints))].find(one => messages.has(one))
+    // An unknown path may be a secret that the project has replaced since, or that only the token's author has.
+    return (found ?? masks.hideInName(message).replace(/ \/.+/, ' /…')) + stored.slice(message.length)
+  }
+  return experiments.map(experiment => experiment.map(({ fault, point }) => ({ fault, point: current(point) })))
+}

@@ -1,0 +1,60 @@
+/** Runs a service with a `command` without faults, and tells `trial init` what it did. */
+import { placeCountsOf } from '../../../trial/users/place-counts.ts'
+import { canIsolate } from '../../runtime/process/network/choose-network.ts'
+import { knowsCallers } from '../../runtime/process/network/fixed-ports.ts'
+import type { ServiceOptions } from '../../definition/definition.ts'
+import { isOwnTopic } from '../../definition/sinks.ts'
+import { serviceIn } from '../../workload/define-service.ts'
+import { guessedFeeds } from './learned-feeds.ts'
+import { failuresOf } from './run-findings.ts'
+import type { CommandSurvey, NetworkAbilities } from './command-survey.ts'
+import { type SweepOptions, runSweep } from './run-sweep.ts'
+import { rejectedFeeds } from './survey-rejections.ts'
+import { TRACES } from '../../traces.ts'
+
+export const networkAbilities = async (): Promise<NetworkAbilities> => ({
+  canIsolate: await canIsolate(),
+  canSharePorts: knowsCallers(),
+})
+
+/** @throws TrialError('config') for a definition that cannot be used, or a program that does not exist */
+export async function surveyCommand(
+  options: ServiceOptions,
+  folder: string,
+  more: Pick<SweepOptions, 'allowRealServers' | 'warn'> = {},
+): Promise<CommandSurvey> {
+  const { verdict, reason, sweep, runs, instances, feeds, warnings } = await runSweep(serviceIn(folder, options), {
+    ...more,
+    isolate: true,
+    isSurvey: true,
+    seed: 'init',
+    faults: [],
+    only: { experiments: [], instances: options.instances ?? 2 },
+  })
+  const run = runs.at(-1)
+  const failure = run && failuresOf(run)[0]
+  const { places = [], state = [] } = (run && placeCountsOf(run.result.results)) ?? {}
+  const { reads = new Set<string>(), writes = [] } = run?.topics ?? {}
+  const rejections = run ? [...rejectedFeeds(run.checkedRecords, TRACES.in(run.outside))] : []
+  const rejected = rejections.map(([feed]) => feed)
+  const [rejection] = rejections.map(
+    ([feed, sink]) => `records of ${feed} reach ${sink}, so the service seems to reject them`,
+  )
+  const idle = feeds.filter(name => run?.busyFeeds.has(name) !== true || rejected.includes(name))
+  const isRejected = rejected.length > 0 && idle.length === feeds.length
+  const withIds = places.flatMap(({ place, reached }) => (reached > 0 ? place : []))
+  const compared = state.flatMap(({ sink, method }) => (method === undefined ? [] : sink))
+  return {
+    verdict: verdict === 'valid' && rejection !== undefined ? 'unknown' : verdict,
+    reason: reason ?? failure?.title ?? rejection,
+    anomaly: failure?.anomaly,
+    idle,
+    reads: run === undefined ? [] : guessedFeeds(run.topics),
+    writes: [...writes].filter(name => !reads.has(name) && !isOwnTopic(name)),
+    places: isRejected ? [] : [...new Set([...withIds, ...compared])],
+    instances,
+    output: run?.output ?? [],
+    refused: sweep.network!.refused,
+    warnings,
+  }
+}

@@ -1,0 +1,122 @@
+/** The experiments of a sweep that are still to run, and what the finished ones have covered. */
+import type { Sweep, TriedExperiment } from '../../../base/sweep.ts'
+import { count, timeSpan } from '../../../base/words.ts'
+import { type Experiment, experimentText } from '../../../plan/sweep/experiment.ts'
+import { BASIC_FAULTS, FAULT_CATALOGUE } from '../../../plan/sweep/fault-catalogue.ts'
+import { type InjectionPoint, isOfStart } from '../../../config/injection-point.ts'
+import type { SweepPlan } from '../../../plan/sweep/plan-sweep.ts'
+import type { FinishedExperiment } from './running-experiment.ts'
+
+export class SweepQueue {
+  readonly tried: TriedExperiment[] = []
+  private readonly points: readonly InjectionPoint[]
+  private readonly plan: SweepPlan
+  private readonly waiting: Experiment[]
+  private readonly firstTier: Set<Experiment>
+  private planned: number
+  private taken = 0
+
+  constructor(points: readonly InjectionPoint[], plan: SweepPlan) {
+    this.points = points
+    this.plan = plan
+    this.waiting = [...plan.experiments]
+    this.planned = plan.experiments.length
+    this.firstTier = new Set(plan.firstTier.filter(one => plan.experiments.includes(one)))
+  }
+
+  get length(): number {
+    return this.waiting.length
+  }
+
+  get hasFaults(): boolean {
+    return this.plan.experiments.some(experiment => experiment.length > 0)
+  }
+
+  get isFirstTierOver(): boolean {
+    return this.firstTier.size === 0
+  }
+
+  /** Whether the next experiment aims at the start of a process. */
+  get isAtStartPoint(): boolean {
+    return this.aimsAtStart(this.waiting[0])
+  }
+
+  take(): Experiment | undefined {
+    const next = this.waiting.shift()
+    if (next === undefined) return undefined
+    this.taken++
+    this.firstTier.delete(next)
+    return next
+  }
+
+  add(experiments: readonly Experiment[]): void {
+    this.waiting.push(...experiments)
+    this.planned += experiments.length
+  }
+
+  /** Batches and threads differ from run to run, so an injection point that did not come gets a second try. */
+  retryMissed(finished: readonly FinishedExperiment[]): void {
+    const missed = finished
+      .filter(({ experiment, isInjected }) => !isInjected && experiment.length === 1 && !this.aimsAtStart(experiment))
+      .map(({ experiment }) => experiment)
+      .filter(experiment => this.tried.filter(({ round }) => round === experimentText(experiment)).length === 1)
+    const firstOfStart = this.waiting.findIndex(one => this.aimsAtStart(one))
+    this.waiting.splice(firstOfStart < 0 ? this.length : firstOfStart, 0, ...missed)
+  }
+
+  /** The progress line for the experiment that was just taken. */
+  progress(experiment: Experiment, elapsedMs: number, outageMs: number): string {
+    const lasting = (all: readonly Experiment[]): number =>
+      all.flat().filter(({ fault }) => FAULT_CATALOGUE[fault].isLasting === true).length * outageMs
+    const left = [experiment, ...this.waiting]
+    const done = this.taken - 1
+    // What the faults themselves take is known. The rest is estimated from the experiments so far.
+    const eachMs = Math.max(0, elapsedMs - lasting(this.plan.experiments.slice(0, done))) / done
+    const estimate = done < 2 ? '' : `, about ${timeSpan(left.length * eachMs + lasting(left))} left`
+    return `experiment ${this.taken} of ${done + left.length}${estimate}: ${experimentText(experiment)}`
+  }
+
+  coverage(): Pick<Sweep, 'moments' | 'planned' | 'tried' | 'isComplete' | 'untried'> {
+    const { planned, tried } = this
+    return {
+      moments: this.points.filter(point => !isOfStart(point)).map(({ name }) => name),
+      planned,
+      tried,
+      isComplete: this.length === 0 && tried.length >= planned,
+      untried: this.plan.singles.map(experimentText).filter(text => !tried.some(({ round }) => round === text)),
+    }
+  }
+
+  /** Why a sweep that its time limit has ended has no verdict. */
+  whyTooShort(): readonly string[] {
+    const missing = BASIC_FAULTS.filter(fault => {
+      const own = this.plan.experiments.filter(one => one.length === 1 && one[0]!.fault === fault).map(experimentText)
+      const wasInjected = this.tried.some(({ round, isInjected }) => isInjected && own.includes(round))
+      return !wasInjected && this.waiting.some(one => own.includes(experimentText(one)))
+    })
+    return missing.length === 0 ? [] : [`--time ended the sweep before these faults were tried: ${missing.join(', ')}`]
+  }
+
+  private aimsAtStart(experiment: Experiment | undefined): boolean {
+    return this.points.some(point => isOfStart(point) && point.name === experiment?.[0]?.point)
+  }
+}
+
+/** A sweep says little if most of its points never came. Pairs do not count: the first fault often ends the work. */
+export function whyTooFew(
+  tried: readonly TriedExperiment[],
+  points: readonly InjectionPoint[] = [],
+): readonly string[] {
+  // A write that only the first records cause is no reason for doubt, as long as the service has other writes.
+  const hasCertainWrites = points.some(({ kind, isUncertain }) => kind === 'write' && isUncertain !== true)
+  const optional = points.filter(point => isOfStart(point) || (hasCertainWrites && point.isUncertain === true))
+  const singles = tried.filter(
+    ({ faults, round }) => faults === 1 && !optional.some(({ name }) => round.endsWith(name)),
+  )
+  const all = [...new Set(singles.map(({ round }) => round))]
+  const missed = all.filter(text => !singles.some(({ round, isInjected }) => round === text && isInjected))
+  if (2 * missed.length <= all.length) return []
+  return [
+    `${missed.length} of ${count(all.length, 'fault')} never reached their injection point, such as '${missed[0]}'`,
+  ]
+}

@@ -1,0 +1,117 @@
+/** Names the injection points that one simulated process passes, and tells the nemesis and the survey of each. */
+import type { ClientContext } from '../../../workloads/contract.ts'
+import { AWAITS_POINTS, OutsideKey } from '../../../workloads/outside.ts'
+import { BROKER_PORT } from '../../config/cluster.ts'
+import { type InjectionPoint, isOfStart, MAX_OCCURRENCES, pointName } from '../../config/injection-point.ts'
+import type { Chunk, Frame } from '../../env/network.ts'
+import { POSTGRES_HOST } from '../databases/postgres-host.ts'
+import type { ServiceDefinition } from '../definition/definition.ts'
+import { STORE_NAMES } from '../definition/stores.ts'
+import type { Address, HttpRequest, MessageGate } from '../runtime/runtime.ts'
+import { noRequestedTopics } from '../traffic/requested-topics.ts'
+import { topicLookup } from '../traffic/topic-lookup.ts'
+import { InputRecords } from './input-records.ts'
+import { type KafkaProcess, KafkaSteps } from './kafka-steps.ts'
+import { POINT_SURVEY } from './point-survey.ts'
+import { StatementSteps, stepOfCall } from './statement-steps.ts'
+import { mergeSteps, type Step, type StepReader } from './step.ts'
+
+type Phase = 'before' | 'after'
+type Message = InjectionPoint & Pick<Step, 'ids'>
+
+const DATABASES = [POSTGRES_HOST, ...STORE_NAMES] as const
+const RECORDS = new OutsideKey<InputRecords | undefined>('service-input-records', () => undefined)
+
+export class ProcessPoints {
+  private readonly context: ClientContext
+  private readonly records: InputRecords
+  private readonly kafka: KafkaProcess = { hasConnected: false, isReading: false, inTransaction: new Map() }
+  /** By record, how often each point has come since the record was delivered. */
+  private readonly counts = new Map<number, Map<string, number>>()
+  /** A message without an id belongs to the records that the process has last worked on. */
+  private current: readonly number[] = []
+
+  private constructor(context: ClientContext, records: InputRecords) {
+    this.context = context
+    this.records = records
+  }
+
+  /** Undefined in a run that does not ask for injection points. */
+  static of(context: ClientContext, definition: ServiceDefinition): ProcessPoints | undefined {
+    const { outside, allOperations } = context
+    if (!AWAITS_POINTS.in(outside) && POINT_SURVEY.in(outside) === undefined) return undefined
+    const records = RECORDS.in(outside) ?? new InputRecords(definition, allOperations)
+    return new ProcessPoints(context, RECORDS.set(outside, records)!)
+  }
+
+  gate({ host, port }: Address): MessageGate | undefined {
+    const reader = this.readerOf(host, port)
+    const pass = (phase: Phase, steps: readonly Step[]): void => {
+      for (const step of mergeSteps(steps)) this.pass(phase, step, host)
+    }
+    return (
+      reader && {
+        request: frame => pass('before', reader.request(frame)),
+        response: frame => pass('after', reader.response(frame)),
+      }
+    )
+  }
+
+  call(phase: Phase, request: HttpRequest): void {
+    this.pass(phase, stepOfCall(request, this.records.has), null)
+  }
+
+  /** SQLite runs within the process, so its statements have no response that could be lost. */
+  writesToSqlite(statement: string, ids: readonly number[]): void {
+    const known = ids.filter(this.records.has)
+    this.pass('before', { name: `sqlite ${statement}`, kind: 'write', protocol: 'sqlite', ids: known }, null)
+  }
+
+  /** The process has got a request of the input. */
+  requested(id: number): void {
+    if (this.records.has(id)) this.current = [id]
+  }
+
+  private readerOf(peer: string, port: number): StepReader<Frame> | undefined {
+    const { records, context } = this
+    if (port === BROKER_PORT && context.spec.config.bootstrapServers?.includes(peer) === true) {
+      const topicOf = topicLookup(context.logEnds).nameOf
+      return new KafkaSteps(this.kafka, { tracker: records, topics: noRequestedTopics(), topicOf })
+    }
+    const protocol = DATABASES.find(name => name === peer)
+    if (protocol === undefined) return undefined
+    const statements = new StatementSteps({ protocol, peer }, context.outside, records.has, () => {})
+    return {
+      request: ({ body }) => statements.request((body as Chunk).bytes),
+      response: ({ body }) => statements.response((body as Chunk).bytes),
+    }
+  }
+
+  private pass(phase: Phase, message: Message, peer: string | null): void {
+    const { env, outside, stop } = this.context
+    const name = `${phase} ${message.name}`
+    const places = isOfStart(message) ? [{ occurrence: 1, feed: undefined }] : this.count(name, message)
+    if (phase === 'after' && message.kind === 'commit') this.records.commit(message.ids)
+    if (places.length === 0) return
+    // The requests with which a process leaves its group are no part of its work.
+    if (!stop.isSettled) POINT_SURVEY.in(outside)?.add({ ...message, name }, places, env.now())
+    const names = [
+      ...places.map(({ occurrence }) => pointName(name, occurrence, undefined)),
+      ...places.map(({ occurrence, feed }) => pointName(name, occurrence, feed)),
+    ]
+    env.observe({ kind: 'injection-point', names: [...new Set(names)], isOfRecord: !isOfStart(message), peer })
+  }
+
+  private count(name: string, { kind, ids }: Message): readonly { occurrence: number; feed: string }[] {
+    if (ids.length > 0 && kind !== 'commit') this.current = ids
+    return (ids.length > 0 ? ids : this.current).flatMap(id => {
+      if (kind === 'fetch' || !this.counts.has(id)) this.counts.set(id, new Map())
+      const counts = this.counts.get(id)!
+      const occurrence = (counts.get(name) ?? 0) + 1
+      counts.set(name, occurrence)
+      // Reads without an id that come again and again are those of a poller.
+      const limit = kind === 'read' && ids.length === 0 ? 1 : MAX_OCCURRENCES
+      return occurrence > limit ? [] : { occurrence, feed: this.records.feedOf(id) }
+    })
+  }
+}
