@@ -12,6 +12,8 @@ export interface Stall {
   /** Where the record is in its feed, as `topic-partition` and offset. Absent if Kafka has not acknowledged it. */
   readonly partition?: string
   readonly offset?: number
+  /** It is a request, which the service has refused or has not responded to. */
+  readonly isRequest?: true
   readonly waitedMs: Millis
   /** Absent: the service may be backing off, so the verdict is unknown. */
   readonly evidence?: StallEvidence

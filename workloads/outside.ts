@@ -1,4 +1,5 @@
 /** State outside the cluster that outlives a client's process, such as a database, and the typed keys to it. */
+import { Future } from '../src/base/task.ts'
 
 /** One for each trial. Users' workloads get it as a plain map; this package reaches it only through `OutsideKey`. */
 export type Outside = Map<string, unknown>
@@ -46,6 +47,9 @@ export const IS_ONLY_RUN = new OutsideKey('is-only-run', () => false)
 
 /** True in a run whose faults wait for injection points. Other runs need not look for them. */
 export const AWAITS_POINTS = new OutsideKey('awaits-injection-points', () => false)
+
+/** Beside real processes, the late topics of a plan are created when this is complete. */
+export const LATE_TOPICS_DUE = new OutsideKey('late-topics-due', () => new Future<void>())
 
 /** A run that is given `false` here stays in its first phase until a client sets it to true, for at most `chaosUs`. */
 export const IS_INPUT_SENT = optionalKey<boolean>('is-input-sent')

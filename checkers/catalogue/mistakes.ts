@@ -126,6 +126,10 @@ export const MISTAKES = {
     evidence: 'The process runs, but since an error or since it left its group it has sent no fetch and no heartbeat.',
     fix: 'Exit or start the consumer again when it has crashed (kafkajs: the event `CRASH` with `restart: false`).',
   },
+  'server-unavailable': {
+    evidence: 'A real process refuses requests or does not respond to them, although all faults have ended.',
+    fix: 'Replace a connection that has failed, return it to its pool on every path, and give each call a timeout.',
+  },
   'error-repeats': {
     evidence: 'A real process keeps getting the same error, although all faults have ended.',
     fix:

@@ -11,12 +11,13 @@ export const stalledProcess: Detector = ({ finding }) => {
   return [{ cause: causeOf(code, text, { ...stall }), steps: [untimed({ code: 'cause' }, text)] }]
 }
 
-function explain({ id, evidence, error, times, lastPoint }: Stall): readonly [CauseCode, string] {
+function explain({ id, evidence, error, times, lastPoint, isRequest }: Stall): readonly [CauseCode, string] {
   const errors = error === undefined ? '' : ` Since the last progress it has had this error ${times} times: ${error}`
   if (evidence === 'exits') return ['process-fails', `The process has ended ${times} times with ${error}.`]
   if (evidence === 'stopped-fetching')
     return ['consumer-stopped', `The process runs, but its consumer sends no fetch or heartbeat any more.${errors}`]
   if (evidence === 'repeats-error') return ['error-repeats', `The service does not get past record ${id}.${errors}`]
+  if (isRequest === true) return ['server-unavailable', `The service has refused request ${id}, or has not responded.`]
   const last = lastPoint === undefined ? 'No instance has fetched it' : `Its last injection point was '${lastPoint}'`
   return ['stuck-partition', `Record ${id} waits. ${last}.`]
 }

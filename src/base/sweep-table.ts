@@ -22,6 +22,9 @@ export interface SweepTable {
 interface SweepFailure {
   readonly anomaly: string
   readonly report: string | null
+  readonly seed?: string
+  readonly others?: readonly { readonly seed: string }[]
+  readonly repetition?: { readonly round: string }
 }
 
 const CUT_SHORT: Readonly<Record<NonNullable<Sweep['cutShort']>, string>> = {
@@ -46,11 +49,18 @@ export function sweepTable(workload: string, sweep: Sweep, failures: readonly Sw
     if (!singles.includes(text)) return undefined
     const cell = outcomeOf(tried.filter(({ round }) => round === text))
     const ofStall = cell.outcome === 'unknown' && stall?.round === text ? stall : undefined
-    const { report } = ofStall ?? failures.find(({ anomaly }) => anomaly === cell.anomaly) ?? {}
+    // Failures with one anomaly may have different causes, each with a report of its own.
+    const alike = failures.filter(({ anomaly }) => anomaly === cell.anomaly)
+    const seeds = tried.flatMap(({ round, seed }) => (round === text ? (seed ?? []) : []))
+    const own = alike.find(
+      one => one.repetition?.round === text || [one, ...(one.others ?? [])].some(({ seed }) => seeds.includes(seed!)),
+    )
+    const { report } = ofStall ?? own ?? alike[0] ?? {}
     return { ...cell, ...(typeof report === 'string' && { report }) }
   }
   const pairs = tried.filter(one => one.faults > 1 && one.isInjected)
   const failedPairs = pairs.flatMap(({ round, anomaly }) => (anomaly === undefined ? [] : `${anomaly}: ${round}`))
+  const inputs = tried.flatMap(one => (one.faults === 0 ? `${one.round} ${one.anomaly ?? one.verdict}` : []))
   const share = `${isComplete ? planned : Math.min(planned, tried.length)} of ${count(planned, 'experiment')}`
   return {
     title: `${workload}: faults by injection point (${share})`,
@@ -62,6 +72,7 @@ export function sweepTable(workload: string, sweep: Sweep, failures: readonly Sw
     notes: [
       ...(pairs.length === 0 ? [] : [`and ${count(pairs.length, 'pair')} of these faults`]),
       ...failedPairs,
+      ...(inputs.length === 0 ? [] : [`without a fault: ${inputs.join('; ')}`]),
       ...(cutShort === undefined ? [] : [`${CUT_SHORT[cutShort]}; ${count(untried.length, 'fault')} not tried`]),
     ],
   }

@@ -10,6 +10,8 @@ export interface TriedExperiment {
   readonly seconds: number
   /** Of its failure. */
   readonly anomaly?: string
+  /** Only of a simulated service: the seed of its trial. */
+  readonly seed?: string
 }
 
 /** What the experiments of one service have covered. */

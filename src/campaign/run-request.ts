@@ -43,7 +43,8 @@ export async function runRequest(
   execution: Execution,
 ): Promise<CampaignOutcome> {
   const { signal } = execution
-  await runCommands(request, record, output, signal)
+  // Another thread would run the config file's workload of that name, and not the object that the caller has given.
+  await runCommands(execution.ownWorkloads ? { ...request, jobs: 1 } : request, record, output, signal)
   const workloads = request.workloads.filter(isSimulated)
   const corpus = workloads.length === 0 ? [] : await runSimulated({ ...request, workloads }, record, execution)
   const outcome = await record.finish(signal?.aborted === true)
@@ -64,10 +65,9 @@ async function runCommands(
   const real = workloads.filter(workload => !isSimulated(workload))
   if (real.length === 0) return
   const { runCommand } = await import('./commands/run-command.ts')
-  const run = { ...request, ...commands, seed, signal, failsOnClusterBug: failOnClusterBug }
-  output.note(
-    `base seed ${seed}; real processes of ${real.map(({ name }) => name).join(', ')}, one experiment at a time`,
-  )
+  const { metadata } = request.generate
+  const run = { ...request, ...commands, seed, signal, metadata, failsOnClusterBug: failOnClusterBug }
+  output.note(`base seed ${seed}; real processes of ${real.map(({ name }) => name).join(', ')}`)
   for (const [at, workload] of real.entries())
     if (signal?.aborted !== true) record.add({ ...(await runCommand(workload, run, output)), index: -1 - at })
 }

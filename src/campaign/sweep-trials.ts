@@ -57,7 +57,7 @@ export class SweepTally {
     this.experiment = first
   }
 
-  add({ verdict, wallMs, failure }: TrialRecord, { faults, isInjected }: TrialExperiment): void {
+  add({ seed, verdict, wallMs, failure }: TrialRecord, { faults, isInjected }: TrialExperiment): void {
     const round = experimentText(faults)
     const key = `${round} ${verdict} ${isInjected}`
     const seconds = Math.round(wallMs) / 1_000
@@ -68,6 +68,7 @@ export class SweepTally {
         isInjected,
         verdict,
         seconds,
+        seed,
         ...(failure && { anomaly: failure.anomaly }),
       })
   }

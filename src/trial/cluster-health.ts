@@ -1,5 +1,6 @@
 /** When the cluster of a running trial is up, and when it has recovered from the faults. */
 import { uncertainTopics } from '../../workloads/clients/requested-changes.ts'
+import { LATE_TOPICS_DUE } from '../../workloads/outside.ts'
 import type { TopicSpec } from '../config/workload.ts'
 import type { RunningTrial } from './running-trial.ts'
 
@@ -30,9 +31,12 @@ export function isIdle(trial: RunningTrial): boolean {
   return (
     trial.nemesis?.isIdle === true &&
     ensemble.hosts.every(host => ensemble.isServing(host)) &&
-    trial.topics.every(topic => isHealthy(trial, topic))
+    trial.topics.every(topic => isAwaited(trial, topic) || isHealthy(trial, topic))
   )
 }
+
+const isAwaited = ({ plan, outside }: RunningTrial, { createdAt }: TopicSpec): boolean =>
+  createdAt !== undefined && plan.served !== undefined && !LATE_TOPICS_DUE.in(outside).isSettled
 
 function isHealthy(
   { view, recreated, outside, isPermanentlyDown }: RunningTrial,

@@ -1,4 +1,5 @@
 /** Creates the topics of a plan from a client machine of its own, before clients and faults start, or later. */
+import { LATE_TOPICS_DUE, type Outside } from '../../workloads/outside.ts'
 import { Future, type Task } from '../base/task.ts'
 import { US_PER_MS } from '../base/time.ts'
 import { Admin } from '../kafka/client/admin.ts'
@@ -16,8 +17,7 @@ const RETRY_US = 50 * US_PER_MS
 
 /** @returns a future that completes when every topic exists that the plan begins with */
 export function createTopics(
-  world: World,
-  plan: Plan,
+  { world, plan, outside }: { readonly world: World; readonly plan: Plan; readonly outside: Outside },
   bootstrapServers: readonly string[],
   setup?: Setup,
 ): Future<void> {
@@ -49,6 +49,7 @@ export function createTopics(
     ready.complete()
     const begin = env.now()
     const late = plan.topics.filter(({ createdAt }) => createdAt !== undefined)
+    if (late.length > 0 && plan.served !== undefined) yield* LATE_TOPICS_DUE.of(outside).wait()
     for (const topic of late.sort((a, b) => a.createdAt! - b.createdAt!)) {
       yield* env.sleep(Math.max(0, begin + topic.createdAt! - env.now())).wait()
       yield* create(env, admin, [topic])

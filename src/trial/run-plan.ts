@@ -233,7 +233,7 @@ function judge(trial: RunningTrial, recovery: Recovery | undefined): TrialResult
 function* startCluster(trial: RunningTrial): Steps<boolean> {
   const { world, plan, driver } = trial
   world.startServers()
-  const topicsCreated = createTopics(world, plan, bootstrapServersOf(plan), driver.setup)
+  const topicsCreated = createTopics(trial, bootstrapServersOf(plan), driver.setup)
   const isUp = (): boolean => topicsCreated.isSettled && hasAllLeaders(trial)
   yield* until(trial, driver.setup?.limitUs ?? SETUP_LIMIT_US, isUp)
   return isUp()

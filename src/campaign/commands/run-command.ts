@@ -1,5 +1,6 @@
 /** Runs the experiments of a service that has a `command`, and sums them up as one trial. */
 import type { Workload } from '../../../workloads/contract.ts'
+import { causeCodeOf } from '../../artifacts/report-failure.ts'
 import { trialCommand } from '../../artifacts/shell-command.ts'
 import { masked } from '../../base/secrets.ts'
 import { limitsMet, secretsInData } from '../../service/injection/live/recording-warnings.ts'
@@ -16,9 +17,13 @@ import type { TrialSummary } from '../campaign.ts'
 import type { CampaignOutput } from '../campaign-record.ts'
 import { summaryOf } from '../trial-summary.ts'
 import { recorded, reportConfirmed, reportStall, type SweepReports } from './sweep-reports.ts'
+import { SweepThreads } from './sweep-threads.ts'
 
-export interface CommandRun extends Omit<SweepOptions, 'note' | 'warn' | 'onExperiment'>, SweepReports {
+export interface CommandRun
+  extends Omit<SweepOptions, 'note' | 'warn' | 'onExperiment' | 'helpers' | 'causeOf'>, SweepReports {
   readonly failsOnClusterBug: boolean
+  /** The number of runs at a time, at most. Absent: one. */
+  readonly jobs?: number
   /** Gets the result of the failing run, or else of the last run. */
   readonly onResult?: (result: ProcessRun['result']) => void
 }
@@ -34,12 +39,15 @@ export async function runCommand(
   const began = performance.now()
   const { name } = workload
   const warn = (sentence: string): void => output.warn(`warning: ${name}: ${masked(sentence)}`)
+  const threads = new SweepThreads(name, run.configFile, run.jobs ?? 1)
   const swept = await runSweep(workload, {
     ...run,
+    helpers: threads.runners,
+    causeOf: ({ plan, result }, finding) => causeCodeOf(recorded({ plan, result, finding, workload }), workload, {}),
     warn,
     note: sentence => output.note(`${name}: ${masked(sentence)}`),
     onExperiment: text => output.progress(`${name}: ${text}`, true),
-  })
+  }).finally(() => threads.close())
   const { verdict, reason, sweep, runs, failures } = swept
   if (verdict === 'unknown' && run.signal?.aborted !== true) explainUnknown(workload, swept, output)
   const deciding = failures[0]?.run ?? runs.at(-1)
@@ -56,7 +64,7 @@ export async function runCommand(
   const [first, ...others] = reports
   const furtherFailures = others.map(({ failure, reported }) => ({
     ...reported,
-    reason: reasonOf(name, failure.finding),
+    reason: reasonOf(name, failure.finding, reported.causes?.[0]?.code),
     isRepeated: false,
   }))
   return {
@@ -84,8 +92,8 @@ function explainUnknown(workload: Workload, { runs, sweep }: SweepResult, output
   )
 }
 
-function sumOf({ runs }: SweepResult) {
-  const all = runs.map(({ result }) => summaryOf(result, 0))
+function sumOf({ runs, otherResults }: SweepResult) {
+  const all = [...otherResults, ...runs.map(({ result }) => result)].map(result => summaryOf(result, 0))
   const added = (counts: readonly (Readonly<Record<string, number>> | undefined)[]) => {
     const sums: Record<string, number> = {}
     for (const [name, times] of counts.flatMap(one => Object.entries(one ?? {}))) sums[name] = (sums[name] ?? 0) + times

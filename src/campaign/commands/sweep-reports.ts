@@ -96,7 +96,8 @@ function repetitionOf(
   { configFile, words, isolate = false }: SweepReports,
 ): NonNullable<ReportRequest['repeated']> {
   const { experiments, instances, input, run } = candidate
-  const token = experimentToken({ workload: workload.name, anomaly, instances, experiments, input })
+  const { metadata } = run.plan.cluster
+  const token = experimentToken({ workload: workload.name, anomaly, instances, experiments, input, metadata })
   const isFound = configFile === undefined || resolve(configFile) === findConfigFile(process.cwd())
   const home = homeOf(workload, configFile)
   const definedBy = masked(words) ?? (isFound ? [] : ['--config', pathHere(configFile)])

@@ -16,7 +16,6 @@ import type { Workload } from '../../../workloads/contract.ts'
 const NEED_PLANS = ['redis', 'shard', 'resume', 'search', 'corpus', 'saveCorpus', 'list', 'verifyDeterminism'] as const
 /** They shape drawn plans. Beside other workloads they apply to those. */
 const SHAPE_PLANS = [
-  'metadata',
   'nodes',
   'faultRate',
   'simTime',

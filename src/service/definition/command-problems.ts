@@ -15,9 +15,6 @@ const OF_SERVICE: { readonly [Field in keyof ServiceDefinition]?: string } = {
   standIns: 'a real process loads its own modules',
   sqlite: 'the files of a real process are not seen; use `postgres`, or check the topics that it writes',
   limits: 'the times of a real process depend on the load of the machine',
-  backlog: 'a real process gets a few records in each experiment',
-  lateTopics: 'a real process gets a few records in each experiment',
-  brokenRecords: 'a real process gets a few records in each experiment',
 }
 
 const MIN_WAIT_MS = 1_000

@@ -17,5 +17,5 @@ export function settingsOf(
 }
 
 export const isChecked = (definition: ServiceDefinition, step: InputOperation): boolean =>
-  (step.f !== 'send' || definition.feeds[step.size]?.checked !== false) &&
+  (step.f !== 'send' || (definition.feeds[step.size]?.checked !== false && step.broken === undefined)) &&
   settingsOf(definition, step).checked !== false

@@ -39,12 +39,13 @@ const BECAUSE: Readonly<Record<StallEvidence, string>> = {
 
 /** Without evidence, the finding only gives a report its subject. */
 export function stallFinding(stall: Stall): UserFinding {
-  const { id, partition, offset, waitedMs, evidence } = stall
+  const { id, partition, offset, waitedMs, evidence, isRequest } = stall
   const unread = partition === undefined || offset === undefined ? [] : [{ partition, offset }]
   const where = unread.length === 0 ? '' : `, at offset ${offset} of ${partition},`
+  const what = isRequest === true ? `it has not accepted request ${id}` : `record ${id}${where} still waits`
   return {
     anomaly: 'no-progress',
-    title: `The service made no progress for ${timeSpan(waitedMs)}: record ${id}${where} still waits.`,
+    title: `The service made no progress for ${timeSpan(waitedMs)}: ${what}.`,
     because:
       evidence === undefined
         ? 'All faults had ended, but the service may be backing off. `recoveryMs` says how long it may take.'

@@ -3,7 +3,13 @@
  * says when records are fed and when the processes stop, and topics that the definition leaves out are learned.
  */
 import type { ClientContext, Workload } from '../../../workloads/contract.ts'
-import { optionalKey, type Outside, OutsideKey, type ReadonlyOutside } from '../../../workloads/outside.ts'
+import {
+  LATE_TOPICS_DUE,
+  optionalKey,
+  type Outside,
+  OutsideKey,
+  type ReadonlyOutside,
+} from '../../../workloads/outside.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import type { ClientSpec, OperationDraft, PlanOperation, WorkloadShape } from '../../config/workload.ts'
 import type { Env } from '../../env/env.ts'
@@ -106,6 +112,7 @@ function apply(event: ExperimentEvent, outside: Outside): void {
   const state = EXPERIMENT_STATE.of(outside)
   const processes = PROCESSES.in(outside)
   if ('feed' in event) state.feed(event.feed, event.isCalm)
+  else if ('createsLateTopics' in event) LATE_TOPICS_DUE.of(outside).complete()
   else if ('comparison' in event) COMPARISON.set(outside, event.comparison)
   else if ('cut' in event) {
     state.firstCutAt = Math.min(state.firstCutAt, TRAFFIC.in(outside)?.now() ?? 0)

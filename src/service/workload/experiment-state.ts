@@ -15,6 +15,7 @@ export type ExperimentEvent =
   | { readonly feed: readonly number[]; readonly isCalm: boolean }
   /** The runner has reset a connection of the process on this host, or has injected another `fault` into one. */
   | { readonly cut: string; readonly text: string; readonly fault?: string }
+  | { readonly createsLateTopics: true }
   /** All processes get SIGTERM, and none starts again. */
   | { readonly stop: true }
   /**

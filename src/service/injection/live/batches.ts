@@ -4,6 +4,8 @@ import { feederHosts } from '../../../../workloads/user/fed-topics.ts'
 import { rootOf } from '../../../base/seeded-random.ts'
 import { msToUs } from '../../../base/time.ts'
 import type { InputOperation } from '../../../config/input.ts'
+import type { Feeding } from '../../../config/feeding.ts'
+import { feedingOf } from '../../feeds/options.ts'
 import { hasSingleRecords, type InputDefinition, newEntity } from '../../input/generate-entity.ts'
 import { serviceInput } from '../../input/service-input.ts'
 import { routeNames } from '../../requests/http-messages.ts'
@@ -18,7 +20,10 @@ const BEHIND = 2
 /** Of each feed in the first batch, so that each instance gets some. */
 const MIN_FIRST_RECORDS = 6
 const MAX_FIRST_RECORDS = 24
+/** For each route. The pauses between them double, and last a minute together. */
+export const PROBES = 6
 const KEYS_OF_PARTITION = 2
+const DELETED_KEY = 'k-deleted'
 const ENTITIES = { baseline: 5, experiment: 3, trailers: 2 }
 /** Time for the service to handle a step before the next one arrives on another topic. */
 const BETWEEN_TOPICS_US = msToUs(50)
@@ -29,14 +34,41 @@ export interface Batch {
   readonly targets: readonly number[]
   /** Fed after the faults, to see that the service has recovered. */
   readonly trailers: readonly InputOperation[]
+  /** Requests that are sent one by one to a server that has refused its trailers. */
+  readonly probes?: readonly InputOperation[]
+  /** `backlog`: the records are fed before the service starts. `late-topics`: their topics are created for them. */
+  readonly arrival?: 'backlog' | 'late-topics'
 }
 
 export const sendsOf = (batches: readonly Batch[]): readonly InputOperation[] =>
-  batches.flatMap(({ records, trailers }) => [...records, ...trailers])
+  batches.flatMap(({ records, trailers, probes = [] }) => [...records, ...trailers, ...probes])
 
 export function generateBatches(service: InputDefinition, seed: string, experiments: number): readonly Batch[] {
   const generator = new BatchGenerator(service, seed)
   return Array.from({ length: BASELINE_BATCHES + experiments }, (_, index) => generator.batch(index))
+}
+
+/** The options of a definition that ask for harder input. Each gets a run of its own, without faults. */
+export const INPUT_OPTIONS = ['brokenRecords', 'backlog', 'lateTopics'] as const
+export type InputOption = (typeof INPUT_OPTIONS)[number]
+
+/** @returns undefined if the definition does not ask for it */
+export function batchesFor(option: InputOption, service: InputDefinition, seed: string): readonly Batch[] | undefined {
+  const generator = new BatchGenerator(service, seed)
+  const feeding = feedingOf(service.definition, 0)
+  const isLate = (step: InputOperation): boolean => feeding.lateTopics.includes(sourceOf(step))
+  // Feeders send records in the order of their ids, so the backlog needs the lowest.
+  const backlog = option === 'backlog' ? generator.backlog(feeding.backlog) : []
+  const [first, second, usual] = [0, 1, 2].map(index => generator.batch(index)) as [Batch, Batch, Batch]
+  // A late topic has the partitions of the broker's default, whatever its feed says.
+  const late = usual.records.filter(isLate).map(send => ({ ...send, partition: null }))
+  const records = { backlog, brokenRecords: generator.broken(feeding), lateTopics: late }[option]
+  if (records.length === 0) return undefined
+  const batch = { records, targets: [], trailers: option === 'lateTopics' ? [] : generator.batch(3).trailers }
+  if (option === 'brokenRecords') return [first, second, batch]
+  if (option === 'backlog') return [first, second, { ...batch, arrival: 'backlog' }]
+  const early = [first, second].map(one => ({ ...one, records: one.records.filter(step => !isLate(step)) }))
+  return [...early, { ...batch, arrival: 'late-topics' }]
 }
 
 class BatchGenerator {
@@ -76,11 +108,32 @@ class BatchGenerator {
             ...this.requests(1),
             ...this.entities(ENTITIES.trailers),
           ]
+    const probes = isBaseline ? [] : this.requests(PROBES).flat()
     return {
       records: isBaseline ? records.map(send => ({ ...send, isBaseline })) : records,
       targets: targets.filter(send => isChecked(this.service.definition, send)).map(({ id }) => FIRST_ID + id),
       trailers: trailers.flat(),
+      ...(probes.length > 0 && { probes }),
     }
+  }
+
+  /** Half of the records lie in one partition. */
+  backlog(records: number): readonly InputOperation[] {
+    const length = Math.ceil(records / Math.max(1, this.service.definition.feeds.length))
+    return this.singleRecords(() => Array.from({ length }, (_, at) => (at % 2 === 0 ? 0 : (at + 1) / 2))).flat()
+  }
+
+  /** Each stands between two good records of its partition, which it must neither block nor take with it. */
+  broken({ broken }: Feeding): readonly InputOperation[] {
+    const most = Math.max(0, ...Object.values(broken).map(({ length }) => length))
+    const sends = this.singleRecords(() => Array<number>(most === 0 ? 0 : 2 * most + 1).fill(0))
+    return sends.flatMap(ofFeed =>
+      ofFeed.map((send, at) => {
+        const kind = at % 2 === 0 ? undefined : broken[sourceOf(send)]?.[(at - 1) / 2]
+        // A service may rightly delete what it has stored under the key of a tombstone.
+        return kind === undefined ? send : { ...send, broken: kind, ...(kind === 'tombstone' && { key: DELETED_KEY }) }
+      }),
+    )
   }
 
   private singleRecords(partitionsOf: (count: number) => readonly number[]): readonly (readonly InputOperation[])[] {

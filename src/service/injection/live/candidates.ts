@@ -1,6 +1,7 @@
 /** The smaller runs that may show the same failure as a run of many experiments. */
 import type { Finding } from '../../../../checkers/contract.ts'
 import type { RowWriter } from '../../../../checkers/sinks.ts'
+import type { MetadataMode } from '../../../config/cluster.ts'
 import { BASELINE_BATCHES, type Batch } from './batches.ts'
 import type { Experiment } from '../../../plan/sweep/experiment.ts'
 import { experimentOf, isSharedRow, writersOf } from './run-findings.ts'
@@ -15,6 +16,8 @@ export interface Candidate {
   readonly instances: number
   /** The generated records of the baseline and of these experiments. */
   readonly input?: readonly Batch[] | undefined
+  /** Absent: KRaft. */
+  readonly metadata?: MetadataMode | undefined
 }
 
 /** The indices of experiments: first those that missed a write, then those in which a writer of the row came again. */
@@ -56,7 +59,9 @@ export function candidatesOf(found: ProcessRun, finding: Finding, shrinks: boole
     }),
   })
   const all = [...finished.keys()]
-  if (!shrinks || all.length === 0) return [candidate(all)]
+  // The input of such a run is all that it tries.
+  const isOfInput = input !== undefined && all.length === 1 && finished[0]!.experiment.length === 0
+  if (!shrinks || all.length === 0 || isOfInput) return [candidate(all)]
   const at = experimentOf(found, finding)
   const isLocated = at !== undefined && at >= 0
   // A fault may show only in the records of the next experiment, as a state that was lost does. With generated input,

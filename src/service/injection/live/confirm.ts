@@ -3,7 +3,7 @@
  * the same fault at the same injection point, so the report says how often that failed.
  */
 import type { Finding } from '../../../../checkers/contract.ts'
-import type { WorkloadInput } from '../../../config/input.ts'
+import { hasStoredInput, type WorkloadInput } from '../../../config/input.ts'
 import { sendsOf } from './batches.ts'
 import { type Candidate, candidatesOf, halvesOf } from './candidates.ts'
 import type { Experiment } from '../../../plan/sweep/experiment.ts'
@@ -67,7 +67,7 @@ class Confirmation {
     if (!(await this.failsWithOneOf(this.candidates))) return this.count(0, 1)
     if (!shrinks || this.isStall) return
     if (isShared) while (await this.failsWithOneOf(halvesOf(this.smallest)));
-    if (input !== undefined && this.smallest.input !== undefined)
+    if (input !== undefined && this.smallest.input !== undefined && hasStoredInput(sendsOf(this.smallest.input)))
       await shrinkBatches(this.smallest.input, input, shrinkBudget, smaller => this.failsWithInput(smaller))
   }
 

@@ -35,6 +35,12 @@ export class Expectations {
     return this.tracker.passed(id).some(({ kind }) => kind === 'write')
   }
 
+  /** Whether the service has accepted each request of this route in the baseline. */
+  acceptsAll(id: number): boolean {
+    const { tracker } = this
+    return this.baselineIds.every(one => tracker.feedOf(one) !== tracker.feedOf(id) || !tracker.hasFailed(one))
+  }
+
   isLacking(id: number): boolean {
     const { done, lacking } = this.compare(id)
     // A request that has failed may have all of its writes or none.

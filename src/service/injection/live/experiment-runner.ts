@@ -1,10 +1,12 @@
 /** Takes the processes of a run through their start, the experiments and an orderly stop. */
+import { LATE_TOPICS_DUE } from '../../../../workloads/outside.ts'
 import { type Millis, msToUs } from '../../../base/time.ts'
 import { count } from '../../../base/words.ts'
 import { inputGroups } from '../../../config/input.ts'
 import type { ServiceDefinition } from '../../definition/definition.ts'
 import { resultTopicsOf, Sinks } from '../../definition/sinks.ts'
 import type { Stall } from '../../../../checkers/stall.ts'
+import { isIdle } from '../../../trial/cluster-health.ts'
 import { FIRST_ID } from '../../traces.ts'
 import { EXPERIMENT_STATE } from '../../workload/experiment-state.ts'
 import type { Batch } from './batches.ts'
@@ -41,6 +43,7 @@ export class ExperimentRunner {
   private readonly expected: Expectations
   private readonly waits: RecordWaits
   private stall: Stall | undefined = undefined
+  private backlogIds: readonly number[] = []
 
   constructor(cluster: LiveCluster, definition: ServiceDefinition, note?: (sentence: string) => void) {
     this.cluster = cluster
@@ -80,6 +83,10 @@ export class ExperimentRunner {
     )
   }
 
+  feedBacklog({ records }: Batch): void {
+    this.backlogIds = this.feed(records, false)
+  }
+
   async start(feeds: readonly string[], onSilence: () => void): Promise<void> {
     this.report(await awaitStart(this.cluster, this.definition, feeds, { onSilence, wait: this.waits.until }))
   }
@@ -99,6 +106,8 @@ export class ExperimentRunner {
     let batch = batches[0]!
     this.waits.knownLateMs = known?.lateMs ?? 0
     if (known === undefined) await observeIdle(IDLE_MS)
+    // All feeds of the service may be late topics.
+    if (batch.records.length === 0) return known
     await this.feedBaseline(batch, known)
     if (!this.canGoOn || !this.isAtWork) return undefined
     if (known !== undefined) return known
@@ -160,10 +169,19 @@ export class ExperimentRunner {
 
   async runExperiment(input: Omit<ExperimentInput, 'feed'>): Promise<FinishedExperiment> {
     this.cluster.activity.beginExperiment()
-    const feed = (records: Batch['records']): readonly number[] => this.feed(records, false)
+    const { arrival, records: own } = input.batch
+    if (arrival === 'late-topics') await this.createLateTopics()
+    const feed = (records: Batch['records']): readonly number[] =>
+      arrival === 'backlog' && records === own ? this.backlogIds : this.feed(records, false)
     const finished = await new RunningExperiment(this.waits, { ...input, feed }).run()
     this.stall = finished.stall
     return finished
+  }
+
+  private async createLateTopics(): Promise<void> {
+    const { cluster } = this
+    cluster.tell({ createsLateTopics: true })
+    await cluster.until(() => isIdle(cluster.trial), scaledTimeout(FIRST_WRITE_MS))
   }
 
   /** Lets the sender of a reference run begin, and waits for it and for late work. */
@@ -191,11 +209,14 @@ export class ExperimentRunner {
     const { cluster } = this
     const { tracker, instances, trial } = cluster
     const ids = this.checkedIds
-    if (this.canGoOn && this.hasWrites) await this.waits.forWrites(ids)
+    if (this.canGoOn && (this.hasWrites || this.baselineIds.length === 0)) await this.waits.forWrites(ids)
     // The wire shows neither what a user's check looks at, nor how many writes without an id are still to come.
     const mayGoOn = this.definition.check !== undefined || ids.some(id => this.expected.mayWriteWithoutId(id))
     if (this.canGoOn && mayGoOn) await this.waits.forQuiet(this.waits.lateMs)
     cluster.enter(['heal'])
+    // The drain reads all topics, also if the run has ended before it needed the late ones.
+    if (trial.topics.some(({ createdAt }) => createdAt !== undefined) && !LATE_TOPICS_DUE.in(trial.outside).isSettled)
+      await this.createLateTopics()
     cluster.tell({ stop: true })
     const haveEnded = (): boolean => [...instances.values()].every(one => !one.isRunning)
     await this.waits.until('the processes to end after SIGTERM', haveEnded, MAX_GRACE_MS)

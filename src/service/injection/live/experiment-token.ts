@@ -3,8 +3,9 @@ import { deflateRawSync, inflateRawSync } from 'node:zlib'
 import { TrialError } from '../../../base/trial-error.ts'
 import type { Experiment } from '../../../plan/sweep/experiment.ts'
 import { BASIC_FAULTS, EXPERIMENT_FAULTS } from '../../../plan/sweep/fault-catalogue.ts'
+import { METADATA_MODES, type MetadataMode } from '../../../config/cluster.ts'
 import type { Batch } from './batches.ts'
-import { findWrongValue, isCount, isListOf, isOptional, isShaped } from '../../../base/value-checks.ts'
+import { findWrongValue, isCount, isListOf, isOneOf, isOptional, isShaped } from '../../../base/value-checks.ts'
 import { isOperation } from '../../../trial/input/plan-shape.ts'
 
 export interface PinnedFailure {
@@ -15,19 +16,29 @@ export interface PinnedFailure {
   readonly experiments: readonly Experiment[]
   /** The generated records of the baseline and of these experiments. */
   readonly input?: readonly Batch[] | undefined
+  /** Absent: KRaft. */
+  readonly metadata?: MetadataMode | undefined
 }
 
-type TokenFields = [workload: string, anomaly: string, instances: number, experiments: string[][][], input?: Batch[]]
+type TokenFields = [workload: string, anomaly: string, instances: number, experiments: string[][][], ...FieldsOfFormat2]
+type FieldsOfFormat2 = [input?: Batch[] | null, metadata?: MetadataMode]
 
 const PREFIX = 'r1-'
-/** Format 2 adds generated input, and further faults. */
+/** Format 2 adds generated input, further faults, and ZooKeeper mode. */
 const PREFIX_2 = 'r2-'
 const MAX_BYTES = 20_000_000
 
 const isSends = isListOf(isOperation)
-const isInput = isOptional(isListOf(isShaped({ records: isSends, targets: isListOf(isCount), trailers: isSends })))
+const isBatch = isShaped({
+  records: isSends,
+  targets: isListOf(isCount),
+  trailers: isSends,
+  probes: isOptional(isSends),
+  arrival: isOneOf(undefined, 'backlog', 'late-topics'),
+})
+const isInput = isOptional(isListOf(isBatch))
 
-export function experimentToken({ workload, anomaly, instances, experiments, input }: PinnedFailure): string {
+export function experimentToken({ workload, anomaly, instances, experiments, input, metadata }: PinnedFailure): string {
   const content = [
     workload,
     anomaly,
@@ -35,16 +46,16 @@ export function experimentToken({ workload, anomaly, instances, experiments, inp
     experiments.map(experiment => experiment.map(({ fault, point }) => [fault, point])),
   ]
   const isBasic = experiments.flat().every(({ fault }) => BASIC_FAULTS.some(basic => basic === fault))
-  const prefix = input === undefined && isBasic ? PREFIX : PREFIX_2
-  const whole = input === undefined ? content : [...content, input]
-  return prefix + deflateRawSync(JSON.stringify(whole)).toString('base64url')
+  const more = metadata === 'zookeeper' ? [input ?? null, metadata] : input === undefined ? [] : [input]
+  const prefix = more.length === 0 && isBasic ? PREFIX : PREFIX_2
+  return prefix + deflateRawSync(JSON.stringify([...content, ...more])).toString('base64url')
 }
 
 /** @throws TrialError('token') */
 export function readExperimentToken(token: string): PinnedFailure {
   try {
     const bytes = inflateRawSync(Buffer.from(token.slice(PREFIX.length), 'base64url'), { maxOutputLength: MAX_BYTES })
-    const [workload, anomaly, instances, all, input] = JSON.parse(bytes.toString()) as TokenFields
+    const [workload, anomaly, instances, all, input, metadata] = JSON.parse(bytes.toString()) as TokenFields
     const experiments = all.map(experiment =>
       experiment.map(([name, point]) => ({ fault: EXPERIMENT_FAULTS.find(one => one === name)!, point: point! })),
     )
@@ -53,9 +64,10 @@ export function readExperimentToken(token: string): PinnedFailure {
       texts.every(text => typeof text === 'string') &&
       Number.isInteger(instances) &&
       instances > 0 &&
-      findWrongValue(input, isInput) === undefined
+      findWrongValue(input ?? undefined, isInput) === undefined &&
+      isOneOf(undefined, ...METADATA_MODES)(metadata)
     )
-      return { workload, anomaly, instances, experiments, ...(input && { input }) }
+      return { workload, anomaly, instances, experiments, ...(input && { input }), ...(metadata && { metadata }) }
   } catch {
     // The error below says all that a user can act on.
   }

@@ -20,7 +20,7 @@ export class KafkaFrames implements StepReader {
 
   request(bytes: Uint8Array): readonly Step[] {
     this.process.hasConnected = true
-    const frame = unlessMalformed(() => decodeRequest(bytes.slice()))
+    const frame = unlessMalformed(() => decodeRequest(bytes.slice(), true))
     // The response may have another version.
     if (frame === undefined || frame.apiKey === ApiKey.ApiVersions) return []
     this.asked.set(frame.correlationId, frame)

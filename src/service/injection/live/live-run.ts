@@ -1,6 +1,6 @@
 /** Runs a plan with new real processes, a new cluster and empty databases, from their start to their orderly stop. */
 import { masked } from '../../../base/secrets.ts'
-import { brokersOf } from '../../../config/cluster.ts'
+import { brokersOf, type MetadataMode } from '../../../config/cluster.ts'
 import type { Observer } from '../../../env/observation.ts'
 import type { RunningTrial } from '../../../trial/running-trial.ts'
 import type { FedTopicDefinition } from '../../definition/definition.ts'
@@ -10,6 +10,8 @@ import type { NetworkChoice } from '../../runtime/process/network/choose-network
 import { realProcesses } from '../../runtime/process/real-processes.ts'
 import { projectSecrets } from '../../runtime/process/secrets/project-secrets.ts'
 import type { CommandService } from '../../workload/command-workload.ts'
+import type { Batch } from './batches.ts'
+import { DISCOVERY_MS } from './wait-limits.ts'
 import { ExperimentRunner } from './experiment-runner.ts'
 import { servedPorts } from './served-ports.ts'
 import type { ProcessBaseline } from './process-baseline.ts'
@@ -20,6 +22,7 @@ export interface LiveOptions {
   /** Empty, for a service without requests: the run only learns which topics the service asks for. */
   readonly feeds: readonly FedTopicDefinition[]
   readonly network: NetworkChoice
+  readonly metadata?: MetadataMode | undefined
   /** From an earlier run; undefined: this one learns them. */
   readonly baseline: ProcessBaseline | undefined
   readonly signal?: AbortSignal | undefined
@@ -38,8 +41,11 @@ export class LiveRun {
   connections: Connections = { used: new Set(), refused: [] }
   private readonly real: RealProcesses
   private readonly options: LiveOptions
+  /** Those that exist when the service starts. */
+  private readonly firstFeeds: readonly string[]
+  private readonly backlog: Batch | undefined
 
-  constructor(service: CommandService, { plan, hosts }: ProcessPlan, options: LiveOptions) {
+  constructor(service: CommandService, { plan, hosts, batches }: ProcessPlan, options: LiveOptions) {
     const { feeds, network, baseline, note } = options
     const programs = service.programs.map(one => ({ ...one, hosts: one.hosts.filter(host => hosts.includes(host)) }))
     this.options = options
@@ -53,7 +59,11 @@ export class LiveRun {
       projectSecrets(service.definition, service.folder).masks,
       baseline?.rules,
     )
-    this.runner = new ExperimentRunner(this.cluster, { ...service.definition, feeds }, note)
+    const late = plan.topics.flatMap(({ name, createdAt }) => (createdAt === undefined ? [] : name))
+    const patience = late.length > 0 && { recoveryMs: service.definition.recoveryMs ?? DISCOVERY_MS }
+    this.firstFeeds = feeds.map(({ name }) => name).filter(name => !late.includes(name))
+    this.backlog = batches.find(({ arrival }) => arrival === 'backlog')
+    this.runner = new ExperimentRunner(this.cluster, { ...service.definition, feeds, ...patience }, note)
     this.real = realProcesses(
       { ...service, programs, brokers: brokersOf(plan.cluster), network, servedPorts: served },
       this.cluster,
@@ -72,9 +82,9 @@ export class LiveRun {
       await real.open(trial.outside)
       cluster.begin(() => real.turned())
       if (signal?.aborted === true) interrupt()
-      await runner.start(
-        feeds.map(({ name }) => name),
-        () => note?.(['the command has not connected to Kafka yet', ...this.lastOutput().slice(-5)].join('\n  | ')),
+      if (this.backlog !== undefined) runner.feedBacklog(this.backlog)
+      await runner.start(this.firstFeeds, () =>
+        note?.(['the command has not connected to Kafka yet', ...this.lastOutput().slice(-5)].join('\n  | ')),
       )
       if ((feeds.length > 0 || cluster.takesRequests) && runner.canGoOn) await work()
       await runner.stop()

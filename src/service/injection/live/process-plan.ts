@@ -2,16 +2,19 @@
 import { consumerSpec } from '../../../../workloads/draft-parts.ts'
 import { feederHosts, feederSpec, userTopicSpec } from '../../../../workloads/user/fed-topics.ts'
 import { servedPlan } from '../../../backend/served/served-plan.ts'
-import { brokersOf } from '../../../config/cluster.ts'
+import { brokersOf, type MetadataMode } from '../../../config/cluster.ts'
 import type { OperationDraft, WorkloadShape } from '../../../config/workload.ts'
 import { brokersNeeded } from '../../../config/given-settings.ts'
 import type { Plan } from '../../../plan/plan.ts'
-import { COMMAND_SERVER } from '../../runtime/process/server-settings.ts'
+import { lateTopicsOf } from '../../feeds/options.ts'
+import { COMMAND_SERVER, COMMAND_SERVER_WITH_ZOOKEEPER } from '../../runtime/process/server-settings.ts'
 import type { FedTopicDefinition } from '../../definition/definition.ts'
 import type { CommandService } from '../../workload/command-workload.ts'
 import { BASELINE_BATCHES, type Batch, generateBatches, sendsOf } from './batches.ts'
 
 const BROKERS = 3
+/** The runner says when it is created. A client that names it may create it first, with the broker's default. */
+const LATE = { createdAt: 0, partitions: COMMAND_SERVER.numPartitions! }
 
 export interface RunShape {
   readonly seed: string
@@ -20,6 +23,7 @@ export interface RunShape {
   readonly instances: number
   /** With those that have no faults. */
   readonly experiments: number
+  readonly metadata?: MetadataMode | undefined
   readonly inputSeed?: number
   /** Stored input, in place of new batches. */
   readonly input?: readonly Batch[] | undefined
@@ -37,11 +41,12 @@ const migrationTimes = new WeakMap<CommandService, number>()
 
 export function processPlan(service: CommandService, wanted: RunShape): ProcessPlan {
   const { definition, programs } = service
-  const { seed, feeds, instances } = wanted
+  const { seed, feeds, instances, metadata } = wanted
   const written = (definition.writes ?? []).filter(({ name }) => !feeds.some(feed => feed.name === name))
   const topics = [...feeds, ...written]
   const brokers = Math.max(BROKERS, brokersNeeded({ topics }))
-  const base = servedPlan({ brokers, topics: [], server: COMMAND_SERVER, seed, beyondBudget: false }, Date.now())
+  const server = metadata === 'zookeeper' ? COMMAND_SERVER_WITH_ZOOKEEPER : COMMAND_SERVER
+  const base = servedPlan({ brokers, metadata, topics: [], server, seed, beyondBudget: false }, Date.now())
   if (!migrationTimes.has(service)) migrationTimes.set(service, base.served!.epochMs)
   const shape = shapeOf(base)
   const [feeder = ''] = feederHosts(1)
@@ -60,11 +65,12 @@ export function processPlan(service: CommandService, wanted: RunShape): ProcessP
     )
   const sends = sendsOf(batches)
   const nextId = Math.max(0, ...sends.map(({ id }) => id)) + 1
+  const late = batches.some(({ arrival }) => arrival === 'late-topics') ? lateTopicsOf(definition) : []
   const plan: Plan = {
     ...base,
     served: { ...base.served!, migratedAtMs: migrationTimes.get(service)! },
     workload: definition.name,
-    topics: topics.map(topic => userTopicSpec(shape, topic)),
+    topics: topics.map(topic => ({ ...userTopicSpec(shape, topic), ...(late.includes(topic.name) && LATE) })),
     clients: [
       ...[...new Set([feeder, ...sends.map(({ client }) => client)])].map(host => feederSpec(shape, host)),
       ...databases.map(({ client }) => client),

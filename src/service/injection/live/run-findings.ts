@@ -87,7 +87,8 @@ export function withConfirmation(
   confirmed: readonly string[] = [],
 ): readonly TriedExperiment[] {
   const texts = failing.map(experimentText)
-  const isAlone = (index: number): boolean => texts.length === 1 && tried[index]!.round === texts[0]
+  const isAlone = (index: number): boolean =>
+    texts.length === 1 && (tried[index]!.round === texts[0] || (tried.length === 1 && tried[0]!.faults === 0))
   return tried.map(({ anomaly: own, ...one }, index) => {
     if (own !== undefined && own !== anomaly && confirmed.includes(own)) return tried[index]!
     if (isAlone(index) || (index === suspect && texts.includes(one.round)))

@@ -48,7 +48,7 @@ export interface ProcessRun {
   readonly instances: number
   readonly baseline: ProcessBaseline | undefined
   readonly finished: readonly FinishedExperiment[]
-  /** Undefined: the definition has no arbitraries and no entities, so all experiments get records of the same form. */
+  /** Undefined: all experiments get records of the same form, so a token need not hold them. */
   readonly input: readonly Batch[] | undefined
   readonly topics: RequestedTopics
   readonly whyAlone: string | undefined
@@ -95,7 +95,7 @@ export async function runProcesses(workload: Workload, options: ProcessRunOption
     plan,
     result,
     instances: options.instances,
-    input: hasStoredInput(plan.operations) ? batches : undefined,
+    input: options.input ?? (hasStoredInput(plan.operations) ? batches : undefined),
     topics: cluster.topics,
     whyAlone: runner.whyAlone,
     output: [...output, ...limitsMet(plan).filter(line => line !== output.at(-1))],

@@ -45,6 +45,7 @@ export async function runReference(
     // Random numbers of the databases must differ between the two runs of a pair.
     seed: `${source.seed}/reference/${input.skipsGeneratedKeys}`,
     feeds: source.feeds,
+    metadata: source.metadata,
     instances: 1,
     experiments: 1,
     input: [{ records, targets: [], trailers: [] }],

@@ -5,11 +5,16 @@
 import type { Finding } from '../../../../checkers/contract.ts'
 import type { Workload } from '../../../../workloads/contract.ts'
 import type { Sweep } from '../../../base/sweep.ts'
+import { groupBy } from '../../../base/group-by.ts'
 import { count } from '../../../base/words.ts'
 import { hasStoredInput } from '../../../config/input.ts'
 import { besideClusterBugs } from '../../../trial/attribution/cluster-bugs.ts'
 import { isDuplicate } from '../../../trial/duplicates.ts'
-import { whyUnknown } from '../../../trial/trial-result.ts'
+import type { MetadataMode } from '../../../config/cluster.ts'
+import { passThroughOf } from '../../definition/isolation.ts'
+import type { ShareRunner } from './run-share.ts'
+import { SweepHelpers } from './sweep-helpers.ts'
+import { type TrialResult, whyUnknown } from '../../../trial/trial-result.ts'
 import type { FedTopicDefinition } from '../../definition/definition.ts'
 import type { Connections } from '../../runtime/process/contract.ts'
 import {
@@ -20,7 +25,7 @@ import {
 import { networkReport, networkWarnings } from '../../runtime/process/network/network-report.ts'
 import { projectSecrets } from '../../runtime/process/secrets/project-secrets.ts'
 import { type CommandService, commandOf } from '../../workload/command-workload.ts'
-import { generateBatches, sendsOf } from './batches.ts'
+import { batchesFor, generateBatches, INPUT_OPTIONS, sendsOf } from './batches.ts'
 import type { Candidate } from './candidates.ts'
 import { confirm, type Confirmed } from './confirm.ts'
 import { type Experiment, experimentText } from '../../../plan/sweep/experiment.ts'
@@ -45,6 +50,11 @@ export interface SweepOptions extends IsolationOptions {
   readonly rounds?: number | undefined
   /** The only experiment, which the user has written. */
   readonly scenario?: Experiment | undefined
+  readonly metadata?: MetadataMode | undefined
+  /** Other threads that can run experiments. */
+  readonly helpers?: readonly ShareRunner[]
+  /** The code of the cause of a finding. Absent: failures differ only by their anomaly. */
+  readonly causeOf?: ((run: ProcessRun, finding: Finding) => Promise<string | undefined>) | undefined
   /** No experiment begins after this time. 0: no limit. */
   readonly timeMs?: number
   /** The sweep ends with this many different failures. Absent or 0: one. */
@@ -72,6 +82,8 @@ export interface SweepResult {
   readonly warnings: readonly string[]
   /** Without those that confirm a failure. */
   readonly runs: readonly ProcessRun[]
+  /** Of the runs in other threads. */
+  readonly otherResults: readonly TrialResult[]
   readonly feeds: readonly string[]
   readonly instances: number
   /** Each kind of failure once. A duplicate comes last. */
@@ -111,6 +123,9 @@ class RunningSweep {
   private readonly failures: Confirmed[] = []
   /** They are confirmed last, so that they cannot keep the sweep from finding a loss. */
   private readonly duplicates: Suspect[] = []
+  /** The causes of the confirmed failures, each with its kind. */
+  private readonly causes = new Set<string>()
+  private readonly helpers: SweepHelpers
   private feeds: readonly FedTopicDefinition[]
   private instances: number
   private references: ProcessReferences
@@ -125,6 +140,7 @@ class RunningSweep {
     this.options = options
     this.network = network
     this.references = new ProcessReferences(workload)
+    this.helpers = new SweepHelpers(options.helpers ?? [])
     this.feeds = this.service.definition.feeds
     this.instances = options.only?.instances ?? Math.max(...this.service.programs.map(({ hosts }) => hosts.length))
   }
@@ -135,24 +151,29 @@ class RunningSweep {
       const { requests = [], entities = [] } = service.definition
       const hasOtherInput = requests.length + entities.length > 0
       if (this.feeds.length === 0 && !hasOtherInput) await this.learnFeeds()
-      if (this.feeds.length > 0 || hasOtherInput) while (await this.search());
+      if (this.feeds.length > 0 || hasOtherInput) await this.searchAll()
     } catch (error) {
       if (error !== INTERRUPTED) throw error
       const earlier = unknownReasons.length === 0 ? '' : `; before that, ${unknownReasons[0]}`
       unknownReasons.unshift(`interrupted before all experiments were checked${earlier}`)
+    } finally {
+      await this.helpers.stop()
     }
     const coverage = this.queue?.coverage() ?? { moments: [], planned: 0, tried: [], isComplete: false, untried: [] }
     const cutShort = this.whatCutItShort(coverage)
     for (const duplicate of this.duplicates.slice(0, MAX_UNKNOWN))
       if (!failures.some(({ finding }) => isDuplicate(finding))) await this.confirm(duplicate)
     const reason = failures.length === 0 ? (unknownReasons[0] ?? this.whyIncomplete(cutShort)[0]) : undefined
-    const network = networkReport(this.network.kind, this.connections, service.definition)
+    const { results } = this.helpers
+    const connections = [...this.connections, ...results.flatMap(one => one.connections ?? [])]
+    const network = networkReport(this.network.kind, connections, service.definition)
     return {
       verdict: failures.length > 0 ? 'invalid' : reason === undefined ? 'valid' : 'unknown',
       reason,
       sweep: { ...coverage, ...(cutShort && { cutShort }), network },
       warnings: networkWarnings(network, service.definition),
       runs,
+      otherResults: results.flatMap(({ result }) => result ?? []),
       feeds: this.feeds.map(({ name }) => name),
       instances: this.instances,
       failures,
@@ -168,12 +189,13 @@ class RunningSweep {
   private whyIncomplete(cutShort: Sweep['cutShort']): readonly string[] {
     const { faults, rounds, only } = this.options
     const { queue, pinned, baseline } = this
-    const { tried = [], length = 0, hasFaults = false } = queue ?? {}
+    const { allTried: tried = [], length = 0, hasFaults = false } = queue ?? {}
     const hasWrites = baseline?.points.some(({ kind }) => kind === 'write') === true
     const wantsFaults = (faults.length > 0 && rounds !== 0) || hasFaults
     const { scenario } = this.options
     const pinnedScenario = scenario && new PinnedExperiments({ experiments: [scenario] }, baseline?.points ?? [])
     return [
+      ...this.helpers.results.flatMap(({ failure }) => (failure ? `${failure} was seen once, and not again` : [])),
       ...((pinned ?? pinnedScenario)?.unfired(tried) ?? []),
       ...(cutShort === 'time' ? queue!.whyTooShort() : []),
       ...(hasWrites && wantsFaults && !tried.some(({ isInjected }) => isInjected)
@@ -191,10 +213,10 @@ class RunningSweep {
   }
 
   private async start(own: Pick<ProcessRunOptions, 'maxExperiments' | 'next'> & Partial<ProcessRunOptions>) {
-    const { seed, signal, note, isSurvey } = this.options
+    const { seed, signal, note, isSurvey, only, metadata = only?.metadata } = this.options
     if (signal?.aborted === true) throw INTERRUPTED
     const { feeds, instances, baseline, network, references } = this
-    const common = { seed, signal, note, isSurvey, feeds, instances, baseline, network, references }
+    const common = { seed, signal, note, isSurvey, metadata, feeds, instances, baseline, network, references }
     const run = await runProcesses(this.workload, { ...common, ...own })
     this.connections.push(run.connections)
     return run
@@ -218,7 +240,57 @@ class RunningSweep {
     return this.options.only === undefined && this.queue?.isAtStartPoint === true ? 1 : this.instances
   }
 
-  /** Makes one run. @returns whether another is to follow */
+  private async searchAll(): Promise<void> {
+    let canGoOn = await this.search()
+    while (canGoOn && this.runs.length === 0) canGoOn = await this.search()
+    await this.tryInputOptions()
+    while (canGoOn && !this.isOver) {
+      const queue = this.queue!
+      if (queue.length === 0) await this.helpers.finish()
+      if (queue.length === 0 || this.isOver) break
+      this.lendExperiments(queue)
+      canGoOn = await this.search()
+    }
+    // Their experiments have begun in time.
+    if (this.isTimeOver) await this.helpers.finish()
+  }
+
+  private get isOver(): boolean {
+    return this.isTimeOver || this.hasEnoughFailures || this.options.signal?.aborted === true
+  }
+
+  /** Two clusters can run side by side if two instances can, and if they share no port and no server. */
+  private lendExperiments(queue: SweepQueue): void {
+    const { seed, only, metadata, isolate, allowRealServers, timeMs = 0 } = this.options
+    const { definition } = this.service
+    const { kind } = this.network
+    const hasOwnPorts = kind === 'isolated' || (kind === 'open' && Object.keys(definition.ports ?? {}).length === 0)
+    if (only !== undefined || this.instances < 2 || !hasOwnPorts || passThroughOf(definition).length > 0) return
+    // Such a service would fail there as well, and all those experiments would run again here.
+    if (this.failures.length + this.duplicates.length + this.unknownReasons.length > 0) return
+    const deadline = timeMs === 0 ? Infinity : this.began + timeMs
+    const feeds = this.feeds.map(({ name }) => name)
+    const common = { seed, metadata, isolate, allowRealServers, deadline, feeds, baseline: this.baseline! }
+    const instances = this.nextInstances
+    this.helpers.lend(queue, (experiments, number) => ({ ...common, experiments, instances, inputSeed: -1 - number }))
+  }
+
+  private async tryInputOptions(): Promise<void> {
+    const { seed, only, scenario, isSurvey, onExperiment } = this.options
+    if (this.baseline === undefined || (only ?? scenario) !== undefined || isSurvey === true) return
+    const service = { ...this.service, definition: { ...this.service.definition, feeds: this.feeds } }
+    for (const option of INPUT_OPTIONS) {
+      const input = batchesFor(option, service, seed)
+      if (input === undefined || this.hasEnoughFailures) continue
+      if (this.isTimeOver) return void this.unknownReasons.push(`--time ended the sweep before \`${option}\` was tried`)
+      onExperiment?.(`${option}, without a fault`)
+      const run = await this.start({ maxExperiments: 1, input, next: () => [] })
+      this.runs.push(run)
+      await this.judge(run, option)
+    }
+  }
+
+  /** Makes one run. @returns whether another can follow */
   private async search(): Promise<boolean> {
     const { only, note } = this.options
     const { runs, nextInstances: instances } = this
@@ -245,16 +317,17 @@ class RunningSweep {
     // The baseline is shared, so a service that does not work there gets no verdict in any later run.
     const isHopeless = run.result.results.some(one => one.isHopeless === true)
     const canGoOn = run.finished.length >= needed && this.unknownReasons.length < MAX_UNKNOWN && !isHopeless
-    return canGoOn && (this.queue?.length ?? 0) > 0 && !this.isTimeOver && !this.hasEnoughFailures
+    return canGoOn && this.queue !== undefined
   }
 
-  private async judge(run: ProcessRun): Promise<void> {
+  /** @param option the run tries this option of the definition, and no fault */
+  private async judge(run: ProcessRun, option?: string): Promise<void> {
     const { result, finished } = run
     const { verdict, reason = whyUnknown(result) ?? '' } = besideClusterBugs(result) ?? { verdict: result.verdict }
     const firstTried = this.queue?.tried.length ?? 0
-    this.queue?.tried.push(...triedIn(run, verdict))
-    const isNew = (finding: Finding): boolean => !this.failures.some(one => kindOf(one.finding) === kindOf(finding))
-    const found = failuresOf(run).filter(isNew)
+    if (option === undefined) this.queue?.tried.push(...triedIn(run, verdict))
+    else this.queue?.addTried(triedIn(run, verdict).map(one => ({ ...one, round: option })))
+    const found = await this.newFailuresOf(run)
     // A token asks only whether its experiment fails.
     const urgent = this.options.only === undefined ? found.find(one => !isDuplicate(one)) : found[0]
     const duplicate = this.options.only === undefined ? found.find(isDuplicate) : undefined
@@ -262,11 +335,22 @@ class RunningSweep {
     if (urgent !== undefined) return this.confirm({ run, finding: urgent, firstTried })
     if (isFirst && !this.hasEnoughFailures)
       this.options.note?.(`${duplicate.anomaly} was seen; the sweep goes on, since it may still find a loss`)
-    if (verdict === 'unknown') return void this.unknownReasons.push(reason)
+    if (verdict === 'unknown') return void this.unknownReasons.push(option ? `with \`${option}\`, ${reason}` : reason)
     const suspicion = finished.at(-1)?.suspicion
     if (suspicion !== undefined) this.vain[suspicion]++
     this.queue?.add(this.pinned?.after(finished) ?? [])
     if (this.options.only === undefined && this.options.rounds === undefined) this.queue?.retryMissed(finished)
+  }
+
+  /** An anomaly that is confirmed already is new only with another cause. */
+  private async newFailuresOf(run: ProcessRun): Promise<readonly Finding[]> {
+    const found: Finding[] = []
+    for (const [kind, [finding]] of groupBy(failuresOf(run), kindOf)) {
+      const isKnown = this.failures.some(one => kindOf(one.finding) === kind)
+      const cause = isKnown && !isDuplicate(finding!) ? await this.options.causeOf?.(run, finding!) : undefined
+      if (!isKnown || (cause !== undefined && !this.causes.has(`${kind} ${cause}`))) found.push(finding!)
+    }
+    return found
   }
 
   /** A topic that was only learned is no feed if the service fills it itself. */
@@ -338,6 +422,7 @@ class RunningSweep {
       const experiments = this.resolved(only.experiments)
       return void this.failures.push({ ...only, experiments, run, finding, failed: 1, runs: 1 })
     }
+    await this.helpers.stop()
     if (signal?.aborted !== true) note?.(`${finding.anomaly} was seen; its experiment runs again to confirm it`)
     const confirmed = await confirm(run, finding, {
       isDefaultCheck: this.service.definition.check === undefined,
@@ -364,9 +449,18 @@ class RunningSweep {
         `without any fault, a generated record reaches fewer sinks than all records of the baseline, ` +
           `which needs a \`check\` of your own if it is intended: ${confirmed.finding.title}`,
       )
-    else if (failed > 0 || isInterrupted) this.failures.push(confirmed)
+    else if (failed > 0 || isInterrupted) await this.addFailure(confirmed)
     else
       this.unknownReasons.push(`${finding.anomaly} was seen once, but in none of ${runs} more runs: ${finding.title}`)
+  }
+
+  private async addFailure(confirmed: Confirmed): Promise<void> {
+    const { maxFailures = 1, causeOf } = this.options
+    const { run, finding } = confirmed
+    const cause = `${kindOf(finding)} ${maxFailures > 1 ? await causeOf?.(run, finding) : undefined}`
+    // The smaller run may show a cause that is known already.
+    if (!this.causes.has(cause)) this.failures.push(confirmed)
+    this.causes.add(cause)
   }
 }
 

@@ -15,6 +15,10 @@ export class SweepQueue {
   private readonly firstTier: Set<Experiment>
   private planned: number
   private taken = 0
+  /** The number of experiments that other threads are running. */
+  private lent = 0
+  /** The results of those threads. `tried` keeps the positions of the sweep's own runs. */
+  private readonly triedElsewhere: TriedExperiment[] = []
 
   constructor(points: readonly InjectionPoint[], plan: SweepPlan) {
     this.points = points
@@ -49,6 +53,35 @@ export class SweepQueue {
     return next
   }
 
+  /** Takes one of every `threads` experiments, among those that need as many instances as the next one. */
+  lend(threads: number, least: number, most: number): readonly Experiment[] {
+    const alike = this.waiting.filter(one => this.aimsAtStart(one) === this.isAtStartPoint)
+    const share = [...new Set(alike.filter((_, at) => at % threads === threads - 1))].slice(0, most)
+    if (share.length < least) return []
+    for (const one of share) this.waiting.splice(this.waiting.indexOf(one), 1)
+    this.lent += share.length
+    return share
+  }
+
+  /** @param tried the first experiments of the share. Those that missed their point get their second try here. */
+  takeBack(share: readonly Experiment[], tried: readonly TriedExperiment[]): void {
+    const isDone = (at: number): boolean => tried[at]?.isInjected === true
+    this.lent -= share.length
+    this.waiting.unshift(...share.filter((_, at) => !isDone(at)))
+    for (const one of share.filter((_, at) => isDone(at))) this.firstTier.delete(one)
+    this.triedElsewhere.push(...tried.filter(({ isInjected }) => isInjected))
+  }
+
+  /** Counts a run that tries harder input. */
+  addTried(tried: readonly TriedExperiment[]): void {
+    this.tried.push(...tried)
+    this.planned += tried.length
+  }
+
+  get allTried(): readonly TriedExperiment[] {
+    return [...this.tried, ...this.triedElsewhere]
+  }
+
   add(experiments: readonly Experiment[]): void {
     this.waiting.push(...experiments)
     this.planned += experiments.length
@@ -73,11 +106,12 @@ export class SweepQueue {
     // What the faults themselves take is known. The rest is estimated from the experiments so far.
     const eachMs = Math.max(0, elapsedMs - lasting(this.plan.experiments.slice(0, done))) / done
     const estimate = done < 2 ? '' : `, about ${timeSpan(left.length * eachMs + lasting(left))} left`
-    return `experiment ${this.taken} of ${done + left.length}${estimate}: ${experimentText(experiment)}`
+    const number = this.taken + this.triedElsewhere.length
+    return `experiment ${number} of ${number + this.lent + this.length}${estimate}: ${experimentText(experiment)}`
   }
 
   coverage(): Pick<Sweep, 'moments' | 'planned' | 'tried' | 'isComplete' | 'untried'> {
-    const { planned, tried } = this
+    const { planned, allTried: tried } = this
     return {
       moments: this.points.filter(point => !isOfStart(point)).map(({ name }) => name),
       planned,
@@ -91,7 +125,7 @@ export class SweepQueue {
   whyTooShort(): readonly string[] {
     const missing = BASIC_FAULTS.filter(fault => {
       const own = this.plan.experiments.filter(one => one.length === 1 && one[0]!.fault === fault).map(experimentText)
-      const wasInjected = this.tried.some(({ round, isInjected }) => isInjected && own.includes(round))
+      const wasInjected = this.allTried.some(({ round, isInjected }) => isInjected && own.includes(round))
       return !wasInjected && this.waiting.some(one => own.includes(experimentText(one)))
     })
     return missing.length === 0 ? [] : [`--time ended the sweep before these faults were tried: ${missing.join(', ')}`]

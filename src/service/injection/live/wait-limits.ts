@@ -12,6 +12,10 @@ export const SUBSCRIBE_MS = 20_000
 export const STALL_MS = 45_000
 /** A stall with evidence must last so long: a circuit breaker usually stays open for a minute, and logs errors. */
 export const CERTAIN_STALL_MS = 75_000
+/** A server may refuse all requests for so long after a fault, as while a circuit breaker is open. */
+export const REFUSING_MS = 63_000
+/** Default of `recoveryMs` for a late topic. Clients look for new topics every five minutes by default. */
+export const DISCOVERY_MS = 330_000
 /** Default of `outageMs`. It outlasts the retries of most frameworks, and no client's session. */
 export const OUTAGE_MS = 10_000
 /** Longer than the usual `heartbeat.interval.ms`. */

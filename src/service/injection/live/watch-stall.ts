@@ -54,6 +54,7 @@ function stallAt(id: number, cluster: LiveCluster, recoveryMs: Millis | undefine
     id,
     ...EXPERIMENT_STATE.in(trial.outside).stored.get(id),
     waitedMs: Math.round((now - since) / US_PER_MS),
+    ...(!needsConsumer && { isRequest: true as const }),
     ...(evidence && { evidence }),
     ...(error && { error: error.text, times: error.times }),
     ...(last !== undefined && { lastPoint: last }),

@@ -12,6 +12,11 @@ export const COMMAND_SERVER: Partial<ServerConfig> = {
   groupConsumerAssignmentIntervalMs: 0,
 }
 
+export const COMMAND_SERVER_WITH_ZOOKEEPER: Partial<ServerConfig> = {
+  ...COMMAND_SERVER,
+  zookeeper: { sessionTimeoutMs: COMMAND_SERVER.brokerSessionTimeoutMs! },
+}
+
 /**
  * A fetch is parked for at most this long. Some clients join a group again only when their fetches have ended, and
  * most fetch a new partition only then.
