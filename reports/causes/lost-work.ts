@@ -227,7 +227,14 @@ function swallowed(delivery: Delivery, samples: readonly Sample[], scene: Scene)
   const since = { ...read, index: Math.max(read.index, before?.index ?? 0, writes.at(-1)?.index ?? 0) }
   const handling = { id: told.id, read: since, until: commit.index, queries: told.queries }
   const step = failureStep(who, handling, scene)
-  return step && named(`While it had ${told.name}, ${step.text}`, null, step.source)
+  if (step !== undefined) return named(`While it had ${told.name}, ${step.text}`, null, step.source)
+  // The request that an experiment drops never enters the simulation, so only its fault shows it.
+  const isReset = faultsDuring(read.event.time, commit.event.time, scene.timeline).some(
+    ({ kind, involved = [] }) => kind === 'break' && involved.includes(read.event.host),
+  )
+  return scene.isReal === true && isReset && writes.length === 0 && samples.length > 0
+    ? named(`While it had ${told.name}, a connection of ${who} was reset before a request had arrived.`, null, null)
+    : undefined
 }
 
 function isOfEarlier({ ids }: Attempt, { record: { partition, offset } }: RecordCase, { timeline }: Scene): boolean {

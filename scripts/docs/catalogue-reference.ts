@@ -7,6 +7,7 @@ import { markdownTable, type Row } from '../../src/cli/table.ts'
 import { BUGGIFY_SITES } from '../../src/config/buggify.ts'
 import { DEFECTS } from '../../src/config/defects.ts'
 import { MODE_NAMES } from '../../src/config/metadata-modes.ts'
+import { flagOf, RUNTIME_CAPABILITIES } from '../../src/config/service-runtimes.ts'
 import { definitionOf, FAULT_KINDS } from '../../src/nemesis/fault.ts'
 import { API_CATALOGUE } from '../../src/trial/api-catalogue.ts'
 import { WORKLOADS } from '../../workloads/index.ts'
@@ -40,6 +41,14 @@ export const CATALOGUES: Readonly<Record<string, () => string>> = {
     table(
       ['fault', 'family', 'what happens'],
       FAULT_KINDS.map(definitionOf).map(({ kind, family, summary }) => [code(kind), family, summary]),
+    ),
+  runtimes: () =>
+    table(
+      ['`entry`', '`command`', 'needed for'],
+      RUNTIME_CAPABILITIES.map(({ runtime, text, instead, fields = {}, settings = [], ownSettings = [] }) => [
+        ...(runtime === 'entry' ? [`**${text}**`, instead] : [instead, `**${text}**`]),
+        [...Object.keys(fields), ...[...settings, ...ownSettings].map(flagOf)].map(code).join(', '),
+      ]),
     ),
   buggify: () =>
     table(

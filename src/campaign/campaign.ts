@@ -64,6 +64,8 @@ export interface WorkerOptions {
   readonly kafka?: { readonly home?: string }
   /** The number of workloads that take turns. Absent: services get only random trials, and no sweep. */
   readonly sweepsEvery?: number
+  /** True: the campaign ends at its first failure, so failures need not be told apart by their causes. */
+  readonly hasOneFailure?: boolean
   /** Lets workers write the reports of services. `startedAs`: `process.argv[1]` of the main thread. */
   readonly reports?: Pick<ReportOptions, 'out' | 'write' | 'trace'> & { readonly startedAs: string }
 }
@@ -100,7 +102,7 @@ export interface TrialSummary extends CampaignJob {
   /** The failure is a duplicate, which does not end the campaign before the trial with this index. */
   readonly countsFrom?: number
   /** The code of the cause of a service's failure, before it was shrunk. */
-  readonly cause?: string
+  readonly cause?: string | undefined
   /** The other failures of those experiments, which have their reports. */
   readonly furtherFailures?: readonly (ReportedFailure & { readonly reason: string; readonly isRepeated: boolean })[]
   /** Why the verdict is `unknown`. */
@@ -321,6 +323,7 @@ function workerOptionsOf(options: CampaignOptions): WorkerOptions {
     ...(options.failOnClusterBug === true ? { failOnClusterBug: true } : {}),
     ...(options.pace === undefined ? {} : { pace: options.pace }),
     ...(options.sweepsEvery === undefined ? {} : { sweepsEvery: options.sweepsEvery }),
+    ...(options.sweepsEvery !== undefined && options.maxFailures === 1 && { hasOneFailure: true }),
     ...(options.reports === undefined ? {} : { reports: options.reports }),
     ...(options.kafka === undefined ? {} : { kafka: options.kafka }),
   }

@@ -117,13 +117,10 @@ export class SimulatedTrial {
 
   private async mayShrink(result: TrialResult, failure: ShrunkFailure): Promise<boolean> {
     const { job, options, workload, turn } = this
-    if (turn !== undefined) {
-      // A service with one duplicate has them in many trials, and a traced run for each would take long.
-      const cause = isDuplicate(failure.finding) ? undefined : await causeCodeOf(failure, workload, options)
-      this.beforeShrinking = isDuplicate(failure.finding)
-        ? { countsFrom: turn.firstTierEnd }
-        : { ...(cause && { cause }) }
-    }
+    // A service with one duplicate has them in many trials, and a traced run for each would take long.
+    if (turn !== undefined && isDuplicate(failure.finding)) this.beforeShrinking = { countsFrom: turn.firstTierEnd }
+    else if (turn !== undefined && options.hasOneFailure !== true)
+      this.beforeShrinking = { cause: await causeCodeOf(failure, workload, options) }
     const summary = summaryOf(result, performance.now() - this.started)
     this.isRepeated = !(await this.running.host.onFailure({ ...job, ...summary, ...this.failing(result, failure) }))
     return !this.isRepeated

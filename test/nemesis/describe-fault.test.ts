@@ -49,6 +49,12 @@ const CASES: readonly (readonly [string, FaultAction])[] = [
     'messages to and from broker-2 take 40 ms longer for 0.25 s',
     { kind: 'slow', target: HOST, extraUs: 40_000, durationUs },
   ],
+  [
+    'messages from broker-2 to the other brokers are held up for 0.25 s',
+    { kind: 'stall-replication', target: HOST, durationUs },
+  ],
+  ['that message of broker-2 is held up for 0.25 s', { kind: 'delay-message', target: HOST, durationUs }],
+  ['that message of broker-2 is lost, and its connection is reset', { kind: 'drop-message', target: HOST }],
   ['connections of broker-2 are reset', { kind: 'break', target: HOST }],
   [
     'connections of broker-2 are reset, and messages on their way arrive 30 ms late',

@@ -78,6 +78,7 @@ const OPTIONS = {
   shrinkBudget: isWholeWithin(0, 1_000_000),
   verifyEvery: isWholeWithin(0, 1_000_000),
   sweepsEvery: isOptional(isWholeWithin(1)),
+  hasOneFailure: isOptional(isFlag),
   follows: isOptional(isFlag),
   failOnClusterBug: isOptional(isFlag),
 }

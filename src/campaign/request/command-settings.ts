@@ -1,5 +1,6 @@
 /** What a campaign's settings mean for services with a `command`, which run in real time and on this machine. */
 import { TrialError } from '../../base/trial-error.ts'
+import { flagOf, refusedSettings } from '../../config/service-runtimes.ts'
 import { FAMILIES } from '../../nemesis/faults/define-fault.ts'
 import {
   BROKER_CRASH,
@@ -12,25 +13,6 @@ import type { Search } from '../search/blocks.ts'
 import { oneOf } from '../../base/setting-values.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 
-/** They need plans that can be drawn again, sent elsewhere or varied. */
-const NEED_PLANS = ['redis', 'shard', 'resume', 'search', 'corpus', 'saveCorpus', 'list', 'verifyDeterminism'] as const
-/** They shape drawn plans. Beside other workloads they apply to those. */
-const SHAPE_PLANS = [
-  'nodes',
-  'faultRate',
-  'simTime',
-  'ops',
-  'configuration',
-  'defect',
-  'mend',
-  'wire',
-  'beyondBudget',
-  'exotic',
-  'checkers',
-] as const
-
-const flagOf = (name: string): string => `--${name.replace(/[A-Z]/g, letter => `-${letter.toLowerCase()}`)}`
-
 export const isSimulated = ({ command }: Workload): boolean => command === undefined
 
 export const areAllCommands = (workloads: readonly Workload[]): boolean =>
@@ -40,24 +22,23 @@ export const areAllCommands = (workloads: readonly Workload[]): boolean =>
  * @param typed the settings that were given for this campaign. A config file's settings may be for other workloads.
  * @throws TrialError('usage')
  */
-export function refuseUnfitSettings(
-  workloads: readonly Workload[],
-  flags: Partial<Record<(typeof NEED_PLANS)[number], unknown>>,
-  typed: readonly string[],
-): void {
+export function refuseUnfitSettings(workloads: readonly Workload[], flags: object, typed: readonly string[]): void {
   const service = workloads.find(workload => !isSimulated(workload))?.name
   if (service === undefined) {
-    if (!typed.includes('rounds')) return
+    const unfit = refusedSettings('entry', 'ownSettings').find(name => typed.includes(name))
+    if (unfit === undefined) return
     throw new TrialError(
       'usage',
-      '--rounds is for a service with a `command`',
+      `${flagOf(unfit)} is for a service with a \`command\``,
       'give the number of trials with --seeds',
     )
   }
   const isAlone = areAllCommands(workloads)
+  const isSet = (name: string): boolean =>
+    isAlone ? typed.includes(name) : (Reflect.get(flags, name) ?? false) !== false
   const wrong =
-    NEED_PLANS.find(name => (isAlone ? typed.includes(name) : flags[name] !== undefined && flags[name] !== false)) ??
-    (isAlone ? SHAPE_PLANS.find(name => typed.includes(name)) : undefined)
+    refusedSettings('command', 'settings').find(isSet) ??
+    (isAlone ? refusedSettings('command', 'ownSettings').find(name => typed.includes(name)) : undefined)
   if (wrong === undefined) return
   throw new TrialError(
     'usage',

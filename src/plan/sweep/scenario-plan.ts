@@ -18,6 +18,9 @@ const DEFAULT_SESSION_MS = 30_000
 const MAX_NTH = 3
 const OCCURRENCES_PER_NTH = 8
 
+/** The rest of the input comes after the faults, and shows whether the service has recovered. */
+const EARLY_SHARE = 0.8
+
 export interface ScenarioSetting extends SurveyedPoints {
   readonly outageMs: Millis | undefined
 }
@@ -52,13 +55,16 @@ export function withScenario(calm: Plan, scenario: Experiment, setting: Scenario
     faults.push(...numberChains([chain], faults.length).map(after(faults.at(-1)?.id)))
   }
   const waitUs = (scenario.length + Number(restarts)) * WAIT_US + (restarts ? msToUs(around.sessionMs) : 0)
+  const lastingUs = faults.reduce((us, fault, at) => us + (startsWith(fault, faults[at - 1]) ? 0 : lengthOf(fault)), 0)
+  const afterFaults = (one: PlanOperation): PlanOperation =>
+    one.at < EARLY_SHARE * plan.timing.chaosUs ? one : { ...one, at: one.at + lastingUs }
   return {
     ...plan,
     faults,
-    operations: plan.operations.map(one => (isInstance(one) ? withoutLongWait(one) : one)),
+    operations: plan.operations.map(one => (isInstance(one) ? withoutLongWait(one) : afterFaults(one))),
     timing: {
       ...plan.timing,
-      chaosUs: faults.reduce((us, fault) => us + lengthOf(fault), plan.timing.chaosUs + waitUs),
+      chaosUs: plan.timing.chaosUs + waitUs + lastingUs,
       endsWhenIdle: true,
     },
     swarm: [...plan.swarm.filter(word => word !== 'no faults'), experimentText(scenario)],
@@ -71,6 +77,10 @@ const after =
   (since: number | undefined) =>
   (fault: Fault): Fault =>
     since === undefined || 'at' in fault.when ? fault : { ...fault, when: { since, ...fault.when } }
+
+/** One outage may be a fault on each instance. */
+const startsWith = (fault: Fault, other: Fault | undefined): boolean =>
+  fault.action.kind === other?.action.kind && JSON.stringify(fault.when) === JSON.stringify(other.when)
 
 const lengthOf = ({ when, action }: Fault): Micros =>
   ('after' in when ? when.after : 0) + ('durationUs' in action ? action.durationUs : 0)

@@ -30,7 +30,7 @@ import { DELAYED_CALLS } from '../dependencies/delayed-calls.ts'
 import { DEPENDENCIES } from '../dependencies/dependencies.ts'
 import { brokerErrors } from '../traffic/broker-errors.ts'
 import { followCalls } from './follow-calls.ts'
-import type { ServiceRuntime, Surroundings } from '../runtime/runtime.ts'
+import type { Address, ByteTap, ServiceRuntime, Surroundings } from '../runtime/runtime.ts'
 import { noteSqliteRefusals, noteSqliteWrites } from '../databases/written-rows.ts'
 import type { ProcessPoints } from '../injection/process-points.ts'
 import type { Expectations } from '../traffic/expectations.ts'
@@ -127,10 +127,7 @@ export function* runService(runtime: ServiceRuntime, context: ClientContext, pro
           ? observed.follow(host, traffic.follow(program.name, env, host).subscribe(undefined, ...subscribers))
           : undefined,
       gate: address => program.points?.gate(address),
-      followBytes(address) {
-        const tap = observed.followBytes(address)
-        return address.port === POSTGRES_PORT ? (traffic.lateWork?.followStatements(tap, new SentWrites()) ?? tap) : tap
-      },
+      followBytes: address => withStatements(observed.followBytes(address), address, traffic),
       followSqlite: sqliteFollower(context, program, traffic, observed),
       wrote: line => {
         activity.writes(env.node, line, program.root, env.now())
@@ -159,6 +156,9 @@ export function* runService(runtime: ServiceRuntime, context: ClientContext, pro
   yield* env.sleep(msToUs(program.gracePeriodMs ?? GRACE_MS)).wait()
   env.halt('shutdown')
 }
+
+const withStatements = (tap: ByteTap | undefined, { port }: Address, { lateWork }: ServiceTraffic) =>
+  port === POSTGRES_PORT ? (lateWork?.followStatements(tap, new SentWrites()) ?? tap) : tap
 
 function sqliteFollower(
   { env, outside }: ClientContext,

@@ -18,6 +18,7 @@ interface Outcome {
   readonly failures: readonly {
     readonly anomaly: string
     readonly report: string
+    readonly token: string
     readonly repetition: Repetition
     readonly causes: readonly { readonly code: string }[]
   }[]
@@ -89,11 +90,46 @@ describe.skipIf(process.platform === 'win32')('a real process whose host keeps f
     expect(failures).toMatchObject([{ anomaly: 'no-progress', repetition: { round: REFUSAL, failed: 1, runs: 1 } }])
   })
 
+  it('runs a scenario in ZooKeeper mode, which its token keeps', async () => {
+    const flags = ['--scenario', REFUSAL, '--metadata', 'zookeeper']
+    const { code, failures } = await run({ ON_ERROR: 'gives-up' }, {}, ...flags)
+    expect(code).toBe(1)
+    expect(readExperimentToken(failures[0]!.token)).toMatchObject({ metadata: 'zookeeper', anomaly: 'never-handled' })
+  })
+
   it('gets no verdict without that time, since it may be backing off, but a token and a report', NIGHTLY, async () => {
     const { code, passes, folder } = await run({ ON_ERROR: 'hangs' }, {}, '--faults', 'refuse', '--rounds', '1')
     const { round, token, report } = passes[0].stall!
     expect({ code, round }).toEqual({ code: 2, round: REFUSAL })
     expect(readExperimentToken(token).experiments).toEqual([[{ fault: 'refuse', point: 'before POST /send' }]])
     expect(existsSync(join(folder, report!))).toBe(true)
+  })
+})
+
+describe.skipIf(process.platform === 'win32')('a real process with harder input', NIGHTLY, () => {
+  it('passes if it handles all of it', async () => {
+    const more = { brokenRecords: true, backlog: 60, lateTopics: ['orders'] }
+    const { code, stderr, passes } = await run({}, more, '--faults', 'none')
+    expect(code, stderr).toBe(0)
+    expect(passes[0].tried).toMatchObject(Object.keys(more).map(round => ({ round, verdict: 'valid' })))
+  })
+
+  it.each([
+    ['brokenRecords', { PARSES: '1' }, { brokenRecords: ['not-json'] }],
+    ['lateTopics', { PATTERN: '1' }, { lateTopics: [{ name: 'orders-2', like: 'orders' }] }],
+  ])('fails if it cannot handle %s', async (round, env, more) => {
+    const { code, stderr, passes } = await run(env, { ...more, recoveryMs: 3_000 }, '--faults', 'none')
+    expect(code, stderr).toBe(1)
+    expect(passes[0].tried).toMatchObject([{ round, verdict: 'invalid', anomaly: 'no-progress' }])
+  })
+})
+
+describe.skipIf(process.platform === 'win32')('a sweep in two threads', NIGHTLY, () => {
+  it('tries each experiment once', async () => {
+    const { code, stderr, passes } = await run({}, { instances: 2 }, '--rounds', '20', '--jobs', '2')
+    expect(code, stderr).toBe(0)
+    expect(new Set(passes[0].tried.map(({ round }) => round)).size).toBe(20)
+    // The progress line names only the experiments of the first thread.
+    expect(stderr.match(/experiment \d+ of/g)!.length).toBeLessThan(20)
   })
 })

@@ -54,6 +54,12 @@ describe.skipIf(process.platform !== 'linux')('a real process that takes request
     expect(await run(fields, '--faults', 'refuse', '--rounds', '1')).toMatchObject(expected)
   })
 
+  it('fails if it refuses every request after a fault', NIGHTLY, async () => {
+    const fields = `recoveryMs: 3000, outageMs: 1000, env: { REFUSES: '1' }, requests: [{ path: '/bookings' }]`
+    const { code, failures } = await run(fields, '--faults', 'refuse', '--rounds', '1')
+    expect({ code, failures }).toMatchObject({ code: 1, failures: [{ causes: [{ code: 'server-unavailable' }] }] })
+  })
+
   it('passes if it awaits its write, also at a port of its own and with the steps of entities', NIGHTLY, async () => {
     const step = `{ path: '/bookings', port: 8080, body: id => ({ id }) }`
     const fields = `isolate: true, env: { FIXED_PORT: '8080' }, entities: [{ name: 'trip', steps: [${step}, ${step}] }]`

@@ -1,6 +1,6 @@
 /** What keeps a pass of real processes from being valid. */
 import { expect, it } from 'vitest'
-import { whyTooFew } from '../../../src/service/injection/live/sweep-queue.ts'
+import { whyTooFew } from '../../../src/service/injection/live/incomplete-sweep.ts'
 import { type Trace, traceOfRow } from '../../../src/service/traces.ts'
 import { rejectedFeeds } from '../../../src/service/injection/live/survey-rejections.ts'
 

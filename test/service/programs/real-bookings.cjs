@@ -1,13 +1,14 @@
 // Sends a record for each POST, as a real process. With EARLY it responds before the send has succeeded.
-// With HANGS it never responds again once a send has failed. With TRIES it gives up after so many in the background.
+// With HANGS or REFUSES it never responds or accepts again once a send has failed.
+// With TRIES it gives up after so many in the background.
 const { createServer } = require('node:http')
 const { text } = require('node:stream/consumers')
 const { setTimeout: sleep } = require('node:timers/promises')
 const { Kafka, logLevel } = require('kafkajs')
 
 const kafka = new Kafka({ brokers: process.env.KAFKA_BOOTSTRAP_SERVERS.split(','), logLevel: logLevel.NOTHING })
-const { EARLY, HANGS, TRIES } = process.env
-const retry = HANGS || TRIES ? { retry: { retries: 0 } } : {}
+const { EARLY, HANGS, REFUSES, TRIES } = process.env
+const retry = HANGS || REFUSES || TRIES ? { retry: { retries: 0 } } : {}
 const producer = kafka.producer({ createPartitioner: () => () => 0, ...retry })
 let hasSent = false
 let hasFailed = false
@@ -31,6 +32,7 @@ async function sendAgain(value) {
 
 async function book(request, response) {
   if (HANGS && hasFailed) return
+  if (REFUSES && hasFailed) return void response.writeHead(503).end()
   const value = await text(request)
   const sent = send(value)
   if (TRIES && (await sent) !== 201) void sendAgain(value)

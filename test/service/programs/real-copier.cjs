@@ -21,5 +21,7 @@ async function main() {
   await consumer.run({ autoCommit: false, eachMessage: copy })
 }
 
+// Kafkajs does not start again after each kind of crash, such as a commit that an expired member sends.
+consumer.on(consumer.events.CRASH, ({ payload }) => payload.restart || process.exit(1))
 process.on('SIGTERM', () => consumer.disconnect().finally(() => process.exit(0)))
 void main()

@@ -1,4 +1,5 @@
 // Posts each order to a mail host, as a real process. ON_ERROR chooses what it does when that fails.
+// With PARSES it throws at a record that is no JSON. With PATTERN it reads the matching topics that exist at its start.
 const { request } = require('node:http')
 const { setTimeout: sleep } = require('node:timers/promises')
 const { Kafka, logLevel } = require('kafkajs')
@@ -15,6 +16,7 @@ const post = (body, headers) =>
   )
 
 async function mail({ message, heartbeat }) {
+  if (process.env.PARSES) JSON.parse(message.value)
   const headers = process.env.REPEATS ? {} : { 'idempotency-key': String(message.value) }
   for (let attempt = 1; !(await post(message.value, headers)); attempt++) {
     if (onError === 'gives-up' && attempt === 3) return
@@ -24,7 +26,7 @@ async function mail({ message, heartbeat }) {
 }
 
 async function main() {
-  await consumer.subscribe({ topic: 'orders', fromBeginning: true })
+  await consumer.subscribe({ topic: process.env.PATTERN ? /^orders/ : 'orders', fromBeginning: true })
   await consumer.run({ eachMessage: mail })
   console.log('mailer is up')
 }

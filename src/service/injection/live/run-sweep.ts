@@ -2,100 +2,38 @@
  * A sweep: all experiments for one service, in as few runs as can be. Only the end of a run is checked, so a run ends
  * early when the wire suggests a failure.
  */
-import type { Finding } from '../../../../checkers/contract.ts'
 import type { Workload } from '../../../../workloads/contract.ts'
 import type { Sweep } from '../../../base/sweep.ts'
-import { groupBy } from '../../../base/group-by.ts'
 import { count } from '../../../base/words.ts'
 import { hasStoredInput } from '../../../config/input.ts'
+import type { Experiment } from '../../../plan/sweep/experiment.ts'
+import { planSweep } from '../../../plan/sweep/plan-sweep.ts'
 import { besideClusterBugs } from '../../../trial/attribution/cluster-bugs.ts'
 import { isDuplicate } from '../../../trial/duplicates.ts'
-import type { MetadataMode } from '../../../config/cluster.ts'
-import { passThroughOf } from '../../definition/isolation.ts'
-import type { ShareRunner } from './run-share.ts'
-import { SweepHelpers } from './sweep-helpers.ts'
-import { type TrialResult, whyUnknown } from '../../../trial/trial-result.ts'
+import { whyUnknown } from '../../../trial/trial-result.ts'
 import type { FedTopicDefinition } from '../../definition/definition.ts'
+import { passThroughOf } from '../../definition/isolation.ts'
 import type { Connections } from '../../runtime/process/contract.ts'
-import {
-  chooseNetwork,
-  type IsolationOptions,
-  type NetworkChoice,
-} from '../../runtime/process/network/choose-network.ts'
+import { chooseNetwork, type NetworkChoice } from '../../runtime/process/network/choose-network.ts'
 import { networkReport, networkWarnings } from '../../runtime/process/network/network-report.ts'
 import { projectSecrets } from '../../runtime/process/secrets/project-secrets.ts'
 import { type CommandService, commandOf } from '../../workload/command-workload.ts'
 import { batchesFor, generateBatches, INPUT_OPTIONS, sendsOf } from './batches.ts'
-import type { Candidate } from './candidates.ts'
-import { confirm, type Confirmed } from './confirm.ts'
-import { type Experiment, experimentText } from '../../../plan/sweep/experiment.ts'
-import type { ExperimentFault } from '../../../plan/sweep/fault-catalogue.ts'
+import { whyIncomplete } from './incomplete-sweep.ts'
 import { guessedFeeds, inputTopics, learnedFeeds } from './learned-feeds.ts'
 import { INTERRUPTED } from './live-run.ts'
 import { PinnedExperiments } from './pinned-experiments.ts'
-import { planSweep } from '../../../plan/sweep/plan-sweep.ts'
 import type { ProcessBaseline } from './process-baseline.ts'
 import { ProcessReferences } from './process-references.ts'
-import { experimentOf, failuresOf, kindOf, triedIn, withConfirmation } from './run-findings.ts'
-import { type ProcessRun, type ProcessRunOptions, runProcesses } from './run-processes.ts'
+import { triedIn } from './run-findings.ts'
+import { type ProcessRun, runProcesses } from './run-processes.ts'
 import type { FinishedExperiment } from './running-experiment.ts'
 import { withCurrentNames } from './stored-names.ts'
-import { SweepQueue, whyTooFew } from './sweep-queue.ts'
+import { type RunRequest, type Suspect, SweepFailures } from './sweep-failures.ts'
+import { SweepHelpers } from './sweep-helpers.ts'
+import type { SweepOptions, SweepResult } from './sweep-options.ts'
+import { SweepQueue } from './sweep-queue.ts'
 import { OUTAGE_MS } from './wait-limits.ts'
-
-export interface SweepOptions extends IsolationOptions {
-  readonly seed: string
-  readonly faults: readonly ExperimentFault[]
-  /** The number of experiments. Absent: each single fault at each of its injection points, and a few pairs. */
-  readonly rounds?: number | undefined
-  /** The only experiment, which the user has written. */
-  readonly scenario?: Experiment | undefined
-  readonly metadata?: MetadataMode | undefined
-  /** Other threads that can run experiments. */
-  readonly helpers?: readonly ShareRunner[]
-  /** The code of the cause of a finding. Absent: failures differ only by their anomaly. */
-  readonly causeOf?: ((run: ProcessRun, finding: Finding) => Promise<string | undefined>) | undefined
-  /** No experiment begins after this time. 0: no limit. */
-  readonly timeMs?: number
-  /** The sweep ends with this many different failures. Absent or 0: one. */
-  readonly maxFailures?: number
-  /** For `trial init`, which only asks what the service does without faults. */
-  readonly isSurvey?: boolean
-  readonly shrinks?: boolean
-  /** Limit of candidates for shrinking generated input. */
-  readonly shrinkBudget?: number
-  /** Runs only this, once. A fault that does not reach its injection point is moved to the other points. */
-  readonly only?: Candidate | undefined
-  readonly signal?: AbortSignal | undefined
-  readonly note?: (sentence: string) => void
-  /** Gets what the user must see also in a quiet run, before any process starts. */
-  readonly warn?: (sentence: string) => void
-  readonly onExperiment?: (text: string) => void
-}
-
-export interface SweepResult {
-  readonly verdict: 'valid' | 'invalid' | 'unknown'
-  /** Why it is unknown. */
-  readonly reason: string | undefined
-  readonly sweep: Sweep
-  /** About refused connections and unused databases. */
-  readonly warnings: readonly string[]
-  /** Without those that confirm a failure. */
-  readonly runs: readonly ProcessRun[]
-  /** Of the runs in other threads. */
-  readonly otherResults: readonly TrialResult[]
-  readonly feeds: readonly string[]
-  readonly instances: number
-  /** Each kind of failure once. A duplicate comes last. */
-  readonly failures: readonly Confirmed[]
-}
-
-interface Suspect {
-  readonly run: ProcessRun
-  readonly finding: Finding
-  /** The position of the experiments of its run among all that were tried. */
-  readonly firstTried: number
-}
 
 /** The first runs are short, since most failures show early. */
 const EXPERIMENTS_PER_RUN = [6, 16, 40]
@@ -120,11 +58,9 @@ class RunningSweep {
   private readonly runs: ProcessRun[] = []
   private readonly vain = { lacking: 0, repeated: 0 }
   private readonly unknownReasons: string[] = []
-  private readonly failures: Confirmed[] = []
+  private readonly failures: SweepFailures
   /** They are confirmed last, so that they cannot keep the sweep from finding a loss. */
   private readonly duplicates: Suspect[] = []
-  /** The causes of the confirmed failures, each with its kind. */
-  private readonly causes = new Set<string>()
   private readonly helpers: SweepHelpers
   private feeds: readonly FedTopicDefinition[]
   private instances: number
@@ -140,13 +76,17 @@ class RunningSweep {
     this.options = options
     this.network = network
     this.references = new ProcessReferences(workload)
+    this.failures = new SweepFailures(workload, options)
     this.helpers = new SweepHelpers(options.helpers ?? [])
     this.feeds = this.service.definition.feeds
     this.instances = options.only?.instances ?? Math.max(...this.service.programs.map(({ hosts }) => hosts.length))
   }
 
   async run(): Promise<SweepResult> {
-    const { unknownReasons, failures, runs, service } = this
+    const { unknownReasons, runs, service, helpers, options } = this
+    const failures = this.failures.confirmed
+    const stopHelpers = (): void => void helpers.stop()
+    options.signal?.addEventListener('abort', stopHelpers)
     try {
       const { requests = [], entities = [] } = service.definition
       const hasOtherInput = requests.length + entities.length > 0
@@ -157,14 +97,17 @@ class RunningSweep {
       const earlier = unknownReasons.length === 0 ? '' : `; before that, ${unknownReasons[0]}`
       unknownReasons.unshift(`interrupted before all experiments were checked${earlier}`)
     } finally {
-      await this.helpers.stop()
+      options.signal?.removeEventListener('abort', stopHelpers)
+      await helpers.stop()
     }
     const coverage = this.queue?.coverage() ?? { moments: [], planned: 0, tried: [], isComplete: false, untried: [] }
     const cutShort = this.whatCutItShort(coverage)
     for (const duplicate of this.duplicates.slice(0, MAX_UNKNOWN))
       if (!failures.some(({ finding }) => isDuplicate(finding))) await this.confirm(duplicate)
-    const reason = failures.length === 0 ? (unknownReasons[0] ?? this.whyIncomplete(cutShort)[0]) : undefined
-    const { results } = this.helpers
+    const { results } = helpers
+    const { queue, pinned, baseline, isTimeOver } = this
+    const [incomplete] = whyIncomplete(options, { queue, pinned, baseline, isTimeOver, cutShort, shares: results })
+    const reason = failures.length === 0 ? (unknownReasons[0] ?? incomplete) : undefined
     const connections = [...this.connections, ...results.flatMap(one => one.connections ?? [])]
     const network = networkReport(this.network.kind, connections, service.definition)
     return {
@@ -186,33 +129,7 @@ class RunningSweep {
     return this.hasEnoughFailures ? 'failures' : this.queue !== undefined && this.isTimeOver ? 'time' : 'unknown'
   }
 
-  private whyIncomplete(cutShort: Sweep['cutShort']): readonly string[] {
-    const { faults, rounds, only } = this.options
-    const { queue, pinned, baseline } = this
-    const { allTried: tried = [], length = 0, hasFaults = false } = queue ?? {}
-    const hasWrites = baseline?.points.some(({ kind }) => kind === 'write') === true
-    const wantsFaults = (faults.length > 0 && rounds !== 0) || hasFaults
-    const { scenario } = this.options
-    const pinnedScenario = scenario && new PinnedExperiments({ experiments: [scenario] }, baseline?.points ?? [])
-    return [
-      ...this.helpers.results.flatMap(({ failure }) => (failure ? `${failure} was seen once, and not again` : [])),
-      ...((pinned ?? pinnedScenario)?.unfired(tried) ?? []),
-      ...(cutShort === 'time' ? queue!.whyTooShort() : []),
-      ...(hasWrites && wantsFaults && !tried.some(({ isInjected }) => isInjected)
-        ? ['no fault was injected, since no injection point of the chosen faults was reached in time']
-        : []),
-      ...(!hasWrites && faults.length + (only?.experiments.length ?? 0) > 0
-        ? ['no write for a record was seen on the wire, so no fault could be aimed']
-        : []),
-      // The few records of a pin need not reach every point to which its fault is moved.
-      ...(pinned === undefined ? whyTooFew(tried, baseline?.points) : []),
-      ...(length > 0 && !this.isTimeOver
-        ? [`${count(length, 'experiment')} could not run, since the service did no work`]
-        : []),
-    ]
-  }
-
-  private async start(own: Pick<ProcessRunOptions, 'maxExperiments' | 'next'> & Partial<ProcessRunOptions>) {
+  private async start(own: RunRequest) {
     const { seed, signal, note, isSurvey, only, metadata = only?.metadata } = this.options
     if (signal?.aborted === true) throw INTERRUPTED
     const { feeds, instances, baseline, network, references } = this
@@ -256,7 +173,7 @@ class RunningSweep {
   }
 
   private get isOver(): boolean {
-    return this.isTimeOver || this.hasEnoughFailures || this.options.signal?.aborted === true
+    return this.isTimeOver || this.hasEnoughFailures
   }
 
   /** Two clusters can run side by side if two instances can, and if they share no port and no server. */
@@ -267,7 +184,7 @@ class RunningSweep {
     const hasOwnPorts = kind === 'isolated' || (kind === 'open' && Object.keys(definition.ports ?? {}).length === 0)
     if (only !== undefined || this.instances < 2 || !hasOwnPorts || passThroughOf(definition).length > 0) return
     // Such a service would fail there as well, and all those experiments would run again here.
-    if (this.failures.length + this.duplicates.length + this.unknownReasons.length > 0) return
+    if (this.failures.confirmed.length + this.duplicates.length + this.unknownReasons.length > 0) return
     const deadline = timeMs === 0 ? Infinity : this.began + timeMs
     const feeds = this.feeds.map(({ name }) => name)
     const common = { seed, metadata, isolate, allowRealServers, deadline, feeds, baseline: this.baseline! }
@@ -287,6 +204,7 @@ class RunningSweep {
       const run = await this.start({ maxExperiments: 1, input, next: () => [] })
       this.runs.push(run)
       await this.judge(run, option)
+      if (run.finished.length === 0) this.unknownReasons.push(`\`${option}\` was not tried: the service did no work`)
     }
   }
 
@@ -327,7 +245,7 @@ class RunningSweep {
     const firstTried = this.queue?.tried.length ?? 0
     if (option === undefined) this.queue?.tried.push(...triedIn(run, verdict))
     else this.queue?.addTried(triedIn(run, verdict).map(one => ({ ...one, round: option })))
-    const found = await this.newFailuresOf(run)
+    const found = await this.failures.newIn(run)
     // A token asks only whether its experiment fails.
     const urgent = this.options.only === undefined ? found.find(one => !isDuplicate(one)) : found[0]
     const duplicate = this.options.only === undefined ? found.find(isDuplicate) : undefined
@@ -340,17 +258,6 @@ class RunningSweep {
     if (suspicion !== undefined) this.vain[suspicion]++
     this.queue?.add(this.pinned?.after(finished) ?? [])
     if (this.options.only === undefined && this.options.rounds === undefined) this.queue?.retryMissed(finished)
-  }
-
-  /** An anomaly that is confirmed already is new only with another cause. */
-  private async newFailuresOf(run: ProcessRun): Promise<readonly Finding[]> {
-    const found: Finding[] = []
-    for (const [kind, [finding]] of groupBy(failuresOf(run), kindOf)) {
-      const isKnown = this.failures.some(one => kindOf(one.finding) === kind)
-      const cause = isKnown && !isDuplicate(finding!) ? await this.options.causeOf?.(run, finding!) : undefined
-      if (!isKnown || (cause !== undefined && !this.causes.has(`${kind} ${cause}`))) found.push(finding!)
-    }
-    return found
   }
 
   /** A topic that was only learned is no feed if the service fills it itself. */
@@ -375,7 +282,7 @@ class RunningSweep {
 
   private get hasEnoughFailures(): boolean {
     const countsDuplicate = this.duplicates.length > 0 && this.queue?.isFirstTierOver !== false
-    return this.failures.length + Number(countsDuplicate) >= Math.max(1, this.options.maxFailures ?? 1)
+    return this.failures.confirmed.length + Number(countsDuplicate) >= Math.max(1, this.options.maxFailures ?? 1)
   }
 
   private plan(baseline: ProcessBaseline): SweepQueue {
@@ -416,57 +323,14 @@ class RunningSweep {
     return experiment
   }
 
-  private async confirm({ run, finding, firstTried }: Suspect): Promise<void> {
-    const { only, shrinks = true, shrinkBudget, note, onExperiment, signal } = this.options
+  private async confirm(suspect: Suspect): Promise<void> {
+    const { only } = this.options
     if (only !== undefined && this.pinned?.isMoved !== true) {
-      const experiments = this.resolved(only.experiments)
-      return void this.failures.push({ ...only, experiments, run, finding, failed: 1, runs: 1 })
+      const pinned = { ...only, experiments: this.resolved(only.experiments) }
+      return void this.failures.confirmed.push({ ...pinned, ...suspect, failed: 1, runs: 1 })
     }
     await this.helpers.stop()
-    if (signal?.aborted !== true) note?.(`${finding.anomaly} was seen; its experiment runs again to confirm it`)
-    const confirmed = await confirm(run, finding, {
-      isDefaultCheck: this.service.definition.check === undefined,
-      shrinks,
-      input: this.workload.input,
-      shrinkBudget,
-      run: ({ experiments, instances, input }) => {
-        const others = experiments.length > 1 ? `, and ${count(experiments.length - 1, 'more experiment')}` : ''
-        onExperiment?.(`again: ${experimentText(experiments[0] ?? [])}${others}`)
-        const next: ProcessRunOptions['next'] = (_, { length }) => experiments[length]
-        return this.start({ instances, maxExperiments: experiments.length, input, isBlind: true, next })
-      },
-    })
-    const { failed, runs, isInterrupted = false } = confirmed
-    const { length } = run.finished
-    const { tried = [] } = this.queue ?? {}
-    const failing = failed > 0 || isInterrupted ? confirmed.experiments : []
-    const own = tried.slice(firstTried, firstTried + length)
-    const suspect = experimentOf(run, finding) ?? length - 1
-    const earlier = this.failures.map(one => one.finding.anomaly)
-    tried.splice(firstTried, length, ...withConfirmation(own, suspect, finding.anomaly, failing, earlier))
-    if (takesOtherPath(confirmed))
-      this.unknownReasons.push(
-        `without any fault, a generated record reaches fewer sinks than all records of the baseline, ` +
-          `which needs a \`check\` of your own if it is intended: ${confirmed.finding.title}`,
-      )
-    else if (failed > 0 || isInterrupted) await this.addFailure(confirmed)
-    else
-      this.unknownReasons.push(`${finding.anomaly} was seen once, but in none of ${runs} more runs: ${finding.title}`)
-  }
-
-  private async addFailure(confirmed: Confirmed): Promise<void> {
-    const { maxFailures = 1, causeOf } = this.options
-    const { run, finding } = confirmed
-    const cause = `${kindOf(finding)} ${maxFailures > 1 ? await causeOf?.(run, finding) : undefined}`
-    // The smaller run may show a cause that is known already.
-    if (!this.causes.has(cause)) this.failures.push(confirmed)
-    this.causes.add(cause)
+    const reason = await this.failures.confirm(suspect, this.queue?.tried ?? [], own => this.start(own))
+    if (reason !== undefined) this.unknownReasons.push(reason)
   }
 }
-
-/** The few records of the baseline cannot show every path that generated records take through the service. */
-const takesOtherPath = ({ input, experiments, finding }: Confirmed): boolean =>
-  input !== undefined &&
-  experiments.flat().length === 0 &&
-  finding.anomaly === 'never-handled' &&
-  'missed' in Object(finding.evidence)

@@ -1,6 +1,6 @@
 /** The experiments of a sweep that are still to run, and what the finished ones have covered. */
 import type { Sweep, TriedExperiment } from '../../../base/sweep.ts'
-import { count, timeSpan } from '../../../base/words.ts'
+import { timeSpan } from '../../../base/words.ts'
 import { type Experiment, experimentText } from '../../../plan/sweep/experiment.ts'
 import { BASIC_FAULTS, FAULT_CATALOGUE } from '../../../plan/sweep/fault-catalogue.ts'
 import { type InjectionPoint, isOfStart } from '../../../config/injection-point.ts'
@@ -134,23 +134,4 @@ export class SweepQueue {
   private aimsAtStart(experiment: Experiment | undefined): boolean {
     return this.points.some(point => isOfStart(point) && point.name === experiment?.[0]?.point)
   }
-}
-
-/** A sweep says little if most of its points never came. Pairs do not count: the first fault often ends the work. */
-export function whyTooFew(
-  tried: readonly TriedExperiment[],
-  points: readonly InjectionPoint[] = [],
-): readonly string[] {
-  // A write that only the first records cause is no reason for doubt, as long as the service has other writes.
-  const hasCertainWrites = points.some(({ kind, isUncertain }) => kind === 'write' && isUncertain !== true)
-  const optional = points.filter(point => isOfStart(point) || (hasCertainWrites && point.isUncertain === true))
-  const singles = tried.filter(
-    ({ faults, round }) => faults === 1 && !optional.some(({ name }) => round.endsWith(name)),
-  )
-  const all = [...new Set(singles.map(({ round }) => round))]
-  const missed = all.filter(text => !singles.some(({ round, isInjected }) => round === text && isInjected))
-  if (2 * missed.length <= all.length) return []
-  return [
-    `${missed.length} of ${count(all.length, 'fault')} never reached their injection point, such as '${missed[0]}'`,
-  ]
 }

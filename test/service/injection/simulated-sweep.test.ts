@@ -1,0 +1,179 @@
+/** The sweep and the scenarios of a simulated service. */
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { afterAll, describe, expect, it } from 'vitest'
+import type { Sweep } from '../../../src/base/sweep.ts'
+import type { Observation } from '../../../src/env/observation.ts'
+import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
+import { scenarioOf, type ScenarioStep } from '../../../src/plan/sweep/scenario.ts'
+import { positionAt, sweptFaults, turnsFor } from '../../../src/plan/sweep/sweep-turns.ts'
+import { defineService } from '../../../src/service/workload/define-service.ts'
+import { runTrial } from '../../../src/trial/run-plan.ts'
+import { planOfSeed, recordPointNames, surveyPoints, wasInjected } from '../../../src/trial/users/scenario-trial.ts'
+import { runTrials } from '../../../src/vitest/index.ts'
+import type { Workload } from '../../../workloads/contract.ts'
+import { emptyFolder, ENTRY, removeFolders, trial } from '../../cli/run-cli.ts'
+import { LONG } from '../../long.ts'
+
+const fieldsOf = (MISTAKE: string, MAIL_URL = 'http://mail.example.com') => ({
+  name: 'mailer',
+  entry: fileURLToPath(new URL('../programs/mailer.cjs', import.meta.url)),
+  env: { MISTAKE, MAIL_URL },
+  feeds: [{ name: 'orders' }],
+  records: [6, 6] as const,
+})
+const mailer = defineService(fieldsOf(''))
+
+afterAll(removeFolders)
+
+async function tried(workload: Workload, steps: string | readonly ScenarioStep[]) {
+  const options = { ...DEFAULT_GENERATE_OPTIONS, workload: workload.name, scenario: scenarioOf(steps) }
+  const plan = await planOfSeed('a', options, workload)
+  const seen: Observation[] = []
+  const wants = (kind: string): boolean => ['fault', 'client-committed', 'offset-committed'].includes(kind)
+  const result = await runTrial(plan, workload, { observers: [{ wants, observe: event => void seen.push(event) }] })
+  const firstFault = seen.findIndex(({ kind }) => kind === 'fault')
+  const countBefore = (wanted: string): number => seen.slice(0, firstFault).filter(({ kind }) => kind === wanted).length
+  return {
+    result,
+    countBefore,
+    isInjected: wasInjected(plan, result),
+    anomalies: result.findings.map(one => one.anomaly),
+  }
+}
+
+describe('the trials of a campaign', () => {
+  it('are random at every third turn, and the others go through the sweep', () => {
+    const positions = Array.from({ length: 7 }, (_, turn) => positionAt(turn, DEFAULT_GENERATE_OPTIONS))
+    expect(positions).toEqual([undefined, 0, 1, undefined, 2, 3, undefined])
+    expect([1, 2, 3, 4].map(experiments => turnsFor(experiments, DEFAULT_GENERATE_OPTIONS))).toEqual([2, 3, 5, 6])
+  })
+
+  it.each([
+    [{ families: ['crash'] }, ['kill', 'pause', 'crash']],
+    [{ families: ['network'], experiments: ['refuse'] }, ['cut', 'refuse', 'delay']],
+    [{ exotic: true }, []],
+    [{ faultRate: 'high' }, []],
+    [{ families: [] }, []],
+  ] as const)('with %j sweep %j', (options, faults) => {
+    expect(sweptFaults({ ...DEFAULT_GENERATE_OPTIONS, ...options })).toEqual(faults)
+  })
+})
+
+describe('a scenario', () => {
+  it.each([
+    [[]],
+    [[{ fault: 'kill' }]],
+    [[{ fault: 'kill', before: 'OffsetCommit', after: 'OffsetCommit' }]],
+    [[{ fault: 'kil', before: 'OffsetCommit' }]],
+    [[{ fault: 'kill', before: 'offset-commit' }]],
+    [[{ fault: 'kill', before: 'OffsetCommit', nht: 2 }]],
+    [[{ fault: 'kill', before: 'OffsetCommit', nth: 0 }]],
+    [[{ fault: 'kill', before: 'OffsetCommit', leaderOf: 'orders' }]],
+    [[{ fault: 'broker-crash', before: 'postgres COMMIT' }]],
+    [[{ fault: 'refuse', before: 'JoinGroup' }]],
+    ['kill OffsetCommit'],
+  ])('%j is refused', steps => {
+    expect(() => scenarioOf(steps as never)).toThrow(expect.objectContaining({ code: 'usage' }))
+  })
+
+  it('crashes a leader when the second commit is stored, and before the service learns of that', async () => {
+    const step = { after: 'OffsetCommit', nth: 2, fault: 'broker-crash', leaderOf: 'orders' } as const
+    const { result, countBefore, isInjected } = await tried(mailer, [step])
+    expect([countBefore('offset-committed'), countBefore('client-committed')]).toEqual([2, 1])
+    expect({ isInjected, verdict: result.verdict }).toEqual({ isInjected: true, verdict: 'valid' })
+    expect(result.faults.map(({ hosts }) => hosts[0]!.split('-')[0])).toEqual(['broker'])
+  })
+
+  it('that never fires fails its test, also if unknown trials are accepted', LONG, async () => {
+    const scenario = [{ before: 'Produce bills', fault: 'kill' }] as const
+    const options = { workload: mailer, seeds: 1, unknown: 'ignore', out: emptyFolder() } as const
+    await expect(runTrials({ ...options, scenario })).rejects.toThrow('before Produce bills')
+    expect(await runTrials({ ...options, scenario: 'cut before POST /send' })).toMatchObject({ valid: 1 })
+  })
+
+  it.each([
+    ['kill before OffsetCommit', 'repeats', ['handled-twice']],
+    ['cut after POST /send', 'repeats', ['handled-twice']],
+    ['cut before POST /send', 'repeats', []],
+    ['refuse before POST /send', 'gives-up', ['never-handled']],
+    ['kill before POST /send, then cut after JoinGroup', '', []],
+  ])('`%s` finds in a service that `%s` %j', LONG, async (scenario, mistake, expected) => {
+    const { anomalies, isInjected } = await tried(defineService(fieldsOf(mistake)), scenario)
+    expect({ anomalies: [...new Set(anomalies)], isInjected }).toEqual({ anomalies: expected, isInjected: true })
+  })
+})
+
+describe('the injection points', () => {
+  it('are before and after each request for a record', async () => {
+    expect(recordPointNames(await surveyPoints(mailer))).toEqual([
+      'after Fetch orders',
+      'before POST /send',
+      'after POST /send',
+      'before OffsetCommit',
+      'after OffsetCommit',
+    ])
+  })
+
+  it('have no random path, and a fault finds them all the same', LONG, async () => {
+    const service = defineService(fieldsOf('random-path'))
+    expect(recordPointNames(await surveyPoints(service))).toContain('before POST /*')
+    expect((await tried(service, 'cut before POST /*')).isInjected).toBe(true)
+  })
+})
+
+describe('trial run', LONG, () => {
+  interface Outcome {
+    readonly trials: number
+    readonly passes: readonly [Sweep]
+    readonly failures: readonly { readonly anomaly: string; readonly seedCommand: string; readonly seed: string }[]
+  }
+
+  function projectWith(fields: object, dotEnv = ''): string {
+    const folder = emptyFolder()
+    writeFileSync(join(folder, '.env'), dotEnv)
+    writeFileSync(
+      join(folder, 'trial.config.mjs'),
+      `import { defineService } from ${JSON.stringify(ENTRY)}
+      export default { workloads: [defineService(${JSON.stringify(fields)})] }`,
+    )
+    return folder
+  }
+
+  const FLAGS = ['--config', 'trial.config.mjs', '--seed', 'a', '--jobs', '1', '--no-shrink']
+
+  it('goes on after a duplicate, reports the loss first, and prints a command for its seed', async () => {
+    const folder = projectWith(fieldsOf('repeats gives-up'))
+    const flags = ['--faults', 'kill,refuse', '--max-failures', '1', '--reporter', 'json']
+    const { code, stdout } = await trial(folder, 'run', ...FLAGS, ...flags)
+    const { failures, passes } = JSON.parse(stdout) as Outcome
+    expect({ code, anomalies: failures.map(one => one.anomaly) }).toEqual({
+      code: 1,
+      anomalies: ['never-handled', 'handled-twice'],
+    })
+    expect(passes[0]).toMatchObject({
+      cutShort: 'failures',
+      tried: [
+        { round: 'kill before OffsetCommit', anomaly: 'handled-twice' },
+        { round: 'refuse before POST /send', anomaly: 'never-handled' },
+      ],
+    })
+    const { seed, seedCommand } = failures[0]!
+    expect(seedCommand).toContain("--scenario 'refuse before POST /send'")
+    const elsewhere = ['--workload', 'mailer', '--config', 'trial.config.mjs', '--out', 'other', '--no-report']
+    expect((await trial(folder, 'replay', seed, ...elsewhere, '--scenario', 'refuse before POST /send')).code).toBe(1)
+  })
+
+  it('divides the sweep among shards, and trial merge joins their tables', async () => {
+    const folder = projectWith(fieldsOf(''))
+    const flags = [...FLAGS, '--faults', 'cut,move-leader', '--seeds', '4']
+    for (const shard of [1, 2])
+      await trial(folder, 'run', ...flags, '--shard', `${shard}/2`, '--reporter', `jsonl=${shard}`)
+    expect(readFileSync(join(folder, '1'), 'utf8').match(/"isInjected":true/g)).toHaveLength(2)
+    const { code, stdout } = await trial(folder, 'merge', '1', '2', '--reporter', 'json')
+    const { tried: experiments, cutShort } = (JSON.parse(stdout) as Outcome).passes[0]
+    expect({ code, cutShort }).toEqual({ code: 0, cutShort: 'seeds' })
+    expect(new Set(experiments.map(({ round }) => round)).size).toBe(4)
+  })
+})

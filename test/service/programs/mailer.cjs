@@ -1,0 +1,25 @@
+// Posts each order to a mail host. MISTAKE chooses what it does wrong.
+const { setTimeout: sleep } = require('node:timers/promises')
+const { Kafka, logLevel } = require('kafkajs')
+
+const mistakes = (process.env.MISTAKE ?? '').split(' ')
+const kafka = new Kafka({ brokers: process.env.KAFKA_BROKERS.split(','), logLevel: logLevel.NOTHING })
+const consumer = kafka.consumer({ groupId: 'mailer', sessionTimeout: 6000, heartbeatInterval: 1000 })
+const url = () => `${process.env.MAIL_URL}/${mistakes.includes('random-path') ? crypto.randomUUID() : 'send'}`
+
+async function post(body) {
+  const headers = mistakes.includes('repeats') ? {} : { 'idempotency-key': body }
+  const response = await fetch(url(), { method: 'POST', headers, body, signal: AbortSignal.timeout(3000) })
+  return response.ok
+}
+
+async function mail({ message, heartbeat }) {
+  for (let attempt = 1; !(await post(String(message.value)).catch(() => false)); attempt++) {
+    if (mistakes.includes('gives-up') && attempt === 12) return
+    await sleep(1000).then(heartbeat)
+  }
+}
+
+consumer.on(consumer.events.CRASH, () => process.exit(1))
+process.on('SIGTERM', () => consumer.disconnect().then(() => process.exit(0)))
+void consumer.subscribe({ topic: 'orders', fromBeginning: true }).then(() => consumer.run({ eachMessage: mail }))
