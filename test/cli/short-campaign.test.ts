@@ -2,11 +2,11 @@
 import { expect, test } from 'vitest'
 import { isShortCampaign } from '../../src/cli/run/short-campaign.ts'
 
-test('only few trials of shipped workloads on all processors make a short campaign, and only in Node 20', () => {
-  const usual = { trials: 100, jobs: 2, configFile: undefined }
+test('only few trials on all processors make a short campaign, and only in Node 20', () => {
+  const usual = { trials: 100, jobs: 2 }
   expect(isShortCampaign(usual, 2, '20.20.2')).toBe(true)
   expect(isShortCampaign(usual, 2, '22.1.0')).toBe(false)
   expect(isShortCampaign(usual, 4, '20.20.2')).toBe(false)
-  for (const change of [{ trials: 101 }, { trials: Infinity }, { configFile: 'trial.config.ts' }])
+  for (const change of [{ trials: 101 }, { trials: Infinity }])
     expect(isShortCampaign({ ...usual, ...change }, 2, '20.20.2')).toBe(false)
 })

@@ -12,18 +12,15 @@ const FLAGS = [
   ['max-inlined-bytecode-size', 40, 460],
   ['max-inlined-bytecode-size-cumulative', 100, 920],
   ['interrupt-budget', 200_000, 67_584],
+  // Optimising PostgreSQL's WebAssembly takes longer than a few trials spend in it.
+  ['wasm-tiering-budget', 1_000_000_000, 1_800_000],
 ] as const
 
-type Campaign = Pick<CampaignRequest, 'trials' | 'jobs' | 'configFile'>
+type Campaign = Pick<CampaignRequest, 'trials' | 'jobs'>
 
-/**
- * On a spare processor the compiler delays no trial. Later versions of Node have other compilers and flags, and the
- * code of users has other costs.
- */
-export function isShortCampaign({ trials, jobs, configFile }: Campaign, processors: number, node: string): boolean {
-  return (
-    node.startsWith('20.') && configFile === undefined && jobs >= processors && trials <= MAX_TRIALS_OF_A_WORKER * jobs
-  )
+/** On a spare processor the compiler delays no trial. Later versions of Node have other compilers and flags. */
+export function isShortCampaign({ trials, jobs }: Campaign, processors: number, node: string): boolean {
+  return node.startsWith('20.') && jobs >= processors && trials <= MAX_TRIALS_OF_A_WORKER * jobs
 }
 
 /** Affects all threads of the process. @returns a function that restores the defaults for all later compilations */

@@ -76,7 +76,7 @@ export function watchedExecutor({ workloads, jobs, trials, out, kafka }: Campaig
   }
   return async (options, campaign, signal) => {
     // A warm worker has optimised the hot code. As without a user's code, optimising the rest costs more than it saves.
-    const isShort = isWarm && isShortCampaign({ trials, jobs, configFile: undefined }, jobs, process.versions.node)
+    const isShort = isWarm && isShortCampaign({ trials, jobs }, jobs, process.versions.node)
     if (isShort) optimiseLess()
     const host: CampaignHost = {
       ...campaign,

@@ -62,6 +62,9 @@ function delay(aim: Aim, durationUs: Micros): Chain {
   return [{ when: atPoint(aim), action: { kind: 'delay-message', target: SENDER, durationUs } }]
 }
 
+/** Keeps the message back until a fault that fires at it has taken effect. A call is on its way for some time anyway. */
+const forAMoment = (aim: Aim): Chain => (isCall(aim) ? [] : delay(aim, MOMENT_US))
+
 function drop(aim: Aim): Chain {
   if (isCall(aim)) return callError(aim, isBefore(aim) ? 'reset-before' : 'reset-after')
   return [{ when: atPoint(aim), action: { kind: 'drop-message', target: SENDER } }]
@@ -85,7 +88,8 @@ const brokerOf = ({ leaderOf }: Aim): Target => (leaderOf ? { role: 'leader', ..
 
 const CHAINS: Readonly<Record<ExperimentFault, (aim: Aim) => Chain>> = {
   kill(aim) {
-    if (!isBefore(aim)) return whileHeld(aim, [], 0, killOf)
+    // A process that is killed after its fetch has got the records.
+    if (!isBefore(aim)) return whileHeld(aim, aim.point.kind === 'fetch' ? [] : forAMoment(aim), 0, killOf)
     // A commit by a timer, or by code that does not wait, passes a record whose write is still on its way.
     const heldUs = aim.point.kind !== 'write' ? 0 : aim.commitsByTimer ? TIMER_HOLD_US : HOLD_US
     return whileHeld(aim, isCall(aim) ? callError(aim, 'no-response') : delay(aim, heldUs + MOMENT_US), heldUs, killOf)
@@ -96,8 +100,7 @@ const CHAINS: Readonly<Record<ExperimentFault, (aim: Aim) => Chain>> = {
   pause(aim) {
     const durationUs = msToUs(aim.sessionMs) + TAKE_OVER_US
     // The timers of a paused process wait too, so its request arrives after the pause.
-    const held = isCall(aim) ? [] : delay(aim, MOMENT_US)
-    return whileHeld(aim, held, 0, target => ({ kind: 'pause', target, durationUs }))
+    return whileHeld(aim, forAMoment(aim), 0, target => ({ kind: 'pause', target, durationUs }))
   },
 
   deploy(aim) {
@@ -107,7 +110,7 @@ const CHAINS: Readonly<Record<ExperimentFault, (aim: Aim) => Chain>> = {
 
   crash(aim) {
     const crash = { when: atPoint(aim), action: killOf(brokerOf(aim), BROKER_DOWN_US) }
-    if (aim.leaderOf !== undefined) return [crash]
+    if (aim.leaderOf !== undefined) return [...forAMoment(aim), crash]
     if (aim.point.acks !== 1 || isBefore(aim)) return [...drop(aim), crash]
     // Followers fetch within a millisecond, so otherwise no crash would show what acks=1 risks.
     const stall = { kind: 'stall-replication', target: RECEIVER, durationUs: BROKER_DOWN_US } as const
@@ -134,7 +137,7 @@ const CHAINS: Readonly<Record<ExperimentFault, (aim: Aim) => Chain>> = {
     const action: FaultAction = aim.leaderOf
       ? { kind: 'move-leader', target: { role: 'isr-follower', ...aim.leaderOf, pick: 0 }, scope: 'partition' }
       : { kind: 'move-leader', target: { role: 'other-broker', pick: 0 }, scope: 'all' }
-    return [...(aim.leaderOf ? [] : delay(aim, ELECTION_US)), { when: atPoint(aim), action }]
+    return [...(aim.leaderOf ? forAMoment(aim) : delay(aim, ELECTION_US)), { when: atPoint(aim), action }]
   },
 }
 

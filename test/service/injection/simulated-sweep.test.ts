@@ -83,7 +83,7 @@ describe('a scenario', () => {
     const { result, countBefore, isInjected } = await tried(mailer, [step])
     expect([countBefore('offset-committed'), countBefore('client-committed')]).toEqual([2, 1])
     expect({ isInjected, verdict: result.verdict }).toEqual({ isInjected: true, verdict: 'valid' })
-    expect(result.faults.map(({ hosts }) => hosts[0]!.split('-')[0])).toEqual(['broker'])
+    expect(result.faults.map(({ hosts }) => hosts[0]!.split('-')[0])).toEqual(['client', 'broker'])
   })
 
   it('that never fires fails its test, also if unknown trials are accepted', LONG, async () => {
