@@ -44,7 +44,7 @@ export const CATALOGUES: Readonly<Record<string, () => string>> = {
     ),
   runtimes: () =>
     table(
-      ['`entry`', '`command`', 'needed for'],
+      ['`entry`', '`command`', 'fields and flags'],
       RUNTIME_CAPABILITIES.map(({ runtime, text, instead, fields = {}, settings = [], ownSettings = [] }) => [
         ...(runtime === 'entry' ? [`**${text}**`, instead] : [instead, `**${text}**`]),
         [...Object.keys(fields), ...[...settings, ...ownSettings].map(flagOf)].map(code).join(', '),

@@ -12,6 +12,7 @@ import { InjectionPoints } from '../trial/pins/injection-points.ts'
 import { passes } from '../trial/pins/search-points.ts'
 import { sizeOf, unshrunk } from '../trial/shrink-failure.ts'
 import type { TrialResult } from '../trial/trial-result.ts'
+import { unfiredText, wasInjected } from '../trial/users/scenario-trial.ts'
 import { compareRun, type Likeness } from './compare-run.ts'
 import { describeRun, type ReportRequest, type TracedRun, traceRun } from './failure-report.ts'
 import type { Home } from './reproduce-lines.ts'
@@ -50,6 +51,9 @@ export async function replayPin(reproduction: Reproduction, request: ReplayReque
   const run = await traceRun(asked, workload, points && [points])
   const { result } = run
   const likeness = fixes.length > 0 ? 'same' : await compareRun(reproduction, result)
+  const scenario = reproduction.isGenerated && reproduction.origin?.options.scenario
+  if (scenario && passes(run) && !wasInjected(plan, result))
+    return { run: describeRun(asked, workload, asUnknown(result, unfiredText(scenario)), run.trace), likeness }
   if (!isPin(reproduction) || !passes(run) || likeness === 'unsteady') return { run, likeness }
   const kept = pinnedBy(reproduction, result)
   if (points === undefined) return { run: { ...run, pinned: kept }, likeness }

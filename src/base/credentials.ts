@@ -17,7 +17,7 @@ const LOGINS = /(?<![^\s="'])[\w.-]+:(?!\/\/|\$)(\S+)@(?:\w*\(|\/)/g
 const REFERENCE = /\$\{|^\{[\w.]+\}$/
 
 /** Unlike the words of an API, such as `oauth2`, `v1beta1` or `order-confirmations`. */
-const looksGenerated = (text: string): boolean =>
+export const looksGenerated = (text: string): boolean =>
   text.split(/[^a-z\d]/i).some(run => run.length >= 20 || (run.length >= 8 && /\d/.test(run)))
 
 const isNoWord = (text: string): boolean => isRandom(text) || (text.length >= 6 && !/^[A-Z]?[a-z\d_ .-]+$/.test(text))

@@ -3,7 +3,7 @@ import type { Sweep, TriedExperiment } from './sweep.ts'
 import { count } from './words.ts'
 
 export interface SweepCell {
-  /** `missed`: the experiment ran, but its injection point did not come. */
+  /** `missed`: the experiment ran, but its fault did not fire. */
   readonly outcome: 'passed' | 'failed' | 'unknown' | 'missed' | 'not tried'
   readonly anomaly?: string
   /** The path of its report. */

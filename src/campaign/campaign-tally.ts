@@ -123,8 +123,14 @@ export class CampaignTally {
     return [
       ...(trials === 0 && !this.mayBeEmpty ? ['no trial ran'] : []),
       ...this.idleServices.map(name => `no record had a side effect in any trial of ${name}, so nothing was checked`),
+      ...this.unharmedServices.map(name => `no fault fired in any trial of ${name}, so nothing was tested`),
       ...(nondeterminism === 0 ? [] : [`${count(nondeterminism, 'trial')} gave other digests in a second run`]),
     ]
+  }
+
+  /** Services that have had only experiments, none of which has fired or failed. */
+  private get unharmedServices(): string[] {
+    return [...this.sweeps].flatMap(([name, { missed }]) => (missed === this.totalsOf(name).trials ? [name] : []))
   }
 
   /** Services whose trials prove nothing, whatever `allowed` and `--unknown` accept. */
@@ -146,7 +152,9 @@ export class CampaignTally {
       this.harnessError,
       invalid > unsteady ? ExitCode.Invalid : ExitCode.Valid,
       nondeterminism > 0 ? ExitCode.Determinism : ExitCode.Valid,
-      (unknown > 0 && this.isUnknownFailing) || this.idleServices.length > 0 ? ExitCode.Unknown : ExitCode.Valid,
+      (unknown > 0 && this.isUnknownFailing) || this.idleServices.length + this.unharmedServices.length > 0
+        ? ExitCode.Unknown
+        : ExitCode.Valid,
       (trials === 0 && !this.mayBeEmpty) || isIncomplete ? ExitCode.NothingRun : ExitCode.Valid,
     )
   }

@@ -1,17 +1,17 @@
 /** Plans, runs, shrinks and reports one trial of a campaign on the simulated cluster. */
+import type { Finding } from '../../checkers/contract.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import { causeCodeOf, type SeededFailure } from '../artifacts/report-failure.ts'
 import { originOf } from '../artifacts/seeds/seed-origin.ts'
 import type { Plan } from '../plan/plan.ts'
-import { experimentText } from '../plan/sweep/experiment.ts'
 import { hasRandomTrials } from '../plan/sweep/sweep-turns.ts'
 import { besideClusterBugs } from '../trial/attribution/cluster-bugs.ts'
 import { isDuplicate } from '../trial/duplicates.ts'
 import { type Judged, judgePlan, type JudgeOptions } from '../trial/judge-trial.ts'
 import { runTrial } from '../trial/run-plan.ts'
 import type { ShrunkFailure } from '../trial/shrink-failure.ts'
-import type { TrialResult } from '../trial/trial-result.ts'
-import { planOfSeed, recordPointNames, surveyPoints, wasInjected } from '../trial/users/scenario-trial.ts'
+import { firstBad, type TrialResult } from '../trial/trial-result.ts'
+import { planOfSeed, recordPointNames, surveyPoints, unfiredText, wasInjected } from '../trial/users/scenario-trial.ts'
 import type { CampaignJob, TrialSummary, WorkerOptions } from './campaign.ts'
 import { planOfJob } from './jobs.ts'
 import { type SweepTurn, sweepTurnOf } from './sweep-trials.ts'
@@ -58,7 +58,11 @@ export class SimulatedTrial {
     const { judge, host } = this.running
     this.turn = await sweepTurnOf(job, options, workload, this.progress)
     const plan = await this.plan()
-    const judged = await judgePlan(plan, workload, { ...judge, mayShrink: (...found) => this.mayShrink(...found) })
+    const judged = await judgePlan(plan, workload, {
+      ...(this.turn && { select: worstOf }),
+      ...judge,
+      mayShrink: (...found) => this.mayShrink(...found),
+    })
     const { result, failure } = judged
     const isVerified = options.verifyEvery > 0 && job.index % options.verifyEvery === 0
     const again = isVerified ? await runTrial(await this.plan(), workload, judge) : undefined
@@ -103,7 +107,7 @@ export class SimulatedTrial {
     const hasNoFault = this.turn !== undefined && this.turn.experiment === undefined && !hasRandomTrials(generate)
     if (!hasNoFault && (scenario === undefined || wasInjected(plan, result))) return undefined
     const names = recordPointNames(await surveyPoints(this.workload)).join(', ') || 'none'
-    const what = scenario ? `'${experimentText(scenario)}' did not fire` : 'the chosen faults fit no injection point'
+    const what = scenario ? unfiredText(scenario) : 'the chosen faults fit no injection point'
     return `${what}; the injection points of a record are: ${names}`
   }
 
@@ -125,6 +129,13 @@ export class SimulatedTrial {
     this.isRepeated = !(await this.running.host.onFailure({ ...job, ...summary, ...this.failing(result, failure) }))
     return !this.isRepeated
   }
+}
+
+/** A duplicate must not hide another failure of the service in the same trial. */
+function worstOf(result: TrialResult): Finding | undefined {
+  const first = firstBad(result)
+  const isWorse = (one: Finding): boolean => one.status === 'bad' && one.checker === first!.checker && !isDuplicate(one)
+  return first && isDuplicate(first) ? (result.findings.find(isWorse) ?? first) : first
 }
 
 function followingOf({ result, failure, followUps }: Judged): Partial<TrialSummary> {

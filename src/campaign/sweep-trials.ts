@@ -49,6 +49,8 @@ export async function sweepTurnOf(
 
 /** The experiments that the trials of one workload have tried. */
 export class SweepTally {
+  /** The number of valid trials whose fault did not fire. */
+  missed = 0
   private readonly experiment: TrialExperiment
   /** A sweep that repeats keeps the first run of each outcome, so that it does not grow without end. */
   private readonly tried = new Map<string, TriedExperiment>()
@@ -59,6 +61,7 @@ export class SweepTally {
 
   add({ seed, verdict, wallMs, failure }: TrialRecord, { faults, isInjected }: TrialExperiment): void {
     const round = experimentText(faults)
+    if (verdict === 'valid' && !isInjected) this.missed++
     const key = `${round} ${verdict} ${isInjected}`
     const seconds = Math.round(wallMs) / 1_000
     if (!this.tried.has(key))

@@ -18,7 +18,10 @@ export function withGenerateFlags(command: Command): Command {
         `its sweep: ${FAULT_NAMES.join(', ')}. For a command, crash means broker-crash; ` +
         'default: all, and the typical ones for a service with an entry',
     )
-    .option('--scenario <TEXT>', "the only faults of a service's trials, such as 'kill before OffsetCommit'")
+    .option(
+      '--scenario <TEXT>',
+      "the only faults of a service's trials: 'kill before OffsetCommit, then cut after JoinGroup'",
+    )
     .option('--fault-rate <RATE>', FAULT_RATES.join(', '), 'normal')
     .option('--sim-time <TIME>', 'length of the fault phase in virtual time, such as 10s; default: random, 3 to 9 s')
     .option('--ops <N>', 'client operations of each trial; default: random')

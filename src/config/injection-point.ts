@@ -1,4 +1,5 @@
 /** A place at which a fault can be injected: before a request of a service arrives, or before its response does. */
+import { looksGenerated } from '../base/credentials.ts'
 import type { Millis } from '../base/time.ts'
 
 export interface InjectionPoint {
@@ -42,6 +43,10 @@ export const pointName = (point: string, occurrence: number, feed: string | unde
 
 /** Such a request belongs to no record, so its experiment restarts the service to bring it about. */
 export const isOfStart = ({ kind }: Pick<InjectionPoint, 'kind'>): boolean => kind === 'start'
+
+/** Writes `*` for each segment of a path that may be a credential, because plans and tokens hold these names. */
+export const withoutGenerated = (name: string): string =>
+  name.replace(/(?<=\/)[^ /]+/g, segment => (looksGenerated(segment) ? '*' : segment))
 
 const wordsOf = (name: string): readonly string[] => name.split(/[ /]/)
 

@@ -3,7 +3,16 @@
  * reports (an observation, src/env/observation.ts).
  */
 import type { Micros } from '../base/time.ts'
-import { isCount, isFlag, isOptional, isShaped, isShapedBy, isText, isWholeWithin } from '../base/value-checks.ts'
+import {
+  isCount,
+  isFlag,
+  isListOf,
+  isOptional,
+  isShaped,
+  isShapedBy,
+  isText,
+  isWholeWithin,
+} from '../base/value-checks.ts'
 import { fitsPoint } from '../config/injection-point.ts'
 import type { Observation, ObservationKind, ObservationOf, RaftRole } from '../env/observation.ts'
 
@@ -33,6 +42,8 @@ export interface TriggerEvent {
   readonly asLeader?: boolean
   /** For mark the name of the coverage mark, for dependency-used that of the operation, or that of the injection point. */
   readonly name?: string
+  /** Only for injection-point: other points that the `*` in `name` would also stand for. */
+  readonly except?: readonly string[]
   /** Only for raft-role and zk-role: the new role. */
   readonly role?: RaftRole | ObservationOf<'zk-role'>['role']
   /** Only for client-transaction and database-commit. */
@@ -78,6 +89,7 @@ export const isOccurrence = isShaped({
     orApiKey: isOptional(isCount),
     asLeader: isOptional(isFlag),
     name: isOptional(isText),
+    except: isOptional(isListOf(isText)),
     role: isOptional(isText),
     phase: isOptional(isText),
     state: isOptional(isText),
@@ -112,8 +124,10 @@ export function matches(on: TriggerEvent, event: Observation, node: string): boo
     return on.apiKey === undefined || on.apiKey === event.apiKey || on.orApiKey === event.apiKey
   if (event.kind === 'mark' && on.name !== undefined) return on.name === event.name
   if (event.kind === 'dependency-used' && on.name !== undefined) return event.operations.some(one => one === on.name)
-  if (event.kind === 'injection-point' && on.name !== undefined)
-    return event.names.some(one => fitsPoint(one, on.name!))
+  if (event.kind === 'injection-point' && on.name !== undefined) {
+    const fits = (pattern: string): boolean => event.names.some(name => fitsPoint(name, pattern))
+    return fits(on.name) && on.except?.some(fits) !== true
+  }
   if (on.asLeader !== undefined && (!('asLeader' in event) || event.asLeader !== on.asLeader)) return false
   if (on.role !== undefined && (!('role' in event) || event.role !== on.role)) return false
   if (on.phase !== undefined && (!('phase' in event) || event.phase !== on.phase)) return false

@@ -60,8 +60,8 @@ it('processes, a network and an administrator suffice for these kinds of faults'
       CLUSTER_KINDS.includes(kind) && needs.every(need => ['process', 'network', 'admin'].includes(need)),
   )
   expect(fitting.map(({ kind }) => kind).join(' ')).toBe(
-    'partition clog swizzle slow break half-open hold-message crash pause restart outage replace-disk ' +
-      'rolling-restart alter-config alter-client-quota move-leader',
+    'partition clog swizzle stall-replication slow break half-open hold-message crash pause restart outage ' +
+      'replace-disk rolling-restart alter-config alter-client-quota move-leader',
   )
 })
 

@@ -15,6 +15,8 @@ import { findWorkload } from '../../workloads/index.ts'
 import { SMALL, WORKLOAD_NAMES, drawn, drawnPlans, problemsOf } from './fixture.ts'
 import { LONG } from '../long.ts'
 
+/** Only the sweep of a service has the first three. The last has no cause in Kafka's source, and stays for stored plans. */
+const NEVER_DRAWN: readonly FaultKind[] = ['stall-replication', 'delay-message', 'drop-message', 'index-write-error']
 const AT_STEPS = ['slow completion of transactions', 'a repeated marker']
 const brokersIn = (plan: Plan): number => plan.cluster.servers.filter(({ roles }) => roles.includes('broker')).length
 const kindsIn = (plans: readonly Plan[]): Set<FaultKind> =>
@@ -95,8 +97,7 @@ describe('every plan', () => {
       expect(plan.cluster.server.eligibleLeaderReplicasEnable).toBe(plan.swarm.includes('ELR'))
     }
     const drawn = kindsIn(drawnPlans(240))
-    // Kafka's source has no cause for this fault: it is kept for stored plans only.
-    expect(CLUSTER_KINDS.filter(kind => !drawn.has(kind))).toEqual(['index-write-error'])
+    expect(CLUSTER_KINDS.filter(kind => !drawn.has(kind))).toEqual(NEVER_DRAWN)
   })
 })
 
@@ -145,7 +146,7 @@ describe('what the user fixes', () => {
     // These are drawn only in a few situations, most of them with faults of other families, so they may be missing.
     const seldom: readonly FaultKind[] = ['hold-message', 'move-leader', 'stall']
     const expected = FAULT_FAMILIES[family]
-      .filter(kind => kind !== 'index-write-error')
+      .filter(kind => !NEVER_DRAWN.includes(kind))
       .filter(kind => kinds.has(kind) || !seldom.includes(kind))
     expect([...kinds].sort()).toEqual([...expected].sort())
   })

@@ -23,16 +23,21 @@ export class SweepThreads {
   }
 
   private runner(workerData: SweepWorkerData): ShareRunner {
-    let worker: Worker | undefined
+    let thread: { readonly worker: Worker; readonly ended: Promise<ShareResult> } | undefined
     return (share, signal) => {
-      if (worker === undefined) this.workers.push((worker = new Worker(SCRIPT, { env: SHARE_ENV, workerData })))
-      const thread = worker
-      const stop = (): void => thread.postMessage('stop')
+      const { worker, ended } = (thread ??= this.start(workerData))
+      const stop = (): void => worker.postMessage('stop')
       signal.addEventListener('abort', stop)
-      thread.removeAllListeners('error').removeAllListeners('exit').postMessage(share)
-      return new Promise<ShareResult>((resolve, reject) =>
-        thread.once('message', resolve).on('error', reject).once('exit', reject),
-      ).finally(() => signal.removeEventListener('abort', stop))
+      worker.postMessage(share)
+      const result = new Promise<ShareResult>(resolve => worker.once('message', resolve))
+      return Promise.race([result, ended]).finally(() => signal.removeEventListener('abort', stop))
     }
+  }
+
+  /** The experiments of a thread that dies, at any time, return to the sweep. */
+  private start(workerData: SweepWorkerData) {
+    const worker = new Worker(SCRIPT, { env: SHARE_ENV, workerData }).on('error', () => {})
+    this.workers.push(worker)
+    return { worker, ended: new Promise<ShareResult>(resolve => worker.once('exit', () => resolve({ tried: [] }))) }
   }
 }

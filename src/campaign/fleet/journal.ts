@@ -5,6 +5,7 @@
  */
 import { check, isCount, isFields, isListOf, isShaped, isText } from '../../base/value-checks.ts'
 import { without } from '../../base/without.ts'
+import { experimentText } from '../../plan/sweep/experiment.ts'
 import { shapeOf } from '../../trial/same-failure.ts'
 import { addSums, emptySums, type FoldedTrials, foldTrial, type Sums } from '../folded-trials.ts'
 import { BLOCK_TRIALS, placeInShard, type Search, type CampaignShard } from '../search/blocks.ts'
@@ -148,6 +149,14 @@ export class Journal {
   private isExample(trial: TrialRecord): boolean {
     const found = trial.failure ?? trial.clusterBug
     const isPlain = (found ?? trial.nondeterminism) === undefined && trial.known.length === 0
+    // The table of a sweep needs one trial for each outcome of each experiment.
+    const { experiment, workload, verdict } = trial
+    const cell =
+      experiment && `experiment ${workload} ${experimentText(experiment.faults)} ${verdict} ${experiment.isInjected}`
+    if (cell !== undefined && !this.kinds.has(cell)) {
+      this.kinds.set(cell, 1)
+      return true
+    }
     if (isPlain && trial.verdict === 'valid') return false
     const kinds = [
       ...(found === undefined ? [] : [`failure ${found.reason}`]),

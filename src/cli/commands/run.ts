@@ -35,6 +35,7 @@ const GROUPS: OptionGroups = {
   'A service in any language, after --:': [...SERVICE_FLAGS, '--rounds'],
   'Faults and cluster:': [
     '--faults',
+    '--scenario',
     '--fault-rate',
     '--beyond-budget',
     '--exotic',

@@ -38,6 +38,8 @@ function problemOf(request: RunRequest): readonly [sentence: string, hint: strin
     return [`cannot host service '${command.name}', which has a \`command\``, 'run it on the simulated cluster']
   if (generate.defects.length + generate.mends.length > 0)
     return ['cannot switch defects or fixes on', 'change the source of Kafka, and name its build with --kafka-home']
+  if ((generate.experiments ?? generate.scenario) !== undefined)
+    return ['has no injection points', 'name only families in --faults, and leave out --scenario']
   if (metadataOf(generate) === 'zookeeper') return ['runs with KRaft only', 'leave out --metadata zookeeper']
   if (verifyEvery > 0) return ['is not deterministic', 'leave out --verify-determinism']
   if (search === 'learning') return ['has no search that learns', 'leave out --search and the corpus']

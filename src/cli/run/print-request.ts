@@ -6,6 +6,7 @@ import { ALL_FAMILIES, hasClusterFamilies } from '../../plan/generate-options.ts
 import { metadataOf } from '../../plan/metadata-mode.ts'
 import { allowsTypical } from '../../plan/service/typical-cluster.ts'
 import { positionAt, sweptFaults } from '../../plan/sweep/sweep-turns.ts'
+import { FAULT_NAMES, faultNamed } from '../../plan/sweep/fault-catalogue.ts'
 import { experimentText } from '../../plan/sweep/experiment.ts'
 import { releaseOfBuild } from '../../trial/released/releases.ts'
 import { BLOCK_TRIALS } from '../../campaign/search/blocks.ts'
@@ -112,7 +113,7 @@ export function printHeader(request: RunRequest, output: CliOutput): void {
       ...(metadataOf(generate) === 'zookeeper' ? ['ZooKeeper mode'] : []),
       ...(typical.length === 0 ? [] : ['typical cluster for services (more with --exotic)']),
       scenario === undefined
-        ? `faults ${hasAll ? all : [...families, ...experiments].join(',') || 'none'} at ${faultRate} rate`
+        ? `faults ${hasAll ? all : [...families, ...FAULT_NAMES.filter(name => experiments.includes(faultNamed(name)))].join(',') || 'none'} at ${faultRate} rate`
         : `scenario ${experimentText(scenario)}`,
       `configuration ${areAllTypical ? 'safe' : profile}`,
       `defects ${defects.join(',') || 'none'}`,

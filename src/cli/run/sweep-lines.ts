@@ -12,7 +12,7 @@ const WORDS: Readonly<Record<SweepCell['outcome'], string>> = {
 }
 const LEGEND: Partial<typeof WORDS> = {
   unknown: 'no verdict',
-  missed: 'the injection point did not come',
+  missed: 'the fault did not fire',
   'not tried': 'not tried',
 }
 

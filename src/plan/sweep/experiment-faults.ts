@@ -1,6 +1,6 @@
 /** The faults of a plan that make up one fault of the catalogue in virtual time. */
 import { type Micros, type Millis, msToUs } from '../../base/time.ts'
-import type { InjectionPoint } from '../../config/injection-point.ts'
+import { fitsPoint, type InjectionPoint } from '../../config/injection-point.ts'
 import type { ActionOf, FaultAction, Occurrence, Target } from '../../nemesis/fault.ts'
 import { type Chain, RECEIVER, SENDER } from '../scenarios/services.ts'
 import type { AimedFault } from './experiment.ts'
@@ -28,6 +28,8 @@ const DELAY_MS = 35_000
 export interface FaultSetting {
   /** The machines of all instances. */
   readonly instances: readonly string[]
+  /** Of all points in the baseline, each with and without its feed. */
+  readonly pointNames: readonly string[]
   readonly sessionMs: Millis
   readonly replicaLagMs: Millis
   readonly commitsByTimer: boolean
@@ -43,11 +45,11 @@ interface Aim extends FaultSetting, Pick<AimedFault, 'leaderOf'> {
 const isBefore = ({ point }: Aim): boolean => point.name.startsWith('before')
 const isCall = ({ point }: Aim): boolean => point.protocol === 'http'
 
-const atPoint = ({ point, nth }: Aim, name = point.name): Occurrence => ({
-  on: { kind: 'injection-point', name },
-  nth,
-  after: 0,
-})
+function atPoint({ point, nth, pointNames }: Aim, name = point.name): Occurrence {
+  const except = pointNames.filter(other => other !== name && fitsPoint(other, name))
+  return { on: { kind: 'injection-point', name, ...(except.length > 0 && { except }) }, nth, after: 0 }
+}
+
 const atRequest = (aim: Aim): Occurrence => atPoint(aim, aim.point.name.replace(/^after/, 'before'))
 
 /** What happens to the response of a call is decided when the call is made. */

@@ -34,6 +34,8 @@ const isProduce = ({ protocol, kind }: InjectionPoint): boolean => protocol === 
 const isAtBroker = (point: InjectionPoint): boolean => point.kind === 'commit' || isProduce(point)
 /** An error that lasts also hits the second request of the same kind. */
 const isFirstOfItsKind = ({ name }: InjectionPoint): boolean => !name.includes(' #')
+/** The code after a second call or statement may treat an error differently, and is not reached if the first fails. */
+const hasOwnHandler = (point: InjectionPoint): boolean => isFirstOfItsKind(point) || point.kind !== 'commit'
 const isAt = ({ name }: InjectionPoint, phase: string, apis: readonly string[]): boolean =>
   apis.some(api => name === `${phase} ${api}`)
 
@@ -55,7 +57,8 @@ export const FAULT_CATALOGUE: Readonly<Record<ExperimentFault, FaultEntry>> = {
     ofRecord: all => all.filter(({ protocol }) => protocol !== 'sqlite'),
     ofStart: point => isAfter(point) || isAt(point, 'before', CHANGING_APIS),
   },
-  pause: { ofRecord: all => all.filter(isBefore) },
+  // After its fetch, a paused instance has records that it will work on although another instance has taken over.
+  pause: { ofRecord: all => all.filter(one => isBefore(one) || one.kind === 'fetch') },
   deploy: { family: 'deploy', ofRecord: all => all.filter(one => isBefore(one) && one.kind !== 'commit') },
   crash: {
     family: 'crash',
@@ -70,7 +73,7 @@ export const FAULT_CATALOGUE: Readonly<Record<ExperimentFault, FaultEntry>> = {
     family: 'dependency',
     isLasting: true,
     // A producer with acks=0 gets no response, and so no error.
-    ofRecord: all => all.filter(one => isBefore(one) && isFirstOfItsKind(one) && one.acks !== 0 && !isEndTxn(one)),
+    ofRecord: all => all.filter(one => isBefore(one) && hasOwnHandler(one) && one.acks !== 0 && !isEndTxn(one)),
   },
   delay: {
     family: 'network',

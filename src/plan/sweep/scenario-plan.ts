@@ -42,6 +42,7 @@ export function withScenario(calm: Plan, scenario: Experiment, setting: Scenario
   const around: FaultSetting = {
     ...setting,
     instances: plan.operations.filter(isInstance).map(({ client }) => client),
+    pointNames: [...new Set(points.flatMap(({ name }) => [name, name.split(' for ')[0]!]))],
     sessionMs: points.find(({ name }) => name === 'before JoinGroup')?.timeoutMs ?? DEFAULT_SESSION_MS,
     replicaLagMs: plan.cluster.server.replicaLagTimeMaxMs,
   }

@@ -15,7 +15,7 @@ export type RequestName =
   | Exclude<ApiName, 'Produce' | 'Fetch'>
   | `${'Produce' | 'Fetch' | (typeof DATABASES)[number]} ${string}`
   | `${'OffsetCommit' | 'TxnOffsetCommit' | 'EndTxn'} for ${string}`
-  | `${'GET' | 'HEAD' | 'POST' | 'PUT' | 'PATCH' | 'DELETE'} /${string}`
+  | `${'GET' | 'HEAD' | 'POST' | 'PUT' | 'PATCH' | 'DELETE'} ${string}/${string}`
 
 /** One fault of a scenario, with either `before` or `after`. It waits until the step before it has fired. */
 export interface ScenarioStep {
@@ -73,6 +73,8 @@ export function scenarioOf(given: string | readonly ScenarioStep[]): Experiment 
 
 function stepOfText(text: string): ScenarioStep {
   const [fault, phase, ...request] = text.trim().split(/ +/)
+  if (text.includes(', '))
+    throw new TrialError('usage', `--scenario cannot read '${text}'`, "join its steps with ', then '")
   if (phase === 'before' || phase === 'after') return { fault: fault as FaultName, [phase]: request.join(' ') }
   throw new TrialError('usage', `--scenario cannot read '${text}'`, "for example 'kill before OffsetCommit'")
 }
@@ -101,6 +103,8 @@ function aimedFaultOf(step: ScenarioStep): AimedFault {
       `cannot refuse ${point.name}`,
       'give `before` with a statement, a call, a Produce request or an offset commit',
     )
+  if (point.protocol === 'http' && before !== undefined && fault === 'delay')
+    refuse('cannot delay an HTTP call before it arrives', 'delay its response, with `after`')
   if (point.protocol === 'sqlite' && (before === undefined || fault === 'cut' || fault === 'delay'))
     refuse(`has ${fault} ${point.name}, but SQLite sends no messages`, "for example 'kill before sqlite COMMIT'")
   return {
@@ -122,7 +126,7 @@ export function pointOfName(name: string): InjectionPoint {
   const [, first = '', second] = name.split(' ')
   const database = DATABASES.find(one => one === first)
   if (database !== undefined) return { name, protocol: database, kind: 'write' }
-  if (second?.startsWith('/') === true) return { name, protocol: 'http', kind: 'write' }
+  if (second?.includes('/') === true) return { name, protocol: 'http', kind: 'write' }
   const api = oneOf('request', first, [...Object.keys(ApiKey), ...DATABASES])
   const kind = api === 'Produce' ? 'write' : api === 'Fetch' ? 'fetch' : COMMITS.includes(api) ? 'commit' : 'start'
   return { name, protocol: 'kafka', kind }

@@ -1,6 +1,5 @@
 /** Collects the injection points of a simulated service in its baseline, and merges those that are equivalent. */
 import { optionalKey } from '../../../workloads/outside.ts'
-import { masked } from '../../base/secrets.ts'
 import { type Micros, msToUs } from '../../base/time.ts'
 import {
   type InjectionPoint,
@@ -8,10 +7,14 @@ import {
   PERIODIC_MS,
   pointName,
   type SurveyedPoints,
+  withoutGenerated,
 } from '../../config/injection-point.ts'
 import { endpointsOf, withEndpoint } from './call-names.ts'
 
 export const POINT_SURVEY = optionalKey<PointSurvey>('service-point-survey')
+
+/** Masks the secrets of the service's own project. Those of the thread would depend on its earlier trials. */
+export type HideSecrets = (text: string) => string
 
 interface Place {
   /** How often the point has come for one record. */
@@ -20,6 +23,7 @@ interface Place {
 }
 
 export class PointSurvey {
+  /** Each call is here twice: without its host, and with it. */
   private readonly passed: (Place & { readonly point: InjectionPoint })[] = []
   private workedAt: Micros = 0
   private commitsByTimer = false
@@ -31,18 +35,29 @@ export class PointSurvey {
     this.workedAt = time
   }
 
-  result(): SurveyedPoints {
-    const { passed, commitsByTimer } = this
+  result(hide: HideSecrets): SurveyedPoints {
+    const { commitsByTimer } = this
+    const isCall = ({ protocol }: InjectionPoint): boolean => protocol === 'http'
+    const namesHosts = new Set(this.passed.flatMap(({ point }) => (isCall(point) ? point.scope : []))).size > 1
+    const passed = this.passed.filter(({ point }) => !isCall(point) || point.name.includes(' /') !== namesHosts)
     const namesFeeds = new Set(passed.flatMap(({ feed }) => feed ?? [])).size > 1
-    const calls = passed.filter(({ point }) => point.protocol === 'http' && point.name.startsWith('before'))
-    const endpoints = endpointsOf(calls.map(({ point }) => point.name.slice('before '.length)))
+    const calls = passed.filter(({ point }) => isCall(point) && point.name.startsWith('before'))
+    const endpoints = endpointsOf(calls.map(({ point }) => withoutHost(point.name).slice('before '.length)))
+    const callName = ({ name, scope }: InjectionPoint): string => {
+      const call = withEndpoint(withoutHost(name), endpoints)
+      return namesHosts ? withHost(call, scope!) : call
+    }
     const points = new Map<string, SurveyedPoints['points'][number] & Place>()
     for (const { point, occurrence, feed } of passed) {
       const { kind, protocol, acks, timeoutMs, endsTransaction } = point
-      const message = protocol === 'http' ? withEndpoint(point.name, endpoints) : point.name
-      const name = pointName(withoutSecrets(message), occurrence, namesFeeds ? feed && withoutSecrets(feed) : undefined)
+      const message = isCall(point) ? callName(point) : point.name
+      const name = pointName(
+        withoutSecrets(message, hide),
+        occurrence,
+        namesFeeds ? feed && withoutSecrets(feed, hide) : undefined,
+      )
       const count = (points.get(name)?.count ?? 0) + 1
-      const scope = stableScope(point)
+      const scope = stableScope(point, hide)
       points.set(name, { name, kind, protocol, acks, timeoutMs, endsTransaction, scope, count, occurrence, feed })
     }
     // A second occurrence for a single record is a retry while the service warms up.
@@ -50,14 +65,18 @@ export class PointSurvey {
   }
 }
 
-/** Plans and tokens hold these names. A secret may span several segments of a path, so all of them go. */
-function withoutSecrets(name: string): string {
-  if (masked(name) === name) return name
-  return name.includes(' /') ? name.replace(/\/[^/]*/g, '/*') : name.replace(/\S+$/, '*')
+function withoutSecrets(name: string, hide: HideSecrets): string {
+  const kept = hide(name).split(/[ /]/)
+  return withoutGenerated(name.replace(/[^ /]+/g, word => (kept.includes(word) ? word : '*')))
 }
 
+/** Calls with one path may go to different hosts, which fail independently. */
+export const withHost = (name: string, origin: string): string => name.replace(' /', ` ${origin.split('//')[1]}/`)
+
+const withoutHost = (name: string): string => name.replace(/ [^ /]+\//, ' /')
+
 /** The id of a topic differs from trial to trial. */
-function stableScope({ name, protocol, scope }: InjectionPoint): string | undefined {
-  const isStable = protocol === 'http' ? masked(scope) === scope : name.endsWith(` ${scope}`)
+function stableScope({ name, protocol, scope }: InjectionPoint, hide: HideSecrets): string | undefined {
+  const isStable = protocol === 'http' ? scope !== undefined && hide(scope) === scope : name.endsWith(` ${scope}`)
   return isStable ? scope : undefined
 }

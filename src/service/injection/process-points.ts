@@ -12,7 +12,7 @@ import { noRequestedTopics } from '../traffic/requested-topics.ts'
 import { topicLookup } from '../traffic/topic-lookup.ts'
 import { InputRecords } from './input-records.ts'
 import { type KafkaProcess, KafkaSteps } from './kafka-steps.ts'
-import { POINT_SURVEY } from './point-survey.ts'
+import { POINT_SURVEY, withHost } from './point-survey.ts'
 import { StatementSteps, stepOfCall } from './statement-steps.ts'
 import { mergeSteps, type Step, type StepReader } from './step.ts'
 
@@ -58,7 +58,8 @@ export class ProcessPoints {
   }
 
   call(phase: Phase, request: HttpRequest): void {
-    this.pass(phase, stepOfCall(request, this.records.has), null)
+    const step = stepOfCall(request, this.records.has)
+    for (const name of [step.name, withHost(step.name, step.scope!)]) this.pass(phase, { ...step, name }, null)
   }
 
   /** SQLite runs within the process, so its statements have no response that could be lost. */

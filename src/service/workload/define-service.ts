@@ -60,6 +60,7 @@ import { observeRun } from '../observation/observe-run.ts'
 import { COMPARISON } from '../verdict/comparison.ts'
 import { compareRun } from '../verdict/compare-run.ts'
 import { TRAFFIC } from '../traffic/service-traffic.ts'
+import { findSecrets } from '../runtime/process/secrets/project-secrets.ts'
 import { ProcessPoints } from '../injection/process-points.ts'
 import { SimulatedReferences } from './simulated-references.ts'
 
@@ -180,7 +181,7 @@ function workloadOf(definition: ServiceDefinition, runtime: ServiceRuntime, part
     restartsAfter: end => restartsAfter(programs, end),
     runUserCheck: (history, outside) =>
       runUserCheck(definition, history, outside, { databases: databasesIn(outside), requests: sentRequests(outside) }),
-    injectionPoints: runs => references.injectionPoints(runs),
+    injectionPoints: runs => references.injectionPoints(runs, secretsHider(definition, folder)),
     outageMs: definition.outageMs,
     async compare(trial, runs, stateCheck) {
       if (!trial.isDrained || TRAFFIC.in(trial.outside) === undefined) return
@@ -192,6 +193,11 @@ function workloadOf(definition: ServiceDefinition, runtime: ServiceRuntime, part
         ? { checker: name, verdict: 'unknown', findings: [], counts: {}, reason: SEEDED_LATE }
         : judgeService(definition, history, context, outside, entries),
   }
+}
+
+function secretsHider(definition: ServiceDefinition, folder: string): (name: string) => string {
+  const { masks } = findSecrets(definition, folder)
+  return name => masks.hideInName(name)
 }
 
 function leaveRows(postgres: PostgresHost | undefined, outside: Outside): void {

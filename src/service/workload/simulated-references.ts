@@ -16,7 +16,7 @@ import { CALLER_HOST } from '../requests/sent-requests.ts'
 import { WAITS_LONG } from '../traffic/expectations.ts'
 import { IS_INPUT_SENT, type ReadonlyOutside } from '../../../workloads/outside.ts'
 import type { SurveyedPoints } from '../../config/injection-point.ts'
-import { POINT_SURVEY, PointSurvey } from '../injection/point-survey.ts'
+import { type HideSecrets, POINT_SURVEY, PointSurvey } from '../injection/point-survey.ts'
 
 const MAX_RECENT_RUNS = 12
 const MIN_BASELINE_STEPS = 60
@@ -43,16 +43,16 @@ export class SimulatedReferences {
   private readonly shared: Partial<Record<'baseline' | 'repeated' | 'idle' | 'concurrent', RunObservation>> = {}
   /** The report of a failure runs its trial again, also without each of its faults, and needs the same serial runs. */
   private readonly recent = new Map<string, RunObservation>()
-  private points: SurveyedPoints | undefined = undefined
+  private survey: PointSurvey | undefined = undefined
 
   constructor(definition: ServiceDefinition) {
     this.definition = definition
   }
 
   /** The baseline of the verdict also shows them, so they cost no run of their own. */
-  async injectionPoints(runs: ControlRuns): Promise<SurveyedPoints> {
+  async injectionPoints(runs: ControlRuns, hide: HideSecrets): Promise<SurveyedPoints> {
     await this.baseline(runs)
-    return this.points!
+    return this.survey!.result(hide)
   }
 
   of(trial: RunObservation, runs: ControlRuns): ReferenceRuns {
@@ -93,7 +93,7 @@ export class SimulatedReferences {
     if (this.shared.baseline !== undefined) return this.shared.baseline
     const survey = new PointSurvey()
     const run = await this.serial(runs, 'baseline', { followsRows: true }, POINT_SURVEY.given(survey))
-    this.points = survey.result()
+    this.survey = survey
     return (this.shared.baseline = run)
   }
 

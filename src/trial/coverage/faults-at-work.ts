@@ -171,6 +171,8 @@ export class FaultsAtWork implements Observer {
   /** Undefined: the fault has hit only the clients of the harness. */
   private whatIs(kind: FaultKind, hosts: readonly string[], isOnService: boolean): string | undefined {
     if (isOfServices(kind)) return kind
+    // Most experiments hold a message while another fault fires.
+    if (kind === 'delay-message') return undefined
     const { family } = definitionOf(kind)
     const isOnDatabase = hosts.some(host => host === this.hosts.database || this.hosts.stores?.includes(host))
     if (!isOnService && !isOnDatabase)

@@ -8,7 +8,7 @@
  *   service-rebalanced-in-work  a consumer lost partitions after a write, before it committed the offset, or could not
  *                               commit it because of a rebalance
  *   database-killed-at-commit   the database was killed between a COMMIT and its response
- *   service-got-injected-error  a statement, call, send or commit has failed by a fault
+ *   service-got-error ERROR     a statement, call, send or commit has failed with this injected error
  */
 import { partitionName } from '../../base/partition-name.ts'
 import { type Micros, US_PER_MS } from '../../base/time.ts'
@@ -16,7 +16,7 @@ import type { Observation, ObservationKind, ObservationOf, Observer } from '../.
 import { ApiKey } from '../../kafka/protocol/api-keys.ts'
 import type { MarkCounts } from './coverage.ts'
 
-export const GOT_INJECTED_ERROR = 'service-got-injected-error'
+export const gotErrorMark = (error: string): string => `service-got-error ${error}`
 
 const SOON_US = 10 * US_PER_MS
 /** The group has given the partitions to another member, or is about to. */
@@ -62,7 +62,7 @@ export class ServiceCoverage implements Observer {
   }
 
   observe(event: Observation, node: string, _incarnation: number, time: Micros): void {
-    if (event.kind === 'dependency-failed') return this.hit(GOT_INJECTED_ERROR)
+    if (event.kind === 'dependency-failed') return this.hit(gotErrorMark(event.error))
     if (event.kind === 'database-commit') return this.commits(event, node, time)
     if (event.kind === 'process-stopped' && this.durable?.host === node && time - this.durable.time < ANSWER_US)
       return this.hit('database-killed-at-commit')

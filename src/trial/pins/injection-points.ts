@@ -5,7 +5,7 @@ import { ApiKey } from '../../kafka/protocol/api-keys.ts'
 import { matches, type TriggerEvent } from '../../nemesis/trigger.ts'
 import type { Plan } from '../../plan/plan.ts'
 
-export interface InjectionPoint {
+export interface SeenEvent {
   readonly event: Observation
   /** The host that reported the event. */
   readonly node: string
@@ -26,12 +26,12 @@ export const WORK_STEPS: readonly TriggerEvent[] = [
 
 export const onAnyHost = ({ host: _host, ...on }: TriggerEvent): TriggerEvent => on
 
-const isEvent = (on: TriggerEvent, { event, node }: InjectionPoint): boolean =>
+const isEvent = (on: TriggerEvent, { event, node }: SeenEvent): boolean =>
   on.kind === event.kind && matches(on, event, node)
 
 export class InjectionPoints implements Observer {
   private readonly events: readonly TriggerEvent[]
-  private readonly points: InjectionPoint[] = []
+  private readonly points: SeenEvent[] = []
 
   constructor({ faults }: Pick<Plan, 'faults'>) {
     this.events = [
@@ -51,7 +51,7 @@ export class InjectionPoints implements Observer {
   }
 
   /** The occurrences of an event from a virtual time on, also after the fault phase. */
-  of(on: TriggerEvent, from: Micros): InjectionPoint[] {
+  of(on: TriggerEvent, from: Micros): SeenEvent[] {
     return this.points.filter(point => point.time >= from && isEvent(on, point))
   }
 }

@@ -4,6 +4,7 @@
  */
 import type { Workload } from '../../../workloads/contract.ts'
 import { type Micros, US_PER_SECOND } from '../../base/time.ts'
+import { withoutGenerated } from '../../config/injection-point.ts'
 import { ApiKey } from '../../kafka/protocol/api-keys.ts'
 import {
   actionOf,
@@ -17,7 +18,7 @@ import {
 import type { Occurrence, TriggerEvent } from '../../nemesis/trigger.ts'
 import type { Plan } from '../../plan/plan.ts'
 import type { TrialResult } from '../trial-result.ts'
-import { type InjectionPoint, type InjectionPoints, onAnyHost, WORK_STEPS } from './injection-points.ts'
+import { type SeenEvent, type InjectionPoints, onAnyHost, WORK_STEPS } from './injection-points.ts'
 
 export interface RunWithPoints {
   readonly plan: Plan
@@ -57,9 +58,10 @@ export function plansWithMoved(fault: Fault, run: RunWithPoints): Plan[][] {
 /** The first occurrence of each other injection point of a record, on the same side of its request. */
 function atOtherPoints(fault: Fault, own: string, run: RunWithPoints): Plan[] {
   const [side = ''] = own.split(' ')
-  const firsts = new Map<string, InjectionPoint>()
+  const firsts = new Map<string, SeenEvent>()
   for (const point of pointsFor(fault, { kind: 'injection-point' }, run)) {
-    const [name] = point.event.kind === 'injection-point' && point.event.isOfRecord ? point.event.names : []
+    const [name] =
+      point.event.kind === 'injection-point' && point.event.isOfRecord ? point.event.names.map(withoutGenerated) : []
     if (name?.startsWith(side) === true && name !== own && !firsts.has(name)) firsts.set(name, point)
   }
   return [...firsts]
@@ -119,7 +121,7 @@ function atStep(fault: Fault, step: TriggerEvent, run: RunWithPoints): Plan[] {
     .map(occurrence => withMoved(fault, action, occurrence, run))
 }
 
-const clientOf = ({ event, node }: InjectionPoint): string =>
+const clientOf = ({ event, node }: SeenEvent): string =>
   event.kind === 'database-commit' || event.kind === 'dependency-used' ? event.client : node
 
 /**
@@ -158,14 +160,14 @@ function targetAt(
 }
 
 /** The occurrences of an event that the fault would count. */
-function pointsFor(fault: Fault, on: TriggerEvent, run: RunWithPoints): InjectionPoint[] {
+function pointsFor(fault: Fault, on: TriggerEvent, run: RunWithPoints): SeenEvent[] {
   const from = chainTo(fault, run.plan)
     .slice(1)
     .reduceRight((time, earlier) => dueAt(earlier, time, run), run.result.faultPhase?.beganAt ?? Infinity)
   return counted(fault, run.points.of(on, from), run)
 }
 
-function counted({ when }: Fault, points: InjectionPoint[], { result }: RunWithPoints): InjectionPoint[] {
+function counted({ when }: Fault, points: SeenEvent[], { result }: RunWithPoints): SeenEvent[] {
   if ('at' in when || when.onStruck !== true) return points
   const struck = result.faults.find(({ id }) => id === when.since)?.hosts[0]
   return points.filter(({ node }) => node === struck)
@@ -184,10 +186,10 @@ function dueAt(fault: Fault, from: Micros, run: RunWithPoints): Micros {
 }
 
 interface NumberedPoint extends Pick<Occurrence, 'on' | 'nth'> {
-  readonly point: InjectionPoint
+  readonly point: SeenEvent
 }
 
-function numbered(points: readonly InjectionPoint[], event: TriggerEvent, isByHost: boolean): NumberedPoint[] {
+function numbered(points: readonly SeenEvent[], event: TriggerEvent, isByHost: boolean): NumberedPoint[] {
   const counts = new Map<string | undefined, number>()
   return points.map(point => {
     const on = isByHost ? { ...event, host: point.node } : event

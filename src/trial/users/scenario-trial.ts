@@ -1,12 +1,15 @@
 /** Makes and judges the trials of a simulated service whose faults aim at the injection points of its baseline. */
 import type { Workload } from '../../../workloads/contract.ts'
+import { partitionName } from '../../base/partition-name.ts'
+import { TrialError } from '../../base/trial-error.ts'
 import { isOfStart, type SurveyedPoints } from '../../config/injection-point.ts'
-import { definitionOf } from '../../nemesis/fault.ts'
+import type { Fault } from '../../nemesis/fault.ts'
 import type { GenerateOptions } from '../../plan/generate-options.ts'
 import { generatePlan } from '../../plan/generate-plan.ts'
 import type { Plan } from '../../plan/plan.ts'
+import type { AimedFault, Experiment } from '../../plan/sweep/experiment.ts'
 import { withScenario } from '../../plan/sweep/scenario-plan.ts'
-import { GOT_INJECTED_ERROR } from '../coverage/service-coverage.ts'
+import { gotErrorMark } from '../coverage/service-coverage.ts'
 import { unfiredFaults } from '../pins/unfired-faults.ts'
 import { ExceededLimit, limitedControlRuns, type RunOptions } from '../run-plan.ts'
 import type { TrialResult } from '../trial-result.ts'
@@ -16,6 +19,9 @@ import { withMaskedErrors } from './masked-run.ts'
 type Progress = Pick<RunOptions, 'progress'>
 
 const NO_POINTS: SurveyedPoints = { points: [], commitsByTimer: false }
+/** A fault may wait for the third occurrence of its point. */
+const MIN_RECORDS = 3
+const MAX_DRAWS = 10
 const surveys = new WeakMap<Workload, SurveyedPoints>()
 
 /** None if the baseline exceeds a limit of the harness. The trials then say so. */
@@ -43,15 +49,53 @@ export async function planOfSeed(
 ): Promise<Plan> {
   const { scenario } = options
   if (scenario === undefined) return generatePlan(seed, options, workload)
-  const calm = generatePlan(seed, { ...options, families: [] }, workload)
+  const calm = calmPlanFor(seed, options, workload)
   return withScenario(calm, scenario, { ...(await surveyPoints(workload, progress)), outageMs: workload.outageMs })
+}
+
+/**
+ * A plan without faults. A seed may give a feed no records, so its input is drawn again until each named feed has some.
+ * @throws TrialError('config') if the scenario names a partition that the service does not have
+ */
+function calmPlanFor(seed: string, options: GenerateOptions, workload: Workload): Plan {
+  const { scenario = [] } = options
+  const draw = (attempt: number): Plan => ({
+    ...generatePlan(attempt === 0 ? seed : `${seed}/${attempt}`, { ...options, families: [] }, workload),
+    seed,
+  })
+  const first = draw(0)
+  for (const { leaderOf } of scenario) checkPartition(leaderOf, first)
+  const feeds = scenario.flatMap(({ point }) => / (?:for|Fetch) (\S+)$/.exec(point)?.[1] ?? [])
+  const hasInput = ({ operations }: Plan): boolean =>
+    feeds.every(feed => operations.filter(one => one.f === 'send' && one.topic === feed).length >= MIN_RECORDS)
+  for (let attempt = 0; attempt < MAX_DRAWS; attempt++) {
+    const plan = attempt === 0 ? first : draw(attempt)
+    if (hasInput(plan)) return plan
+  }
+  return first
+}
+
+function checkPartition(wanted: AimedFault['leaderOf'], { topics, workload }: Plan): void {
+  const topic = topics.find(({ name }) => name === wanted?.topic)
+  if (wanted === undefined || wanted.partition < (topic?.partitions ?? 0)) return
+  throw new TrialError(
+    'config',
+    `the scenario names the leader of ${partitionName(wanted.topic, wanted.partition)}, which ${workload} does not have`,
+    topic ? 'set `partitions` of that topic' : `its topics are ${topics.map(({ name }) => name).join(', ')}`,
+  )
 }
 
 /** Some kinds of statement get no injected error, although their fault fires. */
 export function wasInjected(plan: Plan, result: TrialResult): boolean {
-  const hasErrors = plan.faults.some(({ action }) => definitionOf(action.kind).family === 'dependency')
-  return unfiredFaults(plan, result).length === 0 && (!hasErrors || (result.marks[GOT_INJECTED_ERROR] ?? 0) > 0)
+  const hasHit = ({ action }: Fault): boolean => !('error' in action) || gotErrorMark(action.error) in result.marks
+  return unfiredFaults(plan, result).length === 0 && plan.faults.every(hasHit)
 }
 
 export const recordPointNames = ({ points }: SurveyedPoints): readonly string[] =>
   points.flatMap(point => (isOfStart(point) ? [] : point.name))
+
+/** Begins the reason of an unknown verdict. */
+export function unfiredText(scenario: Experiment): string {
+  const steps = scenario.map(({ fault, point, nth }) => `${fault} ${point}${nth === undefined ? '' : ` (nth: ${nth})`}`)
+  return `'${steps.join(', then ')}' did not fire`
+}

@@ -5,6 +5,8 @@ import { fileURLToPath } from 'node:url'
 import { afterAll, describe, expect, it } from 'vitest'
 import type { Sweep } from '../../../src/base/sweep.ts'
 import type { Observation } from '../../../src/env/observation.ts'
+import type { Fault } from '../../../src/nemesis/fault.ts'
+import { matches, type Occurrence } from '../../../src/nemesis/trigger.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
 import { scenarioOf, type ScenarioStep } from '../../../src/plan/sweep/scenario.ts'
 import { positionAt, sweptFaults, turnsFor } from '../../../src/plan/sweep/sweep-turns.ts'
@@ -27,9 +29,11 @@ const mailer = defineService(fieldsOf(''))
 
 afterAll(removeFolders)
 
+const planOf = (workload: Workload, steps: string | readonly ScenarioStep[]) =>
+  planOfSeed('a', { ...DEFAULT_GENERATE_OPTIONS, workload: workload.name, scenario: scenarioOf(steps) }, workload)
+
 async function tried(workload: Workload, steps: string | readonly ScenarioStep[]) {
-  const options = { ...DEFAULT_GENERATE_OPTIONS, workload: workload.name, scenario: scenarioOf(steps) }
-  const plan = await planOfSeed('a', options, workload)
+  const plan = await planOf(workload, steps)
   const seen: Observation[] = []
   const wants = (kind: string): boolean => ['fault', 'client-committed', 'offset-committed'].includes(kind)
   const result = await runTrial(plan, workload, { observers: [{ wants, observe: event => void seen.push(event) }] })
@@ -74,6 +78,7 @@ describe('a scenario', () => {
     [[{ fault: 'broker-crash', before: 'postgres COMMIT' }]],
     [[{ fault: 'refuse', before: 'JoinGroup' }]],
     ['kill OffsetCommit'],
+    ['kill before OffsetCommit, cut after JoinGroup'],
   ])('%j is refused', steps => {
     expect(() => scenarioOf(steps as never)).toThrow(expect.objectContaining({ code: 'usage' }))
   })
@@ -84,6 +89,11 @@ describe('a scenario', () => {
     expect([countBefore('offset-committed'), countBefore('client-committed')]).toEqual([2, 1])
     expect({ isInjected, verdict: result.verdict }).toEqual({ isInjected: true, verdict: 'valid' })
     expect(result.faults.map(({ hosts }) => hosts[0]!.split('-')[0])).toEqual(['client', 'broker'])
+  })
+
+  it('that names a topic which the service does not have is refused', async () => {
+    const step = { after: 'OffsetCommit', fault: 'broker-crash', leaderOf: 'bills' } as const
+    await expect(planOf(mailer, [step])).rejects.toMatchObject({ code: 'config' })
   })
 
   it('that never fires fails its test, also if unknown trials are accepted', LONG, async () => {
@@ -116,6 +126,29 @@ describe('the injection points', () => {
     ])
   })
 
+  it('have no credential of a path, and a `*` does not stand for a path with a name of its own', LONG, async () => {
+    const service = defineService(
+      fieldsOf('random-path checks-first', 'http://mail.example.com/fakeSECRETtok3n9876abcd'),
+    )
+    expect(recordPointNames(await surveyPoints(service)).filter(name => name.startsWith('before POST'))).toEqual([
+      'before POST /*/check',
+      'before POST /*/*',
+    ])
+    const [{ when }] = (await planOf(service, 'cut before POST /*/*')).faults as [Fault]
+    const fires = (name: string): boolean =>
+      matches((when as Occurrence).on, { kind: 'injection-point', names: [name], isOfRecord: true, peer: null }, '')
+    expect(['before POST /token/check', 'before POST /token/7f3a'].map(fires)).toEqual([false, true])
+  })
+
+  it('name the host if there are several, and each host is refused by itself', LONG, async () => {
+    const service = defineService(fieldsOf('copies-unchecked'))
+    const names = recordPointNames(await surveyPoints(service)).filter(name => name.startsWith('before POST'))
+    expect(names).toEqual(['before POST mail.example.com/send', 'before POST archive.example.com/send'])
+    const failures = []
+    for (const name of names) failures.push((await tried(service, `refuse ${name}`)).anomalies[0])
+    expect(failures).toEqual([undefined, 'never-handled'])
+  })
+
   it('have no random path, and a fault finds them all the same', LONG, async () => {
     const service = defineService(fieldsOf('random-path'))
     expect(recordPointNames(await surveyPoints(service))).toContain('before POST /*')
@@ -130,9 +163,8 @@ describe('trial run', LONG, () => {
     readonly failures: readonly { readonly anomaly: string; readonly seedCommand: string; readonly seed: string }[]
   }
 
-  function projectWith(fields: object, dotEnv = ''): string {
+  function projectWith(fields: object): string {
     const folder = emptyFolder()
-    writeFileSync(join(folder, '.env'), dotEnv)
     writeFileSync(
       join(folder, 'trial.config.mjs'),
       `import { defineService } from ${JSON.stringify(ENTRY)}
@@ -163,6 +195,12 @@ describe('trial run', LONG, () => {
     expect(seedCommand).toContain("--scenario 'refuse before POST /send'")
     const elsewhere = ['--workload', 'mailer', '--config', 'trial.config.mjs', '--out', 'other', '--no-report']
     expect((await trial(folder, 'replay', seed, ...elsewhere, '--scenario', 'refuse before POST /send')).code).toBe(1)
+    expect((await trial(folder, 'replay', seed, ...elsewhere, '--scenario', 'kill before EndTxn')).code).toBe(2)
+  })
+
+  it('is unknown if none of the named faults can fire', async () => {
+    const flags = ['--faults', 'move-leader', '--nodes', '1', '--seeds', '1']
+    expect((await trial(projectWith(fieldsOf('')), 'run', ...FLAGS, ...flags)).code).toBe(2)
   })
 
   it('divides the sweep among shards, and trial merge joins their tables', async () => {

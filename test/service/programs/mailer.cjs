@@ -14,10 +14,13 @@ async function post(body) {
 }
 
 async function mail({ message, heartbeat }) {
+  if (mistakes.includes('checks-first')) await fetch(`${process.env.MAIL_URL}/check`, { method: 'POST' })
   for (let attempt = 1; !(await post(String(message.value)).catch(() => false)); attempt++) {
     if (mistakes.includes('gives-up') && attempt === 12) return
     await sleep(1000).then(heartbeat)
   }
+  if (mistakes.includes('copies-unchecked'))
+    await fetch('http://archive.example.com/send', { method: 'POST', body: String(message.value) })
 }
 
 consumer.on(consumer.events.CRASH, () => process.exit(1))

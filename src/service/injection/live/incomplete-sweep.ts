@@ -25,7 +25,7 @@ export function whyIncomplete({ faults, rounds, only, scenario }: SweepOptions, 
   const wantsFaults = (faults.length > 0 && rounds !== 0) || hasFaults
   const required = pinned ?? (scenario && new PinnedExperiments({ experiments: [scenario] }, points))
   return [
-    ...shares.flatMap(({ failure }) => (failure === undefined ? [] : `${failure} was seen once, and not again`)),
+    ...shares.flatMap(({ doubt }) => doubt ?? []),
     ...(required?.unfired(tried) ?? []),
     ...(cutShort === 'time' ? queue!.whyTooShort() : []),
     ...(hasWrites && wantsFaults && !tried.some(({ isInjected }) => isInjected)

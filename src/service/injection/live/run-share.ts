@@ -2,8 +2,9 @@
 import type { Workload } from '../../../../workloads/contract.ts'
 import type { TriedExperiment } from '../../../base/sweep.ts'
 import type { MetadataMode } from '../../../config/cluster.ts'
-import type { Experiment } from '../../../plan/sweep/experiment.ts'
-import type { TrialResult } from '../../../trial/trial-result.ts'
+import { type Experiment, experimentText } from '../../../plan/sweep/experiment.ts'
+import { type TrialResult, whyUnknown } from '../../../trial/trial-result.ts'
+import { besideClusterBugs } from '../../../trial/attribution/cluster-bugs.ts'
 import type { Connections } from '../../runtime/process/contract.ts'
 import { chooseNetwork, type IsolationOptions } from '../../runtime/process/network/choose-network.ts'
 import { commandOf } from '../../workload/command-workload.ts'
@@ -30,8 +31,8 @@ export interface ShareResult {
   readonly tried: readonly TriedExperiment[]
   readonly result?: TrialResult
   readonly connections?: Connections
-  /** The anomaly and the title of a failure. Only the thread of the sweep confirms failures. */
-  readonly failure?: string
+  /** What was wrong with its run. It keeps the sweep from being valid, even if it does not come again. */
+  readonly doubt?: string
 }
 
 export type ShareRunner = (share: Share, signal: AbortSignal) => Promise<ShareResult>
@@ -51,9 +52,15 @@ export function shareRunner(workload: Workload): ShareRunner {
       next: (_, finished) =>
         Date.now() >= deadline || finished.at(-1)?.suspicion === 'lacking' ? undefined : experiments[finished.length],
     })
-    const { result, connections } = run
+    const { result, connections, finished } = run
     const [failure] = failuresOf(run)
     if (result.verdict === 'valid') return { tried: triedIn(run, 'valid'), result, connections }
-    return { tried: [], connections, ...(failure && { failure: `${failure.anomaly} (${failure.title})` }) }
+    // Processes that cannot start beside those of the sweep say nothing about the service.
+    if (finished.length === 0 || besideClusterBugs(result)?.verdict === 'valid') return { tried: [], connections }
+    const what = failure
+      ? `showed ${failure.anomaly}, unconfirmed: ${failure.title}`
+      : `had no verdict: ${whyUnknown(result)}`
+    const last = experimentText(finished.at(-1)!.experiment)
+    return { tried: [], connections, doubt: `a run in another thread, which ended with '${last}', ${what}` }
   }
 }

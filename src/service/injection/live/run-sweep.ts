@@ -158,6 +158,9 @@ class RunningSweep {
   }
 
   private async searchAll(): Promise<void> {
+    // A token whose feeds are all late topics has no records for a baseline.
+    if (this.options.only?.input?.[0]?.records.length === 0)
+      this.baseline = (await this.start({ maxExperiments: 0, next: () => undefined })).baseline
     let canGoOn = await this.search()
     while (canGoOn && this.runs.length === 0) canGoOn = await this.search()
     await this.tryInputOptions()
@@ -182,7 +185,8 @@ class RunningSweep {
     const { definition } = this.service
     const { kind } = this.network
     const hasOwnPorts = kind === 'isolated' || (kind === 'open' && Object.keys(definition.ports ?? {}).length === 0)
-    if (only !== undefined || this.instances < 2 || !hasOwnPorts || passThroughOf(definition).length > 0) return
+    const hasCopies = this.instances > 1 && this.service.programs.every(({ hosts }) => hosts.length > 1)
+    if (only !== undefined || !hasCopies || !hasOwnPorts || passThroughOf(definition).length > 0) return
     // Such a service would fail there as well, and all those experiments would run again here.
     if (this.failures.confirmed.length + this.duplicates.length + this.unknownReasons.length > 0) return
     const deadline = timeMs === 0 ? Infinity : this.began + timeMs
@@ -199,7 +203,7 @@ class RunningSweep {
     for (const option of INPUT_OPTIONS) {
       const input = batchesFor(option, service, seed)
       if (input === undefined || this.hasEnoughFailures) continue
-      if (this.isTimeOver) return void this.unknownReasons.push(`--time ended the sweep before \`${option}\` was tried`)
+      if (this.isTimeOver) return this.options.warn?.(`--time ended the sweep before \`${option}\` was tried`)
       onExperiment?.(`${option}, without a fault`)
       const run = await this.start({ maxExperiments: 1, input, next: () => [] })
       this.runs.push(run)
@@ -317,7 +321,8 @@ class RunningSweep {
     const isSuspect = suspicion !== undefined && this.vain[suspicion] < MAX_VAIN[suspicion]
     const needsOtherRun = finished.length > 0 && this.nextInstances !== instances
     if (this.isTimeOver || this.hasEnoughFailures || isSuspect || needsOtherRun) return undefined
-    const experiment = queue.take()
+    // While this run was starting, another thread may have returned experiments that need other instances.
+    const experiment = queue.take(this.options.only === undefined && this.instances > 1 ? instances === 1 : undefined)
     const { outageMs = OUTAGE_MS } = this.service.definition
     if (experiment) this.options.onExperiment?.(queue.progress(experiment, Date.now() - this.plannedAt, outageMs))
     return experiment

@@ -208,6 +208,7 @@ export class RunningExperiment {
       await this.settle()
       if (tracker.outcomeOf(id) === 'accepted') return undefined
     }
+    if (waits.definition.allowed?.includes('no-progress') === true) return void this.restartInstances()
     return { id, waitedMs, isRequest: true, ...(recoveryMs !== undefined && { evidence: 'recovery-time' }) }
   }
 

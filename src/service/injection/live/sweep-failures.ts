@@ -4,9 +4,11 @@ import type { Workload } from '../../../../workloads/contract.ts'
 import { groupBy } from '../../../base/group-by.ts'
 import type { TriedExperiment } from '../../../base/sweep.ts'
 import { count } from '../../../base/words.ts'
+import { hasStoredInput } from '../../../config/input.ts'
 import { experimentText } from '../../../plan/sweep/experiment.ts'
 import { isDuplicate } from '../../../trial/duplicates.ts'
 import { commandOf } from '../../workload/command-workload.ts'
+import { sendsOf } from './batches.ts'
 import { confirm, type Confirmed } from './confirm.ts'
 import { experimentOf, failuresOf, kindOf, withConfirmation } from './run-findings.ts'
 import type { ProcessRun, ProcessRunOptions } from './run-processes.ts'
@@ -98,7 +100,7 @@ export class SweepFailures {
 
 /** The few records of the baseline cannot show every path that generated records take through the service. */
 const takesOtherPath = ({ input, experiments, finding }: Confirmed): boolean =>
-  input !== undefined &&
+  hasStoredInput(sendsOf(input ?? [])) &&
   experiments.flat().length === 0 &&
   finding.anomaly === 'never-handled' &&
   'missed' in Object(finding.evidence)

@@ -45,8 +45,10 @@ export class SweepQueue {
     return this.aimsAtStart(this.waiting[0])
   }
 
-  take(): Experiment | undefined {
-    const next = this.waiting.shift()
+  /** @param ofStart absent: the next one, whatever it aims at */
+  take(ofStart?: boolean): Experiment | undefined {
+    const at = this.waiting.findIndex(one => this.aimsAtStart(one) === (ofStart ?? this.isAtStartPoint))
+    const [next] = at < 0 ? [] : this.waiting.splice(at, 1)
     if (next === undefined) return undefined
     this.taken++
     this.firstTier.delete(next)

@@ -33,7 +33,16 @@ const known = new WeakMap<ServiceDefinition, ProjectSecrets>()
  * @param folder where the config file is
  */
 export function projectSecrets(definition: ServiceDefinition, folder: string): ProjectSecrets {
-  if (known.has(definition)) return known.get(definition)!
+  if (!known.has(definition)) known.set(definition, findSecrets(definition, folder, addSecret))
+  return known.get(definition)!
+}
+
+/** @param onSecret gets each secret, with the name of its setting */
+export function findSecrets(
+  definition: ServiceDefinition,
+  folder: string,
+  onSecret: (name: string, value: string) => void = () => {},
+): ProjectSecrets {
   const programs = [definition, ...Object.values(definition.services ?? {})]
   const folders = new Set([...programs.flatMap(({ cwd = '.' }) => upFrom(resolve(folder, cwd))), resolve(folder)])
   const settings = [
@@ -41,16 +50,14 @@ export function projectSecrets(definition: ServiceDefinition, folder: string): P
     ...programs.flatMap(({ env = {} }) => settingsOf(Object.entries(env), false)),
   ]
   const secrets = settings.flatMap(setting => secretsIn(setting).map((value): Pair => [setting.name, value]))
-  for (const [name, value] of secrets) addSecret(name, value)
+  for (const [name, value] of secrets) onSecret(name, value)
   const visible = [definition, ...definition.feeds, ...(definition.writes ?? [])].map(({ name }) => name)
   const passwords = settings.flatMap(({ name, value }) => credentialsIn(name, value))
-  const found = {
+  return {
     settings,
     masks: new Masks(secrets, visible),
     passwords: [...new Set([SCRAM_PASSWORD, ...passwords, ...secrets.map(([, value]) => value)])],
   }
-  known.set(definition, found)
-  return found
 }
 
 /** A folder and those above it in its repository, where compose files lie and where dotenv libraries search. */
@@ -83,7 +90,7 @@ function pairsIn(file: string, text: string): readonly Pair[] {
 }
 
 function pairsInYaml(text: string): readonly Pair[] {
-  // Only trials of real processes pay for loading it.
+  // Only projects with such a file pay for loading it.
   const { isPair, parseAllDocuments, visit } = createRequire(import.meta.url)('yaml') as typeof Yaml
   const pairs: Pair[] = []
   for (const document of parseAllDocuments(text, { schema: 'failsafe', uniqueKeys: false }))
