@@ -115,7 +115,9 @@ export const MISTAKES = {
     fix: 'Give it a timeout (`AbortSignal.timeout()`, `query_timeout`), and throw or retry when that expires.',
   },
   'call-without-timeout': {
-    evidence: 'A call for a record got no response, and the process waited 150 s or more before it gave up.',
+    evidence:
+      'A call for a record got no response, and the process waited 150 s or more before it gave up. Such a wait ' +
+      'fails a trial only with `limits.waitMs`.',
     fix: 'Give the call a timeout well below the session timeout (`AbortSignal.timeout()`), and then retry or throw.',
   },
   'position-not-advanced': {
@@ -145,8 +147,14 @@ export const MISTAKES = {
       'subscribe again or restart.',
   },
   'topic-not-subscribed': {
-    evidence: 'No member of any group was ever assigned a partition of a topic in `feeds`.',
+    evidence: 'No member of any group ever subscribed to a topic in `feeds`.',
     fix: 'Subscribe to the topic, or correct its name in `feeds`.',
+  },
+  'subscriptions-differ': {
+    evidence: 'The members of one group subscribed to different topics, and a partition of one of them stayed unread.',
+    fix:
+      'Give the consumers of different topics different group ids, or subscribe each member to all topics. The ' +
+      'leader of a kafkajs group assigns only the topics of its own subscription, to any member.',
   },
   'new-transactional-id': {
     evidence: 'A client restarted with another `transactional.id` while a transaction of the old one was open.',

@@ -11,6 +11,8 @@ interface KnownClient {
   readonly commits: string
   /** What it commits when it is closed. */
   readonly closing?: string
+  /** How a send is made to wait for its acknowledgement. */
+  readonly sends: string
 }
 
 const CLIENTS: readonly KnownClient[] = [
@@ -19,35 +21,46 @@ const CLIENTS: readonly KnownClient[] = [
     names: /rdkafka|^confluent-kafka/,
     commits: 'set `enable.auto.offset.store=false`, and store the offset of each record after its work',
     closing: 'closing the consumer commits every stored offset',
+    sends: 'wait for the delivery report of each record, or call `flush()`',
   },
   {
     name: "Kafka's Java client",
     names: /^apache-kafka-java$/,
     commits: 'set `enable.auto.commit=false`, and commit the offsets of the records that are done',
     closing: 'with automatic commits, `close()` commits all records of the last `poll()`',
+    sends: 'wait for the future that `send()` returns',
   },
   {
     name: 'aiokafka',
     names: /^aiokafka/,
     commits: 'set `enable_auto_commit=False`, and commit after the work (FastStream: `AckPolicy.NACK_ON_ERROR`)',
     closing: 'with automatic commits, `stop()` commits all records that it has delivered',
+    sends: 'use `send_and_wait()`',
   },
   {
     name: 'kafka-python',
     names: /^kafka-python/,
     commits: 'set `enable_auto_commit=False`, and commit after the work',
     closing: 'with automatic commits, `close()` commits all records that it has delivered',
+    sends: 'call `get()` on the future that `send()` returns',
   },
-  { name: 'sarama', names: /^sarama/, commits: 'call `MarkMessage` only after the work' },
+  {
+    name: 'sarama',
+    names: /^sarama/,
+    commits: 'call `MarkMessage` only after the work',
+    sends: 'use a `SyncProducer`',
+  },
   {
     name: 'franz-go',
     names: /^kgo/,
     commits: 'use `kgo.AutoCommitMarks()`, and call `MarkCommitRecords` only after the work',
+    sends: 'use `ProduceSync`',
   },
   {
     name: 'kafka-go',
     names: /segmentio\/kafka-go/,
     commits: 'use `FetchMessage`, and `CommitMessages` after the work: `ReadMessage` commits at once',
+    sends: 'do not set `Async: true` in the `Writer`',
   },
 ]
 
@@ -78,9 +91,13 @@ export function withClientAdvice(cause: Cause, scene: Scene): Cause {
   const client = OF_COMMITS.includes(cause.code) ? clientOf(scene) : undefined
   if (client === undefined) return cause
   const closing = cause.code === 'dropped-at-sigterm' && client.closing !== undefined ? `${client.closing}, so ` : ''
+  const lacksSend = scene.attempts.some(
+    ({ kind, place }) => kind === 'send' && scene.told?.isInQuestion(place) === true,
+  )
+  const sends = lacksSend ? ` A send that returns at once has only buffered the record: ${client.sends}.` : ''
   return {
     ...cause,
-    fix: `${cause.fix} In ${client.name}, ${closing}${client.commits}.`,
+    fix: `${cause.fix} In ${client.name}, ${closing}${client.commits}.${sends}`,
     evidence: { ...cause.evidence, client: client.name },
   }
 }

@@ -12,9 +12,10 @@ import { stepAt, type StoryStep, untimed } from '../story/story.ts'
 import { type Fact, factsOf, type Act, idsIn, isSameProcess } from '../story/user-facts.ts'
 import { holds } from '../story/find-subject.ts'
 import { hasSucceeded, attemptText } from '../story/attempts.ts'
+import { gaveUpOnCoordinator } from './lost-coordinator.ts'
 import { type Detector, faultsDuring, type FoundCause, idAt, requestsOf, type Scene } from './scene.ts'
 import { type Failure, failuresIn } from './thrown-errors.ts'
-import { topicOf, unreadFeed } from './unread-topics.ts'
+import { differingSubscriptions, topicOf, unreadFeed } from './unread-topics.ts'
 
 /** The record at which a partition stands. */
 interface Stand {
@@ -43,8 +44,14 @@ export const stuckPartitions: Detector = scene => {
     .map(({ partition, offset }) => standOf(partition, offset, failures, scene))
   const own = stands.map(stand => throwsAt(stand, stands, failures, scene) ?? waitsAt(stand, stands, failures, scene))
   const explained = own.flatMap(found => found ?? [])
+  const unfetched = stands.flatMap(({ partition, reads }) => (reads.length === 0 ? partition : []))
   const ofProcess =
-    explained.length > 0 ? undefined : (failingProcess(failures, scene) ?? stoppedConsumer(failures, scene))
+    explained.length > 0
+      ? undefined
+      : (failingProcess(failures, scene) ??
+        stoppedConsumer(failures, scene) ??
+        gaveUpOnCoordinator(scene) ??
+        differingSubscriptions(unfetched, scene))
   const others = stands.flatMap((stand, nth) =>
     own[nth] === undefined ? [{ cause: causeOf('stuck-partition', `${standsText(stand)}.`, fieldsOf(stand)) }] : [],
   )

@@ -1,5 +1,6 @@
 /** Finds topics that a service should read, but of which no member of any group was ever assigned a partition. */
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
+import { groupBy } from '../../src/base/group-by.ts'
 import { parseSink } from '../../src/base/sink-name.ts'
 import { listed } from '../../src/base/words.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
@@ -41,6 +42,22 @@ const isUnread = (topic: string, all: readonly Subscription[], { reads }: Scene)
   all.every(({ topics }) => !topics.includes(topic)) &&
   reads.every(({ data }) => data.partitions.every(span => span.topic !== topic))
 
+/** For partitions of which the service has never fetched the next record. */
+export function differingSubscriptions(unread: readonly string[], { timeline, trace }: Scene): FoundCause | undefined {
+  const joins = factsOf('service-joins', 'call', timeline, trace).map(({ data }) => data)
+  for (const [group, own] of groupBy(joins, ({ groupId }) => groupId)) {
+    const all = [...new Map(own.map(({ topics = [] }) => [topics.join(), topics])).values()]
+    // The subscription of one member grows when its pattern matches a further topic.
+    const isApart = (one: readonly string[], other: readonly string[]): boolean => one.some(at => !other.includes(at))
+    const first = all.find(one => unread.some(partition => one.includes(topicOf(partition))))
+    const second = first && all.find(one => isApart(one, first) && isApart(first, one))
+    if (first === undefined || second === undefined) continue
+    const text = `In group ${group}, one member subscribed to ${listed(first)}, and another to ${listed(second)}.`
+    return { cause: causeOf('subscriptions-differ', text, { group, topics: [...first], otherTopics: [...second] }) }
+  }
+  return undefined
+}
+
 /** For a topic of `feeds`, of which the definition says that the services read it. */
 export function unreadFeed(topic: string, scene: Scene): FoundCause | undefined {
   const all = subscriptions(scene)
@@ -48,6 +65,8 @@ export function unreadFeed(topic: string, scene: Scene): FoundCause | undefined 
   if (working.length === 0 || !isUnread(topic, all, scene)) return undefined
   const earlier = working.filter(({ joinedAt }) => joinedAt < createdAt(topic, scene.timeline))
   if (earlier.length > 0) return younger(topic, earlier.find(one => matches(topic, one, scene)) ?? earlier[0]!, scene)
+  const joins = factsOf('service-joins', 'call', scene.timeline, scene.trace)
+  if (joins.some(({ data }) => data.topics?.includes(topic) === true)) return undefined
   const read = [...new Set(working.flatMap(({ topics }) => topics))]
   const text = `No member of any group subscribed to ${topic}. The services read only ${listed(read)}.`
   return { cause: causeOf('topic-not-subscribed', text, { topic, subscribed: read }) }

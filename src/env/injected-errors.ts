@@ -18,6 +18,7 @@ export const OPERATIONS = {
   produce: 'Produce request',
   'produce-all': 'Produce request with acks=all',
   'offset-commit': 'offset commit',
+  'find-coordinator': 'FindCoordinator request',
   'store-connect': 'connection',
   'store-statement': 'statement',
   'store-write': 'write',
@@ -64,7 +65,7 @@ export const BROKER_ERRORS = {
   GROUP_AUTHORIZATION_FAILED: kind('GROUP_AUTHORIZATION_FAILED', 'offset-commit'),
   UNKNOWN_SERVER_ERROR: kind('UNKNOWN_SERVER_ERROR', 'produce', 'offset-commit'),
   NOT_ENOUGH_REPLICAS: kind('NOT_ENOUGH_REPLICAS', 'produce-all'),
-  COORDINATOR_NOT_AVAILABLE: kind('COORDINATOR_NOT_AVAILABLE', 'offset-commit'),
+  COORDINATOR_NOT_AVAILABLE: kind('COORDINATOR_NOT_AVAILABLE', 'offset-commit', 'find-coordinator'),
 } as const
 
 /** Of Redis, MongoDB and MySQL. Each store responds with its own code for the condition. */

@@ -91,8 +91,8 @@ describe('a service without progress', LONG, () => {
 
 describe('a feed that nobody reads', LONG, () => {
   /** The second record goes to the other topic. The service subscribes to `/^orders/`. */
-  function runWith(name: string, late: { readonly createdAt?: number } = {}) {
-    const workload = service({ feeds: ['orders', name].map(one => ({ name: one, partitions: 1 })) })
+  function runWith(name: string, late: { readonly createdAt?: number } = {}, env = {}) {
+    const workload = service({ env, feeds: ['orders', name].map(one => ({ name: one, partitions: 1 })) })
     const base = shortPlan(workload)
     const second = base.operations.filter(({ f }) => f === 'send')[1]
     // `size` is the index of the feed.
@@ -109,6 +109,12 @@ describe('a feed that nobody reads', LONG, () => {
     expect((await runWith('refunds')).causes).toMatchObject([
       { code: 'topic-not-subscribed', evidence: { topic: 'refunds', subscribed: ['orders'] } },
     ])
+  })
+
+  it('is blamed on two members of one group with different subscriptions', async () => {
+    const { causes } = await runWith('refunds', {}, { SHARES_GROUP: 'yes' })
+    expect(causes[0]).toMatchObject({ code: 'subscriptions-differ', evidence: { group: 'billing' } })
+    expect(causes.map(({ code }) => code)).not.toContain('topic-not-subscribed')
   })
 
   it('is blamed on a pattern that was resolved before the topic was created', async () => {

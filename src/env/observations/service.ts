@@ -19,7 +19,13 @@ export type ServiceObservation =
   /** The first ApiVersions request of a process that names the software of its client. */
   | { readonly kind: 'service-names-client'; readonly name: string; readonly version: string }
   /** It sends a JoinGroup. */
-  | { readonly kind: 'service-joins'; readonly groupId: string; readonly sessionTimeoutMs: number }
+  | {
+      readonly kind: 'service-joins'
+      readonly groupId: string
+      readonly sessionTimeoutMs: number
+      /** Its subscription. Absent in older traces. */
+      readonly topics?: readonly string[]
+    }
   /** What a binary key or value holds that it reads or writes. */
   | { readonly kind: 'record-decoded'; readonly fingerprint: string; readonly text: string }
   /** It sends records to a broker. */

@@ -74,6 +74,7 @@ export const FAULT_CATALOGUE: Readonly<Record<ExperimentFault, FaultEntry>> = {
     isLasting: true,
     // A producer with acks=0 gets no response, and so no error.
     ofRecord: all => all.filter(one => isBefore(one) && hasOwnHandler(one) && one.acks !== 0 && !isEndTxn(one)),
+    ofStart: point => isAt(point, 'before', ['FindCoordinator']),
   },
   delay: {
     family: 'network',

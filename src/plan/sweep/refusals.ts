@@ -28,6 +28,7 @@ function choiceFor({ protocol, kind, endsTransaction }: InjectionPoint): Choice 
     case 'http':
       return ['http-error', 'call', '503']
     case 'kafka':
+      if (kind === 'start') return ['broker-error', 'find-coordinator', 'COORDINATOR_NOT_AVAILABLE']
       // Clients retry the other errors of Produce for minutes, so the service would never see them.
       return kind === 'commit'
         ? ['broker-error', 'offset-commit', 'COORDINATOR_NOT_AVAILABLE']

@@ -18,7 +18,7 @@ const DEFAULT_SESSION_MS = 30_000
 const MAX_NTH = 3
 const OCCURRENCES_PER_NTH = 8
 
-/** The rest of the input comes after the faults, and shows whether the service has recovered. */
+/** The rest of the input, and at least its last record, comes after the faults, and shows whether the service has recovered. */
 const EARLY_SHARE = 0.8
 
 export interface ScenarioSetting extends SurveyedPoints {
@@ -57,8 +57,11 @@ export function withScenario(calm: Plan, scenario: Experiment, setting: Scenario
   }
   const waitUs = (scenario.length + Number(restarts)) * WAIT_US + (restarts ? msToUs(around.sessionMs) : 0)
   const lastingUs = faults.reduce((us, fault, at) => us + (startsWith(fault, faults[at - 1]) ? 0 : lengthOf(fault)), 0)
+  const lateUs = Math.ceil(EARLY_SHARE * plan.timing.chaosUs)
+  const input = plan.operations.filter(({ f }) => f !== 'run').toSorted((a, b) => a.at - b.at)
+  const last = input.length > MAX_NTH ? input.at(-1) : undefined
   const afterFaults = (one: PlanOperation): PlanOperation =>
-    one.at < EARLY_SHARE * plan.timing.chaosUs ? one : { ...one, at: one.at + lastingUs }
+    one.at < lateUs && one !== last ? one : { ...one, at: Math.max(one.at, lateUs) + lastingUs }
   return {
     ...plan,
     faults,

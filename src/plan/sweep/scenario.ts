@@ -101,7 +101,7 @@ function aimedFaultOf(step: ScenarioStep): AimedFault {
   if (fault === 'refuse' && (before === undefined || !isRefusable(point)))
     refuse(
       `cannot refuse ${point.name}`,
-      'give `before` with a statement, a call, a Produce request or an offset commit',
+      'give `before` with a statement, a call, a Produce request, an offset commit or FindCoordinator',
     )
   if (point.protocol === 'http' && before !== undefined && fault === 'delay')
     refuse('cannot delay an HTTP call before it arrives', 'delay its response, with `after`')
@@ -116,7 +116,7 @@ function aimedFaultOf(step: ScenarioStep): AimedFault {
 }
 
 const isRefusable = ({ name, kind }: InjectionPoint): boolean =>
-  kind !== 'start' && kind !== 'fetch' && !name.startsWith('before EndTxn')
+  kind === 'start' ? name === 'before FindCoordinator' : kind !== 'fetch' && !name.startsWith('before EndTxn')
 
 /**
  * What its name says about a point. The baseline knows more, but some requests come only after a fault.

@@ -1,7 +1,8 @@
 /**
- * Injects errors into the Produce requests and offset commits of a service. As in KafkaApis#handleProduceRequest and
- * #handleOffsetCommitRequest for topics without authorization, the refused part is taken out of the request, the rest
- * is handled as usual, and the errors join its response. So nothing of it is stored, and responses keep their order.
+ * Injects errors into the Produce requests, offset commits and coordinator lookups of a service. As in
+ * KafkaApis#handleProduceRequest and #handleOffsetCommitRequest for topics without authorization, the refused part is
+ * taken out of the request, the rest is handled as usual, and the errors join its response. So nothing of it is stored,
+ * and responses keep their order.
  */
 import type { Env } from '../../env/env.ts'
 import type { BROKER_ERRORS, DependencyOperation } from '../../env/injected-errors.ts'
@@ -59,6 +60,16 @@ export function brokerErrors(env: Env, dependencies: Dependencies): Subscriber {
   return {
     offsetCommit: commit,
     txnOffsetCommit: commit,
+    findCoordinator({ amendResponse }) {
+      const errorCode = errorOf({ operations: ['find-coordinator'], subject: 'a coordinator', ids: [] })
+      if (errorCode === undefined) return
+      const none = { errorCode, nodeId: -1, host: '', port: -1 }
+      amendResponse(response => ({
+        ...response,
+        ...none,
+        coordinators: response.coordinators.map(one => ({ ...one, ...none })),
+      }))
+    },
     produce({ request, expectsResponse, amendRequest, amendResponse }) {
       if (!expectsResponse) return
       const operations: DependencyOperation[] = request.acks === -1 ? ['produce', 'produce-all'] : ['produce']

@@ -17,6 +17,7 @@ import { runTrials } from '../../../src/vitest/index.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { emptyFolder, ENTRY, removeFolders, trial } from '../../cli/run-cli.ts'
 import { LONG } from '../../long.ts'
+import { reportOf } from '../../reports/planted-mistakes.ts'
 
 const fieldsOf = (MISTAKE: string, MAIL_URL = 'http://mail.example.com') => ({
   name: 'mailer',
@@ -113,6 +114,17 @@ describe('a scenario', () => {
     const { anomalies, isInjected } = await tried(defineService(fieldsOf(mistake)), scenario)
     expect({ anomalies: [...new Set(anomalies)], isInjected }).toEqual({ anomalies: expected, isInjected: true })
   })
+})
+
+it('a coordinator that stays unavailable stalls a service that ignores the crash of its consumer', LONG, async () => {
+  const serviceThat = (mistake: string) => defineService({ ...fieldsOf(mistake), instances: 1, outageMs: 120_000 })
+  const scenario = 'refuse before FindCoordinator'
+  const stalling = serviceThat('ignores-crash')
+  expect(await reportOf(await planOf(stalling, scenario), stalling)).toMatchObject({
+    anomaly: 'no-progress',
+    causes: expect.arrayContaining([expect.objectContaining({ code: 'consumer-stopped' })]),
+  })
+  expect(await tried(serviceThat(''), scenario)).toMatchObject({ anomalies: [], isInjected: true })
 })
 
 describe('the injection points', () => {

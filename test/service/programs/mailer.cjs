@@ -23,6 +23,7 @@ async function mail({ message, heartbeat }) {
     await fetch('http://archive.example.com/send', { method: 'POST', body: String(message.value) })
 }
 
-consumer.on(consumer.events.CRASH, () => process.exit(1))
+if (mistakes.includes('ignores-crash')) setInterval(() => {}, 60_000)
+else consumer.on(consumer.events.CRASH, () => process.exit(1))
 process.on('SIGTERM', () => consumer.disconnect().then(() => process.exit(0)))
 void consumer.subscribe({ topic: 'orders', fromBeginning: true }).then(() => consumer.run({ eachMessage: mail }))

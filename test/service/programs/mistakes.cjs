@@ -108,7 +108,14 @@ const HANDLERS = {
   },
 }
 
+async function consumeRefunds() {
+  const other = kafka.consumer({ groupId: 'billing', sessionTimeout: 6000, rebalanceTimeout: 6000 })
+  await other.subscribe({ topic: 'refunds', fromBeginning: true })
+  await other.run({ eachMessage: ({ message }) => bill(message.value) })
+}
+
 async function consume() {
+  if (process.env.SHARES_GROUP) void consumeRefunds()
   await consumer.connect()
   await consumer.subscribe({ topics: [/^orders/], fromBeginning: true })
   await consumer.run({

@@ -100,6 +100,12 @@ async function awaitListeners(cluster: LiveCluster, onSilence: () => void): Prom
   return ofAll('the command never listened for HTTP; it must take its port from PORT, or the request needs a `port`')
 }
 
+/** A service that is deployed with several instances may be wrong in just the way that has left one of them out. */
+export const singleInstanceWarnings = (whyAlone: string | undefined): readonly string[] =>
+  whyAlone === undefined
+    ? []
+    : [`the verdict holds only for a single instance: ${whyAlone}. Set \`instances\` to the number that you run`]
+
 /** Instances that assign their partitions themselves, or have a group each, would do all work twice. */
 export function sharingProblem(cluster: LiveCluster, definition: ServiceDefinition, ids: readonly number[]) {
   const { tracker, instances } = cluster
@@ -108,7 +114,7 @@ export function sharingProblem(cluster: LiveCluster, definition: ServiceDefiniti
   const isInOneGroup =
     records.every(id => tracker.readers.get(tracker.feedOf(id))?.size === 1) && cluster.topics.groups.size === 1
   if (definition.instances === undefined && !isInOneGroup && areReadByAll)
-    return ofSecond('each instance reads all records, since they share no group')
+    return ofSecond('each instance reads all records, since no group divides the partitions among them')
   const ends = [...instances.values()].map(one => one.ends)
   if (ends.includes(0) && ends.some(one => one >= MAX_FAILED_STARTS))
     return ofSecond('a second instance does not stay up')

@@ -15,6 +15,7 @@ import type { FedTopicDefinition } from '../../definition/definition.ts'
 import { passThroughOf } from '../../definition/isolation.ts'
 import type { Connections } from '../../runtime/process/contract.ts'
 import { chooseNetwork, type NetworkChoice } from '../../runtime/process/network/choose-network.ts'
+import { singleInstanceWarnings } from './instances.ts'
 import { networkReport, networkWarnings } from '../../runtime/process/network/network-report.ts'
 import { projectSecrets } from '../../runtime/process/secrets/project-secrets.ts'
 import { type CommandService, commandOf } from '../../workload/command-workload.ts'
@@ -64,6 +65,7 @@ class RunningSweep {
   private readonly helpers: SweepHelpers
   private feeds: readonly FedTopicDefinition[]
   private instances: number
+  private whyAlone: string | undefined = undefined
   private references: ProcessReferences
   private baseline: ProcessBaseline | undefined = undefined
   private queue: SweepQueue | undefined = undefined
@@ -114,7 +116,7 @@ class RunningSweep {
       verdict: failures.length > 0 ? 'invalid' : reason === undefined ? 'valid' : 'unknown',
       reason,
       sweep: { ...coverage, ...(cutShort && { cutShort }), network },
-      warnings: networkWarnings(network, service.definition),
+      warnings: [...networkWarnings(network, service.definition), ...singleInstanceWarnings(this.whyAlone)],
       runs,
       otherResults: results.flatMap(({ result }) => result ?? []),
       feeds: this.feeds.map(({ name }) => name),
@@ -227,6 +229,7 @@ class RunningSweep {
     if (run.whyAlone !== undefined && this.instances > 1) {
       note?.(`${run.whyAlone}, so only one runs`)
       this.instances = 1
+      this.whyAlone = run.whyAlone
       if (runs.length === 0) this.forget()
       return true
     }

@@ -1,7 +1,9 @@
 /** Which partitions the consumers of a service own in their groups, under both protocols. */
 import type { TopicPartition } from '../../../../base/partition-name.ts'
+import { decodeSubscription } from '../../../client/group/consumer-protocol.ts'
 import { ApiKey } from '../../../protocol/api-keys.ts'
 import { ErrorCode, errorName } from '../../../protocol/errors.ts'
+import { unlessMalformed } from '../decode.ts'
 import type { TappedExchange, Subscriber } from '../tap.ts'
 import type { ServiceContext } from './observed-service.ts'
 
@@ -51,9 +53,13 @@ export class ObservedMembers implements Subscriber<string> {
     env.observe({ kind: 'service-names-client', name: clientSoftwareName, version: clientSoftwareVersion })
   }
 
-  joinGroup({ request: { groupId, sessionTimeoutMs } }: TappedExchange<'joinGroup'>): void {
+  joinGroup({ request: { groupId, sessionTimeoutMs, protocols } }: TappedExchange<'joinGroup'>): void {
     const { env } = this.context
-    if (env.isTraced) env.observe({ kind: 'service-joins', groupId, sessionTimeoutMs })
+    if (!env.isTraced) return
+    const topics = protocols.flatMap(
+      ({ metadata }) => unlessMalformed(() => decodeSubscription(metadata))?.topics ?? [],
+    )
+    env.observe({ kind: 'service-joins', groupId, sessionTimeoutMs, topics: [...new Set(topics)].sort() })
   }
 
   leaveGroup({ request: { groupId, memberId, members } }: TappedExchange<'leaveGroup'>): void {

@@ -1,0 +1,23 @@
+/** Finds a consumer that has asked for its coordinator in vain, and has then given up before it joined its group. */
+import { causeOf } from '../../checkers/catalogue/mistakes.ts'
+import { untimed } from '../story/story.ts'
+import { factsOf } from '../story/user-facts.ts'
+import { type FoundCause, requestsOf, type Scene } from './scene.ts'
+
+/** No client backs off for so long. */
+const SILENCE_US = 30_000_000
+
+export function gaveUpOnCoordinator({ timeline, trace, nameOf }: Scene): FoundCause | undefined {
+  for (const { event, data } of factsOf('service-joins', 'call', timeline, trace).toReversed()) {
+    const time = requestsOf(event.host, /^FindCoordinator$/, timeline).at(-1)
+    if (time === undefined || requestsOf(event.host, /./, timeline).at(-1) !== time) continue
+    if (timeline.events.at(-1)!.time - time < SILENCE_US) continue
+    const who = nameOf(event.host)
+    const text = `The consumer of ${who} found no coordinator, and stopped for ever. The process went on without it.`
+    return {
+      cause: causeOf('consumer-stopped', text, { group: data.groupId, error: null }),
+      steps: [{ ...untimed({ code: 'cause' }, `The consumer of ${who} stops asking for its coordinator.`), time }],
+    }
+  }
+  return undefined
+}
