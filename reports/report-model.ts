@@ -39,6 +39,14 @@ export interface CounterexampleSection {
   readonly writers?: readonly string[]
 }
 
+/** The settings that decide a failure. */
+export interface SettingsSection {
+  /** Such as `needs acks=1 (default: all)`. */
+  readonly text: string
+  /** With any one of these at Kafka's default, the run does not show the anomaly. */
+  readonly needed: readonly { readonly name: string; readonly value: string; readonly standard: string }[]
+}
+
 /** Section 1 of the report: the verdict in six parts. */
 export interface VerdictSection {
   readonly badge: 'SAFETY' | 'LIVENESS' | 'UNKNOWN' | 'VALID'
@@ -60,6 +68,8 @@ export interface VerdictSection {
   readonly whyImpossible: string
   /** Why the user's code has failed; absent: the run shows no known cause. */
   readonly causes?: readonly Cause[]
+  /** Absent: shrinking has not tested the settings. */
+  readonly settings?: SettingsSection
   /** The entry of `sinks` that would accept the failure. */
   readonly accept?: string
   readonly whichFaults: string
