@@ -1,7 +1,7 @@
 /** What a campaign keeps of the result of a trial. */
 import { notesOf } from '../trial/users/notes.ts'
 import { placeCountsOf } from '../trial/users/place-counts.ts'
-import type { TrialResult } from '../trial/trial-result.ts'
+import { type TrialResult, whyUnknown } from '../trial/trial-result.ts'
 import type { CampaignJob, TrialSummary } from './campaign.ts'
 
 export function summaryOf(result: TrialResult, wallMs: number): Omit<TrialSummary, keyof CampaignJob> {
@@ -14,7 +14,7 @@ export function summaryOf(result: TrialResult, wallMs: number): Omit<TrialSummar
     const why = `${finding.anomaly}:${finding.guarantee === null ? 'accepted' : 'by-kafka'}`
     allowedOfUsers[why] = (allowedOfUsers[why] ?? 0) + 1
   }
-  const reason = result.results.find(({ verdict }) => verdict === 'unknown')?.reason
+  const reason = result.verdict === 'unknown' ? whyUnknown(result) : undefined
   const sideEffects = placeCountsOf(result.results)
   const notes = notesOf(result.results)
   return {

@@ -52,7 +52,9 @@ export function firstBad(result: TrialResult): Finding | undefined {
 
 /** The reason of the first checker that could not decide. */
 export function whyUnknown({ results }: Pick<TrialResult, 'results'>): string | undefined {
-  return results.find(({ verdict }) => verdict === 'unknown')?.reason
+  // A result is invalid here also if the workload allows all its findings.
+  return (results.find(({ verdict }) => verdict === 'unknown') ?? results.find(({ reason }) => reason !== undefined))
+    ?.reason
 }
 
 /** True for findings of the same anomaly, guarantee and status, which shrinking must preserve. */

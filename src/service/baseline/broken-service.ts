@@ -74,8 +74,11 @@ function isSameResource(one: string, other: string): boolean {
 /** One record may get through: the first of equal records passes a unique key. */
 function deadLettered(definition: ServiceDefinition, run: RunObservation, sinks: Sinks): BaselineProblem | undefined {
   const { writes = [], postgres, sqlite } = definition
-  // A service whose only sink has such a name may have the job of writing there.
-  const hasOneSink = writes.length === 1 && (postgres ?? sqlite ?? storesOf(definition)[0]) === undefined
+  // A service may have the job of writing to a sink with such a name, if its definition names no other.
+  const hasOneSink =
+    writes.length === 1 &&
+    !('isObserved' in writes[0]!) &&
+    (postgres ?? sqlite ?? storesOf(definition)[0]) === undefined
   const isGuessed = (sink: string): boolean =>
     !sinks.areDeclared && !hasOneSink && isTopic(sink) && isNamedDeadLetterTopic(parseSink(sink).name)
   const checked = locateSteps(run, sinks).filter(({ checks }) => checks === 'all')

@@ -154,5 +154,5 @@ function withWrites(definition: ServiceDefinition, outside: ReadonlyOutside): Se
       !isOwnTopic(name) &&
       (isResult(name) || suggestsDeadLetters(sinkName('topic', name))),
   )
-  return { ...definition, writes: [...writes, ...further.sort().map(name => ({ name }))] }
+  return { ...definition, writes: [...writes, ...further.sort().map(name => ({ name, isObserved: true }))] }
 }

@@ -8,7 +8,7 @@ import { isExperimentToken } from '../../../src/base/token-form.ts'
 import { readExperimentToken, experimentToken } from '../../../src/service/injection/live/experiment-token.ts'
 import { RecordTracker } from '../../../src/service/injection/live/record-tracker.ts'
 import { emptyFolder, ENTRY, removeFolders, trial } from '../../cli/run-cli.ts'
-import { LONG, NIGHTLY } from '../../long.ts'
+import { LONG } from '../../long.ts'
 
 const COPIER = [process.execPath, fileURLToPath(new URL('../programs/real-copier.cjs', import.meta.url))]
 interface Outcome {
@@ -82,8 +82,10 @@ describe.skipIf(process.platform === 'win32')('real processes', LONG, () => {
     expect(stdout).toContain('write-not-awaited')
   })
 
-  it('that reject every record get no verdict', NIGHTLY, async () => {
-    expect(await run(emptyFolder(), ...service('rejects-all'))).toMatchObject({ code: 2, unknown: 1, failures: [] })
+  it('that reject every record get no verdict', async () => {
+    const outcome = await run(emptyFolder(), '--rounds', '1', ...service('rejects-all'))
+    expect(outcome).toMatchObject({ code: 2, unknown: 1, failures: [] })
+    expect(JSON.stringify(outcome)).toMatch(/"reason":"[^"]*orders\.DLT/)
   })
 
   it('that never start get no verdict, with their output', async () => {
