@@ -5,7 +5,9 @@ import type { Finding } from '../checkers/contract.ts'
 import { GUARANTEES } from '../checkers/guarantees.ts'
 import { isClientBug } from '../checkers/known-source.ts'
 import { formatTime } from '../src/base/time.ts'
+import { needsText } from '../src/config/needs.ts'
 import type { Operation } from '../src/history/operation.ts'
+import { needsOf } from '../src/plan/needs.ts'
 import type { Plan } from '../src/plan/plan.ts'
 import type { RemainingElement } from '../src/plan/shrink/shrink.ts'
 import type { ColumnarTrace } from '../src/trace/columnar-trace.ts'
@@ -114,6 +116,7 @@ const howFound = ({ checker, title }: Finding): string =>
 function verdictSection(input: ReportInput): VerdictSection {
   const { finding, whyUnknown, counterexample, causes = [] } = input
   const accept = finding && acceptingEntry(finding)
+  const needs = finding && needsOf(input.plan)
   const clusterNote = finding && clusterNoteOf(finding, input.findings, input.plan)
   return {
     badge: input.isValid !== true ? badgeOf(finding) : whyUnknown === undefined ? 'VALID' : 'UNKNOWN',
@@ -132,6 +135,7 @@ function verdictSection(input: ReportInput): VerdictSection {
     whatHappened: input.story.map(reportStep),
     whyImpossible: finding?.contradiction ?? '',
     ...(causes.length === 0 ? {} : { causes }),
+    ...(needs && { settings: { text: needsText(needs), needed: needs.settings } }),
     ...(accept !== undefined && { accept }),
     whichFaults: faultSentence(storySection(input), input.firedFaults.length),
     ...(input.followed === undefined ? {} : { howFound: howFound(input.followed) }),

@@ -40,7 +40,7 @@ export interface CounterexampleSection {
 }
 
 /** The settings that decide a failure. */
-export interface SettingsSection {
+interface SettingsSection {
   /** Such as `needs acks=1 (default: all)`. */
   readonly text: string
   /** With any one of these at Kafka's default, the run does not show the anomaly. */

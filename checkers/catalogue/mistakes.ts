@@ -164,6 +164,39 @@ export const MISTAKES = {
     evidence: 'Two consumers ran at the same time with one `group.instance.id`.',
     fix: 'Give each running member an id of its own.',
   },
+  'acknowledged-unreplicated': {
+    evidence: 'A record was lost, and a producer has `acks=0` or `acks=1`.',
+    fix: 'Set `acks=all`, with `min.insync.replicas=2` and three replicas.',
+  },
+  'unclean-election': {
+    evidence: 'A record was lost, and a replica outside the ISR was elected.',
+    fix: 'Set `unclean.leader.election.enable=false`. The partition then waits for a replica that has all records.',
+  },
+  'too-few-copies': {
+    evidence: 'A record was lost, and more brokers lost unsynced writes than the replication settings allow for.',
+    fix: 'Set `min.insync.replicas=2` with three replicas, and keep the replicas in different racks.',
+  },
+  'retry-without-idempotence': {
+    evidence: 'Records were duplicated or reordered, and a producer without idempotence retries.',
+    fix: 'Set `enable.idempotence=true`, with `acks=all` and at most five requests in flight.',
+  },
+  'at-least-once': {
+    evidence: 'A built-in application that commits after its work processed a record twice.',
+    fix: 'Make the work idempotent, or store its result and the offset in one transaction.',
+  },
+  'read-uncommitted': {
+    evidence: 'A consumer that may read uncommitted records got one of an aborted transaction.',
+    fix: 'Set `isolation.level=read_committed`.',
+  },
+  'no-group-metadata': {
+    evidence: "An output was duplicated, and transactions commit offsets without the group's metadata.",
+    fix: 'Pass `consumer.groupMetadata()` to `sendOffsetsToTransaction` (KIP-447).',
+  },
+  'known-issue': { evidence: 'The anomaly is gone when a known issue of Kafka is fixed in the same run.' },
+  'enabled-defect': {
+    evidence: 'A guarantee was broken in a trial with `--defect`.',
+    fix: 'Run the trial without this defect.',
+  },
 } as const satisfies Readonly<Record<string, Mistake>>
 
 export type CauseCode = keyof typeof MISTAKES

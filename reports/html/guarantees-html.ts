@@ -1,5 +1,7 @@
 /** The page of `trial guarantees`: a row for each configuration, with links to the reports of what was seen. */
+import { groupBy } from '../../src/base/group-by.ts'
 import { count } from '../../src/base/words.ts'
+import { evidenceText, Footnotes, footnoteSummary, type MatrixIssue } from '../footnotes.ts'
 import { framePage } from '../page/page-frame.ts'
 import { PAGE_STYLE } from '../page/page-style.ts'
 import { sentence } from '../page/page-text.ts'
@@ -7,6 +9,10 @@ import { escapeHtml } from './escape.ts'
 
 export interface GuaranteesPage {
   readonly title: string
+  /** What kind of cluster the trials had. */
+  readonly about: string
+  /** Each row had the expected result. */
+  readonly isMet: boolean
   /** The totals, in a sentence. */
   readonly summary: string
   readonly baseSeed: string
@@ -25,6 +31,7 @@ export interface MatrixVerdict {
 
 export interface MatrixRow {
   readonly id: string
+  readonly question: string
   readonly label: string
   readonly claim: string
   readonly verdict: MatrixVerdict
@@ -33,25 +40,26 @@ export interface MatrixRow {
   readonly trials: number
   readonly notes: readonly string[]
   readonly witness: MatrixWitness | undefined
-  readonly knownIssues: readonly MatrixIssue[]
+  /** The known issues that can break its claim. */
+  readonly footnotes: readonly MatrixIssue[]
+  readonly met: readonly MetIssue[]
 }
 
 interface MatrixWitness {
   readonly faults: number
   readonly operations: number
+  /** Its settings, in words; undefined: they were not tested. */
+  readonly needs: string | undefined
   /** Address of its report, relative to the page; undefined: none was written. */
   readonly href: string | undefined
 }
 
-export interface MatrixIssue {
-  readonly id: string
-  readonly mechanism: string
-  /** Its ticket, or the code of Kafka. */
-  readonly link: string
+/** A known issue that trials of this run have met. */
+interface MetIssue extends MatrixIssue {
   readonly anomalies: readonly string[]
   readonly trials: number
-  /** False: it concerned only the state of brokers, so the guarantee was kept. */
-  readonly harmedClients: boolean
+  /** False: its anomalies are of no concern to the claim of the row. */
+  readonly breaksClaim: boolean
   /** As in `MatrixWitness`. */
   readonly href: string | undefined
 }
@@ -61,8 +69,10 @@ main { max-width: 1180px; }
 .top + main h1 { margin: 22px 0 4px; font-size: 22px; }
 .matrix { padding-top: 8px; }
 .matrix .plain td, .matrix .plain th { padding: 9px 20px 9px 0; }
-.matrix .plain tbody th { color: var(--ink); width: 46%; }
-.matrix .plain tbody tr:last-child > * { border-bottom: 0; padding-bottom: 0; }
+.matrix .plain tbody th { color: var(--ink); width: 44%; }
+.matrix .plain tbody .question th { padding-top: 22px; font-size: 16px; font-weight: 700; }
+#issues li { margin: 4px 0; overflow-wrap: anywhere; }
+#issues h3 { margin: 16px 0 4px; font-size: 14px; scroll-margin-top: 50px; }
 .matrix .plain .number { text-align: right; padding-right: 0; white-space: nowrap; }
 .matrix p { margin: 2px 0 0; font-size: 13px; }
 .matrix tr { scroll-margin-top: 50px; }
@@ -70,9 +80,10 @@ main { max-width: 1180px; }
 .matrix th code { color: var(--dim); font-size: 11px; white-space: nowrap; }
 .matrix .issue { margin-top: 6px; padding-left: 9px; border-left: 3px solid var(--line); font-size: 13px; }
 .matrix .issue.harm { border-color: var(--warn); }
-.pill { display: inline-block; font-weight: 600; padding: 1px 9px; }
+.pill { display: inline-block; font-weight: 600; padding: 1px 9px; white-space: nowrap; }
+.pill.bad { background: var(--bad-bg); color: var(--bad); }
 .pill.good { background: var(--ok-bg); color: var(--ok); }
-.pill.neutral { background: var(--accent-bg); color: var(--accent); }
+.pill.neutral { border: 1px solid var(--line); color: var(--dim); }
 .pill.warning { background: var(--warn-bg); color: var(--warn); }
 .terms { display: grid; grid-template-columns: max-content minmax(0, 1fr); gap: 6px 14px;
   align-items: baseline; margin: 0; }
@@ -89,32 +100,40 @@ main { max-width: 1180px; }
 }
 `.replace(/\n\s*/g, '\n')
 
-export function guaranteesHtml({ title, summary, baseSeed, build, rows, legend, commands }: GuaranteesPage): string {
-  const isMet = rows.every(({ verdict }) => verdict.tone !== 'bad')
+export function guaranteesHtml(page: GuaranteesPage): string {
+  const { title, about, isMet, summary, baseSeed, build, rows, legend, commands } = page
+  const footnotes = new Footnotes()
+  const groups = [...groupBy(rows, ({ question }) => question)].map(
+    ([question, own]) => `<tbody>
+<tr class="question"><th scope="rowgroup" colspan="4">${escapeHtml(question)}</th></tr>
+${own.map(row => rowHtml(row, footnotes.numberOf(row.footnotes))).join('\n')}
+</tbody>`,
+  )
   return framePage({
     title: `Kafka Trial: ${title}`,
     description: summary,
     style: `${PAGE_STYLE}${STYLE}`,
     script: '',
     body: `<header class="top">
-<strong class="badge ${isMet ? 'good' : 'bad'}">${isMet ? 'as expected' : 'not as expected'}</strong>
+${isMet ? '<strong>Kafka Trial</strong>' : '<strong class="badge bad">not as expected</strong>'}
 <span class="dim wide">base seed ${escapeHtml(baseSeed)}, build ${escapeHtml(build)}</span>
 <nav aria-label="Sections"><a href="#matrix">Guarantees</a><a href="#next">Next steps</a></nav>
 </header>
 <main>
 <h1>${escapeHtml(title)}</h1>
-<p class="dim">${escapeHtml(summary)}</p>
+<p>${escapeHtml(about)} <span class="dim">${escapeHtml(summary)}.</span></p>
 <ul class="legend">
 ${legend.map(verdict => `<li>${pill(verdict)} ${escapeHtml(verdict.meaning)}</li>`).join('\n')}
 </ul>
 <section id="matrix" class="block matrix" aria-label="Guarantees">
 <table class="plain"><thead><tr>
-<th scope="col">Configuration</th><th scope="col">Verdict</th><th scope="col">What was seen</th>
+<th scope="col">Configuration</th><th scope="col">Outcome</th><th scope="col">What was seen</th>
 <th scope="col" class="number">Trials</th>
-</tr></thead><tbody>
-${rows.map(rowHtml).join('\n')}
-</tbody></table>
+</tr></thead>
+${groups.join('\n')}
+</table>
 </section>
+${footnotesHtml(footnotes)}
 <section id="next" class="block"><h2>Next steps</h2>
 <dl class="terms">
 ${commands.map(({ what, line }) => `<dt>${escapeHtml(what)}</dt><dd><code>${escapeHtml(line)}</code></dd>`).join('\n')}
@@ -129,26 +148,44 @@ const pill = ({ word, tone }: MatrixVerdict): string => `<span class="pill ${ton
 const linked = (href: string | undefined, html: string): string =>
   href === undefined ? html : `<a href="${escapeHtml(href)}">${html}</a>`
 
-function rowHtml(row: MatrixRow): string {
-  const { id, label, claim, verdict, seen, trials, notes, witness, knownIssues } = row
+function rowHtml(row: MatrixRow, footnote: number | undefined): string {
+  const { id, label, claim, verdict, seen, trials, notes, witness, met, footnotes } = row
+  const size = witness && `Shrunk to ${count(witness.faults, 'fault')} and ${count(witness.operations, 'operation')}`
   const details = [
-    ...(witness === undefined
-      ? []
-      : [`Shrunk to ${count(witness.faults, 'fault')} and ${count(witness.operations, 'operation')}.`]),
+    ...(size === undefined ? [] : [`${size}${witness?.needs ? `. It ${witness.needs}` : ''}.`]),
     ...notes,
   ]
+  const link = `<a href="#note-${footnote}">[${footnote}] ${count(footnotes.length, 'known issue')} can break this</a>`
   return `<tr id="${escapeHtml(id)}">
 <th scope="row"><b>${escapeHtml(label)}</b> <code>${escapeHtml(id)}</code><p class="dim">${escapeHtml(claim)}</p></th>
 <td>${pill(verdict)}</td>
-<td>${linked(witness?.href, escapeHtml(seen))}
-${details.map(text => `<p class="dim">${sentence(text)}</p>`).join('')}${knownIssues.map(issueHtml).join('')}</td>
+<td>${linked(witness?.href, escapeHtml(seen))}${footnote === undefined ? '' : `<p>${link}</p>`}
+${details.map(text => `<p class="dim">${sentence(text)}</p>`).join('')}${met.map(metHtml).join('')}</td>
 <td class="number">${trials}<span class="unit"> ${trials === 1 ? 'trial' : 'trials'}</span></td>
 </tr>`
 }
 
-function issueHtml({ id, mechanism, link, anomalies, trials, harmedClients, href }: MatrixIssue): string {
-  const what = `${anomalies.join(', ')} in ${count(trials, 'trial')}${harmedClients ? '' : ', without harm to clients'}`
-  return `<div class="issue${harmedClients ? ' harm' : ''}">${linked(href, escapeHtml(id))}
-<details><summary>${escapeHtml(what)}</summary>
-<p>${escapeHtml(mechanism)} ${linked(link, 'Source')}</p></details></div>`
+function metHtml({ id, anomalies, trials, breaksClaim, href, ...issue }: MetIssue): string {
+  const concern = breaksClaim ? '' : ', which this row makes no claim about'
+  return `<div class="issue${breaksClaim ? ' harm' : ''}"><details>
+<summary>${count(trials, 'trial')} met the known issue ${escapeHtml(id)}</summary>
+<p>It caused ${escapeHtml(anomalies.join(', '))}${concern}. ${linked(href, 'Report')}</p>
+<p>${issueHtml({ ...issue, id })}</p></details></div>`
+}
+
+const issueHtml = (issue: MatrixIssue): string =>
+  `${linked(issue.link, escapeHtml(issue.id))}: ${sentence(issue.symptom)} ` +
+  `<span class="dim">It ${escapeHtml(issue.needs)}. It was ${evidenceText(issue)}.</span>`
+
+function footnotesHtml({ all }: Footnotes): string {
+  const notes = all.map(
+    (issues, index) => `<h3 id="note-${index + 1}">[${index + 1}] ${escapeHtml(footnoteSummary(issues))}</h3>
+<ul>${issues.map(issue => `<li>${issueHtml(issue)}</li>`).join('\n')}</ul>`,
+  )
+  return notes.length === 0
+    ? ''
+    : `<section id="issues" class="block"><h2>Known issues of Kafka</h2>
+<p class="dim">Most of them take several faults at just the right moments, so a few trials seldom meet them.</p>
+${notes.join('\n')}
+</section>`
 }

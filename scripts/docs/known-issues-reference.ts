@@ -1,8 +1,10 @@
-/** The reference of known issues: a table for each area, then its entries. Also their scenes, for `trial explain`. */
+/** The reference of known issues: a table for each kind of needs, then its entries. Also their scenes, for `trial explain`. */
 import { SCENES } from '../../test/real-kafka/index.ts'
 import { markdownTable } from '../../src/cli/table.ts'
 import { KNOWN_ISSUES, type KnownIssue } from '../../src/config/known-issues/known-issues.ts'
 import { describeEvidence } from '../../src/config/known-issues/evidence.ts'
+import { byNeeds, kindOfIssue, needsOfIssue } from '../../src/config/known-issues/issue-needs.ts'
+import type { KindOfNeeds } from '../../src/config/needs.ts'
 import { describeUpstream, upstreamStatus } from '../../src/config/known-issues/upstream.ts'
 import { anchorOf } from './markdown.ts'
 
@@ -10,31 +12,36 @@ const code = (text: string): string => `\`${text}\``
 const cite = (name: string, link: string): string => `[${name}](${link})`
 
 const AREAS: Readonly<Record<KnownIssue['area'], string>> = {
-  producers: 'Producers and their state',
-  logs: 'Logs and replication',
-  controller: 'Controller and metadata quorum',
-  transactions: 'Transactions',
-  groups: 'Groups and share groups',
+  producers: 'producers',
+  logs: 'logs',
+  controller: 'controller',
+  transactions: 'transactions',
+  groups: 'groups',
   zookeeper: 'ZooKeeper mode',
 }
 
+const HEADINGS: readonly (readonly [KindOfNeeds | undefined, string])[] = [
+  ['defaults', 'With default settings'],
+  ['administrator', "After an administrator's action"],
+  ['setting', 'With a changed setting'],
+  ['misconfiguration', 'By a misconfiguration'],
+  ['open', 'With needs that are not established'],
+  [undefined, 'Without a stored trial'],
+]
+
 export function knownIssuesReference(): string {
-  return Object.entries(AREAS)
-    .flatMap(([area, heading]) => {
-      const issues = KNOWN_ISSUES.filter(issue => issue.area === area)
-      const index = issues.map(({ id, symptom, upstream }) => [
-        cite(id, `#${anchorOf(id)}`),
-        symptom,
-        SCENES.some(scene => scene.id === id) ? 'seen' : 'only read',
-        upstreamStatus(upstream, cite),
-      ])
-      return [
-        `## ${heading}`,
-        markdownTable(['issue', 'symptom', 'real Kafka', 'upstream'], index).join('\n'),
-        ...issues.map(knownIssue),
-      ]
-    })
-    .join('\n\n')
+  return HEADINGS.flatMap(([kind, heading]) => {
+    const issues = byNeeds<KnownIssue>(KNOWN_ISSUES).filter(({ id }) => kindOfIssue(id) === kind)
+    const index = issues.map(({ id, area, symptom, upstream }) => [
+      cite(id, `#${anchorOf(id)}`),
+      AREAS[area],
+      symptom,
+      SCENES.some(scene => scene.id === id) ? 'seen' : 'only read',
+      upstreamStatus(upstream, cite),
+    ])
+    const table = markdownTable(['issue', 'part', 'symptom', 'real Kafka', 'upstream'], index).join('\n')
+    return issues.length === 0 ? [] : [`## ${heading}`, table, ...issues.map(knownIssue)]
+  }).join('\n\n')
 }
 
 function knownIssue(issue: KnownIssue): string {
@@ -48,6 +55,7 @@ function knownIssue(issue: KnownIssue): string {
     '',
     `- **Symptom:** ${symptom}`,
     `- **Cause:** ${mechanism}`,
+    ...(kindOfIssue(id) === undefined ? [] : [`- **Needs:** it ${needsOfIssue(id)}.`]),
     ...(notes === undefined ? [] : [`- **Notes:** ${notes}`]),
     ...(inZooKeeperMode === undefined ? [] : [`- **ZooKeeper mode:** ${inZooKeeperMode}`]),
     `- **Source:** ${[cite(name, link), ...methods.map(code)].join(', ')}`,

@@ -3,14 +3,17 @@
  * earlier run are given, the new digests must be equal.
  */
 import { join, relative } from 'node:path'
+import type { Cause } from '../../checkers/catalogue/mistakes.ts'
 import type { Finding } from '../../checkers/contract.ts'
 import { buildReport, type ReportSize } from '../../reports/build-report.ts'
 import { findCauses } from '../../reports/causes/find-causes.ts'
+import { kafkaCauses } from '../../reports/causes/kafka-causes.ts'
 import type { ReportModel } from '../../reports/report-model.ts'
 import type { StoryStep } from '../../reports/story/story.ts'
 import { buildStory, namesOf } from '../../reports/story/build-story.ts'
 import type { UserCode, Workload } from '../../workloads/contract.ts'
 import { isShipped } from '../../workloads/index.ts'
+import { guaranteeConfigOf } from '../backend/plan-guarantees.ts'
 import { TrialError } from '../base/trial-error.ts'
 import type { KafkaRun } from '../trial/confirm/run-on-kafka.ts'
 import type { Plan } from '../plan/plan.ts'
@@ -160,7 +163,7 @@ export function describeRun(
     timeline,
     trace,
     story,
-    causes: causes.map(({ cause }) => cause),
+    causes: causes.length > 0 ? causes.map(({ cause }) => cause) : causesInKafka(subject, plan, result),
     findings: result.findings,
     ...notesAndWarnings(result),
     counterexample: counterexampleOf(plan, workload.input, subject, result.history, userCode?.firstId),
@@ -194,6 +197,12 @@ export function describeRun(
   }
   return { plan, token, home, result, finding, trace, timeline, story, model, userCode, ...passedOn(request) }
 }
+
+/** The plan of a recording has none of the settings of its clients. */
+const causesInKafka = (finding: Finding | undefined, plan: Plan, { marks }: TrialResult): Cause[] =>
+  finding === undefined || (plan.served !== undefined && finding.known === undefined)
+    ? []
+    : kafkaCauses({ finding, plan, marks, config: guaranteeConfigOf(plan) })
 
 function notesAndWarnings({ results, verdict }: TrialResult): { notes: string[]; warnings: string[] } {
   // What the input cannot show limits a pass, but would distract from a failure.

@@ -2,63 +2,7 @@
  * The rows of `trial guarantees`: each has a configuration, a claim about it, and the expected result. A row `holds`
  * (no violation may appear) or is `witnessed` (the anomaly must be found, and is shown with a token).
  */
-import type { MetadataMode } from '../config/cluster.ts'
-import type { DefectId } from '../config/defects.ts'
-import type { KnownIssueId } from '../config/known-issues/known-issues.ts'
-import type { FaultFamily } from '../nemesis/fault.ts'
-import type { ProfileName, SmallPlan } from '../plan/generate-options.ts'
-
-export interface GuaranteeRow {
-  readonly id: string
-  /** The configuration in few words, for the table. */
-  readonly label: string
-  readonly configuration: string
-  readonly claim: string
-  readonly profile: ProfileName
-  /** Absent: KRaft. */
-  readonly metadata?: MetadataMode
-  /** Why this mode cannot have the configuration. The row then runs no trials. */
-  readonly lacks?: string
-  /** Absent: the general workload. */
-  readonly workload?: string
-  /** True: faults may take down more brokers than the configuration survives. */
-  readonly beyondBudget: boolean
-  /** Families of faults to draw from; absent: all. */
-  readonly families?: readonly FaultFamily[]
-  /** At least one of these anomalies must be found. Empty for a row that holds. */
-  readonly witnesses: readonly string[]
-  /** The witness must be attributed to this known issue. Absent: the configuration itself must allow it. */
-  readonly knownIssue?: KnownIssueId
-  /** The small plans in which the witness is searched for. Absent for a row that holds. */
-  readonly search?: { readonly small: SmallPlan; readonly operations: number }
-  /** What the table says of a row that holds. */
-  readonly holds?: string
-  /** Marks (counts of how often something rare was reached) that must not be 0; otherwise the row proves nothing. */
-  readonly marks: readonly string[]
-  /** The expected result, as the report words it. */
-  readonly expected: string
-  /**
-   * True: only a lossy crash, which loses unsynced writes, may cause the anomaly. So the plan of the witness must
-   * contain one. After the search for a witness the row runs more trials, whose faults take down no more brokers than
-   * the configuration survives. These have no lossy crash, and must lose nothing.
-   */
-  readonly onlyByLossyCrash?: boolean
-  /** For a row with slow trials: the number that suffices to say that it holds, instead of `LEAST_TRIALS`. */
-  readonly leastTrials?: number
-  /**
-   * True: the checkers report the witness as a violation, because the workload needs more than this configuration
-   * guarantees. The row expects this violation.
-   */
-  readonly mayBreak?: boolean
-  /** For a row that holds: the same row with its mechanism switched off, and the anomalies that must then appear. */
-  readonly without?: {
-    readonly what: string
-    readonly profile?: ProfileName
-    readonly workload?: string
-    readonly defects?: readonly DefectId[]
-    readonly witnesses: readonly string[]
-  }
-}
+import type { GuaranteeRow } from './guarantee-row.ts'
 
 /** Anomalies by which clients observe the loss of a committed record. */
 const LOSS = ['lost-write', 'unseen', 'vanished-read', 'inconsistent-offsets']
@@ -66,6 +10,7 @@ const LOSS = ['lost-write', 'unseen', 'vanished-read', 'inconsistent-offsets']
 export const GUARANTEE_ROWS: readonly GuaranteeRow[] = [
   {
     id: 'acks-0',
+    question: 'durable',
     label: 'acks=0',
     configuration: 'acks=0',
     profile: 'acks-0',
@@ -78,6 +23,7 @@ export const GUARANTEE_ROWS: readonly GuaranteeRow[] = [
   },
   {
     id: 'acks-1',
+    question: 'durable',
     label: 'acks=1',
     configuration: 'acks=1',
     profile: 'acks-1',
@@ -92,6 +38,7 @@ export const GUARANTEE_ROWS: readonly GuaranteeRow[] = [
   },
   {
     id: 'acks-all-min-1',
+    question: 'durable',
     label: 'acks=all, min.insync.replicas=1',
     configuration: 'acks=all, min.insync.replicas=1',
     profile: 'acks-all-min-1',
@@ -105,6 +52,8 @@ export const GUARANTEE_ROWS: readonly GuaranteeRow[] = [
   },
   {
     id: 'acks-all-min-2',
+    question: 'durable',
+    rulesOut: ['loss', 'reorder'],
     label: 'acks=all, min.insync.replicas=2',
     configuration: 'acks=all, min.insync.replicas=2, RF 3, unclean election off',
     profile: 'acks-all-min-2',
@@ -124,6 +73,7 @@ export const GUARANTEE_ROWS: readonly GuaranteeRow[] = [
   },
   {
     id: 'unclean',
+    question: 'durable',
     label: 'acks=all, unclean leader election',
     configuration: 'the same, unclean election on',
     profile: 'unclean',
@@ -136,6 +86,7 @@ export const GUARANTEE_ROWS: readonly GuaranteeRow[] = [
   },
   {
     id: 'retries-duplicates',
+    question: 'retries',
     label: 'retries without idempotence',
     configuration: 'retries without idempotence',
     profile: 'retries-one-in-flight',
@@ -148,6 +99,7 @@ export const GUARANTEE_ROWS: readonly GuaranteeRow[] = [
   },
   {
     id: 'retries-reorder',
+    question: 'retries',
     label: 'retries without idempotence, 5 in flight',
     configuration: 'retries without idempotence, 5 in flight',
     profile: 'retries-pipelined',
@@ -160,6 +112,8 @@ export const GUARANTEE_ROWS: readonly GuaranteeRow[] = [
   },
   {
     id: 'idempotent',
+    question: 'retries',
+    rulesOut: ['duplicate', 'reorder'],
     label: 'idempotent producer, 5 in flight',
     configuration: 'idempotence, acks=all, 5 in flight',
     profile: 'idempotent',
@@ -179,6 +133,8 @@ export const GUARANTEE_ROWS: readonly GuaranteeRow[] = [
   },
   {
     id: 'follower-reads',
+    question: 'reads',
+    rulesOut: ['loss', 'reorder'],
     label: 'consumers read from followers',
     configuration: 'follower reads (client.rack)',
     profile: 'follower-reads',
@@ -198,6 +154,8 @@ export const GUARANTEE_ROWS: readonly GuaranteeRow[] = [
   },
   {
     id: 'clock-skew',
+    question: 'durable',
+    rulesOut: ['loss', 'reorder'],
     label: 'acks=all, clocks off by minutes',
     configuration: 'clock skew of minutes, acks=all, min.insync.replicas=2',
     profile: 'clock-skew',
@@ -216,6 +174,7 @@ export const GUARANTEE_ROWS: readonly GuaranteeRow[] = [
   },
   {
     id: 'at-least-once',
+    question: 'processing',
     label: 'consumer group, commit after processing',
     configuration: 'group, offsets committed after processing',
     workload: 'rebalance',
@@ -231,6 +190,7 @@ export const GUARANTEE_ROWS: readonly GuaranteeRow[] = [
   },
   {
     id: 'share-group',
+    question: 'processing',
     label: 'share group (KIP-932)',
     configuration: 'a share group (KIP-932)',
     workload: 'share-queue',
@@ -246,6 +206,7 @@ export const GUARANTEE_ROWS: readonly GuaranteeRow[] = [
   },
   {
     id: 'idempotence-alone',
+    question: 'processing',
     label: 'topic to topic, idempotence alone',
     configuration: 'consume, transform, produce with idempotence but without transactions',
     workload: 'copy-idempotent',
@@ -261,6 +222,9 @@ export const GUARANTEE_ROWS: readonly GuaranteeRow[] = [
   },
   {
     id: 'exactly-once-tv1',
+    question: 'processing',
+    rulesOut: ['loss', 'duplicate', 'aborted'],
+    uses: ['groups', 'transactions'],
     label: 'topic to topic, transactions (TV1)',
     configuration: 'transactions (TV1), offsets in the transaction, read_committed',
     workload: 'copy-exactly-once',
@@ -281,6 +245,9 @@ export const GUARANTEE_ROWS: readonly GuaranteeRow[] = [
   },
   {
     id: 'exactly-once-tv2',
+    question: 'processing',
+    rulesOut: ['loss', 'duplicate', 'aborted'],
+    uses: ['groups', 'transactions'],
     label: 'topic to topic, transactions (TV2)',
     configuration: 'the same with TV2 (KIP-890)',
     workload: 'copy-exactly-once',
@@ -300,6 +267,7 @@ export const GUARANTEE_ROWS: readonly GuaranteeRow[] = [
   },
   {
     id: 'zombie-without-group-metadata',
+    question: 'processing',
     label: 'transactions without group metadata',
     configuration: "transactions, offsets without the group's metadata",
     workload: 'copy-exactly-once',
@@ -316,6 +284,7 @@ export const GUARANTEE_ROWS: readonly GuaranteeRow[] = [
   },
   {
     id: 'read-uncommitted',
+    question: 'reads',
     label: 'transactions, read_uncommitted',
     configuration: 'transactions, isolation.level=read_uncommitted',
     workload: 'transactions',
@@ -329,6 +298,8 @@ export const GUARANTEE_ROWS: readonly GuaranteeRow[] = [
   },
   {
     id: 'outbox',
+    question: 'database',
+    rulesOut: ['loss', 'duplicate'],
     label: 'topic to SQL, offset in the SQL transaction',
     configuration: 'into an SQL database, the offset in the same database transaction',
     workload: 'outbox',
@@ -350,6 +321,7 @@ export const GUARANTEE_ROWS: readonly GuaranteeRow[] = [
   },
   {
     id: 'outbox-commit-after',
+    question: 'database',
     label: 'topic to SQL, offset committed after',
     configuration: 'into an SQL database, the offset committed to Kafka after it',
     workload: 'outbox-commit-after',
@@ -363,6 +335,7 @@ export const GUARANTEE_ROWS: readonly GuaranteeRow[] = [
   },
   {
     id: 'outbox-commit-before',
+    question: 'database',
     label: 'topic to SQL, offset committed before',
     configuration: 'into an SQL database, the offset committed to Kafka before it',
     workload: 'outbox-commit-before',

@@ -3,7 +3,7 @@ import { DEFAULT_GENERATE_OPTIONS, type GenerateOptions } from '../plan/generate
 import type { ShrunkFailure } from '../trial/shrink-failure.ts'
 import { addToTotals, type CampaignTotals, emptyTotals, runCampaign, type TrialSummary } from './campaign.ts'
 import type { WorkerPool } from './executors/worker-pool.ts'
-import type { GuaranteeRow } from './guarantee-rows.ts'
+import type { GuaranteeRow } from './guarantee-row.ts'
 
 /** A known issue of Kafka that broke a guarantee in trials of a row. */
 export interface KnownIssueOfRow {
@@ -64,6 +64,8 @@ export class RowTrials {
       workload: row.workload ?? DEFAULT_GENERATE_OPTIONS.workload,
       profile: row.profile,
       beyondBudget: row.beyondBudget,
+      // Shrinking gives a counterexample Kafka's own timeouts.
+      inProportion: batch.generate?.small === undefined,
       ...(row.families === undefined ? {} : { families: row.families }),
       ...(row.metadata === undefined ? {} : { metadata: row.metadata }),
       ...batch.generate,

@@ -12,7 +12,8 @@ import type { Plan } from '../plan/plan.ts'
 import type { ShrunkFailure } from '../trial/shrink-failure.ts'
 import type { CampaignTotals } from './campaign.ts'
 import { WorkerPool } from './executors/worker-pool.ts'
-import { GUARANTEE_ROWS, type GuaranteeRow } from './guarantee-rows.ts'
+import { type GuaranteeRow, inTableOrder } from './guarantee-row.ts'
+import { GUARANTEE_ROWS } from './guarantee-rows.ts'
 import { type KnownIssueOfRow, type Lane, RowTrials } from './guarantee-trials.ts'
 import { ZOOKEEPER_ROWS } from './zookeeper-rows.ts'
 
@@ -100,7 +101,7 @@ export async function measureGuarantees(options: GuaranteesOptions): Promise<Row
   const lanes = Array.from({ length: jobs }, (_, place): Lane => ({ pool: poolAt(place), baseSeed, signal, onTrial }))
   const outcomes = new Map<GuaranteeRow, RowOutcome>()
   const holding: RowTrials[] = []
-  const waiting = [...rows]
+  const waiting = inTableOrder(rows)
   let batches = 0
 
   const measure = async (row: GuaranteeRow, lane: Lane): Promise<RowOutcome> => {

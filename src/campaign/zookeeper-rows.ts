@@ -1,5 +1,6 @@
 /** The rows of `trial guarantees --metadata zookeeper`: those of KRaft, as far as Kafka 3.9 has them, and one more. */
-import { GUARANTEE_ROWS, type GuaranteeRow } from './guarantee-rows.ts'
+import type { GuaranteeRow } from './guarantee-row.ts'
+import { GUARANTEE_ROWS } from './guarantee-rows.ts'
 
 /** By id of a row. */
 const DIFFERENCES: Readonly<Record<string, Partial<GuaranteeRow>>> = {
@@ -14,6 +15,7 @@ const DIFFERENCES: Readonly<Record<string, Partial<GuaranteeRow>>> = {
 
 const LAST_REPLICA_STANDING: GuaranteeRow = {
   id: 'last-replica-standing',
+  question: 'durable',
   label: 'min.insync.replicas=2, one power failure',
   configuration: 'acks=all, min.insync.replicas=2, RF 3, one broker loses power',
   profile: 'acks-all-min-2',

@@ -18,6 +18,8 @@ interface Other {
   readonly name?: string
   /** Turns what Kafka takes into the value of the field. `undefined`: Kafka would not take it. */
   readonly read?: (text: string) => unknown
+  /** The reverse of `read`. Absent: the field has the value of the setting. */
+  readonly write?: (value: unknown) => string
   /** What `read` takes, in words. */
   readonly takes?: string
 }
@@ -35,6 +37,11 @@ const times =
   (text: string): number | undefined =>
     isNumeral(text) ? Math.round(Number(text) * unit) : undefined
 
+const per =
+  (unit: number) =>
+  (value: unknown): string =>
+    String(Number(value) / unit)
+
 const isNumeral = (text: string): boolean => text.trim() !== '' && Number.isFinite(Number(text))
 
 const quorum = (name: string): Other => ({ name: `controller.quorum.${name}` })
@@ -49,31 +56,37 @@ const OTHERS: { readonly [F in Field]?: Other } = {
   leaderImbalanceCheckIntervalMs: {
     name: 'leader.imbalance.check.interval.seconds',
     read: times(SECOND_MS),
+    write: per(SECOND_MS),
     takes: 'a number above 0',
   },
   logDirs: {
     read: text => text.split(',').filter(path => path.trim() !== '').length || undefined,
+    write: number => `${String(number)} directories`,
     takes: 'paths with commas between them, one for each log directory',
   },
   logCleanerMinCleanablePercent: {
     name: 'log.cleaner.min.cleanable.ratio',
     read: times(100),
+    write: per(100),
     takes: 'a number from 0 to 1',
   },
   logCleanerOffsetMapKeys: {
     name: 'log.cleaner.dedupe.buffer.size',
     read: text => (isNumeral(text) ? Math.floor(Math.floor(Number(text) / BYTES_OF_KEY) * FULL) : undefined),
+    write: keys => String(Math.ceil(Number(keys) / FULL) * BYTES_OF_KEY),
     takes: 'a number of bytes, at least 48',
   },
   offsetsRetentionMs: {
     name: 'offsets.retention.minutes',
     read: times(MINUTE_MS),
+    write: per(MINUTE_MS),
     takes: 'a number above 0',
   },
   offsetCommitTimeoutMs: { name: 'offsets.commit.timeout.ms' },
   rackAwareReplicaSelector: {
     name: 'replica.selector.class',
     read: text => (text === RACK_AWARE ? true : text === '' ? false : undefined),
+    write: isOn => (isOn === true ? RACK_AWARE : 'none'),
     takes: RACK_AWARE,
   },
   // Features, which Kafka takes when it formats its storage.
@@ -83,6 +96,7 @@ const OTHERS: { readonly [F in Field]?: Other } = {
   eligibleLeaderReplicasEnable: {
     name: 'eligible.leader.replicas.version',
     read: text => (text === '1' ? true : text === '0' ? false : undefined),
+    write: isOn => String(Number(isOn)),
     takes: '0 or 1',
   },
 }
@@ -135,11 +149,19 @@ const SETTINGS: ReadonlyMap<string, Setting> = new Map<string, Setting>([
   ),
 ])
 
-function dotted(field: string): string {
+export function dotted(field: string): string {
   return field.replace(/[A-Z]/g, letter => `.${letter.toLowerCase()}`)
 }
 
 export const fieldOfSetting = (name: string): Field | undefined => SETTINGS.get(name)?.field
+
+const NAMES: ReadonlyMap<string, string> = new Map([...SETTINGS].map(([name, { field }]) => [field, name]))
+
+/** The name of a field in Kafka, and how Kafka writes its values. Undefined: Kafka has no setting for it. */
+export function settingOfField(field: string): { name: string; text: (value: unknown) => string } | undefined {
+  const name = NAMES.get(field)
+  return name === undefined ? undefined : { name, text: OTHERS[field as Field]?.write ?? String }
+}
 
 export const SERVER_SETTINGS: readonly string[] = [...SETTINGS.keys(), ...IN_OTHER_UNITS.map(([name]) => name)].sort()
 

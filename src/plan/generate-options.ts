@@ -184,6 +184,8 @@ export interface GenerateOptions {
   readonly brokers: number
   /** Generates only small plans with these faults; absent: plans of every size. */
   readonly small?: SmallPlan
+  /** True: no timeout is shorter, beside the session of a broker, than with Kafka's defaults. */
+  readonly inProportion?: boolean
   /**
    * True: services get the clusters, configurations and faults that test Kafka itself, instead of a typical cluster.
    * @default false

@@ -19,6 +19,7 @@ import { type DrawnPlan, withFaultsChanged, withPrelude } from './scenarios/prel
 import type { GenerateOptions } from './generate-options.ts'
 import { type LatencyModel, PLAN_FORMAT, type Plan, type PlanTiming } from './plan.ts'
 import { drawBasis, type PlanBasis, type WorkloadGenerator } from './plan-basis.ts'
+import { planInProportion } from './proportions.ts'
 import { FEW_EMPTY_RECORDS, needsEmptyRecords, savingsOf } from './savings.ts'
 import { drawOne, rootOf } from './seed-random.ts'
 import { withDeployment } from './service/deployment.ts'
@@ -85,7 +86,8 @@ export function drawPlan(seed: string, options: GenerateOptions, workload: Workl
   }
   const deployed = workload.isService === true ? withDeployment(withFeeding(plan, basis), basis) : plan
   const operations = workload.input?.generate(deployed.operations, rootKey) ?? deployed.operations
-  const complete = keepGiven({ ...deployed, operations }, workload.given)
+  const timed = options.inProportion === true ? planInProportion(deployed) : deployed
+  const complete = keepGiven({ ...timed, operations }, workload.given)
   const drawn = scenarios.preludes.reduce(withPrelude, { plan: complete, schedule })
   return withFaultsChanged(drawn, fault => faultFor(cluster, fault))
 }

@@ -2,6 +2,7 @@
 import fc, { type Arbitrary, type Random } from 'fast-check'
 import { US_PER_MS } from '../base/time.ts'
 import { TrialError } from '../base/trial-error.ts'
+import { DEFAULT_PRODUCER_CONFIG } from '../config/client.ts'
 import { brokersOf, type ClusterConfig } from '../config/cluster.ts'
 import type { InModes } from '../config/metadata-modes.ts'
 import type { WorkloadDraft, WorkloadShape } from '../config/workload.ts'
@@ -13,6 +14,7 @@ import { checkDraft } from './draft-problems.ts'
 import { drawShares } from './scenarios/groups/shares.ts'
 import { checkFamilies, type GenerateOptions, type PinnedConfig, PROFILES } from './generate-options.ts'
 import { checkMetadata, metadataOf, pinnedIn } from './metadata-mode.ts'
+import { inProportion, timeScaleOf } from './proportions.ts'
 import { drawOne, rootOf } from './seed-random.ts'
 import { allowsTypical, typicalCluster, typicalFeatures } from './service/typical-cluster.ts'
 import { type Swarm, swarm, withZooKeeper } from './swarm.ts'
@@ -73,7 +75,13 @@ export function drawBasis(
     scaled: ms => scaledMs(features, ms),
   })
   const scaled = clusterOf(features, replication, share)
-  const cluster = isTypical ? typicalCluster(scaled) : scaled
+  const shortened = isTypical ? typicalCluster(scaled) : scaled
+  const { cluster = shortened } = options.inProportion
+    ? inProportion({ cluster: shortened, topics: [], clients: [] })
+    : {}
+  const requestTimeoutMs = options.inProportion
+    ? Math.round(timeScaleOf(cluster) * DEFAULT_PRODUCER_CONFIG.requestTimeoutMs)
+    : scaledMs(features, 700)
   const shape: WorkloadShape = {
     brokers: brokersOf(cluster),
     replicationFactor: replication.factor,
@@ -84,7 +92,7 @@ export function drawBasis(
     closeUp: features.closeUp,
     pinned,
     server: cluster.server,
-    clientTimeouts: drawClientTimeouts(features, cluster, random),
+    clientTimeouts: drawClientTimeouts(requestTimeoutMs, cluster, random),
   }
   const draft = drawOne(workload.draw(shape), random)
   checkDraft(workload.name, draft, shape.brokers.length)
@@ -125,8 +133,11 @@ function replicationOf(features: Swarm, pinned: PinnedConfig, { server = {} }: G
   }
 }
 
-function drawClientTimeouts(features: Swarm, cluster: ClusterConfig, random: Random): WorkloadShape['clientTimeouts'] {
-  const requestTimeoutMs = scaledMs(features, 700)
+function drawClientTimeouts(
+  requestTimeoutMs: number,
+  cluster: ClusterConfig,
+  random: Random,
+): WorkloadShape['clientTimeouts'] {
   const deliveryTimeoutMs = drawOne(
     fc.constantFrom(4 * requestTimeoutMs, 6 * requestTimeoutMs, 12 * requestTimeoutMs),
     random,

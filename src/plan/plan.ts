@@ -88,6 +88,15 @@ export interface Plan {
   /** Rare but legal choices that are forced; absent: none. */
   readonly buggify?: readonly BuggifySite[]
   readonly unusual?: readonly UnusualSetting[]
+  /** What shrinking has found out about the settings. It has no effect on a run. Absent: they were not tested. */
+  readonly needs?: {
+    /** Kafka's names of those with whose default the run does not show the anomaly. */
+    readonly settings: readonly string[]
+    /** No plan was found that also fails with Kafka's default timeouts. */
+    readonly hasShortTimeouts?: true
+    /** The plan fails with only one timing, which a setting may just happen to change. */
+    readonly isFragile?: true
+  }
   /** Do connections carry messages as objects, or as bytes in Kafka's wire format? */
   readonly wire: 'objects' | 'bytes'
   /** True: faults may take down more brokers than the configuration survives. */

@@ -19,6 +19,7 @@ import { brokersOf } from '../config/cluster.ts'
 import { brokersNeeded } from '../config/given-settings.ts'
 import { hasStoredInput } from '../config/input.ts'
 import { shrinkWithInput } from '../plan/shrink/shrink-with-input.ts'
+import { type SettingsOutcome, ShrinkingSettings } from '../plan/shrink/shrink-settings.ts'
 import type { ShrinkOptions } from '../plan/shrink/shrinking-plan.ts'
 
 export interface FailedTrial {
@@ -61,6 +62,8 @@ export interface PlanSize {
 export interface ShrinkFailureOptions extends RunOptions {
   /** Executions for shrinking; 0: do not shrink. */
   readonly shrinkBudget: number
+  /** The part of them that is kept for the settings. Absent: a part that suits most failures. */
+  readonly settingsBudget?: number
   /** True: the smaller plan has all servers, so that it still shows a replicated cluster. */
   readonly keepsServers?: boolean
   /** Called whenever shrinking has removed elements. */
@@ -88,10 +91,11 @@ type Run = (plan: Plan, workload: Workload, options: RunOptions) => Promise<Tria
 
 /** The failure with its whole plan. `executions`: the number of runs after which shrinking found no smaller plan. */
 export function unshrunk(
-  { plan, result, finding, followed }: FailedTrial,
+  { plan: given, result, finding, followed }: FailedTrial,
   executions = 0,
   cutShort = false,
 ): ShrunkFailure {
+  const plan = withoutNeeds(given)
   const size = sizeBefore({ plan, result })
   return {
     token: tokenOf(plan, result.digests, finding, unfiredFaults(plan, result)),
@@ -107,6 +111,9 @@ export function unshrunk(
     cutShort,
   }
 }
+
+/** A search may have varied a shrunk plan, whose needs then no longer hold. */
+const withoutNeeds = ({ needs: _, ...plan }: Plan): Plan => plan
 
 function sizeBefore({ plan, result }: Pick<FailedTrial, 'plan' | 'result'>): PlanSize {
   return { ...sizeOf(plan, result.virtualUs), faults: plan.faults.length + result.choicesFired.length }
@@ -148,6 +155,11 @@ const isNeededByScripts = ({ kind }: Element): boolean => kind === 'partition'
 /** A service fails by a kill, at most behind a held request. A third fault mostly only shifts the moment of another. */
 const FEW_FAULTS_OF_SERVICE = 2
 
+/** So many executions of a budget are kept for the settings, and at most a quarter of it. */
+const SETTINGS_BUDGET = 100
+/** For the settings that are left in the end. */
+const LAST_TESTS = 8
+
 class ShrinkAttempt {
   executions = 0
   private readonly failed: FailedTrial
@@ -183,8 +195,10 @@ class ShrinkAttempt {
     const explicit = await this.explicitPlan()
     if (explicit === undefined) return undefined
     await this.sameFailure?.begin(explicit)
-    const shrunk = await this.removeElements(explicit, budget)
-    if (this.isDeferred && (await this.sameFailure?.stillNeedsFaults(shrunk.plan)) === false) return undefined
+    const { settingsBudget: reserved = Math.min(SETTINGS_BUDGET, Math.floor(budget / 4)) } = this.options
+    const smallest = await this.removeElements(withoutNeeds(explicit), budget - reserved)
+    if (this.isDeferred && (await this.sameFailure?.stillNeedsFaults(smallest.plan)) === false) return undefined
+    const shrunk = await this.resetSettings(smallest, budget, budget - reserved)
     const result = await this.run(shrunk.plan, this.runSmallest)
     const finding = result === undefined ? undefined : this.sameFindingIn(result)
     if (result === undefined || finding === undefined) return undefined
@@ -241,10 +255,53 @@ class ShrinkAttempt {
     return input && hasStoredInput(plan.operations) ? shrinkWithInput(plan, input, options) : shrink(plan, options)
   }
 
+  /** A user's code keeps its plan, because a pin must go on failing when the timing of that code changes. */
+  private async resetSettings(smallest: Shrunk, budget: number, elementsBudget: number): Promise<Shrunk> {
+    const hasOwnTimers = this.sameFailure !== undefined
+    const isOver = (): boolean => this.executions + 2 >= budget || this.options.isInterrupted?.() === true
+    const settings = new ShrinkingSettings(smallest.plan, {
+      outcomeOf: async candidate => (isOver() ? undefined : this.outcomeOf(candidate)),
+      given: this.failed.workload.given,
+      hasOwnTimers,
+    })
+    await settings.shrink()
+    if (hasOwnTimers || settings.plan === smallest.plan) {
+      const needs = await settings.needs()
+      const plan = hasOwnTimers ? smallest.plan : settings.plan
+      return { ...smallest, plan: { ...plan, ...(needs && { needs }) } }
+    }
+    // With other settings and times, what was needed before may not be.
+    const again = await this.removeElements(
+      settings.plan,
+      Math.min(budget - LAST_TESTS, this.executions + elementsBudget),
+    )
+    settings.plan = again.plan
+    const needs = await settings.needs()
+    const plan = { ...settings.plan, ...(needs && { needs }) }
+    const cutShort = again.cutShort || settings.isCutShort
+    return { ...again, plan, cutShort, removed: [...smallest.removed, ...again.removed] }
+  }
+
+  private async outcomeOf(candidate: Plan): Promise<SettingsOutcome> {
+    const { finding } = this.failed
+    const result = await this.run(candidate, this.runCandidate)
+    if (result === undefined) return 'other'
+    if (await this.showsFailure(candidate, result, true)) return 'same'
+    const isSeen = result.findings.some(
+      // One loss may be seen as `unseen` or as `lost-write`.
+      ({ anomaly, guarantee }) =>
+        anomaly === finding.anomaly || (guarantee !== null && guarantee === finding.guarantee),
+    )
+    return isSeen || result.verdict === 'unknown' ? 'other' : 'gone'
+  }
+
   private async failsAlike(candidate: Plan): Promise<boolean> {
     const result = await this.run(candidate, this.runCandidate)
-    if (result === undefined) return false
-    if (this.sameFailure !== undefined) return this.sameFailure.isShownBy(candidate, result, this.isDeferred)
+    return result !== undefined && this.showsFailure(candidate, result, this.isDeferred)
+  }
+
+  private async showsFailure(candidate: Plan, result: TrialResult, isDeferred: boolean): Promise<boolean> {
+    if (this.sameFailure !== undefined) return this.sameFailure.isShownBy(candidate, result, isDeferred)
     return this.sameFindingIn(result) !== undefined
   }
 

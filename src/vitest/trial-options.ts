@@ -6,7 +6,7 @@ import type { ScenarioStep } from '../plan/sweep/scenario.ts'
 
 /** The argument of `runTrials`. */
 export interface RunTrialsOptions extends Partial<
-  Omit<GenerateOptions, 'workload' | 'small' | 'experiments' | 'scenario'>
+  Omit<GenerateOptions, 'workload' | 'small' | 'inProportion' | 'experiments' | 'scenario'>
 > {
   /** A workload made with `defineService` or `defineWorkload`, or the name of one in `config` or in this package. */
   readonly workload: Workload | string

@@ -3,7 +3,7 @@
  * real, but the searches are short.
  */
 import { describe, expect, it } from 'vitest'
-import type { GuaranteeRow } from '../../src/campaign/guarantee-rows.ts'
+import type { GuaranteeRow } from '../../src/campaign/guarantee-row.ts'
 import { GUARANTEE_ROWS } from '../../src/campaign/guarantee-rows.ts'
 import type {
   GuaranteesOptions,

@@ -4,9 +4,10 @@ import { dirname, join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { guaranteesHtml, type MatrixRow } from '../../reports/html/guarantees-html.ts'
 import { emptyTotals } from '../../src/campaign/campaign.ts'
+import { inTableOrder } from '../../src/campaign/guarantee-row.ts'
 import { GUARANTEE_ROWS } from '../../src/campaign/guarantee-rows.ts'
 import { matrixRow, VERDICTS } from '../../src/cli/guarantees/matrix-rows.ts'
-import { tableLines } from '../../src/cli/guarantees/print-matrix.ts'
+import { RowPrinter } from '../../src/cli/guarantees/row-printer.ts'
 import { RowProgress } from '../../src/cli/guarantees/row-progress.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { LONG } from '../long.ts'
@@ -16,8 +17,10 @@ afterAll(removeFolders)
 
 const PIPE = { columns: undefined, style: (_: string, text: string) => text }
 
+const rowOf = (id: string) => GUARANTEE_ROWS.find(row => row.id === id)!
+
 /** A row that holds. `issues`: the anomaly of each known issue. */
-function holding(issues: Readonly<Record<string, string>>, row = GUARANTEE_ROWS[7]!): MatrixRow {
+function holding(issues: Readonly<Record<string, string>>, row = rowOf('idempotent')): MatrixRow {
   const first = { seed: 's', generate: DEFAULT_GENERATE_OPTIONS }
   const knownIssues = Object.entries(issues).map(([id, one]) => ({ id, link: 'l', anomalies: [one], trials: 1, first }))
   const totals = { ...emptyTotals(), trials: 20 }
@@ -27,27 +30,54 @@ function holding(issues: Readonly<Record<string, string>>, row = GUARANTEE_ROWS[
   )
 }
 
-describe('a guarantee', () => {
-  it('that known issues broke does not plainly hold, and its line names them', () => {
-    const ids = ['KAFKA-5494-snapshot', 'expired-producer-repeats', 'follower-offsets-outlive-epoch']
-    const row = holding(Object.fromEntries(ids.map(id => [id, 'duplicate'])))
-    expect(row.verdict).toBe(VERDICTS.known)
-    const lines = tableLines(
-      [row, ...GUARANTEE_ROWS.map(other => holding({}, { ...other, holds: 'nothing lost' }))],
-      PIPE,
-    )
-    expect(lines).toHaveLength(3 + GUARANTEE_ROWS.length)
-    expect(Math.max(...lines.map(({ length }) => length))).toBeLessThanOrEqual(120)
-    for (const id of ids) expect(lines.slice(1, 3).join()).toContain(id)
+describe('a row that holds', () => {
+  const ids = (row: MatrixRow): string[] => row.footnotes.map(({ id }) => id)
+
+  it('has the same outcome and footnotes, whichever known issues its trials meet', () => {
+    const [plain, met] = [holding({}), holding({ 'KAFKA-5494-snapshot': 'duplicate' })]
+    expect([plain.verdict, met.verdict]).toEqual([VERDICTS.holds, VERDICTS.holds])
+    expect(ids(met)).toEqual(ids(plain))
+    expect(plain.footnotes[0]).toMatchObject({ kind: 'defaults', wasSeen: true })
+    expect(met.seen).toContain('KAFKA-5494-snapshot')
   })
 
-  it('holds beside a known issue that harmed no client, to whose report the page links', () => {
-    const row = holding({ 'follower-offsets-outlive-epoch': 'leader-completeness' })
-    expect(row.verdict).toBe(VERDICTS.holds)
-    const page = { title: 't', summary: 's', baseSeed: '<b>', build: 'b', rows: [row], legend: [], commands: [] }
-    expect(guaranteesHtml(page)).toContain('href="follower-offsets-outlive-epoch/report.html"')
-    expect(guaranteesHtml(page)).toContain('seed &lt;b&gt;')
+  it('is judged by its own claim', () => {
+    const durable = holding({ 'KAFKA-5494-snapshot': 'duplicate' }, rowOf('acks-all-min-2'))
+    expect(durable.met).toMatchObject([{ breaksClaim: false }])
+    expect(ids(holding({}))).toContain('KAFKA-5494-snapshot')
+    expect(ids(durable)).not.toContain('KAFKA-5494-snapshot')
+    expect(ids(holding({}, rowOf('clock-skew')))).toEqual(ids(durable))
+    expect(ids(holding({}, rowOf('exactly-once-tv1')))).toContain('abort-index-hides-next')
+    expect(ids(durable)).not.toContain('abort-index-hides-next')
   })
+
+  it('links to the report of a known issue that it has met, and to its footnote', () => {
+    const rows = [holding({ 'follower-offsets-outlive-epoch': 'leader-completeness' })]
+    const texts = { title: 't', about: 'a', summary: 's', baseSeed: '<b>', build: 'b' }
+    const html = guaranteesHtml({ ...texts, isMet: true, rows, legend: [], commands: [] })
+    for (const part of [
+      'href="follower-offsets-outlive-epoch/report.html"',
+      'href="#note-1"',
+      'id="note-1"',
+      '&lt;b&gt;',
+    ])
+      expect(html).toContain(part)
+  })
+})
+
+it('prints each row as soon as those above it have finished, within 120 columns', () => {
+  const lines: string[] = []
+  const printer = new RowPrinter(GUARANTEE_ROWS, { ...PIPE, line: (text = '') => void lines.push(text) })
+  const rows = inTableOrder(GUARANTEE_ROWS).map(row => holding({}, { ...row, holds: 'nothing lost' }))
+  const printed = (): string[] =>
+    rows.flatMap(({ id, label }) => (lines.some(one => one.includes(`  ${label}  `)) ? id : []))
+  printer.add(rows[1]!)
+  expect(printed()).toEqual([])
+  printer.add(rows[0]!)
+  expect(printed()).toEqual(['acks-0', 'acks-1'])
+  printer.finish(rows)
+  expect(lines.filter(line => line.includes(VERDICTS.holds.word))).toHaveLength(rows.length)
+  expect(Math.max(...lines.map(({ length }) => length))).toBeLessThanOrEqual(120)
 })
 
 it('writes three lines of progress to a log', () => {
@@ -66,6 +96,12 @@ it('writes a page that links to the witness, and prints a command that replays i
   const { page, met, rows } = JSON.parse(readFileSync(join(cwd, 'results.json'), 'utf8'))
   expect([code, met]).toEqual([0, 1])
   expect(rows).toMatchObject([{ verdict: 'witnessed', witness: { cutShort: false, size: { faults: 1, servers: 4 } } }])
+  expect(rows[0].witness.needs).toEqual([{ name: 'acks', value: '1', standard: 'all' }])
+  const { verdict } = JSON.parse(readFileSync(join(cwd, dirname(rows[0].witness.report), 'report.json'), 'utf8'))
+  expect(verdict).toMatchObject({
+    causes: [{ code: 'acknowledged-unreplicated' }],
+    settings: { needed: [{ name: 'acks' }] },
+  })
   expect(stdout).not.toContain(rows[0].witness.token)
   const [, href] = /href="([^"]+\/report\.html)"/.exec(readFileSync(join(cwd, page), 'utf8'))!
   expect(existsSync(join(cwd, dirname(page), href!))).toBe(true)

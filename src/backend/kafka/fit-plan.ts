@@ -8,14 +8,13 @@ import type { Fault } from '../../nemesis/fault.ts'
 import type { Capability } from '../../nemesis/ports.ts'
 import { withinCapabilities } from '../../plan/leave-out.ts'
 import type { Plan } from '../../plan/plan.ts'
+import { stretched } from '../../plan/stretch.ts'
 import { MIN_SEGMENT_BYTES } from './topic-creation.ts'
 
 export const KAFKA_CAPABILITIES: readonly Capability[] = ['process', 'network', 'admin', 'dependencies']
 
 /** With a shorter session, a JVM that loads classes on a busy machine is fenced. */
 const BROKER_SESSION_MS = 4_400
-/** Longer times mean "never". */
-const MAX_STRETCHED_MS = 3_600_000
 const MIN_SHARE_LOCK_MS = 1_000
 const MIN_SHARE_LOCKS = 100
 
@@ -118,24 +117,4 @@ function fitFault(fault: Fault): Fault {
   if (action.kind !== 'rolling-restart') return fault
   const settings = Object.entries(action.server).filter(([name]) => !AS_IN_KAFKA.some(fixed => fixed === name))
   return { ...fault, action: { ...action, server: Object.fromEntries(settings), metadataVersion: 0 } }
-}
-
-/** Plans name their times by unit, but for the moments of operations and faults. */
-const IN_MS = /Ms$|\.ms$/
-const IN_US = /Us$|^(?:at|after|within|createdAt)$|^(?:delay|late|interleave):/
-
-/** Multiplies all times in a part of a plan. */
-function stretched<T>(value: T, factor: number, name = ''): T {
-  if (Array.isArray(value)) return value.map(each => stretched(each, factor)) as T
-  if (typeof value === 'object' && value !== null) {
-    // Changes of configurations, and explicit choices, hold the name of their value in a field.
-    const named: unknown = Reflect.get(value, 'name') ?? Reflect.get(value, 'key')
-    const nameOf = (field: string): string => (field === 'value' || field === 'former' ? String(named) : field)
-    const fields = Object.entries(value).map(([field, each]) => [field, stretched(each, factor, nameOf(field))])
-    return Object.fromEntries(fields) as T
-  }
-  const limit = IN_MS.test(name) ? MAX_STRETCHED_MS : IN_US.test(name) ? MAX_STRETCHED_MS * 1_000 : 0
-  const time = Number(value)
-  if (!(time > 0 && time < limit)) return value
-  return (typeof value === 'string' ? String(time * factor) : time * factor) as T
 }

@@ -13,6 +13,7 @@ import { TrialError } from '../../base/trial-error.ts'
 import { DEFECTS } from '../../config/defects.ts'
 import { describeEvidence } from '../../config/known-issues/evidence.ts'
 import { SCENE_TEXTS } from '../../config/known-issues/generated/scene-texts.ts'
+import { needsOfIssue } from '../../config/known-issues/issue-needs.ts'
 import { KNOWN_ISSUES } from '../../config/known-issues/known-issues.ts'
 import { describeUpstream } from '../../config/known-issues/upstream.ts'
 import { type InModes, MODE_NAMES } from '../../config/metadata-modes.ts'
@@ -134,6 +135,7 @@ function explainKnownIssue(name: string): string[] | undefined {
       ...onlyIn(issue),
       ...(issue.inZooKeeperMode === undefined ? [] : [`In ZooKeeper mode: ${issue.inZooKeeperMode}`]),
       '',
+      `Needs: it ${needsOfIssue(issue.id)}.`,
       `Real Kafka: ${describeEvidence(issue, SCENE_TEXTS)}`,
       `Upstream: ${describeUpstream(issue.upstream, (title, link) => `${title} (${link})`)}`,
       '',

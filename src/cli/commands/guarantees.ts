@@ -13,7 +13,7 @@ import { ExitCode, strongest } from '../../base/exit-code.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { count, timeSpan } from '../../base/words.ts'
 import { defaultJobs } from '../../campaign/campaign.ts'
-import type { GuaranteeRow } from '../../campaign/guarantee-rows.ts'
+import { type GuaranteeRow, inTableOrder } from '../../campaign/guarantee-row.ts'
 import {
   BREAKING_CHECKERS,
   measureGuarantees,
@@ -21,17 +21,21 @@ import {
   ROWS_BY_MODE,
   rowsToRun,
 } from '../../campaign/guarantees.ts'
+import { issuesOfRow } from '../../campaign/row-issues.ts'
 import type { MetadataMode } from '../../config/cluster.ts'
+import { needsOf } from '../../plan/needs.ts'
 import { buildId } from '../../trial/build-id.ts'
 import { type CommonFlags, packageVersion, runAction } from '../command-context.ts'
 import { matrixRow, VERDICTS } from '../guarantees/matrix-rows.ts'
-import { detailLines, tableLines, widthOf } from '../guarantees/print-matrix.ts'
+import { detailLines, widthOf } from '../guarantees/print-matrix.ts'
+import { RowPrinter } from '../guarantees/row-printer.ts'
 import { RowProgress } from '../guarantees/row-progress.ts'
 import { RowReports } from '../guarantees/row-reports.ts'
 import { onInterrupt } from '../interrupt.ts'
 import { metadataOption, metadataSetting } from '../metadata-option.ts'
 import type { CliOutput } from '../output.ts'
 import { runArguments } from '../print-failure.ts'
+import { isShortCampaign, optimiseLess } from '../run/short-campaign.ts'
 import { duration, oneOf, wholeNumber } from '../suggest.ts'
 import { wrapped } from '../wrap.ts'
 
@@ -49,6 +53,9 @@ interface GuaranteesFlags extends CommonFlags {
 /** ZooKeeper mode lists every row, also those that it cannot have. */
 const ROW_IDS = ROWS_BY_MODE.zookeeper.map(({ id }) => id)
 const KAFKAS: Readonly<Record<MetadataMode, string>> = { kraft: 'Kafka 4.3', zookeeper: 'Kafka 3.9 with ZooKeeper' }
+const ABOUT =
+  'The cluster is simulated. Each counterexample ran just now, and its report names the settings that it needs. ' +
+  "The other rows ran random faults with shorter timeouts, in the proportions of Kafka's; they are no proof."
 /** Each worker compiles the cluster for itself. Without `--time`, more of them cost more than they save. */
 const MAX_DEFAULT_JOBS = 4
 
@@ -65,7 +72,7 @@ export function defineGuarantees(command: Command): void {
     .addHelpText(
       'after',
       '\nWith --verbose each row is told in detail above the table.\n\nExit codes: 0 every expectation is met, ' +
-        '1 a guaranteed row is broken, 2 a witness is missing or a row has too little evidence.\n',
+        '1 a guarantee is violated,\n2 a counterexample is missing or a row has too little evidence.\n',
     )
     .action((flags: GuaranteesFlags) => runAction(flags, output => guarantees(flags, output)))
 }
@@ -82,17 +89,22 @@ async function guarantees(flags: GuaranteesFlags, output: CliOutput): Promise<Ex
   if (flags.json === true) output.keepForData()
   const out = usableOut(flags.out, output)
   const title = withoutMechanism
-    ? `The guarantees of ${KAFKAS[mode]} without their mechanisms`
-    : `What ${KAFKAS[mode]} guarantees under faults`
+    ? `The guarantees of ${KAFKAS[mode]} without their mechanisms, in a simulated cluster`
+    : `What ${KAFKAS[mode]} guarantees under faults, in a simulated cluster`
   output.note(
     `${output.style('bold', title)} (kafka-trial ${packageVersion()}, build ${buildId()}, seed ${flags.seed})`,
   )
 
+  if (timeMs === 0 && isShortCampaign({ trials: rows.length, jobs }, defaultJobs(), process.versions.node))
+    optimiseLess()
   const interrupt = onInterrupt(output)
   const started = Date.now()
   const reports = new RowReports(out, output)
   const checkers = withoutMechanism ? BREAKING_CHECKERS : undefined
-  const progress = new RowProgress(rows.length, withoutMechanism ? 0 : timeMs, output)
+  const table = new RowPrinter(rows, output)
+  // More time may change an outcome, and the details come before the table.
+  const printsAtOnce = timeMs === 0 && flags.json !== true && flags.verbose !== true
+  const progress = new RowProgress(rows.length, withoutMechanism ? 0 : timeMs, output, !printsAtOnce)
   const outcomes = await measureGuarantees({
     baseSeed: flags.seed,
     rows,
@@ -103,6 +115,7 @@ async function guarantees(flags: GuaranteesFlags, output: CliOutput): Promise<Ex
     onTrial: row => progress.addTrial(row),
     onRow: async outcome => {
       await reports.add(outcome, checkers)
+      if (printsAtOnce) table.add(matrixRow(outcome, reports))
       progress.addRow()
     },
   }).finally(() => interrupt.done())
@@ -119,6 +132,7 @@ async function guarantees(flags: GuaranteesFlags, output: CliOutput): Promise<Ex
   if (flags.json === true) output.data(json.trimEnd())
   else {
     if (flags.verbose === true) printDetails(outcomes, reports, withoutMechanism, output)
+    table.finish(page.rows)
     printPage(page, written, output)
   }
   if (file !== undefined) output.attempt(() => writeWhole(file, json))
@@ -176,7 +190,12 @@ function pageOf(
     mode,
   }: Pick<GuaranteesPage, 'title' | 'summary'> & { readonly flags: GuaranteesFlags; readonly mode: MetadataMode },
 ): GuaranteesPage {
-  const rows = outcomes.map(outcome => matrixRow(outcome, reports))
+  const rows = inTableOrder(outcomes.map(({ row }) => row)).map(row =>
+    matrixRow(
+      outcomes.find(outcome => outcome.row === row)!,
+      reports,
+    ),
+  )
   const stored = outcomes.filter(({ row }) => reports.pageOf(row) !== undefined)
   // A broken guarantee matters more than any witness, and that of a known issue more than the others.
   const { row } =
@@ -188,6 +207,8 @@ function pageOf(
   const more = trialCommand('guarantees', ...(mode === 'kraft' ? [] : ['--metadata', mode]), '--time', '10m')
   return {
     title,
+    about: ABOUT,
+    isMet: outcomes.every(outcome => exitCodeOf(outcome) === ExitCode.Valid),
     summary,
     baseSeed: flags.seed,
     build: buildId(),
@@ -218,16 +239,9 @@ function printDetails(
   }
 }
 
-function printPage(
-  { rows, legend, summary, commands }: GuaranteesPage,
-  path: string | undefined,
-  output: CliOutput,
-): void {
+function printPage({ about, summary, commands }: GuaranteesPage, path: string | undefined, output: CliOutput): void {
   output.line()
-  for (const line of tableLines(rows, output)) output.line(line)
-  output.line()
-  const meanings = legend.map(({ word, meaning }) => `${word}: ${meaning}.`).join(' ')
-  for (const line of wrapped(meanings, widthOf(output))) output.note(output.style('dim', line))
+  for (const line of wrapped(about, widthOf(output))) output.note(output.style('dim', line))
   output.line(summary)
   output.note()
   const label = (name: string): string => output.style('dim', `  ${name.padEnd(8)}`)
@@ -254,6 +268,7 @@ function rowJson(outcome: RowOutcome, reports: RowReports): object {
       seed: first.seed,
       report: reports.pageOf(row, issue.id) ?? null,
     })),
+    footnotes: row.lacks === undefined ? issuesOfRow(row).map(({ id }) => id) : [],
     missedMarks,
     notes,
     witness:
@@ -269,6 +284,7 @@ function rowJson(outcome: RowOutcome, reports: RowReports): object {
             size: witness.after,
             executions: witness.executions,
             cutShort: witness.cutShort,
+            needs: needsOf(witness.plan)?.settings ?? null,
           },
   }
 }

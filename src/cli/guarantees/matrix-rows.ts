@@ -1,85 +1,78 @@
 /** Puts the outcome of a row into words, for the table on the terminal and for the page. */
-import { ANOMALIES } from '../../../checkers/anomalies.ts'
-import { CHECKER_GROUPS } from '../../../checkers/index.ts'
-import type { MatrixIssue, MatrixRow, MatrixVerdict } from '../../../reports/html/guarantees-html.ts'
+import type { MatrixIssue } from '../../../reports/footnotes.ts'
+import type { MatrixRow, MatrixVerdict } from '../../../reports/html/guarantees-html.ts'
 import { count, listed } from '../../base/words.ts'
+import { QUESTIONS } from '../../campaign/guarantee-row.ts'
 import type { RowOutcome } from '../../campaign/guarantees.ts'
-import { KNOWN_ISSUES } from '../../config/known-issues/known-issues.ts'
+import { anomalyWords, type Harm, harmOf } from '../../campaign/harms.ts'
+import { breaksClaim, issuesOfRow } from '../../campaign/row-issues.ts'
+import { kindOfIssue, needsOfIssue, wasSeenOnKafka } from '../../config/known-issues/issue-needs.ts'
+import { KNOWN_ISSUES, type KnownIssue } from '../../config/known-issues/known-issues.ts'
+import { needsText } from '../../config/needs.ts'
+import { needsOf } from '../../plan/needs.ts'
 import type { RowReports } from './row-reports.ts'
 
 export const VERDICTS = {
-  holds: { word: 'HOLDS', tone: 'good', meaning: 'no trial broke the guarantee' },
-  known: { word: 'KNOWN ISSUE', tone: 'warning', meaning: 'known bugs of Kafka broke it' },
-  witnessed: { word: 'WITNESSED', tone: 'neutral', meaning: 'a trial shows the anomaly' },
-  broken: { word: 'BROKEN', tone: 'bad', meaning: 'a trial broke the guarantee' },
-  missing: { word: 'NO WITNESS', tone: 'bad', meaning: 'no trial showed the expected anomaly' },
-  unproven: { word: 'UNPROVEN', tone: 'bad', meaning: 'the trials prove too little' },
-  unavailable: { word: 'NOT IN 3.9', tone: 'neutral', meaning: 'ZooKeeper mode cannot have this configuration' },
-} as const satisfies Record<RowOutcome['verdict'] | 'known', MatrixVerdict>
-
-/** Other anomalies are shown by their id. */
-const ANOMALY_WORDS: Readonly<Record<string, string>> = {
-  'unconfirmed-loss': 'a record is lost without an error',
-  'lost-write': 'an acknowledged record is lost',
-  unseen: 'an acknowledged record is lost',
-  'vanished-read': 'a record that was read disappears',
-  duplicate: 'a record is written twice',
-  'inconsistent-offsets': 'one offset holds two records',
-  reorder: 'records are out of order',
-  'duplicate-output': 'an input is processed twice',
-  'missing-output': 'an input is never processed',
-  'repeated-delivery': 'a record is delivered twice',
-  'fenced-commit': 'a zombie commits its offsets',
-  'aborted-read': 'an aborted record is read',
-}
+  loss: { word: 'loses records', tone: 'bad', meaning: 'a trial shows a loss that the configuration allows' },
+  duplicate: { word: 'duplicates', tone: 'warning', meaning: 'a trial shows a duplicate' },
+  reorder: { word: 'reorders', tone: 'warning', meaning: 'a trial shows records out of order' },
+  aborted: { word: 'reads aborted', tone: 'warning', meaning: 'a consumer got a record of an aborted transaction' },
+  holds: { word: 'no violation found', tone: 'good', meaning: 'evidence from these trials, and no proof' },
+  broken: { word: 'VIOLATION', tone: 'bad', meaning: 'a trial broke what Kafka guarantees' },
+  missing: { word: 'NOT SHOWN', tone: 'neutral', meaning: 'no trial showed the expected anomaly' },
+  unproven: { word: 'UNPROVEN', tone: 'neutral', meaning: 'the trials prove too little' },
+  unavailable: { word: 'not in 3.9', tone: 'neutral', meaning: 'ZooKeeper mode cannot have this configuration' },
+} as const satisfies Record<Exclude<RowOutcome['verdict'], 'witnessed'> | Harm, MatrixVerdict>
 
 export function matrixRow(outcome: RowOutcome, reports: Pick<RowReports, 'hrefOf'>): MatrixRow {
   const { row, verdict, totals, witness, knownIssues, notes } = outcome
-  const issues = knownIssues.map(({ id, link, anomalies, trials }): MatrixIssue => ({
-    id,
-    link,
-    anomalies,
-    trials,
-    harmedClients: anomalies.some(harmsClients),
-    mechanism: KNOWN_ISSUES.find(issue => issue.id === id)?.mechanism ?? '',
-    href: reports.hrefOf(row, id),
-  }))
+  const needs = witness && needsOf(witness.plan)
+  const footnotes = row.lacks === undefined ? issuesOfRow(row).map(matrixIssue) : []
   return {
     id: row.id,
+    question: QUESTIONS[row.question],
     label: row.label,
     claim: row.claim,
-    verdict: VERDICTS[verdict === 'holds' && issues.some(({ harmedClients }) => harmedClients) ? 'known' : verdict],
-    seen: seenIn(outcome, issues),
+    verdict: VERDICTS[verdict === 'witnessed' ? (harmOf(witness!.finding.anomaly) ?? 'broken') : verdict],
+    seen: seenIn(outcome),
     trials: totals.trials,
     notes: notes.map(note => `${note[0]!.toUpperCase()}${note.slice(1)}.`),
     witness: witness && {
       faults: witness.after.faults,
       operations: witness.after.operations,
+      needs: needs && needsText(needs),
       href: reports.hrefOf(row),
     },
-    knownIssues: issues,
+    footnotes,
+    met: knownIssues.map(({ id, anomalies, trials }) => ({
+      ...matrixIssue(KNOWN_ISSUES.find(issue => issue.id === id)!),
+      anomalies,
+      trials,
+      breaksClaim: breaksClaim(row, anomalies),
+      href: reports.hrefOf(row, id),
+    })),
   }
 }
 
-/** False for anomalies in the state of brokers. A record that is lost or repeated by one is a further anomaly. */
-const harmsClients = (anomaly: string): boolean =>
-  anomaly !== 'forgotten-producer' &&
-  !CHECKER_GROUPS['invariants']!.includes(ANOMALIES.find(({ id }) => id === anomaly)?.checker ?? '')
+const matrixIssue = ({ id, symptom, link }: KnownIssue): MatrixIssue => ({
+  id,
+  symptom,
+  link,
+  kind: kindOfIssue(id),
+  needs: needsOfIssue(id),
+  wasSeen: wasSeenOnKafka(id),
+})
 
-/** At most two, and those about records first. */
-function inBrief(anomalies: readonly string[]): string {
-  const sorted = [...new Set([...Object.keys(ANOMALY_WORDS).filter(id => anomalies.includes(id)), ...anomalies])]
-  return listed(sorted.length <= 2 ? sorted : [...sorted.slice(0, 2), `${sorted.length - 2} more`])
-}
-
-function seenIn({ row, verdict, totals, witness, missedMarks }: RowOutcome, issues: readonly MatrixIssue[]): string {
-  const harms = [...new Set(issues.flatMap(({ anomalies }) => anomalies.filter(harmsClients)))]
-  if (verdict === 'holds') return harms.length === 0 ? (row.holds ?? row.expected) : inBrief(harms)
+function seenIn({ row, verdict, totals, witness, missedMarks, knownIssues }: RowOutcome): string {
+  if (verdict === 'holds') {
+    const breaking = knownIssues.filter(({ anomalies }) => breaksClaim(row, anomalies)).map(({ id }) => id)
+    return `${row.holds ?? row.expected}${breaking.length === 0 ? '' : `, except by the known ${listed(breaking)}`}`
+  }
   if (verdict === 'missing') return 'nothing was found'
   if (row.lacks !== undefined) return row.lacks
   if (verdict !== 'unproven' && witness !== undefined) {
     const { anomaly, known } = witness.finding
-    return `${ANOMALY_WORDS[anomaly] ?? anomaly}${known === undefined ? '' : `, caused by ${known.mend}`}`
+    return `${anomalyWords(anomaly)}${known === undefined ? '' : `, caused by ${known.mend}`}`
   }
   if (missedMarks.length > 0) return `never reached ${listed(missedMarks)}`
   return totals.unknown > 0 ? `${count(totals.unknown, 'trial')} without a verdict` : 'too few trials'

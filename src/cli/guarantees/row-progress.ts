@@ -1,6 +1,6 @@
 /** The progress of `trial guarantees`: a line that changes on a terminal, and at most a few lines in a log. */
 import { count, timeSpan } from '../../base/words.ts'
-import type { GuaranteeRow } from '../../campaign/guarantee-rows.ts'
+import type { GuaranteeRow } from '../../campaign/guarantee-row.ts'
 import type { CliOutput } from '../output.ts'
 
 /** A log gets a line after each of these parts of the rows but the last, and then of the time. */
@@ -13,14 +13,16 @@ export class RowProgress {
   private readonly rows: number
   private readonly timeMs: number
   private readonly output: Screen
+  private readonly writesLog: boolean
   private readonly started = Date.now()
   private rowsDone = 0
   private trials = 0
   private label = ''
   private logged = ''
 
-  /** `timeMs`: as in `GuaranteesOptions`. */
-  constructor(rows: number, timeMs: number, output: Screen) {
+  /** `timeMs`: as in `GuaranteesOptions`. `writesLog`: false if the rows themselves show the progress in a log. */
+  constructor(rows: number, timeMs: number, output: Screen, writesLog = true) {
+    this.writesLog = writesLog
     this.rows = rows
     this.timeMs = timeMs
     this.output = output
@@ -52,7 +54,7 @@ export class RowProgress {
       return
     }
     const part = Math.floor(share * PARTS)
-    if (part === 0 || part === PARTS || this.logged === `${isAdding} ${part}`) return
+    if (!this.writesLog || part === 0 || part === PARTS || this.logged === `${isAdding} ${part}`) return
     this.logged = `${isAdding} ${part}`
     output.progress(text, true)
   }

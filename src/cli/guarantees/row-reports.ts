@@ -2,10 +2,9 @@
 import { basename, dirname } from 'node:path'
 import { findWorkload } from '../../../workloads/index.ts'
 import { type ReportRequest, traceRun } from '../../artifacts/failure-report.ts'
-import { originOf } from '../../artifacts/seeds/seed-origin.ts'
 import { runWhatIf, WHAT_IF_BUDGET } from '../../artifacts/what-if.ts'
 import { PAGE_FILE, prepareReport } from '../../artifacts/write-artifacts.ts'
-import type { GuaranteeRow } from '../../campaign/guarantee-rows.ts'
+import type { GuaranteeRow } from '../../campaign/guarantee-row.ts'
 import type { KnownIssueOfRow } from '../../campaign/guarantee-trials.ts'
 import type { RowOutcome } from '../../campaign/guarantees.ts'
 import { generatePlan } from '../../plan/generate-plan.ts'
@@ -73,7 +72,6 @@ function requestOf({ id, first: { seed, generate } }: KnownIssueOfRow, isShared:
   return {
     plan: isShared ? { ...plan, seed: `${seed}-${id}` } : plan,
     token: undefined,
-    origin: originOf({ seed }, { generate }, workload),
     choose: findings => findings.find(({ known }) => known?.mend === id),
     before: size,
     after: size,

@@ -1,6 +1,15 @@
 /** The fields of an entry in the catalogue of known issues. */
 import type { InModes } from '../metadata-modes.ts'
+import type { Needs } from '../needs.ts'
 import type { Upstream } from './upstream.ts'
+
+/** What is left of a stored plan of the issue after shrinking. Another plan may need less. */
+export interface IssueNeeds extends Needs {
+  /** Its name in test/corpus. */
+  readonly plan: string
+  /** What the issue causes in that plan. */
+  readonly anomalies: readonly string[]
+}
 
 export interface KnownIssue extends InModes {
   readonly id: string

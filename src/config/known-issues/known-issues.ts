@@ -38,7 +38,7 @@ const issues = [
       'Producer snapshots contain only the last batch of each producer. After a restart, a broker therefore detects ' +
       'duplicates of one batch instead of five.',
     link: 'https://issues.apache.org/jira/browse/KAFKA-5494',
-    plans: ['known-producer-snapshot'],
+    plans: ['known-producer-snapshot-with-defaults', 'known-producer-snapshot'],
     upstream: {
       status: 'not-found',
       searched: 'producer snapshot, last batch, duplicate after restart',

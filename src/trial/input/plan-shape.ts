@@ -238,6 +238,9 @@ const PLAN = {
   unusual: isOptional(
     isListOf(isShaped({ of: isText, part: isOptional(isText), name: isText, former: isOptional(isCount) })),
   ),
+  needs: isOptional(
+    isShaped({ settings: isListOf(isText), hasShortTimeouts: isTrueOrAbsent, isFragile: isTrueOrAbsent }),
+  ),
   wire: isOneOf('objects', 'bytes'),
   served: isOptional(isSession),
   swarm: isListOf(isString),

@@ -1,0 +1,111 @@
+/** Why Kafka itself has shown an anomaly: a setting that allows it, a known issue, or a defect that the trial has. */
+import { type Cause, causeOf } from '../../checkers/catalogue/mistakes.ts'
+import type { Finding } from '../../checkers/contract.ts'
+import { type GuaranteeConfig, lossBudget } from '../../checkers/guarantees.ts'
+import { DEFECTS } from '../../src/config/defects.ts'
+import { KNOWN_ISSUES, type KnownIssue } from '../../src/config/known-issues/known-issues.ts'
+import { upstreamStatus } from '../../src/config/known-issues/upstream.ts'
+import { needsOf } from '../../src/plan/needs.ts'
+import type { Plan } from '../../src/plan/plan.ts'
+
+export interface KafkaRun {
+  readonly finding: Finding
+  readonly plan: Plan
+  readonly config: GuaranteeConfig
+  readonly marks: { readonly [mark: string]: number }
+}
+
+const OF_DURABILITY: readonly unknown[] = ['no-loss', 'read-stays', 'monotonic-end']
+
+export function kafkaCauses(run: KafkaRun): Cause[] {
+  const { finding, plan } = run
+  if (finding.known !== undefined) return knownIssueCauses(finding.known.mend, plan)
+  if (finding.isUsers === true) return []
+  if (finding.status === 'bad') return [...zombieCauses(run), ...defectCauses(plan)]
+  const losses = lossCauses(run)
+  if (OF_DURABILITY.includes(finding.guarantee)) return losses
+  if (finding.guarantee === 'no-duplicate' || finding.guarantee === 'send-order') return retryCauses(run)
+  // A lost record or offset may explain these too.
+  return losses.length > 0 ? [] : applicationCauses(finding)
+}
+
+function knownIssueCauses(id: string, plan: Plan): Cause[] {
+  const issue: KnownIssue | undefined = KNOWN_ISSUES.find(one => one.id === id)
+  if (issue === undefined) return []
+  const needs = needsOf(plan)
+  const settings = needs === undefined || needs.isFragile === true ? [] : needs.settings
+  const upstream = `Kafka has this issue itself. Upstream: ${upstreamStatus(issue.upstream, name => name)}.`
+  const avoid = settings.map(({ name, standard }) => `\`${name}=${standard}\``).join(' or ')
+  const fix =
+    avoid === '' ? `${upstream} No setting is known to avoid it.` : `This run does not fail with ${avoid}. ${upstream}`
+  return [{ ...causeOf('known-issue', `${id}: ${issue.mechanism}`, { issue: id }), fix }]
+}
+
+const defectCauses = ({ defects }: Plan): Cause[] =>
+  DEFECTS.filter(({ id }) => defects.some(one => one === id)).map(({ id, mechanism, fixedIn }) => ({
+    ...causeOf('enabled-defect', `The trial has the defect ${id} switched on. ${mechanism}`, { defect: id }),
+    ...(fixedIn !== '' && { fix: `The release that has fixed it is ${fixedIn}.` }),
+  }))
+
+function zombieCauses({ finding, plan }: KafkaRun): Cause[] {
+  const lacksMetadata = plan.clients.some(client => client.kind === 'app' && client.withoutGroupMetadata === true)
+  if (!lacksMetadata || !['duplicate-output', 'fenced-commit'].includes(finding.anomaly)) return []
+  const text =
+    "The application sends only the group's id with the offsets of a transaction. The coordinator therefore accepts " +
+    'them from an instance that has lost its partitions.'
+  return [causeOf('no-group-metadata', text, {})]
+}
+
+function lossCauses({ finding, config, marks }: KafkaRun): Cause[] {
+  const { acks, minInsyncReplicas, replicationFactor, lossyCrashes } = config
+  const causes: Cause[] = []
+  if (acks !== -1 && finding.guarantee !== 'read-stays' && finding.guarantee !== 'monotonic-end') {
+    const text =
+      acks === 0
+        ? 'With acks=0 a send succeeds as soon as it is written to the connection, whatever becomes of the record.'
+        : 'With acks=1 the leader acknowledges a record before any follower has it. A new leader then lacks it.'
+    causes.push(causeOf('acknowledged-unreplicated', text, { acks }))
+  }
+  if (config.uncleanLeaderElection && (marks['unclean-election'] ?? 0) > 0) {
+    const text =
+      'With unclean.leader.election.enable=true, a replica outside the ISR became the leader. It lacked committed ' +
+      'records, and the other replicas removed them too.'
+    causes.push(causeOf('unclean-election', text, {}))
+  }
+  if (lossyCrashes > lossBudget(config) && (marks['lossy-crash-bytes-dropped'] ?? 0) > 0) {
+    const copies = Math.min(minInsyncReplicas, replicationFactor)
+    const text =
+      `With min.insync.replicas=${minInsyncReplicas} and ${replicationFactor} as replication factor, a record may be ` +
+      `acknowledged when ${copies === 1 ? 'only the leader has' : `${copies} brokers have`} it, and Kafka does not ` +
+      'sync it to disk first. Such a broker lost its unsynced writes.'
+    causes.push(causeOf('too-few-copies', text, { minInsyncReplicas, replicationFactor }))
+  }
+  return causes
+}
+
+function retryCauses({ finding, config }: KafkaRun): Cause[] {
+  if (config.idempotence || config.acks === 0) return []
+  const text =
+    finding.guarantee === 'no-duplicate'
+      ? 'Without idempotence, a broker cannot tell a retry from a new batch, and appends it again.'
+      : 'Without idempotence, a broker appends batches as they come, also a retried one after a later one.'
+  return [causeOf('retry-without-idempotence', text, { maxInFlight: config.maxInFlight })]
+}
+
+function applicationCauses({ anomaly }: Finding): Cause[] {
+  switch (anomaly) {
+    case 'duplicate-output':
+    case 'repeated-delivery': {
+      const text = 'The record was delivered, but not yet committed or acknowledged, so Kafka delivered it again.'
+      return [causeOf('at-least-once', text, {})]
+    }
+    case 'missing-output':
+      return [causeOf('commit-before-work', 'The application commits an offset before it writes the output.', {})]
+    case 'aborted-read': {
+      const text = "The consumer has isolation.level=read_uncommitted, which is Kafka's default."
+      return [causeOf('read-uncommitted', text, {})]
+    }
+    default:
+      return []
+  }
+}

@@ -1,0 +1,64 @@
+/**
+ * `npm run needs -- [ID...]`: finds out what each known issue of Kafka needs. It shrinks a stored plan that shows the
+ * issue, with its settings, and writes what is left into the catalogue.
+ */
+import { readFileSync, writeFileSync } from 'node:fs'
+import { fileURLToPath } from 'node:url'
+import type { Finding } from '../checkers/contract.ts'
+import { ISSUE_NEEDS } from '../src/config/known-issues/generated/needs.ts'
+import type { IssueNeeds } from '../src/config/known-issues/known-issue.ts'
+import { KNOWN_ISSUES, type KnownIssue } from '../src/config/known-issues/known-issues.ts'
+import { KINDS_OF_NEEDS, kindOfNeeds, needsText } from '../src/config/needs.ts'
+import { needsOf } from '../src/plan/needs.ts'
+import { runAttributed } from '../src/trial/attribution/attribute-findings.ts'
+import { isOfMonitor } from '../src/trial/confirm/same-finding.ts'
+import { readPlanFile } from '../src/trial/input/plan-file.ts'
+import { shrinkFailure } from '../src/trial/shrink-failure.ts'
+import { findWorkload } from '../workloads/index.ts'
+
+const FILE = fileURLToPath(new URL('../src/config/known-issues/generated/needs.ts', import.meta.url))
+/** Most stored plans are small already, so most executions go to the settings. */
+const BUDGETS = { shrinkBudget: 250, settingsBudget: 220 }
+
+async function needsIn(name: string, id: string): Promise<IssueNeeds | undefined> {
+  const { plan } = readPlanFile(fileURLToPath(new URL(`../test/corpus/${name}.trial.json`, import.meta.url)))
+  const workload = findWorkload(plan.workload)!
+  const result = await runAttributed(plan, workload, { coverage: false })
+  const own = result.findings.filter(({ known }) => known?.mend === id)
+  const finding: Finding | undefined = own.find(one => !isOfMonitor(one)) ?? own[0]
+  if (finding === undefined) return undefined
+  const options = { ...BUDGETS, coverage: false, keepsServers: true }
+  const needs = needsOf((await shrinkFailure({ plan, workload, result, finding }, options)).plan)
+  return needs && { ...needs, plan: name, anomalies: [...new Set(own.map(({ anomaly }) => anomaly))].sort() }
+}
+
+const rankOf = (needs: IssueNeeds): number => KINDS_OF_NEEDS.indexOf(kindOfNeeds(needs))
+
+/** Of several plans, the one that needs least counts. */
+async function leastNeedsOf({ id, plans = [] }: KnownIssue): Promise<IssueNeeds | undefined> {
+  let least: IssueNeeds | undefined
+  for (const name of plans) {
+    const needs = await needsIn(name, id)
+    if (needs !== undefined && (least === undefined || rankOf(needs) < rankOf(least))) least = needs
+    if (least !== undefined && rankOf(least) === 0) break
+  }
+  return least
+}
+
+const wanted = process.argv.slice(2)
+const foreign = wanted.find(id => !KNOWN_ISSUES.some(issue => issue.id === id))
+if (foreign !== undefined) {
+  console.error(`error: there is no known issue '${foreign}'\nhint: \`trial list fixes\` names them`)
+  process.exit(64)
+}
+const all = { ...ISSUE_NEEDS }
+const issues: readonly KnownIssue[] = KNOWN_ISSUES
+for (const issue of issues.filter(({ id, plans }) => plans && (wanted.length === 0 || wanted.includes(id)))) {
+  const needs = await leastNeedsOf(issue)
+  console.log(`${issue.id}: ${needs === undefined ? 'FAILED: shrinking has reached its budget' : needsText(needs)}`)
+  if (needs === undefined) process.exitCode = 1
+  else all[issue.id] = needs
+  const sorted = Object.fromEntries(issues.flatMap(({ id }) => (id in all ? [[id, all[id]]] : [])))
+  const head = readFileSync(FILE, 'utf8').split(' = ')[0]
+  writeFileSync(FILE, `${head} = ${JSON.stringify(sorted, null, 2)}\n`)
+}

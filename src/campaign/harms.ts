@@ -1,0 +1,30 @@
+/** What an anomaly means for the records of a user, in the words of `trial guarantees`. */
+
+export type Harm = 'loss' | 'duplicate' | 'reorder' | 'aborted'
+
+const ENTRIES: Readonly<Record<string, readonly [Harm, words: string]>> = {
+  'unconfirmed-loss': ['loss', 'a record is lost without an error'],
+  'lost-write': ['loss', 'an acknowledged record is lost'],
+  unseen: ['loss', 'an acknowledged record is lost'],
+  'vanished-read': ['loss', 'a record that was read disappears'],
+  'inconsistent-offsets': ['loss', 'one offset holds two records'],
+  'leader-completeness': ['loss', 'a leader lacks a committed record'],
+  'candidate-completeness': ['loss', 'a replica that may be elected lacks a committed record'],
+  'poll-skip': ['loss', 'a consumer skips a record'],
+  'int-poll-skip': ['loss', 'a consumer skips a record'],
+  'missing-output': ['loss', 'an input is never processed'],
+  duplicate: ['duplicate', 'a record is written twice'],
+  'duplicate-output': ['duplicate', 'an input is processed twice'],
+  'repeated-delivery': ['duplicate', 'a record is delivered twice'],
+  'fenced-commit': ['duplicate', 'a zombie commits its offsets'],
+  reorder: ['reorder', 'records are out of order'],
+  'nonmonotonic-poll': ['reorder', 'a consumer goes back'],
+  'aborted-read': ['aborted', 'an aborted record is read'],
+  'torn-transaction': ['aborted', 'only a part of a transaction is read'],
+  'two-outcomes': ['aborted', 'a transaction is both committed and aborted'],
+}
+
+/** Undefined: the anomaly does none of these harms, as a stall or a wrong state inside a broker. */
+export const harmOf = (anomaly: string): Harm | undefined => ENTRIES[anomaly]?.[0]
+
+export const anomalyWords = (anomaly: string): string => ENTRIES[anomaly]?.[1] ?? anomaly

@@ -1,0 +1,58 @@
+/** What a shrunk plan needs beside its faults: settings other than Kafka's defaults, and an administrator. */
+import { changedSettingsOf } from '../config/plan-settings.ts'
+import { DEFAULT_PRODUCER_CONFIG } from '../config/client.ts'
+import type { NeededSetting, Needs } from '../config/needs.ts'
+import type { PlanOperation } from '../config/workload.ts'
+import { definitionOf } from '../nemesis/fault.ts'
+import type { Plan } from './plan.ts'
+
+const OF_ADMINISTRATOR: ReadonlySet<PlanOperation['f']> = new Set([
+  'create-topic',
+  'delete-topic',
+  'recreate-topic',
+  'alter-config',
+  'create-partitions',
+  'delete-records',
+  'reassign',
+  'elect-leader',
+])
+
+/** @returns undefined if shrinking has not tested the settings of this plan */
+export function needsOf(plan: Plan): Needs | undefined {
+  if (plan.needs === undefined) return undefined
+  const changed = changedSettingsOf(plan)
+  const settings = plan.needs.settings.flatMap((name): NeededSetting[] => {
+    const texts = changed.filter(one => one.name === name).map(one => one.texts())
+    const value = [...new Set(texts.map(([text]) => text))].join(' and ')
+    return texts.length === 0 ? [] : [{ name, value, standard: texts[0]![1] }]
+  })
+  const faults = plan.faults.filter(({ isMoment }) => isMoment !== true).map(({ action }) => action.kind)
+  const actions = [
+    ...plan.operations.map(({ f }) => f).filter(f => OF_ADMINISTRATOR.has(f)),
+    ...faults.filter(kind => definitionOf(kind).needs.includes('admin')),
+  ]
+  const misconfiguration = misconfigurationOf(plan, settings)
+  return {
+    settings,
+    actions: [...new Set(actions)],
+    ...(plan.needs.hasShortTimeouts && { hasShortTimeouts: true }),
+    ...(plan.needs.isFragile && { isFragile: true }),
+    ...(misconfiguration !== undefined && { misconfiguration }),
+  }
+}
+
+/** From the descriptions of Kafka's settings: the first should be at least the second. */
+const ADVICE = [
+  { name: 'producer.id.expiration.ms', least: 'delivery.timeout.ms', ms: DEFAULT_PRODUCER_CONFIG.deliveryTimeoutMs },
+] as const
+
+function misconfigurationOf(plan: Plan, needed: readonly NeededSetting[]): string | undefined {
+  const valuesOf = (name: string): number[] =>
+    changedSettingsOf(plan).flatMap(one => (one.name === name ? Number(one.value) : []))
+  const broken = ADVICE.find(({ name, least, ms }) => {
+    const others = valuesOf(least)
+    const longestMs = others.length === 0 ? ms : Math.max(...others)
+    return needed.some(one => one.name === name) && valuesOf(name).some(value => value < longestMs)
+  })
+  return broken && `Kafka's manual advises a ${broken.name} of at least ${broken.least}`
+}

@@ -1,0 +1,163 @@
+/**
+ * Shrinks the settings of a failing plan toward Kafka's defaults. Most timeouts of a plan are short only to save time,
+ * so they are restored together, while the times of its operations and faults grow with them.
+ */
+import { groupBy } from '../../base/group-by.ts'
+import type { GivenSettings } from '../../config/given-settings.ts'
+import { changedSettingsOf, mapSettings, type PlanSetting } from '../../config/plan-settings.ts'
+import type { Plan } from '../plan.ts'
+import { evenlySlower, redrawn, slowerPlans, withLongRecovery } from './slower-plans.ts'
+
+/** `other`: the run has the anomaly as another kind of finding, such as one that is allowed, or it has no verdict. */
+export type SettingsOutcome = 'same' | 'other' | 'gone'
+
+export interface SettingsOptions {
+  /** @returns undefined when no further run may be made */
+  readonly outcomeOf: (candidate: Plan) => Promise<SettingsOutcome | undefined>
+  /** These are tested, but never replaced. */
+  readonly given: GivenSettings | undefined
+  /** A user's code has timers of its own, which do not grow with the plan. */
+  readonly hasOwnTimers: boolean
+}
+
+const FEW_TRIES = 2
+/** Shrinking has tried none of these. */
+const OTHER_DRAWS = [1_001, 1_002, 1_003, 1_004]
+
+/** No plan saves time by a larger factor. A time that is shorter still, such as an expiry, is there for its own sake. */
+const MAX_SCALE = 2_000
+
+const isScaled = ({ isShortened, value, standard }: PlanSetting): boolean =>
+  isShortened && Number(value) * MAX_SCALE >= Number(standard)
+
+export class ShrinkingSettings {
+  /** The plan with the fewest changed settings that still fails. */
+  plan: Plan
+  /** A run was refused, so settings may be left that the failure does not need. */
+  isCutShort = false
+  private readonly options: SettingsOptions
+  /** Some shortened timeouts are left, of which it is not known which are needed. */
+  private keepsTimeouts = false
+  /** The plan fails with no other draw of its latencies. */
+  private isFragile = false
+  /** By plan, so that no run is repeated. */
+  private readonly outcomes = new Map<string, SettingsOutcome>()
+
+  constructor(plan: Plan, options: SettingsOptions) {
+    this.plan = plan
+    this.options = options
+  }
+
+  async shrink(): Promise<void> {
+    const { hasOwnTimers } = this.options
+    // The servers of a user's trial seldom matter, and each of its runs is slow.
+    if (hasOwnTimers && (await this.reset(this.namesWhere(() => true)))) return
+    await this.resetInHalves(this.namesWhere(one => !isScaled(one)))
+    this.keepsTimeouts = !(await this.restoreTimeouts(FEW_TRIES)) && (hasOwnTimers || !(await this.searchTimings()))
+    if (hasOwnTimers || this.namesWhere(this.isTested).length === 0) return
+    // A setting may only have shifted the timing, so that another broker leads or another message comes first.
+    const draws = await this.failingDraws()
+    for (const name of this.namesWhere(this.isTested)) {
+      if (await this.reset([name])) continue
+      for (const redraw of draws) if (await this.adopt(withDefaults(redrawn(this.plan, redraw), [name]))) break
+    }
+    this.isFragile = draws.length === 0
+  }
+
+  /** Other draws of the latencies with which the plan fails too. */
+  private async failingDraws(): Promise<number[]> {
+    const draws: number[] = []
+    for (const redraw of OTHER_DRAWS)
+      if (draws.length < this.wantedDraws() && (await this.outcomeOf(redrawn(this.plan, redraw))) === 'same')
+        draws.push(redraw)
+    return draws
+  }
+
+  /** Without random events, draws differ only in the placement of replicas and in the jitter of retries. */
+  private wantedDraws(): number {
+    const { latency, choices } = this.plan
+    return latency.kind === 'constant' && choices.mode === 'explicit' && choices.fired.length === 0 ? 1 : 2
+  }
+
+  /** A plan that fails with only one timing is lost by any change but one that slows everything down alike. */
+  private async searchTimings(): Promise<boolean> {
+    const isRobust = (await this.failingDraws()).length > 0
+    return (isRobust && (await this.restoreTimeouts(Infinity))) || this.restoreSomeTimeouts()
+  }
+
+  /** Tests each setting that is left. @returns undefined if not all could be tested */
+  async needs(): Promise<Plan['needs']> {
+    // A setting may become free when another one is reset, as idempotence does with acks=all.
+    for (let before: Plan | undefined; before !== this.plan;) {
+      before = this.plan
+      for (const name of this.namesWhere(this.isTested)) await this.reset([name])
+    }
+    const settings: string[] = []
+    const left = changedSettingsOf(this.plan, this.options.given).filter(this.isTested)
+    for (const name of new Set(left.map(one => one.name)))
+      if ((await this.outcomeOf(withDefaults(this.plan, [name]))) === 'gone') settings.push(name)
+    if (this.isCutShort) return undefined
+    const isFragile = this.isFragile && settings.length > 0
+    return { settings, ...(this.keepsTimeouts && { hasShortTimeouts: true }), ...(isFragile && { isFragile }) }
+  }
+
+  /** In a plan that is timed for short timeouts, each of them would seem to be needed. */
+  private readonly isTested = (setting: PlanSetting): boolean =>
+    !this.keepsTimeouts || !isScaled(setting) || setting.isGiven
+
+  /** @returns false if the failure is lost as soon as the plan is slower */
+  private async restoreSomeTimeouts(): Promise<boolean> {
+    const { plan, options } = this
+    const [slowest] = evenlySlower(plan, options.given).slice(-1)
+    if (slowest !== undefined && !(await this.adopt(slowest))) return false
+    await this.resetInHalves(this.namesWhere(isScaled))
+    await this.restoreTimeouts(FEW_TRIES)
+    return true
+  }
+
+  /** Settings of one name stay or go together. */
+  private namesWhere(isWanted: (setting: PlanSetting) => boolean): string[] {
+    return [...groupBy(changedSettingsOf(this.plan, this.options.given), ({ name }) => name)]
+      .filter(([, same]) => isWanted(same[0]!) && !same.some(({ isGiven }) => isGiven))
+      .map(([name]) => name)
+  }
+
+  private async resetInHalves(names: readonly string[]): Promise<void> {
+    if (names.length === 0 || (await this.reset(names)) || names.length === 1) return
+    const half = Math.ceil(names.length / 2)
+    await this.resetInHalves(names.slice(0, half))
+    await this.resetInHalves(names.slice(half))
+  }
+
+  private async restoreTimeouts(tries: number): Promise<boolean> {
+    const names = this.namesWhere(isScaled)
+    if (names.length === 0) return true
+    for (const plan of [this.plan, ...slowerPlans(this.plan, this.options.given).slice(0, tries)])
+      if (await this.adopt(withDefaults(plan, names))) return true
+    return false
+  }
+
+  private reset(names: readonly string[]): Promise<boolean> {
+    return this.adopt(withDefaults(this.plan, names))
+  }
+
+  private async adopt(candidate: Plan): Promise<boolean> {
+    const isSame = (await this.outcomeOf(candidate)) === 'same'
+    if (isSame) this.plan = candidate
+    return isSame
+  }
+
+  private async outcomeOf(candidate: Plan): Promise<SettingsOutcome | undefined> {
+    const key = JSON.stringify(candidate)
+    const outcome = this.outcomes.get(key) ?? (this.isCutShort ? undefined : await this.options.outcomeOf(candidate))
+    if (outcome === undefined) this.isCutShort = true
+    else this.outcomes.set(key, outcome)
+    return outcome
+  }
+}
+
+export function withDefaults({ unusual: _, ...plan }: Plan, names: readonly string[]): Plan {
+  const isSlower = changedSettingsOf(plan).some(({ name, isShortened }) => isShortened && names.includes(name))
+  const reset = mapSettings(plan, ({ name, value, standard }) => (names.includes(name) ? standard : value))
+  return isSlower ? withLongRecovery(reset) : reset
+}
