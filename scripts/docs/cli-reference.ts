@@ -6,21 +6,25 @@ import { markdownTable } from '../../src/cli/table.ts'
 import { anchorOf } from './markdown.ts'
 
 export async function cliReference(): Promise<string> {
-  const commands: Command[] = []
-  for (const { usage, describes, load } of COMMANDS) {
+  const byTask = new Map<string, Command[]>()
+  for (const { usage, task, describes, load } of COMMANDS) {
     const command = new Command('trial').command(usage).description(describes)
     const define = await load()
     define(command)
-    commands.push(...(command.commands.length === 0 ? [command] : command.commands))
+    byTask.set(task, [...(byTask.get(task) ?? []), ...(command.commands.length === 0 ? [command] : command.commands)])
   }
   const common = withCommonFlags(new Command()).options
-  const index = commands.map(one => [`[\`${nameOf(one)}\`](#${anchorOf(nameOf(one))})`, escaped(one.description())])
   return [
-    markdownTable(['command', 'what it does'], index).join('\n'),
+    ...[...byTask].flatMap(([task, commands]) => [`**${task}**`, indexTable(commands)]),
     '## Options of every command',
     ...optionTables(common),
-    ...commands.flatMap(command => section(command, common)),
+    ...[...byTask.values()].flat().flatMap(command => section(command, common)),
   ].join('\n\n')
+}
+
+function indexTable(commands: readonly Command[]): string {
+  const rows = commands.map(one => [`[\`${nameOf(one)}\`](#${anchorOf(nameOf(one))})`, escaped(one.description())])
+  return markdownTable(['command', 'what it does'], rows).join('\n')
 }
 
 const nameOf = (command: Command): string =>

@@ -1,4 +1,4 @@
-/** The names that `trial list` takes, in a file of their own: `trial --help` prints them without loading the lists. */
+/** The names that `trial list` takes, in a file of their own: its description has them without loading the lists. */
 export const LIST_NAMES = [
   'workloads',
   'faults',

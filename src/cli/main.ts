@@ -3,12 +3,12 @@
  * `trial`: entry point of the command line. Each command has a file in `commands/`; exit codes are in `exit-code.ts`.
  */
 import { Command, CommanderError } from 'commander'
-import { COMMANDS } from './commands/index.ts'
+import { COMMANDS, layOutProgramHelp } from './commands/index.ts'
 import { commandName, trialCommand, withCommandName } from '../artifacts/shell-command.ts'
 import { arrangeWords } from './arrange-words.ts'
 import { useCompileCache } from './compile-cache.ts'
 import { packageVersion, withCommonFlags } from './command-context.ts'
-import { EXIT_CODE_MEANINGS, ExitCode } from '../base/exit-code.ts'
+import { ExitCode } from '../base/exit-code.ts'
 import { leave, reportStrayErrors } from './leave.ts'
 import { finalExitCode, print } from './output.ts'
 import { hideCredentials, withoutCredentials } from './redis-credentials.ts'
@@ -22,12 +22,6 @@ const program = new Command(commandName())
     writeOut: text => print(withCommandName(text)),
     outputError: (text, write) => write(withoutCredentials(text)),
   })
-  .addHelpText(
-    'after',
-    `\nExit codes:\n${Object.entries(EXIT_CODE_MEANINGS)
-      .map(([code, meaning]) => `  ${code.padStart(3)}  ${meaning}`)
-      .join('\n')}\n`,
-  )
   .exitOverride()
 
 reportStrayErrors()
@@ -38,13 +32,14 @@ const [first, second] = words.filter(word => !word.startsWith('-'))
 const called = first === 'help' ? second : first
 if (called !== undefined) useCompileCache()
 // Every command is listed in the help, but only the called command is loaded, so that `trial` starts quickly.
-for (const { usage, describes, isGroup = false, load } of COMMANDS) {
-  const command = program.command(usage).description(describes)
+for (const { usage, task, describes, summary = describes, isGroup = false, load } of COMMANDS) {
+  const command = program.command(usage).description(describes).summary(summary).helpGroup(`${task}:`)
   if (!isGroup) withCommonFlags(command)
   if (command.name() === called) (await load())(command)
   for (const each of [command, ...command.commands])
     each.exitOverride().showHelpAfterError(`hint: see ${trialCommand(command.name(), '--help')}`)
 }
+layOutProgramHelp(program)
 
 try {
   await program.parseAsync(arrangeWords(program, words), { from: 'user' })

@@ -194,16 +194,6 @@ describe('the choice of trials', () => {
   })
 })
 
-describe('help', () => {
-  it('lists every exit code', LONG, async () => {
-    const [help] = await all(cwd, ['--help'])
-    const { code, stdout } = help
-    expect(code).toBe(0)
-    for (const [number, meaning] of Object.entries(EXIT_CODE_MEANINGS))
-      expect(stdout).toContain(`${number.padStart(3)}  ${meaning}`)
-  })
-})
-
 describe('exit codes', () => {
   it('outrank one another: 70, 1, 3, 2, 74, 4, 0', () => {
     const order = [

@@ -22,6 +22,7 @@ import { type CommonFlags, runAction } from '../command-context.ts'
 import { ExitCode } from '../../base/exit-code.ts'
 import { onInterrupt } from '../interrupt.ts'
 import type { CliOutput } from '../output.ts'
+import { addShortHelp, type ShortHelp } from '../short-help.ts'
 import { amongNames, ValueOption } from '../value-option.ts'
 import { duration, oneOf, wholeNumber } from '../suggest.ts'
 
@@ -46,6 +47,24 @@ interface CheckFlags extends CommonFlags, KafkaFlags {
   readonly total?: string
   readonly accounts?: string[]
   readonly negativeBalances?: boolean
+}
+
+const SHORT_HELP: ShortHelp = {
+  options: [
+    ['--checker', `what to look for, such as list-append or bank; default: ${DEFAULT_CHECKER}`],
+    ['--model', 'check linearizability for this data type, such as register or fifo-queue'],
+    '--consistency-model',
+    '--acks',
+    '--isolation',
+    '--time',
+    '--report',
+    '--json',
+  ],
+  examples: [
+    'history.jsonl --acks 1',
+    'history.edn --model cas-register --report history.html',
+    'history.edn --checker list-append',
+  ],
 }
 
 const EXAMPLES = `
@@ -106,9 +125,8 @@ export function defineCheck(command: Command): void {
       .option('--total <N>', 'bank: total of all balances; default: the total that most reads show')
       .option('--accounts <NAME...>', 'bank: names of the accounts; default: the accounts that most reads show')
       .option('--negative-balances', 'bank: accounts may be overdrawn'),
-  )
-    .addHelpText('after', EXAMPLES)
-    .action((path: string, flags: CheckFlags) => runAction(flags, output => check(path, flags, output)))
+  ).action((path: string, flags: CheckFlags) => runAction(flags, output => check(path, flags, output)))
+  addShortHelp(command, SHORT_HELP, EXAMPLES)
 }
 
 async function check(path: string, flags: CheckFlags, output: CliOutput): Promise<ExitCode> {

@@ -35,6 +35,7 @@ import { findRun, foldersOfRuns, type NamedRun, noteSimulated, reproductionOf } 
 import { checkSeedFlags, originOfFlags, type SeedFlags, withSeedFlags } from '../seed-flags.ts'
 import { isExperimentToken, isToken } from '../../base/token-form.ts'
 import { type ServiceFlags, typedService, withServiceFlags, wordsBehindDashes } from '../service-flags.ts'
+import { addShortHelp, type ShortHelp } from '../short-help.ts'
 import { isSwitchedOn } from '../../campaign/request/switches.ts'
 import { showUntil, stepThrough } from '../step/look-at-run.ts'
 import { virtualTime, wholeNumber } from '../suggest.ts'
@@ -53,7 +54,29 @@ interface ReplayFlags extends CommonFlags, ClusterBugFlags, ServiceFlags, SeedFl
   readonly whatIf?: string
 }
 
+const SHORT_HELP: ShortHelp = {
+  options: [
+    '--until',
+    '--step',
+    '--inspect-brk',
+    ['--fix', 'correct known issues of Kafka, such as KAFKA-14359'],
+    '--exact',
+    '--write',
+    '--workload',
+    '--out',
+    '--config',
+  ],
+  examples: ['latest', 'latest --until 2.4s', 'latest --inspect-brk'],
+}
+
+const EXIT_CODES = `
+Exit code 1: the anomaly of the token or file occurs again. 2: no verdict, or a pinned fault cannot fire.
+3: the run differs from the recorded run.
+With --until or --step the exit code is 0, or 3.
+`
+
 export function defineReplay(command: Command): void {
+  addShortHelp(command, SHORT_HELP, EXIT_CODES)
   withSeedFlags(withServiceFlags(takesRuns(command)))
     .allowExcessArguments(wordsBehindDashes().length > 0)
     .option('--out <DIR>', 'where reports go', DEFAULT_OUT)
@@ -70,12 +93,6 @@ export function defineReplay(command: Command): void {
     .option('--until <TIME>', 'show the cluster at a virtual time, such as 2.4s or 2400ms; writes no report')
     .option('--step', 'go from event to event and look at the cluster; h lists the commands; writes no report')
     .addOption(inspectOption())
-    .addHelpText(
-      'after',
-      '\nExit code 1: the anomaly of the token or file occurs again. 2: no verdict, or a pinned fault cannot fire.\n' +
-        '3: the run differs from the recorded run.\n' +
-        'With --until or --step the exit code is 0, or 3.\n',
-    )
     .action((input: string, flags: ReplayFlags) =>
       runAction(flags, async output => {
         // `--` may also stand before the name of the run.

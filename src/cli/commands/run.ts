@@ -27,6 +27,7 @@ import { loadWorkloads } from '../load-workloads.ts'
 import { hasServiceFlags, SERVICE_FLAGS, typedService, withServiceFlags, wordsBehindDashes } from '../service-flags.ts'
 import { amongNames, ValueOption } from '../value-option.ts'
 import { groupOptions, type OptionGroups } from '../option-groups.ts'
+import { addShortHelp, type ShortHelp } from '../short-help.ts'
 import { isSimulated } from '../../campaign/request/command-settings.ts'
 import { checkRequest, runRequest } from '../../campaign/run-request.ts'
 
@@ -62,6 +63,36 @@ const GROUPS: OptionGroups = {
   'Long campaigns:': ['--jobs', '--redis', '--shard', '--resume', '--search', '--corpus', '--save-corpus'],
   'Settings:': ['--config', '--profile', '--print-config', '--list'],
 }
+
+const SHORT_HELP: ShortHelp = {
+  options: [
+    '--seeds',
+    '--time',
+    '--until-failure',
+    '--seed',
+    '--watch',
+    ['--faults', 'which faults, such as crash,partition; all or none'],
+    '--feed',
+    '--writes',
+    ['--isolate', 'run that command in a network namespace of its own'],
+    ['--reporter', 'pretty, json, junit and others; NAME=PATH writes a file'],
+    '--jobs',
+    '--config',
+  ],
+  examples: [
+    '--seeds 1000',
+    '--time 10m --reporter pretty junit=results.xml',
+    '--isolate --feed orders --writes shipments -- java -jar app.jar',
+  ],
+}
+
+const EXAMPLES = `
+Examples:
+  ${trialCommand('run', '--seeds', '1000')}
+  ${trialCommand('run', 'produce-consume', '--defect', 'KAFKA-7128', '--until-failure')}
+  ${trialCommand('run', '--isolate', '--feed', 'orders', '--writes', 'shipments', '--', 'java', '-jar', 'app.jar')}
+  ${trialCommand('run', '--profile', 'ci', '--reporter', 'junit=results.xml')}
+`
 
 export function defineRun(command: Command): void {
   command.registeredArguments[0]!.description =
@@ -117,21 +148,11 @@ export function defineRun(command: Command): void {
     .option('--watch', 'run again when the service or its config changes, failed trials first')
     .option('--list', 'print the trials without running them')
     .option('--print-config', 'print the merged settings without running trials')
-    .addHelpText(
-      'after',
-      `\nExamples:\n${[
-        trialCommand('run', '--seeds', '1000'),
-        trialCommand('run', 'produce-consume', '--defect', 'KAFKA-7128', '--until-failure'),
-        trialCommand('run', '--isolate', '--feed', 'orders', '--writes', 'shipments', '--', 'java', '-jar', 'app.jar'),
-        trialCommand('run', '--profile', 'ci', '--reporter', 'junit=results.xml'),
-      ]
-        .map(line => `  ${line}\n`)
-        .join('')}`,
-    )
     .action((names: string[], flags: RunFlags) =>
       repeatIfWatched(() => runAction(flags, output => run(command, names, flags, output))),
     )
   groupOptions(command, GROUPS)
+  addShortHelp(command, SHORT_HELP, EXAMPLES)
 }
 
 /** What follows `--` is a command, unless it only names workloads. */

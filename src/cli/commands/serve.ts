@@ -16,6 +16,36 @@ import type { ExitCode } from '../../base/exit-code.ts'
 import type { CliOutput } from '../output.ts'
 import { runSession } from '../serve/run-session.ts'
 import { type ServeFlags, serveRequestOf } from '../serve/serve-request.ts'
+import { addShortHelp, type ShortHelp } from '../short-help.ts'
+
+const SHORT_HELP: ShortHelp = {
+  options: [
+    '--port',
+    ['--topic', 'a topic to begin with, NAME or NAME:PARTITIONS'],
+    ['--server', 'a broker setting, such as min.insync.replicas=1'],
+    '--nodes',
+    '--faults',
+    '--fault-rate',
+    '--seed',
+    '--strict',
+  ],
+  examples: ['--topic orders:6', '--port 0 -- npm test', '--faults crash,partition --seed 7 -- go test ./...'],
+  note: 'The command finds the brokers in KAFKA_BOOTSTRAP_SERVERS.',
+}
+
+const DETAILS = `
+The command finds the brokers in KAFKA_BOOTSTRAP_SERVERS, and the address for requests in KAFKA_TRIAL_CONTROL:
+  curl -X POST "$KAFKA_TRIAL_CONTROL/faults/crash?target=leader&topic=orders&for=5s"
+
+Examples:
+  ${trialCommand('serve')}
+  ${trialCommand('serve', '--port', '0', '--', 'npm', 'test')}
+  ${trialCommand('serve', '--faults', 'crash,partition', '--seed', '7', '--', 'go', 'test', './...')}
+  ${trialCommand('serve', '--topic', 'orders:6', '--server', 'min.insync.replicas=1', '--', 'pytest')}
+
+Exit code: that of the command. 1: the command succeeded, but an acknowledged record was lost.
+2: no client sent a request. The verdict is about the cluster, not about your service.
+`
 
 export function defineServe(command: Command): void {
   const collect = (value: string, earlier: readonly string[]): string[] => [...earlier, value]
@@ -48,23 +78,8 @@ export function defineServe(command: Command): void {
     .option('--strict', 'fail for what the configuration allows, too, such as records lost with acks=1')
     .addOption(clusterBugOption())
     .option('--out <DIR>', 'where the report goes', DEFAULT_OUT)
-    .addHelpText(
-      'after',
-      `
-The command finds the brokers in KAFKA_BOOTSTRAP_SERVERS, and the address for requests in KAFKA_TRIAL_CONTROL:
-  curl -X POST "$KAFKA_TRIAL_CONTROL/faults/crash?target=leader&topic=orders&for=5s"
-
-Examples:
-  ${trialCommand('serve')}
-  ${trialCommand('serve', '--port', '0', '--', 'npm', 'test')}
-  ${trialCommand('serve', '--faults', 'crash,partition', '--seed', '7', '--', 'go', 'test', './...')}
-  ${trialCommand('serve', '--topic', 'orders:6', '--server', 'min.insync.replicas=1', '--', 'pytest')}
-
-Exit code: that of the command. 1: the command succeeded, but an acknowledged record was lost.
-2: no client sent a request. The verdict is about the cluster, not about your service.
-`,
-    )
     .action((words: string[], flags: ServeFlags) => runAction(flags, output => serve(words, flags, output)))
+  addShortHelp(command, SHORT_HELP, DETAILS)
 }
 
 async function serve(words: readonly string[], flags: ServeFlags, output: CliOutput): Promise<ExitCode> {
