@@ -16,7 +16,7 @@ import type { Fault, Trigger } from '../src/nemesis/fault.ts'
 import { FAULT_FAMILIES } from '../src/nemesis/fault.ts'
 import { faultFor } from '../src/nemesis/in-zookeeper-mode.ts'
 import { inZooKeeperMode } from '../src/plan/cluster-of.ts'
-import { settleBoundMs } from '../src/plan/generate-plan.ts'
+import { settleBoundMs } from '../src/plan/recovery-time.ts'
 import { PLAN_FORMAT, type Plan } from '../src/plan/plan.ts'
 import { rootOf } from '../src/plan/seed-random.ts'
 

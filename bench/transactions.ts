@@ -5,7 +5,7 @@
  * standard number.
  */
 import type { ClientSpec, PlanOperation } from '../src/config/workload.ts'
-import { settleBoundMs } from '../src/plan/generate-plan.ts'
+import { settleBoundMs } from '../src/plan/recovery-time.ts'
 import type { Plan } from '../src/plan/plan.ts'
 import { runPlan } from '../src/trial/run-plan.ts'
 import { copyExactlyOnce } from '../workloads/pipeline-workload.ts'

@@ -9,7 +9,6 @@ import fc, { type Random } from 'fast-check'
 import { US_PER_MS } from '../base/time.ts'
 import { BUGGIFY_SITES, type BuggifySite } from '../config/buggify.ts'
 import type { ServerConfig } from '../config/cluster.ts'
-import { zookeeperSettings } from '../config/zookeeper.ts'
 import { keepGiven } from './keep-given.ts'
 import { faultFor } from '../nemesis/in-zookeeper-mode.ts'
 import { type AllScenarios, generateScenarios, NO_SCENARIOS } from './scenarios/generate-scenarios.ts'
@@ -19,7 +18,8 @@ import { type DrawnPlan, withFaultsChanged, withPrelude } from './scenarios/prel
 import type { GenerateOptions } from './generate-options.ts'
 import { type LatencyModel, PLAN_FORMAT, type Plan, type PlanTiming } from './plan.ts'
 import { drawBasis, type PlanBasis, type WorkloadGenerator } from './plan-basis.ts'
-import { planInProportion } from './proportions.ts'
+import { inProportion } from './proportions.ts'
+import { settleBoundMs, withLongRecovery } from './recovery-time.ts'
 import { FEW_EMPTY_RECORDS, needsEmptyRecords, savingsOf } from './savings.ts'
 import { drawOne, rootOf } from './seed-random.ts'
 import { withDeployment } from './service/deployment.ts'
@@ -86,7 +86,7 @@ export function drawPlan(seed: string, options: GenerateOptions, workload: Workl
   }
   const deployed = workload.isService === true ? withDeployment(withFeeding(plan, basis), basis) : plan
   const operations = workload.input?.generate(deployed.operations, rootKey) ?? deployed.operations
-  const timed = options.inProportion === true ? planInProportion(deployed) : deployed
+  const timed = options.inProportion === true ? withLongRecovery(inProportion(deployed), deployed) : deployed
   const complete = keepGiven({ ...timed, operations }, workload.given)
   const drawn = scenarios.preludes.reduce(withPrelude, { plan: complete, schedule })
   return withFaultsChanged(drawn, fault => faultFor(cluster, fault))
@@ -163,29 +163,4 @@ function timingOf({ workload, options, cluster, shape, draft }: PlanBasis, scena
     // A length that the user has asked for is kept.
     ...(savingsOf(workload).endsWhenIdle && options.chaosMs === 0 ? { endsWhenIdle: true } : {}),
   }
-}
-
-/**
- * Two elections of the ensemble, after which every session has its full time again; the expiry of the controller's
- * session; and the timeout of a request that its queue has dropped.
- */
-function zookeeperFailoverMs(server: ServerConfig): number {
-  const { tickTimeMs, initLimit, syncLimit, maxNotificationIntervalMs, sessionTimeoutMs, controllerSocketTimeoutMs } =
-    zookeeperSettings(server)
-  const election = (syncLimit + initLimit) * tickTimeMs + maxNotificationIntervalMs
-  return 2 * election + sessionTimeoutMs + 2 * tickTimeMs + controllerSocketTimeoutMs
-}
-
-/**
- * Longest time from the end of the faults until the cluster has settled and all its records have been read: the sum of
- * the timeouts that may have to expire one after another.
- */
-export function settleBoundMs(server: ServerConfig, deliveryTimeoutMs: number, requestTimeoutMs: number): number {
-  const election =
-    server.zookeeper === undefined
-      ? 4 * (server.quorumElectionTimeoutMs + server.quorumFetchTimeoutMs + server.quorumElectionBackoffMaxMs)
-      : zookeeperFailoverMs(server)
-  const registration = 2 * server.brokerSessionTimeoutMs + 4 * server.brokerHeartbeatIntervalMs
-  const replication = 4 * server.replicaLagTimeMaxMs + 2 * server.replicaSocketTimeoutMs
-  return 5_000 + election + registration + replication + deliveryTimeoutMs + 4 * requestTimeoutMs
 }

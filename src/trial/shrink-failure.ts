@@ -292,7 +292,9 @@ class ShrinkAttempt {
       ({ anomaly, guarantee }) =>
         anomaly === finding.anomaly || (guarantee !== null && guarantee === finding.guarantee),
     )
-    return isSeen || result.verdict === 'unknown' ? 'other' : 'gone'
+    // Another failure, such as a stall, may have ended the run before the anomaly could occur.
+    const isDecided = result.verdict === 'valid' || (result.verdict === 'invalid' && result.drained)
+    return isSeen || !isDecided ? 'other' : 'gone'
   }
 
   private async failsAlike(candidate: Plan): Promise<boolean> {

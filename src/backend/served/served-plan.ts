@@ -11,7 +11,7 @@ import {
 import type { TopicSpec } from '../../config/workload.ts'
 import { zookeeperSettings } from '../../config/zookeeper.ts'
 import { inZooKeeperMode } from '../../plan/cluster-of.ts'
-import { settleBoundMs } from '../../plan/generate-plan.ts'
+import { settleBoundMs } from '../../plan/recovery-time.ts'
 import { type LatencyModel, PLAN_FORMAT, type Plan } from '../../plan/plan.ts'
 import { RECORDING_FORMAT } from '../../plan/served-session.ts'
 import { rootOf } from '../../plan/seed-random.ts'

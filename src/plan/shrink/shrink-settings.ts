@@ -6,7 +6,8 @@ import { groupBy } from '../../base/group-by.ts'
 import type { GivenSettings } from '../../config/given-settings.ts'
 import { changedSettingsOf, mapSettings, type PlanSetting } from '../../config/plan-settings.ts'
 import type { Plan } from '../plan.ts'
-import { evenlySlower, redrawn, slowerPlans, withLongRecovery } from './slower-plans.ts'
+import { withLongRecovery } from '../recovery-time.ts'
+import { evenlySlower, redrawn, slowerPlans } from './slower-plans.ts'
 
 /** `other`: the run has the anomaly as another kind of finding, such as one that is allowed, or it has no verdict. */
 export type SettingsOutcome = 'same' | 'other' | 'gone'
@@ -27,8 +28,11 @@ const OTHER_DRAWS = [1_001, 1_002, 1_003, 1_004]
 /** No plan saves time by a larger factor. A time that is shorter still, such as an expiry, is there for its own sake. */
 const MAX_SCALE = 2_000
 
-const isScaled = ({ isShortened, value, standard }: PlanSetting): boolean =>
-  isShortened && Number(value) * MAX_SCALE >= Number(standard)
+/** It is only lowered to let groups have short sessions. */
+const LEAST_SESSION = 'group.min.session.timeout.ms'
+
+const isScaled = ({ name, isShortened, value, standard }: PlanSetting): boolean =>
+  isShortened && (Number(value) * MAX_SCALE >= Number(standard) || name === LEAST_SESSION)
 
 export class ShrinkingSettings {
   /** The plan with the fewest changed settings that still fails. */
@@ -157,7 +161,7 @@ export class ShrinkingSettings {
 }
 
 export function withDefaults({ unusual: _, ...plan }: Plan, names: readonly string[]): Plan {
-  const isSlower = changedSettingsOf(plan).some(({ name, isShortened }) => isShortened && names.includes(name))
+  const isSlower = changedSettingsOf(plan).some(one => isScaled(one) && names.includes(one.name))
   const reset = mapSettings(plan, ({ name, value, standard }) => (names.includes(name) ? standard : value))
-  return isSlower ? withLongRecovery(reset) : reset
+  return isSlower ? withLongRecovery(reset, plan) : reset
 }

@@ -8,10 +8,9 @@ import { brokersOf } from '../../config/cluster.ts'
 import type { GivenSettings } from '../../config/given-settings.ts'
 import { changedSettingsOf, mapSettings, type PlanSetting } from '../../config/plan-settings.ts'
 import type { Plan } from '../plan.ts'
+import { withLongRecovery } from '../recovery-time.ts'
 import { type FactorOf, stretched, withLongerGaps } from '../stretch.ts'
 
-/** Enough for all default timeouts of servers, groups and transactions to expire one after another. */
-const SETTLE_US = msToUs(1_200_000)
 /** After the last operation, a fault may still wait for its event, such as the first poll of a new group. */
 const TRIGGER_US = msToUs(10_000)
 const MAX_FACTOR = 100
@@ -52,12 +51,6 @@ export function evenlySlower(plan: Plan, given: GivenSettings | undefined): Plan
 
 export const redrawn = (plan: Plan, redraw: number): Plan => ({ ...withLossesEverywhere(plan), redraw })
 
-/** Without more time, a cluster with longer timeouts would seem to make no progress. */
-export const withLongRecovery = (plan: Plan): Plan => ({
-  ...plan,
-  timing: { ...plan.timing, settleUs: Math.max(plan.timing.settleUs, SETTLE_US) },
-})
-
 function factorsOf(plan: Plan): number[] {
   const shortened = changedSettingsOf(plan).filter(({ isShortened }) => isShortened)
   const ratioOf = (names: readonly string[]): number =>
@@ -84,5 +77,5 @@ function withLossesEverywhere(plan: Plan): Plan {
 function slowerBy(plan: Plan, given: GivenSettings | undefined, factor: number, chaosUs: Micros): Plan {
   const grown = ({ value, standard, isShortened, isGiven }: PlanSetting): unknown =>
     isShortened && !isGiven ? Math.min(Number(standard), factor * Number(value)) : value
-  return withLongRecovery({ ...mapSettings(plan, grown, given), timing: { ...plan.timing, chaosUs } })
+  return withLongRecovery({ ...mapSettings(plan, grown, given), timing: { ...plan.timing, chaosUs } }, plan)
 }

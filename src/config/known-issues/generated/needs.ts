@@ -121,6 +121,59 @@ export const ISSUE_NEEDS: Readonly<Record<string, IssueNeeds>> = {
       "vanished-read"
     ]
   },
+  "fetch-without-broker-epoch": {
+    "settings": [
+      {
+        "name": "min.insync.replicas",
+        "value": "2",
+        "standard": "1"
+      },
+      {
+        "name": "group.min.session.timeout.ms",
+        "value": "1",
+        "standard": "6000"
+      },
+      {
+        "name": "log.dirs",
+        "value": "2 directories",
+        "standard": "none"
+      }
+    ],
+    "actions": [],
+    "hasShortTimeouts": true,
+    "isFragile": true,
+    "plan": "known-fetch-without-broker-epoch",
+    "anomalies": [
+      "candidate-completeness",
+      "coordinator-state-mismatch",
+      "double-ownership",
+      "leader-completeness",
+      "vanished-read"
+    ]
+  },
+  "min-isr-applied-late": {
+    "settings": [
+      {
+        "name": "kraft.version",
+        "value": "1",
+        "standard": "0"
+      },
+      {
+        "name": "log.dirs",
+        "value": "2 directories",
+        "standard": "none"
+      }
+    ],
+    "actions": [
+      "alter-config"
+    ],
+    "hasShortTimeouts": true,
+    "isFragile": true,
+    "plan": "known-min-isr-applied-late",
+    "anomalies": [
+      "candidate-completeness"
+    ]
+  },
   "late-init-fences": {
     "settings": [],
     "actions": [],
