@@ -6,6 +6,7 @@ export const CHECKS: Readonly<Record<string, string>> = {
   'checker-mutants': 'scripts/mutate-checkers.mjs',
   'wrong-rules': 'scripts/try-wrong-rules.mjs',
   kafka: 'test/e2e/kafka/check-kafka.ts',
+  counterexamples: 'test/e2e/kafka/check-counterexamples.ts',
   install: 'scripts/check-install.mjs',
   runners: 'test/e2e/runners/check-runners.ts',
   docs: 'scripts/docs/check-commands.ts',
