@@ -1,14 +1,16 @@
 /**
- * `npm run needs -- [ID...]`: finds out what each known issue of Kafka needs. It shrinks a stored plan that shows the
- * issue, with its settings, and writes what is left into the catalogue.
+ * `npm run needs -- [--budget N] [ID...]`: finds out what each known issue of Kafka needs. It shrinks a stored plan that
+ * shows the issue, with its settings, and writes what is left into the catalogue.
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
+import { parseArgs } from 'node:util'
 import type { Finding } from '../checkers/contract.ts'
+import { wholeNumber } from '../src/cli/suggest.ts'
 import { ISSUE_NEEDS } from '../src/config/known-issues/generated/needs.ts'
 import type { IssueNeeds } from '../src/config/known-issues/known-issue.ts'
 import { KNOWN_ISSUES, type KnownIssue } from '../src/config/known-issues/known-issues.ts'
-import { KINDS_OF_NEEDS, kindOfNeeds, needsText } from '../src/config/needs.ts'
+import { KINDS_OF_NEEDS, kindOfNeeds, type Needs, needsText } from '../src/config/needs.ts'
 import { needsOf } from '../src/plan/needs.ts'
 import { runAttributed } from '../src/trial/attribution/attribute-findings.ts'
 import { isOfMonitor } from '../src/trial/confirm/same-finding.ts'
@@ -17,8 +19,15 @@ import { shrinkFailure } from '../src/trial/shrink-failure.ts'
 import { findWorkload } from '../workloads/index.ts'
 
 const FILE = fileURLToPath(new URL('../src/config/known-issues/generated/needs.ts', import.meta.url))
+const { values, positionals: wanted } = parseArgs({
+  allowPositionals: true,
+  options: { budget: { type: 'string', default: '250' } },
+})
+const shrinkBudget = wholeNumber('--budget', values.budget, 0, 1_000_000)
 /** Most stored plans are small already, so most executions go to the settings. */
-const BUDGETS = { shrinkBudget: 250, settingsBudget: 220 }
+const BUDGETS = { shrinkBudget, settingsBudget: Math.floor(0.88 * shrinkBudget) }
+/** For a plan whose budget ends before its settings are tested. */
+const NOT_ESTABLISHED: Needs = { settings: [], actions: [], hasShortTimeouts: true }
 
 async function needsIn(name: string, id: string): Promise<IssueNeeds | undefined> {
   const { plan } = readPlanFile(fileURLToPath(new URL(`../test/corpus/${name}.trial.json`, import.meta.url)))
@@ -29,7 +38,11 @@ async function needsIn(name: string, id: string): Promise<IssueNeeds | undefined
   if (finding === undefined) return undefined
   const options = { ...BUDGETS, coverage: false, keepsServers: true }
   const needs = needsOf((await shrinkFailure({ plan, workload, result, finding }, options)).plan)
-  return needs && { ...needs, plan: name, anomalies: [...new Set(own.map(({ anomaly }) => anomaly))].sort() }
+  return {
+    ...(needs ?? NOT_ESTABLISHED),
+    plan: name,
+    anomalies: [...new Set(own.map(({ anomaly }) => anomaly))].sort(),
+  }
 }
 
 const rankOf = (needs: IssueNeeds): number => KINDS_OF_NEEDS.indexOf(kindOfNeeds(needs))
@@ -45,7 +58,6 @@ async function leastNeedsOf({ id, plans = [] }: KnownIssue): Promise<IssueNeeds 
   return least
 }
 
-const wanted = process.argv.slice(2)
 const foreign = wanted.find(id => !KNOWN_ISSUES.some(issue => issue.id === id))
 if (foreign !== undefined) {
   console.error(`error: there is no known issue '${foreign}'\nhint: \`trial list fixes\` names them`)
@@ -53,9 +65,10 @@ if (foreign !== undefined) {
 }
 const all = { ...ISSUE_NEEDS }
 const issues: readonly KnownIssue[] = KNOWN_ISSUES
-for (const issue of issues.filter(({ id, plans }) => plans && (wanted.length === 0 || wanted.includes(id)))) {
+const chosen = wanted.length === 0 ? issues : wanted.map(id => issues.find(issue => issue.id === id)!)
+for (const issue of chosen.filter(({ plans }) => plans !== undefined)) {
   const needs = await leastNeedsOf(issue)
-  console.log(`${issue.id}: ${needs === undefined ? 'FAILED: shrinking has reached its budget' : needsText(needs)}`)
+  console.log(`${issue.id}: ${needs === undefined ? 'FAILED: none of its plans shows it' : needsText(needs)}`)
   if (needs === undefined) process.exitCode = 1
   else all[issue.id] = needs
   const sorted = Object.fromEntries(issues.flatMap(({ id }) => (id in all ? [[id, all[id]]] : [])))
