@@ -116,7 +116,7 @@ const howFound = ({ checker, title }: Finding): string =>
 function verdictSection(input: ReportInput): VerdictSection {
   const { finding, whyUnknown, counterexample, causes = [] } = input
   const accept = finding && acceptingEntry(finding)
-  const needs = finding && needsOf(input.plan)
+  const needs = finding && needsOf(input.plan, finding.anomaly)
   const clusterNote = finding && clusterNoteOf(finding, input.findings, input.plan)
   return {
     badge: input.isValid !== true ? badgeOf(finding) : whyUnknown === undefined ? 'VALID' : 'UNKNOWN',

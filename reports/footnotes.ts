@@ -31,7 +31,7 @@ export const evidenceText = ({ wasSeen }: MatrixIssue): string =>
   wasSeen ? 'seen on real Kafka' : 'only read in its source'
 
 const KINDS: Readonly<Record<KindOfNeeds, string>> = {
-  defaults: 'with default settings',
+  defaults: 'with default or recommended settings',
   administrator: "after an administrator's action",
   setting: 'with a changed setting',
   misconfiguration: 'by a misconfiguration',

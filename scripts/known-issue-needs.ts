@@ -27,7 +27,7 @@ const shrinkBudget = wholeNumber('--budget', values.budget, 0, 1_000_000)
 /** Most stored plans are small already, so most executions go to the settings. */
 const BUDGETS = { shrinkBudget, settingsBudget: Math.floor(0.88 * shrinkBudget) }
 /** For a plan whose budget ends before its settings are tested. */
-const NOT_ESTABLISHED: Needs = { settings: [], actions: [], hasShortTimeouts: true }
+const NOT_ESTABLISHED: Needs = { settings: [], actions: [], isUntested: true }
 
 async function needsIn(name: string, id: string): Promise<IssueNeeds | undefined> {
   const { plan } = readPlanFile(fileURLToPath(new URL(`../test/corpus/${name}.trial.json`, import.meta.url)))
@@ -37,7 +37,7 @@ async function needsIn(name: string, id: string): Promise<IssueNeeds | undefined
   const finding: Finding | undefined = own.find(one => !isOfMonitor(one)) ?? own[0]
   if (finding === undefined) return undefined
   const options = { ...BUDGETS, coverage: false, keepsServers: true }
-  const needs = needsOf((await shrinkFailure({ plan, workload, result, finding }, options)).plan)
+  const needs = needsOf((await shrinkFailure({ plan, workload, result, finding }, options)).plan, finding.anomaly)
   return {
     ...(needs ?? NOT_ESTABLISHED),
     plan: name,

@@ -194,7 +194,7 @@ export const MISTAKES = {
   },
   'known-issue': { evidence: 'The anomaly is gone when a known issue of Kafka is fixed in the same run.' },
   'enabled-defect': {
-    evidence: 'A guarantee was broken in a trial with `--defect`.',
+    evidence: 'A guarantee was broken in a trial with one `--defect`.',
     fix: 'Run the trial without this defect.',
   },
 } as const satisfies Readonly<Record<string, Mistake>>

@@ -3,8 +3,10 @@ import { type Cause, causeOf } from '../../checkers/catalogue/mistakes.ts'
 import type { Finding } from '../../checkers/contract.ts'
 import { type GuaranteeConfig, lossBudget } from '../../checkers/guarantees.ts'
 import { DEFECTS } from '../../src/config/defects.ts'
+import { ISSUE_NEEDS } from '../../src/config/known-issues/generated/needs.ts'
 import { KNOWN_ISSUES, type KnownIssue } from '../../src/config/known-issues/known-issues.ts'
 import { upstreamStatus } from '../../src/config/known-issues/upstream.ts'
+import { isRecommended, kindOfNeeds, type Needs } from '../../src/config/needs.ts'
 import { needsOf } from '../../src/plan/needs.ts'
 import type { Plan } from '../../src/plan/plan.ts'
 
@@ -19,7 +21,7 @@ const OF_DURABILITY: readonly unknown[] = ['no-loss', 'read-stays', 'monotonic-e
 
 export function kafkaCauses(run: KafkaRun): Cause[] {
   const { finding, plan } = run
-  if (finding.known !== undefined) return knownIssueCauses(finding.known.mend, plan)
+  if (finding.known !== undefined) return knownIssueCauses(finding.known.mend, needsOf(plan, finding.anomaly))
   if (finding.isUsers === true) return []
   if (finding.status === 'bad') return [...zombieCauses(run), ...defectCauses(plan)]
   const losses = lossCauses(run)
@@ -29,20 +31,23 @@ export function kafkaCauses(run: KafkaRun): Cause[] {
   return losses.length > 0 ? [] : applicationCauses(finding)
 }
 
-function knownIssueCauses(id: string, plan: Plan): Cause[] {
+function knownIssueCauses(id: string, own: Needs | undefined): Cause[] {
   const issue: KnownIssue | undefined = KNOWN_ISSUES.find(one => one.id === id)
   if (issue === undefined) return []
-  const needs = needsOf(plan)
-  const settings = needs === undefined || needs.isFragile === true ? [] : needs.settings
-  const upstream = `Kafka has this issue itself. Upstream: ${upstreamStatus(issue.upstream, name => name)}.`
-  const avoid = settings.map(({ name, standard }) => `\`${name}=${standard}\``).join(' or ')
-  const fix =
-    avoid === '' ? `${upstream} No setting is known to avoid it.` : `This run does not fail with ${avoid}. ${upstream}`
+  const needs = own ?? ISSUE_NEEDS[id]
+  const isAvoidable = needs !== undefined && ['setting', 'misconfiguration'].includes(kindOfNeeds(needs))
+  const defaults = (isAvoidable ? needs.settings : [])
+    .filter(setting => !isRecommended(setting))
+    .map(({ name, standard }) => `\`${name}=${standard}\``)
+  const where = own === undefined ? 'Its stored trial' : 'This run'
+  const avoid = defaults.length === 0 ? '' : `${where} does not fail with ${defaults.join(' or ')}. `
+  const fix = `${avoid}Kafka has this issue itself. Upstream: ${upstreamStatus(issue.upstream, name => name)}.`
   return [{ ...causeOf('known-issue', `${id}: ${issue.mechanism}`, { issue: id }), fix }]
 }
 
+/** Which of several defects is the cause was not tested. */
 const defectCauses = ({ defects }: Plan): Cause[] =>
-  DEFECTS.filter(({ id }) => defects.some(one => one === id)).map(({ id, mechanism, fixedIn }) => ({
+  DEFECTS.filter(({ id }) => defects.length === 1 && defects[0] === id).map(({ id, mechanism, fixedIn }) => ({
     ...causeOf('enabled-defect', `The trial has the defect ${id} switched on. ${mechanism}`, { defect: id }),
     ...(fixedIn !== '' && { fix: `The release that has fixed it is ${fixedIn}.` }),
   }))
@@ -78,7 +83,14 @@ function lossCauses({ finding, config, marks }: KafkaRun): Cause[] {
       `With min.insync.replicas=${minInsyncReplicas} and ${replicationFactor} as replication factor, a record may be ` +
       `acknowledged when ${copies === 1 ? 'only the leader has' : `${copies} brokers have`} it, and Kafka does not ` +
       'sync it to disk first. Such a broker lost its unsynced writes.'
-    causes.push(causeOf('too-few-copies', text, { minInsyncReplicas, replicationFactor }))
+    const fix =
+      config.eligibleLeaderReplicas === false
+        ? 'Enable eligible leader replicas (KIP-966, with KRaft), so that such a broker is not elected.'
+        : 'Add replicas, and keep them in different racks, so that fewer of them fail together.'
+    causes.push({
+      ...causeOf('too-few-copies', text, { minInsyncReplicas, replicationFactor }),
+      ...(copies > 1 && { fix }),
+    })
   }
   return causes
 }

@@ -54,7 +54,7 @@ interface Results {
 
 const MAIN = fileURLToPath(new URL('../../dist/src/cli/main.js', import.meta.url))
 
-/** A witness, and a row in which known issues are frequent. */
+/** A counterexample, and a row with a footnote. */
 function measure(folder: string): string {
   const file = join(folder, 'results.json')
   const args = ['guarantees', '--row', 'acks-1,idempotent', '--jobs', '1', '--out', folder, '--json', file]
@@ -66,10 +66,10 @@ function measure(folder: string): string {
 async function checkLinks(browser: Browser, { page: file, rows }: Results): Promise<void> {
   const page = await openPage(browser, resolve(file))
   const shown = await page.evaluate<{ id: string; trials: number; links: string[] }[]>(`
-    [...document.querySelectorAll('tbody tr')].map(row => ({
+    [...document.querySelectorAll('tbody tr[id]')].map(row => ({
       id: row.id,
       trials: parseInt(row.querySelector('.number').textContent),
-      links: [...row.querySelectorAll('a')].map(link => link.href).filter(href => href.startsWith('file:')),
+      links: [...row.querySelectorAll('a')].map(link => link.href).filter(href => href.endsWith('/report.html')),
     }))`)
   await page.close()
   const reportsOf = ({ witness, knownIssues }: Results['rows'][number]): { names: string; report: string }[] => [
@@ -79,10 +79,10 @@ async function checkLinks(browser: Browser, { page: file, rows }: Results): Prom
   const addressesOf = (row: Results['rows'][number]): string[] =>
     reportsOf(row).map(({ report }) => pathToFileURL(report).href)
   assert.deepEqual(
-    shown,
-    rows.map(row => ({ id: row.id, trials: row.trials, links: addressesOf(row) })),
+    new Set(shown),
+    new Set(rows.map(row => ({ id: row.id, trials: row.trials, links: addressesOf(row) }))),
   )
-  assert.ok(rows.some(({ witness }) => witness !== null) && rows.some(({ knownIssues }) => knownIssues.length > 0))
+  assert.ok(rows.some(({ witness }) => witness !== null))
   for (const { names, report } of rows.flatMap(reportsOf)) {
     const linked = await openPage(browser, report, { hasScript: false })
     const text = await linked.evaluate<string>('document.body.textContent')

@@ -21,7 +21,7 @@ const AREAS: Readonly<Record<KnownIssue['area'], string>> = {
 }
 
 const HEADINGS: readonly (readonly [KindOfNeeds | undefined, string])[] = [
-  ['defaults', 'With default settings'],
+  ['defaults', 'With default or recommended settings'],
   ['administrator', "After an administrator's action"],
   ['setting', 'With a changed setting'],
   ['misconfiguration', 'By a misconfiguration'],

@@ -130,6 +130,8 @@ export class CampaignTally {
 
   /** Services that have had only experiments, none of which has fired or failed. */
   private get unharmedServices(): string[] {
+    // A shard may have got only such experiments.
+    if (this.mayBeEmpty) return []
     return [...this.sweeps].flatMap(([name, { missed }]) => (missed === this.totalsOf(name).trials ? [name] : []))
   }
 

@@ -10,6 +10,7 @@ const ENTRIES: Readonly<Record<string, readonly [Harm, words: string]>> = {
   'inconsistent-offsets': ['loss', 'one offset holds two records'],
   'leader-completeness': ['loss', 'a leader lacks a committed record'],
   'candidate-completeness': ['loss', 'a replica that may be elected lacks a committed record'],
+  'quorum-superset': ['loss', 'a record counts as committed before all electable replicas have it'],
   'poll-skip': ['loss', 'a consumer skips a record'],
   'int-poll-skip': ['loss', 'a consumer skips a record'],
   'missing-output': ['loss', 'an input is never processed'],

@@ -15,7 +15,9 @@ export interface Needs {
   readonly actions: readonly string[]
   /** No run was found that also fails with Kafka's default timeouts. */
   readonly hasShortTimeouts?: true
-  /** The run fails with only one timing, so it is not established that it needs `settings`. */
+  /** The settings were not tested at all. */
+  readonly isUntested?: true
+  /** It is not established that the run needs `settings` and `actions`, for example since any change disturbs it. */
   readonly isFragile?: true
   /** The documented advice that the settings go against. */
   readonly misconfiguration?: string
@@ -25,23 +27,34 @@ export interface Needs {
 export const KINDS_OF_NEEDS = ['defaults', 'administrator', 'setting', 'misconfiguration', 'open'] as const
 export type KindOfNeeds = (typeof KINDS_OF_NEEDS)[number]
 
+/** Kafka's manual recommends it for three replicas, so a cluster that has it has changed nothing unusual. */
+export const isRecommended = ({ name, value }: NeededSetting): boolean =>
+  name === 'min.insync.replicas' && value === '2'
+
+/** A run that is timed for short timeouts seems to need whatever shifts its timing. */
+const isDoubtful = ({ isFragile, hasShortTimeouts, isUntested }: Needs): boolean =>
+  (isFragile ?? hasShortTimeouts ?? isUntested) === true
+
 export function kindOfNeeds(needs: Needs): KindOfNeeds {
   if (needs.misconfiguration !== undefined) return 'misconfiguration'
-  if (needs.settings.length > 0) return needs.isFragile === true ? 'open' : 'setting'
-  if (needs.hasShortTimeouts === true) return 'open'
-  return needs.actions.length > 0 ? 'administrator' : 'defaults'
+  const isUsual = needs.settings.every(isRecommended)
+  if (isUsual && needs.actions.length === 0 && !needs.hasShortTimeouts && !needs.isUntested) return 'defaults'
+  if (isDoubtful(needs)) return 'open'
+  return isUsual ? 'administrator' : 'setting'
 }
 
 /** What follows `It`, such as `needs acks=1 (default: all)`. */
-export function needsText({ settings, actions, hasShortTimeouts, isFragile, misconfiguration }: Needs): string {
-  const named = settings.map(({ name, value, standard }) => `${name}=${value} (default: ${standard})`)
-  const byAdministrator = actions.length === 0 ? [] : [`an administrator's action (${actions.join(', ')})`]
-  const needed = [...(isFragile === true ? [] : named), ...byAdministrator]
-  const doubtful = [...(isFragile === true ? named : []), ...(hasShortTimeouts === true ? ['shortened timeouts'] : [])]
+export function needsText(needs: Needs): string {
+  const { settings, actions, hasShortTimeouts, isUntested, misconfiguration } = needs
+  if (isUntested === true) return 'has not been tested for the settings that it needs'
   const parts = [
-    ...(needed.length > 0 ? [`needs ${listed(needed)}`] : []),
-    ...(doubtful.length > 0 ? [`was found with ${listed(doubtful)}, and may or may not occur without`] : []),
-    ...(misconfiguration === undefined ? [] : [`is a misconfiguration: ${misconfiguration}`]),
+    ...settings.map(({ name, value, standard }) => `${name}=${value} (default: ${standard})`),
+    ...(actions.length === 0 ? [] : [`an administrator's action (${actions.join(', ')})`]),
+    ...(hasShortTimeouts === true ? ['shortened timeouts'] : []),
   ]
-  return parts.length === 0 ? "needs only Kafka's default settings" : parts.join('; it ')
+  if (parts.length === 0) return "needs only Kafka's default settings"
+  const text = isDoubtful(needs)
+    ? `was found with ${listed(parts)}, and may or may not occur without`
+    : `needs ${listed(parts)}`
+  return misconfiguration === undefined ? text : `${text}. That is a misconfiguration: ${misconfiguration}`
 }

@@ -108,7 +108,7 @@ function mapFields<C extends object>(
       isGiven: given !== undefined && field in given,
       texts: () => [
         text(value),
-        standard === undefined ? (BROKER_CONFIGS.get(name)?.standard ?? 'none') : text(standard),
+        standard === undefined ? (BROKER_CONFIGS.get(name)?.standard ?? 'not set') : text(standard),
       ],
     })
     return changed === undefined ? [] : [[field, changed]]

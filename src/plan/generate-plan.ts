@@ -24,6 +24,7 @@ import { FEW_EMPTY_RECORDS, needsEmptyRecords, savingsOf } from './savings.ts'
 import { drawOne, rootOf } from './seed-random.ts'
 import { withDeployment } from './service/deployment.ts'
 import { withFeeding } from './service/feeding.ts'
+import { TYPICAL_CLUSTER } from './service/typical-cluster.ts'
 import { drawTypicalFaults } from './service/typical-faults.ts'
 import { swarmWords } from './swarm.ts'
 
@@ -76,7 +77,7 @@ export function drawPlan(seed: string, options: GenerateOptions, workload: Workl
     wire: options.wire,
     beyondBudget: options.beyondBudget,
     swarm: [
-      ...(isTypical ? ['typical cluster', `${features.brokers} brokers`] : swarmWords(features)),
+      ...(isTypical ? [TYPICAL_CLUSTER, `${features.brokers} brokers`] : swarmWords(features)),
       ...(features.jitter && network === 'per-path' ? ['latencies per path'] : []),
       ...(compressed.isOn ? ['compression'] : []),
       ...buggify.map(site => `forced ${site}`),

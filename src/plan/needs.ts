@@ -17,9 +17,12 @@ const OF_ADMINISTRATOR: ReadonlySet<PlanOperation['f']> = new Set([
   'elect-leader',
 ])
 
-/** @returns undefined if shrinking has not tested the settings of this plan */
-export function needsOf(plan: Plan): Needs | undefined {
-  if (plan.needs === undefined) return undefined
+/** For a plan that was changed after shrinking. */
+export const withoutNeeds = ({ needs: _, ...plan }: Plan): Plan => plan
+
+/** @returns undefined if shrinking has not tested the settings of this plan for this anomaly */
+export function needsOf(plan: Plan, anomaly: string): Needs | undefined {
+  if (plan.needs?.anomaly !== anomaly) return undefined
   const changed = changedSettingsOf(plan)
   const settings = plan.needs.settings.flatMap((name): NeededSetting[] => {
     const texts = changed.filter(one => one.name === name).map(one => one.texts())
@@ -36,7 +39,7 @@ export function needsOf(plan: Plan): Needs | undefined {
     settings,
     actions: [...new Set(actions)],
     ...(plan.needs.hasShortTimeouts && { hasShortTimeouts: true }),
-    ...(plan.needs.isFragile && { isFragile: true }),
+    ...((plan.needs.isFragile ?? (plan.needs.mayBeSmaller && actions.length > 0)) && { isFragile: true }),
     ...(misconfiguration !== undefined && { misconfiguration }),
   }
 }

@@ -90,12 +90,16 @@ export interface Plan {
   readonly unusual?: readonly UnusualSetting[]
   /** What shrinking has found out about the settings. It has no effect on a run. Absent: they were not tested. */
   readonly needs?: {
+    /** The needs hold only for this anomaly. */
+    readonly anomaly: string
     /** Kafka's names of those with whose default the run does not show the anomaly. */
     readonly settings: readonly string[]
     /** No plan was found that also fails with Kafka's default timeouts. */
     readonly hasShortTimeouts?: true
-    /** The plan fails with only one timing, which a setting may just happen to change. */
+    /** A setting may only have shifted the timing of the plan, or the run without it has decided nothing. */
     readonly isFragile?: true
+    /** Not all operations and faults were tested. */
+    readonly mayBeSmaller?: true
   }
   /** Do connections carry messages as objects, or as bytes in Kafka's wire format? */
   readonly wire: 'objects' | 'bytes'

@@ -31,7 +31,8 @@ export function withLongerGaps<T>(part: T, factorOf: FactorOf): { readonly part:
   const changed = mapTimes(part, (us, name) => {
     if (name === 'at') return moved.get(us)!
     const span = longer(us, 'span')
-    endUs += span
+    // Times in milliseconds are settings and steps of clocks, for which nothing waits.
+    if (!IN_MS.test(name)) endUs += span
     return span
   })
   return { part: changed, endUs }

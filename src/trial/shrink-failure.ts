@@ -7,7 +7,9 @@ import type { Workload } from '../../workloads/contract.ts'
 import { backendOf, canVaryPlans } from '../backend/backend.ts'
 import type { Element } from '../plan/shrink/elements.ts'
 import { withExplicitChoices } from '../plan/explicit-choices.ts'
+import { withoutNeeds } from '../plan/needs.ts'
 import type { Plan } from '../plan/plan.ts'
+import { isTypicalPlan } from '../plan/service/typical-cluster.ts'
 import { type RemainingElement, shrink, type Shrunk } from '../plan/shrink/shrink.ts'
 import { runAttributed } from './attribution/attribute-findings.ts'
 import { tokenOf } from './input/resolve-token.ts'
@@ -112,9 +114,6 @@ export function unshrunk(
   }
 }
 
-/** A search may have varied a shrunk plan, whose needs then no longer hold. */
-const withoutNeeds = ({ needs: _, ...plan }: Plan): Plan => plan
-
 function sizeBefore({ plan, result }: Pick<FailedTrial, 'plan' | 'result'>): PlanSize {
   return { ...sizeOf(plan, result.virtualUs), faults: plan.faults.length + result.choicesFired.length }
 }
@@ -157,6 +156,7 @@ const FEW_FAULTS_OF_SERVICE = 2
 
 /** So many executions of a budget are kept for the settings, and at most a quarter of it. */
 const SETTINGS_BUDGET = 100
+const SETTINGS_BUDGET_OF_USERS = 20
 /** For the settings that are left in the end. */
 const LAST_TESTS = 8
 
@@ -195,10 +195,10 @@ class ShrinkAttempt {
     const explicit = await this.explicitPlan()
     if (explicit === undefined) return undefined
     await this.sameFailure?.begin(explicit)
-    const { settingsBudget: reserved = Math.min(SETTINGS_BUDGET, Math.floor(budget / 4)) } = this.options
+    const reserved = this.reservedOf(budget)
     const smallest = await this.removeElements(withoutNeeds(explicit), budget - reserved)
     if (this.isDeferred && (await this.sameFailure?.stillNeedsFaults(smallest.plan)) === false) return undefined
-    const shrunk = await this.resetSettings(smallest, budget, budget - reserved)
+    const shrunk = reserved === 0 ? smallest : await this.resetSettings(smallest, budget, budget - reserved)
     const result = await this.run(shrunk.plan, this.runSmallest)
     const finding = result === undefined ? undefined : this.sameFindingIn(result)
     if (result === undefined || finding === undefined) return undefined
@@ -255,46 +255,58 @@ class ShrinkAttempt {
     return input && hasStoredInput(plan.operations) ? shrinkWithInput(plan, input, options) : shrink(plan, options)
   }
 
-  /** A user's code keeps its plan, because a pin must go on failing when the timing of that code changes. */
+  /** Executions that are kept for the settings. */
+  private reservedOf(budget: number): number {
+    const { plan, workload } = this.failed
+    // The settings that matter to such a service are those of its own clients, which no plan has.
+    if (workload.isService === true && isTypicalPlan(plan)) return 0
+    const most = this.sameFailure === undefined ? SETTINGS_BUDGET : SETTINGS_BUDGET_OF_USERS
+    return this.options.settingsBudget ?? Math.min(most, Math.floor(budget / 4))
+  }
+
+  /** @returns `smallest` if the budget does not suffice to test all settings */
   private async resetSettings(smallest: Shrunk, budget: number, elementsBudget: number): Promise<Shrunk> {
+    const { workload, finding } = this.failed
     const hasOwnTimers = this.sameFailure !== undefined
-    const isOver = (): boolean => this.executions + 2 >= budget || this.options.isInterrupted?.() === true
+    const isOver = (): boolean => this.executions + 1 >= budget || this.options.isInterrupted?.() === true
     const settings = new ShrinkingSettings(smallest.plan, {
       outcomeOf: async candidate => (isOver() ? undefined : this.outcomeOf(candidate)),
-      given: this.failed.workload.given,
+      given: workload.given,
       hasOwnTimers,
     })
     await settings.shrink()
-    if (hasOwnTimers || settings.plan === smallest.plan) {
-      const needs = await settings.needs()
-      const plan = hasOwnTimers ? smallest.plan : settings.plan
-      return { ...smallest, plan: { ...plan, ...(needs && { needs }) } }
+    // A pin must go on failing when the timing of a user's code changes. A stall would last for half an hour.
+    const keepsPlan = hasOwnTimers || finding.anomaly === 'no-progress'
+    let shrunk = smallest
+    if (!keepsPlan && !settings.isCutShort && settings.plan !== smallest.plan) {
+      // With other settings and times, what was needed before may not be.
+      const again = await this.removeElements(
+        settings.plan,
+        Math.min(budget - LAST_TESTS, this.executions + elementsBudget),
+      )
+      shrunk = { ...again, removed: [...smallest.removed, ...again.removed] }
+      settings.plan = again.plan
     }
-    // With other settings and times, what was needed before may not be.
-    const again = await this.removeElements(
-      settings.plan,
-      Math.min(budget - LAST_TESTS, this.executions + elementsBudget),
-    )
-    settings.plan = again.plan
-    const needs = await settings.needs()
-    const plan = { ...settings.plan, ...(needs && { needs }) }
-    const cutShort = again.cutShort || settings.isCutShort
-    return { ...again, plan, cutShort, removed: [...smallest.removed, ...again.removed] }
+    const tested = await settings.needs()
+    // A user's code may configure clients itself, so "only defaults" could be wrong.
+    if (tested === undefined || (hasOwnTimers && tested.settings.length === 0)) return smallest
+    const needs = { ...tested, anomaly: finding.anomaly, ...(shrunk.cutShort && { mayBeSmaller: true as const }) }
+    return { ...shrunk, plan: { ...(keepsPlan ? smallest.plan : settings.plan), needs } }
   }
 
   private async outcomeOf(candidate: Plan): Promise<SettingsOutcome> {
     const { finding } = this.failed
     const result = await this.run(candidate, this.runCandidate)
-    if (result === undefined) return 'other'
+    if (result === undefined) return 'undecided'
     if (await this.showsFailure(candidate, result, true)) return 'same'
-    const isSeen = result.findings.some(
-      // One loss may be seen as `unseen` or as `lost-write`.
+    // One loss may be seen as `unseen` or as `lost-write`.
+    const alike = result.findings.filter(
       ({ anomaly, guarantee }) =>
         anomaly === finding.anomaly || (guarantee !== null && guarantee === finding.guarantee),
     )
+    if (alike.length > 0) return alike.some(({ status }) => status === 'allowed') ? 'allowed' : 'undecided'
     // Another failure, such as a stall, may have ended the run before the anomaly could occur.
-    const isDecided = result.verdict === 'valid' || (result.verdict === 'invalid' && result.drained)
-    return isSeen || !isDecided ? 'other' : 'gone'
+    return result.drained && result.verdict !== 'unknown' ? 'gone' : 'undecided'
   }
 
   private async failsAlike(candidate: Plan): Promise<boolean> {

@@ -31,17 +31,18 @@ async function shrunk(plan: Plan, fails: (plan: Plan) => boolean | SettingsOutco
   })
   await settings.shrink()
   const needs = await settings.needs()
-  return { ...settings.plan, ...(needs && { needs }) }
+  return { ...settings.plan, ...(needs && { needs: { ...needs, anomaly: 'unseen' } }) }
 }
 
 describe('shrinking', () => {
   it('leaves the one setting that is needed, and makes a fault outlast the default session', async () => {
     const plan = await shrunk(SMALL, one => has(one, 'acks') && outlastsSession(one))
     expect(namesIn(plan)).toEqual(['acks'])
-    expect(needsOf(plan)).toEqual({
+    expect(needsOf(plan, 'unseen')).toEqual({
       settings: [{ name: 'acks', value: '1', standard: 'all' }],
       actions: ['create-topic', 'alter-config'],
     })
+    expect(needsOf(plan, 'duplicate')).toBeUndefined()
     expect(outlastsSession(plan)).toBe(true)
     expect(plan.timing.settleUs).toBeGreaterThan(120_000_000)
     expect(planProblem(plan)).toBeUndefined()
@@ -53,13 +54,13 @@ describe('shrinking', () => {
   })
 
   it('does not name a setting without which the anomaly is only allowed', async () => {
-    const plan = await shrunk(SMALL, one => has(one, 'acks') || 'other')
-    expect([namesIn(plan), plan.needs]).toEqual([['acks'], { settings: [] }])
+    const plan = await shrunk(SMALL, one => has(one, 'acks') || 'allowed')
+    expect([namesIn(plan), plan.needs!.settings]).toEqual([['acks'], []])
   })
 
   it('tests a given setting, but keeps it', async () => {
     const plan = await shrunk(SMALL, one => has(one, 'acks'), { server: { logSegmentBytes: 65_536 } })
-    expect([namesIn(plan), plan.needs]).toEqual([['log.segment.bytes', 'acks'], { settings: ['acks'] }])
+    expect([namesIn(plan), plan.needs!.settings]).toEqual([['log.segment.bytes', 'acks'], ['acks']])
   })
 
   it('calls an expiry below the delivery timeout a misconfiguration', async () => {
@@ -67,14 +68,20 @@ describe('shrinking', () => {
     const plan = await shrunk({ ...SMALL, cluster: { ...SMALL.cluster, server } }, one =>
       has(one, 'producer.id.expiration.ms'),
     )
-    expect(needsOf(plan)!.settings).toEqual([{ name: 'producer.id.expiration.ms', value: '319', standard: '86400000' }])
-    expect(kindOfNeeds(needsOf(plan)!)).toBe('misconfiguration')
+    expect(needsOf(plan, 'unseen')!.settings).toEqual([
+      { name: 'producer.id.expiration.ms', value: '319', standard: '86400000' },
+    ])
+    expect(kindOfNeeds(needsOf(plan, 'unseen')!)).toBe('misconfiguration')
   })
 
   it('claims no need for a plan that fails with only one timing', async () => {
     const plan = await shrunk(SMALL, one => one.redraw === undefined && has(one, 'acks'))
     expect(plan.needs).toMatchObject({ settings: ['acks'], isFragile: true })
-    expect(kindOfNeeds(needsOf(plan)!)).toBe('open')
+    expect(kindOfNeeds(needsOf(plan, 'unseen')!)).toBe('open')
+  })
+
+  it('does not claim that the defaults suffice if the run with them decides nothing', async () => {
+    expect(kindOfNeeds(needsOf(await shrunk(SMALL, one => has(one, 'acks') || 'undecided'), 'unseen')!)).toBe('open')
   })
 
   it('claims nothing when its budget ends', async () => {

@@ -7,6 +7,7 @@ import { shareSettings } from '../../config/share.ts'
 import type { Fault } from '../../nemesis/fault.ts'
 import type { Capability } from '../../nemesis/ports.ts'
 import { withinCapabilities } from '../../plan/leave-out.ts'
+import { withoutNeeds } from '../../plan/needs.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { stretched } from '../../plan/stretch.ts'
 import { MIN_SEGMENT_BYTES } from './topic-creation.ts'
@@ -46,7 +47,7 @@ export const stretchOf = ({ cluster }: Plan): number =>
   Math.max(1, Math.round(BROKER_SESSION_MS / cluster.server.brokerSessionTimeoutMs))
 
 export function fitToKafka(plan: Plan, stretch = stretchOf(plan)): Plan {
-  const slow = stretched(withinCapabilities(plan, KAFKA_CAPABILITIES), stretch)
+  const slow = stretched(withinCapabilities(withoutNeeds(plan), KAFKA_CAPABILITIES), stretch)
   const servers = new Set(plan.cluster.servers.map(({ host }) => host))
   return {
     ...slow,

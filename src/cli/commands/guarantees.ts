@@ -56,6 +56,7 @@ const KAFKAS: Readonly<Record<MetadataMode, string>> = { kraft: 'Kafka 4.3', zoo
 const ABOUT =
   'The cluster is simulated. Each counterexample ran just now, and its report names the settings that it needs. ' +
   "The other rows ran random faults with shorter timeouts, in the proportions of Kafka's; they are no proof."
+const ABOUT_MECHANISMS = 'The cluster is simulated. Each row ran without the mechanism on which its guarantee rests.'
 /** Each worker compiles the cluster for itself. Without `--time`, more of them cost more than they save. */
 const MAX_DEFAULT_JOBS = 4
 
@@ -207,7 +208,7 @@ function pageOf(
   const more = trialCommand('guarantees', ...(mode === 'kraft' ? [] : ['--metadata', mode]), '--time', '10m')
   return {
     title,
-    about: ABOUT,
+    about: flags.withoutMechanism === true ? ABOUT_MECHANISMS : ABOUT,
     isMet: outcomes.every(outcome => exitCodeOf(outcome) === ExitCode.Valid),
     summary,
     baseSeed: flags.seed,
@@ -284,7 +285,7 @@ function rowJson(outcome: RowOutcome, reports: RowReports): object {
             size: witness.after,
             executions: witness.executions,
             cutShort: witness.cutShort,
-            needs: needsOf(witness.plan)?.settings ?? null,
+            needs: needsOf(witness.plan, witness.finding.anomaly)?.settings ?? null,
           },
   }
 }

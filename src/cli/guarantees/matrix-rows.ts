@@ -13,7 +13,7 @@ import { needsOf } from '../../plan/needs.ts'
 import type { RowReports } from './row-reports.ts'
 
 export const VERDICTS = {
-  loss: { word: 'loses records', tone: 'bad', meaning: 'a trial shows a loss that the configuration allows' },
+  loss: { word: 'loses records', tone: 'bad', meaning: 'a trial shows a lost record' },
   duplicate: { word: 'duplicates', tone: 'warning', meaning: 'a trial shows a duplicate' },
   reorder: { word: 'reorders', tone: 'warning', meaning: 'a trial shows records out of order' },
   aborted: { word: 'reads aborted', tone: 'warning', meaning: 'a consumer got a record of an aborted transaction' },
@@ -26,7 +26,7 @@ export const VERDICTS = {
 
 export function matrixRow(outcome: RowOutcome, reports: Pick<RowReports, 'hrefOf'>): MatrixRow {
   const { row, verdict, totals, witness, knownIssues, notes } = outcome
-  const needs = witness && needsOf(witness.plan)
+  const needs = witness && needsOf(witness.plan, witness.finding.anomaly)
   const footnotes = row.lacks === undefined ? issuesOfRow(row).map(matrixIssue) : []
   return {
     id: row.id,

@@ -7,12 +7,18 @@ import fc, { type Arbitrary } from 'fast-check'
 import { type ClusterConfig, DEFAULT_SERVER_CONFIG, type ServerConfig } from '../../config/cluster.ts'
 import { FAULT_FAMILIES, type FaultFamily, type FaultKind, SERVICE_FAMILIES } from '../../nemesis/fault.ts'
 import { type GenerateOptions, hasClusterFamilies } from '../generate-options.ts'
+import type { Plan } from '../plan.ts'
 import type { Swarm } from '../swarm.ts'
 
 /** Families of which a typical plan has all that matters to a client. */
 const TYPICAL_FAMILIES: readonly FaultFamily[] = ['partition', 'network', 'crash', ...SERVICE_FAMILIES]
 /** What the search that learns may add to a typical plan. */
 const TYPICAL_KINDS: readonly FaultKind[] = ['partition', 'clog', 'break', 'half-open', 'crash', 'pause', 'restart']
+
+/** Stands in the `swarm` of its plans. */
+export const TYPICAL_CLUSTER = 'typical cluster'
+
+export const isTypicalPlan = ({ swarm }: Pick<Plan, 'swarm'>): boolean => swarm.includes(TYPICAL_CLUSTER)
 
 /** False if the options ask for something that only the plans that test Kafka itself have. */
 export function allowsTypical({ exotic, profile, families, defects, beyondBudget }: GenerateOptions): boolean {

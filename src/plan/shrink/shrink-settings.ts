@@ -3,14 +3,15 @@
  * so they are restored together, while the times of its operations and faults grow with them.
  */
 import { groupBy } from '../../base/group-by.ts'
+import { DEFAULT_CONSUMER_CONFIG } from '../../config/client.ts'
 import type { GivenSettings } from '../../config/given-settings.ts'
 import { changedSettingsOf, mapSettings, type PlanSetting } from '../../config/plan-settings.ts'
 import type { Plan } from '../plan.ts'
 import { withLongRecovery } from '../recovery-time.ts'
 import { evenlySlower, redrawn, slowerPlans } from './slower-plans.ts'
 
-/** `other`: the run has the anomaly as another kind of finding, such as one that is allowed, or it has no verdict. */
-export type SettingsOutcome = 'same' | 'other' | 'gone'
+/** `allowed`: the run shows the anomaly too, but its settings allow it. */
+export type SettingsOutcome = 'same' | 'allowed' | 'gone' | 'undecided'
 
 export interface SettingsOptions {
   /** @returns undefined when no further run may be made */
@@ -42,7 +43,7 @@ export class ShrinkingSettings {
   private readonly options: SettingsOptions
   /** Some shortened timeouts are left, of which it is not known which are needed. */
   private keepsTimeouts = false
-  /** The plan fails with no other draw of its latencies. */
+  /** As in `Plan`. */
   private isFragile = false
   /** By plan, so that no run is repeated. */
   private readonly outcomes = new Map<string, SettingsOutcome>()
@@ -90,7 +91,7 @@ export class ShrinkingSettings {
   }
 
   /** Tests each setting that is left. @returns undefined if not all could be tested */
-  async needs(): Promise<Plan['needs']> {
+  async needs(): Promise<Omit<NonNullable<Plan['needs']>, 'anomaly'> | undefined> {
     // A setting may become free when another one is reset, as idempotence does with acks=all.
     for (let before: Plan | undefined; before !== this.plan;) {
       before = this.plan
@@ -98,8 +99,14 @@ export class ShrinkingSettings {
     }
     const settings: string[] = []
     const left = changedSettingsOf(this.plan, this.options.given).filter(this.isTested)
-    for (const name of new Set(left.map(one => one.name)))
-      if ((await this.outcomeOf(withDefaults(this.plan, [name]))) === 'gone') settings.push(name)
+    for (const name of new Set(left.map(one => one.name))) {
+      const outcome = await this.outcomeOf(withDefaults(this.plan, [name]))
+      if (outcome !== 'gone' && outcome !== 'undecided') continue
+      settings.push(name)
+      // The other timings of a user's code were not tried.
+      const isDoubtful = this.options.hasOwnTimers && !left.some(one => one.name === name && one.isGiven)
+      this.isFragile ||= isDoubtful || outcome === 'undecided'
+    }
     if (this.isCutShort) return undefined
     const isFragile = this.isFragile && settings.length > 0
     return { settings, ...(this.keepsTimeouts && { hasShortTimeouts: true }), ...(isFragile && { isFragile }) }
@@ -163,5 +170,17 @@ export class ShrinkingSettings {
 export function withDefaults({ unusual: _, ...plan }: Plan, names: readonly string[]): Plan {
   const isSlower = changedSettingsOf(plan).some(one => isScaled(one) && names.includes(one.name))
   const reset = mapSettings(plan, ({ name, value, standard }) => (names.includes(name) ? standard : value))
+  if (names.includes('group.protocol')) return withLongRecovery(withClassicGroups(reset), plan)
   return isSlower ? withLongRecovery(reset, plan) : reset
 }
+
+/** The checkers learn the protocol of a group and its session timeout from these fields. */
+const withClassicGroups = (plan: Plan): Plan => ({
+  ...plan,
+  clients: plan.clients.map(client =>
+    client.kind === 'app' && client.groupSessionTimeoutMs !== undefined
+      ? { ...client, groupSessionTimeoutMs: { ...DEFAULT_CONSUMER_CONFIG, ...client.consumer }.sessionTimeoutMs }
+      : client,
+  ),
+  operations: plan.operations.map(one => (one.f === 'watch-offsets' ? { ...one, protocol: 'classic' } : one)),
+})

@@ -14,6 +14,8 @@ import { type FactorOf, stretched, withLongerGaps } from '../stretch.ts'
 /** After the last operation, a fault may still wait for its event, such as the first poll of a new group. */
 const TRIGGER_US = msToUs(10_000)
 const MAX_FACTOR = 100
+/** A longer run would cost too much, and so would its report. */
+const MAX_CHAOS_US = msToUs(1_200_000)
 /** For timeouts that are left when those of sessions and requests have their defaults. */
 const MAX_LAST_FACTOR = 5
 /** So many plans have a factor of their own for each gap and span. */
@@ -37,7 +39,7 @@ export function slowerPlans(failing: Plan, given: GivenSettings | undefined): Pl
     ...factors.flatMap(factor => [longer(() => factor), longer(what => (what === 'span' ? factor : 1))]),
     ...evenlySlower(plan, given),
     ...Array.from({ length: MIXED_PLANS }, (_, nth) => ({ ...longer(anyFactor), redraw: nth })),
-  ]
+  ].filter(({ timing }) => timing.chaosUs <= MAX_CHAOS_US)
 }
 
 /** In these the network and the disks are slower too, which keeps the races of the plan as they are. */

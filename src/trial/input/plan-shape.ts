@@ -239,7 +239,13 @@ const PLAN = {
     isListOf(isShaped({ of: isText, part: isOptional(isText), name: isText, former: isOptional(isCount) })),
   ),
   needs: isOptional(
-    isShaped({ settings: isListOf(isText), hasShortTimeouts: isTrueOrAbsent, isFragile: isTrueOrAbsent }),
+    isShaped({
+      anomaly: isText,
+      mayBeSmaller: isTrueOrAbsent,
+      settings: isListOf(isText),
+      hasShortTimeouts: isTrueOrAbsent,
+      isFragile: isTrueOrAbsent,
+    }),
   ),
   wire: isOneOf('objects', 'bytes'),
   served: isOptional(isSession),

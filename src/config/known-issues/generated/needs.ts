@@ -122,26 +122,9 @@ export const ISSUE_NEEDS: Readonly<Record<string, IssueNeeds>> = {
     ]
   },
   "fetch-without-broker-epoch": {
-    "settings": [
-      {
-        "name": "min.insync.replicas",
-        "value": "2",
-        "standard": "1"
-      },
-      {
-        "name": "group.min.session.timeout.ms",
-        "value": "1",
-        "standard": "6000"
-      },
-      {
-        "name": "log.dirs",
-        "value": "2 directories",
-        "standard": "none"
-      }
-    ],
+    "settings": [],
     "actions": [],
-    "hasShortTimeouts": true,
-    "isFragile": true,
+    "isUntested": true,
     "plan": "known-fetch-without-broker-epoch",
     "anomalies": [
       "candidate-completeness",
@@ -174,12 +157,301 @@ export const ISSUE_NEEDS: Readonly<Record<string, IssueNeeds>> = {
       "candidate-completeness"
     ]
   },
+  "truncated-append-acknowledged": {
+    "settings": [
+      {
+        "name": "eligible.leader.replicas.version",
+        "value": "0",
+        "standard": "1"
+      },
+      {
+        "name": "reconnect.backoff.ms",
+        "value": "20 and 5 and 100",
+        "standard": "50"
+      }
+    ],
+    "actions": [
+      "move-leader"
+    ],
+    "hasShortTimeouts": true,
+    "isFragile": true,
+    "plan": "known-truncated-append-acknowledged",
+    "anomalies": [
+      "inconsistent-offsets",
+      "lost-write"
+    ]
+  },
+  "elr-cleared-without-leader": {
+    "settings": [],
+    "actions": [],
+    "isUntested": true,
+    "plan": "known-elr-cleared-without-leader",
+    "anomalies": [
+      "no-progress"
+    ]
+  },
+  "metadata-log-start-forgotten": {
+    "settings": [],
+    "actions": [],
+    "isUntested": true,
+    "plan": "known-metadata-log-start-forgotten",
+    "anomalies": [
+      "broker-assertion"
+    ]
+  },
+  "observer-ahead-of-leader": {
+    "settings": [],
+    "actions": [],
+    "isUntested": true,
+    "plan": "known-observer-ahead-of-leader",
+    "anomalies": [
+      "no-progress"
+    ]
+  },
+  "coordinator-reads-stale-watermark": {
+    "settings": [
+      {
+        "name": "min.insync.replicas",
+        "value": "2",
+        "standard": "1"
+      }
+    ],
+    "actions": [],
+    "isFragile": true,
+    "plan": "known-coordinator-reads-stale-watermark",
+    "anomalies": [
+      "nonlinearizable"
+    ]
+  },
+  "deposed-coordinator-answers": {
+    "settings": [],
+    "actions": [],
+    "isUntested": true,
+    "plan": "known-deposed-coordinator-answers",
+    "anomalies": [
+      "nonlinearizable"
+    ]
+  },
+  "deposed-coordinator-keeps-members": {
+    "settings": [],
+    "actions": [],
+    "isUntested": true,
+    "plan": "known-deposed-coordinator-keeps-members",
+    "anomalies": [
+      "overlapping-ownership",
+      "removed-healthy-member"
+    ]
+  },
+  "unrecorded-join": {
+    "settings": [],
+    "actions": [],
+    "isUntested": true,
+    "plan": "known-unrecorded-join-of-a-deposed-coordinator",
+    "anomalies": [
+      "fenced-living-member"
+    ]
+  },
+  "static-member-reverted": {
+    "settings": [],
+    "actions": [],
+    "isUntested": true,
+    "plan": "known-static-member-reverted",
+    "anomalies": [
+      "fenced-living-member"
+    ]
+  },
+  "late-join-fences": {
+    "settings": [],
+    "actions": [],
+    "isUntested": true,
+    "plan": "known-late-join-fences",
+    "anomalies": [
+      "fenced-living-member"
+    ]
+  },
+  "late-commit-wins": {
+    "settings": [],
+    "actions": [],
+    "isUntested": true,
+    "plan": "known-late-commit-wins",
+    "anomalies": [
+      "duplicate-output"
+    ]
+  },
+  "former-member-commits": {
+    "settings": [],
+    "actions": [],
+    "isUntested": true,
+    "plan": "known-former-member-commits",
+    "anomalies": [
+      "fenced-commit"
+    ]
+  },
+  "withdrawn-partitions-taken": {
+    "settings": [
+      {
+        "name": "group.protocol",
+        "value": "consumer",
+        "standard": "classic"
+      }
+    ],
+    "actions": [],
+    "plan": "known-withdrawn-partitions-taken",
+    "anomalies": [
+      "double-ownership"
+    ]
+  },
+  "abort-index-hides-next": {
+    "settings": [],
+    "actions": [],
+    "isUntested": true,
+    "plan": "known-abort-index-hides-next",
+    "anomalies": [
+      "aborted-read",
+      "vanished-read"
+    ]
+  },
+  "deposed-leader-resets-readers": {
+    "settings": [
+      {
+        "name": "group.protocol",
+        "value": "consumer",
+        "standard": "classic"
+      }
+    ],
+    "actions": [],
+    "hasShortTimeouts": true,
+    "plan": "known-deposed-leader-resets-readers",
+    "anomalies": [
+      "duplicate-output"
+    ]
+  },
+  "empty-marker-forgets-epoch": {
+    "settings": [],
+    "actions": [],
+    "isUntested": true,
+    "plan": "known-empty-marker-forgets-epoch",
+    "anomalies": [
+      "producer-state-mismatch"
+    ]
+  },
+  "served-beyond-crc": {
+    "settings": [],
+    "actions": [],
+    "isUntested": true,
+    "plan": "corruption-outside-crc",
+    "anomalies": [
+      "int-poll-skip"
+    ]
+  },
+  "KAFKA-17754": {
+    "settings": [],
+    "actions": [],
+    "isUntested": true,
+    "plan": "known-late-end-commits-offset",
+    "anomalies": [
+      "nonlinearizable"
+    ]
+  },
   "late-init-fences": {
     "settings": [],
     "actions": [],
     "plan": "known-late-init-fences",
     "anomalies": [
       "fenced-living-producer"
+    ]
+  },
+  "stale-epoch-fences": {
+    "settings": [
+      {
+        "name": "min.insync.replicas",
+        "value": "2",
+        "standard": "1"
+      },
+      {
+        "name": "transaction.version",
+        "value": "1",
+        "standard": "2"
+      }
+    ],
+    "actions": [],
+    "hasShortTimeouts": true,
+    "plan": "known-stale-epoch-fences",
+    "anomalies": [
+      "fenced-living-producer"
+    ]
+  },
+  "transaction-timeout-by-wall-clock": {
+    "settings": [
+      {
+        "name": "transaction.version",
+        "value": "1",
+        "standard": "2"
+      }
+    ],
+    "actions": [],
+    "hasShortTimeouts": true,
+    "isFragile": true,
+    "plan": "known-clock-step-fences",
+    "anomalies": [
+      "fenced-living-producer"
+    ]
+  },
+  "late-add-opens-transaction": {
+    "settings": [],
+    "actions": [],
+    "isUntested": true,
+    "plan": "known-late-add-opens-transaction",
+    "anomalies": [
+      "fenced-living-producer"
+    ]
+  },
+  "epoch-start-behind-gap": {
+    "settings": [],
+    "actions": [],
+    "isUntested": true,
+    "plan": "known-epoch-start-behind-gap",
+    "anomalies": [
+      "candidate-completeness",
+      "inconsistent-offsets",
+      "log-divergence",
+      "lost-latest"
+    ]
+  },
+  "deposed-leader-delivers": {
+    "settings": [],
+    "actions": [],
+    "isUntested": true,
+    "plan": "known-deposed-leader-delivers",
+    "anomalies": [
+      "redelivered-record"
+    ]
+  },
+  "lost-deliveries-count": {
+    "settings": [],
+    "actions": [],
+    "isUntested": true,
+    "plan": "known-given-up-yet-accepted",
+    "anomalies": [
+      "redelivered-record"
+    ]
+  },
+  "verified-before-replication": {
+    "settings": [],
+    "actions": [],
+    "isUntested": true,
+    "plan": "known-verified-before-replication",
+    "anomalies": [
+      "hanging-transaction"
+    ]
+  },
+  "markers-before-replication": {
+    "settings": [],
+    "actions": [],
+    "isUntested": true,
+    "plan": "known-markers-before-replication",
+    "anomalies": [
+      "two-outcomes"
     ]
   },
   "expired-producer-repeats": {
@@ -199,6 +471,249 @@ export const ISSUE_NEEDS: Readonly<Record<string, IssueNeeds>> = {
     "plan": "known-expired-producer-repeats",
     "anomalies": [
       "duplicate"
+    ]
+  },
+  "KAFKA-15608": {
+    "settings": [],
+    "actions": [],
+    "isUntested": true,
+    "plan": "known-moved-log-forgets-epochs",
+    "anomalies": [
+      "no-progress"
+    ]
+  },
+  "last-leader-outlives-replica": {
+    "settings": [],
+    "actions": [],
+    "isUntested": true,
+    "plan": "known-last-leader-outlives-replica",
+    "anomalies": [
+      "no-progress"
+    ]
+  },
+  "cleaned-before-copied": {
+    "settings": [],
+    "actions": [],
+    "isUntested": true,
+    "plan": "known-deleted-value-lives-on",
+    "anomalies": [
+      "tombstone-missed"
+    ]
+  },
+  "diverged-below-log-start": {
+    "settings": [],
+    "actions": [],
+    "isUntested": true,
+    "plan": "known-diverged-below-log-start",
+    "anomalies": [
+      "inconsistent-offsets"
+    ]
+  },
+  "deleted-records-return": {
+    "settings": [
+      {
+        "name": "min.insync.replicas",
+        "value": "2",
+        "standard": "1"
+      },
+      {
+        "name": "retries",
+        "value": "0",
+        "standard": "2147483647"
+      },
+      {
+        "name": "max.in.flight.requests.per.connection",
+        "value": "1",
+        "standard": "5"
+      },
+      {
+        "name": "batch.size",
+        "value": "1",
+        "standard": "16384"
+      }
+    ],
+    "actions": [
+      "reassign",
+      "delete-records"
+    ],
+    "hasShortTimeouts": true,
+    "plan": "known-deleted-records-return",
+    "anomalies": [
+      "inconsistent-offsets",
+      "vanished-read"
+    ]
+  },
+  "watermark-waits-for-write": {
+    "settings": [],
+    "actions": [],
+    "isUntested": true,
+    "plan": "known-watermark-waits-for-write",
+    "anomalies": [
+      "no-progress"
+    ]
+  },
+  "late-heartbeat-unfences": {
+    "settings": [],
+    "actions": [],
+    "isUntested": true,
+    "plan": "known-late-heartbeat-unfences",
+    "anomalies": [
+      "inactive-broker-chosen"
+    ]
+  },
+  "half-loaded-coordinator": {
+    "settings": [],
+    "actions": [],
+    "isUntested": true,
+    "plan": "known-half-loaded-coordinator",
+    "anomalies": [
+      "coordinator-state-mismatch"
+    ]
+  },
+  "late-initialization-resets": {
+    "settings": [
+      {
+        "name": "kraft.version",
+        "value": "1",
+        "standard": "0"
+      },
+      {
+        "name": "linger.ms",
+        "value": "20",
+        "standard": "5"
+      }
+    ],
+    "actions": [],
+    "hasShortTimeouts": true,
+    "plan": "known-late-initialization-resets",
+    "anomalies": [
+      "decided-record-acquired",
+      "redelivered-record"
+    ]
+  },
+  "KAFKA-20742": {
+    "settings": [],
+    "actions": [],
+    "hasShortTimeouts": true,
+    "plan": "known-added-partition-skips",
+    "anomalies": [
+      "undelivered-record"
+    ]
+  },
+  "offsets-by-name": {
+    "settings": [],
+    "actions": [
+      "recreate-topic"
+    ],
+    "plan": "known-offsets-by-name",
+    "anomalies": [
+      "missing-output"
+    ]
+  },
+  "failed-index-repeats-offsets": {
+    "settings": [],
+    "actions": [],
+    "isUntested": true,
+    "plan": "known-failed-index-repeats-offsets",
+    "anomalies": [
+      "inconsistent-offsets",
+      "vanished-read"
+    ]
+  },
+  "failed-index-loses-abort": {
+    "settings": [],
+    "actions": [],
+    "isUntested": true,
+    "plan": "known-failed-index-loses-abort",
+    "anomalies": [
+      "aborted-read",
+      "int-poll-skip",
+      "poll-skip"
+    ]
+  },
+  "empty-state-skips-replay": {
+    "settings": [],
+    "actions": [],
+    "isUntested": true,
+    "plan": "known-empty-state-skips-replay",
+    "anomalies": [
+      "torn-transaction"
+    ]
+  },
+  "last-replica-standing": {
+    "settings": [
+      {
+        "name": "min.insync.replicas",
+        "value": "2",
+        "standard": "1"
+      }
+    ],
+    "actions": [],
+    "plan": "known-last-replica-standing",
+    "anomalies": [
+      "candidate-completeness",
+      "inconsistent-offsets",
+      "leader-completeness",
+      "lost-write"
+    ]
+  },
+  "alter-partition-meets-own-write": {
+    "settings": [],
+    "actions": [],
+    "isUntested": true,
+    "plan": "known-alter-partition-meets-own-write",
+    "anomalies": [
+      "no-progress"
+    ]
+  },
+  "deposed-controller-refuses-isr": {
+    "settings": [],
+    "actions": [],
+    "isUntested": true,
+    "plan": "known-deposed-controller-refuses-isr",
+    "anomalies": [
+      "leader-out-of-step"
+    ]
+  },
+  "new-partition-meets-own-write": {
+    "settings": [],
+    "actions": [
+      "reassign",
+      "create-topic"
+    ],
+    "plan": "known-new-partition-meets-own-write",
+    "anomalies": [
+      "leader-out-of-step",
+      "stale-metadata-cache"
+    ]
+  },
+  "deletion-stays-ineligible": {
+    "settings": [],
+    "actions": [],
+    "isUntested": true,
+    "plan": "known-deletion-stays-ineligible",
+    "anomalies": [
+      "no-progress"
+    ]
+  },
+  "stale-topic-config": {
+    "settings": [],
+    "actions": [],
+    "isUntested": true,
+    "plan": "known-stale-topic-config",
+    "anomalies": [
+      "fenced-living-producer"
+    ]
+  },
+  "removed-replica-stays-in-isr": {
+    "settings": [],
+    "actions": [],
+    "isUntested": true,
+    "plan": "known-removed-replica-stays-in-isr",
+    "anomalies": [
+      "candidate-completeness",
+      "leader-completeness",
+      "unseen"
     ]
   }
 }
