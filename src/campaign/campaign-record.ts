@@ -103,7 +103,11 @@ export class CampaignRecord {
       : reporters
     this.output = output
     this.isVerbose = isVerbose
-    this.tally = new CampaignTally(request.unknown === 'fail', isShardWithoutBlock(request))
+    this.tally = new CampaignTally(
+      request.unknown === 'fail',
+      isShardWithoutBlock(request),
+      request.shard !== undefined,
+    )
     this.campaign = campaignNameOf(request)
     this.earlier = earlierTrials(request)
     this.isOnFleet = fleet !== undefined

@@ -22,6 +22,7 @@ export class CampaignTally {
   /** True if trials with the verdict `unknown` make the campaign fail (`--unknown fail`). */
   private readonly isUnknownFailing: boolean
   private readonly mayBeEmpty: boolean
+  private readonly isShard: boolean
   private readonly found: FoundFailure[] = []
   private readonly clusterBugs: FoundFailure[] = []
   private readonly passes: NonNullable<Tallied['passes']>[number][] = []
@@ -37,8 +38,9 @@ export class CampaignTally {
   /** Exit code for errors of the harness; `Valid`: there was none. */
   private harnessError: ExitCode = ExitCode.Valid
 
-  /** `mayBeEmpty`: it is no problem if no trial runs. */
-  constructor(isUnknownFailing: boolean, mayBeEmpty = false) {
+  /** `mayBeEmpty`: it is no problem if no trial runs. `isShard`: other shards may have the faults that fire. */
+  constructor(isUnknownFailing: boolean, mayBeEmpty = false, isShard = false) {
+    this.isShard = isShard
     this.mayBeEmpty = mayBeEmpty
     this.isUnknownFailing = isUnknownFailing
   }
@@ -130,8 +132,7 @@ export class CampaignTally {
 
   /** Services that have had only experiments, none of which has fired or failed. */
   private get unharmedServices(): string[] {
-    // A shard may have got only such experiments.
-    if (this.mayBeEmpty) return []
+    if (this.isShard) return []
     return [...this.sweeps].flatMap(([name, { missed }]) => (missed === this.totalsOf(name).trials ? [name] : []))
   }
 
