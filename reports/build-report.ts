@@ -26,7 +26,7 @@ import {
   type VerdictSection,
 } from './report-model.ts'
 import { keyEvents } from './story/key-events.ts'
-import { acceptingEntry } from './story/finding-fields.ts'
+import { acceptingEntry, isOwnAnomaly } from './story/finding-fields.ts'
 import type { StoryStep } from './story/story.ts'
 
 export interface ReportSize {
@@ -147,12 +147,13 @@ function verdictSection(input: ReportInput): VerdictSection {
   }
 }
 
-function reportStep({ text, time, source, isAdded }: StoryStep): ReportStep {
+function reportStep({ text, time, source, isAdded, isDecisive }: StoryStep): ReportStep {
   return {
     text,
     ...(time === null ? {} : { time }),
     ...(source === null ? {} : { source }),
     ...(isAdded ? { isAdded } : {}),
+    ...(isDecisive && { isDecisive }),
   }
 }
 
@@ -164,7 +165,7 @@ function reportStep({ text, time, source, isAdded }: StoryStep): ReportStep {
 function promiseOf(finding: Finding | undefined): VerdictSection['promise'] {
   if (finding === undefined) return null
   const guarantee = GUARANTEES.find(({ id }) => id === finding.guarantee)
-  const { promise, link } = findAnomaly(finding.anomaly) ?? {}
+  const { promise, link } = (isOwnAnomaly(finding) ? undefined : findAnomaly(finding.anomaly)) ?? {}
   if (guarantee !== undefined && (promise === undefined || finding.status === 'allowed'))
     return { text: guarantee.promise, link: guarantee.link }
   return promise === undefined || link === undefined ? null : { text: promise, link }

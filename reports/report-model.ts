@@ -19,6 +19,8 @@ export interface ReportStep {
   readonly source?: string
   /** The step comes from the trace, not from the checker. */
   readonly isAdded?: boolean
+  /** With this step the harm is final. Older reports mark none. */
+  readonly isDecisive?: true
 }
 
 /** An event that may explain the failure. */
@@ -240,6 +242,8 @@ export interface ReportModel {
   readonly hostLabels?: HostLabels
   /** The user's code around the lines that steps and events name. Absent like `hostLabels`. */
   readonly code?: CodeExcerpts
+  /** The user's own `check` has named the anomaly, so the catalogue says nothing about it. */
+  readonly isOwnAnomaly?: true
   /** The faults that fired, in words. Absent in older reports. */
   readonly firedFaults?: readonly string[]
   /** Absent: the servers were simulated. */

@@ -2,7 +2,7 @@
  * `npm run check -- browser`: uses reports as a reader would, in Chromium and Firefox. Makes the reports first, most from
  * plans in `test/corpus`.
  *
- *   npm run check -- browser [--only WORDS] [--self-test] [--long] [--pages FOLDER]
+ *   npm run check -- browser [--only WORDS] [--self-test] [--long] [--pages FOLDER] [--screenshots FOLDER]
  */
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
@@ -18,23 +18,29 @@ import {
   DRAWN,
   failureOf,
   KINDS,
+  KNOWN,
   LONG,
   MILLION,
   OTHERS,
   pageOf,
+  pagesOf,
   SERVICE,
   SHRUNK,
+  TABLE,
   TIMED,
 } from './browser/make-pages.mjs'
 import { runCheck } from './browser/run-checks.mjs'
 import { findChromium, findFirefox, loadTools, startBrowser } from './browser/tools.mjs'
 
-const { only, selfTest, long, pages } = new Command('check-browser')
+const { EXAMPLES, LANGUAGE_EXAMPLES, OWN_CHECK } = await import('./browser/example-pages.ts')
+
+const { only, selfTest, long, pages, screenshots } = new Command('check-browser')
   .description('does the report page do what it says?')
   .option('--only <WORDS>', 'only checks whose line contains this', '')
   .option('--self-test', 'break the page first, and then each control alone: a check must notice')
-  .option('--long', 'measure a page of a million trace events, too; making it takes minutes')
+  .option('--long', 'add a page of a million trace events, and the examples in Python, Go and Java; takes minutes')
   .option('--pages <FOLDER>', 'keep the runs here, and take those that are here: only script and style are new')
+  .option('--screenshots <FOLDER>', 'save the first screen of each failure here')
   .parse()
   .opts()
 
@@ -50,6 +56,7 @@ if (programs.Firefox === undefined)
 
 const folder = pages === undefined ? mkdtempSync(join(tmpdir(), 'kafka-trial-browser-')) : resolve(pages)
 mkdirSync(folder, { recursive: true })
+if (screenshots !== undefined) mkdirSync(screenshots, { recursive: true })
 const { puppeteer, axe } = await loadTools()
 const controls = new ControlList()
 /** Failures whose labels can be read, each as its story. */
@@ -72,6 +79,12 @@ const work = [
   { browser: 'Firefox', recipe: SHRUNK, checks: checksOf('run') },
   { browser: 'Chromium', recipe: LONG, checks: checksOf('long') },
   { browser: 'Chromium', recipe: SERVICE, checks: checksOf('service') },
+  { browser: 'Chromium', recipe: OWN_CHECK, checks: checksOf('own') },
+  ...[TABLE, ...EXAMPLES, ...(long ? LANGUAGE_EXAMPLES : []), ...KNOWN].map(recipe => ({
+    browser: 'Chromium',
+    recipe,
+    checks: checksOf('failure'),
+  })),
   ...KINDS.map(recipe => ({ browser: 'Chromium', recipe, checks: checksOf(recipe.kind) })),
   ...OTHERS.map(recipe => ({ browser: 'Chromium', recipe, checks: checksOf('looks') })),
   ...DRAWN.map(recipe => ({ browser: 'Chromium', recipe, checks: checksOf('drawing') })),
@@ -100,22 +113,29 @@ async function inTurn(jobs, run) {
 const withTwo = (jobs, run) => Promise.all([inTurn(jobs, run), inTurn(jobs, run)])
 
 async function lookAtPage({ browser, recipe, checks }, browserOf) {
-  const kind = recipe.kind ?? 'run'
   for (const check of checks) {
     const name = `${browser}, ${recipe.name}: ${check.name}`
     if (!name.includes(only) || (browser === 'Firefox' && check.isChromiumOnly === true)) continue
-    const start = performance.now()
-    const page = { browser: await browserOf(browser), file: await pageOf(recipe, folder), axe, kind }
-    const result = await runCheck(check, page)
-    if (result.isSkipped) continue
-    controls.add(`${browser}, ${kind}`, { ...result, check, recipe })
-    tell(name, result.problem, start)
-    if (LABELS.includes(check) && result.problem === null) drawn.add(failureOf(page.file))
-    if (selfTest) {
-      const { problem } = await runCheck(check, { ...page, isBroken: true })
-      tell(`${name}, broken`, problem === null ? 'the check does not notice it' : null, start)
+    let start = performance.now()
+    for (const { name: part, file } of await pagesOf(recipe, folder)) {
+      const picture =
+        screenshots && join(screenshots, `${`${browser} ${part || recipe.name}`.replace(/\W+/g, '-')}.png`)
+      const page = { browser: await browserOf(browser), file, axe, kind: recipe.kind ?? 'run', recipe, picture }
+      await lookOnce(check, page, { name: part === '' ? name : `${name}, ${part}`, browser, start })
+      start = performance.now()
     }
   }
+}
+
+async function lookOnce(check, page, { name, browser, start }) {
+  const result = await runCheck(check, page)
+  if (result.isSkipped) return
+  controls.add(`${browser}, ${page.kind}`, { ...result, check, recipe: page.recipe })
+  tell(name, result.problem, start)
+  if (LABELS.includes(check) && result.problem === null) drawn.add(failureOf(page.file))
+  if (!selfTest) return
+  const { problem } = await runCheck(check, { ...page, isBroken: true, picture: undefined })
+  tell(`${name}, broken`, problem === null ? 'the check does not notice it' : null, start)
 }
 
 /** Makes one control do nothing. Then a check that uses it must fail. */

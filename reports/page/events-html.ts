@@ -1,4 +1,4 @@
-/** The key events as a table, for readers without JavaScript. The script of the page puts its diagram above them. */
+/** The key events as a table: what the diagram shows, as text. */
 import { escapeHtml } from '../html/escape.ts'
 import type { DiagramSection, KeyEvent, ReportModel } from '../report-model.ts'
 import { momentLink } from './page-text.ts'
@@ -7,12 +7,11 @@ export function eventsHtml({ keyEvents, keyEventsOmitted = 0, diagram }: ReportM
   const events = keyEvents ?? marksAsEvents(diagram)
   const rows = events.map(
     ({ time, host, text, isInStory }) =>
-      `<tr${isInStory ? ' class="hot"' : ''}><td>${momentLink(time)}</td><td class="nb">${escapeHtml(host)}</td>` +
-      `<td>${escapeHtml(text)}</td></tr>`,
+      `<tr data-time="${time}"${isInStory ? ' class="hot"' : ''}><td>${momentLink(time)}</td>` +
+      `<td class="nb">${escapeHtml(host)}</td><td>${escapeHtml(text)}</td></tr>`,
   )
   const omitted = keyEventsOmitted === 0 ? '' : `<p class="dim">${keyEventsOmitted} more are further away.</p>`
   return `<div class="static">
-<h2>Key events</h2>
 ${rows.length === 0 ? '<p>None were recorded.</p>' : `<table><thead><tr><th scope="col">time</th><th scope="col">where</th><th scope="col">what</th></tr></thead><tbody>\n${rows.join('\n')}\n</tbody></table>`}
 ${omitted}
 </div>`

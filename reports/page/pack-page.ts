@@ -5,7 +5,7 @@ import type { ShownEvent } from '../../src/trace/timeline/timeline.ts'
 import { type HostLabels, labelled } from '../host-labels.ts'
 import { BODIES_PER_LINE, pack } from './packed.ts'
 import { eventCauses } from './event-causes.ts'
-import type { PageContents, PageData } from './page-data.ts'
+import type { PageContents, PageData, PageLists } from './page-data.ts'
 import type { PackedRun } from './render-page.ts'
 import { thinRun } from './thin-run.ts'
 import { weighMessages } from './weigh-messages.ts'
@@ -18,13 +18,28 @@ const MAX_BODIES = 20_000
 
 const NOTHING = { messageWeights: [], causes: [], carriers: [] }
 
-export function packPage(page: PageData, bodyOf: BodyOf, labels?: HostLabels): PackedRun {
-  if (page.timeline === null) return { data: packed({ ...page, ...NOTHING }), bodies: '' }
+export const listsOf = ({ input, user }: PageData): PageLists => ({
+  input,
+  log: user?.log,
+  rows: user?.rows,
+  calls: user?.calls,
+})
+
+/** @param ofSteps indices of messages that belong to the story, although they have led to none of its events */
+export function packPage(
+  page: PageData,
+  bodyOf: BodyOf,
+  labels?: HostLabels,
+  ofSteps: readonly number[] = [],
+): PackedRun {
+  if (page.timeline === null) return { data: packed({ ...page, ...NOTHING }), bodies: '', lists: {} }
   const { timeline, story } = page
   // Events weigh 0 to 2, and events of the story 3. `weighMessages` gives the messages that led to an event its weight.
   const eventWeights = Uint8Array.from(timeline.events, ({ weight }) => weight)
   for (const { event } of story) if (event !== null) eventWeights[event] = 3
-  const run = thinRun({ timeline, story, weights: weighMessages(timeline, eventWeights) })
+  const allWeights = weighMessages(timeline, eventWeights)
+  for (const message of ofSteps) allWeights[message] = 3
+  const run = thinRun({ timeline, story, weights: allWeights })
   const { omittedMessages, weights } = run
   const { row, length } = run.timeline.messages
   const least = length > MAX_BODIES ? 2 : 0
@@ -40,6 +55,7 @@ export function packPage(page: PageData, bodyOf: BodyOf, labels?: HostLabels): P
     data: packed(
       labelled({ ...contents, timeline: { ...run.timeline, events: run.timeline.events.map(shownPart) } }, labels),
     ),
+    lists: labelled(listsOf(page), labels),
     bodies: packedBodies(length, index => (weights[index]! >= least ? bodyOf(row[index]!) : '')),
   }
 }

@@ -24,7 +24,12 @@ export interface PageData {
   readonly user?: UserPart
   /** Absent in older pages, which fold nothing. */
   readonly involved?: InvolvedParts
+  /** What clients have sent. Absent in older pages. */
+  readonly input?: PageOutput
 }
+
+/** The lists that the static page shows. */
+export type PageLists = { readonly [List in 'input' | 'log' | 'rows' | 'calls']?: PageOutput | undefined }
 
 export interface InvolvedParts {
   readonly replicas: boolean
@@ -35,6 +40,8 @@ export interface UserPart {
   readonly code: CodeExcerpts
   readonly log: PageOutput
   readonly rows: PageOutput
+  /** HTTP calls that the code has made or got. Absent in older pages. */
+  readonly calls?: PageOutput
   /** Partition -> offset -> id of the record that the trial has fed; null: several records had that offset. */
   readonly ids: { readonly [partition: string]: RecordIds }
 }
@@ -57,6 +64,8 @@ export interface OutputLine {
   readonly failure: string
   /** When its transaction ended. */
   readonly endedAt: number
+  /** Further lines, such as headers and a body. */
+  readonly fields?: readonly string[]
 }
 
 /**

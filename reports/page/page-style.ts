@@ -47,7 +47,6 @@ p.warning { background: var(--warn-bg); box-shadow: inset 3px 0 var(--warn); pad
 main { padding: 0 16px 60px; max-width: 1760px; margin: auto; }
 .screen { display: grid; grid-template-columns: 360px minmax(0, 1fr); gap: 20px; padding-top: 14px; align-items: start; }
 aside { position: sticky; top: 54px; max-height: calc(100vh - 60px); overflow: auto; padding-right: 4px; }
-.screen.of-user { grid-template-columns: clamp(360px, 30%, 520px) minmax(0, 1fr); }
 #app { scroll-margin-top: 52px; }
 .block { background: var(--card); border: 1px solid var(--line); border-radius: 8px; padding: 4px 16px 14px;
   margin-top: 18px; scroll-margin-top: 50px; }
@@ -75,11 +74,8 @@ a.step:hover { background: var(--card); }
 .frame .marked { background: var(--warn-bg); box-shadow: inset 3px 0 var(--warn); }
 .frame .word { color: var(--accent); }
 .frame .text { color: var(--ok); }
-@media screen and (min-width: 1021px) {
-  .screen:has(.code) .step .frame { padding: 0; overflow: hidden; }
-  .screen:has(.code) .step .frame > :not(.marked) { display: none; }
-  .screen:has(.code) .step .marked { padding-block: 2px; background: none; box-shadow: none; }
-}
+.step .frame { padding: 0; overflow: hidden; }
+.step .frame .marked { padding-block: 2px; background: none; box-shadow: none; }
 ul.faults { margin: 0 0 8px; padding-left: 18px; overflow-wrap: anywhere; }
 ul.faults li { margin-bottom: 3px; }
 .row { display: flex; gap: 6px; flex-wrap: wrap; margin-bottom: 8px; }
@@ -113,7 +109,7 @@ const TABLES = `
 
 const OTHER_MEDIA = `
 @media (max-width: 1020px) {
-  .screen, .screen.of-user { grid-template-columns: minmax(0, 1fr); }
+  .screen { grid-template-columns: minmax(0, 1fr); }
   aside { position: static; max-height: none; }
   .cols { grid-template-columns: minmax(0, 1fr); gap: 12px; }
 }

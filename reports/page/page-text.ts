@@ -27,3 +27,9 @@ export function tableRows(rows: Iterable<readonly [name: string, value: string |
     .map(([name, value]) => `<tr><th scope="row">${escapeHtml(name)}</th><td>${escapeHtml(String(value))}</td></tr>`)
     .join('\n')
 }
+
+export function tableHtml(columns: readonly string[], rows: readonly (readonly string[])[]): string {
+  const head = columns.map(name => `<th scope="col">${name}</th>`).join('')
+  const body = rows.map(cells => `<tr>${cells.map(cell => `<td>${escapeHtml(cell)}</td>`).join('')}</tr>`)
+  return `<table class="plain"><thead><tr>${head}</tr></thead><tbody>\n${body.join('\n')}\n</tbody></table>`
+}

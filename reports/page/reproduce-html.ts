@@ -1,6 +1,7 @@
 /** How to see the failure again: the command, its token, a test that pins it, and a summary to paste. */
 import { escapeHtml } from '../html/escape.ts'
 import type { ReportModel } from '../report-model.ts'
+import { causeLines } from '../text/cause-lines.ts'
 import { copyButton } from './page-text.ts'
 import { shownTime } from './shown-time.ts'
 
@@ -36,6 +37,8 @@ function summaryText({ verdict, reproduce }: ReportModel): string {
   return [
     `${anomaly}: ${whatBroke}`,
     ...(promise === null ? [] : [`Kafka guarantees: ${promise.text} (${promise.link})`]),
+    ...causeLines(verdict.causes).map(line => line.trim()),
+    ...(verdict.settings === undefined ? [] : [verdict.settings.text]),
     ...(steps.length === 0 ? [] : ['', ...steps, '']),
     ...(whyImpossible === '' ? [] : [whyImpossible]),
     `Faults: ${whichFaults}`,

@@ -18,8 +18,6 @@ export function serverLogsHtml({ realKafka }: ReportModel): string {
     const summary = escapeHtml(`${host}: ${count(lines.length, 'line')}${rest}`)
     return `<details><summary>${summary}</summary><pre>${escapeHtml(lines.join('\n'))}</pre></details>`
   })
-  return `<section id="server-logs" class="block"><h2>Logs of the servers</h2>
-<p class="dim">Time 0 of this page is ${escapeHtml(realKafka.startedAt)} in these logs.</p>
-${logs.join('\n')}
-</section>`
+  return `<p class="dim">Time 0 of this page is ${escapeHtml(realKafka.startedAt)} in these logs.</p>
+${logs.join('\n')}`
 }

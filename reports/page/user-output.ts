@@ -1,16 +1,17 @@
-/** What the user's code logged and which rows it wrote, as lists that follow the cursor of the page. */
+/** The input of a run, and what the user's code logged, asked of its database and sent by HTTP, as lists by time. */
 import { showInvisible } from '../../src/base/plain-text.ts'
 import { accessOf } from '../../src/base/sql/classify.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import { hasName } from '../../src/trace/timeline/causes.ts'
-import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
+import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import { messageOf } from '../../src/base/log-message.ts'
 import { type Effect, effectOf, isChange, queriesIn } from '../story/service-queries.ts'
-import { factsOf } from '../story/user-facts.ts'
-import type { OutputLine, UserPart } from './page-data.ts'
+import type { SentInput } from '../story/input-steps.ts'
+import { factsOf, idsIn } from '../story/user-facts.ts'
+import type { OutputLine, PageOperation, PageOutput, UserPart } from './page-data.ts'
 
 /** Of a longer list, the lines nearest to the story are kept. */
-const MAX_LINES = 2_000
+const MAX_LINES = 500
 const MAX_LENGTH = 600
 
 interface Focus {
@@ -19,43 +20,102 @@ interface Focus {
   readonly id: string
 }
 
-export function userOutput(timeline: Timeline, trace: ColumnarTrace, focus: Focus): Pick<UserPart, 'log' | 'rows'> {
-  const lineOf = ({ time, host }: TimelineEvent, text: string): OutputLine => ({
-    time,
-    host,
-    contents: showInvisible(text.length > MAX_LENGTH ? `${text.slice(0, MAX_LENGTH)}…` : text),
-    isOfRecord: hasName(text, focus.id),
-    failure: '',
-    endedAt: time,
-  })
-  const logged = nearest(factsOf('service-wrote', 'note', timeline, trace), focus)
-  const queries = queriesIn(timeline, trace)
-  const losses = factsOf('machine-crash-loss', 'stopped', timeline, trace)
-  const changes = nearest(
-    queries.filter(({ data }) => isChange(data)),
-    focus,
-  )
-  const ofServices = changes.kept.map((query): OutputLine => {
-    const effect = effectOf(query, queries, losses)
-    const line = lineOf(query.event, rowText(query.data.sql))
-    return { ...line, failure: failureOf(effect), endedAt: effect.last.end?.event.time ?? line.time }
-  })
-  const written = nearest(factsOf('database-written', 'database', timeline, trace), focus)
-  const ofScripts = written.kept.flatMap(({ event, data }) =>
-    data.rows.map(({ key, previous, value }) =>
-      lineOf(event, `${key}: ${previous === null ? '' : `${previous} → `}${value ?? 'deleted'}`),
+type Lists = Required<Pick<UserPart, 'log' | 'rows' | 'calls'>>
+
+export const userOutput = (timeline: Timeline, trace: ColumnarTrace, focus: Focus): Lists => ({
+  log: nearest(
+    factsOf('service-wrote', 'note', timeline, trace).map(({ event, data }) =>
+      lineOf(event, messageOf(data.line), focus),
     ),
-  )
-  return {
-    log: { lines: logged.kept.map(({ event, data }) => lineOf(event, messageOf(data.line))), omitted: logged.omitted },
-    rows: { lines: [...ofServices, ...ofScripts], omitted: changes.omitted + written.omitted },
-  }
+    focus,
+  ),
+  rows: databaseLines(timeline, trace, focus),
+  calls: nearest(httpLines(timeline, trace, focus), focus),
+})
+
+/** @param inputs what was sent to a user's code; if there is none, the list has the sends among the operations */
+export function inputLines(
+  inputs: readonly SentInput[],
+  operations: readonly PageOperation[],
+  focus: Focus,
+): PageOutput {
+  const ofUser = inputs.map(input => ({
+    ...lineOf(input, `${input.isRequest ? 'request' : 'record'} ${input.id} to ${input.text}`, focus),
+    isOfRecord: String(input.id) === focus.id,
+  }))
+  const sends = operations
+    .filter(({ f, value }) => f === 'send' || (f === 'txn' && value.includes('←')))
+    .map(({ from: time, to, host, value, result, outcome, part }) => ({
+      ...lineOf({ time, host }, value, focus),
+      isOfRecord: part !== 'none',
+      failure: outcome === 'ok' ? '' : `${outcome === 'fail' ? 'fails' : 'outcome unknown'} ${result}`.trim(),
+      endedAt: to ?? time,
+    }))
+  return nearest(ofUser.length > 0 ? ofUser : sends, focus)
 }
 
-function nearest<T extends { readonly event: TimelineEvent }>(all: readonly T[], { time }: Focus) {
-  const before = all.findLastIndex(({ event }) => event.time <= time)
+const shortened = (text: string): string =>
+  showInvisible(text.length > MAX_LENGTH ? `${text.slice(0, MAX_LENGTH)}…` : text)
+
+function lineOf({ time, host }: Pick<OutputLine, 'time' | 'host'>, text: string, { id }: Focus): OutputLine {
+  return { time, host, contents: shortened(text), isOfRecord: hasName(text, id), failure: '', endedAt: time }
+}
+
+/** Of reads only those that name a record: they show races, and the others are mostly polling. */
+function databaseLines(timeline: Timeline, trace: ColumnarTrace, focus: Focus): PageOutput {
+  const queries = queriesIn(timeline, trace)
+  const losses = factsOf('machine-crash-loss', 'stopped', timeline, trace)
+  const wanted = queries.filter(({ data }) => isChange(data) || idsIn(data.sql).length > 0)
+  // Finding the end of a transaction is slow, so it is done only for the lines that are kept.
+  const { lines, omitted } = nearest(
+    wanted.map(query => ({ time: query.event.time, query })),
+    focus,
+  )
+  const ofServices = lines.map(({ query }): OutputLine => {
+    const { event, data, end } = query
+    if (!isChange(data)) {
+      const { result = '', error = null } = end?.data ?? {}
+      return { ...lineOf(event, result === '' ? data.sql : `${data.sql} → ${result}`, focus), failure: error ?? '' }
+    }
+    const effect = effectOf(query, queries, losses)
+    const line = lineOf(event, rowText(data.sql), focus)
+    return { ...line, failure: failureOf(effect), endedAt: effect.last.end?.event.time ?? line.time }
+  })
+  const ofScripts = factsOf('database-written', 'database', timeline, trace).flatMap(({ event, data }) =>
+    data.rows.map(({ key, previous, value }) =>
+      lineOf(event, `${key}: ${previous === null ? '' : `${previous} → `}${value ?? 'deleted'}`, focus),
+    ),
+  )
+  const all = nearest([...ofServices, ...ofScripts], focus)
+  return { lines: all.lines, omitted: omitted + all.omitted }
+}
+
+function httpLines(timeline: Timeline, trace: ColumnarTrace, focus: Focus): OutputLine[] {
+  const withBody = (line: OutputLine, headers: readonly string[], body: string): OutputLine => ({
+    ...line,
+    fields: [...headers, ...(body === '' ? [] : [body])].map(shortened),
+    isOfRecord: line.isOfRecord || hasName(body, focus.id),
+  })
+  const made = factsOf('service-called', 'call', timeline, trace).map(({ event, data }) => {
+    const { method, url, headers = [], body, status = 200 } = data
+    return withBody(lineOf(event, `${method} ${url} → ${status ?? 'no response'}`, focus), headers, body)
+  })
+  const responses = factsOf('service-responded', 'call', timeline, trace)
+  const statuses = new Map(responses.map(({ data }) => [data.id, data.status]))
+  const got = factsOf('service-requested', 'call', timeline, trace).map(
+    ({ event, data: { id, method, path, body } }) => {
+      const text = `gets request ${id}: ${method} ${path} → ${statuses.get(id) ?? 'no response'}`
+      return withBody(lineOf(event, text, focus), [], body)
+    },
+  )
+  return [...made, ...got]
+}
+
+function nearest<T extends { readonly time: number }>(given: readonly T[], focus: Focus) {
+  const all = given.toSorted((a, b) => a.time - b.time)
+  const before = all.findLastIndex(({ time }) => time <= focus.time)
   const from = Math.max(0, Math.min(before - MAX_LINES / 2, all.length - MAX_LINES))
-  return { kept: all.slice(from, from + MAX_LINES), omitted: Math.max(0, all.length - MAX_LINES) }
+  return { lines: all.slice(from, from + MAX_LINES), omitted: Math.max(0, all.length - MAX_LINES) }
 }
 
 const failureOf = ({ outcome, loss }: Effect): string =>

@@ -14,8 +14,7 @@ type Remaining = ReportModel['story']['remaining'][number]
 
 export function whatIfHtml(model: ReportModel): string {
   const { story, whatIf } = model
-  return `<section id="what-if" class="block"><h2>What if</h2>
-<div class="cols">
+  return `<div class="cols">
 <div><h3>What it takes</h3>
 ${needsHtml(model)}
 </div>
@@ -23,8 +22,7 @@ ${needsHtml(model)}
 </div>
 <div id="what-if-runs">
 ${whatIf === undefined ? '' : nearestHtml(whatIf)}
-</div>
-</section>`
+</div>`
 }
 
 type Pill = ReturnType<typeof endingOf>

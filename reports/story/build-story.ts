@@ -10,6 +10,7 @@ import { hasName } from '../../src/trace/timeline/causes.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import { checkerSteps, namesInSteps } from './checker-steps.ts'
 import { coordinatorSteps } from './coordinator-steps.ts'
+import { withDecisiveStep } from './decisive-step.ts'
 import { withDeploys } from './deploy-steps.ts'
 import { faultSteps } from './fault-steps.ts'
 import { stateEvidenceOf, userText } from './finding-fields.ts'
@@ -17,14 +18,15 @@ import { forgottenSteps } from './forgotten-state.ts'
 import { withFatesOfSends } from './fate-of-sends.ts'
 import { programsOf, withProgram } from './host-names.ts'
 import { idleFor, withoutSideEffects } from './idle-events.ts'
+import { namedInputSteps, type SentInput } from './input-steps.ts'
 import { leaderChangeSteps } from './leader-changes.ts'
 import { lostMembershipSteps } from './lost-membership.ts'
-import { lostRecordSteps } from './lost-record.ts'
 import { findRemoved, type RecordRemovals, removedRecordSteps } from './removed-record.ts'
 import { renumberedSteps } from './renumbered-batches.ts'
+import { sentRecordSteps } from './sent-record.ts'
 import type { StoryStep } from './story.ts'
 import { tellingEvents } from './telling-events.ts'
-import { type RankedStep, userSteps } from './user-steps.ts'
+import { type RankedStep, userSteps, type UserStory } from './user-steps.ts'
 
 export interface StoryInput {
   readonly plan: Plan
@@ -36,6 +38,8 @@ export interface StoryInput {
   readonly isShipped?: boolean
   /** The evidence of the causes that the report names. */
   readonly ofCauses?: readonly StoryStep[]
+  /** What the trial has sent to a user's code. */
+  readonly inputs?: readonly SentInput[]
 }
 
 const MAX_STEPS = 7
@@ -43,6 +47,19 @@ const MAX_STEPS = 7
 const BEFORE_US = 1_500_000
 
 export function buildStory(input: StoryInput): StoryStep[] {
+  const { plan, finding, timeline, history } = input
+  if (finding === undefined) return [...(input.ofCauses ?? [])]
+  const steps = withCauses(input)
+  const isOfUser = isUsersFinding(finding, input)
+  const sent = isOfUser ? namedInputSteps(steps, { ...input, finding, nameOf: namesOf(plan) }) : []
+  return withDecisiveStep(sent.length === 0 ? steps : inOrder([...sent, ...steps]), { timeline, history, isOfUser })
+}
+
+/** A user's own check has the name of its workload. */
+const isUsersFinding = ({ checker }: Finding, { plan, isShipped = false }: StoryInput): boolean =>
+  checker === plan.workload && !isShipped
+
+function withCauses(input: StoryInput): StoryStep[] {
   const { finding, timeline, trace, history, ofCauses = [] } = input
   if (finding?.anomaly === 'no-progress' && ofCauses.length > 0) {
     // All else that happens around a stuck record, such as restarts and rebalances, is a symptom.
@@ -58,26 +75,27 @@ export function buildStory(input: StoryInput): StoryStep[] {
   return ofCauses.length === 0 ? steps : inOrder([...steps.filter(isNews(ofCauses)), ...ofCauses])
 }
 
-function ownSteps({ plan, finding, timeline, trace, history, isShipped = false }: StoryInput): StoryStep[] {
+function ownSteps(input: StoryInput): StoryStep[] {
+  const { plan, finding, timeline, trace, history } = input
   if (finding === undefined) return []
   const nameOf = namesOf(plan)
   const all = withoutLateCauses(checkerSteps(finding, { timeline, trace, history }))
-  // A user's own check has the name of its workload. The steps of its findings only list what happened to the clients
-  // (`client-events.ts`): `userSteps` adds what became of the record that the finding is about.
-  const isOfUser = finding.checker === plan.workload && !isShipped
-  const run = { finding, timeline, trace, nameOf, programs: programsOf(plan), isReal: plan.served !== undefined }
+  // The steps of a user's finding only list what happened to the clients (`client-events.ts`): `userSteps` adds what
+  // became of the record that the finding is about.
+  const isOfUser = isUsersFinding(finding, input)
+  const run = { ...input, finding, nameOf, programs: programsOf(plan), isReal: plan.served !== undefined }
   const names = namesInSteps(finding, all, timeline)
   const isNamed = (name: string): boolean => names.has(name) || (isOfUser && hasName(userText(finding), name))
-  const told = isOfUser
+  const told: UserStory = isOfUser
     ? withDeploys(userSteps(run), run)
     : { steps: [], partition: finding.key ?? null, hosts: new Set<string>(), since: 0, isOfReading: false }
-  const { partition, hosts, since } = told
+  const { partition, hosts, since, maxSteps = MAX_STEPS } = told
   const given = all.filter(
     ({ time, about = [] }) => (time === null || time >= since) && !(isOfUser && isOfOthers(about, partition, timeline)),
   )
   const removed = isOfUser ? undefined : findRemoved(finding, timeline, trace)
   const whatRemoved = [
-    ...(removed === undefined ? lostRecordSteps(finding, timeline) : removedRecordSteps(removed, timeline)),
+    ...(removed === undefined ? sentRecordSteps(finding, timeline, trace) : removedRecordSteps(removed, timeline)),
     ...forgottenSteps(finding, isNamed, timeline, trace),
   ]
   const renumbered = renumberedSteps(finding, isNamed, timeline, trace)
@@ -96,19 +114,17 @@ function ownSteps({ plan, finding, timeline, trace, history, isShipped = false }
     isNews(ofRecord.map(({ step }) => step)),
   )
   const facts = isOfUser
-    ? mostTelling(others, ofRecord, told.steps, MAX_STEPS)
-    : withLeaders([...withoutGap(given, removed, timeline), ...whatRemoved.filter(isNews(given))])
+    ? mostTelling(others, ofRecord, told.steps, maxSteps)
+    : withLeaders(merged(withoutGap(given, removed, timeline), whatRemoved))
   const faults = faultSteps(finding, { timeline, trace, history, story: facts }, since)
-  const room = MAX_STEPS - faults.length
+  const room = maxSteps - faults.length
   const steps = [
     ...(isOfUser ? mostTelling(others, ofRecord, told.steps, room) : withoutReads(facts, room)),
     ...faults,
     ...renumbered,
   ]
-  const times = timesOf(steps)
   const added = tellingEvents(timeline, {
-    from: times.length === 0 ? 0 : Math.min(...times) - BEFORE_US,
-    to: times.length === 0 ? timeline.end : Math.max(...times),
+    ...spanOf(steps, timeline),
     count: Math.max(0, MAX_STEPS + renumbered.length - steps.length),
     since,
     partition,
@@ -120,6 +136,24 @@ function ownSteps({ plan, finding, timeline, trace, history, isShipped = false }
     trace,
   })
   return inOrder(withFatesOfSends([...steps, ...added], timeline, trace))
+}
+
+/** The time in which events may explain the steps. What happens once the harm is final explains nothing. */
+function spanOf(steps: readonly StoryStep[], { end }: Timeline): { from: number; to: number } {
+  const times = timesOf(steps)
+  if (times.length === 0) return { from: 0, to: end }
+  const to = steps.find(({ isDecisive }) => isDecisive)?.time ?? Math.max(...times)
+  return { from: Math.min(...times) - BEFORE_US, to }
+}
+
+/** Where the checker tells of the same event, its step stays. */
+function merged(given: readonly StoryStep[], added: readonly StoryStep[]): StoryStep[] {
+  const decisive = added.find(({ isDecisive }) => isDecisive)?.event ?? -1
+  const same = given.find(({ event }) => event === decisive)
+  return [
+    ...given.map((step): StoryStep => (step === same ? { ...step, isDecisive: true } : step)),
+    ...added.filter(isNews(given)),
+  ]
 }
 
 /** A known issue may show itself again after the failure. Then it is not the cause. */

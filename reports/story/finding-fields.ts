@@ -40,6 +40,9 @@ export function isBaselineError(finding: Finding, { place, error }: Pick<Attempt
 export const userText = (finding: Finding): string =>
   finding.isBuiltIn ? (builtInEvidence(finding).crashes?.[0]?.reason ?? '') : finding.title
 
+/** The user's `check` has named the anomaly. Our catalogue may have the same name for something else. */
+export const isOwnAnomaly = ({ isUsers, isBuiltIn }: Finding): boolean => isUsers === true && isBuiltIn !== true
+
 /** The ids of the records or requests that a built-in check reports. */
 export function reportedIds(finding: Finding): readonly string[] {
   const { id, later } = builtInEvidence(finding)

@@ -4,13 +4,11 @@ import type { KeyEvent } from '../report-model.ts'
 import type { StoryStep } from './story.ts'
 import { isHarness } from './telling-events.ts'
 
+/** Of a run with more key events, those nearest to a step are kept. */
 const MAX_EVENTS = 100
-/** Of a run with more key events, only those from this long before a step to this long after it are kept. */
-const BEFORE_US = 2_000_000
-const AFTER_US = 300_000
 
 export function keyEvents(
-  { events }: Timeline,
+  { events, end }: Timeline,
   story: readonly StoryStep[],
 ): { readonly keyEvents: readonly KeyEvent[]; readonly keyEventsOmitted: number } {
   const told = new Set(story.map(({ event }) => event))
@@ -20,9 +18,10 @@ export function keyEvents(
     return [{ time: event.time, host: event.host, text: event.text, isInStory }]
   })
   const times = story.flatMap(({ time }) => (time === null ? [] : [time]))
-  const isNear = ({ time }: KeyEvent): boolean => times.some(at => time >= at - BEFORE_US && time <= at + AFTER_US)
-  const near = all.length <= MAX_EVENTS || times.length === 0 ? all : all.filter(isNear)
-  // The last ones are closest to the failure.
-  const kept = near.slice(-MAX_EVENTS)
+  // Without a story, the last ones are closest to the failure.
+  const distance = ({ time }: KeyEvent): number =>
+    Math.min(...(times.length === 0 ? [end] : times).map(at => Math.abs(at - time)))
+  const near = new Set(all.toSorted((a, b) => distance(a) - distance(b)).slice(0, MAX_EVENTS))
+  const kept = all.filter(event => near.has(event))
   return { keyEvents: kept, keyEventsOmitted: all.length - kept.length }
 }

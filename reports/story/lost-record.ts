@@ -12,7 +12,10 @@ import type { StoryStep } from './story.ts'
 import { lastMemberSteps } from './zookeeper-steps.ts'
 
 /** No steps: the finding names no offset, or every leader had the record. */
-export function lostRecordSteps({ key, offset, steps }: Finding, timeline: Timeline): StoryStep[] {
+export function lostRecordSteps(
+  { key, offset, steps }: Pick<Finding, 'key' | 'offset' | 'steps'>,
+  timeline: Timeline,
+): StoryStep[] {
   const partition = key === undefined ? undefined : timeline.partitions[key]
   if (key === undefined || offset === undefined || partition === undefined) return []
   const acknowledged = steps.find(({ fact }) => fact?.code === 'acknowledged')?.time ?? steps.at(-1)?.time
@@ -105,7 +108,7 @@ function goneStep(timeline: Timeline, { partition, offset, host, time }: Gone): 
   const event = eventAt(timeline, time, 'truncated', partition)
   const words = event === null ? undefined : timeline.events[event]
   const text = words?.host === host ? `${host} ${words.text}.` : `${host} loses offset ${offset} of ${partition}.`
-  return [{ code: 'record-lost', text, time, event, operation: null, source: null, isAdded: true }]
+  return [{ code: 'record-lost', text, host, time, event, operation: null, source: null, isAdded: true }]
 }
 
 function eventAt(

@@ -18,11 +18,14 @@ const TELLS_OF_ERROR = /error|fail|exception|ECONN|timeout/i
 /** A later error is not known to belong to the request, unless it names it. */
 const SOON_US = 1_000_000
 
-/** @returns undefined if the finding names no request */
-export function requestStory(run: UserRun): UserStory | undefined {
+/**
+ * @param wanted id of the request; absent: the one that the finding names
+ * @returns undefined if no process got such a request
+ */
+export function requestStory(run: UserRun, wanted?: number): UserStory | undefined {
   const { finding, timeline, trace, nameOf } = run
   const requests = factsOf('service-requested', 'call', timeline, trace)
-  const request = requests.find(({ data }) => isAboutId(finding, data.id))
+  const request = requests.find(({ data }) => (wanted === undefined ? isAboutId(finding, data.id) : data.id === wanted))
   if (request === undefined) return undefined
   const id = String(request.data.id)
   const response = factsOf('service-responded', 'call', timeline, trace).find(({ data }) => data.id === request.data.id)
@@ -34,7 +37,7 @@ export function requestStory(run: UserRun): UserStory | undefined {
     step: stepAt({ code: 'request' }, `${nameOf(event.host)} ${text}.`, index, event),
     worth: 10,
   })
-  const isLost = finding.anomaly !== 'handled-twice'
+  const isLost = wanted === undefined && finding.anomaly !== 'handled-twice'
   const isEarly = (index: number): boolean => isLost && !writes.some(one => one.isDone && one.index < index)
   const steps = [
     step(request.event.text, request),

@@ -52,7 +52,7 @@ export type StoryFact =
 
 export type StoryStep = StoryFact & {
   readonly text: string
-  /** Only for a step of a checker: the host that acts, if it is known. */
+  /** The host that acts. Absent: the host of the event, or it is not known. */
   readonly host?: string
   /** Only for a step of a checker: see `ExplanationStep`. */
   readonly about?: readonly string[]
@@ -66,6 +66,8 @@ export type StoryStep = StoryFact & {
   readonly source: string | null
   /** True: the step comes from the events of the run. False: the checker that found the failure gave it. */
   readonly isAdded: boolean
+  /** With this step the harm is final. One step of a story has it, unless none has a time. */
+  readonly isDecisive?: true
 }
 
 /** A step about the event with this index in the timeline. */

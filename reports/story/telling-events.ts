@@ -55,9 +55,7 @@ export function tellingEvents(timeline: Timeline, wanted: Wanted): StoryStep[] {
   const toldTimes = new Set(wanted.told.map(({ time }) => time))
   for (let index = firstEventFrom(events, wanted.from); index < events.length; index++) {
     const event = events[index]!
-    if (event.time > wanted.to + FAILS_LATER_US) break
-    // A call may fail only after its timeout, when the code has long gone on.
-    if (event.time > wanted.to && !isFailedCall(event, wanted)) continue
+    if (event.time > wanted.to && !isLateFailure(index, events, wanted)) continue
     const one =
       toldTimes.has(event.time) || isBefore(event, wanted.since) || isCommitTold(event, wanted) || wanted.isIdle(index)
         ? 0
@@ -81,6 +79,13 @@ export function tellingEvents(timeline: Timeline, wanted: Wanted): StoryStep[] {
 }
 
 const FAILS_LATER_US = 3_000_000
+
+/** A call may fail only after its timeout, when the code has long gone on. Kafka's timeouts are minutes. */
+function isLateFailure(index: number, events: readonly TimelineEvent[], wanted: Wanted): boolean {
+  if (!isFailedCall(events[index]!, wanted)) return false
+  if (events[index]!.time <= wanted.to + FAILS_LATER_US) return true
+  return (events[beginningOf(index, events, wanted.trace)]?.time ?? Infinity) <= wanted.to
+}
 
 const isFailedCall = ({ kind, host }: TimelineEvent, { hosts }: Wanted): boolean => kind === 'failed' && hosts.has(host)
 

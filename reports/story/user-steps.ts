@@ -10,6 +10,7 @@ import { hasName } from '../../src/trace/timeline/causes.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import { commitSteps, rankCommits } from './commit-steps.ts'
 import { findSubject, type PartitionOffset, type Subject } from './find-subject.ts'
+import { MAX_INPUTS, type SentInput, sentStep } from './input-steps.ts'
 import { deathSteps, interruptedSteps } from './interrupted-steps.ts'
 import { missedSteps } from './missed-record.ts'
 import { addedPartitionSteps } from './added-partition.ts'
@@ -36,6 +37,7 @@ export interface UserRun {
   readonly trace: ColumnarTrace
   /** `client-4 (billing)` for a host on which the script `billing` runs. */
   readonly nameOf: (host: string) => string
+  readonly inputs?: readonly SentInput[]
 }
 
 export interface UserStory {
@@ -48,9 +50,12 @@ export interface UserStory {
   readonly since: number
   /** The record is in the log once, and the steps tell how consumers got or missed it. */
   readonly isOfReading: boolean
+  /** Only for a story of several records, which needs more steps than usual. */
+  readonly maxSteps?: number
 }
 
 const MAX_POLLS = 3
+const STEPS_PER_INPUT = 3
 
 export function userSteps(run: UserRun): UserStory {
   const own = stateStory(run) ?? requestStory(run) ?? orderStory(run)
@@ -58,10 +63,7 @@ export function userSteps(run: UserRun): UserStory {
   const { finding, timeline, trace } = run
   const all = userFacts(timeline, trace)
   const subject = findSubject(finding, all.writes, timeline)
-  if (subject === undefined) {
-    const steps = deathSteps(all, run).map(step => ({ step, worth: 5 }))
-    return { steps, partition: finding.key ?? null, hosts: new Set(), since: 0, isOfReading: false }
-  }
+  if (subject === undefined) return storyOfInputs(all, run)
   const { record } = subject
   const appended = record === null ? [] : appendSteps(subject, record, timeline)
   const writtenAt = appended[0]?.time ?? 0
@@ -103,6 +105,45 @@ export function userSteps(run: UserRun): UserStory {
     since: isPolled ? Math.min(...steps.map(({ step }) => step.time ?? Infinity)) : 0,
     isOfReading,
   }
+}
+
+/**
+ * For a finding that names no record: what became of each record that shrinking has left. If there are many, only of
+ * those that were read more than once.
+ */
+function storyOfInputs(facts: UserFacts, run: UserRun): UserStory {
+  const { finding, timeline, inputs = [] } = run
+  const isRepeated = ({ place }: SentInput): boolean => place !== null && pollsOf(place, facts).length > 1
+  const told = inputs.length <= MAX_INPUTS ? inputs : inputs.filter(isRepeated).slice(0, MAX_INPUTS)
+  const all = told.flatMap(input => stepsOfInput(input, facts, run))
+  // If no write carries an id, the run does not show that a write is missing.
+  const isTraceable = all.some(({ step }) => step.code === 'written')
+  const shown = all.filter(({ step }) => isTraceable || (step.code !== 'not-written' && step.code !== 'process-ended'))
+  const ends = deathSteps(facts, run).map(step => ({ step, worth: 5 }))
+  const steps = [...shown, ...ends].filter(
+    ({ step }, at, list) => step.event === null || list.findIndex(other => other.step.event === step.event) === at,
+  )
+  const hosts = shown.flatMap(({ step: { event } }) => (event === null ? [] : [timeline.events[event]!.host]))
+  return {
+    steps,
+    partition: finding.key ?? null,
+    hosts: new Set(hosts),
+    since: 0,
+    isOfReading: false,
+    ...(told.length > 0 && { maxSteps: 4 + STEPS_PER_INPUT * told.length }),
+  }
+}
+
+function stepsOfInput(input: SentInput, facts: UserFacts, run: UserRun): RankedStep[] {
+  const { id, place, isRequest } = input
+  if (isRequest) return [...(requestStory(run, id)?.steps ?? [])]
+  const sent = { step: sentStep(input), worth: 11 }
+  if (place === null) return [sent]
+  const subject = { id: String(id), name: `record ${id}`, row: null, record: place }
+  const got = pollsOf(place, facts)
+  const polls = pollSteps(subject, place, facts, run).map((step, nth) => ({ step, worth: nth === 0 ? 6 : 9 }))
+  const work = got.some(({ data }) => data.isFetched) ? serviceSteps(subject, place, got, run) : []
+  return [sent, ...polls, ...work.filter(({ step }) => step.code !== 'logged')]
 }
 
 /** Whether any row may be about the record, or clients write no rows at all. */

@@ -1,7 +1,7 @@
 /** Checks of the diagram: its filters, what hovering and clicking tell, and the panels that depend on the cursor. */
 import assert from 'node:assert/strict'
 import { deafTo } from './break-page.mjs'
-import { eventually, settle } from './open-page.mjs'
+import { eventually, openTab, settle } from './open-page.mjs'
 
 const drawn = page => page.evaluate(() => window.drawn)
 const isMessage = ([x0, y0, x1, y1]) => Math.abs(y1 - y0) > 12 && Math.abs(x1 - x0) > 0.01
@@ -158,6 +158,7 @@ async function checkWhy({ page }) {
 
 /** A valid run opens at its beginning, when logs are empty. */
 async function goToEnd(page) {
+  await openTab(page, 'logs')
   const { x, y, width, height } = await (await page.$('.slider input')).boundingBox()
   await page.mouse.click(x + width - 3, y + height / 2)
   await settle(page)

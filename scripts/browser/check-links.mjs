@@ -3,16 +3,28 @@ import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { shownTime } from '../../dist/reports/page/shown-time.js'
-import { eventually } from './open-page.mjs'
+import { eventually, openTab } from './open-page.mjs'
 
 /** Folded parts that no other folded part contains, so that each can be clicked. */
 const FOLDED = 'details:not(details details) > summary'
 
+/** Runs a check on the page, and on each panel while its tab is open. It gets the selector of its part. */
+async function inEachPart(page, check) {
+  const ids = await page.$$eval('.panel', panels => panels.map(({ id }) => id))
+  await check(':not(.panel *)')
+  for (const id of ids) {
+    await openTab(page, id)
+    await check(`:is(#${id} *)`)
+  }
+}
+
 async function checkFolded({ page }) {
-  const summaries = (await page.$$(FOLDED)).length
-  if (summaries === 0) return 'skipped'
-  for (let place = 0; place < summaries; place++) {
-    const summary = (await page.$$(FOLDED))[place]
+  if ((await page.$(FOLDED)) === null) return 'skipped'
+  return inEachPart(page, part => unfold(page, FOLDED + part))
+}
+
+async function unfold(page, selector) {
+  for (const summary of await page.$$(selector)) {
     const look = () =>
       summary.evaluate(element => {
         const content = element.nextElementSibling
@@ -24,24 +36,33 @@ async function checkFolded({ page }) {
     await summary.click()
     assert.equal((await look()).isOpen, before.isOpen, `another click on "${before.text}"`)
   }
-  return undefined
 }
 
 /** Follows one link of each list, and each link that stands alone. */
-async function checkLinks({ page, file, kind }) {
+async function checkLinks(subject) {
+  const { page } = subject
+  if ((await page.$('#later')) !== null) {
+    await openTab(page, 'events')
+    await page.click('#later')
+  }
   await page.evaluate(() => {
     for (const details of document.querySelectorAll('details')) details.open = true
   })
-  const names = await page.$$eval('a[href]', links => [
+  await inEachPart(page, part => followLinks(subject, `a[href]${part}`))
+}
+
+async function followLinks({ page, file, kind }, selector) {
+  const names = await page.$$eval(selector, links => [
     ...new Set(links.filter(link => link.checkVisibility()).map(link => window.controls.nameOf(link))),
   ])
   for (const name of names) {
     const link = await page.evaluateHandle(
-      wanted =>
-        [...document.querySelectorAll('a[href]')].find(
+      (wanted, all) =>
+        [...document.querySelectorAll(all)].find(
           one => one.checkVisibility() && window.controls.nameOf(one) === wanted,
         ),
       name,
+      selector,
     )
     const address = await link.evaluate(element => element.getAttribute('href'))
     if (address.startsWith('#t=')) await followMoment(page, link, { address, name, kind })

@@ -29,8 +29,11 @@ const cursorTime = page =>
 /** Tries what moves the cursor. `press` does one action, by its key or its button. */
 async function checkSteps(page, press) {
   const times = await storyMoments(page)
+  const decisive = await page.evaluate(() => document.querySelector('a.decisive')?.hash.slice(3))
+  assert.equal(await cursorTime(page), Number(decisive ?? times.at(-1)), 'the cursor starts at the decisive step')
+  for (const _ of times) await press('storyNext')
+  await settle(page)
   const start = await placeOf(page)
-  assert.equal(await cursorTime(page), times.at(-1), 'the cursor starts at the last step of the story')
   await press('back')
   await reach(page, start.moment - 1, 'the previous event')
   await press('next')

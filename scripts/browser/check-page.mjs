@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { deafTo, onceBuilt } from './break-page.mjs'
 import { ALL } from './check-links.mjs'
 import { BOTH } from './check-moving.mjs'
-import { eventually, PHONE, settle } from './open-page.mjs'
+import { eventually, openTab, PHONE, settle } from './open-page.mjs'
 
 /** Pastes what each button has copied, as a reader would. */
 async function checkCopying({ page }) {
@@ -63,6 +63,7 @@ async function search(page, text) {
 }
 
 async function checkOperations({ page }) {
+  await openTab(page, 'operations')
   await page.click('#find')
   const all = await search(page, '')
   const [client, word] = [all[0][2], all[0][3]]
@@ -128,6 +129,7 @@ async function checkScrolling(page) {
 }
 
 async function checkWhatIf({ page }) {
+  await openTab(page, 'what-if')
   const variants = await page.$$('#what-if-runs input[type=radio]')
   if (variants.length === 0) return 'skipped'
   for (const variant of variants.slice(0, 3)) {
@@ -152,7 +154,7 @@ async function checkPrinting({ page }) {
       window.printed = {
         closed: document.querySelectorAll('details:not([open])').length,
         explorer: [...document.querySelectorAll('.explorer, #operations')].filter(isSeen).length,
-        story: isSeen(document.querySelector('.story')),
+        story: [...document.querySelectorAll('.story, #environment, [data-time]')].every(isSeen),
       }
     }),
   )
@@ -170,7 +172,10 @@ async function checkWithoutScript({ page }) {
   const title = await page.evaluate(() => document.querySelector('h1')?.innerText ?? '')
   assert.ok(title.length > 10, 'the verdict')
   for (const [what, selector] of [
+    ['the cause', '#cause p'],
     ['the story', '.story li'],
+    ['the input', '#input li'],
+    ['the logs', '#logs tbody tr'],
     ['the key events', '.static tbody tr'],
     ['the command', '#command'],
   ]) {
@@ -195,6 +200,10 @@ async function checkNarrow({ page }) {
     for (const details of document.querySelectorAll('details')) details.open = true
   })
   assert.deepEqual(await page.evaluate(findWide), [], 'nothing is wider than the screen with all details open')
+  for (const id of await page.$$eval('.panel', panels => panels.map(panel => panel.id))) {
+    await openTab(page, id)
+    assert.deepEqual(await page.evaluate(findWide), [], `nothing in ${id} is wider than the screen`)
+  }
 }
 
 const wideElement = onceBuilt(`const box = document.createElement('div'); box.textContent = 'wide'

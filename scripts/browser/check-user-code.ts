@@ -27,34 +27,42 @@ async function clickAndSee(page: Page, control: string, selector: string): Promi
 
 async function checkNames(page: Page): Promise<void> {
   assert.match(await textOf(page, '.hosts b'), /^billing-\d$/m, 'a lane has the name of the program')
-  assert.match(await textOf(page, '#operations'), /feeder-2.*orders ← 1000026/, 'operations name feeder and record')
-  assert.equal(
-    await textOf(page, '.output .later code').then(text => text.includes(CUSTOMER)),
-    true,
-    'a row is as it is',
-  )
-  const shown = await textOf(page, 'aside, .explorer, #what-if, #operations')
-  assert.doesNotMatch(shown.replaceAll(CUSTOMER, ''), /client-\d/, 'no host has its id')
-  assert.deepEqual(await textsOf(page, '.logs .cell span'), ['1000026'], 'the cell has the id of the record')
   assert.match(await textOf(page, 'ul.faults li'), /^[^\n]*billing-\d crashes[^\n]*$/, 'the one fault is listed')
+  await page.click('#tab-operations')
+  assert.match(await textOf(page, '#operations'), /feeder-2.*orders ← 1000026/, 'operations name feeder and record')
+  await page.click('#tab-input')
+  assert.ok((await textOf(page, '#input .about')).includes(CUSTOMER), 'a record is as it is')
+  const all = "[...document.querySelectorAll('.verdict, aside, .explorer, .panel:not(#environment)')]"
+  const shown = (await page.evaluate(`${all}.map(one => one.textContent).join()`)) as string
+  assert.doesNotMatch(shown.replaceAll(CUSTOMER, ''), /client-\d/, 'no host has its id')
+  await page.click('#tab-logs')
+  assert.deepEqual(await textsOf(page, '.logs .cell span'), ['1000026'], 'the cell has the id of the record')
 }
 
 async function checkCursor(page: Page): Promise<void> {
   assert.match(await textOf(page, '.step .frame .marked'), /commitOffsets/, 'the step has its line')
+  await page.click('#tab-code')
   assert.match(await textOf(page, '.code .marked'), /^await consumer\.commitOffsets/, 'it crashed after its commit')
   assert.match(await textOf(page, '.code .marked + span'), /writeBill/, 'the frame has the line that never ran')
-  assert.deepEqual(await textsOf(page, '.user .output li:not(.later) code'), [], 'no row is written yet')
-  await clickAndSee(page, '.user .output .later a', '.code')
+  const logged = await textOf(page, '#tab-console')
+  await page.click('#tab-database')
+  assert.deepEqual(await textsOf(page, '#database li'), [], 'no row is written yet')
+  await page.click('#later')
+  assert.ok((await textOf(page, '#database .later code')).includes(CUSTOMER), 'a row is as it is')
+  await clickAndSee(page, '#database .later a', '.code')
+  assert.match(await textOf(page, '#database li:not(.later)'), /order_id=1000028/, 'the row is on its way')
+  assert.equal((await textsOf(page, '#database .pending')).length, 1, 'it is pending')
+  await page.click('#tab-code')
   assert.match(await textOf(page, '.code h3'), /^src\/bills\.ts:\d+/, 'the frame follows the cursor')
-  assert.match(await textOf(page, '.user .output li:not(.later)'), /order_id=1000028.*pending/, 'the row is on its way')
-  const logged = async (): Promise<number> => (await textsOf(page, '.user + .output li:not(.later) code')).length
-  const before = await logged()
-  await clickAndSee(page, '.user + .output .later a', '.user + .output')
-  assert.ok((await logged()) > before, 'the log follows the cursor')
-  assert.doesNotMatch(await textOf(page, '.user .output'), /pending/, 'the row is written')
+  await page.click('#tab-console')
+  await clickAndSee(page, '#console .later a', '#console')
+  assert.notEqual(await textOf(page, '#tab-console'), logged, 'the console follows the cursor')
+  await page.click('#tab-database')
+  assert.deepEqual(await textsOf(page, '#database .pending'), [], 'the row is written')
 }
 
 async function checkFolds(page: Page): Promise<void> {
+  await page.click('#tab-logs')
   assert.equal((await textsOf(page, '.logs .cell')).length, 1, 'only the log of the leader is shown')
   assert.doesNotMatch(await textOf(page, '.state'), /ISR broker|active controller/, 'ISR and quorum are folded')
   await clickAndSee(page, '.partitions > .fold:last-child', '.logs')

@@ -17,6 +17,7 @@ export function nameControls() {
   function labelOf(element) {
     const { localName: tag, id, dataset, className, title, name } = element
     const address = element.getAttribute('href')
+    if (element.role === 'tab') return 'TAB'
     if (tag !== 'a')
       return (
         dataset.copy ?? (id || element.getAttribute('aria-label') || title || name || className || wordsOf(element))

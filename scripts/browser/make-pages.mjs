@@ -1,7 +1,7 @@
 /** Makes the pages to look at: each is the report of a run of the built command line. */
 import { execFile } from 'node:child_process'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { dirname, join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import '../run-typescript.mjs'
@@ -34,6 +34,7 @@ export const SERVICE = {
   name: 'a service',
   args: ['replay', BILLING_PLAN, '--what-if', '1'],
   project: makeBillingProject,
+  hasCause: true,
 }
 
 /** Pages with other panels: transactions, groups, a user's own workload, a run without a failure. */
@@ -95,6 +96,23 @@ export const DRAWN = [
   'redpanda-5090-leader-answers-too-early',
 ].map(replay)
 
+/** Known issues of Kafka from different parts of it. */
+export const KNOWN = [
+  'aborted-record-comes-back',
+  'added-partition-skips',
+  'deleted-value-lives-on',
+  'deposed-leader-delivers',
+  'expired-producer-repeats',
+  'first-sequence',
+  'last-replica-standing',
+  'late-commit-wins',
+  'offsets-by-name',
+  'unrecorded-join',
+].map(name => ({ ...replay(`known-${name}`), hasCause: true }))
+
+/** Stands for the counterexamples of `trial guarantees`: see `pagesOf`. */
+export const TABLE = { name: 'the table', hasCause: true }
+
 const long = (name, minutes, operations, seconds) => ({ name, long: [minutes, operations], seconds })
 
 /** Pages that must be ready within so many seconds. */
@@ -110,6 +128,25 @@ const made = new Map()
 export function pageOf(recipe, folder) {
   if (!made.has(recipe.name)) made.set(recipe.name, makePage(recipe, join(folder, recipe.name.replace(/\W+/g, '-'))))
   return made.get(recipe.name)
+}
+
+let table
+
+/** @returns the pages of a recipe, each with its own name if there are several */
+export async function pagesOf(recipe, folder) {
+  if (recipe !== TABLE) return [{ name: '', file: await pageOf(recipe, folder) }]
+  return (table ??= tablePages(join(folder, 'table')))
+}
+
+async function tablePages(out) {
+  const results = join(out, 'results.json')
+  const isMade = existsSync(results)
+  if (!isMade) await trial(['guarantees', '--out', out, '--json', results])
+  const { rows } = JSON.parse(readFileSync(results, 'utf8'))
+  const pages = rows.flatMap(({ id, witness }) => (witness ? { name: id, file: resolve(ROOT, witness.report) } : []))
+  if (pages.length === 0) throw new Error('the table has no counterexample')
+  if (isMade) for (const { file } of pages) await trial(['report', dirname(file), '--format', 'html', '--write', file])
+  return pages
 }
 
 async function makePage(recipe, out) {

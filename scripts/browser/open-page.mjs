@@ -54,3 +54,9 @@ export async function eventually(page, condition, what, ...values) {
 /** Time for the page to draw again. */
 export const settle = page =>
   page.evaluate(() => new Promise(done => requestAnimationFrame(() => setTimeout(done, 20))))
+
+/** Opens the tab of a panel, if the page has tabs. */
+export async function openTab(page, id) {
+  await (await page.$(`#tab-${id}`))?.click()
+  await settle(page)
+}

@@ -8,7 +8,7 @@ import { openPage } from './open-page.mjs'
  * @returns `problem`: what is wrong, or null; `isSkipped`: the page lacks what the check is about; `seen` and `used`:
  *   names of the controls that the page had, and of those that were used
  */
-export async function runCheck(check, { browser, file, kind, axe, isBroken, dead }) {
+export async function runCheck(check, { browser, file, kind, axe, isBroken, dead, recipe, picture }) {
   const isEdited = isBroken && typeof check.broken === 'function'
   const path = isEdited ? file.replace(/\.html$/, '-broken.html') : file
   if (isEdited) writeFileSync(path, check.broken(readFileSync(file, 'utf8')))
@@ -24,7 +24,7 @@ export async function runCheck(check, { browser, file, kind, axe, isBroken, dead
   let result
   try {
     const page = await open({})
-    const isSkipped = (await check.run({ page, open, axe, file: path, kind })) === 'skipped'
+    const isSkipped = (await check.run({ page, open, axe, file: path, kind, recipe, picture })) === 'skipped'
     const complaints = [...new Set([...pages].flatMap(one => one.complaints))].slice(0, 5)
     result = { problem: complaints.length === 0 ? null : complaints.join('\n'), isSkipped }
   } catch (error) {

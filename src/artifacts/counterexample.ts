@@ -1,10 +1,13 @@
 /** What a failure shows beside its story: the input that is left after shrinking, and a diff. */
 import { CHECK_FAILED, type Finding } from '../../checkers/contract.ts'
 import type { RowWriter, StateEvidence } from '../../checkers/sinks.ts'
+import { idsByOffset } from '../../reports/page/record-ids.ts'
 import { stateEvidenceOf } from '../../reports/story/finding-fields.ts'
+import type { SentInput } from '../../reports/story/input-steps.ts'
+import type { Workload } from '../../workloads/contract.ts'
 import { partitionName } from '../base/partition-name.ts'
 import { masked } from '../base/secrets.ts'
-import { hasStoredInput, inputGroups, type WorkloadInput } from '../config/input.ts'
+import { hasStoredInput, inputGroups, isInputOperation, type WorkloadInput } from '../config/input.ts'
 import type { History } from '../history/operation.ts'
 import type { Plan } from '../plan/plan.ts'
 import type { CounterexampleSection } from '../../reports/report-model.ts'
@@ -68,4 +71,26 @@ function inputLines(
   const lines = shown.slice(0, isWanted ? MAX_LINES : 0).map(operation => input.describe(operation))
   if (isWanted && shown.length > MAX_LINES) lines.push(`... and ${shown.length - MAX_LINES} more in the plan file`)
   return lines
+}
+
+/** The records and requests that were sent to a user's code, by time. None for a workload that ships. */
+export function sentInputs({ operations }: Plan, { input, userCode }: Workload, history: History): SentInput[] {
+  if (input === undefined) return []
+  const firstId = userCode?.firstId ?? 0
+  const planned = new Map(operations.filter(isInputOperation).map(operation => [operation.id, operation]))
+  const places = new Map(
+    Object.entries(idsByOffset(history)).flatMap(([partition, ids]) =>
+      // Of the copies of a record, the first one counts.
+      Object.entries(ids)
+        .map(([offset, id]) => [id, { partition, offset: Number(offset) }] as const)
+        .toReversed(),
+    ),
+  )
+  return history.flatMap(({ type, f, value, node = '', time, index }): SentInput[] => {
+    if (type !== 'invoke' || (f !== 'send' && f !== 'request') || !Array.isArray(value)) return []
+    const operation = planned.get(f === 'send' ? value[0]?.[2] : value[1] - firstId)
+    if (operation?.f !== f) return []
+    const [id, text, place] = [firstId + operation.id, masked(input.describe(operation)), places.get(operation.id)]
+    return [{ id, isRequest: f === 'request', text, host: node, time, operation: index, place: place ?? null }]
+  })
 }

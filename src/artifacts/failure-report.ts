@@ -9,6 +9,8 @@ import { buildReport, type ReportSize } from '../../reports/build-report.ts'
 import { findCauses } from '../../reports/causes/find-causes.ts'
 import { kafkaCauses } from '../../reports/causes/kafka-causes.ts'
 import type { ReportModel } from '../../reports/report-model.ts'
+import { isOwnAnomaly } from '../../reports/story/finding-fields.ts'
+import type { SentInput } from '../../reports/story/input-steps.ts'
 import type { StoryStep } from '../../reports/story/story.ts'
 import { buildStory, namesOf } from '../../reports/story/build-story.ts'
 import type { UserCode, Workload } from '../../workloads/contract.ts'
@@ -31,7 +33,7 @@ import { confirmLines, type Home, homeOf, pinned, reproduceLines } from './repro
 import { notesOf, noteTexts, warningTexts } from '../trial/users/notes.ts'
 import type { SeedOrigin } from './seeds/seed-origin.ts'
 import { filesIn, userCodeOf } from './user-code.ts'
-import { counterexampleOf } from './counterexample.ts'
+import { counterexampleOf, sentInputs } from './counterexample.ts'
 
 /** What is known about a trial before its run for the report. */
 export interface ReportRequest {
@@ -88,6 +90,10 @@ export interface TracedRun extends PassedOn {
   readonly trace: ColumnarTrace
   readonly timeline: Timeline
   readonly story: readonly StoryStep[]
+  /** What the story is about: `finding`, or else a known issue or an anomaly that the settings allow. */
+  readonly subject?: Finding | undefined
+  /** What the trial has sent to a user's code. */
+  readonly inputs?: readonly SentInput[]
   readonly model: ReportModel
   /** Only for a pin that did not fail: what it asks for. A plan file of this run asks for the same. */
   readonly pinned?: { readonly faults: readonly number[]; readonly anomalyBits: number | undefined }
@@ -146,7 +152,9 @@ export function describeRun(
   const textOf = userCode === undefined ? () => undefined : filesIn(userCode.folder)
   const seen = { timeline, trace, nameOf: namesOf(plan), isReal: plan.served !== undefined }
   const causes = subject === undefined ? [] : findCauses({ finding: subject, ...seen }, textOf)
+  const inputs = sentInputs(plan, workload, result.history)
   const story = buildStory({
+    inputs,
     ofCauses: causes.flatMap(({ steps }) => steps ?? []),
     plan,
     finding: subject,
@@ -193,9 +201,11 @@ export function describeRun(
   const findings = subject === undefined ? result.findings : [subject, ...result.findings]
   const model = {
     ...withRepetition(report, request),
+    ...(subject && isOwnAnomaly(subject) && { isOwnAnomaly: true as const }),
     ...(userCode && userCodeOf({ plan, timeline, trace, story, findings }, userCode)),
   }
-  return { plan, token, home, result, finding, trace, timeline, story, model, userCode, ...passedOn(request) }
+  const told = { finding, subject, inputs, story, model }
+  return { plan, token, home, result, trace, timeline, userCode, ...told, ...passedOn(request) }
 }
 
 /** The plan of a recording has none of the settings of its clients. */

@@ -3,8 +3,12 @@
  * no other file has it. Pages of the released build lack it: then the new page is text only.
  */
 import { existsSync, readFileSync } from 'node:fs'
+import { gunzipSync } from 'node:zlib'
 import { clientScript } from '../../reports/page/client-script.ts'
+import { listsOf } from '../../reports/page/pack-page.ts'
+import type { PageData } from '../../reports/page/page-data.ts'
 import { type PackedRun, renderPage } from '../../reports/page/render-page.ts'
+import { unpack } from '../../reports/page/unpack.ts'
 import type { ReportModel } from '../../reports/report-model.ts'
 
 export function storedPage(model: ReportModel, path: string): string {
@@ -14,7 +18,14 @@ export function storedPage(model: ReportModel, path: string): string {
 
 function packedRunIn(html: string): PackedRun | null {
   const data = packedText(html, 'data')
-  return data === undefined ? null : { data, bodies: packedText(html, 'bodies') ?? '' }
+  if (data === undefined) return null
+  try {
+    const page = unpack(JSON.parse(gunzipSync(Buffer.from(data, 'base64')).toString())) as PageData
+    return { data, bodies: packedText(html, 'bodies') ?? '', lists: listsOf(page) }
+  } catch {
+    // The stored page is damaged, so the new one is text only.
+    return null
+  }
 }
 
 /** Base64 cannot contain the end of the element. */

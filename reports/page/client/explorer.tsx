@@ -8,7 +8,6 @@ import { type ExplorerState, REPLICAS } from './explorer-state.ts'
 import { Filters } from './diagram/filters.tsx'
 import { Moment } from './moment.tsx'
 import { Partition } from './partition.tsx'
-import { UserPanels } from './user-panels.tsx'
 
 interface Props {
   readonly state: ExplorerState
@@ -17,7 +16,6 @@ interface Props {
 }
 
 export function Explorer({ state, bodies, showKeys }: Props) {
-  const { user } = state.run.data
   return (
     <div class="explorer">
       <Controls view={state} showKeys={showKeys}>
@@ -25,8 +23,6 @@ export function Explorer({ state, bodies, showKeys }: Props) {
       </Controls>
       <Diagram state={state} />
       <Moment state={state} bodies={bodies} />
-      {user !== undefined && <UserPanels state={state} user={user} />}
-      <ClusterState state={state} />
     </div>
   )
 }
@@ -34,7 +30,7 @@ export function Explorer({ state, bodies, showKeys }: Props) {
 const MAX_AT_ONCE = 30
 
 /** Drawn again only when it changes, not while the reader pans and zooms the diagram. */
-class ClusterState extends Component<{ readonly state: ExplorerState }> {
+export class ClusterState extends Component<{ readonly state: ExplorerState }> {
   #drawn: readonly unknown[] = []
 
   override shouldComponentUpdate(): boolean {

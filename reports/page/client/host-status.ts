@@ -2,6 +2,7 @@
 import { fencedWord } from '../../../src/trace/timeline/sessions.ts'
 import type { Timeline } from '../../../src/trace/timeline/timeline.ts'
 import { valueAt } from '../../../src/trace/timeline/track.ts'
+import { cutOf } from './cut-off.ts'
 
 export interface HostStatus {
   readonly level: 'none' | 'good' | 'warn' | 'bad'
@@ -11,14 +12,13 @@ export interface HostStatus {
 }
 
 export function hostStatus(timeline: Timeline, host: number, time: number): HostStatus {
-  const { process, isFenced, cannotReach, role } = timeline.hosts[host]!
+  const { process, isFenced, role } = timeline.hosts[host]!
   const status = valueAt(process, time)?.status
-  const cut = valueAt(cannotReach, time) ?? []
   const detail = troubleAt(timeline, host, time)
   if (status === undefined) return { level: 'none', word: 'not started', detail }
   if (status !== 'up') return { level: status === 'down' ? 'bad' : 'warn', word: status, detail }
-  if (cut.length > 0)
-    return { level: 'warn', word: 'cut off', detail: `its messages do not reach ${cut.join(', ')}\n${detail}` }
+  const cut = cutOf(timeline, host, time)
+  if (cut !== undefined) return { level: 'warn', word: cut.word, detail: `${cut.detail}\n${detail}` }
   if (valueAt(isFenced, time) === true) return { level: 'bad', word: fencedWord(timeline.hosts[host]!), detail }
   if (detail !== '') return { level: 'warn', word: 'fault', detail }
   return { level: 'good', word: role === 'client' ? '' : 'up', detail }

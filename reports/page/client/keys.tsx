@@ -1,4 +1,5 @@
 /** Keys of the explorer, and the list that explains them. */
+import type { Tabs } from './tabs.ts'
 import type { TimeView } from './time-view.ts'
 
 const KEYS = [
@@ -10,7 +11,7 @@ const KEYS = [
   ['/', 'search operations'],
 ] as const
 
-export function listenToKeys(view: TimeView, showKeys: () => void): void {
+export function listenToKeys(view: TimeView, showKeys: () => void, tabs: Tabs | null): void {
   addEventListener('keydown', event => {
     const { key, shiftKey, target } = event
     const move = (by: 1 | -1) => () => (shiftKey ? view.storyStep(by) : view.step(by))
@@ -22,11 +23,15 @@ export function listenToKeys(view: TimeView, showKeys: () => void): void {
       '=': () => view.zoom(0.6),
       '-': () => view.zoom(1.6),
       f: () => view.fit(),
-      '/': () => document.getElementById('find')?.focus(),
+      '/': () => {
+        tabs?.select('operations')
+        document.getElementById('find')?.focus()
+      },
       '?': showKeys,
     }
     const act = actions[key.length === 1 ? key.toLowerCase() : key]
-    if (act === undefined || event.ctrlKey || event.metaKey || event.altKey) return
+    // The tabs have taken the arrow keys if one of them has the focus.
+    if (act === undefined || event.defaultPrevented || event.ctrlKey || event.metaKey || event.altKey) return
     if (target instanceof Element && target.closest(key === ' ' ? TAKES_SPACE : TAKES_KEYS) !== null) return
     event.preventDefault()
     act()

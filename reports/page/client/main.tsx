@@ -8,8 +8,9 @@ import type { PageContents } from '../page-data.ts'
 import { unpackText } from '../unpack.ts'
 import { MessageBodies } from './bodies.ts'
 import { linkToAddress } from './deep-links.ts'
-import { Explorer } from './explorer.tsx'
+import { ClusterState, Explorer } from './explorer.tsx'
 import { ExplorerState } from './explorer-state.ts'
+import { filterLines, panelWithLineAt } from './filter-lines.ts'
 import { processRows } from './history/history-bars.ts'
 import { HistoryExplorer, historyTimes } from './history/history-explorer.tsx'
 import { KeyList, listenToKeys } from './keys.tsx'
@@ -18,7 +19,9 @@ import { Operations } from './history/operations.tsx'
 import { DARK, listenToPageButtons } from './page-buttons.ts'
 import { playWith } from './play.ts'
 import { buildRun } from './run.ts'
+import { SourcePanel } from './source-panel.tsx'
 import { markSteps } from './story-steps.ts'
+import { makeTabs, type Tabs } from './tabs.ts'
 import { TimeView } from './time-view.ts'
 import { WhatIfRuns } from './what-if.tsx'
 
@@ -27,11 +30,14 @@ async function start(): Promise<void> {
   root.classList.add('scripted')
   listenToPageButtons()
   const packed = document.getElementById('data')?.textContent ?? ''
-  if (packed.trim() !== '') explore(await unpackText<PageContents>(packed))
+  const tabs = makeTabs()
+  tabs?.select('events')
+  if (packed.trim() !== '') explore(await unpackText<PageContents>(packed), tabs)
+  tabs?.select(location.hash.slice(1))
   root.dataset['ready'] = String(Math.round(performance.now()))
 }
 
-function explore(data: PageContents): void {
+function explore(data: PageContents, tabs: Tabs | null): void {
   const { timeline, operations, whatIf } = data
   const element = placeExplorer()
   const keys = document.createElement('div')
@@ -52,11 +58,12 @@ function explore(data: PageContents): void {
   view.width = element.clientWidth
   linkToAddress(view, element, timeline?.messages.length ?? 0)
   draw(element, <Live view={view} draw={explorer} />)
+  if (view instanceof ExplorerState && tabs !== null) fillTabs(view, tabs)
   const table = (): VNode => <Operations operations={operations} view={view} />
   draw(document.getElementById('operations-table'), <Live view={view} draw={table} />)
   if (whatIf !== null && whatIf.variants.length > 0)
     draw(document.getElementById('what-if-runs'), <WhatIfRuns whatIf={whatIf} />)
-  listenToKeys(view, showKeys)
+  listenToKeys(view, showKeys, tabs)
   playWith(view)
   markSteps(view)
   new ResizeObserver(() => {
@@ -67,6 +74,18 @@ function explore(data: PageContents): void {
   DARK.addEventListener('change', redraw)
 }
 
+function fillTabs(state: ExplorerState, tabs: Tabs): void {
+  const { user, involved } = state.run.data
+  draw(document.getElementById('logs-at-cursor'), <Live view={state} draw={() => <ClusterState state={state} />} />)
+  const source = (): VNode => <SourcePanel state={state} code={user?.code ?? {}} />
+  draw(document.getElementById('code-at-cursor'), <Live view={state} draw={source} />)
+  filterLines(tabs, state)
+  // The first tab that is open is the one that shows most of the decisive step.
+  tabs.select('logs')
+  if (involved?.replicas === false) tabs.select('code')
+  tabs.select(panelWithLineAt(tabs, state.cursor, ['database', 'http']) ?? '')
+}
+
 /** Replaces what is there for readers without JavaScript. */
 function draw(element: Element | null, content: VNode): void {
   if (element === null) return
@@ -74,16 +93,16 @@ function draw(element: Element | null, content: VNode): void {
   render(content, element)
 }
 
-/** Puts the explorer above the static list of key events, and folds that list. */
+/** Puts the explorer at the top. On the page of a history it folds the static picture, which shows the same. */
 function placeExplorer(): HTMLElement {
   const app = document.getElementById('app')!
   const element = document.createElement('div')
-  const list = app.querySelector('.static')
+  const list = app.querySelector(':scope > .static')
   if (list !== null) {
     const details = document.createElement('details')
     details.className = 'key-events'
     const summary = document.createElement('summary')
-    summary.textContent = list.getAttribute('aria-label') ?? 'Key events as a list'
+    summary.textContent = list.getAttribute('aria-label')
     list.before(details)
     details.append(summary, list)
   }

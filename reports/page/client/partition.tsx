@@ -3,6 +3,7 @@ import type { PartitionTimeline } from '../../../src/trace/timeline/timeline.ts'
 import { valueAt } from '../../../src/trace/timeline/track.ts'
 import { type ExplorerState, REPLICAS } from './explorer-state.ts'
 import { hostStatus } from './host-status.ts'
+import { indexOf } from './replica-index.ts'
 import { changedOffset, logBounds, type OffsetCell, type LogTable, logTable } from './replica-logs.ts'
 
 interface Props {
@@ -47,13 +48,21 @@ const NAMES = 178
 const CLUSTER = 326
 const NARROW = 680
 
+/** The record of the finding stays in the table, crossed out, when every log has lost it. */
+function shownBounds({ run, cursor }: ExplorerState, name: string, partition: PartitionTimeline) {
+  const { start, end } = logBounds(partition, cursor)
+  const offset = run.data.focus?.partition === name ? run.data.focus.offset : null
+  const isGone = offset !== null && [...indexOf(partition).replicas.values()].some(one => one.left(offset, cursor))
+  return { start, end: isGone ? Math.max(end, offset + 1) : end }
+}
+
 /**
  * The first offset of the table, unless the reader has scrolled. The table shows the offset that the finding is about,
  * or else the offset at which the logs change now, or else the end of the logs.
  */
 function startOf(state: ExplorerState, name: string, partition: PartitionTimeline, room: number): number {
   const time = state.cursor
-  const { start, end } = logBounds(partition, time)
+  const { start, end } = shownBounds(state, name, partition)
   const { focus } = state.run.data
   const isFocus = focus?.partition === name && focus.offset !== null && focus.offset < end
   const aim = isFocus ? focus.offset! : (changedOffset(partition, time) ?? end)
@@ -66,7 +75,7 @@ function Logs({ state, name, partition }: Props & { partition: PartitionTimeline
   const width = state.width - (isNarrow ? NAMES : NAMES + CLUSTER)
   // How many offsets fit, at the least width of a cell in pixels.
   const room = Math.max(2, Math.floor(width / (isNarrow ? 62 : 82)))
-  const { start, end } = logBounds(partition, time)
+  const { start, end } = shownBounds(state, name, partition)
   const { scrolled } = state
   const { user } = state.run.data
   const wanted = scrolled?.partition === name && scrolled.time === time ? scrolled.from : undefined

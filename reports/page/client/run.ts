@@ -2,11 +2,14 @@
 import { hasName } from '../../../src/trace/timeline/causes.ts'
 import type { Timeline } from '../../../src/trace/timeline/timeline.ts'
 import type { PageContents } from '../page-data.ts'
+import { FINAL_READER } from '../page-labels.ts'
+import { type DrawnStep, drawnSteps } from './drawn-steps.ts'
 import type { Times } from './time-view.ts'
 
 export interface Run extends Times {
   readonly data: PageContents
   readonly timeline: Timeline
+  readonly steps: readonly DrawnStep[]
   readonly eventTimes: Float64Array
   /** Weight of each event; 3: the story tells of it. */
   readonly eventWeights: Uint8Array
@@ -26,7 +29,7 @@ const SMALL = 8
 /** Clients of the harness that prepare the cluster and read everything at the end. */
 const HARNESS = /^client-(?:setup|drain)$/
 
-const isHarness = (host: string): boolean => HARNESS.test(host)
+const isHarness = (host: string): boolean => host === FINAL_READER || HARNESS.test(host)
 
 export function buildRun(data: PageContents, timeline: Timeline): Run {
   const { events, hosts, end } = timeline
@@ -43,6 +46,8 @@ export function buildRun(data: PageContents, timeline: Timeline): Run {
     data,
     timeline,
     end,
+    steps: drawnSteps(data, timeline),
+    opensAt: data.story.find(({ isDecisive }) => isDecisive)?.time ?? undefined,
     eventTimes,
     eventWeights,
     eventHosts,
@@ -65,7 +70,7 @@ function longestFlight({ messages }: Timeline): number {
  * Hosts that have a part in the story. If replicas have one, and the cluster is small, these are at least all hosts
  * but the clients of the harness.
  */
-export function hostsOfStory({ data, timeline, eventWeights }: Run): ReadonlySet<string> {
+export function hostsOfStory({ data, timeline, eventWeights, steps }: Run): ReadonlySet<string> {
   const all = timeline.hosts.map(({ name }) => name)
   const replicas = timeline.partitions[data.focus?.partition ?? '']?.replicas ?? {}
   const ofCluster = all.length <= SMALL ? all.filter(name => !isHarness(name)) : Object.keys(replicas)
@@ -74,6 +79,17 @@ export function hostsOfStory({ data, timeline, eventWeights }: Run): ReadonlySet
   timeline.events.forEach(({ host }, event) => {
     if (eventWeights[event]! >= 3) parts.add(host)
   })
+  for (const { host } of steps) if (host >= 0) parts.add(all[host]!)
+  // A client's request needs the lane of its broker.
+  const { from, to, length } = timeline.messages
+  const ofSteps = new Set(steps.map(({ host }) => host))
+  for (let message = 0; message < length; message++)
+    if (
+      data.messageWeights[message]! >= 3 &&
+      ofSteps.has(from[message]!) &&
+      timeline.hosts[from[message]!]?.role === 'client'
+    )
+      parts.add(all[to[message]!]!)
   return parts
 }
 

@@ -11,10 +11,22 @@ export function markSteps(view: TimeView): void {
       const isHere = time === view.cursor
       if (isHere === step.hasAttribute('aria-current')) continue
       step.classList.toggle('here', isHere)
-      if (isHere) step.setAttribute('aria-current', 'step')
-      else step.removeAttribute('aria-current')
+      if (!isHere) step.removeAttribute('aria-current')
+      else {
+        step.setAttribute('aria-current', 'step')
+        reveal(step)
+      }
     }
   }
   mark()
   view.onChange(mark)
+}
+
+/** Scrolls only the column of the story: `scrollIntoView` would move the page, too. */
+function reveal(step: Element): void {
+  const column = step.closest('aside')
+  if (column === null) return
+  const [own, room] = [step.getBoundingClientRect(), column.getBoundingClientRect()]
+  if (own.top < room.top || own.bottom > room.bottom)
+    column.scrollTop += Math.min(own.top - room.top, own.bottom - room.bottom + 8)
 }

@@ -11,6 +11,8 @@ export interface Times {
   readonly moments: Float64Array
   /** Times of the steps of the story, in order. */
   readonly storyTimes: Float64Array
+  /** Time of the decisive step; absent: the page opens at the last step. */
+  readonly opensAt?: number | undefined
   /** True: the times are indices of events, because the history has no clock times that can be shown. */
   readonly isOrder?: boolean
 }
@@ -33,14 +35,15 @@ export class TimeView {
 
   constructor(times: Times) {
     this.times = times
-    this.cursor = times.storyTimes.at(-1) ?? times.moments[0]!
-    this.#axes = [shortenedAxis(times.moments, times.end), trueAxis(times.end)]
+    this.cursor = times.opensAt ?? times.storyTimes.at(-1) ?? times.moments[0]!
+    const steps = times.isOrder === true ? [] : times.storyTimes
+    this.#axes = [shortenedAxis(times.moments, times.end, steps), trueAxis(times.end)]
     this.fit()
   }
 
   /**
    * A position on the axis is a time in microseconds if the diagram is to scale. Otherwise quiet stretches are
-   * shortened, and positions are much smaller numbers: neighbouring moments are at least 0.25 apart.
+   * shortened, and positions are much smaller numbers.
    */
   get axis(): TimeAxis {
     return this.#axes[this.isToScale ? 1 : 0]
@@ -102,7 +105,7 @@ export class TimeView {
   zoom(factor: number, around = this.cursor): void {
     const { axis } = this
     const [from, to] = this.edges()
-    if (factor < 1 && to - from < (this.isToScale ? 50 : 0.05)) return
+    if (factor < 1 && to - from < (this.isToScale ? 50 : 0.005)) return
     const fixed = Math.min(Math.max(axis.position(around), from), to)
     this.show(fixed - (fixed - from) * factor, fixed + (to - fixed) * factor)
   }
@@ -113,7 +116,7 @@ export class TimeView {
     const { storyTimes, end } = this.times
     const [from, to] = [axis.position(storyTimes[0] ?? 0), axis.position(storyTimes.at(-1) ?? end)]
     const margin = Math.max((to - from) * 0.07, this.isToScale ? 2_000 : 1.2)
-    this.show(from - margin, to + margin * 2)
+    this.show(from - margin, to + margin * 1.4)
   }
 
   /** Positions on the axis at the edges of the diagram. */

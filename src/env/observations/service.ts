@@ -55,6 +55,8 @@ export type ServiceObservation =
       readonly kind: 'service-called'
       readonly method: string
       readonly url: string
+      /** Lines such as `accept: text/html`, with possible credentials masked. Older traces lack them. */
+      readonly headers?: readonly string[]
       readonly body: string
       /** What the host responded; null: nothing. */
       readonly status?: number | null

@@ -15,6 +15,7 @@ import { jsonIn } from '../feeds/responses.ts'
 import type { ProcessPoints } from '../injection/process-points.ts'
 import { TRIAL_FEEDS } from '../feeds/trial-feeds.ts'
 import type { ByteTap, CallFate, HttpRequest, Surroundings } from '../runtime/runtime.ts'
+import { shownHeaders } from '../shown-headers.ts'
 import { idsIn, isTelemetry, traceOfCall, TRACES } from '../traces.ts'
 import type { ServiceTraffic } from '../traffic/service-traffic.ts'
 import { SERVICE_WATCH } from '../watch.ts'
@@ -102,7 +103,8 @@ function noteCalls({ env, outside }: Context, program: string, traffic: ServiceT
 function observeCall(env: Env, outside: Context['outside'], request: HttpRequest, status: number | null): void {
   const { method, url, bytes } = request
   const body = bytes === undefined ? request.body : TRIAL_FEEDS.in(outside)!.shownBytes(bytes)
-  env.observe({ kind: 'service-called', method, url, body: body.slice(0, MAX_BODY), status, source: null })
+  const headers = shownHeaders(request.headers)
+  env.observe({ kind: 'service-called', method, url, headers, body: body.slice(0, MAX_BODY), status, source: null })
 }
 
 function fateOf({ env, outside }: Context, request: HttpRequest, note: NoteCall): CallFate | undefined {

@@ -9,6 +9,15 @@ import { count, label, unlisted, type WordsFor } from './phrases.ts'
 
 type Of<K extends SimulationObservation['kind']> = Extract<SimulationObservation, { readonly kind: K }>
 
+/** For kinds whose id a reader would not know, or would take for a partition of a topic. */
+const FAULT_NAMES: Readonly<Record<string, string>> = {
+  clog: 'network delay',
+  swizzle: 'rolling network cuts',
+  partition: 'network partition',
+}
+
+const faultName = (kind: string): string => FAULT_NAMES[kind] ?? kind.replaceAll('-', ' ')
+
 export const FAULT_WORDS: WordsFor<SimulationObservation | Extract<Observation, { readonly kind: 'mark' }>> = {
   'process-started': ({ wiped }, _names, incarnation) => {
     const text = incarnation === 0 ? 'starts' : 'starts again'
@@ -42,7 +51,7 @@ export const FAULT_WORDS: WordsFor<SimulationObservation | Extract<Observation, 
       kind: phase === 'start' ? 'fault' : 'fault-ended',
       weight: phase === 'start' ? 2 : 1,
       text: phase === 'start' ? sentence : `over: ${sentence || fault}`,
-      label: label(phase === 'start' ? fault : `${fault} is over`),
+      label: phase === 'start' ? label(faultName(fault)) : label(`${faultName(fault)} ends`, 'fault ends'),
       about: [fault],
     }
   },

@@ -1,6 +1,8 @@
 /** What the PostgreSQL of a service does for its clients. */
+import { accessOf } from '../../base/sql/classify.ts'
 import type { PostgresObservation } from '../../env/observations/postgres.ts'
 import { label, shown, shownWithin, type WordsFor } from './phrases.ts'
+import { sqlLabel } from './services.ts'
 
 const LONGEST_SQL = 160
 
@@ -9,7 +11,7 @@ export const POSTGRES_WORDS: WordsFor<PostgresObservation> = {
     kind: 'database',
     weight: 1,
     text: `runs for ${client}: ${shownWithin(sql.replaceAll(/\s+/g, ' ').trim(), LONGEST_SQL)} (${shown(result)})`,
-    label: label(`${client}: ${shown(sql)}`, 'runs a statement'),
+    label: sqlLabel(accessOf(sql)),
     about: [client],
   }),
   'database-commit': ({ client, phase }) => ({ kind: 'database', weight: 0, ...commitWords(phase, client) }),

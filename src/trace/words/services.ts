@@ -1,5 +1,5 @@
 /** What users' services do that run unmodified. */
-import { accessOf } from '../../base/sql/classify.ts'
+import { accessOf, type SqlAccess } from '../../base/sql/classify.ts'
 import { messageOf } from '../../base/log-message.ts'
 import type { ServiceObservation } from '../../env/observations/service.ts'
 import { commitLabel } from './groups.ts'
@@ -73,7 +73,7 @@ export const SERVICE_WORDS: WordsFor<ServiceObservation> = {
     text:
       `calls ${method} ${shownWithin(url, LONGEST_LINE)}${body === '' ? '' : ` with ${shown(body)}`}` +
       refusalOf(status),
-    label: label(`${method} ${url}`, `${method} request`),
+    label: label(`${method} ${url}`, `${method} ${url.replace(/^\w+:\/\/[^/]*|\?.*/gs, '') || '/'}`),
     about: [],
   }),
   'service-requested': ({ id, method, path, body }) => ({
@@ -94,14 +94,14 @@ export const SERVICE_WORDS: WordsFor<ServiceObservation> = {
     kind: 'database',
     weight: (place === undefined ? (access ?? accessOf(sql)).writes.length > 0 : place !== null) ? 1 : 0,
     text: `asks its database: ${shownWithin(sql, LONGEST_LINE)}`,
-    label: label(sql, 'SQL'),
+    label: place === undefined ? sqlLabel(access ?? accessOf(sql)) : commandLabel(sql),
     about: [],
   }),
   'service-query-ended': ({ result, error }) => ({
     kind: error === null ? 'database' : 'failed',
     weight: error === null ? 0 : 1,
     text: `gets ${error === null ? '' : 'the error '}${shownWithin(error ?? result, LONGEST_LINE)} from its database`,
-    label: error === null ? 'SQL result' : 'SQL error',
+    label: error === null ? 'database responds' : 'database error',
     about: [],
   }),
   'service-commits': ({ groupId, offsets, transactionalId }) => ({
@@ -121,6 +121,13 @@ export const SERVICE_WORDS: WordsFor<ServiceObservation> = {
     about: [],
   }),
 }
+
+/** `INSERT invoices` */
+export const sqlLabel = ({ verb, writes, reads }: SqlAccess): string =>
+  label(shown(`${verb} ${writes[0] ?? reads[0] ?? ''}`.trim()) || 'SQL')
+
+/** A command of Redis or MongoDB begins with its name and its key or collection. */
+const commandLabel = (command: string): string => label(shown(command.split(' ', 2).join(' ')))
 
 /** The end of the sentence about a call; empty: the host has accepted it. */
 export const refusalOf = (status: number | null): string =>

@@ -12,7 +12,7 @@ import { paintScene } from './paint.ts'
 import { buildScene, type DiagramLayout, sceneHeight } from './scene.ts'
 
 /** Height that the lanes of all hosts share on a wide screen. */
-const LANES_HEIGHT = 340
+const LANES_HEIGHT = 250
 const NARROW = 680
 
 export class Diagram extends Component<{ readonly state: ExplorerState }> {
@@ -22,14 +22,14 @@ export class Diagram extends Component<{ readonly state: ExplorerState }> {
     const { state } = this.props
     const { length } = state.rows
     const isNarrow = state.width < NARROW
-    const rowHeight = isNarrow ? 44 : Math.max(36, Math.min(60, Math.round(LANES_HEIGHT / length)))
+    const rowHeight = isNarrow ? 44 : Math.max(38, Math.min(60, Math.round(LANES_HEIGHT / length)))
     return (
       <div class="diagram">
         <HostNames state={state} rowHeight={rowHeight} isNarrow={isNarrow} />
         <CanvasBox
           view={state}
-          height={sceneHeight(length, rowHeight)}
-          label="The run in time, as in the list of key events"
+          height={sceneHeight(state, rowHeight)}
+          label="The run in time, with the numbered steps of the story. The tab Events has it as text"
           paint={canvas => {
             this.#scene = buildScene(state, { width: canvas.clientWidth, rowHeight, textWidth })
             paintScene(canvas, state, this.#scene)
@@ -58,10 +58,11 @@ function targetAt(
     const text = `${messageTitle(run, message)}\n${messageFate(run, message)}`
     return { text, choose: () => state.choose(message) }
   }
-  const event = run.timeline.events[near.event]!
+  const { time: at, text } = 'step' in near ? near.step : run.timeline.events[near.event]!
+  const who = 'step' in near ? `${near.step.number}.` : run.timeline.events[near.event]!.host
   const choose = (): void => {
     state.message = -1
-    state.go(event.time)
+    state.go(at)
   }
-  return { text: `${shownTime(event.time)}  ${event.host} ${event.text}`, choose }
+  return { text: `${shownTime(at)}  ${who} ${text}`, choose }
 }

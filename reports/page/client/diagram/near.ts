@@ -1,12 +1,18 @@
 /** Finds the mark or line of the diagram that the pointer is at. */
 import type { EventMark, MessageLine, DiagramLayout } from './scene.ts'
+import type { StepMark } from './step-marks.ts'
 
 const MARK_REACH = 11
 const LINE_REACH = 6
 
 /** @returns null: nothing is near enough */
-export function nearest({ marks, lines }: DiagramLayout, x: number, y: number): EventMark | MessageLine | null {
-  const mark = closest(marks, one => Math.hypot(one.x - x, one.y - y), MARK_REACH)
+export function nearest(
+  { steps, marks, lines }: DiagramLayout,
+  x: number,
+  y: number,
+): StepMark | EventMark | MessageLine | null {
+  const distance = (one: StepMark | EventMark): number => Math.hypot(one.x - x, one.y - y)
+  const mark = closest(steps, distance, MARK_REACH) ?? closest(marks, distance, MARK_REACH)
   return mark ?? closest(lines, line => distanceTo(line, x, y), LINE_REACH)
 }
 

@@ -1,9 +1,10 @@
 /** Draws a scene on a canvas. */
-import { drawCursor, drawLine, fontOf, openSheet, type Sheet } from './canvas.ts'
+import { drawCursor, drawLine, fontOf, openSheet, type Sheet, textWidth } from './canvas.ts'
 import { cutLinksAt } from './cut-links.ts'
 import type { ExplorerState } from '../explorer-state.ts'
 import { troubleOf } from '../host-status.ts'
 import type { EventMark, MessageLine, PlacedText, DiagramLayout } from './scene.ts'
+import { STEP_RADIUS, type StepMark } from './step-marks.ts'
 
 export function paintScene(canvas: HTMLCanvasElement, state: ExplorerState, scene: DiagramLayout): void {
   const sheet = openSheet(canvas, state)
@@ -14,6 +15,7 @@ export function paintScene(canvas: HTMLCanvasElement, state: ExplorerState, scen
   paintCutLinks(sheet, state, scene.lanes)
   for (const mark of scene.marks) paintMark(sheet, state, mark)
   for (const text of scene.texts) paintText(sheet, state, text)
+  for (const step of scene.steps) paintStep(sheet, step)
 }
 
 /** The line of a host, hatched while a fault is on it or its process is down. */
@@ -136,25 +138,30 @@ function paintCutLinks(sheet: Sheet, state: ExplorerState, lanes: DiagramLayout[
 
 const WARNS: ReadonlySet<string> = new Set(['fault', 'fault-ended', 'stopped', 'fenced'])
 
-function paintMark(
-  { context, colours }: Sheet,
-  { run }: ExplorerState,
-  { event, x, y, radius, weight }: EventMark,
-): void {
-  const colour = weight >= 3 ? colours.bad : WARNS.has(run.timeline.events[event]!.kind) ? colours.warn : colours.ink
+function paintMark({ context, colours }: Sheet, { run }: ExplorerState, { event, x, y, radius }: EventMark): void {
+  const colour = WARNS.has(run.timeline.events[event]!.kind) ? colours.warn : colours.dim
   paintDot(context, [x, y], radius, colour)
   context.lineWidth = 1.5
   context.strokeStyle = colours.card
   context.stroke()
 }
 
+function paintStep({ context, colours }: Sheet, { step, x, y }: StepMark): void {
+  paintDot(context, [x, y], STEP_RADIUS, step.isDecisive ? colours.bad : colours.ink)
+  const text = String(step.number)
+  context.font = fontOf(true)
+  context.fillStyle = colours.card
+  context.fillText(text, x - textWidth(text, true) / 2, y + 0.5)
+}
+
 function paintText({ context, colours }: Sheet, state: ExplorerState, placed: PlacedText): void {
-  const { box, text, isStrong, isInStory, message } = placed
+  const { box, text, isStrong, isDecisive, message } = placed
   context.globalAlpha = 0.88
   context.fillStyle = colours.card
   context.fillRect(box.x, box.y, box.width, box.height)
   context.globalAlpha = 1
   context.font = fontOf(isStrong)
-  context.fillStyle = colours[message >= 0 ? messageColour(state, message) : isInStory ? 'bad' : 'ink']
+  context.fillStyle =
+    colours[message >= 0 ? messageColour(state, message) : isDecisive ? 'bad' : isStrong ? 'ink' : 'dim']
   context.fillText(text, box.x + 3, box.y + box.height / 2 + 0.5)
 }

@@ -4,6 +4,7 @@ import { type Box, type Label, type Line, placeLabels } from './place-labels.ts'
 import type { Run } from '../run.ts'
 import { firstAtLeast } from '../../search-sorted.ts'
 import { chooseMessages } from './shown-messages.ts'
+import { placeSteps, STEP_RADIUS, type StepMark } from './step-marks.ts'
 
 export interface Layout {
   readonly width: number
@@ -31,7 +32,7 @@ export interface PlacedText {
   readonly isStrong: boolean
   /** Index of the message that it names; -1: it names an event. */
   readonly message: number
-  readonly isInStory: boolean
+  readonly isDecisive: boolean
 }
 
 export interface DiagramLayout {
@@ -39,23 +40,41 @@ export interface DiagramLayout {
   readonly lanes: ReadonlyMap<number, number>
   readonly lines: readonly MessageLine[]
   readonly marks: readonly EventMark[]
+  readonly steps: readonly StepMark[]
   readonly texts: readonly PlacedText[]
 }
 
 /** Height of the ruler above the lanes. */
 export const RULER = 26
 const FOOT = 10
+/** Height of the strip below the lanes, for steps that are about no single host. */
+const STRIP = 18
+/** With more marks or messages than this in view, only those that matter most have labels. */
+const FEW_MARKS = 12
 const TEXT_HEIGHT = 14
 const MAX_LABELS = 160
 const MAX_MARKS = 4_000
 
-export const sceneHeight = (rows: number, rowHeight: number): number => RULER + rows * rowHeight + FOOT
+export const lanesHeight = (rows: number, rowHeight: number): number => RULER + rows * rowHeight + FOOT
+
+export const sceneHeight = ({ rows, run }: ExplorerState, rowHeight: number): number =>
+  lanesHeight(rows.length, rowHeight) + (run.steps.some(({ host }) => host < 0) ? STRIP : 0)
 
 export function buildScene(state: ExplorerState, layout: Layout): DiagramLayout {
   const lanes = new Map(state.rows.map((host, row) => [host, RULER + (row + 0.5) * layout.rowHeight]))
   const lines = messageLines(state, lanes, layout.width)
   const marks = eventMarks(state, lanes, layout.width)
-  return { lanes, lines, marks, texts: placeTexts(state, layout, { lanes, lines, marks }) }
+  const steps = stepMarks(state, lanes, layout)
+  return { lanes, lines, marks, steps, texts: placeTexts(state, layout, { lanes, lines, marks, steps }) }
+}
+
+function stepMarks(state: ExplorerState, lanes: DiagramLayout['lanes'], { width, rowHeight }: Layout): StepMark[] {
+  const wanted = state.run.steps.flatMap(step => {
+    const y = step.host < 0 ? sceneHeight(state, rowHeight) - STEP_RADIUS - 3 : lanes.get(step.host)
+    const x = state.x(step.time, width)
+    return y === undefined ? [] : [{ step, x: step.isTimed || x < 0 || x > width ? x : Math.min(width, x + 40), y }]
+  })
+  return placeSteps(wanted, width)
 }
 
 function messageLines(state: ExplorerState, lanes: DiagramLayout['lanes'], width: number): MessageLine[] {
@@ -87,10 +106,11 @@ function eventMarks(state: ExplorerState, lanes: DiagramLayout['lanes'], width: 
   for (let event = first; event < last; event++) {
     const weight = eventWeights[event]!
     const y = lanes.get(eventHosts[event]!)
-    if (weight < least || y === undefined) continue
+    // An event of the story has the mark of its step.
+    if (weight < least || weight >= 3 || y === undefined) continue
     const { about } = timeline.events[event]!
     if (state.partition !== '' && about.length > 0 && !about.includes(state.partition)) continue
-    marks.push({ event, x: state.x(eventTimes[event]!, width), y, radius: [0, 2.5, 4, 5.5][weight]!, weight })
+    marks.push({ event, x: state.x(eventTimes[event]!, width), y, radius: [0, 2.5, 4][weight]!, weight })
   }
   return marks
 }
@@ -102,18 +122,22 @@ interface Wish extends Label, Omit<PlacedText, 'box'> {
 function placeTexts(
   state: ExplorerState,
   layout: Layout,
-  { lanes, lines, marks }: Omit<DiagramLayout, 'texts'>,
+  { lanes, lines, marks, steps }: Omit<DiagramLayout, 'texts'>,
 ): PlacedText[] {
   const { width } = layout
-  const height = sceneHeight(lanes.size, layout.rowHeight)
+  const height = sceneHeight(state, layout.rowHeight)
   const shown = lines.filter(({ isFaint }) => !isFaint)
-  const wishes = [...eventWishes(state, layout, marks), ...messageWishes(state, layout, shown)]
+  const wishes = [
+    ...stepWishes(layout, steps),
+    ...eventWishes(state, layout, marks),
+    ...messageWishes(state, layout, shown),
+  ]
     .sort((a, b) => b.rank - a.rank)
     .slice(0, MAX_LABELS)
   const cursor = state.x(state.cursor, width)
   const boxes = placeLabels(wishes, {
     frame: { x: 1, y: RULER - 4, width: width - 2, height: height - RULER + 3 },
-    marks: marks.map(({ x, y, radius }) => ({ x: x - radius, y: y - radius, width: radius * 2, height: radius * 2 })),
+    marks: [...marks.map(mark => boxOf(mark, mark.radius)), ...steps.map(mark => boxOf(mark, STEP_RADIUS))],
     lines: [
       ...Array.from(lanes.values(), y => ({ x0: 0, y0: y, x1: width, y1: y })),
       { x0: cursor, y0: RULER, x1: cursor, y1: height },
@@ -123,6 +147,27 @@ function placeTexts(
   return wishes.flatMap((wish, index) => (boxes[index] == null ? [] : [{ ...wish, box: boxes[index] }]))
 }
 
+function boxOf({ x, y }: { x: number; y: number }, radius: number): Box {
+  return { x: x - radius, y: y - radius, width: radius * 2, height: radius * 2 }
+}
+
+/** Above or below a mark, at this distance. */
+const placesAround = (x: number, y: number, width: number, distance: number): Label['places'] =>
+  [x - width / 2, x - 3, x - width + 3].flatMap(left =>
+    [y - distance - TEXT_HEIGHT, y + distance].map(top => [left, top] as const),
+  )
+
+function stepWishes({ textWidth }: Layout, steps: readonly StepMark[]): Wish[] {
+  return steps
+    .filter(({ step }) => step.label !== '')
+    .map(({ step: { label: text, isDecisive }, x, y }) => {
+      const width = textWidth(text, true) + 6
+      const places = placesAround(x, y, width, STEP_RADIUS + 1)
+      const rank = isDecisive ? 31 : 30
+      return { width, height: TEXT_HEIGHT, places, rank, text, isStrong: true, isDecisive, message: -1 }
+    })
+}
+
 function eventWishes({ run, cursor }: ExplorerState, { textWidth }: Layout, marks: readonly EventMark[]): Wish[] {
   const kindOf = ({ event }: EventMark): string => run.timeline.events[event]!.kind
   const stops = marks.filter(mark => kindOf(mark) === 'stopped')
@@ -130,23 +175,19 @@ function eventWishes({ run, cursor }: ExplorerState, { textWidth }: Layout, mark
   const named = marks.filter(
     mark => kindOf(mark) !== 'fault' || !stops.some(({ x, y }) => x === mark.x && y === mark.y),
   )
-  return named.map(({ event, x, y, weight }) => {
+  return named.flatMap(({ event, x, y, weight }) => {
     const { label: text, time } = run.timeline.events[event]!
     const isNow = time === cursor
-    const isInStory = weight >= 3
-    const isStrong = isNow || isInStory
-    const width = textWidth(text, isStrong) + 6
-    const places = [x - 3, x - width + 3, x - width / 2].flatMap(left =>
-      [y - 8 - TEXT_HEIGHT, y + 8].map(top => [left, top] as const),
-    )
-    const rank = weight * 2 + (isNow ? 10 : 0) + 1
-    return { width, height: TEXT_HEIGHT, places, rank, text, isStrong, isInStory, message: -1 }
+    if (!isNow && weight < 2 && marks.length > FEW_MARKS) return []
+    const width = textWidth(text, false) + 6
+    const [places, rank] = [placesAround(x, y, width, 6), weight * 2 + (isNow ? 10 : 0) + 1]
+    return { width, height: TEXT_HEIGHT, places, rank, text, isStrong: false, isDecisive: false, message: -1 }
   })
 }
 
 /** Names of messages stand beside the middle of their lines. */
 function messageWishes(state: ExplorerState, { textWidth }: Layout, lines: readonly MessageLine[]): Wish[] {
-  const isCrowded = lines.length > 45
+  const isCrowded = lines.length > FEW_MARKS
   const wished = isCrowded ? lines.filter(({ weight, message }) => weight >= 3 || message === state.message) : lines
   return wished.map(({ message, weight, x0, y0, x1, y1 }) => {
     const text = messageName(state.run, message)
@@ -156,7 +197,7 @@ function messageWishes(state: ExplorerState, { textWidth }: Layout, lines: reado
       return [[x + 4, y] as const, [x - width - 4, y] as const]
     })
     const rank = message === state.message ? 20 : weight * 2
-    return { width, height: TEXT_HEIGHT, places, rank, text, isStrong: false, isInStory: false, message }
+    return { width, height: TEXT_HEIGHT, places, rank, text, isStrong: false, isDecisive: false, message }
   })
 }
 

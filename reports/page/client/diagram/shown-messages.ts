@@ -7,7 +7,7 @@ import type { DiagramLayout } from './scene.ts'
  * More strong lines than this cannot be told apart. If there are more, and no filter is set, only the messages of the
  * story and the chosen message stay strong.
  */
-const MAX_STRONG = 220
+const MAX_STRONG = 40
 const MAX_FAINT = 2_500
 /** Limits the strong messages that match the reader's filter, or belong to the story. */
 const MAX_CHOSEN = 1_500
@@ -41,7 +41,7 @@ export function chooseMessages(
   const others = strong.filter(message => !isOfStory(message))
   return {
     strong: thinned(strong.filter(isOfStory), MAX_CHOSEN),
-    faint: thinned([...others, ...faint], withRoutine ? MAX_FAINT : 300),
+    faint: thinned([...others, ...faint], withRoutine ? MAX_FAINT : 120),
   }
 }
 

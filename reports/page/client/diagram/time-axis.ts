@@ -17,14 +17,29 @@ const LEAST_DISTANCE = 0.25
 
 export const trueAxis = (end: number): TimeAxis => axisThrough([0, end], [0, end])
 
-/** @param times of events: what lies between two of them counts by its logarithm */
-export function shortenedAxis(times: ArrayLike<number>, end: number): TimeAxis {
-  const stops = Float64Array.from(new Set([0, ...Array.from(times), end])).sort()
-  let position = 0
-  const positions = stops.map((time, stop) =>
-    stop === 0 ? 0 : (position += LEAST_DISTANCE + Math.log2(1 + (time - stops[stop - 1]!) / SHORT_US)),
+/** The least distance between two steps of the story. */
+const STEP_DISTANCE = 5
+
+/**
+ * @param times of events: what lies between two of them counts by its logarithm
+ * @param steps times of the story, in order. Each gets about the same room, whether a millisecond or a minute of
+ *   timeouts and retries lies before it.
+ */
+export function shortenedAxis(times: ArrayLike<number>, end: number, steps: ArrayLike<number> = []): TimeAxis {
+  const stops = Float64Array.from(new Set([0, ...Array.from(times), ...Array.from(steps), end])).sort()
+  const gaps = stops.map((time, stop) =>
+    stop === 0 ? 0 : LEAST_DISTANCE + Math.log2(1 + (time - stops[stop - 1]!) / SHORT_US),
   )
-  return axisThrough(stops, positions)
+  for (let step = 1; step < steps.length; step++) {
+    const part = gaps.subarray(firstAtLeast(stops, steps[step - 1]!) + 1, firstAtLeast(stops, steps[step]!) + 1)
+    const width = part.reduce((sum, gap) => sum + gap, 0)
+    part.set(part.map(gap => (gap * (STEP_DISTANCE + Math.log2(1 + width))) / width))
+  }
+  let position = 0
+  return axisThrough(
+    stops,
+    gaps.map(gap => (position += gap)),
+  )
 }
 
 function axisThrough(stops: ArrayLike<number>, positions: ArrayLike<number>): TimeAxis {

@@ -6,7 +6,7 @@ import { operationText } from '../../operation-text.ts'
 import { CanvasBox } from '../diagram/canvas-box.tsx'
 import { drawCursor, fontOf, openSheet, type Sheet, textWidth } from '../diagram/canvas.ts'
 import { type Bar, BAR_HEIGHT, placeBars, type ProcessRow } from './history-bars.ts'
-import { RULER, sceneHeight } from '../diagram/scene.ts'
+import { RULER, lanesHeight } from '../diagram/scene.ts'
 import type { TimeView } from '../time-view.ts'
 
 const ROW = 30
@@ -28,7 +28,7 @@ export function HistoryDiagram({ view, rows }: { view: TimeView; rows: readonly 
       </div>
       <CanvasBox
         view={view}
-        height={sceneHeight(rows.length, ROW)}
+        height={lanesHeight(rows.length, ROW)}
         label="Operations in time, as in the table below"
         paint={canvas => {
           const sheet = openSheet(canvas, view)

@@ -2,8 +2,8 @@
 import { createHmac, randomBytes } from 'node:crypto'
 import zlib from 'node:zlib'
 import { declaredCredentialsIn } from '../../../../base/credentials.ts'
-import { isHarmless } from '../../../../base/env-file.ts'
-import { IDEMPOTENCY_HEADER, idsIn, withIdsUnescaped } from '../../../traces.ts'
+import { isOpenHeader, schemeOf } from '../../../shown-headers.ts'
+import { idsIn, withIdsUnescaped } from '../../../traces.ts'
 import type { Masks } from './masks.ts'
 
 export interface Call {
@@ -14,8 +14,6 @@ export interface Call {
   readonly body: string
 }
 
-/** These describe the message. Any other header may be a credential, since every API has its own name for one. */
-const OPEN_HEADER = /^(?:content-(?:type|length|encoding|language)|accept(?:-\w+)?|user-agent|expect|date)$/
 /** It is never stored, so nobody can test a guessed password against a fingerprint. */
 const KEY = randomBytes(32)
 
@@ -32,9 +30,8 @@ export function maskedCall(call: Call, masks: Masks): Call {
   const hide = (text: string): string => masks.hide(text)
   const hideUnknown = (value: string): string => (/^\[[^[\]]+\]$/.test(hide(value)) ? hide(value) : fingerprint(value))
   const headers = mapHeaders(call, (value, name) => {
-    if (OPEN_HEADER.test(name) || IDEMPOTENCY_HEADER.test(name)) return hide(value)
-    if (name !== 'authorization' && isHarmless(name, value)) return hide(value)
-    const [scheme = ''] = /^(?:Bearer|Basic) /i.exec(value) ?? []
+    if (isOpenHeader(name, value)) return hide(value)
+    const scheme = schemeOf(value)
     return scheme + hideUnknown(value.slice(scheme.length))
   })
   // Each part is masked by itself, because a sink is named without the query and an injection point without the host.

@@ -1,0 +1,50 @@
+/** Where the diagram draws each step of the story, and with which words. */
+import { hasName } from '../../../src/trace/timeline/causes.ts'
+import type { Timeline } from '../../../src/trace/timeline/timeline.ts'
+import type { StoryStep } from '../../story/story.ts'
+import type { PageData } from '../page-data.ts'
+
+export interface DrawnStep {
+  /** From 1, as in the list of steps. */
+  readonly number: number
+  /** A step without a time stands beside the step before it. */
+  readonly time: number
+  readonly isTimed: boolean
+  /** Index in the timeline's hosts; -1: the step is about no single host. */
+  readonly host: number
+  readonly label: string
+  readonly text: string
+  readonly isDecisive: boolean
+}
+
+/** These say more than the event that happens at the same time, if there is any. */
+const LABELS: Readonly<Partial<Record<StoryStep['code'], string>>> = {
+  acknowledged: 'acknowledged',
+  'final-read': 'final read',
+  'not-written': 'nothing written',
+  read: 'reads',
+  sent: 'sends',
+}
+
+export function drawnSteps({ story, operations }: PageData, { hosts, events, end }: Timeline): DrawnStep[] {
+  let last = story.find(({ time }) => time !== null)?.time ?? end
+  return story.map((step, index) => {
+    const { time, text, code } = step
+    const event = events[step.event ?? -1]
+    const operation = operations.find(one => one.index === step.operation)
+    const named = hosts.filter(({ name }) => hasName(text, name))
+    named.sort((a, b) => text.indexOf(a.name) - text.indexOf(b.name))
+    const host = event?.host || step.host || named[0]?.name
+    const ofOperation = operation?.f === 'send' ? 'sends' : operation?.f
+    last = time ?? last
+    return {
+      number: index + 1,
+      time: last,
+      isTimed: time !== null,
+      host: hosts.findIndex(({ name }) => name === host),
+      label: LABELS[code] ?? event?.label ?? ofOperation ?? (code === 'record-lost' ? 'record is lost' : ''),
+      text,
+      isDecisive: step.isDecisive === true,
+    }
+  })
+}

@@ -1,0 +1,55 @@
+/** What the static page of a failure adds to `page-style.ts`: the verdict across the top, and the panels. */
+
+export const FAILURE_STYLE = `
+#theme { margin-left: auto; }
+.top { flex-wrap: wrap; row-gap: 2px; }
+.badge.warn { background: var(--warn); }
+.verdict { padding-top: 12px; }
+.verdict h1 { margin-bottom: 2px; text-wrap: wrap; }
+.answers { display: grid; grid-template-columns: minmax(0, 5fr) minmax(0, 3fr) minmax(0, 4fr); gap: 10px; }
+.answers > div { background: var(--card); border: 1px solid var(--line); border-radius: 8px; padding: 7px 12px; }
+.answers h2 { margin: 0 0 2px; }
+.answers p { margin: 0 0 3px; }
+#cause { box-shadow: inset 3px 0 var(--bad); }
+#fix:not(:has([data-unknown])) { box-shadow: inset 3px 0 var(--ok); }
+#source { display: flex; flex-wrap: wrap; gap: 2px 8px; align-items: baseline; overflow-wrap: anywhere; }
+#source .frame { padding: 0; border: 0; }
+aside > h2:first-child { margin-top: 0; }
+.step .n { width: 20px; height: 20px; border-radius: 50%; font-size: 11px; line-height: 20px; background: var(--ink);
+  color: var(--card); }
+.step.decisive .n { background: var(--bad); }
+.step .final { color: var(--bad); font-size: 12px; font-weight: 600; white-space: nowrap; }
+.step.here:not(.decisive) { border-color: var(--accent); background: var(--accent-bg); }
+.panels { background: var(--card); border: 1px solid var(--line); border-radius: 8px; }
+.panel { padding: 8px 12px; font-size: 13px; }
+.panel > h2 { font-size: 15px; color: var(--ink); margin: 6px 0; }
+.lines { list-style: none; margin: 0; padding: 0; }
+.lines li { display: flex; gap: 0 10px; align-items: baseline; padding: 3px 6px; border-bottom: 1px solid var(--line); }
+.lines li[hidden], .lines .pending, .lines .open .wrong { display: none; }
+.lines .open .pending { display: inline; }
+.lines .at { flex: 0 0 68px; white-space: nowrap; font-size: 12px; }
+.lines b { flex: 0 0 auto; min-width: 76px; }
+.lines div { flex: 1; min-width: 0; overflow-wrap: anywhere; }
+.lines code { white-space: pre-wrap; }
+.lines pre { border: 0; background: none; margin: 0; padding: 0 0 0 12px; }
+.lines .about { background: var(--warn-bg); }
+.lines .wrong { color: var(--bad); }
+@media screen and (min-width: 1021px) {
+  .fitted .screen { grid-template-columns: clamp(360px, 29%, 520px) minmax(0, 1fr); gap: 14px; padding-top: 12px; }
+}
+@media screen and (min-width: 1021px) and (min-height: 700px) {
+  .scripted .fitted { display: flex; flex-direction: column; height: calc(100vh - 44px); padding-bottom: 10px; }
+  .scripted .fitted .screen { flex: 1; min-height: 380px; grid-template-rows: minmax(0, 1fr); align-items: stretch; }
+  .scripted .fitted aside { position: relative; top: 0; max-height: none; }
+  .scripted .fitted #app { display: flex; flex-direction: column; overflow: auto; }
+  .scripted .fitted .panels { display: flex; flex-direction: column; flex: 1 0 190px; min-height: 0; }
+  .scripted .fitted .panel { flex: 1; min-height: 0; max-height: none; }
+}
+@media (max-width: 1020px) {
+  .answers { grid-template-columns: minmax(0, 1fr); }
+}
+@media (max-width: 700px) {
+  .lines li { flex-wrap: wrap; }
+  .lines div { flex-basis: 100%; }
+}
+`.replace(/\n\s*/g, '\n')

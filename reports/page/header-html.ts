@@ -1,0 +1,35 @@
+/** The bar at the top of the page: the outcome in the reader's words, and what the run was made on. */
+import { escapeHtml } from '../html/escape.ts'
+import type { ReportModel } from '../report-model.ts'
+
+const HARMS: Readonly<Record<string, readonly string[]>> = {
+  'loses records': ['lost-write', 'unseen', 'unconfirmed-loss', 'vanished-read', 'missing-output', 'never-handled'],
+  duplicates: ['duplicate', 'duplicate-output', 'handled-twice'],
+  reorders: ['reorder', 'nonmonotonic-send', 'int-nonmonotonic-send', 'out-of-order'],
+  'gets stuck': ['no-progress'],
+}
+
+export function headerHtml(model: ReportModel): string {
+  const { verdict, workload, seed, realKafka, isOwnAnomaly } = model
+  const [outcome, colour, words] = badgeOf(model)
+  const name = isOwnAnomaly === true ? `<code>${escapeHtml(verdict.anomaly)}</code>\n` : ''
+  const cluster = realKafka === undefined ? 'simulated Kafka cluster' : `Apache Kafka ${escapeHtml(realKafka.version)}`
+  return `<header class="top">
+<strong class="badge ${colour}" data-outcome="${outcome}">${words}</strong>
+${name}<span id="cluster" data-simulated="${realKafka === undefined}">${cluster}</span>
+<span class="dim wide">${escapeHtml(workload)}, seed ${escapeHtml(seed)}</span>
+<button type="button" id="theme" class="js" title="Light or dark" aria-label="Light or dark">◐</button>
+</header>`
+}
+
+/** Only a run in which nothing went wrong is green. Harm that the settings permit is still harm. */
+function badgeOf({ verdict, isOwnAnomaly }: ReportModel): readonly [outcome: string, colour: string, words: string] {
+  const { badge, excuse, isClusterBug, isClientBug, anomaly } = verdict
+  const harms = isOwnAnomaly === true ? [] : Object.entries(HARMS)
+  const harm = harms.find(([, ids]) => ids.includes(anomaly))?.[0]
+  if (isClusterBug === true) return ['cluster-bug', 'bad', 'cluster bug']
+  if (excuse === 'known') return ['known', 'warn', isClientBug === true ? 'known client bug' : 'known issue of Kafka']
+  if (excuse === 'allowed') return ['allowed', harm === undefined ? 'warn' : 'bad', harm ?? 'permitted anomaly']
+  if (badge === 'VALID') return ['valid', 'good', 'no violation found']
+  return badge === 'UNKNOWN' ? ['unknown', 'warn', 'no verdict'] : ['invalid', 'bad', harm ?? 'failed']
+}

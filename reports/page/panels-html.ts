@@ -1,0 +1,72 @@
+/** The details of a run. Without a script they follow each other; the script makes a tab of each (`client/tabs.ts`). */
+import { escapeHtml } from '../html/escape.ts'
+import type { PartitionSection, ReportModel } from '../report-model.ts'
+import { environmentHtml } from './environment-html.ts'
+import { eventsHtml } from './events-html.ts'
+import type { OutputLine, PageLists, PageOutput } from './page-data.ts'
+import { momentLink, tableHtml } from './page-text.ts'
+import { serverLogsHtml } from './server-logs-html.ts'
+import { whatIfHtml } from './what-if-html.ts'
+
+/** @param lists null: no trace was kept, so the script adds nothing. A panel without contents is left out. */
+export function panelsHtml(model: ReportModel, lists: PageLists | null): string {
+  const hasCode = lists !== null && Object.keys(model.code ?? {}).length > 0
+  const panels: readonly (readonly [id: string, title: string, html: string])[] = [
+    ['input', 'Input', listHtml(lists?.input)],
+    ['logs', 'Partition logs', `<div id="logs-at-cursor">${logsHtml(model.partitions)}</div>`],
+    ['database', 'Database', listHtml(lists?.rows)],
+    ['http', 'HTTP calls', listHtml(lists?.calls)],
+    ['console', 'Console', listHtml(lists?.log)],
+    ['code', 'Source', hasCode ? '<div id="code-at-cursor"><p>The steps above have their lines.</p></div>' : ''],
+    ['what-if', 'What if', model.realKafka === undefined ? whatIfHtml(model) : ''],
+    ['server-logs', 'Server logs', serverLogsHtml(model)],
+    ['events', 'Events', eventsHtml(model)],
+    ['operations', 'Operations', `<div id="operations-table">${operationsHtml(model)}</div>`],
+    ['environment', 'Environment', environmentHtml(model)],
+  ]
+  const sections = panels.flatMap(([id, title, html]) =>
+    html === '' ? [] : `<section id="${id}" class="panel"><h2>${title}</h2>\n${html}\n</section>`,
+  )
+  return `<div class="panels">\n${sections.join('\n')}\n</div>`
+}
+
+function listHtml(output: PageOutput | undefined): string {
+  if (output === undefined || output.lines.length === 0) return ''
+  const omitted = output.omitted === 0 ? '' : `<p class="dim">${output.omitted} far from the story are left out.</p>`
+  return `<ol class="lines">\n${output.lines.map(lineHtml).join('\n')}\n</ol>${omitted}`
+}
+
+function lineHtml({ time, host, contents, isOfRecord, failure, endedAt, fields = [] }: OutputLine): string {
+  const parts = [
+    `<code>${escapeHtml(contents)}</code>`,
+    ...(endedAt > time ? ['<i class="pending">pending</i>'] : []),
+    ...(failure === '' ? [] : [`<i class="wrong">${escapeHtml(failure)}</i>`]),
+    ...(fields.length === 0 ? [] : [`<pre>${fields.map(escapeHtml).join('\n')}</pre>`]),
+  ]
+  return (
+    `<li data-time="${time}" data-end="${endedAt}"${isOfRecord ? ' class="about"' : ''}>` +
+    `${momentLink(time)} <b>${escapeHtml(host)}</b> <div>${parts.join(' ')}</div></li>`
+  )
+}
+
+/** The logs at the end of the run. The script shows them at any moment. */
+function logsHtml(partitions: readonly PartitionSection[]): string {
+  const rows = partitions.flatMap(({ key, replicas }) =>
+    replicas.map(({ host, logStart, end, highWatermark, cells }) => {
+      const cut = cells.filter(({ truncatedAt }) => truncatedAt !== null).map(({ baseOffset }) => baseOffset)
+      return [key, host, ...[logStart, end, highWatermark].map(String), cut.join(', ')]
+    }),
+  )
+  if (rows.length === 0) return '<p>No partition has records.</p>'
+  return tableHtml(['partition', 'replica', 'first offset', 'end', 'high watermark', 'truncated batches'], rows)
+}
+
+/** The end of the history. The script shows all of it. */
+function operationsHtml({ operations, operationsOmitted }: ReportModel): string {
+  const rows = operations.map(({ time, node, process, type, f, value }) => {
+    return [`${(time / 1e6).toFixed(3)} s`, node, process, f, type, value]
+  })
+  const omitted = operationsOmitted === 0 ? '' : `; ${operationsOmitted} more are left out`
+  return `<details><summary>${operations.length} events of the history${omitted}</summary>
+${tableHtml(['time', 'host', 'process', 'operation', 'outcome', 'value'], rows)}</details>`
+}

@@ -1,0 +1,77 @@
+/**
+ * The requests and responses of clients that belong to the steps of a story. A step such as "sends record 3" is no
+ * event that a message has led to, so `weighMessages` would not find them.
+ */
+import type { Operation } from '../../src/history/operation.ts'
+import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
+import type { Timeline } from '../../src/trace/timeline/timeline.ts'
+import { produceRequestsOf } from '../story/produce-requests.ts'
+import type { StoryStep } from '../story/story.ts'
+import { firstAtLeast } from './search-sorted.ts'
+
+interface Run {
+  readonly timeline: Timeline
+  readonly trace: ColumnarTrace
+  readonly history: readonly Operation[]
+}
+
+const COMMIT = ['OffsetCommit', 'TxnOffsetCommit']
+/** By the function of an operation or the code of an event, the APIs that carry it out. */
+const APIS: Readonly<Record<string, readonly string[]>> = {
+  send: ['Produce'],
+  poll: ['Fetch', 'ShareFetch'],
+  commit: [...COMMIT, 'EndTxn'],
+  txn: ['EndTxn'],
+  'service-sent': ['Produce'],
+  'service-commits': COMMIT,
+}
+/** A producer may retry hundreds of times. */
+const MAX_REQUESTS = 4
+
+/** @returns indices of messages */
+export function stepMessages(story: readonly StoryStep[], run: Run): number[] {
+  const { cause, api, length } = run.timeline.messages
+  // `api` is odd for a response, whose cause is its request.
+  const isResponse = (message: number): boolean => api[message]! % 2 === 1
+  const found = story.flatMap(step => messagesOf(step, run))
+  const requests = new Set(found.map(message => (isResponse(message) ? cause[message]! : message)))
+  requests.delete(-1)
+  const all = [...requests]
+  for (let message = 0; message < length; message++)
+    if (isResponse(message) && requests.has(cause[message]!)) all.push(message)
+  return all
+}
+
+function messagesOf({ operation, event, time }: StoryStep, { timeline, trace, history }: Run): number[] {
+  if (time === null) return []
+  const done = history[operation ?? -1]
+  if (done?.node === undefined) {
+    const { host = '', code = '' } = timeline.events[event ?? -1] ?? {}
+    return nextRequest(host, APIS[code], time, timeline)
+  }
+  const { node, f, type, value } = done
+  if (f !== 'send') return (type === 'invoke' ? nextRequest : lastResponse)(node, APIS[f], time, timeline)
+  // A send is `[['send', partition, record]]`, and an acknowledged record is `[offset, id]`.
+  const id: unknown = [Object(value)[0]?.[2]].flat().at(-1)
+  const exact = typeof id === 'number' ? produceRequestsOf(id, node, timeline, trace) : []
+  if (exact.length > 0) return [...exact.slice(0, MAX_REQUESTS - 1), exact.at(-1)!]
+  return (type === 'invoke' ? nextRequest : lastResponse)(node, APIS[f], time, timeline)
+}
+
+function nextRequest(host: string, wanted: readonly string[] = [], time: number, timeline: Timeline): number[] {
+  const { from, sentAt, api, apis, length } = timeline.messages
+  if (wanted.length === 0) return []
+  for (let message = firstAtLeast(sentAt, time); message < length; message++)
+    if (timeline.hosts[from[message]!]?.name === host && wanted.includes(apis[api[message]! >> 1]!)) return [message]
+  return []
+}
+
+function lastResponse(host: string, wanted: readonly string[] = [], time: number, timeline: Timeline): number[] {
+  const { to, sentAt, arrivedAt, api, apis } = timeline.messages
+  if (wanted.length === 0) return []
+  for (let message = firstAtLeast(sentAt, time + 1) - 1; message >= 0; message--) {
+    if (timeline.hosts[to[message]!]?.name !== host || arrivedAt[message]! < 0 || arrivedAt[message]! > time) continue
+    if (wanted.includes(apis[api[message]! >> 1]!)) return [message]
+  }
+  return []
+}

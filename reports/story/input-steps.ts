@@ -1,0 +1,49 @@
+/** Begins the story of a user's code with its input: the records that the failure is about, with their values. */
+import type { Finding } from '../../checkers/contract.ts'
+import { shownWithin } from '../../src/trace/words/phrases.ts'
+import { findSubject, type PartitionOffset } from './find-subject.ts'
+import { reportedIds, stateEvidenceOf } from './finding-fields.ts'
+import type { StoryStep } from './story.ts'
+import { userFacts } from './user-facts.ts'
+import type { UserRun } from './user-steps.ts'
+
+/** A record or an HTTP request that the trial has sent to the user's code. */
+export interface SentInput {
+  /** As the user's code knows it. */
+  readonly id: number
+  readonly isRequest: boolean
+  /** Its topic or route, with key and value. */
+  readonly text: string
+  readonly host: string
+  readonly time: number
+  /** Index of its invocation in the history. */
+  readonly operation: number
+  /** Null: a request, or a record whose offset no client has learned. */
+  readonly place: PartitionOffset | null
+}
+
+/** More records than this make a story that nobody follows. The page lists all. */
+export const MAX_INPUTS = 3
+const LONGEST = 200
+
+export function sentStep({ id, text, host, time, operation }: SentInput): StoryStep {
+  const sentence = `${host} sends record ${id} to ${shownWithin(text, LONGEST)}`
+  return { code: 'sent', text: sentence, host, time, event: null, operation, source: null, isAdded: true }
+}
+
+/** Steps for the records that the finding names, unless the story already begins with what was sent. */
+export function namedInputSteps(story: readonly StoryStep[], run: UserRun): StoryStep[] {
+  const { finding, timeline, trace, inputs = [] } = run
+  if (inputs.length === 0 || story.some(({ code }) => code === 'sent')) return []
+  const ids = idsIn(finding)
+  const record = ids.length > 0 ? null : findSubject(finding, userFacts(timeline, trace).writes, timeline)?.record
+  const isNamed = ({ id, place }: SentInput): boolean =>
+    ids.includes(id) || (place !== null && place.partition === record?.partition && place.offset === record.offset)
+  const named = inputs.filter(input => !input.isRequest && isNamed(input))
+  return named.length > MAX_INPUTS ? [] : named.map(sentStep)
+}
+
+const idsIn = (finding: Finding): number[] => [
+  ...reportedIds(finding).map(Number),
+  ...(stateEvidenceOf(finding)?.writers ?? []).map(({ id }) => id),
+]
