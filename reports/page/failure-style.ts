@@ -35,6 +35,7 @@ aside > h2:first-child { margin-top: 0; }
 .lines .about { background: var(--warn-bg); }
 .lines .wrong { color: var(--bad); }
 @media screen and (min-width: 1021px) {
+  .scripted a.step:not(.here) .frame { display: none; }
   .fitted .screen { grid-template-columns: clamp(360px, 29%, 520px) minmax(0, 1fr); gap: 14px; padding-top: 12px; }
 }
 @media screen and (min-width: 1021px) and (min-height: 700px) {

@@ -93,7 +93,8 @@ function databaseLines(timeline: Timeline, trace: ColumnarTrace, focus: Focus): 
 function httpLines(timeline: Timeline, trace: ColumnarTrace, focus: Focus): OutputLine[] {
   const withBody = (line: OutputLine, headers: readonly string[], body: string): OutputLine => ({
     ...line,
-    fields: [...headers, ...(body === '' ? [] : [body])].map(shortened),
+    // With the headers in one line, two calls can be compared without scrolling.
+    fields: [shortened(body), headers.map(shortened).join('   ')].filter(text => text !== ''),
     isOfRecord: line.isOfRecord || hasName(body, focus.id),
   })
   const made = factsOf('service-called', 'call', timeline, trace).map(({ event, data }) => {

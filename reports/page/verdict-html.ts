@@ -18,7 +18,12 @@ ${hasFinding || verdict.causes !== undefined ? answersHtml(model) : ''}
 }
 
 function answersHtml(model: ReportModel): string {
-  const causes = toldCauses(model.verdict.causes)
+  // The line that is shown below the causes needs no mention in their texts.
+  const causes = toldCauses(
+    model.verdict.causes?.map(({ source, ...cause }) =>
+      source === undefined || source === sourceOfCause(model.verdict) ? cause : { ...cause, source },
+    ),
+  )
   const { settings } = model.verdict
   const needed = settings === undefined ? '<p class="dim">Not tested.</p>' : `<p>${sentence(settings.text)}</p>`
   return `<div class="answers">
@@ -62,15 +67,18 @@ function fixesHtml(causes: readonly ToldCause[], { whatHappened }: VerdictSectio
   return `<p data-unknown>None is known.${decisive < 0 ? '' : ` Step ${decisive + 1} is the place to begin.`}</p>`
 }
 
-/** The line of the cause, or else the last line that ran until the decisive step. */
-function sourceHtml({ verdict: { causes = [], whatHappened }, code = {} }: ReportModel): string {
-  const until = whatHappened.findIndex(({ isDecisive }) => isDecisive)
-  const source =
-    causes.find(one => one.source !== undefined)?.source ??
-    whatHappened.slice(0, until + 1).findLast(one => one.source !== undefined)?.source
+/** The line of the cause, or else that of the decisive step. */
+function sourceHtml({ verdict, code = {} }: ReportModel): string {
+  const at = verdict.whatHappened.findIndex(({ isDecisive }) => isDecisive)
+  const ofCause = sourceOfCause(verdict)
+  const source = ofCause ?? verdict.whatHappened[at]?.source
   if (source === undefined) return ''
-  return `\n<div id="source"><code class="dim">${escapeHtml(source)}</code>${frameHtml(source, code)}</div>`
+  const place = `${ofCause === undefined ? `step ${at + 1}, ` : ''}${escapeHtml(source)}`
+  return `\n<div id="source"><code class="dim">${place}</code>${frameHtml(source, code)}</div>`
 }
+
+const sourceOfCause = ({ causes = [] }: VerdictSection): string | undefined =>
+  causes.find(({ source }) => source !== undefined)?.source
 
 export function clusterNoteHtml({
   clusterNote,

@@ -121,7 +121,7 @@ async function checkOwnCheck({ page }: Subject): Promise<void> {
   assert.equal(await page.evaluate(`document.querySelector('.promise a')`), null, 'no guarantee of Kafka is quoted')
   assert.match(await textOf('.story'), /"?cents"?: ?500/, 'the story has the value of the input')
   assert.equal(await page.evaluate(`document.querySelector('.panel:not([hidden])').id`), 'http', 'the calls are open')
-  assert.match(await textOf('#http'), /idempotency-key: [\da-f-]{36}.*"cents":500/s, 'a call has headers and body')
+  assert.match(await textOf('#http'), /"cents":500.*idempotency-key: [\da-f-]{36}/s, 'a call has headers and body')
   assert.match(await textOf('#http'), /authorization: Bearer \[masked\]/, 'a credential is masked')
 }
 

@@ -16,7 +16,11 @@ export interface Recipe {
   readonly hasCause?: boolean
 }
 
-const SEARCH = '--seed 1 --jobs 1 --seeds 500 --until-failure --shrink-budget 40'.split(' ')
+/**
+ * Finding and shrinking these failures takes minutes, so their plans are stored. If one no longer fails, run
+ * `trial run --until-failure` in its project, which `--pages` keeps, and store the new `repro.trial.json`.
+ */
+const replay = (name: string): string[] => ['replay', join(ROOT, `scripts/browser/plans/${name}.trial.json`)]
 
 interface Example {
   /** Folder below `examples`. */
@@ -43,6 +47,7 @@ const SERVICES: readonly Example[] = [
       feeds: [{ name: 'logs', value: id => ({ id: String(id), host: 'web', level: 'info', text: 'started' }) }]`,
     mistake: ['src/main.ts', 'autocommit: false', 'autocommit: true'],
     isInstalled: true,
+    hasCause: true,
   },
   {
     name: 'click-analysis',
@@ -104,7 +109,7 @@ function serviceRecipe({ name, options, mistake, isInstalled = false, hasCause =
     writeFileSync(join(folder, file), readFileSync(join(folder, file), 'utf8').replace(from, to))
     return configOf(name, options)
   })
-  return { name: `the example ${name}`, args: ['run', ...SEARCH], project, hasCause }
+  return { name: `the example ${name}`, args: replay(name), project, hasCause }
 }
 
 /** Its definition stands in a test, which becomes a config. Vitest's `expect` works only in its runner. */
@@ -119,12 +124,12 @@ const refunds = projectOf(folder => {
 
 const script = (name: string): Recipe => ({
   name: `the example ${name}`,
-  args: ['run', '--config', 'examples/trial.config.ts', name, ...SEARCH],
+  args: [...replay(name), '--config', 'examples/trial.config.ts'],
 })
 
 export const EXAMPLES: readonly Recipe[] = [
   ...SERVICES.map(serviceRecipe),
-  { name: 'the example refunds', args: ['run', ...SEARCH], project: refunds },
+  { name: 'the example refunds', args: replay('refunds'), project: refunds },
   ...['orders-to-database-careless', 'orders-to-database-eager'].map(script),
 ]
 
@@ -148,7 +153,7 @@ await consumer.run({
 /** Its check names no record, and gives its anomaly a name that the catalogue has for something else. */
 export const OWN_CHECK: Recipe = {
   name: 'an own check',
-  args: ['run', '--faults', 'crash', ...SEARCH],
+  args: replay('payouts'),
   project: projectOf(folder => {
     writeFileSync(join(folder, 'payouts.mjs'), PAYOUTS)
     const options = `entry: './payouts.mjs', defaultCheck: false, records: [2, 2],

@@ -1,6 +1,6 @@
 /** Makes the pages to look at: each is the report of a run of the built command line. */
 import { execFile } from 'node:child_process'
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
@@ -141,6 +141,7 @@ export async function pagesOf(recipe, folder) {
 async function tablePages(out) {
   const results = join(out, 'results.json')
   const isMade = existsSync(results)
+  mkdirSync(out, { recursive: true })
   if (!isMade) await trial(['guarantees', '--out', out, '--json', results])
   const { rows } = JSON.parse(readFileSync(results, 'utf8'))
   const pages = rows.flatMap(({ id, witness }) => (witness ? { name: id, file: resolve(ROOT, witness.report) } : []))

@@ -110,7 +110,7 @@ export const SERVICE_WORDS: WordsFor<ServiceObservation> = {
     text:
       `asks to commit ${offsets.map(one => `offset ${one.offset} of ${placeOf(one)}`).join(', ') || 'nothing'} for ` +
       `group ${shown(groupId)}${transactionalId === null ? '' : ' in its transaction'}`,
-    label: offsets.length === 1 ? label(`commits offset ${offsets[0]!.offset}`) : commitLabel(offsets),
+    label: offsets.length === 1 ? label(`asks to commit ${offsets[0]!.offset}`) : commitLabel(offsets),
     about: [groupId, ...offsets.map(placeOf)],
   }),
   'service-refused': ({ request, error }) => ({

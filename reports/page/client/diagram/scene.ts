@@ -62,10 +62,18 @@ export const sceneHeight = ({ rows, run }: ExplorerState, rowHeight: number): nu
 
 export function buildScene(state: ExplorerState, layout: Layout): DiagramLayout {
   const lanes = new Map(state.rows.map((host, row) => [host, RULER + (row + 0.5) * layout.rowHeight]))
-  const lines = messageLines(state, lanes, layout.width)
   const marks = eventMarks(state, lanes, layout.width)
   const steps = stepMarks(state, lanes, layout)
+  const lines = messageLines(state, lanes, layout.width).map(line => endBefore(steps, line))
   return { lanes, lines, marks, steps, texts: placeTexts(state, layout, { lanes, lines, marks, steps }) }
+}
+
+/** The mark of a step would cover the head of an arrow that ends at it. */
+function endBefore(steps: readonly StepMark[], line: MessageLine): MessageLine {
+  const { x0, y0, x1, y1 } = line
+  if (!steps.some(({ x, y }) => y === y1 && Math.abs(x - x1) < STEP_RADIUS)) return line
+  const part = Math.max(0, 1 - STEP_RADIUS / Math.hypot(x1 - x0, y1 - y0))
+  return { ...line, x1: x0 + (x1 - x0) * part, y1: y0 + (y1 - y0) * part }
 }
 
 function stepMarks(state: ExplorerState, lanes: DiagramLayout['lanes'], { width, rowHeight }: Layout): StepMark[] {
@@ -185,10 +193,15 @@ function eventWishes({ run, cursor }: ExplorerState, { textWidth }: Layout, mark
   })
 }
 
+/** The request for records that are not there yet, and bytes of another protocol than Kafka's. */
+const SAY_LITTLE: ReadonlySet<string> = new Set(['Fetch', 'Data'])
+
 /** Names of messages stand beside the middle of their lines. */
 function messageWishes(state: ExplorerState, { textWidth }: Layout, lines: readonly MessageLine[]): Wish[] {
   const isCrowded = lines.length > FEW_MARKS
-  const wished = isCrowded ? lines.filter(({ weight, message }) => weight >= 3 || message === state.message) : lines
+  const matters = ({ weight, message }: MessageLine): boolean =>
+    message === state.message || (weight >= 3 && !SAY_LITTLE.has(messageName(state.run, message)))
+  const wished = isCrowded ? lines.filter(matters) : lines
   return wished.map(({ message, weight, x0, y0, x1, y1 }) => {
     const text = messageName(state.run, message)
     const width = textWidth(text, false) + 6
