@@ -23,7 +23,7 @@ try {
   const shown = spawnSync(process.env.CHROMIUM ?? 'chromium', [
     ...options,
     '--disable-lcd-text',
-    '--window-size=1360,1010',
+    '--window-size=1440,900',
     `--screenshot=${picture}`,
     page,
   ])

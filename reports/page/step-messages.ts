@@ -5,7 +5,7 @@
 import type { Operation } from '../../src/history/operation.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
-import { produceRequestsOf } from '../story/produce-requests.ts'
+import { produceRequestsOf } from '../../src/trace/timeline/produce-requests.ts'
 import type { StoryStep } from '../story/story.ts'
 import { firstAtLeast } from './search-sorted.ts'
 

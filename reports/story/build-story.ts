@@ -123,9 +123,11 @@ function ownSteps(input: StoryInput): StoryStep[] {
     ...faults,
     ...renumbered,
   ]
+  // These steps say what became of a record, and must not displace the events that say why.
+  const extra = renumbered.length + whatRemoved.filter(({ code }) => code === 'appended').length
   const added = tellingEvents(timeline, {
     ...spanOf(steps, timeline),
-    count: Math.max(0, MAX_STEPS + renumbered.length - steps.length),
+    count: Math.max(0, MAX_STEPS + extra - steps.length),
     since,
     partition,
     hosts,

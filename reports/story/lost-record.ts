@@ -21,9 +21,11 @@ export function lostRecordSteps(
   const acknowledged = steps.find(({ fact }) => fact?.code === 'acknowledged')?.time ?? steps.at(-1)?.time
   const batch = acknowledged === undefined ? undefined : batchAt(partition, offset, acknowledged)
   if (batch === undefined) return []
-  const election = partition.registration.find(([time, now]) => {
-    return now !== null && now.leader !== null && time > batch.from && !holds(partition, now.leader, batch, time)
-  })
+  const election =
+    earlierElection(partition, batch) ??
+    partition.registration.find(([time, now]) => {
+      return now !== null && now.leader !== null && time > batch.from && !holds(partition, now.leader, batch, time)
+    })
   if (election?.[1]?.leader == null) return []
   const [time, { epoch, leader }] = election
   const dropped = partition.replicas[leader]?.batches.find(
@@ -34,13 +36,25 @@ export function lostRecordSteps(
   const isUnusual = choice?.code === 'leader-elected' && choice.fields.leader >= 0 && choice.fields.reason !== 'isr'
   const reason = isUnusual ? ` (${ELECTED_BY[choice.fields.reason]})` : ''
   const begin = `${leader} becomes the leader of ${key} in epoch ${epoch}${reason}`
-  const text = `${begin}, and its log lacks offset ${offset}.`
+  const text =
+    time > batch.from
+      ? `${begin}, and its log lacks offset ${offset}.`
+      : `${begin}, but the previous leader does not learn that, and goes on accepting records.`
   return [
     ...forgottenRemoval(timeline, { partition: key, host: leader, time }),
     ...lastMemberSteps(timeline, key, leader, time),
     ...(dropped == null ? [] : goneStep(timeline, { partition: key, offset, host: leader, time: dropped.time })),
     { code: 'elected', leader, text, time, event: elected, operation: null, source: null, isAdded: true },
   ]
+}
+
+/** The election of a successor before a leader appended the batch, if that successor never got it. */
+function earlierElection({ registration, replicas }: PartitionTimeline, batch: BatchCell) {
+  const row = registration.findLastIndex(([time]) => time <= batch.from)
+  const now = registration[row]?.[1]
+  if (now?.leader == null || now.epoch <= batch.leaderEpoch) return undefined
+  if (replicas[now.leader]?.batches.some(one => isSameBatch(one, batch)) === true) return undefined
+  return registration[registration.findLastIndex(([, before], at) => at < row && before?.leader !== now.leader) + 1]
 }
 
 /** The batch with this offset that a leader had appended last before this time. */

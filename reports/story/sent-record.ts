@@ -9,7 +9,7 @@ import type { BatchCell, Timeline } from '../../src/trace/timeline/timeline.ts'
 import { eventsAt } from './events-at.ts'
 import type { PartitionOffset } from './find-subject.ts'
 import { lostRecordSteps } from './lost-record.ts'
-import { isRecordText, produceRequestsOf } from './produce-requests.ts'
+import { isRecordText, produceRequestsOf } from '../../src/trace/timeline/produce-requests.ts'
 import type { StoryFact, StoryStep } from './story.ts'
 
 /** A leader has appended the record. */

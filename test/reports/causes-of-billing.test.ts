@@ -17,11 +17,11 @@ const BILLING = defineService({
   postgres: { migrations: '../../examples/billing/migrations' },
 })
 
-it('names it if the commit got an error and was stored, and begins its story with the read', LONG, async () => {
+it('names it if the commit got an error and was stored, and goes from the input to the read', LONG, async () => {
   const { causes, model } = await reportOf(decodeToken(TOKENS.failedCommit).plan, BILLING)
   expect(causes).toMatchObject([{ code: 'commit-before-work', evidence: { committed: 3, error: 'NOT_COORDINATOR' } }])
   // kafkajs fetches the record hundreds of times meanwhile, which must not crowd out the first read.
-  expect(model.verdict.whatHappened[0]).toMatchObject({ source: expect.stringMatching(/main\.ts:21$/) })
+  expect(model.verdict.whatHappened[1]).toMatchObject({ source: expect.stringMatching(/main\.ts:21$/) })
 })
 
 it('names it if the connection for the write was held up until a power loss', LONG, async () => {

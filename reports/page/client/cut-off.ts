@@ -2,7 +2,7 @@
 import type { HostTimeline, Timeline } from '../../../src/trace/timeline/timeline.ts'
 import { valueAt } from '../../../src/trace/timeline/track.ts'
 
-export interface Cut {
+interface Cut {
   readonly word: 'cut off' | 'cut off one way' | 'a link is cut'
   readonly detail: string
 }

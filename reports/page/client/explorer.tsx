@@ -30,7 +30,7 @@ export function Explorer({ state, bodies, showKeys }: Props) {
 const MAX_AT_ONCE = 30
 
 /** Drawn again only when it changes, not while the reader pans and zooms the diagram. */
-export class ClusterState extends Component<{ readonly state: ExplorerState }> {
+export class StateAtCursor extends Component<{ readonly state: ExplorerState }> {
   #drawn: readonly unknown[] = []
 
   override shouldComponentUpdate(): boolean {

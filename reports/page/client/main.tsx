@@ -8,7 +8,7 @@ import type { PageContents } from '../page-data.ts'
 import { unpackText } from '../unpack.ts'
 import { MessageBodies } from './bodies.ts'
 import { linkToAddress } from './deep-links.ts'
-import { ClusterState, Explorer } from './explorer.tsx'
+import { StateAtCursor, Explorer } from './explorer.tsx'
 import { ExplorerState } from './explorer-state.ts'
 import { filterLines, panelWithLineAt } from './filter-lines.ts'
 import { processRows } from './history/history-bars.ts'
@@ -76,7 +76,7 @@ function explore(data: PageContents, tabs: Tabs | null): void {
 
 function fillTabs(state: ExplorerState, tabs: Tabs): void {
   const { user, involved } = state.run.data
-  draw(document.getElementById('logs-at-cursor'), <Live view={state} draw={() => <ClusterState state={state} />} />)
+  draw(document.getElementById('logs-at-cursor'), <Live view={state} draw={() => <StateAtCursor state={state} />} />)
   const source = (): VNode => <SourcePanel state={state} code={user?.code ?? {}} />
   draw(document.getElementById('code-at-cursor'), <Live view={state} draw={source} />)
   filterLines(tabs, state)

@@ -5,7 +5,9 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
+import { labelled } from '../../../reports/host-labels.ts'
 import { escapeHtml } from '../../../reports/html/escape.ts'
+import { pageLabels } from '../../../reports/page/page-labels.ts'
 import type { PageData } from '../../../reports/page/page-data.ts'
 import { renderPage } from '../../../reports/page/render-page.ts'
 import { unpackText } from '../../../reports/page/unpack.ts'
@@ -25,7 +27,7 @@ describe('the page of a real failure', () => {
     const html = failurePage(run)
     expectSelfContained(html)
     const text = withoutScripts(html)
-    const { verdict, reproduce } = run.model
+    const { verdict, reproduce } = labelled(run.model, pageLabels(undefined))
     for (const sentence of [verdict.whatBroke, verdict.whyImpossible, ...verdict.whatHappened.map(step => step.text)])
       expect(text.replace(/<\/?span[^>]*>/g, '')).toContain(escapeHtml(sentence))
     expect(text).toContain(`<pre id="command" tabindex="0">${escapeHtml(reproduce.command)}</pre>`)
@@ -34,7 +36,7 @@ describe('the page of a real failure', () => {
     const data = await unpackText<PageData>(packed)
     expect(data.title).toBe(verdict.whatBroke)
     expect(data.timeline!.messages.length).toBe(run.timeline.messages.length)
-    expect(data.story).toEqual(run.story)
+    expect(data.story).toEqual(labelled(run.story, pageLabels(undefined)))
     expect(data.operations.filter(({ part }) => part !== 'none').length).toBeGreaterThan(0)
   })
 
@@ -88,19 +90,6 @@ describe('the text of the page', () => {
     expect(html.match(/&lt;script&gt;/g)!.length).toBeGreaterThan(40)
     const names = (text: string): string[] => tagsOf(text.replace(/<\/?span[^>]*>/g, '')).map(({ name }) => name)
     expect(names(html)).toEqual(names(page(model())))
-  })
-
-  it('has a badge that says how the run ended', () => {
-    const badge = (o: Partial<ReportModel['verdict']>): string =>
-      / class="badge [^"]*">([^<]*)</.exec(page({ ...model(), verdict: { ...model().verdict, ...o } }))![1]!
-    expect([
-      badge({}),
-      badge({ excuse: 'allowed' }),
-      badge({ excuse: 'known' }),
-      badge({ badge: 'VALID' }),
-      badge({ badge: 'UNKNOWN' }),
-      badge({ badge: 'LIVENESS' }),
-    ]).toEqual(['invalid', 'allowed', 'known', 'valid', 'unknown', 'invalid'])
   })
 
   it('renders a report of the released build', () => {

@@ -1,8 +1,8 @@
 /** Finds the Produce requests that carried a record of a workload that ships: the first one, and each retry. */
-import { decodeUtf8 } from '../../src/base/utf8.ts'
-import { batchSizeOf, isWholeBatchAt, readRecords } from '../../src/kafka/protocol/records/record-batch.ts'
-import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
-import type { Timeline } from '../../src/trace/timeline/timeline.ts'
+import { decodeUtf8 } from '../../base/utf8.ts'
+import { batchSizeOf, isWholeBatchAt, readRecords } from '../../kafka/protocol/records/record-batch.ts'
+import type { ColumnarTrace } from '../columnar-trace.ts'
+import type { Timeline } from './timeline.ts'
 
 interface ProduceBody {
   readonly topicData?: readonly { readonly partitionData: readonly { readonly records?: Uint8Array | null }[] }[]

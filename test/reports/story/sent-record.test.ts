@@ -1,0 +1,49 @@
+/** Tests that a story goes on until the harm is final, and that its page has what is needed to draw each step. */
+import { fileURLToPath } from 'node:url'
+import { expect, it } from 'vitest'
+import type { PageContents } from '../../../reports/page/page-data.ts'
+import { unpackText } from '../../../reports/page/unpack.ts'
+import { failurePage } from '../../../src/artifacts/failure-page.ts'
+import { type TracedRun, traceRun } from '../../../src/artifacts/failure-report.ts'
+import { readPlanFile } from '../../../src/trial/input/plan-file.ts'
+import { findWorkload } from '../../../workloads/index.ts'
+import { LONG } from '../../long.ts'
+
+const SIZE = { operations: 0, faults: 0, servers: 0, partitions: 0, virtualUs: 0 }
+
+function runOf(path: string, anomaly: string): Promise<TracedRun> {
+  const { plan } = readPlanFile(fileURLToPath(new URL(`../../${path}.trial.json`, import.meta.url)))
+  const sizes = { before: SIZE, after: SIZE, executions: 0, cutShort: false, remaining: [] }
+  return traceRun(
+    { plan, token: undefined, ...sizes, choose: findings => findings.find(one => one.anomaly === anomaly) },
+    findWorkload(plan.workload)!,
+  )
+}
+
+const decisiveOf = ({ story, timeline }: TracedRun) =>
+  story.filter(({ isDecisive }) => isDecisive).map(({ code, event }) => [code, timeline.events[event!]!.code])
+
+it('follows a record that was sent with acks=0 until its last copy is gone', async () => {
+  const run = await runOf('reports/plans/acks-0', 'unconfirmed-loss')
+  const codes = run.story.map(({ code }) => code).filter(code => code !== 'event')
+  expect(codes).toEqual(['elected', 'checker', 'appended', 'record-lost'])
+  expect(decisiveOf(run)).toEqual([['record-lost', 'log-truncate']])
+  expect(run.model.verdict.whatHappened.at(-1)).toMatchObject({ isDecisive: true })
+})
+
+it('gives the page the request and the acknowledgement of a record that was sent with acks=1', async () => {
+  const run = await runOf('reports/plans/acks-1', 'unseen')
+  expect(decisiveOf(run)).toEqual([['record-lost', 'log-truncate']])
+  expect(run.story.slice(-2).map(({ code }) => code)).toEqual(['record-lost', 'final-read'])
+  const { timeline, messageWeights } = await unpackText<PageContents>(/id="data">([^<]*)</.exec(failurePage(run))![1]!)
+  const { api, apis } = timeline!.messages
+  const drawn = Array.from(api).filter((_, message) => messageWeights[message] === 3)
+  const produce = apis.indexOf('Produce') * 2
+  expect(drawn.filter(one => one >> 1 === produce >> 1)).toEqual([produce, produce + 1])
+})
+
+it('decides a duplicate at its second append', LONG, async () => {
+  const run = await runOf('corpus/known-expired-producer-repeats', 'duplicate')
+  const appends = run.story.filter(({ code }) => code === 'appended')
+  expect(appends.map(({ isDecisive }) => isDecisive)).toEqual([undefined, true])
+})
