@@ -22,6 +22,7 @@ const APIS: Readonly<Record<string, readonly string[]>> = {
   poll: ['Fetch', 'ShareFetch'],
   commit: [...COMMIT, 'EndTxn'],
   txn: ['EndTxn'],
+  output: ['Produce', 'EndTxn'],
   'service-sent': ['Produce'],
   'service-commits': COMMIT,
 }

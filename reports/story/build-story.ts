@@ -21,6 +21,7 @@ import { idleFor, withoutSideEffects } from './idle-events.ts'
 import { namedInputSteps, type SentInput } from './input-steps.ts'
 import { leaderChangeSteps } from './leader-changes.ts'
 import { lostMembershipSteps } from './lost-membership.ts'
+import { withOutputs } from './output-steps.ts'
 import { findRemoved, type RecordRemovals, removedRecordSteps } from './removed-record.ts'
 import { renumberedSteps } from './renumbered-batches.ts'
 import { sentRecordSteps } from './sent-record.ts'
@@ -43,6 +44,7 @@ export interface StoryInput {
 }
 
 const MAX_STEPS = 7
+const OF_FATE: ReadonlySet<StoryStep['code']> = new Set(['appended', 'output-written'])
 /** What happened this long before the first step may have led to it. */
 const BEFORE_US = 1_500_000
 
@@ -79,12 +81,13 @@ function ownSteps(input: StoryInput): StoryStep[] {
   const { plan, finding, timeline, trace, history } = input
   if (finding === undefined) return []
   const nameOf = namesOf(plan)
-  const all = withoutLateCauses(checkerSteps(finding, { timeline, trace, history }))
+  const ofChecker = withoutLateCauses(checkerSteps(finding, { timeline, trace, history }))
+  const all = withOutputs(ofChecker, history, finding.anomaly === 'duplicate-output')
   // The steps of a user's finding only list what happened to the clients (`client-events.ts`): `userSteps` adds what
   // became of the record that the finding is about.
   const isOfUser = isUsersFinding(finding, input)
   const run = { ...input, finding, nameOf, programs: programsOf(plan), isReal: plan.served !== undefined }
-  const names = namesInSteps(finding, all, timeline)
+  const names = namesInSteps(finding, ofChecker, timeline)
   const isNamed = (name: string): boolean => names.has(name) || (isOfUser && hasName(userText(finding), name))
   const told: UserStory = isOfUser
     ? withDeploys(userSteps(run), run)
@@ -124,7 +127,7 @@ function ownSteps(input: StoryInput): StoryStep[] {
     ...renumbered,
   ]
   // These steps say what became of a record, and must not displace the events that say why.
-  const extra = renumbered.length + whatRemoved.filter(({ code }) => code === 'appended').length
+  const extra = renumbered.length + [...whatRemoved, ...all].filter(({ code }) => OF_FATE.has(code)).length
   const added = tellingEvents(timeline, {
     ...spanOf(steps, timeline),
     count: Math.max(0, MAX_STEPS + extra - steps.length),

@@ -26,10 +26,12 @@ interface Run {
 export function withDecisiveStep(steps: readonly StoryStep[], { timeline, history, isOfUser }: Run): StoryStep[] {
   if (steps.some(({ isDecisive }) => isDecisive)) return [...steps]
   const readFrom = history.find(operation => operation['drain'] === true)?.time ?? Infinity
-  const isFinalRead = ({ code, host, event, time }: StoryStep): boolean =>
-    code === 'final-read' ||
-    isHarness(host ?? timeline.events[event ?? -1]?.host ?? '') ||
-    (code === 'checker' && event === null && time! >= readFrom)
+  // The last step of a checker may only sum up what the logs hold at the end.
+  const last = steps.findLast(({ isAdded }) => !isAdded)
+  const isFinalRead = (step: StoryStep): boolean =>
+    step.code === 'final-read' ||
+    isHarness(step.host ?? timeline.events[step.event ?? -1]?.host ?? '') ||
+    (step === last && step.code === 'checker' && step.event === null && step.time! >= readFrom)
   const timed = steps.filter(({ time }) => time !== null)
   const earlier = timed.filter(step => !isFinalRead(step))
   const decisive =

@@ -30,6 +30,8 @@ export type StoryFact =
         | 'member-removed'
         | 'metadata-lost'
         | 'not-written'
+        | 'output-begun'
+        | 'output-written'
         | 'overtaken'
         | 'partition-added'
         | 'polled'

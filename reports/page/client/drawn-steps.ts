@@ -22,6 +22,8 @@ const LABELS: Readonly<Partial<Record<StoryStep['code'], string>>> = {
   acknowledged: 'acknowledged',
   'final-read': 'final read',
   'not-written': 'nothing written',
+  'output-begun': 'begins its output',
+  'output-written': 'output is written',
   read: 'reads',
   sent: 'sends',
 }

@@ -11,6 +11,7 @@ type Of<K extends SimulationObservation['kind']> = Extract<SimulationObservation
 
 /** For kinds whose id a reader would not know, or would take for a partition of a topic. */
 const FAULT_NAMES: Readonly<Record<string, string>> = {
+  break: 'connections reset',
   clog: 'network delay',
   swizzle: 'rolling network cuts',
   partition: 'network partition',

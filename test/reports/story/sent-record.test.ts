@@ -47,3 +47,14 @@ it('decides a duplicate at its second append', LONG, async () => {
   const appends = run.story.filter(({ code }) => code === 'appended')
   expect(appends.map(({ isDecisive }) => isDecisive)).toEqual([undefined, true])
 })
+
+it("decides a zombie's duplicate when its attempt, which began first, ends", LONG, async () => {
+  const { story } = await runOf('reports/plans/zombie', 'duplicate-output')
+  const attempts = story.filter(({ code }) => code.startsWith('output-'))
+  expect(attempts.map(({ code, host, isDecisive }) => [code, host, isDecisive])).toEqual([
+    ['output-begun', 'client-1', undefined],
+    ['output-begun', 'client-2', undefined],
+    ['output-written', 'client-2', undefined],
+    ['output-written', 'client-1', true],
+  ])
+})

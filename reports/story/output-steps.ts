@@ -1,0 +1,36 @@
+/**
+ * Tells the attempts of a pipeline to write an output. Its checker only says when each began. The history also has the
+ * client and the end, and an attempt that began first may end last.
+ */
+import type { Operation } from '../../src/history/operation.ts'
+import type { StoryStep } from './story.ts'
+
+/** @param isDuplicate the last attempt has done the harm */
+export function withOutputs(
+  steps: readonly StoryStep[],
+  history: readonly Operation[],
+  isDuplicate: boolean,
+): StoryStep[] {
+  const attempts = new Map(steps.map(step => [step, attemptSteps(history[step.operation ?? -1], history)]))
+  const told = [...attempts.values()].flat()
+  const last = isDuplicate ? told.toSorted((a, b) => a.time! - b.time!).at(-1) : undefined
+  return [...attempts]
+    .flatMap(([step, own]) => (own.length === 0 ? [step] : own))
+    .map(step => (step === last ? { ...step, isDecisive: true } : step))
+}
+
+function attemptSteps(begun: Operation | undefined, history: readonly Operation[]): StoryStep[] {
+  if (begun?.f !== 'output' || begun.type !== 'invoke' || begun.node === undefined) return []
+  const { node: host, value } = begun
+  const end = history.find(({ index, process }) => index > begun.index && process === begun.process)
+  // The checker has its own step for an attempt that was aborted.
+  if (end?.type === 'fail') return []
+  const input = Array.isArray(value) ? `offset ${value[1]} of ${value[0]}` : JSON.stringify(value)
+  const stepOf = (code: 'output-begun' | 'output-written', text: string, { time, index }: Operation): StoryStep => {
+    return { code, text, host, time, event: null, operation: index, source: null, isAdded: true }
+  }
+  return [
+    stepOf('output-begun', `${host} begins to write the output for ${input}.`, begun),
+    ...(end?.type === 'ok' ? [stepOf('output-written', `${host} has written the output for ${input}.`, end)] : []),
+  ]
+}
