@@ -32,6 +32,7 @@ import {
 import { runCheck } from './browser/run-checks.mjs'
 import { findChromium, findFirefox, loadTools, startBrowser } from './browser/tools.mjs'
 
+const { FIRST_SCREEN } = await import('./browser/check-first-screen.ts')
 const { EXAMPLES, LANGUAGE_EXAMPLES, OWN_CHECK } = await import('./browser/example-pages.ts')
 
 const { only, selfTest, long, pages, screenshots } = new Command('check-browser')
@@ -130,7 +131,8 @@ async function lookAtPage({ browser, recipe, checks }, browserOf) {
 async function lookOnce(check, page, { name, browser, start }) {
   const result = await runCheck(check, page)
   if (result.isSkipped) return
-  controls.add(`${browser}, ${page.kind}`, { ...result, check, recipe: page.recipe })
+  // The first screen is only looked at.
+  if (check !== FIRST_SCREEN) controls.add(`${browser}, ${page.kind}`, { ...result, check, recipe: page.recipe })
   tell(name, result.problem, start)
   if (LABELS.includes(check) && result.problem === null) drawn.add(failureOf(page.file))
   if (!selfTest) return

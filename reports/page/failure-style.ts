@@ -10,6 +10,7 @@ export const FAILURE_STYLE = `
 .answers > div { background: var(--card); border: 1px solid var(--line); border-radius: 8px; padding: 7px 12px; }
 .answers h2 { margin: 0 0 2px; }
 .answers p { margin: 0 0 3px; }
+#diff pre { max-height: 130px; overflow: auto; margin: 0; padding: 0; border: 0; }
 #cause { box-shadow: inset 3px 0 var(--bad); }
 #fix:not(:has([data-unknown])) { box-shadow: inset 3px 0 var(--ok); }
 #source { display: flex; flex-wrap: wrap; gap: 2px 8px; align-items: baseline; overflow-wrap: anywhere; }
@@ -35,6 +36,7 @@ aside > h2:first-child { margin-top: 0; }
 .lines .about { background: var(--warn-bg); }
 .lines .wrong { color: var(--bad); }
 @media screen and (min-width: 1021px) {
+  .answers:has(#diff) { grid-template-columns: minmax(0, 3fr) minmax(0, 4.5fr) minmax(0, 2fr) minmax(0, 3.5fr); }
   .scripted a.step:not(.here) .frame { display: none; }
   .fitted .screen { grid-template-columns: clamp(360px, 29%, 520px) minmax(0, 1fr); gap: 14px; padding-top: 12px; }
 }

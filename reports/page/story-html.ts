@@ -19,29 +19,21 @@ export function storyHtml(model: ReportModel): string {
       ? ''
       : `<h2>What happened</h2>\n<ol class="story">\n${storyItems(whatHappened, code).join('\n')}\n</ol>`
   const whyTitle = verdict.excuse === 'allowed' ? 'What shows it' : 'Why that is wrong'
-  // The diff says what went wrong, so it comes first.
-  return `${warningsHtml(verdict)}${counterexampleHtml(verdict, true)}
+  return `${warningsHtml(verdict)}
 ${steps}
 ${whyImpossible === '' ? '' : `<p class="why"><b>${whyTitle}:</b> ${sentence(whyImpossible)}</p>`}
-${counterexampleHtml(verdict, false)}${acceptHtml(verdict)}${faultsHtml(model)}${found}${notes.join('')}`
+${counterexampleHtml(verdict)}${acceptHtml(verdict)}${faultsHtml(model)}${found}${notes.join('')}`
 }
 
 const warningsHtml = ({ warnings = [] }: VerdictSection): string =>
   warnings.map(text => `\n<p role="note" class="warning"><b>Warning:</b> ${escapeHtml(text)}</p>`).join('')
 
-const counterexampleHtml = ({ counterexample }: VerdictSection, isDiff: boolean): string =>
+/** The diff stands beside the cause. */
+const counterexampleHtml = ({ counterexample }: VerdictSection): string =>
   counterexampleParts(counterexample)
-    .filter(({ label }) => (label === 'diff') === isDiff)
-    .map(({ label, title, lines }) => {
-      const shown = lines.map(line => (label === 'diff' ? diffLineHtml(line) : escapeHtml(line)))
-      return `\n<h2>${title}</h2>\n<pre>${shown.join('\n')}</pre>`
-    })
+    .filter(({ label }) => label !== 'diff')
+    .map(({ title, lines }) => `\n<h2>${title}</h2>\n<pre>${lines.map(escapeHtml).join('\n')}</pre>`)
     .join('')
-
-function diffLineHtml(line: string): string {
-  const side = { '- ': 'minus', '+ ': 'plus' }[line.slice(0, 2)]
-  return side === undefined ? escapeHtml(line) : `<span class="${side}">${escapeHtml(line)}</span>`
-}
 
 const acceptHtml = ({ accept }: VerdictSection): string =>
   accept === undefined ? '' : `<p class="faults">${sentence(ONLY_IF_INTENDED)}</p>\n<pre>${escapeHtml(accept)}</pre>\n`

@@ -1,5 +1,6 @@
 /** The first things that the page says: what went wrong, its cause, the settings that decide it, and the fix. */
 import { findAnomaly } from '../../checkers/anomalies.ts'
+import { counterexampleParts } from '../counterexample.ts'
 import { escapeHtml, link } from '../html/escape.ts'
 import type { ReportModel, VerdictSection } from '../report-model.ts'
 import { type ToldCause, toldCauses } from '../text/cause-lines.ts'
@@ -26,11 +27,22 @@ function answersHtml(model: ReportModel): string {
   )
   const { settings } = model.verdict
   const needed = settings === undefined ? '<p class="dim">Not tested.</p>' : `<p>${sentence(settings.text)}</p>`
-  return `<div class="answers">
+  return `<div class="answers">${diffHtml(model.verdict)}
 <div id="cause"><h2>Cause</h2>${causes.length === 0 ? noCauseHtml(model) : causesHtml(causes)}${sourceHtml(model)}</div>
 <div id="settings"><h2>Deciding settings</h2>${needed}</div>
 <div id="fix"><h2>Fix</h2>${fixesHtml(causes, model.verdict)}</div>
 </div>`
+}
+
+/** For a failed assertion or a wrong state, the diff says what went wrong. */
+function diffHtml({ counterexample }: VerdictSection): string {
+  const diff = counterexampleParts(counterexample).find(({ label }) => label === 'diff')
+  if (diff === undefined) return ''
+  const lines = diff.lines.map(line => {
+    const side = { '- ': 'minus', '+ ': 'plus' }[line.slice(0, 2)]
+    return side === undefined ? escapeHtml(line) : `<span class="${side}">${escapeHtml(line)}</span>`
+  })
+  return `\n<div id="diff"><h2>${diff.title}</h2><pre tabindex="0">${lines.join('\n')}</pre></div>`
 }
 
 /** More paragraphs than this would push the story off the first screen, so they are folded. */

@@ -97,10 +97,10 @@ function ownSteps(input: StoryInput): StoryStep[] {
     ({ time, about = [] }) => (time === null || time >= since) && !(isOfUser && isOfOthers(about, partition, timeline)),
   )
   const removed = isOfUser ? undefined : findRemoved(finding, timeline, trace)
-  const whatRemoved = [
-    ...(removed === undefined ? sentRecordSteps(finding, timeline, trace) : removedRecordSteps(removed, timeline)),
-    ...forgottenSteps(finding, isNamed, timeline, trace),
-  ]
+  const fate = removed === undefined ? sentRecordSteps(finding, timeline, trace) : removedRecordSteps(removed, timeline)
+  const finalAt = fate.find(({ isDecisive }) => isDecisive)?.time ?? Infinity
+  const forgotten = forgottenSteps(finding, isNamed, timeline, trace).filter(({ time }) => (time ?? 0) <= finalAt)
+  const whatRemoved = [...fate, ...forgotten]
   const renumbered = renumberedSteps(finding, isNamed, timeline, trace)
   const withLeaders = (steps: readonly StoryStep[]): StoryStep[] => [
     ...steps,

@@ -26,8 +26,9 @@ export interface SentInput {
 export const MAX_INPUTS = 3
 const LONGEST = 200
 
-export function sentStep({ id, text, host, time, operation }: SentInput): StoryStep {
-  const sentence = `${host} sends record ${id} to ${shownWithin(text, LONGEST)}`
+/** @param name what the other steps call the record */
+export function sentStep({ id, text, host, time, operation }: SentInput, name = `record ${id}`): StoryStep {
+  const sentence = `${host} sends ${name} to ${shownWithin(text, LONGEST)}`
   return { code: 'sent', text: sentence, host, time, event: null, operation, source: null, isAdded: true }
 }
 
@@ -36,11 +37,14 @@ export function namedInputSteps(story: readonly StoryStep[], run: UserRun): Stor
   const { finding, timeline, trace, inputs = [] } = run
   if (inputs.length === 0 || story.some(({ code }) => code === 'sent')) return []
   const ids = idsIn(finding)
-  const record = ids.length > 0 ? null : findSubject(finding, userFacts(timeline, trace).writes, timeline)?.record
+  const subject = ids.length > 0 ? undefined : findSubject(finding, userFacts(timeline, trace).writes, timeline)
+  const record = subject?.record
   const isNamed = ({ id, place }: SentInput): boolean =>
     ids.includes(id) || (place !== null && place.partition === record?.partition && place.offset === record.offset)
   const named = inputs.filter(input => !input.isRequest && isNamed(input))
-  return named.length > MAX_INPUTS ? [] : named.map(sentStep)
+  return named.length > MAX_INPUTS
+    ? []
+    : named.map(input => sentStep(input, subject?.isNamedByOffset ? undefined : subject?.name))
 }
 
 const idsIn = (finding: Finding): number[] => [

@@ -4,6 +4,7 @@ import type { Finding } from '../../checkers/contract.ts'
 import type { StateEvidence } from '../../checkers/sinks.ts'
 import { findCauses } from '../../reports/causes/find-causes.ts'
 import { storyHtml } from '../../reports/page/story-html.ts'
+import { verdictHtml } from '../../reports/page/verdict-html.ts'
 import { buildStory } from '../../reports/story/build-story.ts'
 import { acceptingEntry } from '../../reports/story/finding-fields.ts'
 import { summaryMarkdown, terminalDigest } from '../../reports/text/terminal-digest.ts'
@@ -91,7 +92,7 @@ it('shows the diff, the writers, the accepting entry and the warnings in every f
   const counterexample = counterexampleOf(SMALL, undefined, finding, [])!
   const verdict = { ...model().verdict, counterexample, accept: acceptingEntry(finding)!, warnings: ['the warning'] }
   const report = { ...model(), verdict }
-  for (const text of [terminalDigest(report, ''), summaryMarkdown(report), storyHtml(report)])
+  for (const text of [terminalDigest(report, ''), summaryMarkdown(report), verdictHtml(report) + storyHtml(report)])
     for (const part of [...diff, '1000000', '1000001', 'the entry', 'the warning']) expect(text).toContain(part)
 })
 
