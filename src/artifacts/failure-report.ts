@@ -198,14 +198,18 @@ export function describeRun(
       ...reproduceLines({ home, origin, target: token ?? file, anomaly: finding?.anomaly ?? 'valid', expect }),
     },
   })
+  const run = { plan, token, home, result, finding, subject, inputs, trace, timeline, story, userCode }
+  return { ...run, model: withUserCode(withRepetition(report, request), run), ...passedOn(request) }
+}
+
+function withUserCode(model: ReportModel, run: Omit<TracedRun, 'model'>): ReportModel {
+  const { subject, result, userCode } = run
   const findings = subject === undefined ? result.findings : [subject, ...result.findings]
-  const model = {
-    ...withRepetition(report, request),
-    ...(subject && isOwnAnomaly(subject) && { isOwnAnomaly: true as const }),
-    ...(userCode && userCodeOf({ plan, timeline, trace, story, findings }, userCode)),
+  return {
+    ...model,
+    ...(subject && isOwnAnomaly(subject) && { isOwnAnomaly: true }),
+    ...(userCode && userCodeOf({ ...run, findings }, userCode)),
   }
-  const told = { finding, subject, inputs, story, model }
-  return { plan, token, home, result, trace, timeline, userCode, ...told, ...passedOn(request) }
 }
 
 /** The plan of a recording has none of the settings of its clients. */

@@ -1,7 +1,7 @@
 /** What the PostgreSQL of a service does for its clients. */
 import { accessOf } from '../../base/sql/classify.ts'
 import type { PostgresObservation } from '../../env/observations/postgres.ts'
-import { label, shown, shownWithin, type WordsFor } from './phrases.ts'
+import { shown, shownWithin, type WordsFor } from './phrases.ts'
 import { sqlLabel } from './services.ts'
 
 const LONGEST_SQL = 160
