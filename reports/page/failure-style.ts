@@ -44,7 +44,7 @@ aside > h2:first-child { margin-top: 0; }
   .scripted .fitted { display: flex; flex-direction: column; height: calc(100vh - 44px); padding-bottom: 10px; }
   .scripted .fitted .screen { flex: 1; min-height: 380px; grid-template-rows: minmax(0, 1fr); align-items: stretch; }
   .scripted .fitted aside { position: relative; top: 0; max-height: none; }
-  .scripted .fitted #app { display: flex; flex-direction: column; overflow: auto; }
+  .scripted .fitted #app { display: flex; flex-direction: column; overflow: auto; scrollbar-gutter: stable; }
   .scripted .fitted .panels { display: flex; flex-direction: column; flex: 1 0 190px; min-height: 0; }
   .scripted .fitted .panel { flex: 1; min-height: 0; max-height: none; }
 }
