@@ -150,7 +150,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     ...REAL_KAFKA,
     'trial',
   ],
-  reports: ['base', 'env', 'trace', 'history', 'checkers', 'plan', 'nemesis'],
+  reports: ['base', 'env', 'config', 'trace', 'history', 'checkers', 'plan', 'nemesis'],
   artifacts: [
     'base',
     'config',

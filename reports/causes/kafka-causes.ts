@@ -10,7 +10,7 @@ import { isRecommended, kindOfNeeds, type Needs } from '../../src/config/needs.t
 import { needsOf } from '../../src/plan/needs.ts'
 import type { Plan } from '../../src/plan/plan.ts'
 
-export interface KafkaRun {
+interface FailedRun {
   readonly finding: Finding
   readonly plan: Plan
   readonly config: GuaranteeConfig
@@ -19,13 +19,13 @@ export interface KafkaRun {
 
 const OF_DURABILITY: readonly unknown[] = ['no-loss', 'read-stays', 'monotonic-end']
 
-export function kafkaCauses(run: KafkaRun): Cause[] {
+export function kafkaCauses(run: FailedRun): Cause[] {
   const { finding, plan } = run
   if (finding.known !== undefined) return knownIssueCauses(finding.known.mend, needsOf(plan, finding.anomaly))
   if (finding.isUsers === true) return []
   if (finding.status === 'bad') return [...zombieCauses(run), ...defectCauses(plan)]
   const losses = lossCauses(run)
-  if (OF_DURABILITY.includes(finding.guarantee)) return losses
+  if (OF_DURABILITY.includes(finding.guarantee) || finding.anomaly === 'unconfirmed-loss') return losses
   if (finding.guarantee === 'no-duplicate' || finding.guarantee === 'send-order') return retryCauses(run)
   // A lost record or offset may explain these too.
   return losses.length > 0 ? [] : applicationCauses(finding)
@@ -52,7 +52,7 @@ const defectCauses = ({ defects }: Plan): Cause[] =>
     ...(fixedIn !== '' && { fix: `The release that has fixed it is ${fixedIn}.` }),
   }))
 
-function zombieCauses({ finding, plan }: KafkaRun): Cause[] {
+function zombieCauses({ finding, plan }: FailedRun): Cause[] {
   const lacksMetadata = plan.clients.some(client => client.kind === 'app' && client.withoutGroupMetadata === true)
   if (!lacksMetadata || !['duplicate-output', 'fenced-commit'].includes(finding.anomaly)) return []
   const text =
@@ -61,7 +61,7 @@ function zombieCauses({ finding, plan }: KafkaRun): Cause[] {
   return [causeOf('no-group-metadata', text, {})]
 }
 
-function lossCauses({ finding, config, marks }: KafkaRun): Cause[] {
+function lossCauses({ finding, config, marks }: FailedRun): Cause[] {
   const { acks, minInsyncReplicas, replicationFactor, lossyCrashes } = config
   const causes: Cause[] = []
   if (acks !== -1 && finding.guarantee !== 'read-stays' && finding.guarantee !== 'monotonic-end') {
@@ -95,7 +95,7 @@ function lossCauses({ finding, config, marks }: KafkaRun): Cause[] {
   return causes
 }
 
-function retryCauses({ finding, config }: KafkaRun): Cause[] {
+function retryCauses({ finding, config }: FailedRun): Cause[] {
   if (config.idempotence || config.acks === 0) return []
   const text =
     finding.guarantee === 'no-duplicate'

@@ -4,7 +4,7 @@ import type { DefectId } from '../config/defects.ts'
 import type { KnownIssue, KnownIssueId } from '../config/known-issues/known-issues.ts'
 import type { FaultFamily } from '../nemesis/fault.ts'
 import type { ProfileName, SmallPlan } from '../plan/generate-options.ts'
-import type { Harm } from './harms.ts'
+import type { RecordHarm } from './harms.ts'
 
 /** In the order of the table. */
 export const QUESTIONS = {
@@ -40,7 +40,7 @@ export interface GuaranteeRow {
   /** The small plans in which the witness is searched for. Absent for a row that holds. */
   readonly search?: { readonly small: SmallPlan; readonly operations: number }
   /** Of a row that holds: the harms that its claim is about. */
-  readonly rulesOut?: readonly Harm[]
+  readonly rulesOut?: readonly RecordHarm[]
   /** Of a row that holds: the parts of Kafka on which it relies, beside producers and replicated logs. */
   readonly uses?: readonly KnownIssue['area'][]
   /** What the table says of a row that holds. */

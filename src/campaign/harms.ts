@@ -1,8 +1,8 @@
 /** What an anomaly means for the records of a user, in the words of `trial guarantees`. */
 
-export type Harm = 'loss' | 'duplicate' | 'reorder' | 'aborted'
+export type RecordHarm = 'loss' | 'duplicate' | 'reorder' | 'aborted'
 
-const ENTRIES: Readonly<Record<string, readonly [Harm, words: string]>> = {
+const ENTRIES: Readonly<Record<string, readonly [RecordHarm, words: string]>> = {
   'unconfirmed-loss': ['loss', 'a record is lost without an error'],
   'lost-write': ['loss', 'an acknowledged record is lost'],
   unseen: ['loss', 'an acknowledged record is lost'],
@@ -26,6 +26,6 @@ const ENTRIES: Readonly<Record<string, readonly [Harm, words: string]>> = {
 }
 
 /** Undefined: the anomaly does none of these harms, as a stall or a wrong state inside a broker. */
-export const harmOf = (anomaly: string): Harm | undefined => ENTRIES[anomaly]?.[0]
+export const harmOf = (anomaly: string): RecordHarm | undefined => ENTRIES[anomaly]?.[0]
 
 export const anomalyWords = (anomaly: string): string => ENTRIES[anomaly]?.[1] ?? anomaly

@@ -4,7 +4,7 @@ import type { MatrixRow, MatrixVerdict } from '../../../reports/html/guarantees-
 import { count, listed } from '../../base/words.ts'
 import { QUESTIONS } from '../../campaign/guarantee-row.ts'
 import type { RowOutcome } from '../../campaign/guarantees.ts'
-import { anomalyWords, type Harm, harmOf } from '../../campaign/harms.ts'
+import { anomalyWords, type RecordHarm, harmOf } from '../../campaign/harms.ts'
 import { breaksClaim, issuesOfRow } from '../../campaign/row-issues.ts'
 import { kindOfIssue, needsOfIssue, wasSeenOnKafka } from '../../config/known-issues/issue-needs.ts'
 import { KNOWN_ISSUES, type KnownIssue } from '../../config/known-issues/known-issues.ts'
@@ -22,7 +22,7 @@ export const VERDICTS = {
   missing: { word: 'NOT SHOWN', tone: 'neutral', meaning: 'no trial showed the expected anomaly' },
   unproven: { word: 'UNPROVEN', tone: 'neutral', meaning: 'the trials prove too little' },
   unavailable: { word: 'not in 3.9', tone: 'neutral', meaning: 'ZooKeeper mode cannot have this configuration' },
-} as const satisfies Record<Exclude<RowOutcome['verdict'], 'witnessed'> | Harm, MatrixVerdict>
+} as const satisfies Record<Exclude<RowOutcome['verdict'], 'witnessed'> | RecordHarm, MatrixVerdict>
 
 export function matrixRow(outcome: RowOutcome, reports: Pick<RowReports, 'hrefOf'>): MatrixRow {
   const { row, verdict, totals, witness, knownIssues, notes } = outcome

@@ -183,17 +183,30 @@ export const ISSUE_NEEDS: Readonly<Record<string, IssueNeeds>> = {
   },
   "elr-cleared-without-leader": {
     "settings": [],
-    "actions": [],
-    "isUntested": true,
+    "actions": [
+      "alter-config"
+    ],
     "plan": "known-elr-cleared-without-leader",
     "anomalies": [
       "no-progress"
     ]
   },
   "metadata-log-start-forgotten": {
-    "settings": [],
+    "settings": [
+      {
+        "name": "metadata.log.max.record.bytes.between.snapshots",
+        "value": "300",
+        "standard": "20971520"
+      },
+      {
+        "name": "metadata.max.retention.bytes",
+        "value": "1000",
+        "standard": "104857600"
+      }
+    ],
     "actions": [],
-    "isUntested": true,
+    "hasShortTimeouts": true,
+    "isFragile": true,
     "plan": "known-metadata-log-start-forgotten",
     "anomalies": [
       "broker-assertion"
@@ -226,7 +239,7 @@ export const ISSUE_NEEDS: Readonly<Record<string, IssueNeeds>> = {
   "deposed-coordinator-answers": {
     "settings": [],
     "actions": [],
-    "isUntested": true,
+    "hasShortTimeouts": true,
     "plan": "known-deposed-coordinator-answers",
     "anomalies": [
       "nonlinearizable"
@@ -235,7 +248,6 @@ export const ISSUE_NEEDS: Readonly<Record<string, IssueNeeds>> = {
   "deposed-coordinator-keeps-members": {
     "settings": [],
     "actions": [],
-    "isUntested": true,
     "plan": "known-deposed-coordinator-keeps-members",
     "anomalies": [
       "overlapping-ownership",
@@ -302,9 +314,20 @@ export const ISSUE_NEEDS: Readonly<Record<string, IssueNeeds>> = {
     ]
   },
   "abort-index-hides-next": {
-    "settings": [],
+    "settings": [
+      {
+        "name": "log.index.interval.bytes",
+        "value": "0",
+        "standard": "4096"
+      },
+      {
+        "name": "min.insync.replicas",
+        "value": "2",
+        "standard": "1"
+      }
+    ],
     "actions": [],
-    "isUntested": true,
+    "hasShortTimeouts": true,
     "plan": "known-abort-index-hides-next",
     "anomalies": [
       "aborted-read",
@@ -327,9 +350,44 @@ export const ISSUE_NEEDS: Readonly<Record<string, IssueNeeds>> = {
     ]
   },
   "empty-marker-forgets-epoch": {
-    "settings": [],
-    "actions": [],
-    "isUntested": true,
+    "settings": [
+      {
+        "name": "kraft.version",
+        "value": "1",
+        "standard": "0"
+      },
+      {
+        "name": "transaction.version",
+        "value": "1",
+        "standard": "2"
+      },
+      {
+        "name": "eligible.leader.replicas.version",
+        "value": "0",
+        "standard": "1"
+      },
+      {
+        "name": "cleanup.policy",
+        "value": "compact",
+        "standard": "delete"
+      },
+      {
+        "name": "min.cleanable.dirty.ratio",
+        "value": "0.4",
+        "standard": "0.5"
+      },
+      {
+        "name": "delete.retention.ms",
+        "value": "300",
+        "standard": "86400000"
+      }
+    ],
+    "actions": [
+      "alter-config",
+      "reassign"
+    ],
+    "hasShortTimeouts": true,
+    "isFragile": true,
     "plan": "known-empty-marker-forgets-epoch",
     "anomalies": [
       "producer-state-mismatch"
@@ -407,9 +465,41 @@ export const ISSUE_NEEDS: Readonly<Record<string, IssueNeeds>> = {
     ]
   },
   "epoch-start-behind-gap": {
-    "settings": [],
+    "settings": [
+      {
+        "name": "metadata.log.max.record.bytes.between.snapshots",
+        "value": "300",
+        "standard": "20971520"
+      },
+      {
+        "name": "metadata.max.retention.bytes",
+        "value": "10000",
+        "standard": "104857600"
+      },
+      {
+        "name": "cleanup.policy",
+        "value": "compact,delete",
+        "standard": "delete"
+      },
+      {
+        "name": "segment.bytes",
+        "value": "400",
+        "standard": "1073741824"
+      },
+      {
+        "name": "compression.type",
+        "value": "zstd and gzip",
+        "standard": "producer"
+      },
+      {
+        "name": "batch.size",
+        "value": "200",
+        "standard": "16384"
+      }
+    ],
     "actions": [],
-    "isUntested": true,
+    "hasShortTimeouts": true,
+    "isFragile": true,
     "plan": "known-epoch-start-behind-gap",
     "anomalies": [
       "candidate-completeness",
@@ -419,9 +509,16 @@ export const ISSUE_NEEDS: Readonly<Record<string, IssueNeeds>> = {
     ]
   },
   "deposed-leader-delivers": {
-    "settings": [],
+    "settings": [
+      {
+        "name": "kraft.version",
+        "value": "1",
+        "standard": "0"
+      }
+    ],
     "actions": [],
-    "isUntested": true,
+    "hasShortTimeouts": true,
+    "isFragile": true,
     "plan": "known-deposed-leader-delivers",
     "anomalies": [
       "redelivered-record"
@@ -430,25 +527,70 @@ export const ISSUE_NEEDS: Readonly<Record<string, IssueNeeds>> = {
   "lost-deliveries-count": {
     "settings": [],
     "actions": [],
-    "isUntested": true,
     "plan": "known-given-up-yet-accepted",
     "anomalies": [
       "redelivered-record"
     ]
   },
   "verified-before-replication": {
-    "settings": [],
-    "actions": [],
-    "isUntested": true,
+    "settings": [
+      {
+        "name": "kraft.version",
+        "value": "1",
+        "standard": "0"
+      },
+      {
+        "name": "log.retention.ms",
+        "value": "3900",
+        "standard": "604800000"
+      },
+      {
+        "name": "transaction.version",
+        "value": "1",
+        "standard": "2"
+      }
+    ],
+    "actions": [
+      "rolling-restart"
+    ],
+    "hasShortTimeouts": true,
+    "isFragile": true,
     "plan": "known-verified-before-replication",
     "anomalies": [
       "hanging-transaction"
     ]
   },
   "markers-before-replication": {
-    "settings": [],
+    "settings": [
+      {
+        "name": "kraft.version",
+        "value": "1",
+        "standard": "0"
+      },
+      {
+        "name": "min.insync.replicas",
+        "value": "2",
+        "standard": "1"
+      },
+      {
+        "name": "log.dirs",
+        "value": "2 directories",
+        "standard": "not set"
+      },
+      {
+        "name": "partition.assignment.strategy",
+        "value": "roundrobin",
+        "standard": "range,cooperative-sticky"
+      },
+      {
+        "name": "max.poll.records",
+        "value": "1",
+        "standard": "500"
+      }
+    ],
     "actions": [],
-    "isUntested": true,
+    "hasShortTimeouts": true,
+    "isFragile": true,
     "plan": "known-markers-before-replication",
     "anomalies": [
       "two-outcomes"
@@ -483,9 +625,18 @@ export const ISSUE_NEEDS: Readonly<Record<string, IssueNeeds>> = {
     ]
   },
   "last-leader-outlives-replica": {
-    "settings": [],
-    "actions": [],
-    "isUntested": true,
+    "settings": [
+      {
+        "name": "unclean.leader.election.enable",
+        "value": "true",
+        "standard": "false"
+      }
+    ],
+    "actions": [
+      "reassign"
+    ],
+    "hasShortTimeouts": true,
+    "isFragile": true,
     "plan": "known-last-leader-outlives-replica",
     "anomalies": [
       "no-progress"
@@ -501,9 +652,15 @@ export const ISSUE_NEEDS: Readonly<Record<string, IssueNeeds>> = {
     ]
   },
   "diverged-below-log-start": {
-    "settings": [],
+    "settings": [
+      {
+        "name": "retention.ms",
+        "value": "2000",
+        "standard": "604800000"
+      }
+    ],
     "actions": [],
-    "isUntested": true,
+    "hasShortTimeouts": true,
     "plan": "known-diverged-below-log-start",
     "anomalies": [
       "inconsistent-offsets"
@@ -545,26 +702,65 @@ export const ISSUE_NEEDS: Readonly<Record<string, IssueNeeds>> = {
   },
   "watermark-waits-for-write": {
     "settings": [],
-    "actions": [],
-    "isUntested": true,
+    "actions": [
+      "alter-config"
+    ],
     "plan": "known-watermark-waits-for-write",
     "anomalies": [
       "no-progress"
     ]
   },
   "late-heartbeat-unfences": {
-    "settings": [],
-    "actions": [],
-    "isUntested": true,
+    "settings": [
+      {
+        "name": "kraft.version",
+        "value": "1",
+        "standard": "0"
+      },
+      {
+        "name": "metadata.log.max.record.bytes.between.snapshots",
+        "value": "300",
+        "standard": "20971520"
+      },
+      {
+        "name": "metadata.log.segment.bytes",
+        "value": "400",
+        "standard": "1073741824"
+      },
+      {
+        "name": "log.dirs",
+        "value": "3 directories",
+        "standard": "not set"
+      }
+    ],
+    "actions": [
+      "rolling-restart"
+    ],
+    "hasShortTimeouts": true,
+    "isFragile": true,
     "plan": "known-late-heartbeat-unfences",
     "anomalies": [
       "inactive-broker-chosen"
     ]
   },
   "half-loaded-coordinator": {
-    "settings": [],
-    "actions": [],
-    "isUntested": true,
+    "settings": [
+      {
+        "name": "metadata.log.segment.bytes",
+        "value": "1500",
+        "standard": "1073741824"
+      },
+      {
+        "name": "transaction.state.log.segment.bytes",
+        "value": "2000",
+        "standard": "104857600"
+      }
+    ],
+    "actions": [
+      "alter-client-quota"
+    ],
+    "hasShortTimeouts": true,
+    "isFragile": true,
     "plan": "known-half-loaded-coordinator",
     "anomalies": [
       "coordinator-state-mismatch"
@@ -613,7 +809,6 @@ export const ISSUE_NEEDS: Readonly<Record<string, IssueNeeds>> = {
   "failed-index-repeats-offsets": {
     "settings": [],
     "actions": [],
-    "isUntested": true,
     "plan": "known-failed-index-repeats-offsets",
     "anomalies": [
       "inconsistent-offsets",
@@ -659,8 +854,11 @@ export const ISSUE_NEEDS: Readonly<Record<string, IssueNeeds>> = {
   },
   "alter-partition-meets-own-write": {
     "settings": [],
-    "actions": [],
-    "isUntested": true,
+    "actions": [
+      "alter-config"
+    ],
+    "hasShortTimeouts": true,
+    "isFragile": true,
     "plan": "known-alter-partition-meets-own-write",
     "anomalies": [
       "no-progress"
@@ -669,7 +867,7 @@ export const ISSUE_NEEDS: Readonly<Record<string, IssueNeeds>> = {
   "deposed-controller-refuses-isr": {
     "settings": [],
     "actions": [],
-    "isUntested": true,
+    "hasShortTimeouts": true,
     "plan": "known-deposed-controller-refuses-isr",
     "anomalies": [
       "leader-out-of-step"
@@ -707,8 +905,10 @@ export const ISSUE_NEEDS: Readonly<Record<string, IssueNeeds>> = {
   },
   "removed-replica-stays-in-isr": {
     "settings": [],
-    "actions": [],
-    "isUntested": true,
+    "actions": [
+      "reassign"
+    ],
+    "isFragile": true,
     "plan": "known-removed-replica-stays-in-isr",
     "anomalies": [
       "candidate-completeness",
