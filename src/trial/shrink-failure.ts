@@ -157,6 +157,8 @@ const FEW_FAULTS_OF_SERVICE = 2
 /** So many executions of a budget are kept for the settings, and at most a quarter of it. */
 const SETTINGS_BUDGET = 100
 const SETTINGS_BUDGET_OF_USERS = 20
+/** A smaller budget would not suffice for both operations and settings. */
+const LEAST_BUDGET = 80
 /** For the settings that are left in the end. */
 const LAST_TESTS = 8
 
@@ -261,7 +263,7 @@ class ShrinkAttempt {
     // The settings that matter to such a service are those of its own clients, which no plan has.
     if (workload.isService === true && isTypicalPlan(plan)) return 0
     const most = this.sameFailure === undefined ? SETTINGS_BUDGET : SETTINGS_BUDGET_OF_USERS
-    return this.options.settingsBudget ?? Math.min(most, Math.floor(budget / 4))
+    return this.options.settingsBudget ?? (budget < LEAST_BUDGET ? 0 : Math.min(most, Math.floor(budget / 4)))
   }
 
   /** @returns `smallest` if the budget does not suffice to test all settings */

@@ -255,27 +255,44 @@ export const ISSUE_NEEDS: Readonly<Record<string, IssueNeeds>> = {
     ]
   },
   "unrecorded-join": {
-    "settings": [],
+    "settings": [
+      {
+        "name": "group.instance.id",
+        "value": "client-1 and client-2",
+        "standard": "none"
+      }
+    ],
     "actions": [],
-    "isUntested": true,
+    "hasShortTimeouts": true,
     "plan": "known-unrecorded-join-of-a-deposed-coordinator",
     "anomalies": [
       "fenced-living-member"
     ]
   },
   "static-member-reverted": {
-    "settings": [],
+    "settings": [
+      {
+        "name": "group.instance.id",
+        "value": "client-1 and client-2",
+        "standard": "none"
+      }
+    ],
     "actions": [],
-    "isUntested": true,
+    "isFragile": true,
     "plan": "known-static-member-reverted",
     "anomalies": [
       "fenced-living-member"
     ]
   },
   "late-join-fences": {
-    "settings": [],
+    "settings": [
+      {
+        "name": "group.instance.id",
+        "value": "client-1 and client-2",
+        "standard": "none"
+      }
+    ],
     "actions": [],
-    "isUntested": true,
     "plan": "known-late-join-fences",
     "anomalies": [
       "fenced-living-member"
@@ -284,7 +301,6 @@ export const ISSUE_NEEDS: Readonly<Record<string, IssueNeeds>> = {
   "late-commit-wins": {
     "settings": [],
     "actions": [],
-    "isUntested": true,
     "plan": "known-late-commit-wins",
     "anomalies": [
       "duplicate-output"
@@ -396,16 +412,33 @@ export const ISSUE_NEEDS: Readonly<Record<string, IssueNeeds>> = {
   "served-beyond-crc": {
     "settings": [],
     "actions": [],
-    "isUntested": true,
+    "hasShortTimeouts": true,
     "plan": "corruption-outside-crc",
     "anomalies": [
       "int-poll-skip"
     ]
   },
   "KAFKA-17754": {
-    "settings": [],
+    "settings": [
+      {
+        "name": "kraft.version",
+        "value": "1",
+        "standard": "0"
+      },
+      {
+        "name": "log.roll.ms",
+        "value": "1176",
+        "standard": "604800000"
+      },
+      {
+        "name": "transaction.version",
+        "value": "1",
+        "standard": "2"
+      }
+    ],
     "actions": [],
-    "isUntested": true,
+    "hasShortTimeouts": true,
+    "isFragile": true,
     "plan": "known-late-end-commits-offset",
     "anomalies": [
       "nonlinearizable"
@@ -818,12 +851,11 @@ export const ISSUE_NEEDS: Readonly<Record<string, IssueNeeds>> = {
   "failed-index-loses-abort": {
     "settings": [],
     "actions": [],
-    "isUntested": true,
-    "plan": "known-failed-index-loses-abort",
+    "plan": "known-failed-index-forgets-producers",
     "anomalies": [
       "aborted-read",
-      "int-poll-skip",
-      "poll-skip"
+      "duplicate-output",
+      "producer-state-mismatch"
     ]
   },
   "empty-state-skips-replay": {
@@ -895,9 +927,28 @@ export const ISSUE_NEEDS: Readonly<Record<string, IssueNeeds>> = {
     ]
   },
   "stale-topic-config": {
-    "settings": [],
-    "actions": [],
-    "isUntested": true,
+    "settings": [
+      {
+        "name": "log.roll.ms",
+        "value": "808",
+        "standard": "604800000"
+      },
+      {
+        "name": "log.retention.ms",
+        "value": "2525",
+        "standard": "604800000"
+      },
+      {
+        "name": "log.dirs",
+        "value": "2 directories",
+        "standard": "not set"
+      }
+    ],
+    "actions": [
+      "move-leader"
+    ],
+    "hasShortTimeouts": true,
+    "isFragile": true,
     "plan": "known-stale-topic-config",
     "anomalies": [
       "fenced-living-producer"
