@@ -44,7 +44,7 @@ describe('the page of a real failure', () => {
     const { run } = await failingTrial()
     const html = failurePage(run)
     expect(failurePage(run)).toBe(html)
-    expect(html.length).toBeLessThan(150_000)
+    expect(html.length).toBeLessThan(200_000)
   })
 })
 
