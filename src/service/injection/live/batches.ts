@@ -40,8 +40,15 @@ export interface Batch {
   readonly arrival?: 'backlog' | 'late-topics'
 }
 
-export const sendsOf = (batches: readonly Batch[]): readonly InputOperation[] =>
-  batches.flatMap(({ records, trailers, probes = [] }) => [...records, ...trailers, ...probes])
+/** In the order in which they are fed. A feeder waits at each record until it is known whether that one is wanted. */
+export const sendsOf = (batches: readonly Batch[]): readonly InputOperation[] => [
+  ...batches.flatMap(({ records, arrival }) => (arrival === 'backlog' ? records : [])),
+  ...batches.flatMap(({ records, trailers, probes = [], arrival }) => [
+    ...(arrival === 'backlog' ? [] : records),
+    ...trailers,
+    ...probes,
+  ]),
+]
 
 export function generateBatches(service: InputDefinition, seed: string, experiments: number): readonly Batch[] {
   const generator = new BatchGenerator(service, seed)
