@@ -19,13 +19,14 @@ function about({ id, record }: ObservedStep, more: object): Pick<UserFinding, 'e
   return { evidence: { id, record: nameOf(record!), ...record!, ...more }, records: [positionOf(record!)] }
 }
 
-/** Such as `2 of 3 records had a side effect (table bills)`. */
+/** Such as `2 of 3 records had a side effect (table bills), but this one had none`. */
 export function handledText(steps: readonly CheckedStep[]): string {
   const records = steps.filter(({ record }) => record !== undefined)
   const handled = records.filter(({ results }) => results.size > 0)
   const where = [...new Set(handled.flatMap(({ results }) => [...results.keys()]))]
   const sinks = where.length === 0 ? '' : ` (${listed(where)})`
-  return `${handled.length} of ${records.length} records had a side effect${sinks}`
+  if (handled.length === 0) return 'No record of this trial had a side effect'
+  return `${handled.length} of ${records.length} records had a side effect${sinks}, but this one had none`
 }
 
 /** @param handled from `handledText` */
@@ -36,9 +37,7 @@ export function lostRecord(step: CheckedStep, run: RunObservation, handled: stri
   return {
     anomaly: 'never-handled',
     title: `Record ${id} of topic ${source} was never handled: no row, output record or HTTP call contains its id.`,
-    because:
-      `Kafka acknowledged it, in ${nameOf(record!)}. ${handled}, but this one had none. ` +
-      `${undeclaredNote(run)}${ON_PURPOSE}`,
+    because: `Kafka acknowledged it, in ${nameOf(record!)}. ${handled}. ` + `${undeclaredNote(run)}${ON_PURPOSE}`,
     ...about(step, {}),
   }
 }
