@@ -98,6 +98,10 @@ export interface ServerConfig {
   readonly logRetentionMs: Millis
   readonly logRetentionBytes: number
   readonly logRetentionCheckIntervalMs: Millis
+  /** The defaults of `flush.messages` and `flush.ms`, and how often a broker checks the latter; absent: never. */
+  readonly logFlushIntervalMessages?: number
+  readonly logFlushIntervalMs?: Millis
+  readonly logFlushSchedulerIntervalMs?: Millis
   readonly logFlushOffsetCheckpointIntervalMs: Millis
   readonly logFlushStartOffsetCheckpointIntervalMs: Millis
   readonly logSegmentDeleteDelayMs: Millis

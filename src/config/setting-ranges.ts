@@ -80,6 +80,10 @@ export const SERVER_RANGES: Ranges<ServerConfig> = {
   ...all(['quotaWindowNum', 'quotaWindowSizeSeconds', 'maxConnectionCreationRate'], ELSEWHERE),
   ...all(['controllerQuotaWindowNum', 'controllerQuotaWindowSizeSeconds'], ELSEWHERE),
   ...all(['logDirs', 'logDirFailureTimeoutMs', 'logRecoveryMs', 'minInsyncReplicas'], ELSEWHERE),
+  ...all(
+    ['logFlushIntervalMessages', 'logFlushIntervalMs', 'logFlushSchedulerIntervalMs'],
+    'a flush only spares records that a power failure would destroy',
+  ),
   ...all(['logSegmentBytes', 'logRetentionMs', 'logRetentionBytes'], ELSEWHERE),
   ...all(['producerIdExpirationMs', 'producerIdExpirationCheckIntervalMs', 'producerIdBlockSize'], ELSEWHERE),
   ...all(['logCleanerBackoffMs', 'logCleanerMinCleanablePercent', 'logCleanerDeleteRetentionMs'], ELSEWHERE),

@@ -28,6 +28,8 @@ export interface TopicConfig {
   readonly deleteRetentionMs: number
   readonly minCompactionLagMs: number
   readonly maxCompactionLagMs: number
+  readonly flushMessages: number
+  readonly flushMs: number
 }
 
 export const isCompacted = ({ cleanupPolicy }: TopicConfig): boolean => cleanupPolicy.includes('compact')
@@ -75,8 +77,8 @@ export const TOPIC_CONFIGS: Readonly<Record<string, TopicConfigKey>> = Object.fr
     field: 'fileDeleteDelayMs',
     broker: 'log.segment.delete.delay.ms',
   },
-  'flush.messages': { ...count('long', UNLIMITED, 1), broker: 'log.flush.interval.messages' },
-  'flush.ms': { ...count('long', UNLIMITED, 0), broker: 'log.flush.interval.ms' },
+  'flush.messages': { ...count('long', UNLIMITED, 1), field: 'flushMessages', broker: 'log.flush.interval.messages' },
+  'flush.ms': { ...count('long', UNLIMITED, 0), field: 'flushMs', broker: 'log.flush.interval.ms' },
   'follower.replication.throttled.replicas': list,
   'index.interval.bytes': {
     ...count('int', '4096', 0),
@@ -204,6 +206,8 @@ export function resolveTopicConfig(server: ServerConfig, entries: ReadonlyMap<st
     deleteRetentionMs: server.logCleanerDeleteRetentionMs,
     minCompactionLagMs: server.logCleanerMinCompactionLagMs,
     maxCompactionLagMs: server.logCleanerMaxCompactionLagMs,
+    flushMessages: server.logFlushIntervalMessages ?? Number.MAX_SAFE_INTEGER,
+    flushMs: server.logFlushIntervalMs ?? server.logFlushSchedulerIntervalMs ?? Number.MAX_SAFE_INTEGER,
   } satisfies TopicConfig
   for (const [name, text] of entries) {
     const known = TOPIC_CONFIGS[name]

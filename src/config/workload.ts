@@ -15,6 +15,8 @@ export interface TopicSpec {
   readonly replicationFactor: number
   /** Kafka's config names and values. */
   readonly configs: Readonly<Record<string, string>>
+  /** The node ids of the replicas of each partition, the preferred leader first. Absent: the controller places them. */
+  readonly replicas?: readonly (readonly number[])[]
   /** It is created so long after the other topics, while the clients run. */
   readonly createdAt?: Micros
 }
@@ -85,6 +87,8 @@ export type PlanOperation = { readonly id: number; readonly at: Micros; readonly
         readonly partitions: readonly number[]
         readonly from: 'earliest' | 'latest'
       }
+    /** Writes to each partition until the faults have healed: once in `everyUs`, and far more often during `bursts`. */
+    | { readonly f: 'probe'; readonly topic: string; readonly everyUs: Micros; readonly bursts: readonly Period[] }
     /** Seeks the assigned partitions of the topic back to the beginning, so that they are read again. */
     | { readonly f: 'rewind'; readonly topic: string }
     /**

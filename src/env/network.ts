@@ -24,6 +24,10 @@ export interface MessageFilter {
   readonly to: readonly string[]
   readonly apiKeys: readonly number[]
   readonly isResponse: boolean
+  /** Only connections to this port; absent: all. */
+  readonly port?: number
+  /** Holds up such a frame on every connection, also on those that are opened later. */
+  readonly isOnAllConnections?: true
 }
 
 /** `timed-out`: the operating system gave up, because the other end confirmed nothing. */

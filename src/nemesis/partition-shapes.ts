@@ -16,6 +16,8 @@ interface Roles {
   readonly clients: readonly string[]
   /** Leaders of any partition. */
   readonly leaders: readonly string[]
+  /** Absent: each server is in a rack of its own. */
+  readonly rackOf?: (host: string) => string
 }
 
 interface Choice extends Roles {
@@ -138,6 +140,14 @@ const SHAPES = {
     cut: choice => {
       const [one, others] = oneOf(choice.brokers, choice)
       return [others, [...one, ...(choice.ensemble ?? [])]]
+    },
+  },
+  /** The links between the rack of the target and all other racks are cut. */
+  rack: {
+    group: target => `the rack of ${target}`,
+    cut: ({ servers, target, rackOf = host => host }) => {
+      const rack = servers.filter(host => rackOf(host) === rackOf(target))
+      return [rack, without(servers, rack)]
     },
   },
 } as const satisfies Record<string, Shape>

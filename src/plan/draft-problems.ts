@@ -42,3 +42,15 @@ export function topicProblem(
     .map(([config, value]) => topicConfigProblem(config, value))
     .find(found => found !== undefined)
 }
+
+/** Why brokers with these ids cannot have the replica lists that a topic gives. */
+export function replicasProblem(topic: TopicSpec, brokers: readonly number[]): string | undefined {
+  const { name, partitions, replicationFactor, replicas } = topic
+  if (replicas === undefined) return undefined
+  if (replicas.length !== partitions)
+    return `'${name}' has ${replicas.length} replica lists for ${partitions} partitions`
+  const isPossible = (list: readonly number[]): boolean =>
+    list.length === replicationFactor && brokers.filter(id => list.includes(id)).length === list.length
+  const wrong = replicas.findIndex(list => !isPossible(list))
+  return wrong < 0 ? undefined : `the replicas of ${name}-${wrong} are not ${replicationFactor} different brokers`
+}

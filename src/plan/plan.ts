@@ -33,6 +33,7 @@ type PlanChoices =
       readonly delayMaxUs: Micros
       readonly break: number
       readonly tornWrite: number
+      readonly losesUnsynced?: true
     }
   | { readonly mode: 'explicit'; readonly fired: readonly { readonly key: string; readonly value: number }[] }
 

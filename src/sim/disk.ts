@@ -128,6 +128,11 @@ export class SimDisk implements FileSystem {
     this.kernel.digest.event(DigestKind.Fsync, this.kernel.now, this.machineIndex)
   }
 
+  /** For `File.persist`. */
+  persistNames(directory: SimDirectory): void {
+    markNamesSynced(directory, directory.position)
+  }
+
   /**
    * Takes the time of an fsync, then calls `durable`, unless the machine has lost power meanwhile or the disk fails.
    * Continues even if the process dies. `name` and `nth` identify the draw of the duration.
@@ -261,7 +266,8 @@ export class SimDisk implements FileSystem {
 
   private crashFile(file: SimFile): void {
     const { path, units, size } = file
-    const kept = this.kept(path, units, drawn => (this.isTorn(path) ? drawn : file.wholeOperations(drawn)))
+    const cut = (drawn: number): number => (this.isTorn(path) ? drawn : file.wholeOperations(drawn))
+    const kept = this.kept(path, units, cut, file.persistedUnits)
     if (kept < units) {
       const operationsDropped = file.rollBack(kept)
       this.observeLoss(path, Math.max(0, size - file.size), operationsDropped)
@@ -282,17 +288,19 @@ export class SimDisk implements FileSystem {
    * something; all others survive whole. In other plans the number is drawn: a quarter of the draws keeps everything,
    * another quarter nothing, and `cut` may lower the rest.
    */
-  private kept(path: string, units: number, cut: (drawn: number) => number): number {
+  private kept(path: string, units: number, cut: (drawn: number) => number, least = 0): number {
     const { kernel } = this
     const { choices } = kernel
     const key = `lossy:${this.host}:${this.mount}${path}:${this.crashes}`
     let kept: number
     if (choices.isExplicit) kept = Math.min(units, choices.explicitValue(key) ?? units)
+    else if (choices.model.mode === 'drawn' && choices.model.losesUnsynced === true) kept = 0
     else {
       const draw = draw32(this.key, 'lossy', path, this.crashes)
       const quarter = draw & 3
       kept = quarter === 0 ? units : quarter === 1 ? 0 : cut(below(draw, units + 1))
     }
+    kept = Math.max(kept, least)
     if (kept < units) kernel.fire(key, kept)
     return kept
   }

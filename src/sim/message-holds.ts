@@ -17,33 +17,43 @@ export interface Hold {
 /** Sees each request that is sent. */
 export type RequestTap = (request: Frame, from: string, to: { readonly host: string; readonly port: number }) => void
 
+interface Waiting extends Omit<Hold, 'release'> {
+  readonly caught: Hold[]
+}
+
 export class MessageHolds {
   readonly taps = new Set<RequestTap>()
-  /** Holds that have no frame yet. */
-  private readonly waiting: Hold[] = []
+  /** Holds that can still catch a frame. */
+  private readonly waiting: Waiting[] = []
 
   /** Returns the function that ends the hold. */
   add(filter: MessageFilter, row: number): () => void {
-    const hold: Hold = { filter, row, release: undefined }
-    this.waiting.push(hold)
+    const waiting: Waiting = { filter, row, caught: [] }
+    this.waiting.push(waiting)
     return () => {
-      const place = this.waiting.indexOf(hold)
+      const place = this.waiting.indexOf(waiting)
       if (place >= 0) this.waiting.splice(place, 1)
-      hold.release?.()
+      for (const hold of waiting.caught) hold.release?.()
     }
   }
 
-  /** The hold that catches this frame, if any. It catches no other frame afterwards. */
-  take(from: string, to: string, { apiKey, isResponse }: Frame): Hold | undefined {
+  /** The hold that catches this frame, if any. Without `isOnAllConnections` it catches no other frame afterwards. */
+  take(from: string, to: string, { apiKey, isResponse }: Frame, port: number): Hold | undefined {
     if (this.waiting.length === 0) return undefined
     const place = this.waiting.findIndex(
       ({ filter }) =>
         filter.isResponse === isResponse &&
         filter.apiKeys.includes(apiKey) &&
         filter.from.includes(from) &&
-        filter.to.includes(to),
+        filter.to.includes(to) &&
+        (filter.port ?? port) === port,
     )
-    return place < 0 ? undefined : this.waiting.splice(place, 1)[0]
+    if (place < 0) return undefined
+    const { filter, row, caught } = this.waiting[place]!
+    if (filter.isOnAllConnections !== true) this.waiting.splice(place, 1)
+    const hold: Hold = { filter, row, release: undefined }
+    caught.push(hold)
+    return hold
   }
 }
 

@@ -41,6 +41,7 @@ interface InterleavingModel {
  * - `delay`: a frame gets a long delay of up to `delayMaxUs`.
  * - `break`: the connection breaks at a frame.
  * - `tornWrite`: a machine crash can cut a file inside a write.
+ * - `losesUnsynced`: a machine crash destroys all unsynced writes, not a random part.
  * - `drop`: frames that were sent but wait behind a network partition are lost when the sender closes the connection
  *   (default 1/4).
  *
@@ -53,6 +54,7 @@ export type ChoiceModel =
       readonly delayMaxUs: Micros
       readonly break: number
       readonly tornWrite: number
+      readonly losesUnsynced?: true
       readonly drop?: number
     }
   | { readonly mode: 'explicit'; readonly fired: readonly { readonly key: string; readonly value: number }[] }

@@ -39,6 +39,8 @@ export class SimFile implements File {
   private journal: (number | Destroyed)[] = []
   /** Number of durable operations. The journal begins after them. */
   private synced = 0
+  /** Number of operations that `persist` has covered. They stay in the journal, so that an fsync takes its usual time. */
+  private persisted = 0
   private syncs = 0
   /** The latest fsync in progress, and the number of operations that it covers. */
   private syncing: { readonly upTo: number; readonly done: Future<void> } | undefined = undefined
@@ -124,6 +126,18 @@ export class SimFile implements File {
       this.syncing = { upTo, done: this.disk.sync(this.path, this.name, ++this.syncs, () => this.markSynced(upTo)) }
     }
     return this.syncing.done.wait()
+  }
+
+  persist(): void {
+    this.persisted = this.synced + this.journal.length
+    this.disk.persistNames(this.parent)
+  }
+
+  /** The units at the start of the journal that no crash can undo. */
+  get persistedUnits(): number {
+    let total = 0
+    for (let i = 0; i < this.persisted - this.synced; i++) total += this.unitsOf(i)
+    return total
   }
 
   /** After a crash, everything that is left is on the disk. */

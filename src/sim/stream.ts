@@ -181,7 +181,8 @@ export class Stream {
   }
 
   private departOrStall(packet: Packet): void {
-    const hold = this.stalledBy === undefined ? this.path.holds.take(packet.from, packet.to, packet.frame) : undefined
+    const { from, to, frame } = packet
+    const hold = this.stalledBy === undefined ? this.path.holds.take(from, to, frame, this.connection.port) : undefined
     if (hold === undefined) return this.depart(packet)
     this.stalledBy = { hold, packet }
     packet.heldAt = this.kernel.now

@@ -64,8 +64,9 @@ function* create(env: Env, admin: Admin, topics: readonly TopicSpec[]): Task<voi
     const results = yield* admin.createTopics(
       topics.map(topic => ({
         name: topic.name,
-        numPartitions: topic.partitions,
-        replicationFactor: topic.replicationFactor,
+        ...(topic.replicas === undefined
+          ? { numPartitions: topic.partitions, replicationFactor: topic.replicationFactor }
+          : { numPartitions: -1, replicationFactor: -1, replicaAssignments: topic.replicas }),
         configs: topic.configs,
       })),
     )

@@ -234,6 +234,7 @@ function keptBytes({ choices, rootKey }: Plan, host: string, incarnation: number
         key.startsWith(`lossy:${host}:`) && key.includes(`/${partition}/`) && key.includes('.log:')
       return choices.fired.find(({ key }) => isOfLog(key))?.value ?? unsynced
     }
+    if (choices.losesUnsynced) return 0
     const draw = draw32(rootKey, 'lossy', host, partition, incarnation)
     return [unsynced, 0][draw & 3] ?? below(draw, unsynced + 1)
   }

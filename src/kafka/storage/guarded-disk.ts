@@ -151,6 +151,11 @@ class GuardedFile implements File {
     }
   }
 
+  persist(): void {
+    this.disk.requireOnline()
+    this.file.persist()
+  }
+
   *fsync(): Task<void> {
     this.disk.requireOnline()
     try {

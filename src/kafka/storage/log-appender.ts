@@ -5,6 +5,7 @@ import type { TopicConfig } from '../../config/topic.ts'
 import { appended, appendedBefore, nothingAppended, UnexpectedAppendOffset, type AppendInfo } from './append-info.ts'
 import { validateReplicatedRecords } from './append-validation.ts'
 import { readBatchHeader, type BatchHeader } from './batch-header.ts'
+import { FlushPolicy } from './flush-policy.ts'
 import { IndexFailure, IndexWrites, unlessIndexFails } from './index-failure.ts'
 import { stampForAppend } from './leader-append.ts'
 import type { LocalLog } from './local-log.ts'
@@ -25,6 +26,7 @@ export interface AppenderParts {
 }
 
 export class LogAppender {
+  readonly flushPolicy: FlushPolicy
   private readonly log: Log
   private readonly local: LocalLog
   private readonly config: () => TopicConfig
@@ -38,6 +40,7 @@ export class LogAppender {
     this.config = config
     this.observer = observer
     this.indexWrites = observer && new IndexWrites(log.env, observer)
+    this.flushPolicy = new FlushPolicy(log.env, local, config)
     this.rolledFlush = new RolledFlush(log.env, upTo => log.flush(upTo))
   }
 
@@ -106,6 +109,7 @@ export class LogAppender {
     if (origin === 'replication') observer?.copied(bytes, headers, log.logStartOffset, local.endOffset)
     // The log end advances before the transaction index is written, so that a failure there repeats no offsets.
     local.append(bytes, headers, this.indexWrites)
+    if (origin !== 'raft') this.flushPolicy.afterAppend(first.baseOffset)
     // The metadata log tracks no producers, and neither does a copy that is still being made in another log directory.
     // For these logs there are no changes to apply.
     if (changes !== undefined) this.applyChanges(changes, headers, origin)

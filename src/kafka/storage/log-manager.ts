@@ -290,6 +290,8 @@ export class LogManager {
       server.replicaHighWatermarkCheckpointIntervalMs,
       () => this.checkpointHighWatermarks(),
     )
+    if (server.logFlushSchedulerIntervalMs !== undefined)
+      this.every('log-flusher', server.logFlushSchedulerIntervalMs, firstMs, () => this.flushDueLogs())
     this.every('recovery-point-checkpoint', server.logFlushOffsetCheckpointIntervalMs, firstMs, () =>
       this.inEach(directory => directory.checkpointRecoveryPoints(this.logsIn(directory))),
     )
@@ -374,6 +376,10 @@ export class LogManager {
     yield* log.flush(upTo)
     const directory = this.directoryOf(log)
     yield* directory.checkpointRecoveryPoints(this.logsIn(directory))
+  }
+
+  private *flushDueLogs(): Task<void> {
+    for (const log of this.byId.values()) if (this.directoryOf(log).isOnline) log.appender.flushPolicy.flushIfDue()
   }
 
   private *expireProducers(): Task<void> {

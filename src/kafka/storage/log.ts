@@ -48,7 +48,7 @@ export class Log {
   private readonly local: LocalLog
   readonly epochs: LeaderEpochCache
   private readonly metadata: PartitionMetadata
-  private readonly appender: LogAppender
+  readonly appender: LogAppender
   /** The log start offset. */
   private start: number
   /** The high watermark. */

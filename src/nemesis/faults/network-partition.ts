@@ -52,6 +52,7 @@ export const networkPartition = defineFault('partition', fields, {
       ensemble: view.ensemble.hosts,
       clients: world.clients,
       leaders: leadersOf(context),
+      rackOf: (server: string) => world.rackOf(server),
     }
     const { group, pairs } = cutOf(shape, direction, { target: host, pick }, roles)
     if (pairs.length === 0) refuse('nothing to cut')

@@ -1,30 +1,31 @@
 /**
- * A broker comes back with an empty disk. Voters keep theirs: see `replace-voter`. A ZooKeeper server forgets the writes
+ * A broker comes back with an empty disk. Voters usually keep theirs: see `replace-voter`. A ZooKeeper server forgets the writes
  * and the epoch that it has acknowledged, and votes again at once, so it loses its disk only when all others have both.
  */
-import { isCount } from '../../base/value-checks.ts'
+import { isCount, isOneOf } from '../../base/value-checks.ts'
 import { isTarget } from '../target.ts'
 import { defineFault, ONE_LOSS } from './define-fault.ts'
 import { refuse } from './injection.ts'
 
-const fields = { target: isTarget, durationUs: isCount }
+/** `evenOfVoter`: a voter then forgets its log and its vote, which the quorum need not survive. No seed generates it. */
+const fields = { target: isTarget, evenOfVoter: isOneOf(undefined, true), durationUs: isCount }
 
 export const replaceDisk = defineFault('replace-disk', fields, {
   family: 'disk',
   needs: ['process'],
   summary:
-    'a broker, or a ZooKeeper server whose writes all others have, comes back with an empty disk; never a quorum voter',
+    'a broker, or a ZooKeeper server whose writes all others have, comes back with an empty disk; in generated plans never a quorum voter',
   describe: (_, { target, restart }) => `${target} crashes, gets an empty disk ${restart}`,
 
   schedule: 'general',
   weight: 2,
   draw: sources => ({ target: sources.broker(), durationUs: sources.outageUs() }),
 
-  inject(context, { target }) {
+  inject(context, { target, evenOfVoter }) {
     const host = context.runningHost(target)
     const { ensemble } = context.view
     // All controllers, not only the current voters: a removed voter is added again later.
-    if (context.view.controllers.includes(host)) refuse('a quorum voter keeps its disk')
+    if (context.view.controllers.includes(host) && !evenOfVoter) refuse('a quorum voter keeps its disk')
     if (ensemble.hosts.includes(host) && !ensemble.isRedundant(host) && !context.survival.isBeyond)
       refuse('beyond the survivability budget')
     context.requireBudget([host])

@@ -1,21 +1,23 @@
 /** A server is shut down in a controlled way and started again. */
-import { isCount } from '../../base/value-checks.ts'
+import { isCount, isOneOf } from '../../base/value-checks.ts'
 import { isTarget } from '../target.ts'
-import { defineFault, HARMLESS } from './define-fault.ts'
+import { defineFault, HARMLESS, ONE_LOSS } from './define-fault.ts'
 
-const fields = { target: isTarget, durationUs: isCount }
+/** `emptiesDisk`: as for a pod with ephemeral storage. No seed generates it. */
+const fields = { target: isTarget, emptiesDisk: isOneOf(undefined, true), durationUs: isCount }
 
 export const restart = defineFault('restart', fields, {
   family: 'crash',
   needs: ['process'],
   summary: 'controlled shutdown and start',
-  describe: (_, words) => `${words.target} shuts down in a controlled way ${words.restart}`,
+  describe: ({ emptiesDisk }, { target, restart }) =>
+    `${target} shuts down in a controlled way${emptiesDisk ? ', loses its ephemeral disk' : ''} ${restart}`,
 
   schedule: 'general',
   weight: 3,
   draw: sources => ({ target: sources.broker(), durationUs: sources.outageUs() }),
 
-  inject(context, { target }) {
+  inject(context, { target, emptiesDisk }) {
     const host = context.runningHost(target)
     // A fenced broker may write no broker epoch to its clean-shutdown file. Its next start then counts as one after a
     // crash (KIP-966).
@@ -31,6 +33,7 @@ export const restart = defineFault('restart', fields, {
     }
     context.world.shutdownServer(host, () => {
       isStopped = true
+      if (emptiesDisk) context.world.process(host).replaceDisk()
       start()
     })
     return {
@@ -41,5 +44,5 @@ export const restart = defineFault('restart', fields, {
       },
     }
   },
-  cost: () => HARMLESS,
+  cost: ({ emptiesDisk }) => (emptiesDisk ? ONE_LOSS : HARMLESS),
 })

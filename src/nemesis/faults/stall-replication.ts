@@ -1,27 +1,36 @@
 /** The followers get nothing from a broker, while its clients and the controller still reach it. */
-import { isCount } from '../../base/value-checks.ts'
+import { isCount, isOneOf } from '../../base/value-checks.ts'
+import { BROKER_PORT } from '../../config/cluster.ts'
+import { ApiKey } from '../../kafka/protocol/api-keys.ts'
 import { isTarget } from '../target.ts'
 import { defineFault, HARMLESS } from './define-fault.ts'
 import { refuse } from './injection.ts'
 
-const fields = { target: isTarget, durationUs: isCount }
+/** `onlyFetches`: controllers that are also brokers stay in touch, so the leader can still shrink its ISR. */
+const fields = { target: isTarget, onlyFetches: isOneOf(undefined, true), durationUs: isCount }
+
+const REPLICATION = { apiKeys: [ApiKey.Fetch], isResponse: true, port: BROKER_PORT, isOnAllConnections: true } as const
 
 export const stallReplication = defineFault('stall-replication', fields, {
   family: 'partition',
   needs: ['network'],
   summary: 'messages from one broker to all other brokers are held up, so its followers fall behind',
-  describe: (_, { target, lasting }) => `messages from ${target} to the other brokers are held up ${lasting}`,
+  describe: ({ onlyFetches }, { target, lasting }) =>
+    onlyFetches
+      ? `the followers of ${target} get no records ${lasting}`
+      : `messages from ${target} to the other brokers are held up ${lasting}`,
 
   schedule: 'apart',
   weight: 1,
   draw: sources => ({ target: sources.broker(), durationUs: sources.outageUs() }),
 
-  inject(context, { target }) {
+  inject(context, { target, onlyFetches }) {
     const { network } = context.world
     const host = context.hostOf(target)
     const brokers = context.peers('brokers')
     if (!brokers.includes(host) || brokers.length === 1) refuse('no broker with followers')
     const others = brokers.filter(other => other !== host)
+    if (onlyFetches) return { hosts: [host], heal: network.holdNext({ from: [host], to: others, ...REPLICATION }) }
     for (const other of others) network.block(host, other)
     return { hosts: [host], involved: others, heal: () => others.forEach(other => network.unblock(host, other)) }
   },

@@ -8,7 +8,7 @@ import { findWrongValue } from '../../base/value-checks.ts'
 import { brokersOf } from '../../config/cluster.ts'
 import { eventsOf, targetsOf } from '../../nemesis/fault.ts'
 import { DERIVED_EVENTS } from '../../nemesis/trigger.ts'
-import { topicProblem } from '../../plan/draft-problems.ts'
+import { replicasProblem, topicProblem } from '../../plan/draft-problems.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { isSessionInput } from '../../plan/served-session.ts'
 import { OBSERVATION_KINDS } from '../../trace/words/describe-event.ts'
@@ -67,9 +67,9 @@ function clusterProblem({ cluster, clients }: Plan): string | undefined {
 }
 
 function topicsProblem({ topics, cluster }: Plan): string | undefined {
-  const brokers = brokersOf(cluster).length
+  const brokers = brokersOf(cluster).map(({ nodeId }) => nodeId)
   for (const [index, topic] of topics.entries()) {
-    const problem = topicProblem(topic, brokers)
+    const problem = topicProblem(topic, brokers.length) ?? replicasProblem(topic, brokers)
     if (problem !== undefined) return `plan.topics[${index}] cannot be created: ${problem}`
   }
   const same = repetition(topics, ({ name }) => name)

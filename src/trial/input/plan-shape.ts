@@ -68,6 +68,7 @@ const isTopic = isShaped({
   partitions: isWholeWithin(1, MAX_PARTITIONS),
   replicationFactor: isWholeWithin(1),
   configs: isShaped({}),
+  replicas: isOptional(isListOf(isListOf(isCount))),
   createdAt: isOptional(isTime),
 })
 
@@ -119,6 +120,7 @@ const OPERATIONS: Readonly<Record<PlanOperation['f'], Readonly<Record<string, Va
   },
   consume: { topic: isText, partitions: isListOf(isPartition), from: isOneOf('earliest', 'latest') },
   rewind: { topic: isText },
+  probe: { topic: isText, everyUs: isPeriod, bursts: isListOf(isShaped({ at: isTime, forUs: isTime })) },
   request: { route: isText, input: isStoredInput },
   run: {
     script: isString,
@@ -181,7 +183,7 @@ export const isOperation = isShapedBy(({ f }) =>
 
 const isLatency = isShaped({ kind: isOneOf('constant', 'drawn', 'per-path'), minUs: isTime, maxUs: isTime })
 const CHOICES = {
-  drawn: { delay: isShare, delayMaxUs: isTime, break: isShare, tornWrite: isShare },
+  drawn: { delay: isShare, delayMaxUs: isTime, break: isShare, tornWrite: isShare, losesUnsynced: isTrueOrAbsent },
   explicit: { fired: isListOf(isShaped({ key: isText, value: isNumberWithin(0, Number.MAX_SAFE_INTEGER) })) },
 }
 const isMode = isOneOf('drawn', 'explicit')

@@ -102,6 +102,10 @@ const CORRECTIONS: Corrections = {
       concerns: ({ workload }) => workload === 'offsets',
       rule: 'a known issue that made a fetch stale also explains a later fetch that contradicts it',
     },
+    {
+      concerns: ({ topics }) => topics.some(({ configs }) => 'flush.messages' in configs),
+      rule: 'records that `flush.messages` has flushed survive a power failure',
+    },
   ],
 }
 

@@ -52,6 +52,10 @@ class FakeFile implements File {
     this.bytes = this.bytes.slice(0, size)
   }
 
+  persist(): void {
+    this.synced = this.bytes
+  }
+
   *fsync(): Task<void> {
     yield* this.disk.delay()
     this.synced = this.bytes
