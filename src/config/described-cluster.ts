@@ -1,0 +1,96 @@
+/** A user's cluster, as its configuration files describe it. `src/cluster/files` reads them. */
+import type { ProducerConfig } from './client.ts'
+import type { MetadataMode, ServerConfig, ServerSpec } from './cluster.ts'
+
+export const OFFSETS_TOPIC = '__consumer_offsets'
+export const TRANSACTIONS_TOPIC = '__transaction_state'
+
+/** The kinds of failure, under the names that `--require` takes. */
+export const FAILURE_GROUPS = ['restart', 'broker', 'rack', 'link', 'maintenance', 'lag', 'power'] as const
+export type FailureGroup = (typeof FAILURE_GROUPS)[number]
+
+/** `host` is `broker-ID`, `controller-ID` or `zookeeper-ID`, as in every plan. Node ids are unique across all roles. */
+export interface DescribedServer extends ServerSpec {
+  /** What the user calls it, such as the name of a service or a pod. */
+  readonly name: string
+  /** A restart empties its disk, as it does for a pod with ephemeral storage. */
+  readonly isEphemeral?: true
+}
+
+export interface DescribedTopic {
+  readonly name: string
+  readonly partitions: number
+  readonly replicationFactor: number
+  /** Only `min.insync.replicas`, `unclean.leader.election.enable`, `flush.messages` and `flush.ms`, with valid values. */
+  readonly configs: Readonly<Record<string, string>>
+  /** The node ids of the replicas of each partition. Absent: Kafka places them. */
+  readonly replicas?: readonly (readonly number[])[]
+}
+
+/** Something that the files leave open, or that the simulation cannot do. The answers that it affects are unknown. */
+export interface ClusterDoubt {
+  /** A sentence that says how to settle it, if the user can. It contains no value of an ignored setting. */
+  readonly reason: string
+  /** Absent: all topics. */
+  readonly topics?: readonly string[]
+  /** Absent: all failures. */
+  readonly failures?: readonly FailureGroup[]
+  /** Only the answer about records, or that about writes, is affected. Absent: both are. */
+  readonly about?: 'loss' | 'writes'
+  /** It can only make an answer worse, so a loss or a stop that a trial has shown remains. */
+  readonly canOnlyHarm?: true
+}
+
+/** Where a setting would be changed. */
+export type SettingsSource =
+  | { readonly format: 'properties' | 'strimzi' | 'describe'; readonly files: readonly string[] }
+  /** `prefix` stands before the name of each variable, such as `KAFKA_` or `KAFKA_CFG_`. */
+  | { readonly format: 'compose'; readonly files: readonly string[]; readonly prefix: string; readonly isList: boolean }
+
+export interface DescribedCluster {
+  readonly metadata: MetadataMode
+  /** Such as `3.9`; undefined: neither files nor flags say. */
+  readonly release: string | undefined
+  readonly servers: readonly DescribedServer[]
+  /**
+   * The settings that can change an answer, as far as they differ from `DEFAULT_SERVER_CONFIG`. They include what the
+   * release implies, such as `eligibleLeaderReplicasEnable` and `transactionVersion`.
+   */
+  readonly server: Partial<ServerConfig>
+  /** The topics that the files declare, which may include the two internal ones. */
+  readonly topics: readonly DescribedTopic[]
+  /** As far as given, and only the settings that can change an answer. `enableIdempotence` fits `acks` and `retries`. */
+  readonly producer: Partial<ProducerConfig>
+  /** A producer has a `transactional.id`. */
+  readonly hasTransactions: boolean
+  readonly doubts: readonly ClusterDoubt[]
+  /** Undefined: no file has such settings. */
+  readonly sources: { readonly [Of in 'brokers' | 'topics' | 'producer']: SettingsSource | undefined }
+  readonly reading: ClusterReading
+}
+
+/** What was made of the files, for the user to check. */
+export interface ClusterReading {
+  /** For each file a phrase such as `Strimzi resources: 1 Kafka, 1 KafkaNodePool, 2 KafkaTopic`. */
+  readonly files: readonly { readonly file: string; readonly content: string }[]
+  /** The settings of brokers and producers that were used, under Kafka's names. */
+  readonly settings: readonly { readonly of: 'brokers' | 'producer'; readonly name: string; readonly value: string }[]
+  /** A sentence for each fact that neither files nor flags gave. It names the flag that supplies the fact. */
+  readonly assumed: readonly { readonly code: string; readonly text: string }[]
+  /** Names of settings, services and resources that have no effect on the answers. Never their values. */
+  readonly ignored: readonly string[]
+}
+
+/** What the files may lack. The flags of `trial guarantees` have these names. */
+export interface ClusterFacts {
+  readonly brokers?: number
+  readonly controllers?: number
+  /** The servers are spread evenly over so many racks. */
+  readonly zones?: number
+  /** The rack of a server, by its name, host name or node id. */
+  readonly racks?: Readonly<Record<string, string>>
+  readonly release?: string
+  readonly metadata?: MetadataMode
+  /** Settings of brokers or producers under Kafka's names. They win over the files. */
+  readonly set?: Readonly<Record<string, string>>
+}
