@@ -18,7 +18,7 @@ export const COMPACTION_ANOMALIES = defineAnomalies([
     example: [
       'client 1: send 17 (key a) to users-0      ok, offset 4',
       'client 1: send 18 (key b) to users-0      ok, offset 5',
-      'drain:    poll users-0 from the start     ok, [5: 18]',
+      'final:    poll users-0 from the start     ok, [5: 18]',
       '',
       'Key a has no value left, although no client deleted it.',
     ],

@@ -24,7 +24,7 @@ export const PIPELINE_AND_GROUP_ANOMALIES = defineAnomalies([
     example: [
       'client 1: input in-0 5        ok',
       'pipeline: output in-0 5       fail, aborted',
-      'drain:    read-outputs        ok, []',
+      'final:    read-outputs        ok, []',
       '',
       'The pipeline went past offset 5 without writing its output.',
     ],
@@ -44,7 +44,7 @@ export const PIPELINE_AND_GROUP_ANOMALIES = defineAnomalies([
       'client 1: input in-0 5        ok',
       'pipeline: output in-0 5       info, timeout',
       'pipeline: output in-0 5       ok',
-      'drain:    read-outputs        ok, [[in-0 5] [in-0 5]]',
+      'final:    read-outputs        ok, [[in-0 5] [in-0 5]]',
     ],
     falseAlarm:
       'Outputs read with read_uncommitted, which include aborted outputs; an input that produces several outputs by ' +
@@ -59,7 +59,7 @@ export const PIPELINE_AND_GROUP_ANOMALIES = defineAnomalies([
     forbiddenBy: [],
     promise: 'Atomicity: consumers never read the output of an aborted transaction.',
     link: EOS,
-    example: ['pipeline: output in-0 5       fail, aborted', 'drain:    read-outputs        ok, [[in-0 5]]'],
+    example: ['pipeline: output in-0 5       fail, aborted', 'final:    read-outputs        ok, [[in-0 5]]'],
     falseAlarm:
       'An attempt with an unknown outcome recorded as failed (an EndTxn without a response is info); outputs from ' +
       'before the test.',
@@ -256,7 +256,7 @@ export const PIPELINE_AND_GROUP_ANOMALIES = defineAnomalies([
       'values for one offset.',
     forbiddenBy: ['integrity'],
     link: KIP932,
-    example: ['a: acquire                     ok, jobs-0 offset 4, v7', 'drain: jobs-0 offset 4, v9'],
+    example: ['a: acquire                     ok, jobs-0 offset 4, v7', 'final: jobs-0 offset 4, v9'],
     falseAlarm: 'A topic that was deleted and created again in between.',
   },
   {

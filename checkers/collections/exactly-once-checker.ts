@@ -53,6 +53,14 @@ const REPEATS: Readonly<Record<DeliverySemantics, string>> = {
     'The position of the reader is committed before an input is processed, so no input is processed twice.',
 }
 
+/** `the input at offset 5 of in-0`. A recorded history may identify its inputs by any value. */
+export function inputName(value: Json): string {
+  const [key, offset] = Array.isArray(value) && value.length === 2 ? value : []
+  return typeof key === 'string' && typeof offset === 'number'
+    ? `the input at offset ${offset} of ${show(key)}`
+    : `the input ${show(value)}`
+}
+
 export function exactlyOnceChecker(semantics: DeliverySemantics = 'exactly-once'): Checker {
   return {
     name: semantics,
@@ -68,10 +76,10 @@ export function exactlyOnceChecker(semantics: DeliverySemantics = 'exactly-once'
         time: history[at]!.time,
       })
       for (const { value, acknowledged, attempts, aborted, outputs } of inputs) {
-        const name = show(value)
+        const name = inputName(value)
         const attemptSteps = [
-          ...attempts.slice(0, 4).map(at => step(at, `An attempt to write the output of ${name} begins.`)),
-          ...aborted.slice(0, 4).map(at => step(at, `An attempt to write the output of ${name} is aborted.`)),
+          ...attempts.slice(0, 4).map(at => step(at, `An attempt to write the output for ${name} begins.`)),
+          ...aborted.slice(0, 4).map(at => step(at, `An attempt to write the output for ${name} is aborted.`)),
         ]
         const evidence: Json = {
           input: value,
@@ -84,19 +92,19 @@ export function exactlyOnceChecker(semantics: DeliverySemantics = 'exactly-once'
           found.add('unexpected-output', () => ({
             title:
               aborted.length > 0
-                ? `There is an output of ${name}, although every attempt to write it was aborted.`
-                : `There is an output of ${name}, but no attempt to write one.`,
+                ? `There is an output for ${name}, although every attempt to write it was aborted.`
+                : `There is an output for ${name}, but no attempt to write one.`,
             evidence,
-            steps: [...attemptSteps, step(read, `The outputs contain one of ${name}.`)],
+            steps: [...attemptSteps, step(read, `The final read finds an output for ${name}.`)],
             contradiction: 'An output that was aborted, or never written, must not be read.',
           }))
         } else if (outputs > 1) {
           found.add(
             'duplicate-output',
             () => ({
-              title: `Input ${name} has ${outputs} committed outputs.`,
+              title: `There are ${outputs} committed outputs for ${name}.`,
               evidence,
-              steps: [...attemptSteps, step(read, `The outputs contain ${outputs} of ${name}.`)],
+              steps: [...attemptSteps, step(read, `The final read finds ${outputs} outputs for ${name}.`)],
               contradiction: REPEATS[semantics],
             }),
             semantics === 'at-least-once' ? ONLY_COUNTED : undefined,
@@ -105,12 +113,12 @@ export function exactlyOnceChecker(semantics: DeliverySemantics = 'exactly-once'
           found.add(
             'missing-output',
             () => ({
-              title: `Input ${name} has no committed output.`,
+              title: `There is no committed output for ${name}.`,
               evidence,
               steps: [
-                step(acknowledged, `Input ${name} is acknowledged.`),
+                step(acknowledged, `The write of ${name} is acknowledged.`),
                 ...attemptSteps,
-                step(read, `The outputs contain none of ${name}.`),
+                step(read, `The final read finds no output for ${name}.`),
               ],
               contradiction: 'The reader has processed this input; however, its output is missing.',
             }),

@@ -188,7 +188,7 @@ function unseen(story: Story, scan: Scan, partition: PartitionReads | undefined,
   const { drainHighestAt: last = -1, highest = -1 } = partition ?? {}
   const end = highest === -1 ? 'is empty' : `has no record after offset ${highest}`
   const reading = scan.drained
-    ? `The drain reads ${show(key)} to its end`
+    ? `The final read reaches the end of ${show(key)}`
     : `The polls have read ${show(key)} to its end`
   const claim =
     send.offset === -1
@@ -239,7 +239,7 @@ function vanished(story: Story, scan: Scan, send: SendRecord) {
       ...story.faultsBetween(send.seenAt, scan.timeline.length, 2),
       story.step(
         last === -1 ? scan.timeline.length - 1 : last,
-        `The drain reads all of ${show(key)} and finds ` +
+        `The final read covers all of ${show(key)} and finds ` +
           `${instead === undefined ? 'nothing' : `record ${show(instead.value)}`} at offset ${send.seenOffset}. It ` +
           `does not find record ${value}.`,
         { code: 'final-read' },
@@ -262,7 +262,7 @@ function unconfirmed(story: Story, scan: Scan, send: SendRecord) {
     steps: story.ordered(story.sent(send), ...story.faultsBetween(send.invoked, scan.timeline.length, 3)),
     contradiction:
       `Record ${value} was sent without an error; however, with acks=0 the broker confirms nothing, ` +
-      'and the drain did not find the record.',
+      'and the final read did not find the record.',
     key,
   }
 }

@@ -57,8 +57,8 @@ export function findMissedTruncation(scan: Scan, story: Story, context: CheckCon
       ),
       contradiction:
         `In ${show(key)}, the records before offset ${position} (epoch ${after}) have epoch ${there}, because the ` +
-        `drain read them; however, ${story.who(at)} had read records of epoch ${before} there, and never got the ` +
-        'records that replaced them.',
+        `final read found them; however, ${story.who(at)} had read records of epoch ${before} there, and never got ` +
+        'the records that replaced them.',
       key,
       offset: position,
     }))

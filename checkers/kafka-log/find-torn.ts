@@ -106,8 +106,8 @@ function torn(scan: Scan, story: Story, there: readonly SendRecord[], missing: r
       story.read(readAt, one.key!, readOffset, one.value),
       story.step(
         last === -1 ? scan.timeline.length - 1 : last,
-        `${scan.drained ? 'The drain reads' : 'The polls have read'} ${other.key ?? other.target} to its end and ` +
-          `${scan.drained ? 'does' : 'did'} not find record ${show(other.value)}.`,
+        `${scan.drained ? 'The final read reaches' : 'The polls have reached'} the end of ` +
+          `${other.key ?? other.target} and ${scan.drained ? 'does' : 'did'} not find record ${show(other.value)}.`,
         scan.drained ? { code: 'final-read' } : undefined,
       ),
     ),

@@ -106,9 +106,9 @@ export function checkLiveness(input: LivenessInput, guarantees: GuaranteeSet): C
   if (!input.drained && !isHeldUp) {
     const where = unread.length === 0 ? 'every partition' : unread.join(', ')
     miss(
-      `The final drain did not reach the end of ${where}.`,
+      `The final read did not reach the end of ${where}.`,
       { drained: false, unread: [...unread] },
-      'The drain could not read all committed records.',
+      'The final read could not get all committed records.',
     )
   }
   return found.result(

@@ -48,7 +48,7 @@ const MISSING: readonly (readonly [string, Partial<LivenessInput>, string])[] = 
   [
     'a drain that did not reach the end',
     { drained: false },
-    'The final drain did not reach the end of every partition.',
+    'The final read did not reach the end of every partition.',
   ],
 ]
 

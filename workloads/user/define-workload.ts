@@ -253,7 +253,7 @@ function openSql({ name, schema }: WorkloadDefinition, outside: Outside): void {
 function judge(definition: WorkloadDefinition, context: CheckContext, outside: ReadonlyOutside): CheckResult {
   const { name: checker, requires = ['read-stays'], allowed = [] } = definition
   const undecided = (reason: string): CheckResult => ({ checker, verdict: 'unknown', findings: [], counts: {}, reason })
-  if (!context.drained) return undecided('the final drain did not reach the end, so the log is not known')
+  if (!context.drained) return undecided('the final read did not reach the end, so the log is not known')
   const activity = SCRIPT_ACTIVITY.in(outside)
   const [endless] = activity.endless
   if (endless !== undefined) {

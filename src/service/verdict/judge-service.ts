@@ -38,7 +38,7 @@ export function judgeService(
   const unknown = (reason: string): CheckResult => {
     return { checker: name, verdict: 'unknown', findings: [], counts: {}, reason: unfinished ?? reason }
   }
-  if (!context.drained) return unknown('the final drain did not reach the end, so the log is not known')
+  if (!context.drained) return unknown('the final read did not reach the end, so the log is not known')
   if (traffic === undefined) return unknown(`no service ever got a record: ${activity.lastOutput}`)
   const run = observeRun(definition, { history, outside, isDrained: true })
   const comparison = COMPARISON.in(outside) ?? ownComparison(definition, run)

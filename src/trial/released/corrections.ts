@@ -54,7 +54,7 @@ const CORRECTIONS: Corrections = {
     {
       anomaly: 'missed-truncation',
       concerns: ({ topics }) => topics.some(({ configs }) => Object.keys(configs).some(isRetention)),
-      rule: 'the leader epoch of an offset that retention removed before the drain read it is not known',
+      rule: 'the leader epoch of an offset that retention removed before the final read is not known',
     },
     {
       anomaly: 'coordinator-state-mismatch',

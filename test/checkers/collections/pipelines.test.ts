@@ -554,6 +554,16 @@ describe('weaker semantics', () => {
   })
 })
 
+it('names an input by its partition and offset, and any other value as it is', () => {
+  const textsOf = (input: string): string[] => {
+    const history = h(`1 input ${input} ok`, `2 output ${input} fail`, '3 read-outputs [] ok')
+    const { title, steps } = judgeWith(exactlyOnceChecker(), history).findings[0]!
+    return [title, ...steps.map(({ text }) => text)]
+  }
+  expect(textsOf(A)).toEqual(Array(4).fill(expect.stringContaining('offset 5 of in-0')))
+  expect(textsOf('[1,2,3]')).toEqual(Array(4).fill(expect.stringContaining('[1,2,3]')))
+})
+
 describe('one violation among many', () => {
   it('is found, and nothing without it', () => {
     const inputs = Array.from({ length: 3_000 }, (_, at) => JSON.stringify([`in-${at % 8}`, at >> 3]))

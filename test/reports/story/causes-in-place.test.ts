@@ -46,7 +46,7 @@ describe('the story of a plan', () => {
     expect(places).not.toContain(-1)
     expect(places).toEqual([...places].sort((a, b) => a - b))
     // The last step is the failure itself.
-    expect(texts.at(-1)).toMatch(/^The drain|^Process|^It gets/)
+    expect(texts.at(-1)).toMatch(/^The final read|^Process|^It gets/)
   })
 })
 
