@@ -1,5 +1,5 @@
 /** Finds events by their time. They are in order of time. */
-import type { TimelineEvent } from '../../src/trace/timeline/timeline.ts'
+import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
 
 /** Index of the first event at this time or later. */
 export function firstEventFrom(events: readonly TimelineEvent[], time: number): number {
@@ -18,6 +18,20 @@ export function eventsAt(events: readonly TimelineEvent[], time: number): number
   const indices: number[] = []
   for (let index = firstEventFrom(events, time); events[index]?.time === time; index++) indices.push(index)
   return indices
+}
+
+interface WantedEvent {
+  readonly kind: TimelineEvent['kind']
+  readonly partition: string
+  /** Absent: any. */
+  readonly host?: string
+}
+
+/** Index of such an event at exactly this time. */
+export function eventAt({ events }: Timeline, time: number, { kind, partition, host }: WantedEvent): number | null {
+  const isWanted = (event: TimelineEvent): boolean =>
+    event.kind === kind && event.about.includes(partition) && event.host === (host ?? event.host)
+  return eventsAt(events, time).find(index => isWanted(events[index]!)) ?? null
 }
 
 /**

@@ -7,7 +7,7 @@ import type { Finding } from '../../checkers/contract.ts'
 import { furtherCauses } from '../../src/trace/timeline/further-causes.ts'
 import { isSameBatch } from '../../src/trace/timeline/same-batch.ts'
 import type { BatchCell, PartitionTimeline, Timeline } from '../../src/trace/timeline/timeline.ts'
-import { eventsAt } from './events-at.ts'
+import { eventAt } from './events-at.ts'
 import type { StoryStep } from './story.ts'
 import { lastMemberSteps } from './zookeeper-steps.ts'
 
@@ -31,7 +31,7 @@ export function lostRecordSteps(
   const dropped = partition.replicas[leader]?.batches.find(
     one => isSameBatch(one, batch) && one.gone !== null && one.gone.how !== 'compacted',
   )?.gone
-  const elected = eventAt(timeline, time, 'elected', key)
+  const elected = eventAt(timeline, time, { kind: 'elected', partition: key })
   const choice = timeline.events[elected ?? -1]
   const isUnusual = choice?.code === 'leader-elected' && choice.fields.leader >= 0 && choice.fields.reason !== 'isr'
   const reason = isUnusual ? ` (${ELECTED_BY[choice.fields.reason]})` : ''
@@ -99,7 +99,7 @@ function forgottenRemoval(timeline: Timeline, { partition, host, time }: Elected
   })
   if (removed === undefined) return []
   const step = { operation: null, source: null, isAdded: true }
-  const change = eventAt(timeline, removed[0], 'isr', partition)
+  const change = eventAt(timeline, removed[0], { kind: 'isr', partition })
   return [
     {
       code: 'isr-shrunk',
@@ -119,20 +119,7 @@ function forgottenRemoval(timeline: Timeline, { partition, host, time }: Elected
 }
 
 function goneStep(timeline: Timeline, { partition, offset, host, time }: Gone): StoryStep[] {
-  const event = eventAt(timeline, time, 'truncated', partition)
-  const words = event === null ? undefined : timeline.events[event]
-  const text = words?.host === host ? `${host} ${words.text}.` : `${host} loses offset ${offset} of ${partition}.`
+  const event = eventAt(timeline, time, { kind: 'truncated', partition, host })
+  const text = `${host} ${event === null ? `loses offset ${offset} of ${partition}` : timeline.events[event]!.text}.`
   return [{ code: 'record-lost', text, host, time, event, operation: null, source: null, isAdded: true }]
-}
-
-function eventAt(
-  { events }: Timeline,
-  time: number,
-  kind: Timeline['events'][number]['kind'],
-  partition: string,
-): number | null {
-  const found = eventsAt(events, time).find(
-    index => events[index]!.kind === kind && events[index]!.about.includes(partition),
-  )
-  return found ?? null
 }

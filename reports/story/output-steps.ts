@@ -2,21 +2,23 @@
  * Tells the attempts of a pipeline to write an output. Its checker only says when each began. The history also has the
  * client and the end, and an attempt that began first may end last.
  */
+import { inputName } from '../../checkers/collections/exactly-once-checker.ts'
 import type { Operation } from '../../src/history/operation.ts'
 import type { StoryStep } from './story.ts'
 
-/** @param isDuplicate the last attempt has done the harm */
+/** @param isDuplicate the second output has done the harm */
 export function withOutputs(
   steps: readonly StoryStep[],
   history: readonly Operation[],
   isDuplicate: boolean,
 ): StoryStep[] {
   const attempts = new Map(steps.map(step => [step, attemptSteps(history[step.operation ?? -1], history)]))
-  const told = [...attempts.values()].flat()
-  const last = isDuplicate ? told.toSorted((a, b) => a.time! - b.time!).at(-1) : undefined
+  const told = [...attempts.values()].flat().sort((a, b) => a.time! - b.time!)
+  // With fewer than two confirmed outputs, it is not known when the attempt with an unknown outcome has committed.
+  const second = told.filter(({ code }) => code === 'output-written')[1] ?? told.at(-1)
   return [...attempts]
     .flatMap(([step, own]) => (own.length === 0 ? [step] : own))
-    .map(step => (step === last ? { ...step, isDecisive: true } : step))
+    .map(step => (isDuplicate && step === second ? { ...step, isDecisive: true } : step))
 }
 
 function attemptSteps(begun: Operation | undefined, history: readonly Operation[]): StoryStep[] {
@@ -25,7 +27,7 @@ function attemptSteps(begun: Operation | undefined, history: readonly Operation[
   const end = history.find(({ index, process }) => index > begun.index && process === begun.process)
   // The checker has its own step for an attempt that was aborted.
   if (end?.type === 'fail') return []
-  const input = Array.isArray(value) ? `offset ${value[1]} of ${value[0]}` : JSON.stringify(value)
+  const input = inputName(value)
   const stepOf = (code: 'output-begun' | 'output-written', text: string, { time, index }: Operation): StoryStep => {
     return { code, text, host, time, event: null, operation: index, source: null, isAdded: true }
   }

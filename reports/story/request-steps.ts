@@ -81,7 +81,7 @@ function lossSteps(request: Request, response: Fact<'service-responded'> | undef
   const end = factsOf('process-stopped', 'stopped', timeline, trace).find(isLater)
   const how = end && (endInDeploy(end.event, trace) ?? howEnded(end.data))
   // Whether a user's own check misses something is not known.
-  const isOfDefaultCheck = finding.anomaly === 'never-handled'
+  const isOfDefaultCheck = finding.isBuiltIn === true && finding.anomaly === 'never-handled'
   const when = response === undefined ? 'before its response' : `after the ${response.data.status}`
   const last =
     end === undefined || how === undefined

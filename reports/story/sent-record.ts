@@ -6,7 +6,7 @@ import type { Finding } from '../../checkers/contract.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import { isSameBatch } from '../../src/trace/timeline/same-batch.ts'
 import type { BatchCell, Timeline } from '../../src/trace/timeline/timeline.ts'
-import { eventsAt } from './events-at.ts'
+import { eventAt } from './events-at.ts'
 import type { PartitionOffset } from './find-subject.ts'
 import { lostRecordSteps } from './lost-record.ts'
 import { isRecordText, produceRequestsOf } from '../../src/trace/timeline/produce-requests.ts'
@@ -23,6 +23,7 @@ interface SentEvidence {
   readonly value?: unknown
   readonly values?: unknown
   readonly producer?: unknown
+  readonly offsets?: unknown
 }
 
 /** A producer that retries may write dozens of copies. */
@@ -37,8 +38,23 @@ export function sentRecordSteps(finding: Finding, timeline: Timeline, trace: Col
   if (isOneRecord && ends.every(end => end !== undefined)) return lossSteps(finding, last, ends.at(-1)!, timeline)
   const elections = lostRecordSteps(finding, timeline)
   if (appends.length === 1) return elections
-  const told = appends.slice(-MAX_APPENDS).map(append => appendStep(append, appends, timeline))
-  return [...elections, ...(elections.length === 0 ? withLastDecisive(told) : told)]
+  const decisive = finding.anomaly === 'duplicate' ? secondCopy(finding, appends) : last
+  const from = Math.max(0, appends.indexOf(decisive) + 1 - MAX_APPENDS)
+  const told = appends.slice(from, from + MAX_APPENDS).map((append): StoryStep => {
+    const isDecisive = append === decisive && elections.length === 0
+    return { ...appendStep(append, appends, timeline), ...(isDecisive && { isDecisive }) }
+  })
+  return [...elections, ...told]
+}
+
+/** Only copies at the offsets of the finding count: another one may have been truncated before anyone saw it. */
+function secondCopy({ evidence }: Finding, appends: readonly Append[]): Append {
+  const { offsets } = Object(evidence) as SentEvidence
+  const seen = appends.filter(
+    append =>
+      [offsets].flat().includes(append.offset) && appends.findLast(one => one.offset === append.offset) === append,
+  )
+  return seen[1] ?? appends.at(-1)!
 }
 
 /** Where the first record of the finding was last appended; undefined: nowhere. */
@@ -87,7 +103,7 @@ function appendStep(append: Append, all: readonly Append[], timeline: Timeline):
   const { id, partition, offset, host, batch } = append
   const again = all.find(other => other.id === id) === append ? '' : ' again'
   const text = `${host} appends record ${id}${again}, at offset ${offset} of ${partition}.`
-  const event = eventOn(host, batch.from, partition, 'appended', timeline)
+  const event = eventAt(timeline, batch.from, { kind: 'appended', partition, host })
   return step({ code: 'appended' }, text, host, batch.from, event)
 }
 
@@ -99,7 +115,7 @@ function lastCopyStep({ id, partition, offset, batch }: Append, timeline: Timeli
   if (!copies.every(({ one: { gone } }) => gone?.how === 'truncated' || gone?.how === 'lost')) return undefined
   const { host, one } = copies.sort((a, b) => a.one.gone!.time - b.one.gone!.time).at(-1)!
   const { time } = one.gone!
-  const event = eventOn(host, time, partition, 'truncated', timeline)
+  const event = eventAt(timeline, time, { kind: 'truncated', partition, host })
   const how = event === null ? `loses offset ${offset} of ${partition}` : timeline.events[event]!.text
   return step({ code: 'record-lost' }, `${host} ${how}. That was the last copy of record ${id}.`, host, time, event)
 }
@@ -118,12 +134,6 @@ function unstoredSteps({ anomaly, evidence }: Finding, timeline: Timeline, trace
       : [broker, arrivedAt[request]!, `${broker} gets the request with record ${id}, and does not store it`]
   const text = `${what}. ${producer} expects no response, so it does not send the record again.`
   return withLastDecisive([step({ code: 'record-lost' }, text, host, time, null)])
-}
-
-function eventOn(host: string, time: number, partition: string, kind: string, { events }: Timeline): number | null {
-  const isOne = (index: number): boolean =>
-    events[index]!.host === host && events[index]!.kind === kind && events[index]!.about.includes(partition)
-  return eventsAt(events, time).find(isOne) ?? null
 }
 
 const step = (fact: StoryFact, text: string, host: string, time: number, event: number | null): StoryStep => ({

@@ -1,0 +1,48 @@
+/** Tests stories whose last event is not the one that has done the harm, or whose finding proves no harm. */
+import { expect, it } from 'vitest'
+import { withOutputs } from '../../../reports/story/output-steps.ts'
+import { requestStory } from '../../../reports/story/request-steps.ts'
+import { sentRecordSteps } from '../../../reports/story/sent-record.ts'
+import { untimed } from '../../../reports/story/story.ts'
+import type { Operation } from '../../../src/history/operation.ts'
+import { buildTimeline } from '../../../src/trace/timeline/build-timeline.ts'
+import { ServiceTrace } from './service-trace.ts'
+import { FINDING } from './story-parts.ts'
+
+it.each([
+  [['ok', 'ok', 'info'], 3],
+  [['ok', 'ok', 'ok'], 3],
+  [['info', 'ok'], 3],
+  [['ok', 'info'], 2],
+] as const)('decides a duplicate output after attempts that end with %j at operation %i', (ends, operation) => {
+  const history = ends
+    .flatMap((end, process) => (['invoke', end] as const).map(type => ({ type, process })))
+    .map((one, index): Operation => ({ ...one, index, time: index, f: 'output', node: 'client-1', value: ['in-0', 5] }))
+  const steps = ends.map((_, nth) => ({ ...untimed({ code: 'checker' }, ''), operation: nth * 2 }))
+  expect(withOutputs(steps, history, true).filter(({ isDecisive }) => isDecisive)).toMatchObject([{ operation }])
+})
+
+it('decides a duplicate record at its second copy, however many follow', () => {
+  const run = new ServiceTrace()
+  for (let offset = 0; offset < 6; offset++) run.write(offset * 10_000, 'client-1', 'orders', offset, 'v7||')
+  const timeline = buildTimeline(run.trace, { servers: [], faults: [] })
+  const finding = { ...FINDING, anomaly: 'duplicate', key: 'orders-0' }
+  const stepsOf = (...offsets: number[]) =>
+    sentRecordSteps({ ...finding, evidence: { value: 7, offsets } }, timeline, run.trace)
+  expect(stepsOf(0, 1, 2, 3)[0]).toMatchObject({ code: 'appended', time: 1_000 })
+  expect(stepsOf(0, 1, 2, 3).filter(({ isDecisive }) => isDecisive)).toMatchObject([{ time: 11_000 }])
+  expect(stepsOf(3, 4).filter(({ isDecisive }) => isDecisive)).toMatchObject([{ time: 41_000 }])
+})
+
+it("calls no request lost because a user's anomaly has the name of ours", () => {
+  const id = 1_000_017
+  const { trace } = new ServiceTrace()
+    .observe(1_000, 'client-3', { kind: 'service-requested', id, method: 'POST', path: '/', body: '' })
+    .observe(2_000, 'client-3', { kind: 'service-responded', id, status: 202, phase: 'accepted', source: null })
+  const timeline = buildTimeline(trace, { servers: [], faults: [] })
+  const own = { ...FINDING, anomaly: 'never-handled', title: `${id}`, evidence: { id }, isUsers: true } as const
+  const codes = (finding: typeof FINDING) =>
+    requestStory({ finding, timeline, trace, nameOf: host => host })!.steps.map(({ step }) => step.code)
+  expect(codes({ ...own, isBuiltIn: true })).toContain('not-written')
+  expect(codes(own)).not.toContain('not-written')
+})
