@@ -64,7 +64,9 @@ function zombieCauses({ finding, plan }: FailedRun): Cause[] {
 function lossCauses({ finding, config, marks }: FailedRun): Cause[] {
   const { acks, minInsyncReplicas, replicationFactor, lossyCrashes } = config
   const causes: Cause[] = []
-  if (acks !== -1 && finding.guarantee !== 'read-stays' && finding.guarantee !== 'monotonic-end') {
+  // Without followers, acks=all waits for no more than acks=1.
+  const isEarly = acks === 0 || (acks === 1 && replicationFactor > 1)
+  if (isEarly && finding.guarantee !== 'read-stays' && finding.guarantee !== 'monotonic-end') {
     const text =
       acks === 0
         ? 'With acks=0 a send succeeds as soon as it is written to the connection, whatever becomes of the record.'
@@ -104,7 +106,7 @@ function retryCauses({ finding, config }: FailedRun): Cause[] {
   return [causeOf('retry-without-idempotence', text, { maxInFlight: config.maxInFlight })]
 }
 
-function applicationCauses({ anomaly }: Finding): Cause[] {
+function applicationCauses({ anomaly, checker }: Finding): Cause[] {
   switch (anomaly) {
     case 'duplicate-output':
     case 'repeated-delivery': {
@@ -112,6 +114,8 @@ function applicationCauses({ anomaly }: Finding): Cause[] {
       return [causeOf('at-least-once', text, {})]
     }
     case 'missing-output':
+      // Any other pipeline may lack an output only because the final read was incomplete.
+      if (checker !== 'at-most-once') return []
       return [causeOf('commit-before-work', 'The application commits an offset before it writes the output.', {})]
     case 'aborted-read': {
       const text = "The consumer has isolation.level=read_uncommitted, which is Kafka's default."
