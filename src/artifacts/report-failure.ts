@@ -6,6 +6,8 @@ import { acceptLines, causeLines } from '../../reports/text/cause-lines.ts'
 import { terminalDigest } from '../../reports/text/terminal-digest.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import type { Repetition } from '../base/sweep.ts'
+import type { Needs } from '../config/needs.ts'
+import { needsOf } from '../plan/needs.ts'
 import type { ShrunkFailure } from '../trial/shrink-failure.ts'
 import { type ReportRequest, traceRun } from './failure-report.ts'
 import { homeOf, type Home, reproduceLines } from './reproduce-lines.ts'
@@ -49,6 +51,8 @@ export interface ReportedFailure {
   readonly causes?: readonly Cause[]
   /** The entry of `sinks` that would accept the failure. */
   readonly accept?: string
+  /** Absent: shrinking has not tested the settings. */
+  readonly needs?: Needs
   /** Only of a service with a `command`. */
   readonly repetition?: Repetition
 }
@@ -161,6 +165,7 @@ function summaryOf({
   origin,
 }: SeededFailure): Omit<ReportedFailure, 'report' | 'command' | 'text'> {
   const accept = acceptingEntry(finding)
+  const needs = needsOf(plan, finding.anomaly)
   const clusterNote = clusterNoteOf(finding, result.findings, plan)
   return {
     token: token ?? null,
@@ -169,6 +174,7 @@ function summaryOf({
     ...(clusterNote === undefined ? {} : { clusterNote }),
     ...(finding.causes === undefined ? {} : { causes: finding.causes }),
     ...(accept !== undefined && { accept }),
+    ...(needs && { needs }),
     digest: result.digests.events,
     title: finding.title,
     key: finding.key ?? null,

@@ -63,6 +63,7 @@ const isNote = isShaped({
   text: isString,
 })
 const isCause = isShaped({ code: isText, text: isString, source: isOptional(isString), fix: isOptional(isString) })
+const isNeededSetting = isShaped({ name: isText, value: isString, standard: isString })
 
 const COUNTS = {
   virtualUs: isNumber,
@@ -167,6 +168,7 @@ const isFound = isShaped({
   story: isOptional(isTexts),
   why: isOptional(isString),
   accept: isOptional(isString),
+  needs: isOptional(isShaped({ settings: isListOf(isNeededSetting), actions: isTexts })),
   causes: isOptional(isListOf(isCause)),
   faults: isOptional(isString),
   reason: isString,

@@ -49,7 +49,7 @@ function jsonOf(outcome: CampaignOutcome): object {
 
 function failureJson(failure: DistinctFailure): object {
   const { token, anomaly, digest, workload, seed, title, report, others, unlisted, isClusterBug, clusterNote } = failure
-  const { causes, accept, repetition, command, seedCommand } = failure
+  const { causes, accept, needs, repetition, command, seedCommand } = failure
   return {
     token,
     anomaly,
@@ -64,6 +64,7 @@ function failureJson(failure: DistinctFailure): object {
     clusterNote,
     causes,
     accept,
+    needs,
     repetition,
     command,
     seedCommand,
