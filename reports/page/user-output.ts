@@ -5,6 +5,7 @@ import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import { hasName } from '../../src/trace/timeline/causes.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import { messageOf } from '../../src/base/log-message.ts'
+import { callsIn } from '../story/attempts.ts'
 import { type Effect, effectOf, isChange, queriesIn } from '../story/service-queries.ts'
 import type { SentInput } from '../story/input-steps.ts'
 import { factsOf, idsIn } from '../story/user-facts.ts'
@@ -18,6 +19,11 @@ interface Focus {
   readonly time: number
   /** Of the record that the finding is about; empty: there is none. */
   readonly id: string
+}
+
+interface HttpDetails {
+  readonly headers?: readonly string[]
+  readonly body: string
 }
 
 type Lists = Required<Pick<UserPart, 'log' | 'rows' | 'calls'>>
@@ -91,24 +97,30 @@ function databaseLines(timeline: Timeline, trace: ColumnarTrace, focus: Focus): 
 }
 
 function httpLines(timeline: Timeline, trace: ColumnarTrace, focus: Focus): OutputLine[] {
-  const withBody = (line: OutputLine, headers: readonly string[], body: string): OutputLine => ({
+  const withDetails = (line: OutputLine, { headers = [], body }: HttpDetails, response = ''): OutputLine => ({
     ...line,
-    // With the headers in one line, two calls can be compared without scrolling.
-    fields: [shortened(body), headers.map(shortened).join('   ')].filter(text => text !== ''),
+    fields: [
+      shortened(body),
+      // With the headers in one line, two calls can be compared without scrolling.
+      headers.map(shortened).join('   '),
+      response && `response: ${shortened(response)}`,
+    ].filter(text => text !== ''),
     isOfRecord: line.isOfRecord || hasName(body, focus.id),
   })
-  const made = factsOf('service-called', 'call', timeline, trace).map(({ event, data }) => {
-    const { method, url, headers = [], body, status = 200 } = data
-    return withBody(lineOf(event, `${method} ${url} → ${status ?? 'no response'}`, focus), headers, body)
+  const errors = new Map(callsIn(timeline, trace).map(({ index, error }) => [index, error]))
+  const made = factsOf('service-called', 'call', timeline, trace).map(({ index, event, data }) => {
+    const { method, url, status = 200, response } = data
+    const line = lineOf(event, `${method} ${url} → ${status ?? 'no response'}`, focus)
+    // The status is that of the host. A fault may have kept it from the service.
+    const failure = (status ?? 0) >= 300 ? '' : (errors.get(index) ?? '')
+    return withDetails({ ...line, failure }, data, response)
   })
-  const responses = factsOf('service-responded', 'call', timeline, trace)
-  const statuses = new Map(responses.map(({ data }) => [data.id, data.status]))
-  const got = factsOf('service-requested', 'call', timeline, trace).map(
-    ({ event, data: { id, method, path, body } }) => {
-      const text = `gets request ${id}: ${method} ${path} → ${statuses.get(id) ?? 'no response'}`
-      return withBody(lineOf(event, text, focus), [], body)
-    },
-  )
+  const responses = new Map(factsOf('service-responded', 'call', timeline, trace).map(({ data }) => [data.id, data]))
+  const got = factsOf('service-requested', 'call', timeline, trace).map(({ event, data }) => {
+    const { status = 'no response', response } = responses.get(data.id) ?? {}
+    const text = `gets request ${data.id}: ${data.method} ${data.path} → ${status}`
+    return withDetails(lineOf(event, text, focus), data, response)
+  })
   return [...made, ...got]
 }
 

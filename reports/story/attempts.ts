@@ -119,7 +119,7 @@ const isFatal = (failed: Query, transaction: readonly Query[]): boolean =>
   !transaction.some(({ index, data, end }) => index > failed.index && isChange(data) && end?.data.error === null)
 
 /** The host of a call responds at once, unless a fault has hit the call. */
-function callsIn(timeline: Timeline, trace: ColumnarTrace): Attempt[] {
+export function callsIn(timeline: Timeline, trace: ColumnarTrace): Attempt[] {
   const hits = factsOf('dependency-failed', 'failed', timeline, trace).filter(({ data }) => data.operation === 'call')
   const calls = factsOf('service-called', 'call', timeline, trace)
   return calls.map(({ data: { method, url, body, status = 200 }, ...call }, nth) => {

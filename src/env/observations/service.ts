@@ -60,6 +60,8 @@ export type ServiceObservation =
       readonly body: string
       /** What the host responded; null: nothing. */
       readonly status?: number | null
+      /** The body of the response, with credentials masked. Absent: not known, as in a recording. */
+      readonly response?: string
     })
   /** It gets an HTTP request of the trial. Also made without a trace, for triggers. */
   | {
@@ -67,6 +69,8 @@ export type ServiceObservation =
       readonly id: number
       readonly method: string
       readonly path: string
+      /** As in `service-called`. Only with a trace. */
+      readonly headers?: readonly string[]
       readonly body: string
     }
   /** It has sent the status of its response to such a request. Also made without a trace. */
@@ -76,6 +80,8 @@ export type ServiceObservation =
       readonly status: number
       /** `accepted`: a 2xx. */
       readonly phase: 'accepted' | 'refused'
+      /** As much of the body as was sent with the status. Only with a trace. */
+      readonly response?: string
     })
   /** It sends a statement to its database. */
   | (OfLine & {

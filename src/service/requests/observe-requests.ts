@@ -2,12 +2,11 @@
 import type { ClientContext } from '../../../workloads/contract.ts'
 import { pathBelow } from '../../../workloads/user/scripts/user-place.ts'
 import type { ServiceRuntime, Surroundings } from '../runtime/runtime.ts'
+import { MAX_BODY, shownBody } from '../shown-body.ts'
+import { shownHeaders } from '../shown-headers.ts'
 import { CALLER_HOST, SENT_REQUESTS } from './sent-requests.ts'
 import { decodeResponse, isAccepted } from './http-messages.ts'
 import { LOAD_BALANCER } from './load-balancer.ts'
-
-/** Characters of a body that traces keep. */
-const MAX_SHOWN = 1_000
 
 export function observeRequests(
   runtime: ServiceRuntime,
@@ -27,18 +26,21 @@ export function observeRequests(
       return {
         received() {
           onRequest(id)
-          env.observe({ kind: 'service-requested', id, method, path, body: request.body.slice(0, MAX_SHOWN) })
+          const shown = env.isTraced && { headers: shownHeaders(request.headers) }
+          env.observe({ kind: 'service-requested', id, method, path, body: request.body.slice(0, MAX_BODY), ...shown })
         },
         sends(bytes, send) {
           send()
           pieces?.push(bytes)
-          const status = pieces && decodeResponse(pieces)?.status
-          if (status === undefined) return
+          const response = pieces && decodeResponse(pieces)
+          if (response === undefined) return
+          const { status } = response
           pieces = undefined
           const line = env.isTraced ? runtime.recentLine() : undefined
           const source = line === undefined ? null : `${pathBelow(root, line.path)}:${line.line}`
           const phase = isAccepted(status) ? 'accepted' : 'refused'
-          env.observe({ kind: 'service-responded', id, status, phase, source })
+          const shown = env.isTraced && { response: shownBody(response) }
+          env.observe({ kind: 'service-responded', id, status, phase, source, ...shown })
         },
       }
     },

@@ -2,7 +2,6 @@
  * Follows the HTTP calls of one process: those that it makes, which faults may hit, and those that it gets from other
  * programs of the trial. A call is a side effect if its host has accepted it, whether or not the caller learns of that.
  */
-import type { Env } from '../../env/env.ts'
 import type { Connection } from '../../env/network.ts'
 import type { ClientContext } from '../../../workloads/contract.ts'
 import { OutsideKey } from '../../../workloads/outside.ts'
@@ -14,7 +13,9 @@ import { type ReadRequest, RequestReader, statusIn } from '../dependencies/http-
 import { jsonIn } from '../feeds/responses.ts'
 import type { ProcessPoints } from '../injection/process-points.ts'
 import { TRIAL_FEEDS } from '../feeds/trial-feeds.ts'
+import { decodeResponse } from '../requests/http-messages.ts'
 import type { ByteTap, CallFate, HttpRequest, Surroundings } from '../runtime/runtime.ts'
+import { MAX_BODY, shownBody } from '../shown-body.ts'
 import { shownHeaders } from '../shown-headers.ts'
 import { idsIn, isTelemetry, traceOfCall, TRACES } from '../traces.ts'
 import type { ServiceTraffic } from '../traffic/service-traffic.ts'
@@ -23,13 +24,17 @@ import { OPERATIONS } from '../operation-log.ts'
 
 /** Calls that change nothing, so they show no work. */
 const READS: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS'])
-/** Characters of a body that traces keep. */
-const MAX_BODY = 1_000
 const NOT_FOUND = 404
 const CONFLICT = 409
 
-/** `isInternal`: a program of the trial has got it. */
-type NoteCall = (request: HttpRequest, status: number | null, isInternal?: boolean) => void
+interface CallDetails {
+  /** A program of the trial has got the call. */
+  readonly isInternal?: boolean
+  /** The body of the response, for a trace. */
+  readonly response?: string | undefined
+}
+
+type NoteCall = (request: HttpRequest, status: number | null, details?: CallDetails) => void
 
 /** By host, what notes the calls of its latest process. */
 const CALLERS = new OutsideKey('service-callers', () => new Map<string, NoteCall>())
@@ -44,8 +49,8 @@ interface Caller {
 export function followCalls(context: Context, { name, points }: Caller, traffic: ServiceTraffic) {
   const { env, outside } = context
   const noteCall = noteCalls(context, name, traffic)
-  const note: NoteCall = (request, status, isInternal) => {
-    noteCall(request, status, isInternal)
+  const note: NoteCall = (request, status, details) => {
+    noteCall(request, status, details)
     if (status !== null && status < 300) points?.call('after', request)
   }
   CALLERS.of(outside).set(env.node, note)
@@ -60,7 +65,9 @@ export function followCalls(context: Context, { name, points }: Caller, traffic:
       if (isOfRegistry || isTelemetry(call)) return response
       SERVICE_WATCH.in(outside)?.calls.push(call)
       traffic.works()
-      note(call, response?.status ?? 200)
+      // A recording has only the status.
+      const isShown = env.isTraced && call.status === undefined
+      note(call, response?.status ?? 200, isShown ? { response: shownBody({ body: '{}', ...response }) } : {})
       return response
     },
   }
@@ -69,17 +76,17 @@ export function followCalls(context: Context, { name, points }: Caller, traffic:
     /** For a connection that a server of the process has accepted. */
     followAccepted({ peer }: Connection): ByteTap | undefined {
       const ofCaller = peer === env.node ? undefined : CALLERS.in(outside).get(peer)
-      return ofCaller && followServed(ofCaller)
+      return ofCaller && followServed(ofCaller, env.isTraced)
     },
   }
 }
 
 function noteCalls({ env, outside }: Context, program: string, traffic: ServiceTraffic): NoteCall {
-  return (request, status, isInternal = false) => {
+  return (request, status, { isInternal = false, response } = {}) => {
     const { method, url, headers, body } = request.original ?? request
     const isAccepted = status !== null && status < 300
     SERVICE_CALLS.of(outside).push({ program, method, url, headers, body, json: jsonIn(body), status, isAccepted })
-    if (env.isTraced) observeCall(env, outside, request, status)
+    if (env.isTraced) observeCall({ env, outside }, request, status, response)
     if (READS.has(method.toUpperCase()) || status === null) return
     const trace = { ...traceOfCall(request), time: traffic.now() }
     const operation = { sink: trace.place, ids: idsIn(trace.text), time: trace.time }
@@ -100,11 +107,12 @@ function noteCalls({ env, outside }: Context, program: string, traffic: ServiceT
   }
 }
 
-function observeCall(env: Env, outside: Context['outside'], request: HttpRequest, status: number | null): void {
+function observeCall({ env, outside }: Context, request: HttpRequest, status: number | null, response?: string): void {
   const { method, url, bytes } = request
   const body = bytes === undefined ? request.body : TRIAL_FEEDS.in(outside)!.shownBytes(bytes)
   const headers = shownHeaders(request.headers)
-  env.observe({ kind: 'service-called', method, url, headers, body: body.slice(0, MAX_BODY), status, source: null })
+  const shown = { headers, body: body.slice(0, MAX_BODY), ...(response !== undefined && { response }) }
+  env.observe({ kind: 'service-called', method, url, ...shown, status, source: null })
 }
 
 function fateOf({ env, outside }: Context, request: HttpRequest, note: NoteCall): CallFate | undefined {
@@ -123,16 +131,17 @@ function fateOf({ env, outside }: Context, request: HttpRequest, note: NoteCall)
 }
 
 /** Clients send no request before they have the previous response. A server may respond before the body is complete. */
-function followServed(note: NoteCall): ByteTap {
+function followServed(note: NoteCall, isTraced: boolean): ByteTap {
   const reader = new RequestReader()
   let request: ReadRequest | undefined
   let status: number | undefined
+  let response: string | undefined
   const settle = (): void => {
     if (request === undefined || status === undefined) return
     const { method, path, headers, bytes } = request
     const call = { method, url: `http://${headers['host']}${path}`, headers, body: bytes.toString(), bytes }
-    if (!isTelemetry(call)) note(call, status, true)
-    request = status = undefined
+    if (!isTelemetry(call)) note(call, status, { isInternal: true, response })
+    request = status = response = undefined
   }
   return {
     received(bytes) {
@@ -140,6 +149,8 @@ function followServed(note: NoteCall): ByteTap {
       settle()
     },
     sends(bytes, send) {
+      const decoded = isTraced && status === undefined ? decodeResponse([bytes]) : undefined
+      if (decoded !== undefined) response = shownBody(decoded)
       status ??= statusIn(bytes)
       settle()
       send()

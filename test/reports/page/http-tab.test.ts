@@ -1,0 +1,71 @@
+/** Tests what the tab of HTTP calls shows of requests and responses, and what it hides. */
+import { afterEach, expect, it } from 'vitest'
+import { userOutput } from '../../../reports/page/user-output.ts'
+import { addSecret, forgetSecrets } from '../../../src/base/secrets.ts'
+import type { ServiceOptions } from '../../../src/service/definition/definition.ts'
+import { MAX_BODY, shownBody } from '../../../src/service/shown-body.ts'
+import { defineService } from '../../../src/service/workload/define-service.ts'
+import { ColumnarTrace } from '../../../src/trace/columnar-trace.ts'
+import { buildTimeline } from '../../../src/trace/timeline/build-timeline.ts'
+import { runTrial } from '../../../src/trial/run-plan.ts'
+import { baselinePlan } from '../../../src/trial/users/control-runs.ts'
+import { LONG } from '../../long.ts'
+import { ServiceTrace } from '../story/service-trace.ts'
+
+afterEach(forgetSecrets)
+
+const callsIn = (trace: ColumnarTrace) =>
+  userOutput(buildTimeline(trace, { servers: [], faults: [] }), trace, { time: 0, id: '' }).calls.lines
+
+/** The text below each call of a run, whose digests must not depend on the trace. */
+async function detailsOf(options: ServiceOptions): Promise<string[]> {
+  const workload = defineService({ instances: 1, records: [1, 1], ...options })
+  const [plan, trace] = [baselinePlan(workload, 1), new ColumnarTrace()]
+  const { digests } = await runTrial(plan, workload, { trace })
+  expect((await runTrial(plan, workload)).digests).toEqual(digests)
+  return callsIn(trace).map(({ fields = [] }) => fields.join('\n'))
+}
+
+it('shows the response of another host, without secrets', LONG, async () => {
+  addSecret('PARTNER', 'DUMMY-of-env')
+  const [details] = await detailsOf({
+    name: 'mailer',
+    entry: '../../service/programs/mailer.cjs',
+    env: { MAIL_URL: 'http://mail.test' },
+    feeds: [{ name: 'orders', partitions: 1 }],
+    responses: { 'mail.test': { state: 'queued', account: 'DUMMY-of-env', access_token: 'DUMMY7Qz81kX' } },
+  })
+  expect(details).toContain('{"state":"queued","account":"[PARTNER]","access_token":"[masked]"}')
+})
+
+it('shows the headers of a request that the service gets, and its response', LONG, async () => {
+  const headers = { authorization: 'Bearer DUMMY' }
+  const [details] = await detailsOf({
+    name: 'tickets',
+    entry: '../../service/programs/tickets.cjs',
+    env: { MODE: 'awaited' },
+    requests: [{ path: '/tickets', port: 8080, headers, body: id => ({ ticketId: id, seat: 7 }) }],
+    writes: [{ name: 'tickets', partitions: 1 }],
+  })
+  expect(details).toContain('booked')
+  expect(details).toContain('authorization: Bearer [masked]')
+})
+
+it('shows no part of a secret in a response that is cut, compressed or binary', () => {
+  addSecret('PARTNER', 'DUMMY-of-env')
+  expect(shownBody({ body: `${' '.repeat(MAX_BODY - 7)}DUMMY-of-env` }).trim()).toBe('[PARTNER]…')
+  expect(shownBody({ body: '{"token":"DUMMY7Qz81kX', isComplete: false })).toBe('{"token":"[masked]')
+  expect(shownBody({ body: '{"token":"DUMMY-of-env"}' })).toBe('{"token":"[PARTNER]"}')
+  expect(shownBody({ headers: { 'content-encoding': 'gzip' }, body: 'DUMMY' })).not.toContain('DUMMY')
+  expect(shownBody({ body: Buffer.from('\xff\0DUMMY', 'latin1') })).not.toContain('DUMMY')
+})
+
+it('marks a call whose response the service did not get', () => {
+  const call = { kind: 'service-called', method: 'POST', url: 'http://a.test/', body: '', source: null } as const
+  const hit = { client: 'client-3', operation: 'call', subject: 'POST http://a.test/', ids: [], source: null } as const
+  const { trace } = new ServiceTrace()
+    .observe(1_000, 'client-3', { kind: 'dependency-failed', ...hit, error: 'reset-after' })
+    .observe(2_000, 'client-3', { ...call, status: 200 })
+    .observe(3_000, 'client-3', { ...call, status: 200 })
+  expect(callsIn(trace).map(({ failure }) => failure)).toEqual(['ECONNRESET', ''])
+})
