@@ -12,6 +12,7 @@ import { ISOLATION_ANOMALIES } from './catalogue/isolation.ts'
 import { LINEARIZABILITY_ANOMALIES } from './catalogue/linearizability.ts'
 import { MEMBER_ANOMALIES } from './catalogue/members.ts'
 import { PIPELINE_AND_GROUP_ANOMALIES } from './catalogue/pipelines-and-groups.ts'
+import { PROBE_ANOMALIES } from './catalogue/probe.ts'
 import { RULE_ANOMALIES } from './catalogue/rules.ts'
 import { SERVICE_OPTION_ANOMALIES } from './catalogue/service-options.ts'
 import { WHITE_BOX_ANOMALIES } from './catalogue/white-box.ts'
@@ -28,6 +29,7 @@ export const ANOMALIES: readonly Anomaly[] = [
   ...SERVICE_OPTION_ANOMALIES,
   ...EXPIRY_ANOMALIES,
   ...MEMBER_ANOMALIES,
+  ...PROBE_ANOMALIES,
   ...ISOLATION_ANOMALIES,
   ...LINEARIZABILITY_ANOMALIES,
   ...WHITE_BOX_ANOMALIES,
@@ -46,6 +48,7 @@ export type AnomalyId = (
   | typeof PIPELINE_AND_GROUP_ANOMALIES
   | typeof EXPIRY_ANOMALIES
   | typeof MEMBER_ANOMALIES
+  | typeof PROBE_ANOMALIES
   | typeof LINEARIZABILITY_ANOMALIES
   | typeof WHITE_BOX_ANOMALIES
   | typeof ZOOKEEPER_ANOMALIES

@@ -23,6 +23,7 @@ import { linearizabilityChecker } from './linearizability/linearizability-checke
 import { MODELS } from './linearizability/models.ts'
 import { MONITORS } from './invariants/invariants.ts'
 import { kafkaLogChecker } from './kafka-log/kafka-log-checker.ts'
+import { probeChecker } from './probe/probe-checker.ts'
 
 export interface CheckerEntry {
   readonly name: string
@@ -47,6 +48,7 @@ export const HISTORY_CHECKERS: readonly Checker[] = [
   // Accounts of the workload `bank` start with 0, so transfers overdraw them.
   bankChecker({ negativeBalances: true }),
   expiryChecker,
+  probeChecker,
 ]
 
 /** Checkers for histories that were recorded elsewhere, with their default options. */

@@ -5,6 +5,7 @@ import type { Workload } from './contract.ts'
 import { idempotent } from './idempotent.ts'
 import { copyExactlyOnce, copyIdempotent, outboxWorkloads, rebalance } from './pipeline-workload.ts'
 import { offsets } from './offsets.ts'
+import { probe } from './probe/probe.ts'
 import { produceConsume } from './produce-consume.ts'
 import { served } from './served.ts'
 import { shareQueue } from './share-queue.ts'
@@ -26,11 +27,14 @@ export const WORKLOADS: readonly Workload[] = [
   idempotent,
 ]
 
+/** These generate no plans, so only their stored runs can be repeated. */
+export const REPLAYED_WORKLOADS: readonly Workload[] = [served, probe]
+
 export function findWorkload(name: string): Workload | undefined {
   return WORKLOADS.find(workload => workload.name === name)
 }
 
 /** Does the workload belong to this package? */
 export function isShipped(workload: Workload): boolean {
-  return workload === served || WORKLOADS.includes(workload)
+  return REPLAYED_WORKLOADS.includes(workload) || WORKLOADS.includes(workload)
 }

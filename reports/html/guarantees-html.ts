@@ -64,6 +64,18 @@ interface MetIssue extends MatrixIssue {
   readonly href: string | undefined
 }
 
+/** Outcomes, and lists of terms. */
+export const PILL_STYLE = `
+.pill { display: inline-block; font-weight: 600; padding: 1px 9px; white-space: nowrap; }
+.pill.bad { background: var(--bad-bg); color: var(--bad); }
+.pill.good { background: var(--ok-bg); color: var(--ok); }
+.pill.neutral { border: 1px solid var(--line); color: var(--dim); }
+.pill.warning { background: var(--warn-bg); color: var(--warn); }
+.terms { display: grid; grid-template-columns: max-content minmax(0, 1fr); gap: 6px 14px;
+  align-items: baseline; margin: 0; }
+.terms dd { margin: 0; overflow-wrap: anywhere; }
+`.replace(/\n\s*/g, '\n')
+
 const STYLE = `
 main { max-width: 1180px; }
 .top + main h1 { margin: 22px 0 4px; font-size: 22px; }
@@ -80,14 +92,6 @@ main { max-width: 1180px; }
 .matrix th code { color: var(--dim); font-size: 11px; white-space: nowrap; }
 .matrix .issue { margin-top: 6px; padding-left: 9px; border-left: 3px solid var(--line); font-size: 13px; }
 .matrix .issue.harm { border-color: var(--warn); }
-.pill { display: inline-block; font-weight: 600; padding: 1px 9px; white-space: nowrap; }
-.pill.bad { background: var(--bad-bg); color: var(--bad); }
-.pill.good { background: var(--ok-bg); color: var(--ok); }
-.pill.neutral { border: 1px solid var(--line); color: var(--dim); }
-.pill.warning { background: var(--warn-bg); color: var(--warn); }
-.terms { display: grid; grid-template-columns: max-content minmax(0, 1fr); gap: 6px 14px;
-  align-items: baseline; margin: 0; }
-.terms dd { margin: 0; overflow-wrap: anywhere; }
 .legend { display: flex; flex-wrap: wrap; gap: 6px 26px; margin: 14px 0 0; padding: 0; list-style: none; }
 .unit { display: none; }
 @media (max-width: 700px) {
@@ -112,7 +116,7 @@ ${own.map(row => rowHtml(row, footnotes.numberOf(row.footnotes))).join('\n')}
   return framePage({
     title: `Kafka Trial: ${title}`,
     description: summary,
-    style: `${PAGE_STYLE}${STYLE}`,
+    style: `${PAGE_STYLE}${PILL_STYLE}${STYLE}`,
     script: '',
     body: `<header class="top">
 ${isMet ? '<strong>Kafka Trial</strong>' : '<strong class="badge bad">not as expected</strong>'}

@@ -6,7 +6,7 @@ import { existsSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Finding } from '../../checkers/contract.ts'
 import type { Workload } from '../../workloads/contract.ts'
-import { served } from '../../workloads/served.ts'
+import { REPLAYED_WORKLOADS } from '../../workloads/index.ts'
 import { PLAN_FILE } from './failure-report.ts'
 import { TrialError } from '../base/trial-error.ts'
 import type { Plan } from '../plan/plan.ts'
@@ -71,7 +71,7 @@ export function workloadNamed(name: string, workloads: readonly Workload[]): Wor
 
 /** @throws TrialError('token' | 'input' | 'config') */
 export async function findReproduction(input: string, workloads: readonly Workload[]): Promise<Reproduction> {
-  const named = (name: string): Workload => workloadNamed(name, [...workloads, served])
+  const named = (name: string): Workload => workloadNamed(name, [...workloads, ...REPLAYED_WORKLOADS])
   if (isToken(input.replace(/\s+/g, '')) && !existsSync(input)) {
     const { isOfThisBuild, ...resolved } = await resolveToken(input, workloads)
     const { token, plan } = resolved

@@ -86,6 +86,12 @@ export interface ProducerConfig extends CommonClientConfig {
    * @default 60_000; in a trial a time that fits its cluster
    */
   readonly transactionTimeoutMs: Millis
+  /**
+   * Requests new metadata when a request times out, as the Java client does. That matters only with a long
+   * `metadataMaxAgeMs`, and stored plans were made without it.
+   * @default false
+   */
+  readonly refreshesAfterTimeout?: boolean
 }
 
 export const DEFAULT_PRODUCER_CONFIG: ProducerConfig = Object.freeze({

@@ -4,6 +4,7 @@ import type { MetadataMode, ServerConfig, ServerSpec } from './cluster.ts'
 
 export const OFFSETS_TOPIC = '__consumer_offsets'
 export const TRANSACTIONS_TOPIC = '__transaction_state'
+export const isInternalTopic = (name: string): boolean => name === OFFSETS_TOPIC || name === TRANSACTIONS_TOPIC
 
 /** The kinds of failure, under the names that `--require` takes. */
 export const FAILURE_GROUPS = ['restart', 'broker', 'rack', 'link', 'maintenance', 'lag', 'power'] as const

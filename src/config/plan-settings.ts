@@ -51,6 +51,7 @@ const FIXED: ReadonlySet<string> = new Set([
   'enableAutoCommit',
   'isolationLevel',
   'readReplica',
+  'refreshesAfterTimeout',
   'shareAcknowledgementMode',
   'shareAutoOffsetReset',
   'shareIsolationLevel',

@@ -142,12 +142,18 @@ const SHAPES = {
       return [others, [...one, ...(choice.ensemble ?? [])]]
     },
   },
-  /** The links between the rack of the target and all other racks are cut. */
+  /**
+   * The links between the rack of the target and all other racks are cut. Clients are on the side that has the majority
+   * of the voters, and otherwise outside that rack.
+   */
   rack: {
     group: target => `the rack of ${target}`,
-    cut: ({ servers, target, rackOf = host => host }) => {
+    from: 'the other racks and the clients',
+    cut: ({ servers, controllers, ensemble = [], clients, target, rackOf = host => host }) => {
       const rack = servers.filter(host => rackOf(host) === rackOf(target))
-      return [rack, without(servers, rack)]
+      const voters = [...controllers, ...ensemble]
+      const group = 2 * without(voters, rack).length < voters.length ? without(servers, rack) : rack
+      return [group, [...without(servers, group), ...clients]]
     },
   },
 } as const satisfies Record<string, Shape>

@@ -7,7 +7,7 @@ import type { Command } from 'commander'
 import { type GuaranteesPage, guaranteesHtml } from '../../../reports/html/guarantees-html.ts'
 import { PLAN_FILE } from '../../artifacts/failure-report.ts'
 import { pathHere, trialCommand } from '../../artifacts/shell-command.ts'
-import { DEFAULT_OUT, prepareOut, toJson } from '../../artifacts/write-artifacts.ts'
+import { DEFAULT_OUT, toJson } from '../../artifacts/write-artifacts.ts'
 import { checkWritable, writeWhole } from '../../artifacts/write-file.ts'
 import { ExitCode, strongest } from '../../base/exit-code.ts'
 import { TrialError } from '../../base/trial-error.ts'
@@ -25,9 +25,11 @@ import { issuesOfRow } from '../../campaign/row-issues.ts'
 import type { MetadataMode } from '../../config/cluster.ts'
 import { needsOf } from '../../plan/needs.ts'
 import { buildId } from '../../trial/build-id.ts'
-import { type CommonFlags, packageVersion, runAction } from '../command-context.ts'
+import { addClusterOptions, checkFlagsFit, type ClusterFlags } from '../cluster/cluster-flags.ts'
+import { packageVersion, runAction } from '../command-context.ts'
 import { matrixRow, VERDICTS } from '../guarantees/matrix-rows.ts'
 import { detailLines, widthOf } from '../guarantees/print-matrix.ts'
+import { usableOut } from '../guarantees/usable-out.ts'
 import { RowPrinter } from '../guarantees/row-printer.ts'
 import { RowProgress } from '../guarantees/row-progress.ts'
 import { RowReports } from '../guarantees/row-reports.ts'
@@ -39,14 +41,10 @@ import { isShortCampaign, optimiseLess } from '../run/short-campaign.ts'
 import { duration, oneOf, wholeNumber } from '../suggest.ts'
 import { wrapped } from '../wrap.ts'
 
-interface GuaranteesFlags extends CommonFlags {
-  readonly seed: string
-  readonly metadata?: string
+interface GuaranteesFlags extends ClusterFlags {
   readonly time?: string
   readonly row?: string[]
   readonly jobs?: string
-  readonly json?: string | boolean
-  readonly out: string
   readonly withoutMechanism?: boolean
 }
 
@@ -70,12 +68,22 @@ export function defineGuarantees(command: Command): void {
     .option('--json [FILE]', 'print or write the results as JSON')
     .option('--out <DIR>', 'where the HTML table and its reports go', DEFAULT_OUT)
     .option('--without-mechanism', 'disable the mechanism behind each row that holds, to show that the row then breaks')
+  addClusterOptions(command)
     .addHelpText(
       'after',
-      '\nWith --verbose each row is told in detail above the table.\n\nExit codes: 0 every expectation is met, ' +
-        '1 a guarantee is violated,\n2 a counterexample is missing or a row has too little evidence.\n',
+      '\nFiles: properties of brokers and clients, compose files, Strimzi resources, `kafka-topics --describe`.\n' +
+        'Exit codes with files: 1 a failure of --require loses records or stops writes, 2 that is unknown.\n\n' +
+        'Without files, --verbose tells each row in detail above the table. Exit codes: 0 every expectation is met,\n' +
+        '1 a guarantee is violated, 2 a counterexample is missing or a row has too little evidence.\n',
     )
-    .action((flags: GuaranteesFlags) => runAction(flags, output => guarantees(flags, output)))
+    .action((files: string[], flags: GuaranteesFlags) =>
+      runAction(flags, async output => {
+        checkFlagsFit(command, files)
+        if (files.length === 0) return guarantees(flags, output)
+        const { answerCluster } = await import('../cluster/answer-cluster.ts')
+        return answerCluster(files, flags, output)
+      }),
+    )
 }
 
 async function guarantees(flags: GuaranteesFlags, output: CliOutput): Promise<ExitCode> {
@@ -147,18 +155,6 @@ function rowIdsOf({ row = [] }: GuaranteesFlags, mode: MetadataMode): readonly s
   if (foreign !== undefined)
     throw new TrialError('usage', `only ZooKeeper mode has the row ${foreign}`, 'add --metadata zookeeper')
   return ids
-}
-
-/** The table needs no folder, so only one that the user has named must be writable. @throws TrialError('usage') */
-function usableOut(out: string, output: CliOutput): string | undefined {
-  try {
-    prepareOut(out)
-    return out
-  } catch (error) {
-    if (out !== DEFAULT_OUT || !(error instanceof TrialError)) throw error
-    output.warn(`${error.message}; no HTML report is written without --out`)
-    return undefined
-  }
 }
 
 function exitCodeOf({ verdict, totals }: RowOutcome): ExitCode {

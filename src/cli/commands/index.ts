@@ -56,10 +56,12 @@ export const COMMANDS: readonly CommandEntry[] = [
     load: async () => (await import('./check.ts')).defineCheck,
   },
   {
-    usage: 'guarantees',
+    usage: 'guarantees [files...]',
     task: TASKS.test,
-    describes: 'measure what each configuration guarantees: a table, and an HTML report with every counterexample',
-    summary: 'measure what each configuration of Kafka guarantees',
+    describes:
+      'with the configuration files of a cluster: try which failures lose records or stop writes; ' +
+      'without files: measure what each configuration of Kafka guarantees',
+    summary: 'ask what your cluster, or Kafka, guarantees',
     load: async () => (await import('./guarantees.ts')).defineGuarantees,
   },
   {

@@ -12,7 +12,7 @@ import { DEFAULT_OUT, folderOfToken, PAGE_FILE, toJson } from '../../artifacts/w
 import { reasonOf, writeWhole } from '../../artifacts/write-file.ts'
 import { findSeed } from '../../artifacts/seeds/find-seed.ts'
 import { TrialError } from '../../base/trial-error.ts'
-import { findWorkload } from '../../../workloads/index.ts'
+import { REPLAYED_WORKLOADS, WORKLOADS } from '../../../workloads/index.ts'
 import { findConfigFile, loadConfig } from '../../trial/input/load-config.ts'
 import { takesRuns } from '../arrange-words.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
@@ -119,12 +119,11 @@ function readReport(run: string): { model: ReportModel; folder: string } {
 function renewed(model: ReportModel, folder: string, given: string | undefined): ReportModel {
   const { token, config: stored } = model.reproduce
   const config = given ?? (stored === undefined ? undefined : join(folder, stored))
-  const home =
-    findWorkload(model.workload) !== undefined
-      ? 'package'
-      : config !== undefined && existsSync(config)
-        ? { config }
-        : undefined
+  const home = [...WORKLOADS, ...REPLAYED_WORKLOADS].some(({ name }) => name === model.workload)
+    ? 'package'
+    : config !== undefined && existsSync(config)
+      ? { config }
+      : undefined
   if (home === undefined || (token === null && !existsSync(join(folder, PLAN_FILE)))) return model
   return reportIn(folder, { model, home, token: token ?? undefined })
 }

@@ -14,7 +14,7 @@ const GAP = '  '
 const INDENT = '  '
 const TRIALS = 'trials'
 
-const STYLES: Readonly<Record<MatrixVerdict['tone'], Style>> = {
+export const STYLES: Readonly<Record<MatrixVerdict['tone'], Style>> = {
   good: 'green',
   neutral: 'dim',
   warning: 'yellow',

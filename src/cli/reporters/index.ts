@@ -2,16 +2,14 @@
  * All reporters of a campaign: for terminals, for programs, and for other viewers. Several may run at once; each writes
  * to a file or to standard output. To add a reporter, define it in a file of this folder and add it to the list below.
  */
-import { checkWritable } from '../../artifacts/write-file.ts'
-import { TrialError } from '../../base/trial-error.ts'
 import type { CliOutput } from '../output.ts'
-import { oneOf } from '../suggest.ts'
 import { amongNames } from '../value-option.ts'
 import { AGENT } from './agent-reporter.ts'
 import { GITHUB, JUNIT, MARKDOWN } from './ci-reporters.ts'
 import { HTML } from './html-reporter.ts'
 import { JSON_LINES, JSON_OBJECT } from './json-reporters.ts'
 import type { Reporter, ReporterDefinition } from './reporter.ts'
+import { reporterSpec } from './reporter-spec.ts'
 import { DOT, LINE, PRETTY } from './terminal-reporters.ts'
 
 const REPORTERS: readonly ReporterDefinition[] = [
@@ -36,17 +34,7 @@ export function createReporters(lists: readonly string[], output: CliOutput): Re
   return lists.flatMap(list => list.split(',')).map(spec => createReporter(spec, output))
 }
 
-/** `name` or `name=path`. */
 function createReporter(spec: string, output: CliOutput): Reporter {
-  const at = spec.indexOf('=')
-  const name = oneOf('reporter', at < 0 ? spec : spec.slice(0, at), REPORTER_NAMES)
-  const path = at < 0 ? undefined : spec.slice(at + 1)
-  if (path === '')
-    throw new TrialError(
-      'usage',
-      `reporter ${name} needs a path after '='`,
-      `for example --reporter ${name}=results.${name}`,
-    )
-  if (path !== undefined) checkWritable(path)
+  const { name, path } = reporterSpec(spec, REPORTER_NAMES)
   return REPORTERS.find(reporter => reporter.name === name)!.create({ output, path })
 }

@@ -257,7 +257,7 @@ export class Sender {
   private handleNoResponse(batch: ProducerBatch, result: RpcResult): void {
     // Under acks=0 the broker sends no response, and a request that was sent counts as a success.
     if (result.ok) return this.completeBatch(batch, partitionResponseOf(ErrorCode.NONE))
-    if (result.reason === 'disconnected') this.metadata.requestUpdate()
+    if (result.reason === 'disconnected' || this.config.refreshesAfterTimeout === true) this.metadata.requestUpdate()
     if (!result.sent && result.reason !== 'unsupported-version') return this.takeBack(batch)
     this.completeBatch(
       batch,

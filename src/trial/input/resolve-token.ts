@@ -24,18 +24,20 @@ type PinnedPlan = Plan & { readonly unfired?: readonly number[] }
 export function tokenOf(
   plan: Plan,
   digests: Digests,
-  finding: Finding,
+  finding: Finding | undefined,
   unfired: readonly number[] = [],
+  longest = LONGEST_TOKEN,
 ): string | undefined {
   const pinned: PinnedPlan = unfired.length === 0 ? plan : { ...plan, unfired }
   const token = encodeToken({
     plan: pinned,
-    witnessBits: witnessBitsOf(finding.anomaly) | (finding.status === 'bad' ? VIOLATION_BIT : 0),
+    witnessBits:
+      finding === undefined ? 0 : witnessBitsOf(finding.anomaly) | (finding.status === 'bad' ? VIOLATION_BIT : 0),
     eventBits: eventBitsOf(digests),
     historyBits: historyBitsOf(digests),
     buildBits: buildBitsOf(buildId()),
   })
-  return token.length > LONGEST_TOKEN ? undefined : token
+  return token.length > longest ? undefined : token
 }
 
 export interface ResolvedToken {

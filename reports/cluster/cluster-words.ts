@@ -1,0 +1,131 @@
+/** The sentences about a user's cluster that the terminal, the page and the reporters for CI have in common. */
+import { groupBy } from '../../src/base/group-by.ts'
+import { count, listed, timeSpan } from '../../src/base/words.ts'
+import { isInternalTopic, OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../src/config/described-cluster.ts'
+import type { ChangedAnswer, ClusterAdvice, ClusterReport, ReportedClass, TopicAnswer } from './cluster-report.ts'
+
+/** What is known before any change is tried. */
+export type AnsweredCluster = Omit<ClusterReport, 'advice' | 'required' | 'page'>
+
+export interface AnswerWords {
+  readonly word: string
+  readonly tone: 'good' | 'neutral' | 'warning' | 'bad'
+  readonly detail?: string
+}
+
+export const CLUSTER_TITLE = 'Can this cluster lose data?'
+
+const unanswered = (outcome: 'unknown' | 'not-tried', detail: string): AnswerWords => ({
+  word: outcome === 'unknown' ? 'unknown' : 'not tried',
+  tone: 'neutral',
+  detail,
+})
+
+export function recordWords(records: TopicAnswer['records']): AnswerWords {
+  if ('reason' in records) return unanswered(records.outcome, records.reason)
+  return records.outcome === 'kept' ? { word: 'kept', tone: 'good' } : { word: 'LOST', tone: 'bad' }
+}
+
+export function writeWords(writes: TopicAnswer['writes']): AnswerWords {
+  if (writes.outcome === 'stop') return { word: 'STOP', tone: 'warning', detail: writes.reason }
+  if (writes.outcome !== 'continue') return unanswered(writes.outcome, writes.reason)
+  const seconds = Math.round(writes.waitMs / 1_000)
+  return { word: seconds === 0 ? 'go on' : `wait ${seconds} s`, tone: 'good' }
+}
+
+export const withDetail = ({ word, detail }: AnswerWords): string =>
+  detail === undefined ? word : `${word}: ${detail}`
+
+const INTERNAL: Readonly<Record<string, string>> = {
+  [OFFSETS_TOPIC]: 'offset commits',
+  [TRANSACTIONS_TOPIC]: 'transactions',
+}
+
+export function className({ name, topics }: Pick<ReportedClass, 'name' | 'topics'>): string {
+  if (isInternalTopic(name)) return INTERNAL[name]!
+  return topics.length === 1 ? name : `${name} and ${count(topics.length - 1, 'other topic')}`
+}
+
+export function classTraits({
+  replicationFactor,
+  minIsr,
+  isUnclean,
+  flushMessages,
+  mostInRack,
+}: ReportedClass): string {
+  return [
+    count(replicationFactor, 'replica'),
+    `min ISR ${minIsr}`,
+    ...(isUnclean ? ['unclean elections'] : []),
+    ...(flushMessages === null ? [] : [`flush.messages=${flushMessages}`]),
+    ...((mostInRack ?? 0) > 1 ? [`up to ${mostInRack} in one rack`] : []),
+  ].join(', ')
+}
+
+export function clusterSentence({ servers, metadata, release, hasElr, acks }: AnsweredCluster): string {
+  const having = (role: string) => servers.filter(({ roles }) => roles.some(one => one === role))
+  const [brokers, controllers] = [having('broker'), having('controller')]
+  const racks = new Set(brokers.flatMap(({ rack }) => rack ?? [])).size
+  const combined = controllers.filter(server => brokers.includes(server)).length
+  const quorum =
+    metadata === 'zookeeper'
+      ? count(having('zookeeper').length, 'ZooKeeper server')
+      : `${count(controllers.length, 'KRaft controller')}${combined === 0 ? '' : ` (${combined} on brokers)`}`
+  return [
+    `${count(brokers.length, 'broker')}${racks === 0 ? '' : ` in ${count(racks, 'rack')}`}`,
+    quorum,
+    ...(release === null ? [] : [`Kafka ${release}`]),
+    `${hasElr ? 'with' : 'without'} eligible leader replicas`,
+    `acks=${acks === -1 ? 'all' : acks}`,
+  ].join(', ')
+}
+
+export function methodSentences({ metadata, failureMs, classes, reduced, servers }: AnsweredCluster): string {
+  const sum = (amount: (one: ReportedClass) => number): number => classes.reduce((all, one) => all + amount(one), 0)
+  const brokers = servers.filter(({ roles }) => roles.includes('broker')).length
+  const fewer = reduced.brokers < brokers ? `, on at most ${reduced.brokers} of the ${brokers} brokers` : ''
+  return (
+    `The cluster is simulated, with its own timeouts and the behaviour of Kafka ${metadata === 'kraft' ? '4.3' : '3.9'}. ` +
+    `A failure lasts ${timeSpan(failureMs)}, a restart less, and STOP means until it ends. ` +
+    `${count(
+      sum(({ topics }) => topics.length),
+      'topic',
+    )} with ${count(
+      sum(({ partitions }) => partitions),
+      'partition',
+    )} ` +
+    `were reduced to ${count(classes.length, 'class', 'classes')} with equal settings. A run had one partition for each way in ` +
+    `which its failure can hit a class: at most ${reduced.partitions}${fewer}.`
+  )
+}
+
+function changedWords(answers: readonly ChangedAnswer[], { classes }: AnsweredCluster): string[] {
+  const whose = (topics: readonly string[]): string => {
+    const names = topics.map(name => className(classes.find(one => one.name === name) ?? { name, topics: [name] }))
+    return classes.every(({ name }) => topics.includes(name)) ? '' : ` (${listed(names)})`
+  }
+  return [...groupBy(answers, ({ harm }) => harm)].map(([harm, own]) => {
+    const byTopics = [...groupBy(own, ({ topics }) => whose(topics))]
+    const failures = byTopics.map(([topics, equal]) => `${equal.map(({ label }) => label).join('; ')}${topics}`)
+    return `${harm === 'loss' ? 'the loss' : 'stopped writes'} in: ${failures.join('; ')}`
+  })
+}
+
+/** What trials have shown about a change, each with a word that introduces it. */
+export function adviceFacts(
+  { fixes, costs, caveat, isAdvised }: ClusterAdvice,
+  report: AnsweredCluster,
+): [string, string][] {
+  const [prevented, caused] = [changedWords(fixes, report), changedWords(costs, report)]
+  return [
+    ...(prevented.length > 0 ? prevented : ['nothing']).map((text): [string, string] => ['prevents', text]),
+    ...(caused.length > 0 || !isAdvised ? caused : ['no availability in these failures']).map(
+      (text): [string, string] => ['costs', text],
+    ),
+    ...(caveat === null || !isAdvised ? [] : [['note', caveat] as [string, string]]),
+  ]
+}
+
+export const ADVICE_HEADING =
+  'Advice, the smallest change first. Each was tried against all failures, on top of those before it'
+export const NO_ADVICE = 'None of the changes that were tried prevents more than it costs.'

@@ -1,0 +1,62 @@
+/** Makes the token and the report of each cell that loses records or stops writes. */
+import type { Finding } from '../../../checkers/contract.ts'
+import { topicOfProbe } from '../../../checkers/probe/partition-answers.ts'
+import type { CellEvidence, TopicAnswer } from '../../../reports/cluster/cluster-report.ts'
+import { probe } from '../../../workloads/probe/probe.ts'
+import { describeRun } from '../../artifacts/failure-report.ts'
+import { prepareReport } from '../../artifacts/write-artifacts.ts'
+import { type FailurePlan, onlyTopic } from '../../cluster/failure-plan.ts'
+import { findingOfHarm } from '../../cluster/topic-answers.ts'
+import type { Plan } from '../../plan/plan.ts'
+import { sizeOf } from '../../trial/shrink-failure.ts'
+import { ColumnarTrace } from '../../trace/columnar-trace.ts'
+import { runAttributed } from '../../trial/attribution/attribute-findings.ts'
+import { tokenOf } from '../../trial/input/resolve-token.ts'
+import type { Digests } from '../../trial/trial-result.ts'
+import type { CliOutput } from '../output.ts'
+
+/** These tokens are copied from a page or from JSON, so their length does not matter. */
+export const wholeToken = (plan: Plan, digests: Digests, finding?: Finding): string =>
+  tokenOf(plan, digests, finding, [], Number.POSITIVE_INFINITY)!
+
+export class CellReports {
+  /** Undefined: nothing is written. */
+  private readonly out: string | undefined
+  private readonly output: CliOutput
+
+  constructor(out: string | undefined, output: CliOutput) {
+    this.out = out
+    this.output = output
+  }
+
+  async of(
+    { plan: whole, partitions }: FailurePlan,
+    topic: string,
+    answer: TopicAnswer,
+  ): Promise<CellEvidence | undefined> {
+    const harm = [answer.records, answer.writes].find(one => 'partition' in one)
+    if (harm === undefined || !('partition' in harm)) return undefined
+    const example = partitions.get(topic)![harm.partition]!.name ?? null
+    // Without the other topics the timing differs a little. If the harm then does not show, the whole plan is reported.
+    for (const plan of [onlyTopic(whole, topic), whole]) {
+      const trace = new ColumnarTrace()
+      const result = await runAttributed(plan, probe, { trace, checkers: ['black-box'] })
+      const own = result.findings.filter(({ key }) => key !== undefined && topicOfProbe(key) === topic)
+      const finding = findingOfHarm(own, harm.outcome)
+      if (finding === undefined && plan !== whole) continue
+      const token = wholeToken(plan, result.digests, finding)
+      if (this.out === undefined) return { token, report: null, example }
+      const size = sizeOf(plan, result.virtualUs)
+      const request = { plan, token, before: size, after: size, executions: 0, cutShort: false, remaining: [] }
+      const run = describeRun(
+        { ...request, ...(finding && { finding }), checkers: ['black-box'] },
+        probe,
+        result,
+        trace,
+      )
+      const { report, write } = prepareReport(run, this.out, { trace: false })
+      return { token, report: this.output.attempt(write) ? report : null, example }
+    }
+    return undefined
+  }
+}

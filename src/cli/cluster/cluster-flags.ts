@@ -1,0 +1,108 @@
+/** The options of `trial guarantees FILE...`, and what they ask for. */
+import { type Command, Option } from 'commander'
+import { TrialError } from '../../base/trial-error.ts'
+import type { Requirement } from '../../cluster/requirements.ts'
+import { type ClusterFacts, FAILURE_GROUPS } from '../../config/described-cluster.ts'
+import type { CommonFlags } from '../command-context.ts'
+import { metadataSetting } from '../metadata-option.ts'
+import { oneOf, wholeNumber } from '../suggest.ts'
+
+export interface ClusterFlags extends CommonFlags {
+  readonly seed: string
+  readonly out: string
+  readonly metadata?: string
+  readonly json?: string | boolean
+  readonly brokers?: string
+  readonly controllers?: string
+  readonly zones?: string
+  readonly rack?: readonly string[]
+  readonly release?: string
+  readonly set?: readonly string[]
+  readonly require?: readonly string[]
+  readonly reporter?: readonly string[]
+  readonly advice: boolean
+}
+
+const WITH_FILES = 'With the files of a cluster:'
+const OF_TABLE: readonly string[] = ['--time', '--row', '--jobs', '--without-mechanism']
+const MAX_BROKERS = 1_000
+const MAX_VOTERS = 15
+
+/** Each takes one word, so that a file may follow it. */
+const repeatable = (flags: string, description: string): Option =>
+  new Option(flags, description).argParser((value, earlier: string[] = []) => [...earlier, value])
+
+export function addClusterOptions(command: Command): Command {
+  const options = [
+    repeatable(
+      '--require <LIST>',
+      `exit with 1 unless it survives these: ${FAILURE_GROUPS.join(', ')}; NAME:loss allows a stop`,
+    ),
+    new Option('--brokers <N>', 'the number of brokers, if the files do not say'),
+    new Option('--controllers <N>', 'the number of controllers or ZooKeeper servers, likewise'),
+    new Option('--zones <N>', 'the servers are spread evenly over so many racks'),
+    repeatable('--rack <SERVER=RACK>', 'the rack of a server, by its name or node id'),
+    new Option('--release <VERSION>', 'the release of Kafka, such as 3.9'),
+    repeatable('--set <NAME=VALUE>', 'a setting of the brokers or producers, which wins over the files'),
+    repeatable('--reporter <NAME[=PATH]>', 'json, junit or markdown'),
+    new Option('--no-advice', 'try no changes'),
+  ]
+  for (const option of options) command.addOption(option.helpGroup(WITH_FILES))
+  return command
+}
+
+/** @throws TrialError('usage') for an option that would have no effect */
+export function checkFlagsFit(command: Command, files: readonly string[]): void {
+  const given = command.options.filter(option => command.getOptionValueSource(option.attributeName()) === 'cli')
+  if (files.length === 0) {
+    const flag = given.find(({ helpGroupHeading }) => helpGroupHeading === WITH_FILES)?.long
+    if (flag !== undefined)
+      throw new TrialError(
+        'usage',
+        `${flag} needs the files of a cluster`,
+        'for example: trial guarantees compose.yaml',
+      )
+  } else {
+    const flag = given.find(({ long = '' }) => OF_TABLE.includes(long))?.long
+    if (flag !== undefined) throw new TrialError('usage', `${flag} is only for the table without files`, 'leave it out')
+  }
+}
+
+function pairsOf(flag: string, example: string, words: readonly string[]): Record<string, string> {
+  const pairs = words.map(word => {
+    const at = word.indexOf('=')
+    // The word is not shown, because it may be a password.
+    if (at <= 0)
+      throw new TrialError('usage', `${flag} takes a name, '=' and a value`, `for example ${flag} ${example}`)
+    return [word.slice(0, at).trim(), word.slice(at + 1).trim()]
+  })
+  return Object.fromEntries(pairs)
+}
+
+/** @throws TrialError('usage') */
+export function factsOf({ brokers, controllers, zones, rack, release, set, ...flags }: ClusterFlags): ClusterFacts {
+  const metadata = metadataSetting(flags.metadata)
+  return {
+    ...(brokers !== undefined && { brokers: wholeNumber('--brokers', brokers, 1, MAX_BROKERS) }),
+    ...(controllers !== undefined && { controllers: wholeNumber('--controllers', controllers, 1, MAX_VOTERS) }),
+    ...(zones !== undefined && { zones: wholeNumber('--zones', zones, 1, MAX_BROKERS) }),
+    ...(rack && {
+      racks: pairsOf(
+        '--rack',
+        'controller-1=north',
+        rack.flatMap(list => list.split(',')),
+      ),
+    }),
+    ...(release !== undefined && { release }),
+    ...(metadata && { metadata }),
+    ...(set && { set: pairsOf('--set', 'min.insync.replicas=2', set) }),
+  }
+}
+
+/** @throws TrialError('usage') */
+export function requirementsOf({ require = [] }: ClusterFlags): Requirement[] {
+  return [...new Set(require.flatMap(list => list.split(',')).map(word => word.trim()))].map(word => ({
+    group: oneOf('failure', word.replace(/:loss$/, ''), FAILURE_GROUPS),
+    isOnlyLoss: word.endsWith(':loss'),
+  }))
+}

@@ -1,0 +1,19 @@
+/** One value of `--reporter`: `name`, or `name=path`. */
+import { checkWritable } from '../../artifacts/write-file.ts'
+import { TrialError } from '../../base/trial-error.ts'
+import { oneOf } from '../suggest.ts'
+
+/** @throws TrialError('usage') */
+export function reporterSpec<Name extends string>(spec: string, names: readonly Name[]) {
+  const at = spec.indexOf('=')
+  const name = oneOf('reporter', at < 0 ? spec : spec.slice(0, at), names)
+  const path = at < 0 ? undefined : spec.slice(at + 1)
+  if (path === '')
+    throw new TrialError(
+      'usage',
+      `reporter ${name} needs a path after '='`,
+      `for example --reporter ${name}=results.${name}`,
+    )
+  if (path !== undefined) checkWritable(path)
+  return { name, path }
+}

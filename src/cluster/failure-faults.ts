@@ -1,0 +1,153 @@
+/** Turns a failure into the faults of a plan. Its times follow from the timeouts of the cluster. */
+import { type Micros, msToUs, US_PER_MS, US_PER_SECOND } from '../base/time.ts'
+import { DEFAULT_PRODUCER_CONFIG } from '../config/client.ts'
+import type { DescribedCluster, DescribedServer } from '../config/described-cluster.ts'
+import type { Period } from '../config/workload.ts'
+import { zookeeperSettings } from '../config/zookeeper.ts'
+import type { Fault, FaultAction } from '../nemesis/fault.ts'
+import type { ClusterFailure } from './failures.ts'
+import { brokersIn, isVoter, serverConfigOf } from './topic-classes.ts'
+
+const seconds = (count: number): Micros => count * US_PER_SECOND
+
+/** By then every partition has acknowledged a write. */
+const BEGIN_US = seconds(8)
+/** Followers lag this long before a broker fails: long enough for a few acknowledgements, far too short to leave the ISR. */
+const LAG_US = 400 * US_PER_MS
+/** A controlled shutdown has moved the leaders by then. */
+const SHUTDOWN_US = seconds(3)
+/** A broker that returns is in sync again after this time. */
+const RETURN_US = seconds(20)
+/** Longer than Kafka's default of `delivery.timeout.ms`, after which a send fails. */
+const SHORTEST_FAILURE_US = seconds(150)
+const LONGEST_FAILURE_US = seconds(1_800)
+
+export interface FailureTimes {
+  /** How long it takes until the controller notices a silent broker. */
+  readonly sessionUs: Micros
+  /** How long it may take until a leader removes a silent follower from the ISR. */
+  readonly lagUs: Micros
+  /** How long a failure lasts. A cluster that survives it has failed over well before its end. */
+  readonly lastsUs: Micros
+}
+
+export function timesOf(cluster: DescribedCluster): FailureTimes {
+  const server = serverConfigOf(cluster)
+  const { requestTimeoutMs } = { ...DEFAULT_PRODUCER_CONFIG, ...cluster.producer }
+  const sessionMs =
+    cluster.metadata === 'kraft' ? server.brokerSessionTimeoutMs : zookeeperSettings(server).sessionTimeoutMs
+  const limited = (ms: number): Micros => Math.min(LONGEST_FAILURE_US, msToUs(Math.ceil(ms)))
+  const [sessionUs, lagUs] = [limited(sessionMs), limited(1.5 * server.replicaLagTimeMaxMs)]
+  const failoverMs = Math.max(2 * sessionMs, 1.5 * server.replicaLagTimeMaxMs) + 3 * requestTimeoutMs
+  return { sessionUs, lagUs, lastsUs: Math.max(SHORTEST_FAILURE_US, limited(failoverMs + 15_000)) }
+}
+
+export class FailureFaults {
+  readonly faults: Fault[] = []
+  /** The moments at which servers fail. Probes write often around them, so that a record was just acknowledged. */
+  readonly bursts: Period[] = []
+  private readonly servers: readonly DescribedServer[]
+  private readonly times: FailureTimes
+
+  /** @param servers those that the plan has */
+  constructor({ kind, failing }: ClusterFailure, servers: readonly DescribedServer[], times: FailureTimes) {
+    this.servers = servers
+    this.times = times
+    const hit = failing.flat().filter(server => servers.includes(server))
+    const [first, second] = hit as [DescribedServer, DescribedServer]
+    const [target, durationUs] = [{ host: first.host }, times.lastsUs]
+    const racks = [...new Set(servers.map(({ rack, host }) => rack ?? host))]
+    const atWorstTime = (action: FaultAction): void => this.fail(BEGIN_US, hit, action)
+    const inject: Record<ClusterFailure['kind'], () => void> = {
+      'rolling-restart': () => this.restartInTurn(),
+      'broker-killed': () => atWorstTime({ kind: 'crash', machine: false, target, durationUs }),
+      'broker-power': () => atWorstTime({ kind: 'crash', machine: true, target, durationUs }),
+      'broker-cut-off': () => atWorstTime({ kind: 'partition', shape: 'one', direction: 'both', target, durationUs }),
+      'broker-disk': () => atWorstTime(diskLoss(first, durationUs)),
+      'rack-power': () =>
+        atWorstTime({ kind: 'outage', scope: 'rack', pick: racks.indexOf(first.rack!), machine: true, durationUs }),
+      'link-cut': () => atWorstTime({ kind: 'partition', shape: 'rack', direction: 'both', target, durationUs }),
+      'maintenance-disk': () => this.loseDiskInMaintenance(first, second),
+      'maintenance-crash': () => this.crashInMaintenance(first),
+      'lag-disk': () => this.loseDiskAfterLag(first),
+      'all-power': () => atWorstTime({ kind: 'outage', scope: 'all', pick: 0, machine: true, durationUs }),
+    }
+    inject[kind]()
+  }
+
+  get endUs(): Micros {
+    const ends = this.faults.map(({ when, action }) =>
+      'at' in when && 'durationUs' in action ? when.at + action.durationUs : 0,
+    )
+    return Math.max(...ends)
+  }
+
+  private add(at: Micros, action: FaultAction): void {
+    this.faults.push({ id: this.faults.length, when: { at }, action })
+  }
+
+  /** The followers of the failing brokers lack their latest records. */
+  private fail(at: Micros, failing: readonly DescribedServer[], action: FaultAction): void {
+    const hasFollowers = brokersIn({ servers: this.servers }).length > 1
+    for (const broker of hasFollowers ? brokersIn({ servers: failing }) : [])
+      this.add(at - LAG_US, lag(broker, LAG_US + SHUTDOWN_US))
+    this.bursts.push({ at: at - 2 * LAG_US, forUs: 3 * LAG_US })
+    this.add(at, action)
+  }
+
+  private restartInTurn(): void {
+    let at = BEGIN_US
+    for (const server of this.servers) {
+      // Only the absence of a broker can stop writes, so the other servers return sooner.
+      const isBroker = server.roles.includes('broker')
+      const downUs = isBroker ? this.times.sessionUs + seconds(35) : seconds(2)
+      this.fail(at, [server], shutdown(server, downUs))
+      at += downUs + (isBroker ? RETURN_US : seconds(10))
+    }
+  }
+
+  /** The broker with the empty disk returns first, so that it may become the leader. */
+  private loseDiskInMaintenance(maintained: DescribedServer, failing: DescribedServer): void {
+    const { lastsUs } = this.times
+    this.add(BEGIN_US, shutdown(maintained, RETURN_US + lastsUs + RETURN_US))
+    this.fail(BEGIN_US + RETURN_US, [failing], diskLoss(failing, lastsUs))
+  }
+
+  /** The broker returns without the latest records. Of the others, those that the quorum needs follow first. */
+  private crashInMaintenance(maintained: DescribedServer): void {
+    const { servers, times } = this
+    const at = BEGIN_US + RETURN_US
+    const crashing = brokersIn({ servers }).filter(broker => broker !== maintained)
+    const voters = servers.filter(isVoter)
+    const missing = Math.floor(voters.length / 2) + 1 - voters.filter(voter => !crashing.includes(voter)).length
+    const early = crashing.filter(isVoter).slice(0, Math.max(0, missing))
+    this.add(BEGIN_US, shutdown(maintained, RETURN_US + seconds(1)))
+    for (const broker of crashing) {
+      const durationUs = early.includes(broker) ? RETURN_US : times.lastsUs
+      this.add(at, { kind: 'crash', machine: false, target: { host: broker.host }, durationUs })
+    }
+  }
+
+  private loseDiskAfterLag(broker: DescribedServer): void {
+    const lagUs = this.times.lagUs + seconds(10)
+    this.add(BEGIN_US, lag(broker, lagUs + SHUTDOWN_US))
+    this.add(BEGIN_US + lagUs, diskLoss(broker, this.times.sessionUs + seconds(35)))
+  }
+}
+
+function lag({ host }: DescribedServer, durationUs: Micros): FaultAction {
+  return { kind: 'stall-replication', target: { host }, onlyFetches: true, durationUs }
+}
+
+function shutdown({ host, isEphemeral }: DescribedServer, durationUs: Micros): FaultAction {
+  return { kind: 'restart', target: { host }, ...(isEphemeral && { emptiesDisk: true }), durationUs }
+}
+
+function diskLoss(server: DescribedServer, durationUs: Micros): FaultAction {
+  return {
+    kind: 'replace-disk',
+    target: { host: server.host },
+    ...(isVoter(server) && { evenOfVoter: true }),
+    durationUs,
+  }
+}

@@ -1,0 +1,72 @@
+/**
+ * What `trial guarantees FILE` runs on a user's cluster: a client for each topic keeps writing to all its partitions
+ * while one failure happens. `src/cluster` writes the plans, so `trial run` does not offer this workload.
+ */
+import type { TopicState } from '../../checkers/probe/probe-history.ts'
+import { InvariantError } from '../../src/base/assert.ts'
+import type { Task } from '../../src/base/task.ts'
+import { DEFAULT_ADMIN_CONFIG } from '../../src/config/client.ts'
+import { isInternalTopic, OFFSETS_TOPIC } from '../../src/config/described-cluster.ts'
+import type { TopicSpec } from '../../src/config/workload.ts'
+import { Admin } from '../../src/kafka/client/admin.ts'
+import type { TopicDescription } from '../../src/kafka/client/topic-calls.ts'
+import { drainTopics } from '../clients/drain.ts'
+import { plainName } from '../clients/records.ts'
+import type { ClientRecorder, DrainContext, DrainResult, Workload } from '../contract.ts'
+import { fence, fetchOffset, PROBED_GROUPS, runProbe } from './probe-client.ts'
+
+export const probe: Workload = {
+  name: 'cluster-probe',
+  describes: "writes to each partition of a user's cluster while one failure happens",
+  draw() {
+    throw new InvariantError('the plans of a described cluster are not generated')
+  },
+  client: runProbe,
+  drain,
+  checkers: ['kafka-log', 'probe'],
+}
+
+/** A topic may be gone, or stay without a leader. That must not keep the other topics from being read. */
+function* drain(context: DrainContext): Task<DrainResult> {
+  const { env, topics, bootstrapServers } = context
+  const admin = new Admin(env, { ...DEFAULT_ADMIN_CONFIG, clientId: 'drain', bootstrapServers })
+  let cluster = yield* admin.describeCluster()
+  while (!cluster.ok) cluster = yield* admin.describeCluster()
+  const states = new Map<string, TopicState>()
+  for (const topic of topics) {
+    const state = stateOf(cluster.value.topics.find(({ name }) => name === topic.name))
+    const isStuck = state === 'read' && isInternalTopic(topic.name) && !(yield* readCoordinators(context, admin, topic))
+    states.set(topic.name, isStuck ? 'offline' : state)
+  }
+  admin.close()
+  const readable = topics.filter(({ name }) => !isInternalTopic(name) && states.get(name) === 'read')
+  // The settings of the user's producer say nothing about a reader.
+  const read = yield* drainTopics({ ...context, topics: readable, clients: [] }, plainName)
+  context.recorder.invoke('read-topics', null, { drain: true }).ok(Object.fromEntries(states))
+  return { ...read, complete: ![...states.values()].includes('offline') }
+}
+
+function stateOf(topic: TopicDescription | undefined): TopicState {
+  if (topic === undefined) return 'missing'
+  return topic.partitions.every(({ leaderId }) => leaderId >= 0) ? 'read' : 'offline'
+}
+
+/** @returns false if a coordinator has not responded */
+function* readCoordinators({ recorder, outside }: DrainContext, admin: Admin, topic: TopicSpec): Task<boolean> {
+  const final: ClientRecorder = { invoke: (f, value, extra) => recorder.invoke(f, value, { ...extra, drain: true }) }
+  if (topic.name !== OFFSETS_TOPIC) {
+    for (let partition = 0; partition < topic.partitions; partition++)
+      if (!(yield* fence(admin, final, topic, partition))) return false
+    return true
+  }
+  for (const [group, partition] of PROBED_GROUPS.in(outside)) {
+    const invoked = final.invoke('fetch', [group, null], { probe: partition })
+    const fetched = yield* fetchOffset(admin, group)
+    if (!fetched.ok) {
+      invoked.fail(fetched.error)
+      return false
+    }
+    invoked.ok([group, fetched.value])
+  }
+  return true
+}
