@@ -34,6 +34,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   base: [],
   env: ['base', 'config'],
   config: ['base'],
+  'cluster/files': ['base', 'config'],
   'kafka/protocol': ['base', 'env'],
   history: ['base'],
   'backend/processes': ['base'],

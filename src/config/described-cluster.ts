@@ -30,10 +30,14 @@ export interface DescribedTopic {
 
 /** Something that the files leave open, or that the simulation cannot do. The answers that it affects are unknown. */
 export interface ClusterDoubt {
+  /** The kind of doubt, such as `replica-placement`. */
+  readonly code?: string
   /** A sentence that says how to settle it, if the user can. It contains no value of an ignored setting. */
   readonly reason: string
   /** Absent: all topics. */
   readonly topics?: readonly string[]
+  /** Without `topics`: it affects topics with the brokers' defaults, and all declared or internal ones but these. */
+  readonly exceptTopics?: readonly string[]
   /** Absent: all failures. */
   readonly failures?: readonly FailureGroup[]
   /** Only the answer about records, or that about writes, is affected. Absent: both are. */

@@ -1,0 +1,228 @@
+/** Resolves the services of compose files as Docker Compose does: includes, extends, overrides and env files. */
+import { resolve } from 'node:path'
+import type { FoundParts } from './found.ts'
+import { interpolate, readEnvFile, type VariableLookup } from './interpolation.ts'
+import { errorAt, type FilePlace, placed, type PlacedValue, textIfKnown, wholeNumberOf } from './places.ts'
+import { besideFile, isPlainFile, readConfigText } from './read-text.ts'
+import { fieldsAt, isNull, itemsAt, nodeAt, parseYamlNodes, textAt, valueOfNode, type YamlNode } from './yaml-nodes.ts'
+
+export interface ComposeMount {
+  /** A path on the host. Undefined: a named volume, or memory. */
+  readonly source: string | undefined
+  readonly target: string
+  readonly isInMemory?: boolean
+}
+
+export interface ComposeService {
+  readonly name: string
+  readonly place: FilePlace
+  /** Empty: it is built. */
+  readonly image: string
+  readonly hosts: readonly string[]
+  /** The entry point and the command, joined. */
+  readonly command: PlacedValue | undefined
+  readonly mounts: readonly ComposeMount[]
+  /** Only a profile that is not active would start it. */
+  readonly isOptional: boolean
+  readonly isList: boolean
+  /** Env files that do not exist. Those of other services than Kafka's are not needed. */
+  readonly missingFiles: readonly { readonly file: string; readonly place: FilePlace }[]
+  readonly variables: ReadonlyMap<string, PlacedValue>
+  readonly replicas: () => number
+}
+
+/** The definitions of one service. A later one overrides an earlier one. */
+type Layers = readonly YamlNode[]
+
+/** The first format had no key `services`. */
+export function servicesIn(document: YamlNode): ReadonlyMap<string, YamlNode> | undefined {
+  if (document.fields?.has('services') === true && !document.fields.has('kind')) return fieldsAt(document, 'services')
+  const all = [...(document.fields?.values() ?? [])]
+  if (all.length > 0 && all.every(node => textAt(node, 'image') !== undefined || node.fields?.has('build')))
+    return document.fields
+  return document.fields?.has('include') === true ? new Map() : undefined
+}
+
+const ID_VARIABLE = /^(?:KAFKA_(?:CFG_)?(?:NODE|BROKER)_ID|ZOOKEEPER_SERVER_ID|ZOO_(?:MY|SERVER)_ID)$/
+
+export class ComposeProject {
+  private readonly layers = new Map<string, Layers>()
+  private readonly dotEnvs = new Map<string, ReadonlyMap<string, PlacedValue>>()
+  private readonly found: FoundParts
+  private first: string | undefined
+
+  constructor(found: FoundParts) {
+    this.found = found
+  }
+
+  /** @param through the files that include this one */
+  add(document: YamlNode, through: readonly string[] = []): void {
+    const { file } = document.place
+    this.first ??= file
+    for (const item of itemsAt(document, 'include'))
+      for (const path of item.fields === undefined ? [item] : itemsAt(item, 'path')) {
+        const other = this.pathOf(path)
+        if (through.includes(resolve(other))) throw errorAt(path.place, 'the files include each other', 'remove one')
+        for (const inner of this.load(other, path.place)) this.add(inner, [...through, resolve(file)])
+      }
+    const services = servicesIn(document) ?? new Map<string, YamlNode>()
+    for (const name of services.keys()) {
+      const own = this.extended(nodeAt({ ...document, fields: services }, name), document, [])
+      const earlier = this.layers.get(name) ?? []
+      // With one compose file for each machine, the services have the same name but are different servers.
+      const [id, earlierId] = [own, earlier].map(layers => this.idOf(layers))
+      const isOther =
+        id !== undefined && earlierId !== undefined && id !== earlierId && last(own, 'image') !== undefined
+      if (isOther) this.layers.set(`${name}-${id}`, own)
+      else if (own.length > 0) this.layers.set(name, [...earlier, ...own])
+    }
+  }
+
+  services(): ComposeService[] {
+    return [...this.layers].map(([name, layers]) => this.serviceOf(name, layers))
+  }
+
+  private idOf(layers: Layers): string | undefined {
+    return textIfKnown([...this.variablesOf(layers).variables].find(([name]) => ID_VARIABLE.test(name))?.[1])
+  }
+
+  private load(file: string, namedAt: FilePlace): readonly YamlNode[] {
+    return parseYamlNodes(file, readConfigText(file, namedAt))
+  }
+
+  private extended(service: YamlNode | undefined, document: YamlNode, through: readonly string[]): Layers {
+    if (service === undefined) return []
+    const base = nodeAt(service, 'extends')
+    if (base === undefined) return [service]
+    const [name, path] = [base.text ?? textAt(base, 'service') ?? '', nodeAt(base, 'file')]
+    const other = path === undefined ? document : this.load(this.pathOf(path), path.place)[0]
+    const target = other && servicesIn(other)?.get(name)
+    if (target === undefined) throw errorAt(base.place, `there is no service '${name}' to extend`, 'check its name')
+    const key = `${resolve(target.place.file)}:${name}`
+    if (through.includes(key)) throw errorAt(base.place, 'the services extend each other', 'remove one `extends`')
+    return [...this.extended(target, other!, [...through, key]), service]
+  }
+
+  /** As in Compose, the shell wins over `.env`. */
+  private lookupFor(file: string): VariableLookup {
+    const inShell: VariableLookup = name => (Object.hasOwn(process.env, name) ? process.env[name] : undefined)
+    const dotEnv = (beside: string): ReadonlyMap<string, PlacedValue> => {
+      const path = besideFile(beside, '.env')
+      if (!this.dotEnvs.has(path)) this.dotEnvs.set(path, isPlainFile(path) ? readEnvFile(path, inShell) : new Map())
+      return this.dotEnvs.get(path)!
+    }
+    return name => inShell(name) ?? (dotEnv(file).get(name) ?? dotEnv(this.first!).get(name))?.text()
+  }
+
+  private value(node: YamlNode, label: string, written = valueOfNode(node, label).text): PlacedValue {
+    const lookup: VariableLookup = name => {
+      if (Object.hasOwn(process.env, name))
+        this.found.assume('shell-variable', `The variable ${name} has the value that it has in this shell.`)
+      return this.lookupFor(node.place.file)(name)
+    }
+    return { place: node.place, label, text: () => interpolate(written(), lookup, node.place) }
+  }
+
+  private lenient(node: YamlNode | undefined): string {
+    if (node === undefined) return ''
+    const lookup = this.lookupFor(node.place.file)
+    const known: VariableLookup = name =>
+      textIfKnown({ place: node.place, label: name, text: () => lookup(name) ?? '' })
+    return interpolate(node.text ?? '', known, node.place, true)
+  }
+
+  private pathOf(node: YamlNode): string {
+    return besideFile(node.place.file, this.lenient(node))
+  }
+
+  private variablesOf(layers: Layers): Pick<ComposeService, 'variables' | 'missingFiles'> {
+    const variables = new Map<string, PlacedValue>()
+    const missingFiles = []
+    for (const item of joined(layers, 'env_file').flatMap(node => node.items ?? [node])) {
+      const [file, { place }] = [this.pathOf(nodeAt(item, 'path') ?? item), item]
+      if (isPlainFile(file))
+        for (const [name, value] of readEnvFile(file, this.lookupFor(place.file), place)) variables.set(name, value)
+      else if (textAt(item, 'required') !== 'false') missingFiles.push({ file, place })
+    }
+    // A name without a value takes that of the shell, and is not set if there is none.
+    const pass = (name: string, node: YamlNode): void => {
+      const value = this.value(node, name, () => `\${${name}}`)
+      if (node.tag !== '!reset' && this.lookupFor(node.place.file)(name) !== undefined) variables.set(name, value)
+      else variables.delete(name)
+    }
+    for (const environment of joined(layers, 'environment')) {
+      if (environment.text !== undefined)
+        throw errorAt(environment.place, 'environment is neither a map nor a list', 'write `NAME: value` in each line')
+      for (const [name, node] of environment.fields ?? [])
+        if (isNull(node) || node.tag === '!reset') pass(name, node)
+        else variables.set(name, this.value(node, name))
+      for (const item of environment.items ?? []) {
+        if (item.fields !== undefined)
+          throw errorAt(item.place, 'this entry of environment is a map', 'write `- NAME=value` in a list')
+        const [, name = '', text] = /^([^=]*)(?:=(.*))?$/s.exec(item.text ?? '')!
+        if (text === undefined) pass(name, item)
+        else
+          variables.set(
+            name,
+            this.value(item, name, () => text),
+          )
+      }
+    }
+    return { variables, missingFiles }
+  }
+
+  private mountsOf(layers: Layers): ComposeMount[] {
+    const all = (name: string): YamlNode[] => joined(layers, name).flatMap(node => node.items ?? [node])
+    const volumes = [...all('volumes'), ...all('configs')].map((item): ComposeMount => {
+      const [source = '', target = source] =
+        item.fields === undefined
+          ? this.lenient(item).split(':')
+          : ['source', 'target'].map(name => this.lenient(nodeAt(item, name)))
+      const path = /^[./]/.test(source) && source !== target ? besideFile(item.place.file, source) : undefined
+      return { source: path, target: target.replace(/\/+$/, ''), isInMemory: textAt(item, 'type') === 'tmpfs' }
+    })
+    const inMemory = all('tmpfs').map(item => this.lenient(item).replace(/\/*(?::.*)?$/, ''))
+    return [...volumes, ...inMemory.map(target => ({ source: undefined, target, isInMemory: true }))]
+  }
+
+  private serviceOf(name: string, layers: Layers): ComposeService {
+    const { place } = layers.findLast(layer => layer.fields?.has('image')) ?? layers.at(-1)!
+    const parts = ['entrypoint', 'command'].flatMap(key => last(layers, key) ?? [])
+    const words = parts.flatMap(node => node.items ?? [node]).map(node => this.lenient(node))
+    const profiles = (last(layers, 'profiles')?.items ?? []).map(item => item.text)
+    const active = this.lookupFor(place.file)('COMPOSE_PROFILES')?.split(',') ?? []
+    const aliases = layers
+      .flatMap(layer => [...(nodeAt(layer, 'networks')?.fields?.values() ?? [])])
+      .flatMap(network => [...itemsAt(network, 'aliases'), ...itemsAt(network, 'ipv4_address')])
+    const hosts = [last(layers, 'hostname'), last(layers, 'container_name'), ...aliases].map(one => this.lenient(one))
+    return {
+      name,
+      place,
+      image: this.lenient(last(layers, 'image')),
+      hosts: [name, ...hosts.filter(Boolean)],
+      command: words.length === 0 ? undefined : placed(parts.at(-1)!.place, 'command', words.join(' ')),
+      mounts: this.mountsOf(layers),
+      isOptional: profiles.length > 0 && !active.some(one => one === '*' || profiles.includes(one)),
+      isList: last(layers, 'environment')?.items !== undefined,
+      ...this.variablesOf(layers),
+      replicas: () => {
+        const node = last(layers, 'deploy', 'replicas') ?? last(layers, 'scale')
+        return node === undefined ? 1 : wholeNumberOf(this.value(node, 'replicas'), 0, 1_000)
+      },
+    }
+  }
+}
+
+/** The values of a key that count: those from the last `!override` on, or after the last `!reset`. */
+function joined(layers: Layers, ...path: readonly string[]): YamlNode[] {
+  let nodes: YamlNode[] = []
+  for (const layer of layers) {
+    const tag = nodeAt(layer, ...path.slice(0, -1))?.fields?.get(path.at(-1)!)?.tag
+    const node = nodeAt(layer, ...path)
+    if (tag === '!reset' || tag === '!override') nodes = []
+    if (node !== undefined && tag !== '!reset') nodes.push(node)
+  }
+  return nodes
+}
+
+const last = (layers: Layers, ...path: readonly string[]): YamlNode | undefined => joined(layers, ...path).at(-1)

@@ -1,0 +1,84 @@
+/** Finds the Kafka servers, the ZooKeeper servers and the topics among the services of compose files. */
+import { count } from '../../base/words.ts'
+import { isKafkaServer, kafkaServerOf, mountedAt } from './compose-brokers.ts'
+import { commandOf, readCreatedTopics } from './compose-commands.ts'
+import { ComposeProject, type ComposeService } from './compose-services.ts'
+import type { FoundParts, FoundZooKeeper } from './found.ts'
+import { partsOfImage } from './images.ts'
+import { errorAt, placed, type PlacedValue, textIfKnown, textOf } from './places.ts'
+import { parseProperties } from './properties.ts'
+import { readConfigText } from './read-text.ts'
+import type { YamlNode } from './yaml-nodes.ts'
+
+const ZOOKEEPER_VARIABLES = { tickTime: 'TICK_TIME', initLimit: 'INIT_LIMIT', syncLimit: 'SYNC_LIMIT' }
+
+function isZooKeeper(service: ComposeService): boolean {
+  const command = commandOf(service)
+  if (/zookeeper-server-start|zkServer/.test(command)) return true
+  const hasId = [...service.variables.keys()].some(name => /^(?:ZOO_MY_ID|ZOO(?:KEEPER)?_SERVER_ID)$/.test(name))
+  return (hasId || partsOfImage(service.image).name.endsWith('zookeeper')) && !/zookeeper-shell|zkCli/.test(command)
+}
+
+function zooKeeperOf(service: ComposeService, found: FoundParts): FoundZooKeeper {
+  const { name, place, hosts, variables, mounts } = service
+  const variable = (end: string): PlacedValue | undefined =>
+    variables.get(`ZOOKEEPER_${end}`) ?? variables.get(`ZOO_${end}`)
+  const target = mounts.find(mount => /\/(?:zoo\.cfg|zookeeper\.properties)$/.test(mount.target))?.target
+  const file = target && mountedAt(service, target)
+  const settings = new Map(file ? parseProperties(file, readConfigText(file, place), found) : [])
+  // The image of the Apache project has shorter limits than ZooKeeper's sample file.
+  if (!file && /^(?:(?:docker\.io\/)?library\/)?zookeeper$/.test(partsOfImage(service.image).name))
+    settings.set('initLimit', placed(place, 'initLimit', '5')).set('syncLimit', placed(place, 'syncLimit', '2'))
+  for (const [setting, end] of file ? [] : Object.entries(ZOOKEEPER_VARIABLES))
+    if (variable(end) !== undefined) settings.set(setting, variable(end)!)
+  const servers = file ? undefined : variable('SERVERS')
+  // Each image has its own separator. `;2181` adds the port for clients, and Bitnami's `::3` the id.
+  const entries = (textOf(servers) ?? '').replace(/;(?:[\d.]+:)?\d+(?![\w.:-])/g, '').split(/[\s,;]+/)
+  for (const [index, entry] of entries.filter(Boolean).entries()) {
+    const [, before, address, after] = /^(?:server\.(\d+)=)?(.*?)(?:::(\d+))?$/.exec(entry)!
+    settings.set(`server.${before ?? after ?? index + 1}`, placed(servers!.place, servers!.label, address!))
+  }
+  const id = textIfKnown(variable('SERVER_ID') ?? variable('MY_ID'))
+  return { name, place, hosts, settings, id: id === undefined ? undefined : Number(id), mayBeUnused: true }
+}
+
+function copiesOf<T extends { readonly name: string | undefined }>(server: T, service: ComposeService): T[] {
+  const [missing] = service.missingFiles
+  if (missing !== undefined)
+    throw errorAt(missing.place, `${missing.file} does not exist`, 'it may hold settings: add it')
+  const length = service.replicas()
+  return Array.from({ length }, (_, index) =>
+    length > 1 ? { ...server, name: `${server.name}-${index + 1}` } : server,
+  )
+}
+
+/** @returns the mounted files that it has read */
+export function readCompose(documents: readonly YamlNode[], found: FoundParts): readonly string[] {
+  const project = new ComposeProject(found)
+  for (const document of documents) project.add(document)
+  const services = project.services()
+  const ensemble = services.filter(isZooKeeper)
+  const servers = services.filter(service => !ensemble.includes(service) && isKafkaServer(service))
+  const needsProfile = servers.every(service => service.isOptional)
+  const mounted: string[] = []
+  for (const service of services) {
+    const isServer = servers.includes(service)
+    const isStarted = !service.isOptional || needsProfile
+    if (isStarted) readCreatedTopics(service, isServer && /wurstmeister|^$/.test(service.image), found)
+    if (ensemble.includes(service)) found.zookeepers.push(...copiesOf(zooKeeperOf(service, found), service))
+    else if (isServer && isStarted) {
+      const { server, file } = kafkaServerOf(service, found)
+      found.servers.push(...copiesOf(server, service))
+      if (file !== undefined) mounted.push(file)
+    } else found.ignored.add(`service ${service.name}`)
+    if (isServer && !isStarted)
+      found.assume('profile', `${service.name} is left out, because COMPOSE_PROFILES does not name its profile.`)
+  }
+  for (const { file } of documents.map(document => document.place)) {
+    const parts = Object.entries({ Kafka: servers, ZooKeeper: ensemble })
+      .map(([kind, all]) => [kind, all.filter(service => service.place.file === file).length] as const)
+      .flatMap(([kind, length]) => (length === 0 ? [] : count(length, `${kind} service`)))
+    found.contents.set(file, parts.length === 0 ? 'compose file' : `compose file: ${parts.join(', ')}`)
+  }
+  return mounted
+}

@@ -1,0 +1,77 @@
+/** Fills in variables, and reads env files, as Docker Compose does. */
+import { errorAt, type FilePlace, type PlacedValue } from './places.ts'
+import { lineAt, readConfigText } from './read-text.ts'
+
+/** Undefined: the variable is not set. */
+export type VariableLookup = (name: string) => string | undefined
+
+/** The index of the brace that closes the one before `start`, or -1. */
+function closingBrace(text: string, start: number): number {
+  let depth = 1
+  for (let index = start; index < text.length; index++) {
+    if (text[index] === '{') depth++
+    else if (text[index] === '}' && --depth === 0) return index
+  }
+  return -1
+}
+
+/**
+ * @param isLenient a variable without value gives an empty text, as in Compose. Otherwise it is an error, because the
+ * value probably comes from a shell or a file that was not given.
+ */
+export function interpolate(text: string, lookup: VariableLookup, place: FilePlace, isLenient = false): string {
+  const unset = (name: string): string => {
+    if (isLenient) return ''
+    throw errorAt(place, `the variable ${name} has no value`, 'export it, or put it into .env beside the compose file')
+  }
+  let [result, rest] = ['', text]
+  for (let match; (match = /\$(?:\$|\{|[A-Za-z_]\w*)/.exec(rest)) !== null;) {
+    const start = match.index + match[0].length
+    result += rest.slice(0, match.index)
+    if (match[0] !== '${') {
+      result += match[0] === '$$' ? '$' : (lookup(match[0].slice(1)) ?? unset(match[0].slice(1)))
+      rest = rest.slice(start)
+      continue
+    }
+    const end = closingBrace(rest, start)
+    const [, name, colon, sign, other = ''] = /^([A-Za-z_]\w*)(?:(:?)([-+?])(.*))?$/s.exec(rest.slice(start, end)) ?? []
+    if (end < 0 || name === undefined) {
+      if (isLenient) return result + rest.slice(match.index)
+      throw errorAt(
+        place,
+        'a ${ starts no valid variable',
+        'write ${NAME} or ${NAME:-default}, or $$ for a dollar sign',
+      )
+    }
+    const value = lookup(name)
+    const isSet = value !== undefined && (colon !== ':' || value !== '')
+    if (sign === '+') result += isSet ? interpolate(other, lookup, place, isLenient) : ''
+    else result += isSet ? value : sign === '-' ? interpolate(other, lookup, place, isLenient) : unset(name)
+    rest = rest.slice(end + 1)
+  }
+  return result + rest
+}
+
+const ASSIGNMENT =
+  /^[ \t]*(?:export[ \t]+)?([A-Za-z_][\w.-]*)[ \t]*[=:][ \t]*(?:'([^']*)'|"((?:\\[^]|[^"\\])*)"|(.*))/gm
+
+/**
+ * Node's `parseEnv` would not do: it knows no lines, and does not tell which values stood in single quotes.
+ * @param outer wins over the variables further up in the file
+ */
+export function readEnvFile(file: string, outer: VariableLookup, namedAt?: FilePlace): Map<string, PlacedValue> {
+  const text = readConfigText(file, namedAt)
+  const variables = new Map<string, PlacedValue>()
+  for (const { 1: name, 2: literal, 3: quoted, 4: plain, index } of text.matchAll(ASSIGNMENT)) {
+    const place = { file, line: lineAt(text, index) }
+    const above = new Map(variables)
+    const lookup: VariableLookup = other => outer(other) ?? above.get(other)?.text()
+    const written = quoted?.replace(/\\(["\\$])/g, (_, sign: string) => (sign === '$' ? '$$' : sign))
+    variables.set(name!, {
+      place,
+      label: name!,
+      text: () => literal ?? interpolate(written ?? plain!.replace(/\s+#.*/, '').trim(), lookup, place),
+    })
+  }
+  return variables
+}

@@ -1,0 +1,39 @@
+/** Tells the format of each file from its content, and hands it to the reader of that format. */
+import { resolve } from 'node:path'
+import { readCompose } from './compose.ts'
+import { servicesIn } from './compose-services.ts'
+import { isDescribeOutput, readDescribeOutput } from './describe-output.ts'
+import type { FoundParts } from './found.ts'
+import { errorAt } from './places.ts'
+import { readProperties, unknownFormat } from './properties.ts'
+import { readConfigText } from './read-text.ts'
+import { isResource, readStrimzi } from './strimzi.ts'
+import { parseYamlNodes, type YamlNode } from './yaml-nodes.ts'
+
+/** `name: value` may also be a property, so YAML is told by the keys of its formats, or by a key that opens a map. */
+const YAML_SIGNS =
+  /^[ \t]*["']?(?:apiVersion|kind|services)["']?[ \t]*:|^[\w-]+:[ \t]*(?:&\S+[ \t]*)?(?:#.*)?\n\s*[ -]|^\s*\{\s*"/m
+
+export function readFiles(files: readonly string[], found: FoundParts): void {
+  const compose: YamlNode[] = []
+  const resources: YamlNode[] = []
+  const properties = new Map<string, string>()
+  for (const file of files) {
+    const text = readConfigText(file)
+    if (text.trim() === '') throw errorAt({ file }, 'this is empty', 'check the command that wrote it')
+    found.contents.set(file, '')
+    if (isDescribeOutput(text)) readDescribeOutput(file, text, found)
+    else if (YAML_SIGNS.test(text)) {
+      const documents = parseYamlNodes(file, text)
+      const [ofCompose, ofKubernetes] = [documents.filter(servicesIn), documents.filter(isResource)]
+      if (ofCompose.length + ofKubernetes.length === 0) throw unknownFormat(file)
+      compose.push(...ofCompose)
+      for (const document of ofKubernetes) resources.push(document)
+    } else properties.set(file, text)
+  }
+  const mounted = readCompose(compose, found).map(file => resolve(file))
+  readStrimzi(resources, found)
+  for (const [file, text] of properties)
+    if (mounted.includes(resolve(file))) found.contents.set(file, 'properties that a compose service mounts')
+    else readProperties(file, text, found)
+}

@@ -1,0 +1,56 @@
+/** Writes files into a folder that lasts for one test, and reads them as a cluster. */
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { onTestFinished } from 'vitest'
+import { readCluster } from '../../../src/cluster/files/read-cluster.ts'
+import type { ClusterFacts, DescribedCluster } from '../../../src/config/described-cluster.ts'
+
+export type Files = Readonly<Record<string, string | Uint8Array>>
+
+export function folderWith(files: Files): string {
+  const folder = mkdtempSync(join(tmpdir(), 'cluster-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  for (const [name, content] of Object.entries(files)) {
+    mkdirSync(dirname(join(folder, name)), { recursive: true })
+    writeFileSync(join(folder, name), content)
+  }
+  return folder
+}
+
+/** @param beside files that are there, but are not passed */
+export function read(files: Files, facts: ClusterFacts = {}, beside: Files = {}): DescribedCluster {
+  const folder = folderWith({ ...files, ...beside })
+  return readCluster(
+    Object.keys(files).map(name => join(folder, name)),
+    facts,
+  )
+}
+
+/** Such as `broker-1+controller@north`. */
+export const layoutOf = ({ servers }: DescribedCluster): string[] =>
+  servers.map(({ host, roles, rack }) => [host, ...roles.slice(1)].join('+') + (rack === null ? '' : `@${rack}`))
+
+export const assumedIn = ({ reading }: DescribedCluster): string[] => reading.assumed.map(({ code }) => code)
+export const doubtsIn = ({ doubts }: DescribedCluster): unknown[] => doubts.map(({ code }) => code)
+
+export const VOTERS = '1@a:9093,2@b:9093,3@c:9093'
+
+/** One of three combined nodes. Further lines begin at line 4. */
+export const combined = (id: number, ...lines: string[]): string =>
+  ['process.roles=broker,controller', `node.id=${id}`, `controller.quorum.voters=${VOTERS}`, ...lines, ''].join('\n')
+
+/** A broker with three separate controllers. Further lines begin at line 4. */
+export const broker = (id: number, ...lines: string[]): string =>
+  combined(id, ...lines)
+    .replace(',controller', '')
+    .replace(VOTERS, '101@c1:9093,102@c2:9093,103@c3:9093')
+
+export function described(name: string, lists: readonly string[], configs = ''): string {
+  const factor = lists[0]!.split(',').length
+  return [
+    `Topic: ${name}\tTopicId: AAAB\tPartitionCount: ${lists.length}\tReplicationFactor: ${factor}\tConfigs: ${configs}`,
+    ...lists.map((ids, index) => `\tTopic: ${name}\tPartition: ${index}\tLeader: 1\tReplicas: ${ids}\tIsr: ${ids}`),
+    '',
+  ].join('\n')
+}
