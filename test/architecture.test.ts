@@ -223,7 +223,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'reports',
     'plan',
     'backend',
-    'backend/kafka/jvm',
+    ...REAL_KAFKA,
     'trial',
     'trial/confirm',
     'artifacts',

@@ -74,7 +74,7 @@ function stopped(key: string, { end, lasting, first, next }: WriteStop): Finding
     steps: inOrder([
       ...lasting.map(faultStep),
       step(invoked, `${invoked.node} sends ${write} to ${key}.`),
-      ...(first === next ? [] : [failed]),
+      ...(completed.time > end ? [] : [failed]),
       ...(next === undefined ? [] : [step(next.completed, `After the failure, a write to ${key} succeeds again.`)]),
     ]),
     contradiction: `The client kept trying; however, no write to ${key} succeeded in those ${span}.`,

@@ -7,14 +7,18 @@ import { ISSUE_NEEDS } from '../../src/config/known-issues/generated/needs.ts'
 import { KNOWN_ISSUES, type KnownIssue } from '../../src/config/known-issues/known-issues.ts'
 import { upstreamStatus } from '../../src/config/known-issues/upstream.ts'
 import { isRecommended, kindOfNeeds, type Needs } from '../../src/config/needs.ts'
+import type { FiredFault } from '../../src/nemesis/injected-faults.ts'
 import { needsOf } from '../../src/plan/needs.ts'
 import type { Plan } from '../../src/plan/plan.ts'
+import { probeLossCauses } from './probe-losses.ts'
+import { stopCause } from './stopped-writes.ts'
 
 interface FailedRun {
   readonly finding: Finding
   readonly plan: Plan
   readonly config: GuaranteeConfig
   readonly marks: { readonly [mark: string]: number }
+  readonly faults?: readonly FiredFault[]
 }
 
 const OF_DURABILITY: readonly unknown[] = ['no-loss', 'read-stays', 'monotonic-end']
@@ -23,8 +27,13 @@ export function kafkaCauses(run: FailedRun): Cause[] {
   const { finding, plan } = run
   if (finding.known !== undefined) return knownIssueCauses(finding.known.mend, needsOf(plan, finding.anomaly))
   if (finding.isUsers === true) return []
+  if (finding.anomaly === 'writes-stopped') return [stopCause(plan, run.faults ?? [], finding)]
   if (finding.status === 'bad') return [...zombieCauses(run), ...defectCauses(plan)]
   const losses = lossCauses(run)
+  if (plan.operations[0]?.f === 'probe') {
+    const ofSettings = losses.filter(({ code }) => code !== 'too-few-copies')
+    return probeLossCauses(plan, run.faults ?? [], finding.key ?? '', ofSettings)
+  }
   if (OF_DURABILITY.includes(finding.guarantee) || finding.anomaly === 'unconfirmed-loss') return losses
   if (finding.guarantee === 'no-duplicate' || finding.guarantee === 'send-order') return retryCauses(run)
   // A lost record or offset may explain these too.

@@ -1,13 +1,20 @@
 /** Why a partition has accepted no writes: what the lasting faults have left of its replicas and of the quorum. */
+import { type Cause, causeOf } from '../../checkers/catalogue/mistakes.ts'
+import type { Finding } from '../../checkers/contract.ts'
 import { topicOfProbe } from '../../checkers/probe/partition-answers.ts'
 import { resolveTopicConfig } from '../../src/config/topic.ts'
 import type { FiredFault } from '../../src/nemesis/injected-faults.ts'
 import type { Plan } from '../../src/plan/plan.ts'
 
-export interface StopReason {
+interface StopReason {
   readonly code: 'no-replica-left' | 'below-min-isr' | 'quorum-lost' | 'no-in-sync-replica'
   /** A clause. */
   readonly text: string
+}
+
+export function stopCause(plan: Plan, fired: readonly FiredFault[], { key, evidence }: Finding): Cause {
+  const { code, text } = whyStopped(plan, fired, key!, (evidence as { readonly faults: readonly number[] }).faults)
+  return causeOf(code, `${key} accepts no writes, because ${text}.`, {})
 }
 
 /** @param lasting the ids of the faults that were in force */

@@ -97,7 +97,7 @@ export interface ClusterReport {
   readonly hasElr: boolean
   readonly reading: ClusterReading
   readonly warnings: readonly string[]
-  /** How long most failures last. */
+  /** How long the longest failure lasts. */
   readonly failureMs: number
   /** The most that a run had. */
   readonly reduced: { readonly brokers: number; readonly partitions: number }

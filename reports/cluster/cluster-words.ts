@@ -86,7 +86,7 @@ export function methodSentences({ metadata, failureMs, classes, reduced, servers
   const fewer = reduced.brokers < brokers ? `, on at most ${reduced.brokers} of the ${brokers} brokers` : ''
   return (
     `The cluster is simulated, with its own timeouts and the behaviour of Kafka ${metadata === 'kraft' ? '4.3' : '3.9'}. ` +
-    `A failure lasts ${timeSpan(failureMs)}, a restart less, and STOP means until it ends. ` +
+    `A failure lasts up to ${timeSpan(failureMs)}, and STOP means until it ends. ` +
     `${count(
       sum(({ topics }) => topics.length),
       'topic',
@@ -127,5 +127,5 @@ export function adviceFacts(
 }
 
 export const ADVICE_HEADING =
-  'Advice, the smallest change first. Each was tried against all failures, on top of those before it'
+  'Advice, the most urgent first. Each change was tried against all failures, on top of those before it'
 export const NO_ADVICE = 'None of the changes that were tried prevents more than it costs.'

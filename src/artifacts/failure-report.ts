@@ -213,10 +213,10 @@ function withUserCode(model: ReportModel, run: Omit<TracedRun, 'model'>): Report
 }
 
 /** The plan of a recording has none of the settings of its clients. */
-const causesInKafka = (finding: Finding | undefined, plan: Plan, { marks }: TrialResult): Cause[] =>
+const causesInKafka = (finding: Finding | undefined, plan: Plan, { marks, faults }: TrialResult): Cause[] =>
   finding === undefined || (plan.served !== undefined && finding.known === undefined)
     ? []
-    : kafkaCauses({ finding, plan, marks, config: guaranteeConfigOf(plan) })
+    : kafkaCauses({ finding, plan, marks, faults, config: guaranteeConfigOf(plan) })
 
 function notesAndWarnings({ results, verdict }: TrialResult): { notes: string[]; warnings: string[] } {
   // What the input cannot show limits a pass, but would distract from a failure.

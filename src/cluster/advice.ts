@@ -1,7 +1,7 @@
 /** Tries each change on top of those that were advised before it, and advises it if it prevents more than it costs. */
 import type { ChangedAnswer, ClusterAdvice, TopicAnswer } from '../../reports/cluster/cluster-report.ts'
 import type { FailureGroup } from '../config/described-cluster.ts'
-import { CHANGES, type ClusterChange } from './changes.ts'
+import { CHANGES, type ClusterChange, type ProposedChange } from './changes.ts'
 import { edited, editLines } from './cluster-edit.ts'
 import { FAILURE_KINDS, type FailureKind, FAILURES, generalLabel } from './failures.ts'
 import type { ClusterTrials } from './try-failures.ts'
@@ -16,56 +16,94 @@ const SINGLE: readonly FailureGroup[] = ['restart', 'broker', 'rack', 'link']
 const gravityOf = (kind: FailureKind, harm: Harm): number =>
   (SINGLE.includes(FAILURES[kind].group) ? 2 : 0) + (harm === 'loss' ? 2 : 1)
 
+const GRAVITIES = [4, 3, 2]
+
 const gravest = (answers: readonly ChangedAnswer[]): number =>
   Math.max(0, ...answers.map(({ kind, harm }) => gravityOf(kind as FailureKind, harm)))
 
+interface Attempt {
+  readonly advice: ClusterAdvice
+  readonly changes: readonly ClusterChange[]
+  readonly after: ClusterTrials
+}
+
+/** The gravest harm is dealt with first, by the smallest change that prevents some of it. */
 export async function adviceFor(original: ClusterTrials): Promise<ClusterAdvice[]> {
   const advised: ClusterAdvice[] = []
-  const rejected = new Map<string, ClusterAdvice>()
+  const rejected = new Map<ClusterChange, ClusterAdvice>()
   let current = original
-  // A change that has not helped may help after a later one, so it is tried again.
-  const waiting = [...CHANGES]
-  for (let change = waiting.shift(); change !== undefined; change = waiting.shift()) {
-    const tried = await tryChange(change, current)
-    if (tried === undefined) continue
-    if (!tried.advice.isAdvised) {
-      if (!rejected.has(change.id)) rejected.set(change.id, tried.advice)
-      continue
+  for (const gravity of GRAVITIES) {
+    const failed: ClusterChange[] = []
+    const waiting = [...CHANGES]
+    for (let change = waiting.shift(); change !== undefined; change = waiting.shift()) {
+      const alone = await attempt([change], current, gravity)
+      if (alone === undefined) continue
+      const best = alone.advice.isAdvised ? alone : await withPartner(alone, failed, current, gravity)
+      if (best === undefined) {
+        failed.push(change)
+        if (!rejected.has(change)) rejected.set(change, alone.advice)
+        continue
+      }
+      advised.push(best.advice)
+      for (const made of best.changes) rejected.delete(made)
+      current = best.after
+      // What has not helped so far may help now.
+      waiting.unshift(...failed.splice(0))
     }
-    advised.push(tried.advice)
-    rejected.delete(change.id)
-    current = tried.after
-    waiting.unshift(...CHANGES.filter(one => rejected.has(one.id) && !waiting.includes(one)))
   }
   return [...advised, ...rejected.values()]
 }
 
-async function tryChange({ id, against, of }: ClusterChange, before: ClusterTrials) {
-  const proposed = of(before.cluster)
-  const aims: FailureKind[] = []
-  for (const kind of FAILURE_KINDS.filter(one => against.includes(FAILURES[one].group))) {
-    const harms = HARMS.filter(harm => gravityOf(kind, harm) > 1)
-    const tried = await before.of([kind])
-    if (
-      tried.some(({ answers }) => [...answers.values()].some(one => harms.some(harm => stateOf(one, harm) === 'bad')))
-    )
-      aims.push(kind)
+/** A change that helps too little, or costs too much, may need one beside it that did not help alone. */
+async function withPartner(alone: Attempt, others: readonly ClusterChange[], before: ClusterTrials, gravity: number) {
+  if (gravest(alone.advice.fixes) <= 1) return undefined
+  for (const other of others) {
+    const both = await attempt([other, ...alone.changes], before, gravity)
+    if (both?.advice.isAdvised === true) return both
   }
-  if (proposed === undefined || aims.length === 0) return undefined
-  const after = before.on(edited(before.cluster, proposed.edit))
+  return undefined
+}
+
+/** The failures that do harm of this gravity to these topics. */
+async function harmfulKinds(trials: ClusterTrials, gravity: number, topics: readonly string[]): Promise<FailureKind[]> {
+  const harmful = new Set<FailureKind>()
+  for (const kind of FAILURE_KINDS)
+    for (const harm of HARMS.filter(one => gravityOf(kind, one) === gravity))
+      for (const topic of topics) if ((await worst(trials, kind, topic, harm)) === 'bad') harmful.add(kind)
+  return [...harmful]
+}
+
+async function attempt(
+  changes: readonly ClusterChange[],
+  before: ClusterTrials,
+  gravity: number,
+): Promise<Attempt | undefined> {
+  let { cluster } = before
+  const proposals: ProposedChange[] = []
+  for (const change of changes) {
+    const proposed = change.of(cluster)
+    if (proposed === undefined) return undefined
+    proposals.push(proposed)
+    cluster = edited(cluster, proposed.edit)
+  }
+  const topics = proposals.flatMap(({ classes = before.classes }) => classes.map(({ name }) => name))
+  const isAim = (kind: FailureKind): boolean => changes.some(({ against }) => against.includes(FAILURES[kind].group))
+  const aims = (await harmfulKinds(before, gravity, topics)).filter(isAim)
+  if (aims.length === 0) return undefined
+  const after = before.on(cluster)
   // What a change costs in a rolling restart is worth knowing even if it does not help.
   const first = await compare(before, after, [...new Set(['rolling-restart' as const, ...aims])])
-  const { fixes, costs } = gravest(first.fixes) > 1 ? await compare(before, after, FAILURE_KINDS) : first
+  const { fixes, costs } = gravest(first.fixes) >= gravity ? await compare(before, after, FAILURE_KINDS) : first
   const advice: ClusterAdvice = {
-    id,
-    title: proposed.title,
-    edits: editLines(before.cluster, proposed.edit),
-    isAdvised: gravest(fixes) > Math.max(1, gravest(costs)),
+    id: changes.map(({ id }) => id).join('+'),
+    title: proposals.map(({ title }) => title).join('. '),
+    edits: proposals.flatMap(({ edit }) => editLines(before.cluster, edit)),
+    isAdvised: gravest(fixes) >= gravity && gravest(fixes) > gravest(costs),
     fixes,
     costs,
-    caveat: proposed.caveat ?? null,
+    caveat: proposals.flatMap(({ caveat }) => caveat ?? []).join(' ') || null,
   }
-  return { advice, after }
+  return { advice, changes, after }
 }
 
 type State = 'good' | 'bad' | 'open'

@@ -23,6 +23,8 @@ export interface ClusterChange {
 export interface ProposedChange {
   readonly title: string
   readonly edit: ClusterEdit
+  /** Those that it changes; absent: all. */
+  readonly classes?: readonly TopicClass[]
   readonly caveat?: string
 }
 
@@ -80,19 +82,26 @@ function twoInSync(cluster: DescribedCluster): ProposedChange | undefined {
   // Many operators try it with two replicas, so they should see what it does.
   const classes = large.length > 0 ? large : unfit.filter(one => one.replicationFactor === 2 && one.minIsr < 2)
   if (classes.length === 0) return undefined
-  return { title: 'Require two in-sync replicas', edit: setting(cluster, classes, MIN_ISR, '2') }
+  return { title: 'Require two in-sync replicas', classes, edit: setting(cluster, classes, MIN_ISR, '2') }
 }
 
 const racksOf = (servers: readonly DescribedServer[]): string[] => [
   ...new Set(servers.flatMap(({ rack }) => rack ?? [])),
 ]
 
+const inNewRacks = (servers: readonly DescribedServer[], added: number): string =>
+  racksOf(servers).length === 0 ? '' : ` in ${added === 1 ? 'a new rack' : 'a new rack each'}`
+
 function spreadReplicas(cluster: DescribedCluster): ProposedChange | undefined {
   const racks = racksOf(brokersIn(cluster)).length
   const crowded = classesOf(cluster).filter(one => one.mostInRack > Math.ceil(one.replicationFactor / racks))
   if (crowded.length === 0) return undefined
   const topics = crowded.flatMap(one => one.topics.map(name => [name, { replicas: one.replicationFactor }] as const))
-  return { title: 'Spread the replicas evenly over the racks', edit: { topics: Object.fromEntries(topics) } }
+  return {
+    title: 'Spread the replicas evenly over the racks',
+    classes: crowded,
+    edit: { topics: Object.fromEntries(topics) },
+  }
 }
 
 function moreReplicas(cluster: DescribedCluster): ProposedChange | undefined {
@@ -113,7 +122,7 @@ function moreReplicas(cluster: DescribedCluster): ProposedChange | undefined {
     )
   const unfit = all.filter(one => one.minIsr < 2 || (classes.includes(one) && one.minIsr > 2))
   const missing = Math.max(0, replicas - brokers.length)
-  const text = `add ${count(missing, 'broker')}${racks.length === 0 ? '' : ', each in a new rack'}`
+  const text = `add ${count(missing, 'broker')}${inNewRacks(brokers, missing)}`
   const servers = missing === 0 ? {} : { servers: { all: withAdded(cluster.servers, 'broker', missing), text } }
   return {
     title: `Keep ${replicas} replicas, and require two in sync`,
@@ -147,13 +156,12 @@ function saferQuorum({ servers, metadata }: DescribedCluster): ProposedChange | 
   })
   const [role, noun] =
     metadata === 'kraft' ? (['controller', 'voter'] as const) : (['zookeeper', 'ZooKeeper server'] as const)
-  const where = racksOf(servers).length === 0 ? '' : ` in ${added === 1 ? 'a new rack' : 'a new rack each'}`
   const instead = moved.length === 0 ? '' : `, in place of ${listed(moved.map(({ name }) => name))}`
   // Ids of removed servers are not used again.
   const all = [...left, ...withAdded(servers, role, added).slice(servers.length)]
   return {
     title: moved.length === 0 ? `Run three ${noun}s` : `Move ${count(moved.length, noun)} to another site`,
-    edit: { servers: { all, text: `add ${count(added, noun)}${where}${instead}` } },
+    edit: { servers: { all, text: `add ${count(added, noun)}${inNewRacks(servers, added)}${instead}` } },
   }
 }
 

@@ -22,12 +22,13 @@ const RETURN_US = seconds(20)
 const SHORTEST_FAILURE_US = seconds(150)
 const LONGEST_FAILURE_US = seconds(1_800)
 
+/** A cluster that survives a failure has failed over well before its end. */
 export interface FailureTimes {
-  /** How long it takes until the controller notices a silent broker. */
-  readonly sessionUs: Micros
+  /** How long a process stays down. Clients and servers notice that at once, and the controller after a session. */
+  readonly downUs: Micros
   /** How long it may take until a leader removes a silent follower from the ISR. */
   readonly lagUs: Micros
-  /** How long a failure lasts. A cluster that survives it has failed over well before its end. */
+  /** How long a failure lasts that others notice only by their timeouts. */
   readonly lastsUs: Micros
 }
 
@@ -37,9 +38,10 @@ export function timesOf(cluster: DescribedCluster): FailureTimes {
   const sessionMs =
     cluster.metadata === 'kraft' ? server.brokerSessionTimeoutMs : zookeeperSettings(server).sessionTimeoutMs
   const limited = (ms: number): Micros => Math.min(LONGEST_FAILURE_US, msToUs(Math.ceil(ms)))
-  const [sessionUs, lagUs] = [limited(sessionMs), limited(1.5 * server.replicaLagTimeMaxMs)]
+  // A new controller gives each broker a whole session again.
+  const [downUs, lagUs] = [limited(Math.max(45_000, 2 * sessionMs + 30_000)), limited(1.5 * server.replicaLagTimeMaxMs)]
   const failoverMs = Math.max(2 * sessionMs, 1.5 * server.replicaLagTimeMaxMs) + 3 * requestTimeoutMs
-  return { sessionUs, lagUs, lastsUs: Math.max(SHORTEST_FAILURE_US, limited(failoverMs + 15_000)) }
+  return { downUs, lagUs, lastsUs: Math.max(SHORTEST_FAILURE_US, limited(failoverMs + 15_000)) }
 }
 
 export class FailureFaults {
@@ -60,10 +62,10 @@ export class FailureFaults {
     const atWorstTime = (action: FaultAction): void => this.fail(BEGIN_US, hit, action)
     const inject: Record<ClusterFailure['kind'], () => void> = {
       'rolling-restart': () => this.restartInTurn(),
-      'broker-killed': () => atWorstTime({ kind: 'crash', machine: false, target, durationUs }),
+      'broker-killed': () => atWorstTime({ kind: 'crash', machine: false, target, durationUs: times.downUs }),
       'broker-power': () => atWorstTime({ kind: 'crash', machine: true, target, durationUs }),
       'broker-cut-off': () => atWorstTime({ kind: 'partition', shape: 'one', direction: 'both', target, durationUs }),
-      'broker-disk': () => atWorstTime(diskLoss(first, durationUs)),
+      'broker-disk': () => atWorstTime(diskLoss(first, times.downUs)),
       'rack-power': () =>
         atWorstTime({ kind: 'outage', scope: 'rack', pick: racks.indexOf(first.rack!), machine: true, durationUs }),
       'link-cut': () => atWorstTime({ kind: 'partition', shape: 'rack', direction: 'both', target, durationUs }),
@@ -100,7 +102,7 @@ export class FailureFaults {
     for (const server of this.servers) {
       // Only the absence of a broker can stop writes, so the other servers return sooner.
       const isBroker = server.roles.includes('broker')
-      const downUs = isBroker ? this.times.sessionUs + seconds(35) : seconds(2)
+      const downUs = isBroker ? this.times.downUs : seconds(2)
       this.fail(at, [server], shutdown(server, downUs))
       at += downUs + (isBroker ? RETURN_US : seconds(10))
     }
@@ -108,9 +110,9 @@ export class FailureFaults {
 
   /** The broker with the empty disk returns first, so that it may become the leader. */
   private loseDiskInMaintenance(maintained: DescribedServer, failing: DescribedServer): void {
-    const { lastsUs } = this.times
-    this.add(BEGIN_US, shutdown(maintained, RETURN_US + lastsUs + RETURN_US))
-    this.fail(BEGIN_US + RETURN_US, [failing], diskLoss(failing, lastsUs))
+    const { downUs } = this.times
+    this.add(BEGIN_US, shutdown(maintained, RETURN_US + downUs + RETURN_US))
+    this.fail(BEGIN_US + RETURN_US, [failing], diskLoss(failing, downUs))
   }
 
   /** The broker returns without the latest records. Of the others, those that the quorum needs follow first. */
@@ -123,7 +125,7 @@ export class FailureFaults {
     const early = crashing.filter(isVoter).slice(0, Math.max(0, missing))
     this.add(BEGIN_US, shutdown(maintained, RETURN_US + seconds(1)))
     for (const broker of crashing) {
-      const durationUs = early.includes(broker) ? RETURN_US : times.lastsUs
+      const durationUs = early.includes(broker) ? RETURN_US : RETURN_US + times.downUs
       this.add(at, { kind: 'crash', machine: false, target: { host: broker.host }, durationUs })
     }
   }
@@ -131,7 +133,7 @@ export class FailureFaults {
   private loseDiskAfterLag(broker: DescribedServer): void {
     const lagUs = this.times.lagUs + seconds(10)
     this.add(BEGIN_US, lag(broker, lagUs + SHUTDOWN_US))
-    this.add(BEGIN_US + lagUs, diskLoss(broker, this.times.sessionUs + seconds(35)))
+    this.add(BEGIN_US + lagUs, diskLoss(broker, this.times.downUs))
   }
 }
 

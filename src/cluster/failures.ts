@@ -107,10 +107,12 @@ export class FailureList {
   private ofRacks(kind: FailureKind): ClusterFailure[] {
     const { label }: FailureDefinition = FAILURES[kind]
     const { racks, cluster } = this
-    const candidates = racks.map(name => ({
-      name,
-      ...this.candidate([cluster.servers.filter(({ rack }) => rack === name)]),
-    }))
+    const candidates = racks.map(name => {
+      const inside = cluster.servers.filter(({ rack }) => rack === name)
+      // Either side of a cut link may be the one that goes on.
+      const outside = kind === 'link-cut' ? [cluster.servers.filter(server => !inside.includes(server))] : []
+      return { name, ...this.candidate([inside, ...outside]) }
+    })
     const hasOneLink = kind === 'link-cut' && racks.length === 2 && cluster.servers.every(({ rack }) => rack !== null)
     if (hasOneLink) return [{ kind, failing: candidates[0]!.failing, label: label(racks[0]!, racks[1]!) }]
     return [...groupBy(candidates, ({ effects }) => effects.toSorted().join(' ')).values()].map(equal => {

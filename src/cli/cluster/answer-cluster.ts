@@ -109,7 +109,7 @@ async function rowsOf(tried: readonly TriedFailure[], reports: CellReports, step
       kind,
       group: FAILURES[kind].group,
       label,
-      servers: failing.flat().map(({ name }) => name),
+      servers: (kind === 'link-cut' ? failing.slice(0, 1) : failing).flat().map(({ name }) => name),
       token,
       cells,
     })

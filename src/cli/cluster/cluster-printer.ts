@@ -83,7 +83,7 @@ export class ClusterPrinter {
   }
 
   /** For an internal topic, only the rows whose outcomes differ from those of the first class are printed. */
-  private table(own: ReportedClass, { rows, classes }: AnsweredCluster): void {
+  private table(own: ReportedClass, { rows, classes, warnings }: AnsweredCluster): void {
     const { output } = this
     const cellIn = ({ cells }: { cells: readonly ClusterCell[] }): ClusterCell =>
       cells.find(({ topic }) => topic === own.name)!
@@ -100,8 +100,7 @@ export class ClusterPrinter {
       output.line(output.style('bold', (title.length > columns ? '' : title).padEnd(columns)) + head)
     for (const row of shown) {
       const [records, writes] = [recordWords(cellIn(row).records), writeWords(cellIn(row).writes)]
-      // The reason of a doubt stands above the tables.
-      const detail = [writes.detail, records.detail].find(text => text !== undefined && text.length < 80)
+      const detail = [writes.detail, records.detail].find(text => text !== undefined && !warnings.includes(text))
       const reason = detail === undefined ? '' : output.style('dim', `: ${detail}`)
       output.line(
         `${`  ${row.label}`.padEnd(columns)}  ${styled(records, RECORDS_COLUMNS)}  ${styled(writes)}${reason}`,

@@ -2,6 +2,7 @@
 import { setImmediate as turn } from 'node:timers/promises'
 import type { Command } from 'commander'
 import type { Workload } from '../../../workloads/contract.ts'
+import { probe } from '../../../workloads/probe/probe.ts'
 import { describeKafkaRun } from '../../artifacts/kafka-report.ts'
 import { type Home, homeOf } from '../../artifacts/reproduce-lines.ts'
 import type { Reproduction } from '../../artifacts/reproduction.ts'
@@ -18,6 +19,7 @@ import { runOnKafka } from '../../trial/confirm/run-on-kafka.ts'
 import type { WantedFinding } from '../../trial/confirm/same-finding.ts'
 import { runAttributed } from '../../trial/attribution/attribute-findings.ts'
 import { takesRuns } from '../arrange-words.ts'
+import { confirmAnswers } from '../cluster/confirm-answers.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
 import { type Interrupt, onInterrupt } from '../interrupt.ts'
 import { openRun } from '../named-run.ts'
@@ -49,7 +51,8 @@ export function defineConfirm(command: Command): void {
     .option('--json', 'print the result as JSON')
     .addHelpText(
       'after',
-      '\nNeeds a JDK 17 or newer. Exit code 1: seen. 0: not seen, which refutes nothing. 2: unknown.\n',
+      '\nNeeds a JDK 17 or newer. Exit code 1: seen. 0: not seen, which refutes nothing. 2: unknown.\n' +
+        'For a token of `trial guarantees FILE`, the answers of real brokers are printed beside the simulated ones.\n',
     )
     .action((name: string, flags: ConfirmFlags) =>
       runAction(flags, async output => {
@@ -91,11 +94,15 @@ class Confirming {
     const { flags, output } = this
     if (flags.json === true) output.keepForData()
     const { reproduction, file, config } = await openRun(name, flags, output)
+    const given = flags.kafkaHome ?? process.env['TRIAL_KAFKA_HOME'] ?? config.run?.['kafkaHome']
+    const install = { home: given ? String(given) : undefined, note: (text: string) => output.note(text) }
+    if (reproduction.workload === probe) {
+      const options = { install, tries: this.tries, isJson: flags.json === true, signal: this.interrupt.signal }
+      return EXIT_CODES[await confirmAnswers(reproduction.plan, options, output)]
+    }
     const { wanted, obstacle } = await this.failureOf(reproduction)
     const subject = { reproduction, wanted, home: homeOf(reproduction.workload, file) }
     if (obstacle !== undefined) return this.tell(subject, { answer: 'unknown', reason: obstacle, tries: 0 })
-    const given = flags.kafkaHome ?? process.env['TRIAL_KAFKA_HOME'] ?? config.run?.['kafkaHome']
-    const install = { home: given ? String(given) : undefined, note: (text: string) => output.note(text) }
     // What is missing is asked for before anything slow.
     findKafka(install)
     if (flags.report) prepareOut(flags.out)

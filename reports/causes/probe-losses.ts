@@ -1,0 +1,39 @@
+/** Why a failure of a user's cluster has lost writes. Such a plan has one failure, so its faults tell. */
+import { type Cause, causeOf } from '../../checkers/catalogue/mistakes.ts'
+import { topicOfProbe } from '../../checkers/probe/partition-answers.ts'
+import { controllersOf, ensembleOf } from '../../src/config/cluster.ts'
+import type { FaultAction } from '../../src/nemesis/fault.ts'
+import type { FiredFault } from '../../src/nemesis/injected-faults.ts'
+import type { Plan } from '../../src/plan/plan.ts'
+
+const emptiesDisk = (action: FaultAction): boolean =>
+  action.kind === 'replace-disk' || (action.kind === 'restart' && action.emptiesDisk === true)
+
+const cutsPower = (action: FaultAction): boolean => 'machine' in action && action.machine
+
+/** @param ofSettings the causes in `acks` and in unclean elections */
+export function probeLossCauses(plan: Plan, fired: readonly FiredFault[], key: string, ofSettings: Cause[]): Cause[] {
+  const { cluster, faults, topics } = plan
+  const topic = topics.find(({ name }) => name === topicOfProbe(key))
+  const ids = topic?.replicas?.[Number(key.slice(topic.name.length + 1))]
+  if (topic === undefined || ids === undefined) return ofSettings
+  const hitBy = (does: (action: FaultAction) => boolean): string[] =>
+    fired.filter(({ id }) => faults.some(fault => fault.id === id && does(fault.action))).flatMap(({ hosts }) => hosts)
+  const [emptied, withoutPower] = [hitBy(emptiesDisk), hitBy(cutsPower)]
+  const replicas = cluster.servers.filter(({ nodeId }) => ids.includes(nodeId)).map(({ host }) => host)
+  const voters = [...controllersOf(cluster), ...ensembleOf(cluster)].map(({ host }) => host)
+  if (voters.length === 1 && emptied.includes(voters[0]!))
+    return [causeOf('metadata-lost', `${voters[0]} had the only copy of the metadata, and lost its disk.`, {})]
+  if (replicas.length === 1 && [...emptied, ...withoutPower].includes(replicas[0]!)) {
+    const text = `${replicas[0]} had the only replica of ${key}, and lost ${emptied.length > 0 ? 'its disk' : 'its unsynced writes'}.`
+    return [causeOf('too-few-copies', text, { minInsyncReplicas: 1, replicationFactor: 1 })]
+  }
+  if (replicas.every(host => withoutPower.includes(host))) {
+    const text = `All replicas of ${key} lost power together. Kafka acknowledges a write before it is on any disk.`
+    return [causeOf('replicas-fail-together', text, {})]
+  }
+  const last = replicas.findLast(host => emptied.includes(host))
+  if (ofSettings.length > 0 || last === undefined) return ofSettings
+  const text = `${last} was the last in-sync replica of ${key}. It returned with an empty disk, and became the leader.`
+  return [causeOf('last-replica-emptied', text, {})]
+}
