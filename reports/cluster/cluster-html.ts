@@ -17,6 +17,7 @@ import {
   clusterSentence,
   methodSentences,
   NO_ADVICE,
+  readLines,
   recordWords,
   writeWords,
 } from './cluster-words.ts'
@@ -133,9 +134,10 @@ function adviceHtml(report: ClusterReport): string {
   return `<section id="advice" class="block"><h2>${heading}</h2>${advice.map(changeHtml).join('\n')}</section>`
 }
 
-function readingHtml({ reading: { files, settings, assumed, ignored } }: ClusterReport): string {
+function readingHtml({ reading }: ClusterReport): string {
+  const { settings, assumed, ignored } = reading
   const entries: (readonly [string, string])[] = [
-    ...files.map(({ file, content }) => ['read', `${file}: ${content}`] as const),
+    ...readLines(reading).map(line => ['read', line] as const),
     ['settings', settings.map(({ name, value }) => `${name}=${value}`).join(', ')],
     ...assumed.map(({ text }) => ['assumed', text] as const),
     ['ignored', ignored.join(', ')],

@@ -36,6 +36,15 @@ export function writeWords(writes: TopicAnswer['writes']): AnswerWords {
 export const withDetail = ({ word, detail }: AnswerWords): string =>
   detail === undefined ? word : `${word}: ${detail}`
 
+/** A large cluster may have a file for each broker. */
+export const someFiles = (files: readonly string[]): string =>
+  files.length > 3 ? `${files[0]} and ${files.length - 1} other files` : listed(files)
+
+export const readLines = ({ files }: ClusterReport['reading']): string[] =>
+  [...groupBy(files, ({ content }) => content)].map(
+    ([content, own]) => `${someFiles(own.map(({ file }) => file))}: ${content}`,
+  )
+
 const INTERNAL: Readonly<Record<string, string>> = {
   [OFFSETS_TOPIC]: 'offset commits',
   [TRANSACTIONS_TOPIC]: 'transactions',
@@ -101,7 +110,9 @@ export function methodSentences({ metadata, failureMs, classes, reduced, servers
 
 function changedWords(answers: readonly ChangedAnswer[], { classes }: AnsweredCluster): string[] {
   const whose = (topics: readonly string[]): string => {
-    const names = topics.map(name => className(classes.find(one => one.name === name) ?? { name, topics: [name] }))
+    const names = classes
+      .filter(({ name }) => topics.includes(name))
+      .map(one => (one.topics.length > 1 ? `topics like ${one.name}` : className(one)))
     return classes.every(({ name }) => topics.includes(name)) ? '' : ` (${listed(names)})`
   }
   return [...groupBy(answers, ({ harm }) => harm)].map(([harm, own]) => {

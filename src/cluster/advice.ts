@@ -130,7 +130,7 @@ async function compare(before: ClusterTrials, after: ClusterTrials, kinds: reado
   for (const harm of HARMS) {
     for (const kind of kinds) {
       const [fixed, broken]: [string[], string[]] = [[], []]
-      for (const { name } of before.classes) {
+      for (const { name } of before.originalClasses) {
         const states = `${await worst(before, kind, name, harm)} ${await worst(after, kind, name, harm)}`
         if (states === 'bad good') fixed.push(name)
         if (states === 'good bad') broken.push(name)

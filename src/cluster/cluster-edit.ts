@@ -1,7 +1,8 @@
 /** A change of a cluster as data, so that the same change is both tried and printed. */
 import type { ClusterAdvice } from '../../reports/cluster/cluster-report.ts'
+import { someFiles } from '../../reports/cluster/cluster-words.ts'
 import { groupBy } from '../base/group-by.ts'
-import { count, listed } from '../base/words.ts'
+import { count } from '../base/words.ts'
 import type { DescribedCluster, DescribedServer, DescribedTopic } from '../config/described-cluster.ts'
 import { withSetting } from '../config/server-settings.ts'
 import { settingLines } from './files/setting-syntax.ts'
@@ -56,7 +57,7 @@ function editedTopic(topic: DescribedTopic, { configs, replicas }: TopicEdit): D
 /** Equal edits of several topics are written for the first of them. */
 export function editLines({ sources }: DescribedCluster, edit: ClusterEdit): ClusterAdvice['edits'] {
   const { brokers = {}, acks, topics = {}, servers } = edit
-  const filesOf = (of: keyof typeof sources, otherwise: string): string => listed(sources[of]?.files ?? [otherwise])
+  const filesOf = (of: keyof typeof sources, otherwise: string): string => someFiles(sources[of]?.files ?? [otherwise])
   const ofTopics = [...groupBy(Object.entries(topics), ([, own]) => JSON.stringify(own)).values()].map(equal => {
     const [name, { configs = {}, replicas }] = equal[0]!
     const isResource = sources.topics?.format === 'strimzi'

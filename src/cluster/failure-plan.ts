@@ -2,7 +2,7 @@
  * Writes the plan that tries one failure. It has all voters, one partition for each way in which the failure can hit a
  * class, and in a large cluster only the brokers of these partitions.
  */
-import { probe } from '../../workloads/probe/probe.ts'
+import { PATIENCE_US, probe } from '../../workloads/probe/probe.ts'
 import { rootOf } from '../base/seeded-random.ts'
 import { msToUs, US_PER_SECOND } from '../base/time.ts'
 import { DEFAULT_PRODUCER_CONFIG } from '../config/client.ts'
@@ -81,7 +81,12 @@ export function planOf(
     fsync: { kind: 'constant', minUs: 500, maxUs: 500 },
     interleaving: { kind: 'off', probability: 0.05, depth: 3 },
     choices: { mode: 'drawn', delay: 0, delayMaxUs: 0, break: 0, tornWrite: 0, losesUnsynced: true },
-    timing: { startUs: 0, chaosUs: endUs + 60 * US_PER_SECOND, settleUs: msToUs(settleMs), endsWhenIdle: true },
+    timing: {
+      startUs: 0,
+      chaosUs: endUs + 60 * US_PER_SECOND,
+      settleUs: Math.max(4 * PATIENCE_US, msToUs(settleMs)),
+      endsWhenIdle: true,
+    },
     defects: [],
     mends: [],
     wire: 'objects',

@@ -90,7 +90,12 @@ export class FailureList {
     const chosen = this.distinct.get(hits)!
     return chosen.map(({ failing }) => {
       const [first, second = first] = failing.flat()
-      return { kind, failing, label: chosen.length === 1 ? general : label(first!.name, second!.name) }
+      const crashing = kind === 'maintenance-crash' ? [this.brokers.filter(broker => broker !== first)] : []
+      return {
+        kind,
+        failing: [...failing, ...crashing],
+        label: chosen.length === 1 ? general : label(first!.name, second!.name),
+      }
     })
   }
 

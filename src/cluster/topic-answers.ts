@@ -65,17 +65,13 @@ function writesOf(
   plan: Plan,
   result: TrialResult,
 ): TopicAnswer['writes'] {
-  const stops = names.map(partition => stopOf(history, partition))
-  const partition = stops.findIndex(stop => stop !== undefined)
-  if (partition >= 0) {
-    const reason = whyStopped(
-      plan,
-      result.faults,
-      names[partition]!,
-      stops[partition]!.lasting.map(({ id }) => id),
-    )
-    return { outcome: 'stop', partition, reason: reason.text }
-  }
+  const stops = names.flatMap((key, partition) => {
+    const lasting = stopOf(history, key)?.lasting.map(({ id }) => id)
+    return lasting === undefined ? [] : [{ partition, ...whyStopped(plan, result.faults, key, lasting) }]
+  })
+  // That reason is the one that remains when no other applies.
+  const stop = stops.find(({ code }) => code !== 'no-in-sync-replica') ?? stops[0]
+  if (stop !== undefined) return { outcome: 'stop', partition: stop.partition, reason: stop.text }
   if (history.topics[topicOfProbe(names[0]!)] === 'offline')
     return { outcome: 'stop', partition: 0, reason: 'a partition has no leader even after the failure' }
   const attempts = names.map(name => history.writes.get(name)!)

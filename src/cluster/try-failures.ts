@@ -29,6 +29,8 @@ export class ClusterTrials {
   readonly cluster: DescribedCluster
   /** The classes that the cluster can have. */
   readonly classes: readonly TopicClass[]
+  /** Those of the user's cluster, before any change. Reports know topics by these. */
+  readonly originalClasses: readonly TopicClass[]
   /** Internal topics with more replicas than there are brokers, each with a sentence that says so. */
   readonly impossible: ReadonlyMap<string, string>
   private readonly options: ClusterTrialOptions
@@ -36,7 +38,7 @@ export class ClusterTrials {
   private readonly list: FailureList
   private readonly tried = new Map<FailureKind, readonly TriedFailure[]>()
 
-  constructor(cluster: DescribedCluster, options: ClusterTrialOptions) {
+  constructor(cluster: DescribedCluster, options: ClusterTrialOptions, originalClasses?: readonly TopicClass[]) {
     const brokers = brokersIn(cluster)
     const all = classesOf(cluster)
     const tooLarge = all.filter(({ replicationFactor }) => replicationFactor > brokers.length)
@@ -45,6 +47,7 @@ export class ClusterTrials {
     this.cluster = cluster
     this.options = options
     this.classes = all.filter(one => !tooLarge.includes(one))
+    this.originalClasses = originalClasses ?? this.classes
     this.impossible = new Map(tooLarge.map(one => [one.name, why(one)]))
     this.exposed = this.classes.map(one => new ExposedPartitions(one, brokers))
     this.list = new FailureList(cluster, this.exposed)
@@ -52,7 +55,7 @@ export class ClusterTrials {
 
   /** The same trials on a changed cluster. */
   on(cluster: DescribedCluster): ClusterTrials {
-    return new ClusterTrials(cluster, this.options)
+    return new ClusterTrials(cluster, this.options, this.originalClasses)
   }
 
   /** Each kind runs only once. */

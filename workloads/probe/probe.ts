@@ -5,6 +5,7 @@
 import type { TopicState } from '../../checkers/probe/probe-history.ts'
 import { InvariantError } from '../../src/base/assert.ts'
 import type { Task } from '../../src/base/task.ts'
+import { US_PER_SECOND } from '../../src/base/time.ts'
 import { DEFAULT_ADMIN_CONFIG } from '../../src/config/client.ts'
 import { isInternalTopic, OFFSETS_TOPIC } from '../../src/config/described-cluster.ts'
 import type { TopicSpec } from '../../src/config/workload.ts'
@@ -14,6 +15,9 @@ import { drainTopics } from '../clients/drain.ts'
 import { plainName } from '../clients/records.ts'
 import type { ClientRecorder, DrainContext, DrainResult, Workload } from '../contract.ts'
 import { fence, fetchOffset, PROBED_GROUPS, runProbe } from './probe-client.ts'
+
+/** The plans of this workload give the final read at least twice as long. */
+export const PATIENCE_US = 90 * US_PER_SECOND
 
 export const probe: Workload = {
   name: 'cluster-probe',
@@ -30,11 +34,9 @@ export const probe: Workload = {
 function* drain(context: DrainContext): Task<DrainResult> {
   const { env, topics, bootstrapServers } = context
   const admin = new Admin(env, { ...DEFAULT_ADMIN_CONFIG, clientId: 'drain', bootstrapServers })
-  let cluster = yield* admin.describeCluster()
-  while (!cluster.ok) cluster = yield* admin.describeCluster()
-  const states = new Map<string, TopicState>()
+  const states = yield* awaitLeaders(context, admin)
   for (const topic of topics) {
-    const state = stateOf(cluster.value.topics.find(({ name }) => name === topic.name))
+    const state = states.get(topic.name)!
     const isStuck = state === 'read' && isInternalTopic(topic.name) && !(yield* readCoordinators(context, admin, topic))
     states.set(topic.name, isStuck ? 'offline' : state)
   }
@@ -44,6 +46,20 @@ function* drain(context: DrainContext): Task<DrainResult> {
   const read = yield* drainTopics({ ...context, topics: readable, clients: [] }, plainName)
   context.recorder.invoke('read-topics', null, { drain: true }).ok(Object.fromEntries(states))
   return { ...read, complete: ![...states.values()].includes('offline') }
+}
+
+/** A broker that has just started may know no topics and no leaders yet, so only their lasting absence counts. */
+function* awaitLeaders({ env, topics }: DrainContext, admin: Admin): Task<Map<string, TopicState>> {
+  const deadline = env.now() + PATIENCE_US
+  for (;;) {
+    const cluster = yield* admin.describeCluster()
+    if (cluster.ok) {
+      const described = new Map(cluster.value.topics.map(topic => [topic.name, topic]))
+      const states = new Map(topics.map(({ name }) => [name, stateOf(described.get(name))]))
+      if (env.now() >= deadline || [...states.values()].every(state => state === 'read')) return states
+    }
+    yield* env.sleep(US_PER_SECOND).wait()
+  }
 }
 
 function stateOf(topic: TopicDescription | undefined): TopicState {

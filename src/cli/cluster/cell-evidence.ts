@@ -5,6 +5,7 @@ import type { CellEvidence, TopicAnswer } from '../../../reports/cluster/cluster
 import { probe } from '../../../workloads/probe/probe.ts'
 import { describeRun } from '../../artifacts/failure-report.ts'
 import { prepareReport } from '../../artifacts/write-artifacts.ts'
+import { partitionName } from '../../base/partition-name.ts'
 import { type FailurePlan, onlyTopic } from '../../cluster/failure-plan.ts'
 import { findingOfHarm } from '../../cluster/topic-answers.ts'
 import type { Plan } from '../../plan/plan.ts'
@@ -42,7 +43,8 @@ export class CellReports {
       const trace = new ColumnarTrace()
       const result = await runAttributed(plan, probe, { trace, checkers: ['black-box'] })
       const own = result.findings.filter(({ key }) => key !== undefined && topicOfProbe(key) === topic)
-      const finding = findingOfHarm(own, harm.outcome)
+      const ofPartition = own.filter(({ key }) => key === partitionName(topic, harm.partition))
+      const finding = findingOfHarm(ofPartition, harm.outcome) ?? findingOfHarm(own, harm.outcome)
       if (finding === undefined && plan !== whole) continue
       const token = wholeToken(plan, result.digests, finding)
       if (this.out === undefined) return { token, report: null, example }

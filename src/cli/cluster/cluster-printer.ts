@@ -11,6 +11,7 @@ import {
   clusterSentence,
   methodSentences,
   NO_ADVICE,
+  readLines,
   recordWords,
   writeWords,
 } from '../../../reports/cluster/cluster-words.ts'
@@ -38,9 +39,9 @@ export class ClusterPrinter {
 
   answers(report: AnsweredCluster): void {
     const { output } = this
-    const { files, settings, assumed, ignored } = report.reading
+    const { settings, assumed, ignored } = report.reading
     output.line(output.style('bold', CLUSTER_TITLE))
-    for (const { file, content } of files) this.labelled('read', `${file}: ${content}`)
+    for (const line of readLines(report.reading)) this.labelled('read', line)
     this.labelled('cluster', clusterSentence(report))
     if (settings.length > 0) this.labelled('settings', settings.map(({ name, value }) => `${name}=${value}`).join(', '))
     for (const { text } of assumed) this.labelled('assumed', text)
