@@ -41,7 +41,7 @@ const keyOf = (name: string): ConfigKey =>
 const isNever = (name: string, text: string): boolean =>
   name.startsWith('log.flush.') && Number(text) >= Number.MAX_SAFE_INTEGER
 
-export function defaultOf(name: string, release: string | undefined): string {
+function defaultOf(name: string, release: string | undefined): string {
   const [before, text] = OLDER_DEFAULTS[name] ?? []
   return before !== undefined && isBefore(release, before) ? text! : (keyOf(name).standard ?? '9223372036854775807')
 }

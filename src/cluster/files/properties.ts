@@ -1,6 +1,6 @@
 /** Reads a file of Java properties, and tells from its names whether it is for a server, ZooKeeper or a client. */
-import { Properties } from 'properties-file/parser'
 import type { FoundParts } from './found.ts'
+import { propertiesParser } from './parsers.ts'
 import { errorAt, placed, type PlacedValue, type PlacedValues } from './places.ts'
 import { producerSettingOf } from './producer.ts'
 import { lineAt } from './read-text.ts'
@@ -25,6 +25,7 @@ export function parseProperties(file: string, text: string, found: FoundParts): 
     const match = pattern.exec(text)
     if (match !== null) throw errorAt({ file, line: lineAt(text, match.index) }, cause, hint)
   }
+  const { Properties } = propertiesParser()
   const settings = new Map<string, PlacedValue>()
   for (const { key, value, separatorChar, startingLineNumber: line } of new Properties(text).getProperties()) {
     const isUsed =

@@ -10,7 +10,7 @@ import { errorAt, invalidValue, placeText, textOf } from './places.ts'
 import { isReference } from './provided-values.ts'
 import { meantName, noteIneffective, TOPIC_SETTINGS } from './setting-names.ts'
 
-export const isInternal = (name: string): boolean => name === OFFSETS_TOPIC || name === TRANSACTIONS_TOPIC
+const isInternal = (name: string): boolean => name === OFFSETS_TOPIC || name === TRANSACTIONS_TOPIC
 
 function configsOf({ name: topic, configs }: FoundTopic, found: FoundParts): Record<string, string> {
   const used: Record<string, string> = {}

@@ -1,5 +1,6 @@
 /** Parses YAML into values that know their line. Anchors and merge keys are resolved, and scalars stay as written. */
-import { isAlias, isMap, isScalar, isSeq, LineCounter, parseAllDocuments, type YAMLError, type YAMLMap } from 'yaml'
+import type { YAMLError, YAMLMap } from 'yaml'
+import { yamlParser } from './parsers.ts'
 import { errorAt, type FilePlace, type PlacedValue } from './places.ts'
 import { lineAt } from './read-text.ts'
 
@@ -29,7 +30,7 @@ const CAUSES: Readonly<Partial<Record<YAMLError['code'], string>>> = {
 /** An action of a template where a key or a value would begin. Within a text, as in an alert rule, it is harmless. */
 const TEMPLATE_ACTION = /^[ \t]*(?:- +)?(?:[\w./"-]+: +)?\{[{%]/m
 
-export function templateError(file: string, text: string): Error | undefined {
+function templateError(file: string, text: string): Error | undefined {
   const found = TEMPLATE_ACTION.exec(text)
   if (found === null) return undefined
   const place = { file, line: lineAt(text, found.index) }
@@ -38,6 +39,7 @@ export function templateError(file: string, text: string): Error | undefined {
 
 /** The documents that are not empty. */
 export function parseYamlNodes(file: string, text: string): readonly YamlNode[] {
+  const { LineCounter, parseAllDocuments } = yamlParser()
   const lineCounter = new LineCounter()
   const placeAt = (offset: number): FilePlace => ({ file, line: lineCounter.linePos(offset).line })
   const options = { lineCounter, uniqueKeys: false, prettyErrors: false, logLevel: 'silent' } as const
@@ -62,6 +64,7 @@ class Converter {
   }
 
   convert(node: unknown, outer: FilePlace): YamlNode {
+    const { isAlias, isMap, isScalar, isSeq } = yamlParser()
     if (!isAlias(node) && !isScalar(node) && !isSeq(node) && !isMap(node)) return { place: outer }
     const place = this.placeAt(node.range?.[0] ?? 0)
     if (isAlias(node)) {

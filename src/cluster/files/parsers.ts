@@ -1,0 +1,11 @@
+/** Loads a parser when the first file needs it. Every definition imports the readers, but few have a `cluster`. */
+import { createRequire } from 'node:module'
+import type * as PropertiesParser from 'properties-file/parser'
+import type * as Yaml from 'yaml'
+
+let yaml: typeof Yaml | undefined
+
+export const yamlParser = (): typeof Yaml => (yaml ??= createRequire(import.meta.url)('yaml') as typeof Yaml)
+
+export const propertiesParser = (): typeof PropertiesParser =>
+  createRequire(import.meta.url)('properties-file/parser') as typeof PropertiesParser
