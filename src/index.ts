@@ -38,6 +38,8 @@ export { fromResponse } from './service/input/response-references.ts'
 export { uuidOf } from './service/feeds/uuid-of.ts'
 export { defineWorkload } from '../workloads/user/define-workload.ts'
 export type { WorkloadDefinition } from '../workloads/user/define-workload.ts'
+export type { ClusterDefinition } from '../workloads/user/given-cluster.ts'
+export type { ClusterFacts } from './config/described-cluster.ts'
 export type {
   FinishedTrial,
   JudgedTrial,

@@ -72,7 +72,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   plan: ['base', 'config', 'kafka/protocol', 'trace', 'nemesis'],
   checkers: [...GROUND, 'history'],
   'kafka/wire': [...GROUND, 'kafka/client', 'history'],
-  workloads: [...GROUND, 'kafka/client', 'history', 'checkers'],
+  workloads: [...GROUND, 'kafka/client', 'history', 'checkers', 'cluster/files'],
   'service/databases/sqlite': ['base', 'env'],
   // Definition, traffic and verdict import neither a runtime nor PostgreSQL. Only `service/workload` chooses a runtime.
   service: [...SERVICE_GROUND, 'service/databases/sqlite'],

@@ -42,7 +42,8 @@ export async function createTrialRunner(
   const { witnesses } = options
   const { isInterrupted, onProgress } = host
   // As long as virtual time advances, the servers append to the metadata log, or at least fetch from each other.
-  const pulse = metadataOf(options.generate) === 'kraft' ? 'raft-append' : 'request-sent'
+  const modes = [metadataOf(options.generate), ...workloads.map(({ given }) => given?.cluster?.metadata)]
+  const pulse = modes.includes('zookeeper') ? 'request-sent' : 'raft-append'
   const judge: JudgeOptions = {
     shrinkBudget: options.shrinkBudget,
     keepsServers: options.generate.small !== undefined,

@@ -88,13 +88,17 @@ export interface ClusterReading {
 
 /** What the files may lack. The flags of `trial guarantees` have these names. */
 export interface ClusterFacts {
+  /** The number of brokers, where one file stands for several. */
   readonly brokers?: number
+  /** The number of controllers, or of ZooKeeper servers. */
   readonly controllers?: number
   /** The servers are spread evenly over so many racks. */
   readonly zones?: number
   /** The rack of a server, by its name, host name or node id. */
   readonly racks?: Readonly<Record<string, string>>
+  /** The release of Apache Kafka, such as `3.9`. */
   readonly release?: string
+  /** Where the cluster keeps its metadata. */
   readonly metadata?: MetadataMode
   /** Settings of brokers or producers under Kafka's names. They win over the files. */
   readonly set?: Readonly<Record<string, string>>

@@ -1,5 +1,7 @@
 /** The settings that a user's definition gives. No generated value, fault or shrinking step may replace them. */
-import type { ServerConfig } from './cluster.ts'
+import type { ProducerConfig } from './client.ts'
+import type { MetadataMode, ServerConfig, ServerSpec } from './cluster.ts'
+import type { DescribedTopic } from './described-cluster.ts'
 import { fieldOfSetting } from './server-settings.ts'
 import { TOPIC_CONFIGS } from './topic.ts'
 import type { TopicSpec } from './workload.ts'
@@ -11,7 +13,20 @@ const FACTORS = [
   'transactionStateLogReplicationFactor',
 ] as const
 
+/** What every trial keeps of the `cluster` of a definition. */
+export interface GivenCluster {
+  readonly metadata: MetadataMode
+  readonly servers: readonly ServerSpec[]
+  /** The settings that decide durability, also those that have their default. No timeouts. */
+  readonly server: Partial<ServerConfig>
+  readonly topics: readonly DescribedTopic[]
+  /** Of the reference producers. Empty: no file describes a producer. */
+  readonly producer: Partial<ProducerConfig>
+}
+
 export interface GivenSettings {
+  /** Its settings are also in the fields below. */
+  readonly cluster?: GivenCluster | undefined
   readonly server?: Partial<ServerConfig>
   readonly topics?: readonly (Pick<TopicSpec, 'name'> & Partial<Pick<TopicSpec, 'replicationFactor' | 'configs'>>)[]
   /** The settings of clients, by host. */
@@ -50,6 +65,7 @@ export const brokersNeeded = (given: GivenSettings | undefined, requested = 0): 
 
 /** Says which given values cannot be used. */
 export function settingWarnings(given: GivenSettings | undefined, requested: number): readonly string[] {
+  if (given?.cluster !== undefined) return given.warnings ?? []
   const [wanted, brokers] = [mostReplicas(given), brokersNeeded(given, requested)]
   const tooFew =
     `a replication factor or min.insync.replicas asks for ${wanted} brokers, but the cluster has ${brokers}, ` +

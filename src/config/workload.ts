@@ -8,6 +8,7 @@ import type { AdminConfig, CommonClientConfig, ConsumerConfig, ProducerConfig, S
 import type { ServerConfig, ServerSpec } from './cluster.ts'
 import type { BrokenKind, Feeding } from './feeding.ts'
 import type { StoredInput } from './input.ts'
+import type { GivenCluster } from './given-settings.ts'
 
 export interface TopicSpec {
   readonly name: string
@@ -211,6 +212,8 @@ export interface PinnedClientConfig {
 
 /** Input for a workload that draws its part of a plan. */
 export interface WorkloadShape {
+  /** The `cluster` of a user's definition. */
+  readonly cluster?: GivenCluster | undefined
   readonly brokers: readonly ServerSpec[]
   readonly replicationFactor: number
   readonly minInsyncReplicas: number

@@ -14,6 +14,7 @@ import { checkDraft } from './draft-problems.ts'
 import { drawShares } from './scenarios/groups/shares.ts'
 import { checkFamilies, type GenerateOptions, type PinnedConfig, PROFILES } from './generate-options.ts'
 import { checkMetadata, metadataOf, pinnedIn } from './metadata-mode.ts'
+import { featuresOnCluster, onGivenCluster, optionsOnCluster } from './on-given-cluster.ts'
 import { inProportion, timeScaleOf } from './proportions.ts'
 import { drawOne, rootOf } from './seed-random.ts'
 import { allowsTypical, typicalCluster, typicalFeatures } from './service/typical-cluster.ts'
@@ -53,28 +54,26 @@ export interface PlanBasis {
 /** @throws TrialError('config') when the options contradict each other, or the workload draws what Kafka rejects */
 export function drawBasis(
   seed: string,
-  options: GenerateOptions,
+  asked: GenerateOptions,
   workload: WorkloadGenerator,
   random: Random,
 ): PlanBasis {
-  const mode = metadataOf(options)
-  const pinned = pinnedIn(mode, PROFILES[options.profile])
+  const { given = {} } = workload
+  const options = given.cluster === undefined ? asked : optionsOnCluster(asked, workload.name, given.cluster)
+  const pinned = pinnedOf(options, given)
   checkMetadata({ ...options, mends: [] }, [workload])
   checkBrokerCount(options, pinned)
-  const { given = {} } = workload
   checkFamilies(options, workload)
   const isTypical = workload.isService === true && allowsTypical(options)
   const drawn = drawOne(isTypical ? typicalFeatures(options) : swarm(workload.name, options, pinned), random)
-  const { uncleanLeaderElectionEnable: unclean = drawn.unclean } = given.server ?? {}
-  const fitted = { ...drawn, unclean, brokers: Math.max(drawn.brokers, brokersNeeded(given, options.brokers)) }
-  const features = mode === 'kraft' ? fitted : withZooKeeper(fitted, seed, isTypical || options.small !== undefined)
+  const features = fitFeatures(drawn, { seed, options, given, isTypical })
   const replication = replicationOf(features, pinned, given)
   // The settings of share groups have a random stream of their own, so that the rest of a plan does not depend on them.
   const share = drawShares(rootOf(`${seed}/shares`).random, {
     brokers: features.brokers,
     scaled: ms => scaledMs(features, ms),
   })
-  const scaled = clusterOf(features, replication, share)
+  const scaled = onGivenCluster(clusterOf(features, replication, share), given.cluster)
   const shortened = isTypical ? typicalCluster(scaled) : scaled
   const { cluster = shortened } = options.inProportion
     ? inProportion({ cluster: shortened, topics: [], clients: [] })
@@ -83,6 +82,7 @@ export function drawBasis(
     ? Math.round(timeScaleOf(cluster) * DEFAULT_PRODUCER_CONFIG.requestTimeoutMs)
     : scaledMs(features, 700)
   const shape: WorkloadShape = {
+    ...(given.cluster && { cluster: given.cluster }),
     brokers: brokersOf(cluster),
     replicationFactor: replication.factor,
     minInsyncReplicas: replication.minIsr,
@@ -110,6 +110,21 @@ export function drawBasis(
     draft,
     coordinators,
   }
+}
+
+function pinnedOf(options: GenerateOptions, { cluster }: GivenSettings): PinnedConfig {
+  const pinned = pinnedIn(metadataOf(options), PROFILES[options.profile])
+  if (cluster === undefined) return pinned
+  return { ...pinned, transactionVersion: cluster.server.transactionVersion === 2 ? 2 : 1 }
+}
+
+function fitFeatures(drawn: Swarm, basis: Pick<PlanBasis, 'seed' | 'options' | 'given' | 'isTypical'>): Swarm {
+  const { seed, options, given, isTypical } = basis
+  const { uncleanLeaderElectionEnable: unclean = drawn.unclean } = given.server ?? {}
+  const fitted = { ...drawn, unclean, brokers: Math.max(drawn.brokers, brokersNeeded(given, options.brokers)) }
+  const isPlain = isTypical || options.small !== undefined
+  const features = metadataOf(options) === 'kraft' ? fitted : withZooKeeper(fitted, seed, isPlain)
+  return given.cluster === undefined ? features : featuresOnCluster(features, given.cluster)
 }
 
 function checkBrokerCount({ brokers }: GenerateOptions, { replicationFactor = 1 }: PinnedConfig): void {

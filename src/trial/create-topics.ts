@@ -4,6 +4,7 @@ import { Future, type Task } from '../base/task.ts'
 import { US_PER_MS } from '../base/time.ts'
 import { Admin } from '../kafka/client/admin.ts'
 import { DEFAULT_ADMIN_CONFIG } from '../config/client.ts'
+import { brokersOf } from '../config/cluster.ts'
 import type { TopicSpec } from '../config/workload.ts'
 import type { Env } from '../env/env.ts'
 import type { Plan } from '../plan/plan.ts'
@@ -85,8 +86,10 @@ function* configure(env: Env, admin: Admin, { name, configs }: TopicSpec): Task<
 /** Creates the offsets topic, and waits until each broker has the topics in its metadata and replicates them. */
 function* warmUp(env: Env, admin: Admin, { cluster, served }: Plan): Task<void> {
   yield* admin.groups.listOffsets('setup')
+  // A user's cluster may have too few brokers for the transaction topic.
+  const hasTransactions = cluster.server.transactionStateLogReplicationFactor <= brokersOf(cluster).length
   // Real clients wait for seconds when a coordinator is not available.
-  if (served !== undefined) yield* admin.transactions.describe(['setup'])
+  if (served !== undefined && hasTransactions) yield* admin.transactions.describe(['setup'])
   // Its refreshes of the metadata would be a tenth of all requests. Other plans keep them, and with them their digests.
   admin.close()
   // A follower adds a partition only after its current fetch.

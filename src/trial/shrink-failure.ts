@@ -232,8 +232,9 @@ class ShrinkAttempt {
 
   private removeElements(plan: Plan, budget: number): Promise<Shrunk> {
     const { onProgress, isInterrupted } = this.options
+    const { given } = this.failed.workload
     // With fewer brokers, topics would have fewer replicas than the user has given.
-    const needed = brokersOf(plan.cluster).slice(0, brokersNeeded(this.failed.workload.given))
+    const needed = given?.cluster?.servers ?? brokersOf(plan.cluster).slice(0, brokersNeeded(given))
     let counted = this.executions
     const options: ShrinkOptions = {
       // One execution is left for the final run.
@@ -244,6 +245,7 @@ class ShrinkAttempt {
       ...(this.failed.workload.isService === true ? { fewFaults: FEW_FAULTS_OF_SERVICE } : {}),
       keeps: element =>
         (this.sameFailure !== undefined && isNeededByScripts(element)) ||
+        (element.kind === 'partition' && given?.cluster?.topics.some(({ name }) => name === element.topic) === true) ||
         (element.kind === 'server' &&
           (this.options.keepsServers === true || needed.some(({ host }) => host === element.host))),
       // `shrink` counts one execution for each `fails`; SameFailure may have added runs without faults.

@@ -11,14 +11,14 @@ import type { Task } from '../../src/base/task.ts'
 import { TrialError } from '../../src/base/trial-error.ts'
 import type { ProducerConfig } from '../../src/config/client.ts'
 import type { OperationDraft, WorkloadDraft, WorkloadShape } from '../../src/config/workload.ts'
-import { limitReplicas } from '../../src/config/given-settings.ts'
+import { type GivenSettings, limitReplicas } from '../../src/config/given-settings.ts'
 import { givenOnly } from '../../src/config/client-problems.ts'
 import { runClient } from '../clients/client-script.ts'
 import { UNUSED_FACTOR } from './scripts/topic-changes.ts'
 import { SqlDatabase } from '../clients/sql-database.ts'
 import type { ClientContext, UserCode, Workload } from '../contract.ts'
 import { type BrokerConfig, serverConfigOf } from './scripts/broker-config.ts'
-import { checkDefinition } from './scripts/definition-problems.ts'
+import { checkDefinition, type Refuse } from './scripts/definition-problems.ts'
 import { DRAINED_LOG, judgeFindings, SQL_DATABASE, type UserCheck } from './scripts/finished-trial.ts'
 import {
   drainForUser,
@@ -26,9 +26,11 @@ import {
   feederHosts,
   feederLabels,
   feederSpec,
+  topicOnCluster,
   type UserTopic,
   userTopicSpec,
 } from './fed-topics.ts'
+import { type ClusterDefinition, givenClusterOf } from './given-cluster.ts'
 import { runScript, type Script, type ScriptSurroundings } from './scripts/run-script.ts'
 import { SCRIPT_ACTIVITY } from './scripts/script-activity.ts'
 import { callingFolder } from './scripts/user-place.ts'
@@ -63,6 +65,13 @@ export interface WorkloadDefinition {
    * few virtual seconds, so minutes and hours may be fractions.
    */
   readonly brokerConfig?: BrokerConfig
+  /**
+   * The files of your own cluster: properties, compose files, Strimzi resources, or the output of
+   * `kafka-topics --describe`. Every trial then has its servers, replication, elections and topics, and reference
+   * producers have its `acks`. Timeouts stay shortened.
+   * @default a generated cluster
+   */
+  readonly cluster?: readonly string[] | ClusterDefinition
   /**
    * Number of reference producers that write to the topics.
    * @default 2
@@ -148,15 +157,14 @@ export function defineWorkload(definition: WorkloadDefinition): Workload {
   checkDefinition(definition)
   const { name } = definition
   const surroundings = { feeders: feedersOf(definition), folder: callingFolder() }
+  const given = givenOf(definition, surroundings.folder)
+  // Workers on other machines compare definitions, and so also what the files of the cluster say.
+  const withCluster = { ...definition, described: given.cluster }
   return {
     name,
-    definition,
+    definition: given.cluster === undefined ? definition : withCluster,
     describes: definition.describes ?? 'a workload of your own',
-    given: {
-      server: serverConfigOf(definition.brokerConfig),
-      topics: topicsOf(definition),
-      clients: Object.fromEntries(surroundings.feeders.map(host => [host, givenOnly(definition.producerConfig ?? {})])),
-    },
+    given,
     draw: shape => draw(definition, shape),
     input: workloadInput(definition),
     client: context =>
@@ -181,6 +189,21 @@ export function defineWorkload(definition: WorkloadDefinition): Workload {
   }
 }
 
+function givenOf(definition: WorkloadDefinition, folder: string): GivenSettings {
+  const [server, producer] = [serverConfigOf(definition.brokerConfig), givenOnly(definition.producerConfig ?? {})]
+  const topics = topicsOf(definition)
+  const refuse: Refuse = (what, hint) => {
+    throw new TrialError('config', `workload '${definition.name}' ${what}`, hint)
+  }
+  const { cluster, warnings } = givenClusterOf(definition.cluster, folder, { topics, server, producer }, refuse)
+  return {
+    ...(cluster && { cluster, warnings }),
+    server: { ...cluster?.server, ...server },
+    topics: topics.map(topic => topicOnCluster(topic, cluster)),
+    clients: Object.fromEntries(feedersOf(definition).map(host => [host, { ...cluster?.producer, ...producer }])),
+  }
+}
+
 const feedersOf = (definition: WorkloadDefinition): string[] => feederHosts(definition.producers ?? 2)
 
 /** Each script has one host, so its name is enough. */
@@ -195,7 +218,10 @@ function hostLabelsOf(definition: WorkloadDefinition): UserCode['hosts'] {
 const DEFAULT_TOPICS: readonly UserTopic[] = [{ name: 'events' }]
 
 /** As in Kafka, a topic that gives no number of partitions or replicas gets the default of the brokers. */
-function topicsOf({ topics = DEFAULT_TOPICS, writes = [], brokerConfig }: WorkloadDefinition): readonly UserTopic[] {
+function topicsOf(definition: WorkloadDefinition): readonly UserTopic[] {
+  const { topics = DEFAULT_TOPICS, writes = [], brokerConfig, cluster } = definition
+  // `topicOnCluster` fills these in, because the files may declare the topic.
+  if (cluster !== undefined) return [...topics, ...writes]
   const { numPartitions: partitions, defaultReplicationFactor: replicationFactor } = serverConfigOf(brokerConfig)
   const defaults = { ...(partitions && { partitions }), ...(replicationFactor && { replicationFactor }) }
   return [...topics, ...writes].map(topic => ({ ...defaults, ...givenOnly(topic) }))

@@ -8,6 +8,7 @@ import type { Task } from '../../src/base/task.ts'
 import type { ConsumerRecord } from '../../src/kafka/client/completed-fetch.ts'
 import { DEFAULT_PRODUCER_CONFIG, type ProducerConfig } from '../../src/config/client.ts'
 import { givenOnly, isIdempotent, producerConfigOf } from '../../src/config/client-problems.ts'
+import type { GivenCluster } from '../../src/config/given-settings.ts'
 import type { ClientSpec, OperationDraft, TopicSpec, WorkloadShape } from '../../src/config/workload.ts'
 import type { DrainContext, DrainResult, UserCode } from '../contract.ts'
 import { drainTopics, type IsolationLevel } from '../clients/drain.ts'
@@ -24,7 +25,7 @@ export interface UserTopic {
   readonly partitions?: number
   /**
    * The number of replicas, from 1 to 9.
-   * @default `default.replication.factor` of `brokerConfig`, or else what the trial generates
+   * @default what `cluster` says, or `default.replication.factor` of `brokerConfig`, or else what the trial generates
    */
   readonly replicationFactor?: number
   /** Settings of the topic under Kafka's names: `{ 'cleanup.policy': 'compact' }`. */
@@ -39,8 +40,25 @@ export const feederHosts = (count: number): string[] => Array.from({ length: cou
 export const feederLabels = (count: number): UserCode['hosts'] =>
   Object.fromEntries(feederHosts(count).map((host, index) => [host, { label: `feeder-${index + 1}` }]))
 
+/** What the definition leaves out is as the files of its cluster declare the topic, or else the brokers' default. */
+export function topicOnCluster(
+  topic: UserTopic,
+  cluster: GivenCluster | undefined,
+): UserTopic & Pick<TopicSpec, 'replicas'> {
+  if (cluster === undefined) return topic
+  const { numPartitions: partitions, defaultReplicationFactor: replicationFactor, minInsyncReplicas } = cluster.server
+  const declared = cluster.topics.find(({ name }) => name === topic.name)
+  return {
+    ...(partitions && { partitions }),
+    ...(replicationFactor && { replicationFactor }),
+    ...declared,
+    ...givenOnly(topic),
+    configs: { 'min.insync.replicas': String(minInsyncReplicas), ...declared?.configs, ...topic.configs },
+  }
+}
+
 export function userTopicSpec(shape: WorkloadShape, topic: UserTopic): TopicSpec {
-  const { name, partitions = 3, replicationFactor, configs } = topic
+  const { name, partitions = 3, replicationFactor, configs, replicas } = topicOnCluster(topic, shape.cluster)
   const generated = Math.min(shape.minInsyncReplicas, replicationFactor ?? Infinity)
   const minInsyncReplicas = Number(configs?.['min.insync.replicas'] ?? generated)
   return {
@@ -57,11 +75,12 @@ export function userTopicSpec(shape: WorkloadShape, topic: UserTopic): TopicSpec
       ...configs,
       'min.insync.replicas': String(minInsyncReplicas),
     },
+    ...(shape.cluster && replicas && { replicas }),
   }
 }
 
 export function feederSpec(shape: WorkloadShape, host: string, given: Partial<ProducerConfig> = {}): ClientSpec {
-  const config = givenOnly(given)
+  const config = { ...shape.cluster?.producer, ...givenOnly(given) }
   const { deliveryTimeoutMs } = producerConfigOf({ ...DEFAULT_PRODUCER_CONFIG, ...shape.clientTimeouts }, config)
   return {
     host,

@@ -4,7 +4,7 @@
  * only failures are detected faster than in production, so that a failover fits into the fault phase.
  */
 import fc, { type Arbitrary } from 'fast-check'
-import { type ClusterConfig, DEFAULT_SERVER_CONFIG, type ServerConfig } from '../../config/cluster.ts'
+import { type ClusterConfig, controllersOf, DEFAULT_SERVER_CONFIG, type ServerConfig } from '../../config/cluster.ts'
 import { FAULT_FAMILIES, type FaultFamily, type FaultKind, SERVICE_FAMILIES } from '../../nemesis/fault.ts'
 import { type GenerateOptions, hasClusterFamilies } from '../generate-options.ts'
 import type { Plan } from '../plan.ts'
@@ -104,5 +104,9 @@ const TYPICAL_TICKS = { tickTimeMs: 1_000, syncLimit: 2, initLimit: 5 }
 export function typicalCluster(scaled: ClusterConfig): ClusterConfig {
   const { zookeeper } = scaled.server
   const ticks = zookeeper === undefined ? {} : { zookeeper: { ...zookeeper, ...TYPICAL_TICKS } }
-  return { ...scaled, server: { ...scaled.server, ...TYPICAL_SETTINGS, share: {}, ...ticks } }
+  // A user's cluster may have several voters, whose failover must fit into the fault phase, too.
+  const isKept = ([name]: readonly [string, unknown]): boolean =>
+    controllersOf(scaled).length <= 1 || !name.startsWith('quorum')
+  const settings = Object.fromEntries(Object.entries(TYPICAL_SETTINGS).filter(isKept))
+  return { ...scaled, server: { ...scaled.server, ...settings, share: {}, ...ticks } }
 }

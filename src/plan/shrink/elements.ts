@@ -75,7 +75,8 @@ export function isByItself(plan: Plan, element: Element): boolean {
 export function keepElements(whole: Plan, elements: readonly Element[], kept: readonly boolean[]): Plan | undefined {
   const left = new KeptElements(elements, kept)
   const plan = keepUnusual(whole, left.settings)
-  const servers = withOddEnsemble(plan.cluster.servers.filter(server => left.hosts.has(server.host)))
+  const remaining = plan.cluster.servers.filter(server => left.hosts.has(server.host))
+  const servers = remaining.length < plan.cluster.servers.length ? withOddEnsemble(remaining) : remaining
   const brokers = servers.filter(server => server.roles.includes('broker')).length
   if (brokers === 0 || servers.every(({ roles }) => roles.every(role => role === 'broker'))) return undefined
   const topics = keepTopics(plan, left, brokers)

@@ -46,6 +46,7 @@ const PROGRAM_FIELDS = [
 const FIELDS = [
   'name',
   'describes',
+  'cluster',
   'services',
   'isolate',
   'outageMs',

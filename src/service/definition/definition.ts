@@ -1,4 +1,5 @@
 /** What a user writes for `defineService`. */
+import type { ClusterDefinition } from '../../../workloads/user/given-cluster.ts'
 import type { GuaranteeId } from '../../../checkers/guarantees.ts'
 import type { UserCheck } from '../../../workloads/user/scripts/finished-trial.ts'
 import type {
@@ -192,6 +193,13 @@ export interface ServiceDefinition extends ProgramDefinition, FeedOptions {
   readonly name: string
   /** One line for `trial list workloads`. */
   readonly describes?: string
+  /**
+   * The files of your own cluster: properties, compose files, Strimzi resources, or the output of
+   * `kafka-topics --describe`. Every trial then has its servers, replication, elections and topics, and reference
+   * producers have its `acks`. Timeouts stay shortened.
+   * @default a generated cluster
+   */
+  readonly cluster?: readonly string[] | ClusterDefinition
   /**
    * Other programs that run beside it. The name of each is its host name.
    * @default {}

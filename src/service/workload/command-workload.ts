@@ -11,6 +11,7 @@ import {
   type ReadonlyOutside,
 } from '../../../workloads/outside.ts'
 import { TrialError } from '../../base/trial-error.ts'
+import type { GivenCluster } from '../../config/given-settings.ts'
 import type { ClientSpec, OperationDraft, PlanOperation, WorkloadShape } from '../../config/workload.ts'
 import type { Env } from '../../env/env.ts'
 import type { Json } from '../../history/operation.ts'
@@ -34,6 +35,7 @@ import { sinkName } from '../../base/sink-name.ts'
 /** What a sweep needs for its plans. */
 export interface CommandService extends InputDefinition {
   readonly programs: readonly Program[]
+  readonly cluster?: GivenCluster | undefined
   databases(shape: WorkloadShape): readonly { readonly client: ClientSpec; readonly start: OperationDraft }[]
 }
 

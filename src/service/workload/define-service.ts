@@ -5,6 +5,7 @@
 import { resolve } from 'node:path'
 import fc, { type Arbitrary } from 'fast-check'
 import { OUTSIDE_CLIENT_SETTINGS } from '../../config/cluster.ts'
+import type { GivenSettings } from '../../config/given-settings.ts'
 import type { OperationDraft, WorkloadDraft, WorkloadShape } from '../../config/workload.ts'
 import type { Task } from '../../base/task.ts'
 import { TrialError } from '../../base/trial-error.ts'
@@ -16,14 +17,16 @@ import {
   feederHosts,
   feederLabels,
   feederSpec,
+  topicOnCluster,
   type UserTopic,
   userTopicSpec,
 } from '../../../workloads/user/fed-topics.ts'
+import { givenClusterOf } from '../../../workloads/user/given-cluster.ts'
 import { callingFolder } from '../../../workloads/user/scripts/user-place.ts'
 import { readableCodecs } from '../traffic/client-libraries.ts'
 import { checkServiceDefinition } from '../definition/definition-problems.ts'
 import type { FedTopicDefinition, ServiceDefinition, ServiceOptions } from '../definition/definition.ts'
-import { feedingOf, withLateFeeds } from '../feeds/options.ts'
+import { feedingOf, lateTopicsOf, withLateFeeds } from '../feeds/options.ts'
 import { TrialFeeds } from '../feeds/trial-feeds.ts'
 import { mergeWrittenFeeds } from '../feeds/written-feeds.ts'
 import { hasRegistry } from '../registry/addresses.ts'
@@ -102,19 +105,49 @@ export function serviceIn(folder: string, options: ServiceOptions): Workload {
   const stores = StoreHost.allOf(definition, folder)
   const databases = [...(postgres === undefined ? [] : [postgres]), ...stores]
   const sqlite = SqliteStart.of(definition, folder)
-  const parts = { folder, warnings, schemas, programs, postgres, stores, databases, sqlite }
+  const settings = givenOf(definition, folder, warnings)
+  const parts = { folder, settings, schemas, programs, postgres, stores, databases, sqlite }
   if (definition.command === undefined) return workloadOf(definition, inProcessNode, parts)
   const runtime = commandRuntime(definition, folder)
   return commandWorkload(
-    { definition, schemas, folder, programs, databases: shape => databases.map(one => one.draft(shape)) },
+    {
+      definition,
+      schemas,
+      folder,
+      programs,
+      cluster: settings.cluster,
+      databases: shape => databases.map(one => one.draft(shape)),
+    },
     runtime,
     learned => workloadOf(learned, runtime, parts),
   )
 }
 
+function givenOf(definition: ServiceDefinition, folder: string, warnings: readonly string[]): GivenSettings {
+  const topics = [...definition.feeds, ...writtenTopics(definition)]
+  const beside = { topics, lateTopics: lateTopicsOf(definition) }
+  const refuse = (what: string, hint: string): never => {
+    throw new TrialError('config', `service '${definition.name}' ${what}`, hint)
+  }
+  const { cluster, warnings: more } = givenClusterOf(definition.cluster, folder, beside, refuse)
+  if (cluster === undefined) return { topics, warnings }
+  if (cluster.producer.acks === 0)
+    refuse(
+      'has a cluster whose producer uses acks=0, but only acknowledged records can be checked',
+      "leave out the producer's file, or add set: { acks: '1' }",
+    )
+  return {
+    cluster,
+    server: cluster.server,
+    topics: topics.map(topic => topicOnCluster(topic, cluster)),
+    clients: Object.fromEntries([...feederHosts(FEEDERS), CALLER_HOST].map(host => [host, cluster.producer])),
+    warnings: [...warnings, ...more],
+  }
+}
+
 /** What is made once for all trials of a definition. */
 interface Parts {
-  readonly warnings: readonly string[]
+  readonly settings: GivenSettings
   readonly folder: string
   readonly schemas: TopicSchemas
   readonly programs: readonly Program[]
@@ -126,7 +159,7 @@ interface Parts {
 
 function workloadOf(definition: ServiceDefinition, runtime: ServiceRuntime, parts: Parts): Workload {
   const { folder, schemas, programs, postgres, stores, databases, sqlite } = parts
-  const { name, feeds } = definition
+  const { name } = definition
   const entries = new Map(
     programs.flatMap(({ name: own, definition: { entry } }) => (entry ? [[own, resolve(folder, entry)]] : [])),
   )
@@ -135,7 +168,7 @@ function workloadOf(definition: ServiceDefinition, runtime: ServiceRuntime, part
   return {
     name,
     describes: definition.describes ?? 'a service of your own',
-    given: { topics: [...feeds, ...writtenTopics(definition)], warnings: parts.warnings },
+    given: parts.settings,
     draw(shape) {
       const drafts = withRequests(draw(definition, programs, databases, shape), definition, shape)
       return withEntities(drafts, { definition, schemas, folder }, shape).map(drawn => ({ ...drawn, codecs }))

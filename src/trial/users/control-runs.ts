@@ -35,8 +35,9 @@ export function controlRuns(
 
 /** Depends on the workload alone, so every worker and every replay gets the same run. */
 export function baselinePlan(workload: Workload, operations: number): Plan {
-  const brokers = Math.max(3, brokersNeeded(workload.given))
-  const fixed = { workload: workload.name, profile: 'safe', brokers, chaosMs: BASELINE_MS, operations } as const
+  const safe = { profile: 'safe', brokers: Math.max(3, brokersNeeded(workload.given)) } as const
+  const cluster = workload.given?.cluster === undefined ? safe : {}
+  const fixed = { workload: workload.name, ...cluster, chaosMs: BASELINE_MS, operations }
   // It is to show what good records do, so it has no broken ones, no backlog and no late topic.
   const plain: Workload = { ...workload, draw: shape => workload.draw(shape).map(({ feeding: _, ...draft }) => draft) }
   return withoutFaults(generatePlan('baseline', { ...DEFAULT_GENERATE_OPTIONS, ...fixed, families: [] }, plain))

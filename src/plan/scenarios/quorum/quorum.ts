@@ -6,6 +6,7 @@
 import fc, { type Arbitrary, type Random } from 'fast-check'
 import { US_PER_MS } from '../../../base/time.ts'
 import type { ServerConfig, ServerSpec } from '../../../config/cluster.ts'
+import type { GivenSettings } from '../../../config/given-settings.ts'
 import type { Fault, FaultAction, FaultFamily, Role, Trigger } from '../../../nemesis/fault.ts'
 import type { ScenarioSlot, ScenarioParts } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
@@ -15,6 +16,7 @@ export interface QuorumBounds extends ScenarioSlot {
   readonly families: readonly FaultFamily[]
   readonly chaosUs: number
   readonly maxOutageUs: number
+  readonly given?: GivenSettings
 }
 
 const often = (percent: number): Arbitrary<boolean> => fc.integer({ min: 0, max: 99 }).map(n => n < percent)
@@ -48,7 +50,8 @@ export function drawQuorum(bounds: QuorumBounds, random: Random): ScenarioParts 
     words.push('metadata snapshots')
   }
   const controllers = bounds.servers.filter(({ roles }) => roles.includes('controller'))
-  if (!drawn.dynamic) return { server, faults: [], words }
+  // The voters of a user's cluster are given.
+  if (!drawn.dynamic || bounds.given?.cluster !== undefined) return { server, faults: [], words }
   server.quorumKraftVersion = 1
   words.push('voters recorded')
   if (controllers.length < 3 || !bounds.families.includes('membership')) return { server, faults: [], words }

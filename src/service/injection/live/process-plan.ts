@@ -5,6 +5,7 @@ import { servedPlan } from '../../../backend/served/served-plan.ts'
 import { brokersOf, type MetadataMode } from '../../../config/cluster.ts'
 import type { OperationDraft, WorkloadShape } from '../../../config/workload.ts'
 import { brokersNeeded } from '../../../config/given-settings.ts'
+import { checkGivenMode, onGivenCluster } from '../../../plan/on-given-cluster.ts'
 import type { Plan } from '../../../plan/plan.ts'
 import { lateTopicsOf } from '../../feeds/options.ts'
 import { COMMAND_SERVER, COMMAND_SERVER_WITH_ZOOKEEPER } from '../../runtime/process/server-settings.ts'
@@ -13,8 +14,6 @@ import type { CommandService } from '../../workload/command-workload.ts'
 import { BASELINE_BATCHES, type Batch, generateBatches, sendsOf } from './batches.ts'
 
 const BROKERS = 3
-/** The runner says when it is created. A client that names it may create it first, with the broker's default. */
-const LATE = { createdAt: 0, partitions: COMMAND_SERVER.numPartitions! }
 
 export interface RunShape {
   readonly seed: string
@@ -40,15 +39,21 @@ export interface ProcessPlan {
 const migrationTimes = new WeakMap<CommandService, number>()
 
 export function processPlan(service: CommandService, wanted: RunShape): ProcessPlan {
-  const { definition, programs } = service
-  const { seed, feeds, instances, metadata } = wanted
+  const { definition, programs, cluster } = service
+  const { seed, feeds, instances, metadata = cluster?.metadata } = wanted
+  if (cluster !== undefined) checkGivenMode(definition.name, cluster, metadata)
   const written = (definition.writes ?? []).filter(({ name }) => !feeds.some(feed => feed.name === name))
   const topics = [...feeds, ...written]
-  const brokers = Math.max(BROKERS, brokersNeeded({ topics }))
+  const brokers =
+    cluster?.servers.filter(({ roles }) => roles.includes('broker')).length ??
+    Math.max(BROKERS, brokersNeeded({ topics }))
   const server = metadata === 'zookeeper' ? COMMAND_SERVER_WITH_ZOOKEEPER : COMMAND_SERVER
-  const base = servedPlan({ brokers, metadata, topics: [], server, seed, beyondBudget: false }, Date.now())
+  const served = servedPlan({ brokers, metadata, topics: [], server, seed, beyondBudget: false }, Date.now())
+  const base = { ...served, cluster: onGivenCluster(served.cluster, cluster) }
   if (!migrationTimes.has(service)) migrationTimes.set(service, base.served!.epochMs)
-  const shape = shapeOf(base)
+  const shape = { ...shapeOf(base), cluster }
+  // The runner says when it is created. A client that names it may create it first, with the broker's default.
+  const asLate = { createdAt: 0, partitions: shape.server.numPartitions }
   const [feeder = ''] = feederHosts(1)
   const starts = programs.flatMap(({ name, hosts }) =>
     hosts
@@ -70,7 +75,7 @@ export function processPlan(service: CommandService, wanted: RunShape): ProcessP
     ...base,
     served: { ...base.served!, migratedAtMs: migrationTimes.get(service)! },
     workload: definition.name,
-    topics: topics.map(topic => ({ ...userTopicSpec(shape, topic), ...(late.includes(topic.name) && LATE) })),
+    topics: topics.map(topic => ({ ...userTopicSpec(shape, topic), ...(late.includes(topic.name) && asLate) })),
     clients: [
       ...[...new Set([feeder, ...sends.map(({ client }) => client)])].map(host => feederSpec(shape, host)),
       ...databases.map(({ client }) => client),
@@ -93,7 +98,7 @@ function shapeOf({ cluster }: Plan): WorkloadShape {
     server,
     replicationFactor: server.defaultReplicationFactor,
     minInsyncReplicas: server.minInsyncReplicas,
-    uncleanLeaderElection: false,
+    uncleanLeaderElection: server.uncleanLeaderElectionEnable,
     chaosUs: 0,
     closeUp: false,
     operations: 0,
