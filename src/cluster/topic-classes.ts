@@ -2,6 +2,7 @@
 import { groupBy } from '../base/group-by.ts'
 import { DEFAULT_SERVER_CONFIG, type ServerConfig } from '../config/cluster.ts'
 import {
+  type ClusterDoubt,
   type DescribedCluster,
   type DescribedServer,
   type DescribedTopic,
@@ -47,6 +48,9 @@ export const brokersIn = ({ servers }: Pick<DescribedCluster, 'servers'>): reado
 /** Controllers and ZooKeeper servers decide by majority. */
 export const isVoter = ({ roles }: DescribedServer): boolean => roles.some(role => role !== 'broker')
 
+export const affectsTopic = ({ topics, exceptTopics = [] }: ClusterDoubt, name: string): boolean =>
+  topics?.includes(name) ?? !exceptTopics.includes(name)
+
 /** The declared topics, and those that the settings of the brokers imply. The internal ones come last. */
 export function topicsOf(cluster: DescribedCluster): readonly DescribedTopic[] {
   const server = serverConfigOf(cluster)
@@ -78,7 +82,7 @@ export function classesOf(cluster: DescribedCluster): readonly TopicClass[] {
       flushMessages: config.flushMessages < Number.MAX_SAFE_INTEGER ? config.flushMessages : undefined,
       mostInRack: replicas.reduce((most, list) => Math.max(most, mostInRack(list, racks)), 0),
     }
-    const doubts = cluster.doubts.map(({ topics }) => topics?.includes(name))
+    const doubts = cluster.doubts.map(doubt => affectsTopic(doubt, name))
     const flushMs = server.logFlushSchedulerIntervalMs && config.flushMs
     return { topic, traits, key: JSON.stringify([isInternalTopic(name) && name, traits, flushMs, doubts]) }
   })

@@ -9,7 +9,7 @@ import { ExposedPartitions } from './exposed-partitions.ts'
 import { type FailurePlan, planOf } from './failure-plan.ts'
 import { type ClusterFailure, type FailureKind, FailureList, FAILURES } from './failures.ts'
 import { answersOf, unanswered } from './topic-answers.ts'
-import { brokersIn, classesOf, type TopicClass } from './topic-classes.ts'
+import { affectsTopic, brokersIn, classesOf, type TopicClass } from './topic-classes.ts'
 
 export interface TriedFailure {
   readonly failure: ClusterFailure
@@ -80,8 +80,8 @@ export class ClusterTrials {
     await options.beforeRun?.(failure)
     const planned = planOf(cluster, this.exposed, failure, options.seed)
     const result = runPlan(planned.plan, probe, { checkers: [], coverage: false })
-    const affects = (name: string, { topics, failures }: ClusterDoubt): boolean =>
-      topics?.includes(name) !== false && failures?.includes(FAILURES[kind].group) !== false
+    const affects = (name: string, doubt: ClusterDoubt): boolean =>
+      affectsTopic(doubt, name) && doubt.failures?.includes(FAILURES[kind].group) !== false
     const answers = [...answersOf(planned.plan, result)].map(
       ([name, answer]) =>
         [name, cluster.doubts.filter(doubt => affects(name, doubt)).reduce(withDoubt, answer)] as const,

@@ -7,6 +7,7 @@ export const CHECKS: Readonly<Record<string, string>> = {
   'wrong-rules': 'scripts/try-wrong-rules.mjs',
   kafka: 'test/e2e/kafka/check-kafka.ts',
   counterexamples: 'test/e2e/kafka/check-counterexamples.ts',
+  cluster: 'test/e2e/kafka/check-cluster.ts',
   install: 'scripts/check-install.mjs',
   runners: 'test/e2e/runners/check-runners.ts',
   docs: 'scripts/docs/check-commands.ts',

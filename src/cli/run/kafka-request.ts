@@ -41,6 +41,9 @@ function problemOf(request: RunRequest): readonly [sentence: string, hint: strin
   if ((generate.experiments ?? generate.scenario) !== undefined)
     return ['has no injection points', 'name only families in --faults, and leave out --scenario']
   if (metadataOf(generate) === 'zookeeper') return ['runs with KRaft only', 'leave out --metadata zookeeper']
+  const ofZooKeeper = workloads.find(({ given }) => given?.cluster?.metadata === 'zookeeper')
+  if (ofZooKeeper !== undefined)
+    return ['runs with KRaft only', `the \`cluster\` of '${ofZooKeeper.name}' has ZooKeeper; run it in the simulation`]
   if (verifyEvery > 0) return ['is not deterministic', 'leave out --verify-determinism']
   if (search === 'learning') return ['has no search that learns', 'leave out --search and the corpus']
   if (starter !== undefined) return ['runs on this machine', 'leave out --redis; --shard divides a campaign']

@@ -107,15 +107,21 @@ export function printHeader(request: RunRequest, output: CliOutput): void {
   const areAllTypical = typical.length === workloads.length
   const hasServices = workloads.some(({ isService }) => isService === true)
   const hasAll = hasServices ? families.length === ALL_FAMILIES.length : hasClusterFamilies(families)
+  const withCluster = workloads.filter(({ given }) => given?.cluster !== undefined).map(({ name }) => name)
+  const usual = areAllTypical ? 'safe' : profile
+  const isAllGiven = withCluster.length === workloads.length
   const all = areAllTypical ? 'typical' : 'all'
   output.note(
     [
       ...(metadataOf(generate) === 'zookeeper' ? ['ZooKeeper mode'] : []),
-      ...(typical.length === 0 ? [] : ['typical cluster for services (more with --exotic)']),
+      ...(withCluster.length === 0 ? [] : [`the cluster of its files for ${withCluster.join(', ')}`]),
+      ...(typical.every(({ name }) => withCluster.includes(name))
+        ? []
+        : ['typical cluster for services (more with --exotic)']),
       scenario === undefined
         ? `faults ${hasAll ? all : [...families, ...FAULT_NAMES.filter(name => experiments.includes(faultNamed(name)))].join(',') || 'none'} at ${faultRate} rate`
         : `scenario ${experimentText(scenario)}`,
-      `configuration ${areAllTypical ? 'safe' : profile}`,
+      ...(isAllGiven ? [] : [`configuration ${usual}`]),
       `defects ${defects.join(',') || 'none'}`,
       `fixes ${fixes.join(',') || 'none'}`,
       `wire ${wire}`,

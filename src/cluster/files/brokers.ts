@@ -50,9 +50,9 @@ export function addBrokers(
   const least = Math.min(...nodes.filter(isBroker).map(node => node.id ?? Infinity))
   for (const node of nodes.filter(isBroker)) node.id ??= freeId(nodes, Number.isFinite(least) ? least : 1)
   if (facts.brokers !== undefined) return
-  const ids = listed(nodes.filter(isBroker).map(node => String(node.id)))
+  const shownBrokers = count(nodes.filter(isBroker).length, 'broker')
   if (isOpen || described.some(node => node.described!.mayBeShared))
-    found.assume('brokers', `The cluster has no other brokers than ${ids}. Use --brokers.`)
+    found.assume('brokers', `The cluster has only the ${shownBrokers} that the files show. Use --brokers.`)
 }
 
 /** @param hasOneFile one file of properties, which may be that of any number of brokers, is all that shows them */

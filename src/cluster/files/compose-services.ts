@@ -11,6 +11,8 @@ export interface ComposeMount {
   readonly source: string | undefined
   readonly target: string
   readonly isInMemory?: boolean
+  /** The name of a volume. */
+  readonly volume?: string
 }
 
 export interface ComposeService {
@@ -48,6 +50,8 @@ const ID_VARIABLE = /^(?:KAFKA_(?:CFG_)?(?:NODE|BROKER)_ID|ZOOKEEPER_SERVER_ID|Z
 export class ComposeProject {
   private readonly layers = new Map<string, Layers>()
   private readonly dotEnvs = new Map<string, ReadonlyMap<string, PlacedValue>>()
+  /** Volumes whose content comes from outside the project. */
+  private readonly externalVolumes = new Set<string>()
   private readonly found: FoundParts
   private first: string | undefined
 
@@ -65,6 +69,8 @@ export class ComposeProject {
         if (through.includes(resolve(other))) throw errorAt(path.place, 'the files include each other', 'remove one')
         for (const inner of this.load(other, path.place)) this.add(inner, [...through, resolve(file)])
       }
+    for (const [name, { fields }] of nodeAt(document, 'volumes')?.fields ?? [])
+      if (fields?.has('external') || fields?.has('driver_opts')) this.externalVolumes.add(name)
     const services = servicesIn(document) ?? new Map<string, YamlNode>()
     for (const name of services.keys()) {
       const own = this.extended(nodeAt({ ...document, fields: services }, name), document, [])
@@ -79,7 +85,13 @@ export class ComposeProject {
   }
 
   services(): ComposeService[] {
-    return [...this.layers].map(([name, layers]) => this.serviceOf(name, layers))
+    const all = [...this.layers].map(([name, layers]) => this.serviceOf(name, layers))
+    // Compose creates a volume with what the image has there, so only another service can put settings into it.
+    const addsNothing = ({ volume }: ComposeMount): boolean =>
+      volume !== undefined &&
+      !this.externalVolumes.has(volume) &&
+      all.filter(({ mounts }) => mounts.some(other => other.volume === volume)).length === 1
+    return all.map(service => ({ ...service, mounts: service.mounts.filter(mount => !addsNothing(mount)) }))
   }
 
   private idOf(layers: Layers): string | undefined {
@@ -179,7 +191,9 @@ export class ComposeProject {
           ? this.lenient(item).split(':')
           : ['source', 'target'].map(name => this.lenient(nodeAt(item, name)))
       const path = /^[./]/.test(source) && source !== target ? besideFile(item.place.file, source) : undefined
-      return { source: path, target: target.replace(/\/+$/, ''), isInMemory: textAt(item, 'type') === 'tmpfs' }
+      const isVolume = /^[\w][\w.-]*$/.test(source) && all('volumes').includes(item)
+      const isInMemory = textAt(item, 'type') === 'tmpfs'
+      return { source: path, target: target.replace(/\/+$/, ''), isInMemory, ...(isVolume && { volume: source }) }
     })
     const inMemory = all('tmpfs').map(item => this.lenient(item).replace(/\/*(?::.*)?$/, ''))
     return [...volumes, ...inMemory.map(target => ({ source: undefined, target, isInMemory: true }))]

@@ -1,7 +1,8 @@
 /** Clusters from compose files, by the rules of Compose and of each image. */
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { trialError } from '../../trial-error.ts'
-import { assumedIn, combined, doubtsIn, type Files, layoutOf, read, VOTERS } from './cluster-files.ts'
+import { assumedIn, doubtsIn, type Files, layoutOf, read } from './cluster-files.ts'
+import { combined, VOTERS } from './server-files.ts'
 
 /** Three combined nodes. The further variables begin at line 4. */
 const three = (...variables: string[]): string => `x-common: &common
@@ -148,6 +149,13 @@ describe('a service', () => {
     const { server, doubts } = read({ c, 'conf/server.properties': combined(1, 'default.replication.factor=3') })
     expect([server.numPartitions, server.defaultReplicationFactor, doubts]).toEqual([5, 3, []])
     expect(doubtsIn(read({ c }))).toEqual(['hidden-settings'])
+  })
+
+  it('finds no settings in a volume that only it mounts, unless the volume is external', () => {
+    const c = single('apache/kafka', 'volumes: [conf:/mnt/shared/config]')
+    expect(doubtsIn(read({ c }))).toEqual([])
+    expect(doubtsIn(read({ c: `${c}\nvolumes: { conf: { external: true } }` }))).toEqual(['hidden-settings'])
+    expect(doubtsIn(read({ c: `${c}\n  setup: { image: alpine, volumes: [conf:/out] }` }))).toEqual(['hidden-settings'])
   })
 
   it('takes the overrides of its command, and may keep its logs in memory', () => {

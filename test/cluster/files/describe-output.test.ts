@@ -2,7 +2,8 @@
 import { expect, it } from 'vitest'
 import { LONG } from '../../long.ts'
 import { trialError } from '../../trial-error.ts'
-import { assumedIn, described, layoutOf, read } from './cluster-files.ts'
+import { assumedIn, layoutOf, read } from './cluster-files.ts'
+import { described } from './server-files.ts'
 
 const CLEAN = described('orders', ['1,2', '2,0'], 'cleanup.policy=compact,delete,min.insync.replicas=2,segment.ms=5')
 const ORDERS = {

@@ -1,7 +1,8 @@
 /** The settings of the producer, from the properties of clients. */
 import { expect, it } from 'vitest'
 import { trialError } from '../../trial-error.ts'
-import { assumedIn, combined, read } from './cluster-files.ts'
+import { assumedIn, read } from './cluster-files.ts'
+import { combined } from './server-files.ts'
 
 const readWith = (p: string) => read({ a: combined(1), p })
 

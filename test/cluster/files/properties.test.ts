@@ -4,17 +4,8 @@ import { describe, expect, it } from 'vitest'
 import { readCluster } from '../../../src/cluster/files/read-cluster.ts'
 import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC, type ClusterFacts } from '../../../src/config/described-cluster.ts'
 import { trialError } from '../../trial-error.ts'
-import {
-  assumedIn,
-  broker,
-  combined,
-  described,
-  doubtsIn,
-  type Files,
-  folderWith,
-  layoutOf,
-  read,
-} from './cluster-files.ts'
+import { assumedIn, doubtsIn, type Files, folderWith, layoutOf, read } from './cluster-files.ts'
+import { broker, combined, described } from './server-files.ts'
 
 const CONTROLLERS = ['controller-101', 'controller-102', 'controller-103']
 const withZooKeeper = (id: number, ...lines: string[]): string =>

@@ -1,7 +1,8 @@
 /** Settings that are written in the syntax of a file are read back from it. */
 import { expect, it } from 'vitest'
 import { settingLines } from '../../../src/cluster/files/setting-syntax.ts'
-import { combined, read } from './cluster-files.ts'
+import { read } from './cluster-files.ts'
+import { combined } from './server-files.ts'
 
 const SETTINGS = { 'min.insync.replicas': '2', 'unclean.leader.election.enable': 'true' }
 const compose = (image: string, first: string): string =>

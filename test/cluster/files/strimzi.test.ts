@@ -1,7 +1,8 @@
 /** Clusters from Strimzi's resources. */
 import { expect, it } from 'vitest'
 import { trialError } from '../../trial-error.ts'
-import { assumedIn, described, doubtsIn, layoutOf, read } from './cluster-files.ts'
+import { assumedIn, doubtsIn, layoutOf, read } from './cluster-files.ts'
+import { described } from './server-files.ts'
 
 const resource = (kind: string, name: string, spec: string, more = ''): string => `---
 apiVersion: kafka.strimzi.io/v1

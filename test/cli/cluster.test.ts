@@ -1,0 +1,93 @@
+/** Tests `trial guarantees FILE...` as a user runs it: exit codes, reporters, the page and its tokens. */
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, describe, expect, it } from 'vitest'
+import type { ClusterReport } from '../../reports/cluster/cluster-report.ts'
+import type { ReportModel } from '../../reports/report-model.ts'
+import { LONG } from '../long.ts'
+import { emptyFolder, filesIn, removeFolders, trial, trials } from './run-cli.ts'
+
+afterAll(removeFolders)
+
+const SECRET = 'hunter2-of-the-keystore'
+const RACK = '<b>a|b'
+
+/** One node keeps the runs short. */
+function folderWithNode(): string {
+  const cwd = emptyFolder()
+  const lines = [
+    'process.roles=broker,controller',
+    'node.id=1',
+    'controller.quorum.voters=1@a:9093',
+    'offsets.topic.replication.factor=1',
+    `broker.rack=${RACK}`,
+    `ssl.key.password=${SECRET}`,
+  ]
+  writeFileSync(join(cwd, 'server.properties'), lines.join('\n'))
+  return cwd
+}
+
+it('refuses options that do not fit, before it writes anything', async () => {
+  const cwd = folderWithNode()
+  const lines = [
+    ['--require', 'broker'],
+    ['server.properties', '--row', 'acks-1'],
+    ['server.properties', '--require', 'brokr'],
+    ['server.properties', '--set', SECRET],
+    ['server.properties', '--reporter', 'json,junit'],
+    ['missing.properties'],
+  ]
+  const outcomes = await trials(lines.map(args => ({ cwd, args: ['guarantees', ...args] })))
+  expect(outcomes.map(({ code }) => code)).toEqual(lines.map(() => 64))
+  expect(JSON.stringify(outcomes)).not.toContain(SECRET)
+  expect(filesIn(cwd)).toEqual(['server.properties'])
+})
+
+describe('on one node', LONG, () => {
+  it('fails a requirement for a loss or a stop, and leaves one open that was not tried', async () => {
+    const cwd = folderWithNode()
+    const required = ['restart:loss', 'restart', 'maintenance', 'maintenance,power:loss']
+    const args = ['guarantees', 'server.properties', '--no-advice', '--require']
+    const outcomes = await trials(required.map(list => ({ cwd, args: [...args, list] })))
+    expect(outcomes.map(({ code }) => code)).toEqual([0, 1, 2, 1])
+  })
+
+  it('links each bad cell to a report and a token, and shows no secret', async () => {
+    const cwd = folderWithNode()
+    const reporters = ['--reporter', 'json=r.json,junit=r.xml,markdown=r.md', '--require', 'broker', '--no-advice']
+    const { stdout, stderr } = await trial(cwd, 'guarantees', 'server.properties', ...reporters)
+    const read = (file: string): string => readFileSync(join(cwd, file), 'utf8')
+    const report = JSON.parse(read('r.json')) as ClusterReport
+    const cells = report.rows.flatMap(row => row.cells)
+    const bad = cells.filter(({ writes }) => writes.outcome === 'stop')
+    expect(bad).toHaveLength(12)
+    expect(bad.filter(({ evidence }) => existsSync(join(cwd, evidence!.report!)))).toEqual(bad)
+    const page = read(report.page!)
+    expect(page.match(/>report<\/a>/g)).toHaveLength(bad.length)
+    expect(page).not.toContain(RACK)
+    expect(read('r.xml')).toContain('failures="1"')
+    expect(read('r.md')).not.toContain(RACK)
+    expect(
+      [
+        stdout,
+        stderr,
+        ...filesIn(cwd)
+          .filter(file => file !== 'server.properties')
+          .map(read),
+      ].join(),
+    ).not.toContain(SECRET)
+
+    const causes = (kind: string): string[] => {
+      const { evidence } = report.rows.find(row => row.kind === kind)!.cells[0]!
+      const model = JSON.parse(read(evidence!.report!.replace('report.html', 'report.json'))) as ReportModel
+      return model.verdict.causes!.map(({ code }) => code)
+    }
+    expect(['broker-killed', 'broker-power', 'broker-disk'].flatMap(causes)).toEqual([
+      'no-replica-left',
+      'too-few-copies',
+      'metadata-lost',
+    ])
+    const replays = await trials(bad.map(({ evidence }) => ({ cwd, args: ['replay', evidence!.token] })))
+    expect(replays.map(({ code }) => code)).toEqual(bad.map(() => 1))
+  })
+})
