@@ -4,19 +4,15 @@
  */
 import type { Finding } from '../../checkers/contract.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
-import { isSameBatch } from '../../src/trace/timeline/same-batch.ts'
-import type { BatchCell, Timeline } from '../../src/trace/timeline/timeline.ts'
-import { eventAt } from './events-at.ts'
+import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import type { PartitionOffset } from './find-subject.ts'
+import { appendStep, isLost, lastCopyStep, type AppendedRecord, leaderAppends, topicOf } from './leader-appends.ts'
 import { lostRecordSteps } from './lost-record.ts'
 import { isRecordText, produceRequestsOf } from '../../src/trace/timeline/produce-requests.ts'
 import type { StoryFact, StoryStep } from './story.ts'
 
-/** A leader has appended the record. */
-interface Append extends PartitionOffset {
+interface Append extends AppendedRecord {
   readonly id: number
-  readonly host: string
-  readonly batch: BatchCell
 }
 
 interface SentEvidence {
@@ -34,18 +30,25 @@ export function sentRecordSteps(finding: Finding, timeline: Timeline, trace: Col
   const last = appends.at(-1)
   if (last === undefined) return [...lostRecordSteps(finding, timeline), ...unstoredSteps(finding, timeline, trace)]
   const isOneRecord = appends.every(({ id }) => id === last.id)
-  const ends = appends.map(append => lastCopyStep(append, timeline))
-  if (isOneRecord && ends.every(end => end !== undefined)) return lossSteps(finding, last, ends.at(-1)!, timeline)
+  if (isOneRecord && appends.every(append => isLost(append, timeline))) return lossSteps(finding, last, timeline)
   const elections = lostRecordSteps(finding, timeline)
   if (appends.length === 1) return elections
   const decisive = finding.anomaly === 'duplicate' ? secondCopy(finding, appends) : last
   const from = Math.max(0, appends.indexOf(decisive) + 1 - MAX_APPENDS)
-  const told = appends.slice(from, from + MAX_APPENDS).map((append): StoryStep => {
+  const told = appends.slice(from, from + MAX_APPENDS)
+  const appended = told.map((append): StoryStep => {
     const isDecisive = append === decisive && elections.length === 0
-    return { ...appendStep(append, appends, timeline), ...(isDecisive && { isDecisive }) }
+    return { ...numberedStep(append, appends, timeline), ...(isDecisive && { isDecisive }) }
   })
-  return [...elections, ...told]
+  // Without its truncation, a copy that a retry has replaced would look like a duplicate.
+  const truncated = told
+    .filter(append => isLost(append, timeline))
+    .map(append => lastCopyStep(append, `That copy of record ${append.id} is gone.`, timeline))
+    .filter((end, at, all) => ![...elections, ...all.slice(0, at)].some(other => isSameEnd(other, end)))
+  return [...elections, ...appended, ...truncated]
 }
+
+const isSameEnd = ({ code, time }: StoryStep, end: StoryStep): boolean => code === end.code && time === end.time
 
 /** Only copies at the offsets of the finding count: another one may have been truncated before anyone saw it. */
 function secondCopy({ evidence }: Finding, appends: readonly Append[]): Append {
@@ -64,34 +67,27 @@ export function placeOfSent(finding: Finding, timeline: Timeline): PartitionOffs
 }
 
 /** By time. `key` is a topic if the producer chose the partition and never learned which. */
-function appendsOf({ key, evidence, isUsers }: Finding, { partitions }: Timeline): Append[] {
+function appendsOf({ key, evidence, isUsers }: Finding, timeline: Timeline): Append[] {
   const { value, values } = Object(evidence) as SentEvidence
   const ids = (Array.isArray(values) ? values : [value]).filter(id => typeof id === 'number')
   if (ids.length === 0 || isUsers === true) return []
-  const appends: Append[] = []
-  for (const [partition, { replicas, contents }] of Object.entries(partitions)) {
-    if (partition !== key && partition.slice(0, partition.lastIndexOf('-')) !== key) continue
-    for (const [host, { batches }] of Object.entries(replicas))
-      for (const batch of batches.filter(({ isFirstCopy, writtenCrc }) => isFirstCopy && writtenCrc === null))
-        for (const id of ids) {
-          const at = contents[batch.crc]?.findIndex(text => text !== null && isRecordText(text, id)) ?? -1
-          if (at >= 0) appends.push({ id, partition, offset: batch.firstOffset + at, host, batch })
-        }
-  }
-  return appends.sort((a, b) => a.batch.from - b.batch.from)
+  return leaderAppends(timeline)
+    .filter(append => append.partition === key || topicOf(append) === key)
+    .flatMap(append => ids.filter(id => isRecordText(append.text, id)).map(id => ({ ...append, id })))
 }
 
 /** The record is lost for good when no replica has it and a leader without it is elected, whichever comes later. */
-function lossSteps(finding: Finding, append: Append, end: StoryStep, timeline: Timeline): StoryStep[] {
+function lossSteps(finding: Finding, append: Append, timeline: Timeline): StoryStep[] {
   const { partition: key, offset, batch } = append
+  const end = lastCopyStep(append, `That was the last copy of record ${append.id}.`, timeline)
   const elections = lostRecordSteps({ key, offset, steps: [{ text: '', time: batch.from }] }, timeline)
-  const isEndTold = elections.some(({ code, time }) => code === 'record-lost' && time === end.time)
+  const isEndTold = elections.some(other => isSameEnd(other, end))
   // A replica that returns after the final read adds nothing: the election has decided.
   const seenAt = finding.steps.find(({ fact }) => fact?.code === 'final-read')?.time ?? Infinity
-  const isLate = elections.length > 0 && end.time! > seenAt
+  const isLate = elections.length > 0 && end.time > seenAt
   const isAcknowledged = finding.steps.some(({ fact }) => fact?.code === 'acknowledged')
   return [
-    ...(isAcknowledged ? [] : [appendStep(append, [append], timeline)]),
+    ...(isAcknowledged ? [] : [numberedStep(append, [append], timeline)]),
     ...withLastDecisive([...elections, ...(isEndTold || isLate ? [] : [end])].sort((a, b) => a.time! - b.time!)),
   ]
 }
@@ -99,25 +95,9 @@ function lossSteps(finding: Finding, append: Append, end: StoryStep, timeline: T
 const withLastDecisive = (steps: readonly StoryStep[]): StoryStep[] =>
   steps.map(step => (step === steps.at(-1) ? { ...step, isDecisive: true } : step))
 
-function appendStep(append: Append, all: readonly Append[], timeline: Timeline): StoryStep {
-  const { id, partition, offset, host, batch } = append
-  const again = all.find(other => other.id === id) === append ? '' : ' again'
-  const text = `${host} appends record ${id}${again}, at offset ${offset} of ${partition}.`
-  const event = eventAt(timeline, batch.from, { kind: 'appended', partition, host })
-  return step({ code: 'appended' }, text, host, batch.from, event)
-}
-
-/** Undefined: a replica still has the record, or retention or compaction has removed it. */
-function lastCopyStep({ id, partition, offset, batch }: Append, timeline: Timeline): StoryStep | undefined {
-  const copies = Object.entries(timeline.partitions[partition]!.replicas).flatMap(([host, { batches }]) =>
-    batches.filter(one => isSameBatch(one, batch) && one.firstOffset === batch.firstOffset).map(one => ({ host, one })),
-  )
-  if (!copies.every(({ one: { gone } }) => gone?.how === 'truncated' || gone?.how === 'lost')) return undefined
-  const { host, one } = copies.sort((a, b) => a.one.gone!.time - b.one.gone!.time).at(-1)!
-  const { time } = one.gone!
-  const event = eventAt(timeline, time, { kind: 'truncated', partition, host })
-  const how = event === null ? `loses offset ${offset} of ${partition}` : timeline.events[event]!.text
-  return step({ code: 'record-lost' }, `${host} ${how}. That was the last copy of record ${id}.`, host, time, event)
+function numberedStep(append: Append, all: readonly Append[], timeline: Timeline): StoryStep {
+  const again = all.find(({ id }) => id === append.id) === append ? '' : ' again'
+  return appendStep(append, `record ${append.id}${again}`, timeline)
 }
 
 /** No leader has appended the record, and its producer has not learned that. */

@@ -58,3 +58,10 @@ it("decides a zombie's duplicate when its attempt, which began first, ends", LON
     ['output-written', 'client-1', true],
   ])
 })
+
+it('tells that the first copy of a reordered record was truncated', async () => {
+  const run = await runOf('reports/plans/retries-reorder', 'reorder')
+  const lost = run.story.filter(({ code }) => code === 'record-lost')
+  expect(lost.map(({ event }) => run.timeline.events[event!]!.code)).toEqual(['log-truncate'])
+  expect(decisiveOf(run)).toEqual([['appended', 'log-append']])
+})

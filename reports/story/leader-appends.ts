@@ -1,0 +1,63 @@
+/** The records that leaders have appended to the topics of users, also those that no log has any more. */
+import { isSameBatch } from '../../src/trace/timeline/same-batch.ts'
+import type { BatchCell, Timeline } from '../../src/trace/timeline/timeline.ts'
+import { eventAt } from './events-at.ts'
+import type { PartitionOffset } from './find-subject.ts'
+import type { StoryStep } from './story.ts'
+
+export interface AppendedRecord extends PartitionOffset {
+  /** The leader. */
+  readonly host: string
+  readonly batch: BatchCell
+  /** Key and value. */
+  readonly text: string
+}
+
+export const topicOf = ({ partition }: Pick<PartitionOffset, 'partition'>): string =>
+  partition.slice(0, partition.lastIndexOf('-'))
+
+/** By time. */
+export function leaderAppends({ partitions }: Timeline): AppendedRecord[] {
+  const appends: AppendedRecord[] = []
+  for (const [partition, { replicas, contents }] of Object.entries(partitions))
+    for (const [host, { batches }] of Object.entries(replicas))
+      for (const batch of batches.filter(({ isFirstCopy, writtenCrc }) => isFirstCopy && writtenCrc === null))
+        contents[batch.crc]?.forEach((text, at) => {
+          if (text !== null) appends.push({ partition, offset: batch.firstOffset + at, host, batch, text })
+        })
+  return appends.sort((a, b) => a.batch.from - b.batch.from)
+}
+
+/** The batch of an append in each replica that has ever had it. */
+export const replicasWith = ({ partition, batch }: AppendedRecord, { partitions }: Timeline) =>
+  Object.entries(partitions[partition]!.replicas).flatMap(([host, { batches }]) =>
+    batches.filter(one => isSameBatch(one, batch)).map(cell => ({ host, cell })),
+  )
+
+/** No replica has the record any more, although neither retention nor compaction has removed it. */
+export const isLost = (append: AppendedRecord, timeline: Timeline): boolean =>
+  replicasWith(append, timeline).every(({ cell: { gone } }) => gone?.how === 'truncated' || gone?.how === 'lost')
+
+/** @param name `record 17`, or `record 17 again` */
+export function appendStep({ partition, offset, host, batch }: AppendedRecord, name: string, timeline: Timeline) {
+  const text = `${host} appends ${name}, at offset ${offset} of ${partition}.`
+  const event = eventAt(timeline, batch.from, { kind: 'appended', partition, host })
+  return { code: 'appended', text, host, time: batch.from, event, ...ADDED } satisfies StoryStep
+}
+
+/**
+ * How the last replica that had a lost record came to lack it.
+ * @param meaning a sentence that follows
+ */
+export function lastCopyStep(append: AppendedRecord, meaning: string, timeline: Timeline) {
+  const { partition, offset } = append
+  const { host, cell } = replicasWith(append, timeline)
+    .sort((a, b) => a.cell.gone!.time - b.cell.gone!.time)
+    .at(-1)!
+  const { time } = cell.gone!
+  const event = eventAt(timeline, time, { kind: 'truncated', partition, host })
+  const how = event === null ? `loses offset ${offset} of ${partition}` : timeline.events[event]!.text
+  return { code: 'record-lost', text: `${host} ${how}. ${meaning}`, host, time, event, ...ADDED } satisfies StoryStep
+}
+
+const ADDED = { operation: null, source: null, isAdded: true } as const
