@@ -108,13 +108,17 @@ export function userSteps(run: UserRun): UserStory {
 }
 
 /**
- * For a finding that names no record: what became of each record that shrinking has left. If there are many, only of
- * those that were read more than once.
+ * For a finding whose title names no record: what became of its `records`, or else of each record that shrinking has
+ * left. If there are many, only of those that were read more than once.
  */
 function storyOfInputs(facts: UserFacts, run: UserRun): UserStory {
   const { finding, timeline, inputs = [] } = run
   const isRepeated = ({ place }: SentInput): boolean => place !== null && pollsOf(place, facts).length > 1
-  const told = inputs.length <= MAX_INPUTS ? inputs : inputs.filter(isRepeated).slice(0, MAX_INPUTS)
+  const listed = inputs.filter(({ place }) =>
+    finding.records?.some(({ key, offset }) => key === place?.partition && offset === place.offset),
+  )
+  const telling = listed.length > 0 ? listed : inputs.length <= MAX_INPUTS ? inputs : inputs.filter(isRepeated)
+  const told = telling.slice(0, MAX_INPUTS)
   const all = told.flatMap(input => stepsOfInput(input, facts, run))
   // If no write carries an id, the run does not show that a write is missing.
   const isTraceable = all.some(({ step }) => step.code === 'written')
@@ -142,9 +146,14 @@ function stepsOfInput(input: SentInput, facts: UserFacts, run: UserRun): RankedS
   const subject = { id: String(id), name: `record ${id}`, row: null, record: place }
   const got = pollsOf(place, facts)
   const polls = pollSteps(subject, place, facts, run).map((step, nth) => ({ step, worth: nth === 0 ? 6 : 9 }))
-  const work = got.some(({ data }) => data.isFetched) ? serviceSteps(subject, place, got, run) : []
+  const work = got.some(({ data }) => data.isFetched)
+    ? serviceSteps(subject, place, got, run)
+    : rankCommits(commitSteps(subject, place, input.time, run), !isInterrupted(got, run))
   return [sent, ...polls, ...work.filter(({ step }) => step.code !== 'logged')]
 }
+
+/** A commit explains most if its client died before it was done with the record. */
+const isInterrupted = (polls: UserFacts['polls'], run: UserRun): boolean => interruptedSteps('', polls, run).length > 0
 
 /** Whether any row may be about the record, or clients write no rows at all. */
 function hasRow({ id }: Subject, { partition, offset }: PartitionOffset, { writes }: UserFacts): boolean {
