@@ -90,6 +90,10 @@ export function changedSettingsOf(plan: Configured, given?: GivenSettings): Plan
   return settings
 }
 
+/** Those that count only once the others have their defaults, as `enable.idempotence=false` beside `acks=1`. */
+export const hiddenSettingsOf = (plan: Configured): PlanSetting[] =>
+  changedSettingsOf(mapSettings(plan, ({ standard }) => standard))
+
 function mapFields<C extends object>(
   config: C,
   { defaults, given }: { readonly defaults: object; readonly given: object | undefined },

@@ -1,5 +1,5 @@
 /** What a shrunk plan needs beside its faults: settings other than Kafka's defaults, and an administrator. */
-import { changedSettingsOf } from '../config/plan-settings.ts'
+import { changedSettingsOf, hiddenSettingsOf } from '../config/plan-settings.ts'
 import { DEFAULT_PRODUCER_CONFIG } from '../config/client.ts'
 import type { NeededSetting, Needs } from '../config/needs.ts'
 import type { PlanOperation } from '../config/workload.ts'
@@ -23,7 +23,7 @@ export const withoutNeeds = ({ needs: _, ...plan }: Plan): Plan => plan
 /** @returns undefined if shrinking has not tested the settings of this plan for this anomaly */
 export function needsOf(plan: Plan, anomaly: string): Needs | undefined {
   if (plan.needs?.anomaly !== anomaly) return undefined
-  const changed = changedSettingsOf(plan)
+  const changed = [...changedSettingsOf(plan), ...hiddenSettingsOf(plan)]
   const settings = plan.needs.settings.flatMap((name): NeededSetting[] => {
     const texts = changed.filter(one => one.name === name).map(one => one.texts())
     const value = [...new Set(texts.map(([text]) => text))].join(' and ')

@@ -310,7 +310,20 @@ class ShrinkAttempt {
     )
     if (alike.length > 0) return alike.some(({ status }) => status === 'allowed') ? 'allowed' : 'undecided'
     // Another failure, such as a stall, may have ended the run before the anomaly could occur.
-    return result.drained && result.verdict !== 'unknown' ? 'gone' : 'undecided'
+    if (!result.drained || result.verdict === 'unknown') return 'undecided'
+    // A default may move a leader away from a fault. Only for other plans are further draws tried that undo this.
+    return this.sameFailure !== undefined && this.isSpared(candidate, result) ? 'spared' : 'gone'
+  }
+
+  /** Whether a fault of the plan has not fired that did in the run that failed. */
+  private isSpared(candidate: Plan, result: TrialResult): boolean {
+    const before = this.failed.result
+    const fired = new Set(result.choicesFired.map(({ key }) => key))
+    const choices = candidate.choices.mode === 'explicit' ? candidate.choices.fired : []
+    return (
+      unfiredFaults(candidate, result).some(id => before.faults.some(fault => fault.id === id)) ||
+      choices.some(({ key }) => !fired.has(key) && before.choicesFired.some(choice => choice.key === key))
+    )
   }
 
   private async failsAlike(candidate: Plan): Promise<boolean> {

@@ -63,6 +63,16 @@ describe('shrinking', () => {
     expect([namesIn(plan), plan.needs!.settings]).toEqual([['log.segment.bytes', 'acks'], ['acks']])
   })
 
+  it('names a given setting that another given one hides', async () => {
+    const given = { clients: Object.fromEntries(SMALL.clients.map(({ host }) => [host, { acks: 1 }])) }
+    const lacksIdempotence = ({ clients }: Plan): boolean =>
+      clients.some(client => client.kind === 'producer' && client.config.enableIdempotence === false)
+    const plan = await shrunk(SMALL, lacksIdempotence, given)
+    expect(needsOf(plan, 'unseen')!.settings).toEqual([
+      { name: 'enable.idempotence', value: 'false', standard: 'true' },
+    ])
+  })
+
   it('calls an expiry below the delivery timeout a misconfiguration', async () => {
     const server = { ...SMALL.cluster.server, producerIdExpirationMs: 319 }
     const plan = await shrunk({ ...SMALL, cluster: { ...SMALL.cluster, server } }, one =>

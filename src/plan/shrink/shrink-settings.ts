@@ -10,8 +10,11 @@ import type { Plan } from '../plan.ts'
 import { withLongRecovery } from '../recovery-time.ts'
 import { evenlySlower, redrawn, slowerPlans } from './slower-plans.ts'
 
-/** `allowed`: the run shows the anomaly too, but its settings allow it. */
-export type SettingsOutcome = 'same' | 'allowed' | 'gone' | 'undecided'
+/**
+ * `allowed`: the run shows the anomaly too, but its settings allow it. `spared`: the anomaly is gone, but so is a fault
+ * that it needs, which says nothing about the setting.
+ */
+export type SettingsOutcome = 'same' | 'allowed' | 'gone' | 'spared' | 'undecided'
 
 export interface SettingsOptions {
   /** @returns undefined when no further run may be made */
@@ -101,6 +104,7 @@ export class ShrinkingSettings {
     const left = changedSettingsOf(this.plan, this.options.given).filter(this.isTested)
     for (const name of new Set(left.map(one => one.name))) {
       const outcome = await this.outcomeOf(withDefaults(this.plan, [name]))
+      if (outcome === 'same') settings.push(...(await this.neededBehind(name, left)))
       if (outcome !== 'gone' && outcome !== 'undecided') continue
       settings.push(name)
       // The other timings of a user's code were not tried.
@@ -109,7 +113,23 @@ export class ShrinkingSettings {
     }
     if (this.isCutShort) return undefined
     const isFragile = this.isFragile && settings.length > 0
-    return { settings, ...(this.keepsTimeouts && { hasShortTimeouts: true }), ...(isFragile && { isFragile }) }
+    return {
+      settings: [...new Set(settings)],
+      ...(this.keepsTimeouts && { hasShortTimeouts: true }),
+      ...(isFragile && { isFragile }),
+    }
+  }
+
+  /** A given setting stays in the plan although the failure does not need it, and may hide one that it does need. */
+  private async neededBehind(name: string, known: readonly PlanSetting[]): Promise<string[]> {
+    const freed = withDefaults(this.plan, [name])
+    const names = changedSettingsOf(freed, this.options.given)
+      .filter(one => this.isTested(one) && !known.some(other => other.name === one.name))
+      .map(one => one.name)
+    const needed: string[] = []
+    for (const hidden of new Set(names))
+      if ((await this.outcomeOf(withDefaults(freed, [hidden]))) === 'gone') needed.push(hidden)
+    return needed
   }
 
   /** In a plan that is timed for short timeouts, each of them would seem to be needed. */
