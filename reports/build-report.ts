@@ -5,7 +5,6 @@ import type { Finding } from '../checkers/contract.ts'
 import { GUARANTEES } from '../checkers/guarantees.ts'
 import { isClientBug } from '../checkers/known-source.ts'
 import { formatTime } from '../src/base/time.ts'
-import { needsText } from '../src/config/needs.ts'
 import type { Operation } from '../src/history/operation.ts'
 import { needsOf } from '../src/plan/needs.ts'
 import type { Plan } from '../src/plan/plan.ts'
@@ -15,6 +14,7 @@ import type { Timeline } from '../src/trace/timeline/timeline.ts'
 import { buildDiagram } from './build-diagram.ts'
 import { clusterNoteOf } from './cluster-bug-words.ts'
 import { faultSentence } from './fault-sentence.ts'
+import { decidingSettings, lossInKafka } from './harm-by-kafka.ts'
 import { partitionSections } from './partition-sections.ts'
 import {
   type OperationRow,
@@ -116,7 +116,7 @@ const howFound = ({ checker, title }: Finding): string =>
 function verdictSection(input: ReportInput): VerdictSection {
   const { finding, whyUnknown, counterexample, causes = [] } = input
   const accept = finding && acceptingEntry(finding)
-  const needs = finding && needsOf(input.plan, finding.anomaly)
+  const settings = finding && decidingSettings(needsOf(input.plan, finding.anomaly), causes)
   const clusterNote = finding && clusterNoteOf(finding, input.findings, input.plan)
   return {
     badge: input.isValid !== true ? badgeOf(finding) : whyUnknown === undefined ? 'VALID' : 'UNKNOWN',
@@ -134,8 +134,9 @@ function verdictSection(input: ReportInput): VerdictSection {
     promise: promiseOf(finding),
     whatHappened: input.story.map(reportStep),
     whyImpossible: finding?.contradiction ?? '',
+    ...lossInKafka(finding, causes),
     ...(causes.length === 0 ? {} : { causes }),
-    ...(needs && { settings: { text: needsText(needs), needed: needs.settings } }),
+    ...(settings && { settings }),
     ...(accept !== undefined && { accept }),
     whichFaults: faultSentence(storySection(input), input.firedFaults.length),
     ...(input.followed === undefined ? {} : { howFound: howFound(input.followed) }),

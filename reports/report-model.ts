@@ -45,7 +45,7 @@ export interface CounterexampleSection {
 interface SettingsSection {
   /** Such as `needs acks=1 (default: all)`. */
   readonly text: string
-  /** With any one of these at Kafka's default, the run does not show the anomaly. */
+  /** With any one of these at Kafka's default, the run does not show the anomaly, or Kafka rules out its cause. */
   readonly needed: readonly { readonly name: string; readonly value: string; readonly standard: string }[]
 }
 
@@ -61,6 +61,8 @@ export interface VerdictSection {
   readonly knownIssue?: string
   /** The known finding is a bug of a client library, not of Kafka. */
   readonly isClientBug?: true
+  /** The default check of a service misses a result that the service had written to Kafka. */
+  readonly isLostByKafka?: true
   /** What to do about a cluster bug, or that the run has one beside this finding. */
   readonly clusterNote?: string
   readonly whatBroke: string
@@ -70,7 +72,7 @@ export interface VerdictSection {
   readonly whyImpossible: string
   /** Why the user's code has failed; absent: the run shows no known cause. */
   readonly causes?: readonly Cause[]
-  /** Absent: shrinking has not tested the settings. */
+  /** Absent: shrinking has not tested the settings, and no cause names one. */
   readonly settings?: SettingsSection
   /** The entry of `sinks` that would accept the failure. */
   readonly accept?: string

@@ -123,6 +123,11 @@ function clientOf({ timeline, trace }: Scene): KnownClient | undefined {
     ...factsOf('service-names-client', 'note', timeline, trace).map(({ data }) => data.name),
     ...factsOf('client-rebalance', 'group', timeline, trace).map(({ data }) => data.memberId),
   ]
+  return clientNamed(names)
+}
+
+/** Undefined also if the names are those of different clients. */
+export function clientNamed(names: readonly string[]): KnownClient | undefined {
   const [client, ...others] = CLIENTS.filter(one => names.some(name => one.names.test(name)))
   return others.length === 0 ? client : undefined
 }

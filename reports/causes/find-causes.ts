@@ -10,9 +10,11 @@ import { factsOf } from '../story/user-facts.ts'
 import { attemptsIn } from '../story/attempts.ts'
 import { withClientAdvice } from './client-advice.ts'
 import { keyInParallel } from './key-order.ts'
+import { lostByKafka } from './lost-by-kafka.ts'
 import { lostRequest } from './lost-request.ts'
 import { lostWork } from './lost-work.ts'
 import { racingDeliveries } from './races.ts'
+import { repeatedByKafka } from './repeated-by-kafka.ts'
 import { repeatedWork } from './repeated-work.ts'
 import type { Detector, FoundCause, Scene } from './scene.ts'
 import { slowHandler } from './slow-handler.ts'
@@ -32,8 +34,10 @@ const DETECTORS: readonly Detector[] = [
   stuckPartitions,
   unreadResult,
   keyInParallel,
+  lostByKafka,
   lostRequest,
   lostWork,
+  repeatedByKafka,
   racingDeliveries,
   repeatedWork,
 ]
@@ -41,7 +45,7 @@ const DETECTORS: readonly Detector[] = [
 export function findCauses(run: ServiceRun, textOf: Scene['textOf']): readonly FoundCause[] {
   const { finding, timeline, trace } = run
   const given = (finding.causes ?? []).map(cause => ({ cause }))
-  // What Kafka or a client library has caused is no mistake of the user.
+  // What a bug of Kafka or of a client library has caused is no mistake of the user.
   if (finding.isUsers !== true || finding.known !== undefined || finding.guarantee !== null) return given
   const reads = factsOf('client-polled', 'polled', timeline, trace).filter(
     ({ data, event }) => data.isFetched === true && !isHarness(event.host),

@@ -104,6 +104,8 @@ function promiseHtml({ verdict, isOwnAnomaly }: ReportModel): string {
   const { badge, anomaly, excuse, promise, isClientBug, knownIssue } = verdict
   if (badge === 'UNKNOWN') return 'The run could not be checked completely, so it does not count as valid.'
   if (isClientBug === true) return 'This is a known bug of your client library; the trial counts as valid.'
+  if (verdict.isLostByKafka === true)
+    return 'Your service wrote the result. The settings of this run let Kafka lose it.'
   const promised = promise === null ? '' : `${escapeHtml(promise.text)} ${link(promise.link, 'source')}`
   if (excuse === 'allowed') {
     const text = `<b>The settings of this run permit this${badge === 'VALID' ? ', so it counts as valid' : ''}.</b>`

@@ -45,6 +45,7 @@ export interface StoryInput {
 
 const MAX_STEPS = 7
 const OF_FATE: ReadonlySet<StoryStep['code']> = new Set(['appended', 'output-written'])
+const OF_CONTEXT: ReadonlySet<StoryStep['code']> = new Set(['sent', 'appended', 'polled', 'request', 'written'])
 /** What happened this long before the first step may have led to it. */
 const BEFORE_US = 1_500_000
 
@@ -74,6 +75,13 @@ function withCauses(input: StoryInput): StoryStep[] {
     return inOrder([...story, ...faultSteps(finding, { timeline, trace, history, story }, story[0]!.time ?? 0)])
   }
   const steps = ownSteps(input)
+  if (finding !== undefined && ofCauses.some(({ isOfKafka }) => isOfKafka)) {
+    // The causes tell of the sends. Of all else that the user's code did, only its input and its results matter.
+    const isContext = ({ code, event }: StoryStep): boolean =>
+      OF_CONTEXT.has(code) && timeline.events[event ?? -1]?.code !== 'service-sent'
+    const story = inOrder([...steps.filter(isContext).filter(isNews(ofCauses)), ...ofCauses])
+    return inOrder([...story, ...faultSteps(finding, { timeline, trace, history, story }, 0)])
+  }
   return ofCauses.length === 0 ? steps : inOrder([...steps.filter(isNews(ofCauses)), ...ofCauses])
 }
 

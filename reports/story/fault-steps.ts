@@ -2,9 +2,9 @@
 import { faultBegunIn } from '../../src/trace/timeline/event-codes.ts'
 import type { Finding } from '../../checkers/contract.ts'
 import { chainTo } from '../../src/trace/timeline/chain.ts'
-import type { TimelineEvent } from '../../src/trace/timeline/timeline.ts'
+import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
 import { isBefore } from './events-at.ts'
-import type { StoryStep } from './story.ts'
+import { stepAt, type StoryStep } from './story.ts'
 import { type BrokenRun, whatBroke } from './what-broke.ts'
 
 /** A shrunk plan has few faults. If more than this fired, only those that led to what broke are told. */
@@ -33,6 +33,20 @@ export function faultSteps(finding: Finding, run: BrokenRun, since: number): Sto
       const { time, source } = events[index]!
       return { code: 'event', text: `Fault: ${text}.`, time, event: index, operation: null, source, isAdded: true }
     })
+}
+
+/**
+ * Random events, such as a connection that breaks, until a harm was final. If the run has many, only the first of
+ * those that hit all of these hosts from this time on.
+ */
+export function choiceSteps(hosts: readonly string[], from: number, to: number, { events }: Timeline): StoryStep[] {
+  const all = events.flatMap((event, index) => (event.code === 'random-choice' ? [{ event, index }] : []))
+  const isNear = ({ time, involved }: TimelineEvent): boolean =>
+    time >= from && hosts.every(host => involved.includes(host))
+  return all
+    .filter(({ event }) => event.time <= to && (all.length <= FEW_FAULTS || isNear(event)))
+    .slice(0, FEW_FAULTS)
+    .map(({ event, index }) => stepAt({ code: 'event' }, `Fault: ${event.text}.`, index, event))
 }
 
 const isEnd = ({ kind, host, code, fields }: TimelineEvent, affected: string): boolean =>

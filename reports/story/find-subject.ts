@@ -36,7 +36,7 @@ export function findSubject(finding: Finding, writes: readonly RowWrite[], timel
   const [given] = (finding.records ?? []).map(({ key, offset }) => ({ partition: key, offset }))
   if (id === undefined) {
     const named = subjectInText(userText(finding), finding, writes, timeline)
-    if (named !== undefined && !isFieldName(named, timeline)) return named
+    if (named !== undefined && !isFieldName(named, timeline)) return { ...named, record: named.record ?? given ?? null }
     const record = given ?? named?.record
     return record ? fedRecord(record, timeline) : undefined
   }
@@ -70,13 +70,8 @@ function subjectInText(
   const rows = [...new Set(writes.map(write => write.key))]
   const place = key === undefined || offset === undefined ? null : { partition: key, offset }
   const whole = rows.filter(row => hasName(title, row)).sort((a, b) => b.length - a.length)[0]
-  const words = title
-    .replace(COUNT, '')
-    .split(SEPARATORS)
-    .map(word => word.replace(/^\W+|\W+$/g, ''))
-  const ids = [...title.matchAll(ID_IN_JSON)].map(([, id]) => id!)
-  // Ids mostly have digits.
-  const names = [...ids, ...words.filter(word => /\d/.test(word)), ...words.filter(word => !/\d/.test(word))]
+  const words = wordsOf(title)
+  const names = namesAmong(words, title)
   if (whole !== undefined) names.unshift(lastPart(whole))
   for (const name of names) {
     if (name === '') continue
@@ -91,6 +86,24 @@ function subjectInText(
     return { id, name: `record ${id}`, row, record, ...(id !== name && { isNamedByOffset: true }) }
   }
   return undefined
+}
+
+const wordsOf = (title: string): string[] =>
+  title
+    .replace(COUNT, '')
+    .split(SEPARATORS)
+    .map(word => word.replace(/^\W+|\W+$/g, ''))
+
+function namesAmong(words: readonly string[], title: string): string[] {
+  const ids = [...title.matchAll(ID_IN_JSON)].map(([, id]) => id!)
+  // Ids mostly have digits.
+  return [...ids, ...words.filter(word => /\d/.test(word)), ...words.filter(word => !/\d/.test(word))]
+}
+
+/** The words of a user's text that may stand in a record, the likeliest first. */
+export function namesInText(given: string, timeline: Timeline): string[] {
+  const title = withPlaces(given, timeline)
+  return namesAmong(wordsOf(title), title).filter(name => !(/^\d+$/.test(name) && isPlace(name, title)))
 }
 
 /** A record that the title names by its offset keeps the words of the title: `4 of alerts-0`. */
@@ -193,7 +206,7 @@ const LONG_ID = /^\d{7,}$/
 const IS_NAMED = 10
 
 /** The name is 3: the whole value or an id in it, 2: the key, 1: another part of the text. 0: none of these. */
-function fitOf(text: string, name: string): number {
+export function fitOf(text: string, name: string): number {
   if (!hasName(text, name)) return 0
   if (LONG_ID.test(name)) return IS_ID
   const split = text.indexOf(': ')

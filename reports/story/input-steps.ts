@@ -41,7 +41,12 @@ export function namedInputSteps(story: readonly StoryStep[], run: UserRun): Stor
   const record = subject?.record
   const isNamed = ({ id, place }: SentInput): boolean =>
     ids.includes(id) || (place !== null && place.partition === record?.partition && place.offset === record.offset)
-  const named = inputs.filter(input => !input.isRequest && isNamed(input))
+  const records = inputs.filter(({ isRequest }) => !isRequest)
+  // An input has one place, but a retry may have put it at a second one too.
+  const textAt = (place: PartitionOffset | null | undefined): string | undefined =>
+    place == null ? undefined : timeline.partitions[place.partition]?.records[place.offset]
+  const alike = records.filter(({ place }) => textAt(place) !== undefined && textAt(place) === textAt(record))
+  const named = records.some(isNamed) || alike.length > 1 ? records.filter(isNamed) : alike
   return named.length > MAX_INPUTS
     ? []
     : named.map(input => sentStep(input, subject?.isNamedByOffset ? undefined : subject?.name))

@@ -45,6 +45,7 @@ export type StoryFact =
         | 'record-removed'
         | 'renumbered'
         | 'request'
+        | 'retried'
         | 'row-read'
         | 'sent'
         | 'session-expired'
@@ -70,7 +71,13 @@ export type StoryStep = StoryFact & {
   readonly isAdded: boolean
   /** With this step the harm is final. One step of a story has it, unless none has a time. */
   readonly isDecisive?: true
+  /** It tells how Kafka lost or repeated the record on which a user's code has failed. */
+  readonly isOfKafka?: true
 }
+
+/** @param decisive one of the steps */
+export const ofKafka = (steps: readonly StoryStep[], decisive: StoryStep): StoryStep[] =>
+  steps.map(step => ({ ...step, isOfKafka: true, ...(step === decisive && { isDecisive: true }) }))
 
 /** A step about the event with this index in the timeline. */
 export function stepAt(fact: StoryFact, text: string, index: number, { time, source }: TimelineEvent): StoryStep {

@@ -20,6 +20,8 @@ export interface BrokenRun extends FindingRun {
 /** @returns indices of events, in order of time; empty if no event shows what broke */
 export function whatBroke(finding: Finding, run: BrokenRun): number[] {
   const { timeline, story, trace } = run
+  const inKafka = story.filter(({ isOfKafka, isDecisive, code }) => isOfKafka && (isDecisive || code === 'elected'))
+  if (inKafka.some(({ event }) => event !== null)) return inKafka.flatMap(({ event }) => event ?? [])
   const removed = findRemoved(finding, timeline, trace)
   if (removed !== undefined && removed.late !== null)
     return removedAndLate(removed.removals[0]!, removed.late, timeline)

@@ -1,0 +1,137 @@
+/** A user's code has failed because Kafka lost a record that it had acknowledged, as its settings allow. */
+import { type Cause, causeOf } from '../../checkers/catalogue/mistakes.ts'
+import { isSameSink, sinkName } from '../../src/base/sink-name.ts'
+import { type BatchSend, sendsOfBatch } from '../../src/trace/timeline/batch-sends.ts'
+import type { Timeline } from '../../src/trace/timeline/timeline.ts'
+import { eventsAt } from '../story/events-at.ts'
+import { choiceSteps } from '../story/fault-steps.ts'
+import {
+  appendStep,
+  isLost,
+  lastCopyStep,
+  type AppendedRecord,
+  replicasWith,
+  topicOf,
+} from '../story/leader-appends.ts'
+import { lostRecordSteps } from '../story/lost-record.ts'
+import { ofKafka, stepAt, type StoryStep } from '../story/story.ts'
+import { appendsInQuestion } from './appends-in-question.ts'
+import { withProducerAdvice } from './producer-advice.ts'
+import type { Detector, FoundCause, Scene } from './scene.ts'
+
+interface Loss {
+  readonly name: string
+  readonly append: AppendedRecord
+  /** The request after which the producer took the record for stored. */
+  readonly send: BatchSend
+  /** Of the first leader that lacked the record; undefined: the same leader went on without it. */
+  readonly election: Extract<StoryStep, { code: 'elected' }> | undefined
+  /** The line that has sent it. */
+  readonly source: string | null
+}
+
+export const lostByKafka: Detector = scene => {
+  const { anomaly, isBuiltIn } = scene.finding
+  if (isBuiltIn === true ? anomaly !== 'never-handled' : anomaly === 'no-progress') return []
+  const { name = '', topics = [] } = appendsInQuestion(scene) ?? {}
+  for (const append of topics.flatMap(appends => missedAmong(appends, scene))) {
+    const found = explained(name, append, scene)
+    if (found.length > 0) return found
+  }
+  return []
+}
+
+/** The lost ones among the appends to one topic, if the finding may be that the topic lacks them. */
+function missedAmong(appends: readonly AppendedRecord[], { finding, timeline }: Scene): AppendedRecord[] {
+  const lost = appends.filter(one => isLost(one, timeline))
+  const { missed } = Object(finding.isBuiltIn === true ? finding.evidence : null) as { missed?: readonly string[] }
+  const sink = sinkName('topic', topicOf(appends[0]!))
+  const isMissed = missed?.some(one => isSameSink(one, sink)) ?? lost.length === appends.length
+  return isMissed ? lost.filter(one => !isAborted(one, timeline)) : []
+}
+
+/** Readers would not have got the record anyway. */
+function isAborted({ partition, batch }: AppendedRecord, { partitions }: Timeline): boolean {
+  const markers = Object.values(partitions[partition]!.replicas)
+    .flatMap(({ batches }) => batches)
+    .filter(({ marker, producerId, from }) => marker !== null && producerId === batch.producerId && from > batch.from)
+  return markers.sort((a, b) => a.from - b.from)[0]?.marker === 'abort'
+}
+
+function explained(name: string, append: AppendedRecord, scene: Scene): FoundCause[] {
+  const { timeline, trace } = scene
+  const { partition: key, offset, batch } = append
+  const send = sendsOfBatch(batch.crc, timeline, trace).find(
+    ({ acks, acknowledged }) => acks === 0 || acknowledged?.firstOffset === batch.firstOffset,
+  )
+  if (send === undefined) return []
+  const elections = lostRecordSteps({ key, offset, steps: [{ text: '', time: batch.from }] }, timeline)
+  const confirmed = confirmationStep(name, send, scene)
+  const election = elections.find(step => step.code === 'elected')
+  const causes = causesOf({ name, append, send, election, source: confirmed?.source ?? null }, scene)
+  const end = lastCopyStep(append, `That was the last copy of ${name}.`, timeline)
+  // The record is lost for good when no replica has it and a leader without it is elected, whichever comes later.
+  const ends = [...elections.filter(({ code, time }) => code !== end.code || time !== end.time), end]
+  const decisive = ends.sort((a, b) => a.time! - b.time!).at(-1)!
+  const steps = [
+    appendStep(append, name, timeline),
+    ...(confirmed === undefined ? [] : [confirmed]),
+    ...choiceSteps([append.host], send.sentAt, decisive.time!, timeline),
+    ...ends,
+  ]
+  return causes.map((cause, nth) => ({ cause, steps: nth === 0 ? ofKafka(steps, decisive) : [] }))
+}
+
+/** Undefined: the trial itself has sent the record, and no code of the user has waited for it. */
+function confirmationStep(name: string, send: BatchSend, { timeline: { events }, nameOf }: Scene) {
+  const { client, acks, acknowledged, sentAt } = send
+  const index = eventsAt(events, acknowledged?.time ?? sentAt).find(at => {
+    const { host, code, fields } = events[at]!
+    const isOfService = code === (acks === 0 ? 'service-sent' : 'service-stored')
+    return host === client && (isOfService || (code === 'call-ended' && fields.call === 'send'))
+  })
+  const what = acks === 0 ? `sends ${name}, and expects no acknowledgement` : `gets the acknowledgement of ${name}`
+  const text = `${nameOf(client)} ${what} (acks=${acks < 0 ? 'all' : acks}).`
+  return index === undefined ? undefined : stepAt({ code: 'acknowledged' }, text, index, events[index]!)
+}
+
+function causesOf({ name, append, send, election, source }: Loss, scene: Scene): Cause[] {
+  const { timeline, nameOf } = scene
+  const { partition, offset, host } = append
+  const { acks, client } = send
+  const causes: Cause[] = []
+  const wasCommitted = isCommitted(append, timeline)
+  if (acks >= 0 && !wasCommitted && election !== undefined) {
+    const counted = acks === 0 ? 'took it for stored at once' : `${host} acknowledged it`
+    const text =
+      `${nameOf(client)} sent ${name} with acks=${acks}, so ${counted} before all in-sync replicas had it. ` +
+      `${election.leader} became the leader of ${partition} without it, and the record was removed.`
+    const setting = { name: 'acks', value: String(acks), standard: 'all' }
+    const cause = causeOf('acknowledged-unreplicated', text, { acks, partition, offset, setting }, source)
+    causes.push(withProducerAdvice(cause, 'acks', send, scene))
+  }
+  const elected = timeline.events[election?.event ?? -1]
+  if (elected?.code === 'leader-elected' && elected.fields.reason === 'unclean') {
+    const text =
+      `With unclean.leader.election.enable=true, ${election!.leader} became the leader of ${partition} from outside ` +
+      `the ISR. It lacked ${name}, and the other replicas removed it too.`
+    const setting = { name: 'unclean.leader.election.enable', value: 'true', standard: 'false' }
+    causes.push(causeOf('unclean-election', text, { partition, offset, leader: election!.leader, setting }))
+  }
+  const copies = replicasWith(append, timeline)
+  if (causes.length === 0 && wasCommitted && copies.length === 1 && copies[0]!.cell.gone?.how === 'lost') {
+    const text =
+      `Only ${host} had ${name} when it was committed, and Kafka does not sync a record to disk first. ` +
+      'That broker then lost it.'
+    causes.push(causeOf('too-few-copies', text, { partition, offset, copies: 1 }))
+  }
+  return causes
+}
+
+/** Whether a high watermark has passed the record. Then acks=all would have been satisfied too. */
+const isCommitted = (append: AppendedRecord, timeline: Timeline): boolean =>
+  replicasWith(append, timeline).some(({ host, cell }) =>
+    timeline.partitions[append.partition]!.replicas[host]!.highWatermark.some(
+      ([time, offset]) => time >= cell.from && time < cell.gone!.time && offset > append.offset,
+    ),
+  )

@@ -1,0 +1,129 @@
+/** A user's code has failed because a producer without idempotence retried a record, and Kafka appended it twice. */
+import { causeOf } from '../../checkers/catalogue/mistakes.ts'
+import { isSameSink, sinkName } from '../../src/base/sink-name.ts'
+import { type BatchSend, sendsOfBatch } from '../../src/trace/timeline/batch-sends.ts'
+import type { TimelineEvent } from '../../src/trace/timeline/timeline.ts'
+import { eventsAt } from '../story/events-at.ts'
+import { choiceSteps } from '../story/fault-steps.ts'
+import { findSubject, holds } from '../story/find-subject.ts'
+import { appendStep, isLost, type AppendedRecord, topicOf } from '../story/leader-appends.ts'
+import { ofKafka, stepAt, type StoryStep } from '../story/story.ts'
+import { isHarness } from '../story/telling-events.ts'
+import { idsIn, type UserFacts, userFacts } from '../story/user-facts.ts'
+import { appendsInQuestion } from './appends-in-question.ts'
+import { withProducerAdvice } from './producer-advice.ts'
+import type { Detector, FoundCause, Scene } from './scene.ts'
+
+type Copies = readonly [first: AppendedRecord, second: AppendedRecord]
+type Sends = readonly [first: BatchSend, retry: BatchSend]
+
+export const repeatedByKafka: Detector = scene => {
+  const { finding, timeline, trace } = scene
+  if (finding.isBuiltIn === true ? finding.anomaly !== 'handled-twice' : finding.anomaly === 'no-progress') return []
+  const { name = '', topics = [] } = appendsInQuestion(scene) ?? {}
+  for (const appends of topics) {
+    const kept = appends.filter(one => one.batch.producerId < 0 && !isLost(one, timeline))
+    // A title that names a key or a field of many records does not name one of these.
+    if (finding.isBuiltIn !== true && kept.some(({ text }) => text !== kept[0]!.text)) continue
+    for (const [at, first] of kept.entries()) {
+      const second = kept.slice(at + 1).find(({ text, batch }) => text === first.text && batch !== first.batch)
+      const sends = second && retryOf([first, second], scene)
+      if (second === undefined || sends === undefined) continue
+      const all = userFacts(timeline, trace)
+      const facts = { ...all, polls: all.polls.filter(({ event }) => !isHarness(event.host)) }
+      if (isFound([first, second], facts, scene)) return [explained(name, [first, second], sends, facts, scene)]
+    }
+  }
+  return []
+}
+
+/** Undefined: the second copy is from a new send, which idempotence would not have kept out. */
+function retryOf([first, second]: Copies, scene: Scene): Sends | undefined {
+  const { timeline, trace } = scene
+  const sends = sendsOfBatch(first.batch.crc, timeline, trace)
+  const isSameBytes = first.batch.crc === second.batch.crc
+  const send = sends.findLast(({ sentAt }) => sentAt <= first.batch.from)
+  const retry = (isSameBytes ? sends : sendsOfBatch(second.batch.crc, timeline, trace)).findLast(
+    ({ sentAt }) => sentAt <= second.batch.from,
+  )
+  if (send === undefined || retry?.client !== send.client || send.acks === 0) return undefined
+  // A held request may arrive after its retry was sent, so with equal bytes any request may be the unanswered one.
+  const unanswered = (isSameBytes ? sends : [send]).find(one => one !== retry && one.acknowledged === undefined)
+  if (unanswered === undefined) return undefined
+  return isSameBytes || isEncodedAnew([send, retry], first, scene) ? [unanswered, retry] : undefined
+}
+
+/**
+ * kafkajs gives a retry new timestamps, so its bytes differ. It is the same send if it comes from the same line of the
+ * same process, which has not got its input again in between.
+ */
+function isEncodedAnew(sends: Sends, { text }: AppendedRecord, scene: Scene): boolean {
+  const { told, timeline } = scene
+  const [send, retry] = sends.map(one => timeline.events[sendEvent(one, scene) ?? -1])
+  if (send === undefined || retry === undefined || send.time >= retry.time || idsIn(text).length === 0) return false
+  const isReadAgain = told?.reads.some(({ event }) => isBetween(event, sends)) === true
+  return send.incarnation === retry.incarnation && send.source === retry.source && !isReadAgain
+}
+
+const isBetween = ({ host, time }: TimelineEvent, [send, retry]: Sends): boolean =>
+  host === send.client && time > send.sentAt && time <= retry.sentAt
+
+/** Undefined: the producer is not that of a service. */
+const sendEvent = ({ client, sentAt }: BatchSend, { timeline: { events } }: Scene): number | undefined =>
+  eventsAt(events, sentAt).find(at => events[at]!.host === client && events[at]!.code === 'service-sent')
+
+/** Whether the finding is about the second copy, or about what a reader has made of it. */
+function isFound(copies: Copies, { polls, writes }: UserFacts, { finding, timeline, attempts }: Scene): boolean {
+  const topic = topicOf(copies[1])
+  const { records = [], isBuiltIn, evidence } = finding
+  const isListed = (copy: AppendedRecord): boolean =>
+    records.some(({ key, offset }) => key === copy.partition && offset === copy.offset)
+  const isOfLog =
+    isBuiltIn === true
+      ? isSameSink(String(Object(evidence).place), sinkName('topic', topic))
+      : (records.length === 2 && copies.every(isListed)) ||
+        !polls.some(({ data }) => data.partitions.some(one => one.topic === topic))
+  if (isOfLog) return true
+  const [first, second] = copies.map(copy => polls.find(poll => holds(poll, copy)))
+  if (first === undefined || second === undefined) return false
+  const { row, id = '' } = findSubject(finding, writes, timeline) ?? {}
+  return (
+    writes.some(({ key, index }) => key === row && index > second.index) ||
+    attempts.filter(({ isWrite, ids, index }) => isWrite && ids.includes(id) && index > first.index).length > 1
+  )
+}
+
+function explained(name: string, copies: Copies, sends: Sends, { polls }: UserFacts, scene: Scene): FoundCause {
+  const { timeline, nameOf } = scene
+  const [[first, second], [send, retry]] = [copies, sends]
+  const again = appendStep(second, `${name} again`, timeline)
+  const retried = retryStep(name, sends, scene)
+  const reads = copies.flatMap((copy, nth): StoryStep[] => {
+    const poll = polls.find(one => holds(one, copy))
+    if (poll === undefined || (nth > 0 && holds(poll, first))) return []
+    const what = nth > 0 ? `the second copy of ${name}` : holds(poll, second) ? `both copies of ${name}` : name
+    return [stepAt({ code: 'polled' }, `${nameOf(poll.event.host)} gets ${what}.`, poll.index, poll.event)]
+  })
+  const steps = [
+    ...choiceSteps([send.client, first.host], send.sentAt, second.batch.from, timeline),
+    appendStep(first, name, timeline),
+    ...(retried === undefined ? [] : [retried]),
+    again,
+    ...reads,
+  ]
+  const text =
+    `${nameOf(send.client)} got no acknowledgement for ${name}, although ${first.host} had appended it, and sent it ` +
+    'again. Without idempotence, a broker cannot tell a retry from a new batch.'
+  const setting = { name: 'enable.idempotence', value: 'false', standard: 'true' }
+  const evidence = { partition: second.partition, offsets: [first.offset, second.offset], setting }
+  const cause = causeOf('retry-without-idempotence', text, evidence, retried?.source)
+  return { cause: withProducerAdvice(cause, 'idempotence', retry, scene), steps: ofKafka(steps, again) }
+}
+
+function retryStep(name: string, sends: Sends, scene: Scene): StoryStep | undefined {
+  const { events } = scene.timeline
+  const index =
+    sendEvent(sends[1], scene) ?? events.findIndex(event => event.code === 'client-retry' && isBetween(event, sends))
+  const text = `${scene.nameOf(sends[1].client)} has no acknowledgement for ${name}, and retries it.`
+  return index < 0 ? undefined : stepAt({ code: 'retried' }, text, index, events[index]!)
+}

@@ -1,0 +1,41 @@
+/** What the verdict of a report says if Kafka has lost or repeated the record of a finding about a user's code. */
+import type { Cause, CauseCode } from '../checkers/catalogue/mistakes.ts'
+import type { Finding } from '../checkers/contract.ts'
+import { listed } from '../src/base/words.ts'
+import { kindOfNeeds, type NeededSetting, type Needs, needsText } from '../src/config/needs.ts'
+import type { VerdictSection } from './report-model.ts'
+
+const LOSSES: readonly CauseCode[] = ['acknowledged-unreplicated', 'unclean-election', 'too-few-copies']
+
+/** The default check sees only that a result is missing, and its words suspect the handler. */
+export function lossInKafka(
+  finding: Finding | undefined,
+  causes: readonly Cause[],
+): Pick<VerdictSection, 'whatBroke' | 'whyImpossible' | 'isLostByKafka'> | undefined {
+  const loss = causes.find(({ code }) => LOSSES.includes(code))
+  if (finding?.isBuiltIn !== true || finding.known !== undefined || loss === undefined) return undefined
+  const { id, topic } = Object(finding.evidence) as { readonly id: number; readonly topic?: string }
+  const { partition, offset } = loss.evidence
+  return {
+    whatBroke: `Kafka lost the result of ${topic === undefined ? `request ${id}` : `record ${id} of topic ${topic}`}.`,
+    whyImpossible: `The service wrote it to ${partition} at offset ${offset}, and no replica has it any more.`,
+    isLostByKafka: true,
+  }
+}
+
+/**
+ * Shrinking tests the settings of the plan, which has none of the clients that a user's code configures. The evidence
+ * of a cause has these too.
+ */
+export function decidingSettings(needs: Needs | undefined, causes: readonly Cause[]): VerdictSection['settings'] {
+  const seen = causes.flatMap(({ evidence }) => (evidence['setting'] as NeededSetting | undefined) ?? [])
+  const isTested = needs !== undefined && kindOfNeeds(needs) !== 'open'
+  const untested = seen.filter(({ name }) => !isTested || !needs.settings.some(one => one.name === name))
+  if (untested.length === 0) return needs && { text: needsText(needs), needed: needs.settings }
+  const texts = untested.map(({ name, value, standard }) => `${name}=${value} (Kafka's default: ${standard})`)
+  const text = `comes from ${listed(texts)}`
+  // Beside a setting that the run shows at work, one that may only have shifted the timing would mislead.
+  return isTested && needs.settings.length > 0
+    ? { text: `${text}, and ${needsText(needs)}`, needed: [...untested, ...needs.settings] }
+    : { text, needed: untested }
+}
