@@ -17,6 +17,9 @@ const HARMS: ReadonlySet<StoryStep['code']> = new Set([
   'written',
 ])
 
+/** Until its offset is committed, a record whose work has failed can still come again. */
+const isHarm = (step: StoryStep): boolean => HARMS.has(step.code) || 'leavesUndone' in step
+
 interface Run {
   readonly timeline: Timeline
   readonly history: readonly Operation[]
@@ -35,7 +38,7 @@ export function withDecisiveStep(steps: readonly StoryStep[], { timeline, histor
   const timed = steps.filter(({ time }) => time !== null)
   const earlier = timed.filter(step => !isFinalRead(step))
   const decisive =
-    (isOfUser ? earlier.findLast(({ code }) => HARMS.has(code)) : undefined) ??
+    (isOfUser ? earlier.findLast(isHarm) : undefined) ??
     earlier.findLast(({ code }) => code !== 'event' && code !== 'fault' && code !== 'sent') ??
     timed.at(-1)
   return steps.map(step => (step === decisive ? { ...step, isDecisive: true } : step))

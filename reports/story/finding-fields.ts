@@ -52,6 +52,9 @@ export function reportedIds(finding: Finding): readonly string[] {
 export const isAboutId = (finding: Finding, id: number): boolean =>
   reportedIds(finding).includes(String(id)) || hasName(userText(finding), String(id))
 
+export const isOfMissingResult = ({ isBuiltIn, anomaly }: Finding): boolean =>
+  isBuiltIn === true && anomaly === 'never-handled'
+
 export const isOfDuplicate = (finding: Finding): boolean =>
   finding.isBuiltIn
     ? builtInEvidence(finding).copies !== undefined

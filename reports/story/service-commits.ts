@@ -84,10 +84,12 @@ export function commitAfter(
   return first ?? commits.find(one => one.mayCount) ?? commits[0]
 }
 
-export function commitFact(commit: ServiceCommit, { partition }: PartitionOffset): StoryFact {
+/** @param isUndone the record has no result */
+export function commitFact(commit: ServiceCommit, { partition }: PartitionOffset, isUndone = false): StoryFact {
   const { data, event, offset, isConfirmed, isStored, error } = commit
   const counts = isConfirmed || (error === undefined && data.transactionalId === null && isStored)
-  return counts ? { code: 'committed', client: event.host, partition, offset } : { code: 'commit-requested' }
+  if (!counts) return { code: 'commit-requested' }
+  return { code: 'committed', client: event.host, partition, offset, ...(isUndone && { leavesUndone: true }) }
 }
 
 /** @param place what it commits */

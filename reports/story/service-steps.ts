@@ -13,6 +13,7 @@ import { hasName } from '../../src/trace/timeline/causes.ts'
 import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
 import { endInDeploy } from './deploy-steps.ts'
 import type { PartitionOffset, Subject } from './find-subject.ts'
+import { isOfMissingResult } from './finding-fields.ts'
 import { commitAfter, commitFact, commitText, type ServiceCommit } from './service-commits.ts'
 import { failureStep } from './service-failures.ts'
 import { type Query, queriesFor } from './service-queries.ts'
@@ -192,9 +193,11 @@ function afterRead(read: Fact<'client-polled'>, told: Case, run: ServiceRun): Ra
   const steps: RankedStep[] = []
   if (commit !== undefined) {
     const how = commit.data.source === null && run.isReal !== true ? ' automatically' : ''
+    // For a user's own check, only a write that has failed shows that the result is missing.
+    const isUndone = isMissing(told, run) && (writes.length > 0 || isOfMissingResult(run.finding))
     const stepOf = (one: ServiceCommit): StoryStep =>
       stepAt(
-        commitFact(one, record),
+        commitFact(one, record, isUndone),
         `${nameOf(host)} ${commitText(one, `offset ${one.offset} of ${record.partition}${how}`, name)}.`,
         one,
       )

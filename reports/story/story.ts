@@ -18,6 +18,8 @@ export type StoryFact =
       readonly offset: number
       /** The other member that has the partition by then. */
       readonly owner?: string
+      /** The record has no result, and will not come again. */
+      readonly leavesUndone?: true
     }
   | {
       readonly code:
