@@ -264,8 +264,9 @@ export const PIPELINE_AND_GROUP_ANOMALIES = defineAnomalies([
     title: 'Service lost a record or its result',
     checker: 'defineService',
     definition:
-      'An acknowledged record was fed to a service, and no row, output record or HTTP call contains its id. ' +
-      'Or its id is missing in a sink (a table, topic or HTTP endpoint) that all records reach in the baseline run.',
+      'An acknowledged record was fed to a service, and no row, output record or successful HTTP call contains ' +
+      'its id. Or its id is missing in a sink (a table, topic or HTTP endpoint) that all records reach in the ' +
+      'baseline run.',
     forbiddenBy: ['read-stays'],
     promise: 'A service handles each record that it gets.',
     example: ['poll    ok, order 1000007', 'commit  ok', 'the process is killed before it writes the row'],

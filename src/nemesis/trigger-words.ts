@@ -140,9 +140,9 @@ function clientTransaction(phase: string | undefined): EventWords {
 }
 
 function injectionPoint(name: string): EventWords {
-  const request = name.slice(name.indexOf(' ') + 1)
+  const request = `\`${name.slice(name.indexOf(' ') + 1)}\``
   return name.startsWith('before')
-    ? words(`request ${request}`, `sent ${request}`)
+    ? words(`${request} request`, `sent ${request}`)
     : words(`response to ${request}`, `been sent the response to ${request}`)
 }
 

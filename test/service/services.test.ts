@@ -93,7 +93,9 @@ describe('what counts as handled', () => {
   })
 
   it('is no question to another system, which changes nothing there', NIGHTLY, async () => {
-    expect(await outcome('only-asks')).toContain('no row, output record or HTTP call contains the id of a record')
+    expect(await outcome('only-asks')).toContain(
+      'no row, output record or successful HTTP call contains the id of a record',
+    )
   })
 
   it('may be in a topic that `writes` does not name: the message says so', NIGHTLY, async () => {

@@ -36,7 +36,9 @@ export function lostRecord(step: CheckedStep, run: RunObservation, handled: stri
   if (results.size > 0) return lostResult(step)
   return {
     anomaly: 'never-handled',
-    title: `Record ${id} of topic ${source} was never handled: no row, output record or HTTP call contains its id.`,
+    title:
+      `Record ${id} of topic ${source} was never handled: ` +
+      'no row, output record or successful HTTP call contains its id.',
     because: `Kafka acknowledged it, in ${nameOf(record!)}. ${handled}. ` + `${undeclaredNote(run)}${ON_PURPOSE}`,
     ...about(step, {}),
   }

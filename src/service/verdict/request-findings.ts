@@ -59,7 +59,7 @@ function notHandled(step: CheckedStep, others: readonly CheckedStep[], { run, si
     title: isPartial
       ? `${start} was handled only in part: it is in ${reached.join(', ')}, but not in ${missed.join(' or ')}.`
       : reached.length === 0
-        ? `${start} was never handled: no row, output record or HTTP call contains its id.`
+        ? `${start} was never handled: no row, output record or successful HTTP call contains its id.`
         : `${start} was never handled: it only got as far as ${reached.join(', ')}.`,
     because:
       `Its caller will not send it again. ${working.length} of ${others.length} accepted requests had a side effect` +

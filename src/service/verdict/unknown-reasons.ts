@@ -75,7 +75,10 @@ export function whyNothingChecked(checked: CheckedRun, state: StateResult | unde
       : baseline.hasUnnamedWrites
         ? 'Add `sinks: {}` to compare the final state. '
         : ''
-    return `no row, output record or HTTP call contains the id of a record. ${hint}${undeclaredNote(run)}${end}`
+    return (
+      'no row, output record or successful HTTP call contains the id of a record. ' +
+      `${hint}${undeclaredNote(run)}${end}`
+    )
   }
   // A real process may reject these records, or write where the trial does not see it.
   const lacking = run.realTime ? required.filter(({ outcome }) => outcome !== 'handled') : []
