@@ -2,9 +2,13 @@
 import { count, listed } from '../src/base/words.ts'
 import type { KindOfNeeds } from '../src/config/needs.ts'
 
+const HARMS = { loss: 'a loss', duplicate: 'a duplicate', reorder: 'a wrong order', aborted: 'an aborted read' }
+
 export interface MatrixIssue {
   readonly id: string
   readonly symptom: string
+  /** By what it breaks the claim of the row in its stored trial. Its symptom may be another harm. */
+  readonly harms: readonly (keyof typeof HARMS)[]
   /** Its ticket, or the code of Kafka. */
   readonly link: string
   /** Undefined: its needs are not known. */
@@ -15,17 +19,20 @@ export interface MatrixIssue {
   readonly wasSeen: boolean
 }
 
-/** Numbers the footnotes as rows come. Rows with the same issues share one. */
+/** Numbers the footnotes as rows come. Rows with the same issues and harms share one. */
 export class Footnotes {
   readonly all: (readonly MatrixIssue[])[] = []
 
   /** @returns undefined for a row without issues */
   numberOf(issues: readonly MatrixIssue[]): number | undefined {
     if (issues.length === 0) return undefined
-    const idsOf = (some: readonly MatrixIssue[]): string => some.map(({ id }) => id).join()
+    const idsOf = (some: readonly MatrixIssue[]): string => some.map(({ id, harms }) => [id, ...harms]).join()
     return this.all.findIndex(other => idsOf(other) === idsOf(issues)) + 1 || this.all.push(issues)
   }
 }
+
+/** Such as `a loss or a duplicate`. */
+export const harmsText = ({ harms }: MatrixIssue): string => harms.map(harm => HARMS[harm]).join(' or ')
 
 export const evidenceText = ({ wasSeen }: MatrixIssue): string =>
   wasSeen ? 'seen on real Kafka' : 'only read in its source'

@@ -1,7 +1,7 @@
 /** The page of `trial guarantees`: a row for each configuration, with links to the reports of what was seen. */
 import { groupBy } from '../../src/base/group-by.ts'
 import { count } from '../../src/base/words.ts'
-import { evidenceText, Footnotes, footnoteSummary, type MatrixIssue } from '../footnotes.ts'
+import { evidenceText, Footnotes, footnoteSummary, harmsText, type MatrixIssue } from '../footnotes.ts'
 import { framePage } from '../page/page-frame.ts'
 import { PAGE_STYLE } from '../page/page-style.ts'
 import { sentence } from '../page/page-text.ts'
@@ -170,10 +170,11 @@ ${details.map(text => `<p class="dim">${sentence(text)}</p>`).join('')}${met.map
 }
 
 function metHtml({ id, anomalies, trials, breaksClaim, href, ...issue }: MetIssue): string {
-  const concern = breaksClaim ? '' : ', which this row makes no claim about'
+  const elsewhere = issue.harms.length === 0 ? '' : ` In other trials it can, by ${harmsText({ ...issue, id })}.`
+  const concern = breaksClaim ? '' : ` That does not break the claim of this row.${elsewhere}`
   return `<div class="issue${breaksClaim ? ' harm' : ''}"><details>
 <summary>${count(trials, 'trial')} met the known issue ${escapeHtml(id)}</summary>
-<p>It caused ${escapeHtml(anomalies.join(', '))}${concern}. ${linked(href, 'Report')}</p>
+<p>It caused ${escapeHtml(anomalies.join(', '))}.${concern} ${linked(href, 'Report')}</p>
 <p>${issueHtml({ ...issue, id })}</p></details></div>`
 }
 
@@ -184,7 +185,7 @@ const issueHtml = (issue: MatrixIssue): string =>
 function footnotesHtml({ all }: Footnotes): string {
   const notes = all.map(
     (issues, index) => `<h3 id="note-${index + 1}">[${index + 1}] ${escapeHtml(footnoteSummary(issues))}</h3>
-<ul>${issues.map(issue => `<li>${issueHtml(issue)}</li>`).join('\n')}</ul>`,
+<ul>${issues.map(issue => `<li>${issueHtml(issue)} It breaks the claim by ${harmsText(issue)}.</li>`).join('\n')}</ul>`,
   )
   return notes.length === 0
     ? ''

@@ -28,4 +28,11 @@ const ENTRIES: Readonly<Record<string, readonly [RecordHarm, words: string]>> = 
 /** Undefined: the anomaly does none of these harms, as a stall or a wrong state inside a broker. */
 export const harmOf = (anomaly: string): RecordHarm | undefined => ENTRIES[anomaly]?.[0]
 
+const OF_READERS = ['poll-skip', 'int-poll-skip', 'nonmonotonic-poll']
+const OF_APPLICATIONS = ['missing-output', 'duplicate-output', 'repeated-delivery', 'fenced-commit']
+
+/** Where the harm is done: a log may be right although a consumer skips a record, or an application repeats one. */
+export const stageOf = (anomaly: string): 'log' | 'reader' | 'application' =>
+  OF_APPLICATIONS.includes(anomaly) ? 'application' : OF_READERS.includes(anomaly) ? 'reader' : 'log'
+
 export const anomalyWords = (anomaly: string): string => ENTRIES[anomaly]?.[1] ?? anomaly

@@ -5,13 +5,26 @@ import { byNeeds } from '../config/known-issues/issue-needs.ts'
 import { belongsTo } from '../config/metadata-modes.ts'
 import { type PinnedConfig, PROFILES } from '../plan/generate-options.ts'
 import type { GuaranteeRow } from './guarantee-row.ts'
-import { harmOf } from './harms.ts'
+import { harmOf, type RecordHarm, stageOf } from './harms.ts'
 
 /** Every row relies on these. */
 const OF_EVERY_ROW: readonly KnownIssue['area'][] = ['producers', 'logs', 'controller', 'zookeeper']
 
-export const breaksClaim = ({ rulesOut = [] }: GuaranteeRow, anomalies: readonly string[]): boolean =>
-  anomalies.some(anomaly => rulesOut.some(harm => harm === harmOf(anomaly)))
+/** How far the claims of each question follow a record. */
+const STAGES: Readonly<Record<GuaranteeRow['question'], readonly ReturnType<typeof stageOf>[]>> = {
+  retries: ['log'],
+  durable: ['log', 'reader'],
+  reads: ['log', 'reader'],
+  processing: ['log', 'reader', 'application'],
+  database: ['log', 'reader', 'application'],
+}
+
+/** The harms of these anomalies that the claim of the row rules out. */
+export const harmsToClaim = ({ rulesOut = [], question }: GuaranteeRow, anomalies: readonly string[]): RecordHarm[] =>
+  rulesOut.filter(harm => anomalies.some(one => harmOf(one) === harm && STAGES[question].includes(stageOf(one))))
+
+export const breaksClaim = (row: GuaranteeRow, anomalies: readonly string[]): boolean =>
+  harmsToClaim(row, anomalies).length > 0
 
 /** Those that need least come first. */
 export function issuesOfRow(row: GuaranteeRow): KnownIssue[] {

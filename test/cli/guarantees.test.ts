@@ -51,6 +51,19 @@ describe('a row that holds', () => {
     expect(ids(durable)).not.toContain('abort-index-hides-next')
   })
 
+  it('counts no harm to an application against a claim about writes', () => {
+    expect(ids(holding({}))).not.toContain('deposed-leader-resets-readers')
+    expect(ids(holding({}, rowOf('outbox')))).toContain('deposed-leader-resets-readers')
+  })
+
+  it('names a harm beside its claim, and the other harm by which the same issue can break it', () => {
+    const id = 'follower-offsets-outlive-epoch'
+    const row = holding({ [id]: 'lost-write' })
+    expect(row.seen).toContain(id)
+    expect(row.met).toMatchObject([{ breaksClaim: false }])
+    expect(row.footnotes.find(issue => issue.id === id)).toMatchObject({ harms: ['duplicate'] })
+  })
+
   it('links to the report of a known issue that it has met, and to its footnote', () => {
     const rows = [holding({ 'follower-offsets-outlive-epoch': 'leader-completeness' })]
     const texts = { title: 't', about: 'a', summary: 's', baseSeed: '<b>', build: 'b' }

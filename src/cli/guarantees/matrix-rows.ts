@@ -2,10 +2,11 @@
 import type { MatrixIssue } from '../../../reports/footnotes.ts'
 import type { MatrixRow, MatrixVerdict } from '../../../reports/html/guarantees-html.ts'
 import { count, listed } from '../../base/words.ts'
-import { QUESTIONS } from '../../campaign/guarantee-row.ts'
+import { type GuaranteeRow, QUESTIONS } from '../../campaign/guarantee-row.ts'
 import type { RowOutcome } from '../../campaign/guarantees.ts'
 import { anomalyWords, type RecordHarm, harmOf } from '../../campaign/harms.ts'
-import { breaksClaim, issuesOfRow } from '../../campaign/row-issues.ts'
+import { breaksClaim, harmsToClaim, issuesOfRow } from '../../campaign/row-issues.ts'
+import { ISSUE_NEEDS } from '../../config/known-issues/generated/needs.ts'
 import { kindOfIssue, needsOfIssue, wasSeenOnKafka } from '../../config/known-issues/issue-needs.ts'
 import { KNOWN_ISSUES, type KnownIssue } from '../../config/known-issues/known-issues.ts'
 import { needsText } from '../../config/needs.ts'
@@ -27,7 +28,7 @@ export const VERDICTS = {
 export function matrixRow(outcome: RowOutcome, reports: Pick<RowReports, 'hrefOf'>): MatrixRow {
   const { row, verdict, totals, witness, knownIssues, notes } = outcome
   const needs = witness && needsOf(witness.plan, witness.finding.anomaly)
-  const footnotes = row.lacks === undefined ? issuesOfRow(row).map(matrixIssue) : []
+  const footnotes = row.lacks === undefined ? issuesOfRow(row).map(issue => matrixIssue(issue, row)) : []
   return {
     id: row.id,
     question: QUESTIONS[row.question],
@@ -45,7 +46,10 @@ export function matrixRow(outcome: RowOutcome, reports: Pick<RowReports, 'hrefOf
     },
     footnotes,
     met: knownIssues.map(({ id, anomalies, trials }) => ({
-      ...matrixIssue(KNOWN_ISSUES.find(issue => issue.id === id)!),
+      ...matrixIssue(
+        KNOWN_ISSUES.find(issue => issue.id === id)!,
+        row,
+      ),
       anomalies,
       trials,
       breaksClaim: breaksClaim(row, anomalies),
@@ -54,9 +58,10 @@ export function matrixRow(outcome: RowOutcome, reports: Pick<RowReports, 'hrefOf
   }
 }
 
-const matrixIssue = ({ id, symptom, link }: KnownIssue): MatrixIssue => ({
+const matrixIssue = ({ id, symptom, link }: KnownIssue, row: GuaranteeRow): MatrixIssue => ({
   id,
   symptom,
+  harms: harmsToClaim(row, ISSUE_NEEDS[id]?.anomalies ?? []),
   link,
   kind: kindOfIssue(id),
   needs: needsOfIssue(id),
@@ -66,7 +71,12 @@ const matrixIssue = ({ id, symptom, link }: KnownIssue): MatrixIssue => ({
 function seenIn({ row, verdict, totals, witness, missedMarks, knownIssues }: RowOutcome): string {
   if (verdict === 'holds') {
     const breaking = knownIssues.filter(({ anomalies }) => breaksClaim(row, anomalies)).map(({ id }) => id)
-    return `${row.holds ?? row.expected}${breaking.length === 0 ? '' : `, except by the known ${listed(breaking)}`}`
+    const except = breaking.length === 0 ? '' : `, except by the known ${listed(breaking)}`
+    const beside = knownIssues.flatMap(({ id, anomalies, trials }) => {
+      const harmful = breaking.includes(id) ? undefined : anomalies.find(anomaly => harmOf(anomaly) !== undefined)
+      return harmful === undefined ? [] : `; in ${count(trials, 'trial')} ${anomalyWords(harmful)}, by the known ${id}`
+    })
+    return `${row.holds ?? row.expected}${except}${beside.join('')}`
   }
   if (verdict === 'missing') return 'nothing was found'
   if (row.lacks !== undefined) return row.lacks
