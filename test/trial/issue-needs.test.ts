@@ -3,12 +3,23 @@ import { expect, it } from 'vitest'
 import { ISSUE_NEEDS } from '../../src/config/known-issues/generated/needs.ts'
 import { byNeeds, kindOfIssue } from '../../src/config/known-issues/issue-needs.ts'
 import { KNOWN_ISSUES, type KnownIssue } from '../../src/config/known-issues/known-issues.ts'
+import { readPlanFile } from '../../src/trial/input/plan-file.ts'
 
 const issues: readonly KnownIssue[] = KNOWN_ISSUES
 
 it('each known issue with a stored plan has needs from one of its plans', () => {
   const lacking = issues.filter(({ id, plans }) => plans?.includes(ISSUE_NEEDS[id]?.plan ?? '') === false)
   expect(lacking.map(({ id }) => id)).toEqual([])
+})
+
+it('an issue whose plan injects a failed index write says what that stands for', () => {
+  const injects = (name: string): boolean =>
+    readPlanFile(`test/corpus/${name}.trial.json`).plan.faults.some(({ action }) => action.kind === 'index-write-error')
+  const injected = issues.filter(
+    ({ id }) => id in ISSUE_NEEDS && kindOfIssue(id) !== 'open' && injects(ISSUE_NEEDS[id]!.plan),
+  )
+  expect(injected.filter(({ needs }) => needs === undefined).map(({ id }) => id)).toEqual([])
+  expect(kindOfIssue('failed-index-repeats-offsets')).toBe('setting')
 })
 
 it('the issues that need only defaults come first', () => {

@@ -2,16 +2,21 @@
 import { KINDS_OF_NEEDS, type KindOfNeeds, kindOfNeeds, needsText } from '../needs.ts'
 import { ISSUE_NEEDS } from './generated/needs.ts'
 import { SCENE_TEXTS } from './generated/scene-texts.ts'
+import { KNOWN_ISSUES, type KnownIssue } from './known-issues.ts'
+
+const ISSUES: readonly KnownIssue[] = KNOWN_ISSUES
+const statedNeeds = (id: string): KnownIssue['needs'] => ISSUES.find(issue => issue.id === id)?.needs
 
 /** Undefined: no stored trial shows the issue. */
 export function kindOfIssue(id: string): KindOfNeeds | undefined {
   const needs = ISSUE_NEEDS[id]
-  return needs && kindOfNeeds(needs)
+  return statedNeeds(id)?.kind ?? (needs && kindOfNeeds(needs))
 }
 
 export function needsOfIssue(id: string): string {
   const needs = ISSUE_NEEDS[id]
-  return needs === undefined ? 'has no stored trial from which its needs could be derived' : needsText(needs)
+  if (needs === undefined) return 'has no stored trial from which its needs could be derived'
+  return statedNeeds(id)?.text ?? needsText(needs)
 }
 
 export const wasSeenOnKafka = (id: string): boolean => SCENE_TEXTS.some(scene => scene.id === id)

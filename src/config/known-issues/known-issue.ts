@@ -1,6 +1,6 @@
 /** The fields of an entry in the catalogue of known issues. */
 import type { InModes } from '../metadata-modes.ts'
-import type { Needs } from '../needs.ts'
+import type { KindOfNeeds, Needs } from '../needs.ts'
 import type { Upstream } from './upstream.ts'
 
 /** What is left of a stored plan of the issue after shrinking. Another plan may need less. */
@@ -17,6 +17,8 @@ export interface KnownIssue extends InModes {
   /** What a user of Kafka sees, in one sentence. */
   readonly symptom: string
   readonly mechanism: string
+  /** What Kafka needs, if a fault stands in for that in the stored plans. `text` follows `It`. */
+  readonly needs?: { readonly kind: KindOfNeeds; readonly text: string }
   /** Further conditions. */
   readonly notes?: string
   /** For an issue of both modes. Absent: the deciding code of Kafka 3.9.1 was read, and does the same. */

@@ -1088,6 +1088,7 @@ const issues = [
       'offsets. In Kafka this needs a follower whose index fills up in the middle of a fetched append, so a ' +
       'segment.index.bytes far below the default. With the fix, a full index gets no further entries, and the fault ' +
       'index-write-error takes the log directory offline.',
+    needs: { kind: 'setting', text: 'needs a segment.index.bytes far below the default' },
     notes:
       'A segment checks for room once for each append, but since KAFKA-806 each fetched batch may get an entry. ' +
       'Recovery keeps both batches or empties the segment. No generated plan has so small an index.',
@@ -1116,6 +1117,10 @@ const issues = [
       'that segment, consumers with read_committed get its records. Kafka shows no cause for such a failure but lack ' +
       'of memory or an index that is already out of order, so no generated plan has it. With the fix, the log ' +
       'directory goes offline.',
+    needs: {
+      kind: 'defaults',
+      text: 'needs transactions and a failed write to the transaction index, but no changed setting',
+    },
     notes:
       'If the end offset of the producer state is still 0, a clean shutdown writes no snapshot, and the next start ' +
       'takes an empty one. A coordinator that gets the error sends no further markers of that request until it loads ' +
