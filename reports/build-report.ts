@@ -117,6 +117,9 @@ function verdictSection(input: ReportInput): VerdictSection {
   const { finding, whyUnknown, counterexample, causes = [] } = input
   const accept = finding && acceptingEntry(finding)
   const settings = finding && decidingSettings(needsOf(input.plan, finding.anomaly), causes)
+  // The headline of such a run is its known finding, which does not say why there is no verdict.
+  const isUnexplained = input.isValid === true && finding !== undefined && whyUnknown !== undefined
+  const notes = [...(isUnexplained ? [`No verdict: ${whyUnknown}`] : []), ...(input.notes ?? [])]
   const clusterNote = finding && clusterNoteOf(finding, input.findings, input.plan)
   return {
     badge: input.isValid !== true ? badgeOf(finding) : whyUnknown === undefined ? 'VALID' : 'UNKNOWN',
@@ -140,7 +143,7 @@ function verdictSection(input: ReportInput): VerdictSection {
     ...(accept !== undefined && { accept }),
     whichFaults: faultSentence(storySection(input), input.firedFaults.length),
     ...(input.followed === undefined ? {} : { howFound: howFound(input.followed) }),
-    ...(input.notes?.length ? { notes: input.notes } : {}),
+    ...(notes.length === 0 ? {} : { notes }),
     ...(input.warnings?.length ? { warnings: input.warnings } : {}),
     howSure: howSure(input),
     seenButAllowed: seenButAllowed(input),

@@ -3,6 +3,7 @@
  * about to be shown passes through `labelled`. Texts of the user, such as records, SQL and lines of the log, may
  * contain `client-3`, too: a report lists these places, and they stay as they are.
  */
+import { pageLabels } from './page/page-labels.ts'
 import type { ReportModel } from './report-model.ts'
 
 export interface HostLabels {
@@ -65,7 +66,7 @@ export function labelled<T>(value: T, labels: HostLabels | undefined): T {
 }
 
 /** The report as people read it. */
-export const withLabels = (model: ReportModel): ReportModel => labelled(model, model.hostLabels)
+export const withLabels = (model: ReportModel): ReportModel => labelled(model, pageLabels(model.hostLabels))
 
 function labelledText(text: string, { hosts, verbatim }: HostLabels): string {
   if (!text.includes('client-')) return text

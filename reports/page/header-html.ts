@@ -28,8 +28,9 @@ function badgeOf({ verdict, isOwnAnomaly }: ReportModel): readonly [outcome: str
   const harms = isOwnAnomaly === true ? [] : Object.entries(HARMS)
   const harm = harms.find(([, ids]) => ids.includes(anomaly))?.[0]
   if (isClusterBug === true) return ['cluster-bug', 'bad', 'cluster bug']
+  if (badge === 'UNKNOWN') return ['unknown', 'warn', 'no verdict']
   if (excuse === 'known') return ['known', 'warn', isClientBug === true ? 'known client bug' : 'known issue of Kafka']
   if (excuse === 'allowed') return ['allowed', harm === undefined ? 'warn' : 'bad', harm ?? 'permitted anomaly']
   if (badge === 'VALID') return ['valid', 'good', 'no violation found']
-  return badge === 'UNKNOWN' ? ['unknown', 'warn', 'no verdict'] : ['invalid', 'bad', harm ?? 'failed']
+  return ['invalid', 'bad', harm ?? 'failed']
 }

@@ -1,4 +1,4 @@
-/** The names of hosts on the page: those of the report, and a reader's word for the client that reads at the end. */
+/** The names of hosts on the page and in the terminal: those of the report, and a word for the last reader. */
 import type { HostLabels } from '../host-labels.ts'
 
 export const FINAL_READER = 'final-reader'

@@ -35,8 +35,9 @@ export function terminalDigest(model: ReportModel, reportPath: string): string {
 
 function wordOf({ excuse, badge, isClusterBug }: ReportModel['verdict']): string {
   if (isClusterBug === true) return NOT_YOUR_CODE
+  if (badge === 'UNKNOWN') return badge
   if (excuse !== null) return excuse === 'known' ? 'KNOWN' : 'SEEN'
-  return badge === 'VALID' ? 'PASS' : badge === 'UNKNOWN' ? badge : 'FAIL'
+  return badge === 'VALID' ? 'PASS' : 'FAIL'
 }
 
 /** The text with the line of the user's code behind it, if there is one. */

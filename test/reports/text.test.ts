@@ -22,6 +22,13 @@ describe('the terminal digest', () => {
     ])
   })
 
+  it('names the last reader as the page does, and calls a run without a verdict unknown', () => {
+    const whatHappened = [{ text: 'client-drain reads' }]
+    const verdict = { ...model().verdict, badge: 'UNKNOWN', excuse: 'known', whatHappened } as const
+    const [head, step] = terminalDigest({ ...model(), verdict }, '').split('\n')
+    expect([head!.split(' ')[0], step]).toEqual(['UNKNOWN', '  1. final-reader reads'])
+  })
+
   it('does not call a valid run a failure', () => {
     const { verdict } = model()
     const valid = {

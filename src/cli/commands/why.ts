@@ -2,6 +2,7 @@
 import type { Command } from 'commander'
 import type { Finding } from '../../../checkers/contract.ts'
 import { type HostLabels, labelled } from '../../../reports/host-labels.ts'
+import { pageLabels } from '../../../reports/page/page-labels.ts'
 import { whatBroke } from '../../../reports/story/what-broke.ts'
 import type { TracedRun } from '../../artifacts/failure-report.ts'
 import { DEFAULT_OUT } from '../../artifacts/write-artifacts.ts'
@@ -38,13 +39,14 @@ async function why(name: string, flags: WhyFlags, output: CliOutput): Promise<Ex
   const run = await replayPlan(reproduction, { home: homeOf(reproduction.workload, file) })
   const finding = run.finding ?? run.result.findings[0]
   const ends = at === undefined ? endsOf(run, finding) : eventsNear(run.timeline, at)
-  if (at === undefined && finding !== undefined) output.line(labelled(finding.title, run.model.hostLabels))
+  const labels = pageLabels(run.model.hostLabels)
+  if (at === undefined && finding !== undefined) output.line(labelled(finding.title, labels))
   if (ends.length === 0) {
     output.line(finding === undefined ? 'nothing broke in this run' : 'no event of the run shows where it broke')
     output.note('--event TIME explains an event; `trial replay RUN --step` shows them')
     return ExitCode.Unknown
   }
-  for (const line of chainLines(run.timeline, ends, run.model.hostLabels)) output.line(line)
+  for (const line of chainLines(run.timeline, ends, labels)) output.line(line)
   return ExitCode.Valid
 }
 

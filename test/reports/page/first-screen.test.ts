@@ -36,6 +36,7 @@ it('is green only if nothing went wrong', () => {
   expect(badge({ excuse: 'allowed', anomaly: 'valid', badge: 'VALID' })).toEqual(['warn', 'allowed'])
   expect(badge({ excuse: 'known', badge: 'VALID' })).toEqual(['warn', 'known'])
   expect(badge({ badge: 'UNKNOWN' })).toEqual(['warn', 'unknown'])
+  expect(badge({ badge: 'UNKNOWN', excuse: 'known' })).toEqual(['warn', 'unknown'])
   expect(badge({ badge: 'VALID' })).toEqual(['good', 'valid'])
 })
 
