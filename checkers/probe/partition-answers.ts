@@ -5,7 +5,7 @@ import type { Json, Operation } from '../../src/history/operation.ts'
 import type { FaultSpan, ProbeAttempt, ProbeHistory } from './probe-history.ts'
 
 /** Writes have stopped if none succeeds this long before the end of a fault that lasts at least twice as long. */
-export const STOP_WINDOW_US = 20 * US_PER_SECOND
+const STOP_WINDOW_US = 20 * US_PER_SECOND
 
 export interface LostWrite {
   readonly write: ProbeAttempt

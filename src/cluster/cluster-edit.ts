@@ -10,7 +10,7 @@ import { topicsOf } from './topic-classes.ts'
 
 type Settings = Readonly<Record<string, string>>
 
-export interface TopicEdit {
+interface TopicEdit {
   readonly configs?: Settings
   /** Kafka places so many replicas anew. */
   readonly replicas?: number
