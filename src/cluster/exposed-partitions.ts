@@ -37,14 +37,19 @@ export class ExposedPartitions {
     return groupBy([...placed, ...possible], wayOf)
   }
 
-  /** For each group, and for all groups together, a placement with as many replicas there as Kafka may choose. */
+  /**
+   * For each group, and for all groups together, a placement with as many replicas there as Kafka may choose.
+   * Ephemeral disks are taken first.
+   */
   private worstPlacements(failing: FailingServers): PlacedPartition[] {
     const hit = new Set(failing.flat())
     const others = this.brokers.filter(broker => !hit.has(broker))
     const preferences = failing.length > 1 ? [failing.flat(), ...failing] : failing
     return preferences.map(preferred => {
       const first = preferred.filter(server => this.brokers.includes(server))
-      const order = [...new Set([...first, ...others, ...this.brokers])]
+      const order = [
+        ...new Set([...first.filter(({ isEphemeral }) => isEphemeral), ...first, ...others, ...this.brokers]),
+      ]
       return { name: undefined, replicas: spreadOverRacks(order, this.topicClass.replicationFactor) }
     })
   }

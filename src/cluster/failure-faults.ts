@@ -12,7 +12,7 @@ const seconds = (count: number): Micros => count * US_PER_SECOND
 
 /** By then every partition has acknowledged a write. */
 const BEGIN_US = seconds(8)
-/** Followers lag this long before a broker fails: long enough for a few acknowledgements, far too short to leave the ISR. */
+/** Followers lag this long before a broker fails: enough for a few acknowledgements, too short to leave the ISR. */
 const LAG_US = 400 * US_PER_MS
 /** A controlled shutdown has moved the leaders by then. */
 const SHUTDOWN_US = seconds(3)
@@ -20,13 +20,13 @@ const SHUTDOWN_US = seconds(3)
 const RETURN_US = seconds(20)
 /** Longer than Kafka's default of `delivery.timeout.ms`, after which a send fails. */
 const SHORTEST_FAILURE_US = seconds(150)
-const LONGEST_FAILURE_US = seconds(1_800)
+export const LONGEST_FAILURE_US = seconds(1_800)
 
 /** A cluster that survives a failure has failed over well before its end. */
 export interface FailureTimes {
   /** How long a process stays down. Clients and servers notice that at once, and the controller after a session. */
   readonly downUs: Micros
-  /** How long it may take until a leader removes a silent follower from the ISR. */
+  /** How long it may take until a leader removes a silent follower from the ISR. It has no upper limit. */
   readonly lagUs: Micros
   /** How long a failure lasts that others notice only by their timeouts. */
   readonly lastsUs: Micros
@@ -39,7 +39,8 @@ export function timesOf(cluster: DescribedCluster): FailureTimes {
     cluster.metadata === 'kraft' ? server.brokerSessionTimeoutMs : zookeeperSettings(server).sessionTimeoutMs
   const limited = (ms: number): Micros => Math.min(LONGEST_FAILURE_US, msToUs(Math.ceil(ms)))
   // A new controller gives each broker a whole session again.
-  const [downUs, lagUs] = [limited(Math.max(45_000, 2 * sessionMs + 30_000)), limited(1.5 * server.replicaLagTimeMaxMs)]
+  const downUs = limited(Math.max(45_000, 2 * sessionMs + 30_000))
+  const lagUs = msToUs(Math.ceil(1.5 * server.replicaLagTimeMaxMs))
   const failoverMs = Math.max(2 * sessionMs, 1.5 * server.replicaLagTimeMaxMs) + 3 * requestTimeoutMs
   return { downUs, lagUs, lastsUs: Math.max(SHORTEST_FAILURE_US, limited(failoverMs + 15_000)) }
 }

@@ -5,7 +5,7 @@
 import { PATIENCE_US, probe } from '../../workloads/probe/probe.ts'
 import { rootOf } from '../base/seeded-random.ts'
 import { msToUs, US_PER_SECOND } from '../base/time.ts'
-import { DEFAULT_PRODUCER_CONFIG } from '../config/client.ts'
+import { DEFAULT_PRODUCER_CONFIG, type ProducerConfig } from '../config/client.ts'
 import type { ServerConfig } from '../config/cluster.ts'
 import {
   type DescribedCluster,
@@ -21,7 +21,7 @@ import { FEW_EMPTY_RECORDS } from '../plan/savings.ts'
 import type { ExposedPartitions, FailingServers } from './exposed-partitions.ts'
 import { FailureFaults, timesOf } from './failure-faults.ts'
 import type { ClusterFailure } from './failures.ts'
-import { brokersIn, isVoter, type PlacedPartition, serverConfigOf } from './topic-classes.ts'
+import { brokersIn, isVoter, type PlacedPartition, serverConfigOf, type TopicClass } from './topic-classes.ts'
 
 /** A cluster with no more brokers is simulated whole. */
 const WHOLE_BROKERS = 6
@@ -42,8 +42,11 @@ export function planOf(
 ): FailurePlan {
   const { kept, partitions } = reduce(cluster, exposed, failure.failing)
   const servers = cluster.servers.filter(({ nodeId }) => kept.has(nodeId))
-  const topics = exposed.map(({ topicClass: { name, replicationFactor, configs } }): TopicSpec => {
+  const topics = exposed.map(({ topicClass }): TopicSpec => {
+    const { name, replicationFactor } = topicClass
     const replicas = partitions.get(name)!.map(partition => partition.replicas)
+    const holders = servers.filter(({ nodeId }) => replicas.flat().includes(nodeId))
+    const configs = withCertainFlush(topicClass, holders)
     return { name, partitions: replicas.length, replicationFactor, configs, replicas }
   })
   const bootstrapServers = brokersIn({ servers }).map(({ host }) => host)
@@ -51,11 +54,11 @@ export function planOf(
     const host = `client-${index + 1}`
     return isInternalTopic(name)
       ? { host, kind: 'admin', config: { bootstrapServers } }
-      : { host, kind: 'producer', config: { ...cluster.producer, bootstrapServers, refreshesAfterTimeout: true } }
+      : { host, kind: 'producer', config: { ...probingProducer(cluster), bootstrapServers } }
   })
   const { faults, bursts, endUs } = new FailureFaults(failure, servers, timesOf(cluster))
   const server = withInternalTopics(
-    { ...serverConfigOf(cluster), ...FEW_EMPTY_RECORDS },
+    { ...withoutFlushes(serverConfigOf(cluster)), ...FEW_EMPTY_RECORDS },
     topics,
     bootstrapServers.length,
   )
@@ -94,6 +97,29 @@ export function planOf(
     swarm: [],
   }
   return { plan, partitions }
+}
+
+/** A probe waits for each write. If it lingered, none might be acknowledged just before a broker fails. */
+function probingProducer({ producer }: DescribedCluster): Partial<ProducerConfig> {
+  const lingers = (producer.lingerMs ?? 0) > DEFAULT_PRODUCER_CONFIG.lingerMs
+  return { ...producer, ...(lingers && { lingerMs: DEFAULT_PRODUCER_CONFIG.lingerMs }), refreshesAfterTimeout: true }
+}
+
+/** Power may fail just before the next flush, so only a flush of each write counts, and only to disks that last. */
+function withCertainFlush({ configs, flushMessages }: TopicClass, holders: readonly DescribedServer[]) {
+  const others = Object.fromEntries(Object.entries(configs).filter(([name]) => !name.startsWith('flush.')))
+  const isCertain = flushMessages === 1 && !holders.some(({ isEphemeral }) => isEphemeral)
+  return { ...others, ...(isCertain && { 'flush.messages': '1' }) }
+}
+
+function withoutFlushes(server: ServerConfig): ServerConfig {
+  const {
+    logFlushIntervalMessages: _count,
+    logFlushIntervalMs: _age,
+    logFlushSchedulerIntervalMs: _period,
+    ...others
+  } = server
+  return others
 }
 
 /** The plan with only one of its topics, so that a report tells of nothing else. */

@@ -3,6 +3,7 @@ import { groupBy } from '../base/group-by.ts'
 import { listed } from '../base/words.ts'
 import type { DescribedCluster, DescribedServer, FailureGroup } from '../config/described-cluster.ts'
 import type { ExposedPartitions, FailingServers } from './exposed-partitions.ts'
+import { LONGEST_FAILURE_US, timesOf } from './failure-faults.ts'
 import { brokersIn, isVoter } from './topic-classes.ts'
 
 interface FailureDefinition {
@@ -104,6 +105,8 @@ export class FailureList {
     const { servers } = this.cluster
     if (needsTwoBrokers && this.brokers.length === 1) return 'there is only one broker'
     if (kind === 'broker-cut-off' && servers.length === 1) return 'there is only one server'
+    if (kind === 'lag-disk' && timesOf(this.cluster).lagUs > LONGEST_FAILURE_US)
+      return 'replica.lag.time.max.ms keeps followers in the ISR for longer than a failure lasts'
     if (hits === 'rack' && this.racks.length === 0) return 'no server has a rack'
     const isOneRack = servers.every(({ rack }) => rack === servers[0]!.rack)
     return kind === 'link-cut' && isOneRack ? 'all servers are in one rack' : undefined

@@ -83,8 +83,7 @@ export function classesOf(cluster: DescribedCluster): readonly TopicClass[] {
       mostInRack: replicas.reduce((most, list) => Math.max(most, mostInRack(list, racks)), 0),
     }
     const doubts = cluster.doubts.map(doubt => affectsTopic(doubt, name))
-    const flushMs = server.logFlushSchedulerIntervalMs && config.flushMs
-    return { topic, traits, key: JSON.stringify([isInternalTopic(name) && name, traits, flushMs, doubts]) }
+    return { topic, traits, key: JSON.stringify([isInternalTopic(name) && name, traits, doubts]) }
   })
   return [...groupBy(described, ({ key }) => key).values()].map(members => {
     const topics = members.map(({ topic }) => topic)

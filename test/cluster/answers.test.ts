@@ -7,6 +7,7 @@ import {
   answersTo,
   BEFORE_4,
   clusterOf,
+  ephemeral,
   inShort,
   SAFE,
   serversIn,
@@ -42,11 +43,23 @@ describe('a single node', () => {
   it('keeps in a power failure what it has flushed', async () => {
     const flushed = (server: object) => answersTo('broker-power', withSettings(ONE_NODE, server))
     expect(await flushed({ logFlushIntervalMessages: 1 })).toEqual(all(STOPS))
-    expect(await flushed({ logFlushIntervalMessages: 1_000 })).toEqual(all(LOSES_AND_STOPS))
+  })
+
+  it.each([
+    { logFlushIntervalMessages: 2 },
+    { logFlushIntervalMessages: 1_000 },
+    { logFlushIntervalMs: 10, logFlushSchedulerIntervalMs: 10 },
+  ])('loses power before the next flush with %o', async server => {
+    expect(await answersTo('broker-power', withSettings(ONE_NODE, server))).toEqual(all(LOSES_AND_STOPS))
+  })
+
+  it('gains nothing from flushes to an ephemeral disk', async () => {
+    const cluster = { ...withSettings(ONE_NODE, { logFlushIntervalMessages: 1 }), servers: ephemeral(ONE_NODE.servers) }
+    expect(await answersTo('broker-power', cluster)).toEqual(all(LOSES_AND_STOPS))
   })
 
   it('loses an ephemeral disk in a restart', async () => {
-    const servers = ONE_NODE.servers.map(server => ({ ...server, isEphemeral: true as const }))
+    const servers = ephemeral(ONE_NODE.servers)
     expect(await answersTo('rolling-restart', ONE_NODE)).toEqual(all(STOPS))
     expect(await answersTo('rolling-restart', { ...ONE_NODE, servers })).toEqual(all(LOSES_AND_STOPS))
   })
@@ -65,6 +78,7 @@ describe('a single node', () => {
 
 describe('clusters of several servers', LONG, () => {
   const unclean = withSettings(THREE_ZONES, { uncleanLeaderElectionEnable: true })
+  const lingering = { ...ACKS_1, producer: { ...ACKS_1.producer, lingerMs: 1_000 } }
   const onlyVoter = clusterOf([...ONE_NODE.servers, ...serversIn(2, ['broker'], [null, null])], SAFE)
   const cases: readonly (readonly [string, FailureKind, DescribedCluster, string[][]])[] = [
     ['three zones', 'broker-cut-off', THREE_ZONES, all(SURVIVES)],
@@ -75,6 +89,7 @@ describe('clusters of several servers', LONG, () => {
     ['no ELR', 'lag-disk', withSettings(THREE_ZONES, BEFORE_4), all(LOSES_AND_STOPS)],
     ['acks=1', 'rolling-restart', ACKS_1, [[LOSES, SURVIVES, SURVIVES]]],
     ['acks=1', 'broker-killed', ACKS_1, [[LOSES, SURVIVES, SURVIVES]]],
+    ['a long linger.ms', 'broker-killed', lingering, [[LOSES, SURVIVES, SURVIVES]]],
     ['unclean elections', 'maintenance-crash', unclean, [[LOSES, LOSES, STOPS]]],
     ['two sites', 'rack-power', TWO_SITES, [...all(STOPS), [SURVIVES, SURVIVES, STOPS]]],
     // Two of the three replicas of the transaction topic may be in the south.

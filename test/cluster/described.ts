@@ -18,6 +18,9 @@ export const serversIn = (
     return { nodeId: first + index, host, name: host, roles, rack }
   })
 
+export const ephemeral = (servers: readonly DescribedServer[]): DescribedServer[] =>
+  servers.map(server => ({ ...server, isEphemeral: true }))
+
 export function clusterOf(servers: readonly DescribedServer[], server: Partial<ServerConfig>): DescribedCluster {
   const hasZooKeeper = servers.some(({ roles }) => roles.includes('zookeeper'))
   return {

@@ -7,7 +7,17 @@ import { brokersIn, classesOf } from '../../src/cluster/topic-classes.ts'
 import { brokersOf } from '../../src/config/cluster.ts'
 import type { DescribedCluster } from '../../src/config/described-cluster.ts'
 import { planProblem } from '../../src/trial/input/plan-problems.ts'
-import { clusterOf, placedTopic, SAFE, serversIn, THREE_ZONES, TWO_SITES, WITH_ZOOKEEPER } from './described.ts'
+import {
+  clusterOf,
+  ephemeral,
+  placedTopic,
+  SAFE,
+  serversIn,
+  THREE_ZONES,
+  TWO_SITES,
+  WITH_ZOOKEEPER,
+  withSettings,
+} from './described.ts'
 
 function plansOf(kind: FailureKind, cluster: DescribedCluster) {
   const exposed = classesOf(cluster).map(one => new ExposedPartitions(one, brokersIn(cluster)))
@@ -71,6 +81,15 @@ describe('the plan of a failure', () => {
   it('places as many replicas in the failing rack as Kafka may', () => {
     const south = plansOf('rack-power', TWO_SITES)[1]!.plan
     expect(south.topics.at(-1)!.replicas![0]!.toSorted()).toEqual([1, 3, 4])
+  })
+
+  it('places replicas on ephemeral disks if Kafka may', () => {
+    const servers = [...THREE_ZONES.servers, ...ephemeral(serversIn(3, ['broker'], ['a', 'b', 'c']))]
+    expect(plansOf('rolling-restart', clusterOf(servers, SAFE))[0]!.plan.topics[0]!.replicas).toEqual([[3, 4, 5]])
+  })
+
+  it('does not exist if followers cannot leave the ISR in the time of a failure', () => {
+    expect(plansOf('lag-disk', withSettings(THREE_ZONES, { replicaLagTimeMaxMs: 3_600_000 }))).toHaveLength(0)
   })
 
   it.each(FAILURE_KINDS)('%s is one that a token may hold', kind => {

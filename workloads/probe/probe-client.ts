@@ -24,7 +24,7 @@ type Write = () => Task<boolean>
 const BURST_US = 100 * US_PER_MS
 const RETRY_US = 1_000 * US_PER_MS
 /** The ids of the records of a probe begin at this multiple of its own id. */
-const IDS_OF_PROBE = 10_000
+const IDS_OF_PROBE = 1_000_000
 
 /** Each group that has committed, with its partition of the offsets topic. */
 export const PROBED_GROUPS = new OutsideKey('probed-groups', () => new Map<string, string>())
