@@ -2,6 +2,7 @@
 import type { ComposeService } from './compose-services.ts'
 import type { FoundParts, FoundTopic } from './found.ts'
 import { placed, type PlacedValue, placeText, textIfKnown } from './places.ts'
+import { TOPIC_SETTINGS } from './setting-names.ts'
 
 /** The script of an image that writes the variables into the settings. */
 export const APPLIES_VARIABLES = /\/docker\/(?:run|configure)\b|\/run\.sh|start-kafka\.sh|docker-entrypoint\.sh|^start$/
@@ -25,18 +26,26 @@ function pairsAfter(flag: string, text: string, { place }: PlacedValue): Map<str
 export const overridesOf = (service: ComposeService): ReadonlyMap<string, PlacedValue> =>
   service.command === undefined ? new Map() : pairsAfter('--override', commandOf(service), service.command)
 
-function createdBy(statement: string, command: PlacedValue): FoundTopic | undefined {
+/**
+ * @param standIn the name of a topic whose own name is a variable, and that has settings of its own
+ * @returns `unread` if it has the brokers' defaults as far as durability goes, and `doubtful` if that is not known
+ */
+function createdBy(statement: string, command: PlacedValue, standIn: string): FoundTopic | 'unread' | 'doubtful' {
   const option = (name: string): string | undefined =>
     new RegExp(String.raw`--${name}[\s=]+["']?([^\s"']+)`).exec(statement)?.[1]
-  const [name = '', partitions, factor] = ['topic', 'partitions', 'replication-factor'].map(option)
+  const [name = '', count, factor] = ['topic', 'partitions', 'replication-factor'].map(option)
   const configs = pairsAfter('--config', statement, command)
-  const isPlain =
-    /^[\w.-]+$/.test(name) &&
-    [partitions, factor].every(text => text === undefined || /^[1-9]\d*$/.test(text)) &&
-    !/--replica-(?:assignment|placement)|--config[\s=]+\S*\$/.test(statement)
-  if (!isPlain) return undefined
-  const [count, replicationFactor] = [partitions, factor].map(text => (text === undefined ? text : Number(text)))
-  return { name, place: command.place, partitions: count, replicationFactor, configs, source: undefined }
+  const [partitions, replicationFactor] = [count, factor].map(text =>
+    /^[1-9]\d*$/.test(text ?? '') ? Number(text) : undefined,
+  )
+  const isOpen = [...statement.matchAll(/--config[\s=]+["']?([^\s=]*)\S*\$/g)].some(
+    ([, setting]) => TOPIC_SETTINGS.includes(setting!) || !/^[a-z][\w.-]*$/.test(setting!),
+  )
+  if (isOpen || (factor !== undefined && !replicationFactor) || /--replica-(?:assignment|placement)/.test(statement))
+    return 'doubtful'
+  const topic = { name, place: command.place, partitions, replicationFactor, configs, source: undefined }
+  if (/^[\w.-]+$/.test(name) && (count === undefined || partitions)) return topic
+  return factor !== undefined || TOPIC_SETTINGS.some(one => configs.has(one)) ? { ...topic, name: standIn } : 'unread'
 }
 
 /** Topics that an init container creates with `kafka-topics`, or a broker from `KAFKA_CREATE_TOPICS`. */
@@ -44,17 +53,27 @@ export function readCreatedTopics(service: ComposeService, takesList: boolean, f
   const { command, variables, name: owner, place } = service
   const text = commandOf(service)
   const statements = text.split(/[;&|\n]|(?=kafka-topics)/).filter(one => /^kafka-topics.*\s--create\b/.test(one))
-  const topics = statements.map(statement => createdBy(statement, command!))
+  const sources = statements.map(statement => [statement, command!] as const)
   const list = takesList ? variables.get('KAFKA_CREATE_TOPICS') : undefined
   for (const entry of list === undefined ? [] : (textIfKnown(list) ?? '?').split(/[,\s]+/).filter(Boolean)) {
     const [name, partitions, factor] = entry.split(':')
-    topics.push(createdBy(`--topic ${name} --partitions ${partitions} --replication-factor ${factor}`, list!))
+    sources.push([`--topic ${name} --partitions ${partitions} --replication-factor ${factor}`, list!])
   }
-  found.topics.push(...topics.filter(topic => topic !== undefined))
-  if (topics.includes(undefined) || /kafka-configs.*--alter|kafka-reassign/.test(text))
-    found.assume(
-      'unread-topics',
-      `${owner} (${placeText(place)}) creates or changes topics in a way that was not read. ` +
-        'Pass the output of kafka-topics --describe.',
-    )
+  const standIns = sources.map((_, index) => `topic-${index + 1}-of-${owner}`)
+  const created = sources.map(([statement, value], index) => createdBy(statement, value, standIns[index]!))
+  const topics = created.filter(topic => typeof topic === 'object')
+  const named = topics.filter(({ name }) => !standIns.includes(name))
+  // That output shows what the commands have done.
+  const isDescribed = found.topics.some(({ source }) => source?.format === 'describe')
+  found.topics.push(...(isDescribed ? named : topics))
+  const alters = /kafka-configs.*--alter/.test(text)
+  const changes = [...text.matchAll(/--(?:add|delete)-config.*/g)].join()
+  const mayHarm =
+    /kafka-reassign|--add-config(?:-file|[\s=]+["']?\$)/.test(text) || TOPIC_SETTINGS.some(one => changes.includes(one))
+  const sentence =
+    `${owner} (${placeText(place)}) creates or changes topics in a way that was not read. ` +
+    'Pass the output of kafka-topics --describe.'
+  if (!isDescribed && (mayHarm || created.includes('doubtful')))
+    found.doubt('unread-topics', sentence, { canOnlyHarm: true })
+  else if (alters || mayHarm || named.length < created.length) found.assume('unread-topics', sentence)
 }

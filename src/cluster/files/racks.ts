@@ -52,7 +52,7 @@ export function assignRacks(nodes: readonly ClusterNode[], facts: ClusterFacts, 
   const zones = facts.zones ?? (isSpread ? Math.max(DEFAULT_ZONES, racksOf(nodes).length) : undefined)
   if (zones !== undefined) spread(nodes, zones)
   if (isSpread) found.assume('zones', `The servers are spread evenly over ${zones} zones. Use --zones or --rack.`)
-  if (brokers.every(lacksRack)) {
+  if (nodes.every(lacksRack)) {
     found.assume('racks', 'No broker has a rack, so no rack or link between racks fails. Use --zones or --rack.')
     return
   }
@@ -62,12 +62,16 @@ export function assignRacks(nodes: readonly ClusterNode[], facts: ClusterFacts, 
   const [withoutRack, others] = [brokers.filter(lacksRack), nodes.filter(node => !isBroker(node) && lacksRack(node))]
   if (withoutRack.length > 0) found.doubt('broker-racks', unknown(withoutRack), { failures })
   if (others.length > 0) found.doubt('voter-racks', unknown(others), { failures, about: 'writes', canOnlyHarm: true })
-  if (isKnownToKafka || racksOf(brokers).length === brokers.length) return
-  if (found.spread === undefined)
+  const racks = racksOf(brokers).length
+  if (isKnownToKafka || racks === brokers.length || racks <= 1) return
+  // One file for all brokers cannot have the rack of each. The file of a single broker would have it.
+  const described = brokers.flatMap(node => node.described ?? [])
+  if (found.spread === undefined && described.length <= 1 && described.every(({ mayBeShared }) => mayBeShared))
     return found.assume('rack-awareness', 'The brokers have their rack in broker.rack, so Kafka spreads the replicas.')
   found.doubt(
     'rack-awareness',
-    'Without spec.kafka.rack, Kafka may put several replicas into one zone. ' +
+    `Without ${described[0]?.source.format === 'strimzi' ? 'spec.kafka.rack' : 'broker.rack'}, ` +
+      'Kafka may put several replicas into one zone. ' +
       'Pass the output of kafka-topics --describe.',
     {
       failures,

@@ -3,14 +3,12 @@ import { groupBy } from '../../base/group-by.ts'
 import { count } from '../../base/words.ts'
 import type { ServerConfig } from '../../config/cluster.ts'
 import { configValueProblem, shownConfigValue } from '../../config/config-key.ts'
-import { type DescribedTopic, OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../config/described-cluster.ts'
+import { type DescribedTopic, isInternalTopic } from '../../config/described-cluster.ts'
 import { TOPIC_CONFIGS, topicNameProblem } from '../../config/topic.ts'
 import type { FoundParts, FoundTopic } from './found.ts'
 import { errorAt, invalidValue, placeText, textOf } from './places.ts'
 import { isReference } from './provided-values.ts'
 import { meantName, noteIneffective, TOPIC_SETTINGS } from './setting-names.ts'
-
-const isInternal = (name: string): boolean => name === OFFSETS_TOPIC || name === TRANSACTIONS_TOPIC
 
 function configsOf({ name: topic, configs }: FoundTopic, found: FoundParts): Record<string, string> {
   const used: Record<string, string> = {}
@@ -74,7 +72,7 @@ export function topicsOf(server: ServerConfig, brokers: number, found: FoundPart
     const declared = all.filter(topic => topic.source !== undefined)
     // Of several commands that create a topic, only the first succeeds.
     const topic = joined(declared.length > 0 ? declared : all.slice(0, 1), server, found)
-    if (topic.replicationFactor > brokers && !isInternal(topic.name))
+    if (topic.replicationFactor > brokers && !isInternalTopic(topic.name))
       throw errorAt(
         all[0]!.place,
         `${topic.name} has ${topic.replicationFactor} replicas, but the cluster has ${count(brokers, 'broker')}`,

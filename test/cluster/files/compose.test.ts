@@ -2,7 +2,7 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { trialError } from '../../trial-error.ts'
 import { assumedIn, doubtsIn, type Files, layoutOf, read } from './cluster-files.ts'
-import { combined, VOTERS } from './server-files.ts'
+import { combined, described, VOTERS } from './server-files.ts'
 
 /** Three combined nodes. The further variables begin at line 4. */
 const three = (...variables: string[]): string => `x-common: &common
@@ -94,6 +94,25 @@ describe('a service', () => {
       { name: 'orders', partitions: 4, replicationFactor: 2, configs: { 'min.insync.replicas': '2' } },
     ])
     expect(assumedIn(cluster)).toEqual(expect.arrayContaining(['unread-topics', 'profile']))
+  })
+
+  const withInit = (command: string): string => `${three()}  init: { image: apache/kafka, command: '${command}' }\n`
+
+  it('that creates topics in a loop gives their settings to a topic of its own name', () => {
+    const c = withInit('for t in a b; do kafka-topics.sh --create --topic $$t --replication-factor 2; done')
+    expect(read({ c }).topics).toMatchObject([{ name: 'topic-1-of-init', replicationFactor: 2 }])
+    expect(read({ c, t: described('a', ['1,2']) }).topics).toMatchObject([{ name: 'a' }])
+  })
+
+  it.each([
+    ['kafka-topics.sh --create --topic a --replication-factor $$N', ['unread-topics']],
+    ['kafka-topics.sh --create --topic a --replica-assignment 1', ['unread-topics']],
+    ['kafka-configs.sh --alter --topic a --add-config min.insync.replicas=1', ['unread-topics']],
+    ['kafka-configs.sh --alter --user a --add-config SCRAM-SHA-256=[password=$$WORD]', []],
+    ['kafka-topics.sh --create --topic a --partitions $$N', []],
+  ])('leaves in doubt what `%s` does to durability', (command, doubts) => {
+    expect(doubtsIn(read({ c: withInit(command) }))).toEqual(doubts)
+    expect(doubtsIn(read({ c: withInit(command), t: described('a', ['1']) }))).toEqual([])
   })
 
   it.each([

@@ -59,6 +59,7 @@ it('doubts the placement if pods are spread, but Kafka does not know their zones
   expect(doubtsIn(read({ k: kafka(spread) + NODES }))).toEqual([])
   const { doubts } = read({ k: kafka(spread) + NODES, t: described('t', ['0,1']) }, { zones: 2 })
   expect(doubts).toMatchObject([{ code: 'rack-awareness', exceptTopics: ['t'] }])
+  expect(doubtsIn(read({ k: kafka() + NODES }, { zones: 2 }))).toEqual(['rack-awareness'])
 })
 
 it('has no ELR with an older metadata version', () => {
