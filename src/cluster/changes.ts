@@ -149,7 +149,8 @@ function saferQuorum({ servers, metadata }: DescribedCluster): ProposedChange | 
   const inRack = (rack: string): DescribedServer[] => voters.filter(voter => voter.rack === rack)
   const moved = racksOf(voters).flatMap(rack => inRack(rack).slice((size - 1) / 2))
   const added = size - voters.length + moved.length
-  if (moved.length === 0 && voters.length >= 3) return undefined
+  const hasHalf = racksOf(voters).some(rack => 2 * inRack(rack).length >= voters.length)
+  if (!hasHalf && voters.length >= 3) return undefined
   const left = servers.flatMap((server): DescribedServer[] => {
     if (!moved.includes(server)) return [server]
     return server.roles.includes('broker') ? [{ ...server, roles: ['broker'] }] : []
@@ -160,7 +161,7 @@ function saferQuorum({ servers, metadata }: DescribedCluster): ProposedChange | 
   // Ids of removed servers are not used again.
   const all = [...left, ...withAdded(servers, role, added).slice(servers.length)]
   return {
-    title: moved.length === 0 ? `Run three ${noun}s` : `Move ${count(moved.length, noun)} to another site`,
+    title: moved.length === 0 ? `Run ${count(size, noun)}` : `Move ${count(moved.length, noun)} to another site`,
     edit: { servers: { all, text: `add ${count(added, noun)}${inNewRacks(servers, added)}${instead}` } },
   }
 }

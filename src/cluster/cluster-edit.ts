@@ -5,8 +5,9 @@ import { groupBy } from '../base/group-by.ts'
 import { count } from '../base/words.ts'
 import type { DescribedCluster, DescribedServer, DescribedTopic } from '../config/described-cluster.ts'
 import { withSetting } from '../config/server-settings.ts'
-import { settingLines } from './files/setting-syntax.ts'
-import { topicsOf } from './topic-classes.ts'
+import { ELR, MIN_ISR, UNCLEAN } from './files/setting-names.ts'
+import { clusterDefaultLine, settingLines } from './files/setting-syntax.ts'
+import { serverConfigOf, topicsOf } from './topic-classes.ts'
 
 type Settings = Readonly<Record<string, string>>
 
@@ -24,8 +25,6 @@ export interface ClusterEdit {
   /** All servers afterwards, and the change in words. */
   readonly servers?: { readonly all: readonly DescribedServer[]; readonly text: string }
 }
-
-const ENABLE_ELR = 'kafka-features.sh --bootstrap-server HOST:9092 upgrade --feature eligible.leader.replicas.version=1'
 
 export function together(...edits: readonly ClusterEdit[]): ClusterEdit {
   const topics: Record<string, TopicEdit> = {}
@@ -55,30 +54,44 @@ function editedTopic(topic: DescribedTopic, { configs, replicas }: TopicEdit): D
 }
 
 /** Equal edits of several topics are written for the first of them. */
-export function editLines({ sources }: DescribedCluster, edit: ClusterEdit): ClusterAdvice['edits'] {
-  const { brokers = {}, acks, topics = {}, servers } = edit
-  const filesOf = (of: keyof typeof sources, otherwise: string): string => someFiles(sources[of]?.files ?? [otherwise])
+export function editLines(cluster: DescribedCluster, edit: ClusterEdit): ClusterAdvice['edits'] {
+  const { sources } = cluster
+  const { acks, topics = {}, servers } = edit
   const ofTopics = [...groupBy(Object.entries(topics), ([, own]) => JSON.stringify(own)).values()].map(equal => {
-    const [name, { configs = {}, replicas }] = equal[0]!
-    const isResource = sources.topics?.format === 'strimzi'
-    const reassign = isResource ? `replicas: ${replicas}` : `# kafka-reassign-partitions.sh, to ${replicas} replicas`
+    const [name, { configs, replicas }] = equal[0]!
+    const settings = { ...configs, ...(replicas !== undefined && { 'replication.factor': String(replicas) }) }
     return {
       where: `topic ${name}${equal.length === 1 ? '' : `, and likewise ${count(equal.length - 1, 'other')}`}`,
-      lines: [
-        ...(replicas === undefined ? [] : [reassign]),
-        ...(Object.keys(configs).length === 0 ? [] : settingLines(sources.topics, 'topics', configs, name)),
-      ],
+      lines: settingLines(sources.topics, 'topics', settings, name),
     }
   })
-  const written = (of: 'brokers' | 'producer', settings: Settings) =>
-    Object.keys(settings).length === 0
-      ? []
-      : [{ where: filesOf(of, of), lines: settingLines(sources[of], of, settings) }]
+  const ofProducer = settingLines(sources.producer, 'producer', acks === undefined ? {} : { acks: 'all' })
   return [
-    ...(servers === undefined ? [] : [{ where: 'servers', lines: [servers.text] }]),
-    ...(edit.hasElr ? [{ where: 'once, on the running cluster', lines: [ENABLE_ELR] }] : []),
-    ...written('producer', acks === undefined ? {} : { acks: 'all' }),
-    ...written('brokers', brokers),
+    { where: 'servers', lines: servers === undefined ? [] : [servers.text] },
+    { where: someFiles(sources.producer?.files ?? ['producer']), lines: ofProducer },
+    ...serverLines(cluster, edit),
     ...ofTopics,
+  ].filter(({ lines }) => lines.length > 0)
+}
+
+/**
+ * With KRaft, the controllers' files decide about elections. With ELR, they give `min.insync.replicas` once, as a
+ * default of the whole cluster that wins over all files from then on. Strimzi's operator sees to both.
+ */
+function serverLines(cluster: DescribedCluster, { brokers = {}, hasElr }: ClusterEdit): ClusterAdvice['edits'] {
+  const source = cluster.sources.brokers
+  const isManual = source?.format !== 'strimzi'
+  const minIsr = isManual && (hasElr || serverConfigOf(cluster).eligibleLeaderReplicasEnable) && brokers[MIN_ISR]
+  const hasControllers = cluster.servers.some(({ roles }) => roles.join() === 'controller')
+  const others = isManual && hasControllers && (UNCLEAN in brokers || minIsr) ? ', for brokers and controllers' : ''
+  return [
+    { where: `${someFiles(source?.files ?? ['servers'])}${others}`, lines: settingLines(source, 'brokers', brokers) },
+    {
+      where: 'once, on the running cluster',
+      lines: [
+        ...(minIsr ? [clusterDefaultLine(MIN_ISR, minIsr)] : []),
+        ...settingLines(source, 'brokers', hasElr ? { [ELR]: '1' } : {}),
+      ],
+    },
   ]
 }

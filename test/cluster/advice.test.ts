@@ -2,11 +2,21 @@
 import { describe, expect, it } from 'vitest'
 import { adviceFor } from '../../src/cluster/advice.ts'
 import { CHANGES } from '../../src/cluster/changes.ts'
-import { edited } from '../../src/cluster/cluster-edit.ts'
+import { edited, editLines } from '../../src/cluster/cluster-edit.ts'
 import { classesOf, isVoter } from '../../src/cluster/topic-classes.ts'
 import type { DescribedCluster } from '../../src/config/described-cluster.ts'
 import { LONG, NIGHTLY } from '../long.ts'
-import { placedTopic, THREE_ZONES, trialsOf, TWO_BROKERS, TWO_SITES, withSettings } from './described.ts'
+import {
+  clusterOf,
+  placedTopic,
+  SAFE,
+  serversIn,
+  THREE_ZONES,
+  trialsOf,
+  TWO_BROKERS,
+  TWO_SITES,
+  withSettings,
+} from './described.ts'
 
 const proposed = (id: string, cluster: DescribedCluster) => CHANGES.find(change => change.id === id)!.of(cluster)
 
@@ -26,6 +36,31 @@ describe('a proposed change', () => {
     const { servers } = edited(TWO_SITES, proposed('voters', TWO_SITES)!.edit)
     expect(new Set(servers.filter(isVoter).map(({ rack }) => rack)).size).toBe(3)
     expect(servers.filter(isVoter)).toHaveLength(3)
+  })
+
+  it('adds a fifth voter to two in each of two sites', () => {
+    const cluster = clusterOf(serversIn(1, ['broker', 'controller'], ['a', 'a', 'b', 'b']), SAFE)
+    const { servers } = edited(cluster, proposed('voters', cluster)!.edit)
+    expect(servers.filter(isVoter).map(({ rack }) => rack)).toEqual(['a', 'a', 'b', 'b', 'rack of controller-5'])
+  })
+})
+
+describe('a printed change', () => {
+  const printed = (id: string, cluster: DescribedCluster) => editLines(cluster, proposed(id, cluster)!.edit)
+  const command = expect.stringMatching(/^kafka-configs.* --entity-default --add-config min.insync.replicas=2$/)
+
+  it('sets min ISR for the running cluster if it has or gets ELR, with which files no longer count', () => {
+    const linesOf = (id: string, cluster: DescribedCluster) => printed(id, cluster).flatMap(({ lines }) => lines)
+    expect(linesOf('min-isr', withSettings(THREE_ZONES, { minInsyncReplicas: 1 }))).toContainEqual(command)
+    expect(linesOf('elr', TWO_BROKERS)).toContainEqual(command)
+    expect(linesOf('min-isr', TWO_BROKERS)).not.toContainEqual(command)
+  })
+
+  it('is also for separate controllers if their setting decides', () => {
+    const whereIn = (cluster: DescribedCluster) =>
+      printed('clean-elections', withSettings(cluster, { uncleanLeaderElectionEnable: true }))[0]!.where
+    expect(whereIn(TWO_BROKERS)).toContain('controllers')
+    expect(whereIn(THREE_ZONES)).toBe('server.properties')
   })
 })
 

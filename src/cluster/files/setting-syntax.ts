@@ -23,6 +23,9 @@ export function settingLines(
   return [...lines, `kafka-features.sh ${SERVER} ${elr === '0' ? 'downgrade' : 'upgrade'} --feature ${ELR}=${elr}`]
 }
 
+export const clusterDefaultLine = (name: string, value: string): string =>
+  `kafka-configs.sh ${SERVER} --alter --entity-type brokers --entity-default --add-config ${name}=${value}`
+
 type Entry = readonly [name: string, value: string]
 
 const lineIn =
