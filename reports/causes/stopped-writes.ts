@@ -2,6 +2,7 @@
 import { type Cause, causeOf } from '../../checkers/catalogue/mistakes.ts'
 import type { Finding } from '../../checkers/contract.ts'
 import { topicOfProbe } from '../../checkers/probe/partition-answers.ts'
+import { isInternalTopic } from '../../src/config/described-cluster.ts'
 import { resolveTopicConfig } from '../../src/config/topic.ts'
 import type { FiredFault } from '../../src/nemesis/injected-faults.ts'
 import type { Plan } from '../../src/plan/plan.ts'
@@ -37,7 +38,9 @@ export function whyStopped(
   const left = replicas.filter(host => !gone.includes(host))
   if (left.length === 0) return { code: 'no-replica-left', text: 'no replica is left' }
   const { minInsyncReplicas } = resolveTopicConfig(server, new Map(Object.entries(topic.configs)))
-  const needed = Math.min(minInsyncReplicas, replicas.length)
+  // Only the writes of acks=all wait for the ISR, and so do those of coordinators.
+  const isQuick = plan.clients.some(({ kind, config }) => kind === 'producer' && (config.acks ?? -1) !== -1)
+  const needed = isQuick && !isInternalTopic(topic.name) ? 1 : Math.min(minInsyncReplicas, replicas.length)
   const inSync = left.some(host => lagging.includes(host)) ? 1 : left.length
   if (inSync < needed)
     return { code: 'below-min-isr', text: `the ISR has ${inSync} of ${replicas.length} replicas, and needs ${needed}` }

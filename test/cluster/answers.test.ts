@@ -105,6 +105,12 @@ describe('clusters of several servers', LONG, () => {
     expect(await answersTo(kind, cluster)).toEqual(expected)
   })
 
+  it('does not blame min ISR for a stop of writes with acks=1', async () => {
+    const cluster = { ...ACKS_1, servers: serversIn(0, ['broker', 'controller'], ['a', 'a', 'b']) }
+    const [tried] = await trialsOf(cluster).of(['rack-power'])
+    expect(tried!.answers.get('new-topic')!.writes).toMatchObject({ reason: expect.stringContaining('quorum') })
+  })
+
   it('lets a send to a broker without power wait for the request timeout', async () => {
     const waitMs = async (requestTimeoutMs: number) => {
       const [tried] = await trialsOf({ ...THREE_ZONES, producer: { requestTimeoutMs } }).of(['broker-power'])
