@@ -2,7 +2,7 @@
 import { groupBy } from '../../src/base/group-by.ts'
 import { type Micros, US_PER_SECOND } from '../../src/base/time.ts'
 import type { Json, Operation } from '../../src/history/operation.ts'
-import type { FaultSpan, ProbeAttempt, ProbeHistory } from './probe-history.ts'
+import type { ProbedFault, ProbeAttempt, ProbeHistory } from './probe-history.ts'
 
 /** Writes have stopped if none succeeds this long before the end of a fault that lasts at least twice as long. */
 const STOP_WINDOW_US = 20 * US_PER_SECOND
@@ -17,7 +17,7 @@ export interface WriteStop {
   /** When the fault ended. */
   readonly end: Micros
   /** All faults that were in force until then. */
-  readonly lasting: readonly FaultSpan[]
+  readonly lasting: readonly ProbedFault[]
   /** The first write after the last success. */
   readonly first: ProbeAttempt
   readonly next: ProbeAttempt | undefined

@@ -4,7 +4,7 @@ import type { Operation } from '../../src/history/operation.ts'
 import type { Checker, ExplanationStep } from '../contract.ts'
 import { type FindingBody, FindingCollector } from '../finding-collector.ts'
 import { type LostWrite, lostWrites, stopOf, type WriteStop } from './partition-answers.ts'
-import { type FaultSpan, isProbe, type ProbeHistory, readProbes } from './probe-history.ts'
+import { type ProbedFault, isProbe, type ProbeHistory, readProbes } from './probe-history.ts'
 
 const WRITES: Readonly<Record<string, string>> = {
   send: 'a record',
@@ -33,7 +33,7 @@ export const probeChecker: Checker = {
 
 const step = ({ index, time }: Operation, text: string): ExplanationStep => ({ operation: index, time, text })
 
-function faultStep({ id, begun }: FaultSpan): ExplanationStep {
+function faultStep({ id, begun }: ProbedFault): ExplanationStep {
   const { text: recorded } = begun.value as { readonly text: string }
   return { ...step(begun, `Fault: ${recorded}.`), fact: { code: 'fault', id, recorded } }
 }

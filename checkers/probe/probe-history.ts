@@ -21,7 +21,7 @@ export interface ProbeAttempt {
   readonly isSuccess: boolean
 }
 
-export interface FaultSpan {
+export interface ProbedFault {
   readonly id: number
   readonly begun: Operation
   readonly end: Micros
@@ -30,7 +30,7 @@ export interface FaultSpan {
 export interface ProbeHistory {
   /** The writes to each partition, one after another. */
   readonly writes: ReadonlyMap<string, readonly ProbeAttempt[]>
-  readonly faults: readonly FaultSpan[]
+  readonly faults: readonly ProbedFault[]
   /** Empty if the final read did not end. */
   readonly topics: Readonly<Record<string, TopicState>>
   /** The values that the final read found at the leaders. */
@@ -46,7 +46,7 @@ export const isProbe = ({ probe, f }: Operation): boolean => probe !== undefined
 export function readProbes(history: History): ProbeHistory {
   const [open, begun] = [new Map<Json, Operation>(), new Map<number, Operation>()]
   const writes = new Map<string, ProbeAttempt[]>()
-  const read = { writes, faults: [] as FaultSpan[], topics: {}, found: new Set<Json>(), fetches: new Map() }
+  const read = { writes, faults: [] as ProbedFault[], topics: {}, found: new Set<Json>(), fetches: new Map() }
   for (const operation of history) {
     const { process, type, f, value, probe, drain } = operation
     if (process === 'nemesis') {
