@@ -45,4 +45,14 @@ export const PROBE_ANOMALIES = defineAnomalies([
     ],
     falseAlarm: 'A transactional id that has expired, or whose epochs are used up.',
   },
+  {
+    id: 'lost-topic',
+    title: 'Topic lost with its records',
+    checker: CHECKER,
+    definition: 'Sends to a topic succeeded, and after all faults the cluster no longer had that topic.',
+    forbiddenBy: 'never',
+    promise: 'Kafka keeps a topic only while its voters keep the metadata.',
+    example: ['send 17 to orders-0    ok', 'the only controller loses its disk', 'list the topics        ok, none'],
+    falseAlarm: 'A topic that a client has deleted.',
+  },
 ])

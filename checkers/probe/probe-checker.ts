@@ -1,9 +1,9 @@
-/** Reports stopped writes, and losses in the internal topics. Lost records are left to the checker `kafka-log`. */
+/** Reports stopped writes, lost topics, and losses in the internal topics. `kafka-log` finds other lost records. */
 import { duration } from '../../src/base/words.ts'
 import type { Operation } from '../../src/history/operation.ts'
 import type { Checker, ExplanationStep } from '../contract.ts'
 import { type FindingBody, FindingCollector } from '../finding-collector.ts'
-import { type LostWrite, lostWrites, stopOf, type WriteStop } from './partition-answers.ts'
+import { type LostWrite, lostWrites, stopOf, topicOfProbe, type WriteStop } from './partition-answers.ts'
 import { type ProbedFault, isProbe, type ProbeHistory, readProbes } from './probe-history.ts'
 
 const WRITES: Readonly<Record<string, string>> = {
@@ -11,6 +11,8 @@ const WRITES: Readonly<Record<string, string>> = {
   commit: 'an offset commit',
   fence: 'a request for a new producer epoch',
 }
+
+const LOSSES = { send: 'lost-topic', commit: 'lost-offset-commit', fence: 'lost-transaction-state' } as const
 
 export const probeChecker: Checker = {
   name: 'probe',
@@ -20,10 +22,10 @@ export const probeChecker: Checker = {
     const probes = readProbes(history)
     const found = new FindingCollector(this.name, guarantees)
     for (const [partition, [first]] of probes.writes) {
-      const { f } = first!.invoked
-      const lost = f === 'send' ? undefined : lostWrites(probes, partition)?.at(-1)
-      if (lost !== undefined)
-        found.add(f === 'commit' ? 'lost-offset-commit' : 'lost-transaction-state', () => loss(probes, partition, lost))
+      const f = first!.invoked.f as keyof typeof LOSSES
+      const isPolled = f === 'send' && probes.topics[topicOfProbe(partition)] !== 'missing'
+      const lost = isPolled ? undefined : lostWrites(probes, partition)?.at(-1)
+      if (lost !== undefined) found.add(LOSSES[f], () => loss(probes, partition, lost))
       const stop = stopOf(probes, partition)
       if (stop !== undefined) found.add('writes-stopped', () => stopped(partition, stop))
     }
@@ -41,6 +43,7 @@ function faultStep({ id, begun }: ProbedFault): ExplanationStep {
 const inOrder = (steps: readonly ExplanationStep[]): ExplanationStep[] => steps.toSorted((a, b) => a.time! - b.time!)
 
 function stateIn({ f, value }: Operation): string {
+  if (f === 'send') return 'record'
   const [first, second] = value as readonly (number | string | null)[]
   if (f === 'fence') return `producer id ${first} with epoch ${second}`
   return second === null ? `no offset of group ${first}` : `offset ${second} of group ${first}`
@@ -49,16 +52,19 @@ function stateIn({ f, value }: Operation): string {
 function loss({ faults }: ProbeHistory, key: string, { write, shownBy }: LostWrite): FindingBody {
   const { completed } = write
   const acknowledged = stateIn(completed)
+  const isRecord = completed.f === 'send'
+  const server = isRecord ? 'leader' : 'coordinator'
+  const what = isRecord ? 'a record' : acknowledged
   const later = shownBy === undefined ? `the cluster no longer has ${key}` : `it later returns ${stateIn(shownBy)}`
   return {
     title: `The acknowledged ${acknowledged} disappeared from ${key}.`,
     evidence: { acknowledged: completed.value, found: shownBy?.value ?? null },
     steps: inOrder([
-      { ...step(completed, `The coordinator of ${key} acknowledges ${acknowledged}.`), fact: { code: 'acknowledged' } },
+      { ...step(completed, `The ${server} of ${key} acknowledges ${what}.`), fact: { code: 'acknowledged' } },
       ...faults.filter(({ end }) => end > completed.time).map(faultStep),
       ...(shownBy === undefined ? [] : [step(shownBy, `The coordinator returns ${stateIn(shownBy)}.`)]),
     ]),
-    contradiction: `The coordinator has acknowledged ${acknowledged}; however, ${later}.`,
+    contradiction: `The ${server} has acknowledged ${what}; however, ${later}.`,
     key,
   }
 }

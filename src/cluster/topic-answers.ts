@@ -79,7 +79,7 @@ function writesOf(
 }
 
 const ANOMALIES = {
-  lost: ['lost-write', 'unseen', 'unconfirmed-loss', 'lost-offset-commit', 'lost-transaction-state'],
+  lost: ['lost-write', 'unseen', 'unconfirmed-loss', 'lost-topic', 'lost-offset-commit', 'lost-transaction-state'],
   stop: ['writes-stopped', 'no-progress'],
 } as const satisfies Record<string, readonly AnomalyId[]>
 

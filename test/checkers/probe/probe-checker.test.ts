@@ -70,6 +70,11 @@ describe('a loss in an internal topic', () => {
   })
 })
 
+it('reports lost records only of a topic that is gone, and so cannot be polled', () => {
+  const send = call('send', 1, 1, 'ok', [[['send', 'state-0', 1]], [['send', 'state-0', [0, 1]]]])
+  expect([anomalies([send], 'missing'), anomalies([send])]).toEqual([['lost-topic'], []])
+})
+
 it.each([
   ['until the end of a fault', 160, 162, ['writes-stopped']],
   ['until a failover', 160, 141, []],
