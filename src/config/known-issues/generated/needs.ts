@@ -122,9 +122,21 @@ export const ISSUE_NEEDS: Readonly<Record<string, IssueNeeds>> = {
     ]
   },
   "fetch-without-broker-epoch": {
-    "settings": [],
+    "settings": [
+      {
+        "name": "min.insync.replicas",
+        "value": "2",
+        "standard": "1"
+      },
+      {
+        "name": "log.dirs",
+        "value": "2 directories",
+        "standard": "not set"
+      }
+    ],
     "actions": [],
-    "isUntested": true,
+    "hasShortTimeouts": true,
+    "isFragile": true,
     "plan": "known-fetch-without-broker-epoch",
     "anomalies": [
       "candidate-completeness",
@@ -215,7 +227,7 @@ export const ISSUE_NEEDS: Readonly<Record<string, IssueNeeds>> = {
   "observer-ahead-of-leader": {
     "settings": [],
     "actions": [],
-    "isUntested": true,
+    "hasShortTimeouts": true,
     "plan": "known-observer-ahead-of-leader",
     "anomalies": [
       "no-progress"
@@ -307,12 +319,27 @@ export const ISSUE_NEEDS: Readonly<Record<string, IssueNeeds>> = {
     ]
   },
   "former-member-commits": {
-    "settings": [],
+    "settings": [
+      {
+        "name": "offsets.retention.minutes",
+        "value": "0.9345333333333333",
+        "standard": "10080"
+      },
+      {
+        "name": "offsets.retention.check.interval.ms",
+        "value": "1720",
+        "standard": "600000"
+      },
+      {
+        "name": "group.protocol",
+        "value": "consumer",
+        "standard": "classic"
+      }
+    ],
     "actions": [],
-    "isUntested": true,
-    "plan": "known-former-member-commits",
+    "plan": "known-former-member-commits-to-deleted-group",
     "anomalies": [
-      "fenced-commit"
+      "vanished-offset"
     ]
   },
   "withdrawn-partitions-taken": {
@@ -489,9 +516,15 @@ export const ISSUE_NEEDS: Readonly<Record<string, IssueNeeds>> = {
     ]
   },
   "late-add-opens-transaction": {
-    "settings": [],
+    "settings": [
+      {
+        "name": "transaction.version",
+        "value": "1",
+        "standard": "2"
+      }
+    ],
     "actions": [],
-    "isUntested": true,
+    "hasShortTimeouts": true,
     "plan": "known-late-add-opens-transaction",
     "anomalies": [
       "fenced-living-producer"
@@ -649,9 +682,23 @@ export const ISSUE_NEEDS: Readonly<Record<string, IssueNeeds>> = {
     ]
   },
   "KAFKA-15608": {
-    "settings": [],
-    "actions": [],
-    "isUntested": true,
+    "settings": [
+      {
+        "name": "log.retention.ms",
+        "value": "1600",
+        "standard": "604800000"
+      },
+      {
+        "name": "log.dirs",
+        "value": "2 directories",
+        "standard": "not set"
+      }
+    ],
+    "actions": [
+      "move-replica"
+    ],
+    "hasShortTimeouts": true,
+    "isFragile": true,
     "plan": "known-moved-log-forgets-epochs",
     "anomalies": [
       "no-progress"
@@ -676,9 +723,34 @@ export const ISSUE_NEEDS: Readonly<Record<string, IssueNeeds>> = {
     ]
   },
   "cleaned-before-copied": {
-    "settings": [],
+    "settings": [
+      {
+        "name": "leader.imbalance.check.interval.seconds",
+        "value": "17.16",
+        "standard": "300"
+      },
+      {
+        "name": "min.insync.replicas",
+        "value": "2",
+        "standard": "1"
+      },
+      {
+        "name": "cleanup.policy",
+        "value": "compact,delete",
+        "standard": "delete"
+      },
+      {
+        "name": "segment.bytes",
+        "value": "600",
+        "standard": "1073741824"
+      },
+      {
+        "name": "delete.retention.ms",
+        "value": "23400",
+        "standard": "86400000"
+      }
+    ],
     "actions": [],
-    "isUntested": true,
     "plan": "known-deleted-value-lives-on",
     "anomalies": [
       "tombstone-missed"
@@ -859,9 +931,18 @@ export const ISSUE_NEEDS: Readonly<Record<string, IssueNeeds>> = {
     ]
   },
   "empty-state-skips-replay": {
-    "settings": [],
-    "actions": [],
-    "isUntested": true,
+    "settings": [
+      {
+        "name": "producer.id.expiration.ms",
+        "value": "564",
+        "standard": "86400000"
+      }
+    ],
+    "actions": [
+      "rolling-restart"
+    ],
+    "hasShortTimeouts": true,
+    "isFragile": true,
     "plan": "known-empty-state-skips-replay",
     "anomalies": [
       "torn-transaction"
@@ -919,8 +1000,12 @@ export const ISSUE_NEEDS: Readonly<Record<string, IssueNeeds>> = {
   },
   "deletion-stays-ineligible": {
     "settings": [],
-    "actions": [],
-    "isUntested": true,
+    "actions": [
+      "recreate-topic",
+      "move-leader"
+    ],
+    "hasShortTimeouts": true,
+    "isFragile": true,
     "plan": "known-deletion-stays-ineligible",
     "anomalies": [
       "no-progress"
