@@ -185,7 +185,7 @@ export const MISTAKES = {
     fix: 'Keep three replicas with `min.insync.replicas=2`, and enable eligible leader replicas (Kafka 4.0).',
   },
   'metadata-lost': {
-    evidence: 'Writes were lost after the only controller or ZooKeeper server had lost its disk.',
+    evidence: 'Writes were lost after all controllers or ZooKeeper servers, or the only one, had lost their disks.',
     fix: 'Run three controllers or ZooKeeper servers, each with a persistent disk.',
   },
   'no-replica-left': {

@@ -1,13 +1,14 @@
 /** Why a failure of a user's cluster has lost writes. Such a plan has one failure, so its faults tell. */
 import { type Cause, causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { topicOfProbe } from '../../checkers/probe/partition-answers.ts'
+import { listed } from '../../src/base/words.ts'
 import { controllersOf, ensembleOf } from '../../src/config/cluster.ts'
 import type { FaultAction } from '../../src/nemesis/fault.ts'
 import type { FiredFault } from '../../src/nemesis/injected-faults.ts'
 import type { Plan } from '../../src/plan/plan.ts'
 
 const emptiesDisk = (action: FaultAction): boolean =>
-  action.kind === 'replace-disk' || (action.kind === 'restart' && action.emptiesDisk === true)
+  action.kind === 'replace-disk' || ('emptiesDisk' in action && action.emptiesDisk === true)
 
 const cutsPower = (action: FaultAction): boolean => 'machine' in action && action.machine
 
@@ -22,8 +23,8 @@ export function probeLossCauses(plan: Plan, fired: readonly FiredFault[], key: s
   const [emptied, withoutPower] = [hitBy(emptiesDisk), hitBy(cutsPower)]
   const replicas = cluster.servers.filter(({ nodeId }) => ids.includes(nodeId)).map(({ host }) => host)
   const voters = [...controllersOf(cluster), ...ensembleOf(cluster)].map(({ host }) => host)
-  if (voters.length === 1 && emptied.includes(voters[0]!))
-    return [causeOf('metadata-lost', `${voters[0]} had the only copy of the metadata, and lost its disk.`, {})]
+  if (voters.every(host => emptied.includes(host)))
+    return [causeOf('metadata-lost', `The metadata was only on the lost disks of ${listed(voters)}.`, {})]
   if (replicas.length === 1 && [...emptied, ...withoutPower].includes(replicas[0]!)) {
     const text = `${replicas[0]} had the only replica of ${key}, and lost ${emptied.length > 0 ? 'its disk' : 'its unsynced writes'}.`
     return [causeOf('too-few-copies', text, { minInsyncReplicas: 1, replicationFactor: 1 })]

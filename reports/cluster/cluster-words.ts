@@ -76,6 +76,7 @@ export function clusterSentence({ servers, metadata, release, hasElr, acks }: An
   const [brokers, controllers] = [having('broker'), having('controller')]
   const racks = new Set(brokers.flatMap(({ rack }) => rack ?? [])).size
   const combined = controllers.filter(server => brokers.includes(server)).length
+  const ephemeral = servers.filter(({ isEphemeral }) => isEphemeral).length
   const quorum =
     metadata === 'zookeeper'
       ? count(having('zookeeper').length, 'ZooKeeper server')
@@ -83,6 +84,7 @@ export function clusterSentence({ servers, metadata, release, hasElr, acks }: An
   return [
     `${count(brokers.length, 'broker')}${racks === 0 ? '' : ` in ${count(racks, 'rack')}`}`,
     quorum,
+    ...(ephemeral === 0 ? [] : [`ephemeral disks on ${count(ephemeral, 'server')}`]),
     ...(release === null ? [] : [`Kafka ${release}`]),
     `${hasElr ? 'with' : 'without'} eligible leader replicas`,
     `acks=${acks === -1 ? 'all' : acks}`,

@@ -41,7 +41,10 @@ export async function adviceFor(original: ClusterTrials): Promise<ClusterAdvice[
       const best = alone.advice.isAdvised ? alone : await withPartner(alone, failed, current, gravity)
       if (best === undefined) {
         failed.push(change)
-        if (!rejected.has(change)) rejected.set(change, alone.advice)
+        // The attempt that prevents most says best why the change is not advised.
+        const earlier = rejected.get(change)
+        if (earlier === undefined || gravest(alone.advice.fixes) > gravest(earlier.fixes))
+          rejected.set(change, alone.advice)
         continue
       }
       advised.push(best.advice)

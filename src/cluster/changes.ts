@@ -32,6 +32,7 @@ export const CHANGES: readonly ClusterChange[] = [
   { id: 'acks-all', against: FAILURE_GROUPS, of: allAcks },
   { id: 'clean-elections', against: ['maintenance', 'lag'], of: cleanElections },
   { id: 'min-isr', against: ['restart', 'broker', 'lag', 'maintenance'], of: twoInSync },
+  { id: 'persistent-disks', against: ['restart', 'broker', 'rack', 'maintenance'], of: persistentDisks },
   { id: 'spread-replicas', against: ['rack', 'link'], of: spreadReplicas },
   { id: 'more-replicas', against: FAILURE_GROUPS.filter(group => group !== 'power'), of: moreReplicas },
   { id: 'voters', against: ['broker', 'rack', 'link'], of: saferQuorum },
@@ -91,6 +92,14 @@ const racksOf = (servers: readonly DescribedServer[]): string[] => [
 
 const inNewRacks = (servers: readonly DescribedServer[], added: number): string =>
   racksOf(servers).length === 0 ? '' : ` in ${added === 1 ? 'a new rack' : 'a new rack each'}`
+
+function persistentDisks({ servers }: DescribedCluster): ProposedChange | undefined {
+  const ephemeral = servers.filter(({ isEphemeral }) => isEphemeral).length
+  if (ephemeral === 0) return undefined
+  const all = servers.map(({ isEphemeral: _, ...server }) => server)
+  const text = `give ${count(ephemeral, 'server')} a persistent volume in place of ephemeral storage`
+  return { title: 'Keep the data on persistent disks', edit: { servers: { all, text } } }
+}
 
 function spreadReplicas(cluster: DescribedCluster): ProposedChange | undefined {
   const racks = racksOf(brokersIn(cluster)).length
@@ -178,10 +187,10 @@ function eligibleLeaders(cluster: DescribedCluster): ProposedChange | undefined 
 
 function flushEachWrite(cluster: DescribedCluster): ProposedChange | undefined {
   const classes = classesOf(cluster).filter(({ flushMessages }) => flushMessages !== 1)
-  if (classes.length === 0) return undefined
+  if (classes.length === 0 && persistentDisks(cluster) === undefined) return undefined
   return {
     title: 'Flush each write to disk',
-    edit: setting(cluster, classes, 'flush.messages', '1'),
+    edit: together(persistentDisks(cluster)?.edit ?? {}, setting(cluster, classes, 'flush.messages', '1')),
     caveat: 'Each write then waits for an fsync. That lowers throughput, which the simulation does not measure.',
   }
 }

@@ -2,7 +2,7 @@
 import type { ClusterAdvice } from '../../reports/cluster/cluster-report.ts'
 import { someFiles } from '../../reports/cluster/cluster-words.ts'
 import { groupBy } from '../base/group-by.ts'
-import { count } from '../base/words.ts'
+import { count, listed } from '../base/words.ts'
 import type { DescribedCluster, DescribedServer, DescribedTopic } from '../config/described-cluster.ts'
 import { withSetting } from '../config/server-settings.ts'
 import { ELR, MIN_ISR, UNCLEAN } from './files/setting-names.ts'
@@ -59,9 +59,11 @@ export function editLines(cluster: DescribedCluster, edit: ClusterEdit): Cluster
   const { acks, topics = {}, servers } = edit
   const ofTopics = [...groupBy(Object.entries(topics), ([, own]) => JSON.stringify(own)).values()].map(equal => {
     const [name, { configs, replicas }] = equal[0]!
+    const others = equal.slice(1).map(([other]) => other)
+    const likewise = others.length > 3 ? count(others.length, 'other') : listed(others)
     const settings = { ...configs, ...(replicas !== undefined && { 'replication.factor': String(replicas) }) }
     return {
-      where: `topic ${name}${equal.length === 1 ? '' : `, and likewise ${count(equal.length - 1, 'other')}`}`,
+      where: `topic ${name}${others.length === 0 ? '' : `, and likewise ${likewise}`}`,
       lines: settingLines(sources.topics, 'topics', settings, name),
     }
   })

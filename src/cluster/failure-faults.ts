@@ -61,19 +61,28 @@ export class FailureFaults {
     const [target, durationUs] = [{ host: first.host }, times.lastsUs]
     const racks = [...new Set(servers.map(({ rack, host }) => rack ?? host))]
     const atWorstTime = (action: FaultAction): void => this.fail(BEGIN_US, hit, action)
+    const cutPower = (together: FaultAction): void => {
+      if (!hit.some(({ isEphemeral }) => isEphemeral)) return atWorstTime(together)
+      // The disk may be memory, or the pod may start on another machine.
+      const [one, ...others] = hit.map(({ host, isEphemeral }): FaultAction => {
+        return { kind: 'crash', machine: true, target: { host }, ...(isEphemeral && { emptiesDisk: true }), durationUs }
+      })
+      atWorstTime(one!)
+      for (const action of others) this.add(BEGIN_US, action)
+    }
     const inject: Record<ClusterFailure['kind'], () => void> = {
       'rolling-restart': () => this.restartInTurn(),
       'broker-killed': () => atWorstTime({ kind: 'crash', machine: false, target, durationUs: times.downUs }),
-      'broker-power': () => atWorstTime({ kind: 'crash', machine: true, target, durationUs }),
+      'broker-power': () => cutPower({ kind: 'crash', machine: true, target, durationUs }),
       'broker-cut-off': () => atWorstTime({ kind: 'partition', shape: 'one', direction: 'both', target, durationUs }),
       'broker-disk': () => atWorstTime(diskLoss(first, times.downUs)),
       'rack-power': () =>
-        atWorstTime({ kind: 'outage', scope: 'rack', pick: racks.indexOf(first.rack!), machine: true, durationUs }),
+        cutPower({ kind: 'outage', scope: 'rack', pick: racks.indexOf(first.rack!), machine: true, durationUs }),
       'link-cut': () => atWorstTime({ kind: 'partition', shape: 'rack', direction: 'both', target, durationUs }),
       'maintenance-disk': () => this.loseDiskInMaintenance(first, second),
       'maintenance-crash': () => this.crashInMaintenance(first),
       'lag-disk': () => this.loseDiskAfterLag(first),
-      'all-power': () => atWorstTime({ kind: 'outage', scope: 'all', pick: 0, machine: true, durationUs }),
+      'all-power': () => cutPower({ kind: 'outage', scope: 'all', pick: 0, machine: true, durationUs }),
     }
     inject[kind]()
   }

@@ -48,7 +48,12 @@ export interface ClusterDoubt {
 
 /** Where a setting would be changed. */
 export type SettingsSource =
-  | { readonly format: 'properties' | 'strimzi' | 'describe'; readonly files: readonly string[] }
+  /** `prefix` stands before the name of each setting, such as `spring.kafka.producer.`. */
+  | {
+      readonly format: 'properties' | 'strimzi' | 'describe'
+      readonly files: readonly string[]
+      readonly prefix?: string
+    }
   /** `prefix` stands before the name of each variable, such as `KAFKA_` or `KAFKA_CFG_`. */
   | { readonly format: 'compose'; readonly files: readonly string[]; readonly prefix: string; readonly isList: boolean }
 

@@ -64,6 +64,13 @@ describe('a single node', () => {
     expect(await answersTo('rolling-restart', { ...ONE_NODE, servers })).toEqual(all(LOSES_AND_STOPS))
   })
 
+  it('loses an ephemeral disk in a power failure, whatever it has flushed', async () => {
+    const servers = ONE_NODE.servers.map(server => ({ ...server, isEphemeral: true as const }))
+    const [tried] = await trialsOf({ ...ONE_NODE, servers }).of(['all-power'])
+    expect(tried!.run!.plan.faults).toMatchObject([{ action: { kind: 'crash', emptiesDisk: true } }])
+    expect([...tried!.answers.values()].map(inShort)).toEqual(all(LOSES_AND_STOPS)[0])
+  })
+
   it('has unknown answers only where a doubt applies', async () => {
     const answers = (doubt: object) =>
       answersTo('broker-killed', { ...ONE_NODE, doubts: [{ reason: 'why', ...doubt }] })

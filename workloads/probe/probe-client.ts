@@ -75,14 +75,25 @@ function sender(context: ClientContext, { id, topic, client }: ProbeOperation): 
 }
 
 function coordinatorClient(context: ClientContext, topic: TopicSpec): Writer {
-  const { env, spec, recorder } = context
+  const { env, spec, stop } = context
+  // The final read may overtake a call that is still under way, so a response that comes so late counts as none.
+  const recorder: ClientRecorder = {
+    invoke(f, value, extra) {
+      const open = context.recorder.invoke(f, value, extra)
+      return {
+        ok: result => (stop.isSettled ? open.info('the probe has ended') : open.ok(result)),
+        fail: error => open.fail(error),
+        info: error => open.info(error),
+      }
+    },
+  }
   // Without retries, a commit cannot reach a new coordinator before a fetch has shown what that coordinator has.
   const admin = new Admin(env, { ...DEFAULT_ADMIN_CONFIG, clientId: spec.host, ...spec.config, retries: 0 })
   return {
     writeTo: partition =>
       topic.name === TRANSACTIONS_TOPIC
         ? () => fence(admin, recorder, topic, partition)
-        : committer(context, admin, topic, partition),
+        : committer({ ...context, recorder }, admin, topic, partition),
     close: () => Future.completed<void>(admin.close()).wait(),
   }
 }

@@ -9,6 +9,7 @@ import {
   type DescribedCluster,
   type DescribedServer,
   OFFSETS_TOPIC,
+  TRANSACTIONS_TOPIC,
   type SettingsSource,
 } from '../../config/described-cluster.ts'
 import { type AgreedValue, brokerSettingsOf, serversOf } from './broker-settings.ts'
@@ -79,7 +80,8 @@ export function readCluster(files: readonly string[], facts: ClusterFacts = {}):
     sources: {
       brokers: joinedSource(serversOf(nodes.filter(isBroker)).map(one => one.source)),
       topics: joinedSource(found.topics.flatMap(topic => topic.source ?? [])),
-      producer: producerFiles.length === 0 ? undefined : { format: 'properties', files: producerFiles },
+      producer:
+        producerFiles.length === 0 ? undefined : { format: 'properties', files: producerFiles, ...prefixOf(found) },
     },
     reading: {
       files: [...found.contents].map(([file, content]) => ({ file, content })),
@@ -126,6 +128,14 @@ function assumedSettings(
   if (serversOf(brokers).length > 0) return {}
   found.assume('broker-settings', "No file has the brokers' settings, so they are Kafka's defaults. Use --set.")
   const isShown = used.has('offsets.topic.replication.factor') || found.topics.some(one => one.name === OFFSETS_TOPIC)
+  // The output of kafka-topics has the settings that are in force, but only for the topics that it lists.
+  if (!isShown)
+    found.doubt(
+      'internal-topics',
+      'No file has the replication of the internal topics. ' +
+        `Pass the brokers' properties, describe ${OFFSETS_TOPIC} too, or use --set offsets.topic.replication.factor=N.`,
+      { topics: [OFFSETS_TOPIC, TRANSACTIONS_TOPIC] },
+    )
   if (isShown || brokers.length >= DEFAULT_SERVER_CONFIG.offsetsTopicReplicationFactor) return {}
   found.assume('internal-topics', `The internal topics have ${count(brokers.length, 'replica')}. Use --set.`)
   return {
@@ -150,6 +160,15 @@ function describedServer(node: ClusterNode): DescribedServer {
   const { id, name, roles, rack = null, isEphemeral } = node
   const host = hostOfNode(node)
   return { nodeId: id!, host, roles, rack, name: name ?? host, ...(isEphemeral === true && { isEphemeral }) }
+}
+
+/** A line without the prefix of the other settings would have no effect. */
+function prefixOf({ producers }: FoundParts): { prefix?: string } {
+  const values = producers.flatMap(({ settings }) =>
+    [...settings].sort(([a], [b]) => Number(b === 'acks') - Number(a === 'acks')),
+  )
+  const prefixed = values.find(([name, { label }]) => label !== name && label.endsWith(name))
+  return prefixed === undefined ? {} : { prefix: prefixed[1].label.slice(0, -prefixed[0].length) }
 }
 
 /** Where formats are mixed, a file that is applied comes before the output of a command. */

@@ -31,7 +31,8 @@ type Entry = readonly [name: string, value: string]
 const lineIn =
   (source: SettingsSource | undefined) =>
   ([name, value]: Entry): string => {
-    if (source?.format !== 'compose') return source?.format === 'strimzi' ? `${name}: ${value}` : `${name}=${value}`
+    if (source?.format !== 'compose')
+      return source?.format === 'strimzi' ? `${name}: ${value}` : `${source?.prefix ?? ''}${name}=${value}`
     const variable = variableOfSetting(source.prefix, name)
     // Compose takes no booleans as the values of variables.
     return source.isList ? `- ${variable}=${value}` : `${variable}: ${/^\d+$/.test(value) ? value : `'${value}'`}`

@@ -99,6 +99,11 @@ export function podsOf(
       const zones = zonesOf(template, textAt(rack, 'topologyKey'))
       if (rack !== undefined || (part === 'kafka' && (zones.length > 0 || isSpread(template))))
         found.spread = { isKnown: rack !== undefined }
+      if (rack !== undefined && !isZoneKey(textAt(rack, 'topologyKey')))
+        found.assume(
+          'rack-key',
+          'The topologyKey of `rack` names no zone, so the answers about racks are not about zones.',
+        )
       if (zones.length > 1)
         found.assume('zones', `The pods of ${name} are spread evenly over the zones that they may use.`)
       const ephemeral = isEphemeral(nodeAt(spec, 'storage') ?? nodeAt(common, 'storage'), name, found)

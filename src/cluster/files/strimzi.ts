@@ -41,7 +41,8 @@ const configOf = (owner: YamlNode | undefined): Map<string, PlacedValue> =>
 
 export function readStrimzi(documents: readonly YamlNode[], found: FoundParts): void {
   const resources = documents.flatMap(resourcesIn)
-  for (const { place } of documents) found.contents.set(place.file, 'resources of Kubernetes, none of them Kafka')
+  for (const { place } of documents)
+    found.contents.set(place.file, "resources of Kubernetes, none of them Strimzi's: nothing was read")
   for (const [file, own] of groupBy(resources, resource => resource.place.file)) {
     const byKind = groupBy(own, kindOf)
     const counts = KINDS.flatMap(kind => (byKind.has(kind) ? `${byKind.get(kind)!.length} ${kind}` : []))

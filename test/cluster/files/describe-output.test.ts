@@ -2,10 +2,11 @@
 import { expect, it } from 'vitest'
 import { LONG } from '../../long.ts'
 import { trialError } from '../../trial-error.ts'
-import { assumedIn, layoutOf, read } from './cluster-files.ts'
+import { assumedIn, doubtsIn, layoutOf, read } from './cluster-files.ts'
 import { described } from './server-files.ts'
 
 const CLEAN = described('orders', ['1,2', '2,0'], 'cleanup.policy=compact,delete,min.insync.replicas=2,segment.ms=5')
+const INTERNAL_TOPICS = ['__consumer_offsets', '__transaction_state']
 const ORDERS = {
   name: 'orders',
   partitions: 2,
@@ -37,7 +38,7 @@ it.each([
 it('doubts only the topics with observers or uneven replicas', () => {
   const placed = described('placed', ['1,2'], 'confluent.placement.constraints={"version":1,"replicas":[]}')
   const { doubts, topics } = read({ t: CLEAN + placed + described('uneven', ['1,2', '1']) })
-  expect(doubts.map(doubt => doubt.topics)).toEqual([['uneven'], ['placed']])
+  expect(doubts.map(doubt => doubt.topics)).toEqual([INTERNAL_TOPICS, ['uneven'], ['placed']])
   expect(topics.at(-1)).toMatchObject({ partitions: 1, replicationFactor: 1, replicas: [[1]] })
 })
 
@@ -56,4 +57,10 @@ it('reads 2 000 topics of 12 partitions in little time', LONG, () => {
   const before = process.cpuUsage()
   expect(read({ t }).topics).toHaveLength(2_000)
   expect(process.cpuUsage(before).user).toBeLessThan(3_000_000)
+})
+
+it('leaves the internal topics open if no file shows their replicas', () => {
+  const orders = described('orders', ['1,2,3'])
+  expect(doubtsIn(read({ orders }))).toEqual(['internal-topics'])
+  expect(doubtsIn(read({ orders: orders + described('__consumer_offsets', ['1,2,3']) }))).toEqual([])
 })

@@ -1,6 +1,7 @@
 /** The settings of the producer, from the properties of clients. */
 import { expect, it } from 'vitest'
 import { trialError } from '../../trial-error.ts'
+import { settingLines } from '../../../src/cluster/files/setting-syntax.ts'
 import { assumedIn, read } from './cluster-files.ts'
 import { combined } from './server-files.ts'
 
@@ -41,4 +42,10 @@ it('refuses producers that differ, unless a flag decides', () => {
   const files = { a: combined(1), p: 'acks=all', q: 'acks=1', r: 'security.protocol=SSL' }
   expect(() => read(files)).toThrow(trialError('input', 'q:1', 'p:1'))
   expect(read(files, { set: { acks: '0' } }).producer.acks).toBe(0)
+})
+
+it('writes a setting with the prefix that the file of the producer uses', () => {
+  const app = 'spring.kafka.producer.acks=1\n'
+  const lines = settingLines(read({ app }, { brokers: 3 }).sources.producer, 'producer', { acks: 'all' })
+  expect(read({ app: app + lines.join('\n') }, { brokers: 3 }).producer.acks).toBe(-1)
 })
