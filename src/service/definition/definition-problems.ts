@@ -126,7 +126,7 @@ export function checkServiceDefinition(definition: ServiceDefinition, folder: st
     })
   if (records !== undefined) checkRecordCount(records, refuse)
   checkStandIns(standIns, folder, refuse)
-  if (definition.postgres !== undefined && definition.postgres !== true) checkPostgres(definition.postgres, refuse)
+  checkPostgres(definition, refuse)
   checkSqlite(definition, refuse)
   checkStores(definition, refuse)
   checkVerdictOptions(definition, refuse)
@@ -247,11 +247,19 @@ function checkDeploys({ gracePeriodMs = 1, scales = true }: ProgramDefinition, p
   if (typeof scales !== 'boolean') refuse(`has scales: ${shown(scales)}${place}`, 'true or false')
 }
 
-function checkPostgres(postgres: PostgresDefinition, refuse: Refuse): void {
-  checkFields(postgres, ['migrations', 'extensions'], ' in `postgres`', refuse)
-  const { migrations, extensions = [] } = postgres
+function checkPostgres({ postgres, command }: ServiceDefinition, refuse: Refuse): void {
+  if (postgres === undefined || postgres === true) return
+  checkFields(postgres, ['server', 'migrations', 'extensions'], ' in `postgres`', refuse)
+  const { server, migrations, extensions = [] } = postgres
+  if (server !== undefined && (typeof server !== 'string' || server === '' || server.includes('://')))
+    refuse('has a `server` in `postgres` that is no program', "a trial starts its own server: server: 'postgres'")
+  if (server !== undefined && command === undefined)
+    refuse('has `server` in `postgres`, but no `command`', 'leave out `server`: a simulated trial runs on PGlite')
   checkMigrations(migrations, refuse)
-  const wrong = Array.isArray(extensions) ? extensions.find(name => !EXTENSIONS.includes(name)) : extensions
+  // A real server has whatever is installed.
+  const isKnown = (name: string): boolean =>
+    server === undefined ? EXTENSIONS.includes(name) : typeof name === 'string'
+  const wrong = Array.isArray(extensions) ? extensions.find(name => !isKnown(name)) : extensions
   if (wrong !== undefined) refuse(`has extensions with ${shown(wrong)}`, `a list of: ${EXTENSIONS.join(', ')}`)
 }
 

@@ -111,6 +111,13 @@ export const EXTENSIONS: readonly string[] = [
 /** The PostgreSQL of a service. */
 export interface PostgresDefinition {
   /**
+   * For a service with `command`: the program of a real server, as a name on the PATH or a path relative to the file of
+   * the definition. `'postgres'` is also found where Debian, Red Hat and Homebrew install it. The trial starts its own
+   * server in a temporary folder, with all installed extensions and logical replication.
+   * @default PGlite, which needs no server
+   */
+  readonly server?: string
+  /**
    * Creates the tables, once for all trials: SQL, or files with SQL or programs for Node, relative to the file of the
    * definition. A folder stands for its files, by name. Programs get `env`, `cwd` and `preload` of the service.
    */
@@ -251,7 +258,7 @@ export interface ServiceDefinition extends ProgramDefinition, FeedOptions {
    * @default [20, 60]
    */
   readonly records?: readonly [number, number]
-  /** A PostgreSQL database at host `postgres`; needs the package `@electric-sql/pglite`. */
+  /** A PostgreSQL database at host `postgres`; needs the package `@electric-sql/pglite`, or a `server`. */
   readonly postgres?: PostgresDefinition | true
   /** Redis at host `redis`; needs the program `redis-server` or `valkey-server`. */
   readonly redis?: RedisDefinition | true

@@ -26,12 +26,12 @@ const VERSION_WITHIN_MS = 60_000
  * @throws TrialError('config')
  */
 export function findProgram(
-  store: StoreName,
+  store: StoreName | 'postgres',
   { names, install, versionIn }: ServerProgram,
   given: string | undefined,
   folder: string,
 ): FoundProgram {
-  const { title } = STORES[store]
+  const title = store === 'postgres' ? 'PostgreSQL' : STORES[store].title
   if (process.platform === 'win32')
     throw new TrialError('config', `a trial with ${title} needs Linux or macOS`, 'run it in WSL or in a container')
   const hint = `install it (${install}), or name its file: ${store}: { server: '/path/to/${names[0]}' }`
