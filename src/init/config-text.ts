@@ -1,5 +1,5 @@
 /** Writes a draft as the text of a config file with `defineService`. */
-import type { Code, Draft, DraftFeed, DraftMigration } from './draft.ts'
+import type { Code, Draft, DraftFeed, DraftMigration, DraftProgram } from './draft.ts'
 import { offerComments } from './offers.ts'
 import { isBelow } from './project.ts'
 
@@ -38,17 +38,43 @@ ${indented(body, INDENTATION)}
 export const definitionText = (draft: Draft, root: string, here = ''): string =>
   `import { uuidOf } from 'kafka-trial'\nexport default {\n${fieldsText(draft, root, here)}\n}`
 
-function fieldsText(draft: Draft, root: string, here: string): string {
-  const { name, entry, preload, cwd, ports, feeds, postgres, sqlite, written } = draft
-  const [command, args] = [draft.command && written.words(draft.command), written.words(draft.args)]
-  const env = Object.fromEntries(Object.entries(draft.env).map(([key, value]) => [key, written.setting(key, value)]))
-  const { requests, ...others } = draft.fields
+/** Writes the paths and the code of one program, without its secrets. */
+function writerOf({ written }: DraftProgram, root: string, here: string) {
   const path = (file: string): string =>
     quoted(
       file.startsWith('/') ? file : here !== '' && isBelow(here, file) ? `.${file.slice(here.length)}` : root + file,
     )
   const own = (code: Code = {}): readonly string[] =>
     Object.entries(code).map(([key, text]) => `${key}: ${written.text(text).replaceAll('{root}', root)}`)
+  return { path, own }
+}
+
+/** The fields that say how a program starts. @param between stands after its command */
+function startFields(program: DraftProgram, path: (file: string) => string, between: readonly string[] = []) {
+  const { entry, preload, cwd, ports, written } = program
+  const [command, args] = [program.command && written.words(program.command), written.words(program.args)]
+  const env = Object.fromEntries(Object.entries(program.env).map(([key, value]) => [key, written.setting(key, value)]))
+  return [
+    command ? block('command: ', command.map(quoted), '[]') : `entry: ${entry === '' ? "''" : path(entry)}`,
+    ...between,
+    ...field('args', args.map(quoted), '[]'),
+    ...field('preload', preload.map(quoted), '[]'),
+    ...(path(cwd) === "'./'" || path(cwd) === "'.'" ? [] : [`cwd: ${path(cwd)}`]),
+    ...field('env', pairs(env), '{}'),
+    ...field('ports', pairs(ports), '{}'),
+  ]
+}
+
+function programText(program: DraftProgram, root: string, here: string): string {
+  const { path, own } = writerOf(program, root, here)
+  return block(`${keyText(program.name)}: `, [...startFields(program, path), ...own(program.fields)], '{}', 2)
+}
+
+function fieldsText(draft: Draft, root: string, here: string): string {
+  const { name, command, feeds, postgres, sqlite, written } = draft
+  const { requests, ...others } = draft.fields
+  const { path, own } = writerOf(draft, root, here)
+  const programs = (draft.programs ?? []).map(program => programText(program, root, here))
   const feed = ({ topic, fields }: DraftFeed): string => block('', [`name: ${quoted(topic)}`, ...own(fields)], '{}', 2)
   const migrations = (all: readonly DraftMigration[]): readonly string[] => {
     const texts = all.map(one =>
@@ -68,13 +94,8 @@ function fieldsText(draft: Draft, root: string, here: string): string {
   ]
   const fields = [
     `name: ${quoted(name)}`,
-    command ? block('command: ', command.map(quoted), '[]') : `entry: ${entry === '' ? "''" : path(entry)}`,
-    ...(command ? ['isolate: true'] : []),
-    ...field('args', args.map(quoted), '[]'),
-    ...field('preload', preload.map(quoted), '[]'),
-    ...(path(cwd) === "'./'" || path(cwd) === "'.'" ? [] : [`cwd: ${path(cwd)}`]),
-    ...field('env', pairs(env), '{}'),
-    ...field('ports', pairs(ports), '{}'),
+    ...startFields(draft, path, command ? ['isolate: true'] : []),
+    ...field('services', programs, '{}'),
     // Those of a command are learned if they are left out.
     ...(command && feeds.length === 0 ? [] : inputs(feeds.map(feed), requests === undefined ? [] : own({ requests }))),
     ...field(

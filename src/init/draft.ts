@@ -21,6 +21,8 @@ export interface Draft {
   readonly env: Readonly<Record<string, string>>
   /** Unusual ports to which the service connects, and what it expects there. */
   readonly ports: Readonly<Record<number, PortProtocol>>
+  /** Those that run beside the main program. They are written as `services`. */
+  readonly programs?: readonly DraftProgram[]
   readonly feeds: readonly DraftFeed[]
   readonly writes: readonly string[]
   /** Roles by the names of sinks. They are proposed after the last try. */
@@ -36,6 +38,17 @@ export interface Draft {
   readonly written: WrittenValues
   /** Those that a learner has found, beside the general ones of offers.ts. */
   readonly offers?: readonly Offer[]
+}
+
+/** A further program of a draft. Its name is also its host name. */
+export interface DraftProgram extends Pick<
+  Draft,
+  'name' | 'entry' | 'command' | 'args' | 'preload' | 'cwd' | 'env' | 'ports'
+> {
+  /** Its further fields, such as `instances`. */
+  readonly fields: Code
+  /** Knows the secrets of this program. */
+  readonly written: WrittenValues
 }
 
 /** A field of `defineService` that the config has in a comment, ready to be switched on. */

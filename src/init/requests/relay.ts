@@ -4,13 +4,13 @@ import { TESTS } from '../find-programs.ts'
 import { isBelow } from '../project.ts'
 import { SOURCE } from '../sources.ts'
 import type { FoundService } from '../survey.ts'
-import { servicesCode } from './responders.ts'
+import { programOf } from './responders.ts'
 
 const NAMED = /(?:outbox|relay|publisher|poller)[^/]*(?:\/(?:index|main)\.\w+)?$/i
 
 /** @returns undefined if the project has none, or the draft has other programs already */
 export function withRelay(draft: Draft, { sources, folder, files }: FoundService): Draft | undefined {
-  if ('services' in draft.fields) return undefined
+  if (draft.programs !== undefined) return undefined
   const { project } = sources
   const others = project.files.filter(
     file => isBelow(folder, file) && SOURCE.test(file) && !TESTS.test(file) && !files.includes(file),
@@ -26,6 +26,5 @@ export function withRelay(draft: Draft, { sources, folder, files }: FoundService
       return /outbox/i.test(text) && /\.send(?:Batch)?\(/.test(text) && !isImported
     })
   if (entry === undefined) return undefined
-  const services = servicesCode([{ ...draft, name: 'relay', entry, args: [] }])
-  return { ...draft, fields: { ...draft.fields, services } }
+  return { ...draft, programs: [programOf({ ...draft, name: 'relay', entry, args: [] })] }
 }

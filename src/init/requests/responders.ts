@@ -2,8 +2,7 @@
  * Request and reply over Kafka, as NestJS does it: a service that reads `TOPIC.reply` waits for the program with
  * `@MessagePattern('TOPIC')`. That program is learned by itself, and then runs beside the service.
  */
-import { block, keyText, quoted } from '../config-text.ts'
-import type { Draft, Learner } from '../draft.ts'
+import type { Draft, DraftProgram, Learner } from '../draft.ts'
 import type { LearnedService } from '../learn-service.ts'
 import { REPLIES } from '../records/outcome.ts'
 import { type FoundService, ownFiles, textOf } from '../survey.ts'
@@ -43,7 +42,6 @@ export function respondersLearner(known: LearnedService, responders: readonly Le
   const drafts = responders.map(({ draft }) => draft)
   const theirs = drafts.flatMap(({ feeds }) => feeds.map(({ topic }) => topic)).filter(topic => !own.has(topic))
   const written = [...theirs, ...replies, ...drafts.flatMap(({ writes }) => writes.filter(topic => topic !== REPLIES))]
-  const services = servicesCode(drafts)
   const does = `more than the 3 partitions of ${replies[0]}: NestJS needs one for each instance`
   return {
     prepare(draft) {
@@ -54,7 +52,7 @@ export function respondersLearner(known: LearnedService, responders: readonly Le
         stores: Object.assign({}, ...drafts.map(one => one.stores), draft.stores),
         feeds: draft.feeds.filter(({ topic }) => !theirs.includes(topic)),
         writes: [...new Set([...draft.writes, ...written])],
-        fields: { ...draft.fields, services },
+        programs: drafts.map(programOf),
         offers: [
           ...(draft.offers ?? []).filter(({ field }) => field !== 'instances'),
           { field: 'instances', code: TOO_MANY_INSTANCES, does },
@@ -66,21 +64,5 @@ export function respondersLearner(known: LearnedService, responders: readonly Le
   }
 }
 
-export const servicesCode = (drafts: readonly Draft[]): string =>
-  block('', drafts.map(programCode), '{}', 'services: '.length)
-
-function programCode({ name, entry, cwd, args, preload, env, ports }: Draft): string {
-  const pairs = (values: object) => Object.entries(values).map(([key, value]) => `${keyText(key)}: ${quoted(value)}`)
-  const field = (start: string, items: readonly string[], brackets: string) =>
-    items.length === 0 ? [] : [block(start, items, brackets, 4)]
-  const fields = [
-    `entry: ${quoted(`{root}${entry}`)}`,
-    ...(cwd === '' ? [] : [`cwd: ${quoted(`{root}${cwd}`)}`]),
-    ...field('args: ', args.map(quoted), '[]'),
-    ...field('preload: ', preload.map(quoted), '[]'),
-    ...field('env: ', pairs(env), '{}'),
-    ...field('ports: ', pairs(ports), '{}'),
-    'instances: 1',
-  ]
-  return block(`${keyText(name)}: `, fields, '{}', 2)
-}
+/** One instance of it runs beside the service. */
+export const programOf = (draft: Draft): DraftProgram => ({ ...draft, fields: { instances: '1' } })
