@@ -24,6 +24,7 @@ export type {
   RegistryDefinition,
   ResponseBody,
   ResponseDefinition,
+  SamplesDefinition,
   SchemaDefinition,
   SchemaOptions,
   Seed,

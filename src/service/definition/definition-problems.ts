@@ -72,7 +72,7 @@ const FIELDS = [
   ...PROGRAM_FIELDS,
 ]
 const TOPIC_FIELDS = ['name', 'partitions', 'replicationFactor', 'configs', 'schema', 'keySchema']
-const FEED_FIELDS = [...TOPIC_FIELDS, 'value', 'key', 'headers', 'seed', 'checked', 'times']
+const FEED_FIELDS = [...TOPIC_FIELDS, 'value', 'samples', 'key', 'headers', 'seed', 'checked', 'times']
 const PROTOCOLS = ['kafka', 'postgres', ...STORE_NAMES, 'http']
 const RESTARTS = ['always', 'on-failure', 'never']
 const MAX_INSTANCES = 100

@@ -58,6 +58,32 @@ export type SeedRow = Readonly<Record<string, unknown>>
 export type Seed = string | Readonly<Record<string, SeedRow | readonly SeedRow[]>>
 
 /**
+ * A file of sample records or requests, which take turns. A field is named by its way from `value`, `key` or `headers`,
+ * such as `value.lines.0.sku`. The body of a request is its `value`.
+ */
+export interface SamplesDefinition {
+  /** JSON, JSON Lines or the output of `kcat -J`, relative to the file of the definition. */
+  readonly file: string
+  /** The fields that get the id, each in the format that it has in the sample. */
+  readonly ids: readonly string[]
+  /**
+   * Numbers that differ between records. None is larger than in the sample.
+   * @default []
+   */
+  readonly amounts?: readonly string[]
+  /**
+   * Fields that take three values, so that records share an entity such as an account.
+   * @default []
+   */
+  readonly shared?: readonly string[]
+  /**
+   * The positions of the samples that are sent, from 1.
+   * @default all
+   */
+  readonly only?: readonly number[]
+}
+
+/**
  * A topic that the service reads, and that the trial fills. Each record has an `id`, a number of seven digits that is
  * unique in a trial. It must be in the value, the key or a header, also within a longer text or as `uuidOf(id)`. The
  * functions must depend on their arguments only. `value`, `key` and `headers` may also be or return an arbitrary.
@@ -69,6 +95,11 @@ export interface FedTopicDefinition extends WrittenTopicDefinition {
    * @example id => ({ orderId: uuidOf(id), email: `user${id}@example.com` })
    */
   readonly value?: Generated<RecordData>
+  /**
+   * In place of `value`: records from a file, with their keys and headers unless the feed has its own.
+   * @example { file: './orders.jsonl', ids: ['value.orderId', 'key'] }
+   */
+  readonly samples?: SamplesDefinition
   /**
    * The key of a record. The second argument is the default key.
    * @default one of `k0` to `k20`, or null

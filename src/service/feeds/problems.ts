@@ -31,6 +31,7 @@ import { hasSingleRecords, type InputDefinition } from '../input/generate-entity
 import { isError, isPromise } from '../../base/kinds.ts'
 
 const SOURCES = ['file', 'avro', 'protobuf', 'json'] as const
+const SEEDS_TRIED = 12
 const HINTS = {
   value: 'it is called with the id of a record and its key, and returns a text, bytes or an object with the id',
   key: 'it is called with the id of a record, and returns a text, bytes, an object or null: id => `order-${id}`',
@@ -145,16 +146,21 @@ export function checkRecords(feed: FedTopicDefinition, { definition, schemas }: 
   if (feed.key !== undefined && !hasSingleRecords(definition, feed))
     refuse(`has a key of topic '${name}', but no value`, 'steps have the `key` of their entity')
   if (feed.seed === undefined) return
-  const [seed, binary] = [call('seed', FIRST_ID, null), [] as Uint8Array[]]
-  if (![Buffer.from(toJson(seed, bytes => binary.push(bytes))), ...binary].some(carriesId))
+  const hasId = (id: number): boolean => {
+    const binary: Uint8Array[] = []
+    const json = toJson(call('seed', id, null), bytes => binary.push(bytes))
+    return [Buffer.from(json), ...binary].some(bytes => carriesId(bytes, id))
+  }
+  // One kind of record may need no rows.
+  if (!Array.from({ length: SEEDS_TRIED }, (_, at) => FIRST_ID + at).some(hasId))
     refuse(
-      `has a seed of topic '${name}' without the id: ${shown(seed)} for id ${FIRST_ID}`,
+      `has a seed of topic '${name}' without the id: ${shown(call('seed', FIRST_ID, null))} for id ${FIRST_ID}`,
       'rows that all records share belong in `seed` of the service',
     )
 }
 
-const carriesId = (bytes: Uint8Array): boolean =>
-  idsIn(textOfBytes(bytes)).has(FIRST_ID) || possibleIds(bytes).includes(FIRST_ID)
+const carriesId = (bytes: Uint8Array, id = FIRST_ID): boolean =>
+  idsIn(textOfBytes(bytes)).has(id) || possibleIds(bytes).includes(id)
 
 function checkedCall(
   feed: FedTopicDefinition,

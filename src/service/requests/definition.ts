@@ -1,5 +1,5 @@
 /** What a user writes about the HTTP requests that a service takes. */
-import type { RecordData, Seed } from '../feeds/definition.ts'
+import type { RecordData, SamplesDefinition, Seed } from '../feeds/definition.ts'
 import type { ArbitraryOf } from '../../../workloads/user/input/record-parts.ts'
 
 /** Headers by name. One that is undefined is left out. */
@@ -28,6 +28,11 @@ export interface RequestDefinition {
    * @default id => ({ id }), and no body for GET, HEAD and DELETE
    */
   readonly body?: ArbitraryOf<RecordData> | ((id: number) => RecordData | ArbitraryOf<RecordData>)
+  /**
+   * In place of `body`: bodies from a file, with their headers unless the request has its own.
+   * @example { file: './order.json', ids: ['value.orderId'] }
+   */
+  readonly samples?: SamplesDefinition
   /**
    * The program that takes it: a key of `services`.
    * @default the main program

@@ -27,6 +27,7 @@ import { readableCodecs } from '../traffic/client-libraries.ts'
 import { checkServiceDefinition } from '../definition/definition-problems.ts'
 import type { FedTopicDefinition, ServiceDefinition, ServiceOptions } from '../definition/definition.ts'
 import { feedingOf, lateTopicsOf, withLateFeeds } from '../feeds/options.ts'
+import { withSamples } from '../feeds/samples/sampled-input.ts'
 import { TrialFeeds } from '../feeds/trial-feeds.ts'
 import { mergeWrittenFeeds } from '../feeds/written-feeds.ts'
 import { hasRegistry } from '../registry/addresses.ts'
@@ -97,7 +98,8 @@ export function defineService(options: ServiceOptions): Workload {
 
 /** @param folder the paths of the definition begin here */
 export function serviceIn(folder: string, options: ServiceOptions): Workload {
-  const given: ServiceDefinition = withLateFeeds({ ...options, feeds: options.feeds ?? [] })
+  const sampled = withSamples(options, folder)
+  const given: ServiceDefinition = withLateFeeds({ ...sampled, feeds: sampled.feeds ?? [] })
   const schemas = checkServiceDefinition(given, folder)
   const { definition, warnings } = mergeWrittenFeeds(withDeclaredSinks(given))
   const programs = programsOf(definition, FEEDERS)

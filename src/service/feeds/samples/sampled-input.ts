@@ -1,0 +1,130 @@
+/** Turns `samples` of feeds and requests into the functions that a definition would otherwise have. */
+import { resolve } from 'node:path'
+import { isObject } from '../../../../workloads/user/input/record-parts.ts'
+import type { Refuse } from '../../../../workloads/user/scripts/definition-problems.ts'
+import { TrialError } from '../../../base/trial-error.ts'
+import type { ServiceOptions } from '../../definition/definition.ts'
+import { checkFields } from '../../definition/unknown-fields.ts'
+import type { RequestDefinition } from '../../requests/definition.ts'
+import { FIRST_ID, idsIn } from '../../traces.ts'
+import type { FedTopicDefinition, RecordData, SamplesDefinition } from '../definition.ts'
+import { exactData, readSamples, type Sample, samplesOfTopic } from './read-samples.ts'
+import { fieldsOfSample, mapFields, type SampleParts, SHARED_NUMBERS, variedAmount, withId } from './sample-fields.ts'
+
+const EXAMPLE = "samples: { file: './orders.jsonl', ids: ['value.orderId'] }"
+/** More than the records of any trial. */
+const MAX_IDS = 20_000
+
+/** A number in a sample that a trial would take for the id of another record. */
+export const looksLikeId = (field: unknown): boolean => [...idsIn(String(field))].some(id => id <= FIRST_ID + MAX_IDS)
+
+/** @param folder of the config file. @throws TrialError('config') */
+export function withSamples(options: ServiceOptions, folder: string): ServiceOptions {
+  const refuse: Refuse = (what, hint) => {
+    throw new TrialError('config', `service '${options.name}' ${what}`, hint)
+  }
+  // What has another form is refused later.
+  const each = <T extends { readonly samples?: unknown }>(all: readonly T[], change: (one: T) => T): readonly T[] =>
+    Array.isArray(all) ? all.map(one => (one?.samples === undefined ? one : change(one))) : all
+  const { feeds, requests } = options
+  return {
+    ...options,
+    ...(feeds && { feeds: each(feeds, feed => sampledFeed(feed, folder, refuse)) }),
+    ...(requests && { requests: each(requests, request => sampledRequest(request, folder, refuse)) }),
+  }
+}
+
+function sampledFeed({ samples: given, ...feed }: FedTopicDefinition, folder: string, refuse: Refuse) {
+  const place = ` for topic '${feed.name}'`
+  if (feed.value !== undefined) refuse(`has both \`samples\` and \`value\`${place}`, 'keep one of them')
+  const { samples, partsOf } = loadSamples(given!, { folder, place, topic: feed.name }, refuse)
+  // A schema encodes data, and takes a `bigint` as it is.
+  const dataOf = (data: unknown, schema: unknown) => (schema === undefined ? exactData(data) : data) as RecordData
+  const key = (id: number, usual: string | null): RecordData => {
+    const own = partsOf(id).key
+    return own === undefined ? usual : dataOf(own, feed.keySchema)
+  }
+  return {
+    ...(samples.some(sample => sample.key !== undefined) && { key }),
+    ...(samples.some(hasHeaders) && { headers: (id: number) => partsOf(id).headers }),
+    ...feed,
+    value: (id: number) => dataOf(partsOf(id).value, feed.schema),
+  }
+}
+
+function sampledRequest({ samples: given, ...request }: RequestDefinition, folder: string, refuse: Refuse) {
+  const place = ' in `requests`'
+  if (request.body !== undefined) refuse(`has both \`samples\` and \`body\`${place}`, 'keep one of them')
+  const { samples, partsOf } = loadSamples(given!, { folder, place }, refuse)
+  return {
+    ...(samples.some(hasHeaders) && { headers: (id: number) => partsOf(id).headers }),
+    ...request,
+    body: (id: number) => exactData(partsOf(id).value) as RecordData,
+  }
+}
+
+const hasHeaders = ({ headers }: Sample): boolean => Object.keys(headers).length > 0
+
+interface SamplesPlace {
+  readonly folder: string
+  /** For messages. */
+  readonly place: string
+  readonly topic?: string
+}
+
+function loadSamples(given: SamplesDefinition, where: SamplesPlace, refuse: Refuse) {
+  const { place } = where
+  if (!isObject(given as unknown) || typeof given.file !== 'string')
+    refuse(`has \`samples\` without a file${place}`, EXAMPLE)
+  checkFields(given, ['file', 'ids', 'amounts', 'shared', 'only'], ` in \`samples\`${place}`, refuse)
+  const samples = chosenSamples(given, where, refuse)
+  const known = new Set(samples.flatMap(sample => [...fieldsOfSample(sample).keys()]))
+  const namesIn = (list: 'ids' | 'amounts' | 'shared'): ReadonlySet<string> => {
+    const names: unknown = list === 'ids' ? given.ids : (given[list] ?? [])
+    if (!Array.isArray(names)) return refuse(`has \`samples\` whose \`${list}\` is no list${place}`, EXAMPLE)
+    const missing = names.find(name => !known.has(name))
+    if (missing !== undefined)
+      refuse(
+        `has '${missing}' in \`${list}\`${place}, and no sample in ${given.file} has such a text or number`,
+        `they have: ${[...known].slice(0, 20).join(', ')}`,
+      )
+    return new Set(names)
+  }
+  const [ids, amounts, shared] = [namesIn('ids'), namesIn('amounts'), namesIn('shared')]
+  for (const sample of samples) {
+    const fields = [...fieldsOfSample(sample)]
+    const [name] = fields.find(([one, field]) => looksLikeId(field) && !ids.has(one) && !shared.has(one)) ?? []
+    if (name !== undefined)
+      refuse(
+        `has a number in ${name} of sample ${sample.number} in ${given.file} that may be the id of another record`,
+        'change it in the file, or add that field to `ids`',
+      )
+  }
+  const partsOf = (id: number): SampleParts => {
+    const uuids: string[] = []
+    const entity = SHARED_NUMBERS[Math.floor(id / samples.length) % SHARED_NUMBERS.length]!
+    return mapFields(samples[id % samples.length]!, (field, names) => {
+      const name = names.join('.')
+      if (shared.has(name)) return withId(field, entity, uuids)
+      return ids.has(name) ? withId(field, id, uuids) : amounts.has(name) ? variedAmount(field, id) : field
+    })
+  }
+  return { samples, partsOf }
+}
+
+function chosenSamples({ file, only }: SamplesDefinition, { folder, place, topic }: SamplesPlace, refuse: Refuse) {
+  let all: readonly Sample[]
+  try {
+    all = readSamples(resolve(folder, file), file)
+  } catch (error) {
+    if (!(error instanceof TrialError)) throw error
+    return refuse(`has samples${place} that cannot be used: ${error.message}`, error.hint ?? EXAMPLE)
+  }
+  const samples = topic === undefined ? all : samplesOfTopic(all, topic)
+  if (samples.length === 0) refuse(`has no sample${place} in ${file}`, 'the samples there name other topics')
+  if (only === undefined) return samples
+  const chosen = Array.isArray(only) ? only.map(wanted => samples.find(({ number }) => number === wanted)) : []
+  if (chosen.length === 0 || chosen.includes(undefined))
+    refuse(`has an \`only\`${place} that is no list of samples in ${file}`, 'give their positions, from 1: [1, 3]')
+  return chosen as readonly Sample[]
+}
