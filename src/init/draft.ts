@@ -2,10 +2,12 @@
 import type { SinkRole } from '../../checkers/sinks.ts'
 import type { ReadonlyOutside } from '../../workloads/outside.ts'
 import type { MigrationCommand, PortProtocol } from '../service/definition/definition.ts'
+import type { CommandSurvey } from '../service/injection/live/command-survey.ts'
 import type { OutsideCall } from '../service/runtime/runtime.ts'
 import type { StoreName } from '../service/definition/stores.ts'
 import type { Trace } from '../service/traces.ts'
 import type { FailedStatement, WatchedConnection } from '../service/watch.ts'
+import type { RecordPlan } from './records/record-plan.ts'
 import type { WrittenValues } from './written-values.ts'
 
 /** Paths are relative to the project. */
@@ -70,6 +72,8 @@ export interface DraftFeed {
   readonly topic: string
   /** Without `name`. */
   readonly fields: Code
+  /** What `fields` were written from. */
+  readonly records?: RecordPlan | undefined
 }
 
 /** A file or folder of the project, or a command. */
@@ -88,7 +92,7 @@ interface DraftStore {
   readonly fields: Code
 }
 
-interface ObservedRecord {
+export interface ObservedRecord {
   readonly id: number
   readonly topic: string
   /** The rows, records and calls that carry its id. */
@@ -124,6 +128,12 @@ export interface Observed {
   readonly isStuck: boolean
   /** All rows, written records and calls, also those without an id. */
   readonly sideEffects: readonly Trace[]
+  /** All rows, written records and calls at the end, with the seeded rows. */
+  readonly state: readonly Trace[]
+  /** The tables, as `tableOf` names them, to which it has sent an update. */
+  readonly updated: ReadonlySet<string>
+  /** Only of a real process, whose try is also judged. */
+  readonly process?: CommandSurvey
   /** The sinks that it has changed since its first input, with or without ids. */
   readonly written: readonly string[]
   /** All tables of its PostgreSQL, as sinks. */
@@ -133,6 +143,10 @@ export interface Observed {
 }
 
 export interface RunOptions {
+  /** For the progress line. */
+  readonly because?: string
+  /** The records are guesses, which one instance is enough to tell apart. */
+  readonly isAlone?: boolean
   /** Entries with which the run's `outside` begins. */
   readonly given?: ReadonlyOutside
   /** How long the service may take after the last record; default: 30 s. */
@@ -150,6 +164,8 @@ export interface Proposal {
   readonly because: string
   /** It is taken back if the service gets no further with it. */
   readonly isGuess?: boolean
+  /** It is taken back unless its try meets this. */
+  readonly isKept?: (now: Observed, before: Observed) => boolean
 }
 
 /** Improves one part of a draft. It lives as long as one `trial init`, and remembers what it has tried. */

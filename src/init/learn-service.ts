@@ -1,12 +1,12 @@
-/** Learns the definition of one service: makes a first draft from its source, and lets the learners improve it. */
+/** Gives the learner what it needs for a simulated service: a first draft from its source, and the probe. */
 import { CLEAN_EXIT } from '../base/exit-reason.ts'
 import { sinkName } from '../base/sink-name.ts'
-import type { Draft, Learner, Observed, Run } from './draft.ts'
+import type { Draft, Learner, Observed } from './draft.ts'
 import { sqliteFileOf, usesPostgres, usesSqlite } from './find-database.ts'
 import { findMigrations } from './find-migrations.ts'
 import { storesIn } from './find-stores.ts'
-import { learn } from './learn.ts'
-import { ChecksLearner } from './learners/checks-learner.ts'
+import { type GivenInput, NO_INPUT } from './given/given-input.ts'
+import { learn, type Learned, type Learning, surmise } from './learn.ts'
 import { connectionsLearner } from './learners/connections-learner.ts'
 import { guessesLearner } from './learners/guesses-learner.ts'
 import { resultKeysLearner, storesLearner, storesNamedIn, withStores } from './learners/stores-learner.ts'
@@ -23,19 +23,11 @@ import { type FoundService, ownFiles } from './survey.ts'
 import { Variables } from './variables.ts'
 import { valuesOfCommand, WrittenValues } from './written-values.ts'
 
-export interface LearnedService {
+export interface LearnedService extends Learned {
   readonly service: FoundService
-  readonly draft: Draft
-  /** Undefined: it was not tried. */
-  readonly observed: Observed | undefined
   readonly obstacle: Obstacle | undefined
-  /** Records of some topic have side effects. */
-  readonly hasSideEffects: boolean
   /** Statements still miss a table, so a verdict would be about a service that half works. */
   readonly lacksTables: boolean
-  readonly assumes: readonly string[]
-  /** What the user must write or correct. */
-  readonly lacks: readonly string[]
   /** Goes on to learn the HTTP requests that it takes. Absent if it was not tried. */
   readonly withRequests?: () => Promise<LearnedService>
 }
@@ -81,11 +73,12 @@ function begin(service: FoundService, isTried: boolean) {
 const FEED = "  feeds: [{ name: 'YOUR_TOPIC', value: id => ({ id }) }],"
 
 /** What the source alone tells. */
-export function surmiseService(service: FoundService): LearnedService {
-  const { draft, variables } = begin(service, false)
+export function surmiseService(service: FoundService, given: GivenInput = NO_INPUT): LearnedService {
+  const { draft: first, variables } = begin(service, false)
+  const { draft, assumes } = surmise(first, given)
   const lacks = [
     ...(draft.entry === '' ? ['No program is known. Write:', "  entry: './YOUR_PROGRAM.js',"] : []),
-    ...(draft.feeds.length === 0
+    ...(draft.feeds.length === 0 && !('requests' in draft.fields)
       ? ['No topic is known, and a trial fills the topics that a service reads. Write:', FEED]
       : []),
   ]
@@ -96,73 +89,52 @@ export function surmiseService(service: FoundService): LearnedService {
     obstacle: undefined,
     hasSideEffects: false,
     lacksTables: false,
-    ...variables.tell(draft),
+    assumes: [...variables.tell(draft).assumes, ...assumes],
     lacks,
   }
 }
 
-/**
- * @param tries is told why each try is made
- * @param others learners that come first
- */
+/** @param others learners that come first */
 export async function learnService(
   service: FoundService,
-  run: Run,
-  tries?: (because: string) => void,
+  learning: Learning,
   others: readonly Learner[] = [],
 ): Promise<LearnedService> {
   const { draft: first, tables, variables } = begin(service, true)
   const records = recordsLearner({ project: service.sources.project, files: service.files })
   const whileReading: Learner = {
-    propose: (draft, observed) => (isReading(observed) ? records.propose(draft, observed, run) : undefined),
+    propose: (draft, observed, run) => (isReading(observed) ? records.propose(draft, observed, run) : undefined),
   }
-  const checks = new ChecksLearner()
   const topics = new TopicsLearner(service)
-  const learners = [
-    ...others,
-    connectionsLearner,
-    storesLearner(service),
-    variables,
-    tables,
-    subjectsLearner(service.sources.project),
-    topics,
-    whileReading,
-    resultKeysLearner,
-    guessesLearner(service, variables),
-    checks,
-  ]
-  const { draft: tried, observed } = await learn(first, learners, run, tries)
-  const draft = checks.finished(tried, observed)
-  const hasSideEffects = checks.working(tried, observed).length + records.withoutIds(tried, observed).length > 0
+  const subjects = subjectsLearner(service.sources.project)
+  const starting = [...others, connectionsLearner, storesLearner(service), variables, tables, subjects, topics]
+  const later = [whileReading, resultKeysLearner, guessesLearner(service, variables)]
+  const common = await learn(first, { starting, later }, learning)
+  const { draft, observed } = common
+  const hasSideEffects = common.hasSideEffects || records.withoutIds(draft, observed).length > 0
   const lacksTables = tables.tell(draft, observed).lacks !== undefined
   // Without its tables no record can work, so the tables are all that the user must write.
   const knowsRecords = isReading(observed) && (hasSideEffects || !lacksTables)
-  const told = [
-    ...others,
-    variables,
-    tables,
-    topics,
-    ...(knowsRecords ? [records] : []),
-    resultKeysLearner,
-    checks,
-  ].map((one: Learner) => one.tell?.(draft, observed) ?? {})
+  const told = [...others, variables, tables, topics, ...(knowsRecords ? [records] : []), resultKeysLearner]
+    .map((one: Learner) => one.tell?.(draft, observed) ?? {})
+    .concat(common)
   const absent = absentSystems(observed).map(
     name =>
       `absent    ${name}: a trial has none, and the service went on without it. What it would do there is not checked`,
   )
   const lacks = told.flatMap(one => one.lacks ?? [])
   const learned: LearnedService = {
+    ...common,
     service,
-    draft,
-    observed: { ...observed, written: [...observed.written, ...checks.lateSinks] },
     obstacle: hasSideEffects ? undefined : obstacleOf(service, observed),
     hasSideEffects,
     lacksTables,
     assumes: [...told.flatMap(one => one.assumes ?? []), ...absent],
     lacks: hasSideEffects ? lacks : [...whyNot(draft, observed), ...lacks, ...responsesToWrite(draft, observed)],
   }
-  const learning = { learners: [connectionsLearner, variables, tables], run, tries }
-  return { ...learned, withRequests: () => learnRequests(learned, learning) }
+  const ofRequests = { learners: [connectionsLearner, variables, tables], run: learning.run, tries: learning.tries }
+  const isSearched = learning.given.routes.length === 0
+  return { ...learned, withRequests: async () => (isSearched ? learnRequests(learned, ofRequests) : learned) }
 }
 
 /** The draft that is written. */

@@ -1,35 +1,120 @@
-/** The loop of `trial init`: tries a draft, and takes the proposal of the first learner that has one. */
+/** The learner of `trial init`, for both runtimes: tries a draft, and takes the first proposal to improve it. */
 import type { Draft, Learner, Observed, Proposal, Run } from './draft.ts'
+import type { GivenInput } from './given/given-input.ts'
+import { CandidatesLearner, type RecordGuesses } from './learners/candidates-learner.ts'
+import { ChecksLearner } from './learners/checks-learner.ts'
+import { ownGuessesLearner } from './learners/own-guesses-learner.ts'
+import { RoutesLearner } from './learners/routes-learner.ts'
 import { missingNames } from './learners/tables-learner.ts'
-import { failureOf, isReading, progressOf } from './progress.ts'
+import { VarietyLearner } from './learners/variety-learner.ts'
+import { failureOf, isReading, progressOf, whyFailed, workingTopics } from './progress.ts'
 
-const MAX_TRIES = 40
+/** A try of a real process takes real time. */
+const MAX_TRIES = { entry: 40, command: 14 }
+
+/** What learning needs from its caller. */
+export interface Learning {
+  readonly run: Run
+  readonly given: GivenInput
+  /** Is told why each try is made. */
+  tries?(because: string): void
+  /** Is told why a try has failed, or why a guess is undone. */
+  fails?(why: string): void
+  /** Gets the first draft before any try, and then each better one. */
+  keeps?(draft: Draft): void
+}
+
+/** What differs between the runtimes: how a service is brought to read, and where guessed records come from. */
+export interface RuntimeLearners {
+  /** They come before records are chosen. */
+  readonly starting: readonly Learner[]
+  readonly guesses?: RecordGuesses
+  /** They come when no candidate for the records is left. */
+  readonly later?: readonly Learner[]
+}
 
 export interface Learned {
   readonly draft: Draft
-  /** In the try of this draft. */
-  readonly observed: Observed
+  /** In the last try that was kept. Undefined: it was not tried. */
+  readonly observed: Observed | undefined
+  /** Records of some topic, or requests, have side effects. */
+  readonly hasSideEffects: boolean
+  readonly assumes: readonly string[]
+  /** What the user must write or correct. */
+  readonly lacks: readonly string[]
+  /** The draft before records were varied. */
+  readonly plain?: Draft | undefined
 }
 
-/** @param tries is told why each try is made */
-export async function learn(
-  first: Draft,
-  learners: readonly Learner[],
-  run: Run,
-  tries: (because: string) => void = () => {},
-): Promise<Learned> {
-  let next: Proposal | undefined = { draft: first, because: 'starting it' }
-  let latest: Learned | undefined
-  for (let count = 0; next !== undefined && count < MAX_TRIES; count++) {
-    tries(next.because)
-    const draft = learners.reduce((prepared, learner) => learner.prepare?.(prepared) ?? prepared, next.draft)
-    const observed = await run(draft)
-    if (latest === undefined || next.isGuess !== true || isFurther(observed, latest.observed))
-      latest = { draft, observed }
-    next = undefined
-    for (const learner of learners) next ??= await learner.propose(latest.draft, latest.observed, run)
+/** The topics that samples name are fed from the first try on. */
+function withGivenTopics(draft: Draft, { records }: GivenInput): Draft {
+  const topics = new Set(records.flatMap(({ topic }) => topic ?? []))
+  const added = [...topics].filter(topic => !draft.feeds.some(feed => feed.topic === topic))
+  const feeds = [...draft.feeds, ...added.map(topic => ({ topic, fields: {} }))]
+  return { ...draft, feeds, writes: draft.writes.filter(topic => !added.includes(topic)) }
+}
+
+const prepared = (draft: Draft, learners: readonly Learner[]): Draft =>
+  learners.reduce((before, learner) => learner.prepare?.(before) ?? before, draft)
+
+/** A first draft with the likeliest records and requests, without a try. */
+export function surmise(first: Draft, given: GivenInput, guesses?: RecordGuesses): Learned {
+  const [routes, candidates] = [new RoutesLearner(given.routes), new CandidatesLearner(given.records, guesses)]
+  const draft = prepared(withGivenTopics(first, given), [routes, candidates])
+  const assumes = [...routes.tell().assumes, ...candidates.tell(draft, undefined).assumes]
+  return { draft, observed: undefined, hasSideEffects: false, assumes, lacks: [] }
+}
+
+/** `first` may have several `programs`. A try is judged by the side effects of all of them. */
+export async function learn(first: Draft, own: RuntimeLearners, learning: Learning) {
+  const { given, tries, fails, keeps } = learning
+  const [checks, variety] = [new ChecksLearner(), new VarietyLearner()]
+  const candidates = new CandidatesLearner(given.records, own.guesses)
+  const common = [new RoutesLearner(given.routes), candidates]
+  const closing = [ownGuessesLearner(), checks, variety]
+  const learners: readonly Learner[] = [...own.starting, ...common, ...(own.later ?? []), ...closing]
+  let left = MAX_TRIES[first.command === undefined ? 'entry' : 'command']
+  const run: Run = (draft, options) => {
+    if (options?.because !== undefined) {
+      left--
+      tries?.(options.because)
+    }
+    return learning.run(draft, options)
   }
-  return latest!
+  let next: Proposal | undefined = { draft: withGivenTopics(first, given), because: 'starting it' }
+  let latest!: { readonly draft: Draft; readonly observed: Observed }
+  let plain: typeof latest | undefined
+  while (next !== undefined) {
+    const draft = prepared(next.draft, learners)
+    if (latest === undefined) keeps?.(draft)
+    const observed = await run(draft, { because: next.because })
+    const isKept = next.isKept ?? (next.isGuess === true ? isFurther : undefined)
+    const why = whyFailed(draft, observed)
+    if (isKept?.(observed, latest.observed) === false) fails?.(`undone: ${why ?? 'it did not help'}`)
+    else {
+      latest = { draft, observed }
+      if (why !== undefined) fails?.(why)
+      if (observed.refusal === undefined) keeps?.(draft)
+    }
+    next = undefined
+    for (const learner of left > 0 ? learners : []) {
+      next ??= await learner.propose(latest.draft, latest.observed, run)
+      if (next !== undefined && learner === variety) plain ??= latest
+      if (next !== undefined) break
+    }
+  }
+  const { observed } = latest
+  const draft = checks.finished(latest.draft, observed)
+  const told = [...common, ...closing].map((one: Learner) => one.tell?.(draft, observed) ?? {})
+  const routes = workingTopics(observed).filter(source => !draft.feeds.some(({ topic }) => topic === source))
+  return {
+    draft,
+    observed: { ...observed, written: [...observed.written, ...checks.lateSinks] },
+    hasSideEffects: checks.working(latest.draft, observed).length + routes.length > 0,
+    assumes: told.flatMap(one => one.assumes ?? []),
+    lacks: told.flatMap(one => one.lacks ?? []),
+    plain: plain && plain !== latest ? checks.finished(plain.draft, plain.observed) : undefined,
+  } satisfies Learned
 }
 
 /** Another error at the same stage may be a later one. */

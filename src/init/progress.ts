@@ -1,18 +1,67 @@
 /** How far a service got in a try, and what stopped it. */
 import { stripVTControlCharacters } from 'node:util'
+import { masked } from '../base/secrets.ts'
+import { SENT_REQUESTS } from '../service/requests/sent-requests.ts'
 import { namesDeadLetters } from './dead-letters.ts'
-import type { Draft, Observed } from './draft.ts'
+import type { Draft, Observed, ObservedRecord } from './draft.ts'
+import { isErrorLine } from './records/background-retries.ts'
+import { isForFailures } from './records/outcome.ts'
 
+const MAX_LINE = 240
 const RETRIES = /^topic .*retry/i
 
-/** Topics all of whose records had a side effect. A dead letter or a retry shows that a record did not fit. */
-export function workingTopics({ records }: Observed): readonly string[] {
+/** A dead letter or a retry shows that a record did not fit. */
+export function hasSideEffects({ topic, sideEffects }: ObservedRecord): boolean {
   // To store dead letters is the regular work of a service that reads them.
-  const isFailure = (place: string, topic: string): boolean =>
+  const isFailure = (place: string): boolean =>
     (namesDeadLetters(place) || RETRIES.test(place)) && !(namesDeadLetters(topic) && !place.startsWith('topic '))
-  const failed = records.filter(({ topic, sideEffects }) => sideEffects.every(({ place }) => isFailure(place, topic)))
-  return [...new Set(records.map(({ topic }) => topic))].filter(topic => !failed.some(one => one.topic === topic))
+  return sideEffects.some(({ place }) => !isFailure(place))
 }
+
+/** Topics and routes all of whose records had a side effect. */
+export function workingTopics({ records, process }: Observed): readonly string[] {
+  const failed = new Set(records.flatMap(record => (hasSideEffects(record) ? [] : record.topic)))
+  const sources = new Set(records.map(({ topic }) => topic))
+  const withIds = [...sources].filter(topic => !failed.has(topic))
+  // The verdict of a process also knows the writes that have no ids.
+  if (process?.verdict !== 'valid' || process.places.every(isForFailures)) return withIds
+  return [
+    ...new Set([
+      ...withIds,
+      ...process.reads.filter(topic => !process.idle.includes(topic) && (sources.has(topic) || sources.size === 0)),
+    ]),
+  ]
+}
+
+/** One line for the user. Undefined: all records and requests of the try had side effects. */
+export function whyFailed(draft: Draft, observed: Observed): string | undefined {
+  const { refusal, ends, failedStatements, topics, process, outside } = observed
+  if (refusal !== undefined) return cut(`init's draft was refused: ${refusal.message}`)
+  const working = workingTopics(observed)
+  const sources = [...draft.feeds, ...observed.records].map(({ topic }) => topic)
+  const failing = [...new Set(sources)].filter(source => !working.includes(source))
+  const refused = [...SENT_REQUESTS.in(outside).values()].find(({ route }) => !working.includes(route))
+  if (working.length > 0 && failing.length === 0 && refused === undefined)
+    return process?.reason === undefined ? undefined : cut(process.reason)
+  const unread = failing.filter(topic => !topics.reads.has(topic) && !isReading(observed))
+  const what =
+    refused !== undefined
+      ? `${refused.route} got ${refused.response?.status ?? 'no response'}, and had no side effect`
+      : failing.length === 0
+        ? 'it has got no input yet'
+        : unread.length > 0
+          ? `it did not read ${named(unread)}`
+          : `records of ${named(failing)} had no side effect with their ids`
+  const lines = process === undefined ? observed.log : process.output
+  const printed = wordsOf({ ...observed, log: lines, ends: [] })
+    .split('\n')
+    .findLast(isErrorLine)
+  const error = ends[0]?.split('\n')[0] ?? failedStatements[0]?.fields.get('M') ?? printed
+  return cut(error === undefined ? what : `${what}: ${error.trim()}`)
+}
+
+/** Masked before it is cut. */
+const cut = (line: string): string => masked(line).slice(0, MAX_LINE)
 
 /** Larger is further. */
 export function progressOf(observed: Observed): number {
@@ -56,5 +105,5 @@ export const named = (names: readonly string[]): string =>
   names.slice(0, MAX_NAMED).join(', ') + (names.length > MAX_NAMED ? ` and ${names.length - MAX_NAMED} more` : '')
 
 /** Differs if a try has failed in another way. */
-export const failureOf = ({ refusal, ends, failedStatements }: Observed): string =>
-  [refusal?.message, ends[0], failedStatements[0]?.fields.get('M')].join().replace(/\d+/g, '')
+export const failureOf = ({ refusal, ends, failedStatements, process }: Observed): string =>
+  [refusal?.message, ends[0] ?? process?.output.at(-1), failedStatements[0]?.fields.get('M')].join().replace(/\d+/g, '')

@@ -8,8 +8,10 @@ import { evaluateConfig } from '../trial/input/load-config.ts'
 import { runControl } from '../trial/run-plan.ts'
 import { baselinePlan } from '../trial/users/control-runs.ts'
 import { POSTGRES_DATABASE } from '../service/databases/postgres-host.ts'
+import { AMOUNT_VALUES, SHARED_NUMBERS } from '../service/feeds/samples/sample-fields.ts'
 import type { RunObservation } from '../service/observation/observation.ts'
 import { CALLER_HOST } from '../service/requests/sent-requests.ts'
+import { ROW_WRITES } from '../service/row-writes.ts'
 import { TRACES } from '../service/traces.ts'
 import { noRequestedTopics, REQUESTED_TOPICS } from '../service/traffic/requested-topics.ts'
 import { TRAFFIC } from '../service/traffic/service-traffic.ts'
@@ -25,7 +27,7 @@ import { Sinks } from '../service/definition/sinks.ts'
 /** A definition needs a feed, even if nobody reads it. */
 export const NO_TOPIC = 'trial-init'
 const RECORDS_PER_TOPIC = 4
-const MAX_ROUTES = 8
+export const MAX_ROUTES = 8
 /** Nobody may read the feeds, or a handler may fail for ever: the run would last until its time is over. */
 const SETTLE_MS = 30_000
 /** A service has joined its group by then, so that it also gets the records if it begins at the end of a topic. */
@@ -47,7 +49,7 @@ export async function tryDraft(
   { given, settleMs = SETTLE_MS, restarts = false }: RunOptions = {},
 ): Promise<Observed> {
   const hasInput = draft.feeds.length > 0 || ('requests' in draft.fields && draft.writes.length > 0)
-  const feeds = hasInput ? draft.feeds.map(checked) : [{ topic: NO_TOPIC, fields: {} }]
+  const feeds: readonly DraftFeed[] = hasInput ? draft.feeds.map(checked) : [{ topic: NO_TOPIC, fields: {} }]
   const fields = { ...draft.fields, instances: '1', restart: restarts ? "'always'" : "'never'" }
   const [watch, topics] = [newWatch(), noRequestedTopics()]
   const outside = new Map([...(given ?? []), ...SERVICE_WATCH.given(watch), ...REQUESTED_TOPICS.given(topics)])
@@ -55,45 +57,43 @@ export async function tryDraft(
   try {
     const workload = (await evaluateConfig(configText({ ...draft, feeds, fields }, root, here), file)).workloads![0]!
     const names = feeds.map(({ topic }) => topic)
-    const run = await runControl(planOf(workload, names, settleMs), workload, outside)
+    const each = Math.max(...feeds.map(recordsNeeded), RECORDS_PER_TOPIC)
+    const run = await runControl(planOf(workload, names, each, settleMs), workload, outside)
     const isStuck = watch.ends.length > 0 || (TRAFFIC.in(run.outside)?.neverRead ?? []).length > 0
     return {
       ...seen,
       isStuck,
       ...workOf(run, draft),
       tables: tablesOf(run),
-      sideEffects: TRACES.in(run.outside),
       outside: run.outside,
     }
   } catch (error) {
-    // By its name: the config may have loaded this package a second time.
-    if (!(error instanceof Error) || error.name !== 'TrialError') throw error
-    // No other definition would help against a full folder.
-    if ((error as TrialError).code === 'output') throw error
-    const { message, hint } = error as TrialError
-    return {
-      ...seen,
-      refusal: { message, hint },
-      isStuck: true,
-      records: [],
-      sideEffects: [],
-      written: [],
-      tables: [],
-      outside,
-    }
+    return { ...seen, ...NO_WORK, refusal: refusalOf(error as TrialError), isStuck: true, tables: [], outside }
   }
 }
 
+/** @throws the error itself, unless another definition could avoid it */
+export function refusalOf(error: TrialError): Observed['refusal'] {
+  // By its name: the config may have loaded this package a second time.
+  if (!(error instanceof Error) || error.name !== 'TrialError' || error.code === 'output') throw error
+  return { message: error.message, hint: error.hint }
+}
+
+/** Each kind gets two records, and each shared entity several. */
+const recordsNeeded = ({ records }: DraftFeed): number =>
+  (records?.kinds.length ?? 1) * (records?.shared === undefined ? 2 : 3 * SHARED_NUMBERS.length) +
+  (records?.amounts?.length ? AMOUNT_VALUES : 0)
+
 /** The feed without `checked: false`: the try is to show what its records do. */
-export const checked = ({ topic, fields: { checked: _, ...fields } }: DraftFeed): DraftFeed => ({ topic, fields })
+export const checked = ({ fields: { checked: _, ...fields }, ...feed }: DraftFeed): DraftFeed => ({ ...feed, fields })
 
 /** Each topic gets the same number of records, one topic after the other. */
-function planOf(workload: Workload, topics: readonly string[], settleMs: number): Plan {
-  const plan = baselinePlan(workload, RECORDS_PER_TOPIC * Math.max(topics.length, 1))
+function planOf(workload: Workload, topics: readonly string[], each: number, settleMs: number): Plan {
+  const plan = baselinePlan(workload, each * Math.max(topics.length, 1))
   const sends = plan.operations
     .filter(operation => operation.f === 'send')
     .map((send, index) => {
-      const size = Math.floor(index / RECORDS_PER_TOPIC) % topics.length
+      const size = Math.floor(index / each) % topics.length
       return { ...send, topic: topics[size]!, size, at: FIRST_SEND_US + index * BETWEEN_SENDS_US }
     })
   const requests = requestsOf(workload, plan).map((request, index) => ({
@@ -133,9 +133,15 @@ function writtenSinks({ steps, writes }: RunObservation): readonly string[] {
   return [...sinks].filter(sink => parseSink(sink).kind !== 'key' && parseSink(sink).name !== '')
 }
 
-function workOf({ history, outside, isDrained }: FinishedRun, draft: Draft): Pick<Observed, 'records' | 'written'> {
-  const traffic = TRAFFIC.in(outside)
-  if (!isDrained || traffic === undefined || traffic.reads === 0) return { records: [], written: [] }
+type Work = Pick<Observed, 'records' | 'written' | 'sideEffects' | 'state' | 'updated'>
+
+export const NO_WORK: Work = { records: [], written: [], sideEffects: [], state: [], updated: new Set() }
+
+/** What the input of a run has led to, in either runtime. */
+export function workOf(ended: Pick<FinishedRun, 'history' | 'outside' | 'isDrained'>, draft: Draft): Work {
+  const { history, outside, isDrained } = ended
+  const [traffic, sideEffects] = [TRAFFIC.in(outside), TRACES.in(outside)]
+  if (!isDrained || traffic === undefined || traffic.reads === 0) return { ...NO_WORK, sideEffects }
   const definition = {
     name: draft.name,
     entry: draft.entry,
@@ -153,5 +159,8 @@ function workOf({ history, outside, isDrained }: FinishedRun, draft: Draft): Pic
     topic: source,
     sideEffects: [...results.values()].flat(),
   }))
-  return { records, written: writtenSinks(run) }
+  const updated = new Set(
+    ROW_WRITES.in(outside).committed.flatMap(({ table, overwrites }) => (overwrites ? table : [])),
+  )
+  return { records, written: writtenSinks(run), sideEffects, state: run.state, updated }
 }

@@ -2,7 +2,7 @@
 import type { Finding, PlaceCounts } from '../../checkers/contract.ts'
 import { generatePlan } from '../plan/generate-plan.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../plan/generate-options.ts'
-import { loadConfig } from '../trial/input/load-config.ts'
+import { evaluateConfig } from '../trial/input/load-config.ts'
 import { placeCountsOf } from '../trial/users/place-counts.ts'
 import { runTrial } from '../trial/run-plan.ts'
 import { ServiceLog } from '../trial/service-log.ts'
@@ -24,9 +24,9 @@ export interface TriedService {
 
 const SEED = 'init'
 
-/** @throws TrialError if the config file cannot be loaded */
-export async function tryService(file: string): Promise<TriedService> {
-  const [workload] = (await loadConfig(file)).workloads!
+/** @param file where the config will be. @throws TrialError if it cannot be loaded */
+export async function tryService(config: string, file: string): Promise<TriedService> {
+  const [workload] = (await evaluateConfig(config, file)).workloads!
   const options = { ...DEFAULT_GENERATE_OPTIONS, workload: workload!.name, families: [] }
   const log = new ServiceLog()
   const result = await runTrial(generatePlan(SEED, options, workload!), workload!, {

@@ -4,11 +4,15 @@ import { dirname, join } from 'node:path'
 import { inspect } from 'node:util'
 import { afterAll, afterEach, expect, it } from 'vitest'
 import { forgetSecrets } from '../../src/base/secrets.ts'
+import { CommandStart } from '../../src/init/command/command-start.ts'
 import { findCommands } from '../../src/init/command/find-commands.ts'
-import { CommandLearner } from '../../src/init/command/learn-command.ts'
+import { learnCommand, surmiseCommand } from '../../src/init/command/learn-command.ts'
 import { configText } from '../../src/init/config-text.ts'
 import type { Draft } from '../../src/init/draft.ts'
+import { NO_INPUT } from '../../src/init/given/given-input.ts'
 import { openProject } from '../../src/init/project.ts'
+import { feedOf } from '../../src/init/records/record-plan.ts'
+import { observedProcess } from '../../src/init/try-command.ts'
 import type { CommandSurvey } from '../../src/service/injection/live/command-survey.ts'
 import { emptyFolder, removeFolders } from '../cli/run-cli.ts'
 import { DJANGO, FASTAPI, GO, PLAIN_JAVA, SCRIPT, SPRING } from './other-languages.ts'
@@ -26,8 +30,26 @@ function foundIn(files: Files) {
   return findCommands({ root, project: openProject(root) })[0]!
 }
 
-const learnerOf = (files: Files, canIsolate = true, canSharePorts = true): CommandLearner =>
-  new CommandLearner(foundIn(files), { canIsolate, canSharePorts })
+/** Its tries are made up: `surveyOf` gets the draft once for each kind of record, and says what the process does. */
+function learnerOf(files: Files, canIsolate = true, canSharePorts = true) {
+  const start = new CommandStart(foundIn(files), { canIsolate, canSharePorts })
+  async function learn(surveyOf: (draft: Draft) => Promise<CommandSurvey>) {
+    let tries = 0
+    const run = async (draft: Draft) => {
+      tries++
+      const { topic, records: plan } = draft.feeds[0]!
+      const alone = plan!.kinds.map(kind => ({ ...draft, feeds: [feedOf(topic, { ...plan!, kinds: [kind] })] }))
+      const surveys = await Promise.all(alone.map(surveyOf))
+      const records = surveys.flatMap(({ reads, places }, id) =>
+        reads.includes(topic) ? { id, topic, sideEffects: places.map(place => ({ place, text: '' })) } : [],
+      )
+      return { ...observedProcess(surveys.find(one => one.verdict !== 'valid') ?? surveys[0]!, draft), records }
+    }
+    const { draft, observed } = await learnCommand(start, { run, given: NO_INPUT })
+    return { draft, survey: observed!.process, tries }
+  }
+  return { foreignAddress: start.foreignAddress, surmise: () => surmiseCommand(start, NO_INPUT), learn }
+}
 const draftOf = (files: Files): Draft => learnerOf(files).surmise().draft
 
 const recordOf = ({ feeds: [feed] }: Draft): unknown =>
@@ -150,13 +172,15 @@ it('corrects topic, tables and records by what its tries show', async () => {
     'consumer.py': `${SCRIPT['consumer.py']}\ncursor.execute("CREATE TABLE log (line text)")`,
     'init.sql': 'CREATE TABLE lines (sku TEXT)',
   }
-  const { draft, survey } = await learnerOf(files).learn(async tried => {
+  const { draft, survey, tries } = await learnerOf(files).learn(async tried => {
     if (tried.feeds[0]!.topic !== 'sales') return idle
     if (tried.postgres!.migrations.length === 0) return { ...idle, output: ['relation "lines" does not exist'] }
     if (!JSON.stringify(recordOf(tried)).includes('uuid-7')) return idle
     return { ...idle, verdict: 'valid', writes: ['receipts'], places: ['table lines', 'topic receipts'] }
   })
   expect(survey!.verdict).toBe('valid')
+  // Start, topic, tables, all other guesses at once, the one that works, and different amounts.
+  expect(tries).toBeLessThanOrEqual(6)
   expect(draft).toMatchObject({ writes: ['receipts'], postgres: { migrations: ['init.sql'] } })
   expect(recordOf(draft)).toMatchObject({ sale: { order_id: 'uuid-7' } })
 })

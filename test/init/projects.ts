@@ -28,6 +28,8 @@ export const observed = (parts: Partial<Observed>): Observed => ({
   records: [],
   isStuck: true,
   sideEffects: [],
+  state: [],
+  updated: new Set(),
   written: [],
   tables: [],
   outside: new Map(),

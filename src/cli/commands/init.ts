@@ -1,7 +1,7 @@
 /**
  * `trial init`: writes a config file, and a workflow for GitHub if wanted. The config file tests the service that the
  * project holds. Only a project without a Kafka client gets the example in `examples`, with a consumer to start from.
- * Existing files stay as they are.
+ * Existing files stay as they are, except an unfinished draft that nobody has edited.
  */
 import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -14,50 +14,69 @@ import { CONFIG_FILES, hasOwnPackage } from '../../trial/input/load-config.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
 import { ExitCode } from '../../base/exit-code.ts'
 import { TrialError } from '../../base/trial-error.ts'
+import { askForRecords, canAsk } from '../init/ask-samples.ts'
+import { isUneditedDraft, writeConfig } from '../init/draft-file.ts'
 import { initService } from '../init/init-service.ts'
 import { initWorkflow, WORKFLOW } from '../init/init-workflow.ts'
 import { realServersOption } from '../isolation-flags.ts'
 import type { CliOutput } from '../output.ts'
+import { wordsBehindDashes } from '../service-flags.ts'
 
 interface InitFlags extends CommonFlags {
   readonly workflow?: boolean
   readonly service?: string
+  readonly record?: readonly string[]
+  readonly request?: readonly string[]
   readonly try: boolean
   readonly allowRealServers?: boolean
 }
 
 export function defineInit(command: Command): void {
   command
+    .usage('[options] [-- COMMAND]')
+    .allowExcessArguments(wordsBehindDashes().length > 0)
+    .option('--record <[TOPIC=]FILE...>', 'sample records: JSON, JSON Lines, or the output of kcat -J')
+    .option('--request <[ROUTE=]FILE...>', "sample requests, as in 'POST /orders=order.json', or an OpenAPI file")
     .option('--workflow', `also write ${WORKFLOW}, which builds the project and runs trials on GitHub`)
     .option('--service <NAME>', 'which of several consumers to test: its name, its folder or its main file')
     .option('--no-try', 'do not run the service: write only what its source plainly says')
     .addOption(realServersOption())
     .addHelpText(
       'after',
-      '\nExisting files stay as they are. --config FILE writes the config file there.\n' +
+      '\nA command after -- starts the service as a real process.\n' +
+        'Existing files stay as they are. --config FILE writes the config file there.\n' +
         'Exit code 2: the config file does not work yet, or none could be written.\n',
     )
-    .action((flags: InitFlags) => runAction(flags, output => init(flags, output)))
+    .action((flags: InitFlags) => runAction(flags, output => init(flags, command.args, output)))
 }
 
-async function init(flags: InitFlags, output: CliOutput): Promise<ExitCode> {
+async function init(flags: InitFlags, words: readonly string[], output: CliOutput): Promise<ExitCode> {
   const { config, workflow, service, try: isTried, allowRealServers } = flags
   const file = config ?? CONFIG_FILES.find(name => existsSync(name)) ?? CONFIG_FILES[0]!
   const isInstalled = hasOwnPackage(file)
-  const isNew = !existsSync(file)
-  if (!isNew && service !== undefined)
+  const { record: records = [], request: requests = [] } = flags
+  const command = wordsBehindDashes()
+  if (words.length > command.length)
+    throw new TrialError('usage', `init takes no argument '${words[0]}'`, 'put the command last, after --')
+  const isNew = !existsSync(file) || isUneditedDraft(file)
+  if (!isNew && (service !== undefined || [...records, ...requests, ...command].length > 0))
     throw new TrialError('usage', `${file} exists and stays as it is`, 'remove it, or name another file with --config')
   const run = trialCommand('run', ...(config === undefined ? [] : ['--config', config]))
-  const writeAll = (text: string, { needsPackage } = { needsPackage: true }): void => {
-    write(file, text, output)
+  const writeAll = (text: string, { needsPackage, isFinished } = { needsPackage: true, isFinished: true }): void => {
+    output.line(writeConfig(file, text, isFinished) ? `wrote ${file}` : `${file} exists and stays as it is`)
     if (needsPackage && !isInstalled)
       output.warn(
         `${file} imports the package kafka-trial, which this project does not have: install it with ` +
           '`npm install --save-dev`, by the URL of its repository or the path of its package file',
       )
   }
-  const request = { file, wanted: service, isTried, allowRealServers, isInstalled, run, write: writeAll }
-  const code = isNew ? await initService(request, output) : undefined
+  let lacking: readonly string[] = []
+  const lacksRecords = (topics: readonly string[]): void => void (lacking = topics)
+  const given = { file, wanted: service, records, requests, command, isTried, allowRealServers }
+  const request = { ...given, isInstalled, run, write: writeAll, lacksRecords }
+  let code = isNew ? await initService(request, output) : undefined
+  const answers = canAsk(output) ? await askForRecords(lacking, output) : []
+  if (answers.length > 0) code = await initService({ ...request, records: [...answers, ...records] }, output)
   if (code === undefined) writeAll(example('billing.config.ts'))
   if (workflow === true && existsSync(file)) {
     const { path, text, missing } = await initWorkflow(file, config !== undefined)

@@ -2,28 +2,29 @@
 import { existsSync, statSync } from 'node:fs'
 import { dirname, posix, relative, resolve, sep } from 'node:path'
 import { prepareOut } from '../../artifacts/write-artifacts.ts'
-import { ExitCode } from '../../base/exit-code.ts'
-import { masked } from '../../base/secrets.ts'
+import type { ExitCode } from '../../base/exit-code.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { commandOfService, findCommands } from '../../init/command/find-commands.ts'
-import type { FoundCommand } from '../../init/command/found-command.ts'
+import type { Checkout, FoundCommand } from '../../init/command/found-command.ts'
+import { typedCommand } from '../../init/command/typed-command.ts'
 import { configText } from '../../init/config-text.ts'
-import type { Run } from '../../init/draft.ts'
+import { givenRecords, givenRoutes } from '../../init/given/given-input.ts'
 import { finalDraft, type LearnedService, learnService, surmiseService } from '../../init/learn-service.ts'
 import { addOnOf } from '../../init/obstacles.ts'
-import { offerLines } from '../../init/offers.ts'
 import { progressOf } from '../../init/progress.ts'
 import { openProject } from '../../init/project.ts'
 import { repositoryOf } from '../../service/project-files.ts'
 import { takesRequests, withRequests, withResponders } from '../../init/requests/complete-service.ts'
 import { findServices, type FoundService, NATIVE_CLIENT, serviceOfFile } from '../../init/survey.ts'
-import { type ConfigPlace, tryDraft } from '../../init/try-draft.ts'
-import { tryService } from '../../init/try-service.ts'
+import { tryDraft } from '../../init/try-draft.ts'
+import { type TriedService, tryService } from '../../init/try-service.ts'
 import { placeLines } from '../../trial/users/place-counts.ts'
 import type { CliOutput } from '../output.ts'
 import { initCommand } from './init-command.ts'
-import type { PlacedRequest, ServiceRequest } from './service-request.ts'
-import { assumptionsOf, evidenceOf, listOf, logLines, tell, tellLacks } from './tell-service.ts'
+import { conclude, refuse, writeDraft } from './conclude.ts'
+import { writeConfig } from './draft-file.ts'
+import { learningFor, type PlacedRequest, type ServiceRequest } from './service-request.ts'
+import { assumptionsOf, evidenceOf, listOf, logLines, tell } from './tell-service.ts'
 
 /** Programs that are tried until one works. */
 const MAX_PROGRAMS = 3
@@ -54,7 +55,18 @@ export async function initService(request: ServiceRequest, output: CliOutput): P
   const here = way(repository, dirname(resolve(file)))
   const root = posix.join(way(dirname(file), repository) || '.', '/')
   const place = { file, root, here: here.startsWith('..') ? '' : here }
-  const asProcess = (found: readonly FoundCommand[]) => initCommand(found, { ...request, place, tellOthers }, output)
+  const inProject = (sample: string): string => way(repository, sample)
+  const given = {
+    records: request.records.flatMap(word => givenRecords(word, inProject)),
+    routes: request.requests.flatMap(word => givenRoutes(word, inProject)),
+  }
+  const placed = { ...request, place, given, tellOthers }
+  const asProcess = (found: readonly FoundCommand[]) => initCommand(found, placed, output)
+  if (request.command.length > 0) {
+    const all = [...commands, ...services.map(service => commandOfService(checkout, service))]
+    const meant = all.filter(({ name }) => name === wanted)
+    return asProcess([typedCommand(request.command, meant.length > 0 ? meant : all, checkout, below)])
+  }
 
   const path = wanted === undefined ? '' : way(repository, wanted)
   const named = services.filter(({ name, home, entry }) => name === wanted || path === home || path === entry.file)
@@ -76,65 +88,87 @@ export async function initService(request: ServiceRequest, output: CliOutput): P
     named.push(serviceOfFile(project, path, below))
   }
   const candidates = wanted === undefined ? services : named
-  if (candidates.length === 0) return undefined
+  if (candidates.length === 0 && given.records.length + given.routes.length > 0)
+    throw new TrialError('usage', 'no program with a Kafka client was found here', 'add its command last: -- COMMAND')
+  return candidates.length === 0 ? undefined : initEntry(candidates, services, checkout, placed, output)
+}
 
+/** For a service in Node, which runs in the simulation unless it has a native add-on. */
+async function initEntry(
+  candidates: readonly FoundService[],
+  services: readonly FoundService[],
+  checkout: Checkout,
+  request: PlacedRequest,
+  output: CliOutput,
+): Promise<ExitCode> {
   const isNative = NATIVE_CLIENT.test(candidates[0]!.client)
   const isTried = request.isTried && request.isInstalled && !isNative && candidates[0]!.entry.file !== ''
-  const learned = isTried ? await bestOf(candidates, services, place, output) : surmiseService(candidates[0]!)
+  const learned = isTried
+    ? await bestOf(candidates, services, request, output)
+    : surmiseService(candidates[0]!, request.given)
   const { service } = learned
   const obstacle = isTried ? learned.obstacle : addOnOf(service)
   if (obstacle?.kind === 'native' && service.entry.file !== '') {
     tell(output, [`${obstacle.text}, so ${service.name} runs as a real process and not in the simulation.`, COST])
-    return asProcess([commandOfService(checkout, service)])
+    return initCommand([commandOfService(checkout, service)], request, output)
   }
-  if (obstacle !== undefined) {
-    output.line(`${service.name} (${service.entry.file}) cannot be tested yet: ${masked(obstacle.text)}`)
-    output.line(`${file} was not written`)
-    tellOthers(service.entry.file)
-    return ExitCode.Unknown
-  }
-  return writeAndTell({ ...learned, draft: finalDraft(learned) }, { ...request, isTried, place, tellOthers }, output)
+  if (obstacle !== undefined) return refuse(service.name, service.entry.file, obstacle.text, request, output)
+  return writeAndTell(learned, { ...request, isTried }, output)
 }
 
-async function writeAndTell(learned: LearnedService, request: PlacedRequest, output: CliOutput): Promise<ExitCode> {
-  const { file, isTried, place, tellOthers } = request
-  const { service, draft } = learned
-  request.write(configText(draft, place.root, place.here))
-  for (const line of [isTried ? 'it has learned:' : 'it assumes, without a try:', ...assumptionsOf(learned)])
+async function writeAndTell(first: LearnedService, request: PlacedRequest, output: CliOutput): Promise<ExitCode> {
+  const { isTried, tellOthers } = request
+  const mayWork = isTried && first.hasSideEffects && !first.lacksTables
+  const [learned, tried] = mayWork ? await wholeTrial(first, request, output) : [first]
+  const draft = finalDraft(learned)
+  writeDraft(draft, isTried ? learned.hasSideEffects : learned.lacks.length === 0, request)
+  for (const line of [
+    isTried ? 'it has learned:' : 'it assumes, without a try:',
+    ...assumptionsOf({ ...learned, draft }),
+  ])
     output.line(line)
-  tellOthers(service.entry.file)
+  tellOthers(learned.service.entry.file)
   const inputs = !('requests' in draft.fields)
     ? 'records'
     : draft.feeds.length > 0
       ? 'records and requests'
       : 'requests'
-  const isReady = isTried
-    ? learned.hasSideEffects && !learned.lacksTables && (await confirmed(file, inputs, output))
-    : learned.lacks.length === 0
+  const isReady = isTried ? tried !== undefined && confirmed(tried, inputs, output) : learned.lacks.length === 0
   if (isTried && !learned.hasSideEffects) tell(output, evidenceOf(learned))
-  tellLacks(output, learned.lacks)
-  if (isReady || learned.hasSideEffects) tell(output, offerLines(draft, file))
-  const again = `${request.run} --faults none --seeds 1`
-  output.line(isReady ? `next: ${request.run}` : `${file} does not work yet: correct it, and try it with \`${again}\``)
-  return isReady ? ExitCode.Valid : ExitCode.Unknown
+  return conclude({ ...learned, draft }, isReady, request, output)
 }
+
+/** One whole trial without faults. If varied records leave it without a verdict, the plain ones are taken. */
+async function wholeTrial(learned: LearnedService, { place }: PlacedRequest, output: CliOutput) {
+  const trial = async (one: LearnedService): Promise<readonly [LearnedService, TriedService]> => {
+    output.progress('a whole trial without faults', true)
+    const text = configText(finalDraft(one), place.root, place.here)
+    writeConfig(place.file, text, false)
+    return [one, await tryService(text, place.file)]
+  }
+  const varied = await trial(learned)
+  const [{ plain, assumes }, { verdict, finding }] = varied
+  // A wrong state may be a lost update, which two instances also make without faults.
+  if (plain === undefined || verdict === 'valid' || isRace(finding)) return varied
+  const other = await trial({ ...learned, draft: plain, assumes: assumes.filter(line => !line.startsWith('varies')) })
+  return other[1].verdict === 'valid' ? other : varied
+}
+
+const isRace = (finding: TriedService['finding']): boolean => finding?.anomaly === 'wrong-state'
 
 /** The first program whose records have side effects, or else whose requests have, or the one that got furthest. */
 async function bestOf(
   candidates: readonly FoundService[],
   programs: readonly FoundService[],
-  place: ConfigPlace,
+  request: PlacedRequest,
   output: CliOutput,
 ): Promise<LearnedService> {
   // Paths in the config begin at its folder.
-  prepareOut(dirname(place.file))
-  const run: Run = (draft, options) => tryDraft(draft, place, options)
+  prepareOut(dirname(request.file))
+  const learningOf = learningFor(request, (draft, options) => tryDraft(draft, request.place, options), output)
   const consumers = candidates.filter(({ isConsumer }) => isConsumer)
-  let count = 0
-  const tries = (service: FoundService) => (because: string) =>
-    output.progress(`${service.name}, try ${++count}: ${masked(because)}`, true)
   const learn = async (service: FoundService) =>
-    withResponders(await learnService(service, run, tries(service)), programs, run, tries)
+    withResponders(await learnService(service, learningOf(service.name)), programs, learningOf)
   const isFinal = ({ hasSideEffects, obstacle }: LearnedService) => hasSideEffects || obstacle?.kind === 'not-installed'
   const further = (best: LearnedService | undefined, other: LearnedService): LearnedService =>
     best === undefined || other.hasSideEffects || isWorthMore(other, best) ? other : best
@@ -162,20 +196,23 @@ function isWorthMore(one: LearnedService, other: LearnedService): boolean {
   return progressOf(one.observed!) > progressOf(other.observed!)
 }
 
-/** One whole trial without faults, from the file as it is written. */
-async function confirmed(file: string, inputs: string, output: CliOutput): Promise<boolean> {
-  output.progress('a whole trial without faults', true)
-  const { verdict, records, sideEffects, finding, reason, isReferenceStuck, log } = await tryService(file)
+/** Says how the whole trial went. @returns whether the config works */
+function confirmed(tried: TriedService, inputs: string, output: CliOutput): boolean {
+  const { verdict, records, sideEffects, finding, reason, isReferenceStuck, log } = tried
   const start = 'tried it once, without faults'
   // The config is right, and a run has something to find.
   const loops = verdict === 'invalid' && 'livelock' in Object(finding?.evidence)
   const repeats = verdict === 'invalid' && ['handled-twice', 'commit-off-by-one'].includes(finding?.anomaly ?? '')
   const stalls = verdict === 'unknown' && isReferenceStuck
   // With a reason, the trial would be unknown even without its duplicates.
-  const works = verdict === 'valid' || loops || stalls || (repeats && reason === undefined)
+  const works = verdict === 'valid' || loops || stalls || isRace(finding) || (repeats && reason === undefined)
   // Not done for the user: a loss without faults may be the worst finding of all.
   const { topic } = (finding?.anomaly === 'never-handled' ? Object(finding.evidence) : {}) as { topic?: string }
-  const problem = loops ? 'already fails, in an endless loop' : 'works, but does its work twice'
+  const problem = loops
+    ? 'already fails, in an endless loop'
+    : isRace(finding)
+      ? 'works, but ends in a wrong state'
+      : 'works, but does its work twice'
   tell(output, [
     verdict === 'valid'
       ? `${start}: all ${records} ${inputs} were processed`

@@ -1,21 +1,56 @@
-/** What `trial init` is asked for, when the project has a service. */
+/** What `trial init` is asked for, when the project has a service, and how it tells its progress. */
+import { masked } from '../../base/secrets.ts'
+import { configText } from '../../init/config-text.ts'
+import type { Draft, Run } from '../../init/draft.ts'
+import type { GivenInput } from '../../init/given/given-input.ts'
+import type { Learning } from '../../init/learn.ts'
 import type { ConfigPlace } from '../../init/try-draft.ts'
+import type { CliOutput } from '../output.ts'
+import { writeConfig } from './draft-file.ts'
 
 export interface ServiceRequest {
   readonly file: string
   /** Of `--service`. */
   readonly wanted: string | undefined
+  /** The values of `--record` and `--request`. */
+  readonly records: readonly string[]
+  readonly requests: readonly string[]
+  /** What follows `--`. */
+  readonly command: readonly string[]
   readonly isTried: boolean
   readonly allowRealServers?: boolean | undefined
   /** The project has this package, as one for Node should. */
   readonly isInstalled: boolean
   /** The command that runs the config. */
   readonly run: string
-  write(text: string, options?: { readonly needsPackage: boolean }): void
+  write(text: string, options: { readonly needsPackage: boolean; readonly isFinished: boolean }): void
+  /** Is told the topics for which only a sample can help. */
+  lacksRecords(topics: readonly string[]): void
 }
 
 export interface PlacedRequest extends ServiceRequest {
   readonly place: ConfigPlace
+  readonly given: GivenInput
   /** Lists the programs of the project beside this one. */
   tellOthers(main: string): void
+}
+
+/** @returns for the name of a program, what the learner needs. Tries are counted over all programs. */
+export function learningFor(request: PlacedRequest, run: Run, output: CliOutput): (name: string) => Learning {
+  const { file, root, here } = request.place
+  // A definition with an `entry` must have some input.
+  const loadable = (draft: Draft): Draft =>
+    draft.command !== undefined || draft.feeds.length > 0 || 'requests' in draft.fields
+      ? draft
+      : { ...draft, feeds: [{ topic: 'YOUR_TOPIC', fields: {} }] }
+  let count = 0
+  return name => ({
+    run,
+    given: request.given,
+    tries: because => output.progress(`${name}, try ${++count}: ${masked(because)}`, true),
+    // A terminal shows only the latest line of progress.
+    fails: why =>
+      output.replacesProgress ? output.note(`try ${count}: ${masked(why)}`) : output.progress(`  ${masked(why)}`, true),
+    keeps: draft => void writeConfig(file, configText(loadable(draft), root, here), false),
+  })
 }

@@ -32,6 +32,8 @@ export interface FoundCommand {
   readonly manifest: string
   /** Paths in it begin at `folder`. */
   readonly command: readonly string[]
+  /** The user has typed the command in this folder, at which its paths begin instead. */
+  readonly typedIn?: string
   /** Variables that the command needs. */
   readonly env?: Readonly<Record<string, string>>
   /** How it is built or installed. */

@@ -2,11 +2,13 @@
 import { quoted } from '../config-text.ts'
 import type { Draft, DraftFeed, Learner, Observed, Proposal } from '../draft.ts'
 import { isReading, workingTopics } from '../progress.ts'
+import { isForFailures } from '../records/outcome.ts'
 import { hasLooped, recordsFor, type Repetitions, repetitionsIn, timeOfRecord } from '../repetitions.ts'
 import { checked } from '../try-draft.ts'
 
 /** As long as a trial waits for work that comes late. */
 const PATIENT_MS = 200_000
+const ALLOWED = "['handled-twice']"
 
 export class ChecksLearner implements Learner {
   /** Topics whose side effects come later than a try waits. */
@@ -16,6 +18,7 @@ export class ChecksLearner implements Learner {
   private patient: Observed | undefined = undefined
 
   async propose(...[draft, observed, run]: Parameters<Learner['propose']>): Promise<Proposal | undefined> {
+    if (observed.process !== undefined) return this.forProcess(draft, observed)
     if (!isReading(observed) || hasLooped(observed)) return undefined
     const lacking = () =>
       draft.feeds.filter(({ topic }) => !workingTopics(observed).includes(topic) && !this.late.has(topic))
@@ -49,6 +52,22 @@ export class ChecksLearner implements Learner {
         )
   }
 
+  /** A real process cannot be waited for any longer, and its try is the last word on the draft that is written. */
+  private forProcess(draft: Draft, observed: Observed): Proposal | undefined {
+    const { anomaly, idle, places } = observed.process!
+    if (places.every(isForFailures) && workingTopics(observed).length === 0) return undefined
+    if (anomaly === 'handled-twice' && !('allowed' in draft.fields)) {
+      const counted = this.finished(draft, observed)
+      const hasCounts = ({ feeds }: Draft): boolean => feeds.some(({ fields }) => 'times' in fields)
+      return hasCounts(counted) && !hasCounts(draft)
+        ? { draft: counted, because: 'with several side effects for each record' }
+        : { draft: { ...draft, fields: { ...draft.fields, allowed: ALLOWED } }, because: 'with duplicates allowed' }
+    }
+    const out = draft.feeds.map(({ topic }) => topic).filter(topic => idle.includes(topic))
+    const hasOthers = out.length < draft.feeds.length || workingTopics(observed).length > 0
+    return out.length > 0 && hasOthers ? this.without(draft, out) : undefined
+  }
+
   private without(draft: Draft, topics: readonly string[]): Proposal {
     this.unfed.push(...topics)
     const feeds = draft.feeds.filter(({ topic }) => !topics.includes(topic))
@@ -72,6 +91,8 @@ export class ChecksLearner implements Learner {
 
   /** The draft that is written. These changes need no further try. */
   finished(draft: Draft, observed: Observed): Draft {
+    // Its last try was judged with this very draft.
+    if (observed.process !== undefined && observed.process.anomaly !== 'handled-twice') return draft
     const working = this.working(draft, observed)
     // Records that only reach a failure path stay unchecked, or a trial would call that path valid.
     const leavesSomething = ({ topic }: DraftFeed): boolean =>
@@ -84,7 +105,8 @@ export class ChecksLearner implements Learner {
       const fields = working.includes(feed.topic) ? checked(feed).fields : { ...feed.fields, checked: 'false' }
       return { ...feed, fields: { ...fields, ...(counts.length > 0 && { times: `{ ${counts.join(', ')} }` }) } }
     })
-    const fields = { ...draft.fields, ...(duplicated.length > 0 && { allowed: "['handled-twice']" }) }
+    const fields = { ...draft.fields, ...(duplicated.length > 0 && { allowed: ALLOWED }) }
+    if (observed.process !== undefined) return { ...draft, feeds, fields }
     const longest = this.longest(observed)
     const records = recordsFor(hasLooped(observed) ? { records: [] } : longest, timeOfRecord(longest))
     return { ...draft, feeds, fields: { ...fields, ...(records && { records: `[${records.join(', ')}]` }) } }
@@ -98,7 +120,7 @@ export class ChecksLearner implements Learner {
     return this.patient === undefined || this.patient.isStuck ? observed : this.patient
   }
 
-  tell({ feeds }: Draft, observed: Observed) {
+  tell({ feeds, fields: own }: Draft, observed: Observed) {
     const unchecked = feeds.filter(({ fields }) => 'checked' in fields).map(({ topic }) => topic)
     const { times, duplicated } = this.repetitions(observed)
     const line = (names: readonly string[], text: string) =>
@@ -107,12 +129,17 @@ export class ChecksLearner implements Learner {
       assumes: [
         ...line(unchecked, 'in the baseline run, not all records have a side effect'),
         ...line(this.unfed, 'gets no records, since the service fails on those that were tried'),
-        ...[...times].flatMap(([topic, counts]) =>
-          [...counts].map(
-            ([place, count]) => `expects   ${count} side effects in ${place} for each record of ${topic}`,
+        ...[...times]
+          .filter(([topic]) => feeds.some(feed => feed.topic === topic && 'times' in feed.fields))
+          .flatMap(([topic, counts]) =>
+            [...counts].map(
+              ([place, count]) => `expects   ${count} side effects in ${place} for each record of ${topic}`,
+            ),
           ),
+        ...line(
+          !('allowed' in own) ? [] : duplicated.length > 0 ? duplicated : ['a sink'],
+          'has each id more than once even without faults, so `handled-twice` is allowed',
         ),
-        ...line(duplicated, 'has each id more than once even without faults, so `handled-twice` is allowed'),
       ],
     }
   }

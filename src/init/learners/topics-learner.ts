@@ -57,11 +57,16 @@ export class TopicsLearner implements Learner {
     const isTopic = (topic: string): boolean => TOPIC.test(topic) && topic !== NO_TOPIC && !topic.startsWith('__')
     // NestJS reads the responses to its own requests from `.reply` topics: they are no input of the service.
     const reads = [...topics.reads].filter(topic => isTopic(topic) && !topic.endsWith('.reply'))
+    // A sample may name a topic that has another name here.
+    const given = draft.feeds.filter(
+      ({ topic }) => reads.length === 0 || this.fed.has(topic) || topics.reads.has(topic),
+    )
     const added = reads.filter(topic => !this.fed.has(topic))
     for (const topic of added) this.fed.add(topic)
     const chosen = this.fed.size > MAX_FEEDS ? representatives(added, REPRESENTATIVES - draft.feeds.length) : added
     this.spare.push(...added.filter(topic => !chosen.includes(topic)))
-    const feeds = [...draft.feeds, ...chosen.map(topic => ({ topic, fields: {} }))]
+    const fresh = chosen.filter(topic => !given.some(feed => feed.topic === topic))
+    const feeds = [...given, ...fresh.map(topic => ({ topic, fields: {} }))]
     // A client that creates no topics gets no further while they do not exist, nor does a pattern match any.
     const awaited = reads.length === 0 && topics.lookedUp.size + topics.groups.size > 0 ? [...topics.lookedUp] : []
     const matching = this.fed.size === 0 || added.length > 0 ? this.matching(draft) : []
@@ -80,10 +85,13 @@ export class TopicsLearner implements Learner {
     const writes = [...new Set([...known, ...topics.writes, ...unread, ...this.spare])].filter(
       topic => isTopic(topic) && idsIn(topic).size === 0,
     )
-    const news = [...chosen, ...writes.filter(topic => !draft.writes.includes(topic))]
-    return news.length === 0
+    const news = [...fresh, ...writes.filter(topic => !draft.writes.includes(topic))]
+    return news.length === 0 && given.length === draft.feeds.length
       ? undefined
-      : { draft: { ...draft, feeds, writes }, because: `with topic ${named([...new Set(news)])}` }
+      : {
+          draft: { ...draft, feeds, writes },
+          because: `with topic ${named([...new Set(news.length > 0 ? news : reads)])}`,
+        }
   }
 
   tell() {

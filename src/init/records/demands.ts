@@ -2,7 +2,19 @@
 import fc from 'fast-check'
 import { uuidOf } from '../../service/feeds/uuid-of.ts'
 import type { Hints } from './hints.ts'
-import { ABSENT, type Constant, constant, type Field, ID, leafValue, nameOf, OBJECT, type Path, text } from './shape.ts'
+import {
+  ABSENT,
+  type Constant,
+  constant,
+  type Field,
+  ID,
+  isBelow,
+  leafValue,
+  nameOf,
+  OBJECT,
+  type Path,
+  text,
+} from './shape.ts'
 
 /** In the words of JSON Schema. With nothing but a path it says that the field is missing, or wrong in some way. */
 export interface Demand {
@@ -39,6 +51,8 @@ const TIME = ending('at date time timestamp ts on')
 const ENVELOPE = /^(?:data|payload|body|after|metadata|meta|details?|attributes|properties|context)$/
 
 export const isIdentity = (path: Path): boolean => IDENTITY.test(wordsOf(nameOf(path)))
+
+export const isAmount = (path: Path): boolean => isBelow(path, 'value') && NUMBER.test(wordsOf(nameOf(path)))
 
 /** Differs from field to field, so that a value tells where it came from, and from record to record. */
 const marker = (name: string): Field => text(`${wordsOf(name).replace(/-id$/, '')}-${ID}`)

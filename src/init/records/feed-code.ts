@@ -1,77 +1,143 @@
-/** Writes a shape as the fields of a feed, as a person would. */
+/** Writes shapes as the fields of a feed, as a person would. Several shapes take turns by id. */
+import { amountValues, SHARED_NUMBERS } from '../../service/feeds/samples/sample-fields.ts'
 import { keyText, quoted } from '../config-text.ts'
 import type { Code } from '../draft.ts'
 import type { SeededRow } from './rows.ts'
-import { fieldsOf, ID, type Path, type Shape } from './shape.ts'
+import { constant, type Field, fieldsOf, ID, isSame, OBJECT, type Path, type Shape } from './shape.ts'
 
 /** What is left of a line for a field of a feed. */
 const WIDTH = 108
 const UUID = /^a\{id\}-a000-4000-8000-[\da-f]{12}$/
 
+/** How records differ beside their ids and kinds. */
+export interface Variety {
+  readonly amounts?: readonly Path[] | undefined
+  /** Fields that take few values, and the table whose rows they select. */
+  readonly shared?: { readonly paths: readonly Path[]; readonly table: string } | undefined
+}
+
 export class FeedCode {
-  private readonly shape: Shape
+  private readonly shapes: readonly Shape[]
+  private readonly options: FeedCodeOptions
   private readonly uuids: string[] = []
 
-  constructor(shape: Shape) {
-    this.shape = shape
+  constructor(shapes: Shape | readonly Shape[], options: FeedCodeOptions = {}) {
+    this.shapes = Array.isArray(shapes) ? shapes : [shapes as Shape]
+    this.options = options
   }
 
-  fields(rows: readonly SeededRow[]): Code {
-    const { shape } = this
-    const own = rows.filter(({ isShared }) => !isShared)
+  /** @param rows those of each shape */
+  fields(rows: readonly (readonly SeededRow[])[] = []): Code {
+    const { shapes } = this
+    const own = shapes.map((_, at) => (rows[at] ?? []).filter(row => !row.isShared && !this.isOfEntity(row)))
     const value = this.written('value', WIDTH - 'value: id => ()'.length)
-    const headers = fieldsOf(shape, 'headers').length > 0 ? this.written('headers', WIDTH - 20) : undefined
+    const hasHeaders = shapes.some(shape => fieldsOf(shape, 'headers').length > 0)
+    const headers = hasHeaders ? this.written('headers', WIDTH - 20) : undefined
+    const key = shapes.some(shape => shape.has('key')) ? this.written('key') : undefined
+    const seeds = own.map((all, at) => this.seed(all, shapes[at]))
     return {
-      ...(shape.has('key') && { key: ofId(this.written('key')) }),
+      ...(key !== undefined && { key: ofId(key) }),
       ...(headers !== undefined && { headers: usesId(headers) ? ofId(headers) : headers }),
       value: ofId(value),
-      ...(own.length > 0 && { seed: ofId(this.seed(own)) }),
+      ...(own.flat().length > 0 && { seed: ofId(inTurn(seeds, WIDTH - 15)) }),
     }
   }
 
   /** Undefined: `{}` will do for all calls. The first pattern that matches counts, so the longest comes first. */
   responses(): string | undefined {
-    const calls = fieldsOf(this.shape, 'responses').toSorted(([a], [b]) => b.length - a.length)
+    const calls = fieldsOf(this.shapes[0]!, 'responses').toSorted(([a], [b]) => b.length - a.length)
     const parts = calls.map(([call, path]) => `${quoted(call)}: ${this.written(path, WIDTH - call.length)}`)
     return parts.length === 0 ? undefined : listed(parts, '{}', WIDTH - 8)
   }
 
   /** The rows by table. */
-  seed(rows: readonly SeededRow[]): string {
+  seed(rows: readonly SeededRow[], shape = this.shapes[0]!): string {
     const tables = [...new Set(rows.map(({ table }) => table))].map(table => {
       const texts = rows
         .filter(row => row.table === table)
-        .map(({ path }) => this.written(path, WIDTH - table.length - 6))
-      return `${keyText(table.replaceAll('"', ''))}: ${texts.length === 1 ? texts[0] : listed(texts, '[]', WIDTH - 20)}`
+        .map(({ path }) => this.written(path, WIDTH - table.length - 6, [shape]))
+      return `${tableText(table)}: ${texts.length === 1 ? texts[0] : listed(texts, '[]', WIDTH - 20)}`
     })
     return listed(tables, '{}', WIDTH - 15)
   }
 
-  private written(path: Path, width = WIDTH): string {
-    const field = this.shape.get(path) ?? { is: 'object' }
-    if (field.is === 'id') return 'id'
-    if (field.is === 'constant') return typeof field.value === 'string' ? quoted(field.value) : String(field.value)
-    if (field.is === 'text') return this.template(field.template)
-    const parts = fieldsOf(this.shape, path).map(([name, inner]) => {
-      const code = this.written(inner, WIDTH - 8 - name.length - 2 * inner.split('\t').length)
+  /** The entry of the service's `seed` with the rows that records share. Undefined: they need none. */
+  entitySeed(rows: readonly (readonly SeededRow[])[]): string | undefined {
+    const at = rows.findIndex(all => all.some(row => this.isOfEntity(row)))
+    const row = rows[at]?.find(one => this.isOfEntity(one))
+    if (row === undefined) return undefined
+    // The same UUIDs as in the records.
+    this.fields(rows)
+    const code = this.written(row.path, WIDTH - 50, [this.shapes[at]!], true)
+    return `${tableText(row.table)}: [${SHARED_NUMBERS.join(', ')}].map(id => (${code}))`
+  }
+
+  private isOfEntity({ table, isShared }: SeededRow): boolean {
+    return !isShared && table.replaceAll('"', '').toLowerCase() === this.options.shared?.table
+  }
+
+  /** @param isPlain `id` stands for the number of an entity already */
+  private written(path: Path, width = WIDTH, shapes = this.shapes, isPlain = false): string {
+    const fieldIn = (shape: Shape): Field => shape.get(path) ?? (path === 'key' ? constant(null) : OBJECT)
+    const namesIn = (shape: Shape): string =>
+      String(
+        fieldsOf(shape, path)
+          .map(([name]) => name)
+          .sort(),
+      )
+    const [shape, field] = [shapes[0]!, fieldIn(shapes[0]!)]
+    if (shapes.some(other => !isSame(fieldIn(other), field) || namesIn(other) !== namesIn(shape)))
+      return inTurn(
+        shapes.map(one => this.written(path, width - 4, [one], isPlain)),
+        width,
+      )
+    const id = !isPlain && this.options.shared?.paths.includes(path) ? this.sharedNumber : 'id'
+    if (field.is === 'id') return id
+    if (field.is === 'text') return this.template(field.template, id)
+    if (field.is === 'constant') return this.constant(path, field.value)
+    const parts = fieldsOf(shape, path).map(([name, inner]) => {
+      const code = this.written(inner, WIDTH - 8 - name.length - 2 * inner.split('\t').length, shapes, isPlain)
       return field.is === 'list' || code === name ? code : `${keyText(name)}: ${code}`
     })
     if (field.is === 'json') return `JSON.stringify(${listed(parts, '{}', width - 16)})`
     return listed(parts, field.is === 'list' ? '[]' : '{}', width)
   }
 
-  private template(template: string): string {
-    if (template === ID) return 'String(id)'
+  /** Each kind of record meets each entity. */
+  private get sharedNumber(): string {
+    const turn = this.shapes.length === 1 ? 'id' : `Math.floor(id / ${this.shapes.length})`
+    return `${SHARED_NUMBERS[0]} + (${turn} % ${SHARED_NUMBERS.length})`
+  }
+
+  private constant(path: Path, value: unknown): string {
+    if (typeof value === 'string') return quoted(value)
+    const isAmount = typeof value === 'number' && this.options.amounts?.includes(path) && amountValues(value) > 1
+    return isAmount ? `${value} - (id % ${amountValues(value)})` : String(value)
+  }
+
+  private template(template: string, id: string): string {
+    if (template === ID) return `String(${id})`
     const uuid = (found: string): string => {
       if (!this.uuids.includes(found)) this.uuids.push(found)
-      return this.uuids[0] === found ? 'uuidOf(id)' : `uuidOf(id, ${this.uuids.indexOf(found)})`
+      const variant = this.options.keepsUuids ? Number.parseInt(found.slice(-12), 16) : this.uuids.indexOf(found)
+      return variant === 0 ? `uuidOf(${id})` : `uuidOf(${id}, ${variant})`
     }
     if (UUID.test(template)) return uuid(template)
     const escaped = template.replace(/[\\`]|\$(?=\{)/g, '\\$&')
     const parts = new RegExp(String.raw`${UUID.source.slice(1, -1)}|\{id\}`, 'g')
-    return `\`${escaped.replace(parts, found => `\${${found === ID ? 'id' : uuid(found)}}`)}\``
+    return `\`${escaped.replace(parts, found => `\${${found === ID ? id : uuid(found)}}`)}\``
   }
 }
+
+interface FeedCodeOptions extends Variety {
+  /** UUIDs are not numbered anew, because a file of samples has the same ones. */
+  readonly keepsUuids?: boolean
+}
+
+const tableText = (table: string): string => keyText(table.replaceAll('"', ''))
+
+const inTurn = (codes: readonly string[], width: number): string =>
+  new Set(codes).size === 1 ? codes[0]! : `${listed(codes, '[]', width - 10)}[id % ${codes.length}]`
 
 const usesId = (code: string): boolean => /\bid\b(?!:)/.test(code.replace(/'(?:[^'\\]|\\.)*'/g, ''))
 

@@ -69,8 +69,11 @@ export function hasEffect(topic: string, outcome: Outcome): boolean {
 }
 
 /** The service has handled the record, but keeps its id nowhere. Only the state comparison can check such records. */
-export const writesWithoutId = ({ sideEffects, writes, error }: Outcome): boolean =>
-  sideEffects.length === 0 && writes > 0 && error === undefined
+export const writesWithoutId = (outcome: Outcome | undefined): boolean =>
+  outcome?.sideEffects.length === 0 && outcome.writes > 0 && outcome.error === undefined
+
+/** A shape that works has at least this rank, unless it also leads to a failure. */
+export const WORKING_RANK = 1000
 
 /** What counts in a shape, without the amount of code: equal for two shapes that do the same. */
 export function rankOf(topic: string, outcome: Outcome): number {
@@ -83,5 +86,5 @@ export function rankOf(topic: string, outcome: Outcome): number {
   if (!hasEffect(topic, outcome)) return regular.length + Number(isOnItsWay)
   // An id that a place gets twice would look like repeated work.
   const places = regular.reduce((sum, place) => sum + (countAt(place) === 1 ? 4 : 1), 0)
-  return 1000 + places - (hasFailed ? 9 : 0) - (error === undefined ? 0 : 9)
+  return WORKING_RANK + places - (hasFailed ? 9 : 0) - (error === undefined ? 0 : 9)
 }

@@ -15,6 +15,7 @@ import type { Hints } from './hints.ts'
 import { textOf, WATCHER } from './instrument.ts'
 import { LIBRARIES, Libraries, type ProbedRecord, rewriterOf } from './libraries.ts'
 import { type Experiment, isForFailures, type Outcome, REPLIES } from './outcome.ts'
+import type { RecordKind } from './record-plan.ts'
 import { rowAt, type SeededRow, seededRows, StatementReader } from './rows.ts'
 import { type Found, Search, type SearchOptions } from './search.ts'
 import { fieldsOf, leafValue, pathOf, type Shape, valueAt } from './shape.ts'
@@ -44,6 +45,8 @@ const NOW = Date.parse('2026-01-01T00:00:00Z')
 
 export interface Learned extends Found {
   readonly rows: readonly SeededRow[]
+  /** `others` with their rows. */
+  readonly kinds?: readonly RecordKind[]
 }
 
 interface Running {
@@ -255,7 +258,9 @@ export class Probe implements ServiceProbe {
     if (this.wasImpatient) return this.forgetSearch(this.patienceMs)
     const step = this.search!.steps.next(outcome)
     if (step.done !== true) return void (this.search!.next = step.value)
-    this.learned.set(this.waiting.shift()!.topic, { ...step.value, rows: seededRows(step.value.shape, this.tables) })
+    const withRows = (shape: Shape): RecordKind => ({ shape, rows: seededRows(shape, this.tables) })
+    const { shape, others = [] } = step.value
+    this.learned.set(this.waiting.shift()!.topic, { ...step.value, ...withRows(shape), kinds: others.map(withRows) })
     this.forgetSearch(PATIENCE_MS)
   }
 

@@ -5,14 +5,15 @@ import { SERVICE_PROBE } from '../../service/probe.ts'
 import { idsIn } from '../../service/traces.ts'
 import { quoted } from '../config-text.ts'
 import type { Draft, Learner, Observed, Proposal, Run } from '../draft.ts'
-import { named } from '../progress.ts'
+import { named, workingTopics } from '../progress.ts'
 import type { Project } from '../project.ts'
 import { FeedCode } from './feed-code.ts'
 import { type Hints, hintsOf } from './hints.ts'
 import { regularPlaces, REPLIES, writesWithoutId } from './outcome.ts'
 import { type Learned, MAX_PROBE_MS, Probe } from './probe.ts'
+import { feedOf, isOfRecord, type RecordPlan } from './record-plan.ts'
 import { type Encoding, encodingsOf } from './schemas.ts'
-import { type Change, constant, ID, pathOf, shownPath, text } from './shape.ts'
+import { type Change, constant, ID, isLeaf, namesOf, pathOf, type Shape, shownPath, text } from './shape.ts'
 
 const MAX_PROBES = 4
 const MAX_MISSING_TOPICS = 6
@@ -28,15 +29,22 @@ interface Source {
   readonly files: readonly string[]
 }
 
+interface Probed extends Learned {
+  readonly schema: string | undefined
+  /** It is the user's sample, with what was found around it. */
+  readonly isGiven: boolean
+}
+
 export const recordsLearner = (source: Source): RecordsLearner => new RecordsLearner(source)
 
 class RecordsLearner implements Learner {
   private readonly source: Source
   private readonly hints: Hints
   private readonly takesRequests: boolean
-  private readonly learned = new Map<string, Learned & { readonly schema: string | undefined }>()
+  private readonly learned = new Map<string, Probed>()
   /** By topic, the surroundings in which it was probed last. */
   private readonly probed = new Map<string, string>()
+  private readonly applications = new WeakSet<Probed>()
   private readonly queries: string[] = []
   /** Those that the service needs to start. */
   private responses: { readonly given: string | undefined } | undefined
@@ -48,18 +56,54 @@ class RecordsLearner implements Learner {
     this.takesRequests = files.some(file => project.text(file)?.includes('MessagePattern'))
   }
 
-  async propose(given: Draft, _observed: Observed, run: Run): Promise<Proposal | undefined> {
+  async propose(given: Draft, observed: Observed, run: Run): Promise<Proposal | undefined> {
     let draft = given
     this.responses ??= { given: given.fields['responses'] }
     const topics = draft.feeds.map(({ topic }) => topic).filter(topic => this.isOpen(topic, draft))
     if (topics.length === 0 || ++this.probes > MAX_PROBES) return undefined
     const encodings = new Map(topics.map(topic => [topic, encodingsOf(this.source.project, this.source.files, topic)]))
-    // JSON first; then the schemas of the project, for topics whose handler does not get along with that.
+    const samples = new Map(
+      draft.feeds.flatMap(({ topic, records }) =>
+        records?.samples ? [[topic, records.kinds[0]!.shape] as const] : [],
+      ),
+    )
+    const sampled = topics.filter(topic => samples.has(topic))
+    draft = await this.search(draft, sampled, encodings, run, samples)
+    // Records are only guessed where no sample works.
+    const works = (topic: string): boolean =>
+      this.learned.get(topic)?.hasEffect || workingTopics(observed).includes(topic)
+    const isSampled = (topic: string): boolean =>
+      samples.has(topic) && (works(topic) || writesWithoutId(this.learned.get(topic)?.outcome))
+    draft = await this.search(
+      draft,
+      topics.filter(topic => !isSampled(topic)),
+      encodings,
+      run,
+      new Map(),
+    )
+    for (const topic of sampled) if (works(topic) && !this.learned.get(topic)?.hasEffect) this.learned.delete(topic)
+    this.dropForwarders()
+    const next = this.applied(this.withoutQueries(draft))
+    for (const topic of topics) this.probed.set(topic, surroundingsOf(next))
+    const isSame = textOf(next) === textOf(given)
+    return isSame ? undefined : { draft: next, because: `with the records that it wants in ${named(topics)}` }
+  }
+
+  /** JSON first; then the schemas of the project, for topics whose handler does not get along with that. */
+  private async search(
+    first: Draft,
+    topics: readonly string[],
+    encodings: ReadonlyMap<string, readonly Encoding[]>,
+    run: Run,
+    samples: ReadonlyMap<string, Shape>,
+  ): Promise<Draft> {
+    let draft = first
     for (let round = -1, left = topics; left.length > 0;) {
-      const seen = await this.probe(draft, new Map(left.map(topic => [topic, encodings.get(topic)![round]])), run)
+      const encoded = new Map(left.map(topic => [topic, encodings.get(topic)![round]]))
+      const seen = await this.probe(draft, encoded, run, samples)
       // A client that creates no topics fails at the first one that it wants to write, whatever the record is.
       const missing = left.some(topic => !this.isDone(topic)) ? missingTopics(draft, seen) : []
-      if (missing.length > 0 && draft.writes.length < given.writes.length + MAX_MISSING_TOPICS) {
+      if (missing.length > 0 && draft.writes.length < first.writes.length + MAX_MISSING_TOPICS) {
         draft = { ...draft, writes: [...draft.writes, ...missing] }
         left = left.filter(topic => !this.isDone(topic))
         continue
@@ -67,11 +111,7 @@ class RecordsLearner implements Learner {
       round++
       left = left.filter(topic => this.needsBytes(topic) && round < encodings.get(topic)!.length)
     }
-    this.dropForwarders()
-    const next = this.applied(this.withoutQueries(draft))
-    for (const topic of topics) this.probed.set(topic, surroundingsOf(next))
-    const isSame = JSON.stringify(next) === JSON.stringify(given)
-    return isSame ? undefined : { draft: next, because: `with the records that it wants in ${named(topics)}` }
+    return draft
   }
 
   /** The fed topics for whose records the service writes, but without their ids. */
@@ -79,7 +119,7 @@ class RecordsLearner implements Learner {
     if (isStuck || written.length === 0) return []
     return feeds.flatMap(({ topic }) => {
       const { outcome } = this.learned.get(topic) ?? {}
-      return outcome !== undefined && writesWithoutId(outcome) ? topic : []
+      return writesWithoutId(outcome) ? topic : []
     })
   }
 
@@ -100,11 +140,19 @@ class RecordsLearner implements Learner {
     return { assumes, lacks: failing.flatMap(topic => this.lacking(topic)) }
   }
 
-  private async probe(draft: Draft, topics: ReadonlyMap<string, Encoding | undefined>, run: Run): Promise<Observed> {
+  private async probe(
+    draft: Draft,
+    topics: ReadonlyMap<string, Encoding | undefined>,
+    run: Run,
+    samples: ReadonlyMap<string, Shape>,
+  ): Promise<Observed> {
     const { hints, takesRequests } = this
     const ideas = takesRequests ? [REQUEST] : []
     const probe = new Probe(
-      [...topics].map(([topic, encoding]) => ({ topic, hints, ideas, fixed: encoding?.fixed })),
+      [...topics].map(([topic, encoding]) => {
+        const [fixed, isGiven] = [samples.get(topic) ?? encoding?.fixed, samples.has(topic)]
+        return { topic, hints, ideas, fixed, isGiven, wantsKinds: !isGiven }
+      }),
       hints,
     )
     // The run's own records are withheld from the handlers. A tombstone with an id fits every schema.
@@ -123,7 +171,10 @@ class RecordsLearner implements Learner {
       const known = this.learned.get(topic)
       const schema = topics.get(topic)?.schema
       const isFurther = schema === undefined || learned.outcome.coverage.size > (known?.outcome.coverage.size ?? 0)
-      if (learned.hasEffect || (known?.hasEffect !== true && isFurther)) this.learned.set(topic, { ...learned, schema })
+      // The user's sample stays, unless a guess works.
+      const isGiven = samples.has(topic)
+      if (learned.hasEffect || (known?.hasEffect !== true && isFurther && (isGiven || !known?.isGiven)))
+        this.learned.set(topic, { ...learned, schema, isGiven })
     }
     return seen
   }
@@ -171,18 +222,21 @@ class RecordsLearner implements Learner {
 
   private applied(draft: Draft): Draft {
     const all = draft.feeds.flatMap(({ topic }) => this.learned.get(topic) ?? [])
+    const kinds = all.flatMap(one => [...(one.kinds ?? []), one])
     const feeds = draft.feeds.map(feed => {
       const learned = this.learned.get(feed.topic)
       if (learned === undefined) return feed
-      const { schema, shape, rows } = learned
-      const fields = { ...(schema && { schema }), ...new FeedCode(shape).fields(rows) }
-      return { ...feed, fields: learned.hasEffect ? fields : { ...fields, checked: 'false' } }
+      // Another learner may have varied these records since.
+      if (this.applications.has(learned)) return feed
+      this.applications.add(learned)
+      const next = feedOf(feed.topic, planOf(learned, feed.records))
+      return learned.hasEffect ? next : { ...next, fields: { ...next.fields, checked: 'false' } }
     })
     const written = all.flatMap(({ outcome }) =>
       outcome.sideEffects.flatMap(({ place }) => /^topic (.*)/.exec(place)?.[1] ?? []),
     )
-    const shared = all.flatMap(({ rows }) => rows.filter(({ isShared }) => isShared))
-    const common = new FeedCode(new Map(all.flatMap(({ shape }) => [...shape])))
+    const shared = kinds.flatMap(({ rows }) => rows.filter(({ isShared }) => isShared))
+    const common = new FeedCode(new Map(kinds.flatMap(({ shape }) => [...shape])))
     const [learned, given] = [common.responses(), this.responses?.given]
     const responses = learned && given ? `{ ...${given}, ...${learned} }` : learned
     const seed = common.seed([...new Map(shared.map(row => [row.path, row])).values()])
@@ -207,6 +261,28 @@ class RecordsLearner implements Learner {
       '  If there is such a record, write it in `feeds`, with `id` in a field that the service keeps or passes on:',
       `  { name: ${quoted(topic)}, value: ${value ?? 'id => ({ id })'} },`,
     ]
+  }
+}
+
+const textOf = (draft: Draft): string =>
+  JSON.stringify(draft, (name, value) => (name === 'records' && typeof value === 'object' ? undefined : value))
+
+/** @param before has the samples, if the probe began with one */
+function planOf({ shape, rows, kinds = [], schema, isGiven }: Probed, before: RecordPlan | undefined): RecordPlan {
+  if (!isGiven || before?.samples === undefined)
+    return { from: '', kinds: [{ shape, rows }], schema, ...(kinds.length > 0 && { untried: kinds }) }
+  const seeded = [...shape].filter(([path]) => !isOfRecord(path))
+  const { key, headers } = new FeedCode(shape, { keepsUuids: true }).fields()
+  const lacks = (root: string): boolean =>
+    before.kinds.every(kind => ![...kind.shape].some(([path, field]) => namesOf(path)[0] === root && isLeaf(field)))
+  return {
+    ...before,
+    schema,
+    kinds: before.kinds.map(kind => ({ ...kind, shape: new Map([...kind.shape, ...seeded]), rows })),
+    samples: {
+      ...before.samples,
+      added: { ...(key && lacks('key') && { key }), ...(headers && lacks('headers') && { headers }) },
+    },
   }
 }
 

@@ -6,7 +6,15 @@
 import { masked } from '../../base/secrets.ts'
 import { type Demand, guess, isIdentity, meeting, otherForms } from './demands.ts'
 import type { Hints } from './hints.ts'
-import { type Experiment, hasEffect, type Outcome, rankOf, regularPlaces, writesWithoutId } from './outcome.ts'
+import {
+  type Experiment,
+  hasEffect,
+  type Outcome,
+  rankOf,
+  regularPlaces,
+  WORKING_RANK,
+  writesWithoutId,
+} from './outcome.ts'
 import {
   ABSENT,
   type Change,
@@ -20,12 +28,14 @@ import {
   isSame,
   leafValue,
   nameOf,
-  parentOf,
   type Path,
   pathOf,
   type Shape,
   text,
 } from './shape.ts'
+import { isOfRecord } from './record-plan.ts'
+import { outcomeShows, plainTexts, PROBE_HEADER, spareFields } from './spare-fields.ts'
+import type { Idea } from './watcher.ts'
 
 export interface Tried {
   readonly shape: Shape
@@ -35,6 +45,8 @@ export interface Tried {
 export interface Found extends Tried {
   readonly hasEffect: boolean
   readonly experiments: number
+  /** Other kinds of event that have side effects. */
+  readonly others?: readonly Shape[]
 }
 
 export interface SearchOptions {
@@ -42,6 +54,10 @@ export interface SearchOptions {
   readonly hints: Hints
   /** What a schema prescribes: no field is added or removed. */
   readonly fixed?: Shape | undefined
+  /** `fixed` is the user's sample, so only what surrounds it is searched for. */
+  readonly isGiven?: boolean
+  /** Also looks for other kinds of event. */
+  readonly wantsKinds?: boolean
   /** Further changes that are worth a try, such as the headers of a request. */
   readonly ideas?: readonly (readonly Change[])[]
 }
@@ -53,14 +69,14 @@ const MAX_EXPERIMENTS = 220
 const MAX_IMPROVEMENTS = 45
 const MAX_REPAIRS = 60
 const MAX_DEPTH = 9
+const MAX_KINDS = 12
+const EXPERIMENTS_FOR_KIND = 15
 const LATE_WORK_MS = 35_000
 const MAX_PATIENT_EXPERIMENTS = 12
 /** A shape with a seeded row must run this much more code to be better. */
 const ROW_COST = 6
 const WARNING_COST = 4
 const OBJECTION_COST = 8
-/** Tells the copies of the headers from other objects. */
-const PROBE_HEADER = pathOf('headers', 'trial-probe')
 const START: readonly Change[] = [
   ['key', text(`key-${ID}`)],
   [PROBE_HEADER, text(`probe-${ID}`)],
@@ -73,6 +89,8 @@ export class Search {
   private readonly wanted = new Set<Path>()
   /** Fields whose type or content is known. */
   private readonly settled = new Set<Path>()
+  /** By field, the words with which the service has compared it. */
+  private readonly compared = new Map<Path, Set<string>>()
   private experiments = 0
   private limit = MAX_EXPERIMENTS
   private patienceMs = 0
@@ -84,7 +102,8 @@ export class Search {
   }
 
   *run(): Steps<Found> {
-    const start = changed(this.options.fixed ?? new Map(), START)
+    const { fixed = new Map(), isGiven, wantsKinds } = this.options
+    const start = changed(fixed, isGiven ? START.filter(([path]) => !fixed.has(path)) : START)
     let best = yield* this.improved(
       yield* this.repaired(this.options.fixed ? start : changed(start, [[pathOf('value', 'id'), text(`id-${ID}`)]])),
     )
@@ -99,7 +118,9 @@ export class Search {
     const { shape, outcome } = steady ?? best
     const unneeded = writesWithoutId(outcome) ? ['key'] : ['key', 'rows', 'responses']
     const shown = without(shape, steady === undefined ? [PROBE_HEADER, ...unneeded] : [PROBE_HEADER])
+    const others = steady !== undefined && wantsKinds ? yield* this.otherKinds(steady) : []
     return {
+      others: others.map(other => without(other.shape, [PROBE_HEADER])),
       shape: carriesId(shown) ? shown : changed(shown, START.slice(0, 1)),
       outcome,
       hasEffect: steady !== undefined,
@@ -113,6 +134,9 @@ export class Search {
     const outcome = yield { shape, patienceMs: this.patienceMs }
     for (const path of outcome.reads) this.wanted.add(path)
     for (const { path, type, options = [] } of outcome.demands) if (type || options.length > 0) this.settled.add(path)
+    for (const { path, field, options = [] } of [...outcome.ideas, ...(outcome.demands as readonly Idea[])])
+      for (const word of field?.is === 'constant' ? [field.value] : options)
+        if (typeof word === 'string') this.compared.set(path, (this.compared.get(path) ?? new Set<string>()).add(word))
     this.best ??= { shape, outcome }
     return { shape, outcome }
   }
@@ -163,6 +187,7 @@ export class Search {
     const written = String(leafValue(field, 1))
     if (masked(written) !== written) return false
     const before = this.options.fixed?.get(path)
+    if (this.options.isGiven && (before !== undefined || path.startsWith('value'))) return false
     if (this.options.fixed === undefined || !path.startsWith('value')) return path.split('\t').length < MAX_DEPTH
     return before !== undefined && isLeaf(field) && typeof leafValue(field, 1) === typeof leafValue(before, 1)
   }
@@ -247,7 +272,7 @@ export class Search {
     const isAsGood = (other: Tried): boolean =>
       this.rank(other) >= this.rank(best) && other.outcome.coverage.size >= best.outcome.coverage.size * 0.9
     let short = best
-    for (const path of this.spareFields(best)) {
+    for (const path of spareFields(best, this.wanted, this.options.fixed !== undefined)) {
       if (!short.shape.has(path) || !carriesId(without(short.shape, [path, PROBE_HEADER]))) continue
       const other = yield* this.attempt(without(short.shape, [path]))
       if (isAsGood(other)) short = other
@@ -268,7 +293,7 @@ export class Search {
           unread.map(([path]) => path),
         )
     const variants = [
-      changed(short.shape, this.plainTexts(short)),
+      changed(short.shape, this.options.isGiven ? [] : plainTexts(short)),
       short.shape,
       best.shape,
       ...(best.shape.has('responses') ? [without(own, ['responses'])] : []),
@@ -286,6 +311,37 @@ export class Search {
     return some
   }
 
+  /** Records with another word in a field that the service compares, if they work and reach other code or rows. */
+  private *otherKinds(main: Tried): Steps<readonly Tried[]> {
+    const kinds: Tried[] = []
+    const covered = new Set(main.outcome.coverage)
+    const isClean = (one: Tried): boolean => this.rank(one) >= WORKING_RANK && one.outcome.error === undefined
+    for (const [path, words] of this.compared) {
+      const present = main.shape.get(path)
+      if (present?.is !== 'constant' || !isOfRecord(path)) continue
+      // The set grows, since a chain of comparisons ends at the first one that holds.
+      for (const word of words) {
+        const change: Change = [path, constant(word)]
+        if (word === present.value || !this.mayChange(change) || kinds.length + 1 >= MAX_KINDS) continue
+        this.limit = this.experiments + EXPERIMENTS_FOR_KIND
+        const surroundings = [main.shape, without(main.shape, ['rows'])].slice(0, main.shape.has('rows') ? 2 : 1)
+        let other: Tried | undefined
+        for (const shape of surroundings) {
+          if (other !== undefined && isClean(other)) break
+          other = yield* this.repaired(changed(shape, [change]), [change])
+          const rows = other.outcome.missedRows.flat()
+          if (!isClean(other) && rows.length > 0) other = yield* this.repaired(changed(other.shape, rows), [change])
+        }
+        const isNew = [...other!.outcome.coverage].some(place => !covered.has(place))
+        const isOfKind = isSame(other!.shape.get(path), change[1])
+        if (!isClean(other!) || !isOfKind || !(isNew || outcomeShows(other!, change[1]))) continue
+        for (const place of other!.outcome.coverage) covered.add(place)
+        kinds.push(other!)
+      }
+    }
+    return kinds
+  }
+
   /** Two records, of which the second must not overwrite the first. Without a key of their own they share one. */
   private *repeated(shape: Shape): Steps<readonly [Tried | undefined, number]> {
     const fed = shape.has('key') ? shape : changed(shape, [['key', constant('k1')]])
@@ -296,34 +352,6 @@ export class Search {
     if (!this.works(second) || !this.works(earlier)) return [undefined, 0]
     const counts = [earlier, second].map(({ outcome }) => regularPlaces(this.options.topic, outcome).length)
     return [{ shape, outcome: second.outcome }, Math.min(...counts)]
-  }
-
-  /** Those that a record may do without. Identities stay: a service may drop duplicates by them. */
-  private spareFields(best: Tried): readonly Path[] {
-    const { shape } = best
-    const isNeeded = ([path, field]: Change): boolean =>
-      isLeaf(field) &&
-      (refersToRow(shape, field) || (this.wanted.has(path) && (isIdentity(path) || outcomeShows(best, field))))
-    const spare = [...shape].filter(([path, field]) => {
-      if (path === 'key' || (parentOf(path) === 'headers' && path !== PROBE_HEADER)) return !isNeeded([path, field])
-      if (isBelow(path, 'responses')) return !path.endsWith('\t0')
-      if (parentOf(path) === 'rows') return fieldsOf(shape, path).some(([, one]) => shape.get(one)!.is !== 'constant')
-      if (!isBelow(path, 'value') || this.options.fixed || field.is === 'absent' || path.endsWith('\t0')) return false
-      const isShown = this.wanted.has(path) && isLeaf(field) && shape.size < 16
-      return !isShown && ![...shape].some(one => (one[0] === path || isBelow(one[0], path)) && isNeeded(one))
-    })
-    return spare.slice(0, 60).map(([path]) => path)
-  }
-
-  /** Strings carry the id so that they are recognised. Those that name nothing can be the same in all records. */
-  private plainTexts({ shape }: Tried): readonly Change[] {
-    return [...shape].flatMap(([path, field]): readonly Change[] => {
-      const name = nameOf(path)
-      if (field.is !== 'text' || !/^[a-z-]+-\{id\}$/.test(field.template) || !/^(?:value|headers)\t/.test(path))
-        return []
-      if (isIdentity(path) || /name|title/i.test(name) || refersToRow(shape, field)) return []
-      return [[path, constant(field.template.slice(0, -ID.length - 1))]]
-    })
   }
 
   private works({ outcome }: Tried): boolean {
@@ -347,16 +375,10 @@ export class Search {
 const carriesId = (shape: Shape): boolean =>
   [...shape].some(([path, { is }]) => (is === 'id' || is === 'text') && !isBelow(path, 'rows'))
 
-const refersToRow = (shape: Shape, field: Field): boolean =>
-  field.is !== 'constant' && [...shape].some(([path, column]) => isBelow(path, 'rows') && isSame(column, field))
-
 const keyOf = (changes: Change | readonly Change[]): string => JSON.stringify(changes)
 
 const without = (shape: Shape, paths: readonly Path[]): Shape =>
   new Map([...shape].filter(([path]) => !paths.some(gone => path === gone || isBelow(path, gone))))
-
-const outcomeShows = ({ outcome: { sideEffects, id } }: Tried, field: Field): boolean =>
-  sideEffects.some(({ text: shown }) => shown.includes(String(leafValue(field, id))))
 
 /** One for each field, with all that is said of it. */
 function merged(demands: readonly Demand[]): readonly Demand[] {

@@ -1,5 +1,6 @@
 /** Adds to a learned service what surrounds it: the programs that reply to it, and the requests that it takes. */
-import type { Run } from '../draft.ts'
+import { NO_INPUT } from '../given/given-input.ts'
+import type { Learning } from '../learn.ts'
 import { type LearnedService, learnService } from '../learn-service.ts'
 import { workingTopics } from '../progress.ts'
 import { type FoundService, ownFiles, textOf } from '../survey.ts'
@@ -13,8 +14,7 @@ export const takesRequests = (service: FoundService): boolean => HAS_ROUTE.test(
 export async function withResponders(
   known: LearnedService,
   programs: readonly FoundService[],
-  run: Run,
-  tries: (service: FoundService) => (because: string) => void,
+  learningOf: (name: string) => Learning,
 ): Promise<LearnedService> {
   const { service, draft, hasSideEffects, obstacle } = known
   if (obstacle !== undefined) return known
@@ -22,11 +22,11 @@ export async function withResponders(
   // The request alone may have been taken for the side effect of a record.
   const isDone = hasSideEffects && !known.observed!.isStuck && draft.feeds.every(({ fields }) => !('checked' in fields))
   for (const program of isDone ? [] : findResponders(known, programs)) {
-    const learned = await learnService(program, run, tries(program))
+    const learned = await learnService(program, { ...learningOf(program.name), given: NO_INPUT, keeps() {} })
     if (learned.obstacle === undefined && learned.observed!.topics.groups.size > 0) responders.push(learned)
   }
   if (responders.length === 0) return known
-  const beside = await learnService(service, run, tries(service), [respondersLearner(known, responders)])
+  const beside = await learnService(service, learningOf(service.name), [respondersLearner(known, responders)])
   const count = ({ observed }: LearnedService): number => workingTopics(observed!).length
   return !hasSideEffects || (beside.hasSideEffects && count(beside) >= count(known)) ? beside : known
 }

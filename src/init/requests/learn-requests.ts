@@ -60,6 +60,7 @@ export async function learnRequests(known: LearnedService, learning: RequestLear
   return {
     ...known,
     draft: tried.draft,
+    plain: known.plain && { ...tried.draft, feeds: known.plain.feeds },
     observed: tried.observed,
     obstacle: undefined,
     hasSideEffects: true,

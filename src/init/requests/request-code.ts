@@ -38,7 +38,7 @@ function requestCode({ route, shape, rows, times }: FoundRoute, idHeaders: reado
     ['key', template.includes(ID) ? text(template) : constant(template)],
     ...idHeaders.map(name => [pathOf('headers', name), text(`request-${ID}`)] as const),
   ])
-  const { key: path, value, ...others } = new FeedCode(sent).fields(rows)
+  const { key: path, value, ...others } = new FeedCode(sent).fields([rows])
   const counts = [...(times ?? [])].map(([place, count]) => `${quoted(place)}: ${count}`)
   const fields = {
     ...(route.method !== 'POST' && { method: quoted(route.method) }),

@@ -4,7 +4,7 @@ import type { Sample } from './read-samples.ts'
 
 /** What a shared field has in place of the id. They are as long as ids, so that it keeps its format, but are none. */
 export const SHARED_NUMBERS = [9_000_000, 9_000_001, 9_000_002] as const
-const AMOUNT_VALUES = 7
+export const AMOUNT_VALUES = 7
 const UUID = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/i
 /** An ObjectId, a ULID, a hash and the like, whose length a service may check. */
 const FIXED_TOKEN = /(?=[a-z]*\d)(?=\d*[a-z])[a-z\d]{12,}/i

@@ -1,4 +1,6 @@
 /** What `trial init` learns about this machine, and about a service with a `command`. */
+import type { FinishedRun } from '../../../../workloads/contract.ts'
+import type { RequestedTopics } from '../../traffic/requested-topics.ts'
 import type { RefusedConnection } from '../../../base/sweep.ts'
 
 /** What this machine can do for real processes. */
@@ -30,6 +32,12 @@ export interface CommandSurvey {
   readonly refused?: readonly RefusedConnection[]
   /** About refused connections and unused databases. */
   readonly warnings?: readonly string[]
-  /** No process was started: the reason says what is wrong with the definition or the machine. */
-  readonly isRejected?: boolean
+  /** The records that it seems to have rejected. */
+  readonly rejectedIds?: ReadonlySet<number>
+  /** It has left records without a commit, as behind one that it retries or that ends it. */
+  readonly isBlocked?: boolean
+  /** Undefined: no process was started. */
+  readonly run?:
+    | (Pick<FinishedRun, 'history' | 'outside' | 'isDrained'> & { readonly topics: RequestedTopics })
+    | undefined
 }

@@ -5,12 +5,13 @@ import { knowsCallers } from '../../runtime/process/network/fixed-ports.ts'
 import type { ServiceOptions } from '../../definition/definition.ts'
 import { isOwnTopic } from '../../definition/sinks.ts'
 import { serviceIn } from '../../workload/define-service.ts'
+import { EXPERIMENT_STATE } from '../../workload/experiment-state.ts'
 import { guessedFeeds } from './learned-feeds.ts'
 import { failuresOf } from './run-findings.ts'
 import type { CommandSurvey, NetworkAbilities } from './command-survey.ts'
 import { runSweep } from './run-sweep.ts'
 import type { SweepOptions } from './sweep-options.ts'
-import { rejectedFeeds } from './survey-rejections.ts'
+import { rejectedFeeds, rejectedRecords } from './survey-rejections.ts'
 import { TRACES } from '../../traces.ts'
 
 export const networkAbilities = async (): Promise<NetworkAbilities> => ({
@@ -57,5 +58,8 @@ export async function surveyCommand(
     output: run?.output ?? [],
     refused: sweep.network!.refused,
     warnings,
+    rejectedIds: new Set(run && rejectedRecords(run.checkedRecords, TRACES.in(run.outside))),
+    isBlocked: verdict !== 'valid' && run !== undefined && EXPERIMENT_STATE.in(run.outside).uncommitted.size > 0,
+    run: run && { history: run.result.history, outside: run.outside, isDrained: true, topics: run.topics },
   }
 }

@@ -28,17 +28,24 @@ function failureIn(traces: readonly Trace[]): string | undefined {
   return deadLetter?.place ?? (failures.includes(undefined) ? undefined : failures[0])
 }
 
+type FedRecords = readonly { readonly id: number; readonly topic: string }[]
+
+const isForFailures = (feed: string): boolean => isNamedDeadLetterTopic(feed) || RETRIES.test(`topic ${feed}`)
+
+/** @returns their ids */
+export const rejectedRecords = (records: FedRecords, traces: readonly Trace[]): readonly number[] =>
+  records.flatMap(({ id, topic }) =>
+    isForFailures(topic) || failureIn(traces.filter(({ text }) => idsIn(text).has(id))) === undefined ? [] : id,
+  )
+
 /**
  * Most records count as all: the first of equal records may get past a unique key.
  * @returns by feed, where one of its records has ended
  */
-export function rejectedFeeds(
-  records: readonly { readonly id: number; readonly topic: string }[],
-  traces: readonly Trace[],
-): ReadonlyMap<string, string> {
+export function rejectedFeeds(records: FedRecords, traces: readonly Trace[]): ReadonlyMap<string, string> {
   const rejected = new Map<string, string>()
   for (const feed of new Set(records.map(({ topic }) => topic))) {
-    if (isNamedDeadLetterTopic(feed) || RETRIES.test(`topic ${feed}`)) continue
+    if (isForFailures(feed)) continue
     const own = records
       .filter(({ topic }) => topic === feed)
       .map(({ id }) => traces.filter(({ text }) => idsIn(text).has(id)))

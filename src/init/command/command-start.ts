@@ -1,0 +1,212 @@
+/** The first draft for a real process, from its files, and the corrections by which it gets to read its topics. */
+import { installedPostgres } from '../../service/databases/postgres/real/installation.ts'
+import type { PortProtocol } from '../../service/definition/definition.ts'
+import type { CommandSurvey, NetworkAbilities } from '../../service/injection/live/command-survey.ts'
+import { OTHER_PROTOCOLS } from '../../service/runtime/routes.ts'
+import { quoted } from '../config-text.ts'
+import type { Draft, Learner, Observed, Proposal } from '../draft.ts'
+import { guessedValue } from '../learners/variable-values.ts'
+import { wordsOf, workingTopics } from '../progress.ts'
+import { isForFailures } from '../records/outcome.ts'
+import type { FoundCommand } from './found-command.ts'
+import { codeOf } from './source-text.ts'
+import { subscribedTopics } from './subscribed-topics.ts'
+import { type FixedAddress, isLoopback, type Surroundings, surroundingsOf } from './surroundings.ts'
+import { type TableSource, tableSourcesOf } from './table-sources.ts'
+
+const MAX_FEEDS = 4
+export const MISSING_TABLE =
+  /(?:relation|table|type|column) .{1,80} (?:does not|doesn't) exist|UndefinedTable|missing table|^(?:the )?migration\b/im
+
+const CONSUMING = String.raw`((?:(?:run|start)[-_])?(?:consumer?|worker|listen(?:er)?|subscriber?))`
+/** Of argparse. */
+const DECLARED_SUBCOMMAND = new RegExp(String.raw`add_parser\(\s*["']${CONSUMING}["']`)
+/** In a list of choices, or at the start of an indented line. */
+const LISTED_SUBCOMMAND = new RegExp(String.raw`(?:[{,|<[']|^[ \t]+)${CONSUMING}(?=[,|}>\]']| {2}|\t|$)`, 'm')
+
+export interface Machine extends NetworkAbilities {
+  /** For `postgres: { server }`. Undefined: PGlite. */
+  readonly postgres?: string | undefined
+}
+
+export const machineWith = (network: NetworkAbilities): Machine => ({ ...network, postgres: installedPostgres() })
+
+export class CommandStart implements Learner {
+  readonly found: FoundCommand
+  readonly surroundings: Surroundings
+  /** A command that seems to create its tables, and that must not be tried without isolation. */
+  readonly untriedMigration: readonly string[] | undefined
+  private readonly machine: Machine
+  private readonly sources: readonly TableSource[]
+  private source = 0
+  private subcommand: string | undefined
+  /** Each is proposed once: another learner may take it out. */
+  private readonly known = new Set<string>()
+  private readonly guessed = new Set<string>()
+
+  constructor(found: FoundCommand, machine: Machine) {
+    this.found = found
+    this.machine = machine
+    this.surroundings = surroundingsOf(found)
+    const { properties, databases } = this.surroundings
+    const sql = databases.find(one => one === 'postgres' || one === 'mysql')
+    const tables = sql === undefined ? [] : tableSourcesOf(found, properties, sql)
+    // A migration tool has settings of its own, which may name the user's database.
+    this.sources = tables.filter(({ before }) => machine.canIsolate || before === undefined)
+    this.untriedMigration = tables.find(one => !this.sources.includes(one))?.before
+    const { project, main, language, typedIn } = found
+    const mayLack = language === 'python' && typedIn === undefined
+    this.subcommand = mayLack ? DECLARED_SUBCOMMAND.exec(codeOf(project, main))?.[1] : undefined
+  }
+
+  get tables(): TableSource | undefined {
+    return this.sources[this.source]
+  }
+
+  /** An address in its code for which a trial cannot stand in. */
+  get foreignAddress(): FixedAddress | undefined {
+    if (this.machine.canIsolate) return undefined
+    const { fixed } = this.surroundings
+    return fixed.find(
+      ({ host, system }) => !isLoopback(host) && !fixed.some(one => one.system === system && isLoopback(one.host)),
+    )
+  }
+
+  /** What the files alone tell. Its feeds have no records yet. */
+  first(): Draft {
+    const { name, folder, typedIn = folder } = this.found
+    const { env, fixed, properties, databases, written } = this.surroundings
+    const stores = databases.filter(one => one !== 'postgres')
+    const { postgres: server } = this.machine
+    const draft: Draft = {
+      name,
+      entry: '',
+      args: [],
+      preload: [],
+      cwd: typedIn,
+      env,
+      ports: Object.fromEntries(fixed.map(({ port, system }) => [port, system])),
+      feeds: [],
+      writes: [],
+      ...(databases.includes('postgres') && {
+        postgres: {
+          migrations: [],
+          extensions: [],
+          ...(server !== undefined && { fields: { server: quoted(server) } }),
+        },
+      }),
+      stores: Object.fromEntries(stores.map(store => [store, { migrations: [], fields: {} }])),
+      fields: {},
+      prelude: [],
+      written,
+    }
+    return this.prepare(withTopics(this.withTables(draft), subscribedTopics(this.found, properties, env)))
+  }
+
+  prepare(draft: Draft): Draft {
+    const isAlone = Object.keys(draft.ports).length > 0 && !this.machine.canSharePorts
+    return isAlone ? { ...draft, fields: { ...draft.fields, instances: '1' } } : draft
+  }
+
+  propose(draft: Draft, observed: Observed): Proposal | undefined {
+    const survey = observed.process!
+    const words = wordsOf(observed)
+    const ofTopics = this.topics(draft, observed)
+    if (ofTopics !== undefined) return ofTopics
+    // A service that works may log an error about a table that it can do without.
+    if (MISSING_TABLE.test(words) && survey.verdict !== 'valid' && this.source + 1 < this.sources.length) {
+      const earlier = this.tables?.env ?? {}
+      const env = Object.fromEntries(Object.entries(draft.env).filter(([name]) => !(name in earlier)))
+      this.source++
+      const next = this.withTables({ ...draft, env: { ...this.surroundings.env, ...env } })
+      return { draft: next, because: `with tables from ${this.tables!.from}` }
+    }
+    if (observed.refusal !== undefined) return undefined
+    const opened = this.portsFor(draft, survey)
+    if (Object.keys(opened).length > 0) return withPorts(draft, opened)
+    const hasStarted = observed.topics.reads.size > 0 || workingTopics(observed).length > 0
+    return hasStarted ? undefined : this.starting(draft, words)
+  }
+
+  private topics(draft: Draft, { process, topics }: Observed): Proposal | undefined {
+    const { reads } = process!
+    const listed = [...draft.feeds.map(({ topic }) => topic), ...draft.writes, ...this.known]
+    const feeds = draft.feeds.filter(({ topic }) => topics.reads.has(topic))
+    const added = reads.filter(topic => !listed.includes(topic))
+    for (const topic of reads) this.known.add(topic)
+    if (reads.length === 0 || (added.length === 0 && feeds.length === draft.feeds.length)) return undefined
+    return { draft: withTopics({ ...draft, feeds }, added), because: `with topic ${reads.join(', ')}` }
+  }
+
+  private starting(draft: Draft, words: string): Proposal | undefined {
+    const subcommand = /\b(?:usage|commands):/i.test(words) ? LISTED_SUBCOMMAND.exec(words)?.[1] : undefined
+    if (subcommand !== undefined && this.subcommand === undefined) {
+      this.subcommand = subcommand
+      return { draft: { ...draft, command: this.command() }, because: `with the subcommand ${subcommand}` }
+    }
+    const fallbacks = this.surroundings.fallbacks.filter(
+      ({ host, port }) => isLoopback(host) && words.includes(String(port)) && draft.ports[port] === undefined,
+    )
+    if (fallbacks.length > 0) return withPorts(draft, Object.fromEntries(fallbacks.map(one => [one.port, one.system])))
+    const unset = this.surroundings.unset.filter(name => !(name in draft.env) && !this.guessed.has(name))
+    if (unset.length === 0 || /No module named|Cannot find module/.test(words)) return undefined
+    const asked = unset.filter(name => words.toUpperCase().includes(name))
+    const names = asked.length > 0 ? asked : unset
+    for (const name of names) this.guessed.add(name)
+    const env = { ...draft.env, ...Object.fromEntries(names.map(name => [name, guessedValue(name)])) }
+    return { draft: { ...draft, env }, because: `with ${names.join(', ')}`, isGuess: asked.length === 0 }
+  }
+
+  /** Nothing shows what a process expects at a closed port of `localhost`. Most often it is another service. */
+  private portsFor(draft: Draft, { refused = [] }: CommandSurvey): Draft['ports'] {
+    const offered: readonly string[] = ['http', 'kafka', ...this.surroundings.databases]
+    const entries = refused.flatMap(({ host, port, protocol }) => {
+      if (host !== 'localhost' || port === undefined || draft.ports[port] !== undefined) return []
+      const expected = protocol ?? OTHER_PROTOCOLS.get(port) ?? 'http'
+      return offered.includes(expected) ? [[port, expected as PortProtocol] as const] : []
+    })
+    return Object.fromEntries(entries)
+  }
+
+  private command(): readonly string[] {
+    const { before } = this.tables ?? {}
+    const { command, typedIn } = this.found
+    // After `;` the service starts also if another instance has migrated at the same time.
+    const first = before === undefined ? [] : ['sh', '-c', `${before.join(' ')}; exec "$@"`, 'sh']
+    const isTyped = (flag: string): boolean =>
+      typedIn !== undefined && command.some(word => word.split('=')[0] === flag.split('=')[0])
+    const flags = this.surroundings.flags.filter(flag => !isTyped(flag))
+    return [...first, ...command, ...(this.subcommand === undefined ? [] : [this.subcommand]), ...flags]
+  }
+
+  private withTables(draft: Draft): Draft {
+    const { migrations = [], env } = this.tables ?? {}
+    const { postgres, stores } = draft
+    return {
+      ...draft,
+      command: this.command(),
+      env: { ...draft.env, ...env },
+      ...(postgres && { postgres: { ...postgres, migrations } }),
+      ...(stores?.mysql && { stores: { ...stores, mysql: { ...stores.mysql, migrations } } }),
+    }
+  }
+}
+
+const withPorts = (draft: Draft, ports: Draft['ports']): Proposal => ({
+  draft: { ...draft, ports: { ...draft.ports, ...ports } },
+  because: `with port ${Object.keys(ports).join(', ')}`,
+})
+
+/** Topics for retries and dead letters get their records from the service. */
+function withTopics(draft: Draft, reads: readonly string[]): Draft {
+  const regular = reads.filter(topic => !isForFailures(topic))
+  const fed = (regular.length + draft.feeds.length > 0 ? regular : reads).slice(
+    0,
+    Math.max(0, MAX_FEEDS - draft.feeds.length),
+  )
+  return {
+    ...draft,
+    feeds: [...draft.feeds, ...fed.map(topic => ({ topic, fields: {} }))],
+    writes: [...new Set([...draft.writes, ...reads.filter(topic => !fed.includes(topic))])],
+  }
+}

@@ -1,0 +1,75 @@
+/** What the user has given to `trial init`: sample records, and requests. */
+import { readSampleFile, parseSamples, readSamples, type Sample } from '../../service/feeds/samples/read-samples.ts'
+import { TrialError } from '../../base/trial-error.ts'
+import type { RecordPlan } from '../records/record-plan.ts'
+import { openApiRoutes } from './openapi.ts'
+import { samplePlans } from './sample-plans.ts'
+
+export interface GivenRecords {
+  /** Undefined: neither the flag nor the file names it, so it is tried on each topic that the service reads. */
+  readonly topic: string | undefined
+  /** The likeliest first. */
+  readonly plans: readonly RecordPlan[]
+}
+
+export interface GivenRoute {
+  readonly method: string
+  /** With `{id}` where it carries the id. */
+  readonly path: string
+  /** The likeliest first. */
+  readonly plans: readonly RecordPlan[]
+}
+
+export interface GivenInput {
+  readonly records: readonly GivenRecords[]
+  readonly routes: readonly GivenRoute[]
+}
+
+export const NO_INPUT: GivenInput = { records: [], routes: [] }
+
+/** Gives the path of a file within the project. */
+type InProject = (file: string) => string
+
+/** @param word `[TOPIC=]FILE`. @throws TrialError('input') */
+export function givenRecords(word: string, inProject: InProject): readonly GivenRecords[] {
+  const [, named, file = word] = /^([\w.-]+)=(.+)$/s.exec(word) ?? []
+  const samples = readSamples(file)
+  const topics = [...new Set(samples.map(({ topic }) => topic))]
+  const plansOf = (own: readonly Sample[]) => samplePlans(own, inProject(file))
+  if (topics.length === 1) return [{ topic: named ?? topics[0], plans: plansOf(samples) }]
+  if (topics.includes(undefined) || (named !== undefined && !topics.includes(named)))
+    throw new TrialError(
+      'input',
+      `'${file}' has samples of several topics, and ${topics.includes(undefined) ? 'some name' : `none names ${named}`}` +
+        (topics.includes(undefined) ? ' no topic' : ''),
+      'give each topic a file of its own: --record TOPIC=FILE',
+    )
+  return (named === undefined ? topics : [named]).map(topic => ({
+    topic,
+    plans: plansOf(samples.filter(sample => sample.topic === topic)),
+  }))
+}
+
+/** @param word `[[METHOD ]PATH=]FILE`. @throws TrialError('input' | 'usage') */
+export function givenRoutes(word: string, inProject: InProject): readonly GivenRoute[] {
+  const [, method = 'POST', path, file = word] = /^(?:([A-Za-z]+) +)?(\/.*)=([^=]+)$/s.exec(word) ?? []
+  const named = path && `${method.toUpperCase()} ${path}`
+  const text = readSampleFile(file)
+  const described = openApiRoutes(text, file)
+  if (described !== undefined) {
+    const plain = (route: string): string => route.replace(/\{[^}]*\}/g, '{id}')
+    const routes = described.filter(one => !named || plain(named) === `${one.method} ${one.template}`)
+    if (routes.length > 0) return routes
+    const what = `'${file}' describes no ${named ?? 'POST, PUT or PATCH'} with a body of JSON`
+    throw new TrialError('input', what, "give a sample of the body: --request 'POST /orders=order.json'")
+  }
+  const samples = parseSamples(text, file)
+  if (!named && samples.some(({ route }) => route === undefined))
+    throw new TrialError('usage', `'${file}' does not say where to send it`, `--request 'POST /orders=${file}'`)
+  return [...new Set(samples.map(({ route }) => named ?? route!))].map(route => {
+    const own = samples.filter(sample => (named ?? sample.route) === route)
+    const space = route.indexOf(' ')
+    const plans = samplePlans(own, inProject(file), samples.length)
+    return { method: route.slice(0, space), path: route.slice(space + 1).replace(/\{[^}]*\}/g, '{id}'), plans }
+  })
+}

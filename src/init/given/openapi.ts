@@ -1,0 +1,150 @@
+/** Makes requests from the operations of an OpenAPI or Swagger file, by their examples or else by their schemas. */
+import { parseDocument } from 'yaml'
+import { TrialError } from '../../base/trial-error.ts'
+import { FIRST_ID } from '../../service/traces.ts'
+import type { Foreign } from '../records/complaints.ts'
+import { isIdentity, meeting } from '../records/demands.ts'
+import type { Hints } from '../records/hints.ts'
+import {
+  type Change,
+  changed,
+  constant,
+  ID,
+  isLeaf,
+  leafValue,
+  OBJECT,
+  type Path,
+  pathOf,
+  type Shape,
+  text,
+} from '../records/shape.ts'
+import type { GivenRoute } from './given-input.ts'
+import { idChoices, shapeOfSample } from './sample-plans.ts'
+
+const METHODS = ['post', 'put', 'patch']
+const MAX_DEPTH = 12
+const NO_HINTS: Hints = () => ({ type: undefined, samples: [] })
+
+interface DescribedRoute extends GivenRoute {
+  /** Its path as the file has it, with `{id}` for each parameter. */
+  readonly template: string
+}
+
+/**
+ * Those without parameters in their paths come first, since they need no rows.
+ * @returns undefined for a file of another kind
+ * @throws TrialError('input')
+ */
+export function openApiRoutes(source: string, name: string): readonly DescribedRoute[] | undefined {
+  const parsed = parseDocument(source)
+  if (!parsed.has('openapi') && !parsed.has('swagger')) return undefined
+  const [error] = parsed.errors
+  if (error !== undefined)
+    throw new TrialError('input', `line ${error.linePos?.[0].line} of '${name}' is not YAML`, 'correct the file')
+  const api = new OpenApi(parsed.toJS(), name)
+  return api.routes().toSorted((a, b) => Number(a.path.includes(ID)) - Number(b.path.includes(ID)))
+}
+
+class OpenApi {
+  private readonly document: Foreign
+  private readonly name: string
+
+  constructor(document: Foreign, name: string) {
+    this.document = document
+    this.name = name
+  }
+
+  routes(): readonly DescribedRoute[] {
+    const { paths, servers, basePath } = this.document
+    const base = String(basePath ?? servers?.[0]?.url ?? '').replace(/^[^/]*\/\/[^/]*|\/$/g, '')
+    return Object.entries<Foreign>(paths ?? {}).flatMap(([path, given]) => {
+      const item = this.resolved(given)
+      return METHODS.flatMap(method => {
+        if (!item[method]) return []
+        const parameters = [item.parameters, item[method].parameters].flatMap(all => all ?? []).map(this.resolved)
+        const shapes = this.bodiesOf(item[method], parameters)
+        const headers = parameters.filter(one => one.in === 'header' && one.required === true)
+        const changes = headers.flatMap(one => this.fieldsOf(one.schema ?? one, pathOf('headers', one.name), 0))
+        const plans = shapes.map(shape => ({ from: this.name, kinds: [{ shape: changed(shape, changes), rows: [] }] }))
+        const [template, target] = [path.replace(/\{[^}]*\}/g, ID), this.target(path, parameters)]
+        const prefix = base.startsWith('/') && !base.includes('{') ? base : ''
+        return plans.length === 0 ? [] : { method: method.toUpperCase(), path: prefix + target, template, plans }
+      })
+    })
+  }
+
+  /** The path with a value for each of its parameters, and for those of the query that are required. */
+  private target(path: string, parameters: readonly Foreign[]): string {
+    const valueOf = (name: string): string => {
+      const one = parameters.find(parameter => parameter.name === name) ?? {}
+      const [, field = text(ID)] = this.fieldsOf(one.schema ?? one, pathOf('value', name), 0)[0] ?? []
+      return field.is === 'text' ? field.template : field.is === 'id' ? ID : String(leafValue(field, FIRST_ID))
+    }
+    const query = parameters.filter(one => one.in === 'query' && one.required === true)
+    const pairs = query.map(({ name }) => `${name}=${valueOf(name)}`).join('&')
+    return path.replace(/\{([^}]*)\}/g, (_, name: string) => valueOf(name)) + (pairs && `?${pairs}`)
+  }
+
+  /** The likeliest first. */
+  private bodiesOf(operation: Foreign, parameters: readonly Foreign[]): readonly Shape[] {
+    const content = Object.entries<Foreign>(this.resolved(operation.requestBody).content ?? {})
+    const media = content.find(([type]) => /json|\*\/\*/.test(type))?.[1] ?? parameters.find(one => one.in === 'body')
+    if (!media) return []
+    const schema = this.resolved(media.schema)
+    const value = media.example ?? this.resolved(Object.values(media.examples ?? {})[0]).value ?? schema.example
+    const sample = { headers: {}, value }
+    const ofExample = value === undefined ? [] : idChoices([sample]).map(ids => shapeOfSample(sample, ids))
+    const ofSchema = media.schema === undefined ? [] : [changed(new Map(), this.fieldsOf(schema, 'value', 0))]
+    return [...ofExample.slice(0, 1), ...ofSchema, ...ofExample.slice(1)]
+  }
+
+  private fieldsOf(given: Foreign, path: Path, depth: number): readonly Change[] {
+    if (depth > MAX_DEPTH) return []
+    const schema = this.resolved(given)
+    const inner = (one: Foreign, at = path): readonly Change[] => this.fieldsOf(one, at, depth + 1)
+    const choice = (schema.oneOf ?? schema.anyOf)?.find((one: Foreign) => one?.type !== 'null')
+    const parts = [...(schema.allOf ?? []), ...(choice ? [choice] : [])].flatMap(one => inner(one))
+    const type = [schema.type].flat().find(one => one !== 'null')
+    if (type === 'object' || schema.properties !== undefined) {
+      // A type that contains itself ends with its required fields.
+      const isSent = (name: string, one: Foreign): boolean =>
+        this.resolved(one).readOnly !== true && (depth < MAX_DEPTH / 4 || schema.required?.includes(name) === true)
+      const own = Object.entries<Foreign>(schema.properties ?? {}).filter(([name, one]) => isSent(name, one))
+      return [[path, OBJECT], ...parts, ...own.flatMap(([name, one]) => inner(one, pathOf(path, name)))]
+    }
+    if (parts.length > 0) return parts
+    if (type === 'array') return [[path, { is: 'list' }], ...inner(schema.items, pathOf(path, 0))]
+    const example = schema.example ?? schema.examples?.[0] ?? schema.default
+    if (/string|number|boolean/.test(typeof example) && !isIdentity(path)) return [[path, constant(example)]]
+    const demand = {
+      path,
+      options: schema.enum ?? (schema.const === undefined ? undefined : [schema.const]),
+      min: schema.minimum ?? schema.minLength,
+      max: schema.maximum ?? schema.maxLength,
+      pattern: patternOf(schema.pattern),
+    }
+    const format = schema.format === 'date' ? 'day' : schema.format
+    const [field] = meeting({ ...demand, type: type === 'string' ? (format ?? type) : type }, undefined, NO_HINTS)
+    return field !== undefined && isLeaf(field) ? [[path, field]] : []
+  }
+
+  /** A reference to another file, or to nothing, stands for a schema that says nothing. */
+  private readonly resolved = (given: Foreign): Foreign => {
+    let found = given
+    for (let steps = 0; typeof found?.$ref === 'string' && steps < MAX_DEPTH; steps++) {
+      const [file, ...names] = (found.$ref as string).split('/')
+      const keys = names.map(name => name.replaceAll('~1', '/').replaceAll('~0', '~'))
+      found = file === '#' ? keys.reduce((part, key) => part?.[key], this.document) : undefined
+    }
+    return found ?? {}
+  }
+}
+
+function patternOf(source: string | undefined): RegExp | undefined {
+  try {
+    return source === undefined ? undefined : new RegExp(source)
+  } catch {
+    // It is in the syntax of another language.
+    return undefined
+  }
+}

@@ -1,0 +1,122 @@
+/** Proposes which fields of the user's samples get the id. Tries decide among the proposals. */
+import type { Sample } from '../../service/feeds/samples/read-samples.ts'
+import { fieldsOfSample, mapFields, type SampleParts, withId } from '../../service/feeds/samples/sample-fields.ts'
+import { looksLikeId } from '../../service/feeds/samples/sampled-input.ts'
+import { isAmount, isIdentity } from '../records/demands.ts'
+import type { RecordPlan } from '../records/record-plan.ts'
+import {
+  type Constant,
+  constant,
+  type Field,
+  ID,
+  OBJECT,
+  type Path,
+  pathOf,
+  type Shape,
+  text,
+} from '../records/shape.ts'
+
+/** A try must show each of them. */
+const MAX_SAMPLES = 12
+const MAX_CHOICES = 8
+/** A field with more values names no kind of event. */
+const MAX_KINDS = 8
+/** An id that no sample is likely to hold. */
+const MARKER = 1_987_654
+const UUID = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i
+
+interface SampleField {
+  readonly path: Path
+  readonly value: string | number | bigint
+  readonly isInList: boolean
+}
+
+function fieldsIn(sample: SampleParts): readonly SampleField[] {
+  const fields: SampleField[] = []
+  mapFields(sample, (value, names) =>
+    fields.push({ path: pathOf(...names), value, isInList: names.some(name => /^\d+$/.test(name)) }),
+  )
+  return fields
+}
+
+/**
+ * @param file relative to the project
+ * @param count of all samples that the definition would take from the file
+ * @returns the likeliest first
+ */
+export function samplePlans(all: readonly Sample[], file: string, count = all.length): readonly RecordPlan[] {
+  const samples = representatives(all)
+  const fields = samples.flatMap(fieldsIn)
+  const plans = idChoices(samples).map((ids): RecordPlan => {
+    const kinds = samples.map(sample => ({ shape: shapeOfSample(sample, ids), rows: [], sample: sample.number }))
+    const amounts = fields.filter(({ path, value }) => !ids.has(path) && isAmount(path) && Number(value) >= 2)
+    return { from: file, kinds, amounts: [...new Set(amounts.map(({ path }) => path))], samples: { file, count } }
+  })
+  // The first try varies the amounts, which saves a start of the service. They may have to fit each other, though.
+  const plain = plans.map(plan => ({ ...plan, amounts: [] }))
+  return plans[0]!.amounts!.length > 0 ? [plans[0]!, ...plain] : plain
+}
+
+/** Of many samples, those that have a field or a kind of event which no earlier one has. */
+function representatives(samples: readonly Sample[]): readonly Sample[] {
+  if (samples.length <= MAX_SAMPLES) return samples
+  const all = samples.map(sample => [...fieldsOfSample(sample)])
+  const values = new Map<string, Set<unknown>>()
+  for (const [name, value] of all.flat()) values.set(name, (values.get(name) ?? new Set()).add(value))
+  const seen = new Set<string>()
+  const isNew = (_: Sample, at: number): boolean => {
+    const before = seen.size
+    for (const [name, value] of all[at]!) {
+      const isKind = typeof value === 'string' && values.get(name)!.size <= MAX_KINDS
+      seen.add(`${name.replace(/\.\d+\b/g, '')} ${isKind ? value : ''}`)
+    }
+    return at === 0 || seen.size > before
+  }
+  return samples.filter(isNew).slice(0, MAX_SAMPLES)
+}
+
+/** All fields that name something; then each of them alone, as the others may refer to rows; then other fields. */
+export function idChoices(samples: readonly SampleParts[]): readonly ReadonlySet<Path>[] {
+  const fields = samples.flatMap(fieldsIn)
+  const pathsOf = (some: readonly SampleField[]): readonly Path[] => [...new Set(some.map(({ path }) => path))]
+  const ofValue = fields.filter(({ path }) => path.startsWith('value'))
+  const names = ({ path, value }: SampleField): boolean => isIdentity(path) || UUID.test(String(value))
+  // The items of a list must stay different from each other.
+  const identities = pathsOf(ofValue.filter(field => names(field) && !field.isInList))
+  const others = pathsOf(ofValue.filter(({ path }) => !identities.includes(path) && !isAmount(path)))
+  // A key or header that repeats a field of the value follows that field.
+  const isCopy = (field: SampleField, paths: readonly Path[]): boolean =>
+    ofValue.some(({ path, value }) => paths.includes(path) && String(value) === String(field.value))
+  const envelope = fields.filter(field => !ofValue.includes(field))
+  const ownIds = envelope.filter(field => !isCopy(field, pathsOf(ofValue)) && names(field))
+  const completed = (paths: readonly Path[]): ReadonlySet<Path> =>
+    new Set([
+      ...paths,
+      ...pathsOf(envelope.filter(field => isCopy(field, paths))),
+      ...pathsOf(ownIds),
+      ...pathsOf(fields.filter(({ value }) => looksLikeId(value))),
+    ])
+  const choices = [identities, ...[...identities, ...others, ...pathsOf(ofValue)].map(path => [path])]
+    .filter(paths => paths.length > 0)
+    .map(completed)
+  const distinct = [...new Map(choices.map(ids => [[...ids].sort().join('\n'), ids])).values()]
+  return distinct.length === 0 ? [completed([])] : distinct.slice(0, MAX_CHOICES)
+}
+
+/** What the records from a sample look like. */
+export function shapeOfSample(sample: SampleParts, ids: ReadonlySet<Path>): Shape {
+  const uuids: string[] = []
+  const parts = mapFields(sample, (field, names) => (ids.has(pathOf(...names)) ? withId(field, MARKER, uuids) : field))
+  const shape = new Map<Path, Field>()
+  const add = (path: Path, data: unknown): void => {
+    if (data === undefined) return
+    if (typeof data === 'object' && data !== null) {
+      shape.set(path, Array.isArray(data) ? { is: 'list' } : OBJECT)
+      for (const [name, inner] of Object.entries(data)) add(pathOf(path, name), inner)
+    } else if (!ids.has(path) || data === null || typeof data === 'boolean')
+      shape.set(path, constant(typeof data === 'bigint' ? Number(data) : (data as Constant)))
+    else shape.set(path, typeof data === 'string' ? text(data.replace(String(MARKER), ID)) : { is: 'id' })
+  }
+  for (const [root, data] of Object.entries(parts)) add(root, data)
+  return shape
+}

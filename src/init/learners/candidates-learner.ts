@@ -1,0 +1,171 @@
+/**
+ * Chooses the records of each topic among candidates: the user's samples first, then guesses. The likeliest is tried
+ * alone, and if it has no side effects, all others are fed to one run.
+ */
+import type { Draft, DraftFeed, Learner, Observed, Proposal, Run } from '../draft.ts'
+import type { GivenRecords } from '../given/given-input.ts'
+import { hasSideEffects, isReading, named, wordsOf, workingTopics } from '../progress.ts'
+import { feedOf, type RecordPlan, recordsOfKind, withPlans } from '../records/record-plan.ts'
+import { missingNames } from './tables-learner.ts'
+
+/** The guesses from the schemas and the source of a project. */
+export interface RecordGuesses {
+  /** The likeliest first. */
+  plansFor(topic: string): readonly RecordPlan[]
+  /** @param output what the service printed when it got these records */
+  correct(plan: RecordPlan, output: string): RecordPlan | undefined
+}
+
+/** A process gets at most 24 first records in a topic, and each candidate should have two. */
+const MAX_TOGETHER = 12
+
+export class CandidatesLearner implements Learner {
+  private readonly given: readonly GivenRecords[]
+  private readonly guesses: RecordGuesses | undefined
+  /** By topic, the candidates that may still work. */
+  private readonly open = new Map<string, readonly RecordPlan[]>()
+  /** Topics whose candidates have blocked each other, and are tried one by one. */
+  private readonly blocking = new Set<string>()
+  private readonly dropped: string[] = []
+
+  constructor(given: readonly GivenRecords[], guesses?: RecordGuesses) {
+    this.given = given
+    this.guesses = guesses
+  }
+
+  prepare(draft: Draft): Draft {
+    const feeds = draft.feeds.map(feed => {
+      if (Object.keys(feed.fields).length > 0) return feed
+      const [first, ...others] = this.candidatesFor(feed.topic)
+      if (!this.open.has(feed.topic)) this.open.set(feed.topic, others)
+      return first === undefined ? feed : feedOf(feed.topic, first)
+    })
+    return { ...draft, feeds }
+  }
+
+  private candidatesFor(topic: string): readonly RecordPlan[] {
+    const own = this.given.filter(one => one.topic === topic)
+    const samples = own.length > 0 ? own : this.given.filter(one => one.topic === undefined)
+    const guesses = this.guesses?.plansFor(topic) ?? []
+    // A sample shows the data of a record, but neither its encoding nor the headers that a framework adds.
+    const [{ schema, kinds: [kind] = [] } = {} as Partial<RecordPlan>] = guesses
+    const headers = kind && feedOf(topic, { from: '', kinds: [kind] }).fields['headers']
+    const completed = (plan: RecordPlan): RecordPlan => {
+      const hasHeaders = plan.kinds.some(({ shape }) => [...shape.keys()].some(path => path.startsWith('headers\t')))
+      return { ...plan, schema, samples: { ...plan.samples!, ...(headers && !hasHeaders && { added: { headers } }) } }
+    }
+    return [...samples.flatMap(({ plans }) => plans.map(completed)), ...guesses]
+  }
+
+  async propose(draft: Draft, observed: Observed, run: Run): Promise<Proposal | undefined> {
+    const isFed = isReading(observed) || (observed.process?.reads.length ?? 0) > 0
+    if (!isFed || missingNames(observed).length > 0) return undefined
+    const working = workingTopics(observed)
+    const failing = draft.feeds.filter(({ topic, records }) => records !== undefined && !working.includes(topic))
+    const hopeless = failing.filter(
+      feed => feed.records!.kinds.length === 1 || workingKinds(feed, observed).length === 0,
+    )
+    return (
+      this.corrected(draft, hopeless, observed) ??
+      (await this.chosen(draft, hopeless, run)) ??
+      this.narrowed(draft, failing, observed)
+    )
+  }
+
+  private corrected(draft: Draft, failing: readonly DraftFeed[], observed: Observed): Proposal | undefined {
+    // With several, the output does not say which one it means.
+    const better = failing.length === 1 ? this.guesses?.correct(failing[0]!.records!, wordsOf(observed)) : undefined
+    const plans = better && new Map([[failing[0]!.topic, better]])
+    return plans && { draft: withPlans(draft, plans), because: `with other records, from ${better.from}` }
+  }
+
+  /** Leaves out the samples that have no side effects, if others have. */
+  private narrowed(draft: Draft, failing: readonly DraftFeed[], observed: Observed): Proposal | undefined {
+    const plans = new Map<string, RecordPlan>()
+    for (const feed of failing) {
+      const kinds = workingKinds(feed, observed)
+      if (kinds.length === 0 || feed.records!.samples === undefined || kinds.length === feed.records!.kinds.length)
+        continue
+      const gone = feed.records!.kinds.filter(kind => !kinds.includes(kind)).map(({ sample }) => String(sample))
+      this.dropped.push(`unchecked sample ${named(gone)} of ${feed.records!.from}: it had no side effect with its id`)
+      plans.set(feed.topic, { ...feed.records!, kinds })
+    }
+    return plans.size === 0 ? undefined : { draft: withPlans(draft, plans), because: 'with fewer samples' }
+  }
+
+  private async chosen(draft: Draft, failing: readonly DraftFeed[], run: Run): Promise<Proposal | undefined> {
+    for (;;) {
+      const groups = new Map(
+        failing.map(feed => [feed.topic, this.nextGroup(feed)] as const).filter(([, all]) => all.length > 0),
+      )
+      if (groups.size === 0) return undefined
+      const plans = new Map<string, RecordPlan>()
+      if ([...groups.values()].every(({ length }) => length === 1))
+        for (const [topic, [only]] of groups) plans.set(topic, only!)
+      else {
+        const together = new Map([...groups].map(([topic, all]) => [topic, joined(all)]))
+        const tried = withPlans(draft, together)
+        const count = [...groups.values()].flat().length
+        const seen = await run(tried, { because: `with ${count} other forms of records at once`, isAlone: true })
+        for (const feed of tried.feeds.filter(({ topic }) => groups.has(topic))) {
+          const at = feed.records!.kinds.indexOf(workingKinds(feed, seen)[0]!)
+          if (at >= 0) plans.set(feed.topic, groups.get(feed.topic)![at]!)
+          // The records behind one that ends the process, or that is retried for ever, get no turn.
+          else if (seen.isStuck || seen.written.length > 0) this.blocking.add(feed.topic)
+        }
+      }
+      for (const [topic, all] of groups) {
+        const done = plans.has(topic) ? all.slice(0, all.indexOf(plans.get(topic)!) + 1) : all
+        if (plans.has(topic) || !this.blocking.has(topic) || all.length === 1)
+          this.open.set(
+            topic,
+            this.open.get(topic)!.filter(plan => !done.includes(plan)),
+          )
+      }
+      if (plans.size === 0) continue
+      const because = `with other records, from ${named([...new Set([...plans.values()].map(({ from }) => from))])}`
+      return { draft: withPlans(draft, plans), because, isKept: hasMoreEffects }
+    }
+  }
+
+  /** The next candidates that one feed can send, which has one schema. */
+  private nextGroup({ topic }: DraftFeed): readonly RecordPlan[] {
+    const open = this.open.get(topic) ?? []
+    const alike = open.filter(({ schema }) => schema === open[0]!.schema)
+    return alike.slice(0, this.blocking.has(topic) ? 1 : MAX_TOGETHER)
+  }
+
+  tell({ feeds }: Draft, observed: Observed | undefined) {
+    const files = new Set(feeds.flatMap(({ records }) => records?.samples?.file ?? []))
+    const unused = this.given.filter(({ plans }) => !files.has(plans[0]!.from))
+    const why = ({ topic }: GivenRecords): string =>
+      topic !== undefined && observed?.topics.reads.has(topic) !== true
+        ? `the service does not read ${topic}. Name its topic: --record TOPIC=FILE`
+        : 'its records had no side effect with their ids'
+    return {
+      assumes: [
+        ...feeds.flatMap(({ topic, records }) => (records?.from ? `records   ${topic}: from ${records.from}` : [])),
+        ...this.dropped,
+        ...unused.map(one => `not used  ${one.plans[0]!.from}: ${why(one)}`),
+      ],
+    }
+  }
+}
+
+/** One feed that sends the first kind of each candidate. */
+function joined(plans: readonly RecordPlan[]): RecordPlan {
+  return { from: '', schema: plans[0]!.schema, kinds: plans.map(({ kinds }) => ({ ...kinds[0]! })) }
+}
+
+/** The kinds of a feed all of whose records had a side effect. */
+export const workingKinds = (feed: DraftFeed, observed: Observed): RecordPlan['kinds'] =>
+  feed.records!.kinds.filter((_, at) => {
+    const records = recordsOfKind(feed, at, observed)
+    return records.length > 0 && records.every(hasSideEffects)
+  })
+
+function hasMoreEffects(now: Observed, before: Observed): boolean {
+  const share = ({ records }: Observed): number => records.filter(hasSideEffects).length / (records.length || 1)
+  const gain = workingTopics(now).length - workingTopics(before).length
+  return gain > 0 || (gain === 0 && share(now) > share(before))
+}

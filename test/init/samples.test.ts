@@ -1,0 +1,142 @@
+/** Tests samples and OpenAPI files: how they are read, where the id goes, and what `trial init` makes of them. */
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, expect, it } from 'vitest'
+import { isUneditedDraft, removeDraft, writeConfig } from '../../src/cli/init/draft-file.ts'
+import { openApiRoutes } from '../../src/init/given/openapi.ts'
+import { samplePlans } from '../../src/init/given/sample-plans.ts'
+import { feedOf } from '../../src/init/records/record-plan.ts'
+import { valueAt } from '../../src/init/records/shape.ts'
+import type { SamplesDefinition } from '../../src/service/feeds/definition.ts'
+import { parseSamples } from '../../src/service/feeds/samples/read-samples.ts'
+import { withId } from '../../src/service/feeds/samples/sample-fields.ts'
+import { withSamples } from '../../src/service/feeds/samples/sampled-input.ts'
+import { emptyFolder, removeFolders, trial } from '../cli/run-cli.ts'
+import { LONG } from '../long.ts'
+import { configIn, installed, program } from './projects.ts'
+
+afterAll(removeFolders)
+
+const ID = 1_000_042
+const kcat = (key: string | null, value: object | null, topic = 'parcels'): string => {
+  const payload = value && JSON.stringify(value)
+  return `${JSON.stringify({ topic, partition: 0, offset: 1, headers: ['tenant', 'north'], key, payload })}\n`
+}
+
+function recordsFrom(text: string, samples: Omit<SamplesDefinition, 'file'>) {
+  const folder = emptyFolder()
+  writeFileSync(join(folder, 'a.json'), text)
+  const feeds = [{ name: 'parcels', samples: { file: 'a.json', ...samples } }]
+  const { key, headers, value } = withSamples({ name: 'a', feeds }, folder).feeds![0]! as Record<string, any>
+  return (id: number) => ({ key: key?.(id, 'k1'), headers: headers?.(id), value: value(id) })
+}
+
+it.each([
+  [4711, ID],
+  ['4711', '1000042'],
+  ['ORD-2024-0042', 'ORD-2024-1000042'],
+  ['ada', 'ada-1000042'],
+  ['ada7@example.com', 'ada1000042@example.com'],
+  ['urn:3F2504E0-4F89-11D3-9A0C-0305E82C3301', 'urn:A1000042-A000-4000-8000-000000000000'],
+  ['507f1f77bcf86cd799439011', '507f1f77bcf86cd7a1000042'],
+  ['01ARZ3NDEKTSV4RRFFQ69G5FAV', '01ARZ3NDEKTSV4RRFFA1000042'],
+])('keeps the format of %s', (field, expected) => {
+  expect(withId(field, ID, [])).toBe(expected)
+})
+
+it("sends kcat's records of the topic in turn, with their keys and headers", () => {
+  const text = kcat('P-1', { id: 'P-1', n: 1 }) + kcat('x', null) + kcat('y', {}, 'other') + kcat(null, { id: 'P-2' })
+  const record = recordsFrom(text, { ids: ['value.id', 'key'] })
+  expect([record(ID), record(ID + 1)]).toEqual([
+    { key: 'P-1000042', headers: { tenant: 'north' }, value: { id: 'P-1000042', n: 1 } },
+    { key: null, headers: { tenant: 'north' }, value: { id: 'P-1000043' } },
+  ])
+})
+
+it('varies amounts, shares entities, and keeps long integers', () => {
+  const record = recordsFrom('{"id":1,"price":"2.50","to":"a-1","tenant":9007199254740993}', {
+    ids: ['value.id'],
+    amounts: ['value.price'],
+    shared: ['value.to'],
+  })
+  const values = Array.from({ length: 12 }, (_, at) => record(ID + at).value as string)
+  expect(values[0]).toContain('"tenant":9007199254740993}')
+  const distinct = (name: string) => [...new Set(values.map(value => JSON.parse(value)[name]))].sort()
+  expect([distinct('id').length, distinct('to').length, distinct('price')]).toEqual([12, 3, ['1.50', '2.50']])
+})
+
+it.each<[string, Omit<SamplesDefinition, 'file'>]>([
+  ['', { ids: [] }],
+  ['{"id":1}\n{"token":hunter2}', { ids: ['value.id'] }],
+  ['{"id":1}', { ids: ['id'] }],
+  ['{"id":1}', { ids: ['value.id'], only: [2] }],
+  ['{"id":1,"other":1000007}', { ids: ['value.id'] }],
+])('refuses samples that cannot be used, without quoting them (%#)', (text, samples) => {
+  const error = { code: 'config', message: expect.not.stringContaining('hunter2') }
+  expect(() => recordsFrom(text, samples)).toThrow(expect.objectContaining(error))
+})
+
+it('proposes all identities first, then each alone, and lets the key follow its field', () => {
+  const samples = parseSamples(kcat('P-1', { parcelId: 'P-1', depotId: 3, lines: [{ sku: 'a' }] }), 'a.json')
+  const ids = samplePlans(samples, 'a.json').map(
+    plan => /ids: (\[.*?\])/.exec(feedOf('a', plan).fields['samples']!)![1],
+  )
+  expect(ids.slice(0, 3)).toEqual([
+    "['value.parcelId', 'value.depotId', 'key']",
+    "['value.parcelId', 'key']",
+    "['value.depotId']",
+  ])
+})
+
+it('makes requests from the schemas of an OpenAPI file', () => {
+  const api = `
+openapi: 3.0.0
+servers: [{ url: 'https://shop.example/v1/' }]
+paths:
+  /orders:
+    get: {}
+    post:
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/Order' } } } }
+components:
+  schemas:
+    Order:
+      properties:
+        orderId: { type: integer }
+        total: { type: number, readOnly: true }
+        mode: { type: string, enum: [fast, slow] }
+        lines: { type: array, items: { properties: { count: { type: integer, minimum: 5 } } } }`
+  const [route, ...others] = openApiRoutes(api, 'api.yml')!
+  expect([route, others]).toMatchObject([{ method: 'POST', path: '/v1/orders' }, []])
+  const body = valueAt(route!.plans[0]!.kinds[0]!.shape, 'value', ID)
+  expect(body).toEqual({ orderId: ID, mode: 'fast', lines: [{ count: 6 }] })
+  expect(openApiRoutes('{"id":1}\n{"id":2}', 'a.jsonl')).toBeUndefined()
+})
+
+it('replaces and removes only a draft that nobody has edited', () => {
+  const file = join(emptyFolder(), 'trial.config.ts')
+  expect([writeConfig(file, 'first', false), writeConfig(file, 'second', false)]).toEqual([true, true])
+  const edited = `${readFileSync(file, 'utf8')} and mine`
+  writeFileSync(file, edited)
+  removeDraft(file)
+  expect([isUneditedDraft(file), writeConfig(file, 'third', true)]).toEqual([false, false])
+  expect(readFileSync(file, 'utf8')).toBe(edited)
+})
+
+it('writes no config for a file of samples that is missing', async () => {
+  const cwd = installed({ 'main.js': program({}) })
+  expect((await trial(cwd, 'init', '--record', 'parcels=none.json')).stderr).toContain('none.json')
+  expect(existsSync(join(cwd, 'trial.config.ts'))).toBe(false)
+})
+
+it('refers to the samples that have side effects, with the id where the service accepts it', LONG, async () => {
+  const cwd = installed({
+    'a.jsonl': ['sent', 'seen', 'lost'].map(type => kcat('P-1', { parcelId: 'P-1', depotId: 3, type })).join(''),
+    'main.js': program({
+      handler: `if (record.depotId === 3 && record.type !== 'seen' && String(message.headers.tenant) === 'north')
+        await fetch('http://labels.example/' + record.type, { method: 'POST', body: record.parcelId })`,
+    }),
+  })
+  const { code } = await trial(cwd, 'init', '--record', 'a.jsonl')
+  expect(configIn(cwd)).toContain("samples: { file: './a.jsonl', ids: ['value.parcelId', 'key'], only: [1, 3] }")
+  expect([code, isUneditedDraft(join(cwd, 'trial.config.ts'))]).toEqual([0, false])
+})
