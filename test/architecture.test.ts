@@ -28,7 +28,8 @@ const SERVICE_GROUND = [...GROUND, 'kafka/client', 'history', 'checkers', 'kafka
 const SERVICE_PARTS = ['service', 'service/traffic', 'service/databases', 'service/observation']
 const RUNTIMES = ['service/runtime/node', 'service/runtime/process']
 const REAL_KAFKA = ['backend/kafka', 'backend/kafka/jvm']
-const DATABASE_ENGINES = ['service/databases/postgres', 'service/databases/sqlite']
+const REAL_POSTGRES = 'service/databases/postgres/real'
+const DATABASE_ENGINES = ['service/databases/postgres', REAL_POSTGRES, 'service/databases/sqlite']
 /** Folder -> other folders that it may import. A subfolder that is listed does not count as part of its parent. */
 const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   base: [],
@@ -82,6 +83,15 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   'service/verdict': [...SERVICE_GROUND, 'service', 'service/traffic', 'service/observation', 'service/baseline'],
   'service/runtime/node': ['base', 'env', 'kafka/wire', 'workloads', 'service', 'service/databases/sqlite'],
   'service/databases/postgres': ['base', 'env', 'service'],
+  [REAL_POSTGRES]: [
+    'base',
+    'env',
+    'backend/processes',
+    'workloads',
+    'service',
+    'service/databases',
+    ...DATABASE_ENGINES,
+  ],
   'service/databases': [
     ...GROUND,
     'backend/processes',

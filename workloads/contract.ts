@@ -199,6 +199,9 @@ export interface UserCode {
   readonly firstId: number
 }
 
+/** What the real process behind a machine has done, as `receive` will get it. */
+export type RecordedEvents = (host: string) => readonly unknown[]
+
 /** What runs in a trial, and how it is checked. Users make one with `defineService` or `defineWorkload`. */
 export interface Workload extends InModes {
   readonly name: string
@@ -237,8 +240,9 @@ export interface Workload extends InModes {
   /**
    * Called before each trial; loads once what all trials of this process need, such as a database.
    * @param migratedAtMs the time that its migrations see, if the trial has real processes
+   * @param recorded if it is their replay
    */
-  prepare?(migratedAtMs?: number): Promise<void>
+  prepare?(migratedAtMs?: number, recorded?: RecordedEvents): Promise<void>
   /** Sentences on what has changed outside the user's code since the plan with these operations was made. */
   differences?(operations: readonly PlanOperation[]): readonly string[]
   /** Called after each trial, also after one that has thrown an error. */

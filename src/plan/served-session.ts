@@ -31,8 +31,9 @@ export type SessionInput =
  * Raise it when an older version would misread or refuse new recordings, and keep reading the older formats.
  * From format 2, the HTTP calls of real processes are masked and have the status of their response.
  * From format 3, a session may have `migratedAtMs`, and may end with what its reference runs have shown.
+ * From format 4, it may have the responses and rows of a real PostgreSQL.
  */
-export const RECORDING_FORMAT = 3
+export const RECORDING_FORMAT = 4
 
 export interface ServedSession {
   /** The format of `inputs`, whether they are in the plan or in a file beside it. Absent: 1. */
@@ -47,6 +48,12 @@ export interface ServedSession {
   /** In the order of their times. A long session is read from its file, part by part. */
   readonly inputs: Iterable<SessionInput>
 }
+
+/** Reads the events of one machine's real process. */
+export const recordedEvents =
+  ({ inputs }: ServedSession) =>
+  (host: string): readonly unknown[] =>
+    [...inputs].flatMap(input => (input[1] === 'service' && input[2] === host ? [input[3]] : []))
 
 const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/
 const isBytes = check<string>('bytes in base64', value => typeof value === 'string' && BASE64.test(value))

@@ -27,6 +27,7 @@ import { TrialError } from '../base/trial-error.ts'
 import { brokersOf } from '../config/cluster.ts'
 import type { Env } from '../env/env.ts'
 import type { Plan } from '../plan/plan.ts'
+import { recordedEvents } from '../plan/served-session.ts'
 import type { Simulation } from '../sim/simulation.ts'
 import { abortableTransactions, abortHanging } from './abort-hanging.ts'
 import { attributeToClients } from './attribution/attribute-to-clients.ts'
@@ -75,7 +76,7 @@ export async function runUnmasked(plan: Plan, workload: Workload, options: RunOp
 }
 
 async function runWithAsyncClients(plan: Plan, workload: Workload, options: RunOptions): Promise<TrialResult> {
-  await workload.prepare?.(plan.served?.migratedAtMs)
+  await workload.prepare?.(plan.served?.migratedAtMs, plan.served && recordedEvents(plan.served))
   try {
     const trial = new RunningTrial(plan, workload, options)
     const recovery = await finishAsync(trial)

@@ -1,11 +1,14 @@
 /** The PostgreSQL database of a service: a machine of the plan, which faults can hit like any client. */
 import { EPOCH_MS } from '../../base/time.ts'
 import type { ClientSpec, OperationDraft, WorkloadShape } from '../../config/workload.ts'
+import type { PostgresContent } from './postgres/content.ts'
+import { findPostgres, type Installation } from './postgres/real/installation.ts'
+import { type PostgresEvent, RealPostgres } from './postgres/real/real-postgres.ts'
 import { PostgresDatabase } from './postgres/database.ts'
 import { loadPglite } from './postgres/pglite-package.ts'
 import { TOO_MANY_SESSIONS } from './postgres/process-pool.ts'
 import { PostgresServer } from './postgres/server.ts'
-import type { ClientContext } from '../../../workloads/contract.ts'
+import type { ClientContext, RecordedEvents } from '../../../workloads/contract.ts'
 import { consumerSpec } from '../../../workloads/draft-parts.ts'
 import { DEPENDENCIES } from '../dependencies/dependencies.ts'
 import type { PostgresDefinition, ProgramDefinition } from '../definition/definition.ts'
@@ -26,9 +29,16 @@ import { onReload } from '../../base/reload.ts'
 export const POSTGRES_HOST = 'postgres'
 
 /** The database of the trial, for checks: `query` and `tables` show what is committed. */
-export const POSTGRES_DATABASE = optionalKey<PostgresDatabase>('postgres')
+export const POSTGRES_DATABASE = optionalKey<PostgresContent>('postgres')
 
 export const POSTGRES_SEEDS = optionalKey<PostgresSeeds>('postgres-seeds')
+
+/** Present in a run with a real server. */
+const REAL_POSTGRES = optionalKey<RealPostgres>('postgres-real')
+
+/** Applies what the real server has sent, in a live run and in its replay. */
+export const receiveFromPostgres = (outside: Outside, event: unknown): void =>
+  REAL_POSTGRES.in(outside)?.receive(event as PostgresEvent)
 
 /** An edit of a service cannot change what SQL migrations create, so `--watch` keeps their database. */
 const migrated = new WeakMap<PostgresDefinition, { key: string; reloads: number; database: PostgresDatabase }>()
@@ -43,6 +53,9 @@ export class PostgresHost {
   private database: Promise<PostgresDatabase> | undefined = undefined
   private migratedAtMs = EPOCH_MS
   private loaded: PostgresDatabase | undefined = undefined
+  private installation: Installation | undefined = undefined
+  /** Of the present run. */
+  private real: RealPostgres | undefined = undefined
 
   /** `folder`: that of the file with the definition. */
   constructor(definition: PostgresDefinition | true, service: ProgramDefinition, folder: string) {
@@ -51,8 +64,16 @@ export class PostgresHost {
     this.folder = folder
   }
 
-  /** Starts the database and creates its tables, once for all trials whose migrations see the same time. */
-  async prepare(runtime: ServiceRuntime, migratedAtMs = EPOCH_MS): Promise<void> {
+  /**
+   * Starts the database and creates its tables, once for all trials whose migrations see the same time.
+   * @param recorded in a replay, which has the kind of database that its run had
+   */
+  async prepare(runtime: ServiceRuntime, migratedAtMs = EPOCH_MS, recorded?: RecordedEvents): Promise<void> {
+    this.real =
+      recorded === undefined
+        ? await this.startServer(runtime, migratedAtMs)
+        : RealPostgres.replaying(recorded(POSTGRES_HOST) as readonly PostgresEvent[])
+    if (this.real !== undefined) return
     if (migratedAtMs !== this.migratedAtMs) this.database = undefined
     this.migratedAtMs = migratedAtMs
     this.loaded = await (this.database ??= this.create(runtime))
@@ -68,19 +89,23 @@ export class PostgresHost {
 
   /** Starts the server process. It has no end of its own. */
   run({ env, outside }: Pick<ClientContext, 'env' | 'outside'>, seeds?: Seeds): void {
-    const database = this.loaded!
+    const real = REAL_POSTGRES.set(outside, this.real)
     const isFirst = POSTGRES_DATABASE.in(outside) === undefined
-    if (isFirst) database.reset()
+    const database = real?.database ?? this.loaded!
+    const [changed, onSettled] = [(): void => TRAFFIC.in(outside)?.works(), notePostgresWrites(env, outside)]
+    if (real !== undefined) real.serve(env, outside, { changed, onSettled, dependencies: DEPENDENCIES.of(outside) })
+    else if (isFirst) this.loaded!.reset()
     POSTGRES_DATABASE.set(outside, database)
     if (isFirst && seeds !== undefined) POSTGRES_SEEDS.set(outside, new PostgresSeeds(database, seeds))!.insert(true)
-    const changed = (): void => TRAFFIC.in(outside)?.works()
-    const server = new PostgresServer(env, database, isFirst, changed, DEPENDENCIES.of(outside))
-    server.onSettled = notePostgresWrites(env, outside)
+    if (real !== undefined) return
+    const server = new PostgresServer(env, this.loaded!, isFirst, changed, DEPENDENCIES.of(outside))
+    server.onSettled = onSettled
     server.onExhausted = () => void EXCEEDED_LIMIT.set(outside, TOO_MANY_SESSIONS)
   }
 
   /** Called after each run, so that none gets a verdict whose database has failed, for example in a check. */
   throwFailure(): void {
+    this.real?.end()
     const failure = this.loaded?.processes.health.failure
     if (failure === undefined) return
     this.loaded!.reset()
@@ -92,15 +117,36 @@ export class PostgresHost {
     const [database, seeding] = [POSTGRES_DATABASE.in(outside), POSTGRES_SEEDS.in(outside)]
     if (seeding?.wasLate === true) seeding.insert(false)
     const rows = database === undefined ? [] : rowsIn(database)
-    const effects = seeding?.rows ? withoutSeeds(seeding.rows, rows, seeding.seeds.ids, INCREMENTS.of(outside)) : rows
+    const seeded = seeding?.allRows()
+    const effects = seeded ? withoutSeeds(seeded, rows, seeding!.seeds.ids, INCREMENTS.of(outside)) : rows
     for (const effect of effects) TRACES.of(outside).push(effect)
+  }
+
+  private findMigrations() {
+    // Programs may check all variables of the service, also those that name brokers.
+    const options = startOptions(this.service, this.folder, ['broker-1'], true)
+    return { options, migrations: readMigrations(this.folder, this.definition.migrations, options.folder, sql => sql) }
+  }
+
+  /** @returns undefined: the definition has no `server` */
+  private async startServer(runtime: ServiceRuntime, nowMs: number): Promise<RealPostgres | undefined> {
+    const { server, extensions = [] } = this.definition
+    if (server === undefined) return undefined
+    this.installation ??= findPostgres(server, this.folder)
+    const { options, migrations } = this.findMigrations()
+    // What a program creates may depend on any part of the definition.
+    const key = migrations.every(migration => 'sql' in migration) ? JSON.stringify([migrations, extensions]) : this
+    return RealPostgres.start(this.installation, key, {
+      migrations,
+      extensions,
+      runProgram: ({ name, program, args = [] }, store) =>
+        runMigrationProgram(runtime, store, name, { ...options, entry: program, args, nowMs }),
+    })
   }
 
   private async create(runtime: ServiceRuntime): Promise<PostgresDatabase> {
     const { folder, definition, migratedAtMs: nowMs } = this
-    // Programs may check all variables of the service, also those that name brokers.
-    const options = startOptions(this.service, folder, ['broker-1'], true)
-    const migrations = readMigrations(folder, definition.migrations, options.folder, sql => sql)
+    const { options, migrations } = this.findMigrations()
     const inSql = migrations.flatMap(migration => ('sql' in migration ? extensionsIn(migration.sql) : []))
     const migrate = async (database: PostgresDatabase): Promise<void> => {
       for (const migration of migrations) {

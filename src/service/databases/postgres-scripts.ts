@@ -6,20 +6,20 @@ import { TrialError } from '../../base/trial-error.ts'
 import { EXTENSIONS } from '../definition/definition.ts'
 import { withoutServerStatements } from './migrations.ts'
 import type { PostgresDatabase } from './postgres/database.ts'
-import { isBlank, type MetaCommand, outlineOf, splitScript } from './postgres/psql-script.ts'
+import { isBlank, type MetaCommand, outlineOf, splitScript, type Statement } from './postgres/psql-script.ts'
 import { PostgresError } from './postgres/rows.ts'
 import { quotedName } from './sqlite/connection.ts'
 
 /** Meta-commands that change nothing in the one database. */
-const IGNORED: ReadonlySet<string> = new Set(
+export const IGNORED_COMMANDS: ReadonlySet<string> = new Set(
   'c connect restrict unrestrict encoding set unset echo qecho warn pset timing'.split(' '),
 )
 const NAME = String.raw`(?:(?:"[^"]*")+|\S+)`
 const SETS_FOR_DATABASE = new RegExp(`^alter (?:(?:role|user) ${NAME} in )?database ${NAME} (?:re)?set `)
 const ON_DATABASE = /^(?:create|drop|alter|comment on|(?:grant|revoke) [a-z, ]* on) database (?!to |from |[.,])/
-const ON_SUPERUSER = /^(?:create|drop) role (?:if exists )?"?postgres"? ;/
+export const ON_SUPERUSER = /^(?:create|drop) role (?:if exists )?"?postgres"? ;/
 /** The text is sent as UTF-8, whatever its file had. */
-const SETS_ENCODING = /^set client_encoding /
+export const SETS_ENCODING = /^set client_encoding /
 
 class MissingRole extends TrialError {
   role = ''
@@ -69,35 +69,46 @@ export function applyScript(database: PostgresDatabase, name: string, text: stri
   }
 }
 
-/** @returns the statements as one query, and the rows of each COPY in it @throws TrialError('config') */
-export function readScript(name: string, text: string): { readonly sql: string; readonly copied: readonly string[] } {
+export const unknownCommand = (name: string, command: string): TrialError =>
+  new TrialError(
+    'config',
+    `${name} has psql's \\${command}, which a trial cannot run`,
+    'use SQL, and list each file in `migrations`',
+  )
+
+/** @throws TrialError('config') for a file that is damaged or in another format */
+export function readableParts(name: string, text: string): readonly (Statement | MetaCommand)[] {
   const refusal = (what: string, hint: string): TrialError => new TrialError('config', `${name} ${what}`, hint)
   if (text.includes('\0')) throw refusal('is not a text file', 'make a dump with pg_dump --format=plain')
+  const parts = [...splitScript(text)]
+  const statements = parts.filter((part): part is Statement => !('command' in part))
+  if (statements.some(({ rows }) => rows === null))
+    throw refusal('ends within the rows of a COPY', 'they must end with a line that has only \\.')
+  const setsOtherEncoding = ({ tokens }: Statement): boolean =>
+    SETS_ENCODING.test(outlineOf(tokens)) && !/utf-?8/.test(outlineOf(tokens))
+  if (statements.some(({ rows }) => rows?.includes('\ufffd')) && statements.some(setsOtherEncoding))
+    throw refusal('has rows that are not UTF-8', 'make the dump with pg_dump --encoding=UTF8')
+  return parts
+}
+
+/** @returns the statements as one query, and the rows of each COPY in it @throws TrialError('config') */
+export function readScript(name: string, text: string): { readonly sql: string; readonly copied: readonly string[] } {
   let sql = ''
-  let isOtherEncoding = false
   const copied: string[] = []
-  for (const part of splitScript(text)) {
+  for (const part of readableParts(name, text)) {
     if ('command' in part) {
       if (isIgnored(part)) continue
-      throw refusal(
-        `has psql's \\${part.command}, which a trial cannot run`,
-        'use SQL, and list each file in `migrations`',
-      )
+      throw unknownCommand(name, part.command)
     }
-    if (part.rows === null)
-      throw refusal('ends within the rows of a COPY', 'they must end with a line that has only \\.')
-    if (part.rows !== undefined) copied.push(part.rows)
+    if (typeof part.rows === 'string') copied.push(part.rows)
     const outline = outlineOf(part.tokens)
     if (!SETS_ENCODING.test(outline)) sql += forOneDatabase(part.tokens, outline)
-    else if (!/utf-?8/.test(outline)) isOtherEncoding = true
   }
-  if (isOtherEncoding && copied.some(rows => rows.includes('\ufffd')))
-    throw refusal('has rows that are not UTF-8', 'make the dump with pg_dump --encoding=UTF8')
   return { sql, copied }
 }
 
 const isIgnored = ({ command, tokens }: MetaCommand): boolean =>
-  IGNORED.has(command) || (command === 'gexec' && outlineOf(tokens).startsWith("select 'create database"))
+  IGNORED_COMMANDS.has(command) || (command === 'gexec' && outlineOf(tokens).startsWith("select 'create database"))
 
 function forOneDatabase(tokens: readonly string[], outline: string): string {
   if (SETS_FOR_DATABASE.test(outline)) {

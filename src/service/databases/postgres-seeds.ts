@@ -3,25 +3,32 @@ import { draw32 } from '../../base/random.ts'
 import { toJson } from '../../../workloads/user/input/stored-data.ts'
 import { columnsOf, quotedTable, refusedSeed, type Seeds, type SeedStep } from '../feeds/seeds.ts'
 import { type Trace, traceOfRow } from '../traces.ts'
+import type { PostgresContent, PostgresTable } from './postgres/content.ts'
+import type { RefusedSeed } from './postgres/real/databases.ts'
+import type { RecordedDatabase } from './postgres/real/recorded-database.ts'
 import type { PostgresDatabase } from './postgres/database.ts'
 import { PostgresError } from './postgres/rows.ts'
 import { quotedName } from './sqlite/connection.ts'
 
 /** No such table, schema, column, type or function; or a lock is held. The service may be migrating at its start. */
-const MAY_PASS: ReadonlySet<string> = new Set(['42P01', '3F000', '42703', '42704', '42883', '57014'])
+const MAY_PASS: ReadonlySet<string> = new Set(['42P01', '3F000', '42703', '42704', '42883', '57014', '55P03'])
 const BYTEA = /^\\x(?:[\da-f]{2})*$/
 
 export class PostgresSeeds {
   readonly seeds: Seeds
-  /** All rows after the seeding; undefined: it is still to come. */
-  rows: readonly Trace[] | undefined = undefined
+  /** All rows of PGlite after the seeding; undefined: it is still to come. */
+  private rows: readonly Trace[] | undefined = undefined
   /** A service got a record before the rows were there. */
   wasLate = false
-  private readonly database: PostgresDatabase
+  private readonly database: PostgresDatabase | RecordedDatabase
 
-  constructor(database: PostgresDatabase, seeds: Seeds) {
+  constructor(database: PostgresDatabase | RecordedDatabase, seeds: Seeds) {
     this.database = database
     this.seeds = seeds
+  }
+
+  get isInserted(): boolean {
+    return this.rows !== undefined
   }
 
   /**
@@ -32,26 +39,42 @@ export class PostgresSeeds {
   insert(mayWait: boolean): void {
     if (this.rows !== undefined) return
     const { database } = this
-    let draws = 0
-    // Each trial gets the same random keys, and others than the migrations got.
-    const outside = {
-      clock: () => database.nowMs,
-      byte: () => draw32(1, 'seed', ++draws) & 255,
-      sleep() {},
-      alarm() {},
+    const statements = this.seeds.steps.map(sqlOf)
+    const refused = 'seed' in database ? database.seed(statements) : seedPglite(database, statements)
+    if (refused === undefined) this.rows = 'seed' in database ? [] : rowsIn(database)
+    else if (!mayWait || !MAY_PASS.has(refused.code))
+      throw refusedSeed('PostgreSQL', this.seeds.steps[refused.index]!, refused.message)
+  }
+
+  /** For the end of a run, when a real server may have further databases with seeded rows. */
+  allRows(): readonly Trace[] | undefined {
+    const { database, rows } = this
+    return rows !== undefined && 'seed' in database ? tracesOf(database.ask('seededTables')) : rows
+  }
+}
+
+function seedPglite(database: PostgresDatabase, statements: readonly string[]): RefusedSeed | undefined {
+  let draws = 0
+  // Each trial gets the same random keys, and others than the migrations got.
+  const outside = {
+    clock: () => database.nowMs,
+    byte: () => draw32(1, 'seed', ++draws) & 255,
+    sleep() {},
+    alarm() {},
+  }
+  let index = -1
+  try {
+    database.execute('begin', outside)
+    for (const sql of statements) {
+      index++
+      database.execute(sql, outside)
     }
-    let current: SeedStep | undefined
-    try {
-      database.execute('begin', outside)
-      for (current of this.seeds.steps) database.execute(sqlOf(current), outside)
-      database.execute('commit', outside)
-    } catch (error) {
-      if (!(error instanceof PostgresError) || current === undefined) throw error
-      database.execute('rollback', outside)
-      if (mayWait && MAY_PASS.has(error.code)) return
-      throw refusedSeed('PostgreSQL', current, error.message)
-    }
-    this.rows = rowsIn(database)
+    database.execute('commit', outside)
+    return undefined
+  } catch (error) {
+    if (!(error instanceof PostgresError) || index < 0) throw error
+    database.execute('rollback', outside)
+    return { index, code: error.code, message: error.message }
   }
 }
 
@@ -65,8 +88,11 @@ function sqlOf(step: SeedStep): string {
     select ${columns} from json_populate_record((select t from ${table} t limit 0), '${json}')`
 }
 
-export function rowsIn(database: PostgresDatabase, skipsLocked = false): readonly Trace[] {
-  return database.tables(skipsLocked).flatMap(({ name, primaryKey, rows }) =>
+export const rowsIn = (database: PostgresContent, skipsLocked = false): readonly Trace[] =>
+  tracesOf(database.tables(skipsLocked))
+
+function tracesOf(tables: readonly PostgresTable[]): readonly Trace[] {
+  return tables.flatMap(({ name, primaryKey, rows }) =>
     rows.map(row => {
       const key = primaryKey.map(column => `${column} ${row[column]}`).join(', ')
       const values = Object.entries(row).map(([column, value]) => {

@@ -6,8 +6,7 @@ import { type DatabaseError, ROW_WRITES } from '../row-writes.ts'
 import { idsIn } from '../traces.ts'
 import { boundValues, textOfValue } from './postgres/binary-values.ts'
 import { errorFields, type Message, splitMessages, textsOf } from './postgres/protocol.ts'
-import type { Session } from './postgres/session.ts'
-import { changesRows, type SettledUnit, type Unit } from './postgres/units.ts'
+import { changesRows, type SessionState, type SettledUnit, type Unit } from './postgres/units.ts'
 import type { ConnectionObserver } from './sqlite/connection.ts'
 import { nameOf, SqliteFailure } from './sqlite/result-codes.ts'
 import { literalOf } from './sqlite/values.ts'
@@ -47,9 +46,9 @@ function failedWithoutRunning({ unit, response }: SettledUnit): SqlStatement {
   return refused === undefined ? COMMIT : classifyStatement(textsOf(refused.bytes, 5)[1] ?? '', 'postgres')
 }
 
-export function notePostgresWrites(env: Env, outside: Outside): (session: Session, settled: SettledUnit) => void {
+export function notePostgresWrites(env: Env, outside: Outside): (session: SessionState, settled: SettledUnit) => void {
   /** Their transaction has an id, which PostgreSQL assigns at the first write. */
-  const writers = new WeakSet<Session>()
+  const writers = new WeakSet<SessionState>()
   return (session, settled) => {
     const { unit, response, volatileRoutines } = settled
     const [rowWrites, time] = [ROW_WRITES.of(outside), env.now()]

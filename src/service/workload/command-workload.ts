@@ -17,6 +17,7 @@ import type { Env } from '../../env/env.ts'
 import type { Json } from '../../history/operation.ts'
 import type { CommandRuntime } from '../runtime/process/contract.ts'
 import { watchMissingValues, withMissingValues } from '../runtime/process/secrets/missing-values.ts'
+import { POSTGRES_HOST, receiveFromPostgres } from '../databases/postgres-host.ts'
 import type { ServiceDefinition } from '../definition/definition.ts'
 import type { Program } from '../definition/programs.ts'
 import { SERVICE_ACTIVITY } from '../service-activity.ts'
@@ -78,6 +79,7 @@ export function commandWorkload(
     },
     receive(host, event, outside) {
       if (host === RUNNER_HOST) apply(event as ExperimentEvent, outside)
+      else if (host === POSTGRES_HOST) receiveFromPostgres(outside, event)
       else runtime.receive(outside, host, event as Json)
     },
     restartsAfter: end =>

@@ -174,8 +174,8 @@ function workloadOf(definition: ServiceDefinition, runtime: ServiceRuntime, part
       return withEntities(drafts, { definition, schemas, folder }, shape).map(drawn => ({ ...drawn, codecs }))
     },
     input: serviceInput({ definition, schemas, folder }),
-    async prepare(migratedAtMs) {
-      for (const database of databases) await database.prepare(inProcessNode, migratedAtMs)
+    async prepare(migratedAtMs, recorded) {
+      for (const database of databases) await database.prepare(inProcessNode, migratedAtMs, recorded)
       await sqlite?.prepare(inProcessNode)
     },
     ended() {

@@ -60,7 +60,7 @@ const seeding = ({ outside }: ClientContext, surroundings: TrialFeeds): Subscrib
   read({ onResponse }) {
     const seeds = POSTGRES_SEEDS.in(outside)
     const stores = [...STORE_TRIALS.in(outside).values()].filter(store => store.awaitsSeeds && !store.wasLate)
-    if ((seeds === undefined || seeds.rows !== undefined) && stores.length === 0) return
+    if ((seeds === undefined || seeds.isInserted) && stores.length === 0) return
     onResponse(({ fetched }) => {
       if (!fetched.some(({ data }) => (data.records?.length ?? 0) > 0)) return
       for (const store of stores) {
@@ -69,7 +69,7 @@ const seeding = ({ outside }: ClientContext, surroundings: TrialFeeds): Subscrib
       }
       if (seeds === undefined || seeds.wasLate) return
       surroundings.guarded(() => seeds.insert(true))
-      seeds.wasLate = seeds.rows === undefined
+      seeds.wasLate = !seeds.isInserted
     })
   },
 })

@@ -6,7 +6,7 @@ import type { Setting } from './session-state.ts'
  * Migrations run as the superuser, also those that the service's user runs in reality and whose tables it would own.
  * So a role counts only if the schema says what it may do with tables.
  */
-const RESTRICTED_ROLES = `
+export const RESTRICTED_ROLES = `
   select rolname from pg_roles r where not rolsuper and rolcanlogin and (
     exists (select from pg_auth_members where member = r.oid) or
     exists (
@@ -15,7 +15,7 @@ const ROLE_SETTINGS = `
   select case when setrole = 0 then '' else pg_get_userbyid(setrole) end as role, unnest(setconfig) as setting
   from pg_db_role_setting order by setrole <> 0, setdatabase <> 0`
 /** 16384 is the first id of an object that is not built in. */
-const ROUTINES = `
+export const ROUTINES = `
   select pg_get_functiondef(oid) as source, lower(proname) as name, provolatile as volatility from pg_proc
   where oid >= 16384 and prokind in ('f', 'p') and probin is null and pronamespace <> 'pg_catalog'::regnamespace`
 const UNLOGGED = `select oid::regclass::text as name from pg_class where relkind = 'r' and relpersistence = 'u'`

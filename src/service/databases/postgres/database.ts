@@ -1,4 +1,5 @@
 /** A PostgreSQL with the tables of one workload. Each trial begins with the same content. */
+import { type PostgresContent, type PostgresTable, skipSequenceValues, tableOf, TABLES } from './content.ts'
 import { FIRST_PROCESSES } from './process-pool.ts'
 import type { PglitePackage } from './pglite-package.ts'
 import type { Outside, PostgresProcess } from './process.ts'
@@ -43,34 +44,10 @@ function run(
   return process.handleAtOnce(messages)
 }
 
-/** The rows of one table. */
-export interface PostgresTable {
-  readonly name: string
-  /** Columns of the primary key; empty: it has none. */
-  readonly primaryKey: readonly string[]
-  readonly rows: readonly PostgresRow[]
-}
-
-const TABLES = `
-  select c.oid::regclass::text as name, coalesce((
-    select string_agg(a.attname, ',' order by array_position(i.indkey::int2[], a.attnum))
-    from pg_index i join pg_attribute a on a.attrelid = c.oid and a.attnum = any (i.indkey)
-    where i.indrelid = c.oid and i.indisprimary), '') as key
-  from pg_class c join pg_namespace n on n.oid = c.relnamespace
-  where c.relkind in ('r', 'p') and not c.relispartition
-    and n.nspname <> 'information_schema' and n.nspname !~ '^pg_'
-  order by 1`
-
 /** A statement of the harness is cancelled when it would wait for a lock. */
 const CANCELLED = '57014'
-const SEQUENCES = `select oid from pg_class where relkind = 'S' and relpersistence <> 't' order by 1`
-/** Advances by whole increments, and leaves most of the range to the service. */
-const ADVANCE = `
-  select setval(seqrelid, (next + seqincrement * least(ceil($2::numeric / abs(seqincrement)) - 1,
-    floor((case when seqincrement > 0 then seqmax else seqmin end - next::numeric) / seqincrement / 16)))::bigint)
-  from pg_sequence, nextval($1::oid) as next where seqrelid = $1::oid`
 
-export class PostgresDatabase {
+export class PostgresDatabase implements PostgresContent {
   readonly processes: Processes
   readonly statements: Statements
   /** Wall clock of the server when it ran the latest statement, for queries of the harness. */
@@ -161,15 +138,13 @@ export class PostgresDatabase {
     this.read = undefined
   }
 
-  /** All tables that are not PostgreSQL's own. @throws PostgresError for a locked table, unless it `skipsLocked` */
   tables(skipsLocked = false): readonly PostgresTable[] {
     const transactionId = this.processes.nextTransactionId
     if (this.read?.transactionId === transactionId) return this.read.tables
     const all = this.query(TABLES)
-    const tables = all.flatMap(({ name, key }) => {
+    const tables = all.flatMap(row => {
       try {
-        const rows = this.query(`select * from ${String(name)}`)
-        return { name: String(name), primaryKey: key === '' ? [] : String(key).split(','), rows }
+        return tableOf(this, row)
       } catch (error) {
         if (skipsLocked && error instanceof PostgresError && error.code === CANCELLED) return []
         throw error
@@ -179,13 +154,7 @@ export class PostgresDatabase {
     return tables
   }
 
-  /** Skips about `count` values of each sequence that is neither locked nor used up. */
   advanceSequences(count: number): void {
-    for (const { oid } of this.query(SEQUENCES))
-      try {
-        this.query(ADVANCE, [oid!, count])
-      } catch (error) {
-        if (!(error instanceof PostgresError)) throw error
-      }
+    skipSequenceValues(this, count)
   }
 }

@@ -52,3 +52,22 @@ export const commandTags = (messages: readonly Message[]): string[] =>
 export function errorFields({ bytes }: Message): ReadonlyMap<string, string> {
   return new Map(textsOf(bytes, 5).map(field => [field.slice(0, 1), field.slice(1)]))
 }
+
+/** Codes in the place of a protocol version: for TLS and for GSS, and to cancel a statement. */
+export const ASKS_FOR_TLS = 80_877_103
+export const ASKS_TO_ENCRYPT: ReadonlySet<number> = new Set([ASKS_FOR_TLS, 80_877_104])
+export const CANCELS = 80_877_102
+const VERSION_3 = 196_608
+
+export function startupParameters(request: Uint8Array): Map<string, string> {
+  const texts = textsOf(request, 8)
+  const parameters = new Map<string, string>()
+  for (let at = 0; texts[at]; at += 2) parameters.set(texts[at]!, texts[at + 1] ?? '')
+  return parameters
+}
+
+export function startupMessage(parameters: ReadonlyMap<string, string>, version = VERSION_3): Uint8Array {
+  const head = Buffer.alloc(4)
+  head.writeInt32BE(version)
+  return message('-', head, ...[...parameters].flat(), '').subarray(1)
+}

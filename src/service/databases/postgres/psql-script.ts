@@ -13,6 +13,8 @@ export interface Statement {
 export interface MetaCommand {
   /** Without the backslash. */
   readonly command: string
+  /** With the backslash and the arguments. */
+  readonly line: string
   /** The unfinished statement before it, if the command sends that, as `\gexec` does. */
   readonly tokens: readonly string[]
 }
@@ -47,7 +49,7 @@ export function* splitScript(text: string): Generator<Statement | MetaCommand> {
     at += token.length
     if (token.startsWith('\\')) {
       const command = /^\\([^\s;]*)/.exec(token)![1]!
-      yield { command, tokens: command.startsWith('g') ? tokens.splice(0) : [] }
+      yield { command, line: token, tokens: command.startsWith('g') ? tokens.splice(0) : [] }
       continue
     }
     tokens.push(token)

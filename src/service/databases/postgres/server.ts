@@ -2,7 +2,6 @@
  * The database as a process of the simulation, on port 5432 of its machine. What was committed outlives the process.
  * All else ends with it: sessions, open transactions, locks and the rows of unlogged tables.
  */
-import { classifyStatement } from '../../../base/sql/classify.ts'
 import type { Task } from '../../../base/task.ts'
 import { msToUs } from '../../../base/time.ts'
 import { TrialError } from '../../../base/trial-error.ts'
@@ -13,21 +12,17 @@ import type { PostgresDatabase } from './database.ts'
 import { rejectServerErrors } from './health.ts'
 import type { PostgresProcess } from './process.ts'
 import { ProcessPool } from './process-pool.ts'
-import { commandTags, errorFields, errorMessage, type Message, message, splitMessages, textsOf } from './protocol.ts'
+import { commandTags, errorFields, errorMessage, type Message, message, splitMessages } from './protocol.ts'
 import { ServerOutside } from './server-outside.ts'
 import { Session } from './session.ts'
 import { maySignal, SESSIONS_SETTING, signalIn } from './session-signals.ts'
 import { type Fatal, SessionTimeout } from './session-timeout.ts'
-import { StatementErrors, type StatementFate } from './statement-errors.ts'
+import { StatementErrors, type StatementFate, TERMINATED } from './statement-errors.ts'
 import type { Signal, Statements } from './statements.ts'
-import { changesRows, type SettledUnit, type Unit } from './units.ts'
+import { changesRows, hasCommitted, isCommit, observeUnit, type SettledUnit, type Unit } from './units.ts'
 
 export const POSTGRES_PORT = 5432
 
-/** Statements outside of a transaction that only read, unless they call a function. */
-const ONLY_READS = new Set(
-  'SELECT SHOW SET RESET BEGIN ROLLBACK LISTEN UNLISTEN DISCARD EXPLAIN VALUES TABLE'.split(' '),
-)
 const NEVER_WAITS = /^\s*(?:begin|start transaction|rollback)[\w\s]*;?\s*$/i
 const SLEEPS = /pg_sleep/i
 const UNSYNCED = /synchronous_commit\W+(?:to\W+)?(?:off|false|no|0)\b/i
@@ -38,7 +33,6 @@ const IDLE_US = 10_000_000
 /** Three times wal_writer_delay: so long a commit without `synchronous_commit` may be lost. */
 const UNSYNCED_US = 600_000
 const LOG = 'postgres/wal'
-const TERMINATED: Fatal = { code: '57P01', text: 'terminating connection due to administrator command' }
 
 interface Running {
   readonly session: Session
@@ -152,11 +146,11 @@ export class PostgresServer {
     for (const [session, timeout] of this.sessions) {
       if (!session.hasWork || timeout.expireIfDue() || !this.pool.provide(session)) continue
       const unit = session.next()
-      const isCommit = this.isCommit(session, unit)
-      const fate = this.errors.fateOf(session, unit, isCommit)
+      const commits = isCommit(session, unit)
+      const fate = this.errors.fateOf(session, unit, commits)
       if (fate === 'connection-lost') this.lost.add(session)
       if (fate !== undefined && fate !== 'connection-lost') this.fail(session, fate)
-      else if (isCommit) this.env.spawn('commit', this.commit(session, unit))
+      else if (commits) this.env.spawn('commit', this.commit(session, unit))
       else this.begin(session, unit)
     }
   }
@@ -185,12 +179,6 @@ export class PostgresServer {
     session.send(errorMessage('FATAL', code, text))
     session.close()
     this.cancel(session.id)
-  }
-
-  private isCommit({ status, hasEffects }: Session, { statements }: Unit): boolean {
-    const classified = statements.map(sql => classifyStatement(sql, 'postgres'))
-    if (status === 'I') return classified.some(({ verb, writes }) => writes.length > 0 || !ONLY_READS.has(verb))
-    return (hasEffects || statements.length > 1) && classified.some(({ verb }) => verb === 'COMMIT')
   }
 
   /** The log reaches the disk before the commit counts. A crash before that undoes it. */
@@ -260,7 +248,7 @@ export class PostgresServer {
     if (session.hasLent) refuseLostSequence(messages)
     session.note(unit, answer)
     this.sessions.get(session)!.arm(process, session.isInTransaction ? 'idle in transaction' : 'idle')
-    this.observe(session, unit, messages)
+    observeUnit(this.env, session.connection.peer, unit, messages)
     const isDurable = (isCommit || (wasIdle && hasWritten)) && !session.isInTransaction && hasCommitted(messages)
     const [isInjected, { volatileRoutines }] = [this.errors.isInjected(unit), this.catalog]
     this.database.changed()
@@ -340,20 +328,7 @@ export class PostgresServer {
   private run(process: PostgresProcess, messages: Uint8Array): Uint8Array {
     return this.statements.runOwn(process, messages, this.outsideOf(process))
   }
-
-  private observe({ connection }: Session, { statements }: Unit, messages: readonly Message[]): void {
-    if (!this.env.isTraced) return
-    const results = messages.flatMap(one =>
-      one.type === 'C' ? [textsOf(one.bytes, 5)[0]!] : one.type === 'E' ? [errorFields(one).get('M') ?? 'error'] : [],
-    )
-    for (const [index, sql] of statements.entries())
-      this.env.observe({ kind: 'database-statement', client: connection.peer, sql, result: results[index] ?? '' })
-  }
 }
-
-/** A COMMIT after an error is answered with ROLLBACK. */
-const hasCommitted = (messages: readonly Message[]): boolean =>
-  !messages.some(({ type }) => type === 'E') && !commandTags(messages).includes('ROLLBACK')
 
 /** The error would be ours, not the service's. */
 function refuseLostSequence(messages: readonly Message[]): void {

@@ -2,7 +2,18 @@
 import { type Chunk, chunkFrame, type Connection } from '../../../env/network.ts'
 import type { Catalog } from './catalog.ts'
 import type { PostgresProcess } from './process.ts'
-import { commandTags, type Message, message, queryMessage, splitMessages, textsOf } from './protocol.ts'
+import {
+  ASKS_FOR_TLS,
+  ASKS_TO_ENCRYPT,
+  CANCELS,
+  commandTags,
+  type Message,
+  message,
+  queryMessage,
+  splitMessages,
+  startupParameters,
+} from './protocol.ts'
+import { isReplication, refusedReplication } from './replication.ts'
 import type { PostgresRow } from './rows.ts'
 import type { PostgresServer } from './server.ts'
 import {
@@ -17,12 +28,7 @@ import {
   settingsOfOptions,
   settingsQuery,
 } from './session-state.ts'
-import { type Preparation, type Unit, UnitReader } from './units.ts'
-
-/** Codes in the place of a protocol version. */
-const ASKS_FOR_TLS = 80_877_103
-const ASKS_FOR_GSS = 80_877_104
-const CANCELS = 80_877_102
+import { hasEffect, type Preparation, type SessionState, type Unit, UnitReader } from './units.ts'
 
 /** Parameters of the first message that are no settings. */
 const NO_SETTINGS: ReadonlySet<string> = new Set(['user', 'database', 'replication', 'options'])
@@ -32,10 +38,8 @@ const PARSED = '1'
 const BEGINS = /(?:^|[;/\n])\s*(?:begin|start)\b/i
 /** Statements that take no lock. */
 const WITHOUT_LOCKS = /^(?:BEGIN|START TRANSACTION|SET|SHOW)$/
-/** What PostgreSQL answers to statements that leave nothing to commit. */
-const WITHOUT_EFFECT = /^(?:BEGIN|START TRANSACTION|SET|SHOW|(?:SELECT|UPDATE|DELETE|INSERT 0) 0)$/
 
-export class Session {
+export class Session implements SessionState {
   readonly id: number
   readonly connection: Connection
   /** It can be lent to another session between two transactions. */
@@ -110,6 +114,10 @@ export class Session {
     return this.status !== 'I' || this.lacksSync
   }
 
+  get isIsolated(): boolean {
+    return /^(?:repeatable|serializable)/.test(this.process!.setting('transaction_isolation'))
+  }
+
   /** A transaction or other state depends on the process. */
   get keepsProcess(): boolean {
     return this.isInTransaction || this.isOpening || this.bound !== 'no'
@@ -171,7 +179,7 @@ export class Session {
     const completed = commandTags(messages)
     const { isInTransaction, tags } = this
     this.isOpening = false
-    this.hasEffects = isInTransaction && (this.hasEffects || completed.some(tag => !WITHOUT_EFFECT.test(tag)))
+    this.hasEffects = isInTransaction && (this.hasEffects || hasEffect(messages))
     this.hasLocks = isInTransaction && (this.hasLocks || prepares.length > 0 || !isWithoutLocks(statements, completed))
     this.notePrepared(prepares, messages.filter(({ type }) => type === PARSED).length)
     this.isListening ||= completed.includes('LISTEN')
@@ -217,7 +225,7 @@ export class Session {
     const request = view.subarray(0, view.readInt32BE(0))
     this.first = view.subarray(request.length)
     const code = request.readInt32BE(4)
-    if (code === ASKS_FOR_TLS || code === ASKS_FOR_GSS) {
+    if (ASKS_TO_ENCRYPT.has(code)) {
       // The TLS sockets of a service carry plain bytes, so nothing changes here after a yes.
       this.send(Buffer.from(code === ASKS_FOR_TLS ? 'S' : 'N'))
       return true
@@ -228,16 +236,14 @@ export class Session {
       return false
     }
     this.hasStarted = true
-    const texts = textsOf(request, 8)
+    const parameters = startupParameters(request)
+    if (isReplication(parameters)) throw refusedReplication()
     const asked: Setting[] = []
-    let user = ''
-    for (let at = 0; texts[at]; at += 2) {
-      const [name, value] = [texts[at]!, texts[at + 1]!]
-      if (name === 'user') user = value
+    for (const [name, value] of parameters) {
       if (name === 'options') asked.push(...settingsOfOptions(value))
       if (!NO_SETTINGS.has(name) && !name.startsWith('_pq_')) asked.push([name, value])
     }
-    this.settings = this.defaults = this.catalog.defaultsOf(user, asked)
+    this.settings = this.defaults = this.catalog.defaultsOf(parameters.get('user') ?? '', asked)
     for (const [name] of this.defaults) if (name.includes('.')) this.customSettings.add(name)
     this.server.greet(this)
     return true

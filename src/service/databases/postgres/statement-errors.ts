@@ -9,9 +9,8 @@ import type { InjectedErrorName, DependencyOperation } from '../../../env/inject
 import type { Dependencies } from '../../dependencies/dependencies.ts'
 import { idsIn } from '../../traces.ts'
 import { errorFields, errorMessage, message, queryMessage, splitMessages } from './protocol.ts'
-import type { Session } from './session.ts'
 import type { Fatal } from './session-timeout.ts'
-import type { Unit } from './units.ts'
+import type { SessionState, Unit } from './units.ts'
 
 /** Neither a portal nor a prepared statement has this name. */
 const MISSING = 'kafka_trial_injected_error'
@@ -32,6 +31,7 @@ const REFUSALS: { readonly [Name in InjectedErrorName]?: Refusal } = {
   'serialization-failure': { code: '40001', text: 'could not serialize access due to concurrent update', afterUs: 0 },
   'disk-full': { code: '53100', text: 'could not extend file "base/5/16384": No space left on device', afterUs: 0 },
 }
+export const TERMINATED: Fatal = { code: '57P01', text: 'terminating connection due to administrator command' }
 const TOO_MANY: Fatal = { code: '53300', text: 'sorry, too many clients already' }
 
 /** `terminated`: the session ends before the statement runs. `connection-lost`: it ends instead of the response. */
@@ -41,7 +41,7 @@ export class StatementErrors {
   private readonly env: Env
   private readonly dependencies: Dependencies
   /** Those that the open transaction of a session has named: its COMMIT names none. */
-  private readonly ids = new WeakMap<Session, readonly number[]>()
+  private readonly ids = new WeakMap<SessionState, readonly number[]>()
   private readonly refusals = new WeakMap<Unit, Refusal>()
 
   constructor(env: Env, dependencies: Dependencies) {
@@ -50,13 +50,13 @@ export class StatementErrors {
   }
 
   /** @returns the error with which a new session must end */
-  atConnect({ connection: { peer } }: Session): Fatal | undefined {
+  atConnect({ connection: { peer } }: SessionState): Fatal | undefined {
     const use = { client: peer, operations: ['connect'], subject: 'a new session', ids: [] } as const
     return this.dependencies.use(this.env, use) && TOO_MANY
   }
 
   /** @param isCommit the unit would commit changes. @returns undefined: no fault hits it */
-  fateOf(session: Session, unit: Unit, isCommit: boolean): StatementFate | undefined {
+  fateOf(session: SessionState, unit: Unit, isCommit: boolean): StatementFate | undefined {
     const [first] = unit.statements
     if (first === undefined || session.status === 'E' || runningAt(unit) < 0) return undefined
     const earlier = session.isInTransaction ? (this.ids.get(session) ?? []) : []
@@ -99,15 +99,14 @@ export class StatementErrors {
 /** BEGIN, SET, ROLLBACK and the like are none: they take no locks and write nothing. */
 function operationsOf(
   statements: readonly SqlStatement[],
-  session: Session,
+  session: SessionState,
   isCommit: boolean,
 ): readonly DependencyOperation[] {
   const verb = statements[0]?.verb ?? ''
   if (verb === 'COMMIT') return isCommit && session.isInTransaction ? ['commit'] : []
   if (!QUERIES.has(verb)) return []
   if (statements.every(({ writes }) => writes.length === 0)) return ['statement']
-  const isIsolated =
-    session.isInTransaction && /^(?:repeatable|serializable)/.test(session.process!.setting('transaction_isolation'))
+  const isIsolated = session.isInTransaction && session.isIsolated
   return [
     'write',
     'statement',

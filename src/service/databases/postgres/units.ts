@@ -2,8 +2,11 @@
  * Cuts what a client sends into units of work: a query, or all messages up to a Sync. The rows of a COPY come after its
  * statement, and belong to its unit.
  */
+import { classifyStatement } from '../../../base/sql/classify.ts'
+import type { Env } from '../../../env/env.ts'
+import type { Connection } from '../../../env/network.ts'
 import { boundValues } from './binary-values.ts'
-import { message, type Message, splitMessages, textsOf } from './protocol.ts'
+import { commandTags, errorFields, message, type Message, splitMessages, textsOf } from './protocol.ts'
 
 /** Messages after which a client waits for a response: query, function call, sync and flush. */
 const ENDS_UNIT = 'QFSH'
@@ -36,6 +39,49 @@ export interface SettledUnit {
 /** Whether a command tag says that the statement has changed rows. */
 export const changesRows = (tag: string): boolean => /^(?:INSERT 0|UPDATE|DELETE|MERGE|COPY) [1-9]/.test(tag)
 
+/** What faults and the notes on writes need to know of a session. */
+export interface SessionState {
+  readonly connection: Connection
+  /** `I`: no transaction is open. */
+  readonly status: string
+  readonly isInTransaction: boolean
+  /** The open transaction has found or changed something. */
+  readonly hasEffects: boolean
+  /** The open transaction may get a serialization failure. */
+  readonly isIsolated: boolean
+}
+
+/** Statements outside of a transaction that only read, unless they call a function. */
+const ONLY_READS = new Set(
+  'SELECT SHOW SET RESET BEGIN ROLLBACK LISTEN UNLISTEN DISCARD EXPLAIN VALUES TABLE'.split(' '),
+)
+/** What PostgreSQL answers to statements that leave nothing to commit. */
+const WITHOUT_EFFECT = /^(?:BEGIN|START TRANSACTION|SET|SHOW|(?:SELECT|UPDATE|DELETE|INSERT 0) 0)$/
+
+export const hasEffect = (response: readonly Message[]): boolean =>
+  commandTags(response).some(tag => !WITHOUT_EFFECT.test(tag))
+
+/** Whether the unit would commit changes. */
+export function isCommit({ status, hasEffects }: SessionState, { statements }: Unit): boolean {
+  const classified = statements.map(sql => classifyStatement(sql, 'postgres'))
+  if (status === 'I') return classified.some(({ verb, writes }) => writes.length > 0 || !ONLY_READS.has(verb))
+  return (hasEffects || statements.length > 1) && classified.some(({ verb }) => verb === 'COMMIT')
+}
+
+/** A COMMIT after an error is answered with ROLLBACK. */
+export const hasCommitted = (messages: readonly Message[]): boolean =>
+  !messages.some(({ type }) => type === 'E') && !commandTags(messages).includes('ROLLBACK')
+
+/** For the trace. */
+export function observeUnit(env: Env, client: string, { statements }: Unit, response: readonly Message[]): void {
+  if (!env.isTraced) return
+  const results = response.flatMap(one =>
+    one.type === 'C' ? [textsOf(one.bytes, 5)[0]!] : one.type === 'E' ? [errorFields(one).get('M') ?? 'error'] : [],
+  )
+  for (const [index, sql] of statements.entries())
+    env.observe({ kind: 'database-statement', client, sql, result: results[index] ?? '' })
+}
+
 /** A statement gets a name, or loses it. The name '' stands for the latest one without a name. */
 export interface Preparation {
   readonly name: string
@@ -53,13 +99,13 @@ export class UnitReader {
   isOver = false
   /** Texts of the statements that the client has prepared, by name. */
   private readonly prepared = new Map<string, string>()
-  private readonly send: (bytes: Uint8Array) => void
+  private readonly send: ((bytes: Uint8Array) => void) | undefined
   private rest: Uint8Array = new Uint8Array()
   private messages: Message[] = []
   private copy: Copy | undefined = undefined
 
-  /** `send`: to the client, which waits for permission to send the rows of a COPY. */
-  constructor(send: (bytes: Uint8Array) => void) {
+  /** `send`: to the client, which waits for permission to send the rows of a COPY; undefined: a real server gives it. */
+  constructor(send: ((bytes: Uint8Array) => void) | undefined) {
     this.send = send
   }
 
@@ -80,7 +126,7 @@ export class UnitReader {
     const unit = this.unitOf(this.messages)
     const statement = this.messages
     this.messages = []
-    if (!unit.statements.some(sql => COPIES_IN.test(sql))) return unit
+    if (this.send === undefined || !unit.statements.some(sql => COPIES_IN.test(sql))) return unit
     const isExtended = one.type !== 'Q'
     this.copy = { statement: isExtended ? statement.slice(0, -1) : statement, rows: [], isExtended }
     // The rows are text, whatever their columns.

@@ -3,7 +3,16 @@ import type { MessagePort } from 'node:worker_threads'
 
 export type Order =
   | { readonly kind: 'folder'; readonly id: number; readonly path: string }
-  | { readonly kind: 'spawn'; readonly id: number; readonly folder: number; readonly command: readonly string[] }
+  | {
+      readonly kind: 'spawn'
+      readonly id: number
+      readonly folder: number
+      readonly command: readonly string[]
+      /** The id of the user and group that it runs as. */
+      readonly owner: number | undefined
+      /** It gets this signal first, and SIGKILL only if it does not end. */
+      readonly stopSignal: string | undefined
+    }
   | { readonly kind: 'connect'; readonly id: number; readonly path: string }
   | { readonly kind: 'write'; readonly id: number; readonly bytes: Uint8Array }
   | { readonly kind: 'close'; readonly id: number }

@@ -11,8 +11,8 @@ import { spawnKeeper } from '../../../backend/processes/keeper.ts'
 import type { BridgeData, Order, Report } from './bridge-messages.ts'
 
 /** It has a process group of its own, which also holds whatever the server starts. */
-const KEEP_SERVER = `exec 4<&0
-(trap '' HUP INT TERM; read _ <&4; kill -s KILL 0) &
+const keepServer = (stopSignal: string | undefined): string => `exec 4<&0; ulimit -c 0; trap : INT QUIT
+(trap '' HUP INT TERM QUIT; read _ <&4; ${stopSignal ? `kill -s ${stopSignal} 0; sleep 20;` : ''} kill -s KILL 0) &
 "$@" </dev/null 4<&- 2>&1
 status=$?; trap '' PIPE; echo "exit status $status"; kill -s KILL 0`
 const KEPT_OUTPUT = 4_000
@@ -56,9 +56,10 @@ function carryOut(order: Order): void {
       // Variables such as MYSQL_HOST or MYSQL_HOME belong to the user's own servers.
       const { PATH, LD_LIBRARY_PATH } = process.env
       const cwd = paths.get(order.folder)!
-      const shell = spawn('/bin/sh', ['-c', KEEP_SERVER, 'trial-server', ...order.command], {
+      const shell = spawn('/bin/sh', ['-c', keepServer(order.stopSignal), 'trial-server', ...order.command], {
         cwd,
         detached: true,
+        ...(order.owner !== undefined && { uid: order.owner, gid: order.owner }),
         env: { PATH, LD_LIBRARY_PATH, HOME: cwd, TMPDIR: cwd, TZ: 'UTC', LC_ALL: 'C' },
         stdio: ['pipe', 'pipe', 'pipe', streams.get(order.folder)!],
       })

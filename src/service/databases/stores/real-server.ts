@@ -3,8 +3,9 @@
  * outlives the thread. A server that dies or hangs is an error of the harness.
  */
 import { randomBytes } from 'node:crypto'
+import { chownSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join, resolve } from 'node:path'
+import { dirname, join, resolve } from 'node:path'
 import { TrialError } from '../../../base/trial-error.ts'
 import { Bridge, type Handle } from './bridge.ts'
 import { Framer, type SizeOf } from './framer.ts'
@@ -16,6 +17,12 @@ const RETRY_MS = 5
 /** The end of a process is reported a moment after that of its sockets. */
 const LAST_WORDS_MS = 200
 const SHOWN_LINES = 6
+/** Not the system's user of that database, who owns the data of the user's own server. */
+const NOBODY = 65_534
+
+/** Whether all users can reach this path. */
+export const isPublic = (path: string): boolean =>
+  (statSync(path).mode & 1) === 1 && (path === dirname(path) || isPublic(dirname(path)))
 
 /** The temporary folder in which each server gets its own. */
 export function serversFolder(): string {
@@ -30,24 +37,41 @@ export class RealServer {
   private readonly watchdogMs: number
   private readonly bridge = Bridge.ofThread
   private readonly keeper: Handle
+  private readonly owner: number | undefined
   private process: Handle | undefined = undefined
 
-  /** Creates the folder. @param title for messages, such as `Redis 7.0.15` */
-  constructor(title: string, watchdogMs = WATCHDOG_MS) {
+  /**
+   * Creates the folder.
+   * @param title for messages, such as `Redis 7.0.15`
+   * @param refusesRoot under root, the programs run as `nobody`
+   */
+  constructor(title: string, watchdogMs = WATCHDOG_MS, refusesRoot = false) {
     this.title = title
     this.watchdogMs = watchdogMs
-    const parent = serversFolder()
+    this.owner = refusesRoot && process.getuid?.() === 0 ? NOBODY : undefined
+    const parent = this.owner === undefined || isPublic(serversFolder()) ? serversFolder() : '/tmp'
     const path = (this.folder = join(parent, `trial-store-${randomBytes(6).toString('hex')}`))
     const keeper = (this.keeper = this.bridge.open(id => ({ kind: 'folder', id, path })))
     this.bridge.until(() => keeper.isOpened || keeper.end !== undefined, WATCHDOG_MS)
     if (!keeper.isOpened || keeper.end !== undefined)
       throw new TrialError('output', `the folder for ${title} could not be created in ${parent}`, keeper.end?.trim())
+    try {
+      if (this.owner !== undefined) chownSync(path, this.owner, this.owner)
+    } catch (error) {
+      this.remove()
+      const what = `${title} does not run as root, and its folder could not be given to the user nobody`
+      throw new TrialError('config', what, `run the trial as another user (${String(error)})`)
+    }
   }
 
-  /** Starts the server, which must stay in the foreground. What it prints goes into errors. */
-  start(path: string, args: readonly string[]): void {
+  /**
+   * Starts the server, which must stay in the foreground. What it prints goes into errors.
+   * @param stopSignal ends it in the place of SIGKILL
+   */
+  start(path: string, args: readonly string[], stopSignal?: string): void {
     this.kill()
-    this.process = this.bridge.open(id => ({ kind: 'spawn', id, folder: this.keeper.id, command: [path, ...args] }))
+    const order = { folder: this.keeper.id, command: [path, ...args], owner: this.owner, stopSignal }
+    this.process = this.bridge.open(id => ({ kind: 'spawn', id, ...order }))
   }
 
   /** Runs a program to its end, such as one that initializes the data. @returns its last output */
@@ -107,7 +131,7 @@ export class RealServer {
     )
   }
 
-  /** SIGKILL. The folder stays. */
+  /** Ends the server. The folder stays. */
   kill(): void {
     if (this.process !== undefined) this.end(this.process)
     this.process = undefined

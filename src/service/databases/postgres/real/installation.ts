@@ -4,10 +4,11 @@ import { dirname, join } from 'node:path'
 import { isProgram, onPath } from '../../../../backend/processes/on-path.ts'
 import { TrialError } from '../../../../base/trial-error.ts'
 import { findProgram, type FoundProgram, type ServerProgram } from '../../stores/find-program.ts'
+import { isPublic } from '../../stores/real-server.ts'
 
 /** The name that `trial init` writes as `server`. It is the same on all machines. */
 const POSTGRES_PROGRAM = 'postgres'
-/** `DROP DATABASE ... WITH (FORCE)` and `pg_current_xact_id` came with it. */
+/** `pg_current_snapshot` came with it. */
 const OLDEST_VERSION = 13
 
 const PROGRAM: ServerProgram = {
@@ -50,6 +51,12 @@ export function findPostgres(server: string, folder: string): Installation {
   const real = realpathSync(path)
   const initdb = join(dirname(real), 'initdb')
   if (!isProgram(initdb)) throw new TrialError('config', `there is no initdb beside ${real}`, hint)
+  if (process.getuid?.() === 0 && !isPublic(real))
+    throw new TrialError(
+      'config',
+      `PostgreSQL does not run as root, and other users cannot reach ${real}`,
+      'install it in a folder that all users can read, or run the trial as another user',
+    )
   return { path: real, version, initdb }
 }
 
