@@ -5,12 +5,14 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { LiveClock } from '../../../backend/served/live-clock.ts'
 import type { ServiceDriver } from '../../../backend/served/service-backend.ts'
-import { rejectDatabaseCrash } from '../../../base/database-failure.ts'
+import { databaseFailure } from '../../../base/database-failure.ts'
 import { type Micros, type Millis, msToUs } from '../../../base/time.ts'
 import type { Observation, ObservationKind, Observer } from '../../../env/observation.ts'
 import type { Json } from '../../../history/operation.ts'
 import type { SessionInput } from '../../../plan/served-session.ts'
 import type { RunningTrial } from '../../../trial/running-trial.ts'
+import { POSTGRES_HOST } from '../../databases/postgres-host.ts'
+import { POSTGRES_RECORDER } from '../../databases/postgres/real/real-postgres.ts'
 import type { CallGate, Hold, LiveSession, Wire, WireGate } from '../../runtime/process/contract.ts'
 import type { Masks } from '../../runtime/process/secrets/masks.ts'
 import type { HttpRequest } from '../../runtime/runtime.ts'
@@ -124,6 +126,10 @@ export class LiveCluster implements LiveSession, Observer {
   attach(trial: RunningTrial): void {
     this.trial = trial
     this.start = trial.world.now
+    POSTGRES_RECORDER.set(trial.outside, {
+      enter: event => this.enter(['service', POSTGRES_HOST, event]),
+      keep: event => this.keep(POSTGRES_HOST, event),
+    })
   }
 
   /** Starts the clients, and lets virtual time follow real time. */
@@ -231,7 +237,8 @@ export class LiveCluster implements LiveSession, Observer {
     const end = this.now + limitMs * 1_000
     for (;;) {
       if (this.failure !== undefined) throw this.failure.error
-      rejectDatabaseCrash(this.trial.simulation.crashes, this.trial.workload.database)
+      const crash = this.trial.simulation.crashes.find(({ node }) => node === this.trial.workload.database)
+      if (crash !== undefined) throw databaseFailure(crash.error)
       if (condition()) return true
       if (this.now >= end) return false
       await sleep(LOOK_EVERY_MS)
@@ -245,6 +252,12 @@ export class LiveCluster implements LiveSession, Observer {
   /** Whether nothing new has happened to any record for this time, or for longer on a busy machine. */
   isQuietFor(ms: Millis): boolean {
     return this.now - this.tracker.progressAt >= msToUs(scaledTimeout(ms))
+  }
+
+  /** Adds an event that a replay only looks up. With the time of the input before, it changes nothing there. */
+  private keep(host: string, event: unknown): void {
+    const last = this.inputs.at(-1)
+    this.inputs.splice(last?.[1] === 'end' ? -1 : this.inputs.length, 0, [last?.[0] ?? 0, 'service', host, event])
   }
 
   private pass(phase: 'before' | 'after', steps: readonly Step[], place: Omit<PassingMessage, 'name' | 'step'>): Hold {
