@@ -3,7 +3,7 @@ import { dirname } from 'node:path'
 import { prepareOut } from '../../artifacts/write-artifacts.ts'
 import type { ExitCode } from '../../base/exit-code.ts'
 import { masked } from '../../base/secrets.ts'
-import { CommandStart, machineWith, MISSING_TABLE } from '../../init/command/command-start.ts'
+import { CommandStart, MISSING_TABLE } from '../../init/command/command-start.ts'
 import type { FoundCommand } from '../../init/command/found-command.ts'
 import { learnCommand, surmiseCommand } from '../../init/command/learn-command.ts'
 import type { Run } from '../../init/draft.ts'
@@ -12,6 +12,7 @@ import { commandIn } from '../../init/obstacles.ts'
 import { wordsOf } from '../../init/progress.ts'
 import { sinkAssumptions } from '../../init/propose-sinks.ts'
 import { commandTries } from '../../init/try-command.ts'
+import { installedPostgres } from '../../service/databases/postgres/real/installation.ts'
 import { STORES } from '../../service/definition/stores.ts'
 import { networkAbilities } from '../../service/injection/live/survey-command.ts'
 import { lastLinesOf } from '../../trial/service-log.ts'
@@ -35,7 +36,7 @@ export async function initCommand(
   output: CliOutput,
 ): Promise<ExitCode> {
   const { isTried, given } = request
-  const machine = machineWith(await networkAbilities())
+  const machine = { ...(await networkAbilities()), postgres: installedPostgres() }
   let best: readonly [CommandStart, Learned] | undefined
   for (const found of candidates.filter((one, at) => at === 0 || one.isConsumer).slice(0, MAX_PROGRAMS)) {
     const { name, main, isBuilt, build } = found

@@ -1,5 +1,4 @@
 /** The first draft for a real process, from its files, and the corrections by which it gets to read its topics. */
-import { installedPostgres } from '../../service/databases/postgres/real/installation.ts'
 import type { PortProtocol } from '../../service/definition/definition.ts'
 import type { CommandSurvey, NetworkAbilities } from '../../service/injection/live/command-survey.ts'
 import { OTHER_PROTOCOLS } from '../../service/runtime/routes.ts'
@@ -28,8 +27,6 @@ export interface Machine extends NetworkAbilities {
   /** For `postgres: { server }`. Undefined: PGlite. */
   readonly postgres?: string | undefined
 }
-
-export const machineWith = (network: NetworkAbilities): Machine => ({ ...network, postgres: installedPostgres() })
 
 export class CommandStart implements Learner {
   readonly found: FoundCommand

@@ -4,7 +4,7 @@
  */
 import type { Draft, DraftFeed, Learner, Observed, Proposal, Run } from '../draft.ts'
 import type { GivenRecords } from '../given/given-input.ts'
-import { hasSideEffects, isReading, named, wordsOf, workingTopics } from '../progress.ts'
+import { hasSideEffects, isReading, named, workingTopics } from '../progress.ts'
 import { feedOf, type RecordPlan, recordsOfKind, withPlans } from '../records/record-plan.ts'
 import { missingNames } from './tables-learner.ts'
 
@@ -74,7 +74,7 @@ export class CandidatesLearner implements Learner {
 
   private corrected(draft: Draft, failing: readonly DraftFeed[], observed: Observed): Proposal | undefined {
     // With several, the output does not say which one it means.
-    const better = failing.length === 1 ? this.guesses?.correct(failing[0]!.records!, wordsOf(observed)) : undefined
+    const better = failing.length === 1 ? this.guesses?.correct(failing[0]!.records!, observed.log.join('\n')) : undefined
     const plans = better && new Map([[failing[0]!.topic, better]])
     return plans && { draft: withPlans(draft, plans), because: `with other records, from ${better.from}` }
   }
