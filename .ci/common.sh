@@ -107,6 +107,16 @@ need_namespaces() {
   need nft nftables
 }
 
+# Debian keeps the server in a folder for each version, where trials find it.
+need_postgres() {
+  has_postgres || install_packages postgresql
+  has_postgres || give_up 'the server of PostgreSQL is missing; Debian has it in: postgresql'
+}
+
+has_postgres() {
+  command -v postgres > /dev/null || ls /usr/lib/postgresql/*/bin/postgres > /dev/null 2>&1
+}
+
 # Debian has no MongoDB. Only its server is put on the PATH, since its environment has other programs too.
 need_mongodb() {
   command -v mongod > /dev/null && return

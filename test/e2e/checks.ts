@@ -15,6 +15,7 @@ export const CHECKS: Readonly<Record<string, string>> = {
   browser: 'scripts/check-browser.mjs',
   clients: 'scripts/check-clients.mjs',
   fleet: 'test/e2e/fleet/check-fleet.ts',
+  outbox: 'test/e2e/postgres/check-outbox.ts',
   stores: 'test/e2e/stores/check-stores.ts',
   languages: 'test/e2e/languages/check-languages.ts',
   pins: 'test/e2e/pins/check-pins.ts',

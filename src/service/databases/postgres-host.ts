@@ -2,7 +2,9 @@
 import { EPOCH_MS } from '../../base/time.ts'
 import type { ClientSpec, OperationDraft, WorkloadShape } from '../../config/workload.ts'
 import type { PostgresContent } from './postgres/content.ts'
+import { KnownDatabases } from './postgres/real/databases.ts'
 import { findPostgres, type Installation } from './postgres/real/installation.ts'
+import type { MigrationWork } from './postgres/real/migrate.ts'
 import { type PostgresEvent, RealPostgres } from './postgres/real/real-postgres.ts'
 import { PostgresDatabase } from './postgres/database.ts'
 import { loadPglite } from './postgres/pglite-package.ts'
@@ -54,6 +56,7 @@ export class PostgresHost {
   private migratedAtMs = EPOCH_MS
   private loaded: PostgresDatabase | undefined = undefined
   private installation: Installation | undefined = undefined
+  private readonly known = new KnownDatabases()
   /** Of the present run. */
   private real: RealPostgres | undefined = undefined
 
@@ -136,12 +139,13 @@ export class PostgresHost {
     const { options, migrations } = this.findMigrations()
     // What a program creates may depend on any part of the definition.
     const key = migrations.every(migration => 'sql' in migration) ? JSON.stringify([migrations, extensions]) : this
-    return RealPostgres.start(this.installation, key, {
+    const work: MigrationWork = {
       migrations,
       extensions,
       runProgram: ({ name, program, args = [] }, store) =>
         runMigrationProgram(runtime, store, name, { ...options, entry: program, args, nowMs }),
-    })
+    }
+    return RealPostgres.start(this.installation, key, work, this.known)
   }
 
   private async create(runtime: ServiceRuntime): Promise<PostgresDatabase> {

@@ -38,28 +38,33 @@ export interface RefusedSeed {
   readonly message: string
 }
 
-export class Databases {
+/**
+ * What the runs of one service have shown so far. A reference run needs it from its start, or the first rows of a
+ * database would seem to be the work of the record at which a client first connects.
+ */
+export class KnownDatabases {
   /** Those that clients have logged in to. */
-  private readonly used = new Set<string>()
+  readonly used = new Set<string>()
+  /** Those that did not exist then. */
+  readonly copies = new Set<string>()
+}
+
+export class Databases {
   private readonly server: RealServer
   private readonly main: string
-  private readonly copies: Set<string>
+  private readonly known: KnownDatabases
   private own: ControlConnection | undefined = undefined
   private seeds: readonly string[] | undefined = undefined
   /** By database, its rows right after the seeding. */
   private readonly seeded = new Map<string, readonly PostgresTable[]>()
   private readonly users = new Set<string>()
 
-  /**
-   * @param main the database that the name `postgres` leads to
-   * @param copies those that clients have missed in any run. They are there from the start, or their first rows would
-   * seem to be the work of the record at which a client first connects.
-   */
-  constructor(server: RealServer, main: string, copies = new Set<string>()) {
+  /** @param main the database that the name `postgres` leads to */
+  constructor(server: RealServer, main: string, known = new KnownDatabases()) {
     this.server = server
     this.main = main
-    this.copies = copies
-    for (const name of [main, ...copies]) this.provide(name)
+    this.known = known
+    for (const name of known.copies) this.provide(name)
   }
 
   /** Prepares a login. @returns the database that it leads to */
@@ -67,7 +72,7 @@ export class Databases {
     const name = database === 'postgres' ? this.main : database
     this.admitUser(user)
     this.provide(name)
-    this.used.add(name)
+    this.known.used.add(name)
     return name
   }
 
@@ -114,18 +119,18 @@ export class Databases {
 
   /** Also of the databases that were created later. */
   seededTables(): readonly PostgresTable[] {
-    return [...this.seeded.keys()].sort().flatMap(name => this.seeded.get(name)!)
+    return this.read([...this.seeded.keys()].sort()).flatMap(name => this.seeded.get(name)!)
   }
 
   /** @throws PostgresError for a locked table, unless it `skipsLocked` */
   tables(skipsLocked: boolean): readonly PostgresTable[] {
-    return this.names().flatMap(name => this.tablesOf(name, skipsLocked))
+    return this.read(this.names()).flatMap(name => this.tablesOf(name, skipsLocked))
   }
 
   /** Asks the one database of the service that has the tables, or the one after `\connect`. @throws PostgresError */
   query(sql: string, values: readonly PostgresValue[]): readonly PostgresRow[] {
     const [line = '', named] = NAMES_DATABASE.exec(sql) ?? []
-    const used = this.names().filter(name => this.used.has(name))
+    const used = this.names().filter(name => this.known.used.has(name))
     const names = named !== undefined ? [named === 'postgres' ? this.main : named] : used
     const results = (names.length === 0 ? [this.main] : names).map(name => {
       try {
@@ -142,7 +147,9 @@ export class Databases {
     throw new PostgresError('42P09', `the query fits several of the databases ${names.join(', ')}: ${hint}`)
   }
 
+  /** Also transaction ids and positions in the log, which change data capture puts into its records. */
   advanceSequences(count: number): void {
+    this.control.execute('select pg_current_xact_id(), pg_switch_wal()')
     for (const name of this.names()) this.within(name, connection => skipSequenceValues(connection, count))
   }
 
@@ -175,6 +182,12 @@ export class Databases {
     return this.control.query(NAMES).map(({ name }) => String(name))
   }
 
+  /** A main database that has only been copied is no part of the service's state. */
+  private read(names: readonly string[]): readonly string[] {
+    const { used } = this.known
+    return used.size === 0 || used.has(this.main) ? names : names.filter(name => name !== this.main)
+  }
+
   private exists(name: string): boolean {
     return this.control.query('select from pg_database where datname = $1::name', [name]).length > 0
   }
@@ -183,7 +196,7 @@ export class Databases {
   private provide(name: string): void {
     if (this.exists(name)) return
     this.copyTemplate(name, this.main)
-    this.copies.add(name)
+    this.known.copies.add(name)
     if (this.seeds === undefined) return
     this.within(name, connection => {
       insertSeeds(connection, this.seeds!)

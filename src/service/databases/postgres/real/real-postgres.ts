@@ -6,7 +6,7 @@ import { TrialError } from '../../../../base/trial-error.ts'
 import type { Env } from '../../../../env/env.ts'
 import { serversFolder } from '../../stores/real-server.ts'
 import { PostgresError } from '../rows.ts'
-import { Databases } from './databases.ts'
+import { Databases, type KnownDatabases } from './databases.ts'
 import type { Installation } from './installation.ts'
 import { migrate, type MigrationWork } from './migrate.ts'
 import { Postmaster } from './postmaster.ts'
@@ -34,7 +34,7 @@ export const POSTGRES_RECORDER = optionalKey<Recorder>('postgres-recorder')
 /** One server serves all definitions of a thread, one run after the other. */
 interface Installed {
   readonly postmaster: Postmaster
-  migrated?: { readonly key: unknown; readonly main: string; readonly copies: Set<string> } | undefined
+  migrated?: { readonly key: unknown; readonly main: string } | undefined
 }
 
 /** By the path of the program. */
@@ -66,16 +66,21 @@ export class RealPostgres {
   }
 
   /** Starts the server. The migrations run again only for another `key`. @throws TrialError */
-  static async start(installation: Installation, key: unknown, work: MigrationWork): Promise<RealPostgres> {
+  static async start(
+    installation: Installation,
+    key: unknown,
+    work: MigrationWork,
+    known: KnownDatabases,
+  ): Promise<RealPostgres> {
     const { path } = installation
     try {
       const own = installed.get(path) ?? { postmaster: new Postmaster(installation) }
       const { postmaster } = own
       installed.set(path, own)
       if (own.migrated?.key !== key) own.migrated = undefined
-      const { main, copies } = (own.migrated ??= { key, main: await migrate(postmaster, work), copies: new Set() })
+      const { main } = (own.migrated ??= { key, main: await migrate(postmaster, work) })
       postmaster.startMigrated()
-      return new RealPostgres({ path, postmaster, databases: new Databases(postmaster.real, main, copies) })
+      return new RealPostgres({ path, postmaster, databases: new Databases(postmaster.real, main, known) })
     } catch (error) {
       throw failed(path, error)
     }

@@ -1,0 +1,35 @@
+/**
+ * An outbox that Debezium publishes from a real PostgreSQL: as it should be, and with a planted mistake. Build it as its
+ * README says, then: `npx trial run --config examples/outbox.config.ts outbox-two-transactions`.
+ */
+import { defineConfig, defineService, type ServiceOptions } from 'kafka-trial'
+
+const outbox: ServiceOptions = {
+  name: 'outbox',
+  cwd: './outbox',
+  command: ['.venv/bin/python', 'main.py'],
+  isolate: true,
+  services: {
+    debezium: {
+      cwd: './outbox',
+      command: ['sh', 'connect.sh'],
+      env: { STATE_DIR: '{disk}' },
+      // A replication slot has one reader.
+      instances: 1,
+      ready: 'Searching for WAL resume position',
+    },
+  },
+  feeds: [{ name: 'orders', value: id => ({ order_id: id, customer: 'ada', cents: 12 }) }],
+  writes: [{ name: 'outbox.event.order' }],
+  postgres: { server: 'postgres', migrations: './outbox/schema.sql' },
+  // Debezium promises at least once.
+  sinks: { 'topic outbox.event.order': { allowed: ['handled-twice'] } },
+}
+
+export default defineConfig({
+  run: { maxFailures: 1 },
+  workloads: [
+    defineService(outbox),
+    defineService({ ...outbox, name: 'outbox-two-transactions', env: { MISTAKE: 'two-transactions' } }),
+  ],
+})
