@@ -123,7 +123,7 @@ function amountsOf(feed: DraftFeed, { records }: Observed): readonly Path[] {
 type Shared = NonNullable<RecordPlan['shared']>
 
 /** The fields whose values are the keys of updated rows, if another field still tells the records apart. */
-function selectorsOf(feed: DraftFeed, { records, updated, state }: Observed): readonly Shared[] {
+export function selectorsOf(feed: DraftFeed, { records, updated, state }: Observed): readonly Shared[] {
   const carriers = leavesOf(feed).filter(([, { is }]) => is === 'id' || is === 'text')
   const fields = carriers.filter(([path]) => isBelow(path, 'value'))
   const ids = records.flatMap(({ topic, id }) => (topic === feed.topic ? id : []))

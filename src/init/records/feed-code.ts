@@ -20,6 +20,7 @@ export class FeedCode {
   private readonly shapes: readonly Shape[]
   private readonly options: FeedCodeOptions
   private readonly uuids: string[] = []
+  private isStep = false
 
   constructor(shapes: Shape | readonly Shape[], options: FeedCodeOptions = {}) {
     this.shapes = Array.isArray(shapes) ? shapes : [shapes as Shape]
@@ -72,6 +73,19 @@ export class FeedCode {
     return `${tableText(row.table)}: [${SHARED_NUMBERS.join(', ')}].map(id => (${code}))`
   }
 
+  /** The `key` of an entity: the value of the shared field. */
+  entityKey(): string {
+    const field = this.shapes[0]!.get(this.options.shared!.paths[0]!)!
+    return `n => ${this.template(field.is === 'text' ? field.template : ID, `${SHARED_NUMBERS[0]} + n`)}`
+  }
+
+  /** The fields of a step, in which the shared field has the key of the entity. */
+  stepFields(): readonly string[] {
+    this.isStep = true
+    const roots = fieldsOf(this.shapes[0]!, 'headers').length > 0 ? ['headers', 'value'] : ['value']
+    return roots.map(root => `${root}: (id, key) => (${this.written(root, WIDTH - 30)})`)
+  }
+
   private isOfEntity({ table, isShared }: SeededRow): boolean {
     return !isShared && table.replaceAll('"', '').toLowerCase() === this.options.shared?.table
   }
@@ -91,7 +105,9 @@ export class FeedCode {
         shapes.map(one => this.written(path, width - 4, [one], isPlain)),
         width,
       )
-    const id = !isPlain && this.options.shared?.paths.includes(path) ? this.sharedNumber : 'id'
+    const isShared = !isPlain && this.options.shared?.paths.includes(path) === true
+    if (isShared && this.isStep) return field.is === 'id' ? 'Number(key)' : 'key'
+    const id = isShared ? this.sharedNumber : 'id'
     if (field.is === 'id') return id
     if (field.is === 'text') return this.template(field.template, id)
     if (field.is === 'constant') return this.constant(path, field.value)

@@ -324,19 +324,17 @@ export class Search {
         const change: Change = [path, constant(word)]
         if (word === present.value || !this.mayChange(change) || kinds.length + 1 >= MAX_KINDS) continue
         this.limit = this.experiments + EXPERIMENTS_FOR_KIND
-        const surroundings = [main.shape, without(main.shape, ['rows'])].slice(0, main.shape.has('rows') ? 2 : 1)
-        let other: Tried | undefined
-        for (const shape of surroundings) {
-          if (other !== undefined && isClean(other)) break
-          other = yield* this.repaired(changed(shape, [change]), [change])
-          const rows = other.outcome.missedRows.flat()
-          if (!isClean(other) && rows.length > 0) other = yield* this.repaired(changed(other.shape, rows), [change])
-        }
-        const isNew = [...other!.outcome.coverage].some(place => !covered.has(place))
-        const isOfKind = isSame(other!.shape.get(path), change[1])
-        if (!isClean(other!) || !isOfKind || !(isNew || outcomeShows(other!, change[1]))) continue
-        for (const place of other!.outcome.coverage) covered.add(place)
-        kinds.push(other!)
+        // An event that creates a row must not find it.
+        let other = yield* this.repaired(changed(without(main.shape, ['rows']), [change]), [change])
+        const missed = other.outcome.missedRows.flat()
+        if (main.shape.has('rows') && (!isClean(other) || missed.length > 0))
+          other = yield* this.repaired(changed(main.shape, [change]), [change])
+        if (!isClean(other) && missed.length > 0) other = yield* this.repaired(changed(other.shape, missed), [change])
+        const isNew = [...other.outcome.coverage].some(place => !covered.has(place))
+        const isOfKind = isSame(other.shape.get(path), change[1])
+        if (!isClean(other) || !isOfKind || !(isNew || outcomeShows(other, change[1]))) continue
+        for (const place of other.outcome.coverage) covered.add(place)
+        kinds.push(other)
       }
     }
     return kinds
