@@ -34,7 +34,8 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   base: [],
   env: ['base', 'config'],
   config: ['base'],
-  'cluster/files': ['base', 'config'],
+  formats: ['base'],
+  'cluster/files': ['base', 'config', 'formats'],
   'kafka/protocol': ['base', 'env'],
   history: ['base'],
   'backend/processes': ['base'],
@@ -123,7 +124,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'backend',
     'trial',
   ],
-  init: ['base', 'checkers', 'workloads', 'plan', 'trial', ...SERVICE_PARTS, 'service/injection/live'],
+  init: ['base', 'formats', 'checkers', 'workloads', 'plan', 'trial', ...SERVICE_PARTS, 'service/injection/live'],
   'backend/kafka/jvm': ['base', 'backend/processes'],
   'backend/kafka': [...CLUSTER, 'sim', 'nemesis', 'plan', 'kafka/wire', 'backend', 'backend/kafka/jvm'],
   backend: [

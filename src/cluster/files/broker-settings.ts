@@ -9,7 +9,15 @@ import { zookeeperSettings, type ZooKeeperSettings } from '../../config/zookeepe
 import { ZOOKEEPER_MODE_CONFIGS } from '../../config/zookeeper-mode-configs.ts'
 import type { FoundParts, FoundServer } from './found.ts'
 import { type ClusterNode, isBroker, isController } from './nodes.ts'
-import { errorAt, type FilePlace, invalidValue, type PlacedValue, placeText, SET_FLAG, textOf } from './places.ts'
+import {
+  errorAt,
+  type FilePlace,
+  invalidValue,
+  type PlacedValue,
+  placeText,
+  SET_FLAG,
+  textOf,
+} from '../../formats/places.ts'
 import { isProvided, isReference } from './provided-values.ts'
 import { isBefore, releaseIn } from './releases.ts'
 import { COMMON_SETTINGS, CONTROLLER_SETTINGS, ELR, KRAFT_SETTINGS, ZOOKEEPER_MODE_SETTINGS } from './setting-names.ts'

@@ -4,7 +4,7 @@ import { count, listed } from '../../base/words.ts'
 import type { ClusterFacts } from '../../config/described-cluster.ts'
 import type { FoundParts } from './found.ts'
 import { type ClusterNode, freeId, idValueOf, inferredNode, isBroker } from './nodes.ts'
-import { errorAt, type FilePlace, textOf } from './places.ts'
+import { errorAt, type FilePlace, textOf } from '../../formats/places.ts'
 import { MIN_ISR } from './setting-names.ts'
 
 const ASK = 'give the number of brokers with --brokers N, or pass the output of kafka-topics --describe'

@@ -2,12 +2,12 @@
 import { join, posix } from 'node:path'
 import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../config/described-cluster.ts'
 import { APPLIES_VARIABLES, commandOf, overridesOf, RUNS_TOOL, STARTS_SERVER } from './compose-commands.ts'
-import type { ComposeService } from './compose-services.ts'
+import type { ComposeService } from '../../formats/compose-services.ts'
 import type { FoundParts, FoundServer } from './found.ts'
 import { type KafkaImage, knownImage, otherImage, partsOfImage, SAMPLE_SETTINGS, settingOfVariable } from './images.ts'
-import { placed, type PlacedValue, type PlacedValues, textIfKnown } from './places.ts'
+import { placed, type PlacedValue, type PlacedValues, textIfKnown } from '../../formats/places.ts'
 import { parseProperties } from './properties.ts'
-import { isPlainFile, readConfigText } from './read-text.ts'
+import { isPlainFile, readConfigText } from '../../formats/read-text.ts'
 import { BROKER_SETTINGS, LAYOUT_SETTINGS, noteIneffective } from './setting-names.ts'
 
 const IDENTITY = /^KAFKA_(?:CFG_)?(?:PROCESS_ROLES|NODE_ID|BROKER_ID|ZOOKEEPER_CONNECT|CONTROLLER_QUORUM_VOTERS)$/

@@ -1,7 +1,7 @@
 /** Finds settings and topics in the commands of compose services, without running them. */
-import type { ComposeService } from './compose-services.ts'
+import type { ComposeService } from '../../formats/compose-services.ts'
 import type { FoundParts, FoundTopic } from './found.ts'
-import { placed, type PlacedValue, placeText, textIfKnown } from './places.ts'
+import { placed, type PlacedValue, placeText, textIfKnown } from '../../formats/places.ts'
 
 /** The script of an image that writes the variables into the settings. */
 export const APPLIES_VARIABLES = /\/docker\/(?:run|configure)\b|\/run\.sh|start-kafka\.sh|docker-entrypoint\.sh|^start$/

@@ -2,13 +2,13 @@
 import { count } from '../../base/words.ts'
 import { isKafkaServer, kafkaServerOf, mountedAt } from './compose-brokers.ts'
 import { commandOf, readCreatedTopics } from './compose-commands.ts'
-import { ComposeProject, type ComposeService } from './compose-services.ts'
+import { ComposeProject, type ComposeService } from '../../formats/compose-services.ts'
 import type { FoundParts, FoundZooKeeper } from './found.ts'
 import { partsOfImage } from './images.ts'
-import { errorAt, placed, type PlacedValue, textIfKnown, textOf } from './places.ts'
+import { errorAt, placed, type PlacedValue, textIfKnown, textOf } from '../../formats/places.ts'
 import { parseProperties } from './properties.ts'
-import { readConfigText } from './read-text.ts'
-import type { YamlNode } from './yaml-nodes.ts'
+import { isPlainFile, readConfigText } from '../../formats/read-text.ts'
+import type { YamlNode } from '../../formats/yaml-nodes.ts'
 
 const ZOOKEEPER_VARIABLES = { tickTime: 'TICK_TIME', initLimit: 'INIT_LIMIT', syncLimit: 'SYNC_LIMIT' }
 
@@ -54,7 +54,13 @@ function copiesOf<T extends { readonly name: string | undefined }>(server: T, se
 
 /** @returns the mounted files that it has read */
 export function readCompose(documents: readonly YamlNode[], found: FoundParts): readonly string[] {
-  const project = new ComposeProject(found)
+  const project = new ComposeProject({
+    shell: name => (Object.hasOwn(process.env, name) ? process.env[name] : undefined),
+    exists: isPlainFile,
+    read: readConfigText,
+    onShellVariable: name =>
+      found.assume('shell-variable', `The variable ${name} has the value that it has in this shell.`),
+  })
   for (const document of documents) project.add(document)
   const services = project.services()
   const ensemble = services.filter(isZooKeeper)

@@ -1,7 +1,7 @@
 /** Reads the output of `kafka-topics --describe`, of any release, also when it was pasted with its prompt. */
 import { count, listed } from '../../base/words.ts'
 import type { FoundParts } from './found.ts'
-import { errorAt, type FilePlace, placed, type PlacedValue, wholeNumberOf } from './places.ts'
+import { errorAt, type FilePlace, placed, type PlacedValue, wholeNumberOf } from '../../formats/places.ts'
 
 const COLUMN = /(?<=^|\s)((?:Adding |Removing )?[A-Z][A-Za-z]+):/g
 /** Brokers and tools write such lines between those of the output. */

@@ -4,7 +4,7 @@ import { type DescribedTopic, OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../co
 import { type ClusterBasis, effectiveText, serversOf } from './broker-settings.ts'
 import type { FoundParts } from './found.ts'
 import { isBroker, isController } from './nodes.ts'
-import { placeText, textOf } from './places.ts'
+import { placeText, textOf } from '../../formats/places.ts'
 import { isBefore, releaseIn } from './releases.ts'
 import { MIN_ISR, UNCLEAN } from './setting-names.ts'
 

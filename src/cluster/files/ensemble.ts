@@ -4,7 +4,7 @@ import type { ClusterFacts } from '../../config/described-cluster.ts'
 import type { ZooKeeperSettings } from '../../config/zookeeper.ts'
 import type { FoundParts, FoundZooKeeper } from './found.ts'
 import { type ClusterNode, inferredNode } from './nodes.ts'
-import { errorAt, isPlaceholder, type PlacedValue, placeText, textOf, wholeNumberOf } from './places.ts'
+import { errorAt, isPlaceholder, type PlacedValue, placeText, textOf, wholeNumberOf } from '../../formats/places.ts'
 import { hostOf, nameOfHost } from './quorum.ts'
 import { ENSEMBLE_SETTINGS } from './setting-names.ts'
 

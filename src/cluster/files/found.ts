@@ -1,6 +1,6 @@
 /** What the readers of the formats find, before it is checked and joined into the description of one cluster. */
 import type { ClusterDoubt, SettingsSource } from '../../config/described-cluster.ts'
-import type { FilePlace, PlacedValue, PlacedValues } from './places.ts'
+import type { FilePlace, PlacedValue, PlacedValues } from '../../formats/places.ts'
 
 interface FoundProcess {
   /** Undefined: only a file describes it, and its id will name it. */

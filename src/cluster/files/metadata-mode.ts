@@ -3,7 +3,7 @@ import type { MetadataMode } from '../../config/cluster.ts'
 import type { ClusterFacts } from '../../config/described-cluster.ts'
 import { MODE_NAMES } from '../../config/metadata-modes.ts'
 import type { FoundParts, FoundServer } from './found.ts'
-import { errorAt, type FilePlace, placeText, textOf } from './places.ts'
+import { errorAt, type FilePlace, placeText, textOf } from '../../formats/places.ts'
 import { isBefore } from './releases.ts'
 
 const KRAFT_SIGNS = ['process.roles', 'controller.quorum.voters', 'controller.quorum.bootstrap.servers']

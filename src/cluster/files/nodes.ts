@@ -2,7 +2,15 @@
 import { listItems } from '../../config/config-key.ts'
 import type { ServerSpec } from '../../config/cluster.ts'
 import type { FoundParts, FoundServer } from './found.ts'
-import { errorAt, invalidValue, isPlaceholder, type PlacedValue, placeText, textOf, wholeNumberOf } from './places.ts'
+import {
+  errorAt,
+  invalidValue,
+  isPlaceholder,
+  type PlacedValue,
+  placeText,
+  textOf,
+  wholeNumberOf,
+} from '../../formats/places.ts'
 
 export interface ClusterNode {
   /** Undefined: not yet known. */

@@ -3,7 +3,14 @@ import { DEFAULT_PRODUCER_CONFIG, type ProducerConfig } from '../../config/clien
 import { isIdempotent } from '../../config/client-problems.ts'
 import type { ClusterReading } from '../../config/described-cluster.ts'
 import type { FoundParts } from './found.ts'
-import { errorAt, invalidValue, placeText, type PlacedValue, type PlacedValues, wholeNumberOf } from './places.ts'
+import {
+  errorAt,
+  invalidValue,
+  placeText,
+  type PlacedValue,
+  type PlacedValues,
+  wholeNumberOf,
+} from '../../formats/places.ts'
 import { isProvided } from './provided-values.ts'
 import { meantName, noteIneffective } from './setting-names.ts'
 

@@ -1,9 +1,9 @@
 /** Reads a file of Java properties, and tells from its names whether it is for a server, ZooKeeper or a client. */
 import type { FoundParts } from './found.ts'
-import { propertiesParser } from './parsers.ts'
-import { errorAt, placed, type PlacedValue, type PlacedValues } from './places.ts'
+import { propertiesParser } from '../../formats/parsers.ts'
+import { errorAt, placed, type PlacedValue, type PlacedValues } from '../../formats/places.ts'
 import { producerSettingOf } from './producer.ts'
-import { lineAt } from './read-text.ts'
+import { lineAt } from '../../formats/read-text.ts'
 import { BROKER_SETTINGS, isBrokerSetting, LAYOUT_SETTINGS } from './setting-names.ts'
 
 const BROKEN_LINES: readonly (readonly [pattern: RegExp, cause: string, hint: string])[] = [

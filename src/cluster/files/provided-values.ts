@@ -1,6 +1,6 @@
 /** Values that a config provider supplies when the process starts (KIP-297), and that no file therefore shows. */
 import type { FoundParts } from './found.ts'
-import type { PlacedValue } from './places.ts'
+import type { PlacedValue } from '../../formats/places.ts'
 
 /** `${file:/path:key}` or `${env:NAME}`, but not a shell's `${NAME:-default}`. */
 export const isReference = (value: PlacedValue): boolean => /\$\{[\w.-]+:(?![-?+])[^}]*\}/.test(value.text())

@@ -4,7 +4,7 @@ import { listItems } from '../../config/config-key.ts'
 import type { ClusterFacts } from '../../config/described-cluster.ts'
 import type { FoundParts } from './found.ts'
 import { type ClusterNode, freeId, inferredNode, isBroker, isController } from './nodes.ts'
-import { errorAt, invalidValue, isPlaceholder, type PlacedValue, placeText, textOf } from './places.ts'
+import { errorAt, invalidValue, isPlaceholder, type PlacedValue, placeText, textOf } from '../../formats/places.ts'
 
 const COMBINED = ['broker', 'controller'] as const
 export const FIRST_CONTROLLER_ID = 101

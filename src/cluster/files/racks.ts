@@ -5,7 +5,7 @@ import { count, listed } from '../../base/words.ts'
 import type { ClusterFacts } from '../../config/described-cluster.ts'
 import type { FoundParts } from './found.ts'
 import { type ClusterNode, isBroker, isController } from './nodes.ts'
-import { errorAt } from './places.ts'
+import { errorAt } from '../../formats/places.ts'
 
 const DEFAULT_ZONES = 3
 

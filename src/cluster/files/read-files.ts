@@ -1,14 +1,14 @@
 /** Tells the format of each file from its content, and hands it to the reader of that format. */
 import { resolve } from 'node:path'
 import { readCompose } from './compose.ts'
-import { servicesIn } from './compose-services.ts'
+import { servicesIn } from '../../formats/compose-services.ts'
 import { isDescribeOutput, readDescribeOutput } from './describe-output.ts'
 import type { FoundParts } from './found.ts'
-import { errorAt } from './places.ts'
+import { errorAt } from '../../formats/places.ts'
 import { readProperties, unknownFormat } from './properties.ts'
-import { readConfigText } from './read-text.ts'
+import { readConfigText } from '../../formats/read-text.ts'
 import { isResource, readStrimzi } from './strimzi.ts'
-import { parseYamlNodes, type YamlNode } from './yaml-nodes.ts'
+import { parseYamlNodes, type YamlNode } from '../../formats/yaml-nodes.ts'
 
 /** `name: value` may also be a property, so YAML is told by the keys of its formats, or by a key that opens a map. */
 const YAML_SIGNS =

@@ -2,7 +2,7 @@
 import { listed } from '../../base/words.ts'
 import type { ClusterFacts } from '../../config/described-cluster.ts'
 import type { FoundParts } from './found.ts'
-import { errorAt } from './places.ts'
+import { errorAt } from '../../formats/places.ts'
 
 /** The last release that has both metadata modes. It has no ELR, so it loses records where a newer one may not. */
 const ASSUMED_RELEASE = '3.9'

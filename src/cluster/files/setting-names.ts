@@ -3,7 +3,7 @@ import { closest } from '../../base/closest.ts'
 import { BROKER_CONFIGS } from '../../config/broker-configs.ts'
 import { ZOOKEEPER_MODE_CONFIGS } from '../../config/zookeeper-mode-configs.ts'
 import type { FoundParts } from './found.ts'
-import { placeText, type PlacedValue } from './places.ts'
+import { placeText, type PlacedValue } from '../../formats/places.ts'
 
 export const MIN_ISR = 'min.insync.replicas'
 export const UNCLEAN = 'unclean.leader.election.enable'

@@ -1,7 +1,7 @@
 /** The pods that Strimzi's operator would create: their names, node ids, storage and zones. */
 import type { FoundParts } from './found.ts'
-import { errorAt, type FilePlace, invalidValue, wholeNumberOf } from './places.ts'
-import { itemsAt, nodeAt, textAt, valueAt, valueOfNode, type YamlNode } from './yaml-nodes.ts'
+import { errorAt, type FilePlace, invalidValue, wholeNumberOf } from '../../formats/places.ts'
+import { itemsAt, nodeAt, textAt, valueAt, valueOfNode, type YamlNode } from '../../formats/yaml-nodes.ts'
 
 export interface Pod {
   readonly name: string

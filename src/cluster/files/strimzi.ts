@@ -9,11 +9,20 @@ import {
   type PlacedValues,
   placeText,
   wholeNumberOf,
-} from './places.ts'
+} from '../../formats/places.ts'
 import { releaseIn } from './releases.ts'
 import { LAYOUT_SETTINGS } from './setting-names.ts'
 import { type Pod, podsOf } from './strimzi-pods.ts'
-import { fieldsAt, isNull, itemsAt, nodeAt, textAt, valueAt, valueOfNode, type YamlNode } from './yaml-nodes.ts'
+import {
+  fieldsAt,
+  isNull,
+  itemsAt,
+  nodeAt,
+  textAt,
+  valueAt,
+  valueOfNode,
+  type YamlNode,
+} from '../../formats/yaml-nodes.ts'
 
 const KINDS = ['Kafka', 'KafkaNodePool', 'KafkaTopic']
 

@@ -6,7 +6,7 @@ import { configValueProblem, shownConfigValue } from '../../config/config-key.ts
 import { type DescribedTopic, OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../config/described-cluster.ts'
 import { TOPIC_CONFIGS, topicNameProblem } from '../../config/topic.ts'
 import type { FoundParts, FoundTopic } from './found.ts'
-import { errorAt, invalidValue, placeText, textOf } from './places.ts'
+import { errorAt, invalidValue, placeText, textOf } from '../../formats/places.ts'
 import { isReference } from './provided-values.ts'
 import { meantName, noteIneffective, TOPIC_SETTINGS } from './setting-names.ts'
 

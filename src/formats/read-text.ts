@@ -1,7 +1,7 @@
 /** Reads a configuration file as text with plain line breaks, however it was saved. */
 import { readFileSync, statSync } from 'node:fs'
 import { dirname, isAbsolute, join } from 'node:path'
-import { decodeLeniently } from '../../base/file-text.ts'
+import { decodeLeniently } from '../base/file-text.ts'
 import { errorAt, type FilePlace } from './places.ts'
 
 /** Colours of a terminal, in pasted output. */
@@ -26,9 +26,11 @@ export function readConfigText(file: string, namedAt?: FilePlace): string {
   }
   const text = decodeLeniently(bytes).replace(COLOUR, '')
   if (CONTROL_CHARACTER.test(text)) throw refuse('is not a text file', 'unpack it, or save it as UTF-8')
-  // Files that were joined have a byte order mark in the middle.
-  return text.replace(/\r\n?/g, '\n').replace(/^\ufeff/gm, '')
+  return withPlainLines(text)
 }
+
+/** Files that were joined have a byte order mark in the middle. */
+export const withPlainLines = (text: string): string => text.replace(/\r\n?/g, '\n').replace(/^\ufeff/gm, '')
 
 export const besideFile = (file: string, path: string): string => (isAbsolute(path) ? path : join(dirname(file), path))
 

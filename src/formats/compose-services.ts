@@ -1,9 +1,10 @@
 /** Resolves the services of compose files as Docker Compose does: includes, extends, overrides and env files. */
 import { resolve } from 'node:path'
-import type { FoundParts } from './found.ts'
-import { interpolate, readEnvFile, type VariableLookup } from './interpolation.ts'
+import { buildOf, type ComposeBuild, type ComposePort, portsOf } from './compose-fields.ts'
+import { interpolate, parseEnvFile, type VariableLookup } from './interpolation.ts'
 import { errorAt, type FilePlace, placed, type PlacedValue, textIfKnown, wholeNumberOf } from './places.ts'
-import { besideFile, isPlainFile, readConfigText } from './read-text.ts'
+import { besideFile } from './read-text.ts'
+import { shellWords } from './shell-words.ts'
 import { fieldsAt, isNull, itemsAt, nodeAt, parseYamlNodes, textAt, valueOfNode, type YamlNode } from './yaml-nodes.ts'
 
 export interface ComposeMount {
@@ -23,6 +24,18 @@ export interface ComposeService {
   readonly hosts: readonly string[]
   /** The entry point and the command, joined. */
   readonly command: PlacedValue | undefined
+  /** Each as Compose passes it on: a text is split as a shell splits it. Undefined: that of the image counts. */
+  readonly words: {
+    readonly entrypoint: readonly string[] | undefined
+    readonly command: readonly string[] | undefined
+  }
+  readonly build: ComposeBuild | undefined
+  /** Within the container. */
+  readonly workingDir: string | undefined
+  /** From `ports` and `expose`. */
+  readonly ports: readonly ComposePort[]
+  /** Names of services, from `depends_on` and `links`. */
+  readonly dependsOn: readonly string[]
   readonly mounts: readonly ComposeMount[]
   /** Only a profile that is not active would start it. */
   readonly isOptional: boolean
@@ -31,6 +44,18 @@ export interface ComposeService {
   readonly missingFiles: readonly { readonly file: string; readonly place: FilePlace }[]
   readonly variables: ReadonlyMap<string, PlacedValue>
   readonly replicas: () => number
+}
+
+/** What Compose takes from outside its files. */
+export interface ComposeHost {
+  readonly shell: VariableLookup
+  readonly exists: (file: string) => boolean
+  /** @param namedAt the place in another file that names this one */
+  readonly read: (file: string, namedAt?: FilePlace) => string
+  /** Called when the value of a variable or setting depends on the shell. */
+  readonly onShellVariable?: (name: string) => void
+  /** A variable without value gives an empty text, as in Compose, and no error. */
+  readonly isLenient?: boolean
 }
 
 /** The definitions of one service. A later one overrides an earlier one. */
@@ -52,11 +77,11 @@ export class ComposeProject {
   private readonly dotEnvs = new Map<string, ReadonlyMap<string, PlacedValue>>()
   /** Volumes whose content comes from outside the project. */
   private readonly externalVolumes = new Set<string>()
-  private readonly found: FoundParts
+  private readonly host: ComposeHost
   private first: string | undefined
 
-  constructor(found: FoundParts) {
-    this.found = found
+  constructor(host: ComposeHost) {
+    this.host = host
   }
 
   /** @param through the files that include this one */
@@ -99,7 +124,11 @@ export class ComposeProject {
   }
 
   private load(file: string, namedAt: FilePlace): readonly YamlNode[] {
-    return parseYamlNodes(file, readConfigText(file, namedAt))
+    return parseYamlNodes(file, this.host.read(file, namedAt))
+  }
+
+  private envFile(file: string, outer: VariableLookup, namedAt?: FilePlace): ReadonlyMap<string, PlacedValue> {
+    return parseEnvFile(file, this.host.read(file, namedAt), outer, this.host.isLenient)
   }
 
   private extended(service: YamlNode | undefined, document: YamlNode, through: readonly string[]): Layers {
@@ -117,10 +146,10 @@ export class ComposeProject {
 
   /** As in Compose, the shell wins over `.env`. */
   private lookupFor(file: string): VariableLookup {
-    const inShell: VariableLookup = name => (Object.hasOwn(process.env, name) ? process.env[name] : undefined)
+    const { shell: inShell, exists } = this.host
     const dotEnv = (beside: string): ReadonlyMap<string, PlacedValue> => {
       const path = besideFile(beside, '.env')
-      if (!this.dotEnvs.has(path)) this.dotEnvs.set(path, isPlainFile(path) ? readEnvFile(path, inShell) : new Map())
+      if (!this.dotEnvs.has(path)) this.dotEnvs.set(path, exists(path) ? this.envFile(path, inShell) : new Map())
       return this.dotEnvs.get(path)!
     }
     return name => inShell(name) ?? (dotEnv(file).get(name) ?? dotEnv(this.first!).get(name))?.text()
@@ -128,11 +157,10 @@ export class ComposeProject {
 
   private value(node: YamlNode, label: string, written = valueOfNode(node, label).text): PlacedValue {
     const lookup: VariableLookup = name => {
-      if (Object.hasOwn(process.env, name))
-        this.found.assume('shell-variable', `The variable ${name} has the value that it has in this shell.`)
+      if (this.host.shell(name) !== undefined) this.host.onShellVariable?.(name)
       return this.lookupFor(node.place.file)(name)
     }
-    return { place: node.place, label, text: () => interpolate(written(), lookup, node.place) }
+    return { place: node.place, label, text: () => interpolate(written(), lookup, node.place, this.host.isLenient) }
   }
 
   private lenient(node: YamlNode | undefined): string {
@@ -152,8 +180,8 @@ export class ComposeProject {
     const missingFiles = []
     for (const item of joined(layers, 'env_file').flatMap(node => node.items ?? [node])) {
       const [file, { place }] = [this.pathOf(nodeAt(item, 'path') ?? item), item]
-      if (isPlainFile(file))
-        for (const [name, value] of readEnvFile(file, this.lookupFor(place.file), place)) variables.set(name, value)
+      if (this.host.exists(file))
+        for (const [name, value] of this.envFile(file, this.lookupFor(place.file), place)) variables.set(name, value)
       else if (textAt(item, 'required') !== 'false') missingFiles.push({ file, place })
     }
     // A name without a value takes that of the shell, and is not set if there is none.
@@ -209,12 +237,27 @@ export class ComposeProject {
       .flatMap(layer => [...(nodeAt(layer, 'networks')?.fields?.values() ?? [])])
       .flatMap(network => [...itemsAt(network, 'aliases'), ...itemsAt(network, 'ipv4_address')])
     const hosts = [last(layers, 'hostname'), last(layers, 'container_name'), ...aliases].map(one => this.lenient(one))
+    const text = (node: YamlNode | undefined): string => this.lenient(node)
+    const listed = (key: string): YamlNode[] => joined(layers, key).flatMap(node => node.items ?? [])
+    const wordsAt = (key: string): readonly string[] | undefined => {
+      const node = last(layers, key)
+      return node && (node.items?.map(text) ?? shellWords(text(node)))
+    }
+    const needed = [
+      ...joined(layers, 'depends_on').flatMap(node => node.items?.map(text) ?? [...(node.fields?.keys() ?? [])]),
+      ...listed('links').map(link => text(link).split(':')[0]!),
+    ]
     return {
       name,
       place,
       image: this.lenient(last(layers, 'image')),
       hosts: [name, ...hosts.filter(Boolean)],
       command: words.length === 0 ? undefined : placed(parts.at(-1)!.place, 'command', words.join(' ')),
+      words: { entrypoint: wordsAt('entrypoint'), command: wordsAt('command') },
+      build: buildOf(joined(layers, 'build'), text),
+      workingDir: text(last(layers, 'working_dir')) || undefined,
+      ports: portsOf([...listed('ports'), ...listed('expose')], text),
+      dependsOn: [...new Set(needed)],
       mounts: this.mountsOf(layers),
       isOptional: profiles.length > 0 && !active.some(one => one === '*' || profiles.includes(one)),
       isList: last(layers, 'environment')?.items !== undefined,

@@ -1,6 +1,6 @@
 /** Fills in variables, and reads env files, as Docker Compose does. */
 import { errorAt, type FilePlace, type PlacedValue } from './places.ts'
-import { lineAt, readConfigText } from './read-text.ts'
+import { lineAt } from './read-text.ts'
 
 /** Undefined: the variable is not set. */
 export type VariableLookup = (name: string) => string | undefined
@@ -59,8 +59,12 @@ const ASSIGNMENT =
  * Node's `parseEnv` would not do: it knows no lines, and does not tell which values stood in single quotes.
  * @param outer wins over the variables further up in the file
  */
-export function readEnvFile(file: string, outer: VariableLookup, namedAt?: FilePlace): Map<string, PlacedValue> {
-  const text = readConfigText(file, namedAt)
+export function parseEnvFile(
+  file: string,
+  text: string,
+  outer: VariableLookup,
+  isLenient = false,
+): Map<string, PlacedValue> {
   const variables = new Map<string, PlacedValue>()
   for (const { 1: name, 2: literal, 3: quoted, 4: plain, index } of text.matchAll(ASSIGNMENT)) {
     const place = { file, line: lineAt(text, index) }
@@ -70,7 +74,7 @@ export function readEnvFile(file: string, outer: VariableLookup, namedAt?: FileP
     variables.set(name!, {
       place,
       label: name!,
-      text: () => literal ?? interpolate(written ?? plain!.replace(/\s+#.*/, '').trim(), lookup, place),
+      text: () => literal ?? interpolate(written ?? plain!.replace(/\s+#.*/, '').trim(), lookup, place, isLenient),
     })
   }
   return variables

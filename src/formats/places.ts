@@ -1,5 +1,5 @@
 /** Where a value stands in a user's files, and the errors that name that place. */
-import { TrialError } from '../../base/trial-error.ts'
+import { TrialError } from '../base/trial-error.ts'
 
 /** The value of a flag has the flag as its `file`. */
 export interface FilePlace {
