@@ -6,7 +6,7 @@ import { lineAt } from './read-text.ts'
 export type VariableLookup = (name: string) => string | undefined
 
 /** The index of the brace that closes the one before `start`, or -1. */
-function closingBrace(text: string, start: number): number {
+export function closingBrace(text: string, start: number): number {
   let depth = 1
   for (let index = start; index < text.length; index++) {
     if (text[index] === '{') depth++
@@ -55,10 +55,24 @@ export function interpolate(text: string, lookup: VariableLookup, place: FilePla
 const ASSIGNMENT =
   /^[ \t]*(?:export[ \t]+)?([A-Za-z_][\w.-]*)[ \t]*[=:][ \t]*(?:'([^']*)'|"((?:\\[^]|[^"\\])*)"|(.*))/gm
 
+const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', $: '$$' }
+
 /**
  * Node's `parseEnv` would not do: it knows no lines, and does not tell which values stood in single quotes.
- * @param outer wins over the variables further up in the file
+ * @returns `isLiteral` says that no variable in `written` is filled in
  */
+export const assignmentsIn = (text: string) =>
+  [...text.matchAll(ASSIGNMENT)].map(({ 1: name, 2: literal, 3: quoted, 4: plain, index }) => ({
+    name: name!,
+    line: lineAt(text, index),
+    isLiteral: literal !== undefined,
+    written:
+      literal ??
+      quoted?.replace(/\\(["\\$nrt])/g, (_, sign: string) => ESCAPES[sign] ?? sign) ??
+      plain!.replace(/\s+#.*/, '').trim(),
+  }))
+
+/** @param outer wins over the variables further up in the file */
 export function parseEnvFile(
   file: string,
   text: string,
@@ -66,15 +80,14 @@ export function parseEnvFile(
   isLenient = false,
 ): Map<string, PlacedValue> {
   const variables = new Map<string, PlacedValue>()
-  for (const { 1: name, 2: literal, 3: quoted, 4: plain, index } of text.matchAll(ASSIGNMENT)) {
-    const place = { file, line: lineAt(text, index) }
+  for (const { name, line, isLiteral, written } of assignmentsIn(text)) {
+    const place = { file, line }
     const above = new Map(variables)
     const lookup: VariableLookup = other => outer(other) ?? above.get(other)?.text()
-    const written = quoted?.replace(/\\(["\\$])/g, (_, sign: string) => (sign === '$' ? '$$' : sign))
-    variables.set(name!, {
+    variables.set(name, {
       place,
-      label: name!,
-      text: () => literal ?? interpolate(written ?? plain!.replace(/\s+#.*/, '').trim(), lookup, place, isLenient),
+      label: name,
+      text: () => (isLiteral ? written : interpolate(written, lookup, place, isLenient)),
     })
   }
   return variables

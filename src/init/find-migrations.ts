@@ -2,6 +2,9 @@
 import { posix } from 'node:path'
 import { SYNCHRONIZE } from '../service/databases/migrations.ts'
 import type { DraftMigration } from './draft.ts'
+import { isSourceFile, ProgramCode } from './parsers/code/program-code.ts'
+import type { Expression } from './parsers/code/syntax.ts'
+import { createsTable, definitionsIn } from './parsers/sql.ts'
 import { isBelow, type Project, projectBelow, readJson } from './project.ts'
 import { SOURCE } from './sources.ts'
 import { startedFile, wordsOf } from './start-command.ts'
@@ -53,7 +56,18 @@ export function findMigrations(service: FoundService): readonly FoundMigrations[
   return [...found.sort((a, b) => distance(a) - distance(b)), ...quotedTables(project, service.files)]
 }
 
-const DEFINITION = /\bcreate\s+(?:table|type)\s[\w\s."]{1,120}\([^;`]*?\)(?=\s*(?:;|`|["']\s*[,);]))/gi
+/** The statements that create tables and types in the strings of a source file, or anywhere in another text. */
+export function definitionsOf(project: Project, file: string): readonly string[] {
+  const text = project.text(file) ?? ''
+  if (!isSourceFile(file)) return definitionsIn(text)
+  if (!/create\s+t/i.test(text)) return []
+  const code = new ProgramCode(project, [file])
+  const isText = (one: Expression | undefined): boolean =>
+    one?.is === 'string' || (one?.is === 'operation' && one.text === '+')
+  return code.expressions.flatMap(one =>
+    isText(one) && !isText(one.parent) ? definitionsIn(code.constantOf(one) ?? '') : [],
+  )
+}
 
 /** Tables that another service creates in a shared database, or that the README tells its reader to create. */
 export function quotedTables(
@@ -64,8 +78,7 @@ export function quotedTables(
   return project.files
     .filter(file => (SOURCE.test(file) || others.test(file)) && !PROGRAM.test(file) && !files.includes(file))
     .flatMap(file => {
-      const statements = (project.text(file)?.match(DEFINITION) ?? []).filter(sql => !sql.includes('${'))
-      const migrations = statements.map(sql => sql.replace(/--.*/g, '').replace(/\s+/g, ' '))
+      const migrations = definitionsOf(project, file)
       return migrations.length === 0 ? [] : { migrations, files: [] }
     })
 }
@@ -180,7 +193,6 @@ const OTHER =
   /(?:^|[._/-])(?:undo|rollback|revert|drop)\.sql$|(?:^|\/)(?:down|undo|drop|seeds?|tests?|fixtures?|queries)\//i
 /** The harness leaves out these by itself. */
 const DOWN = /(?:^|[._/-])down\.sql$/i
-const CREATES = /\bcreate\s+(?:\w+\s+)?table\b/i
 
 export function sqlFolders(project: Project): readonly FoundMigrations[] {
   const sql = project.files.filter(file => file.endsWith('.sql') && !DOWN.test(file))
@@ -190,7 +202,7 @@ export function sqlFolders(project: Project): readonly FoundMigrations[] {
     const folder = /^(.*)\/[^/]+\/(?:migration|up)\.sql$/.exec(file)?.[1] ?? posix.dirname(file)
     folders.set(folder, [...(folders.get(folder) ?? []), file])
   }
-  const creates = (file: string): boolean => CREATES.test(project.text(file) ?? '')
+  const creates = (file: string): boolean => createsTable(project.text(file) ?? '')
   return [...folders]
     .filter(([, files]) => files.some(creates))
     .sort(([a], [b]) => rank(a) - rank(b))

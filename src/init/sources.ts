@@ -1,12 +1,11 @@
 /** The modules of a project, and what they import. */
 import { posix } from 'node:path'
 import { nearestFolder, packagesOf } from './packages.ts'
+import { importsIn } from './parsers/code/typescript.ts'
 import { type Project, readJson } from './project.ts'
 import { pathAliases } from './typescript-project.ts'
 
 export const SOURCE = /\.[cm]?[jt]sx?$/
-const IMPORT = /\b(?:from|import|require\s*\(|import\s*\()\s*(['"])([^'"\n]+)\1/g
-const COMPUTED = /\b(?:import|require)\s*\(\s*`(\.[^`$]*)\$\{[^`]*\}([^`}]*)`/g
 const ENDINGS = ['', '.ts', '.js', '.mts', '.mjs', '.cts', '.cjs', '.tsx', '.jsx']
 
 export class Sources {
@@ -14,6 +13,7 @@ export class Sources {
   private readonly files: ReadonlySet<string>
   private readonly reached = new Map<string, readonly string[]>()
   private readonly imported = new Map<string, readonly string[]>()
+  private readonly requests = new Map<string, ReturnType<typeof importsIn>>()
   /** By the folder of `tsconfig.json`. */
   private readonly aliases = new Map<string, ReturnType<typeof pathAliases>>()
 
@@ -81,15 +81,22 @@ export class Sources {
 
   /** What a module imports, by the text of the import. */
   importsOf(file: string): readonly string[] {
-    const text = SOURCE.test(file) ? (this.project.text(file) ?? '') : ''
-    return [...text.matchAll(IMPORT)].map(([, , specifier]) => specifier!)
+    return this.requestsOf(file).flatMap(parts => (parts.length === 1 ? parts : []))
+  }
+
+  private requestsOf(file: string): ReturnType<typeof importsIn> {
+    if (!this.requests.has(file))
+      this.requests.set(file, SOURCE.test(file) ? importsIn(file, this.project.text(file) ?? '') : [])
+    return this.requests.get(file)!
   }
 
   /** All files that `import(`./${mode}.config`)` may mean. */
   private computedImports(file: string): readonly string[] {
-    return [...(this.project.text(file) ?? '').matchAll(COMPUTED)].flatMap(([, start, end]) => {
+    return this.requestsOf(file).flatMap(([start, ...others]) => {
+      const end = others.at(-1)
+      if (end === undefined || !start!.startsWith('.')) return []
       const prefix = posix.join(posix.dirname(file), start!).replace(/^\.\/?$/, '')
-      const fits = (one: string): boolean => one.replace(SOURCE, '').endsWith(end!.replace(SOURCE, ''))
+      const fits = (one: string): boolean => one.replace(SOURCE, '').endsWith(end.replace(SOURCE, ''))
       return this.project.files.filter(
         one => one.startsWith(prefix) && SOURCE.test(one) && !one.includes('/', prefix.length) && fits(one),
       )

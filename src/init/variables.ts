@@ -2,6 +2,13 @@
 import { posix } from 'node:path'
 import type { SettingValue } from '../base/credentials.ts'
 import { isEnvFile, isExampleFile } from '../base/env-file.ts'
+import type { TrialError } from '../base/trial-error.ts'
+import type { ComposeService } from '../formats/compose-services.ts'
+import { assignmentsIn, interpolate, type VariableLookup } from '../formats/interpolation.ts'
+import { withPlainLines } from '../formats/read-text.ts'
+import { composeServicesOf, isComposeFile } from './parsers/compose.ts'
+import { dockerVariablesIn, isDockerfile } from './parsers/dockerfile.ts'
+import { unlessRefused } from './parsers/refused.ts'
 import { isBelow, type Place, type Project } from './project.ts'
 
 export interface GivenValue extends Place {
@@ -10,14 +17,26 @@ export interface GivenValue extends Place {
   readonly isPrivate: boolean
 }
 
-const COMPOSE = /(?:^|\/)(?:docker-)?compose[\w.-]*\.ya?ml$/
+interface Found extends GivenValue {
+  readonly name: string
+}
+
 /** What examples have where the reader is to put something. */
 const NO_VALUE = /^(?:<.*>|\{\{.*\}\}|\$[A-Z_]+|\.{3}|\*+|)$/
-const DOCKERFILE = /(?:^|\/)(?:Dockerfile[\w.-]*|[\w-]+\.Dockerfile)$/
 
 /** The nearest file wins, then a file in use before an example, then files of Docker; those for tests come last. */
 function rankOf(file: string): number {
-  const kind = isEnvFile(file) ? (isExampleFile(file) ? 2 : file.endsWith('.env') ? 0 : 1) : COMPOSE.test(file) ? 3 : 4
+  const kind = isEnvFile(file)
+    ? isExampleFile(file)
+      ? 2
+      : file.endsWith('.env')
+        ? 0
+        : 1
+    : isComposeFile(file)
+      ? file.includes('.override.')
+        ? 3
+        : 4
+      : 5
   return (/test|e2e|\bci\b/.test(posix.basename(file)) ? 100 : 0) + kind - 10 * ownerOf(file).split('/').length
 }
 
@@ -26,22 +45,25 @@ const ownerOf = (file: string): string =>
   file.replace(/(?<=^|\/)(?:(?:envs?|configs?|\.?docker|deploy|infra)\/)*[^/]*$/, '')
 
 export class Variables {
+  /** Why compose files were left out. */
+  readonly refused: TrialError[] = []
   private readonly given = new Map<string, GivenValue[]>()
 
   /** @param folder of the program; files beside it and in the folders above count */
   constructor(project: Project, folder: string) {
     const files = project.files
-      .filter(file => isEnvFile(file) || COMPOSE.test(file) || DOCKERFILE.test(file))
+      .filter(file => isEnvFile(file) || isComposeFile(file) || isDockerfile(file))
       .filter(file => isBelow(ownerOf(file).slice(0, -1), folder))
-    const name = folder.split('/').findLast(part => part !== 'src') ?? ''
-    for (const file of files.sort((a, b) => rankOf(a) - rankOf(b))) {
-      const read = isEnvFile(file) ? dotenvLine : COMPOSE.test(file) ? composeLine : dockerLine
-      const isPrivate = isEnvFile(file) && !isExampleFile(file)
-      for (const { text, line } of linesOf(project.text(file) ?? '', COMPOSE.test(file) ? name : '')) {
-        const [variable, value = ''] = read(text) ?? []
-        if (variable !== undefined) this.add(variable, { value, isPrivate, file, line })
-      }
-    }
+    for (const file of files.sort((a, b) => rankOf(a) - rankOf(b)))
+      if (isComposeFile(file))
+        unlessRefused(
+          () => this.readCompose(project, file, folder),
+          error => this.refused.push(error),
+        )
+      else if (isEnvFile(file)) this.readEnvFile(project, file)
+      else
+        for (const one of dockerVariablesIn(file, project.text(file) ?? ''))
+          this.add({ ...one, file, isPrivate: false })
   }
 
   get names(): readonly string[] {
@@ -57,51 +79,68 @@ export class Variables {
     return this.given.get(name) ?? []
   }
 
-  private add(name: string, given: GivenValue): void {
-    let { isPrivate } = given
-    const value = given.value.replace(
-      /\$\{(\w+)(?::?([-?])([^}]*))?\}/g,
-      (_, other: string, sign, fallback: string) => {
-        const [known] = this.values(other)
-        isPrivate ||= known?.isPrivate === true
-        return known?.value ?? (sign === '-' ? fallback : '')
-      },
-    )
-    if (!NO_VALUE.test(value)) this.given.set(name, [...this.values(name), { ...given, value, isPrivate }])
+  private readEnvFile(project: Project, file: string): void {
+    const assignments = assignmentsIn(withPlainLines(project.text(file) ?? ''))
+    const own = new Map<string, Found>()
+    const all: Found[] = []
+    for (const { name, line, isLiteral, written } of assignments) {
+      // As dotenv for Node and Python: backticks quote, and `$` without a brace is a character, as in a password.
+      const isQuoted = written.length > 1 && written.startsWith('`') && written.endsWith('`')
+      const text = (isQuoted ? written.slice(1, -1) : written).replace(/\$\$\{|\$(?!\{)/g, sign =>
+        sign === '$' ? '$$' : sign,
+      )
+      const found = this.filled(lookup =>
+        isLiteral ? written : interpolate(text, other => lookup(other, own), { file }, true),
+      )
+      const given = { name, file, line, value: found.value, isPrivate: found.isPrivate || !isExampleFile(file) }
+      own.set(name, given)
+      all.push(given)
+    }
+    // The last assignment to a name counts, but an earlier one may hold a secret, too.
+    for (const given of [...own.values(), ...all]) this.add(given)
   }
-}
 
-/** @param service in a compose file, the lines of the container with this name come first */
-function linesOf(content: string, service: string): readonly { readonly text: string; readonly line: number }[] {
-  let isOwn = false
-  const lines = content.split(/\r\n?|\n/).map((text, index) => {
-    const container = /^ {2}([\w.-]+):\s*$/.exec(text)?.[1]
-    if (container !== undefined) isOwn = service !== '' && container.includes(service)
-    return { text, line: index + 1, isOwn }
-  })
-  return lines.sort((a, b) => Number(b.isOwn) - Number(a.isOwn))
-}
+  /** The container that is built from the folder, or has its name, comes first */
+  private readCompose(project: Project, file: string, folder: string): void {
+    const name = folder.split('/').findLast(part => part !== 'src') ?? ''
+    const distance = ({ name: own, build }: ComposeService): number => {
+      const home = build && posix.dirname(build.dockerfile)
+      return [
+        home !== undefined && home !== '.' && isBelow(home, folder),
+        name !== '' && own.includes(name),
+        build !== undefined,
+        true,
+      ].indexOf(true)
+    }
+    let lookup: VariableLookup = other => this.values(other)[0]?.value
+    const services = composeServicesOf(project, [file], other => lookup(other))
+    for (const { variables } of services.toSorted((a, b) => distance(a) - distance(b)))
+      for (const [variable, { place, text }] of variables) {
+        const { value, isPrivate } = this.filled(tracking => ((lookup = tracking), text()))
+        const isInEnvFile = !isComposeFile(place.file) && !isExampleFile(place.file)
+        this.add({
+          name: variable,
+          value,
+          isPrivate: isPrivate || isInEnvFile,
+          file: place.file,
+          line: place.line ?? 1,
+        })
+      }
+  }
 
-/** Takes off quotes, or a comment after the value. */
-function unquoted(value: string): string {
-  const quoted = /^(["'`])(.*)\1\s*(?:#.*)?$/.exec(value.trim())
-  return quoted === null ? value.replace(/\s+#.*$/, '').trim() : quoted[2]!
-}
+  /** A value is private if one that is filled into it is. */
+  private filled(fill: (lookup: (name: string, own?: ReadonlyMap<string, Found>) => string | undefined) => string) {
+    let isPrivate = false
+    const value = fill((name, own) => {
+      const known = this.values(name)[0] ?? own?.get(name)
+      isPrivate ||= known?.isPrivate === true
+      return known?.value
+    })
+    return { value, isPrivate }
+  }
 
-type Line = (text: string) => readonly [string, string] | undefined
-
-const dotenvLine: Line = text => {
-  const match = /^\s*(?:export\s+)?([A-Za-z_][\w.]*)\s*=(.*)$/.exec(text)
-  return match === null ? undefined : [match[1]!, unquoted(match[2]!)]
-}
-
-/** `KEY: value`, `- KEY=value` or `- "KEY=value"` */
-const composeLine: Line = text => {
-  const match = /^\s*([A-Z][A-Z\d_]*)\s*(?:=|:\s)(.*)$/.exec(unquoted(text.replace(/^\s*-\s*/, '')))
-  return match === null ? undefined : [match[1]!, unquoted(match[2]!)]
-}
-
-const dockerLine: Line = text => {
-  const match = /^\s*ENV\s+([A-Za-z_]\w*)(?:=|\s+)(.*)$/i.exec(text)
-  return match === null ? undefined : [match[1]!, unquoted(match[2]!)]
+  private add({ name, ...given }: Found): void {
+    const isKnown = this.values(name).some(({ file, line }) => file === given.file && line === given.line)
+    if (!isKnown && !NO_VALUE.test(given.value)) this.given.set(name, [...this.values(name), given])
+  }
 }

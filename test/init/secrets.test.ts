@@ -91,11 +91,12 @@ it('writes no credential of a compose file or a start script, and keeps their ot
       use(process.env.PARTNER, process.env.CHAT, process.env.STORAGE, process.env.LOGIN_URL)`,
     'package.json': '{ "scripts": { "start": "API_TOKEN=DUMMY node index.js --password DUMMY --region=eu-west-1" } }',
     'compose.yml': [
+      'services:\n  shop:\n    environment:',
       'PARTNER: Bearer DUMMY',
       'CHAT: https://chat.test/hooks/DUMMYhook0',
       'STORAGE: Name=a;AccountKey=DUMMY',
       'LOGIN_URL: https://id.test/oauth2/v1beta1',
-    ].join('\n'),
+    ].join('\n      '),
   })
   expect(written).not.toContain('DUMMY')
   for (const kept of ['--region=eu-west-1', 'https://id.test/oauth2/v1beta1']) expect(written).toContain(kept)

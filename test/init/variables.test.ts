@@ -26,7 +26,10 @@ describe('at first', () => {
     [
       'import(`./${mode}.config`)',
       { REGION: 'eu' },
-      { 'a.config.ts': 'process.env.REGION', 'compose.yml': '      - "REGION=${REGION:-eu}"' },
+      {
+        'a.config.ts': 'process.env.REGION',
+        'compose.yml': 'services: { a: { environment: ["REGION=${REGION:-eu}"] } }',
+      },
     ],
   ])('%s gets %j', ([code, env, files]) => {
     expect(surmiseService(serviceWith(code, files)).draft.env).toEqual(env)

@@ -46,14 +46,17 @@ function endOfComment(sql: string, from: number, mayNest: boolean): number {
   return marks.lastIndex
 }
 
-/** The text without comments, and with `?` for each value. It is the same for each run of a statement. */
-export function normalizeSql(sql: string, dialect: Dialect): string {
+/**
+ * The text without comments, and with `?` for each value. It is the same for each run of a statement.
+ * @param inPlaceOf gives another text for a value
+ */
+export function normalizeSql(sql: string, dialect: Dialect, inPlaceOf?: (value: string) => string): string {
   const { noCode } = LEXERS[dialect]
   let [text, from] = ['', 0]
   for (let found; (found = noCode.exec(sql)) !== null;) {
     if (found[1] !== undefined) continue
     if (found[0] === '/*') noCode.lastIndex = endOfComment(sql, noCode.lastIndex, dialect === 'postgres')
-    text += sql.slice(from, found.index) + (found[2] === undefined ? ' ' : '?')
+    text += sql.slice(from, found.index) + (found[2] === undefined ? ' ' : (inPlaceOf?.(found[2]) ?? '?'))
     from = noCode.lastIndex
   }
   return text + sql.slice(from)

@@ -1,33 +1,17 @@
 /** Reads a file of Java properties, and tells from its names whether it is for a server, ZooKeeper or a client. */
 import type { FoundParts } from './found.ts'
-import { propertiesParser } from '../../formats/parsers.ts'
+import { propertyEntries } from '../../formats/java-properties.ts'
 import { errorAt, placed, type PlacedValue, type PlacedValues } from '../../formats/places.ts'
 import { producerSettingOf } from './producer.ts'
-import { lineAt } from '../../formats/read-text.ts'
 import { BROKER_SETTINGS, isBrokerSetting, LAYOUT_SETTINGS } from './setting-names.ts'
-
-const BROKEN_LINES: readonly (readonly [pattern: RegExp, cause: string, hint: string])[] = [
-  [/^(?:<{7}|>{7}) /m, 'this is the marker of a merge conflict', 'resolve the conflict'],
-  [/^[ \t]*(?:\{[{%]|<%)/m, 'this is a template that has not been rendered', 'pass the rendered file'],
-  [
-    /^(?![ \t]*[#!]).*(?<!\\)(?:\\\\)*\\u(?![\da-fA-F]{4})/m,
-    String.raw`\u is not followed by four hexadecimal digits`,
-    'write a backslash twice',
-  ],
-]
 
 /** A line that was meant to continue a password or a key is parsed as a name, too. Such a name must not be listed. */
 const isName = (key: string, hasValue: boolean): boolean =>
   /^[a-zA-Z][a-zA-Z_-]*\d?(?:\.[\w-]+)+$/.test(key) || (hasValue && /^[a-zA-Z][a-zA-Z_-]{1,50}$/.test(key))
 
 export function parseProperties(file: string, text: string, found: FoundParts): PlacedValues {
-  for (const [pattern, cause, hint] of BROKEN_LINES) {
-    const match = pattern.exec(text)
-    if (match !== null) throw errorAt({ file, line: lineAt(text, match.index) }, cause, hint)
-  }
-  const { Properties } = propertiesParser()
   const settings = new Map<string, PlacedValue>()
-  for (const { key, value, separatorChar, startingLineNumber: line } of new Properties(text).getProperties()) {
+  for (const { key, value, separatorChar, startingLineNumber: line } of propertyEntries(file, text)) {
     const isUsed =
       BROKER_SETTINGS.includes(key) || LAYOUT_SETTINGS.includes(key) || producerSettingOf(key) !== undefined
     const hasValue = separatorChar !== undefined && /[^=]/.test(value)

@@ -1,113 +1,180 @@
 /** Follows a decoded record through variables and calls, and collects the keys that the code reads from it. */
+import { functionAround, type ProgramCode } from '../parsers/code/program-code.ts'
+import { annotationOf, calleeOf, dottedName, type Expression } from '../parsers/code/syntax.ts'
 import { type Path, pathOf } from '../records/shape.ts'
 import type { Language } from './found-command.ts'
 import { modelFieldsIn } from './model-fields.ts'
-import { callsOf, partsOf } from './source-text.ts'
 
 /** With the type that the code around it shows, if any. */
 export type FieldUses = ReadonlyMap<Path, string | undefined>
 
-const DECODED =
-  /^(?:await\s+)?(?:\w*json\.loads|JSON\.parse|[\w.]*\.(?:readTree|parseString)|new JSONObject|\w*(?:deseriali[sz]e|decode|parse)\w*)\(|^(?:\w+\.)*(?:msg|message|record|rec|m|event)\.value\b|^[\w.]*\.readValue\(.*\bMap\b/i
-const KEY = String.raw`\??\.(?:get\w*|opt\w*|path|pop)\(\s*["']([\w.@-]+)["'][^()]*(?:\(\))?\)|\[\s*["']([\w.@-]+)["']\s*\]|\[(0)\]`
-const PROPERTY = String.raw`\??\.([A-Za-z_]\w*)\b(?!\()`
-const ASSIGNED = /(?<![.\w])(\w+)(?:,\s*\w+)?(?: *: *[\w[\], |<>.]+?)? *:?=(?![=>])\s*(.*)/g
-const LOOPED = /\bfor\s*\(?(?:[\w<>]+\s+)?(\w+)\s*(?:\sin\s|\sof\s|:\s)\s*(.*)/g
-const FUNCTION =
-  /\b(?:def|function|func|fun|void|const|private \w+|async)\s+(?:\([^()]*\)\s*)?(\w+)\s*(?:=\s*(?:async\s*)?)?\(/g
-const TYPES_BEFORE: readonly (readonly [RegExp, string])[] = [
-  [/\b(?:int|float|Decimal|Number|parseInt|parseFloat|BigInt|round|abs)\((?:str\()?$|[*/] ?$/, 'number'],
-  [/(?:UUID|fromString|uuid\.\w+)\((?:str\()?$/, 'uuid'],
-  [/fromtimestamp\($/, 'number'],
-  [/(?:fromisoformat|isoparse|new Date)\($/, 'date'],
-]
-const TYPES_AFTER: readonly (readonly [RegExp, string])[] = [
-  [/^\.as(?:Long|Int|Double)|^\.\(float64\)|^\s*(?:[*/]|[<>]=?)\s*[\w(]/, 'number'],
-  [/^\.asBoolean|^\.\(bool\)/, 'boolean'],
-  [/^\.(?:items|keys|values)\(/, 'object'],
-  [/^\.(?:map|forEach|reduce|join)\(/, 'array'],
-]
+/** They give JSON without a type. */
+const DECODER = /(?:json\.loads|JSON\.parse|\.readTree|\.parseString|^JSONObject)$/
+const GETTER = /^(?:get|opt|path$|pop$)/
+/** What a value must be, by the function that takes it, the method that is called on it, or the type it is cast to. */
+const DEMANDS: Readonly<Record<string, readonly string[]>> = {
+  number: [
+    ...'int float Decimal Number parseInt parseFloat BigInt round abs fromtimestamp float64'.split(' '),
+    ...'asLong asInt asDouble getLong getInt getDouble'.split(' '),
+  ],
+  uuid: ['UUID', 'fromString'],
+  date: ['fromisoformat', 'isoparse', 'Date'],
+  boolean: ['asBoolean', 'getBoolean', 'bool'],
+  object: ['items', 'keys', 'values'],
+  array: ['map', 'forEach', 'reduce'],
+}
+const ARITHMETIC = ['*', '/', '<', '>', '<=', '>=']
 const MAX_DEPTH = 5
 const MAX_PASSES = 5
 
-export function fieldUsesIn(code: string, language: Language): FieldUses {
-  const step = language === 'node' ? `${KEY}|${PROPERTY}` : KEY
-  const chain = new RegExp(String.raw`(?<![\w.])(\w+)(?:\.value\b(?:\(\))?)?((?:${step})*)`, 'g')
-  const variables = new Map<string, Path>()
-  const uses = new Map<Path, string | undefined>()
-  const below = (path: Path, steps: string): Path =>
-    pathOf(
-      path,
-      ...[...steps.matchAll(new RegExp(step, 'g'))]
-        .map(match => match.slice(1).find(Boolean)!)
-        .filter(name => name !== 'length'),
-    )
-  const pathAt = (expression: string): Path | undefined => {
-    if (DECODED.test(expression))
-      return below('value', new RegExp(String.raw`(?:\)|value)((?:${KEY})+)`).exec(expression)?.[1] ?? '')
-    const [whole = '', name = '', steps = ''] = new RegExp(`^${chain.source}`).exec(expression) ?? []
-    const isPlain = /^(?:\s*$|\s*[;:,)\]{]|\s+(?:or|as|if|\|\||\?\?)\s|\.\(map)/.test(expression.slice(whole.length))
-    return isPlain && variables.has(name) ? below(variables.get(name)!, steps) : undefined
-  }
-  const bind = (name: string | undefined, path: Path | undefined): void => {
-    if (name !== undefined && path !== undefined && !variables.has(name) && path.split('\t').length <= MAX_DEPTH)
-      variables.set(name, path)
-  }
-  const functions = callsOf(code, FUNCTION).map(({ match, args }) => ({
-    calls: callsOf(code, new RegExp(String.raw`\b${match[1]}\(`, 'g')),
-    parameters: args.filter(arg => !/^(?:self|cls)$/.test(arg)),
-  }))
-  const destructure = (names: string, path: Path): void => {
-    for (const part of partsOf(names)) {
-      const [, key, name = key] = /^(\w+)(?:\s*:\s*(\w+))?/.exec(part) ?? []
-      if (key !== undefined) bind(name, pathOf(path, key))
-    }
-  }
-  for (const [, name] of code.matchAll(/Unmarshal\([^()]*[vV]alue,\s*&(\w+)/g)) bind(name, 'value')
-  for (let pass = 0; pass < MAX_PASSES; pass++) {
-    for (const [, name, expression] of code.matchAll(ASSIGNED)) bind(name, pathAt(expression!))
-    for (const [, name, expression] of code.matchAll(LOOPED)) {
-      const path = pathAt(expression!)
-      if (path !== undefined && path !== 'value') bind(name, pathOf(path, 0))
-    }
-    for (const [, names, expression] of code.matchAll(/\{([^{}]*)\}\s*(?::\s*\w+\s*)?=\s*(.*)/g))
-      if (pathAt(expression!) !== undefined) destructure(names!, pathAt(expression!)!)
-    for (const { calls, parameters } of functions)
-      for (const { args } of calls)
-        for (const [at, parameter] of parameters.entries()) {
-          const path = pathAt(args[at] ?? '')
-          const name = language === 'jvm' && !parameter.includes(':') ? /\w+$/ : /^\w+/
-          if (path !== undefined && parameter.startsWith('{')) destructure(parameter.slice(1).split('}')[0]!, path)
-          else bind(name.exec(parameter)?.[0], path)
-        }
-  }
-  if (language === 'python') for (const [path, type] of modelFieldsIn(code, pathAt)) uses.set(path, type)
-  // A handler that is registered, and never called by name, has one of the usual names for its record.
-  for (const name of ['event', 'payload', 'data', 'body', 'order', 'record', 'message', 'msg'])
-    if (language === 'python') bind(name, 'value')
-  for (const { 0: whole, 1: name, 2: steps, index } of code.matchAll(chain)) {
-    const [before, after] = [
-      code.slice(Math.max(0, index - 30), index),
-      code.slice(index + whole.length, index + whole.length + 30),
-    ]
-    if (!variables.has(name!) || (steps !== '' && /^\s*=[^=]/.test(after))) continue
-    const path = below(variables.get(name!)!, steps!)
-    if (path !== 'value') uses.set(path, uses.get(path) ?? typeAround(before, steps!, after))
-  }
-  for (const path of requiredKeys(code)) if (!uses.has(path)) uses.set(path, undefined)
-  return uses
+const demandOf = (name = ''): string | undefined => Object.keys(DEMANDS).find(type => DEMANDS[type]!.includes(name))
+
+function typeAround(use: Expression): string | undefined {
+  const { parent } = use
+  const own = use.is === 'call' ? (use.items[1]?.is === 'number' ? 'number' : demandOf(calleeOf(use))) : undefined
+  if (own !== undefined || parent === undefined) return own
+  if (parent.is === 'operation') return ARITHMETIC.includes(parent.text) ? 'number' : undefined
+  if (parent.is === 'cast') return demandOf(parent.types[0]?.name)
+  const name = parent.is === 'member' ? parent.text : calleeOf(parent)
+  return name === 'str' || name === 'asText'
+    ? typeAround(name === 'str' ? parent : (parent.parent ?? parent))
+    : demandOf(name)
 }
 
-/** From lists of the keys that a record must have. */
-const requiredKeys = (code: string): readonly Path[] =>
-  [...code.matchAll(/required\w*(?:\s*:[^=\n]+)?\s*=\s*[[({]((?:\s*["']\w+["'],?)+)/gi)]
-    .flatMap(([, names]) => names!.match(/\w+/g)!)
-    .map(name => pathOf('value', name))
+/** Names count across functions and files, so a record is also followed through a queue or a field. */
+class RecordFlow {
+  private readonly code: ProgramCode
+  private readonly hasProperties: boolean
+  /** By the name of a variable, or of a function with `()` for its result. */
+  private readonly paths = new Map<string, Path>()
 
-function typeAround(before: string, steps: string, after: string): string | undefined {
-  return (
-    TYPES_BEFORE.find(([pattern]) => pattern.test(before))?.[1] ??
-    TYPES_AFTER.find(([pattern]) => pattern.test(after))?.[1] ??
-    (/\.get(?:Long|Int|Double)\([^()]*\)$|,\s*\d[\d.]*\)$/.test(steps) ? 'number' : undefined)
+  /** @param hasProperties the language reads keys as `a.b` */
+  constructor(code: ProgramCode, hasProperties: boolean) {
+    this.code = code
+    this.hasProperties = hasProperties
+    for (const { items } of code.callsOf('Unmarshal'))
+      if (items[0]?.text.toLowerCase() === 'value') this.bind(items[1]?.text, 'value')
+    for (const one of code.variables) if (annotationOf(one, 'Payload')) this.bind(one.name, 'value')
+    this.spread()
+    // A client or a framework calls a handler that the code only registers.
+    const called = new Set(code.calls.map(calleeOf))
+    const passed = new Set(
+      code.expressions.flatMap(({ text, is, parent }) => (parent && (is === 'name' || is === 'member') ? text : [])),
+    )
+    for (const one of code.sources.flatMap(({ path, functions }) => (path.endsWith('.py') ? functions : [])))
+      if (annotationOf(one, 'subscriber', 'agent') || (passed.has(one.name) && !called.has(one.name)))
+        this.bind(one.parameters[0]?.name, 'value')
+    this.spread()
+  }
+
+  /** The part of the record that an expression stands for. */
+  pathAt(expression: Expression | undefined): Path | undefined {
+    if (expression === undefined) return undefined
+    const { is, text, of, items } = expression
+    const below = (owner: Expression | undefined, key: Expression | undefined): Path | undefined => {
+      const path = this.pathAt(owner)
+      const name = path === undefined || key?.is === 'number' ? undefined : this.code.constantOf(key)
+      return (
+        path &&
+        (key?.is === 'number' ? pathOf(path, 0) : name && /^[\w.@-]+$/.test(name) ? pathOf(path, name) : undefined)
+      )
+    }
+    switch (is) {
+      case 'name':
+        return this.paths.get(text)
+      case 'cast':
+        return this.pathAt(of)
+      case 'index':
+        return below(of, items[0])
+      case 'operation':
+        return ['or', '||', '??', '?:', 'if'].includes(text) ? this.pathAt(items[0]) : undefined
+      case 'member': {
+        const path = this.pathAt(of)
+        const isMethod = expression.parent?.is === 'call' && expression.parent.of === expression
+        if (path !== undefined && this.hasProperties && !isMethod && text !== 'length') return pathOf(path, text)
+        // The value of a consumer's record, but not that of a constant such as `Status.PAID`.
+        const isOfRecord = of?.is === 'name' && of.text[0] !== of.text[0]!.toUpperCase()
+        return text === 'value' && isOfRecord ? 'value' : undefined
+      }
+      case 'call': {
+        const name = calleeOf(expression)
+        if (DECODER.test(dottedName(of))) return this.pathAt(items[0]) ?? 'value'
+        if (
+          name === 'readValue' &&
+          items[1]?.types.some(type => type.name.endsWith('Map') || type.arguments[0]?.name.endsWith('Map'))
+        )
+          return 'value'
+        if (name === 'value') return this.pathAt(of)
+        return (
+          (GETTER.test(name) ? below(of?.of, items[0]) : undefined) ??
+          this.paths.get(`${name}()`) ??
+          this.decoded(expression)
+        )
+      }
+      default:
+        return undefined
+    }
+  }
+
+  /** What a function of a library makes of the whole value, as `deserializer(message.value(), context)` does. */
+  private decoded(call: Expression): Path | undefined {
+    const isDecoder = /deseriali[sz]e|decode|parse/i.test(calleeOf(call))
+    return isDecoder && this.pathAt(call.items[0] ?? call.of?.of) === 'value' ? 'value' : undefined
+  }
+
+  private bind(name: string | undefined, path: Path | undefined): void {
+    if (name && path !== undefined && !this.paths.has(name) && path.split('\t').length <= MAX_DEPTH)
+      this.paths.set(name, path)
+  }
+
+  private spread(): void {
+    const { code } = this
+    const functions = new Map<string, typeof code.functions>()
+    for (const one of code.functions) functions.set(one.name, [...(functions.get(one.name) ?? []), one])
+    for (let pass = 0; pass < MAX_PASSES; pass++) {
+      for (const { name, value, isItem } of code.variables) {
+        const path = this.pathAt(value)
+        // A loop over the whole value is one over a stream or batch of records.
+        this.bind(name, path !== undefined && isItem && path !== 'value' ? pathOf(path, 0) : path)
+      }
+      for (const call of code.calls)
+        for (const { parameters } of functions.get(calleeOf(call) || '()') ?? [])
+          for (const [at, { name }] of parameters.entries())
+            this.bind(name, this.pathAt(call.named.get(name) ?? call.items[at]))
+      for (const one of code.expressions) {
+        const path = one.is === 'operation' && one.text === 'return' ? this.pathAt(one.items[0]) : undefined
+        const owner = path && functionAround(one)?.name
+        if (owner) this.bind(`${owner}()`, path)
+      }
+    }
+  }
+}
+
+export function fieldUsesIn(code: ProgramCode, language: Language): FieldUses {
+  const flow = new RecordFlow(code, language === 'node')
+  const uses = new Map<Path, string | undefined>(
+    language === 'python' ? modelFieldsIn(code, one => flow.pathAt(one)) : [],
   )
+  const use = (path: Path | undefined, type?: string): void => {
+    if (path !== undefined && path !== 'value') uses.set(path, uses.get(path) ?? type)
+  }
+  const lists = new Map(
+    code.variables.flatMap(({ name, value, isItem }) => (isItem && value ? [[name, value] as const] : [])),
+  )
+  for (const expression of code.expressions) {
+    const { is, text, items, parent } = expression
+    const isAssigned = parent?.is === 'operation' && parent.text === '=' && parent.items[0] === expression
+    const path = isAssigned ? undefined : flow.pathAt(expression)
+    if (path !== undefined) use(path, typeAround(expression))
+    // `for key in ("id", "total"): if key not in record`
+    const [owner, key] =
+      is === 'operation' && text === 'in'
+        ? [items[1], items[0]]
+        : [expression.of, is === 'index' ? items[0] : undefined]
+    const list = key?.is === 'name' ? lists.get(key.text) : undefined
+    const whole = list && flow.pathAt(owner)
+    for (const item of whole ? (code.valuesOf(list)[0] ?? list).items : [])
+      if (item.is === 'string') use(pathOf(whole!, item.text))
+  }
+  return uses
 }

@@ -1,61 +1,80 @@
 /** Finds the main packages of Go modules, and their binaries. */
 import { readFileSync, statSync } from 'node:fs'
 import { join, posix } from 'node:path'
+import { shellWords } from '../../formats/shell-words.ts'
+import { plainText, ProgramCode, sourceOf } from '../parsers/code/program-code.ts'
 import { nameOf } from '../survey.ts'
 import { type Checkout, filesIn, folderOf, type FoundCommand, listed, wayFrom } from './found-command.ts'
-import { codeIn, codeOf } from './source-text.ts'
 
-const CLIENT = /"[\w.-]+\.\w+\/[^"\n]*(?:kafka|sarama|franz-go|goka)[^"\n]*"/i
-const CONSUMES =
-  /\b(?:NewReader\(\s*(?:kafka|\w*[cC]o?nf)|ReaderConfig|NewConsumer(?:Group)?(?:FromClient)?\(|ConsumeTopics|NewSubscriber\(|DefineGroup)/
+const CLIENT = /^[\w.-]+\.\w+\/.*(?:kafka|sarama|franz-go|goka)/i
+const CONSUMING = [
+  'ReaderConfig',
+  'NewConsumer',
+  'NewConsumerGroup',
+  'NewConsumerFromClient',
+  'NewConsumerGroupFromClient',
+  'ConsumeTopics',
+  'NewSubscriber',
+  'DefineGroup',
+]
 const OUTPUTS = ['', 'bin', 'build', 'dist', 'out', 'tmp']
 
 export function findGoPrograms(checkout: Checkout): readonly FoundCommand[] {
   const { project } = checkout
   const modules = project.files
     .filter(file => posix.basename(file) === 'go.mod')
-    .map(file => ({ folder: folderOf(file), manifest: project.text(file) ?? '' }))
-    .map(one => ({ ...one, path: /^module\s+"?([^\s"]+)/m.exec(one.manifest)?.[1] ?? '' }))
+    .map(file => ({ folder: folderOf(file), manifest: plainText(project, file) }))
+    .map(one => ({
+      ...one,
+      path:
+        one.manifest
+          .split('\n')
+          .map(shellWords)
+          .find(([verb]) => verb === 'module')?.[1] ?? '',
+    }))
   const sources = modules.length === 0 ? [] : filesIn(project, '', /\.go$/)
   const packageAt = (folder: string) => sources.filter(file => folderOf(file) === folder)
   const imported = (file: string): readonly string[] =>
-    [...codeOf(project, file).matchAll(/^(?:import)?\s*(?:[\w.]+\s+)?"([^"\n]+)"\s*$/gm)].flatMap(([, name]) =>
+    sourceOf(project, file).imports.flatMap(({ module: name }) =>
       modules
         .filter(({ path }) => `${name}/`.startsWith(`${path}/`))
         .flatMap(({ folder, path }) =>
-          packageAt(posix.join(folder, `.${name!.slice(path.length)}`).replace(/^\.$/, '')),
+          packageAt(posix.join(folder, `.${name.slice(path.length)}`).replace(/^\.$/, '')),
         ),
     )
-  return sources
-    .filter(file => /^package main\b[^]*^func main\(/m.test(project.text(file) ?? ''))
-    .flatMap((main): FoundCommand | [] => {
-      const home = folderOf(main)
-      const [module] = modules
-        .filter(({ folder }) => !wayFrom(folder, home).startsWith('..'))
-        .sort((a, b) => b.folder.length - a.folder.length)
-      const reached = new Set(packageAt(home))
-      for (const file of reached) for (const other of imported(file)) reached.add(other)
-      const code = codeIn(project, [...reached])
-      if (module === undefined || !CLIENT.test(code)) return []
-      const { folder, manifest, path } = module
-      const way = wayFrom(folder, home)
-      const named = join(checkout.root, home).replace(/(?:[\\/](?:cmd|app|main|server|src))+$/, '')
-      const name = nameOf(posix.basename(named), '')
-      const binary = binaryOf(checkout, [folder, home], posix.join(path, way), name)
-      return {
-        name,
-        language: 'go',
-        folder,
-        main,
-        files: [...reached],
-        manifest,
-        command: [`./${binary === undefined ? `bin/${name}` : wayFrom(folder, binary)}`],
-        build: { tool: 'go', command: `go build -o bin/${name} ${way === '.' ? way : `./${way}`}`, folder },
-        isBuilt: binary !== undefined,
-        isConsumer: CONSUMES.test(code),
-        project,
-      }
-    })
+  const isMain = (file: string): boolean => {
+    const source = project.text(file)?.includes('main') ? sourceOf(project, file) : undefined
+    return source?.package === 'main' && source.functions.some(({ name, isMethod }) => name === 'main' && !isMethod)
+  }
+  return sources.filter(isMain).flatMap((main): FoundCommand | [] => {
+    const home = folderOf(main)
+    const [module] = modules
+      .filter(({ folder }) => !wayFrom(folder, home).startsWith('..'))
+      .sort((a, b) => b.folder.length - a.folder.length)
+    const reached = new Set(packageAt(home))
+    for (const file of reached) for (const other of imported(file)) reached.add(other)
+    const code = new ProgramCode(project, [...reached])
+    const hasClient = code.sources.some(({ imports }) => imports.some(one => CLIENT.test(one.module)))
+    if (module === undefined || !hasClient) return []
+    const { folder, manifest, path } = module
+    const way = wayFrom(folder, home)
+    const named = join(checkout.root, home).replace(/(?:[\\/](?:cmd|app|main|server|src))+$/, '')
+    const name = nameOf(posix.basename(named), '')
+    const binary = binaryOf(checkout, [folder, home], posix.join(path, way), name)
+    return {
+      name,
+      language: 'go',
+      folder,
+      main,
+      files: [...reached],
+      manifest,
+      command: [`./${binary === undefined ? `bin/${name}` : wayFrom(folder, binary)}`],
+      build: { tool: 'go', command: `go build -o bin/${name} ${way === '.' ? way : `./${way}`}`, folder },
+      isBuilt: binary !== undefined,
+      isConsumer: code.mentions(...CONSUMING),
+      project,
+    }
+  })
 }
 
 /** Whatever its name is, a binary holds the import path of its main package, unless it was built from files. */

@@ -1,6 +1,10 @@
 /** Finds the programs of Maven and Gradle projects, and what their builds have left to start. */
 import { readFileSync } from 'node:fs'
 import { join, posix } from 'node:path'
+import { ProgramCode, sourceOf } from '../parsers/code/program-code.ts'
+import { annotationOf } from '../parsers/code/syntax.ts'
+import { JVM_BUILD_FILES, jvmBuildOf } from '../parsers/jvm-builds.ts'
+import type { Project } from '../project.ts'
 import { nameOf } from '../survey.ts'
 import {
   type BuildCommand,
@@ -15,29 +19,51 @@ import {
 } from './found-command.ts'
 import { codeIn, codeOf } from './source-text.ts'
 
-const BUILD_FILE = /(?:^|\/)(?:pom\.xml|build\.gradle(?:\.kts)?)$/
 const SOURCE = /\.(?:java|kt)$/
-const MAIN = /\bvoid\s+main\s*\(|\bfun\s+main\s*\(/
-const CONSUMES =
-  /@Kafka(?:Listener|Handler)|@StreamListener|@Incoming|\bKafkaConsumer\b|StreamsBuilder|\bKStream<|KafkaReceiver|MessageListenerContainer|@Bean[^;{]*\b(?:Consumer|Function)</
+const CONSUMING =
+  /\b(?:KafkaListener|KafkaHandler|StreamListener|Incoming|KafkaConsumer|StreamsBuilder|KStream|KafkaReceiver)\b|MessageListenerContainer/
 
+/** Spring Cloud Stream makes a consumer of each bean that is a function. */
+function isConsumer(project: Project, files: readonly string[]): boolean {
+  const isFunctional = new ProgramCode(project, files).sources.some(
+    ({ functions, genericTypes }) =>
+      functions.some(one => annotationOf(one, 'Bean')) &&
+      genericTypes.some(({ name }) => name === 'Consumer' || name === 'Function'),
+  )
+  return isFunctional || CONSUMING.test(codeIn(project, files))
+}
+
+const mainIn = (project: Project, file: string) =>
+  project.text(file)?.includes('main')
+    ? sourceOf(project, file).functions.find(({ name }) => name === 'main')
+    : undefined
+
+/** @throws TrialError('input') if Maven would refuse the `pom.xml` of a program with a Kafka client */
 export function findJvmPrograms(checkout: Checkout): readonly FoundCommand[] {
   const { project } = checkout
-  const builds = project.files.filter(file => BUILD_FILE.test(file))
+  const builds = project.files.filter(file => JVM_BUILD_FILES.includes(posix.basename(file)))
   const modules = [...new Set(builds.map(folderOf))]
   const sourcesOf = (folder: string) => filesIn(project, posix.join(folder, 'src'), SOURCE)
-  const buildsOf = (folders: readonly string[]) => builds.filter(file => folders.includes(folderOf(file)))
-  const mainsOf = (files: readonly string[]) => files.filter(file => MAIN.test(project.text(file) ?? ''))
+  const buildsOf = (folders: readonly string[]) =>
+    builds.filter(file => folders.includes(folderOf(file))).map(file => jvmBuildOf(project, file))
+  const usesOf = (folders: readonly string[]) => buildsOf(folders).flatMap(({ uses }) => uses)
+  const mainsOf = (files: readonly string[]) => files.filter(file => mainIn(project, file))
   const libraries = modules.filter(folder => folder !== '' && mainsOf(sourcesOf(folder)).length === 0)
   return modules.flatMap(folder => {
     const own = sourcesOf(folder)
-    const buildText = (files: readonly string[]) => files.map(file => project.text(file)).join('\n')
-    const used = libraries.filter(one => buildText(buildsOf([folder])).includes(posix.basename(one)))
-    const manifest = buildText(buildsOf([...upFrom(folder), ...used])).replace(/<!--[^]*?-->/g, '')
+    const used = libraries.filter(one => {
+      const names = [posix.basename(one), ...buildsOf([one]).flatMap(({ name }) => name || [])]
+      return usesOf([folder]).some(use => names.some(name => use.includes(name)))
+    })
+    const manifest = usesOf([...upFrom(folder).toReversed(), ...used]).join('\n')
     const files = [...new Set([...own, ...used.flatMap(sourcesOf)])]
-    if (own.length === 0 || !/kafka/i.test(manifest + codeIn(project, own))) return []
+    if (own.length === 0 || ![manifest, ...own.map(file => project.text(file))].some(text => text?.includes('kafka')))
+      return []
+    for (const { error } of buildsOf([folder])) if (error !== undefined) throw error
     const mains = mainsOf(own)
-    const [boot] = mains.filter(file => /SpringApplication|runApplication/.test(project.text(file)!))
+    const [boot] = mains.filter(file =>
+      new ProgramCode(project, [file]).mentions('SpringApplication', 'SpringApplicationBuilder', 'runApplication'),
+    )
     const starts = boot ? [boot] : mains.length === 0 && manifest.includes('quarkus') ? [own[0]!] : mains
     return starts.map((main): FoundCommand => {
       const reached = starts.length > 1 ? reachedFrom(checkout, main, files) : files
@@ -53,7 +79,7 @@ export function findJvmPrograms(checkout: Checkout): readonly FoundCommand[] {
         command: ['java', ...(started ?? [])],
         build: buildOf(checkout, folder, manifest),
         isBuilt: started !== undefined,
-        isConsumer: CONSUMES.test(codeIn(project, reached)),
+        isConsumer: isConsumer(project, reached),
         project,
       }
     })
@@ -71,9 +97,8 @@ function reachedFrom({ project }: Checkout, main: string, files: readonly string
 }
 
 function mainClassOf({ project }: Checkout, main: string): string {
-  const code = codeOf(project, main)
-  const name = posix.parse(main).name + (/^fun\s+main/m.test(code) ? 'Kt' : '')
-  return [/^\s*package\s+([\w.]+)/m.exec(code)?.[1] ?? [], name].flat().join('.')
+  const name = posix.parse(main).name + (mainIn(project, main)?.isMethod === false ? 'Kt' : '')
+  return [sourceOf(project, main).package ?? [], name].flat().join('.')
 }
 
 /** The arguments of `java`; undefined if nothing that is built has the program with its dependencies. */
@@ -100,7 +125,7 @@ function startOf(checkout: Checkout, folder: string, mainClass: string): readonl
 function buildOf(checkout: Checkout, folder: string, manifest: string): BuildCommand {
   const has = (name: string) => (at: string) => exists(checkout, at, name)
   if (has('pom.xml')(folder)) {
-    const top = upFrom(folder).findLast(at => checkout.project.text(posix.join(at, 'pom.xml'))?.includes('<module>'))
+    const top = upFrom(folder).findLast(at => jvmBuildOf(checkout.project, posix.join(at, 'pom.xml')).hasModules)
     const tool = has('mvnw')(top ?? folder) ? './mvnw' : 'mvn'
     const isWhole = /maven-shade-plugin|jar-with-dependencies|quarkus|spring-boot-starter-parent[^]*boot-maven-plugin/
     const goals = isWhole.test(manifest) ? 'package' : 'package dependency:copy-dependencies -DincludeScope=runtime'

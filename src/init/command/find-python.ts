@@ -1,5 +1,8 @@
 /** Finds the programs of Python projects: scripts, modules, applications of a server, and Django's commands. */
 import { join, posix } from 'node:path'
+import { ProgramCode, sourceOf } from '../parsers/code/program-code.ts'
+import { calleeOf, dottedName, type SourceFile } from '../parsers/code/syntax.ts'
+import { pythonPackageOf } from '../parsers/python-packages.ts'
 import type { Project } from '../project.ts'
 import { nameOf } from '../survey.ts'
 import {
@@ -13,48 +16,77 @@ import {
   upFrom,
   wayFrom,
 } from './found-command.ts'
-import { codeIn, codeOf } from './source-text.ts'
 
 const MANIFEST = /(?:^|\/)(?:requirements[\w.-]*\.txt|pyproject\.toml|Pipfile|setup\.py|manage\.py)$/
-const CLIENT = /^\s*(?:from|import)\s+(?:\w*kafka\w*|faust|faststream|quixstreams|kstreams|bytewax)\b/m
-const CONSUMES =
-  /(?:\b|AIOKafka|Kafka|Deserializing|Avro)Consumer\(|\.subscriber\(|\.agent\(|\.dataframe\(|\.consumes\(|KafkaSource/
-const IMPORT = /^[ \t]*(?:from\s+([\w.]+)\s+import\s+(\([^)]*\)|.*)|import\s+(.*))/gm
-const GUARDED = /^if\s+__name__\s*==/m
-/** A statement that does the work of a script without a guard. */
-const RUNS = /^(?:while\b|for\s|try:|with\s|asyncio\.run\(|\w*(?:main|run|start|consum)\w*\(|\w+\.(?:run|start)\w*\()/m
-const APPLICATION =
-  /^(\w+)(?:\s*:\s*\w+)?\s*=\s*(?:\w+\.)?(FastAPI|Starlette|FastStream|Faust|(?<=faust\.)App|create_app\w*)\(/m
+const CLIENT = /kafka|faust|faststream|quixstreams|kstreams|bytewax/
+const CONSUMING = [
+  'Consumer',
+  'AIOKafkaConsumer',
+  'KafkaConsumer',
+  'DeserializingConsumer',
+  'AvroConsumer',
+  'KafkaSource',
+  'subscriber',
+  'agent',
+  'dataframe',
+  'consumes',
+]
+
+const importsClient = ({ imports }: SourceFile): boolean =>
+  imports.some(({ module }) => CLIENT.test(module.split('.')[0]!))
+
+/** Modules that are only imported make calls, too, but those configure a library. */
+const isScript = ({ actions, functions }: SourceFile): boolean =>
+  actions.some(action => {
+    const name = calleeOf(action)
+    return (
+      action.is !== 'call' ||
+      /main|run|start|consum/.test(name) ||
+      (action.of?.is === 'name' && functions.some(one => one.name === name))
+    )
+  })
+
+/** A variable of the module whose value a server or a worker runs. */
+function applicationIn({ variables, functions }: SourceFile) {
+  const kindOf = (maker: string): string | undefined =>
+    maker === 'faust.App'
+      ? 'Faust'
+      : ['FastAPI', 'Starlette', 'FastStream', 'Faust', 'create_app'].find(one =>
+          maker.split('.').at(-1)!.startsWith(one),
+        )
+  return variables.flatMap(({ name, value, at }) => {
+    const kind = value?.is === 'call' ? kindOf(dottedName(value)) : undefined
+    return kind === undefined || functions.some(({ from, to }) => from <= at && at < to) ? [] : { name, kind }
+  })[0]
+}
 
 export function findPythonPrograms(checkout: Checkout): readonly FoundCommand[] {
   const { project } = checkout
   const sources = new Set(filesIn(project, '', /\.py$/))
   if (![...sources].some(file => CLIENT.test(project.text(file) ?? ''))) return []
   const manifests = project.files.filter(file => MANIFEST.test(file))
+  const packages = new Map(manifests.map(file => [file, pythonPackageOf(project, file)]))
+  const scripts = [...packages.values()].flatMap(one => one.scripts).map(script => script.split(':'))
   return [...sources].flatMap((main): FoundCommand | [] => {
-    const code = codeOf(project, main)
+    const source = sourceOf(project, main)
     const isOfDjango = /(?:^|\/)management\/commands\/[a-z]\w*\.py$/.test(main)
-    const scripts = manifests.map(file => project.text(file)).join('\n')
-    const script = new RegExp(String.raw`["'][\w.]*\b${posix.parse(main).name.replace(/\W/g, '.')}:(\w+)["']`).exec(
-      scripts,
-    )?.[1]
-    const isStarted = GUARDED.test(code) || RUNS.test(code) || main.endsWith('__main__.py')
-    if (!isOfDjango && !isStarted && !APPLICATION.test(code) && script === undefined) return []
+    const script = scripts.find(([module]) => module!.split('.').at(-1) === posix.parse(main).name)?.[1]
+    const isStarted = isScript(source) || main.endsWith('__main__.py')
+    if (!isOfDjango && !isStarted && applicationIn(source) === undefined && script === undefined) return []
     const above = upFrom(folderOf(main))
     const folder = above.find(one => manifests.some(file => folderOf(file) === one)) ?? ''
     // Imports begin at the folder from which most of them are found.
     const [{ root, files }] = above
       .map(one => ({ root: one, files: reachedFrom(project, sources, main, one) }))
-      .filter((one, at) => at > 0 || !/^\s*from\s+\./m.test(code) || one.root === '')
+      .filter((one, at) => at > 0 || !source.imports.some(({ module }) => module.startsWith('.')) || one.root === '')
       .sort((a, b) => b.files.length - a.files.length) as [{ root: string; files: string[] }]
     if (isOfDjango) files.push(...filesIn(project, folder, /(?:settings|models)(?:\/\w+)?\.py$/))
-    const all = codeIn(project, files)
-    if (!CLIENT.test(all)) return []
+    const all = new ProgramCode(project, files)
+    if (!all.sources.some(importsClient)) return []
     const module = wayFrom(root, main)
       .replace(/(?:\/__(?:main|init)__)?\.py$/, '')
       .replaceAll('/', '.')
-    const isScript = root === folderOf(main)
-    const ofServer = serverArguments(code, module, all, isStarted)
+    const ofServer = serverArguments(source, module, all, isStarted)
     const args = isOfDjango
       ? [
           wayFrom(
@@ -66,7 +98,7 @@ export function findPythonPrograms(checkout: Checkout): readonly FoundCommand[] 
       : (ofServer ??
         (!isStarted && script !== undefined
           ? ['-c', `from ${module} import ${script}; ${script}()`]
-          : isScript
+          : root === folderOf(main)
             ? [wayFrom(folder, main)]
             : ['-m', module]))
     const own = manifests.filter(file => above.includes(folderOf(file)))
@@ -78,26 +110,31 @@ export function findPythonPrograms(checkout: Checkout): readonly FoundCommand[] 
       folder,
       main,
       files: [...new Set(files)],
-      manifest: own.map(file => project.text(file)).join('\n'),
+      manifest: own.flatMap(file => packages.get(file)!.dependencies).join('\n'),
       command: [interpreterOf(checkout, folder, above), ...args],
       ...(root !== folder && args[0]!.startsWith('-') && { env: { PYTHONPATH: wayFrom(folder, root) } }),
       build: installOf(checkout, folder),
       // Packages may be installed anywhere, so only a start shows that one is missing.
       isBuilt: true,
-      isConsumer: CONSUMES.test(all),
+      isConsumer: all.callsOf(...CONSUMING).length > 0,
       project,
     }
   })
 }
 
 /** @returns undefined for a program that starts by itself */
-function serverArguments(code: string, module: string, all: string, isStarted: boolean): readonly string[] | undefined {
-  const [, name, kind = ''] = APPLICATION.exec(code) ?? []
-  if (kind === 'App' || kind === 'Faust')
-    return ['-m', 'faust', '-A', module, 'worker', '--without-web', '--datadir={disk}']
+function serverArguments(
+  source: SourceFile,
+  module: string,
+  all: ProgramCode,
+  isStarted: boolean,
+): readonly string[] | undefined {
+  const { name, kind } = applicationIn(source) ?? {}
+  const runsServer = source.imports.some(one => one.module === 'uvicorn')
+  if (kind === 'Faust') return ['-m', 'faust', '-A', module, 'worker', '--without-web', '--datadir={disk}']
   if (kind === 'FastStream' && !isStarted) return ['-m', 'faststream', 'run', `${module}:${name}`]
   // `uvicorn.run` mostly has a fixed port, which only one instance would get.
-  if (name !== undefined && /\b(?:FastAPI|Starlette)\(/.test(all) && (!isStarted || code.includes('uvicorn')))
+  if (name !== undefined && all.callsOf('FastAPI', 'Starlette').length > 0 && (!isStarted || runsServer))
     return ['-m', 'uvicorn', `${module}:${name}`, '--port', '{port}']
   return undefined
 }
@@ -105,12 +142,11 @@ function serverArguments(code: string, module: string, all: string, isStarted: b
 function reachedFrom(project: Project, sources: ReadonlySet<string>, main: string, root: string): string[] {
   const reached = new Set([main])
   for (const file of reached)
-    for (const [, from, names, plain] of codeOf(project, file).matchAll(IMPORT)) {
-      const modules = from === undefined ? plain!.match(/[\w.]+/g) : ['', ...(names!.match(/\w+/g) ?? [])]
-      const dots = /^\.*/.exec(from ?? '')![0].length
+    for (const { module: from, names } of sourceOf(project, file).imports) {
+      const dots = from.length - from.replace(/^\.+/, '').length
       const start = dots === 0 ? root : posix.join(folderOf(file), '../'.repeat(dots - 1))
-      for (const module of modules ?? []) {
-        const path = posix.join(start, '.', ...`${from ?? ''}.${module}`.split('.'))
+      for (const module of ['', ...names]) {
+        const path = posix.join(start, '.', ...`${from}.${module}`.split('.'))
         for (const one of [`${path}.py`, posix.join(path, '__init__.py')]) if (sources.has(one)) reached.add(one)
       }
     }

@@ -1,21 +1,23 @@
 /** The columns of Django's and SQLAlchemy's models, for a program that hands a whole record to one of them. */
+import type { ProgramCode } from '../parsers/code/program-code.ts'
+import { calleeOf, dottedName, type Expression, type Variable } from '../parsers/code/syntax.ts'
 import { type Path, pathOf } from '../records/shape.ts'
-import { callsOf } from './source-text.ts'
 
-const MODEL = /^class (\w+)\([^)]*\):[ \t]*\n((?:[ \t].*\n?|\n)*)/gm
-const COLUMN = /^\s+(\w+)\s*=\s*(?:models\.(\w+)Field|(?:\w+\.)?Column)\((?:\w+\.)?(\w*)(.*)/gm
-/** The database fills these. */
-const GENERATED = /auto_now|default\s*=|^(?:Big|Small)?Auto/
+/** The database or the model fills a column that has one of these. */
+const GENERATING = ['auto_now', 'auto_now_add', 'default', 'server_default']
+/** Types of columns in the words that `ofType` knows. */
+const TYPES: Readonly<Record<string, string>> = { Char: 'string', Slug: 'string', Date: 'day', JSON: 'object' }
 
-/** @returns by model and column its type, in words that `ofType` knows, and whether a record must have it */
-function modelsIn(code: string) {
-  const columnsOf = (body: string) =>
-    [...body.matchAll(COLUMN)].map(([line, name, ofDjango, ofAlchemy]) => {
-      const type = (ofDjango ?? ofAlchemy!).replace(/^(?:Char|Slug)$/, 'string').replace(/^Positive\w+/, 'int')
-      const isNeeded = !GENERATED.test(line) && !GENERATED.test(type)
-      return [name!, { type: type === 'Date' ? 'day' : type === 'JSON' ? 'object' : type, isNeeded }] as const
-    })
-  return new Map([...code.matchAll(MODEL)].map(([, name, body]) => [name!, new Map(columnsOf(body!))]))
+function columnOf({ name, type: declared, value }: Variable) {
+  const maker = calleeOf(value)
+  const isOfDjango = dottedName(value).startsWith('models.') && maker.endsWith('Field')
+  if (!isOfDjango && maker !== 'Column' && maker !== 'mapped_column') return []
+  const given = value!.items.find(item => item.is !== 'string' && calleeOf(item) !== 'ForeignKey')
+  const type = isOfDjango
+    ? maker.slice(0, -'Field'.length)
+    : calleeOf(given) || given?.text || declared?.arguments[0]?.name || ''
+  const isNeeded = !type.endsWith('Auto') && !GENERATING.some(key => value!.named.has(key))
+  return { name, type: type.startsWith('Positive') ? 'int' : (TYPES[type] ?? type), isNeeded }
 }
 
 /**
@@ -23,17 +25,19 @@ function modelsIn(code: string) {
  * @returns the fields that go into columns, each with its type unless its name says more
  */
 export function* modelFieldsIn(
-  code: string,
-  pathAt: (expression: string) => Path | undefined,
+  code: ProgramCode,
+  pathAt: (expression: Expression | undefined) => Path | undefined,
 ): Iterable<readonly [Path, string | undefined]> {
-  const models = modelsIn(code)
-  for (const { match, args } of callsOf(code, /\b([A-Z]\w*)(?:\.objects\.\w+)?\(/g)) {
-    const given = new Map(args.map(arg => [/^\w+(?=\s*=)|^\*\*/.exec(arg)?.[0], arg.replace(/^\w+\s*=\s*|^\*\*/, '')]))
-    const whole = pathAt(given.get('**') ?? given.get('defaults') ?? '')
-    for (const [name, { type, isNeeded }] of models.get(match[1]!) ?? []) {
-      const path = given.has(name) ? pathAt(given.get(name)!) : isNeeded && whole && pathOf(whole, name)
-      if (path && path !== 'value' && !/^(?:string|text|object)$/i.test(type)) yield [path, type]
-      else if (path && !given.has(name)) yield [path, undefined]
+  const models = new Map(code.types.map(({ name, fields = [] }) => [name, fields.flatMap(columnOf)]))
+  for (const call of code.calls) {
+    const names = dottedName(call).split('.')
+    const { named } = call
+    const whole = pathAt(named.get('**') ?? named.get('defaults'))
+    for (const { name, type, isNeeded } of models.get(names.at(names.at(-2) === 'objects' ? -3 : -1) ?? '') ?? []) {
+      const path = named.has(name) ? pathAt(named.get(name)) : isNeeded && whole && pathOf(whole, name)
+      if (path && path !== 'value' && !['str', 'string', 'text', 'object'].includes(type.toLowerCase()))
+        yield [path, type]
+      else if (path && !named.has(name)) yield [path, undefined]
     }
   }
 }

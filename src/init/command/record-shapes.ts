@@ -1,6 +1,10 @@
 /** Makes the records that a program may expect in a topic, from its types and from the keys that it reads. */
 import { FIRST_ID } from '../../service/traces.ts'
 import type { Code } from '../draft.ts'
+import { definitionsOf } from '../find-migrations.ts'
+import { ProgramCode } from '../parsers/code/program-code.ts'
+import { calleeOf, dottedName, type Expression, type TypeUse } from '../parsers/code/syntax.ts'
+import { type Column, columnsIn } from '../parsers/sql.ts'
 import { guess, isIdentity, ofType } from '../records/demands.ts'
 import { FeedCode } from '../records/feed-code.ts'
 import { type Hints, hintsOf } from '../records/hints.ts'
@@ -23,8 +27,9 @@ import { type Corrected, corrected } from './corrected-records.ts'
 import { type DataField, type DataType, dataTypesOf } from './data-types.ts'
 import { fieldUsesIn } from './field-uses.ts'
 import type { FoundCommand } from './found-command.ts'
+import { decodedTypes, readHeaders } from './record-types.ts'
 import type { Property } from './settings.ts'
-import { callsOf, codeIn, constantOf, partsOf, wordsIn } from './source-text.ts'
+import { codeIn, isSameName, wordsIn } from './source-text.ts'
 
 export interface RecordGuess extends Corrected {
   /** For people: `the class Order`. */
@@ -34,13 +39,24 @@ export interface RecordGuess extends Corrected {
 
 const MAX_DEPTH = 5
 const MAX_TYPES = 3
-const LIST =
-  /^(?:\[\](.*)|(?:List|Set|Collection|ArrayList|Array|list|set|Sequence|tuple|Tuple)[<[](.*)[>\]]|(.*)\[\])$/s
-const WRAPPER = /^(?:Optional|Annotated|Required|NotRequired|Mapped|Union)[<[](.*)[>\]]$/s
+const LISTS = [
+  'List',
+  'Set',
+  'Collection',
+  'ArrayList',
+  'Array',
+  'MutableList',
+  'list',
+  'set',
+  'Sequence',
+  'tuple',
+  'Tuple',
+]
+const WRAPPERS = ['Optional', 'Annotated', 'Required', 'NotRequired', 'Mapped', 'Union']
 /** Names of types in these languages, in the words of `ofType`. */
 const PLAIN_TYPES: readonly (readonly [RegExp, string])[] = [
   [
-    /^(?:u?int\d*|Integer|[lL]ong|[sS]hort|Big\w+|[fF]loat\d*|[dD]ouble|Number|Decimal|Duration|(?:Positive|NonNegative|Strict|con)(?:Int|int|Float|float|decimal).*)$/,
+    /^(?:u?int\d*|Int|Integer|[lL]ong|[sS]hort|Big\w+|[fF]loat\d*|[dD]ouble|Number|Decimal|Duration|(?:Positive|NonNegative|Strict|con)(?:Int|int|Float|float|decimal).*)$/,
     'number',
   ],
   [/^(?:LocalDate|date)$/, 'day'],
@@ -48,18 +64,7 @@ const PLAIN_TYPES: readonly (readonly [RegExp, string])[] = [
   [/^(?:str|String|NullString|constr.*|StrictStr)$/, 'string'],
   [/^(?:(?:Hash)?Map|[dD]ict|map|JsonNode|Record)\b/, 'object'],
 ]
-/** Where a program names the type into which it decodes a record; those that say most come first. */
-const DECODERS: readonly RegExp[] = [
-  /\b(?:readValue|fromJson|convertValue|treeToValue|parseObject)\(.*?\b(\w+)(?:\.class|::class)/g,
-  /\b(?:ConsumerRecords?|KafkaConsumer|ConsumerFactory|KStream|ReceiverRecord)<\w+,\s*(\w+)/g,
-  /\b(?:Consumer|Function|readValue|decodeFromString)<(?:(?:Message|Flux|List)<)?(\w+)/g,
-  /(?:Deserializer(?:<\w*>)?|Serde(?:<\w*>)?|Serde\.of)\(\s*(\w+)\.class/g,
-  /\b(\w+)(?:\(\*\*|\.(?:model_validate|parse_obj|parse_raw|from_dict|from_json))/g,
-  /\bvalue_type\s*=\s*(\w+)/g,
-  /(?::\s*(\w+)\s*=\s*JSON\.parse|JSON\.parse\(.*\bas (\w+))/g,
-]
-const HANDLER =
-  /@(?:KafkaListener|KafkaHandler|Incoming|Topic|StreamListener|\w+\.subscriber)\b\s*(\((?:[^()]|\([^()]*\))*\))?(?:\s*@\w+(?:\((?:[^()]|\([^()]*\))*\))?)*[^(){};]*\(/g
+const COLUMN_TYPE = /^(?:uuid|\w*int|numeric|decimal|real|double|float|bool|timestamp|date)/
 const DISCRIMINATOR = /(?:^| )(?:type|status|action|kind|event|op|operation|state|event name|command)$/
 const REGISTRY =
   /KafkaAvroDeserializer|Kafka(?:Protobuf|JsonSchema)Deserializer|AvroSerde|SchemaRegistryClient|SchemaRegistry\(|srclient|schemaregistry"/
@@ -67,35 +72,39 @@ const BINARY = /proto\.Unmarshal\(|\.parseFrom\(|\.ParseFromString\(|schemaless_
 
 export class RecordShapes {
   private readonly found: FoundCommand
-  private readonly code: string
-  /** With the values of its properties. */
+  private readonly code: ProgramCode
+  private readonly properties: readonly Property[]
+  /** The text of the code, with the values of its properties. */
   private readonly all: string
   private readonly types: readonly DataType[]
   private readonly hints: Hints
-  private readonly sql: string
+  private readonly columns: readonly Column[]
 
   constructor(found: FoundCommand, properties: readonly Property[]) {
     const { project, files } = found
     this.found = found
-    this.code = codeIn(project, files)
-    this.all = [this.code, ...properties.map(({ key, value }) => `${key}=${value}`)].join('\n')
-    this.types = dataTypesOf(found, /(?:naming-strategy=|NamingStrateg\w+\.)SNAKE_CASE/.test(this.all))
+    this.code = new ProgramCode(project, files)
+    this.properties = properties
+    this.all = [codeIn(project, files), ...properties.map(({ key, value }) => `${key}=${value}`)].join('\n')
+    const isSnake = this.code.mentions('SNAKE_CASE') || properties.some(({ value }) => value.endsWith('SNAKE_CASE'))
+    this.types = dataTypesOf(this.code, isSnake)
     this.hints = hintsOf(project)
-    this.sql = [...project.files.filter(file => file.endsWith('.sql')), ...files]
-      .flatMap(file => project.text(file)?.match(/create table[^;]*/gi) ?? [])
-      .join('\n')
+    this.columns = [
+      ...project.files.filter(file => file.endsWith('.sql')).map(file => project.text(file) ?? ''),
+      ...files.flatMap(file => definitionsOf(project, file)),
+    ].flatMap(columnsIn)
   }
 
   /** @returns the most likely first, each once */
   guessesFor(topic: string): readonly RecordGuess[] {
     const hasRegistry = REGISTRY.test(this.all)
     const encodings =
-      hasRegistry || BINARY.test(this.code) ? declaredEncodings(this.found.project, topic, hasRegistry) : []
+      hasRegistry || BINARY.test(this.all) ? declaredEncodings(this.found.project, topic, hasRegistry) : []
     const types = this.rootTypes(topic)
     const read = this.readKeys()
     // Where a type leaves a part open, the keys that are read may fill it.
     const ofTypes = types.slice(0, MAX_TYPES).map(type => ({
-      from: `the type ${type.name}`,
+      from: `the type ${type.name.split('@')[0]}`,
       changes: [...this.fieldsOf(type, 'value', types), ...this.headersOf(type)],
     }))
     const ofKeys = {
@@ -129,39 +138,7 @@ export class RecordShapes {
   }
 
   private rootTypes(topic: string): readonly DataType[] {
-    const { code } = this
-    const handlers = callsOf(code, HANDLER).map(({ match, inside, end }) => {
-      const named = (match[1]?.match(/"[^"]*"|[\w.]+/g) ?? []).map(word => constantOf(word, code) ?? '').join(' ')
-      const values = [...named.matchAll(/\$\{([\w.-]+)/g)].map(
-        ([, key]) => this.all.split(`\n${key}=`)[1]?.split('\n')[0],
-      )
-      const body = code.slice(end, end + 800).split(/@KafkaListener/)[0]!
-      const names = [...(inside.match(/\b[A-Z]\w+/g) ?? []), ...(body.match(/\w+(?=\.class)/g) ?? [])]
-      return {
-        isOfTopic: [named, ...values]
-          .join(' ')
-          .split(/[^\w.-]+/)
-          .includes(topic),
-        names,
-      }
-    })
-    const unmarshalled = [...code.matchAll(/(?:Unmarshal\(.*?,|\.Decode\()\s*&?(\w+)\)/g)].map(
-      ({ 0: call, 1: name, index }) => {
-        const declared = new RegExp(String.raw`\b${name}\s+(?::?=\s*(?:&|new\()?|\*)?(?:\w+\.)?([A-Z]\w*|struct)`, 'g')
-        const type = [...code.slice(0, index).matchAll(declared)].at(-1)?.[1]
-        return { isOfValue: /Value|\b(?:m|msg|message)\.Payload/.test(call), name: type === 'struct' ? name! : type }
-      },
-    )
-    const decoded = [
-      /default\.type=[\w.]*[.$](\w+)/.exec(this.all)?.[1],
-      ...handlers.flatMap(({ names }) => names),
-      ...unmarshalled.map(({ name }) => name),
-      ...DECODERS.flatMap(pattern => [...code.matchAll(pattern)].map(match => match.slice(1).find(Boolean))),
-    ]
-    const surest = [
-      ...handlers.flatMap(one => (one.isOfTopic ? one.names : [])),
-      ...unmarshalled.flatMap(one => (one.isOfValue ? [one.name] : [])),
-    ]
+    const { decoded, surest } = decodedTypes(this.code, this.properties, topic)
     const likeness = ({ name }: DataType): number =>
       (surest.includes(name) ? 100 : 0) +
       (decoded.includes(name) ? 50 : 0) +
@@ -191,68 +168,57 @@ export class RecordShapes {
   ): readonly Change[] {
     if (above.includes(type) || above.length > MAX_DEPTH) return []
     const inner = (one: DataType, at: Path) => this.fieldsOf(one, at, others, [...above, type])
-    const valueOf = (written: string, at: Path, hint: string | undefined): readonly Change[] => {
-      const bare =
-        partsOf(written, '|')[0]
-          ?.replace(/^\*|\?$/, '')
-          .replace(/^(?:\w+\.)+/, '')
-          .trim() ?? ''
-      const [wrapped, item] = [WRAPPER.exec(bare)?.[1], LIST.exec(bare)?.slice(1).find(Boolean)]
-      const word =
-        /^oneof=(\S+)/.exec(hint ?? '')?.[1] ?? /^(?:Literal\[\s*)?["'](?![A-Z][a-z])([^"']+)/.exec(bare)?.[1]
-      if (wrapped !== undefined) return valueOf(partsOf(wrapped)[0]!, at, hint)
-      if (item !== undefined)
-        return item === 'byte' ? [] : [[at, { is: 'list' }], ...valueOf(partsOf(item)[0]!, pathOf(at, 0), hint)]
-      if (word !== undefined) return [[at, constant(word)]]
-      if (hint?.includes('yy')) return [[at, constant(dateAs(hint))]]
+    const valueOf = (use: TypeUse, at: Path, field: DataField, steps = 0): readonly Change[] => {
+      const {
+        name,
+        arguments: [first],
+      } = use
+      const word = use.literal ?? field.value
+      if (steps > MAX_DEPTH) return []
+      if (first !== undefined && WRAPPERS.includes(name)) return valueOf(first, at, field, steps + 1)
+      if (first !== undefined && LISTS.includes(name))
+        return first.name === 'byte' ? [] : [[at, { is: 'list' }], ...valueOf(first, pathOf(at, 0), field, steps + 1)]
+      if (word !== undefined && !isIdentity(at)) return [[at, constant(word)]]
+      if (field.pattern !== undefined) return [[at, constant(dateAs(field.pattern))]]
       // Jackson refuses a zone here.
-      if (bare === 'LocalDateTime') return [[at, constant('2026-01-01T00:00:00')]]
-      const own = this.typeNamed(bare.replace(/["']|[<[].*/gs, ''))
-      if (own?.constants?.length)
-        return [
-          [
-            at,
-            constant(
-              this.comparedWith(nameOf(at)).find(one => own.constants!.includes(one)) ??
-                own.constants.find(one => !/unknown|unspec/i.test(one)) ??
-                '',
-            ),
-          ],
-        ]
-      if (own?.alias !== undefined && own.alias !== bare)
-        return valueOf(own.alias.replace(/^.*\.(?=\w+$)/, '').replace(bare, 'any'), at, hint)
+      if (name === 'LocalDateTime') return [[at, constant('2026-01-01T00:00:00')]]
+      const own = this.typeNamed(name)
+      const { constants = [], alias } = own ?? {}
+      if (constants.length > 0) {
+        const compared = this.comparedWith(nameOf(at)).find(one => constants.includes(one))
+        return [[at, constant(compared ?? constants.find(one => !/unknown|unspec/i.test(one)) ?? '')]]
+      }
+      if (alias !== undefined) return valueOf(alias, at, field, steps + 1)
       if (own?.fields !== undefined) return inner(own, at)
-      const plain = hint ?? PLAIN_TYPES.find(([pattern]) => pattern.test(bare))?.[1] ?? bare
-      if (/^(?:RawMessage|any|Any|interface\{\}|Object|object|[A-Z])$/.test(plain)) {
+      const plain = PLAIN_TYPES.find(([pattern]) => pattern.test(name))?.[1] ?? name
+      if (/^(?:RawMessage|any|Any|Object|object|[A-Z])$/.test(plain)) {
         const content = /data|payload|body/i.test(nameOf(at)) ? others.filter(one => one !== type).toReversed() : []
         const read = this.readKeys().filter(([one]) => isBelow(one, at))
         return [[at, OBJECT], ...read, ...content.flatMap(one => inner(one, at))]
       }
-      const field = plain === 'string' ? this.stringAt(at) : ofType(plain, nameOf(at))
-      return field === undefined ? [] : [[at, field]]
+      const value = plain === 'string' ? this.stringAt(at) : ofType(plain, nameOf(at))
+      return value === undefined ? [] : [[at, value]]
     }
     return [
       [path, OBJECT],
-      ...this.allFields(type).flatMap(({ name, type: written, hint }) => valueOf(written, pathOf(path, name), hint)),
+      ...this.allFields(type).flatMap(field => valueOf(field.type, pathOf(path, field.name), field)),
     ]
   }
 
   private columnType(name: string): string | undefined {
-    const column = String.raw`[(,]\s*"?${wordsIn(name).join('_?')}"?\s+(uuid|\w*int|\w*serial|numeric|decimal|real|double|float|bool|timestamp|date)`
-    return new RegExp(column, 'i')
-      .exec(this.sql)?.[1]
-      ?.toLowerCase()
-      .replace(/.*serial/, 'int')
+    return this.columns
+      .filter(column => isSameName(column.name, name))
+      .map(({ type }) => (type.endsWith('serial') ? 'int' : COLUMN_TYPE.exec(type)?.[0]))
+      .find(Boolean)
   }
 
   private stringAt(path: Path): Field {
     const name = nameOf(path)
     const [compared] = DISCRIMINATOR.test(wordsIn(name).join(' ')) ? this.comparedWith(name) : []
     if (compared !== undefined) return constant(compared)
-    const isParsed = new RegExp(
-      String.raw`(?:UUID(?:\.fromString)?|uuid\.(?:Must)?Parse)\([\w.]*${wordsIn(name).join('_?')}\b`,
-      'i',
-    ).test(this.code)
+    const isParsed = this.code
+      .callsOf('UUID', 'fromString', 'Parse', 'MustParse')
+      .some(call => dottedName(call).toLowerCase().includes('uuid') && this.reads(call.items[0], name))
     const column = this.columnType(name) ?? ''
     return ofType(isParsed ? 'uuid' : /uuid|timestamp/.test(column) ? column : 'string', name)!
   }
@@ -260,31 +226,41 @@ export class RecordShapes {
   /** A text that is too long for the column of its name becomes the bare id, or a letter. */
   private fitted([path, field]: Change): Change {
     if (field.is !== 'text') return [path, field]
-    const column = String.raw`[(,]\s*"?${wordsIn(nameOf(path)).join('_?')}"?\s+(?:var)?char\w*(?: varying)?\s*\((\d+)`
-    const width = Number(new RegExp(column, 'i').exec(this.sql)?.[1] ?? Infinity)
+    const column = this.columns.find(({ name, type }) => type.includes('char') && isSameName(name, nameOf(path)))
+    const width = column?.width ?? Infinity
     const fits = ({ template }: { template: string }): boolean =>
       template.replaceAll(ID, String(FIRST_ID)).length <= width
     return [path, fits(field) ? field : fits({ template: ID }) ? text(ID) : constant('A')]
   }
 
+  /** Whether an expression is the field: `a.type`, `a.getType()`, `a["type"]`, `a.get("type").asText()` or `eventType`. */
+  private reads(expression: Expression | undefined, name: string): boolean {
+    if (expression === undefined) return false
+    const { is, text: own, of, items } = expression
+    if (is === 'name' || is === 'member') return wordsIn(own).join('').endsWith(wordsIn(name).join(''))
+    if (is !== 'call' && is !== 'index' && is !== 'cast') return false
+    if (items[0]?.is === 'string') return isSameName(items[0].text, name)
+    return this.reads(of, name) || this.reads(items[0] ?? of?.of, name)
+  }
+
   /** The strings with which the code compares a field, or among which it switches. */
   private comparedWith(name: string): readonly string[] {
-    const field = String.raw`${wordsIn(name).join('[_-]?')}\b["'()\]]*`
-    const value = String.raw`(["'][\w.:-]+["']|[\w.]+)`
-    const patterns = [
-      String.raw`${field}\s*(?:[=!]==?|\.equals\w*\(|(?:not )?in\s*[[({])\s*${value}`,
-      String.raw`${value}\.equals\w*\([\w.]*${field}`,
-      String.raw`(?:switch|match|when)\b[^\n]*${field}[^\n]*\s*(?:case\s+)?${value}`,
-    ]
-    const compared = patterns.flatMap(pattern => [...this.code.matchAll(new RegExp(pattern, 'gi'))])
     const constants = this.types.flatMap(type => type.constants ?? [])
-    return [
-      ...new Set(
-        compared.flatMap(
-          ([, word]) => constantOf(word, this.code) ?? constants.find(one => word!.split('.').includes(one)) ?? [],
-        ),
-      ),
-    ].filter(word => !/^(?:\d+|true|false|)$/i.test(word))
+    const compared = this.code.expressions.flatMap(one => {
+      const isOperator = one.is === 'operation' && ['==', '===', '!=', '!==', 'in', 'is'].includes(one.text)
+      const sides = isOperator
+        ? one.items
+        : calleeOf(one).startsWith('equals')
+          ? [one.of?.of, ...one.items].slice(-2)
+          : []
+      const at = sides.findIndex(side => this.reads(side, name))
+      const other = at < 0 ? undefined : sides[1 - at]
+      return other === undefined ? [] : other.is === 'list' ? other.items : [other]
+    })
+    const words = compared.flatMap(
+      one => constants.find(word => dottedName(one).split('.').includes(word)) ?? this.code.constantOf(one) ?? [],
+    )
+    return [...new Set(words)].filter(word => !/^(?:-?\d+|true|false|)$/i.test(word))
   }
 
   private keys: readonly Change[] | undefined = undefined
@@ -310,12 +286,7 @@ export class RecordShapes {
       const short = new RegExp(String.raw`([\w.-]+):\s*${type.qualified.replace(/\W/g, '.')}\b`).exec(this.all)?.[1]
       return [[pathOf('headers', '__TypeId__'), constant(short ?? type.qualified)], ...this.headersOf(undefined)]
     }
-    const read =
-      /@Header\((?:\w+\s*=\s*)?("[\w.-]+")|lastHeader\(([\w."-]+)\)|\b(?:h|hdr|header)\.Key\)?\s*==\s*([\w."-]+)|\bheaders(?:\.get\(|\[)(["'][\w.-]+["'])/g
-    const names = [...this.code.matchAll(read)].flatMap(
-      match => constantOf(match.slice(1).find(Boolean), this.code) ?? [],
-    )
-    return names
+    return readHeaders(this.code)
       .filter(name => !/retr|attempt|trace|auth|content/i.test(name))
       .map(name => [pathOf('headers', name), this.stringAt(name)])
   }
@@ -323,7 +294,12 @@ export class RecordShapes {
   /** With a key that the program can read, and with the id somewhere in it. */
   private completed(changes: readonly Change[]): Shape {
     const isBinaryKey = /key.?deserializer\w*\W+[\w.]*(?:Long|Integer|UUID|Json|Avro)Deserializer/i.test(this.all)
-    const readsKey = /\b(?:msg|message|record|rec|m)\.[kK]ey\b|RECEIVED_(?:MESSAGE_)?KEY/.test(this.code)
+    // A consumer's record is what the code also takes a value from.
+    const ownersOf = (member: string) =>
+      this.code.expressions.flatMap(one => (one.text.toLowerCase() === member && one.of?.text) || [])
+    const readsKey =
+      this.code.mentions('RECEIVED_KEY', 'RECEIVED_MESSAGE_KEY') ||
+      ownersOf('key').some(owner => ownersOf('value').includes(owner))
     const key: readonly Change[] = isBinaryKey ? [['key', constant(null)]] : readsKey ? [['key', text(ID)]] : []
     const values = changes.filter(([path]) => isBelow(path, 'value'))
     const number = values.find(([, field]) => field.is === 'constant' && field.value === 12)

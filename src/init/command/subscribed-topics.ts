@@ -1,30 +1,77 @@
 /** The topics that stand in the calls and annotations of a program. They save a try; a try shows if they are right. */
+import { ProgramCode } from '../parsers/code/program-code.ts'
+import { calleeOf, dottedName, type Expression } from '../parsers/code/syntax.ts'
+import { propertyAt } from '../parsers/placeholders.ts'
 import type { FoundCommand } from './found-command.ts'
 import { type Property, resolved, settingsOf, variableOf } from './settings.ts'
-import { codeIn, constantOf, partsOf } from './source-text.ts'
+import { variableReadBy } from './source-settings.ts'
 
-const LIST = String.raw`(\{[^}]*\}(?=\s*[,)])|\[[^\]]*\]|"[^"]*"|'[^']*'|[\w.]+)`
-const SUBSCRIPTIONS = [
-  String.raw`@KafkaListener\((?:[^()]*?,)?\s*topics\s*=\s*${LIST}`,
-  String.raw`\.subscribe\(\s*(?:\{\s*topics?:\s*|topics\s*=\s*|[\w.]+\()?${LIST}`,
-  String.raw`(?:KafkaConsumer|\.subscriber|[bB]uilder\.stream|ConsumeTopics|\.ConsumePartition)\(\s*${LIST}`,
-  String.raw`ReaderConfig\{(?:[^{}]|\{[^{}]*\})*?\bTopic:\s*${LIST}`,
-  String.raw`\.(?:SubscribeTopics\(|Consume\([^,\n]+,)\s*\[\]string${LIST}`,
-]
+/** By the name of a call or annotation of a client: the names of its arguments with topics, and their positions. */
+const SUBSCRIPTIONS: Readonly<Record<string, readonly (string | number)[]>> = {
+  KafkaListener: ['topics'],
+  subscribe: ['topics', 0],
+  Subscribe: [0],
+  SubscribeTopics: [0],
+  KafkaConsumer: [0, 1, 2, 3],
+  AIOKafkaConsumer: [0, 1, 2, 3],
+  subscriber: [0, 1, 2, 3],
+  stream: [0],
+  ConsumeTopics: [0, 1, 2, 3],
+  ConsumePartition: [0],
+  Consume: [1],
+  ReaderConfig: ['Topic', 'GroupTopics'],
+}
+const MAX_STEPS = 4
+
+/** The arguments of a call that name topics. */
+function subscribedBy(call: Expression): readonly Expression[] {
+  const name = calleeOf(call)
+  if (!Object.hasOwn(SUBSCRIPTIONS, name) || (name === 'stream' && !dottedName(call).toLowerCase().includes('builder')))
+    return []
+  return SUBSCRIPTIONS[name]!.flatMap(key => (typeof key === 'string' ? call.named.get(key) : call.items[key]) ?? [])
+}
+
+/** The topics of one subscription. @param variable gives the value of a variable or flag by its name */
+export function topicsOf(
+  code: ProgramCode,
+  call: Expression,
+  properties: readonly Property[],
+  variable: (name: string) => string | undefined = () => undefined,
+): readonly string[] {
+  const texts = (expression: Expression, steps: number): readonly string[] => {
+    const { is, text, of, items, named } = expression
+    const each = (all: readonly (Expression | undefined)[]) =>
+      steps > MAX_STEPS ? [] : all.flatMap(one => (one ? texts(one, steps + 1) : []))
+    const read = variableReadBy(code, expression)
+    const constant = read === undefined ? code.constantOf(expression) : (variable(read.name) ?? read.fallback)
+    if (constant !== undefined) return [constant]
+    if (is === 'object') return each([named.get('topic'), named.get('topics')])
+    if (is === 'operation') return text === '+' ? [] : each(items).slice(0, 1)
+    // `List.of(a, b)`, `strings.Split(a, ",")` or `a.split(",")`
+    if (is === 'list' || is === 'call') return each(calleeOf(expression) === 'split' ? [of!.of] : items)
+    if (is !== 'name' && is !== 'member') return []
+    const given = variable(variableOf(text))
+    return given === undefined ? each(code.valuesOf(expression).slice(0, 1)) : [given]
+  }
+  // Quarkus names a channel, which is also the topic unless a property says otherwise.
+  const channel = calleeOf(call) === 'Incoming' ? code.constantOf(call.items[0]) : undefined
+  const setting = (key: string) => propertyAt(properties, `mp.messaging.incoming.${channel}.${key}`)?.value
+  const ofChannel =
+    channel === undefined ? [] : [setting('topics') ?? setting('topic') ?? (setting('connector') ? channel : '')]
+  return [...ofChannel, ...subscribedBy(call).flatMap(argument => texts(argument, 0))]
+    .flatMap(text => resolved(text, properties).split(','))
+    .map(topic => topic.trim())
+    .filter(topic => /^[\w.-]+$/.test(topic))
+}
 
 export function subscribedTopics(
   found: FoundCommand,
   properties: readonly Property[],
   env: Readonly<Record<string, string>>,
 ): readonly string[] {
-  const code = codeIn(found.project, found.files)
+  const code = new ProgramCode(found.project, found.files)
   const settings = settingsOf(found, properties)
-  const named = SUBSCRIPTIONS.flatMap(pattern => [...code.matchAll(new RegExp(pattern, 'g'))])
-    .flatMap(([, list]) => partsOf(list!.replace(/^[[{]|[\]}]$/g, '')))
-    .map(word => {
-      const variable = variableOf(/env\w*[.([]\D*?["']?([A-Z][A-Z\d_]+)/.exec(word)?.[1] ?? word.split('.').at(-1)!)
-      return constantOf(word, code) ?? env[variable] ?? settings.find(({ name }) => name === variable)?.fallback ?? ''
-    })
-    .map(text => resolved(text.replace('\\$', '$'), properties))
-  return [...new Set(named.filter(topic => /^[\w.-]+$/.test(topic)))]
+  const variable = (name: string): string | undefined =>
+    env[name] ?? (settings.find(one => one.name === name)?.fallback || undefined)
+  return [...new Set(code.calls.flatMap(call => topicsOf(code, call, properties, variable)))]
 }

@@ -1,6 +1,7 @@
 /** The ways in which the SQL database of a real process may get its tables. */
 import { posix } from 'node:path'
 import { quotedTables, sqlFolders } from '../find-migrations.ts'
+import { propertyAt, resolved } from '../parsers/placeholders.ts'
 import { isBelow } from '../project.ts'
 import { filesIn, type FoundCommand, wayFrom } from './found-command.ts'
 import type { Property } from './settings.ts'
@@ -29,7 +30,7 @@ export function tableSourcesOf(
   const isOfSpring = /spring-boot|springframework/.test(manifest)
   // Two instances would run them side by side, and at each restart.
   const ofSpring = { ...(/flyway/.test(manifest) && { SPRING_FLYWAY_ENABLED: 'false' }), SPRING_SQL_INIT_MODE: 'never' }
-  const mode = properties.find(({ key }) => key.endsWith('ddl-auto'))?.value ?? ''
+  const mode = resolved(propertyAt(properties, 'spring.jpa.hibernate.ddl-auto')?.value ?? '', properties)
   // `create` would drop the tables at each restart, which nobody does in production.
   const hibernate = /data-jpa/.test(manifest) ? { SPRING_JPA_HIBERNATE_DDL_AUTO: 'update' } : undefined
   const other = database === 'postgres' ? /mysql|mariadb|h2|sqlite|oracle/i : /postgres|h2|sqlite|oracle/i

@@ -1,6 +1,8 @@
-/** Finds tables, columns and values in the text of a statement. It is no parser: what it misses is only a hint less. */
+/** Finds tables, columns and values in a statement. It follows no more than comparisons and lists of values. */
 import { classifySql, dialectOf } from '../../base/sql/classify.ts'
+import { isName } from '../../base/sql/tokens.ts'
 import type { EndedStatement } from '../../service/probe.ts'
+import { itemsIn, plainName, statementsOf, type ValuedToken } from '../parsers/sql.ts'
 
 export interface Assignment {
   /** As the statement writes it. */
@@ -9,74 +11,90 @@ export interface Assignment {
   readonly value: string
 }
 
-const NAME = String.raw`(?:"[^"]+"|\x60[^\x60]+\x60|\w+)`
-const TABLE = String.raw`${NAME}(?:\.${NAME})?`
-const LITERAL = String.raw`E?'(?:[^']|'')*'|-?\d+(?:\.\d+)?|true|false`
-const TABLES = new RegExp(
-  String.raw`\b(?:from|join|update|into)\s+(?:only\s+)?(${TABLE})(?=(?:\s+(?:as\s+)?(${NAME}))?)`,
-  'gi',
-)
-const EQUALS = new RegExp(
-  String.raw`(?:(${NAME})\.)?(${NAME})\)?(?:::\w+)?\s*(?:=\s*any\s*\(|=|\bin\s*\(|\bi?like\b)\s*(?:\w+\()?(${LITERAL})((?:(?:::\w+)?\s*,\s*(?:${LITERAL}))*)`,
-  'gi',
-)
-const INSERT = new RegExp(String.raw`insert\s+into\s+(${TABLE})(?:\s+as\s+${NAME})?\s*\(([^)]*)\)\s*values\s*\(`, 'i')
+type Tokens = readonly ValuedToken[]
 
 const statementsIn = (sql: string) => classifySql(sql, dialectOf(sql))
 
-const plain = (name: string): string => (/^["`]/.test(name) ? name.slice(1, -1) : name.toLowerCase())
+/** The tokens, and those within each pair of parentheses. */
+const levelsOf = (tokens: Tokens): readonly Tokens[] => [
+  tokens,
+  ...tokens.flatMap(({ inner }) => (inner ? levelsOf(inner) : [])),
+]
 
-/** Of an array, its only item. */
-const unquoted = (literal: string): string =>
-  literal
-    .replace(/^E?'|'$/g, '')
-    .replaceAll("''", "'")
-    .replace(/^\{"?([^",:]*)"?\}$/, '$1')
+/** The tables of a statement, each with the names that it has there and the tokens that follow it. */
+const tablesIn = (statement: Tokens) =>
+  levelsOf(statement).flatMap(tokens =>
+    tokens.flatMap(({ word }, at) => {
+      const start = at + (tokens[at + 1]?.word === 'ONLY' ? 2 : 1)
+      if (!['FROM', 'JOIN', 'UPDATE', 'INTO'].includes(word) || !isName(tokens[start]) || tokens[start]!.word === 'SET')
+        return []
+      const end = start + (tokens[start + 1]?.word === '.' && start + 2 < tokens.length ? 3 : 1)
+      const alias = tokens[end + (tokens[end]?.word === 'AS' ? 1 : 0)]
+      const table = tokens
+        .slice(start, end)
+        .map(({ text }) => text)
+        .join('')
+      return {
+        table,
+        word,
+        names: [tokens[end - 1]!, ...(alias ? [alias] : [])].map(plainName),
+        rest: tokens.slice(end),
+      }
+    }),
+  )
 
-const itemsOf = (literal: string): readonly string[] =>
-  /^'\{[^:{}]*,[^:{}]*\}'$/.test(literal) ? literal.slice(2, -2).replaceAll('"', '').split(',') : [unquoted(literal)]
+/** The first value of an expression. */
+const valueIn = (tokens: Tokens = []): string | undefined =>
+  tokens.map(({ value, inner }) => value ?? valueIn(inner)).find(value => value !== undefined)
 
-function equalities(sql: string, part: string): readonly Assignment[] {
-  const tables = [...sql.matchAll(TABLES)].map(([, table, alias = '']) => ({
-    table: table!,
-    names: [plain(alias), plain(table!.split('.').at(-1)!)],
-  }))
-  return [...part.matchAll(EQUALS)].flatMap(([, owner, column, literal, more]) => {
-    const found = owner === undefined ? tables[0] : tables.find(({ names }) => names.includes(plain(owner)))
-    const values = [literal!, ...(more!.match(new RegExp(LITERAL, 'gi')) ?? [])].flatMap(itemsOf)
-    return found === undefined ? [] : values.map(value => ({ table: found.table, column: plain(column!), value }))
+/** The items of an array such as `{"a","b"}`, or else the value. */
+const itemsOf = (value: string): readonly string[] =>
+  /^\{[^:{}]*\}$/.test(value) ? value.slice(1, -1).replaceAll('"', '').split(',') : [value]
+
+/** After an operator: a value, a list, or the arguments of a function such as `ANY` or `lower`. */
+function comparedIn([first, second]: Tokens): readonly string[] {
+  if (first?.value !== undefined) return [first.value]
+  const list = first?.inner ?? (isName(first) ? second?.inner : undefined)
+  return list === undefined || list[0]?.word === 'SELECT' ? [] : itemsIn(list).flatMap(([item]) => item?.value ?? [])
+}
+
+/** @param isCondition the tokens stand after WHERE, or else only those count that follow one */
+function equalities(statement: Tokens, tokens: Tokens, isCondition: boolean): readonly Assignment[] {
+  const where = isCondition ? 0 : tokens.findIndex(({ word }) => word === 'WHERE')
+  return tokens.flatMap(({ word, inner }, at) => {
+    const counts = where >= 0 && at >= where
+    if (inner !== undefined) return equalities(statement, inner, counts)
+    if (!counts || !['=', 'IN', 'LIKE', 'ILIKE'].includes(word) || tokens[at - 1]?.word === 'NOT') return []
+    const before = tokens.slice(0, tokens[at - 2]?.word === ':' ? at - 3 : at)
+    // In `lower(name) = ...`, the column is the argument.
+    const [column, dot, owner] = (before.at(-1)?.inner ?? before).toReversed()
+    const tables = tablesIn(statement)
+    const found = dot?.word === '.' && owner ? tables.find(({ names }) => names.includes(plainName(owner))) : tables[0]
+    if (found === undefined || !isName(column)) return []
+    return comparedIn(tokens.slice(at + 1))
+      .flatMap(itemsOf)
+      .map(value => ({ table: found.table, column: plainName(column!), value }))
   })
 }
 
 /** What a row must hold for a SELECT, UPDATE or DELETE to find it. */
-export function conditionsOf(sql: string): readonly Assignment[] {
-  const at = sql.search(/\bwhere\b/i)
-  return at < 0 || statementsIn(sql)[0]?.verb === 'INSERT' ? [] : equalities(sql, sql.slice(at))
-}
+export const conditionsOf = (sql: string): readonly Assignment[] =>
+  statementsIn(sql)[0]?.verb === 'INSERT' ? [] : statementsOf(sql).flatMap(tokens => equalities(tokens, tokens, false))
 
-/** Every value that a statement gives to a column or compares with one. */
-export function assignmentsOf(sql: string): readonly Assignment[] {
-  const insert = INSERT.exec(sql)
-  if (insert === null) return equalities(sql, sql)
-  const values = listAt(sql.slice(insert.index + insert[0].length))
-  return insert[2]!.split(',').flatMap((column, index) => {
-    const literal = new RegExp(LITERAL, 'i').exec(values[index] ?? '')?.[0]
-    return literal === undefined ? [] : { table: insert[1]!, column: plain(column.trim()), value: unquoted(literal) }
+/** Every value that a statement gives to a column or compares with one. Of several rows, those of the first. */
+export const assignmentsOf = (sql: string): readonly Assignment[] =>
+  statementsOf(sql).flatMap(statement => {
+    const inserted = tablesIn(statement).flatMap(({ table, word, rest }) => {
+      const at = word === 'INTO' ? rest.findIndex(token => token.word === 'VALUES') : -1
+      const values = itemsIn(rest[at + 1]?.inner)
+      return itemsIn(at > 0 ? rest[at - 1]!.inner : []).flatMap(([column], index) => {
+        const value = valueIn(values[index])
+        if (column === undefined || value === undefined) return []
+        return { table, column: plainName(column), value: itemsOf(value).length === 1 ? itemsOf(value)[0]! : value }
+      })
+    })
+    return inserted.length > 0 ? inserted : equalities(statement, statement, true)
   })
-}
-
-/** The expressions up to the parenthesis that closes their list. */
-function listAt(sql: string): readonly string[] {
-  const items = ['']
-  let depth = 0
-  for (const [token] of sql.matchAll(/'(?:[^']|'')*'|[^]/g)) {
-    depth += /^[([]$/.test(token) ? 1 : /^[)\]]$/.test(token) ? -1 : 0
-    if (depth < 0) break
-    if (token === ',' && depth === 0) items.push('')
-    else items[items.length - 1] += token
-  }
-  return items
-}
 
 /** The first table that a SELECT reads. */
 export const readTable = (sql: string): string | undefined =>

@@ -1,0 +1,72 @@
+/** Turns the tree of a Lezer parser into plain nodes. These parsers go on after an error, so newer syntax costs little. */
+import type { Parser } from '@lezer/common'
+import type { SourceFile } from './syntax.ts'
+
+const PUNCTUATION: ReadonlySet<string> = new Set(['(', ')', '[', ']', '{', '}', ',', ';', '.', ':', '⚠'])
+
+export class TreeNode {
+  readonly type: string
+  readonly from: number
+  readonly to: number
+  /** Without comments. */
+  readonly tokens: TreeNode[] = []
+  private readonly code: string
+
+  constructor(type: string, from: number, to: number, code: string) {
+    this.type = type
+    this.from = from
+    this.to = to
+    this.code = code
+  }
+
+  get text(): string {
+    return this.code.slice(this.from, this.to)
+  }
+
+  /** Without punctuation. */
+  get children(): readonly TreeNode[] {
+    return this.tokens.filter(({ type }) => !PUNCTUATION.has(type))
+  }
+
+  all(...types: readonly string[]): readonly TreeNode[] {
+    return this.tokens.filter(({ type }) => types.includes(type))
+  }
+
+  first(...types: readonly string[]): TreeNode | undefined {
+    return this.tokens.find(({ type }) => types.includes(type))
+  }
+
+  /** The child that follows the first one of this type. */
+  after(type: string): TreeNode | undefined {
+    const at = this.tokens.findIndex(token => token.type === type)
+    return at < 0 ? undefined : this.tokens.slice(at + 1).find(token => !PUNCTUATION.has(token.type))
+  }
+}
+
+/** The nodes between those of a type. */
+export function splitAt(nodes: readonly TreeNode[], type: string): readonly (readonly TreeNode[])[] {
+  const groups: TreeNode[][] = [[]]
+  for (const node of nodes)
+    if (node.type === type) groups.push([])
+    else groups.at(-1)!.push(node)
+  return groups.filter(group => group.length > 0)
+}
+
+/** Adds the comments to `source`. */
+export function treeOf(parser: Parser, code: string, source: SourceFile): TreeNode {
+  const open = [new TreeNode('', 0, code.length, code)]
+  parser.parse(code).iterate({
+    enter({ name, from, to }) {
+      if (name.endsWith('Comment')) {
+        source.comments.push([from, to])
+        return false
+      }
+      const node = new TreeNode(name, from, to, code)
+      open.at(-1)!.tokens.push(node)
+      open.push(node)
+      return true
+    },
+    leave: () => void open.pop(),
+  })
+  return open[0]!.tokens[0]!
+}

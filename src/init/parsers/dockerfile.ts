@@ -1,0 +1,63 @@
+/** Reads the instructions of a Dockerfile. */
+import { interpolate } from '../../formats/interpolation.ts'
+import { withPlainLines } from '../../formats/read-text.ts'
+import { shellWords } from '../../formats/shell-words.ts'
+
+export interface Instruction {
+  /** In capitals. */
+  readonly keyword: string
+  /** Its continued lines are joined. */
+  readonly rest: string
+  readonly line: number
+}
+
+export const isDockerfile = (file: string): boolean => /(?:^|\/)(?:Dockerfile[\w.-]*|[\w-]+\.Dockerfile)$/.test(file)
+
+export function instructionsIn(text: string): readonly Instruction[] {
+  const lines = withPlainLines(text).split('\n')
+  const isSkipped = (at: number): boolean => ['', '#'].includes(lines[at]!.trim().charAt(0))
+  const instructions: Instruction[] = []
+  for (let at = 0; at < lines.length; at++) {
+    if (isSkipped(at)) continue
+    const line = at + 1
+    let whole = lines[at]!.trim()
+    while (whole.endsWith('\\') && ++at < lines.length)
+      if (!isSkipped(at)) whole = whole.slice(0, -1) + lines[at]!.trimEnd()
+    const [keyword = ''] = whole.split(/\s/, 1)
+    instructions.push({ keyword: keyword.toUpperCase(), rest: whole.slice(keyword.length).trim(), line })
+    // The lines of a here-document are no instructions.
+    for (const [, end] of whole.matchAll(/\s<<-?["']?([A-Za-z_]\w*)/g))
+      at = Math.max(
+        at,
+        lines.findIndex((one, index) => index > at && one.trim() === end),
+      )
+  }
+  return instructions
+}
+
+/** The variables of `ENV`, with those of earlier `ARG` and `ENV` filled in. */
+export function dockerVariablesIn(file: string, text: string) {
+  const known = new Map<string, string>()
+  return instructionsIn(text).flatMap(({ keyword, rest, line }) => {
+    if (keyword !== 'ENV' && keyword !== 'ARG') return []
+    const [first = '', ...others] = shellWords(rest)
+    // The older form is `ENV NAME the value`.
+    const pairs = first.includes('=') ? [first, ...others] : others.length > 0 ? [`${first}=${others.join(' ')}`] : []
+    const variables = pairs.map(pair => {
+      const [name = '', ...value] = pair.split('=')
+      return { name, line, value: interpolate(value.join('='), other => known.get(other), { file, line }, true) }
+    })
+    for (const { name, value } of variables) known.set(name, value)
+    return keyword === 'ENV' ? variables : []
+  })
+}
+
+/** The words of an instruction in the form `["node", "main.js"]`. Undefined: Docker passes its text to a shell. */
+export function execWordsOf({ rest }: Instruction): readonly string[] | undefined {
+  try {
+    const words: unknown = JSON.parse(rest)
+    return Array.isArray(words) ? words.map(String) : undefined
+  } catch {
+    return undefined
+  }
+}

@@ -1,0 +1,33 @@
+/** Reads what the manifests of a Python project name: its dependencies and its scripts. */
+import type { Project } from '../project.ts'
+import { plainText, sourceOf } from './code/program-code.ts'
+import { unlessRefused } from './refused.ts'
+import { flattened, tomlIn } from './settings-files.ts'
+
+export interface PythonPackage {
+  /** As they are written, without those for development. */
+  readonly dependencies: readonly string[]
+  /** Entry points, such as `shop.worker:main`. */
+  readonly scripts: readonly string[]
+}
+
+const DEPENDENCIES = ['project.dependencies', 'project.optional-dependencies', 'tool.poetry.dependencies', 'packages']
+const SCRIPTS = ['project.scripts', 'tool.poetry.scripts']
+
+/** @param file `pyproject.toml`, `Pipfile`, `setup.py` or a list of requirements */
+export function pythonPackageOf(project: Project, file: string): PythonPackage {
+  const text = plainText(project, file)
+  if (file.endsWith('.txt'))
+    return { dependencies: text.split('\n').flatMap(line => line.split('#')[0]!.trim() || []), scripts: [] }
+  if (file.endsWith('.py')) {
+    const strings = sourceOf(project, file).expressions.flatMap(one => (one.is === 'string' ? one.text : []))
+    return { dependencies: strings, scripts: strings.flatMap(one => one.split('=')[1]?.trim() ?? []) }
+  }
+  // The packages may be installed already, and then the program starts without this file.
+  const pairs = flattened(unlessRefused(() => tomlIn(file, text)) ?? {})
+  const below = (keys: readonly string[]) => pairs.filter(([key]) => keys.some(one => `${key}.`.startsWith(`${one}.`)))
+  return {
+    dependencies: below(DEPENDENCIES).map(pair => pair.join(' ')),
+    scripts: below(SCRIPTS).map(([, value]) => value),
+  }
+}

@@ -1,0 +1,13 @@
+/** For files that the program may never load, such as a template among the compose files: they must not stop `init`. */
+import { TrialError } from '../../base/trial-error.ts'
+
+/** @returns undefined if a parser refuses the file */
+export function unlessRefused<T>(read: () => T, onRefusal?: (error: TrialError) => void): T | undefined {
+  try {
+    return read()
+  } catch (error) {
+    if (!(error instanceof TrialError)) throw error
+    onRefusal?.(error)
+    return undefined
+  }
+}

@@ -1,0 +1,125 @@
+/** Reads SQL with its values, and the definitions of tables, with the lexer of `src/base/sql`. */
+import { dialectOf } from '../../base/sql/classify.ts'
+import { isName, normalizeSql, splitStatements, type Token, unquoted } from '../../base/sql/tokens.ts'
+
+export interface ValuedToken extends Token {
+  /** Of a string, a number or a boolean, without quotes. */
+  readonly value?: string
+  readonly inner?: readonly ValuedToken[]
+}
+
+/** The lexer takes it for a letter, so with a number it is a word that stands for a value. */
+const MARK = '\ue000'
+
+function marked(sql: string, dialect = dialectOf(sql)) {
+  const values: string[] = []
+  return {
+    dialect,
+    values,
+    text: normalizeSql(sql.replaceAll(MARK, ''), dialect, value => ` ${MARK}${values.push(value) - 1} `),
+  }
+}
+
+function valueOf(literal: string, hasEscapes: boolean): string {
+  if (literal.startsWith('$')) return literal.slice(literal.indexOf('$', 1) + 1, -literal.indexOf('$', 1) - 1)
+  if (!literal.endsWith("'")) return literal
+  const inside = literal.slice(literal.indexOf("'") + 1, -1)
+  return hasEscapes || !literal.startsWith("'") ? inside.replace(/\\([^])|'(')/g, '$1$2') : inside.replaceAll("''", "'")
+}
+
+export function statementsOf(sql: string): readonly (readonly ValuedToken[])[] {
+  const { dialect, values, text } = marked(sql)
+  const valued = (tokens: readonly Token[]): readonly ValuedToken[] => {
+    const all: ValuedToken[] = []
+    for (const token of tokens) {
+      const literal = token.text.startsWith(MARK) ? values[Number(token.text.slice(1))] : undefined
+      if (token.inner !== undefined) all.push({ ...token, inner: valued(token.inner) })
+      else if (token.word === 'TRUE' || token.word === 'FALSE') all.push({ ...token, value: token.text })
+      else if (literal === undefined) all.push(token)
+      else {
+        // The lexer gives the sign and the fraction of a number as tokens of their own.
+        const [before, sign] = [all.at(-2), all.at(-1)?.text]
+        const isFraction = sign === '.' && before?.value !== undefined
+        const isNegative = sign === '-' && before?.value === undefined && before?.inner === undefined && !isName(before)
+        const start = all.splice(all.length - (isFraction ? 2 : isNegative ? 1 : 0)).map(one => one.value ?? one.text)
+        all.push({ text: '?', word: '?', value: start.join('') + valueOf(literal, dialect === 'mysql') })
+      }
+    }
+    return all
+  }
+  return splitStatements(text, dialect).map(valued)
+}
+
+/** What stands between the commas of a list. Those within `ARRAY[1, 2]` do not count. */
+export function itemsIn(tokens: readonly ValuedToken[] = []): readonly (readonly ValuedToken[])[] {
+  const items: ValuedToken[][] = [[]]
+  let depth = 0
+  for (const token of tokens) {
+    depth += token.word === '[' ? 1 : token.word === ']' ? -1 : 0
+    if (token.word === ',' && depth === 0) items.push([])
+    else items.at(-1)!.push(token)
+  }
+  return items
+}
+
+/** A name without quotes is the same in any case. */
+export const plainName = (token: Token): string =>
+  unquoted(token) === token.text ? token.text.toLowerCase() : unquoted(token)
+
+const isDefinition = (tokens: readonly Token[]): boolean =>
+  tokens[0]?.word === 'CREATE' && tokens.slice(1, 4).some(({ word }) => word === 'TABLE')
+
+const mayDefine = (sql: string): boolean => sql.toUpperCase().includes('CREATE')
+
+export const createsTable = (sql: string): boolean => mayDefine(sql) && statementsOf(sql).some(isDefinition)
+
+export interface Column {
+  readonly name: string
+  /** Its first word, in lower case. */
+  readonly type: string
+  /** The first number after the type. */
+  readonly width: number | undefined
+}
+
+const CONSTRAINTS = ['PRIMARY', 'FOREIGN', 'CONSTRAINT', 'UNIQUE', 'CHECK', 'INDEX', 'LIKE']
+
+/** Of all tables that the text creates. */
+export const columnsIn = (sql: string): readonly Column[] =>
+  (mayDefine(sql) ? statementsOf(sql) : [])
+    .filter(isDefinition)
+    .flatMap(tokens => itemsIn(tokens.find(({ inner }) => inner !== undefined)?.inner))
+    .flatMap(([name, type, ...rest]) => {
+      if (name === undefined || type === undefined || CONSTRAINTS.includes(name.word)) return []
+      const width = rest[rest[0]?.word === 'VARYING' ? 1 : 0]?.inner?.[0]?.value
+      return {
+        name: unquoted(name),
+        type: type.text.toLowerCase(),
+        width: width === undefined ? undefined : Number(width),
+      }
+    })
+
+/** Text after a statement is no SQL, so the lexer gets no more than a statement can need. */
+const MAX_DEFINITION = 20_000
+
+/** The statements that create tables and types within prose or a script, each on one line, up to the end of its list. */
+export const definitionsIn = (text: string): readonly string[] =>
+  [...text.matchAll(/\bcreate\s+(?:table|type)\s[\w\s."]{1,120}\(/gi)].flatMap(({ index }) => {
+    const { values, text: code } = marked(text.slice(index, index + MAX_DEFINITION), 'postgres')
+    let depth = 0
+    const end = code.split('').findIndex(sign => (sign === '(' ? ++depth < 0 : sign === ')' && --depth === 0))
+    const parts = code
+      .slice(0, end + 1)
+      .replace(/\s+/g, ' ')
+      .split(MARK)
+    // Each value has a space on both sides, which `1.5` must not keep.
+    const whole = parts.reduce((done, part) => {
+      const rest = part.slice(part.indexOf(' ') + 1)
+      return (
+        (['.', '('].includes(done.at(-2)!) ? done.trimEnd() : done) +
+        values[parseInt(part)] +
+        (/^\w/.test(rest) ? ' ' : '') +
+        rest
+      )
+    })
+    return end < 0 || whole.includes('${') ? [] : whole
+  })
