@@ -1,14 +1,15 @@
 /** Finds all that may create the tables of a service: commands of its package, and files with SQL or programs. */
 import { posix } from 'node:path'
 import { SYNCHRONIZE } from '../service/databases/migrations.ts'
+import { codeOf } from './command/source-text.ts'
 import type { DraftMigration } from './draft.ts'
 import { isSourceFile, ProgramCode } from './parsers/code/program-code.ts'
-import type { Expression } from './parsers/code/syntax.ts'
+import { calleeOf, dottedName, type Expression } from './parsers/code/syntax.ts'
 import { createsTable, definitionsIn } from './parsers/sql.ts'
 import { isBelow, type Project, projectBelow, readJson } from './project.ts'
 import { SOURCE } from './sources.ts'
 import { startedFile, wordsOf } from './start-command.ts'
-import { type FoundService, textOf } from './survey.ts'
+import type { FoundService } from './survey.ts'
 import { sourcePaths } from './typescript-project.ts'
 
 export interface FoundMigrations {
@@ -18,16 +19,36 @@ export interface FoundMigrations {
 }
 
 const PROGRAM = /(?:^|\/)migrations?\/(?!index\.)[^/]+(?<!\.d)\.[cm]?[jt]s$/
-/** The tools note what they have run, so files that ran before would run twice. */
-const AT_START =
-  /\bmigrationsFolder\b|\.migrate\.latest\(|(?:migrationsRun|synchronize):\s*true|\.runMigrations\(|\.migrateToLatest\(|\.sync\(\s*[){]|\.updateSchema\(|[mM]igrator(?:\(\))?\.up\(|\bcreate\s+table\b|\.sql['"]/i
+/** Calls by which the tools of all languages run migrations, or create the tables of their models. */
+const MIGRATING =
+  /(?:^|\.)(?:migrate\.(?:latest|New\w*)|runMigrations|migrateToLatest|updateSchema|get[mM]igrator\.up|migrator\.up|create_all|AutoMigrate|generate_schemas|goose\.Up\w*|Schema\.Create|Flyway\.configure|command\.upgrade)$/
 
-export const createsItsTables = (service: FoundService): boolean =>
-  AT_START.test(
-    textOf(
-      service,
-      service.files.filter(file => !PROGRAM.test(file)),
-    ),
+/** The tools note what they have run, so files that ran before would run twice. */
+export function migratesAtStart(project: Project, files: readonly string[]): boolean {
+  return new ProgramCode(project, files).expressions.some(one => {
+    const { is, text, named, parent } = one
+    if (is === 'object')
+      return (
+        named.has('migrationsFolder') || ['migrationsRun', 'synchronize'].some(key => named.get(key)?.text === 'true')
+      )
+    if (is === 'string')
+      return /\bcreate\s+table\b/i.test(text) || (text.endsWith('.sql') && SOURCE.test(one.source.path))
+    // Only that of Sequelize takes no path.
+    if (text === 'sync')
+      return (
+        is === 'member' &&
+        parent?.of === one &&
+        parent.is === 'call' &&
+        parent.items.every(item => item.is === 'object')
+      )
+    return (is === 'member' || is === 'name') && MIGRATING.test(dottedName(one))
+  })
+}
+
+export const createsItsTables = ({ sources, files }: FoundService): boolean =>
+  migratesAtStart(
+    sources.project,
+    files.filter(file => !PROGRAM.test(file)),
   )
 
 /** @returns the most likely first: those of the application, of its package, and then of the whole project */
@@ -94,11 +115,19 @@ function prismaSchemas(project: Project): readonly FoundMigrations[] {
     })
 }
 
-const ENTITIES = /@(?:Entity|Table)\b|new EntitySchema\b|\bDataTypes\.|\bSequelize\.[A-Z]{4}/
+/** Of TypeORM, MikroORM or Sequelize. */
+const declaresEntity = (project: Project, file: string): boolean =>
+  new ProgramCode(project, [file]).expressions.some(one =>
+    one.source.annotations.includes(one)
+      ? ['Entity', 'Table'].includes(calleeOf(one) || one.text)
+      : calleeOf(one) === 'EntitySchema' ||
+        one.of?.text === 'DataTypes' ||
+        (one.of?.text === 'Sequelize' && /^[A-Z]{4}/.test(one.text)),
+  )
 
 function fromEntities({ sources: { project }, entry, files, folder, home }: FoundService): readonly FoundMigrations[] {
   const near = project.files.filter(file => isBelow(home, file) && /entit|model/i.test(file))
-  const entities = [...new Set([...files, ...near])].filter(file => ENTITIES.test(project.text(file) ?? ''))
+  const entities = [...new Set([...files, ...near])].filter(file => declaresEntity(project, file))
   const args = [posix.relative(`/${folder}`, `/${entry.file}`), ...entry.args]
   return entities.length === 0
     ? []
@@ -109,7 +138,7 @@ export const synchronizes = (migration: DraftMigration | undefined): boolean =>
   typeof migration === 'object' && migration.entry === SYNCHRONIZE
 
 function programFolders(project: Project): readonly FoundMigrations[] {
-  const files = project.files.filter(file => PROGRAM.test(file) && /\bup\b/.test(project.text(file) ?? ''))
+  const files = project.files.filter(file => PROGRAM.test(file) && /\bup\b/.test(codeOf(project, file)))
   return [...new Set(files.map(posix.dirname))].map(folder => ({
     migrations: [folder],
     files: files.filter(file => posix.dirname(file) === folder),
@@ -149,7 +178,7 @@ function commandsOf({ sources, folder }: FoundService, programs: readonly string
     if (
       programs.length > 0 &&
       /data-?source|ormconfig|typeorm\.config/i.test(file) &&
-      own.text(file)?.includes('new DataSource(')
+      new ProgramCode(own, [file]).callsOf('DataSource').length > 0
     )
       lines.push(`typeorm migration:run -d ${file}`)
   }

@@ -4,8 +4,9 @@ import type { Observed } from './draft.ts'
 import { isServed, protocolOf } from './learners/connections-learner.ts'
 import { wordsOf, workingTopics } from './progress.ts'
 import { packagesOf } from './packages.ts'
+import { ProgramCode } from './parsers/code/program-code.ts'
 import { isBelow, type Project, readJson } from './project.ts'
-import { dependenciesOf, type FoundService, NATIVE_CLIENT, textOf } from './survey.ts'
+import { dependenciesOf, type FoundService, NATIVE_CLIENT } from './survey.ts'
 
 export interface Obstacle {
   readonly kind: 'system' | 'native' | 'not-installed' | 'not-built'
@@ -14,7 +15,6 @@ export interface Obstacle {
   readonly text: string
 }
 
-const PACKAGES: readonly (readonly [RegExp, string])[] = [[/^(?:amqplib|amqp-connection-manager)$/, 'RabbitMQ']]
 const AGAIN = 'and run `trial init` again'
 
 /** The systems to which the service has connected, and which a trial does not have. */
@@ -35,11 +35,16 @@ const addOn = (name: string): Obstacle => ({ kind: 'native', name, text: `${name
 
 const PRISMA_ENGINE = "Prisma's query engine"
 
+const hasPrisma = ({ sources, files }: FoundService): boolean =>
+  new ProgramCode(sources.project, files).mentions('PrismaClient')
+
+const hasAdapter = ({ sources, files }: FoundService): boolean =>
+  files.some(file => sources.importsOf(file).some(name => name.startsWith('@prisma/adapter-')))
+
 /** As far as the source tells. */
 export function addOnOf(service: FoundService): Obstacle | undefined {
   if (NATIVE_CLIENT.test(service.client)) return addOn(service.client)
-  const source = textOf(service, service.files)
-  return source.includes('PrismaClient') && !/@prisma\/adapter-/.test(source) ? addOn(PRISMA_ENGINE) : undefined
+  return hasPrisma(service) && !hasAdapter(service) ? addOn(PRISMA_ENGINE) : undefined
 }
 
 /** Undefined if records have side effects: what is imported and never needed stops nothing. */
@@ -48,10 +53,8 @@ export function obstacleOf(service: FoundService, observed: Observed): Obstacle 
   const words = wordsOf(observed)
   const [absent] = absentSystems(observed)
   if (absent !== undefined) return system(absent)
-  const missing = /Cannot find (?:module|package) '((?:@[\w.-]+\/)?\w[\w.-]*)/.exec(words)?.[1]
-  const source = textOf(service, service.files)
-  if (/prisma|Cannot find [^\n]*generated/i.test(words) && source.includes('PrismaClient')) {
-    if (!/@prisma\/adapter-/.test(source)) return addOn(PRISMA_ENGINE)
+  if (/prisma|Cannot find [^\n]*generated/i.test(words) && hasPrisma(service)) {
+    if (!hasAdapter(service)) return addOn(PRISMA_ENGINE)
     if (/did not initialize yet|Cannot find [^\n]*(?:\.prisma|generated)/.test(words))
       return {
         kind: 'not-installed',
@@ -59,8 +62,6 @@ export function obstacleOf(service: FoundService, observed: Observed): Obstacle 
         text: `Prisma's client is not generated. Run \`npx prisma generate\`, ${AGAIN}`,
       }
   }
-  const needed = PACKAGES.find(([pattern]) => pattern.test(missing ?? ''))?.[1]
-  if (needed !== undefined) return system(needed)
   const lacking = lackOf(service, observed)
   if (lacking !== undefined) return lacking
   const { refusal } = observed
@@ -74,7 +75,7 @@ export function obstacleOf(service: FoundService, observed: Observed): Obstacle 
 }
 
 /** A package or a file without which the service has ended, as it would with Node. */
-function lackOf(service: FoundService, { ends, topics }: Observed): Obstacle | undefined {
+function lackOf(service: FoundService, { ends }: Observed): Obstacle | undefined {
   const { sources, entry, files } = service
   const { project } = sources
   const [end = ''] = ends
@@ -85,8 +86,6 @@ function lackOf(service: FoundService, { ends, topics }: Observed): Obstacle | u
       name: settings,
       text: `it needs the file ${settings}. Create it, if only empty, ${AGAIN}`,
     }
-  const skew = topics.groups.size === 0 && /'@nestjs\/\w+\/|is not a (?:func|constr)/.test(end) && skewOf(service)
-  if (skew) return skew
   const name = /Cannot find (?:module|package) '([^']+)'/.exec(end)?.[1]
   if (name === undefined || entry.preload?.includes(name) === true) return undefined
   const importer = files.find(file => sources.importsOf(file).includes(name))
@@ -127,21 +126,4 @@ function installCommand(project: Project, folder: string, imported: string | und
   return name === undefined || above.some(one => dependenciesOf(project, one.folder).includes(name))
     ? commandIn(`${manager} install`, root)
     : commandIn(`${manager} add ${name}`, folder)
-}
-
-/** The packages of NestJS reach into each other, so they only work in one version. */
-function skewOf({ sources: { project }, folder }: FoundService): Obstacle | undefined {
-  const versionOf = (name: string): string | undefined =>
-    [folder, ''].flatMap(at => {
-      const version = readJson(project, posix.join(at, `node_modules/@nestjs/${name}/package.json`))?.['version']
-      return typeof version === 'string' ? version : []
-    })[0]
-  const [core, own] = [versionOf('core'), versionOf('microservices')]
-  if (core === undefined || own === undefined || parseFloat(core) === parseFloat(own)) return undefined
-  const command = commandIn(`npm install @nestjs/microservices@${core}`, folder)
-  return {
-    kind: 'not-installed',
-    name: '@nestjs/microservices',
-    text: `@nestjs/microservices ${own} does not fit @nestjs/core ${core}. Run ${command}, ${AGAIN}`,
-  }
 }

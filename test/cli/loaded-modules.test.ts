@@ -55,6 +55,13 @@ describe('the entry of the command line', () => {
     expect(all.flatMap(name => [...compiledWith(join(parts, name))]).filter(path => path === MAIN)).toEqual([])
   })
 
+  it('loads the parsers of source code and builds only for init', () => {
+    const parsersOf = (entry: string) => loadedWith(entry).filter(name => /^(?:@lezer|@rgrove|smol-toml)/.test(name))
+    const commands = readdirSync(join(ROOT, 'src/cli/commands')).map(name => `src/cli/commands/${name}`)
+    const entries = [...commands, 'src/index.ts', 'src/vitest/index.ts']
+    expect(entries.filter(entry => parsersOf(entry).length > 0)).toEqual(['src/cli/commands/init.ts'])
+  })
+
   it('loads the rest with a command', () => {
     expect(loadedWith('src/cli/commands/run.ts').length).toBeGreaterThan(100)
   })

@@ -14,17 +14,11 @@ const SHOP = {
   'shared/package.json': '{ "dependencies": { "axios": "1" } }',
   'shared/http.js': "require('axios')",
 }
-const nest = (core: string): Files => ({
-  'shop/node_modules/@nestjs/core/package.json': JSON.stringify({ version: core }),
-  'shop/node_modules/@nestjs/microservices/package.json': '{ "version": "9.4.3" }',
-})
 
-it.each<[Files, string, string | undefined]>([
+it.each<[Files, string, string]>([
   [{}, NO_AXIOS, '`npm install` in shared'],
   [{ 'shared/package.json': '{}' }, NO_AXIOS, '`npm add axios` in shared'],
   [{ 'pnpm-workspace.yaml': '', 'pnpm-lock.yaml': '' }, NO_AXIOS, '`pnpm install` in the top folder'],
-  [nest('9.2.1'), 'exit code 1, TypeError: a is not a function', '`npm install @nestjs/microservices@9.2.1` in shop'],
-  [nest('9.4.0'), 'exit code 1, TypeError: a is not a function', undefined],
 ])('names the command that completes the installation of %j', (files, end, command) => {
   const { text = '' } = obstacleOf(serviceOf({ ...SHOP, ...files }), observed({ ends: [end] })) ?? {}
   expect(/(?<=Run ).*(?=, and)/.exec(text)?.[0]).toBe(command)

@@ -173,12 +173,12 @@ export class RecordShapes {
         name,
         arguments: [first],
       } = use
-      const word = use.literal ?? field.value
+      const word = use.literal ?? (isIdentity(at) ? undefined : field.value)
       if (steps > MAX_DEPTH) return []
       if (first !== undefined && WRAPPERS.includes(name)) return valueOf(first, at, field, steps + 1)
       if (first !== undefined && LISTS.includes(name))
         return first.name === 'byte' ? [] : [[at, { is: 'list' }], ...valueOf(first, pathOf(at, 0), field, steps + 1)]
-      if (word !== undefined && !isIdentity(at)) return [[at, constant(word)]]
+      if (word !== undefined) return [[at, constant(word)]]
       if (field.pattern !== undefined) return [[at, constant(dateAs(field.pattern))]]
       // Jackson refuses a zone here.
       if (name === 'LocalDateTime') return [[at, constant('2026-01-01T00:00:00')]]
@@ -237,7 +237,7 @@ export class RecordShapes {
   private reads(expression: Expression | undefined, name: string): boolean {
     if (expression === undefined) return false
     const { is, text: own, of, items } = expression
-    if (is === 'name' || is === 'member') return wordsIn(own).join('').endsWith(wordsIn(name).join(''))
+    if (is === 'name' || is === 'member') return ` ${wordsIn(own).join(' ')}`.endsWith(` ${wordsIn(name).join(' ')}`)
     if (is !== 'call' && is !== 'index' && is !== 'cast') return false
     if (items[0]?.is === 'string') return isSameName(items[0].text, name)
     return this.reads(of, name) || this.reads(items[0] ?? of?.of, name)
@@ -297,9 +297,10 @@ export class RecordShapes {
     // A consumer's record is what the code also takes a value from.
     const ownersOf = (member: string) =>
       this.code.expressions.flatMap(one => (one.text.toLowerCase() === member && one.of?.text) || [])
+    const records = ownersOf('value')
     const readsKey =
       this.code.mentions('RECEIVED_KEY', 'RECEIVED_MESSAGE_KEY') ||
-      ownersOf('key').some(owner => ownersOf('value').includes(owner))
+      ownersOf('key').some(owner => records.includes(owner))
     const key: readonly Change[] = isBinaryKey ? [['key', constant(null)]] : readsKey ? [['key', text(ID)]] : []
     const values = changes.filter(([path]) => isBelow(path, 'value'))
     const number = values.find(([, field]) => field.is === 'constant' && field.value === 12)

@@ -21,11 +21,14 @@ const SUBSCRIPTIONS: Readonly<Record<string, readonly (string | number)[]>> = {
   Consume: [1],
   ReaderConfig: ['Topic', 'GroupTopics'],
 }
+const LIST_MAKERS = ['of', 'asList', 'singleton', 'singletonList', 'listOf', 'setOf', 'arrayOf']
 const MAX_STEPS = 4
 
 /** The arguments of a call that name topics. */
 function subscribedBy(call: Expression): readonly Expression[] {
   const name = calleeOf(call)
+  // Only in Python does the constructor take topics.
+  if (name === 'KafkaConsumer' && !call.source.path.endsWith('.py')) return []
   if (!Object.hasOwn(SUBSCRIPTIONS, name) || (name === 'stream' && !dottedName(call).toLowerCase().includes('builder')))
     return []
   return SUBSCRIPTIONS[name]!.flatMap(key => (typeof key === 'string' ? call.named.get(key) : call.items[key]) ?? [])
@@ -47,8 +50,10 @@ export function topicsOf(
     if (constant !== undefined) return [constant]
     if (is === 'object') return each([named.get('topic'), named.get('topics')])
     if (is === 'operation') return text === '+' ? [] : each(items).slice(0, 1)
-    // `List.of(a, b)`, `strings.Split(a, ",")` or `a.split(",")`
-    if (is === 'list' || is === 'call') return each(calleeOf(expression) === 'split' ? [of!.of] : items)
+    if (is === 'list' || LIST_MAKERS.includes(calleeOf(expression))) return each(items)
+    if (is === 'call' && of!.text.toLowerCase() === 'split') return each([of!.text === 'split' ? of!.of : items[0]])
+    // `settings.getProperty("orders.topic")`
+    if (is === 'call') return [propertyAt(properties, code.constantOf(items[0]) ?? '')?.value ?? []].flat()
     if (is !== 'name' && is !== 'member') return []
     const given = variable(variableOf(text))
     return given === undefined ? each(code.valuesOf(expression).slice(0, 1)) : [given]

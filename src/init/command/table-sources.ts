@@ -1,11 +1,10 @@
 /** The ways in which the SQL database of a real process may get its tables. */
 import { posix } from 'node:path'
-import { quotedTables, sqlFolders } from '../find-migrations.ts'
+import { migratesAtStart, quotedTables, sqlFolders } from '../find-migrations.ts'
 import { propertyAt, resolved } from '../parsers/placeholders.ts'
 import { isBelow } from '../project.ts'
 import { filesIn, type FoundCommand, wayFrom } from './found-command.ts'
 import type { Property } from './settings.ts'
-import { codeIn } from './source-text.ts'
 
 export interface TableSource {
   /** For people. */
@@ -16,8 +15,6 @@ export interface TableSource {
   readonly before?: readonly string[]
 }
 
-const AT_START =
-  /\bcreate\s+table\b|\.create_all\b|AutoMigrate\(|generate_schemas|migrate\.New|goose\.Up|\.Schema\.Create\(|Flyway\.configure|command\.upgrade\(|synchronize:\s*true/i
 const OWN: TableSource = { from: 'the service itself', migrations: [] }
 
 /** @returns the most likely first */
@@ -66,7 +63,7 @@ export function tableSourcesOf(
   ]
   const own = { ...OWN, ...(hibernate && !/liquibase|flyway/.test(manifest) && { env: hibernate }) }
   const isOwn =
-    AT_START.test(codeIn(project, files)) ||
+    migratesAtStart(project, files) ||
     /liquibase/.test(manifest) ||
     (/create|update/.test(mode) && !/flyway/.test(manifest))
   const quoted = quotedTables(project, files, /\.(?:md|sh|py|go|java|kt)$/).map(({ migrations }) => ({

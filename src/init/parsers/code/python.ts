@@ -43,7 +43,9 @@ class PythonReader {
       case 'String':
         return source.add('string', at, { text: stringValue(node.text) })
       case 'ContinuedString':
-        return source.add('string', at, { text: children.map(({ text }) => stringValue(text)).join('') })
+        return source.operation(at, '+', ...each(children))
+      case 'FormatString':
+        return this.formatted(node)
       case 'Number':
         return source.add('number', at, { text: node.text.replaceAll('_', '') })
       case 'Boolean':
@@ -89,6 +91,23 @@ class PythonReader {
         this.statement(node, [])
         return source.add('other', at)
     }
+  }
+
+  /** `f"a{b}"` is `"a" + b`. */
+  private formatted(node: TreeNode): Expression {
+    const { from, text } = node
+    const parts = node.all('FormatReplacement')
+    const rest = parts.reduceRight(
+      (all, part) => `${all.slice(0, part.from - from)}\0${all.slice(part.to - from)}`,
+      text,
+    )
+    const items = stringValue(rest)
+      .split('\0')
+      .flatMap((piece, at) => [
+        this.source.add('string', from, { text: piece }),
+        ...(at < parts.length ? [this.visit(parts[at]!.children[0])] : []),
+      ])
+    return items.length === 1 ? items[0]! : this.source.operation(from, '+', ...items)
   }
 
   private argumentsOf(list: TreeNode | undefined): Pick<Expression, 'items' | 'named'> {

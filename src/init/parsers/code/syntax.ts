@@ -182,6 +182,8 @@ const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', '
 /** The value of a string literal, with the escapes that these languages have in common. */
 export function stringValue(literal: string): string {
   const start = literal.search(/["'`]/)
+  // A parser puts an empty token where one is missing.
+  if (start < 0) return ''
   const mark = literal[start]!
   const width = literal.length >= start + 6 && literal.startsWith(mark.repeat(3), start) ? 3 : 1
   const inside = literal.slice(start + width, -width)

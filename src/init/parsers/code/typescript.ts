@@ -170,6 +170,7 @@ class TypeScriptReader {
       case 'ArrowFunctionExpression':
         return void this.valueOf(node, keyOf(node.id))
       case 'ClassDeclaration':
+        this.annotationsOf(node)
         return this.declareType(keyOf(node.id), node.body.body, [keyOf(node.superClass)])
       case 'TSInterfaceDeclaration':
         return this.declareType(
