@@ -2,7 +2,6 @@
 import { posix } from 'node:path'
 import type { SettingValue } from '../base/credentials.ts'
 import { isEnvFile, isExampleFile } from '../base/env-file.ts'
-import type { TrialError } from '../base/trial-error.ts'
 import type { ComposeService } from '../formats/compose-services.ts'
 import { assignmentsIn, interpolate, type VariableLookup } from '../formats/interpolation.ts'
 import { withPlainLines } from '../formats/read-text.ts'
@@ -45,8 +44,6 @@ const ownerOf = (file: string): string =>
   file.replace(/(?<=^|\/)(?:(?:envs?|configs?|\.?docker|deploy|infra)\/)*[^/]*$/, '')
 
 export class Variables {
-  /** Why compose files were left out. */
-  readonly refused: TrialError[] = []
   private readonly given = new Map<string, GivenValue[]>()
 
   /** @param folder of the program; files beside it and in the folders above count */
@@ -55,11 +52,7 @@ export class Variables {
       .filter(file => isEnvFile(file) || isComposeFile(file) || isDockerfile(file))
       .filter(file => isBelow(ownerOf(file).slice(0, -1), folder))
     for (const file of files.sort((a, b) => rankOf(a) - rankOf(b)))
-      if (isComposeFile(file))
-        unlessRefused(
-          () => this.readCompose(project, file, folder),
-          error => this.refused.push(error),
-        )
+      if (isComposeFile(file)) unlessRefused(() => this.readCompose(project, file, folder))
       else if (isEnvFile(file)) this.readEnvFile(project, file)
       else
         for (const one of dockerVariablesIn(file, project.text(file) ?? ''))

@@ -5,7 +5,8 @@ import type { VariableLookup } from '../../formats/interpolation.ts'
 import { errorAt, type FilePlace } from '../../formats/places.ts'
 import { withPlainLines } from '../../formats/read-text.ts'
 import { parseYamlNodes } from '../../formats/yaml-nodes.ts'
-import type { Project } from '../project.ts'
+import { isBelow, type Project } from '../project.ts'
+import { unlessRefused } from './refused.ts'
 
 export const isComposeFile = (file: string): boolean => /(?:^|\/)(?:docker-)?compose[\w.-]*\.ya?ml$/.test(file)
 
@@ -36,4 +37,18 @@ export function composeServicesOf(
   const compose = new ComposeProject({ shell, read, exists: file => project.text(file) !== undefined, isLenient: true })
   for (const file of files) for (const document of parseYamlNodes(file, read(file))) compose.add(document)
   return compose.services()
+}
+
+/** A line for each compose file that `init` leaves out, in the folder or above it. */
+export function composeWarnings(project: Project, folder: string): readonly string[] {
+  const lines = new Set<string>()
+  for (const file of project.files.filter(isComposeFile)) {
+    const home = posix.dirname(file)
+    if (home === '.' || isBelow(folder, file) || isBelow(home, folder))
+      unlessRefused(
+        () => composeServicesOf(project, [file]),
+        ({ message }) => lines.add(`${file} is not used. ${message}`),
+      )
+  }
+  return [...lines]
 }

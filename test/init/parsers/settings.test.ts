@@ -1,5 +1,6 @@
 /** Tests that `trial init` reads files of settings and builds as the tools that own them do. */
 import { describe, expect, it } from 'vitest'
+import { composeWarnings } from '../../../src/init/parsers/compose.ts'
 import { dockerVariablesIn } from '../../../src/init/parsers/dockerfile.ts'
 import { jvmBuildOf } from '../../../src/init/parsers/jvm-builds.ts'
 import { JvmSettings } from '../../../src/init/parsers/jvm-settings.ts'
@@ -136,9 +137,10 @@ services:
     expect(all.filter(({ isPrivate }) => isPrivate).map(({ name }) => name)).toEqual(['KEY', 'OTHER', 'URL'])
   })
 
-  it('do without a compose file that Compose refuses, and keep the reason', () => {
-    const { names, refused } = new Variables(projectOf({ 'compose.yml': 'services:\n\ta: 1', '.env': 'A=1' }), '')
-    expect([names, refused.map(({ message }) => message.split(': ')[0])]).toEqual([['A'], ['compose.yml:2']])
+  it('do without a compose file that Compose refuses, and say why', () => {
+    const project = projectOf({ 'compose.yml': 'services:\n\ta: 1', '.env': 'A=1' })
+    expect(new Variables(project, '').names).toEqual(['A'])
+    expect(composeWarnings(project, '')).toEqual([expect.stringContaining('compose.yml:2')])
   })
 
   it('come from ENV in both forms', () => {
