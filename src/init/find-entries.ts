@@ -1,5 +1,6 @@
 /** Finds the programs of a project: what its scripts and container files start, and what is usually the main file. */
 import { posix } from 'node:path'
+import { startLinesOf } from './parsers/start-lines.ts'
 import { lineOf, type Place, type Project, readJson } from './project.ts'
 import type { Sources } from './sources.ts'
 import { startedFile } from './start-command.ts'
@@ -87,21 +88,12 @@ function fromScripts(project: Project): Entry[] {
  */
 function fromContainers(project: Project): Entry[] {
   const scripts = (readJson(project, 'package.json')?.['scripts'] ?? {}) as Readonly<Record<string, string>>
-  return project.files
-    .filter(file => /^(?:[\w./-]*\/)?(?:Dockerfile[\w.-]*|Procfile|(?:docker-)?compose[\w.-]*\.ya?ml)$/.test(file))
-    .flatMap(file =>
-      (project.text(file) ?? '').split(/\r?\n/).flatMap((text, index) => {
-        const command = /^\s*(?:CMD|ENTRYPOINT|command:|entrypoint:|[\w-]+:)\s*(\S.*)$/.exec(text)?.[1]
-        if (command === undefined) return []
-        const started = startedFile(command.startsWith('[') ? wordsOfList(command) : command, scripts)
-        if (started === undefined) return []
-        const place = { file, line: index + 1 }
-        return { ...started, file: started.path, because: `${posix.basename(file)} starts it`, place }
-      }),
-    )
+  return startLinesOf(project).flatMap(({ file, line, command, isBuild }) => {
+    const started = isBuild ? undefined : startedFile(command, scripts)
+    if (started === undefined) return []
+    return { ...started, file: started.path, because: `${posix.basename(file)} starts it`, place: { file, line } }
+  })
 }
-
-const wordsOfList = (list: string): string => [...list.matchAll(/["']([^"']*)["']/g)].map(([, word]) => word).join(' ')
 
 function fromPackage(project: Project): Entry[] {
   const json = readJson(project, 'package.json')

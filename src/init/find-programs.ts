@@ -2,6 +2,7 @@
 import { posix } from 'node:path'
 import { type Entry, findEntries } from './find-entries.ts'
 import { nearestFolder, packagesOf } from './packages.ts'
+import { flattened } from './parsers/settings-files.ts'
 import { isBelow, type Project, projectBelow, readJson } from './project.ts'
 import { SOURCE, Sources } from './sources.ts'
 
@@ -85,7 +86,8 @@ function declaredApps(sources: Sources, files: readonly string[]): readonly stri
   return files.flatMap(file => {
     const folder = posix.dirname(file)
     if (posix.basename(file) === 'project.json') {
-      const main = /"main"\s*:\s*"([^"]+)"/.exec(project.text(file) ?? '')?.[1] ?? `${folder}/src/main`
+      const main =
+        flattened(readJson(project, file)).find(([key]) => key.endsWith('.main'))?.[1] ?? `${folder}/src/main`
       return sources.fileAt(main.replace('{projectRoot}', folder)) ?? []
     }
     if (posix.basename(file) !== 'nest-cli.json') return []

@@ -1,6 +1,8 @@
 /** Finds hints that a service uses Redis, MongoDB or MySQL, and the values of the variables that lead to them. */
+import { shellWords } from '../formats/shell-words.ts'
 import { STORE_NAMES, type StoreName, STORES } from '../service/definition/stores.ts'
 import { usesPostgres } from './find-database.ts'
+import { startLinesOf } from './parsers/start-lines.ts'
 import { dependenciesOf, type FoundService, textOf } from './survey.ts'
 
 /** Clients, and packages that load one. */
@@ -87,6 +89,10 @@ export function storeValue(
 
 /** The project runs its Redis so that a power loss takes the last second. */
 export function syncsEverySecond({ sources: { project } }: FoundService): boolean {
-  const settings = project.files.filter(file => /(?:compose[\w.-]*\.ya?ml|(?:redis|valkey)[\w.-]*\.conf)$/.test(file))
-  return settings.some(file => /^[^#\n]*appendfsync\W+everysec/m.test(project.text(file) ?? ''))
+  const ofFiles = project.files
+    .filter(file => /(?:redis|valkey)[\w.-]*\.conf$/.test(file))
+    .flatMap(file => (project.text(file) ?? '').split('\n'))
+  return [...ofFiles, ...startLinesOf(project).map(({ command }) => command)]
+    .map(shellWords)
+    .some(words => !words[0]?.startsWith('#') && words.join(' ').includes('appendfsync everysec'))
 }

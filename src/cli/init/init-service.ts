@@ -12,6 +12,7 @@ import type { Run } from '../../init/draft.ts'
 import { finalDraft, type LearnedService, learnService, surmiseService } from '../../init/learn-service.ts'
 import { addOnOf } from '../../init/obstacles.ts'
 import { offerLines } from '../../init/offers.ts'
+import { composeWarnings } from '../../init/parsers/compose.ts'
 import { progressOf } from '../../init/progress.ts'
 import { openProject } from '../../init/project.ts'
 import { repositoryOf } from '../../service/project-files.ts'
@@ -38,6 +39,7 @@ export async function initService(request: ServiceRequest, output: CliOutput): P
   const repository = repositoryOf('.')
   const below = way(repository, '.')
   const project = openProject(repository, below)
+  for (const warning of composeWarnings(project, below)) output.line(warning)
   const services = findServices(project, below)
   const checkout = { project, root: repository }
   const commands = findCommands(checkout, below)

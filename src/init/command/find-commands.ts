@@ -1,5 +1,6 @@
 /** Looks for programs with a Kafka client that can only run as real processes. */
 import { posix } from 'node:path'
+import { startLinesOf } from '../parsers/start-lines.ts'
 import { isBelow } from '../project.ts'
 import type { FoundService } from '../survey.ts'
 import { findGoPrograms } from './find-go.ts'
@@ -8,7 +9,6 @@ import { findPythonPrograms } from './find-python.ts'
 import { type Checkout, exists, type FoundCommand, upFrom, wayFrom } from './found-command.ts'
 import { codeIn } from './source-text.ts'
 
-const STARTERS = /(?:^|\/)(?:Dockerfile[\w.-]*|Procfile|(?:docker-)?compose[\w.-]*\.ya?ml)$/
 const ASIDE = /(?:^|\/)(?:examples?|scripts?|tools?|docs?|bench\w*)\//
 
 /**
@@ -20,10 +20,9 @@ export function findCommands(checkout: Checkout, below = ''): readonly FoundComm
   const found = [findJvmPrograms, findGoPrograms, findPythonPrograms]
     .flatMap(find => find(checkout))
     .filter(({ main }) => isBelow(below, main))
-  const starts = codeIn(
-    project,
-    project.files.filter(file => STARTERS.test(file)),
-  )
+  const starts = startLinesOf(project)
+    .map(({ command }) => command)
+    .join('\n')
   const likelihood = ({ isConsumer, isBuilt, main, folder, name, files }: FoundCommand): number =>
     (isConsumer ? 32 : 0) +
     (isBuilt ? 16 : 0) +

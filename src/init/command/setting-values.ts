@@ -58,8 +58,10 @@ function withoutLogin(url: string, system: Database): string {
   if (url.includes('@tcp(')) return 'root@tcp(mysql)/app?parseTime=true'
   if (!url.includes('://')) return 'host=postgres dbname=postgres'
   const scheme = url.slice(0, url.indexOf('://'))
+  // These change what statements mean.
+  const options = (url.split('?')[1] ?? '').split('&').filter(one => /^(?:currentSchema|stringtype)=[\w,-]+$/.test(one))
   return scheme.startsWith('jdbc:')
-    ? `{${system}.jdbc}`
+    ? [`{${system}.jdbc}`, ...(system === 'postgres' ? options : [])].join('&')
     : scheme.includes('+') || scheme.includes(':')
       ? `${scheme}://${system}/{${system}.database}`
       : `{${system}}`

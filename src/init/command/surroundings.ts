@@ -63,13 +63,7 @@ function databasesOf(found: FoundCommand, source: string, values: string): reado
   const schemas = source.includes('PrismaClient') ? codeIn(project, filesIn(project, folder, /\.prisma$/)) : ''
   // Layers load a driver that the source never names.
   const hasLayer = language === 'jvm' || /sqlalchemy|sqlmodel|django|tortoise|typeorm|knex|sequelize/.test(source)
-  const named = [
-    source,
-    schemas,
-    hasLayer
-      ? manifest.replace(/<dependency>(?:(?!<\/dependency>)[^])*<scope>test[^]*?<\/dependency>|^\s*test\w+.*/gm, '')
-      : '',
-  ].join('\n')
+  const named = [source, schemas, hasLayer ? manifest : ''].join('\n')
   const used = DRIVERS.flatMap(([database, pattern]) => (pattern.test(named) ? database : []))
   const [postgres, mysql] = [used.includes('postgres'), used.includes('mysql')]
   const unused =
@@ -172,7 +166,7 @@ function addressesIn(
   systems: readonly System[],
 ): readonly FixedAddress[] {
   const texts = [
-    ...files.map(file => ({ file, text: codeOf(project, file).replace(/"""[^]*?"""/g, '') })),
+    ...files.map(file => ({ file, text: codeOf(project, file) })),
     ...properties.map(({ file, key, value }) => ({
       file,
       text: `${key}="${value.includes('${') ? '' : resolved(value, properties)}"`,

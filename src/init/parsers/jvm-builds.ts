@@ -33,6 +33,12 @@ export function jvmBuildOf(project: Project, file: string): JvmBuild {
   return known.get(file)!
 }
 
+/** @param folders of a module and of those above it, the nearest first */
+export const javaVersionOf = (project: Project, folders: readonly string[]): string | undefined =>
+  folders
+    .flatMap(folder => JVM_BUILD_FILES.map(name => jvmBuildOf(project, posix.join(folder, name)).javaVersion))
+    .find(Boolean)
+
 /** `1.8` and `VERSION_1_8` give `8`. */
 const majorOf = (version = ''): string | undefined => /^(?:VERSION_)?(?:1[._])?(\d+)/.exec(version)?.[1]
 

@@ -1,16 +1,13 @@
 /** The steps of a workflow that install the toolchain of a service with a `command`, and build the service. */
 import { posix } from 'node:path'
 import { type Checkout, exists, type FoundCommand, upFrom } from '../command/found-command.ts'
+import { javaVersionOf } from '../parsers/jvm-builds.ts'
 import { runIn, type WorkflowStep } from './workflow-step.ts'
 import { shellWord } from '../../base/shell-word.ts'
 
-/** The settings of Maven and Gradle that name a version of Java. */
-const JAVA_VERSION =
-  /(?:<(?:java\.version|maven\.compiler\.(?:release|target)|release)>|JavaLanguageVersion\.of\(|jvmToolchain\(|JavaVersion\.VERSION_)\s*(?:1[._])?(\d+)/
-
 /** @param executable the first word of the definition's `command`, which the build must produce */
 export function buildSteps(checkout: Checkout, program: FoundCommand, executable: string): readonly WorkflowStep[] {
-  const { language, manifest, folder, build } = program
+  const { language, project, folder, build } = program
   const versionOf = (name: string, otherwise: string) => {
     const file = upFrom(folder)
       .map(at => posix.join(at, `.${name}-version`))
@@ -20,7 +17,7 @@ export function buildSteps(checkout: Checkout, program: FoundCommand, executable
   const built = runIn(build.folder, build.command)
   switch (language) {
     case 'jvm': {
-      const version = versionOf('java', JAVA_VERSION.exec(manifest)?.[1] ?? '21')
+      const version = versionOf('java', javaVersionOf(project, upFrom(folder)) ?? '21')
       return [
         { uses: 'actions/setup-java@v5', with: { distribution: 'temurin', ...version, cache: build.tool } },
         built,

@@ -1,5 +1,6 @@
 /** Tests that `trial init` reads files of settings and builds as the tools that own them do. */
 import { describe, expect, it } from 'vitest'
+import { serverValue } from '../../../src/init/command/setting-values.ts'
 import { composeWarnings } from '../../../src/init/parsers/compose.ts'
 import { dockerVariablesIn } from '../../../src/init/parsers/dockerfile.ts'
 import { jvmBuildOf } from '../../../src/init/parsers/jvm-builds.ts'
@@ -160,6 +161,14 @@ it('finds commands that span lines', () => {
     'compose.yml': 'services:\n  b:\n    command:\n      - node\n      - b.js',
   })
   expect(startLinesOf(project).map(({ command }) => command)).toEqual(['node a.js', 'node b.js'])
+})
+
+it('keeps the schema of a JDBC URL, and no login', () => {
+  const url = 'jdbc:postgresql://db/a?user=b&currentSchema=bills&password=c'
+  const setting = { name: 'LEDGER_URL', file: '', fallback: url }
+  expect(serverValue(setting, url, { databases: ['postgres'], names: [], takesList: true })).toBe(
+    '{postgres.jdbc}&currentSchema=bills',
+  )
 })
 
 describe('builds', () => {
