@@ -43,6 +43,8 @@ export class TrialFeeds {
   readonly schemas: TopicSchemas
   private readonly store: SchemaStore
   private readonly responses: Responses
+  /** Released definitions have no `sinks`, and keep their verdicts. */
+  private readonly isSystem: boolean
   private readonly isRegistry: (host: string, port: number) => boolean
   /** The first fault of the definition that showed while code of a service ran, which must not catch it. */
   private failure: TrialError | undefined = undefined
@@ -64,6 +66,7 @@ export class TrialFeeds {
       if (entity && step?.name !== undefined) this.stepKinds.set(FIRST_ID + operation.id, `${entity.name} ${step.name}`)
     }
     this.schemas = schemas
+    this.isSystem = definition.services !== undefined && definition.sinks !== undefined
     this.store = schemas.initial.copy()
     this.responses = new Responses(definition.responses)
     this.isRegistry = registryAddresses(definition)
@@ -153,7 +156,7 @@ export class TrialFeeds {
   /** Adds the ids that are encoded, or that only a generated key refers to, to the text of each side effect. */
   withAllIds(traces: readonly Trace[], outside: Outside): readonly Trace[] {
     const requests = new Set([...SENT_REQUESTS.in(outside).values()].map(({ id }) => id))
-    return withGeneratedIds(withEncodedIds(traces, this.ids), requests)
+    return withGeneratedIds(withEncodedIds(traces, this.ids), requests, this.isSystem)
   }
 
   /** Called when all side effects are known. */

@@ -2,27 +2,33 @@
  * Follows requests by the UUIDs that a service makes for them. Many APIs keep what the caller sent in a row, and send a
  * record that only names that row.
  */
+import { GeneratedIds } from '../../base/generated-ids.ts'
 import { idsIn, isStored, type Trace } from '../traces.ts'
 
-const UUIDS = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/gi
-
-/** Adds the id of a request to the records that have none, but a UUID that is only in the rows of that request. */
-export function withGeneratedIds(traces: readonly Trace[], requests: ReadonlySet<number>): readonly Trace[] {
+/**
+ * Adds the id of a request to the records that have none, but a UUID that is only in the rows of that request.
+ * @param isSystem the programs that read these records know only the UUID, so their rows and calls get the id, too
+ */
+export function withGeneratedIds(
+  traces: readonly Trace[],
+  requests: ReadonlySet<number>,
+  isSystem = false,
+): readonly Trace[] {
   if (requests.size === 0) return traces
-  const ids = new Map(traces.map(trace => [trace, [...idsIn(trace.text)].filter(id => requests.has(id))]))
-  const owners = new Map<string, Set<number>>()
-  /** Topics whose records are known by their own ids: others there are of another kind. */
+  const generated = new GeneratedIds()
+  /** Sinks whose entries are known by their own ids: others there are of another kind. */
   const named = new Set<string>()
-  for (const [{ place, text }, own] of ids) {
+  for (const { place, text } of traces) {
+    const own = [...idsIn(text)].filter(id => requests.has(id))
     if (own.length > 0) named.add(place)
-    if (!isStored(place)) continue
-    for (const uuid of text.match(UUIDS) ?? []) owners.set(uuid, new Set([...(owners.get(uuid) ?? []), ...own]))
+    if (isSystem || isStored(place)) generated.learn(text, own)
   }
-  return traces.map(trace => {
-    if (!trace.place.startsWith('topic ') || named.has(trace.place)) return trace
-    const own = (trace.text.match(UUIDS) ?? []).flatMap(uuid =>
-      owners.get(uuid)?.size === 1 ? [...owners.get(uuid)!] : [],
-    )
-    return own.length === 0 ? trace : { ...trace, text: `${[...new Set(own)]} in ${trace.text}` }
+  const followed = traces.map(trace => {
+    const isOpen = !named.has(trace.place) && (isSystem || trace.place.startsWith('topic '))
+    const own = isOpen ? generated.idsIn(trace.text) : []
+    return own.length === 0 ? trace : { ...trace, text: `${own} in ${trace.text}` }
   })
+  // Each program may make a UUID of its own, and hand on only that.
+  const hasMore = isSystem && followed.some((trace, at) => trace !== traces[at])
+  return hasMore ? withGeneratedIds(followed, requests, true) : followed
 }

@@ -39,7 +39,11 @@ const DUAL_WRITE =
   'A process can end between a write to the database and one to Kafka (a dual write). Write the record to an outbox ' +
   'table in the transaction of the row, and let a relay send it.'
 
-function notHandled(step: CheckedStep, others: readonly CheckedStep[], { run, sinks }: CheckedRun): UserFinding {
+function notHandled(
+  step: CheckedStep,
+  others: readonly CheckedStep[],
+  { definition, run, sinks }: CheckedRun,
+): UserFinding {
   const { reached, missed, results } = step
   const { id, route, response } = step.request!
   const undeclared = undeclaredTopics(run)
@@ -47,13 +51,16 @@ function notHandled(step: CheckedStep, others: readonly CheckedStep[], { run, si
   const isPartial = results.size > 0
   const working = others.filter(one => one.reached.length > 0)
   const usual = [...new Set(working.flatMap(one => one.reached))].slice(0, 4).join(', ')
+  // The trial need not read the topics between programs.
+  const isHandedOn = definition.services !== undefined && run.writes.some(one => isTopic(one.sink) && one.ids.has(id))
   const advice =
     isPartial && reached.some(sink => isResultRow(sink, sinks)) && !hasRecord(step) && others.some(hasRecord)
       ? DUAL_WRITE
-      : reached.some(isTopic)
+      : reached.some(isTopic) || isHandedOn
         ? 'Its record is in Kafka, so the step after that has failed.'
         : 'Respond only when the work is safe: await each send and COMMIT, and respond with an error if one fails.'
-  const unread = undeclared.length === 0 ? '' : ` The trial does not read ${undeclared.join(', ')}: see \`writes\`.`
+  const unread =
+    undeclared.length === 0 || isHandedOn ? '' : ` The trial does not read ${undeclared.join(', ')}: see \`writes\`.`
   return {
     anomaly: 'never-handled',
     title: isPartial
