@@ -7,6 +7,7 @@ export type { ServiceCall } from '../workloads/user/scripts/service-calls.ts'
 export type {
   FedTopicDefinition,
   IsolationDefinition,
+  OwnDatabase,
   PostgresDefinition,
   ProgramDefinition,
   RedisDefinition,

@@ -11,6 +11,10 @@ export interface InjectionPoint {
    */
   readonly kind: 'fetch' | 'read' | 'write' | 'commit' | 'start'
   readonly protocol: 'kafka' | 'http' | 'postgres' | 'mysql' | 'mongodb' | 'redis' | 'sqlite'
+  /** Only if there are several real programs. The name then ends with it: `before OffsetCommit in payments`. */
+  readonly program?: string | undefined
+  /** It is a call to another program. */
+  readonly isInternal?: true | undefined
   /** Only of a Produce request. */
   readonly acks?: number | undefined
   /** The timeout of a Produce request, or the session timeout of a JoinGroup request. */
@@ -40,6 +44,9 @@ export const PERIODIC_MS = 250
 /** @param feed only if the service has several */
 export const pointName = (point: string, occurrence: number, feed: string | undefined): string =>
   `${point}${occurrence > 1 ? ` #${occurrence}` : ''}${feed === undefined ? '' : ` for ${feed}`}`
+
+export const inProgram = (name: string, program: string | undefined): string =>
+  program === undefined ? name : `${name} in ${program}`
 
 /** Such a request belongs to no record, so its experiment restarts the service to bring it about. */
 export const isOfStart = ({ kind }: Pick<InjectionPoint, 'kind'>): boolean => kind === 'start'

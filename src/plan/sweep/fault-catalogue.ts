@@ -1,6 +1,6 @@
 /** The faults of a sweep, each with the injection points at which it can show something that no other point would. */
 import type { FaultFamily } from '../../nemesis/faults/define-fault.ts'
-import type { InjectionPoint } from '../../config/injection-point.ts'
+import { type InjectionPoint, inProgram } from '../../config/injection-point.ts'
 
 /** The faults of the releases. A sweep that its time limit ends has a verdict once each of them was injected. */
 export const BASIC_FAULTS = ['kill', 'cut', 'pause', 'deploy', 'crash'] as const
@@ -36,8 +36,8 @@ const isAtBroker = (point: InjectionPoint): boolean => point.kind === 'commit' |
 const isFirstOfItsKind = ({ name }: InjectionPoint): boolean => !name.includes(' #')
 /** The code after a second call or statement may treat an error differently, and is not reached if the first fails. */
 const hasOwnHandler = (point: InjectionPoint): boolean => isFirstOfItsKind(point) || point.kind !== 'commit'
-const isAt = ({ name }: InjectionPoint, phase: string, apis: readonly string[]): boolean =>
-  apis.some(api => name === `${phase} ${api}`)
+const isAt = ({ name, program }: InjectionPoint, phase: string, apis: readonly string[]): boolean =>
+  apis.some(api => name === inProgram(`${phase} ${api}`, program))
 
 /** Their responses tell a consumer where it begins to read. */
 const POSITION_APIS = ['OffsetFetch', 'ListOffsets']
@@ -72,8 +72,9 @@ export const FAULT_CATALOGUE: Readonly<Record<ExperimentFault, FaultEntry>> = {
   refuse: {
     family: 'dependency',
     isLasting: true,
-    // A producer with acks=0 gets no response, and so no error.
-    ofRecord: all => all.filter(one => isBefore(one) && hasOwnHandler(one) && one.acks !== 0 && !isEndTxn(one)),
+    // A producer with acks=0 gets no response, and so no error. A program fails by the faults at its own points.
+    ofRecord: all =>
+      all.filter(one => isBefore(one) && hasOwnHandler(one) && one.acks !== 0 && !isEndTxn(one) && !one.isInternal),
     ofStart: point => isAt(point, 'before', ['FindCoordinator']),
   },
   delay: {

@@ -26,6 +26,7 @@ import { checkRequests, REQUESTS_EXAMPLE } from '../requests/problems.ts'
 import { STORE_NAMES, STORES, storesOf } from './stores.ts'
 import { checkFields } from './unknown-fields.ts'
 import { checkEntities } from '../input/entity-problems.ts'
+import { checkOwnDatabases, withOwnDatabase } from './own-databases.ts'
 import { checkSinks } from './sink-problems.ts'
 import { parseSink } from '../../base/sink-name.ts'
 
@@ -37,6 +38,7 @@ const PROGRAM_FIELDS = [
   'cwd',
   'env',
   'ports',
+  'database',
   'instances',
   'restart',
   'gracePeriodMs',
@@ -127,6 +129,8 @@ export function checkServiceDefinition(definition: ServiceDefinition, folder: st
   if (records !== undefined) checkRecordCount(records, refuse)
   checkStandIns(standIns, folder, refuse)
   checkPostgres(definition, refuse)
+  checkOwnDatabases(definition, refuse)
+  for (const { migrations } of withOwnDatabase(definition)) checkMigrations(migrations, refuse)
   checkSqlite(definition, refuse)
   checkStores(definition, refuse)
   checkVerdictOptions(definition, refuse)

@@ -57,6 +57,13 @@ export interface ProgramDefinition {
    */
   readonly ports?: Readonly<Record<number, PortProtocol>>
   /**
+   * Only with `command`: a database of its own in PostgreSQL, MySQL and MongoDB. Its placeholders and usual variables
+   * then lead there. PostgreSQL needs a `server` for this.
+   * @default all programs share one
+   * @example { name: 'payments', migrations: './payments/schema.sql' }
+   */
+  readonly database?: string | OwnDatabase
+  /**
    * How many processes run, each on a machine of its own.
    * @default 2
    */
@@ -83,6 +90,16 @@ export interface ProgramDefinition {
    * @example 'Started Application'
    */
   readonly ready?: string | RegExp
+}
+
+/** The database of one program. */
+export interface OwnDatabase {
+  readonly name: string
+  /**
+   * As those of `postgres`, and after them, but in this database. Programs get `env` and `cwd` of its owner. In a
+   * definition without `postgres` they are SQL for MySQL.
+   */
+  readonly migrations?: PostgresDefinition['migrations']
 }
 
 /** A program with arguments that migrates the database, such as the command of knex. */

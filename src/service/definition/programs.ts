@@ -3,10 +3,11 @@ import { resolve } from 'node:path'
 import { clientHost } from '../../../workloads/draft-parts.ts'
 import type { PortProtocol, ProgramDefinition, ServiceDefinition } from './definition.ts'
 import { REGISTRY_URL } from '../registry/addresses.ts'
+import { ownDatabaseOf } from './own-databases.ts'
 import { isStoreName, STORES } from './stores.ts'
 
-/** Host, user and name of the database that stands for `{postgres}`. */
-const POSTGRES_URL = 'postgres://postgres:postgres@postgres:5432/postgres'
+/** With the name of a database, it stands for `{postgres}`. */
+const POSTGRES_SERVER = 'postgres://postgres:postgres@postgres:5432'
 const DEFAULT_INSTANCES = 2
 const MAX_SPARES = 2
 
@@ -69,7 +70,7 @@ export interface StartOptions {
  * @param databases hosts of those that the trial has; true: PostgreSQL
  */
 export function startOptions(
-  { entry = '', args = [], preload = [], env = {}, cwd = '.' }: ProgramDefinition,
+  { entry = '', args = [], preload = [], env = {}, cwd = '.', database }: ProgramDefinition,
   folder: string,
   brokers: readonly string[],
   databases: boolean | readonly string[],
@@ -95,7 +96,7 @@ export function startOptions(
         key,
         value
           .replaceAll('{kafka}', kafka)
-          .replaceAll('{postgres}', POSTGRES_URL)
+          .replaceAll('{postgres}', `${POSTGRES_SERVER}/${ownDatabaseOf({ database })?.name ?? 'postgres'}`)
           .replace(/\{(\w+)\}/g, (all, name: string) => (isStoreName(name) ? STORES[name].url : all))
           .replaceAll('{registry}', REGISTRY_URL),
       ]),

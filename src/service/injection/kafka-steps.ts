@@ -7,16 +7,19 @@ import { baseOffsetOf } from '../../kafka/protocol/records/record-batch.ts'
 import { unlessMalformed } from '../../kafka/wire/tap/decode.ts'
 import type { NamedPartition } from '../../kafka/wire/tap/log-names.ts'
 import { ConnectionTap, type TappedExchange, type Subscriber } from '../../kafka/wire/tap/tap.ts'
+import { textOfBytes } from '../feeds/encoded-ids.ts'
 import { possibleIdsOf } from '../traces.ts'
 import { noteTopics, type RequestedTopics } from '../traffic/requested-topics.ts'
 import { dataIn } from '../traffic/seen-records.ts'
-import type { Step, StepReader } from './step.ts'
+import type { FollowIds, Step, StepReader } from './step.ts'
 
 /** What the connections of one process share. */
 export interface KafkaProcess {
   hasConnected: boolean
   /** It is a member of a group, or fetches without one. */
   isReading: boolean
+  /** It has asked to join a group. */
+  isJoining?: boolean
   /** The records in its open transactions. */
   readonly inTransaction: Map<string, Set<number>>
 }
@@ -34,6 +37,7 @@ export interface KafkaSurroundings {
   readonly tracker: RecordOffsets
   readonly topics: RequestedTopics
   readonly activity?: { staysMember(group: string): void; fetches(): void }
+  readonly follow?: FollowIds | undefined
   topicOf(id: string): string | undefined
 }
 
@@ -85,6 +89,7 @@ export class KafkaSteps implements StepReader<Frame>, Subscriber {
   }
 
   joinGroup({ request: { groupId, protocols } }: TappedExchange<'joinGroup'>): void {
+    this.process.isJoining = true
     this.around.activity?.staysMember(groupId)
     for (const { metadata } of protocols)
       for (const topic of unlessMalformed(() => decodeSubscription(metadata))?.topics ?? [])
@@ -94,6 +99,7 @@ export class KafkaSteps implements StepReader<Frame>, Subscriber {
   consumerGroupHeartbeat({
     request: { groupId, subscribedTopicNames },
   }: TappedExchange<'consumerGroupHeartbeat'>): void {
+    this.process.isJoining = true
     this.around.activity?.staysMember(groupId)
     for (const topic of subscribedTopicNames ?? []) this.around.tracker.reads?.(groupId, topic)
   }
@@ -185,10 +191,12 @@ export class KafkaSteps implements StepReader<Frame>, Subscriber {
   }
 
   private recordsIn(records: Uint8Array | null): { readonly offset: number; readonly ids: readonly number[] }[] {
-    return (records === null ? [] : dataIn(records)).map(record => ({
-      offset: record.offset,
-      ids: [...possibleIdsOf(record)].filter(this.around.tracker.has),
-    }))
+    const { tracker, follow } = this.around
+    return (records === null ? [] : dataIn(records)).map(record => {
+      const own = [...possibleIdsOf(record)].filter(tracker.has)
+      const text = (): string => [record.key, record.value].map(bytes => (bytes ? textOfBytes(bytes) : '')).join(' ')
+      return { offset: record.offset, ids: follow?.(text(), own) ?? own }
+    })
   }
 
   private topic({ name, topicId }: NamedPartition): string {

@@ -7,12 +7,13 @@ import { STORE_TRIALS } from '../databases/store-host.ts'
 import { possibleIds } from '../feeds/encoded-ids.ts'
 import type { ByteTap, HttpRequest } from '../runtime/runtime.ts'
 import { idsIn, traceOfCall } from '../traces.ts'
-import type { Step, StepReader } from './step.ts'
+import type { FollowIds, Step, StepReader } from './step.ts'
 
 /** The database at the other end of a connection. */
 interface Wire {
   readonly protocol: Step['protocol']
   readonly peer: string
+  readonly follow?: FollowIds | undefined
 }
 
 type Statement = Extract<Observation, { readonly kind: 'service-queried' }>
@@ -80,6 +81,8 @@ export class StatementSteps implements StepReader {
       this.running.delete(event.id)
       if (name !== undefined && event.error !== null) this.onError(`${name} failed: ${event.error}`)
       if (step !== undefined && event.error === null) this.found.push(step)
+      // The database may have made the key of the row.
+      if (step?.kind === 'write' && step.ids.length > 0) this.wire.follow?.(event.result, step.ids)
       if (!event.isOpen && this.running.size === 0) this.open = []
     }
     return 0
@@ -105,7 +108,8 @@ export class StatementSteps implements StepReader {
       )
     }
     const own = idsAmong(sql, undefined, this.isKnown)
-    const ids = own.length > 0 ? own : [...this.ids]
+    const sent = own.length > 0 ? own : [...new Set(this.ids)]
+    const ids = this.wire.follow?.(sql, sent) ?? sent
     if (access === undefined) return { name, protocol, kind: place ? 'write' : 'read', ids, sink: place ?? undefined }
     const { verb, writes, reads, locks } = access
     const tables = [...writes, ...reads]
@@ -128,12 +132,13 @@ function nameOf(protocol: string, { sql, place }: Statement): string {
 const shapeOf = (sql: string): string => [...new Set(sql.replace(/'[^']*'?/g, ' ').match(/\b[a-z_]\w*/gi))].join(' ')
 
 /** Named without its host, which may have another port in each run. */
-export function stepOfCall(call: HttpRequest, isKnown: (id: number) => boolean): Step {
+export function stepOfCall(call: HttpRequest, isKnown: (id: number) => boolean, follow?: FollowIds): Step {
   const { place, text } = traceOfCall(call)
+  const own = idsAmong(text, call.bytes, isKnown)
   return {
     name: place.replace(/ \w+:\/\/[^/]*\/?/, ' /'),
     kind: READING_METHODS.test(call.method) ? 'read' : 'write',
-    ids: idsAmong(text, call.bytes, isKnown),
+    ids: follow?.(text, own) ?? own,
     sink: place,
     protocol: 'http',
     scope: call.url.split('/', 3).join('/'),

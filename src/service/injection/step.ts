@@ -2,7 +2,9 @@
 import type { InjectionPoint } from '../../config/injection-point.ts'
 import type { PortProtocol } from '../definition/definition.ts'
 
-export interface Step extends Pick<InjectionPoint, 'kind' | 'acks' | 'timeoutMs' | 'scope' | 'endsTransaction'> {
+type OfPoint = 'kind' | 'acks' | 'timeoutMs' | 'scope' | 'endsTransaction' | 'program' | 'isInternal'
+
+export interface Step extends Pick<InjectionPoint, OfPoint> {
   /** Such as `Produce shipments` or `postgres INSERT bills`. */
   readonly name: string
   readonly protocol: PortProtocol
@@ -14,6 +16,9 @@ export interface Step extends Pick<InjectionPoint, 'kind' | 'acks' | 'timeoutMs'
   /** The tables that an SQL statement uses. */
   readonly tables?: readonly string[]
 }
+
+/** @returns the ids of the records that a message concerns. `own`: those that it has itself */
+export type FollowIds = (text: string, own: readonly number[]) => readonly number[]
 
 /** Reads the messages of one connection. */
 export interface StepReader<Message = Uint8Array> {

@@ -4,6 +4,7 @@
  */
 import { groupBy } from '../../../base/group-by.ts'
 import { type Micros, type Millis, US_PER_MS } from '../../../base/time.ts'
+import { inProgram } from '../../../config/injection-point.ts'
 import { endpointsOf, withEndpoint } from '../call-names.ts'
 import type { Step } from '../step.ts'
 import type { RecordTracker } from './record-tracker.ts'
@@ -20,6 +21,11 @@ export interface AttributionRules {
   readonly endpoints: readonly string[]
   /** By injection point without an id, how often it comes for each record. */
   readonly occurrences: ReadonlyMap<string, number>
+}
+
+interface TableUse {
+  readonly table: string
+  readonly program: string | undefined
 }
 
 interface Attributed {
@@ -39,8 +45,8 @@ export class Attribution {
   /** The messages without an id, and all calls, until the rules are known. */
   private baseline: Attributed[] = []
   private readonly calls: string[] = []
-  /** The tables that statements without an id have used. */
-  private readonly polled = new Set<string>()
+  /** The tables that statements without an id have used, each with its program. */
+  private readonly polled = new Map<string, TableUse>()
   private readonly written = new Set<string>()
   /** The records of the current batch, each with the machines that have fetched it. */
   private readonly fetchedBy = new Map<number, Set<string>>()
@@ -65,12 +71,13 @@ export class Attribution {
   /** Notes a message for its records. @returns it with its final name; undefined: it concerns no record */
   pass(phase: 'before' | 'after', message: Step, host: string): Step | undefined {
     const { tracker, fetchedBy } = this
-    const { kind, protocol, acks, sink, ids, tables = [] } = message
+    const { kind, protocol, acks, sink, program, isInternal, ids, tables = [] } = message
     if (protocol === 'http' && phase === 'before' && this.rules === undefined) this.calls.push(message.name)
-    const step = { ...message, name: withEndpoint(message.name, this.endpoints) }
-    if (ids.length === 0) return this.passWithoutId(phase, step, host)
+    const name = withEndpoint(message.name, this.endpoints)
+    if (ids.length === 0) return this.passWithoutId(phase, { ...message, name }, host)
+    const step = { ...message, name: inProgram(name, program) }
     for (const id of ids) {
-      tracker.pass(id, { point: `${phase} ${step.name}`, kind, protocol, acks, sink, host })
+      tracker.pass(id, { point: `${phase} ${step.name}`, kind, protocol, acks, sink, program, isInternal, host })
       if (kind === 'fetch') fetchedBy.set(id, (fetchedBy.get(id) ?? new Set<string>()).add(host))
     }
     if (kind === 'write') for (const table of tables) this.written.add(table)
@@ -79,7 +86,12 @@ export class Attribution {
 
   /** Whether the service searches a table in which it has stored records, as the relay of an outbox does. */
   get pollsResults(): boolean {
-    return [...this.written].some(table => this.polled.has(table))
+    return this.pollers.length > 0
+  }
+
+  /** The programs that do so. */
+  get pollers(): readonly (string | undefined)[] {
+    return [...this.polled.values()].filter(({ table }) => this.written.has(table)).map(({ program }) => program)
   }
 
   /** If a message of the baseline is periodic, it comes again within this time. Undefined: all had ids. */
@@ -125,12 +137,13 @@ export class Attribution {
 
   private passWithoutId(phase: 'before' | 'after', step: Step, host: string): Step | undefined {
     const { tracker, rules } = this
-    const { kind, protocol, acks, sink, shape = step.name, tables = [] } = step
-    for (const table of tables) this.polled.add(table)
+    const { kind, protocol, acks, sink, program, isInternal, tables = [] } = step
+    const shape = inProgram(step.shape ?? step.name, program)
+    for (const table of tables) this.polled.set(inProgram(table, program), { table, program })
     if (this.isIdle) this.periodic.add(shape)
     const ids = this.periodic.has(shape) ? [] : this.recordsAt(host)
     if (ids.length === 0) return undefined
-    const name = step.name + NO_ID
+    const name = inProgram(step.name + NO_ID, program)
     const point = `${phase} ${name}`
     if (rules === undefined) this.baseline.push({ point, shape, ids, batch: this.batches, time: this.now() })
     if (rules?.occurrences.has(point) !== false) {
@@ -140,7 +153,7 @@ export class Attribution {
       // The records of one fetch share these messages, so a second one is no repetition.
       for (const id of ids)
         if (!tracker.passed(id).some(passed => passed.point === point))
-          tracker.pass(id, { point, kind, protocol, acks, sink, host, isByTime: true })
+          tracker.pass(id, { point, kind, protocol, acks, sink, program, isInternal, host, isByTime: true })
     }
     return { ...step, name, ids }
   }

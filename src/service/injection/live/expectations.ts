@@ -58,6 +58,15 @@ export class Expectations {
     return done.some(isStored) && lacking.some(name => !isStored(name)) && !lacking.some(name => /commit/i.test(name))
   }
 
+  /** The one of several programs that makes the first write which the record lacks, if it has fetched the record. */
+  owingConsumer(id: number): string | undefined {
+    const [next] = this.compare(id).lacking
+    const program = this.modelsOf(id)[0]?.find(({ point }) => point === next)?.program
+    const isFetch = (one: Passed): boolean =>
+      one.program === program && one.kind === 'fetch' && one.protocol === 'kafka'
+    return this.tracker.passed(id).some(isFetch) ? program : undefined
+  }
+
   /** All its writes went to databases. A relay may still take it from there. */
   isOnlyStored(id: number): boolean {
     return confirmedIn(this.tracker.passed(id)).every(isStored)

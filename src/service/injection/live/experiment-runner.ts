@@ -4,6 +4,7 @@ import { type Millis, msToUs } from '../../../base/time.ts'
 import { count } from '../../../base/words.ts'
 import { inputGroups } from '../../../config/input.ts'
 import type { ServiceDefinition } from '../../definition/definition.ts'
+import { hasPglite } from '../../definition/own-databases.ts'
 import { resultTopicsOf, Sinks } from '../../definition/sinks.ts'
 import type { Stall } from '../../../../checkers/stall.ts'
 import { isIdle } from '../../../trial/cluster-health.ts'
@@ -12,10 +13,10 @@ import { EXPERIMENT_STATE } from '../../workload/experiment-state.ts'
 import type { Batch } from './batches.ts'
 import { isChecked } from '../input-steps.ts'
 import { Expectations } from './expectations.ts'
-import type { InjectionPoint } from '../../../config/injection-point.ts'
 import { awaitStart, type InstanceProblem, sharingProblem } from './instances.ts'
 import type { LiveCluster } from './live-cluster.ts'
 import { commitMsOf, type ProcessBaseline, processBaselineOf } from './process-baseline.ts'
+import { awaitPrograms } from './programs.ts'
 import type { Passed } from './record-tracker.ts'
 import { commitWaitMs, RecordWaits } from './record-waits.ts'
 import { type ExperimentInput, type FinishedExperiment, RunningExperiment } from './running-experiment.ts'
@@ -91,6 +92,11 @@ export class ExperimentRunner {
     this.report(await awaitStart(this.cluster, this.definition, feeds, { onSilence, wait: this.waits.until }))
   }
 
+  async startPrograms(known: ProcessBaseline | undefined): Promise<void> {
+    const problem = this.canGoOn ? await awaitPrograms(this.cluster, known?.readers) : undefined
+    if (problem !== undefined) this.waits.giveUp(problem)
+  }
+
   /**
    * Feeds the batches without faults.
    * @param known from an earlier run
@@ -109,6 +115,9 @@ export class ExperimentRunner {
     // All feeds of the service may be late topics.
     if (batch.records.length === 0) return known
     await this.feedBaseline(batch, known)
+    const sharing = hasPglite(this.definition) ? cluster.databaseNames.problem : undefined
+    // Released definitions have no `sinks`. They keep their verdict, and get a warning.
+    if (sharing !== undefined && this.definition.sinks !== undefined) this.waits.giveUp(sharing)
     if (!this.canGoOn || !this.isAtWork) return undefined
     if (known !== undefined) return known
     attribution.learnEndpoints()
@@ -126,8 +135,11 @@ export class ExperimentRunner {
     const sources = this.definition.feeds.filter(feed => feed.checked !== false).length + routes.size
     if (!this.isAtWork) return undefined
     const baseline = processBaselineOf(tracker, batch.targets, expected.lateMs, sources > 1, rules)
-    const ofStart = [...cluster.startPoints].map((name): InjectionPoint => ({ name, kind: 'start', protocol: 'kafka' }))
-    return { ...baseline, points: [...baseline.points, ...ofStart] }
+    // A program that only waits for a reply now and then is in no group.
+    for (const { program, isReading, isJoining } of cluster.instances.values())
+      if (program !== undefined && isReading && isJoining === true) cluster.readers.add(program)
+    const points = [...baseline.points, ...cluster.startPoints.values()]
+    return { ...baseline, points, ...(cluster.isSystem && { readers: [...cluster.readers], sharing }) }
   }
 
   private async feedBaseline(batch: Batch, known: ProcessBaseline | undefined): Promise<void> {

@@ -63,16 +63,18 @@ function watchForRetry({ cluster, target, step }: AimedMessage): () => boolean {
 }
 
 /** @returns whether the service has since given up on the record, or has finished it */
-function watchForEnd({ cluster: { tracker }, target }: AimedMessage): () => boolean {
-  const wasFinal = tracker.isFinal(target)
-  return () => !wasFinal && tracker.isFinal(target)
+function watchForEnd({ cluster: { tracker }, target, step: { program } }: AimedMessage): () => boolean {
+  const isFinal = (): boolean =>
+    tracker.isFinal(target) && (program === undefined || tracker.acknowledgedAt(target, program) !== undefined)
+  const wasFinal = isFinal()
+  return () => !wasFinal && isFinal()
 }
 
 export const FAULT_PROCEDURES: Readonly<Record<ExperimentFault, (aimed: AimedMessage) => Promise<void>>> = {
   async kill({ cluster, step, host, target, baseline, inject, release, name }) {
     // A process that is killed after its fetch has got the records.
     if (step.kind === 'fetch') await letPass(release)
-    const isAcknowledged = (): boolean => cluster.tracker.acknowledgedAt(target) !== undefined
+    const isAcknowledged = (): boolean => cluster.tracker.acknowledgedAt(target, step.program) !== undefined
     const isHeld = step.kind === 'write' && name.startsWith('before') && !isAcknowledged()
     // The request never enters the simulation, so a report would not know of it otherwise.
     if (isHeld && (await cluster.until(isAcknowledged, holdMsOf(baseline))))
@@ -88,16 +90,17 @@ export const FAULT_PROCEDURES: Readonly<Record<ExperimentFault, (aimed: AimedMes
     inject()
   },
 
-  async pause({ cluster, host, target, inject }) {
-    const { tracker, instances } = cluster
+  async pause({ cluster, host, step, target, inject }) {
+    const { tracker } = cluster
+    const others = cluster.hostsOf(step.program).filter(one => one !== host)
     inject({ kind: 'pause', target: { host }, durationUs: UNTIL_HEALED })
     cluster.enter(['expire', host])
     const pausedAt = cluster.now
-    const ofOthers = () => tracker.passed(target).filter(one => one.host !== host && one.time >= pausedAt)
+    const ofOthers = () => tracker.passed(target).filter(one => others.includes(one.host) && one.time >= pausedAt)
     const isPassed = (): boolean => tracker.isCommitted(target)
     // Nobody sends a request again.
-    const comesAgain = tracker.consumersOf(target).size > 0
-    if (instances.size > 1 && (comesAgain || !tracker.isRequest(target)))
+    const comesAgain = [host, ...others].some(one => tracker.consumersOf(target).has(one))
+    if (others.length > 0 && (comesAgain || !tracker.isRequest(target)))
       await cluster.until(() => isPassed() || ofOthers().length > 0, scaledTimeout(TAKE_OVER_MS))
     await cluster.until(() => isPassed() && ofOthers().length > 0, scaledTimeout(LOCKED_MS))
     cluster.enter(['heal', host])
@@ -121,7 +124,7 @@ export const FAULT_PROCEDURES: Readonly<Record<ExperimentFault, (aimed: AimedMes
     const errorsBefore = errors()
     // The errors of brokers and of hosts outside are injected at their clients, and any instance may get the record.
     const isOfClients = step.protocol === 'kafka' || step.protocol === 'http'
-    const hosts = isOfClients ? [...new Set([host, ...cluster.instances.keys()])] : [peer!]
+    const hosts = isOfClients ? [...new Set([host, ...cluster.hostsOf(step.program)])] : [peer!]
     const hasGivenUp = watchForEnd(aimed)
     inject(...hosts.map(one => refusalOf(step, { host: one }, UNTIL_HEALED)))
     release()

@@ -2,7 +2,7 @@
 import type { Millis } from '../../../base/time.ts'
 import { isIdle } from '../../../trial/cluster-health.ts'
 import type { ServiceDefinition } from '../../definition/definition.ts'
-import type { LiveCluster } from './live-cluster.ts'
+import type { Instance, LiveCluster } from './live-cluster.ts'
 import {
   LATE_MS,
   MAX_FAILED_STARTS,
@@ -35,6 +35,7 @@ export function isReady(cluster: LiveCluster, definition: ServiceDefinition): bo
   if (all.some(one => one.isRunning && (one.awaitsReadyLine || one.closedPorts.size > 0))) return false
   // Such processes come and go, and may never all be there at once.
   if (cluster.endsWhenIdle) return all.some(one => one.isReading) && !tracker.isRebalancing && isIdle(trial)
+  if (all.some(one => cluster.mustRead(one) && !one.isReading)) return false
   // A program beside the main one may be a server that reads no topic.
   const areReading =
     definition.services === undefined ? all.every(one => one.isReading) : all.some(one => one.isReading)
@@ -80,6 +81,10 @@ export async function awaitStart(
   if (!(await cluster.until(isDecided, scaledTimeout(SUBSCRIBE_MS))) && asksForFeed())
     await wait('all instances to read', isDecided, scaledTimeout(STALL_MS))
   if (hasFailed()) return ofAll('the command ends as soon as it has started')
+  const failed = all().find(one => one.ends >= MAX_FAILED_STARTS)
+  // `awaitPrograms` tells of a program that has no instance left.
+  if (cluster.isSystem && failed && all().every(one => one.program !== failed?.program || one.ends > 0))
+    return undefined
   if (hasOneFailed()) return ofSecond('a second instance ends as soon as it has started')
   if (!all().some(one => one.isReading) && !cluster.endsWhenIdle)
     return ofAll(
@@ -96,8 +101,12 @@ async function awaitListeners(cluster: LiveCluster, onSilence: () => void): Prom
   if (!(await cluster.until(isDecided, scaledTimeout(SILENCE_MS)))) onSilence()
   await cluster.until(isDecided, scaledTimeout(START_MS))
   if (closed().length === 0) return undefined
-  if (closed().length < all().length) return ofSecond('a second instance does not listen for HTTP')
-  return ofAll('the command never listened for HTTP; it must take its port from PORT, or the request needs a `port`')
+  const [{ program }] = closed() as [Instance]
+  if (closed().length < cluster.hostsOf(program).length) return ofSecond('a second instance does not listen for HTTP')
+  return ofAll(
+    `${program === undefined ? 'the command' : `the program ${program}`} never listened for HTTP; ` +
+      'it must take its port from PORT, or the request needs a `port`',
+  )
 }
 
 /** A service that is deployed with several instances may be wrong in just the way that has left one of them out. */

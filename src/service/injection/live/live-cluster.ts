@@ -5,6 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { LiveClock } from '../../../backend/served/live-clock.ts'
 import type { ServiceDriver } from '../../../backend/served/service-backend.ts'
+import { GeneratedIds } from '../../../base/generated-ids.ts'
 import { databaseFailure } from '../../../base/database-failure.ts'
 import { type Micros, type Millis, msToUs } from '../../../base/time.ts'
 import type { Observation, ObservationKind, Observer } from '../../../env/observation.ts'
@@ -23,10 +24,11 @@ import { EXPERIMENT_STATE, type ExperimentEvent, RUNNER_HOST } from '../../workl
 import { Attribution, type AttributionRules } from './attribution.ts'
 import type { KafkaProcess } from '../kafka-steps.ts'
 import { StatementSteps, stepOfCall } from '../statement-steps.ts'
-import { isOfStart } from '../../../config/injection-point.ts'
+import { type InjectionPoint, inProgram, isOfStart } from '../../../config/injection-point.ts'
+import { DatabaseNames } from './database-names.ts'
 import { ProcessActivity } from './process-activity.ts'
 import { RecordTracker } from './record-tracker.ts'
-import { mergeSteps, type Step } from '../step.ts'
+import { type FollowIds, mergeSteps, type Step } from '../step.ts'
 import { KafkaFrames } from './kafka-frames.ts'
 import { scaledTimeout } from './wait-limits.ts'
 import type { RecordedEvent } from '../../runtime/process/events.ts'
@@ -45,6 +47,10 @@ export interface PassingMessage {
 }
 
 export interface Instance extends KafkaProcess {
+  /** Undefined: the definition has only one. */
+  readonly program: string | undefined
+  /** When it started, or last wrote a line or opened a connection. */
+  heardAt: Micros
   isRunning: boolean
   /** Its program has a `ready` line, which this process has not written yet. */
   awaitsReadyLine: boolean
@@ -55,7 +61,7 @@ export interface Instance extends KafkaProcess {
 }
 
 /** What the process of a machine must do before it is ready, apart from reading its topics. */
-interface Readiness {
+interface Readiness extends Pick<Instance, 'program'> {
   readonly ready: string | RegExp | undefined
   readonly ports: readonly number[]
 }
@@ -77,8 +83,11 @@ export class LiveCluster implements LiveSession, Observer {
   readonly attribution: Attribution
   readonly activity = new ProcessActivity(() => this.now)
   /** The injection points of requests that belong to no record, in the order in which they first came. */
-  readonly startPoints = new Set<string>()
+  readonly startPoints = new Map<string, InjectionPoint>()
+  /** Of several programs, those that are known to read topics. */
+  readonly readers = new Set<string>()
   readonly topics = noRequestedTopics()
+  readonly databaseNames = new DatabaseNames()
   readonly instances = new Map<string, Instance>()
   /** The first ones, each with its error. */
   readonly failedStatements = new Set<string>()
@@ -96,12 +105,16 @@ export class LiveCluster implements LiveSession, Observer {
   private readonly topicNames = new Map<string, string>()
   readonly masks: Masks
   private readonly readiness: ReadonlyMap<string, Readiness>
+  /** Only for several programs, which often know a record by a UUID that the first one has made. */
+  private readonly follow: FollowIds | undefined
 
   constructor(readiness: ReadonlyMap<string, Readiness>, masks: Masks, rules?: AttributionRules) {
     this.attribution = new Attribution(this.tracker, () => this.now, rules)
     this.masks = masks
     this.readiness = readiness
     for (const host of readiness.keys()) this.newInstance(host, false, 0)
+    const generated = new GeneratedIds()
+    this.follow = this.isSystem ? (text, own) => generated.follow(text, own) : undefined
   }
 
   wants(kind: ObservationKind): boolean {
@@ -110,9 +123,9 @@ export class LiveCluster implements LiveSession, Observer {
 
   observe(event: Observation, host: string): void {
     if (event.kind === 'became-leader') return void this.topicNames.set(event.topicId, event.topic)
+    const { ends, program, isReading = false } = this.instances.get(host) ?? {}
     if (event.kind === 'service-requested')
-      return void this.attribution.pass('after', { ...REQUEST, ids: [event.id] }, host)
-    const { ends, isReading = false } = this.instances.get(host) ?? {}
+      return void this.attribution.pass('after', { ...REQUEST, program, ids: [event.id] }, host)
     if (ends === undefined) return
     const hasEnded = event.kind === 'process-stopped' && event.how === 'halt'
     const wasIdle = hasEnded && isReading && event.reason === CLEAN_EXIT
@@ -156,6 +169,20 @@ export class LiveCluster implements LiveSession, Observer {
     return [...this.readiness.values()].some(({ ports }) => ports.length > 0)
   }
 
+  /** Whether the definition has several programs. */
+  get isSystem(): boolean {
+    return [...this.readiness.values()].some(({ program }) => program !== undefined)
+  }
+
+  hostsOf(program: string | undefined): readonly string[] {
+    return [...this.instances].flatMap(([host, one]) => (one.program === program ? host : []))
+  }
+
+  /** Whether the instance of one of several programs is ready only when it reads. */
+  mustRead({ program, isJoining }: Instance): boolean {
+    return program !== undefined && (isJoining === true || this.readers.has(program))
+  }
+
   get now(): Micros {
     return this.trial?.world.now ?? 0
   }
@@ -170,6 +197,8 @@ export class LiveCluster implements LiveSession, Observer {
 
   input(host: string, event: Json): void {
     const recorded = event as RecordedEvent
+    const instance = this.instances.get(host)
+    if (instance !== undefined && (recorded.kind === 'line' || recorded.kind === 'open')) instance.heardAt = this.now
     if (recorded.kind === 'line') this.readLine(host, recorded.text)
     if (recorded.kind === 'listens') this.instances.get(host)!.closedPorts.delete(recorded.port)
     this.enter(['service', host, event])
@@ -195,7 +224,7 @@ export class LiveCluster implements LiveSession, Observer {
   }
 
   gate(wire: Wire, cut: () => void): WireGate {
-    const { tracker, topics, activity } = this
+    const { tracker, topics, activity, follow } = this
     const { host, peer } = wire
     const isKafka = wire.protocol === 'kafka'
     const reader = isKafka
@@ -203,9 +232,10 @@ export class LiveCluster implements LiveSession, Observer {
           tracker,
           topics,
           activity,
+          follow,
           topicOf: id => this.topicNames.get(id),
         })
-      : new StatementSteps(wire, this.trial.outside, tracker.has, text => {
+      : new StatementSteps({ ...wire, follow }, this.trial.outside, tracker.has, text => {
           activity.fails(text)
           if (this.failedStatements.size < MAX_FAILED_STATEMENTS) this.failedStatements.add(text)
         })
@@ -215,16 +245,19 @@ export class LiveCluster implements LiveSession, Observer {
       isKafka ? steps : steps.map(step => ({ ...step, name: this.masks.hideInName(step.name) }))
     return {
       request: bytes => {
+        const { program } = this.instances.get(host)!
         if (!isKafka) this.queriedAt = this.now
+        if (wire.protocol === 'postgres' && program !== undefined) this.databaseNames.read(program, bytes)
         return this.pass('before', named(reader.request(bytes)), place)
       },
       response: bytes => this.pass('after', named(reader.response(bytes)), place),
     }
   }
 
-  callGate(host: string, call: HttpRequest, cut: () => void): CallGate {
-    const steps = isTelemetry(call) ? [] : [stepOfCall(call, this.tracker.has)]
-    const place = { host, peer: undefined, cut }
+  callGate(host: string, call: HttpRequest, cut: () => void, callee?: string): CallGate {
+    const isInternal = callee === undefined ? undefined : true
+    const steps = isTelemetry(call) ? [] : [{ ...stepOfCall(call, this.tracker.has, this.follow), isInternal } as const]
+    const place = { host, peer: callee, cut }
     return { request: () => this.pass('before', steps, place), response: () => this.pass('after', steps, place) }
   }
 
@@ -262,20 +295,31 @@ export class LiveCluster implements LiveSession, Observer {
 
   private pass(phase: 'before' | 'after', steps: readonly Step[], place: Omit<PassingMessage, 'name' | 'step'>): Hold {
     const holds: Promise<void>[] = []
+    const { program } = this.instances.get(place.host)!
     for (const message of mergeSteps(steps)) {
-      if (isOfStart(message)) this.startPoints.add(`${phase} ${message.name}`)
-      const step = isOfStart(message) ? message : this.attribution.pass(phase, message, place.host)
+      const own = { ...message, program }
+      const step = isOfStart(own) ? this.passAtStart(phase, own) : this.attribution.pass(phase, own, place.host)
       const hold = step && this.aim({ ...place, name: `${phase} ${step.name}`, step })
       if (hold !== undefined) holds.push(hold)
     }
     return holds.length === 0 ? undefined : Promise.all(holds).then(() => undefined)
   }
 
+  private passAtStart(phase: 'before' | 'after', message: Step): Step {
+    const { program } = message
+    const step = { ...message, name: inProgram(message.name, program) }
+    const name = `${phase} ${step.name}`
+    this.startPoints.set(name, { name, kind: 'start', protocol: 'kafka', ...(program !== undefined && { program }) })
+    return step
+  }
+
   private newInstance(host: string, isRunning: boolean, ends: number): void {
-    const { ready, ports } = this.readiness.get(host)!
+    const { ready, ports, program } = this.readiness.get(host)!
     const kafka = { hasConnected: false, isReading: false, inTransaction: new Map() }
     this.instances.set(host, {
       ...kafka,
+      program,
+      heardAt: this.now,
       isRunning,
       ends,
       awaitsReadyLine: ready !== undefined,

@@ -52,7 +52,8 @@ export class LiveRun {
     const served = servedPorts(service.definition, plan.operations)
     const readiness = hosts.map(host => {
       const { name, definition } = programOn(programs, host)!
-      return [host, { ready: definition.ready, ports: served.get(name) ?? [] }] as const
+      const program = programs.length > 1 ? name : undefined
+      return [host, { program, ready: definition.ready, ports: served.get(name) ?? [] }] as const
     })
     this.cluster = new LiveCluster(
       new Map(readiness),
@@ -86,6 +87,7 @@ export class LiveRun {
       await runner.start(this.firstFeeds, () =>
         note?.(['the command has not connected to Kafka yet', ...this.lastOutput().slice(-5)].join('\n  | ')),
       )
+      if (cluster.isSystem) await runner.startPrograms(this.options.baseline)
       if ((feeds.length > 0 || cluster.takesRequests) && runner.canGoOn) await work()
       await runner.stop()
     } finally {

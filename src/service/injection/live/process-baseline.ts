@@ -1,9 +1,10 @@
 /** What the baseline shows of a service: the injection points of a record, and how long its work takes. */
+import { groupBy } from '../../../base/group-by.ts'
 import { type Millis, US_PER_MS } from '../../../base/time.ts'
 import type { AttributionRules } from './attribution.ts'
 import { Expectations, type UsualWrites } from './expectations.ts'
 import { type InjectionPoint, MAX_OCCURRENCES, PERIODIC_MS, pointName } from '../../../config/injection-point.ts'
-import type { RecordTracker } from './record-tracker.ts'
+import type { Passed, RecordTracker } from './record-tracker.ts'
 
 export interface ProcessBaseline {
   readonly points: readonly InjectionPoint[]
@@ -20,6 +21,10 @@ export interface ProcessBaseline {
   /** As in `Expectations`. */
   readonly usualWrites: UsualWrites
   readonly rules: AttributionRules | undefined
+  /** Of several programs, those that read topics. */
+  readonly readers?: readonly string[]
+  /** Says which programs share a database although they name different ones. */
+  readonly sharing?: string | undefined
 }
 
 /** The injection points of one record, in their order. */
@@ -30,7 +35,7 @@ function pointsOf(
   rules?: AttributionRules,
 ): readonly InjectionPoint[] {
   const counts = new Map<string, number>()
-  return tracker.passed(id).flatMap(({ point, kind, protocol, acks, isByTime = false }) => {
+  return tracker.passed(id).flatMap(({ point, kind, protocol, acks, program, isInternal, isByTime = false }) => {
     const before = counts.get(point) ?? 0
     // A consumer that has dropped a response fetches the same records again.
     const count = Math.min(rules?.occurrences.get(point) ?? before + 1, kind === 'fetch' ? 1 : MAX_OCCURRENCES)
@@ -39,6 +44,8 @@ function pointsOf(
       kind,
       protocol,
       acks,
+      ...(program !== undefined && { program }),
+      ...(isInternal && { isInternal }),
       name: pointName(point, before + at + 1, namesFeeds ? tracker.feedOf(id) : undefined),
       isUncertain: isByTime,
     }))
@@ -78,8 +85,7 @@ export function processBaselineOf(
   rules?: AttributionRules,
 ): ProcessBaseline {
   const points = injectionPoints(tracker, targets, id => pointsOf(tracker, id, namesFeeds, rules))
-  const commitsEarly = tracker.ids.some(id => {
-    const passed = tracker.passed(id)
+  const commitsEarly = turnsOf(tracker).some(passed => {
     const commit = passed.findIndex(({ point }) => point.startsWith('before OffsetCommit'))
     return commit >= 0 && commit < passed.findLastIndex(({ kind }) => kind === 'write')
   })
@@ -97,6 +103,28 @@ export function processBaselineOf(
   }
 }
 
+/** The messages for each record. Of several programs each has its own list, and a new one when it fetches again. */
+function turnsOf(tracker: RecordTracker): readonly (readonly Passed[])[] {
+  return tracker.ids.flatMap(id =>
+    [...groupBy(tracker.passed(id), ({ program }) => program)].flatMap(([program, passed]) => {
+      if (program === undefined) return [passed]
+      const turns: Passed[][] = [[]]
+      for (const one of passed)
+        if (one.kind === 'fetch') turns.push([one])
+        else turns.at(-1)!.push(one)
+      return turns
+    }),
+  )
+}
+
+/** The first commit of a record says nothing of the programs that get it later. */
+function commitDelaysOfPrograms(tracker: RecordTracker): readonly Millis[] {
+  return turnsOf(tracker).flatMap(passed => {
+    const at = passed.findIndex(({ kind, program }) => kind === 'commit' && program !== undefined)
+    return at > 0 ? (passed[at]!.time - passed[at - 1]!.time) / US_PER_MS : []
+  })
+}
+
 /** A timer may have been about to fire, so its period counts: the time since the commit before. */
 export function commitMsOf(tracker: RecordTracker, targets: readonly number[]): Millis {
   const times = tracker.ids.flatMap(id => tracker.committedAt(id) ?? [])
@@ -105,7 +133,7 @@ export function commitMsOf(tracker: RecordTracker, targets: readonly number[]): 
     const worked = tracker.passed(id).findLast(({ kind, time }) => kind !== 'commit' && time <= at)
     return (at - (worked?.time ?? at)) / US_PER_MS
   })
-  const longest = Math.max(0, ...delays)
+  const longest = Math.max(0, ...delays, ...commitDelaysOfPrograms(tracker))
   if (longest <= PERIODIC_MS) return longest
   const periods = targets.map(id => {
     const [at = 0, fetchedAt = 0] = [tracker.committedAt(id), tracker.passed(id)[0]?.time]

@@ -9,7 +9,7 @@ import type { PortProtocol } from '../../definition/definition.ts'
 import type { Step } from '../step.ts'
 import type { RequestOutcome } from '../../workload/experiment-state.ts'
 
-export interface Passed {
+export interface Passed extends Pick<Step, 'program' | 'isInternal'> {
   /** Such as `before OffsetCommit`. */
   readonly point: string
   readonly kind: Step['kind']
@@ -40,6 +40,7 @@ interface TrackedRecord extends StepOrigin {
 
 const KINDS: readonly ObservationKind[] = ['offset-committed', 'transaction-state', 'group-state', 'service-responded']
 const SETTLED_GROUP = /^(?:stable|empty|dead)$/i
+const COMMITTED = /^after (?:OffsetCommit|EndTxn)/
 const topicOf = (partition: string): string => partition.slice(0, partition.lastIndexOf('-'))
 
 export class RecordTracker implements Observer {
@@ -144,9 +145,17 @@ export class RecordTracker implements Observer {
     return this.records.get(id)?.respondedAt
   }
 
-  /** When the service acknowledged what it is working on: a request, or a record that has come of it. */
-  acknowledgedAt(id: number): Micros | undefined {
-    return this.consumersOf(id).size > 0 ? this.committedAt(id) : (this.respondedAt(id) ?? this.committedAt(id))
+  /**
+   * When the service acknowledged what it is working on: a request, or a record that has come of it.
+   * @param program one of several: the commits of the programs before it say nothing of its work
+   */
+  acknowledgedAt(id: number, program?: string): Micros | undefined {
+    if (program === undefined)
+      return this.consumersOf(id).size > 0 ? this.committedAt(id) : (this.respondedAt(id) ?? this.committedAt(id))
+    const own = this.passed(id).filter(one => one.program === program)
+    const fetch = own.findLastIndex(({ kind }) => kind === 'fetch')
+    if (own[fetch]?.protocol === 'http') return this.respondedAt(id)
+    return own.slice(fetch + 1).find(({ point }) => COMMITTED.test(point))?.time
   }
 
   /** The hosts that have fetched it from Kafka. */

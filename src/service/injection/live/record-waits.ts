@@ -65,7 +65,9 @@ export class RecordWaits {
   isDone(ids: readonly number[], baseline: ProcessBaseline): boolean {
     const { cluster, expected } = this
     const open = ids.filter(id => !cluster.tracker.isCommitted(id))
-    if (open.length === 0) return true
+    // Between two programs, as in an outbox, a record has no offset that waits for a commit.
+    const isUnderWay = cluster.isSystem && ids.some(id => expected.isLacking(id)) && !cluster.isQuietFor(this.lateMs)
+    if (open.length === 0) return !isUnderWay
     if (!this.isReady) return false
     if (!open.some(id => expected.isLacking(id))) return cluster.isQuietFor(commitWaitMs(baseline))
     // The service may have skipped it, and only the commit of a later record would show that.
@@ -94,8 +96,7 @@ export class RecordWaits {
     const lacking = (): readonly number[] => (isNeedless() ? [] : ids.filter(id => expected.isLacking(id)))
     // The relay of an outbox may wait for its next turn, or for the lease of a dead process.
     const isPolled = (): boolean =>
-      lacking().some(id => expected.isHandedOver(id, cluster.attribution.pollsResults)) &&
-      (cluster.queriedAt > cluster.tracker.progressAt + msToUs(LATE_MS / 3) || this.lateMs > LATE_MS + 2 * DETACHED_MS)
+      lacking().some(id => expected.isHandedOver(id, cluster.attribution.pollsResults) && this.mayPoll(id))
     // A successor may find work that its predecessor has left.
     await this.forInstances(() => lacking().length === 0)
     const readyAt = cluster.now
@@ -103,6 +104,16 @@ export class RecordWaits {
     await this.until(
       'writes that are missing',
       () => lacking().length === 0 || !this.canGoOn || isOverdue(isPolled() ? POLLED_MS : this.lateMs),
+    )
+  }
+
+  /** If one of several programs has fetched the record and owes its next write, the relays of the others do not count. */
+  private mayPoll(id: number): boolean {
+    const { cluster, expected } = this
+    const program = expected.owingConsumer(id)
+    if (program !== undefined && !cluster.attribution.pollers.includes(program)) return false
+    return (
+      cluster.queriedAt > cluster.tracker.progressAt + msToUs(LATE_MS / 3) || this.lateMs > LATE_MS + 2 * DETACHED_MS
     )
   }
 

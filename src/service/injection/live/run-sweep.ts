@@ -23,13 +23,14 @@ import { batchesFor, generateBatches, INPUT_OPTIONS, sendsOf } from './batches.t
 import { whyIncomplete } from './incomplete-sweep.ts'
 import { guessedFeeds, inputTopics, learnedFeeds } from './learned-feeds.ts'
 import { INTERRUPTED } from './live-run.ts'
+import { systemWarnings } from './programs.ts'
 import { PinnedExperiments } from './pinned-experiments.ts'
 import type { ProcessBaseline } from './process-baseline.ts'
 import { ProcessReferences } from './process-references.ts'
 import { triedIn } from './run-findings.ts'
 import { type ProcessRun, runProcesses } from './run-processes.ts'
 import type { FinishedExperiment } from './running-experiment.ts'
-import { withCurrentNames } from './stored-names.ts'
+import { withCurrentNames, withPrograms } from './stored-names.ts'
 import { type RunRequest, type Suspect, SweepFailures } from './sweep-failures.ts'
 import { SweepHelpers } from './sweep-helpers.ts'
 import type { SweepOptions, SweepResult } from './sweep-options.ts'
@@ -116,7 +117,11 @@ class RunningSweep {
       verdict: failures.length > 0 ? 'invalid' : reason === undefined ? 'valid' : 'unknown',
       reason,
       sweep: { ...coverage, ...(cutShort && { cutShort }), network },
-      warnings: [...networkWarnings(network, service.definition), ...singleInstanceWarnings(this.whyAlone)],
+      warnings: [
+        ...networkWarnings(network, service.definition),
+        ...singleInstanceWarnings(this.whyAlone),
+        ...systemWarnings(service.programs, baseline),
+      ],
       runs,
       otherResults: results.flatMap(({ result }) => result ?? []),
       feeds: this.feeds.map(({ name }) => name),
@@ -313,8 +318,14 @@ class RunningSweep {
 
   private resolved(stored: readonly Experiment[]): readonly Experiment[] {
     const { definition, folder } = this.service
-    const known = this.baseline?.points.map(({ name }) => name) ?? []
-    return withCurrentNames(stored, known, projectSecrets(definition, folder), this.baseline?.rules?.endpoints)
+    const points = this.baseline?.points ?? []
+    const known = points.map(({ name }) => name)
+    return withCurrentNames(
+      withPrograms(stored, points),
+      known,
+      projectSecrets(definition, folder),
+      this.baseline?.rules?.endpoints,
+    )
   }
 
   private next(baseline: ProcessBaseline, finished: readonly FinishedExperiment[], instances: number) {

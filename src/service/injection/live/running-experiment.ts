@@ -97,7 +97,7 @@ export class RunningExperiment {
   private async injectFaults(): Promise<void> {
     const { cluster, injection, ids } = this
     const { batch, baseline, feed } = this.input
-    if (this.firstPoint?.kind === 'start') this.restartInstances()
+    if (this.firstPoint?.kind === 'start') this.restartInstances(cluster.hostsOf(this.firstPoint.program))
     cluster.aim = injection.aim
     cluster.attribution.beginBatch()
     ids.push(...feed(batch.records))
@@ -131,9 +131,9 @@ export class RunningExperiment {
     return this.trailers
   }
 
-  private restartInstances(): void {
+  private restartInstances(hosts: Iterable<string> = this.cluster.instances.keys()): void {
     const { cluster } = this
-    for (const host of cluster.instances.keys()) cluster.enter(['fault', killOf({ host })])
+    for (const host of hosts) cluster.enter(['fault', killOf({ host })])
     cluster.tracker.progressAt = cluster.now
   }
 

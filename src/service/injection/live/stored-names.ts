@@ -1,11 +1,30 @@
 /** Finds the injection points that a token names. Released tokens have names from before secrets were masked. */
 import { isSecretName } from '../../../base/env-file.ts'
+import { type InjectionPoint, inProgram, isOfStart, pointName } from '../../../config/injection-point.ts'
 import type { ProjectSecrets } from '../../runtime/process/secrets/project-secrets.ts'
 import { withEndpoint } from '../call-names.ts'
 import type { Experiment } from '../../../plan/sweep/experiment.ts'
 
 /** Without ` #2` and ` for orders`. */
 const messageOf = (name: string): string => name.replace(/(?: #\d+)?(?: for \S+)?$/, '')
+
+/** Released tokens name no program, and count the messages of all programs together. */
+export function withPrograms(
+  experiments: readonly Experiment[],
+  points: readonly InjectionPoint[],
+): readonly Experiment[] {
+  const counts = new Map<string, number>()
+  const current = new Map<string, string>()
+  for (const point of points) {
+    const { name, program } = point
+    const message = messageOf(name).slice(0, -inProgram('', program).length || undefined)
+    const feed = isOfStart(point) ? undefined : / for (\S+)$/.exec(name)?.[1]
+    const occurrence = (counts.get(`${message} ${feed}`) ?? 0) + 1
+    counts.set(`${message} ${feed}`, occurrence)
+    if (program !== undefined) current.set(pointName(message, occurrence, feed), name)
+  }
+  return experiments.map(experiment => experiment.map(one => ({ ...one, point: current.get(one.point) ?? one.point })))
+}
 
 /** @param known the injection points of the baseline */
 export function withCurrentNames(

@@ -6,6 +6,8 @@ import type { Millis } from '../../../base/time.ts'
 export const START_MS = 60_000
 /** From then on the user is shown what a command writes that has not connected. */
 export const SILENCE_MS = 10_000
+/** A program that is still starting writes a line or opens a connection within this time. */
+export const STARTING_MS = 5_000
 /** A client that has connected asks for its topics within this time. */
 export const SUBSCRIBE_MS = 20_000
 /** Longer than the timeouts and pauses of the clients, after which they try again. */

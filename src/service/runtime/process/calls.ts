@@ -28,6 +28,7 @@ export interface Hosts {
   readonly responses: Responses
   isRegistry(url: URL): boolean
   isPassedThrough(address: Address): boolean
+  isProgram(host: string): boolean
   /** Connects to a program of the trial, or to a real server of `passThrough`. Undefined for other addresses. */
   connectToServer(address: Address): Promise<Socket> | undefined
 }
@@ -107,21 +108,46 @@ export class Calls {
     return { call: { ...sent, url: REGISTRY_URL + url.pathname + url.search, headers: call.headers } }
   }
 
+  /** A call to another program is an injection point, although it does not enter the simulation. */
+  private async passOn(
+    request: IncomingMessage,
+    response: ServerResponse,
+    sent: Call,
+    address: Address,
+  ): Promise<void> {
+    const { caller, hosts } = this
+    const { socket, method, headers } = request
+    const cut = (): void => reset(socket)
+    const gate = hosts.isPassedThrough(address)
+      ? undefined
+      : caller.session.callGate(caller.host, maskedCall(sent, caller.secrets.masks), cut, address.host)
+    await gate?.request()
+    if (socket.destroyed) return
+    const server = await hosts.connectToServer(address)!.catch(cut)
+    if (server === undefined) return
+    const { pathname, search } = new URL(sent.url)
+    const forwarded = send({ method, headers, path: pathname + search, createConnection: () => server }, async got => {
+      got.on('error', cut)
+      if (got.statusCode! < 300) await gate?.response()
+      if (!socket.destroyed) got.pipe(response.writeHead(got.statusCode!, got.headers))
+    })
+    forwarded.on('error', cut).end(sent.bytes)
+    response.on('close', () => server.destroy())
+  }
+
   private async call(request: IncomingMessage, response: ServerResponse, sent: Buffer): Promise<void> {
     const { caller } = this
     const { socket, method = 'GET' } = request
     const target = this.urlOf(request)
     if (!URL.canParse(target)) return void response.writeHead(400).end()
     const parsed = new URL(target)
-    const server = this.hosts.connectToServer({ host: parsed.hostname, port: portOf(parsed) })
-    if (server !== undefined)
-      return server.then(
-        connected => forward(request, response, sent, parsed, connected),
-        () => reset(socket),
-      )
     const kept = Object.entries(request.headers).filter(([name]) => !HOP_HEADERS.test(name))
     const headers = Object.fromEntries(kept.map(([name, value]) => [name, String(value)]))
-    const { call, answer } = this.admit({ method, url: target, headers, bytes: sent, body: sent.toString() })
+    const asSent = { method, url: target, headers, bytes: sent, body: sent.toString() }
+    const address = { host: parsed.hostname, port: portOf(parsed) }
+    if (this.hosts.isPassedThrough(address) || this.hosts.isProgram(address.host))
+      return this.passOn(request, response, asSent, address)
+    const { call, answer } = this.admit(asSent)
     const cut = (): void => reset(socket)
     const gate = this.hosts.isRegistry(parsed) ? undefined : caller.session.callGate(caller.host, call, cut)
     await gate?.request()
@@ -152,14 +178,4 @@ export class Calls {
     response.writeHead(status, { 'content-type': 'application/json', 'content-length': length, ...given.headers })
     response.end(body)
   }
-}
-
-function forward(request: IncomingMessage, response: ServerResponse, body: Buffer, url: URL, server: Socket): void {
-  const { method, headers, socket } = request
-  const options = { method, headers, path: url.pathname + url.search, createConnection: () => server }
-  const forwarded = send(options, got =>
-    got.on('error', () => reset(socket)).pipe(response.writeHead(got.statusCode!, got.headers)),
-  )
-  forwarded.on('error', () => reset(socket)).end(body)
-  response.on('close', () => server.destroy())
 }

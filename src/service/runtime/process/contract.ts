@@ -40,7 +40,7 @@ export interface WireGate {
   response(bytes: Uint8Array): Hold
 }
 
-/** For one HTTP call to a host outside. Requests to the schema registry have none. */
+/** For one HTTP call to a host outside or to another program. Requests to the schema registry have none. */
 export interface CallGate {
   /** Before the call enters the simulation. */
   request(): Hold
@@ -56,7 +56,8 @@ export interface LiveSession {
   accepts(host: string, port: number): boolean
   /** `cut` resets the connection at both ends, and drops what is held. */
   gate(wire: Wire, cut: () => void): WireGate
-  callGate(host: string, call: HttpRequest, cut: () => void): CallGate
+  /** @param callee the program that gets the call; absent: a host outside */
+  callGate(host: string, call: HttpRequest, cut: () => void, callee?: string): CallGate
   /** Ends the session with this error, such as a TrialError for a program that does not exist. */
   fail(error: unknown): void
 }

@@ -7,6 +7,7 @@ import { PACKAGE } from '../../../base/package-folder.ts'
 import type { ProgramDefinition, ServiceDefinition } from '../../definition/definition.ts'
 import { variablesOfFolder } from '../../env-files.ts'
 import { addressText, passThroughOf } from '../../definition/isolation.ts'
+import { ownDatabaseOf } from '../../definition/own-databases.ts'
 import type { Authority } from './certificates.ts'
 import { DATABASE_NAMES, type DatabaseName, DATABASES, URL_OPTIONS } from './databases.ts'
 import { type BareHosts, NO_HOST, SECOND_LOOPBACK } from './network/bare-hosts.ts'
@@ -60,6 +61,7 @@ export class Launch {
   /** The words of the command, and `env` as `NAME=VALUE` with the addresses replaced that the trial knows. */
   readonly givenSettings: readonly string[]
   private readonly cwd: string
+  private readonly ownDatabase: string | undefined
   private readonly command: readonly string[]
   private readonly passThrough: readonly string[]
   /** What the usual ports stand for. */
@@ -75,9 +77,10 @@ export class Launch {
     }
     const passThrough = passThroughOf(definition)
     const database = DATABASE_NAMES.find(name => definition[name] !== undefined)
-    const options = { ports, origin, database, passThrough, isIsolated }
+    const options = { ports, origin, database, passThrough, isIsolated, hasOwnDatabase: program.database !== undefined }
     this.passThrough = passThrough.map(addressText)
     this.cwd = resolve(folder, cwd)
+    this.ownDatabase = ownDatabaseOf(program)?.name
     this.command = bareHosts?.inCommand(command) ?? command
     for (const port of [...usualPorts().keys(), ...Object.keys(ports).map(Number)]) {
       const target = targetAt(port, options)
@@ -118,14 +121,14 @@ export class Launch {
       hosts: [SECOND_LOOPBACK, NO_HOST],
       passThrough: this.passThrough,
     }
-    const values = placeholders(addresses).set('routes', JSON.stringify(routes))
+    const values = placeholders(addresses, this.ownDatabase).set('routes', JSON.stringify(routes))
     const fill = (text: string): string => text.replace(/\{([\w.]+)\}/g, (all, name: string) => values.get(name) ?? all)
     const env = Object.entries(this.variables).map(([name, value]) => [name, fill(value)] as const)
     return { cwd: this.cwd, command: this.command.map(fill), env: { ...Object.fromEntries(env), PWD: this.cwd } }
   }
 }
 
-function placeholders(addresses: InstanceAddresses): Map<string, string> {
+function placeholders(addresses: InstanceAddresses, ownDatabase: string | undefined): Map<string, string> {
   const { brokers, databases, http, origins } = addresses
   const at = (port: number): string => `${LOOPBACK}:${port}`
   const values: Record<string, string | number> = {
@@ -144,7 +147,8 @@ function placeholders(addresses: InstanceAddresses): Map<string, string> {
   for (const [name, port] of Object.entries({ ...databases, kafka: brokers[0]!, http, proxy: http }))
     Object.assign(values, { [`${name}.host`]: LOOPBACK, [`${name}.port`]: port })
   for (const name of DATABASE_NAMES) {
-    const { user, password, database } = DATABASES[name]
+    const { user, password, database: shared } = DATABASES[name]
+    const database = name === 'redis' ? shared : (ownDatabase ?? shared)
     const place = `${at(databases[name])}/${database}`
     // PGSSLMODE says it for PostgreSQL: some drivers refuse options that they do not know.
     const query = name === 'mongodb' ? `?${URL_OPTIONS[name]}` : ''

@@ -197,6 +197,7 @@ class Instances implements RealProcesses {
       },
       authority: this.authority!,
       isPassedThrough,
+      isProgram: name => this.options.programs.some(one => one.name === name),
       connectToServer: address => (isPassedThrough(address) ? connectTo(address) : this.connectToProgram(address)),
       used: protocol => void this.used.add(protocol),
       isRegistry: url => isRegistry(url.hostname, portOf(url)),

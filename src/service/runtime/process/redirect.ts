@@ -52,6 +52,8 @@ export interface RedirectOptions {
   readonly passThrough?: readonly Address[]
   /** A namespace refuses the servers that a trial does not have, and reports their addresses. */
   readonly isIsolated?: boolean
+  /** URLs lead to the `database` of the program: in production, two servers may each have a database of one name. */
+  readonly hasOwnDatabase?: boolean
 }
 
 /** @returns only the variables that change */
@@ -87,9 +89,13 @@ export function targetAt(port: number, { ports }: Pick<RedirectOptions, 'ports'>
 
 const addressOf = (target: Target): string => `{${target}.host}:{${target}.port}`
 
+const pathTo = (database: DatabaseName, given: string, { hasOwnDatabase }: RedirectOptions): string =>
+  hasOwnDatabase === true && database !== 'redis' ? `/{${database}.database}` : given
+
 function redirectedAddress(name: string, value: string, options: RedirectOptions): string | undefined {
   const [, path, query] = GO_MYSQL.exec(value) ?? []
-  if (path !== undefined) return `{mysql.user}:{mysql.password}@tcp(${addressOf('mysql')})${path}${queryOf(query)}`
+  if (path !== undefined)
+    return `{mysql.user}:{mysql.password}@tcp(${addressOf('mysql')})${pathTo('mysql', path, options)}${queryOf(query)}`
   if (/(?:^|\s)host=/.test(value) && /(?:^|\s)(?:dbname|user)=/.test(value))
     return ['host', 'port', 'user', 'password']
       .map(part => `${part}={postgres.${part}}`)
@@ -118,7 +124,7 @@ function redirectedUrl(value: string, options: RedirectOptions): string | undefi
   const login = DATABASES[target].user === '' || prefix === 'jdbc:' ? '' : `{${target}.user}:{${target}.password}@`
   // Drivers behind SQLAlchemy get the options as arguments, and asyncpg has no `sslmode`.
   const needed = target === 'postgres' && plain.includes('+') ? undefined : URL_OPTIONS[target]
-  return `${prefix}${plain}://${login}${addressOf(target)}${path || (needed ? '/' : '')}${queryOf(query, needed)}`
+  return `${prefix}${plain}://${login}${addressOf(target)}${pathTo(target, path!, options) || (needed ? '/' : '')}${queryOf(query, needed)}`
 }
 
 function queryOf(query = '', needed?: string): string {

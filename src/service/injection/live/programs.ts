@@ -1,0 +1,38 @@
+/** Waits until each program of a system is at work, and tells of those that no fault can hit. */
+import { groupBy } from '../../../base/group-by.ts'
+import { msToUs } from '../../../base/time.ts'
+import type { Program } from '../../definition/programs.ts'
+import type { Instance, LiveCluster } from './live-cluster.ts'
+import type { ProcessBaseline } from './process-baseline.ts'
+import { MAX_FAILED_STARTS, scaledTimeout, START_MS, STARTING_MS } from './wait-limits.ts'
+
+const instancesByProgram = (cluster: LiveCluster): ReadonlyMap<string | undefined, readonly Instance[]> =>
+  groupBy([...cluster.instances.values()], ({ program }) => program)
+
+/**
+ * A consumer that begins at the end of its topic would miss the first records if it were still starting. Nothing says
+ * that a program will read, so in the first run one that has fallen silent counts as started.
+ * @param readers the programs that have read in an earlier run
+ * @returns why the system cannot work
+ */
+export async function awaitPrograms(cluster: LiveCluster, readers?: readonly string[]): Promise<string | undefined> {
+  for (const program of readers ?? []) cluster.readers.add(program)
+  const isSilent = ({ heardAt }: Instance): boolean => cluster.now - heardAt >= msToUs(scaledTimeout(STARTING_MS))
+  const hasStarted = (one: Instance): boolean =>
+    one.isReading || (one.isRunning && !cluster.mustRead(one) && (readers !== undefined || isSilent(one)))
+  // A program may end a few times because it needs another one, which is still starting.
+  const hasFailed = (one: Instance): boolean => !hasStarted(one) && one.ends >= 3 * MAX_FAILED_STARTS
+  const isDecided = (): boolean => [...cluster.instances.values()].every(one => hasStarted(one) || hasFailed(one))
+  await cluster.until(isDecided, scaledTimeout(START_MS))
+  const [failed] = [...instancesByProgram(cluster)].find(([, all]) => all.every(hasFailed)) ?? []
+  return failed && `the program ${failed} ends as soon as it has started`
+}
+
+export function systemWarnings(programs: readonly Program[], baseline?: ProcessBaseline): readonly string[] {
+  if (programs.length < 2 || baseline === undefined) return []
+  const busy = new Set(baseline.points.flatMap(({ kind, program }) => (kind === 'start' ? [] : program)))
+  const idle = programs.flatMap(({ name }) =>
+    busy.has(name) ? [] : `the input led to no read or write of the program ${name}, so its work was not tested`,
+  )
+  return baseline.sharing === undefined ? idle : [...idle, baseline.sharing]
+}
