@@ -15,6 +15,7 @@ import { consumerSpec } from '../../../workloads/draft-parts.ts'
 import { DEPENDENCIES } from '../dependencies/dependencies.ts'
 import type { PostgresDefinition, ProgramDefinition } from '../definition/definition.ts'
 import { extensionsIn, readMigrations } from './migrations.ts'
+import { ownMigrations } from './own-migrations.ts'
 import { runMigrationProgram } from './migration-program.ts'
 import { startOptions } from '../definition/programs.ts'
 import { TRAFFIC } from '../traffic/service-traffic.ts'
@@ -136,14 +137,17 @@ export class PostgresHost {
     const { server, extensions = [] } = this.definition
     if (server === undefined) return undefined
     this.installation ??= findPostgres(server, this.folder)
-    const { options, migrations } = this.findMigrations()
+    const { options, migrations: shared } = this.findMigrations()
+    const own = ownMigrations(this.service, this.folder)
+    const migrations = [...shared, ...own]
     // What a program creates may depend on any part of the definition.
     const key = migrations.every(migration => 'sql' in migration) ? JSON.stringify([migrations, extensions]) : this
     const work: MigrationWork = {
       migrations,
       extensions,
-      runProgram: ({ name, program, args = [] }, store) =>
-        runMigrationProgram(runtime, store, name, { ...options, entry: program, args, nowMs }),
+      hasOwnDatabases: own.length > 0,
+      runProgram: ({ name, program, args = [], options: start = options }, store) =>
+        runMigrationProgram(runtime, store, name, { ...start, entry: program, args, nowMs }),
     }
     return RealPostgres.start(this.installation, key, work, this.known)
   }

@@ -15,6 +15,7 @@ import type { ByteTap, ServiceRuntime } from '../runtime/runtime.ts'
 import { storeAt, type StoreName, STORES, storesOf } from '../definition/stores.ts'
 import { type Trace, TRACES } from '../traces.ts'
 import { SERVICE_WATCH } from '../watch.ts'
+import { ownMigrationsOfMysql } from './own-migrations.ts'
 import { runMigrationProgram } from './migration-program.ts'
 import { readMigrations, RUNNER } from './migrations.ts'
 import { ENGINES } from './store-engines.ts'
@@ -149,7 +150,8 @@ export class StoreHost {
   private async migrate(runtime: ServiceRuntime): Promise<{ readonly snapshot: unknown }> {
     const { folder, definition, name: host, migratedAtMs: nowMs } = this
     const options = startOptions(this.service, folder, ['broker-1'], [host])
-    const migrations = readMigrations(folder, definition.migrations, options.folder)
+    const own = host === 'mysql' ? ownMigrationsOfMysql(this.service, folder) : []
+    const migrations = [...readMigrations(folder, definition.migrations, options.folder), ...own]
     if (migrations.length === 0) return { snapshot: undefined }
     this.server.reset(definition, undefined, nowMs)
     let runs = 0

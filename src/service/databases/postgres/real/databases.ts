@@ -83,10 +83,10 @@ export class Databases {
   }
 
   /** Makes the template, and fills the databases that were only created with it. @returns the main database */
-  finishMigrations(): string {
+  finishMigrations(hasOwnDatabases: boolean): string {
     const names = this.names()
     const filled = names.filter(name => this.within(name, connection => connection.query(OWN_TABLES).length > 0))
-    const main = filled.length === 1 ? filled[0]! : 'postgres'
+    const main = filled.length === 1 && !hasOwnDatabases ? filled[0]! : 'postgres'
     // A program may have ended without closing its connections.
     this.control.query(`select pg_terminate_backend(pid) from pg_stat_activity where usename <> '${OWN_ROLE}'`)
     this.control.execute(`create database ${TEMPLATE} template ${quotedName(main)} allow_connections false`)

@@ -3,7 +3,7 @@ import { TrialError } from '../../../../base/trial-error.ts'
 import type { Env } from '../../../../env/env.ts'
 import { POSTGRES } from '../../../runtime/routes.ts'
 import type { MigratedStore } from '../../migration-program.ts'
-import type { Migration } from '../../migrations.ts'
+import type { OwnMigration as Migration } from '../../own-migrations.ts'
 import type { Wire } from '../../stores/real-server.ts'
 import { ControlConnection, sizeOfMessage, SOCKET } from './connection.ts'
 import { Databases } from './databases.ts'
@@ -17,6 +17,8 @@ export interface MigrationWork {
   readonly migrations: readonly Migration[]
   /** Those that the definition names. */
   readonly extensions: readonly string[]
+  /** Programs have databases of their own, so none of these is the model of the others. */
+  readonly hasOwnDatabases?: boolean
   runProgram(migration: Extract<Migration, { readonly program: string }>, store: MigratedStore): Promise<void>
 }
 
@@ -36,7 +38,7 @@ export async function migrate(postmaster: Postmaster, work: MigrationWork): Prom
         if ('sql' in migration) runScript(real, migration.name, migration.sql)
         else await work.runProgram(migration, inVirtualTime(postmaster, databases))
       }
-      return databases.finishMigrations()
+      return databases.finishMigrations(work.hasOwnDatabases === true)
     } catch (error) {
       // The error may have ended a transaction, so the migrations begin again.
       if (!(error instanceof MissingObject) || missing.has(error.statement)) throw error

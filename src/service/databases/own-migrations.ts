@@ -1,0 +1,35 @@
+/** The migrations of the databases that programs have for themselves. */
+import { TrialError } from '../../base/trial-error.ts'
+import type { ProgramDefinition, ServiceDefinition } from '../definition/definition.ts'
+import { withOwnDatabase } from '../definition/own-databases.ts'
+import { type StartOptions, startOptions } from '../definition/programs.ts'
+import { type Migration, readMigrations, RUNNER } from './migrations.ts'
+
+/** A program starts with the folder and the variables of the program that owns the database. */
+export type OwnMigration = Migration & { readonly options?: StartOptions }
+
+/** They belong to MySQL only in a definition without PostgreSQL. @throws TrialError('config') */
+export function ownMigrationsOfMysql(definition: ServiceDefinition, folder: string): readonly Migration[] {
+  return (definition.postgres === undefined ? withOwnDatabase(definition) : []).flatMap(({ name, migrations }) =>
+    readMigrations(folder, migrations).map(one => {
+      // The server creates a database that a script uses.
+      if ('sql' in one) return { ...one, sql: `use \`${name}\`;\n${one.sql}` }
+      const hint = 'give files with SQL, or let the program create its tables when it starts'
+      throw new TrialError('config', `the program ${one.name} cannot migrate the database ${name} of MySQL`, hint)
+    }),
+  )
+}
+
+export function ownMigrations(definition: ProgramDefinition, folder: string): readonly OwnMigration[] {
+  return withOwnDatabase(definition).flatMap(({ name, migrations, program }) => {
+    const options = startOptions(program, folder, ['broker-1'], true)
+    // The server creates a database that a script connects to.
+    const connect = `\\connect "${name}"\n`
+    const own = readMigrations(folder, migrations, options.folder, sql => sql).map(one => {
+      if ('sql' in one) return { ...one, sql: connect + one.sql }
+      const url = one.program === RUNNER ? [options.environment['DATABASE_URL']!] : []
+      return { ...one, args: [...(one.args ?? []), ...url], options }
+    })
+    return [{ name: `the database ${name}`, sql: connect }, ...own]
+  })
+}
