@@ -49,6 +49,7 @@ export interface ReportInput {
   readonly trace: ColumnarTrace
   readonly story: readonly StoryStep[]
   readonly causes?: readonly Cause[]
+  readonly program?: VerdictSection['program'] | undefined
   readonly findings: readonly Finding[]
   /** Ids of the guarantees that the configuration gives. */
   readonly owed: readonly string[]
@@ -114,7 +115,7 @@ const howFound = ({ checker, title }: Finding): string =>
   `In a trial that harmed no client, the monitor ${checker} saw: ${title} This plan follows that violation.`
 
 function verdictSection(input: ReportInput): VerdictSection {
-  const { finding, whyUnknown, counterexample, causes = [] } = input
+  const { finding, whyUnknown, counterexample, program, causes = [] } = input
   const accept = finding && acceptingEntry(finding)
   const settings = finding && decidingSettings(needsOf(input.plan, finding.anomaly), causes)
   // The headline of such a run is its known finding, which does not say why there is no verdict.
@@ -138,6 +139,7 @@ function verdictSection(input: ReportInput): VerdictSection {
     whatHappened: input.story.map(reportStep),
     whyImpossible: finding?.contradiction ?? '',
     ...lossInKafka(finding, causes),
+    ...(program && { program: { name: program.name, text: program.text } }),
     ...(causes.length === 0 ? {} : { causes }),
     ...(settings && { settings }),
     ...(accept !== undefined && { accept }),

@@ -70,6 +70,8 @@ export interface VerdictSection {
   readonly promise: { readonly text: string; readonly link: string } | null
   readonly whatHappened: readonly ReportStep[]
   readonly whyImpossible: string
+  /** Which of several programs is at fault, and the sentence that says why; absent: the run does not show one. */
+  readonly program?: { readonly name: string; readonly text: string }
   /** Why the user's code has failed; absent: the run shows no known cause. */
   readonly causes?: readonly Cause[]
   /** Absent: shrinking has not tested the settings, and no cause names one. */

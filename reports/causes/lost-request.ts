@@ -2,7 +2,7 @@
 import { type Cause, causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { isSameSink } from '../../src/base/sink-name.ts'
 import { hasName } from '../../src/trace/timeline/causes.ts'
-import { isAboutId } from '../story/finding-fields.ts'
+import { isAboutId, isHandedOn } from '../story/finding-fields.ts'
 import { type Fact, factsOf, isSameProcess } from '../story/user-facts.ts'
 import { type Attempt, hasSucceeded, attemptText } from '../story/attempts.ts'
 import { droppedAtSigterm, endOfProcess } from './process-ends.ts'
@@ -25,6 +25,7 @@ export const lostRequest: Detector = scene => {
     readonly missed?: readonly string[]
     readonly copies?: unknown
   }
+  if (isHandedOn(finding)) return []
   const request = factsOf('service-requested', 'call', timeline, trace).find(({ data }) => isAboutId(finding, data.id))
   if (request === undefined || copies !== undefined || (finding.anomaly !== 'never-handled' && !missed)) return []
   const accepted = factsOf('service-responded', 'call', timeline, trace).filter(({ data }) => data.phase === 'accepted')

@@ -11,6 +11,7 @@ export const FAILURE_STYLE = `
 .answers h2 { margin: 0 0 2px; }
 .answers p { margin: 0 0 3px; }
 #diff pre { max-height: 130px; overflow: auto; margin: 0; padding: 0; border: 0; }
+#program { grid-column: 1 / -1; }
 #cause { box-shadow: inset 3px 0 var(--bad); }
 #fix:not(:has([data-unknown])) { box-shadow: inset 3px 0 var(--ok); }
 #source { display: flex; flex-wrap: wrap; gap: 2px 8px; align-items: baseline; overflow-wrap: anywhere; }

@@ -27,12 +27,15 @@ function answersHtml(model: ReportModel): string {
   )
   const { settings } = model.verdict
   const needed = settings === undefined ? '<p class="dim">Not tested.</p>' : `<p>${sentence(settings.text)}</p>`
-  return `<div class="answers">${diffHtml(model.verdict)}
+  return `<div class="answers">${diffHtml(model.verdict)}${programHtml(model.verdict)}
 <div id="cause"><h2>Cause</h2>${causes.length === 0 ? noCauseHtml(model) : causesHtml(causes)}${sourceHtml(model)}</div>
 <div id="settings"><h2>Deciding settings</h2>${needed}</div>
 <div id="fix"><h2>Fix</h2>${fixesHtml(causes, model.verdict)}</div>
 </div>`
 }
+
+const programHtml = ({ program }: VerdictSection): string =>
+  program === undefined ? '' : `\n<div id="program"><h2>Program at fault</h2><p>${escapeHtml(program.text)}</p></div>`
 
 /** For a failed assertion or a wrong state, the diff says what went wrong. */
 function diffHtml({ counterexample }: VerdictSection): string {

@@ -15,6 +15,8 @@ interface BuiltInEvidence extends BaselineEvidence {
   readonly id?: number
   /** The record that overtook the record `id`. */
   readonly later?: { readonly id: number }
+  /** Only in a report: the finding is told as one about the record that another program has sent for it. */
+  readonly isHandedOn?: boolean
   readonly copies?: readonly string[]
   readonly crashes?: readonly { readonly reason: string }[]
 }
@@ -51,6 +53,8 @@ export function reportedIds(finding: Finding): readonly string[] {
 
 export const isAboutId = (finding: Finding, id: number): boolean =>
   reportedIds(finding).includes(String(id)) || hasName(userText(finding), String(id))
+
+export const isHandedOn = (finding: Finding): boolean => builtInEvidence(finding).isHandedOn === true
 
 export const isOfMissingResult = ({ isBuiltIn, anomaly }: Finding): boolean =>
   isBuiltIn === true && anomaly === 'never-handled'

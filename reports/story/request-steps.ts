@@ -3,7 +3,7 @@ import { loggedMessage } from '../../src/trace/words/services.ts'
 import type { ObservationOf } from '../../src/env/observation.ts'
 import { hasName } from '../../src/trace/timeline/causes.ts'
 import { endInDeploy } from './deploy-steps.ts'
-import { isAboutId } from './finding-fields.ts'
+import { isAboutId, isHandedOn } from './finding-fields.ts'
 import { queriesFor } from './service-queries.ts'
 import { type ServiceWrite, writesFor } from './service-writes.ts'
 import { stepAt, untimed } from './story.ts'
@@ -26,7 +26,7 @@ export function requestStory(run: UserRun, wanted?: number): UserStory | undefin
   const { finding, timeline, trace, nameOf } = run
   const requests = factsOf('service-requested', 'call', timeline, trace)
   const request = requests.find(({ data }) => (wanted === undefined ? isAboutId(finding, data.id) : data.id === wanted))
-  if (request === undefined) return undefined
+  if (request === undefined || (wanted === undefined && isHandedOn(finding))) return undefined
   const id = String(request.data.id)
   const response = factsOf('service-responded', 'call', timeline, trace).find(({ data }) => data.id === request.data.id)
   const writes = [...writesFor(id, NO_RECORD, timeline, trace), ...queriesFor(id, timeline, trace).writes].sort(

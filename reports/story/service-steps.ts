@@ -13,7 +13,7 @@ import { hasName } from '../../src/trace/timeline/causes.ts'
 import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
 import { endInDeploy } from './deploy-steps.ts'
 import type { PartitionOffset, Subject } from './find-subject.ts'
-import { isOfMissingResult } from './finding-fields.ts'
+import { isHandedOn, isOfMissingResult } from './finding-fields.ts'
 import { commitAfter, commitFact, commitText, type ServiceCommit } from './service-commits.ts'
 import { failureStep } from './service-failures.ts'
 import { type Query, queriesFor } from './service-queries.ts'
@@ -71,7 +71,12 @@ export function recordCase(
 ): RecordCase {
   const { timeline, trace } = run
   const queries = queriesFor(id, timeline, trace)
-  const all = [...writesFor(id, record, timeline, trace), ...queries.writes].sort((a, b) => a.index - b.index)
+  // What the programs before it have written is in order.
+  const isOwn = ({ event }: ServiceWrite | Query): boolean =>
+    !isHandedOn(run.finding) || reads.some(read => read.event.host === event.host)
+  const all = [...writesFor(id, record, timeline, trace), ...queries.writes]
+    .filter(isOwn)
+    .sort((a, b) => a.index - b.index)
   const { isInQuestion, where } = placesInQuestion(all, run.finding)
   const writes = all.filter(({ place }) => isInQuestion(place))
   const elsewhere = all.filter(
@@ -86,8 +91,8 @@ export function recordCase(
     where,
     elsewhere,
     isInQuestion,
-    queries: queries.all,
-    lookups: queries.reads,
+    queries: queries.all.filter(isOwn),
+    lookups: queries.reads.filter(isOwn),
   }
 }
 

@@ -19,6 +19,7 @@ export function terminalDigest(model: ReportModel, reportPath: string): string {
     ),
     ...verdict.whatHappened.slice(0, MAX_STEPS).map((step, index) => `  ${index + 1}. ${withLine(step)}`),
     ...(verdict.whyImpossible === '' ? [] : [`  why     ${verdict.whyImpossible}`]),
+    ...(verdict.program === undefined ? [] : [`  program ${verdict.program.text}`]),
     ...causeLines(verdict.causes),
     ...(verdict.settings === undefined ? [] : [`  config  It ${verdict.settings.text}.`]),
     ...acceptLines(verdict.accept),
@@ -64,6 +65,7 @@ export function summaryMarkdown(model: ReportModel): string {
     ...verdict.whatHappened.map((step, index) => `${index + 1}. ${markdownText(withLine(step))}`),
     '',
     ...(verdict.whyImpossible === '' ? [] : [`Why that is impossible: ${markdownText(verdict.whyImpossible)}`, '']),
+    ...(verdict.program === undefined ? [] : [`**Program at fault:** ${markdownText(verdict.program.text)}`, '']),
     ...toldCauses(verdict.causes).flatMap(({ code, texts, fix }) => [
       `**Cause** (\`${code}\`): ${markdownText(texts.join(' '))}`,
       '',

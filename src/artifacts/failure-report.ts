@@ -8,6 +8,7 @@ import type { Finding } from '../../checkers/contract.ts'
 import { buildReport, type ReportSize } from '../../reports/build-report.ts'
 import { findCauses } from '../../reports/causes/find-causes.ts'
 import { kafkaCauses } from '../../reports/causes/kafka-causes.ts'
+import { programAtFault } from '../../reports/causes/program-at-fault.ts'
 import type { ReportModel } from '../../reports/report-model.ts'
 import { isOwnAnomaly } from '../../reports/story/finding-fields.ts'
 import type { SentInput } from '../../reports/story/input-steps.ts'
@@ -151,13 +152,15 @@ export function describeRun(
   const { userCode } = workload
   const textOf = userCode === undefined ? () => undefined : filesIn(userCode.folder)
   const seen = { timeline, trace, nameOf: namesOf(plan), isReal: plan.served !== undefined }
-  const causes = subject === undefined ? [] : findCauses({ finding: subject, ...seen }, textOf)
+  const program = subject && programAtFault({ finding: subject, ...seen }, userCode?.hosts)
+  const told = program?.ownFinding ?? subject
+  const causes = told === undefined || program?.lacksId ? [] : findCauses({ finding: told, ...seen }, textOf)
   const inputs = sentInputs(plan, workload, result.history)
   const story = buildStory({
     inputs,
     ofCauses: causes.flatMap(({ steps }) => steps ?? []),
     plan,
-    finding: subject,
+    finding: told,
     timeline,
     trace,
     history: result.history,
@@ -171,6 +174,7 @@ export function describeRun(
     timeline,
     trace,
     story,
+    program,
     causes: causes.length > 0 ? causes.map(({ cause }) => cause) : causesInKafka(subject, plan, result),
     findings: result.findings,
     ...notesAndWarnings(result),

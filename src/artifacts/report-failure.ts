@@ -47,6 +47,8 @@ export interface ReportedFailure {
   /** Why the steps of `story` contradict what was guaranteed. */
   readonly why?: string
   readonly faults?: string
+  /** Which of several programs is at fault; absent: the run does not show one. */
+  readonly program?: string
   /** Why the user's code has failed; absent: no cause is known. */
   readonly causes?: readonly Cause[]
   /** The entry of `sinks` that would accept the failure. */
@@ -116,6 +118,7 @@ export async function reportFailure(
       story: model.verdict.whatHappened.map(({ text }) => text),
       why: model.verdict.whyImpossible,
       faults: model.verdict.whichFaults,
+      ...(model.verdict.program && { program: model.verdict.program.name }),
       ...(model.verdict.causes === undefined ? {} : { causes: model.verdict.causes }),
     },
     write: () => (write ? prepared.write(whatIf) : undefined),

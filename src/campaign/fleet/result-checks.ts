@@ -168,6 +168,7 @@ const isFound = isShaped({
   story: isOptional(isTexts),
   why: isOptional(isString),
   accept: isOptional(isString),
+  program: isOptional(isString),
   needs: isOptional(isShaped({ settings: isListOf(isNeededSetting), actions: isTexts })),
   causes: isOptional(isListOf(isCause)),
   faults: isOptional(isString),

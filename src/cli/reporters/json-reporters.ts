@@ -49,7 +49,7 @@ function jsonOf(outcome: CampaignOutcome): object {
 
 function failureJson(failure: DistinctFailure): object {
   const { token, anomaly, digest, workload, seed, title, report, others, unlisted, isClusterBug, clusterNote } = failure
-  const { causes, accept, needs, repetition, command, seedCommand } = failure
+  const { program, causes, accept, needs, repetition, command, seedCommand } = failure
   return {
     token,
     anomaly,
@@ -62,6 +62,7 @@ function failureJson(failure: DistinctFailure): object {
     unlisted,
     isClusterBug,
     clusterNote,
+    program,
     causes,
     accept,
     needs,

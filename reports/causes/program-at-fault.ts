@@ -1,0 +1,181 @@
+/**
+ * Finds which of several programs has failed. The sink that lacks a record often belongs to a program that never got
+ * it, so the record is followed backwards, along the way that other records took, to the last program that had it.
+ */
+import type { Finding } from '../../checkers/contract.ts'
+import { GeneratedIds } from '../../src/base/generated-ids.ts'
+import { isSameSink, sinkName } from '../../src/base/sink-name.ts'
+import { type Attempt, attemptsIn, hasSucceeded } from '../story/attempts.ts'
+import { stateEvidenceOf } from '../story/finding-fields.ts'
+import type { ServiceRun } from '../story/service-steps.ts'
+import { type Copy, copiesOf } from '../story/stored-copies.ts'
+import { factsOf } from '../story/user-facts.ts'
+
+export interface ProgramAtFault {
+  readonly name: string
+  /** What shows it. The sentence begins with the name. */
+  readonly text: string
+  /** If another program has handed the record to it: the finding as one about that record, for story and causes. */
+  readonly ownFinding?: Finding
+  /** That record has only a UUID, by which no cause is searched. */
+  readonly lacksId?: boolean
+}
+
+type Hosts = Readonly<Record<string, { readonly program?: string }>>
+
+interface Evidence {
+  readonly id?: number
+  readonly place?: string
+  readonly missed?: readonly string[]
+  readonly failedPrograms?: readonly string[]
+  readonly unread?: readonly { readonly partition: string }[]
+}
+
+interface Work extends Attempt {
+  readonly program: string
+}
+
+const NO_RECORD = { partition: '', offset: -1 }
+const topicOf = (partition: string): string => sinkName('topic', partition.slice(0, partition.lastIndexOf('-')))
+
+function only<T>(all: readonly T[]): T | undefined {
+  return new Set(all).size === 1 ? all[0] : undefined
+}
+
+/** @returns undefined for a single program, and if the run does not show one */
+export function programAtFault(run: ServiceRun, hosts: Hosts = {}): ProgramAtFault | undefined {
+  const { finding } = run
+  const programs = new Set(Object.values(hosts).flatMap(({ program }) => program ?? []))
+  const isOfCode = finding.isBuiltIn === true && finding.known === undefined && finding.guarantee === null
+  if (programs.size < 2 || !isOfCode || finding.status !== 'bad') return undefined
+  const system = new SystemRun(run, hosts)
+  const { id, place, missed, failedPrograms = [], unread = [] }: Evidence = Object(finding.evidence)
+  const state = stateEvidenceOf(finding)
+  if (state !== undefined) {
+    // A value is also wrong if a record never came that would have changed it.
+    const lost = state.writers.flatMap(writer => system.lossOf(String(writer.id), [state.place]) ?? [])
+    const upstream = lost.find(({ name }) => name !== system.writerOf(state.place))
+    const name = state.difference === 'missing' ? undefined : system.writerOf(state.place)
+    if (upstream !== undefined) return { name: upstream.name, text: upstream.text }
+    return name === undefined ? undefined : { name, text: `${name} alone writes ${state.place}.` }
+  }
+  if (finding.anomaly === 'no-progress') {
+    const failed = only(failedPrograms)
+    if (failed !== undefined) return { name: failed, text: `${failed} does not stay up.` }
+    const topic = only(unread.map(({ partition }) => topicOf(partition)))
+    const name = topic && only(system.readersOf(topic))
+    return name === undefined ? undefined : { name, text: `${name} does not read on in ${topic}.` }
+  }
+  if (id === undefined) return undefined
+  if (place === undefined) return finding.anomaly === 'never-handled' ? system.lossOf(String(id), missed) : undefined
+  const name = system.writerOf(place, String(id))
+  return name === undefined ? undefined : { name, text: `${name} has written ${id} to ${place} too often.` }
+}
+
+class SystemRun {
+  private readonly run: ServiceRun
+  private readonly hosts: Hosts
+  private readonly generated = new GeneratedIds<string>()
+  /** With the ids that their UUIDs stand for. */
+  private readonly work: readonly Work[]
+  private readonly reads: readonly { readonly program: string; readonly topic: string }[]
+
+  constructor(run: ServiceRun, hosts: Hosts) {
+    const { timeline, trace } = run
+    this.run = run
+    this.hosts = hosts
+    this.work = attemptsIn(timeline, trace).flatMap(attempt => {
+      const program = hosts[attempt.event.host]?.program
+      const ids = attempt.contents.flatMap(text =>
+        this.generated.follow(
+          text,
+          attempt.ids.filter(id => text.includes(id)),
+        ),
+      )
+      if (attempt.isWrite && ids.length > 0) this.generated.follow(attempt.query?.end?.data.result ?? '', ids)
+      return program === undefined ? [] : { ...attempt, program, ids }
+    })
+    this.reads = factsOf('client-polled', 'polled', timeline, trace).flatMap(({ event, data }) => {
+      const program = hosts[event.host]?.program
+      return program === undefined ? [] : data.partitions.map(one => ({ program, topic: sinkName('topic', one.topic) }))
+    })
+  }
+
+  readersOf(topic: string): readonly string[] {
+    return this.reads.flatMap(read => (read.topic === topic ? read.program : []))
+  }
+
+  /** Undefined: none or several. */
+  writerOf(place: string, id?: string): string | undefined {
+    const writes = this.work.filter(one => one.isWrite && isSameSink(place, one.place))
+    return only(writes.filter(({ ids }) => id === undefined || ids.includes(id)).map(({ program }) => program))
+  }
+
+  /** @param missed absent: it has reached no result at all */
+  lossOf(id: string, missed: readonly string[] | undefined): ProgramAtFault | undefined {
+    const own = this.work.filter(({ ids }) => ids.includes(id))
+    const isLacking = (write: Work): boolean =>
+      missed === undefined
+        ? write.kind !== 'send' || this.readersOf(write.place).length === 0
+        : missed.some(place => isSameSink(place, write.place))
+    const isDone = ({ program, work }: Work): boolean =>
+      own.some(one => one.program === program && one.work === work && hasSucceeded(one))
+    const usual = this.work.filter(one => one.isWrite && hasSucceeded(one) && one.ids.length > 0 && isLacking(one))
+    let lacking = usual.find(one => !isDone(one))
+    for (let input = lacking && this.inputOf(lacking); input !== undefined; input = this.inputOf(lacking)) {
+      const record = this.recordIn(input.place, id)
+      const { program } = lacking!
+      const isCalled = input.kind === 'call' && (isDone(input) || own.some(one => one.program === program))
+      if (record !== undefined || isCalled) return this.handedOver(id, lacking!, input, record)
+      lacking = input
+    }
+    return lacking && this.atStart(id, lacking, own)
+  }
+
+  /** The send or call by which the program of this write had got its record. */
+  private inputOf(write: Work): Work | undefined {
+    const leadsThere = ({ kind, place }: Work): boolean =>
+      kind === 'send'
+        ? this.readersOf(place).includes(write.program)
+        : kind === 'call' && place.split(/[/:]/)[3] === write.program
+    // Of each sink only the first write counts: a later one is a repetition.
+    const before = this.work.filter(one => one.index < write.index && one.ids.includes(write.ids[0]!))
+    return before.findLast(one => leadsThere(one) && before.find(({ place }) => place === one.place) === one)
+  }
+
+  private recordIn(topic: string, id: string): (Copy & { readonly name: string }) | undefined {
+    return [id, ...this.generated.uuidsOf(id)]
+      .flatMap(name => copiesOf(name, NO_RECORD, this.run.timeline).map(copy => ({ ...copy, name })))
+      .find(({ partition, fate }) => fate === 'stored' && topicOf(partition) === topic)
+  }
+
+  private handedOver(
+    id: string,
+    lacking: Work,
+    input: Work,
+    record: ReturnType<SystemRun['recordIn']>,
+  ): ProgramAtFault {
+    const { finding } = this.run
+    const { program: name, place } = lacking
+    const text = `${name} does not bring ${id} to ${place}, although ${input.program} has handed it on by ${input.place}.`
+    if (record === undefined) return { name, text }
+    const { partition, offset } = record
+    const evidence = { id: record.name === id ? Number(id) : record.name, missed: [place], isHandedOn: true }
+    const ownFinding = { ...finding, key: partition, offset, evidence, records: [{ key: partition, offset }] }
+    return { name, text, ownFinding, lacksId: record.name !== id }
+  }
+
+  /** No trace shows a call between real processes, so a program that never had the record is not named. */
+  private atStart(id: string, { program: name, place }: Work, own: readonly Work[]): ProgramAtFault | undefined {
+    const { finding, timeline, trace } = this.run
+    const { topic }: { readonly topic?: string } = Object(finding.evidence)
+    const request = factsOf('service-requested', 'call', timeline, trace).find(({ data }) => String(data.id) === id)
+    const hasGot =
+      own.some(({ program }) => program === name) ||
+      (request !== undefined && this.hosts[request.event.host]?.program === name) ||
+      (topic !== undefined && this.readersOf(sinkName('topic', topic)).includes(name))
+    if (!hasGot) return undefined
+    const ownFinding = { ...finding, evidence: { ...Object(finding.evidence), missed: [place] } }
+    return { name, text: `${name} gets ${id} first, and does not bring it to ${place}.`, ownFinding }
+  }
+}
