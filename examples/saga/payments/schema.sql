@@ -1,0 +1,4 @@
+CREATE TABLE payments (
+  order_id bigint PRIMARY KEY,
+  cents integer NOT NULL
+);

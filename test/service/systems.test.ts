@@ -1,0 +1,130 @@
+/** Several programs as real processes: their databases, their injection points, and the one that a report names. */
+import { spawnSync } from 'node:child_process'
+import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { afterAll, describe, expect, it } from 'vitest'
+import type { InjectionPoint } from '../../src/config/injection-point.ts'
+import { defineService, type ServiceOptions } from '../../src/index.ts'
+import { DatabaseNames } from '../../src/service/injection/live/database-names.ts'
+import { experimentToken } from '../../src/service/injection/live/experiment-token.ts'
+import { withPrograms } from '../../src/service/injection/live/stored-names.ts'
+import { withGeneratedIds } from '../../src/service/requests/generated-ids.ts'
+import { emptyFolder, ENTRY, removeFolders, trial } from '../cli/run-cli.ts'
+import { NIGHTLY } from '../long.ts'
+
+const at = (path: string): string => fileURLToPath(new URL(path, import.meta.url))
+const [ORDER, PAYMENT] = ['a', 'b'].map(sign => `${sign.repeat(8)}-0000-4000-8000-${sign.repeat(12)}`)
+
+afterAll(removeFolders)
+
+function login(database: string): Uint8Array {
+  const bytes = Buffer.from(`\0\0\0\0\0\x03\0\0user\0app\0database\0${database}\0\0`)
+  bytes.writeInt32BE(bytes.length)
+  return bytes
+}
+
+describe('several programs', () => {
+  it.each<Partial<ServiceOptions>>([
+    { database: 'orders', postgres: true },
+    { database: 'a/b' },
+    { database: { name: 'orders', migrations: 'create table a ()' } },
+  ])('cannot have %j', fields => {
+    const define = () => defineService({ name: 'shop', command: ['true'], ...fields })
+    expect(define).toThrow(expect.objectContaining({ code: 'config', message: expect.stringContaining('database') }))
+  })
+
+  it('are noticed when they name different databases', () => {
+    const names = new DatabaseNames()
+    names.read('orders', login('shop'))
+    names.read('payments', login('shop'))
+    expect(names.problem).toBeUndefined()
+    names.read('payments', login('ledger'))
+    expect(names.problem).toContain('ledger')
+  })
+
+  it('keep the injection points of released tokens', () => {
+    const points = ['payments', 'shipping'].map((program): InjectionPoint => ({
+      name: `before OffsetCommit in ${program}`,
+      kind: 'commit',
+      protocol: 'kafka',
+      program,
+    }))
+    expect(withPrograms([[{ fault: 'kill', point: 'before OffsetCommit #2' }]], points)).toEqual([
+      [{ fault: 'kill', point: 'before OffsetCommit in shipping' }],
+    ])
+  })
+
+  it('hand a request on from one UUID to the next', () => {
+    const traces = [
+      { place: 'table orders', text: `1000001 ${ORDER}` },
+      { place: 'table payments', text: `${PAYMENT} ${ORDER}` },
+      { place: 'table parcels', text: PAYMENT! },
+    ]
+    const followed = (isSystem: boolean) =>
+      withGeneratedIds(traces, new Set([1_000_001]), isSystem).map(({ text }) => text.includes('1000001'))
+    expect([followed(false), followed(true)]).toEqual([
+      [true, false, false],
+      [true, true, true],
+    ])
+  })
+})
+
+describe.skipIf(process.platform !== 'linux')('a system of real processes', NIGHTLY, () => {
+  it('fails in the program that has lost a request, which it knows only by a UUID', async () => {
+    const folder = emptyFolder()
+    const program = (env: object) => ({ command: [process.execPath, at('programs/real-shop.cjs')], env, instances: 1 })
+    const definition = {
+      name: 'front',
+      ...program({ ROLE: 'front' }),
+      services: {
+        middle: program({ ROLE: 'middle', EARLY: '1', BACK_URL: 'http://back:8080' }),
+        back: program({ ROLE: 'back', PARTNER_URL: 'http://partner.example' }),
+      },
+      isolate: true,
+      requests: [{ path: '/orders' }],
+      writes: [{ name: 'placed' }, { name: 'paid' }],
+      sinks: {},
+    }
+    writeFileSync(
+      join(folder, 'trial.config.mjs'),
+      `import { defineService } from ${JSON.stringify(ENTRY)}
+      export default { workloads: [defineService(${JSON.stringify(definition)})] }`,
+    )
+    const experiments = [[{ fault: 'kill', point: 'before POST /ask in middle' } as const]]
+    const token = experimentToken({ workload: 'front', anomaly: 'never-handled', instances: 1, experiments })
+    const { code, stdout, stderr } = await trial(folder, 'replay', token, '--config', 'trial.config.mjs')
+    expect(code, stdout + stderr).toBe(1)
+    expect(stdout + stderr).toMatch(/^ {2}program middle /m)
+    expect(stderr).not.toContain('is not reached')
+  })
+
+  it(
+    'examples/saga: init and run find the mistake in payments, and the fix passes',
+    { timeout: 1_800_000 },
+    async () => {
+      const folder = emptyFolder()
+      cpSync(at('../../examples/saga'), folder, {
+        recursive: true,
+        filter: path => !/\.venv|node_modules|trial\.config/.test(path),
+      })
+      mkdirSync(join(folder, 'node_modules'))
+      for (const name of ['kafkajs', 'pg'])
+        symlinkSync(at(`../../node_modules/${name}`), join(folder, 'node_modules', name))
+      const install = 'python3 -m venv .venv && .venv/bin/pip install --quiet -r requirements.txt'
+      expect(spawnSync('sh', ['-c', install], { cwd: join(folder, 'payments') }).status).toBe(0)
+      const init = await trial(folder, 'init', '--request', 'POST /orders=order.json')
+      expect(init.code, init.stdout + init.stderr).toBe(0)
+
+      const failing = await trial(folder, 'run', '--faults', 'kill', '--reporter', 'json')
+      expect(JSON.parse(failing.stdout).failures, failing.stderr).toMatchObject([
+        { anomaly: 'never-handled', program: 'payments' },
+      ])
+
+      const config = join(folder, 'trial.config.ts')
+      writeFileSync(config, readFileSync(config, 'utf8').replace('skip-when-paid', ''))
+      const fixed = await trial(folder, 'run', '--faults', 'kill', '--reporter', 'json')
+      expect(fixed.code, fixed.stderr).toBe(0)
+    },
+  )
+})
