@@ -51,7 +51,7 @@ function writerOf({ written }: DraftProgram, root: string, here: string) {
 
 /** The fields that say how a program starts. @param between stands after its command */
 function startFields(program: DraftProgram, path: (file: string) => string, between: readonly string[] = []) {
-  const { entry, preload, cwd, ports, written } = program
+  const { entry, preload, cwd, ports, database, written } = program
   const [command, args] = [program.command && written.words(program.command), written.words(program.args)]
   const env = Object.fromEntries(Object.entries(program.env).map(([key, value]) => [key, written.setting(key, value)]))
   return [
@@ -62,7 +62,16 @@ function startFields(program: DraftProgram, path: (file: string) => string, betw
     ...(path(cwd) === "'./'" || path(cwd) === "'.'" ? [] : [`cwd: ${path(cwd)}`]),
     ...field('env', pairs(env), '{}'),
     ...field('ports', pairs(ports), '{}'),
+    ...(database === undefined ? [] : [databaseField(program, path)]),
   ]
+}
+
+function databaseField({ database, written }: DraftProgram, path: (file: string) => string): string {
+  const { name, migrations } = database!
+  const texts = migrations.map(one => (/\s/.test(one) && !one.endsWith('.sql') ? quoted(written.text(one)) : path(one)))
+  return texts.length === 0
+    ? `database: ${quoted(name)}`
+    : block('database: ', [`name: ${quoted(name)}`, block('migrations: ', texts, '[]', 6)], '{}', 4)
 }
 
 function programText(program: DraftProgram, root: string, here: string): string {
@@ -97,7 +106,9 @@ function fieldsText(draft: Draft, root: string, here: string): string {
     ...startFields(draft, path, command ? ['isolate: true'] : []),
     ...field('services', programs, '{}'),
     // Those of a command are learned if they are left out.
-    ...(command && feeds.length === 0 ? [] : inputs(feeds.map(feed), requests === undefined ? [] : own({ requests }))),
+    ...(command && feeds.length === 0 && requests === undefined
+      ? []
+      : inputs(feeds.map(feed), requests === undefined ? [] : own({ requests }))),
     ...field(
       'writes',
       draft.writes.map(topic => `{ name: ${quoted(topic)} }`),

@@ -23,6 +23,8 @@ export interface Draft {
   readonly env: Readonly<Record<string, string>>
   /** Unusual ports to which the service connects, and what it expects there. */
   readonly ports: Readonly<Record<number, PortProtocol>>
+  /** That of this program alone. */
+  readonly database?: { readonly name: string; readonly migrations: readonly string[] }
   /** Those that run beside the main program. They are written as `services`. */
   readonly programs?: readonly DraftProgram[]
   readonly feeds: readonly DraftFeed[]
@@ -45,7 +47,7 @@ export interface Draft {
 /** A further program of a draft. Its name is also its host name. */
 export interface DraftProgram extends Pick<
   Draft,
-  'name' | 'entry' | 'command' | 'args' | 'preload' | 'cwd' | 'env' | 'ports'
+  'name' | 'entry' | 'command' | 'args' | 'preload' | 'cwd' | 'env' | 'ports' | 'database'
 > {
   /** Its further fields, such as `instances`. */
   readonly fields: Code
