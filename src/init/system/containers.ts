@@ -1,0 +1,78 @@
+/** The containers of a project's compose file, and which of the trial's servers each stands for. */
+import { posix } from 'node:path'
+import type { ComposeService } from '../../formats/compose-services.ts'
+import { textIfKnown } from '../../formats/places.ts'
+import { folderOf } from '../command/found-command.ts'
+import type { System } from '../command/setting-values.ts'
+import { composeServicesOf, isComposeFile, withOverride } from '../parsers/compose.ts'
+import { unlessRefused } from '../parsers/refused.ts'
+import { isBelow, type Project } from '../project.ts'
+import { addressIn } from './addresses.ts'
+
+export type Server = System | 'registry'
+
+export interface Container extends ComposeService {
+  /** Undefined: it is a program of the project, or a server that a trial does not have. */
+  readonly server: Server | undefined
+  readonly values: ReadonlyMap<string, string>
+}
+
+export interface ComposeFile {
+  readonly file: string
+  readonly containers: readonly Container[]
+}
+
+/** By a word in the name of an image. The first that fits counts. */
+const SERVERS: readonly (readonly [Server, readonly string[]])[] = [
+  ['registry', ['registry', 'karapace']],
+  ['kafka', ['kafka', 'redpanda', 'cp-server', 'confluent-local']],
+  ['postgres', ['postgres', 'postgis', 'timescale', 'pgvector', 'pgbouncer']],
+  ['mysql', ['mysql', 'mariadb']],
+  ['mongodb', ['mongo']],
+  ['redis', ['redis', 'valkey']],
+]
+
+/** `elasticsearch` of `docker.elastic.co/elasticsearch/elasticsearch:8.15.0`. */
+export const productOf = (image: string): string => posix.basename(image.split('@')[0]!).split(':')[0]!
+
+function containerOf(service: ComposeService): Container {
+  const product = service.build === undefined ? productOf(service.image) : ''
+  const values = [...service.variables].map(([name, value]) => [name, textIfKnown(value) ?? ''] as const)
+  const [server] = SERVERS.find(([, words]) => words.some(word => product.includes(word))) ?? []
+  return { ...service, server, values: new Map(values) }
+}
+
+/**
+ * @param below only files in this folder count
+ * @returns each with its override; the nearest first, and then those with the shortest names
+ */
+export function composeFilesOf(project: Project, below: string): readonly ComposeFile[] {
+  const files = project.files.filter(
+    file => isComposeFile(file) && isBelow(below, file) && !file.includes('.override.'),
+  )
+  const depth = (file: string): number => folderOf(file).split('/').filter(Boolean).length
+  return files
+    .sort((a, b) => depth(a) - depth(b) || a.length - b.length)
+    .map(file => ({
+      file,
+      // `composeWarnings` tells of a file that Compose would refuse.
+      containers: (unlessRefused(() => composeServicesOf(project, withOverride(project, file))) ?? [])
+        .filter(({ isOptional }) => !isOptional)
+        .map(containerOf),
+    }))
+}
+
+/** The container that the value of a variable leads to. `localhost` leads to the one that publishes the port. */
+export function containerAt(name: string, value: string, containers: readonly Container[]): Container | undefined {
+  const address = addressIn(value)
+  if (address === undefined) return undefined
+  const { scheme, host, port } = address
+  // `POSTGRES_USER: postgres` and `GROUP_ID: orders` name no host.
+  const lastWord = name.toUpperCase().split('_').at(-1)!
+  if (scheme === undefined && port === undefined && !HOST_WORDS.some(word => lastWord.includes(word))) return undefined
+  return host === 'localhost' || host === '127.0.0.1'
+    ? containers.find(({ ports }) => port !== undefined && ports.some(({ published }) => published === port))
+    : containers.find(({ hosts }) => hosts.some(one => one.toLowerCase() === host.toLowerCase()))
+}
+
+const HOST_WORDS = ['HOST', 'SERVER', 'ADDR', 'BROKER', 'URL', 'URI']

@@ -1,0 +1,62 @@
+/** Finds the programs of a system in a compose file or a monorepo, and what each of them needs. */
+import { commandOfService, findCommands } from '../command/find-commands.ts'
+import type { Checkout } from '../command/found-command.ts'
+import type { Database } from '../command/setting-values.ts'
+import { type Surroundings, surroundingsOf } from '../command/surroundings.ts'
+import { findServices } from '../survey.ts'
+import { composeFilesOf, type Container } from './containers.ts'
+import { givenMembers, type GivenProgram, type Member, membersOf, membersOfFolders } from './members.ts'
+import { type UsedDatabase, usedDatabase } from './own-databases.ts'
+import { type Reference, referencesOf, serverOf, variablesOf } from './program-variables.ts'
+
+export interface SystemProgram extends Member {
+  readonly surroundings: Surroundings
+  readonly references: readonly Reference[]
+  readonly databases: readonly Database[]
+  readonly database: UsedDatabase | undefined
+  readonly env: Readonly<Record<string, string>>
+}
+
+export interface FoundSystem {
+  /** The compose file. Undefined: none starts its programs. */
+  readonly file: string | undefined
+  readonly containers: readonly Container[]
+  readonly programs: readonly SystemProgram[]
+}
+
+const REPLACED_BY: Partial<Record<Database, Database>> = { postgres: 'mysql', mysql: 'postgres' }
+
+/**
+ * @param below only files in this folder count
+ * @param given if there are any, only these programs run
+ * @throws TrialError('usage')
+ */
+export function findSystem(checkout: Checkout, below: string, given: readonly GivenProgram[] = []): FoundSystem {
+  const { project } = checkout
+  const ofNode = findServices(project, below).filter(({ entry }) => entry.file !== '')
+  const candidates = [...findCommands(checkout, below), ...ofNode.map(service => commandOfService(checkout, service))]
+  const files = composeFilesOf(project, below).map(one => ({ ...one, members: membersOf(one.containers, candidates) }))
+  const [compose] = files.sort((a, b) => b.members.length - a.members.length)
+  const { containers = [], members: started = [] } = compose ?? {}
+  // Many compose files start only the servers, and developers start the programs themselves.
+  const found = started.length > 0 ? started : membersOfFolders(candidates)
+  const members =
+    given.length === 0 ? found : givenMembers(given, { members: started, containers, candidates }, checkout, below)
+  const programs = members.map(member => programOf(member, members, containers))
+  return { file: members.some(({ container }) => container) ? compose!.file : undefined, containers, programs }
+}
+
+function programOf(member: Member, members: readonly Member[], containers: readonly Container[]): SystemProgram {
+  const surroundings = surroundingsOf(member.found)
+  const references = referencesOf(member, containers)
+  const named = references.flatMap(reference => {
+    const server = serverOf(reference)
+    return server === undefined || server === 'kafka' || server === 'registry' ? [] : server
+  })
+  // A program may have the drivers of several databases, and its container says which one it gets.
+  const ofSource = surroundings.databases.filter(one => !named.some(other => REPLACED_BY[other] === one))
+  const databases = [...new Set([...named, ...ofSource])]
+  const env = variablesOf(member, { members, containers, databases, surroundings })
+  const evidence = { member, surroundings, references, databases, env }
+  return { ...member, surroundings, references, databases, env, database: usedDatabase(evidence, members, containers) }
+}

@@ -1,0 +1,146 @@
+/** Chooses the programs of a system: those that its compose file starts, and those that the user names. */
+import { posix } from 'node:path'
+import { TrialError } from '../../base/trial-error.ts'
+import { shellWords } from '../../formats/shell-words.ts'
+import { type Checkout, folderOf, type FoundCommand } from '../command/found-command.ts'
+import { isBelow } from '../project.ts'
+import { nameOf } from '../survey.ts'
+import type { Container } from './containers.ts'
+
+/** From `--program NAME=COMMAND`. */
+export interface GivenProgram {
+  readonly name: string
+  /** Undefined: it starts as its files say. */
+  readonly command: readonly string[] | undefined
+}
+
+export interface Member {
+  /** Also its host name. */
+  readonly name: string
+  readonly found: FoundCommand
+  readonly container: Container | undefined
+  /** The user has given its command. */
+  readonly isGiven?: boolean
+}
+
+const EXAMPLE = "for example --program payments='python main.py'"
+
+/** @throws TrialError('usage') */
+export function givenPrograms(texts: readonly string[]): readonly GivenProgram[] {
+  const names = new Set<string>()
+  return texts.map(text => {
+    const [name = '', ...rest] = text.split('=')
+    const command = rest.length === 0 ? undefined : shellWords(rest.join('='))
+    // The text is not shown, since a command may have a password.
+    if (name === '' || name.includes(' ') || command?.length === 0)
+      throw new TrialError('usage', '--program takes NAME or NAME=COMMAND', EXAMPLE)
+    if (names.has(name)) throw new TrialError('usage', `--program names ${name} twice`, 'give each program once')
+    names.add(name)
+    return { name, command }
+  })
+}
+
+const plain = (name: string): string => nameOf(name, '')
+const wordsOf = ({ words }: Container): readonly string[] => [...(words.entrypoint ?? []), ...(words.command ?? [])]
+const inProject = (path: string): string => (posix.normalize(path) === '.' ? '' : posix.join(path, '.'))
+
+/** The folders that may hold its source, the most exact first. */
+function foldersOf({ build, mounts }: Container): readonly string[] {
+  const mounted = mounts.flatMap(({ source }) => source ?? [])
+  return (build === undefined ? mounted : [folderOf(build.dockerfile), build.context]).map(inProject)
+}
+
+/** @param candidates the most likely first */
+function programIn(container: Container, candidates: readonly FoundCommand[]): FoundCommand | undefined {
+  const names = [container.name, posix.basename(container.image).split(':')[0]!].map(plain)
+  const isNamed = ({ name, folder, main }: FoundCommand): boolean =>
+    [name, posix.basename(folder), posix.basename(folderOf(main))].some(one => one !== '' && names.includes(plain(one)))
+  const words = wordsOf(container).flatMap(word => word.split(/[\s/.:]/))
+  const isStarted = ({ main, name }: FoundCommand): boolean =>
+    words.includes(posix.parse(main).name) || words.includes(name)
+  const within = foldersOf(container).map(folder => candidates.filter(({ main }) => isBelow(folder, main)))
+  const own = within.find(some => some.length > 0)
+  // An image that is built elsewhere, as by Jib or a script, has only its name.
+  if (own === undefined) return container.build === undefined ? candidates.find(isNamed) : undefined
+  const narrowed = [isNamed, isStarted].reduce((rest, fits) => (rest.some(fits) ? rest.filter(fits) : rest), own)
+  const [first] = narrowed as [FoundCommand]
+  // A context with several projects may also build a front end, so it says too little by itself.
+  const isOwnFolder = foldersOf(container).some(
+    folder => isBelow(first.folder, folder) || folderOf(first.folder) === folder,
+  )
+  const isCertain = isNamed(first) || (isOwnFolder && narrowed.every(({ folder }) => folder === first.folder))
+  return isCertain ? first : undefined
+}
+
+export function membersOf(containers: readonly Container[], candidates: readonly FoundCommand[]): readonly Member[] {
+  const members = containers.flatMap(container => {
+    const isServer = container.server !== undefined && !candidates.some(({ name }) => name === plain(container.name))
+    const found = isServer ? undefined : programIn(container, candidates)
+    return found === undefined ? [] : { name: plain(container.name), found, container }
+  })
+  // Of the containers that start one program in different ways, such as its migrations, only one is known to fit.
+  return members.filter(member => {
+    const same = members.filter(({ found }) => found === member.found)
+    const best = same.find(({ container }) => wordsOf(container).length === 0) ?? same.at(-1)!
+    return wordsOf(member.container).join() === wordsOf(best.container).join()
+  })
+}
+
+/** Without a compose file: the most likely program of each folder that has a build of its own. */
+export const membersOfFolders = (candidates: readonly FoundCommand[]): readonly Member[] =>
+  candidates
+    .filter((one, at) => candidates.findIndex(other => homeOf(other) === homeOf(one)) === at)
+    .map(found => ({ name: found.name, found, container: undefined }))
+
+/** The programs of one Go module, or the applications of one package for Node, have a folder each. */
+const homeOf = ({ language, folder, main }: FoundCommand): string =>
+  language === 'go' || language === 'node' ? folderOf(main) : folder
+
+interface Known {
+  readonly members: readonly Member[]
+  readonly containers: readonly Container[]
+  readonly candidates: readonly FoundCommand[]
+}
+
+/** @param below the folder in which a command starts whose program is not known @throws TrialError('usage') */
+export function givenMembers(given: readonly GivenProgram[], known: Known, { project }: Checkout, below: string) {
+  return given.map(({ name: wanted, command }): Member => {
+    const name = plain(posix.basename(wanted))
+    const path = inProject(posix.join(below, wanted))
+    const member = known.members.find(one => one.name === name)
+    const container = member?.container ?? known.containers.find(one => plain(one.name) === name)
+    const found =
+      member?.found ??
+      known.candidates.find(one => one.name === name || one.folder === path || folderOf(one.main) === path) ??
+      (container && programIn(container, known.candidates))
+    if (command === undefined && found !== undefined) return { name, found, container }
+    if (command === undefined) {
+      const names = [...new Set([...known.members, ...known.candidates].map(one => one.name))].join(', ') || 'none'
+      throw new TrialError(
+        'usage',
+        `this project has no program '${wanted}'`,
+        `give its command, ${EXAMPLE}; found: ${names}`,
+      )
+    }
+    const folder = [...(container ? foldersOf(container) : []), path].find(one =>
+      project.files.some(file => isBelow(one, file)),
+    )
+    const start = found ?? unknownProgram(name, folder ?? below, project)
+    return { name, container, isGiven: true, found: { ...start, command, isBuilt: true } }
+  })
+}
+
+/** It has no Kafka client, or is in a language whose source is not read. */
+const unknownProgram = (name: string, folder: string, project: Checkout['project']): FoundCommand => ({
+  name,
+  language: 'node',
+  folder,
+  main: folder,
+  files: [],
+  manifest: '',
+  command: [],
+  build: { tool: 'npm', command: '', folder },
+  isBuilt: true,
+  isConsumer: false,
+  project,
+})

@@ -1,0 +1,97 @@
+/** Finds which programs share a database and which have their own, and what creates the tables of each. */
+import { posix } from 'node:path'
+import type { Database } from '../command/setting-values.ts'
+import { type Property, resolved } from '../command/settings.ts'
+import type { Surroundings } from '../command/surroundings.ts'
+import { type TableSource, tableSourcesOf } from '../command/table-sources.ts'
+import { isBelow } from '../project.ts'
+import { Variables } from '../variables.ts'
+import { addressIn } from './addresses.ts'
+import { type Container, containerAt } from './containers.ts'
+import type { Member } from './members.ts'
+import { type Reference, serverOf } from './program-variables.ts'
+
+export interface UsedDatabase {
+  readonly store: Exclude<Database, 'redis'>
+  /** Equal for the programs that share it. */
+  readonly identity: string
+  /** In production. Empty: it is not known. */
+  readonly name: string
+  /** The scripts of its container, if they run in this database. */
+  readonly ownScripts: readonly string[]
+  /** Those that run in another one, and may create this one. */
+  readonly serverScripts: readonly string[]
+  readonly tables: TableSource | undefined
+}
+
+/** The official images run the files in this folder at their first start, in the database that this variable names. */
+const SCRIPTS = '/docker-entrypoint-initdb.d'
+const FIRST_DATABASE = { postgres: 'POSTGRES_DB', mysql: 'MYSQL_DATABASE', mongodb: 'MONGO_INITDB_DATABASE' }
+const STORES = Object.keys(FIRST_DATABASE) as readonly UsedDatabase['store'][]
+
+export interface DatabaseEvidence {
+  readonly member: Member
+  readonly surroundings: Pick<Surroundings, 'properties'>
+  readonly references: readonly Reference[]
+  readonly databases: readonly Database[]
+  /** With placeholders. */
+  readonly env: Readonly<Record<string, string>>
+}
+
+/** @returns undefined for a program that has none, or only Redis */
+export function usedDatabase(
+  evidence: DatabaseEvidence,
+  members: readonly Member[],
+  containers: readonly Container[],
+): UsedDatabase | undefined {
+  const { member, surroundings, references, databases, env } = evidence
+  const { found, container } = member
+  const store = STORES.find(one => databases.includes(one))
+  if (store === undefined) return undefined
+  const reference = references.find(one => serverOf(one) === store)
+  const url = reference?.value ?? urlInFiles(member, surroundings.properties, store)
+  const address = url === undefined ? undefined : addressIn(url)
+  const target = reference?.target ?? (url === undefined ? undefined : containerAt('', url, containers))
+  const variable = Object.keys(env).find(name => env[name] === `{${store}.database}`) ?? ''
+  const first = target?.values.get(FIRST_DATABASE[store])
+  const name = address?.path || container?.values.get(variable) || first || ''
+  const server = target?.name ?? (address && `${address.host}:${address.port}`)
+  const scripts = target === undefined ? [] : scriptsOf(target, member)
+  const isFirst = name === (first ?? 'postgres') || name === ''
+  const sources = store === 'mongodb' ? [] : tableSourcesOf(found, surroundings.properties, store)
+  // Files near another program are that one's, and those that a container runs are its own.
+  const mounted = containers.flatMap(one => scriptsOf(one, member))
+  const isUsable = (file: string): boolean =>
+    !mounted.some(script => isBelow(file, script)) &&
+    (isBelow(found.folder, file) || (scripts.length === 0 && !members.some(one => isBelow(one.found.folder, file))))
+  return {
+    store,
+    identity: `${store} ${server === undefined ? found.folder : `${server}/${name}`}`,
+    name,
+    ownScripts: isFirst ? scripts : [],
+    serverScripts: isFirst ? [] : scripts,
+    tables: sources.find(({ migrations }) => migrations.every(isUsable)),
+  }
+}
+
+/** Without a container, the program's own settings and `.env` files say where its database is. */
+function urlInFiles({ found }: Member, properties: readonly Property[], store: string): string | undefined {
+  const variables = new Variables(found.project, found.folder)
+  const own = variables.names.flatMap(name => variables.values(name)).filter(({ file }) => isBelow(found.folder, file))
+  const values = [...properties.map(({ value }) => resolved(value, properties)), ...own.map(({ value }) => value)]
+  return values.find(value => addressIn(value)?.scheme?.startsWith(store))
+}
+
+/** In the order in which the image runs them. Shell scripts are not run. */
+function scriptsOf({ mounts }: Container, { found: { project } }: Member): readonly string[] {
+  const files = mounts.flatMap(({ source, target }) => {
+    if (source === undefined || !isBelow(SCRIPTS, target)) return []
+    const path = posix.join(source, '.')
+    const own = project.files.filter(file => file === path || posix.dirname(file) === path)
+    return own.map(file => ({ file, inContainer: target + file.slice(path.length) }))
+  })
+  return files
+    .filter(({ inContainer }) => inContainer.endsWith('.sql'))
+    .sort((a, b) => Number(a.inContainer > b.inContainer) - Number(a.inContainer < b.inContainer))
+    .map(({ file }) => file)
+}

@@ -1,0 +1,93 @@
+/** The variables that a compose file gives a program, with the addresses of the trial in place of its containers. */
+import { posix } from 'node:path'
+import { isEnvFile, isExampleFile } from '../../base/env-file.ts'
+import { type Database, serverValue, type System } from '../command/setting-values.ts'
+import type { Surroundings } from '../command/surroundings.ts'
+import { Variables } from '../variables.ts'
+import { withoutUser, WrittenValues } from '../written-values.ts'
+import { addressIn, isHttp } from './addresses.ts'
+import { type Container, containerAt } from './containers.ts'
+import type { Member } from './members.ts'
+
+/** A container to which a variable leads. */
+export interface Reference {
+  readonly variable: string
+  readonly value: string
+  readonly target: Container
+}
+
+/** Shorter values occur in others by chance. */
+const MIN_SECRET_LENGTH = 4
+
+export const referencesOf = ({ container }: Member, containers: readonly Container[]): readonly Reference[] =>
+  [...(container?.values ?? [])].flatMap(([variable, value]) => {
+    const target = containerAt(variable, value, containers)
+    return target === undefined || target === container ? [] : { variable, value, target }
+  })
+
+/** A server with Kafka in its name may also be a proxy or a worker of Connect, which speak HTTP. */
+export const serverOf = ({ value, target: { server } }: Reference): Container['server'] =>
+  server === 'registry' || !isHttp(addressIn(value)!) ? server : undefined
+
+interface Around {
+  readonly members: readonly Member[]
+  readonly containers: readonly Container[]
+  readonly databases: readonly Database[]
+  /** What the files of the program alone say. */
+  readonly surroundings: Pick<Surroundings, 'env'>
+}
+
+export function variablesOf(member: Member, around: Around): Readonly<Record<string, string>> {
+  const { container } = member
+  const { members, containers, databases, surroundings } = around
+  if (container === undefined) return surroundings.env
+  const references = referencesOf(member, containers)
+  const names = [...container.values.keys()]
+  const written = writtenValuesOf(member, container)
+  const translated = [...container.values].flatMap(([name, value]): [string, string][] => {
+    const reference = references.find(({ variable }) => variable === name)
+    const callee = reference && members.find(one => one.container === reference.target)
+    if (callee !== undefined) return [[name, withoutUser(value).replace(addressIn(value)!.host, callee.name)]]
+    const known = surroundings.env[name]
+    const leading = (reference && addressOf(reference, known)) ?? portOf(name, value, container, references)
+    const setting = { name, file: '', fallback: undefined }
+    const chosen = leading ?? serverValue(setting, value, { databases, names, takesList: value.includes(',') })
+    // A path within the container does not exist here.
+    if (chosen === undefined && container.mounts.some(({ target }) => `${value}/`.startsWith(`${target}/`))) return []
+    return [[name, chosen ?? written.setting(name, value)]]
+  })
+  return { ...surroundings.env, ...Object.fromEntries(translated) }
+}
+
+/** @param known the value by the source of the program, which shows whether it takes a list of brokers */
+function addressOf(reference: Reference, known: string | undefined): string | undefined {
+  const [server, { scheme, port }] = [serverOf(reference), addressIn(reference.value)!]
+  if (server === undefined) return undefined
+  if (server === 'registry') return '{registry}'
+  if (scheme === undefined && port === undefined) return `{${server}.host}`
+  if (server === 'kafka' && known?.includes('{kafka') === true) return known
+  // The scheme of a URL says enough, whatever its port.
+  return scheme === undefined ? `{${server}.host}:{${server}.port}` : undefined
+}
+
+/** `ORDERS_DB_PORT` beside `ORDERS_DB_HOST`, or the port of the program's own server. */
+function portOf(name: string, value: string, own: Container, references: readonly Reference[]): string | undefined {
+  if (!name.toUpperCase().endsWith('PORT')) return undefined
+  const prefix = name.slice(0, -'PORT'.length)
+  const host = references.find(({ variable }) => prefix !== '' && variable.startsWith(prefix))
+  if (host === undefined) return Number(value) === own.ports[0]?.target ? '{port}' : undefined
+  const server = serverOf(host)
+  return server === undefined || server === 'registry' ? value : `{${server satisfies System}.port}`
+}
+
+/** Compose fills in values from `.env`, which stay as secret as they are there. */
+function writtenValuesOf({ found: { project } }: Member, { place, values, variables }: Container): WrittenValues {
+  const folder = posix.dirname(place.file)
+  const secrets = new Variables(project, folder === '.' ? '' : folder).all.filter(({ isPrivate }) => isPrivate)
+  const own = [...values].map(([name, value]) => {
+    const { file } = variables.get(name)!.place
+    const isFilledIn = secrets.some(one => one.value.length >= MIN_SECRET_LENGTH && value.includes(one.value))
+    return { name, value, isPrivate: isFilledIn || (isEnvFile(file) && !isExampleFile(file)) }
+  })
+  return new WrittenValues([...secrets, ...own])
+}

@@ -1,0 +1,84 @@
+/** The first draft of a system: its programs, each with its own database. */
+import { DATABASE_NAME } from '../../service/definition/own-databases.ts'
+import type { Machine } from '../command/command-start.ts'
+import { quoted } from '../config-text.ts'
+import type { Draft, DraftProgram } from '../draft.ts'
+import type { SystemProgram } from './find-system.ts'
+import type { UsedDatabase } from './own-databases.ts'
+
+const unique = <T>(all: readonly T[]): readonly T[] => [...new Set(all)]
+const migrationsOf = ({ ownScripts, tables }: UsedDatabase) => [...ownScripts, ...(tables?.migrations ?? [])]
+
+/** By the identity of each database, its name in the trial. Empty: no two programs need separate ones. */
+export function databaseNames(programs: readonly SystemProgram[]): ReadonlyMap<string, string> {
+  const used = programs.flatMap(({ name, database }) => (database === undefined ? [] : { ...database, owner: name }))
+  const names = new Map<string, string>()
+  if (!used.some(one => used.some(other => other.store === one.store && other.identity !== one.identity))) return names
+  for (const { identity, name, owner } of used) {
+    // Two servers may each have a database of one name, and `postgres` stands for the shared one.
+    const isTaken = name === 'postgres' || used.some(other => other.name === name && other.identity !== identity)
+    if (!names.has(identity))
+      names.set(identity, isTaken || !DATABASE_NAME.test(name) ? owner.replaceAll('-', '_') : name)
+  }
+  return names
+}
+
+/** @param programs the first one is the main program */
+export function systemDraft(programs: readonly SystemProgram[], machine: Machine): Draft {
+  const names = databaseNames(programs)
+  const stores = unique(programs.flatMap(({ databases }) => databases))
+  /** The `migrations` of a program's own database go there. */
+  const owning = stores.includes('postgres') ? 'postgres' : 'mysql'
+  const isOwn = (database: UsedDatabase): boolean => names.size > 0 && database.store === owning
+  const sharedOf = (store: string): readonly string[] =>
+    unique(
+      programs.flatMap(({ database }) =>
+        database?.store !== store
+          ? []
+          : [...database.serverScripts, ...(isOwn(database) ? [] : migrationsOf(database))],
+      ),
+    )
+  const [main, ...others] = programs.map((program): DraftProgram => {
+    const name = names.get(program.database?.identity ?? '')
+    const sharing = programs.filter(({ database }) => database?.identity === program.database?.identity)
+    // The migrations of a database run once, however many programs have it.
+    const migrates = name !== undefined && sharing[0] === program && isOwn(program.database!)
+    const migrations = migrates ? unique(sharing.flatMap(({ database }) => migrationsOf(database!))) : []
+    return { ...programDraft(program, machine), ...(name !== undefined && { database: { name, migrations } }) }
+  })
+  const server = machine.postgres === undefined ? {} : { fields: { server: quoted(machine.postgres) } }
+  const ofStores = stores.flatMap(store =>
+    store === 'postgres' ? [] : [[store, { migrations: sharedOf(store), fields: {} }]],
+  )
+  return {
+    ...main!,
+    programs: others,
+    feeds: [],
+    writes: [],
+    ...(stores.includes('postgres') && { postgres: { migrations: sharedOf('postgres'), extensions: [], ...server } }),
+    stores: Object.fromEntries(ofStores),
+    prelude: [],
+  }
+}
+
+function programDraft(program: SystemProgram, { canIsolate, canSharePorts }: Machine): DraftProgram {
+  const { name, found, surroundings, database, isGiven } = program
+  const { before, env } = database?.tables ?? {}
+  // A migration tool has settings of its own, which may name the user's database. After `;` the program starts also if
+  // another instance has migrated at the same time.
+  const first = before === undefined || !canIsolate ? [] : ['sh', '-c', `${before.join(' ')}; exec "$@"`, 'sh']
+  const ports = Object.fromEntries(surroundings.fixed.map(({ port, system }) => [port, system]))
+  const isAlone = Object.keys(ports).length > 0 && !canSharePorts
+  return {
+    name,
+    entry: '',
+    command: [...first, ...found.command, ...(isGiven === true ? [] : surroundings.flags)],
+    args: [],
+    preload: [],
+    cwd: found.folder,
+    env: { ...program.env, ...env },
+    ports,
+    fields: isAlone ? { instances: '1' } : {},
+    written: surroundings.written,
+  }
+}

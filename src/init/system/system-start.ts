@@ -1,0 +1,142 @@
+/** The corrections by which a system gets to work: its topics, the program that takes the requests, and variables. */
+import { SENT_REQUESTS } from '../../service/requests/sent-requests.ts'
+import { isOwnTopic } from '../../service/definition/sinks.ts'
+import { CommandStart, type Machine } from '../command/command-start.ts'
+import { subscribedTopics } from '../command/subscribed-topics.ts'
+import type { Draft, DraftProgram, Observed, Proposal } from '../draft.ts'
+import type { GivenInput } from '../given/given-input.ts'
+import { guessedValue } from '../learners/variable-values.ts'
+import { named, wordsOf, workingTopics } from '../progress.ts'
+import { isForFailures } from '../records/outcome.ts'
+import type { SystemProgram } from './find-system.ts'
+import { systemDraft } from './system-draft.ts'
+
+const NO_SUCH_ROUTE = [404, 405]
+
+const topicsOf = ({ found, surroundings, env }: SystemProgram): readonly string[] =>
+  subscribedTopics(found, surroundings.properties, env)
+
+/** @returns the likeliest to get the input first. It becomes the main program. */
+export function byInput(programs: readonly SystemProgram[], { routes, records }: GivenInput): readonly SystemProgram[] {
+  const segments = routes.flatMap(({ path }) => path.split(/[/?]/).filter(part => part !== '' && part !== '{id}'))
+  const likelihood = (program: SystemProgram): number => {
+    const { found, container } = program
+    const readsSample = records.some(({ topic = '' }) => topicsOf(program).includes(topic))
+    if (routes.length === 0) return 2 * Number(readsSample) + Number(found.isConsumer)
+    const source = found.files.map(file => found.project.text(file)).join('\n')
+    const hasPath = segments.length > 0 && segments.every(part => source.includes(`/${part}`))
+    return 4 * Number(hasPath) + 2 * Number((container?.ports.length ?? 0) > 0) + Number(!found.isConsumer)
+  }
+  const ranks = new Map(programs.map(program => [program, likelihood(program)]))
+  return programs.toSorted((a, b) => ranks.get(b)! - ranks.get(a)!)
+}
+
+/**
+ * Leaves out programs that the input cannot reach, such as a generator of load. One that reads no topic takes part if it
+ * gets the requests, is called by another, or shares a database, as the relay of an outbox does.
+ * @param programs the first one gets the input
+ */
+export function takingPart(programs: readonly SystemProgram[], { routes }: GivenInput): readonly SystemProgram[] {
+  const reached = new Set(programs.filter(({ found }, at) => found.isConsumer || (at === 0 && routes.length > 0)))
+  for (const { references, database } of reached)
+    for (const other of programs) {
+      const isCalled = references.some(({ target }) => target === other.container)
+      if (isCalled || (database !== undefined && other.database?.identity === database.identity)) reached.add(other)
+    }
+  return programs.filter(one => reached.has(one))
+}
+
+export class SystemStart extends CommandStart {
+  private readonly programs: readonly SystemProgram[]
+  private readonly host: Machine
+  private readonly given: GivenInput
+  /** How many programs have not known the route of the requests. */
+  private turns = 0
+  private hasChosenFeeds = false
+
+  /** @param programs the first one is the main program */
+  constructor(programs: readonly SystemProgram[], machine: Machine, given: GivenInput) {
+    super(programs[0]!.found, machine)
+    this.programs = programs
+    this.host = machine
+    this.given = given
+  }
+
+  /** Each program has its own. */
+  override get tables(): undefined {
+    return undefined
+  }
+
+  /** A consumer may end, or wait for minutes, while its topic does not exist. */
+  override first(): Draft {
+    const { programs, turns } = this
+    const draft = systemDraft([...programs.slice(turns), ...programs.slice(0, turns)], this.host)
+    return { ...draft, writes: [...new Set(programs.flatMap(topicsOf))] }
+  }
+
+  override prepare(draft: Draft): Draft {
+    return draft
+  }
+
+  override propose(draft: Draft, observed: Observed): Proposal | undefined {
+    if (observed.refusal !== undefined) return undefined
+    return this.withTopics(draft, observed) ?? this.withNextMain(draft, observed) ?? this.withVariables(draft, observed)
+  }
+
+  /** Only the input is fed. A topic that stays empty without faults, as for a failed payment, is the programs' own. */
+  private withTopics(draft: Draft, observed: Observed): Proposal | undefined {
+    const { reads, writes, lookedUp } = observed.topics
+    const { records, routes } = this.given
+    const isNamed = (topic: string): boolean => records.some(one => one.topic === topic)
+    const choosesFeeds =
+      !this.hasChosenFeeds &&
+      reads.size > 0 &&
+      (records.some(({ topic }) => !topic) || records.length + routes.length === 0)
+    this.hasChosenFeeds ||= choosesFeeds
+    const added = choosesFeeds
+      ? [...reads].filter(topic => !isForFailures(topic) && !isOwnTopic(topic) && !isNamed(topic))
+      : []
+    const feeds = [...draft.feeds, ...added.map(topic => ({ topic, fields: {} }))].filter(
+      ({ topic }) => isNamed(topic) || !writes.has(topic),
+    )
+    const isKnown = (topic: string): boolean =>
+      draft.writes.includes(topic) || draft.feeds.some(one => one.topic === topic)
+    const isAtWork = workingTopics(observed).length > 0
+    const missing = [...reads, ...(isAtWork ? [] : lookedUp)].filter(topic => !isKnown(topic) && !isOwnTopic(topic))
+    const changed = [...added, ...missing, ...draft.feeds.filter(one => !feeds.includes(one)).map(({ topic }) => topic)]
+    if (changed.length === 0) return undefined
+    const others = [...new Set([...draft.writes, ...changed])].filter(topic => !feeds.some(one => one.topic === topic))
+    return { draft: { ...draft, feeds, writes: others }, because: `with topic ${named([...new Set(changed)])}` }
+  }
+
+  private withNextMain(draft: Draft, { outside }: Observed): Proposal | undefined {
+    const sent = [...SENT_REQUESTS.in(outside).values()]
+    const isUnknown = sent.length > 0 && sent.every(({ response }) => NO_SUCH_ROUTE.includes(response?.status ?? 0))
+    if (!isUnknown || this.turns + 1 >= this.programs.length) return undefined
+    this.turns++
+    const { feeds, writes, fields } = draft
+    const next = this.first()
+    return {
+      draft: { ...next, feeds, writes, fields: { ...fields, ...next.fields } },
+      because: `with requests to ${next.name}`,
+    }
+  }
+
+  /** Gives a value to each variable that a program reads, that no file sets, and that the output names. */
+  private withVariables(draft: Draft, observed: Observed): Proposal | undefined {
+    if (observed.process?.verdict === 'valid') return undefined
+    const words = wordsOf(observed)
+    const names: string[] = []
+    const completed = <Program extends DraftProgram>(program: Program): Program => {
+      const { unset } = this.programs.find(({ name }) => name === program.name)!.surroundings
+      const asked = unset.filter(name => !(name in program.env) && words.includes(name))
+      names.push(...asked)
+      return {
+        ...program,
+        env: { ...program.env, ...Object.fromEntries(asked.map(name => [name, guessedValue(name)])) },
+      }
+    }
+    const next = { ...completed(draft), programs: draft.programs!.map(completed) }
+    return names.length === 0 ? undefined : { draft: next, because: `with ${named([...new Set(names)])}` }
+  }
+}

@@ -1,0 +1,117 @@
+/** What `trial init` makes of the files of a system, without a try. */
+import { fileURLToPath } from 'node:url'
+import { describe, expect, it } from 'vitest'
+import { configText } from '../../src/init/config-text.ts'
+import { NO_INPUT } from '../../src/init/given/given-input.ts'
+import { openProject, projectOf } from '../../src/init/project.ts'
+import { findSystem } from '../../src/init/system/find-system.ts'
+import { givenPrograms } from '../../src/init/system/members.ts'
+import { notProvided, notStarted } from '../../src/init/system/not-provided.ts'
+import { systemDraft } from '../../src/init/system/system-draft.ts'
+import { byInput, takingPart } from '../../src/init/system/system-start.ts'
+import { CONSUMER, type Files } from './projects.ts'
+
+const MACHINE = { canIsolate: true, canSharePorts: true, postgres: 'postgres' }
+const SAGA = fileURLToPath(new URL('../../examples/saga', import.meta.url))
+const ORDERS = { records: [], routes: [{ method: 'POST', path: '/orders', plans: [] }] }
+
+const program = (name: string, dependencies = {}, code = CONSUMER): Files => ({
+  [`${name}/package.json`]: JSON.stringify({ name, main: 'main.js', dependencies: { kafkajs: '2', ...dependencies } }),
+  [`${name}/main.js`]: code,
+})
+const systemOf = (files: Files, ...flags: readonly string[]) =>
+  findSystem({ project: projectOf(files), root: '/nowhere' }, '', givenPrograms(flags))
+const draftOf = (files: Files, ...flags: readonly string[]) => systemDraft(systemOf(files, ...flags).programs, MACHINE)
+
+const SHOP = {
+  ...program('billing'),
+  ...program('stock', { '@grpc/grpc-js': '1' }),
+  'prices/server.rb': '',
+  'sql/init.sql': 'CREATE TABLE bills (id int);',
+  '.env': 'PARTNER_CODE=Zq81mVx0Tt5rLp92Kd7w\n',
+  'compose.yaml': `
+services:
+  broker: { image: 'confluentinc/cp-kafka:7.7.0' }
+  search: { image: 'docker.elastic.co/elasticsearch/elasticsearch:8.15.0' }
+  one: { image: postgres, environment: { POSTGRES_DB: app }, volumes: ['./sql:/docker-entrypoint-initdb.d'] }
+  two: { image: postgres, environment: { POSTGRES_DB: app } }
+  prices: { build: ./prices }
+  billing:
+    build: ./billing
+    ports: ['3000:3000']
+    environment:
+      WEB_LISTEN_PORT: 3000
+      EVENTS: broker:7000
+      LEDGER_HOST: one
+      LEDGER_PORT: 5432
+      GROUP_ID: stock
+      STOCK_URL: http://stock_api:4000/v1
+      PRICES_URL: http://prices:80
+      PARTNER: \${PARTNER_CODE}
+  stock:
+    build: ./stock
+    container_name: stock_api
+    environment: { STORE: 'postgres://app:pw@two:6000/app', INDEX_URL: 'http://search:9200' }
+`,
+}
+
+describe('a system', () => {
+  it('has the programs of its compose file, and the one with the route comes first', () => {
+    const { programs } = findSystem({ project: openProject(SAGA), root: SAGA }, '')
+    const draft = systemDraft(takingPart(byInput(programs.toReversed(), ORDERS), ORDERS), MACHINE)
+    expect(draft).toMatchObject({ name: 'orders', cwd: 'orders', env: { PORT: '{port}', DATABASE_URL: '{postgres}' } })
+    expect(draft.database).toEqual({ name: 'orders', migrations: ['orders/schema.sql'] })
+    expect(draft.programs!.map(({ name, database, env }) => [name, database!.migrations, env['MISTAKE']])).toEqual([
+      ['shipping', ['shipping/schema.sql'], undefined],
+      ['payments', ['payments/schema.sql'], 'skip-when-paid'],
+    ])
+  })
+
+  it('gets the addresses of the trial by the containers that its variables name', () => {
+    const draft = draftOf(SHOP)
+    expect(draft.env).toMatchObject({
+      WEB_LISTEN_PORT: '{port}',
+      EVENTS: '{kafka.host}:{kafka.port}',
+      LEDGER_HOST: '{postgres.host}',
+      LEDGER_PORT: '{postgres.port}',
+      GROUP_ID: 'stock',
+      STOCK_URL: 'http://stock:4000/v1',
+    })
+    expect(draft.programs![0]!.env['STORE']).toBe('{postgres}')
+    expect(configText(draft, './')).not.toContain('Zq81mVx0')
+  })
+
+  it('keeps databases of one name on two servers apart, and has none of its own if all share one', () => {
+    const draft = draftOf(SHOP)
+    expect([draft.database, draft.programs![0]!.database]).toEqual([
+      { name: 'billing', migrations: ['sql/init.sql'] },
+      { name: 'stock', migrations: [] },
+    ])
+    const shared = draftOf({ ...SHOP, 'compose.yaml': SHOP['compose.yaml'].replace('@two', '@one') })
+    expect([shared.database, shared.postgres!.migrations]).toEqual([undefined, ['sql/init.sql']])
+  })
+
+  it('names what a trial does not have', () => {
+    expect(notProvided(systemOf(SHOP))).toMatchObject([
+      { what: 'prices', programs: ['billing'], evidence: 'PRICES_URL', isOwn: true },
+      { what: 'Elasticsearch', programs: ['stock'], evidence: 'INDEX_URL' },
+      { what: 'gRPC', programs: ['stock'], evidence: '@grpc/grpc-js' },
+    ])
+    expect(notStarted(systemOf(SHOP))).toEqual(['search', 'prices'])
+  })
+
+  it('runs the programs that the user names, with their commands', () => {
+    expect(draftOf(SHOP, 'billing', "prices=ruby server.rb --name 'a b'").programs).toMatchObject([
+      { name: 'prices', cwd: 'prices', command: ['ruby', 'server.rb', '--name', 'a b'] },
+    ])
+    for (const flags of [['nobody'], ['billing='], ['billing', 'billing']])
+      expect(() => systemOf(SHOP, ...flags)).toThrow(expect.objectContaining({ code: 'usage' }))
+  })
+
+  it('is found in a monorepo, without a program that only generates load', () => {
+    const load = program('load', {}, `new (require('kafkajs').Kafka)({}).producer().send({})`)
+    const { programs, file } = systemOf({ ...program('billing'), ...program('stock'), ...load })
+    const names = takingPart(byInput(programs, NO_INPUT), NO_INPUT).map(({ name }) => name)
+    expect([file, programs.length, names.sort()]).toEqual([undefined, 3, ['billing', 'stock']])
+  })
+})
