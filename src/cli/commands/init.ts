@@ -27,6 +27,7 @@ interface InitFlags extends CommonFlags {
   readonly service?: string
   readonly record?: readonly string[]
   readonly request?: readonly string[]
+  readonly program?: readonly string[]
   readonly try: boolean
   readonly allowRealServers?: boolean
 }
@@ -37,6 +38,7 @@ export function defineInit(command: Command): void {
     .allowExcessArguments(wordsBehindDashes().length > 0)
     .option('--record <[TOPIC=]FILE...>', 'sample records: JSON, JSON Lines, or the output of kcat -J')
     .option('--request <[ROUTE=]FILE...>', "sample requests, as in 'POST /orders=order.json', or an OpenAPI file")
+    .option('--program <NAME[=COMMAND]...>', 'the programs of a system, each with the command that starts it')
     .option('--workflow', `also write ${WORKFLOW}, which builds the project and runs trials on GitHub`)
     .option('--service <NAME>', 'which of several consumers to test: its name, its folder or its main file')
     .option('--no-try', 'do not run the service: write only what its source plainly says')
@@ -54,12 +56,12 @@ async function init(flags: InitFlags, words: readonly string[], output: CliOutpu
   const { config, workflow, service, try: isTried, allowRealServers } = flags
   const file = config ?? CONFIG_FILES.find(name => existsSync(name)) ?? CONFIG_FILES[0]!
   const isInstalled = hasOwnPackage(file)
-  const { record: records = [], request: requests = [] } = flags
+  const { record: records = [], request: requests = [], program: programs = [] } = flags
   const command = wordsBehindDashes()
   if (words.length > command.length)
     throw new TrialError('usage', `init takes no argument '${words[0]}'`, 'put the command last, after --')
   const isNew = !existsSync(file) || isUneditedDraft(file)
-  if (!isNew && (service !== undefined || [...records, ...requests, ...command].length > 0))
+  if (!isNew && (service !== undefined || [...records, ...requests, ...programs, ...command].length > 0))
     throw new TrialError('usage', `${file} exists and stays as it is`, 'remove it, or name another file with --config')
   const run = trialCommand('run', ...(config === undefined ? [] : ['--config', config]))
   const writeAll = (text: string, { needsPackage, isFinished } = { needsPackage: true, isFinished: true }): void => {
@@ -72,7 +74,7 @@ async function init(flags: InitFlags, words: readonly string[], output: CliOutpu
   }
   let lacking: readonly string[] = []
   const lacksRecords = (topics: readonly string[]): void => void (lacking = topics)
-  const given = { file, wanted: service, records, requests, command, isTried, allowRealServers }
+  const given = { file, wanted: service, records, requests, programs, command, isTried, allowRealServers }
   const request = { ...given, isInstalled, run, write: writeAll, lacksRecords }
   let code = isNew ? await initService(request, output) : undefined
   const answers = canAsk(output) ? await askForRecords(lacking, output) : []

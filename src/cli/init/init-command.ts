@@ -55,7 +55,12 @@ export async function initCommand(
 }
 
 /** Writes what was learned of a real process, and says how its last try went. */
-function tellCommand(start: CommandStart, learned: Learned, request: PlacedRequest, output: CliOutput): ExitCode {
+export function tellCommand(
+  start: CommandStart,
+  learned: Learned,
+  request: PlacedRequest,
+  output: CliOutput,
+): ExitCode {
   const { found, foreignAddress } = start
   const { draft, observed, hasSideEffects } = learned
   const { process: survey, refusal } = observed ?? {}
@@ -89,7 +94,7 @@ function lackOf({ build }: FoundCommand, words: string): string | undefined {
   return / needs the (?:program|package) /.test(words) ? `${words}, ${AGAIN}` : undefined
 }
 
-function processTries(name: string, { place, allowRealServers }: PlacedRequest, output: CliOutput): Run {
+export function processTries(name: string, { place, allowRealServers }: PlacedRequest, output: CliOutput): Run {
   const told = new Set<string>()
   const warn = (sentence: string): void => {
     if (!told.has(sentence)) output.warn(`warning: ${name}: ${masked(sentence)}`)
@@ -102,7 +107,7 @@ function processTries(name: string, { place, allowRealServers }: PlacedRequest, 
 
 function factsOf({ tables, untriedMigration }: CommandStart, { draft, observed, assumes }: Learned): readonly string[] {
   const survey = observed?.process
-  const unfed = draft.writes.filter(topic => survey?.reads.includes(topic) ?? true)
+  const unfed = draft.writes.filter(topic => survey?.reads.includes(topic) ?? draft.programs === undefined)
   const replaced = draft.written.replacedIn(draft.env)
   const databases = [
     ...(draft.postgres ? ['PostgreSQL'] : []),

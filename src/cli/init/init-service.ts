@@ -22,6 +22,7 @@ import { type TriedService, tryService } from '../../init/try-service.ts'
 import { placeLines } from '../../trial/users/place-counts.ts'
 import type { CliOutput } from '../output.ts'
 import { initCommand } from './init-command.ts'
+import { initSystem } from './init-system.ts'
 import { conclude, refuse, writeDraft } from './conclude.ts'
 import { writeConfig } from './draft-file.ts'
 import { learningFor, type PlacedRequest, type ServiceRequest } from './service-request.ts'
@@ -52,7 +53,9 @@ export async function initService(request: ServiceRequest, output: CliOutput): P
   ]
   const tellOthers = (main: string): void => {
     const others = programs.filter(one => one.main !== main)
-    if (others.length > 0) output.line(['other programs, to choose with --service NAME:', ...listOf(others)].join('\n'))
+    if (others.length === 0) return
+    output.line(['other programs, to choose with --service NAME:', ...listOf(others)].join('\n'))
+    output.line('to test them as one system, give a sample of its input with --request or --record')
   }
   const here = way(repository, dirname(resolve(file)))
   const root = posix.join(way(dirname(file), repository) || '.', '/')
@@ -63,6 +66,8 @@ export async function initService(request: ServiceRequest, output: CliOutput): P
     routes: request.requests.flatMap(word => givenRoutes(word, inProject)),
   }
   const placed = { ...request, place, given, tellOthers }
+  const ofSystem = await initSystem(checkout, below, placed, output)
+  if (ofSystem !== undefined) return ofSystem
   const asProcess = (found: readonly FoundCommand[]) => initCommand(found, placed, output)
   if (request.command.length > 0) {
     const all = [...commands, ...services.map(service => commandOfService(checkout, service))]

@@ -15,6 +15,8 @@ export interface ServiceRequest {
   /** The values of `--record` and `--request`. */
   readonly records: readonly string[]
   readonly requests: readonly string[]
+  /** The values of `--program`. */
+  readonly programs: readonly string[]
   /** What follows `--`. */
   readonly command: readonly string[]
   readonly isTried: boolean

@@ -1,0 +1,103 @@
+/** The part of `trial init` for several programs: says at once what they lack, and learns one definition for all. */
+import type { ExitCode } from '../../base/exit-code.ts'
+import { TrialError } from '../../base/trial-error.ts'
+import type { Checkout } from '../../init/command/found-command.ts'
+import { learnCommand, surmiseCommand } from '../../init/command/learn-command.ts'
+import type { Draft } from '../../init/draft.ts'
+import { commandIn } from '../../init/obstacles.ts'
+import { findSystem, type FoundSystem, type SystemProgram } from '../../init/system/find-system.ts'
+import { givenPrograms } from '../../init/system/members.ts'
+import { notProvided, notStarted, sharedRedis } from '../../init/system/not-provided.ts'
+import { databaseNames } from '../../init/system/system-draft.ts'
+import { byInput, SystemStart, takingPart } from '../../init/system/system-start.ts'
+import { installedPostgres } from '../../service/databases/postgres/real/installation.ts'
+import { networkAbilities } from '../../service/injection/live/survey-command.ts'
+import type { CliOutput } from '../output.ts'
+import { refuse } from './conclude.ts'
+import { processTries, tellCommand } from './init-command.ts'
+import { learningFor, type PlacedRequest } from './service-request.ts'
+import { factLine, tell } from './tell-service.ts'
+
+const namesOf = (programs: readonly SystemProgram[]): string => programs.map(({ name }) => name).join(', ')
+
+/**
+ * A system needs a sample, or `--program`: nothing in the source says which of its topics are its input.
+ * @returns undefined if one program is to be tested
+ */
+export async function initSystem(
+  checkout: Checkout,
+  below: string,
+  request: PlacedRequest,
+  output: CliOutput,
+): Promise<ExitCode | undefined> {
+  const { given, wanted, command, isTried } = request
+  const chosen = givenPrograms(request.programs)
+  const isSingle = wanted !== undefined || command.length > 0
+  if (isSingle && chosen.length > 0)
+    throw new TrialError('usage', '--program does not go with --service or a command after --', 'give each --program')
+  if (chosen.length === 0 && (isSingle || given.routes.length + given.records.length === 0)) return undefined
+  const found = findSystem(checkout, below, chosen)
+  const ranked = byInput(found.programs, given)
+  const programs = chosen.length > 0 ? ranked : takingPart(ranked, given)
+  if (chosen.length === 0 && programs.length < 2) return undefined
+  const system = { ...found, programs }
+  const machine = { ...(await networkAbilities()), postgres: installedPostgres() }
+  tell(output, [`found a system${system.file === undefined ? '' : ` in ${system.file}`}:`, ...factsOf(system, found)])
+  for (const sentence of warningsOf(system)) output.warn(`warning: ${sentence}`)
+  const placed = { ...request, tellOthers() {} }
+  const obstacle = obstacleOf(programs, machine.postgres !== undefined)
+  if (obstacle !== undefined) return refuse('the system', namesOf(programs), obstacle, placed, output)
+  const start = new SystemStart(programs, machine, given)
+  const learning = learningFor(placed, processTries(programs[0]!.name, placed, output), output)('the system')
+  const learned = isTried ? await learnCommand(start, learning) : surmiseCommand(start, given)
+  return tellCommand(start, { ...learned, assumes: [...replacedIn(learned.draft), ...learned.assumes] }, placed, output)
+}
+
+function factsOf(system: FoundSystem, all: FoundSystem): readonly string[] {
+  const { programs } = system
+  const names = databaseNames(programs)
+  const ofPrograms = programs.flatMap(({ name, found, surroundings, database }) => {
+    const own = names.get(database?.identity ?? '')
+    const command = `\`${surroundings.written.words(found.command).join(' ')}\` in ${found.folder || '.'}`
+    return factLine('program', [`${name}: ${command}`, ...(own === undefined ? [] : [`database ${own}`])])
+  })
+  const left = all.programs.flatMap(one => (programs.includes(one) || one.container ? [] : one.name))
+  return [...ofPrograms, ...factLine('not run', [...notStarted(system), ...left])].map(line => `  ${line}`)
+}
+
+function warningsOf(system: FoundSystem): readonly string[] {
+  const lacking = notProvided(system).map(({ what, programs, evidence, isOwn }) => {
+    const uses = `${programs.join(', ')} ${programs.length === 1 ? 'uses' : 'use'} ${what} (${evidence})`
+    return isOwn
+      ? `${uses}, which does not run: calls to it get \`responses\`. To run it, add --program ${what}=COMMAND`
+      : `${uses}, which a trial cannot provide. What goes there is not checked, and work that needs it may fail`
+  })
+  const redis = sharedRedis(system)
+  return [
+    ...lacking,
+    ...(redis.length < 2 ? [] : [`one Redis stands for ${redis.join(', ')}, so their keys are shared`]),
+  ]
+}
+
+/** What no config can make up for. */
+function obstacleOf(programs: readonly SystemProgram[], hasServer: boolean): string | undefined {
+  const unbuilt = programs.filter(({ found }) => !found.isBuilt)
+  if (unbuilt.length > 0) {
+    const builds = new Set(unbuilt.map(({ found: { build } }) => commandIn(build.command, build.folder)))
+    return (
+      `${namesOf(unbuilt)} ${unbuilt.length === 1 ? 'is' : 'are'} not built. Run ${[...builds].join(', ')}, ` +
+      'and run `trial init` again, or give each --program NAME=COMMAND'
+    )
+  }
+  const names = [...databaseNames(programs).values()]
+  return names.length > 0 && !hasServer && programs.some(({ databases }) => databases.includes('postgres'))
+    ? `it has the databases ${names.join(', ')}, but PGlite has only one. Install PostgreSQL, and run \`trial init\` again`
+    : undefined
+}
+
+/** Those of the main program are told like those of a single one. */
+const replacedIn = ({ programs = [] }: Draft): readonly string[] =>
+  programs.flatMap(({ name, env, written }) => {
+    const names = written.replacedIn(env).join(', ')
+    return factLine('replaced', [names && `${names} of ${name}: the values may be secret. Put back what is not`])
+  })
