@@ -133,6 +133,14 @@ export async function traceRun(
   return describeRun(request, workload, result, trace)
 }
 
+/** Of several programs, the story and the causes are those of the one at fault. */
+function explain(run: Parameters<typeof findCauses>[0], userCode: UserCode | undefined) {
+  const program = programAtFault(run, userCode?.hosts)
+  const told = program?.ownFinding ?? run.finding
+  const textOf = userCode === undefined ? () => undefined : filesIn(userCode.folder)
+  return { program, told, causes: program?.lacksId ? [] : findCauses({ ...run, finding: told }, textOf) }
+}
+
 /** The report of a run that has a trace already. */
 export function describeRun(
   request: ReportRequest,
@@ -150,11 +158,8 @@ export function describeRun(
   const expect = pinned(finding, plan, home)
   const timeline = buildTimeline(trace, { servers: plan.cluster.servers, faults: result.faults })
   const { userCode } = workload
-  const textOf = userCode === undefined ? () => undefined : filesIn(userCode.folder)
   const seen = { timeline, trace, nameOf: namesOf(plan), isReal: plan.served !== undefined }
-  const program = subject && programAtFault({ finding: subject, ...seen }, userCode?.hosts)
-  const told = program?.ownFinding ?? subject
-  const causes = told === undefined || program?.lacksId ? [] : findCauses({ finding: told, ...seen }, textOf)
+  const { program, told, causes = [] } = subject === undefined ? {} : explain({ finding: subject, ...seen }, userCode)
   const inputs = sentInputs(plan, workload, result.history)
   const story = buildStory({
     inputs,
