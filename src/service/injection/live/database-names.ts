@@ -1,5 +1,4 @@
 /** Notices programs that expect separate databases of PGlite, which has one under every name. */
-import { textsOf } from '../../databases/postgres/protocol.ts'
 import { NEEDS_SERVER } from '../../definition/own-databases.ts'
 
 /** The first message of protocol 3 has its length, this number, and then names and values. */
@@ -15,7 +14,7 @@ export class DatabaseNames {
     const view = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
     if (view.length <= PARAMETERS_AT || view.readInt32BE(0) !== view.length || view.readInt16BE(4) !== PROTOCOL_MAJOR)
       return
-    const texts = textsOf(bytes, PARAMETERS_AT)
+    const texts = view.toString('utf8', PARAMETERS_AT).split('\0')
     const valueOf = (name: string): string | undefined => texts.find((_, at) => at % 2 === 1 && texts[at - 1] === name)
     const name = valueOf('database') || valueOf('user')
     if (name !== undefined && !this.programs.has(name)) this.programs.set(name, program)
