@@ -28,8 +28,7 @@ const SERVICE_GROUND = [...GROUND, 'kafka/client', 'history', 'checkers', 'kafka
 const SERVICE_PARTS = ['service', 'service/traffic', 'service/databases', 'service/observation']
 const RUNTIMES = ['service/runtime/node', 'service/runtime/process']
 const REAL_KAFKA = ['backend/kafka', 'backend/kafka/jvm']
-const REAL_POSTGRES = 'service/databases/postgres/real'
-const DATABASE_ENGINES = ['service/databases/postgres', REAL_POSTGRES, 'service/databases/sqlite']
+const DATABASE_ENGINES = ['service/databases/postgres', 'service/databases/sqlite']
 /** Folder -> other folders that it may import. A subfolder that is listed does not count as part of its parent. */
 const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   base: [],
@@ -83,15 +82,6 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   'service/verdict': [...SERVICE_GROUND, 'service', 'service/traffic', 'service/observation', 'service/baseline'],
   'service/runtime/node': ['base', 'env', 'kafka/wire', 'workloads', 'service', 'service/databases/sqlite'],
   'service/databases/postgres': ['base', 'env', 'service'],
-  [REAL_POSTGRES]: [
-    'base',
-    'env',
-    'backend/processes',
-    'workloads',
-    'service',
-    'service/databases',
-    ...DATABASE_ENGINES,
-  ],
   'service/databases': [
     ...GROUND,
     'backend/processes',
@@ -255,6 +245,8 @@ const files = ROOMS.flatMap(filesBelow)
 
 /** `src/sim/kernel.ts` -> `sim`; `checkers/x/y.ts` -> `checkers`; `src/index.ts` -> `index`. */
 function folderOf(path: string): string {
+  // Like the other real servers, it is built on the hosts of databases, which PGlite's code must not know.
+  if (path.startsWith('src/service/databases/postgres/real/')) return 'service/databases'
   const parts = path.replace(/^src\/|\.ts$/g, '').split('/')
   const folders = parts.map((_, depth) => parts.slice(0, depth + 1).join('/'))
   return folders.findLast(folder => folder in MAY_IMPORT) ?? parts[0]!
