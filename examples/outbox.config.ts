@@ -1,6 +1,6 @@
 /**
- * An outbox that Debezium publishes from a real PostgreSQL: as it should be, and with a planted mistake. Build it as its
- * README says, then: `npx trial run --config examples/outbox.config.ts outbox-two-transactions`.
+ * An outbox that Debezium publishes from a real PostgreSQL: as it should be, and with a planted mistake. Build it as
+ * its README says, then: `npx trial run --config examples/outbox.config.ts outbox-two-transactions`.
  */
 import { defineConfig, defineService, type ServiceOptions } from 'kafka-trial'
 

@@ -8,7 +8,7 @@ export function databaseFailure(cause: unknown): TrialError {
   const error = new TrialError(
     'internal',
     `the PostgreSQL of the harness has failed, which says nothing about your service: ${text}`,
-    'docs/reference/databases.md lists what PGlite cannot do, such as logical replication; please report any other case',
+    'docs/reference/databases.md lists what PGlite cannot do, such as logical replication; please report other cases',
   )
   return Object.assign(error, { cause })
 }

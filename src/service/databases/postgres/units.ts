@@ -104,7 +104,7 @@ export class UnitReader {
   private messages: Message[] = []
   private copy: Copy | undefined = undefined
 
-  /** `send`: to the client, which waits for permission to send the rows of a COPY; undefined: a real server gives it. */
+  /** `send`: gives the client permission to send the rows of a COPY; undefined: a real server does that. */
   constructor(send: ((bytes: Uint8Array) => void) | undefined) {
     this.send = send
   }

@@ -13,7 +13,7 @@ const SETTINGS = `listen_addresses= port=5432 fsync=off full_page_writes=off wal
   dynamic_shared_memory_type=mmap restart_after_crash=off archive_mode=off logging_collector=off log_min_messages=fatal
   log_min_error_statement=panic`
 const OF_INITDB = `--username=${OWN_ROLE} --auth=trust --encoding=UTF8 --locale=C --no-sync --wal-segsize=1`
-/** libpq refuses every connection under an unknown service. So dblink, foreign tables and subscriptions reach nobody. */
+/** libpq refuses to connect under an unknown service. So dblink, foreign tables and subscriptions reach nobody. */
 const WITHOUT_OTHER_SERVERS = 'PGSERVICE=a trial connects to no other server'
 
 const EMPTY = 'empty'
