@@ -168,12 +168,12 @@ describe.skipIf(process.platform !== 'linux')('a real process with `server`', LO
     const stored = readdirSync(folder, { recursive: true, encoding: 'utf8' }).find(path =>
       path.endsWith('verdict.json'),
     )!
-    const { finding, digest } = JSON.parse(readFileSync(join(folder, stored), 'utf8'))
+    const { finding, digests } = JSON.parse(readFileSync(join(folder, stored), 'utf8'))
     expect(finding).toMatchObject({ anomaly: 'wrong-state', evidence: { place: 'table totals', drift: 'surplus' } })
     const bare = project({ command: ['false'], postgres: { server: './missing', migrations } })
     const replayed = await trial(bare, 'replay', join(folder, dirname(stored)), ...CONFIG, '--no-report')
     expect(replayed.code, replayed.stderr).toBe(1)
-    expect(replayed.stdout).toContain(digest)
+    for (const digest of Object.values(digests)) expect(replayed.stdout).toContain(digest)
   })
 
   it('leaves neither a process nor a folder when the harness is killed', async () => {
