@@ -1,16 +1,16 @@
 /**
  * An outbox that Debezium publishes from a real PostgreSQL: as it should be, and with a planted mistake. Build it as
- * its README says, then: `npx trial run --config examples/outbox.config.ts outbox-two-transactions`.
+ * its README says, then: `npx trial run --config examples/outbox.config.ts debezium-two-transactions`.
  */
 import { defineConfig, defineService, type ServiceOptions } from 'kafka-trial'
 
 const outbox: ServiceOptions = {
-  name: 'outbox',
+  name: 'debezium',
   cwd: './outbox',
   command: ['.venv/bin/python', 'main.py'],
   isolate: true,
   services: {
-    debezium: {
+    connect: {
       cwd: './outbox',
       command: ['sh', 'connect.sh'],
       env: { STATE_DIR: '{disk}' },
@@ -30,6 +30,6 @@ export default defineConfig({
   run: { maxFailures: 1 },
   workloads: [
     defineService(outbox),
-    defineService({ ...outbox, name: 'outbox-two-transactions', env: { MISTAKE: 'two-transactions' } }),
+    defineService({ ...outbox, name: 'debezium-two-transactions', env: { MISTAKE: 'two-transactions' } }),
   ],
 })

@@ -36,7 +36,7 @@ function build(): string {
 }
 
 async function findsMistake(): Promise<string> {
-  const outcome = await campaign(folder, ['outbox-two-transactions', '--seed', 'outbox', '--faults', 'kill'])
+  const outcome = await campaign(folder, ['debezium-two-transactions', '--seed', 'outbox', '--faults', 'kill'])
   const [failure] = outcome.failures
   if (failure?.anomaly !== 'never-handled') throw new Error(`the loss was not found: ${JSON.stringify(outcome)}`)
   const run = dirname(resolve(folder, failure.report!))
@@ -46,13 +46,13 @@ async function findsMistake(): Promise<string> {
 }
 
 async function passes(): Promise<string> {
-  expectValid(await campaign(folder, ['outbox', '--seed', 'outbox', ...(rounds ? ['--rounds', rounds] : [])]), 1)
+  expectValid(await campaign(folder, ['debezium', '--seed', 'outbox', ...(rounds ? ['--rounds', rounds] : [])]), 1)
   return 'valid'
 }
 
 if (await check('the example', build)) {
-  await check('outbox-two-transactions', findsMistake)
-  await check('outbox', passes)
+  await check('debezium-two-transactions', findsMistake)
+  await check('debezium', passes)
 }
 if (counts.failed === 0) rmSync(folder, { recursive: true, force: true })
 else console.log(`the example and its reports are in ${folder}`)

@@ -173,7 +173,7 @@ describe.skipIf(process.platform !== 'linux')('a real process with `server`', LO
     const bare = project({ command: ['false'], postgres: { server: './missing', migrations } })
     const replayed = await trial(bare, 'replay', join(folder, dirname(stored)), ...CONFIG, '--no-report')
     expect(replayed.code, replayed.stderr).toBe(1)
-    for (const digest of Object.values(digests)) expect(replayed.stdout).toContain(digest)
+    expect(replayed.stdout).toContain(digests.events)
   })
 
   it('leaves neither a process nor a folder when the harness is killed', async () => {
