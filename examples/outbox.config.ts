@@ -16,7 +16,7 @@ const outbox: ServiceOptions = {
       env: { STATE_DIR: '{disk}' },
       // A replication slot has one reader.
       instances: 1,
-      ready: 'Searching for WAL resume position',
+      ready: 'Processing messages',
     },
   },
   feeds: [{ name: 'orders', value: id => ({ order_id: id, customer: 'ada', cents: 12 }) }],
