@@ -91,6 +91,8 @@ export class Search {
   private readonly settled = new Set<Path>()
   /** By field, the words with which the service has compared it. */
   private readonly compared = new Map<Path, Set<string>>()
+  /** The fields that its own code has compared, and not only a validator or a column. */
+  private readonly branches = new Set<Path>()
   private experiments = 0
   private limit = MAX_EXPERIMENTS
   private patienceMs = 0
@@ -137,6 +139,7 @@ export class Search {
     for (const { path, field, options = [] } of [...outcome.ideas, ...(outcome.demands as readonly Idea[])])
       for (const word of field?.is === 'constant' ? [field.value] : options)
         if (typeof word === 'string') this.compared.set(path, (this.compared.get(path) ?? new Set<string>()).add(word))
+    for (const { path } of outcome.ideas) this.branches.add(path)
     this.best ??= { shape, outcome }
     return { shape, outcome }
   }
@@ -332,7 +335,8 @@ export class Search {
         if (!isClean(other) && missed.length > 0) other = yield* this.repaired(changed(other.shape, missed), [change])
         const isNew = [...other.outcome.coverage].some(place => !covered.has(place))
         const isOfKind = isSame(other.shape.get(path), change[1])
-        if (!isClean(other) || !isOfKind || !(isNew || outcomeShows(other, change[1]))) continue
+        const isShown = this.branches.has(path) && outcomeShows(other, change[1])
+        if (!isClean(other) || !isOfKind || !(isNew || isShown)) continue
         for (const place of other.outcome.coverage) covered.add(place)
         kinds.push(other)
       }

@@ -1,0 +1,55 @@
+/** Tests the loop of `trial init` with made-up tries: its drafts, the guesses that it undoes, and varied records. */
+import { expect, it } from 'vitest'
+import type { Draft, Learner, Observed } from '../../src/init/draft.ts'
+import { NO_INPUT } from '../../src/init/given/given-input.ts'
+import { learn } from '../../src/init/learn.ts'
+import { surmiseService } from '../../src/init/learn-service.ts'
+import { feedOf } from '../../src/init/records/record-plan.ts'
+import { changed, constant, text } from '../../src/init/records/shape.ts'
+import { CONSUMER, observed, serviceOf } from './projects.ts'
+
+const { draft: first } = surmiseService(serviceOf({ 'package.json': '{}', 'main.js': CONSUMER }))
+
+it('keeps a draft before the first try, and takes back a made-up value that ends the service', async () => {
+  const events: string[] = []
+  const guess: Learner = {
+    propose: draft =>
+      events.length > 4 ? undefined : { draft: { ...draft, env: { PLUGIN: 'trial' } }, because: '', isGuess: true },
+  }
+  const run = async ({ env }: Draft) => {
+    events.push('try')
+    return observed({ ends: ['PLUGIN' in env ? "Cannot find module 'trial'" : 'exit code 1'] })
+  }
+  const learning = { run, given: NO_INPUT, keeps: () => events.push('draft'), fails: () => events.push('why') }
+  const { draft, observed: last } = await learn(first, { starting: [guess] }, learning)
+  expect(events.slice(0, 3)).toEqual(['draft', 'try', 'why'])
+  expect([events.filter(one => one === 'try').length, draft.env, last.ends]).toEqual([3, {}, ['exit code 1']])
+})
+
+it.each([
+  ['adds to', (before: number, cents: number) => before + cents, 3],
+  ['overwrites', (_: number, cents: number) => cents, 12],
+])('varies amounts, and shares a row only if each record adds to it: %s', async (_, update, accounts) => {
+  const shape = changed(new Map(), [
+    ['value\tdepositId', text('deposit-{id}')],
+    ['value\taccount', text('account-{id}')],
+    ['value\tcents', constant(12)],
+  ])
+  const ids = Array.from({ length: 12 }, (_, at) => 1_000_001 + at)
+  const valuesOf = ({ feeds }: Draft): { account: string; cents: number }[] =>
+    ids.map(new Function(`return ${feeds[0]!.fields['value']}`)())
+  const run = async (draft: Draft): Promise<Observed> => {
+    const sums = new Map<string, number>()
+    for (const { account, cents } of valuesOf(draft)) sums.set(account, update(sums.get(account) ?? 0, cents))
+    return observed({
+      isStuck: false,
+      records: ids.map(id => ({ id, topic: 'orders', sideEffects: [{ place: 'table ledger', text: String(id) }] })),
+      state: [...sums].map(([name, sum]) => ({ place: 'table sums', text: name, row: { name, sum }, key: ['name'] })),
+      updated: new Set(['sums']),
+    })
+  }
+  const feeds = [feedOf('orders', { from: '', kinds: [{ shape, rows: [] }] })]
+  const values = valuesOf((await learn({ ...first, feeds }, { starting: [] }, { run, given: NO_INPUT })).draft)
+  expect(new Set(values.map(({ cents }) => cents)).size).toBe(7)
+  expect(new Set(values.map(({ account }) => account)).size).toBe(accounts)
+})
