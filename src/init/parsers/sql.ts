@@ -1,6 +1,6 @@
 /** Reads SQL with its values, and the definitions of tables, with the lexer of `src/base/sql`. */
 import { dialectOf } from '../../base/sql/classify.ts'
-import { isName, normalizeSql, splitStatements, type Token, unquoted } from '../../base/sql/tokens.ts'
+import { type Dialect, isName, normalizeSql, splitStatements, type Token, unquoted } from '../../base/sql/tokens.ts'
 
 export interface ValuedToken extends Token {
   /** Of a string, a number or a boolean, without quotes. */
@@ -11,10 +11,9 @@ export interface ValuedToken extends Token {
 /** The lexer takes it for a letter, so with a number it is a word that stands for a value. */
 const MARK = '\ue000'
 
-function marked(sql: string, dialect = dialectOf(sql)) {
+function marked(sql: string, dialect: Dialect) {
   const values: string[] = []
   return {
-    dialect,
     values,
     text: normalizeSql(sql.replaceAll(MARK, ''), dialect, value => ` ${MARK}${values.push(value) - 1} `),
   }
@@ -27,8 +26,8 @@ function valueOf(literal: string, hasEscapes: boolean): string {
   return hasEscapes || !literal.startsWith("'") ? inside.replace(/\\([^])|'(')/g, '$1$2') : inside.replaceAll("''", "'")
 }
 
-export function statementsOf(sql: string): readonly (readonly ValuedToken[])[] {
-  const { dialect, values, text } = marked(sql)
+export function statementsOf(sql: string, dialect = dialectOf(sql)): readonly (readonly ValuedToken[])[] {
+  const { values, text } = marked(sql, dialect)
   const valued = (tokens: readonly Token[]): readonly ValuedToken[] => {
     const all: ValuedToken[] = []
     for (const token of tokens) {
@@ -66,12 +65,25 @@ export function itemsIn(tokens: readonly ValuedToken[] = []): readonly (readonly
 export const plainName = (token: Token): string =>
   unquoted(token) === token.text ? token.text.toLowerCase() : unquoted(token)
 
-const isDefinition = (tokens: readonly Token[]): boolean =>
-  tokens[0]?.word === 'CREATE' && tokens.slice(1, 4).some(({ word }) => word === 'TABLE')
+/** Each begins at CREATE, which may follow a command of a client without a semicolon, such as psql's `\connect`. */
+const tablesIn = (sql: string, dialect: Dialect): readonly (readonly ValuedToken[])[] =>
+  statementsOf(sql, dialect).flatMap(tokens =>
+    tokens.flatMap(({ word }, at) => {
+      if (word === 'DO') return tablesIn(tokens[at + 1]?.value ?? '', dialect)
+      return word === 'CREATE' && tokens.slice(at + 1, at + 4).some(next => next.word === 'TABLE')
+        ? [tokens.slice(at)]
+        : []
+    }),
+  )
 
-const mayDefine = (sql: string): boolean => sql.toUpperCase().includes('CREATE')
+/** A file does not say its dialect, and in the wrong one a comment or an escape can hide all that follows. */
+function createdTables(sql: string): readonly (readonly ValuedToken[])[] {
+  if (!sql.toUpperCase().includes('CREATE')) return []
+  const [ofPostgres, ofMysql] = [tablesIn(sql, 'postgres'), tablesIn(sql, 'mysql')]
+  return ofMysql.length > ofPostgres.length || dialectOf(sql) === 'mysql' ? ofMysql : ofPostgres
+}
 
-export const createsTable = (sql: string): boolean => mayDefine(sql) && statementsOf(sql).some(isDefinition)
+export const createsTable = (sql: string): boolean => createdTables(sql).length > 0
 
 export interface Column {
   readonly name: string
@@ -85,8 +97,7 @@ const CONSTRAINTS = ['PRIMARY', 'FOREIGN', 'CONSTRAINT', 'UNIQUE', 'CHECK', 'IND
 
 /** Of all tables that the text creates. */
 export const columnsIn = (sql: string): readonly Column[] =>
-  (mayDefine(sql) ? statementsOf(sql) : [])
-    .filter(isDefinition)
+  createdTables(sql)
     .flatMap(tokens => itemsIn(tokens.find(({ inner }) => inner !== undefined)?.inner))
     .flatMap(([name, type, ...rest]) => {
       if (name === undefined || type === undefined || CONSTRAINTS.includes(name.word)) return []

@@ -132,6 +132,14 @@ describe('SQL', () => {
     ])
   })
 
+  it.for([
+    '\\connect shop\nCREATE TABLE a (b int);',
+    "# it's for MySQL\nCREATE TABLE a (b int);",
+    'DO $$ BEGIN CREATE UNLOGGED TABLE a (b int); END $$; -- CREATE TABLE c (d int)',
+  ])('has the table of the script %j', script => {
+    expect(columnsIn(script).map(({ name }) => name)).toEqual(['b'])
+  })
+
   it('has no condition in a string or a comment', () => {
     expect(conditionsOf("UPDATE a SET b = 'where c = 1' -- where d = 2\nWHERE lower(e) = 'f'")).toEqual([
       { table: 'a', column: 'e', value: 'f' },
