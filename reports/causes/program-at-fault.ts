@@ -157,7 +157,7 @@ class SystemRun {
   ): ProgramAtFault {
     const { finding } = this.run
     const { program: name, place } = lacking
-    const text = `${name} does not bring ${id} to ${place}, although ${input.program} has handed it on by ${input.place}.`
+    const text = `${name} does not bring ${id} to ${place}, although ${input.program} handed it on by ${input.place}.`
     if (record === undefined) return { name, text }
     const { partition, offset } = record
     const evidence = { id: record.name === id ? Number(id) : record.name, missed: [place], isHandedOn: true }

@@ -91,7 +91,7 @@ function obstacleOf(programs: readonly SystemProgram[], hasServer: boolean): str
   }
   const names = [...databaseNames(programs).values()]
   return names.length > 0 && !hasServer && programs.some(({ databases }) => databases.includes('postgres'))
-    ? `it has the databases ${names.join(', ')}, but PGlite has only one. Install PostgreSQL, and run \`trial init\` again`
+    ? `it has the databases ${names.join(', ')}, but PGlite has only one. Install PostgreSQL, and try again`
     : undefined
 }
 

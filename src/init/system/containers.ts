@@ -9,7 +9,7 @@ import { unlessRefused } from '../parsers/refused.ts'
 import { isBelow, type Project } from '../project.ts'
 import { addressIn } from './addresses.ts'
 
-export type Server = System | 'registry'
+type Server = System | 'registry'
 
 export interface Container extends ComposeService {
   /** Undefined: it is a program of the project, or a server that a trial does not have. */

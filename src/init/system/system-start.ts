@@ -32,8 +32,8 @@ export function byInput(programs: readonly SystemProgram[], { routes, records }:
 }
 
 /**
- * Leaves out programs that the input cannot reach, such as a generator of load. One that reads no topic takes part if it
- * gets the requests, is called by another, or shares a database, as the relay of an outbox does.
+ * Leaves out programs that the input cannot reach, such as a generator of load. One that reads no topic takes part if
+ * it gets the requests, is called by another, or shares a database, as the relay of an outbox does.
  * @param programs the first one gets the input
  */
 export function takingPart(programs: readonly SystemProgram[], { routes }: GivenInput): readonly SystemProgram[] {

@@ -107,7 +107,7 @@ export class RecordWaits {
     )
   }
 
-  /** If one of several programs has fetched the record and owes its next write, the relays of the others do not count. */
+  /** If one of several programs has fetched the record and owes its next write, the relays of others do not count. */
   private mayPoll(id: number): boolean {
     const { cluster, expected } = this
     const program = expected.owingConsumer(id)

@@ -124,7 +124,8 @@ function redirectedUrl(value: string, options: RedirectOptions): string | undefi
   const login = DATABASES[target].user === '' || prefix === 'jdbc:' ? '' : `{${target}.user}:{${target}.password}@`
   // Drivers behind SQLAlchemy get the options as arguments, and asyncpg has no `sslmode`.
   const needed = target === 'postgres' && plain.includes('+') ? undefined : URL_OPTIONS[target]
-  return `${prefix}${plain}://${login}${addressOf(target)}${pathTo(target, path!, options) || (needed ? '/' : '')}${queryOf(query, needed)}`
+  const database = pathTo(target, path!, options) || (needed ? '/' : '')
+  return `${prefix}${plain}://${login}${addressOf(target)}${database}${queryOf(query, needed)}`
 }
 
 function queryOf(query = '', needed?: string): string {
