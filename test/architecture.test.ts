@@ -216,7 +216,6 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'checkers',
     'workloads',
     'service',
-    REAL_POSTGRES,
     'init',
     'cluster',
     'cluster/files',
