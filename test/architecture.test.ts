@@ -216,6 +216,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'checkers',
     'workloads',
     'service',
+    'service/databases',
     'init',
     'cluster',
     'cluster/files',
