@@ -34,7 +34,8 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   base: [],
   env: ['base', 'config'],
   config: ['base'],
-  'cluster/files': ['base', 'config'],
+  formats: ['base'],
+  'cluster/files': ['base', 'config', 'formats'],
   'kafka/protocol': ['base', 'env'],
   history: ['base'],
   'backend/processes': ['base'],
@@ -123,7 +124,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'backend',
     'trial',
   ],
-  init: ['base', 'checkers', 'workloads', 'plan', 'trial', ...SERVICE_PARTS, 'service/injection/live'],
+  init: ['base', 'formats', 'checkers', 'workloads', 'plan', 'trial', ...SERVICE_PARTS, 'service/injection/live'],
   'backend/kafka/jvm': ['base', 'backend/processes'],
   'backend/kafka': [...CLUSTER, 'sim', 'nemesis', 'plan', 'kafka/wire', 'backend', 'backend/kafka/jvm'],
   backend: [
@@ -215,6 +216,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'checkers',
     'workloads',
     'service',
+    'service/databases',
     'init',
     'cluster',
     'cluster/files',
@@ -245,6 +247,8 @@ const files = ROOMS.flatMap(filesBelow)
 
 /** `src/sim/kernel.ts` -> `sim`; `checkers/x/y.ts` -> `checkers`; `src/index.ts` -> `index`. */
 function folderOf(path: string): string {
+  // Like the other real servers, it is built on the hosts of databases, which PGlite's code must not know.
+  if (path.startsWith('src/service/databases/postgres/real/')) return 'service/databases'
   const parts = path.replace(/^src\/|\.ts$/g, '').split('/')
   const folders = parts.map((_, depth) => parts.slice(0, depth + 1).join('/'))
   return folders.findLast(folder => folder in MAY_IMPORT) ?? parts[0]!

@@ -8,6 +8,7 @@ import type { Finding } from '../../checkers/contract.ts'
 import { buildReport, type ReportSize } from '../../reports/build-report.ts'
 import { findCauses } from '../../reports/causes/find-causes.ts'
 import { kafkaCauses } from '../../reports/causes/kafka-causes.ts'
+import { programAtFault } from '../../reports/causes/program-at-fault.ts'
 import type { ReportModel } from '../../reports/report-model.ts'
 import { isOwnAnomaly } from '../../reports/story/finding-fields.ts'
 import type { SentInput } from '../../reports/story/input-steps.ts'
@@ -132,6 +133,14 @@ export async function traceRun(
   return describeRun(request, workload, result, trace)
 }
 
+/** Of several programs, the story and the causes are those of the one at fault. */
+function explain(run: Parameters<typeof findCauses>[0], userCode: UserCode | undefined) {
+  const program = programAtFault(run, userCode?.hosts)
+  const told = program?.ownFinding ?? run.finding
+  const textOf = userCode === undefined ? () => undefined : filesIn(userCode.folder)
+  return { program, told, causes: program?.lacksId ? [] : findCauses({ ...run, finding: told }, textOf) }
+}
+
 /** The report of a run that has a trace already. */
 export function describeRun(
   request: ReportRequest,
@@ -149,15 +158,14 @@ export function describeRun(
   const expect = pinned(finding, plan, home)
   const timeline = buildTimeline(trace, { servers: plan.cluster.servers, faults: result.faults })
   const { userCode } = workload
-  const textOf = userCode === undefined ? () => undefined : filesIn(userCode.folder)
   const seen = { timeline, trace, nameOf: namesOf(plan), isReal: plan.served !== undefined }
-  const causes = subject === undefined ? [] : findCauses({ finding: subject, ...seen }, textOf)
+  const { program, told, causes = [] } = subject === undefined ? {} : explain({ finding: subject, ...seen }, userCode)
   const inputs = sentInputs(plan, workload, result.history)
   const story = buildStory({
     inputs,
     ofCauses: causes.flatMap(({ steps }) => steps ?? []),
     plan,
-    finding: subject,
+    finding: told,
     timeline,
     trace,
     history: result.history,
@@ -171,6 +179,7 @@ export function describeRun(
     timeline,
     trace,
     story,
+    program,
     causes: causes.length > 0 ? causes.map(({ cause }) => cause) : causesInKafka(subject, plan, result),
     findings: result.findings,
     ...notesAndWarnings(result),

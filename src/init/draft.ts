@@ -2,10 +2,12 @@
 import type { SinkRole } from '../../checkers/sinks.ts'
 import type { ReadonlyOutside } from '../../workloads/outside.ts'
 import type { MigrationCommand, PortProtocol } from '../service/definition/definition.ts'
+import type { CommandSurvey } from '../service/injection/live/command-survey.ts'
 import type { OutsideCall } from '../service/runtime/runtime.ts'
 import type { StoreName } from '../service/definition/stores.ts'
 import type { Trace } from '../service/traces.ts'
 import type { FailedStatement, WatchedConnection } from '../service/watch.ts'
+import type { RecordPlan } from './records/record-plan.ts'
 import type { WrittenValues } from './written-values.ts'
 
 /** Paths are relative to the project. */
@@ -21,6 +23,10 @@ export interface Draft {
   readonly env: Readonly<Record<string, string>>
   /** Unusual ports to which the service connects, and what it expects there. */
   readonly ports: Readonly<Record<number, PortProtocol>>
+  /** That of this program alone. */
+  readonly database?: { readonly name: string; readonly migrations: readonly string[] }
+  /** Those that run beside the main program. They are written as `services`. */
+  readonly programs?: readonly DraftProgram[]
   readonly feeds: readonly DraftFeed[]
   readonly writes: readonly string[]
   /** Roles by the names of sinks. They are proposed after the last try. */
@@ -36,6 +42,17 @@ export interface Draft {
   readonly written: WrittenValues
   /** Those that a learner has found, beside the general ones of offers.ts. */
   readonly offers?: readonly Offer[]
+}
+
+/** A further program of a draft. Its name is also its host name. */
+export interface DraftProgram extends Pick<
+  Draft,
+  'name' | 'entry' | 'command' | 'args' | 'preload' | 'cwd' | 'env' | 'ports' | 'database'
+> {
+  /** Its further fields, such as `instances`. */
+  readonly fields: Code
+  /** Knows the secrets of this program. */
+  readonly written: WrittenValues
 }
 
 /** A field of `defineService` that the config has in a comment, ready to be switched on. */
@@ -57,6 +74,8 @@ export interface DraftFeed {
   readonly topic: string
   /** Without `name`. */
   readonly fields: Code
+  /** What `fields` were written from. */
+  readonly records?: RecordPlan | undefined
 }
 
 /** A file or folder of the project, or a command. */
@@ -75,7 +94,7 @@ interface DraftStore {
   readonly fields: Code
 }
 
-interface ObservedRecord {
+export interface ObservedRecord {
   readonly id: number
   readonly topic: string
   /** The rows, records and calls that carry its id. */
@@ -111,6 +130,12 @@ export interface Observed {
   readonly isStuck: boolean
   /** All rows, written records and calls, also those without an id. */
   readonly sideEffects: readonly Trace[]
+  /** All rows, written records and calls at the end, with the seeded rows. */
+  readonly state: readonly Trace[]
+  /** The tables, as `tableOf` names them, to which it has sent an update. */
+  readonly updated: ReadonlySet<string>
+  /** Only of a real process, whose try is also judged. */
+  readonly process?: CommandSurvey
   /** The sinks that it has changed since its first input, with or without ids. */
   readonly written: readonly string[]
   /** All tables of its PostgreSQL, as sinks. */
@@ -120,6 +145,10 @@ export interface Observed {
 }
 
 export interface RunOptions {
+  /** For the progress line. */
+  readonly because?: string
+  /** The records are guesses, which one instance is enough to tell apart. */
+  readonly isAlone?: boolean
   /** Entries with which the run's `outside` begins. */
   readonly given?: ReadonlyOutside
   /** How long the service may take after the last record; default: 30 s. */
@@ -137,6 +166,8 @@ export interface Proposal {
   readonly because: string
   /** It is taken back if the service gets no further with it. */
   readonly isGuess?: boolean
+  /** It is taken back unless its try meets this. */
+  readonly isKept?: (now: Observed, before: Observed) => boolean
 }
 
 /** Improves one part of a draft. It lives as long as one `trial init`, and remembers what it has tried. */

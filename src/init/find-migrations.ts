@@ -1,11 +1,15 @@
 /** Finds all that may create the tables of a service: commands of its package, and files with SQL or programs. */
 import { posix } from 'node:path'
 import { SYNCHRONIZE } from '../service/databases/migrations.ts'
+import { codeOf } from './command/source-text.ts'
 import type { DraftMigration } from './draft.ts'
+import { isSourceFile, ProgramCode } from './parsers/code/program-code.ts'
+import { calleeOf, dottedName, type Expression } from './parsers/code/syntax.ts'
+import { createsTable, definitionsIn } from './parsers/sql.ts'
 import { isBelow, type Project, projectBelow, readJson } from './project.ts'
 import { SOURCE } from './sources.ts'
 import { startedFile, wordsOf } from './start-command.ts'
-import { type FoundService, textOf } from './survey.ts'
+import type { FoundService } from './survey.ts'
 import { sourcePaths } from './typescript-project.ts'
 
 export interface FoundMigrations {
@@ -15,16 +19,36 @@ export interface FoundMigrations {
 }
 
 const PROGRAM = /(?:^|\/)migrations?\/(?!index\.)[^/]+(?<!\.d)\.[cm]?[jt]s$/
-/** The tools note what they have run, so files that ran before would run twice. */
-const AT_START =
-  /\bmigrationsFolder\b|\.migrate\.latest\(|(?:migrationsRun|synchronize):\s*true|\.runMigrations\(|\.migrateToLatest\(|\.sync\(\s*[){]|\.updateSchema\(|[mM]igrator(?:\(\))?\.up\(|\bcreate\s+table\b|\.sql['"]/i
+/** Calls by which the tools of all languages run migrations, or create the tables of their models. */
+const MIGRATING =
+  /(?:^|\.)(?:migrate\.(?:latest|New\w*)|runMigrations|migrateToLatest|updateSchema|get[mM]igrator\.up|migrator\.up|create_all|AutoMigrate|generate_schemas|goose\.Up\w*|Schema\.Create|Flyway\.configure|command\.upgrade)$/
 
-export const createsItsTables = (service: FoundService): boolean =>
-  AT_START.test(
-    textOf(
-      service,
-      service.files.filter(file => !PROGRAM.test(file)),
-    ),
+/** The tools note what they have run, so files that ran before would run twice. */
+export function migratesAtStart(project: Project, files: readonly string[]): boolean {
+  return new ProgramCode(project, files).expressions.some(one => {
+    const { is, text, named, parent } = one
+    if (is === 'object')
+      return (
+        named.has('migrationsFolder') || ['migrationsRun', 'synchronize'].some(key => named.get(key)?.text === 'true')
+      )
+    if (is === 'string')
+      return /\bcreate\s+table\b/i.test(text) || (text.endsWith('.sql') && SOURCE.test(one.source.path))
+    // Only that of Sequelize takes no path.
+    if (text === 'sync')
+      return (
+        is === 'member' &&
+        parent?.of === one &&
+        parent.is === 'call' &&
+        parent.items.every(item => item.is === 'object')
+      )
+    return (is === 'member' || is === 'name') && MIGRATING.test(dottedName(one))
+  })
+}
+
+export const createsItsTables = ({ sources, files }: FoundService): boolean =>
+  migratesAtStart(
+    sources.project,
+    files.filter(file => !PROGRAM.test(file)),
   )
 
 /** @returns the most likely first: those of the application, of its package, and then of the whole project */
@@ -53,7 +77,18 @@ export function findMigrations(service: FoundService): readonly FoundMigrations[
   return [...found.sort((a, b) => distance(a) - distance(b)), ...quotedTables(project, service.files)]
 }
 
-const DEFINITION = /\bcreate\s+(?:table|type)\s[\w\s."]{1,120}\([^;`]*?\)(?=\s*(?:;|`|["']\s*[,);]))/gi
+/** The statements that create tables and types in the strings of a source file, or anywhere in another text. */
+export function definitionsOf(project: Project, file: string): readonly string[] {
+  const text = project.text(file) ?? ''
+  if (!isSourceFile(file)) return definitionsIn(text)
+  if (!/create\s+t/i.test(text)) return []
+  const code = new ProgramCode(project, [file])
+  const isText = (one: Expression | undefined): boolean =>
+    one?.is === 'string' || (one?.is === 'operation' && one.text === '+')
+  return code.expressions.flatMap(one =>
+    isText(one) && !isText(one.parent) ? definitionsIn(code.constantOf(one) ?? '') : [],
+  )
+}
 
 /** Tables that another service creates in a shared database, or that the README tells its reader to create. */
 export function quotedTables(
@@ -64,8 +99,7 @@ export function quotedTables(
   return project.files
     .filter(file => (SOURCE.test(file) || others.test(file)) && !PROGRAM.test(file) && !files.includes(file))
     .flatMap(file => {
-      const statements = (project.text(file)?.match(DEFINITION) ?? []).filter(sql => !sql.includes('${'))
-      const migrations = statements.map(sql => sql.replace(/--.*/g, '').replace(/\s+/g, ' '))
+      const migrations = definitionsOf(project, file)
       return migrations.length === 0 ? [] : { migrations, files: [] }
     })
 }
@@ -81,11 +115,19 @@ function prismaSchemas(project: Project): readonly FoundMigrations[] {
     })
 }
 
-const ENTITIES = /@(?:Entity|Table)\b|new EntitySchema\b|\bDataTypes\.|\bSequelize\.[A-Z]{4}/
+/** Of TypeORM, MikroORM or Sequelize. */
+const declaresEntity = (project: Project, file: string): boolean =>
+  new ProgramCode(project, [file]).expressions.some(one =>
+    one.source.annotations.includes(one)
+      ? ['Entity', 'Table'].includes(calleeOf(one) || one.text)
+      : calleeOf(one) === 'EntitySchema' ||
+        one.of?.text === 'DataTypes' ||
+        (one.of?.text === 'Sequelize' && /^[A-Z]{4}/.test(one.text)),
+  )
 
 function fromEntities({ sources: { project }, entry, files, folder, home }: FoundService): readonly FoundMigrations[] {
   const near = project.files.filter(file => isBelow(home, file) && /entit|model/i.test(file))
-  const entities = [...new Set([...files, ...near])].filter(file => ENTITIES.test(project.text(file) ?? ''))
+  const entities = [...new Set([...files, ...near])].filter(file => declaresEntity(project, file))
   const args = [posix.relative(`/${folder}`, `/${entry.file}`), ...entry.args]
   return entities.length === 0
     ? []
@@ -96,7 +138,7 @@ export const synchronizes = (migration: DraftMigration | undefined): boolean =>
   typeof migration === 'object' && migration.entry === SYNCHRONIZE
 
 function programFolders(project: Project): readonly FoundMigrations[] {
-  const files = project.files.filter(file => PROGRAM.test(file) && /\bup\b/.test(project.text(file) ?? ''))
+  const files = project.files.filter(file => PROGRAM.test(file) && /\bup\b/.test(codeOf(project, file)))
   return [...new Set(files.map(posix.dirname))].map(folder => ({
     migrations: [folder],
     files: files.filter(file => posix.dirname(file) === folder),
@@ -136,7 +178,7 @@ function commandsOf({ sources, folder }: FoundService, programs: readonly string
     if (
       programs.length > 0 &&
       /data-?source|ormconfig|typeorm\.config/i.test(file) &&
-      own.text(file)?.includes('new DataSource(')
+      new ProgramCode(own, [file]).callsOf('DataSource').length > 0
     )
       lines.push(`typeorm migration:run -d ${file}`)
   }
@@ -180,7 +222,6 @@ const OTHER =
   /(?:^|[._/-])(?:undo|rollback|revert|drop)\.sql$|(?:^|\/)(?:down|undo|drop|seeds?|tests?|fixtures?|queries)\//i
 /** The harness leaves out these by itself. */
 const DOWN = /(?:^|[._/-])down\.sql$/i
-const CREATES = /\bcreate\s+(?:\w+\s+)?table\b/i
 
 export function sqlFolders(project: Project): readonly FoundMigrations[] {
   const sql = project.files.filter(file => file.endsWith('.sql') && !DOWN.test(file))
@@ -190,7 +231,7 @@ export function sqlFolders(project: Project): readonly FoundMigrations[] {
     const folder = /^(.*)\/[^/]+\/(?:migration|up)\.sql$/.exec(file)?.[1] ?? posix.dirname(file)
     folders.set(folder, [...(folders.get(folder) ?? []), file])
   }
-  const creates = (file: string): boolean => CREATES.test(project.text(file) ?? '')
+  const creates = (file: string): boolean => createsTable(project.text(file) ?? '')
   return [...folders]
     .filter(([, files]) => files.some(creates))
     .sort(([a], [b]) => rank(a) - rank(b))

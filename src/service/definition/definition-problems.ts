@@ -26,6 +26,7 @@ import { checkRequests, REQUESTS_EXAMPLE } from '../requests/problems.ts'
 import { STORE_NAMES, STORES, storesOf } from './stores.ts'
 import { checkFields } from './unknown-fields.ts'
 import { checkEntities } from '../input/entity-problems.ts'
+import { checkOwnDatabases, withOwnDatabase } from './own-databases.ts'
 import { checkSinks } from './sink-problems.ts'
 import { parseSink } from '../../base/sink-name.ts'
 
@@ -37,6 +38,7 @@ const PROGRAM_FIELDS = [
   'cwd',
   'env',
   'ports',
+  'database',
   'instances',
   'restart',
   'gracePeriodMs',
@@ -72,7 +74,7 @@ const FIELDS = [
   ...PROGRAM_FIELDS,
 ]
 const TOPIC_FIELDS = ['name', 'partitions', 'replicationFactor', 'configs', 'schema', 'keySchema']
-const FEED_FIELDS = [...TOPIC_FIELDS, 'value', 'key', 'headers', 'seed', 'checked', 'times']
+const FEED_FIELDS = [...TOPIC_FIELDS, 'value', 'samples', 'key', 'headers', 'seed', 'checked', 'times']
 const PROTOCOLS = ['kafka', 'postgres', ...STORE_NAMES, 'http']
 const RESTARTS = ['always', 'on-failure', 'never']
 const MAX_INSTANCES = 100
@@ -126,7 +128,9 @@ export function checkServiceDefinition(definition: ServiceDefinition, folder: st
     })
   if (records !== undefined) checkRecordCount(records, refuse)
   checkStandIns(standIns, folder, refuse)
-  if (definition.postgres !== undefined && definition.postgres !== true) checkPostgres(definition.postgres, refuse)
+  checkPostgres(definition, refuse)
+  checkOwnDatabases(definition, refuse)
+  for (const { migrations } of withOwnDatabase(definition)) checkMigrations(migrations, refuse)
   checkSqlite(definition, refuse)
   checkStores(definition, refuse)
   checkVerdictOptions(definition, refuse)
@@ -247,11 +251,19 @@ function checkDeploys({ gracePeriodMs = 1, scales = true }: ProgramDefinition, p
   if (typeof scales !== 'boolean') refuse(`has scales: ${shown(scales)}${place}`, 'true or false')
 }
 
-function checkPostgres(postgres: PostgresDefinition, refuse: Refuse): void {
-  checkFields(postgres, ['migrations', 'extensions'], ' in `postgres`', refuse)
-  const { migrations, extensions = [] } = postgres
+function checkPostgres({ postgres, command }: ServiceDefinition, refuse: Refuse): void {
+  if (postgres === undefined || postgres === true) return
+  checkFields(postgres, ['server', 'migrations', 'extensions'], ' in `postgres`', refuse)
+  const { server, migrations, extensions = [] } = postgres
+  if (server !== undefined && (typeof server !== 'string' || server === '' || server.includes('://')))
+    refuse('has a `server` in `postgres` that is no program', "a trial starts its own server: server: 'postgres'")
+  if (server !== undefined && command === undefined)
+    refuse('has `server` in `postgres`, but no `command`', 'leave out `server`: a simulated trial runs on PGlite')
   checkMigrations(migrations, refuse)
-  const wrong = Array.isArray(extensions) ? extensions.find(name => !EXTENSIONS.includes(name)) : extensions
+  // A real server has whatever is installed.
+  const isKnown = (name: string): boolean =>
+    server === undefined ? EXTENSIONS.includes(name) : typeof name === 'string'
+  const wrong = Array.isArray(extensions) ? extensions.find(name => !isKnown(name)) : extensions
   if (wrong !== undefined) refuse(`has extensions with ${shown(wrong)}`, `a list of: ${EXTENSIONS.join(', ')}`)
 }
 

@@ -57,6 +57,13 @@ export interface ProgramDefinition {
    */
   readonly ports?: Readonly<Record<number, PortProtocol>>
   /**
+   * Only with `command`: a database of its own in PostgreSQL, MySQL and MongoDB. Its placeholders and usual variables
+   * then lead there. PostgreSQL needs a `server` for this.
+   * @default all programs share one
+   * @example { name: 'payments', migrations: './payments/schema.sql' }
+   */
+  readonly database?: string | OwnDatabase
+  /**
    * How many processes run, each on a machine of its own.
    * @default 2
    */
@@ -85,6 +92,16 @@ export interface ProgramDefinition {
   readonly ready?: string | RegExp
 }
 
+/** The database of one program. */
+export interface OwnDatabase {
+  readonly name: string
+  /**
+   * As those of `postgres`, and after them, but in this database. Programs get `env` and `cwd` of its owner. In a
+   * definition without `postgres` they are SQL for MySQL.
+   */
+  readonly migrations?: PostgresDefinition['migrations']
+}
+
 /** A program with arguments that migrates the database, such as the command of knex. */
 export interface MigrationCommand {
   /** A file relative to the file of the definition, or one of a package: `knex/bin/cli.js`. */
@@ -110,6 +127,13 @@ export const EXTENSIONS: readonly string[] = [
 
 /** The PostgreSQL of a service. */
 export interface PostgresDefinition {
+  /**
+   * For a service with `command`: the program of a real server, as a name on the PATH or a path relative to the file of
+   * the definition. `'postgres'` is also found where Debian, Red Hat and Homebrew install it. The trial starts its own
+   * server in a temporary folder, with all installed extensions and logical replication.
+   * @default PGlite, which needs no server
+   */
+  readonly server?: string
   /**
    * Creates the tables, once for all trials: SQL, or files with SQL or programs for Node, relative to the file of the
    * definition. A folder stands for its files, by name. Programs get `env`, `cwd` and `preload` of the service.
@@ -251,7 +275,7 @@ export interface ServiceDefinition extends ProgramDefinition, FeedOptions {
    * @default [20, 60]
    */
   readonly records?: readonly [number, number]
-  /** A PostgreSQL database at host `postgres`; needs the package `@electric-sql/pglite`. */
+  /** A PostgreSQL database at host `postgres`; needs the package `@electric-sql/pglite`, or a `server`. */
   readonly postgres?: PostgresDefinition | true
   /** Redis at host `redis`; needs the program `redis-server` or `valkey-server`. */
   readonly redis?: RedisDefinition | true
