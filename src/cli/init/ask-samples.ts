@@ -38,7 +38,7 @@ export function flagLines(learned: Learned): readonly string[] {
 export const canAsk = (output: CliOutput): boolean => output.columns !== undefined && process.stdin.isTTY === true
 
 /** @returns an empty text at the end of the input */
-export function ask(question: string): Promise<string> {
+function ask(question: string): Promise<string> {
   const lines = createInterface({ input: process.stdin, output: process.stdout })
   return new Promise(resolve => {
     lines.once('close', () => resolve(''))
@@ -55,11 +55,11 @@ export function ask(question: string): Promise<string> {
 }
 
 /** A pasted record is saved beside the config, which refers to it. @returns values for `--record` */
-export async function askForRecords(topics: readonly string[], output: CliOutput, question = ask): Promise<string[]> {
+export async function askForRecords(topics: readonly string[], output: CliOutput): Promise<string[]> {
   const words: string[] = []
   for (const topic of topics)
     for (;;) {
-      const answer = await question(`A record of ${topic} (a file, or JSON on one line; Enter skips): `)
+      const answer = await ask(`A record of ${topic} (a file, or JSON on one line; Enter skips): `)
       if (answer === '') break
       try {
         words.push(`${topic}=${fileOf(answer, topic, output)}`)

@@ -74,7 +74,8 @@ export class CandidatesLearner implements Learner {
 
   private corrected(draft: Draft, failing: readonly DraftFeed[], observed: Observed): Proposal | undefined {
     // With several, the output does not say which one it means.
-    const better = failing.length === 1 ? this.guesses?.correct(failing[0]!.records!, observed.log.join('\n')) : undefined
+    const better =
+      failing.length === 1 ? this.guesses?.correct(failing[0]!.records!, observed.log.join('\n')) : undefined
     const plans = better && new Map([[failing[0]!.topic, better]])
     return plans && { draft: withPlans(draft, plans), because: `with other records, from ${better.from}` }
   }

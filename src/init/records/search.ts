@@ -20,7 +20,6 @@ import {
   type Change,
   changed,
   constant,
-  type Field,
   fieldsOf,
   ID,
   isBelow,
