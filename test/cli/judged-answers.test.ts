@@ -33,6 +33,7 @@ const OPERATIONS: { readonly [checkerOrModel: string]: readonly [f: string, aske
     null,
   ],
   'committed-offsets': ['commit', ['a', 1], ['a', 1]],
+  probe: ['read-topics', null, { a: 'read' }],
   bank: ['transfer', { from: 'a', to: 'b', amount: 1 }, null],
   'list-append': ['txn', [['append', 'x', 1]], [['append', 'x', 1]]],
   'rw-register': ['txn', [['w', 'x', 1]], [['w', 'x', 1]]],
