@@ -37,11 +37,16 @@ export class WrittenValues {
   // Private fields keep the secrets out of a draft that is printed or compared.
   readonly #given: readonly SettingValue[]
   readonly #credentials: readonly string[]
+  readonly #open: ReadonlyMap<string, string>
 
-  /** Output masks the secrets among these values from now on. */
-  constructor(given: readonly SettingValue[]) {
+  /**
+   * Output masks the secrets among these values from now on.
+   * @param open by name, values that are written as they are
+   */
+  constructor(given: readonly SettingValue[], open: ReadonlyMap<string, string> = new Map()) {
     for (const setting of given) for (const secret of secretsIn(setting)) addSecret(setting.name, secret)
     this.#given = given
+    this.#open = open
     this.#credentials = given
       .flatMap(({ name, value }) => distinctiveCredentialsIn(name, value))
       .flatMap(credential => [
@@ -53,8 +58,14 @@ export class WrittenValues {
       .sort((a, b) => b.length - a.length)
   }
 
+  /** One that knows the values of both. @param open as for the constructor */
+  and(other: WrittenValues, open: ReadonlyMap<string, string>): WrittenValues {
+    return new WrittenValues([...this.#given, ...other.#given], open)
+  }
+
   /** @returns the value, or a placeholder of its shape if it may be a secret */
   setting(name: string, value: string): string {
+    if (this.#open.get(name) === value) return value
     const sources = this.#given.filter(
       one => one.name === name && [one.value, withoutUser(one.value), withoutUserAndQuery(one.value)].includes(value),
     )

@@ -81,6 +81,31 @@ describe('a system', () => {
     expect(configText(draft, './')).not.toContain('Zq81mVx0')
   })
 
+  it.each(['', 'ops/'])('writes no secret of the compose file in "%s", and keeps the addresses of programs', home => {
+    const up = home === '' ? '.' : '..'
+    const draft = draftOf({
+      ...program('billing'),
+      ...program('stock'),
+      [`${home}.env`]: 'CODE=Zq81mVx0Tt5rLp92Kd7w\nSTOCK=http://stock:4000/v1\nPARTNER=https://acme.example/a\n',
+      [`${home}compose.yaml`]: `
+services:
+  billing:
+    build: ${up}/billing
+    environment:
+      STOCK_URL: \${STOCK}
+      QUERY_URL: http://stock:4000/v1?code=\${CODE}
+      PATH_URL: http://stock:4000/\${CODE}
+      HOOK_URL: https://hooks.example/services/Ab81mVx0Tt5rLp92Kd7z
+      PARTNER_URL: \${PARTNER}
+  stock: { build: ${up}/stock }
+`,
+    })
+    const text = configText(draft, './')
+    expect(text).not.toMatch(/mVx0|acme/)
+    expect(text.match(/'http:\/\/stock:4000\//g)).toHaveLength(3)
+    expect(draft.written.replacedIn(draft.env)).toEqual(['HOOK_URL', 'PARTNER_URL'])
+  })
+
   it('keeps databases of one name on two servers apart, and has none of its own if all share one', () => {
     const draft = draftOf(SHOP)
     expect([draft.database, draft.programs![0]!.database]).toEqual([

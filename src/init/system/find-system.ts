@@ -56,7 +56,8 @@ function programOf(member: Member, members: readonly Member[], containers: reado
   // A program may have the drivers of several databases, and its container says which one it gets.
   const ofSource = surroundings.databases.filter(one => !named.some(other => REPLACED_BY[other] === one))
   const databases = [...new Set([...named, ...ofSource])]
-  const env = variablesOf(member, { members, containers, databases, surroundings })
+  const { env, written } = variablesOf(member, { members, containers, databases, surroundings })
   const evidence = { member, surroundings, references, databases, env }
-  return { ...member, surroundings, references, databases, env, database: usedDatabase(evidence, members, containers) }
+  const database = usedDatabase(evidence, members, containers)
+  return { ...member, surroundings: { ...surroundings, written }, references, databases, env, database }
 }

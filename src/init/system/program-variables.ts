@@ -4,7 +4,7 @@ import { isEnvFile, isExampleFile } from '../../base/env-file.ts'
 import { type Database, serverValue, type System } from '../command/setting-values.ts'
 import type { Surroundings } from '../command/surroundings.ts'
 import { Variables } from '../variables.ts'
-import { withoutUser, WrittenValues } from '../written-values.ts'
+import { withoutUserAndQuery, WrittenValues } from '../written-values.ts'
 import { addressIn, isHttp } from './addresses.ts'
 import { type Container, containerAt } from './containers.ts'
 import type { Member } from './members.ts'
@@ -34,20 +34,27 @@ interface Around {
   readonly containers: readonly Container[]
   readonly databases: readonly Database[]
   /** What the files of the program alone say. */
-  readonly surroundings: Pick<Surroundings, 'env'>
+  readonly surroundings: Pick<Surroundings, 'env' | 'written'>
 }
 
-export function variablesOf(member: Member, around: Around): Readonly<Record<string, string>> {
+/** Its `written` also knows the secrets of the container, whose files may be in any folder. */
+export function variablesOf(member: Member, around: Around): Around['surroundings'] {
   const { container } = member
   const { members, containers, databases, surroundings } = around
-  if (container === undefined) return surroundings.env
+  if (container === undefined) return surroundings
   const references = referencesOf(member, containers)
   const names = [...container.values.keys()]
   const written = writtenValuesOf(member, container)
+  // A placeholder for such an address would cut the program off from the other one.
+  const ofPrograms = new Map<string, string>()
   const translated = [...container.values].flatMap(([name, value]): [string, string][] => {
     const reference = references.find(({ variable }) => variable === name)
     const callee = reference && members.find(one => one.container === reference.target)
-    if (callee !== undefined) return [[name, withoutUser(value).replace(addressIn(value)!.host, callee.name)]]
+    if (callee !== undefined) {
+      const address = withoutUserAndQuery(value).replace(addressIn(value)!.host, callee.name)
+      ofPrograms.set(name, surroundings.written.text(written.text(address)))
+      return [[name, ofPrograms.get(name)!]]
+    }
     const known = surroundings.env[name]
     const leading = (reference && addressOf(reference, known)) ?? portOf(name, value, container, references)
     const setting = { name, file: '', fallback: undefined }
@@ -56,7 +63,8 @@ export function variablesOf(member: Member, around: Around): Readonly<Record<str
     if (chosen === undefined && container.mounts.some(({ target }) => `${value}/`.startsWith(`${target}/`))) return []
     return [[name, chosen ?? written.setting(name, value)]]
   })
-  return { ...surroundings.env, ...Object.fromEntries(translated) }
+  const env = { ...surroundings.env, ...Object.fromEntries(translated) }
+  return { env, written: surroundings.written.and(written, ofPrograms) }
 }
 
 /** @param known the value by the source of the program, which shows whether it takes a list of brokers */
