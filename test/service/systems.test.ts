@@ -68,6 +68,15 @@ describe('several programs', () => {
       [true, true, true],
     ])
   })
+
+  it('follow a request whose UUID is also in a call for several requests', () => {
+    const traces = [
+      { place: 'table orders', text: `1000001 ${ORDER}` },
+      { place: 'POST https://audit.example/bulk', text: `1000001 ${ORDER} 1000002` },
+      { place: 'table payments', text: ORDER! },
+    ]
+    expect(withGeneratedIds(traces, new Set([1_000_001, 1_000_002]), true).at(-1)!.text).toContain('1000001')
+  })
 })
 
 describe.skipIf(process.platform !== 'linux')('a system of real processes', NIGHTLY, () => {

@@ -21,7 +21,8 @@ export function withGeneratedIds(
   for (const { place, text } of traces) {
     const own = [...idsIn(text)].filter(id => requests.has(id))
     if (own.length > 0) named.add(place)
-    if (isSystem || isStored(place)) generated.learn(text, own)
+    // A record or call for several requests does not show which UUID is whose.
+    if (isStored(place) || (isSystem && own.length === 1)) generated.learn(text, own)
   }
   const followed = traces.map(trace => {
     const isOpen = !named.has(trace.place) && (isSystem || trace.place.startsWith('topic '))
