@@ -54,7 +54,7 @@ function ask(question: string): Promise<string> {
   })
 }
 
-/** A pasted record is saved beside the config, which refers to it. @returns values for `--record` */
+/** A pasted record is saved in the current folder, and the config refers to it. @returns values for `--record` */
 export async function askForRecords(topics: readonly string[], output: CliOutput): Promise<string[]> {
   const words: string[] = []
   for (const topic of topics)
