@@ -8,7 +8,8 @@ import type { InjectionPoint } from '../../src/config/injection-point.ts'
 import { defineService, type ServiceOptions } from '../../src/index.ts'
 import { DatabaseNames } from '../../src/service/injection/live/database-names.ts'
 import { experimentToken } from '../../src/service/injection/live/experiment-token.ts'
-import { withPrograms } from '../../src/service/injection/live/stored-names.ts'
+import { inBaseline } from '../../src/service/injection/live/stored-names.ts'
+import { Masks } from '../../src/service/runtime/process/secrets/masks.ts'
 import { withGeneratedIds } from '../../src/service/requests/generated-ids.ts'
 import { emptyFolder, ENTRY, removeFolders, trial } from '../cli/run-cli.ts'
 import { NIGHTLY } from '../long.ts'
@@ -43,15 +44,19 @@ describe('several programs', () => {
     expect(names.problem).toContain('ledger')
   })
 
-  it('keep the injection points of released tokens', () => {
+  it.each([
+    ['OffsetCommit', 'OffsetCommit'],
+    ['POST /hooks/DUMMY2', 'POST /hooks/[HOOK]'],
+  ])('keep the injection point %s of a released token', (released, current) => {
     const points = ['payments', 'shipping'].map((program): InjectionPoint => ({
-      name: `before OffsetCommit in ${program}`,
+      name: `before ${current} in ${program}`,
       kind: 'commit',
       protocol: 'kafka',
       program,
     }))
-    expect(withPrograms([[{ fault: 'kill', point: 'before OffsetCommit #2' }]], points)).toEqual([
-      [{ fault: 'kill', point: 'before OffsetCommit in shipping' }],
+    const secrets = { masks: new Masks([['HOOK', 'DUMMY2']]), settings: [] }
+    expect(inBaseline([[{ fault: 'kill', point: `before ${released} #2` }]], points, secrets)).toEqual([
+      [{ fault: 'kill', point: `before ${current} in shipping` }],
     ])
   })
 

@@ -43,7 +43,8 @@ export async function initSystem(
   const system = { ...found, programs }
   const machine = { ...(await networkAbilities()), postgres: installedPostgres() }
   tell(output, [`found a system${system.file === undefined ? '' : ` in ${system.file}`}:`, ...factsOf(system, found)])
-  for (const sentence of warningsOf(system)) output.warn(`warning: ${sentence}`)
+  for (const sentence of [...warningsOf(system), ...(machine.canIsolate ? [] : notMigrated(programs))])
+    output.warn(`warning: ${sentence}`)
   const placed = { ...request, tellOthers() {} }
   const obstacle = obstacleOf(programs, machine.postgres !== undefined)
   if (obstacle !== undefined) return refuse('the system', namesOf(programs), obstacle, placed, output)
@@ -78,6 +79,14 @@ function warningsOf(system: FoundSystem): readonly string[] {
     ...(redis.length < 2 ? [] : [`one Redis stands for ${redis.join(', ')}, so their keys are shared`]),
   ]
 }
+
+const notMigrated = (programs: readonly SystemProgram[]): readonly string[] =>
+  programs.flatMap(({ name, database }) =>
+    database?.tables?.before === undefined
+      ? []
+      : `the migration tool of ${name} is left out, because it could reach your own database without isolation. ` +
+        'Give its tables as `migrations`',
+  )
 
 /** What no config can make up for. */
 function obstacleOf(programs: readonly SystemProgram[], hasServer: boolean): string | undefined {

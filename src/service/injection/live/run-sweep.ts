@@ -30,7 +30,7 @@ import { ProcessReferences } from './process-references.ts'
 import { triedIn } from './run-findings.ts'
 import { type ProcessRun, runProcesses } from './run-processes.ts'
 import type { FinishedExperiment } from './running-experiment.ts'
-import { withCurrentNames, withPrograms } from './stored-names.ts'
+import { inBaseline } from './stored-names.ts'
 import { type RunRequest, type Suspect, SweepFailures } from './sweep-failures.ts'
 import { SweepHelpers } from './sweep-helpers.ts'
 import type { SweepOptions, SweepResult } from './sweep-options.ts'
@@ -318,14 +318,8 @@ class RunningSweep {
 
   private resolved(stored: readonly Experiment[]): readonly Experiment[] {
     const { definition, folder } = this.service
-    const points = this.baseline?.points ?? []
-    const known = points.map(({ name }) => name)
-    return withCurrentNames(
-      withPrograms(stored, points),
-      known,
-      projectSecrets(definition, folder),
-      this.baseline?.rules?.endpoints,
-    )
+    const secrets = projectSecrets(definition, folder)
+    return inBaseline(stored, this.baseline?.points ?? [], secrets, this.baseline?.rules?.endpoints)
   }
 
   private next(baseline: ProcessBaseline, finished: readonly FinishedExperiment[], instances: number) {

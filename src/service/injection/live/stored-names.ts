@@ -9,10 +9,7 @@ import type { Experiment } from '../../../plan/sweep/experiment.ts'
 const messageOf = (name: string): string => name.replace(/(?: #\d+)?(?: for \S+)?$/, '')
 
 /** Released tokens name no program, and count the messages of all programs together. */
-export function withPrograms(
-  experiments: readonly Experiment[],
-  points: readonly InjectionPoint[],
-): readonly Experiment[] {
+function namesWithoutPrograms(points: readonly InjectionPoint[]): ReadonlyMap<string, string> {
   const counts = new Map<string, number>()
   const current = new Map<string, string>()
   for (const point of points) {
@@ -23,7 +20,21 @@ export function withPrograms(
     counts.set(`${message} ${feed}`, occurrence)
     if (program !== undefined) current.set(pointName(message, occurrence, feed), name)
   }
-  return experiments.map(experiment => experiment.map(one => ({ ...one, point: current.get(one.point) ?? one.point })))
+  return current
+}
+
+/** The experiments of a token, with the names that their injection points have in this baseline. */
+export function inBaseline(
+  stored: readonly Experiment[],
+  points: readonly InjectionPoint[],
+  secrets: Pick<ProjectSecrets, 'masks' | 'settings'>,
+  endpoints?: readonly string[],
+): readonly Experiment[] {
+  const current = namesWithoutPrograms(points)
+  const known = [...points.map(({ name }) => name), ...current.keys()]
+  return withCurrentNames(stored, known, secrets, endpoints).map(experiment =>
+    experiment.map(one => ({ ...one, point: current.get(one.point) ?? one.point })),
+  )
 }
 
 /** @param known the injection points of the baseline */
