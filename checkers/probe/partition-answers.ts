@@ -75,7 +75,7 @@ export function stopOf({ writes, faults }: ProbeHistory, partition: string): Wri
   return undefined
 }
 
-/** The longest time from the start of a write to the next success, which may be that of a later write. */
+/** The longest time from the start of a write until this write or a later one succeeds. */
 export function longestWait(attempts: readonly ProbeAttempt[]): Micros {
   let since: Micros | undefined
   let longest = 0

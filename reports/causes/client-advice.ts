@@ -126,7 +126,7 @@ function clientOf({ timeline, trace }: Scene): KnownClient | undefined {
   return clientNamed(names)
 }
 
-/** Undefined also if the names are those of different clients. */
+/** Undefined also if the names belong to different clients. */
 export function clientNamed(names: readonly string[]): KnownClient | undefined {
   const [client, ...others] = CLIENTS.filter(one => names.some(name => one.names.test(name)))
   return others.length === 0 ? client : undefined

@@ -70,7 +70,7 @@ function explained(name: string, append: AppendedRecord, scene: Scene): FoundCau
   const election = elections.find(step => step.code === 'elected')
   const causes = causesOf({ name, append, send, election, source: confirmed?.source ?? null }, scene)
   const end = lastCopyStep(append, `That was the last copy of ${name}.`, timeline)
-  // The record is lost for good when no replica has it and a leader without it is elected, whichever comes later.
+  // The loss is final once no replica has the record and a leader without it has been elected.
   const ends = [...elections.filter(({ code, time }) => code !== end.code || time !== end.time), end]
   const decisive = ends.sort((a, b) => a.time! - b.time!).at(-1)!
   const steps = [

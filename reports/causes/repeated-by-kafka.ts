@@ -68,7 +68,7 @@ function isEncodedAnew(sends: Sends, { text }: AppendedRecord, scene: Scene): bo
 const isBetween = ({ host, time }: TimelineEvent, [send, retry]: Sends): boolean =>
   host === send.client && time > send.sentAt && time <= retry.sentAt
 
-/** Undefined: the producer is not that of a service. */
+/** Undefined if the producer does not belong to a service. */
 const sendEvent = ({ client, sentAt }: BatchSend, { timeline: { events } }: Scene): number | undefined =>
   eventsAt(events, sentAt).find(at => events[at]!.host === client && events[at]!.code === 'service-sent')
 

@@ -76,7 +76,7 @@ function appendsOf({ key, evidence, isUsers }: Finding, timeline: Timeline): App
     .flatMap(append => ids.filter(id => isRecordText(append.text, id)).map(id => ({ ...append, id })))
 }
 
-/** The record is lost for good when no replica has it and a leader without it is elected, whichever comes later. */
+/** The loss is final once no replica has the record and a leader without it has been elected. */
 function lossSteps(finding: Finding, append: Append, timeline: Timeline): StoryStep[] {
   const { partition: key, offset, batch } = append
   const end = lastCopyStep(append, `That was the last copy of record ${append.id}.`, timeline)

@@ -22,7 +22,9 @@ export interface DescribedTopic {
   readonly name: string
   readonly partitions: number
   readonly replicationFactor: number
-  /** Only `min.insync.replicas`, `unclean.leader.election.enable`, `flush.messages` and `flush.ms`, with valid values. */
+  /**
+   * Only `min.insync.replicas`, `unclean.leader.election.enable`, `flush.messages` and `flush.ms`, with valid values.
+   */
   readonly configs: Readonly<Record<string, string>>
   /** The node ids of the replicas of each partition. Absent: Kafka places them. */
   readonly replicas?: readonly (readonly number[])[]
@@ -69,7 +71,9 @@ export interface DescribedCluster {
   readonly server: Partial<ServerConfig>
   /** The topics that the files declare, which may include the two internal ones. */
   readonly topics: readonly DescribedTopic[]
-  /** As far as given, and only the settings that can change an answer. `enableIdempotence` fits `acks` and `retries`. */
+  /**
+   * As far as given, and only the settings that can change an answer. `enableIdempotence` fits `acks` and `retries`.
+   */
   readonly producer: Partial<ProducerConfig>
   /** A producer has a `transactional.id`. */
   readonly hasTransactions: boolean

@@ -38,7 +38,9 @@ export interface File {
   truncate(size: number): void
   /** Makes all writes of this file so far durable; takes virtual time. @throws DiskError EIO */
   fsync(): Task<void>
-  /** Lets all writes so far, and the name of the file, survive a power failure. Takes no time, and shows in no digest. */
+  /**
+   * Lets all writes so far, and the name of the file, survive a power failure. Takes no time, and shows in no digest.
+   */
   persist(): void
 }
 

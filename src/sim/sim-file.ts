@@ -39,7 +39,9 @@ export class SimFile implements File {
   private journal: (number | Destroyed)[] = []
   /** Number of durable operations. The journal begins after them. */
   private synced = 0
-  /** Number of operations that `persist` has covered. They stay in the journal, so that an fsync takes its usual time. */
+  /**
+   * Number of operations that `persist` has covered. They stay in the journal, so that an fsync takes its usual time.
+   */
   private persisted = 0
   private syncs = 0
   /** The latest fsync in progress, and the number of operations that it covers. */

@@ -1,6 +1,7 @@
 /**
  * `trial confirm` for a failure of a user's cluster: runs its plan on real brokers, and compares both answers for each
- * topic. The plan has Kafka's own timeouts and no narrow window, so it runs as it is, and a survival can be confirmed too.
+ * topic. The plan has Kafka's own timeouts and no narrow window, so it runs as it is, and a survival can be confirmed
+ * too.
  */
 import type { TopicAnswer } from '../../../reports/cluster/cluster-report.ts'
 import { recordWords, writeWords } from '../../../reports/cluster/cluster-words.ts'

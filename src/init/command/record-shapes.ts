@@ -233,7 +233,9 @@ export class RecordShapes {
     return [path, fits(field) ? field : fits({ template: ID }) ? text(ID) : constant('A')]
   }
 
-  /** Whether an expression is the field: `a.type`, `a.getType()`, `a["type"]`, `a.get("type").asText()` or `eventType`. */
+  /**
+   * Whether an expression is the field: `a.type`, `a.getType()`, `a["type"]`, `a.get("type").asText()` or `eventType`.
+   */
   private reads(expression: Expression | undefined, name: string): boolean {
     if (expression === undefined) return false
     const { is, text: own, of, items } = expression

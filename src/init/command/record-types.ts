@@ -63,7 +63,9 @@ function decodedBy(call: Expression): readonly string[] {
   )
 }
 
-/** @returns names of types: all that are decoded, those that say most first, and the ones that surely are for the topic */
+/**
+ * @returns names of types: all that are decoded, those that say most first, and the ones that surely are for the topic
+ */
 export function decodedTypes(code: ProgramCode, properties: readonly Property[], topic: string) {
   const handlers = code.sources.flatMap(({ functions, expressions }) =>
     functions.flatMap(handler => {

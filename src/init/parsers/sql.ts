@@ -112,7 +112,9 @@ export const columnsIn = (sql: string): readonly Column[] =>
 /** Text after a statement is no SQL, so the lexer gets no more than a statement can need. */
 const MAX_DEFINITION = 20_000
 
-/** The statements that create tables and types within prose or a script, each on one line, up to the end of its list. */
+/**
+ * The statements that create tables and types within prose or a script, each on one line, up to the end of its list.
+ */
 export const definitionsIn = (text: string): readonly string[] =>
   [...text.matchAll(/\bcreate\s+(?:table|type)\s[\w\s."]{1,120}\(/gi)].flatMap(({ index }) => {
     const { values, text: code } = marked(text.slice(index, index + MAX_DEFINITION), 'postgres')

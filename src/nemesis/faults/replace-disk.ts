@@ -1,5 +1,6 @@
 /**
- * A broker comes back with an empty disk. Voters usually keep theirs: see `replace-voter`. A ZooKeeper server forgets the writes
+ * A broker comes back with an empty disk. Voters usually keep theirs: see `replace-voter`. A ZooKeeper server forgets
+ * the writes
  * and the epoch that it has acknowledged, and votes again at once, so it loses its disk only when all others have both.
  */
 import { isCount, isOneOf } from '../../base/value-checks.ts'
@@ -7,7 +8,9 @@ import { isTarget } from '../target.ts'
 import { defineFault, ONE_LOSS } from './define-fault.ts'
 import { refuse } from './injection.ts'
 
-/** `evenOfVoter`: a voter then forgets its log and its vote, which the quorum need not survive. No seed generates it. */
+/**
+ * `evenOfVoter`: a voter then forgets its log and its vote, which the quorum need not survive. No seed generates it.
+ */
 const fields = { target: isTarget, evenOfVoter: isOneOf(undefined, true), durationUs: isCount }
 
 export const replaceDisk = defineFault('replace-disk', fields, {

@@ -96,7 +96,7 @@ export interface ProgramDefinition {
 export interface OwnDatabase {
   readonly name: string
   /**
-   * As those of `postgres`, and after them, but in this database. Programs get `env` and `cwd` of its owner. In a
+   * Like `postgres.migrations`, but run afterwards in this database. Programs get `env` and `cwd` of its owner. In a
    * definition without `postgres` they are SQL for MySQL.
    */
   readonly migrations?: PostgresDefinition['migrations']

@@ -1,5 +1,6 @@
 /**
- * `npm run check -- cluster`: real brokers give the answers of `trial guarantees FILE` for a loss, its fix, a stop and a
+ * `npm run check -- cluster`: real brokers give the answers of `trial guarantees FILE` for a loss, its fix, a stop and
+ * a
  * survival, and a large cluster is answered in time.
  */
 import { spawnSync } from 'node:child_process'

@@ -1,4 +1,6 @@
-/** Turns the tree of a Lezer parser into plain nodes. These parsers go on after an error, so newer syntax costs little. */
+/**
+ * Turns the tree of a Lezer parser into plain nodes. These parsers go on after an error, so newer syntax costs little.
+ */
 import type { Parser } from '@lezer/common'
 import type { SourceFile } from './syntax.ts'
 

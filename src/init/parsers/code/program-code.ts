@@ -76,7 +76,9 @@ export class ProgramCode {
     return this.calls.filter(call => names.includes(calleeOf(call)))
   }
 
-  /** Whether the code has one of these names, as a variable, a member, an annotation, a base class or a generic type. */
+  /**
+   * Whether the code has one of these names, as a variable, a member, an annotation, a base class or a generic type.
+   */
   mentions(...names: readonly string[]): boolean {
     return (
       this.expressions.some(({ is, text }) => (is === 'name' || is === 'member') && names.includes(text)) ||

@@ -1,4 +1,6 @@
-/** Splits code with the comments and strings of Java's family into tokens, for languages of which we have no grammar. */
+/**
+ * Splits code with the comments and strings of Java's family into tokens, for languages of which we have no grammar.
+ */
 
 export interface CodeToken {
   readonly is: 'comment' | 'string' | 'number' | 'word' | 'sign'
