@@ -4,11 +4,12 @@ import { SYNCHRONIZE } from '../service/databases/migrations.ts'
 import type { DraftMigration } from './draft.ts'
 import { isSourceFile, ProgramCode } from './parsers/code/program-code.ts'
 import { calleeOf, dottedName, type Expression } from './parsers/code/syntax.ts'
+import { inEmbeddedCode } from './parsers/embedded-code.ts'
 import { dataSourceOf } from './parsers/prisma.ts'
 import { createsTable, definitionsIn } from './parsers/sql.ts'
 import { isBelow, type Project, projectBelow, readJson } from './project.ts'
 import { SOURCE } from './sources.ts'
-import { startedFile, wordsOf } from './start-command.ts'
+import { expandedCommands, startedBy } from './start-command.ts'
 import type { FoundService } from './survey.ts'
 import { sourcePaths } from './typescript-project.ts'
 
@@ -31,8 +32,7 @@ export function migratesAtStart(project: Project, files: readonly string[]): boo
       return (
         named.has('migrationsFolder') || ['migrationsRun', 'synchronize'].some(key => named.get(key)?.text === 'true')
       )
-    if (is === 'string')
-      return /\bcreate\s+table\b/i.test(text) || (text.endsWith('.sql') && SOURCE.test(one.source.path))
+    if (is === 'string') return createsTable(text) || (text.endsWith('.sql') && SOURCE.test(one.source.path))
     // Only that of Sequelize takes no path.
     if (text === 'sync')
       return (
@@ -77,11 +77,11 @@ export function findMigrations(service: FoundService): readonly FoundMigrations[
   return [...found.sort((a, b) => distance(a) - distance(b)), ...quotedTables(project, service.files)]
 }
 
-/** The statements that create tables and types in the strings of a source file, or anywhere in another text. */
+/** The statements that create tables and types in the strings of a source file, a script or a Markdown file. */
 export function definitionsOf(project: Project, file: string): readonly string[] {
-  const text = project.text(file) ?? ''
-  if (!isSourceFile(file)) return definitionsIn(text)
-  if (!/create\s+t/i.test(text)) return []
+  // Most files need not be parsed.
+  if (!project.text(file)?.toLowerCase().includes('create')) return []
+  if (!isSourceFile(file)) return inEmbeddedCode(project, file, definitionsIn)
   const code = new ProgramCode(project, [file])
   const isText = (one: Expression | undefined): boolean =>
     one?.is === 'string' || (one?.is === 'operation' && one.text === '+')
@@ -162,25 +162,19 @@ const SETTINGS =
 function commandsOf({ sources, folder }: FoundService, programs: readonly string[]): readonly FoundMigrations[] {
   const own = projectBelow(sources.project, folder)
   const scripts = (readJson(own, 'package.json')?.['scripts'] ?? {}) as Readonly<Record<string, string>>
-  const lines = Object.entries(scripts)
+  const commands = Object.entries(scripts)
     .filter(([name]) => SCRIPTS.test(name) && !OTHER_SCRIPTS.test(name))
-    // `npm run typeorm -- migration:run`
-    .map(([, line]) =>
-      line.replace(
-        /\b(?:npm run|yarn(?: run)?|pnpm(?: run)?) ([\w:-]+)(?: --(?= ))?/g,
-        (all, name: string) => scripts[name] ?? all,
-      ),
-    )
-  if (own.files.some(file => file.startsWith('knexfile.'))) lines.push('knex migrate:latest')
+    .flatMap(([, line]) => expandedCommands(line, scripts).toReversed())
+  if (own.files.some(file => file.startsWith('knexfile.'))) commands.push(['knex', 'migrate:latest'])
   for (const file of own.files) {
     if (/(?:^|\/)(?:migrate|(?:init|setup)[-_]?db|db[-_]?(?:init|setup))\.[cm]?[jt]s$/i.test(file))
-      lines.push(`node ${file}`)
+      commands.push(['node', file])
     if (
       programs.length > 0 &&
       /data-?source|ormconfig|typeorm\.config/i.test(file) &&
       new ProgramCode(own, [file]).callsOf('DataSource').length > 0
     )
-      lines.push(`typeorm migration:run -d ${file}`)
+      commands.push(['typeorm', 'migration:run', '-d', file])
   }
   const fileAt = (path: string): string | undefined =>
     [...sourcePaths(own, posix.normalize(path)), path].flatMap(one => sources.fileAt(posix.join(folder, one)) ?? [])[0]
@@ -190,10 +184,9 @@ function commandsOf({ sources, folder }: FoundService, programs: readonly string
       migrations: [command],
       files: [posix.join(folder, 'package.json'), ...files.flatMap(file => sources.reachable(file)), ...programs],
     })
-  for (const line of lines.flatMap(one => one.split(/&&|;/).reverse())) {
-    const words = wordsOf(line)
+  for (const words of commands) {
     const tool = TOOLS.find(([name]) => words.some(word => name.test(word)))
-    const started = tool === undefined ? startedFile(line) : undefined
+    const started = tool === undefined ? startedBy(words) : undefined
     const entry = started && fileAt(started.path)
     if (entry !== undefined) add({ entry, isOfPackage: false, args: started!.args }, [entry])
     if (tool === undefined) continue

@@ -1,7 +1,8 @@
 /** Finds hints that a service uses Redis, MongoDB or MySQL, and the values of the variables that lead to them. */
-import { shellWords } from '../formats/shell-words.ts'
 import { STORE_NAMES, type StoreName, STORES } from '../service/definition/stores.ts'
 import { namesDialect, usesPostgres } from './find-database.ts'
+import { directivesAmong, directivesIn } from './parsers/redis-settings.ts'
+import { shellCommandsIn } from './parsers/shell.ts'
 import { startLinesOf } from './parsers/start-lines.ts'
 import { codeOf, dependenciesOf, type FoundService, usesTransport } from './survey.ts'
 import type { VariableUses } from './variable-uses.ts'
@@ -91,8 +92,9 @@ export function storeValue(
 export function syncsEverySecond({ sources: { project } }: FoundService): boolean {
   const ofFiles = project.files
     .filter(file => /(?:redis|valkey)[\w.-]*\.conf$/.test(file))
-    .flatMap(file => (project.text(file) ?? '').split('\n'))
-  return [...ofFiles, ...startLinesOf(project).map(({ command }) => command)]
-    .map(shellWords)
-    .some(words => !words[0]?.startsWith('#') && words.join(' ').includes('appendfsync everysec'))
+    .map(file => directivesIn(project.text(file) ?? ''))
+  const ofCommands = startLinesOf(project)
+    .flatMap(({ command }) => shellCommandsIn(command))
+    .map(({ words }) => directivesAmong(words))
+  return [...ofFiles, ...ofCommands].some(one => one.get('appendfsync')?.[0]?.toLowerCase() === 'everysec')
 }

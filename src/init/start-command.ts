@@ -1,4 +1,5 @@
 /** Finds the file that a command line starts: `NODE_ENV=production node --enable-source-maps dist/main.js`. */
+import { shellCommandsIn } from './parsers/shell.ts'
 
 export interface StartedFile {
   /** As written: it may lack its ending or lie in a folder of built files. */
@@ -19,11 +20,10 @@ const WITH_VALUE =
 /** Programs that run the rest of their command line. */
 const PREFIXES =
   /^(?:npx|cross-env|cross-env-shell|env|exec|dotenv|dotenvx|env-cmd|dumb-init|tini|yarn|pnpm|time|nice|wait-on|c8|nyc)$/
+/** Of scripts that call scripts. */
+const MAX_DEPTH = 4
 const ASSIGNMENT = /^([A-Za-z_]\w*)=(.*)$/s
 const FILE = /\.[cm]?[jt]sx?$/
-
-export const wordsOf = (line: string): string[] =>
-  [...line.matchAll(/(?:"((?:[^"\\]|\\.)*)"|'([^']*)'|[^\s"']+)+/g)].map(([word]) => word.replace(/["']/g, ''))
 
 /** @param scripts the scripts of `package.json`, which a command may call */
 export function startedFile(
@@ -32,17 +32,33 @@ export function startedFile(
   depth = 0,
 ): StartedFile | undefined {
   // Only the last program goes on running: `npm run migrate && node dist/main.js`.
-  for (const command of line.split(/&&|\|\||;|\|/).reverse()) {
-    const found = startedBy(wordsOf(command.trim()), scripts, depth)
+  for (const { words } of shellCommandsIn(line).toReversed()) {
+    const found = startedBy(words, scripts, depth)
     if (found !== undefined) return found
   }
   return undefined
 }
 
-function startedBy(
-  given: readonly string[],
+/** The words of each command of a line, with the scripts that it calls put in: `npm run typeorm -- migration:run`. */
+export function expandedCommands(
+  line: string,
   scripts: Readonly<Record<string, string>>,
-  depth: number,
+  depth = 0,
+): readonly (readonly string[])[] {
+  return shellCommandsIn(line).flatMap(({ words }) => {
+    const start = words.findIndex((_, at) => isScript(words.slice(at), scripts) !== undefined)
+    if (start < 0 || depth > MAX_DEPTH) return [words]
+    const script = isScript(words.slice(start), scripts)!
+    const args = words.slice(words.indexOf(script, start + 1) + 1).filter(word => word !== '--')
+    const inner = expandedCommands(scripts[script]!, scripts, depth + 1)
+    return inner.map((command, at) => (at === inner.length - 1 ? [...command, ...args] : command))
+  })
+}
+
+export function startedBy(
+  given: readonly string[],
+  scripts: Readonly<Record<string, string>> = {},
+  depth = 0,
 ): StartedFile | undefined {
   const words = [...given]
   const variables: Record<string, string> = {}
@@ -57,7 +73,7 @@ function startedBy(
   }
   const script = isScript(words, scripts)
   if (script !== undefined) {
-    const inner = depth > 4 ? undefined : startedFile(scripts[script]!, scripts, depth + 1)
+    const inner = depth > MAX_DEPTH ? undefined : startedFile(scripts[script]!, scripts, depth + 1)
     return inner && { ...inner, variables: { ...inner.variables, ...variables } }
   }
   const program = words.shift()?.replace(/^.*\//, '') ?? ''

@@ -6,6 +6,7 @@ import { findPrograms, type Program, readsTopics } from './find-programs.ts'
 import { packagesOf } from './packages.ts'
 import { ProgramCode } from './parsers/code/program-code.ts'
 import { calleeOf, dottedName } from './parsers/code/syntax.ts'
+import { insertsRows } from './parsers/sql.ts'
 import { checkManifest, isBelow, type Project, readJson } from './project.ts'
 import { Sources } from './sources.ts'
 
@@ -100,7 +101,7 @@ export const codeOf = (service: FoundService, files = service.files): ProgramCod
 /** By a statement in a string, or by a call with one of these names. */
 export const writesData = (code: ProgramCode, ...calls: readonly string[]): boolean =>
   code.calls.some(call => ['insert', 'save', ...calls].includes(calleeOf(call).toLowerCase())) ||
-  code.strings.some(text => /\binsert\s+(?:\w+\s+){0,2}into\b/i.test(text))
+  code.strings.some(insertsRows)
 
 /** A trial feeds topics, so a consumer comes first, and then one that seems to leave something. */
 function likelihood(service: FoundService): number {

@@ -1,6 +1,7 @@
 /** What `tsconfig.json` says: where the sources of built files are, and which names stand for folders. */
 import { posix } from 'node:path'
-import { type Project, readJson } from './project.ts'
+import { jsonWithCommentsIn } from './parsers/code/data.ts'
+import type { Project } from './project.ts'
 
 interface CompilerOptions {
   readonly outDir?: string
@@ -11,14 +12,10 @@ interface CompilerOptions {
   readonly pathsFolder?: string
 }
 
-/** Comments and commas at the end of lists are allowed in `tsconfig.json`. */
 function optionsOf(project: Project, file = 'tsconfig.json', depth = 0): CompilerOptions {
   const text = project.text(file)
   if (text === undefined || depth > 5) return {}
-  const json = text
-    .replace(/("(?:[^"\\]|\\.)*")|\/\/[^\n]*|\/\*[\s\S]*?\*\//g, (_, literal?: string) => literal ?? '')
-    .replace(/,(\s*[}\]])/g, '$1')
-  const plain = readJson({ files: [], text: () => json }, file)
+  const plain = jsonWithCommentsIn(text)
   const base = plain?.['extends']
   const inherited =
     typeof base === 'string' && base.startsWith('.')

@@ -1,6 +1,7 @@
 /** Looks for programs with a Kafka client that can only run as real processes. */
 import { posix } from 'node:path'
 import { ProgramCode, sourceOf } from '../parsers/code/program-code.ts'
+import { shellCommandsIn } from '../parsers/shell.ts'
 import { startLinesOf } from '../parsers/start-lines.ts'
 import { isBelow } from '../project.ts'
 import { type FoundService, writesData } from '../survey.ts'
@@ -10,6 +11,9 @@ import { findPythonPrograms } from './find-python.ts'
 import { type Checkout, exists, type FoundCommand, upFrom, wayFrom } from './found-command.ts'
 
 const ASIDE = /(?:^|\/)(?:examples?|scripts?|tools?|docs?|bench\w*)\//
+
+/** `cmd/worker` and `cmd.worker` have the same parts. */
+const partsOf = (path: string): string => ` ${path.split(/\W/).join(' ')} `
 
 /**
  * @param below only programs in this folder count
@@ -21,19 +25,13 @@ export function findCommands(checkout: Checkout, below = ''): readonly FoundComm
     .flatMap(find => find(checkout))
     .filter(({ main }) => isBelow(below, main))
   const starts = startLinesOf(project)
-    .map(({ command }) => command)
-    .join('\n')
+    .flatMap(({ command }) => shellCommandsIn(command))
+    .flatMap(({ words }) => words.map(partsOf))
   const likelihood = ({ isConsumer, isBuilt, main, folder, name, files }: FoundCommand): number =>
     (isConsumer ? 32 : 0) +
     (isBuilt ? 16 : 0) +
     (ASIDE.test(wayFrom(below, main)) ? 0 : 8) +
-    (new RegExp(
-      `\\b${wayFrom(folder, main)
-        .replace(/(?:\/main)?\.\w+$/, '')
-        .replace(/\W/g, '.')}\\b`,
-    ).test(starts)
-      ? 4
-      : 0) +
+    (starts.some(word => word.includes(partsOf(wayFrom(folder, main).replace(/(?:\/main)?\.\w+$/, '')))) ? 4 : 0) +
     (/consum|worker|listen|subscri|process/i.test(`${name} ${posix.basename(main)}`) ? 2 : 0) +
     (writesData(new ProgramCode(project, files), 'add', 'send', 'produce', 'post') ? 1 : 0)
   const ranks = new Map(found.map(one => [one, likelihood(one)]))

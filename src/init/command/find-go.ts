@@ -1,8 +1,8 @@
 /** Finds the main packages of Go modules, and their binaries. */
 import { readFileSync, statSync } from 'node:fs'
 import { join, posix } from 'node:path'
-import { shellWords } from '../../formats/shell-words.ts'
 import { plainText, ProgramCode, sourceOf } from '../parsers/code/program-code.ts'
+import { goModuleIn } from '../parsers/go-module.ts'
 import { nameOf } from '../survey.ts'
 import { type Checkout, filesIn, folderOf, type FoundCommand, listed, wayFrom } from './found-command.ts'
 
@@ -23,15 +23,7 @@ export function findGoPrograms(checkout: Checkout): readonly FoundCommand[] {
   const { project } = checkout
   const modules = project.files
     .filter(file => posix.basename(file) === 'go.mod')
-    .map(file => ({ folder: folderOf(file), manifest: plainText(project, file) }))
-    .map(one => ({
-      ...one,
-      path:
-        one.manifest
-          .split('\n')
-          .map(shellWords)
-          .find(([verb]) => verb === 'module')?.[1] ?? '',
-    }))
+    .map(file => ({ folder: folderOf(file), ...goModuleIn(plainText(project, file)) }))
   const sources = modules.length === 0 ? [] : filesIn(project, '', /\.go$/)
   const packageAt = (folder: string) => sources.filter(file => folderOf(file) === folder)
   const imported = (file: string): readonly string[] =>
@@ -56,7 +48,7 @@ export function findGoPrograms(checkout: Checkout): readonly FoundCommand[] {
     const code = new ProgramCode(project, [...reached])
     const hasClient = code.sources.some(({ imports }) => imports.some(one => CLIENT.test(one.module)))
     if (module === undefined || !hasClient) return []
-    const { folder, manifest, path } = module
+    const { folder, requires, path } = module
     const way = wayFrom(folder, home)
     const named = join(checkout.root, home).replace(/(?:[\\/](?:cmd|app|main|server|src))+$/, '')
     const name = nameOf(posix.basename(named), '')
@@ -67,7 +59,7 @@ export function findGoPrograms(checkout: Checkout): readonly FoundCommand[] {
       folder,
       main,
       files: [...reached],
-      manifest,
+      manifest: requires.map(one => one.path).join('\n'),
       command: [`./${binary === undefined ? `bin/${name}` : wayFrom(folder, binary)}`],
       build: { tool: 'go', command: `go build -o bin/${name} ${way === '.' ? way : `./${way}`}`, folder },
       isBuilt: binary !== undefined,

@@ -28,7 +28,7 @@ export interface FoundCommand {
   readonly main: string
   /** Its source, without tests. */
   readonly files: readonly string[]
-  /** The text of the files that name its dependencies. */
+  /** Its dependencies, as its build files name them. */
   readonly manifest: string
   /** Paths in it begin at `folder`. */
   readonly command: readonly string[]

@@ -2,6 +2,7 @@
 import { posix } from 'node:path'
 import { migratesAtStart, quotedTables, sqlFolders } from '../find-migrations.ts'
 import { propertyAt, resolved } from '../parsers/placeholders.ts'
+import { definedNamesIn } from '../parsers/sql.ts'
 import { isBelow } from '../project.ts'
 import { filesIn, type FoundCommand, wayFrom } from './found-command.ts'
 import type { Property } from './settings.ts'
@@ -79,9 +80,9 @@ function migrationToolsOf(found: FoundCommand): readonly TableSource[] {
   ]
 }
 
-/** The words of its SQL, in lower case. A migration is a file, a folder or SQL itself. */
+/** The names in its SQL, in lower case. A migration is a file, a folder or SQL itself. */
 export const sqlWordsOf = ({ migrations }: TableSource, { project }: FoundCommand): readonly string[] =>
   migrations.flatMap(one => {
     const texts = project.files.flatMap(file => (isBelow(one, file) ? (project.text(file) ?? '') : []))
-    return (texts.join(' ') || one).toLowerCase().split(/\W+/)
+    return (texts.length > 0 ? texts : [one]).flatMap(definedNamesIn)
   })

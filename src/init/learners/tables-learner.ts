@@ -3,10 +3,12 @@ import { EXTENSIONS } from '../../service/definition/definition.ts'
 import type { Draft, DraftMigration, DraftPostgres, Learner, Observed, Proposal } from '../draft.ts'
 import { extensionsOf } from '../find-database.ts'
 import { createsItsTables, type FoundMigrations, synchronizes } from '../find-migrations.ts'
-import { isSourceFile } from '../parsers/code/program-code.ts'
-import { isBelow } from '../project.ts'
+import { isSourceFile, ProgramCode } from '../parsers/code/program-code.ts'
+import { tokensOf } from '../parsers/code/tokens.ts'
+import { definedNamesIn } from '../parsers/sql.ts'
+import { isBelow, type Project } from '../project.ts'
 import { wordsOf, workingTopics } from '../progress.ts'
-import { codeOf, type FoundService } from '../survey.ts'
+import type { FoundService } from '../survey.ts'
 import { protocolOf } from './connections-learner.ts'
 import { MISSING_IN_MYSQL, missingErrors, missingName, prerequisitesOf } from './database-errors.ts'
 
@@ -153,13 +155,23 @@ export class TablesLearner implements Learner {
   /** The candidates that name one of these. A command's files may not all be known. */
   private creating(names: readonly string[]): readonly (readonly DraftMigration[])[] {
     if (names.length === 0) return []
-    const named = new RegExp(`\\b(?:${names.join('|')})\\b`, 'i')
-    const { service } = this
-    const textsOf = (file: string): readonly string[] =>
-      isSourceFile(file) ? codeOf(service, [file]).words : [service.sources.project.text(file) ?? '']
+    const wanted = new Set(names.map(name => name.toLowerCase()))
+    const { project } = this.service.sources
     const has = ({ files, migrations }: FoundMigrations): boolean =>
-      named.test((files.length > 0 ? files.flatMap(textsOf) : migrations).join())
+      (files.length > 0 ? files.flatMap(file => namesIn(project, file)) : definedNamesIn(migrations.join(';'))).some(
+        name => wanted.has(name),
+      )
     const commands = this.candidates.filter(one => typeof one.migrations[0] !== 'string' && !has(one))
     return [...this.candidates.filter(has), ...commands].slice(0, MAX_CANDIDATES).map(({ migrations }) => migrations)
   }
+}
+
+/** In lower case. A string of a program may be a name, or SQL with names. */
+function namesIn(project: Project, file: string): readonly string[] {
+  const text = project.text(file) ?? ''
+  if (file.endsWith('.sql')) return definedNamesIn(text)
+  const words = isSourceFile(file)
+    ? new ProgramCode(project, [file]).words
+    : tokensOf(text).flatMap(token => (token.is === 'comment' ? [] : token.text))
+  return words.flatMap(word => word.toLowerCase().split(/\W+/))
 }

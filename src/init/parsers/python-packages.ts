@@ -14,11 +14,22 @@ export interface PythonPackage {
 const DEPENDENCIES = ['project.dependencies', 'project.optional-dependencies', 'tool.poetry.dependencies', 'packages']
 const SCRIPTS = ['project.scripts', 'tool.poetry.scripts']
 
+/** pip's format: a backslash continues a line, `#` begins a comment only at the start of a word, and `-` an option. */
+const requirementsIn = (text: string): readonly string[] =>
+  text
+    .replaceAll('\\\n', '')
+    .split('\n')
+    .flatMap(line => {
+      const words = line.split(/\s+/).filter(word => word !== '')
+      const start = ['-e', '--editable'].includes(words[0] ?? '') ? 1 : 0
+      const end = words.findIndex((word, at) => at >= start && '#-'.includes(word[0]!))
+      return words.slice(start, end < 0 ? undefined : end).join(' ') || []
+    })
+
 /** @param file `pyproject.toml`, `Pipfile`, `setup.py` or a list of requirements */
 export function pythonPackageOf(project: Project, file: string): PythonPackage {
   const text = plainText(project, file)
-  if (file.endsWith('.txt'))
-    return { dependencies: text.split('\n').flatMap(line => line.split('#')[0]!.trim() || []), scripts: [] }
+  if (file.endsWith('.txt')) return { dependencies: requirementsIn(text), scripts: [] }
   if (file.endsWith('.py')) {
     const strings = sourceOf(project, file).expressions.flatMap(one => (one.is === 'string' ? one.text : []))
     return { dependencies: strings, scripts: strings.flatMap(one => one.split('=')[1]?.trim() ?? []) }

@@ -88,6 +88,29 @@ function createdTables(sql: string): readonly (readonly ValuedToken[])[] {
   return ofMysql.length > ofPostgres.length || dialectOf(sql) === 'mysql' ? ofMysql : ofPostgres
 }
 
+/** The tokens, and after each pair of parentheses those within it. */
+export const flatTokens = (tokens: readonly ValuedToken[]): readonly ValuedToken[] =>
+  tokens.flatMap(token => [token, ...flatTokens(token.inner ?? [])])
+
+/** The names in a script, in lower case, without those of its INSERT statements. */
+export const definedNamesIn = (sql: string): readonly string[] =>
+  [...createdTables(sql), ...statementsOf(withoutRows(sql)).filter(([first]) => first?.word !== 'INSERT')]
+    .flatMap(flatTokens)
+    // The body of a block is a string.
+    .flatMap((token, at, all) =>
+      all[at - 1]?.word === 'DO'
+        ? definedNamesIn(token.value ?? '')
+        : isName(token)
+          ? unquoted(token).toLowerCase()
+          : [],
+    )
+
+export const insertsRows = (sql: string): boolean =>
+  sql.toUpperCase().includes('INSERT') &&
+  statementsOf(sql)
+    .map(tokens => flatTokens(tokens).map(({ word }) => word))
+    .some(words => words.some((word, at) => word === 'INSERT' && words.slice(at + 1, at + 4).includes('INTO')))
+
 export const createsTable = (sql: string): boolean => createdTables(sql).length > 0
 
 /** The tables that the text creates or inserts into, without their schemas. */
@@ -130,7 +153,7 @@ export const columnsIn = (sql: string): readonly Column[] =>
 const MAX_DEFINITION = 20_000
 
 /**
- * The statements that create tables and types within prose or a script, each on one line, up to the end of its list.
+ * The statements that create tables and types within a piece of code, each on one line, up to the end of its list.
  */
 export const definitionsIn = (text: string): readonly string[] =>
   [...text.matchAll(/\bcreate\s+(?:table|type)\s[\w\s."]{1,120}\(/gi)].flatMap(({ index }) => {

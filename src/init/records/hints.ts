@@ -3,7 +3,9 @@
  * decides what is tried first.
  */
 import { sourceOf } from '../parsers/code/program-code.ts'
-import { calleeOf, type Expression, type TypeUse } from '../parsers/code/syntax.ts'
+import { calleeOf, type Expression, stringValue, type TypeUse } from '../parsers/code/syntax.ts'
+import { type CodeToken, tokensOf } from '../parsers/code/tokens.ts'
+import { inEmbeddedCode } from '../parsers/embedded-code.ts'
 import type { Project } from '../project.ts'
 
 interface Hint {
@@ -20,14 +22,14 @@ const FILES = /\.(?:[cm]?[jt]s|json|md|ya?ml|http)$/
 const SKIPPED = /(?:^|\/)(?:package|tsconfig|pnpm-|docker-|compose)[^/]*$|secret|credential|config|settings/i
 const SECRET = /pass|secret|token|auth|credential|key$/i
 const SAMPLE = /^[\w .:/@-]{1,40}$/
-/** Prose has no parser, and its examples are often no valid JSON. */
-const IN_PROSE = /\b(\w+)\\?["']?\??:[ \t]*(?:\\?["']([^"'\\\n]*)|(\[)|(-?\d[\d.]*(?![^\s,}]))|(true|false)\b|(\{))/g
-const PROSE_TYPES = ['string', 'array', 'number', 'boolean', 'object']
 const TYPES: Readonly<Record<string, string>> = {
   ...Object.fromEntries(['String', 'Number', 'Boolean', 'Date'].map(name => [name, name.toLowerCase()])),
   ...Object.fromEntries(['List', 'Array', 'ReadonlyArray'].map(name => [name, 'array'])),
   Record: 'object',
 }
+
+/** By their first tokens. */
+const JSON_VALUES = new Map(Object.entries({ '[': 'array', '{': 'object', true: 'boolean', false: 'boolean' }))
 
 type Found = readonly [type: string | undefined, ...samples: string[]]
 
@@ -47,12 +49,16 @@ export function hintsOf(project: Project): Hints {
 }
 
 function foundIn(project: Project, file: string, name: string): readonly Found[] {
-  if (file.endsWith('.md') || file.endsWith('.http')) return inProse(project.text(file) ?? '', name)
   const { variables, expressions } = sourceOf(project, file)
   return [
+    ...inEmbeddedCode(project, file, piece => inExample(piece, name)),
     ...variables.flatMap(one => (one.name === name && one.type !== undefined ? [ofType(one.type)] : [])),
     ...expressions.flatMap(({ is, text, named }) =>
-      is === 'string' && text.includes(name) ? inProse(text, name) : named.has(name) ? [ofValue(named.get(name)!)] : [],
+      is === 'string' && text.includes(name)
+        ? inExample(text, name)
+        : named.has(name)
+          ? [ofValue(named.get(name)!)]
+          : [],
     ),
   ]
 }
@@ -73,10 +79,21 @@ function ofValue(value: Expression): Found {
   return [is === 'number' || is === 'boolean' || (is === 'object' && [...named.keys()][0] !== 'type') ? is : undefined]
 }
 
-const inProse = (text: string, name: string): readonly Found[] =>
-  [...text.matchAll(IN_PROSE)]
-    .filter(([, key]) => key === name)
-    .map(([, , ...values]) => [PROSE_TYPES[values.findIndex(one => one !== undefined)], values[0] ?? ''])
+/** The values after `name:` in a piece of JSON. It goes by tokens, because examples are often incomplete. */
+function inExample(piece: string, name: string): readonly Found[] {
+  const tokens = piece.includes(name) ? tokensOf(piece).filter(({ is }) => is !== 'comment') : []
+  const textOf = ({ is, text }: CodeToken): string => (is === 'string' ? stringValue(text) : text)
+  return tokens.flatMap((token, at): readonly Found[] => {
+    // The JSON may stand in a string, as in the argument of a command.
+    if (textOf(token) !== name) return token.is === 'string' ? inExample(textOf(token), name) : []
+    const [colon, first, second] = tokens.slice(at + 1, at + 4)
+    const value = first?.text === '-' ? second : first
+    if ((colon?.text !== ':' && colon?.text !== '?:') || value === undefined) return []
+    if (value.is === 'string') return [['string', textOf(value)]]
+    const type = value.is === 'number' ? 'number' : JSON_VALUES.get(value.text)
+    return type === undefined ? [] : [[type]]
+  })
+}
 
 function byFrequency(words: readonly string[]): readonly string[] {
   const counts = new Map<string, number>()

@@ -61,10 +61,7 @@ class Instrumenter {
     const wrappers = this.wrappers.get(node) ?? []
     for (const [before] of wrappers) this.insertions.push([node.start, before])
     const end = isInFunction && node.type === 'BlockStatement' ? this.enter(node, parent) : ''
-    const children = Object.values(node)
-      .flat()
-      .filter((child): child is Node => typeof child?.type === 'string')
-    for (const child of children.sort((a, b) => a.start - b.start))
+    for (const child of childrenOf(node).sort((a, b) => a.start - b.start))
       this.visit(child, node, isInFunction || FUNCTIONS.test(node.type))
     if (end !== '') this.insertions.push([node.end - 1, end])
     for (const [, behind] of wrappers.toReversed()) this.insertions.push([node.end, behind])
@@ -115,7 +112,7 @@ class Instrumenter {
   /** @returns what belongs at the end of the block */
   private enter(block: Node, parent: Node): string {
     // Directives and `super()` must come first.
-    if (block['body'][0]?.directive || /\bsuper\s*\(/.test(this.textOf(block))) return ''
+    if (block['body'][0]?.directive || (this.textOf(block).includes('super') && callsSuper(block))) return ''
     const calls = [`ran(${this.base + block.start})`]
     if (parent.type === 'CatchClause')
       calls.push(`caught(${parent['param']?.type === 'Identifier' ? parent['param'].name : ''})`)
@@ -192,6 +189,13 @@ class Instrumenter {
     return this.source.slice(start, end)
   }
 }
+
+const childrenOf = (node: Node): Node[] =>
+  Object.values(node)
+    .flat()
+    .filter((child): child is Node => typeof child?.type === 'string')
+
+const callsSuper = (node: Node): boolean => node['callee']?.type === 'Super' || childrenOf(node).some(callsSuper)
 
 const keysOf = (pattern: Node): readonly string[] =>
   (pattern['properties'] as Node[]).flatMap(({ key, computed }) =>

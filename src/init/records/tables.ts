@@ -1,6 +1,7 @@
 /** The PostgreSQL of a probed service: what its catalogue says of columns, and the rows that carry an id. */
 import type { POSTGRES_DATABASE } from '../../service/databases/postgres-host.ts'
 import type { Trace } from '../../service/traces.ts'
+import { flatTokens, statementsOf } from '../parsers/sql.ts'
 import type { Demand } from './demands.ts'
 
 type PostgresDatabase = NonNullable<ReturnType<typeof POSTGRES_DATABASE.in>>
@@ -103,18 +104,41 @@ export class Tables {
   }
 }
 
+/** What CHECK constraints demand, from their text as `pg_get_constraintdef` writes it. */
+export function checksOf(definitions: readonly string[]) {
+  const tokens = definitions
+    .flatMap(text => statementsOf(text, 'postgres').flatMap(flatTokens))
+    .filter(({ inner }) => inner === undefined)
+  // PostgreSQL writes a cast to a type of text after each string.
+  const strings = tokens.flatMap(({ value }, at) =>
+    ['TEXT', 'CHARACTER', 'BPCHAR', 'CITEXT'].includes(tokens[at + 3]?.word ?? '') ? (value ?? []) : [],
+  )
+  // The lexer gives each sign of an operator as a token.
+  const valuesAfter = (...operator: readonly string[]): readonly string[] =>
+    tokens.flatMap(({ value }, at) => {
+      const [before, ...signs] = tokens.slice(Math.max(0, at - operator.length - 1), at).map(({ word }) => word)
+      return value !== undefined && signs.join() === operator.join() && !'<>!'.includes(before!) ? value : []
+    })
+  const numberAfter = (...operator: readonly string[]): number | undefined =>
+    valuesAfter(...operator)
+      .map(Number)
+      .find(Number.isFinite)
+  return {
+    limit(operator: '<' | '>'): number | undefined {
+      const exclusive = numberAfter(operator)
+      return exclusive === undefined ? numberAfter(operator, '=') : exclusive + (operator === '<' ? -1 : 1)
+    },
+    listed: [...valuesAfter('='), ...valuesAfter('['), ...valuesAfter(',')].filter(one => strings.includes(one)),
+    pattern: valuesAfter('~')[0] ?? valuesAfter('~', '*')[0],
+  }
+}
+
 function columnOf({ name, type, required, generated, identity, preset, labels, primary, ...row }: PostgresRow): Column {
   const constraints = JSON.parse(String(row['constraints'] ?? '[]')) as readonly Constraint[]
-  const check = constraints.flatMap(({ kind, text }) => (kind === 'c' ? text : [])).join(' ')
-  const limit = (operator: string): number | undefined => {
-    const found = new RegExp(String.raw` ${operator}(=?) \(*'?(-?[\d.]+)`).exec(check)
-    return found === null ? undefined : Number(found[2]) + (found[1] === '' ? (operator === '<' ? -1 : 1) : 0)
-  }
+  const { limit, listed, pattern } = checksOf(constraints.flatMap(({ kind, text }) => (kind === 'c' ? text : [])))
   const [, kind = '', size, scale = '0'] = /^(.*?)(?:\((\d+)(?:,(\d+))?\).*)?$/.exec(String(type))!
   const isText = /char|text/.test(kind)
   const largest = kind === 'smallint' ? 32_767 : kind === 'numeric' && size ? 10 ** (+size - +scale) - 1 : undefined
-  const pattern = / ~\*? '([^']*)'/.exec(check)?.[1]
-  const listed = [...check.matchAll(/(?:= \(*|ARRAY\[\(*|, \(*)'([^']*)'/g)].map(([, word]) => word)
   return {
     name: String(name),
     demand: {

@@ -2,6 +2,7 @@
 import { posix } from 'node:path'
 import { groupBy } from '../../base/group-by.ts'
 import type { FoundCommand } from '../command/found-command.ts'
+import { goModuleIn } from '../parsers/go-module.ts'
 import { JVM_BUILD_FILES, jvmBuildOf } from '../parsers/jvm-builds.ts'
 import { pythonPackageOf } from '../parsers/python-packages.ts'
 import { dependenciesOf } from '../survey.ts'
@@ -49,13 +50,9 @@ function librariesOf({ language, project, folder }: FoundCommand): readonly stri
   if (language === 'jvm') return among(JVM_BUILD_FILES).flatMap(file => jvmBuildOf(project, file).uses)
   if (language === 'python') return among(PYTHON_MANIFESTS).flatMap(file => pythonPackageOf(project, file).dependencies)
   if (language === 'node') return dependenciesOf(project, folder)
-  // Each line of go.mod has one module.
-  return among(['go.mod']).flatMap(file =>
-    project
-      .text(file)!
-      .split('\n')
-      .filter(line => !line.includes('// indirect')),
-  )
+  return among(['go.mod'])
+    .flatMap(file => goModuleIn(project.text(file)!).requires)
+    .flatMap(({ path, isIndirect }) => (isIndirect ? [] : path))
 }
 
 function needsOf({ name, found, references }: SystemProgram, { programs }: FoundSystem) {
