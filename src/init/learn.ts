@@ -9,6 +9,7 @@ import { SeedsLearner } from './learners/seeds-learner.ts'
 import { missingNames } from './learners/tables-learner.ts'
 import { VarietyLearner } from './learners/variety-learner.ts'
 import { failureOf, hasNoServer, isReading, progressOf, whyFailed, workingTopics } from './progress.ts'
+import { type Hints, NO_HINTS } from './records/hints.ts'
 import { lifecyclesOf } from './records/lifecycles.ts'
 
 /** A try of a real process takes real time. */
@@ -31,6 +32,8 @@ export interface RuntimeLearners {
   /** They come before records are chosen. */
   readonly starting: readonly Learner[]
   readonly guesses?: RecordGuesses
+  /** For the rows that are seeded for a real process. */
+  readonly hints?: Hints
   /** They come when no candidate for the records is left. */
   readonly later?: readonly Learner[]
 }
@@ -77,7 +80,7 @@ export async function learn(first: Draft, own: RuntimeLearners, learning: Learni
   const { given, tries, fails, keeps } = learning
   const [checks, variety] = [new ChecksLearner(), new VarietyLearner()]
   const candidates = new CandidatesLearner(given.records, own.guesses)
-  const common = [new RoutesLearner(given.routes), new SeedsLearner(), candidates]
+  const common = [new RoutesLearner(given.routes), new SeedsLearner(own.hints ?? NO_HINTS), candidates]
   const closing = [ownGuessesLearner(), checks, variety]
   const learners: readonly Learner[] = [...own.starting, ...common, ...(own.later ?? []), ...closing]
   let left = MAX_TRIES[first.command === undefined ? 'entry' : 'command']

@@ -74,6 +74,11 @@ export class CommandStart implements Learner {
     return this.untried?.before
   }
 
+  /** The source files of all programs. */
+  get files(): readonly string[] {
+    return this.found.files
+  }
+
   get tables(): TableSource | undefined {
     return this.sources[this.source]
   }

@@ -7,6 +7,7 @@ import { learn, type Learned, type Learning, surmise } from '../learn.ts'
 import type { RecordGuesses } from '../learners/candidates-learner.ts'
 import { PrerequisitesLearner } from '../learners/database-errors.ts'
 import { withSinks } from '../propose-sinks.ts'
+import { hintsOf } from '../records/hints.ts'
 import type { RecordPlan } from '../records/record-plan.ts'
 import { isBelow, isSame, type Shape } from '../records/shape.ts'
 import type { CommandStart } from './command-start.ts'
@@ -24,7 +25,8 @@ export function surmiseCommand(start: CommandStart, given: GivenInput, first = s
 /** @param first may have further `programs` */
 export async function learnCommand(start: CommandStart, learning: Learning, first = start.first()): Promise<Learned> {
   const given = withProjectRoutes(start, learning.given)
-  const learners = { starting: [new PrerequisitesLearner(), start], guesses: guessesOf(start) }
+  const hints = hintsOf(start.found.project, start.files)
+  const learners = { starting: [new PrerequisitesLearner(), start], guesses: guessesOf(start), hints }
   return completed(start, withoutUnusedDatabases(await learn(first, learners, { ...learning, given })))
 }
 

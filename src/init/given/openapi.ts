@@ -4,7 +4,7 @@ import { TrialError } from '../../base/trial-error.ts'
 import { FIRST_ID } from '../../service/traces.ts'
 import type { Foreign } from '../records/complaints.ts'
 import { isIdentity, meeting } from '../records/demands.ts'
-import type { Hints } from '../records/hints.ts'
+import { NO_HINTS } from '../records/hints.ts'
 import {
   type Change,
   changed,
@@ -23,7 +23,6 @@ import { idChoices, shapeOfSample } from './sample-plans.ts'
 
 const METHODS = ['post', 'put', 'patch']
 const MAX_DEPTH = 12
-const NO_HINTS: Hints = () => ({ type: undefined, samples: [] })
 
 interface DescribedRoute extends GivenRoute {
   /** Its path as the file has it, with `{id}` for each parameter. */

@@ -6,9 +6,8 @@ import { idsIn } from '../../service/traces.ts'
 import { SERVICE_WATCH } from '../../service/watch.ts'
 import type { Draft, DraftFeed, Learner, Observed, Proposal } from '../draft.ts'
 import { hasSideEffects, named } from '../progress.ts'
-import { projectOf } from '../project.ts'
 import { FeedCode } from '../records/feed-code.ts'
-import { hintsOf } from '../records/hints.ts'
+import type { Hints } from '../records/hints.ts'
 import { type RecordKind, type RecordPlan, recordsOfKind, withPlans } from '../records/record-plan.ts'
 import { seededRows, StatementReader } from '../records/rows.ts'
 import { changed } from '../records/shape.ts'
@@ -30,19 +29,25 @@ export class SeedsLearner implements Learner {
   private readonly proposed: Seeded[] = []
   /** The catalogue of a try can only be read until the next one. */
   private readonly seen = new WeakSet<Observed>()
+  private readonly hints: Hints
+
+  constructor(hints: Hints) {
+    this.hints = hints
+  }
 
   propose(draft: Draft, observed: Observed): Proposal | undefined {
     if (observed.process === undefined || this.seen.has(observed) || this.proposed.length >= MAX_PROPOSALS)
       return undefined
     this.seen.add(observed)
-    const seeded = withMissedRows(draft, observed)
+    const seeded = withMissedRows(draft, observed, this.hints)
     if (seeded === undefined) return undefined
     this.proposed.push(seeded)
     return {
       draft: seeded.draft,
       because: `with rows in ${named(tablesOf(seeded.draft))}`,
       // A record may need several rows, which it looks up one after the other.
-      isKept: (now, before) => hasMoreEffects(now, before) || withMissedRows(seeded.draft, now) !== undefined,
+      isKept: (now, before) =>
+        hasMoreEffects(now, before) || withMissedRows(seeded.draft, now, this.hints) !== undefined,
     }
   }
 
@@ -68,14 +73,14 @@ const tablesOf = (draft: Draft): readonly string[] => [
   ...new Set(kindsOf(draft).flatMap(({ rows }) => rows.map(({ table }) => table))),
 ]
 
-function withMissedRows(draft: Draft, observed: Observed): Seeded | undefined {
+function withMissedRows(draft: Draft, observed: Observed, hints: Hints): Seeded | undefined {
   const database = POSTGRES_DATABASE.in(observed.outside)
   const tables = database === undefined ? storeTablesIn(observed.outside) : new Tables(database)
   if (tables === undefined) return undefined
   const plans = new Map<string, RecordPlan>()
   const statements: string[] = []
   for (const feed of draft.feeds.filter(({ records }) => records?.samples !== undefined)) {
-    const found = feed.records!.kinds.map((_, at) => missedBy(feed, at, observed, tables))
+    const found = feed.records!.kinds.map((_, at) => missedBy(feed, at, observed, tables, hints))
     if (found.every(one => one === undefined)) continue
     plans.set(feed.topic, { ...feed.records!, kinds: feed.records!.kinds.map((kind, at) => found[at]?.kind ?? kind) })
     statements.push(found.find(Boolean)!.sql)
@@ -89,13 +94,12 @@ function withMissedRows(draft: Draft, observed: Observed): Seeded | undefined {
 }
 
 /** The last statement counts: an earlier one may only have checked that the record is no duplicate. */
-function missedBy(feed: DraftFeed, at: number, observed: Observed, tables: ProbedTables) {
+function missedBy(feed: DraftFeed, at: number, observed: Observed, tables: ProbedTables, hints: Hints) {
   const records = recordsOfKind(feed, at, observed)
   if (records.length === 0 || records.some(hasSideEffects)) return undefined
   const [{ id }, kind] = [records[0]!, feed.records!.kinds[at]!]
   const { emptyStatements = [] } = SERVICE_WATCH.in(observed.outside) ?? {}
   const isOwn = ({ sql }: EndedStatement): boolean => idsIn(sql).size === 0 || idsIn(sql).has(id)
-  const hints = hintsOf(projectOf({}))
   for (const statement of emptyStatements.filter(isOwn).toReversed()) {
     const reader = new StatementReader(kind.shape, id, tables, hints)
     reader.read([statement], [])

@@ -2,6 +2,8 @@
 import type { EndedStatement } from '../../service/probe.ts'
 import type { Foreign } from './complaints.ts'
 import { type Demand, isKnownType } from './demands.ts'
+import type { Hints } from './hints.ts'
+import { LARGE_SUPPLY } from './quantities.ts'
 import { type Change, constant, type Field, fieldsOf, ID, leafValue, pathOf, type Shape, text } from './shape.ts'
 
 /** The text of a command, up to its filter. */
@@ -44,7 +46,7 @@ export function missedDocument(
     const [, name, operator = '', literal = ''] = CONDITION.exec(part) ?? []
     if (name === undefined) return []
     const names = name.split('.')
-    if (operator.startsWith('gt')) return /^-?\d/.test(literal) ? [[names, constant(1000)]] : []
+    if (operator.startsWith('gt')) return /^-?\d/.test(literal) ? [[names, constant(LARGE_SUPPLY)]] : []
     const objectId = /^ObjectId\('(\w+)/.exec(literal)?.[1]
     return [objectId ? [[...names, '$oid'], fieldOf(objectId)] : [names, fieldOf(JSON.parse(literal) as string)]]
   })
@@ -87,7 +89,7 @@ export function ofMongoose(error: Foreign): readonly MongooseComplaint[] {
 }
 
 /** mongoose validates all of a document that it has read and saves again, so seeded ones need its required fields. */
-export function completedDocuments(shape: Shape, errors: readonly unknown[], supply: RegExp): readonly Change[] {
+export function completedDocuments(shape: Shape, errors: readonly unknown[], hints: Hints): readonly Change[] {
   // The name of a collection is that of its model in the plural.
   const isOf = (collection: string, error: unknown): boolean =>
     collection
@@ -103,8 +105,9 @@ export function completedDocuments(shape: Shape, errors: readonly unknown[], sup
       const [at, name] = [pathOf(path, ...names), names.at(-1)!]
       if (options !== undefined) return shape.has(at) ? [[at, constant(String(options[0]))]] : []
       if (shape.has(at) || (value !== undefined && !Number.isNaN(value))) return []
+      const isSupply = hints(name).quantity?.([]) === 'supply'
       return [
-        [at, constant(supply.test(name) ? 1000 : /(?:_id|Id|ID|By|^user|^owner|^author)$/.test(name) ? ANY_ID : 1)],
+        [at, constant(isSupply ? LARGE_SUPPLY : /(?:_id|Id|ID|By|^user|^owner|^author)$/.test(name) ? ANY_ID : 1)],
       ]
     }),
   )

@@ -7,15 +7,20 @@ import { calleeOf, type Expression, stringValue, type TypeUse } from '../parsers
 import { type CodeToken, tokensOf } from '../parsers/code/tokens.ts'
 import { inEmbeddedCode } from '../parsers/embedded-code.ts'
 import type { Project } from '../project.ts'
+import { quantitiesOf, type Quantity } from './quantities.ts'
 
 interface Hint {
   /** The most frequent one, as JSON Schema names it. */
   readonly type: string | undefined
   /** Strings that stand there, the most frequent first. */
   readonly samples: readonly string[]
+  /** For a column with a number. @param others the other columns of its table */
+  quantity?(others: readonly string[]): Quantity | undefined
 }
 
 export type Hints = (name: string) => Hint
+
+export const NO_HINTS: Hints = () => ({ type: undefined, samples: [] })
 
 const FILES = /\.(?:[cm]?[jt]s|json|md|ya?ml|http)$/
 /** Those that say nothing about records, or may hold secrets. */
@@ -33,7 +38,9 @@ const JSON_VALUES = new Map(Object.entries({ '[': 'array', '{': 'object', true: 
 
 type Found = readonly [type: string | undefined, ...samples: string[]]
 
-export function hintsOf(project: Project): Hints {
+/** @param code the source files of the service */
+export function hintsOf(project: Project, code: readonly string[] = []): Hints {
+  const quantities = quantitiesOf(project, code)
   const files = project.files.filter(one => FILES.test(one) && !SKIPPED.test(one))
   const known = new Map<string, Hint>()
   return name => {
@@ -43,6 +50,7 @@ export function hintsOf(project: Project): Hints {
     known.set(name, {
       type: byFrequency(found.flatMap(([type]) => type ?? []))[0],
       samples: byFrequency(samples).filter(sample => SAMPLE.test(sample) && sample !== 'string'),
+      quantity: others => quantities(name, others),
     })
     return known.get(name)!
   }

@@ -53,7 +53,7 @@ class RecordsLearner implements Learner {
 
   constructor({ project, files }: Source) {
     this.source = { project, files }
-    this.hints = hintsOf(project)
+    this.hints = hintsOf(project, files)
     this.takesRequests = new ProgramCode(project, files).mentions('MessagePattern')
   }
 

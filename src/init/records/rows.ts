@@ -6,6 +6,7 @@ import type { EndedStatement } from '../../service/probe.ts'
 import { type Demand, isIdentity, meeting } from './demands.ts'
 import { completedDocuments, missedDocument } from './documents.ts'
 import type { Hints } from './hints.ts'
+import { LARGE_SUPPLY } from './quantities.ts'
 import {
   type Change,
   type Constant,
@@ -33,13 +34,14 @@ export interface SeededRow {
   readonly isShared: boolean
 }
 
+interface Filling extends Pick<SeededRow, 'isShared'> {
+  /** Optional columns get a value, too. */
+  readonly isFull: boolean
+}
+
 const MAX_PARENTS = 4
-/** Of these a record takes something away. */
-const SUPPLY = /stock|balance|avail|quantity|qty|credit|limit|capacity|remaining|on_?hand|seats|funds/i
-const NONE_YET = /reserved|used|sold|held|locked|pending|attempt|retr/i
 /** What a job looks at by itself, or what notes that work is done. */
 const BOOKKEEPING = /outbox|inbox|job|queue|task|migrat|lock|event|processed|idempot|^"?pg_|information_schema/i
-const OFF = /delet|remov|block|bann|disabl|suspend|archiv|cancel|expire|lock|clos|revok|frozen|done|sent|processed/i
 const STATE = /^(?:status|state)$|_(?:status|state)$|(?:Status|State)$/
 
 /** Parents before their children. A row is named by its table and by the field that refers to it. */
@@ -84,7 +86,7 @@ export class StatementReader {
   read(statements: readonly EndedStatement[], caught: readonly unknown[]): void {
     if (this.tables.hasDocuments === true) {
       this.missed.push(...statements.map(statement => missedDocument(statement, this.id, one => this.isReference(one))))
-      this.needed.push(...completedDocuments(this.shape, caught, SUPPLY))
+      this.needed.push(...completedDocuments(this.shape, caught, this.hints))
     } else for (const statement of statements) if (statement.place === undefined) this.take(statement)
   }
 
@@ -151,8 +153,11 @@ export class StatementReader {
       return this.row(table, new Map(given), 0, isFound)
     })
     if (first !== undefined && !isFound) this.missed.push(rows)
-    else if (!isFound || rows.some(([path]) => this.shape.has(path)))
-      this.others.push(rows.filter(([path]) => !this.shape.has(path)))
+    else if (!isFound || rows.some(([path]) => this.shape.has(path))) {
+      const added = rows.filter(([path]) => !this.shape.has(path))
+      // One column may let the record pass and another one stop it, so each is also tried alone.
+      this.others.push(added, ...(isFound && added.length > 1 ? added.map(change => [change]) : []))
+    }
   }
 
   /** A row with these values, the first of which is its key, and with all that its table requires. */
@@ -166,7 +171,7 @@ export class StatementReader {
       // MySQL takes the name of a column in any case.
       const own = given.get(column.name) ?? given.get(column.name.toLowerCase())
       if (column.isGenerated || (own === undefined && this.shape.has(at))) return []
-      const field = own ?? this.filled(column, at, isShared, isFull)
+      const field = own ?? this.filled(table, column, at, { isShared, isFull })
       if (field === undefined) return []
       const { parent } = column
       const parents =
@@ -178,14 +183,16 @@ export class StatementReader {
   }
 
   /** Undefined: the column may keep its default. */
-  private filled(column: Column, path: Path, isShared: boolean, isFull: boolean): Field | undefined {
+  private filled(table: string, column: Column, path: Path, { isShared, isFull }: Filling): Field | undefined {
     const { name, demand, isRequired, isPrimary, isUnique, preset, parent } = column
     const isNumber = /int|numeric|real|double/.test(demand.type!) && !isUnique && parent === undefined
-    if (isNumber && NONE_YET.test(name)) return isRequired ? constant(0) : undefined
-    if (isNumber && SUPPLY.test(name)) return constant(Math.min(1000, demand.max ?? Infinity))
+    const others = this.tables.columnsOf(table).flatMap(other => (other === column ? [] : other.name))
+    const quantity = isNumber ? this.hints(name).quantity?.(others) : undefined
+    if (quantity === 'counter') return isRequired ? constant(Math.max(0, demand.min ?? 0)) : undefined
+    if (quantity === 'supply') return constant(Math.min(LARGE_SUPPLY, demand.max ?? Infinity))
     // The service may compare it with other states, and only what is in the shape can be changed.
     if (STATE.test(name) && preset !== undefined) return constant(preset)
-    const isWanted = isFull && parent === undefined && !OFF.test(name) && !/^(?:time|day)/.test(demand.type!)
+    const isWanted = isFull && parent === undefined && !/^(?:time|day)/.test(demand.type!)
     if (isWanted && demand.type === 'boolean') return constant(true)
     if (!isRequired && !isWanted && !STATE.test(name) && !(isPrimary && !isShared)) return undefined
     if (/^(?:json|array|bytea)/.test(demand.type!)) return constant('{}')

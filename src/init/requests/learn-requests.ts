@@ -97,7 +97,7 @@ async function search(
   { learners, run, tries }: RequestLearning,
   options: { readonly candidates: readonly Route[]; readonly idHeaders: readonly string[] },
 ) {
-  const hints = hintsOf(service.sources.project)
+  const hints = hintsOf(service.sources.project, service.files)
   const maxRefused = hasSideEffects ? MAX_REFUSED_BESIDE_RECORDS : MAX_REFUSED
   let draft = hasSideEffects ? first : withoutFeeds(first)
   for (let round = 1; ; round++) {

@@ -74,6 +74,10 @@ export class SystemStart extends CommandStart {
     this.given = given
   }
 
+  override get files(): readonly string[] {
+    return [...new Set(this.programs.flatMap(({ found }) => found.files))]
+  }
+
   /** Each program has its own. */
   override get tables(): undefined {
     return undefined

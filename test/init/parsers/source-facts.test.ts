@@ -95,7 +95,7 @@ it('takes hints from types, objects and data, and none from comments', () => {
       'a.yml': '# tier: "old"\ntier: basic',
     }),
   )
-  expect(['plan', 'size', 'tier'].map(hints)).toEqual([
+  expect(['plan', 'size', 'tier'].map(hints)).toMatchObject([
     { type: 'string', samples: ['gold', 'free'] },
     { type: 'number', samples: [] },
     { type: 'string', samples: ['basic'] },

@@ -39,6 +39,23 @@ it('learns types from PostgreSQL, and seeds the rows that are looked for or refe
   expect(code).toBe(0)
 })
 
+it('seeds numbers and flags by what the service does with them, whatever their names are', LONG, async () => {
+  const cwd = installed({
+    'schema.sql': `CREATE TABLE wards (id text PRIMARY KEY, beds int NOT NULL DEFAULT 0, taken int NOT NULL,
+        admits boolean DEFAULT false, shut boolean DEFAULT false);
+      CREATE TABLE stays (ward text);`,
+    'main.js': program({
+      before: "const pool = new (require('pg').Pool)({ connectionString: process.env.DATABASE_URL })",
+      handler: `const { rows: [ward] } = await pool.query('SELECT * FROM wards WHERE id = $1', [record.wardId])
+        if (!ward || ward.shut || !ward.admits || ward.beds - ward.taken < 2) return
+        await pool.query('INSERT INTO stays VALUES ($1)', [ward.id])`,
+    }),
+  })
+  const { code } = await trial(cwd, 'init')
+  expect(configIn(cwd)).toContain('beds: 1000, taken: 0, admits: true')
+  expect(code).toBe(0)
+})
+
 it('seeds reference data and full rows, and goes on when failed records have used up the pool', NIGHTLY, async () => {
   const cwd = installed({
     'schema.sql': `CREATE TABLE users (id integer GENERATED ALWAYS AS IDENTITY PRIMARY KEY, wants boolean DEFAULT false);

@@ -57,7 +57,13 @@ class GoReader {
         if (children[0]!.type === 'DerefOp') return this.visit(children[1])
         return source.operation(at, children[0]!.text, ...each(children.slice(1)))
       case 'Assignment':
-        return source.assign(this.visit(children[0]), each(children.slice(1)).at(-1) ?? this.visit(undefined))
+        return source.update(
+          node.first('UpdateOp')?.text ?? '',
+          this.visit(children[0]),
+          each(children.slice(1)).at(-1),
+        )
+      case 'IncDecStatement':
+        return source.update(children[1]?.text ?? '', this.visit(children[0]))
       default:
         if (isType(node)) return source.add('class', at, { types: [this.typeOf(node)] })
         this.statement(node)

@@ -70,7 +70,12 @@ class JavaReader {
       case 'ReturnStatement':
         return source.operation(at, children[0]!.text, ...each(children.slice(1)))
       case 'AssignmentExpression':
-        return source.assign(this.visit(children[0]), this.visit(children.at(-1)))
+        return source.update(children[1]?.text ?? '', this.visit(children[0]), this.visit(children.at(-1)))
+      case 'UpdateExpression':
+        return source.update(
+          node.first('UpdateOp')?.text ?? '',
+          this.visit(children.find(one => one.type !== 'UpdateOp')),
+        )
       default:
         this.statement(node)
         return source.add('other', at)

@@ -143,6 +143,10 @@ class PythonReader {
         return this.declareFunction(node, annotations)
       case 'AssignStatement':
         return void this.assignment(node)
+      case 'UpdateStatement': {
+        const [target, , value] = node.children.map(one => this.visit(one))
+        return void this.source.update(node.first('UpdateOp')?.text ?? '', target!, value)
+      }
       case 'MatchStatement': {
         const subject = this.visit(node.children[1])
         for (const { from, children } of node.first('MatchBody')?.all('MatchClause') ?? [])

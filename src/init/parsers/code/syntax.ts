@@ -161,6 +161,12 @@ export class SourceFile {
     return this.operation(target.at, '=', target, value)
   }
 
+  /** `a += b` and `a++` are additions, and `a -= b` and `a--` subtractions. Other operators only assign. */
+  update(operator: string, target: Expression, value = this.add('number', target.at, { text: '1' })): Expression {
+    const sign = operator.charAt(0)
+    return sign === '+' || sign === '-' ? this.operation(target.at, sign, target, value) : this.assign(target, value)
+  }
+
   generic(name: string, inner: readonly TypeUse[]): TypeUse {
     const type = { name, arguments: inner }
     this.mention(name)

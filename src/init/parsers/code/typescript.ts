@@ -139,7 +139,9 @@ class TypeScriptReader {
       case 'ReturnStatement':
         return source.operation(at, 'return', this.visit(node.argument))
       case 'AssignmentExpression':
-        return source.assign(this.visit(node.left), this.visit(node.right))
+        return source.update(node.operator, this.visit(node.left), this.visit(node.right))
+      case 'UpdateExpression':
+        return source.update(node.operator, this.visit(node.argument))
       default:
         this.statement(node)
         return source.add('other', at)
