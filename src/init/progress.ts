@@ -6,7 +6,7 @@ import { SENT_REQUESTS } from '../service/requests/sent-requests.ts'
 import { SERVICE_ACTIVITY } from '../service/service-activity.ts'
 import { namesDeadLetters } from './dead-letters.ts'
 import type { Draft, Observed, ObservedRecord } from './draft.ts'
-import { isErrorLine } from './records/background-retries.ts'
+import { isErrorLine } from './records/log-levels.ts'
 import { isForFailures } from './records/outcome.ts'
 
 const MAX_LINE = 240

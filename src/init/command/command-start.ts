@@ -3,13 +3,14 @@ import type { PortProtocol } from '../../service/definition/definition.ts'
 import type { CommandSurvey, NetworkAbilities } from '../../service/injection/live/command-survey.ts'
 import { OTHER_PROTOCOLS } from '../../service/runtime/routes.ts'
 import { quoted } from '../config-text.ts'
-import type { Draft, Learner, Observed, Proposal } from '../draft.ts'
-import { missingNames } from '../learners/tables-learner.ts'
+import type { Draft, Learner, Observed, Proposal, Run } from '../draft.ts'
+import { Refusals } from '../learners/tables-learner.ts'
 import { guessedValue } from '../learners/variable-values.ts'
 import { ProgramCode } from '../parsers/code/program-code.ts'
 import { stringsAmong } from '../parsers/code/syntax.ts'
-import { wordsOf, workingTopics } from '../progress.ts'
+import { hasCrashed, progressOf, wordsOf, workingTopics } from '../progress.ts'
 import { isForFailures } from '../records/outcome.ts'
+import { missesTable } from './failed-statements.ts'
 import type { FoundCommand } from './found-command.ts'
 import { missingDatabases } from './missing-databases.ts'
 import type { Database } from './setting-values.ts'
@@ -19,13 +20,9 @@ import { type FixedAddress, isLoopback, type Surroundings, surroundingsOf } from
 import { type TableSource, tableSourcesOf } from './table-sources.ts'
 
 const MAX_FEEDS = 4
-/** As a driver prints it, or Hibernate's validation, which runs no failing statement, or a trial's migration. */
-const MISSING_TABLE =
-  /(?:relation|table|type|column) .{1,80} (?:does not|doesn't) exist|missing table|^(?:the )?migration\b/im
-
-export const missesTable = (observed: Observed): boolean =>
-  missingNames(observed).length > 0 || MISSING_TABLE.test(wordsOf(observed))
-
+/** Each costs a start of a process that may end for another reason. */
+const MAX_TABLE_GUESSES = 2
+/** Other subcommands are never tried, because one of them may delete data. */
 const CONSUMING = String.raw`((?:(?:run|start)[-_])?(?:consumer?|worker|listen(?:er)?|subscriber?))`
 const SUBCOMMAND = new RegExp(`^${CONSUMING}$`)
 /** In a list of choices, or at the start of an indented line. */
@@ -45,6 +42,8 @@ export class CommandStart implements Learner {
   private sources: readonly TableSource[] = []
   private untried: TableSource | undefined
   private source = 0
+  private tableGuesses = 0
+  private readonly refusals = new Refusals()
   private subcommand: string | undefined
   /** Each is proposed once: another learner may take it out. */
   private readonly known = new Set<string>()
@@ -130,7 +129,7 @@ export class CommandStart implements Learner {
     return isAlone ? { ...draft, fields: { ...draft.fields, instances: '1' } } : draft
   }
 
-  propose(draft: Draft, observed: Observed): Proposal | undefined {
+  async propose(draft: Draft, observed: Observed, run: Run): Promise<Proposal | undefined> {
     const survey = observed.process!
     const words = wordsOf(observed)
     const missing = missingDatabases(draft, observed)
@@ -143,18 +142,37 @@ export class CommandStart implements Learner {
     const ofTopics = this.topics(draft, observed)
     if (ofTopics !== undefined) return ofTopics
     // A service that works may log an error about a table that it can do without.
-    if (missesTable(observed) && survey.verdict !== 'valid' && this.source + 1 < this.sources.length) {
-      const earlier = this.tables?.env ?? {}
-      const env = Object.fromEntries(Object.entries(draft.env).filter(([name]) => !(name in earlier)))
-      this.source++
-      const next = this.withTables({ ...draft, env: { ...this.surroundings.env, ...env } })
-      return { draft: next, because: `with tables from ${this.tables!.from}` }
-    }
+    const mayLackTables = survey.verdict !== 'valid' && this.source + 1 < this.sources.length
+    if (mayLackTables && (missesTable(observed) || (await this.refusals.isOfMigrations(draft, observed, run))))
+      return this.withNextTables(draft)
     if (observed.refusal !== undefined) return undefined
     const opened = this.portsFor(draft, survey)
     if (Object.keys(opened).length > 0) return withPorts(draft, opened)
     const hasStarted = observed.topics.reads.size > 0 || workingTopics(observed).length > 0
-    return hasStarted ? undefined : this.starting(draft, words)
+    if (hasStarted) return undefined
+    return this.starting(draft, words) ?? (mayLackTables ? this.guessedTables(draft, observed) : undefined)
+  }
+
+  private withNextTables(draft: Draft, source = this.source + 1): Proposal {
+    const earlier = this.tables?.env ?? {}
+    const env = Object.fromEntries(Object.entries(draft.env).filter(([name]) => !(name in earlier)))
+    this.source = source
+    const next = this.withTables({ ...draft, env: { ...this.surroundings.env, ...env } })
+    return { draft: next, because: `with tables from ${this.tables!.from}` }
+  }
+
+  /** A program that compares the catalogue with its models, as Hibernate does, ends without a failed statement. */
+  private guessedTables(draft: Draft, observed: Observed): Proposal | undefined {
+    const hasConnected = observed.process!.unusedDatabases?.includes(this.sql!) === false
+    const [before, next] = [this.source, this.source + this.tableGuesses + 1]
+    if (!hasConnected || !hasCrashed(observed) || this.tableGuesses >= MAX_TABLE_GUESSES || next >= this.sources.length)
+      return undefined
+    const isKept = (now: Observed): boolean => {
+      const hasHelped = now.refusal === undefined && (!hasCrashed(now) || progressOf(now) > progressOf(observed))
+      if (!hasHelped) [this.source, this.tableGuesses] = [before, this.tableGuesses + 1]
+      return hasHelped
+    }
+    return { ...this.withNextTables(draft, next), isKept }
   }
 
   private topics(draft: Draft, { process, topics }: Observed): Proposal | undefined {

@@ -1,9 +1,12 @@
 /** Reads the errors of PostgreSQL and MySQL, and creates the schemas, roles and extensions that they miss. */
 import type { Draft, DraftMigration, DraftProgram, Learner, Observed, Proposal } from '../draft.ts'
 import { wordsOf } from '../progress.ts'
+import { isMissingColumn, isMissingFunction, isMissingTable, isMissingType } from './error-codes.ts'
 
-/** The codes for a table, column, schema, type or function that does not exist. */
-const MISSING = /^(?:42P01|42703|3F000|42704|42883|1146|1054|1305)$/
+// The errors have no field for the name of what is missing, so it comes from the messages of the servers.
+const MISSING_IN_POSTGRES = /(?:relation|schema|column) "?(?:[^" ]*\.)?(\w+)"?(?: of relation .*)? does not exist/
+const MISSING_IN_MYSQL = /(?:Table (?='[^']*' doesn't)|Unknown column )'(?:[^']*\.)?(\w+)'/
+const MISSING_EXTENSION = /extension "([\w-]+)" is not available/
 /** What a server has before the first migration runs. */
 const PREREQUISITE = /\b(schema|role) "([^"]+)" does not exist/g
 const FUNCTIONS: readonly (readonly [RegExp, string])[] = [
@@ -11,16 +14,22 @@ const FUNCTIONS: readonly (readonly [RegExp, string])[] = [
   [/function (?:crypt|gen_salt|digest|gen_random_bytes)\(/, 'pgcrypto'],
   [/type "citext"/, 'citext'],
 ]
-export const MISSING_IN_MYSQL = /(?:Table (?='[^']*' doesn't)|Unknown column )'(?:[^']*\.)?(\w+)'/
 
-/** The table, column or schema that an error misses. */
+/** The table, column or schema that the message of a server misses. */
+export const missingNameIn = (message: string): string | undefined =>
+  (MISSING_IN_POSTGRES.exec(message) ?? MISSING_IN_MYSQL.exec(message))?.[1]
+
+export const missingExtensionIn = (message: string): string | undefined => MISSING_EXTENSION.exec(message)?.[1]
+
 export const missingName = (code: string | undefined, message = ''): string | undefined =>
-  code === '42P01' || code === '3F000' || code === '42703'
-    ? /(\w+)"?(?: of relation .*)? does not exist/.exec(message)?.[1]
-    : MISSING_IN_MYSQL.exec(message)?.[1]
+  isMissingTable(code) || isMissingColumn(code) ? missingNameIn(message) : undefined
 
 export const missingErrors = ({ failedStatements }: Observed): readonly string[] =>
-  failedStatements.flatMap(({ fields }) => (MISSING.test(fields.get('C') ?? '') ? (fields.get('M') ?? '') : []))
+  failedStatements.flatMap(({ fields }) =>
+    [isMissingTable, isMissingColumn, isMissingType, isMissingFunction].some(is => is(fields.get('C')))
+      ? (fields.get('M') ?? '')
+      : [],
+  )
 
 /** The statements that create what a try has missed. A migration that was refused has no error code. */
 export function prerequisitesOf(observed: Observed): readonly string[] {

@@ -1,6 +1,6 @@
 /** Learns whether a service needs PostgreSQL, and what creates the tables that it misses there or in MySQL. */
 import { EXTENSIONS } from '../../service/definition/definition.ts'
-import type { Draft, DraftMigration, DraftPostgres, Learner, Observed, Proposal } from '../draft.ts'
+import type { Draft, DraftMigration, DraftPostgres, Learner, Observed, Proposal, Run } from '../draft.ts'
 import { extensionsOf } from '../find-database.ts'
 import { createsItsTables, type FoundMigrations, synchronizes } from '../find-migrations.ts'
 import { isSourceFile, ProgramCode } from '../parsers/code/program-code.ts'
@@ -10,10 +10,9 @@ import { isBelow, type Project } from '../project.ts'
 import { wordsOf, workingTopics } from '../progress.ts'
 import type { FoundService } from '../survey.ts'
 import { protocolOf } from './connections-learner.ts'
-import { MISSING_IN_MYSQL, missingErrors, missingName, prerequisitesOf } from './database-errors.ts'
+import { missingErrors, missingExtensionIn, missingName, missingNameIn, prerequisitesOf } from './database-errors.ts'
+import { existsAlready, isMissingIndex, isMissingTable } from './error-codes.ts'
 
-/** For a table, column or other object that exists already. */
-const EXISTING = /^(?:42P07|42701|42710|1050|1060|1061)$/
 const MAX_CANDIDATES = 8
 
 /** The migrations of the service's database with SQL; undefined: it has none. */
@@ -26,6 +25,20 @@ export function migrated(draft: Draft, migrations: readonly DraftMigration[]): D
   return stores?.mysql === undefined
     ? draft
     : { ...draft, stores: { ...stores, mysql: { ...stores.mysql, migrations } } }
+}
+
+/** A refusal has no code for its cause, so a try without the migrations shows whether they are that cause. */
+export class Refusals {
+  /** The message of that try, by the rest of its draft. */
+  private readonly controls = new Map<string, string | undefined>()
+
+  async isOfMigrations(draft: Draft, { refusal }: Observed, run: Run): Promise<boolean> {
+    if (refusal === undefined || !migrationsOf(draft)?.length) return false
+    const control = migrated(draft, [])
+    const key = JSON.stringify(control)
+    if (!this.controls.has(key)) this.controls.set(key, (await run(control, { isAlone: true })).refusal?.message)
+    return this.controls.get(key) !== refusal.message
+  }
 }
 
 export const migrationText = (migration: DraftMigration): string =>
@@ -45,6 +58,7 @@ export class TablesLearner implements Learner {
   /** The latest migrations that the database has taken. */
   private accepted: readonly DraftMigration[] = []
   private readonly failures: string[] = []
+  private readonly refusals = new Refusals()
 
   constructor(service: FoundService, candidates: readonly FoundMigrations[]) {
     this.service = service
@@ -65,7 +79,7 @@ export class TablesLearner implements Learner {
     return { migrations: this.likeliest?.migrations ?? [], extensions: extensionsOf(this.service) }
   }
 
-  propose(draft: Draft, observed: Observed): Proposal | undefined {
+  async propose(draft: Draft, observed: Observed, run: Run): Promise<Proposal | undefined> {
     const { postgres } = draft
     if (postgres === undefined && observed.connections.some(connection => protocolOf(connection) === 'postgres'))
       return { draft: { ...draft, postgres: this.first() }, because: 'with PostgreSQL' }
@@ -83,7 +97,7 @@ export class TablesLearner implements Learner {
       return { draft: migrated(draft, all), because, isGuess }
     }
 
-    const wanted = /extension "([\w-]+)" is not available/.exec(errors)?.[1] ?? ''
+    const wanted = missingExtensionIn(errors) ?? ''
     if (EXTENSIONS.includes(wanted) && postgres?.extensions.includes(wanted) === false)
       return {
         draft: { ...draft, postgres: { ...postgres, extensions: [...postgres.extensions, wanted] } },
@@ -95,12 +109,11 @@ export class TablesLearner implements Learner {
       if (proposal !== undefined) return proposal
     }
 
-    if (/migration|SQL refused|files with SQL/.test(observed.refusal?.message ?? '')) {
+    if (await this.refusals.isOfMigrations(draft, observed, run)) {
       this.failures.push(
         `${observed.refusal!.message}${observed.refusal!.hint?.startsWith('it wrote') ? `; ${observed.refusal!.hint}` : ''}`,
       )
-      const missed =
-        /relation "(?:\w+\.)?(\w+)" does not exist/.exec(refusal)?.[1] ?? MISSING_IN_MYSQL.exec(refusal)?.[1]
+      const missed = missingNameIn(refusal)
       const before = this.creating(missed === undefined ? [] : [missed]).filter(
         one => !one.some(part => migrations.includes(part)),
       )
@@ -117,7 +130,7 @@ export class TablesLearner implements Learner {
         ? undefined
         : { draft: migrated(draft, accepted), because: 'without those migrations' }
     }
-    if (codes.some(code => EXISTING.test(code)) && observed.isStuck) return withMigrations([], true)
+    if (codes.some(existsAlready) && observed.isStuck) return withMigrations([], true)
     if (missingErrors(observed).length === 0) return undefined
     for (const candidate of this.creating(missingNames(observed))) {
       const added = candidate.filter(one => !migrations.includes(one))
@@ -129,8 +142,8 @@ export class TablesLearner implements Learner {
   }
 
   tell(draft: Draft, observed: Observed) {
-    const lacksTable = observed.failedStatements.some(({ fields }) => /^(?:42P01|1146)$/.test(fields.get('C') ?? ''))
-    const lacksIndex = observed.failedStatements.some(({ fields }) => /ON CONFLICT spec/.test(fields.get('M') ?? ''))
+    const lacksTable = observed.failedStatements.some(({ fields }) => isMissingTable(fields.get('C')))
+    const lacksIndex = observed.failedStatements.some(({ fields }) => isMissingIndex(fields.get('C')))
     const missing = [...missingNames(observed), ...(lacksIndex ? ['the unique index that ON CONFLICT needs'] : [])]
     const names = lacksTable || workingTopics(observed).length === 0 ? missing : []
     if (migrationsOf(draft) === undefined || names.length === 0) return {}

@@ -5,7 +5,6 @@ import { deadLetterTopicsIn, namesDeadLetters } from '../dead-letters.ts'
 import type { ProgramCode } from '../parsers/code/program-code.ts'
 import { itemsOf, stringsAmong } from '../parsers/code/syntax.ts'
 import { named, wordsOf } from '../progress.ts'
-import { isErrorLine } from '../records/background-retries.ts'
 import { isForFailures } from '../records/outcome.ts'
 import { topicsIn } from '../source-topics.ts'
 import { codeOf, type FoundService, ownFiles } from '../survey.ts'
@@ -108,10 +107,9 @@ export class TopicsLearner implements Learner {
     return { assumes: [`unchecked ${named(this.spare)}: ${why}`] }
   }
 
-  /** A client may ask for all topics at once. Then only its error says which of them it misses. */
+  /** A client may ask for all topics at once. Then only its output says which of them it misses. */
   private reported(observed: Observed): readonly string[] {
-    const errors = wordsOf(observed).split('\n').filter(isErrorLine)
-    const words = new Set(errors.flatMap(line => line.match(/[\w.-]*\w/g) ?? []))
+    const words = new Set(wordsOf(observed).match(/[\w.-]*\w/g))
     return words.size === 0 ? [] : topicsIn(codeOf(this.service)).filter(topic => words.has(topic))
   }
 

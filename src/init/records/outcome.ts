@@ -1,5 +1,6 @@
 /** What one record has done in a service, and how good that makes its shape. */
 import type { Trace } from '../../service/traces.ts'
+import { isMissingTable } from '../learners/error-codes.ts'
 import type { Demand } from './demands.ts'
 import type { Change, Path, Shape } from './shape.ts'
 import type { Idea } from './watcher.ts'
@@ -37,6 +38,8 @@ export interface Outcome {
   readonly onlyReads: boolean
   /** The first one, also one that the service has caught or only logged. */
   readonly error: string | undefined
+  /** Of the database, if that error is one of a statement. */
+  readonly errorCode?: string | undefined
   /** The handler has thrown or has not returned, or the process has ended: the record would block its partition. */
   readonly isFatal: boolean
   /** The side effects that the record of the experiment before has now. */
@@ -47,7 +50,6 @@ export interface Outcome {
 export const REPLIES = 'replies'
 const DEAD_LETTER = /dlq|dlt\b|dead|poison|quarantin|retr(?:y|ies)|parking|invalid|error/i
 const FAILURE = /fail|reject|declin|denied|insufficient|not.?found|out.?of.?stock|unavailable|compensat/i
-const MISSING_TABLE = /^(?:relation|schema) .* does not exist/
 /** In a row or a record: `"status":"FAILED"`, `"event_type":"PaymentFailed"`. */
 const FAILED_VALUE = new RegExp(String.raw`"\s*:\s*\\?"[\w.-]*(?:${FAILURE.source}|error|dead)[\w.-]*\\?"`, 'i')
 
@@ -88,7 +90,7 @@ export function rankOf(topic: string, outcome: Outcome): number {
   const countAt = (place: string): number => sideEffects.filter(one => one.place === place).length
   const hasFailed = sideEffects.some(({ place, text }) => !regular.includes(place) || FAILED_VALUE.test(text))
   // A record that gets as far as a missing table is right, and the next try must show what the database lacks.
-  const isOnItsWay = error === undefined ? writes > 0 && !hasFailed : MISSING_TABLE.test(error)
+  const isOnItsWay = error === undefined ? writes > 0 && !hasFailed : isMissingTable(outcome.errorCode)
   if (!hasEffect(topic, outcome)) return regular.length + Number(isOnItsWay)
   // An id that a place gets twice would look like repeated work.
   const places = regular.reduce((sum, place) => sum + (countAt(place) === 1 ? 4 : 1), 0)

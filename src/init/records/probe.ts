@@ -10,10 +10,11 @@ import type { EndedStatement, ProbedProcess, ServiceProbe } from '../../service/
 import type { OutsideCall } from '../../service/runtime/runtime.ts'
 import { FIRST_ID, idsIn, type Trace, TRACES } from '../../service/traces.ts'
 import { SERVICE_WATCH } from '../../service/watch.ts'
-import { BackgroundRetries, isErrorLine } from './background-retries.ts'
+import { BackgroundRetries } from './background-retries.ts'
 import type { Hints } from './hints.ts'
 import { textOf, WATCHER } from './instrument.ts'
 import { LIBRARIES, Libraries, type ProbedRecord, rewriterOf } from './libraries.ts'
+import { isErrorLine } from './log-levels.ts'
 import { type Experiment, isForFailures, type Outcome, REPLIES } from './outcome.ts'
 import type { RecordKind } from './record-plan.ts'
 import { rowAt, type SeededRow, seededRows, StatementReader } from './rows.ts'
@@ -136,7 +137,7 @@ export class Probe implements ServiceProbe {
     if (++this.starts > MAX_STARTS || this.waiting.length === 0) return
     const isReady = ({ topic }: SearchOptions): boolean => this.libraries.handlersOf(topic).length > 0
     yield* this.until(MAX_START_MS, () => this.waiting.every(isReady))
-    yield* this.until(WARM_UP_MS, () => false)
+    yield* this.retries.warmUp(process, WARM_UP_MS)
     const database = POSTGRES_DATABASE.in(process.outside)
     this.tables ??= database === undefined ? storeTablesIn(process.outside) : new Tables(database)
     for (let options, handled = 0; (options = this.waiting[0]) !== undefined;) {
@@ -153,7 +154,8 @@ export class Probe implements ServiceProbe {
         handled++
         this.conclude(running)
         const mayRetry = running.fatal === undefined && hasFailed(running) && this.starts < MAX_STARTS
-        if (mayRetry && this.waiting.length > 0 && (yield* this.retries.goOn(process))) yield* this.restart()
+        if (mayRetry && this.waiting.length > 0 && (yield* this.retries.goOn(process, running.from.log)))
+          yield* this.restart()
       }
     }
   }
@@ -281,7 +283,7 @@ export class Probe implements ServiceProbe {
     const { id, watcher, statements, fatal, from, experiment, delayMs } = running
     const reader = this.tables && new StatementReader(experiment.shape, id, this.tables, this.hints)
     reader?.read(statements, watcher.errors)
-    const refused = statements.find(({ error }) => error !== undefined)?.error?.get('M')
+    const refused = statements.find(({ error }) => error !== undefined)?.error
     const caught = watcher.errors.length > 0 ? textOf(watcher.errors[0]) : undefined
     const log = this.watch.log.slice(from.log)
     const logged = log.find(isErrorLine)
@@ -322,7 +324,8 @@ export class Probe implements ServiceProbe {
           .slice(from.sent)
           .map(({ place }) => place),
       ].filter(place => !isForFailures(place)).length,
-      error: refused ?? caught ?? fatal ?? (logged && textOf(logged)),
+      error: refused?.get('M') ?? caught ?? fatal ?? (logged && textOf(logged)),
+      errorCode: refused?.get('C'),
       isFatal: fatal !== undefined,
       earlier: () => (previous === undefined ? [] : this.sideEffectsOf(previous)),
     }

@@ -94,7 +94,7 @@ export class SystemStart extends CommandStart {
     return draft
   }
 
-  override propose(draft: Draft, observed: Observed): Proposal | undefined {
+  override async propose(draft: Draft, observed: Observed): Promise<Proposal | undefined> {
     if (observed.refusal !== undefined) return undefined
     const ofTables = this.withMissingDatabases(draft, observed) ?? this.withOtherTables(draft, observed)
     if (ofTables !== undefined) return ofTables

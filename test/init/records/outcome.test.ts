@@ -2,9 +2,10 @@
 import { expect, it } from 'vitest'
 import { type Outcome, rankOf } from '../../../src/init/records/outcome.ts'
 
-const rank = (error?: string): number => rankOf('orders', { sideEffects: [], writes: 0, error } as unknown as Outcome)
+const rank = (error?: string, errorCode?: string): number =>
+  rankOf('orders', { sideEffects: [], writes: 0, error, errorCode } as unknown as Outcome)
 
 it('prefers a record that reaches a missing table to one that the handler drops or refuses', () => {
-  expect(rank('relation "payments.processed_events" does not exist')).toBeGreaterThan(rank())
+  for (const code of ['42P01', '1146']) expect(rank('no such table', code)).toBeGreaterThan(rank())
   expect(rank('Missing order id')).toBe(rank())
 })
