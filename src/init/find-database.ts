@@ -3,11 +3,12 @@ import { posix } from 'node:path'
 import { extensionsIn } from '../service/databases/migrations.ts'
 import { EXTENSIONS } from '../service/definition/definition.ts'
 import { TESTS } from './find-programs.ts'
+import { declaredPackages, loadedDrivers } from './loaded-drivers.ts'
 import type { ProgramCode } from './parsers/code/program-code.ts'
 import { isOperation, stringsAmong } from './parsers/code/syntax.ts'
 import { isBelow } from './project.ts'
 import { SOURCE } from './sources.ts'
-import { codeOf, dependenciesOf, type FoundService } from './survey.ts'
+import { codeOf, type FoundService } from './survey.ts'
 import type { Variables } from './variables.ts'
 
 /** Packages that speak PostgreSQL's protocol over a socket of Node, or that load one that does. */
@@ -15,30 +16,29 @@ const POSTGRES =
   /^(?:pg|postgres|pg-promise|slonik|@databases\/pg|postgres-pool|pg-pool|@prisma\/adapter-pg|@mikro-orm\/postgresql|drizzle-orm\/(?:node-postgres|postgres-js))$/
 const SQLITE = /^(?:better-sqlite3|sqlite3|node:sqlite|drizzle-orm\/(?:better-sqlite3|node-sqlite))$/
 const SQLITE_FILE = /^(?:(?:file|sqlite):(?:\/\/)?)?([\w./-]+\.(?:db|sqlite)3?)$/
-const LAYERS =
-  /^(?:knex|kysely|typeorm|sequelize(?:-typescript)?|@nestjs\/(?:typeorm|sequelize)|@mikro-orm\/\w+|objection)(?:\/|$)/
 
-/** How these layers are told which database they have. */
+/** How ORMs and query builders are told which database they have. */
 export const namesDialect = (code: ProgramCode, ...dialects: readonly string[]): boolean =>
   stringsAmong(code.valuesNamed(/^(?:client|dialect|type)$/)).some(name => dialects.includes(name))
 
 const namesSqlite = (code: ProgramCode): boolean =>
   namesDialect(code, 'sqlite', 'sqlite3', 'better-sqlite3') || code.strings.some(text => text.startsWith('sqlite:'))
 
-function uses(service: FoundService, files: readonly string[], client: RegExp, isDialect = false): boolean {
-  const { sources, folder } = service
-  const isThere =
-    isDialect || [folder, ''].some(one => dependenciesOf(sources.project, one).some(name => client.test(name)))
-  return files.some(file => sources.importsOf(file).some(name => client.test(name) || (isThere && LAYERS.test(name))))
-}
+const uses = (service: FoundService, files: readonly string[], client: RegExp): boolean =>
+  [...files.flatMap(file => service.sources.importsOf(file)), ...loadedDrivers(service, files)].some(name =>
+    client.test(name),
+  )
 
-export const usesPostgres = (service: FoundService, files: readonly string[]): boolean => uses(service, files, POSTGRES)
+export const usesPostgres = (service: FoundService, files: readonly string[]): boolean =>
+  uses(service, files, POSTGRES) ||
+  (declaredPackages(service).some(name => POSTGRES.test(name)) &&
+    namesDialect(codeOf(service, files), 'pg', 'postgres', 'postgresql'))
 
 /** Beside PostgreSQL, a layer such as knex has SQLite for its tests. */
 export const usesSqlite = (service: FoundService): boolean =>
   usesPostgres(service, service.files)
     ? service.files.some(file => service.sources.importsOf(file).some(name => SQLITE.test(name)))
-    : uses(service, service.files, SQLITE, namesSqlite(codeOf(service)))
+    : uses(service, service.files, SQLITE) || namesSqlite(codeOf(service))
 
 /** Below the project, or a whole path. Undefined: it is only known when the program runs. */
 export function sqliteFileOf(service: FoundService, variables: Variables): string | undefined {

@@ -1,6 +1,7 @@
 /** Finds all programs of a project that may have a Kafka client, in all of its packages. */
 import { posix } from 'node:path'
 import { type Entry, findEntries } from './find-entries.ts'
+import { CONSUMER_APIS } from './kafka-clients.ts'
 import { nearestFolder, packagesOf } from './packages.ts'
 import { ProgramCode } from './parsers/code/program-code.ts'
 import { calleeOf } from './parsers/code/syntax.ts'
@@ -19,12 +20,10 @@ export const TESTS = /(?:^|\/)(?:tests?|__tests__|__mocks__|spec|e2e)\/|[.-](?:t
 const APP =
   /^(?:.*\/)?(?:apps|services|packages|microservices|workers)\/(?:[^/]+\/)??([^/]+)\/(?:src\/)?(?:main|index|server|app)\.[cm]?[jt]s$/
 
-const CONSUMER_CLASSES = ['Consumer', 'KafkaConsumer', 'GroupConsumer', 'SimpleConsumer', 'ConsumerGroup']
-
 /** By the calls and decorators with which clients read topics. */
 export const readsTopics = (code: ProgramCode): boolean =>
   code.mentions('eachMessage', 'eachBatch') ||
-  code.callsOf('EventPattern', 'MessagePattern', ...CONSUMER_CLASSES).length > 0 ||
+  code.callsOf(...CONSUMER_APIS.node).length > 0 ||
   code.callsOf('consume', 'subscribe').some(call => {
     const owner = call.of!.of
     return owner !== undefined && (calleeOf(call) === 'consume' || /consumer/i.test(owner.text))

@@ -1,10 +1,11 @@
 /** Finds hints that a service uses Redis, MongoDB or MySQL, and the values of the variables that lead to them. */
 import { STORE_NAMES, type StoreName, STORES } from '../service/definition/stores.ts'
 import { namesDialect, usesPostgres } from './find-database.ts'
+import { loadedDrivers } from './loaded-drivers.ts'
 import { directivesAmong, directivesIn } from './parsers/redis-settings.ts'
 import { shellCommandsIn } from './parsers/shell.ts'
 import { startLinesOf } from './parsers/start-lines.ts'
-import { codeOf, dependenciesOf, type FoundService, usesTransport } from './survey.ts'
+import { codeOf, type FoundService, usesTransport } from './survey.ts'
 import type { VariableUses } from './variable-uses.ts'
 
 /** Clients, and packages that load one. */
@@ -15,10 +16,9 @@ const STORE_PACKAGES: Readonly<Record<StoreName, RegExp>> = {
   mysql:
     /^(?:mysql2?|mariadb|promise-mysql|@mikro-orm\/(?:mysql|mariadb)|@prisma\/adapter-mariadb|@fastify\/mysql|drizzle-orm\/mysql2)(?:\/promise(?:\.js)?)?$/,
 }
-const SQL_LAYERS = /^(?:knex|kysely|typeorm|sequelize(?:-typescript)?|@nestjs\/(?:typeorm|sequelize)|objection)(?:\/|$)/
 
 export function storesIn(service: FoundService, files: readonly string[]): readonly StoreName[] {
-  const { sources, folder } = service
+  const { sources } = service
   const imports = files.flatMap(file => sources.importsOf(file).filter(name => !sources.resolve(name, file)))
   const code = codeOf(service, files)
   // How TypeORM, Sequelize, knex and NestJS are told which store they have.
@@ -28,8 +28,7 @@ export function storesIn(service: FoundService, files: readonly string[]): reado
     mysql: namesDialect(code, 'mysql', 'mysql2', 'mariadb'),
   }
   // A layer whose dialect is a setting has the driver that is installed.
-  const hasLayer = imports.some(name => SQL_LAYERS.test(name)) && !usesPostgres(service, files)
-  const drivers = hasLayer ? [folder, ''].flatMap(one => dependenciesOf(sources.project, one)) : []
+  const drivers = usesPostgres(service, files) ? [] : loadedDrivers(service, files)
   return STORE_NAMES.filter(
     store =>
       [...imports, ...(store === 'mysql' ? drivers : [])].some(name => STORE_PACKAGES[store].test(name)) ||

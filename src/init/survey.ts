@@ -3,6 +3,7 @@ import { posix } from 'node:path'
 import { WORKLOADS } from '../../workloads/index.ts'
 import type { Entry } from './find-entries.ts'
 import { findPrograms, type Program, readsTopics } from './find-programs.ts'
+import { isNamedLikeConsumer } from './kafka-clients.ts'
 import { packagesOf } from './packages.ts'
 import { ProgramCode } from './parsers/code/program-code.ts'
 import { calleeOf, dottedName } from './parsers/code/syntax.ts'
@@ -33,7 +34,6 @@ const CLIENT =
 const NEST = '@nestjs/microservices'
 /** The name of a service is also its host name. */
 const SERVERS = /^(?:kafka|broker|redpanda|postgres|postgresql|redis|mongodb|mysql|db|database|localhost)(?:-?\d+)?$/
-const PREFERRED = /consum|worker|listen|subscri|process|handler/i
 
 /**
  * @param below only programs in this folder count
@@ -111,7 +111,7 @@ function likelihood(service: FoundService): number {
     (isConsumer ? 16 : 0) +
     (entry.because.startsWith('no script') ? 0 : 4) +
     (readsTopics(own) || own.calls.some(call => /^(?:run|start|create)\w*Consumer/.test(calleeOf(call))) ? 8 : 0) +
-    (PREFERRED.test(`${name} ${posix.basename(entry.file)} ${entry.because}`) ? 2 : 0) +
+    (isNamedLikeConsumer(`${name} ${posix.basename(entry.file)} ${entry.because}`) ? 2 : 0) +
     (writesData(own, 'upsert') ? 1 : 0)
   )
 }

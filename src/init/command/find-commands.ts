@@ -1,5 +1,6 @@
 /** Looks for programs with a Kafka client that can only run as real processes. */
 import { posix } from 'node:path'
+import { isNamedLikeConsumer } from '../kafka-clients.ts'
 import { ProgramCode, sourceOf } from '../parsers/code/program-code.ts'
 import { shellCommandsIn } from '../parsers/shell.ts'
 import { startLinesOf } from '../parsers/start-lines.ts'
@@ -17,12 +18,13 @@ const partsOf = (path: string): string => ` ${path.split(/\W/).join(' ')} `
 
 /**
  * @param below only programs in this folder count
+ * @param needsClient false: also those without a known client
  * @returns the most likely service first
  */
-export function findCommands(checkout: Checkout, below = ''): readonly FoundCommand[] {
+export function findCommands(checkout: Checkout, below = '', needsClient = true): readonly FoundCommand[] {
   const { project } = checkout
   const found = [findJvmPrograms, findGoPrograms, findPythonPrograms]
-    .flatMap(find => find(checkout))
+    .flatMap(find => find(checkout, needsClient))
     .filter(({ main }) => isBelow(below, main))
   const starts = startLinesOf(project)
     .flatMap(({ command }) => shellCommandsIn(command))
@@ -32,7 +34,7 @@ export function findCommands(checkout: Checkout, below = ''): readonly FoundComm
     (isBuilt ? 16 : 0) +
     (ASIDE.test(wayFrom(below, main)) ? 0 : 8) +
     (starts.some(word => word.includes(partsOf(wayFrom(folder, main).replace(/(?:\/main)?\.\w+$/, '')))) ? 4 : 0) +
-    (/consum|worker|listen|subscri|process/i.test(`${name} ${posix.basename(main)}`) ? 2 : 0) +
+    (isNamedLikeConsumer(`${name} ${posix.basename(main)}`) ? 2 : 0) +
     (writesData(new ProgramCode(project, files), 'add', 'send', 'produce', 'post') ? 1 : 0)
   const ranks = new Map(found.map(one => [one, likelihood(one)]))
   const taken = new Set<string>()

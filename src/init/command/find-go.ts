@@ -1,25 +1,15 @@
 /** Finds the main packages of Go modules, and their binaries. */
 import { readFileSync, statSync } from 'node:fs'
 import { join, posix } from 'node:path'
+import { CONSUMER_APIS, GO_CLIENT } from '../kafka-clients.ts'
 import { plainText, ProgramCode, sourceOf } from '../parsers/code/program-code.ts'
 import { goModuleIn } from '../parsers/go-module.ts'
 import { nameOf } from '../survey.ts'
 import { type Checkout, filesIn, folderOf, type FoundCommand, listed, wayFrom } from './found-command.ts'
 
-const CLIENT = /^[\w.-]+\.\w+\/.*(?:kafka|sarama|franz-go|goka)/i
-const CONSUMING = [
-  'ReaderConfig',
-  'NewConsumer',
-  'NewConsumerGroup',
-  'NewConsumerFromClient',
-  'NewConsumerGroupFromClient',
-  'ConsumeTopics',
-  'NewSubscriber',
-  'DefineGroup',
-]
 const OUTPUTS = ['', 'bin', 'build', 'dist', 'out', 'tmp']
 
-export function findGoPrograms(checkout: Checkout): readonly FoundCommand[] {
+export function findGoPrograms(checkout: Checkout, needsClient: boolean): readonly FoundCommand[] {
   const { project } = checkout
   const modules = project.files
     .filter(file => posix.basename(file) === 'go.mod')
@@ -46,8 +36,8 @@ export function findGoPrograms(checkout: Checkout): readonly FoundCommand[] {
     const reached = new Set(packageAt(home))
     for (const file of reached) for (const other of imported(file)) reached.add(other)
     const code = new ProgramCode(project, [...reached])
-    const hasClient = code.sources.some(({ imports }) => imports.some(one => CLIENT.test(one.module)))
-    if (module === undefined || !hasClient) return []
+    const hasClient = code.sources.some(({ imports }) => imports.some(one => GO_CLIENT.test(one.module)))
+    if (module === undefined || (needsClient && !hasClient)) return []
     const { folder, requires, path } = module
     const way = wayFrom(folder, home)
     const named = join(checkout.root, home).replace(/(?:[\\/](?:cmd|app|main|server|src))+$/, '')
@@ -63,7 +53,7 @@ export function findGoPrograms(checkout: Checkout): readonly FoundCommand[] {
       command: [`./${binary === undefined ? `bin/${name}` : wayFrom(folder, binary)}`],
       build: { tool: 'go', command: `go build -o bin/${name} ${way === '.' ? way : `./${way}`}`, folder },
       isBuilt: binary !== undefined,
-      isConsumer: code.mentions(...CONSUMING),
+      isConsumer: code.mentions(...CONSUMER_APIS.go),
       project,
     }
   })

@@ -1,6 +1,7 @@
 /** Finds the programs of Maven and Gradle projects, and what their builds have left to start. */
 import { readFileSync } from 'node:fs'
 import { join, posix } from 'node:path'
+import { CONSUMER_APIS } from '../kafka-clients.ts'
 import { ProgramCode, sourceOf } from '../parsers/code/program-code.ts'
 import { annotationOf } from '../parsers/code/syntax.ts'
 import { JVM_BUILD_FILES, jvmBuildOf } from '../parsers/jvm-builds.ts'
@@ -19,7 +20,6 @@ import {
 } from './found-command.ts'
 
 const SOURCE = /\.(?:java|kt)$/
-const CONSUMING = /^(?:Kafka(?:Listener|Handler|Consumer|Receiver)|StreamListener|StreamsBuilder|Incoming|KStream)$/
 
 /** Spring Cloud Stream makes a consumer of each bean that is a function. */
 function isConsumer(project: Project, files: readonly string[]): boolean {
@@ -32,7 +32,7 @@ function isConsumer(project: Project, files: readonly string[]): boolean {
   return (
     isFunctional ||
     sources.some(({ names }) =>
-      [...names.keys()].some(name => CONSUMING.test(name) || name.includes('MessageListenerContainer')),
+      [...names.keys()].some(name => CONSUMER_APIS.jvm.includes(name) || name.includes('MessageListenerContainer')),
     )
   )
 }
@@ -46,7 +46,7 @@ const mainIn = (project: Project, file: string) =>
     : undefined
 
 /** @throws TrialError('input') if Maven would refuse the `pom.xml` of a program with a Kafka client */
-export function findJvmPrograms(checkout: Checkout): readonly FoundCommand[] {
+export function findJvmPrograms(checkout: Checkout, needsClient: boolean): readonly FoundCommand[] {
   const { project } = checkout
   const builds = project.files.filter(file => JVM_BUILD_FILES.includes(posix.basename(file)))
   const modules = [...new Set(builds.map(folderOf))]
@@ -64,8 +64,9 @@ export function findJvmPrograms(checkout: Checkout): readonly FoundCommand[] {
     })
     const manifest = usesOf([...upFrom(folder).toReversed(), ...used]).join('\n')
     const files = [...new Set([...own, ...used.flatMap(sourcesOf)])]
-    if (own.length === 0 || !(manifest.includes('kafka') || own.some(file => importsKafka(project, file)))) return []
-    for (const { error } of buildsOf([folder])) if (error !== undefined) throw error
+    const hasClient = manifest.includes('kafka') || own.some(file => importsKafka(project, file))
+    if (own.length === 0 || (needsClient && !hasClient)) return []
+    for (const { error } of buildsOf([folder])) if (error !== undefined && hasClient) throw error
     const mains = mainsOf(own)
     const [boot] = mains.filter(file =>
       new ProgramCode(project, [file]).mentions('SpringApplication', 'SpringApplicationBuilder', 'runApplication'),

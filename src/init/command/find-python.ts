@@ -1,5 +1,6 @@
 /** Finds the programs of Python projects: scripts, modules, applications of a server, and Django's commands. */
 import { join, posix } from 'node:path'
+import { CONSUMER_APIS, PYTHON_CLIENT } from '../kafka-clients.ts'
 import { ProgramCode, sourceOf } from '../parsers/code/program-code.ts'
 import { calleeOf, dottedName, type SourceFile } from '../parsers/code/syntax.ts'
 import { pythonPackageOf } from '../parsers/python-packages.ts'
@@ -18,22 +19,9 @@ import {
 } from './found-command.ts'
 
 const MANIFEST = /(?:^|\/)(?:requirements[\w.-]*\.txt|pyproject\.toml|Pipfile|setup\.py|manage\.py)$/
-const CLIENT = /kafka|faust|faststream|quixstreams|kstreams|bytewax/
-const CONSUMING = [
-  'Consumer',
-  'AIOKafkaConsumer',
-  'KafkaConsumer',
-  'DeserializingConsumer',
-  'AvroConsumer',
-  'KafkaSource',
-  'subscriber',
-  'agent',
-  'dataframe',
-  'consumes',
-]
 
 const importsClient = ({ imports }: SourceFile): boolean =>
-  imports.some(({ module }) => CLIENT.test(module.split('.')[0]!))
+  imports.some(({ module }) => PYTHON_CLIENT.test(module.split('.')[0]!))
 
 /** Modules that are only imported make calls, too, but those configure a library. */
 const isScript = ({ actions, functions }: SourceFile): boolean =>
@@ -60,10 +48,10 @@ function applicationIn({ variables, functions }: SourceFile) {
   })[0]
 }
 
-export function findPythonPrograms(checkout: Checkout): readonly FoundCommand[] {
+export function findPythonPrograms(checkout: Checkout, needsClient: boolean): readonly FoundCommand[] {
   const { project } = checkout
   const sources = new Set(filesIn(project, '', /\.py$/))
-  if (![...sources].some(file => CLIENT.test(project.text(file) ?? ''))) return []
+  if (needsClient && ![...sources].some(file => PYTHON_CLIENT.test(project.text(file) ?? ''))) return []
   const manifests = project.files.filter(file => MANIFEST.test(file))
   const packages = new Map(manifests.map(file => [file, pythonPackageOf(project, file)]))
   const scripts = [...packages.values()].flatMap(one => one.scripts).map(script => script.split(':'))
@@ -82,7 +70,7 @@ export function findPythonPrograms(checkout: Checkout): readonly FoundCommand[] 
       .sort((a, b) => b.files.length - a.files.length) as [{ root: string; files: string[] }]
     if (isOfDjango) files.push(...filesIn(project, folder, /(?:settings|models)(?:\/\w+)?\.py$/))
     const all = new ProgramCode(project, files)
-    if (!all.sources.some(importsClient)) return []
+    if (needsClient && !all.sources.some(importsClient)) return []
     const module = wayFrom(root, main)
       .replace(/(?:\/__(?:main|init)__)?\.py$/, '')
       .replaceAll('/', '.')
@@ -116,7 +104,7 @@ export function findPythonPrograms(checkout: Checkout): readonly FoundCommand[] 
       build: installOf(checkout, folder),
       // Packages may be installed anywhere, so only a start shows that one is missing.
       isBuilt: true,
-      isConsumer: all.callsOf(...CONSUMING).length > 0,
+      isConsumer: all.callsOf(...CONSUMER_APIS.python).length > 0,
       project,
     }
   })

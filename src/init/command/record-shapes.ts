@@ -27,6 +27,7 @@ import { type Corrected, corrected } from './corrected-records.ts'
 import { type DataField, type DataType, dataTypesOf } from './data-types.ts'
 import { fieldUsesIn } from './field-uses.ts'
 import type { FoundCommand } from './found-command.ts'
+import { LISTS, plainTypeOf, refusesTextKeys, WRAPPERS } from './language-types.ts'
 import { decodedTypes, readHeaders } from './record-types.ts'
 import type { Property } from './settings.ts'
 import { isSameName, wordsIn } from './names.ts'
@@ -39,29 +40,6 @@ export interface RecordGuess extends Corrected {
 
 const MAX_DEPTH = 5
 const MAX_TYPES = 3
-const LISTS = [
-  'List',
-  'Set',
-  'Collection',
-  'ArrayList',
-  'Array',
-  'MutableList',
-  'list',
-  'set',
-  'Sequence',
-  'tuple',
-  'Tuple',
-]
-const WRAPPERS = ['Optional', 'Annotated', 'Required', 'NotRequired', 'Mapped', 'Union']
-/** Names of types in these languages, in the words of `ofType`. */
-const PLAIN_TYPES: readonly (readonly [RegExp, string])[] = [
-  [/^(?:u?int\d*|Int|Integer|[lL]ong|[sS]hort|Big\w+|[fF]loat\d*|[dD]ouble|Number|Decimal|Duration)$/, 'number'],
-  [/^(?:Positive|NonNegative|Strict|con)(?:Int|int|Float|float|decimal)/, 'number'],
-  [/^(?:LocalDate|date)$/, 'day'],
-  [/^(?:Time|Instant|\w*Date[tT]ime|datetime|Date|Timestamp)$/, 'date'],
-  [/^(?:str|String|NullString|constr.*|StrictStr)$/, 'string'],
-  [/^(?:(?:Hash)?Map|[dD]ict|map|JsonNode|Record)\b/, 'object'],
-]
 const COLUMN_TYPE = /^(?:uuid|\w*int|numeric|decimal|real|double|float|bool|timestamp|date)/
 const DISCRIMINATOR = /(?:^| )(?:type|status|action|kind|event|op|operation|state|event name|command)$/
 const REGISTRY =
@@ -194,7 +172,7 @@ export class RecordShapes {
       }
       if (alias !== undefined) return valueOf(alias, at, field, steps + 1)
       if (own?.fields !== undefined) return inner(own, at)
-      const plain = PLAIN_TYPES.find(([pattern]) => pattern.test(name))?.[1] ?? name
+      const plain = plainTypeOf(name)
       if (/^(?:RawMessage|any|Any|Object|object|[A-Z])$/.test(plain)) {
         const content = /data|payload|body/i.test(nameOf(at)) ? others.filter(one => one !== type).toReversed() : []
         const read = this.readKeys().filter(([one]) => isBelow(one, at))
@@ -316,7 +294,7 @@ export class RecordShapes {
 
   /** With a key that the program can read, and with the id somewhere in it. */
   private completed(changes: readonly Change[]): Shape {
-    const isBinaryKey = this.keyDeserializers().some(name => /(?:Long|Integer|UUID|Json|Avro)Deserializer/i.test(name))
+    const isBinaryKey = this.keyDeserializers().some(refusesTextKeys)
     // A consumer's record is what the code also takes a value from.
     const ownersOf = (member: string) =>
       this.code.expressions.flatMap(one => (one.text.toLowerCase() === member && one.of?.text) || [])

@@ -53,6 +53,11 @@ const asVariable = (name: string): string => name.replace(/^-+/, '').replaceAll(
 
 export const systemAt = (address: string): System | undefined => firstOf(BY_ADDRESS, address)
 
+export function isOfSqlDatabase(name: string, value: string): boolean {
+  const system = systemAt(value) ?? firstOf(BY_NAME, asVariable(name))
+  return system === undefined ? SQL.test(asVariable(name)) : system === 'postgres' || system === 'mysql'
+}
+
 /** The runtime gives it the port and the login of the trial. Its options may hold secrets, and only some are needed. */
 function withoutLogin(url: string, system: Database): string {
   if (url.includes('@tcp(')) return 'root@tcp(mysql)/app?parseTime=true'

@@ -8,12 +8,16 @@ import { unlessRefused } from '../parsers/refused.ts'
 import { documentsIn, type Property } from '../parsers/settings-files.ts'
 import { isBelow } from '../project.ts'
 import { filesIn, folderOf, type FoundCommand } from './found-command.ts'
+import { systemAt } from './setting-values.ts'
 import { fallbackOf, type Setting, settingsIn, variableOf } from './source-settings.ts'
 
 export { type Property, resolved, type Setting, variableOf }
 
 const BINDS_VARIABLES = /spring-boot|springframework|quarkus|micronaut/
 const LOCAL_PROFILES = ['local', 'dev', 'development']
+/** Spring Boot's names for the files of a profile. */
+const isOfProfile = (file: string): boolean => /(?:application|bootstrap)-[^/]*$/.test(file)
+/** No framework defines these names. Libraries such as Viper and node-config join them from parts at run time. */
 const SETTINGS_FILE =
   /(?:^|\/)(?:(?:conf|settings|app)[\w.-]*|conf\w*\/(?:local|dev|default|base)\w*)\.(?:ya?ml|json|toml|ini)$/
 
@@ -24,7 +28,7 @@ const isSettingsFile = (file: string): boolean =>
  * The settings in the files that the program loads, the one that counts most first, and the profile that it needs.
  * @throws TrialError('input') if its framework would refuse one of these files
  */
-export function propertiesOf({ project, folder, language, manifest }: FoundCommand): {
+export function propertiesOf({ project, folder, language, manifest, files: sources }: FoundCommand): {
   readonly properties: readonly Property[]
   readonly profile?: string | undefined
 } {
@@ -49,13 +53,20 @@ export function propertiesOf({ project, folder, language, manifest }: FoundComma
         settings.properties([one]).some(own => !base.some(({ key, value }) => key === own.key && value === own.value)),
       )
   const properties = profile === undefined ? base : settings.properties([profile])
-  const others = filesIn(project, posix.join(folder, 'src/main/resources'), /\.(?:properties|ya?ml)$/).filter(
-    file =>
-      !settings.files.has(file) &&
-      !isComposeFile(file) &&
-      !/(?:application|bootstrap)-[^/]*$|changelog|openapi|messages/.test(file),
+  const others = guessed(
+    filesIn(project, posix.join(folder, 'src/main/resources'), /\.(?:properties|ya?ml)$/).filter(
+      file => !settings.files.has(file) && !isComposeFile(file) && !isOfProfile(file),
+    ),
   )
-  return { properties: [...properties, ...guessed(others)], profile }
+  // Other resources hold texts, changelogs or descriptions of an API, unless the code or an address says otherwise.
+  const strings = new ProgramCode(project, sources).strings
+  const isNamed = (file: string): boolean =>
+    strings.some(text => text.endsWith(posix.basename(file)) || text === posix.parse(file).name)
+  const loaded = new Set([
+    ...others.flatMap(({ file, value }) => (systemAt(value) !== undefined ? file : [])),
+    ...[...new Set(others.map(({ file }) => file))].filter(isNamed),
+  ])
+  return { properties: [...properties, ...others.filter(({ file }) => loaded.has(file))], profile }
 }
 
 /** The variables that the placeholders of a text stand for. @param own the property that has this text */

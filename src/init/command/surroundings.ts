@@ -6,8 +6,8 @@ import { dependenciesOf } from '../survey.ts'
 import { Variables } from '../variables.ts'
 import { valuesOfCommand, WrittenValues } from '../written-values.ts'
 import { filesIn, type FoundCommand, wayFrom } from './found-command.ts'
-import { type Database, serverValue, type System, systemAt, withServedPort } from './setting-values.ts'
-import { type Property, propertiesOf, resolved, type Setting, settingsOf } from './settings.ts'
+import { type Database, isOfSqlDatabase, serverValue, type System, systemAt, withServedPort } from './setting-values.ts'
+import { type Property, propertiesOf, resolved, type Setting, settingsOf, variableOf } from './settings.ts'
 
 export interface FixedAddress {
   readonly system: System
@@ -63,15 +63,26 @@ export const isLoopback = (host: string): boolean => /^(?:localhost|127\.0\.0\.1
 const dataSourcesOf = ({ project, folder }: FoundCommand) =>
   filesIn(project, folder, /\.prisma$/).map(file => dataSourceOf(project, file))
 
-function databasesOf(found: FoundCommand, code: ProgramCode, values: string): readonly Database[] {
+const databasesNamedBy = (names: readonly string[]): readonly Database[] =>
+  DRIVERS.flatMap(([database, pattern]) => (names.some(name => pattern.test(name)) ? database : []))
+
+/** @param settings their names and values */
+function databasesOf(
+  found: FoundCommand,
+  code: ProgramCode,
+  settings: readonly (readonly [string, string])[],
+): readonly Database[] {
   const { language, manifest, project, folder } = found
   const providers = code.mentions('PrismaClient') ? dataSourcesOf(found).map(({ provider }) => provider) : []
-  // Layers load a driver that the source never names.
-  const hasLayer = language === 'jvm' || code.imports(/sqlalchemy|sqlmodel|django|tortoise|typeorm|knex|sequelize/)
-  const installed = !hasLayer ? [] : language === 'node' ? dependenciesOf(project, folder) : [manifest]
   // A URL or the name of a driver has no spaces, unlike a message.
-  const named = [...code.modules, ...code.strings.filter(text => !text.includes(' ')), ...providers, ...installed]
-  const used = DRIVERS.flatMap(([database, pattern]) => (named.some(name => pattern.test(name)) ? database : []))
+  const named = [...code.modules, ...code.strings.filter(text => !text.includes(' ')), ...providers]
+  // A program with the settings of a SQL database and without a driver in its source lets a library load that driver.
+  const namesDriver = databasesNamedBy(named).some(one => one !== 'redis')
+  const loadsDriver =
+    language === 'jvm' || (!namesDriver && settings.some(([name, value]) => isOfSqlDatabase(name, value)))
+  const installed = !loadsDriver ? [] : language === 'node' ? dependenciesOf(project, folder) : [manifest]
+  const used = databasesNamedBy([...named, ...installed])
+  const values = settings.map(([, value]) => value).join()
   const [postgres, mysql] = [used.includes('postgres'), used.includes('mysql')]
   const unused =
     postgres && mysql ? (/mysql|mariadb/.test(values) && !/postgres/.test(values) ? 'postgres' : 'mysql') : undefined
@@ -86,7 +97,8 @@ export function surroundingsOf(found: FoundCommand): Surroundings {
   const settings = allSettings(found, properties, given, code)
   const knownOf = (name: string): string => knownValue(name, settings, given)
   const names = settings.map(({ name }) => name)
-  const databases = databasesOf(found, code, names.map(knownOf).join())
+  const ownProperties = language === 'jvm' ? [] : properties.map(({ key, value }) => [variableOf(key), value] as const)
+  const databases = databasesOf(found, code, [...names.map(name => [name, knownOf(name)] as const), ...ownProperties])
   const takesList = language === 'jvm' || code.imports(/confluent|rdkafka|aiokafka/) || code.commaSplits.length > 0
   const values = new Map<string, string>()
   const leading: { readonly system: string; readonly file: string }[] = []

@@ -2,6 +2,7 @@
 import { posix } from 'node:path'
 import { isBelow } from '../project.ts'
 import { nameOf } from '../survey.ts'
+import { findCommands } from './find-commands.ts'
 import { type Checkout, folderOf, type FoundCommand, wayFrom } from './found-command.ts'
 
 const pathsOf = (words: readonly string[], folder: string): readonly string[] =>
@@ -51,7 +52,15 @@ export function typedCommand(
   folder: string,
 ): FoundCommand {
   const likeness = (one: FoundCommand): number => likenessOf(command, one, folder)
-  const found = programStartedBy(command, programs, folder) ?? programs.toSorted((a, b) => likeness(b) - likeness(a))[0]
+  // The user says that it has a client, so its source counts even if that client is not known.
+  const unknown = (): FoundCommand | undefined => {
+    const named = programStartedBy(command, findCommands({ project, root }, folder, false), folder)
+    return named && { ...named, isConsumer: true }
+  }
+  const found =
+    programStartedBy(command, programs, folder) ??
+    programs.toSorted((a, b) => likeness(b) - likeness(a))[0] ??
+    unknown()
   const typed = { command, typedIn: folder, isBuilt: true }
   if (found !== undefined) {
     const [first = ''] = found.command

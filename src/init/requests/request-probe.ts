@@ -24,7 +24,7 @@ const WARM_UP_MS = 2_000
 const METHODS = ['POST', 'PUT', 'PATCH', 'DELETE']
 /** Routes that operate a service, and are not its work. */
 const OPERATIONAL =
-  /\b(?:health\w*|metrics|simulat\w*|producer.start|seed|shutdown|stop|pause|resume|reset|replay|log-?(?:in|out)|sign-?in|graphql)\b/i
+  /\b(?:health\w*|metrics|seed|shutdown|stop|pause|resume|reset|replay|log-?(?:in|out)|sign-?in|graphql)\b/i
 export const PARAMETER = /:\w+(?:\([^)]*\)|\{[^}]*\})?\??/g
 /** Of a request whose key the search has left out. */
 export const ANY_PARAMETER = 'k1'

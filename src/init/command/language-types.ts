@@ -1,0 +1,46 @@
+/** The types that languages and their standard libraries define, by what they are in JSON. */
+
+/** The keys are words of `ofType`. */
+const TYPES: Readonly<Record<string, readonly string[]>> = {
+  number: [
+    // Java's primitive types and their classes, java.math and java.time; Kotlin's basic types
+    ...'short int long float double Short Integer Long Float Double Number BigInteger BigDecimal Duration Int'.split(
+      ' ',
+    ),
+    // Go's numeric types
+    ...'int8 int16 int32 int64 uint uint8 uint16 uint32 uint64 float32 float64'.split(' '),
+    // Python's decimal, JavaScript's BigInt, and pydantic's number types
+    ...'Decimal BigInt PositiveInt PositiveFloat NonNegativeInt NonNegativeFloat StrictInt StrictFloat'.split(' '),
+    ...'conint confloat condecimal'.split(' '),
+  ],
+  // java.time, and Python's datetime
+  day: ['LocalDate', 'date'],
+  date: [
+    // java.time, java.util and java.sql; Go's time
+    ...'Instant OffsetDateTime ZonedDateTime Date Timestamp Time'.split(' '),
+    // Python's datetime, and pydantic's types for it
+    ...'datetime AwareDatetime NaiveDatetime PastDatetime FutureDatetime'.split(' '),
+  ],
+  // With Go's database/sql and pydantic
+  string: ['str', 'String', 'NullString', 'constr', 'StrictStr'],
+  // With Jackson's tree model and TypeScript's utility type
+  object: ['Map', 'HashMap', 'map', 'dict', 'Dict', 'JsonNode', 'Record'],
+}
+
+/** Of java.util, Kotlin's collections, and Python's builtins and `typing`. */
+export const LISTS = 'List Set Collection ArrayList Array MutableList list set Sequence tuple Tuple'.split(' ')
+
+/** They stand for their first argument: those of java.util and Python's `typing`, and SQLAlchemy's `Mapped`. */
+export const WRAPPERS = ['Optional', 'Annotated', 'Required', 'NotRequired', 'Mapped', 'Union']
+
+export const plainTypeOf = (name: string): string =>
+  Object.keys(TYPES).find(type => TYPES[type]!.includes(name)) ?? name
+
+/** Those of org.apache.kafka.common.serialization that take any bytes, and Spring's wrapper around another one. */
+const FOR_ANY_KEY = ['String', 'ByteArray', 'ByteBuffer', 'Bytes', 'ErrorHandling']
+
+/** @param name of a class, with or without its package */
+export function refusesTextKeys(name: string): boolean {
+  const kind = /(?:^|\.)([A-Z]\w*)Deserializer$/.exec(name)?.[1]
+  return kind !== undefined && !FOR_ANY_KEY.includes(kind)
+}

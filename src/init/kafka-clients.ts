@@ -1,0 +1,64 @@
+/**
+ * The names by which a program with a Kafka client is recognised before it runs. A connection would be better
+ * evidence, but to get it `init` would have to start every script of a project. Other programs need `-- COMMAND`.
+ */
+
+/** A package with `kafka` in its name, or one of the clients and stream processors without it. */
+export const GO_CLIENT = /^[\w.-]+\.\w+\/.*(?:kafka|sarama|franz-go|goka)/i
+export const PYTHON_CLIENT = /kafka|faust|faststream|quixstreams|kstreams|bytewax/
+
+/** The names with which each client's API reads topics. They rank programs, and a try decides. */
+export const CONSUMER_APIS = {
+  go: [
+    // segmentio/kafka-go, confluent-kafka-go and Sarama
+    'ReaderConfig',
+    'NewConsumer',
+    'NewConsumerGroup',
+    'NewConsumerFromClient',
+    'NewConsumerGroupFromClient',
+    // franz-go, Watermill and Goka
+    'ConsumeTopics',
+    'NewSubscriber',
+    'DefineGroup',
+  ],
+  jvm: [
+    // kafka-clients and Kafka Streams
+    'KafkaConsumer',
+    'StreamsBuilder',
+    'KStream',
+    // Spring for Apache Kafka, Spring Cloud Stream, Reactor Kafka and MicroProfile Reactive Messaging
+    'KafkaListener',
+    'KafkaHandler',
+    'StreamListener',
+    'KafkaReceiver',
+    'Incoming',
+  ],
+  python: [
+    // confluent-kafka, kafka-python and aiokafka
+    'Consumer',
+    'DeserializingConsumer',
+    'AvroConsumer',
+    'KafkaConsumer',
+    'AIOKafkaConsumer',
+    // Bytewax, FastStream, Faust, Quix Streams and FastKafka
+    'KafkaSource',
+    'subscriber',
+    'agent',
+    'dataframe',
+    'consumes',
+  ],
+  node: [
+    // @platformatic/kafka, node-rdkafka, kafka-node and no-kafka
+    'Consumer',
+    'KafkaConsumer',
+    'ConsumerGroup',
+    'GroupConsumer',
+    'SimpleConsumer',
+    // NestJS
+    'EventPattern',
+    'MessagePattern',
+  ],
+}
+
+/** Among programs that are otherwise equal, one with such a name is tried first. */
+export const isNamedLikeConsumer = (name: string): boolean => /consum|worker|listen|subscri|process|handler/i.test(name)
