@@ -23,6 +23,8 @@ export interface Draft {
   readonly env: Readonly<Record<string, string>>
   /** Unusual ports to which the service connects, and what it expects there. */
   readonly ports: Readonly<Record<number, PortProtocol>>
+  /** The port of its `requests`, if the program does not take it from a variable. */
+  readonly requestPort?: number
   /** That of this program alone. */
   readonly database?: { readonly name: string; readonly migrations: readonly string[] }
   /** Those that run beside the main program. They are written as `services`. */

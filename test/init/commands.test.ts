@@ -14,6 +14,9 @@ import { openProject } from '../../src/init/project.ts'
 import { feedOf } from '../../src/init/records/record-plan.ts'
 import { observedProcess } from '../../src/init/try-command.ts'
 import type { CommandSurvey } from '../../src/service/injection/live/command-survey.ts'
+import { ROW_WRITES } from '../../src/service/row-writes.ts'
+import { noRequestedTopics } from '../../src/service/traffic/requested-topics.ts'
+import type { Outside } from '../../workloads/outside.ts'
 import { emptyFolder, removeFolders } from '../cli/run-cli.ts'
 import { DJANGO, FASTAPI, GO, PLAIN_JAVA, SCRIPT, SPRING } from './other-languages.ts'
 import type { Files } from './projects.ts'
@@ -166,6 +169,14 @@ const idle: CommandSurvey = {
   output: [],
 }
 
+function withoutTable(): CommandSurvey {
+  const outside: Outside = new Map()
+  const error = { code: '42P01', message: 'relation "lines" does not exist', isConflict: false }
+  ROW_WRITES.of(outside).fail([], new Set(), error, 0)
+  const topics = { ...noRequestedTopics(), reads: new Set(idle.reads) }
+  return { ...idle, run: { outside, history: [], isDrained: false, topics } }
+}
+
 it('corrects topic, tables and records by what its tries show', async () => {
   const files = {
     ...SCRIPT,
@@ -174,7 +185,7 @@ it('corrects topic, tables and records by what its tries show', async () => {
   }
   const { draft, survey, tries } = await learnerOf(files).learn(async tried => {
     if (tried.feeds[0]!.topic !== 'sales') return idle
-    if (tried.postgres!.migrations.length === 0) return { ...idle, output: ['relation "lines" does not exist'] }
+    if (tried.postgres!.migrations.length === 0) return withoutTable()
     if (!JSON.stringify(recordOf(tried)).includes('uuid-7')) return idle
     return { ...idle, verdict: 'valid', writes: ['receipts'], places: ['table lines', 'topic receipts'] }
   })

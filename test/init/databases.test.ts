@@ -100,7 +100,7 @@ describe('migrations', () => {
 })
 
 describe('after a statement has failed', () => {
-  function next(files: Files, code: string, message: string) {
+  async function next(files: Files, code: string, message: string) {
     const service = serviceOf({ 'src/main.ts': main(), ...files })
     const draft = { ...surmiseService(service).draft, postgres: { migrations: [], extensions: [] } }
     const failedStatements = [
@@ -112,43 +112,45 @@ describe('after a statement has failed', () => {
         ]),
       },
     ]
-    return new TablesLearner(service, findMigrations(service)).propose(draft, observed({ failedStatements }))?.draft
+    const seen = observed({ failedStatements })
+    return (await new TablesLearner(service, findMigrations(service)).propose(draft, seen, async () => seen))?.draft
       .postgres
   }
 
   it('the user is asked for the tables if an upsert finds no unique index', () => {
     const service = serviceOf({ 'src/main.ts': main() })
-    const message = 'there is no unique or exclusion constraint matching the ON CONFLICT specification'
-    const seen = observed({ failedStatements: [{ sql: '', fields: new Map([['M', message]]) }] })
+    const seen = observed({ failedStatements: [{ sql: '', fields: new Map([['C', '42P10']]) }] })
     expect(new TablesLearner(service, []).tell(surmiseService(service).draft, seen).lacks?.[1]).toContain('migrations:')
   })
 
-  it('the next try has the files that name the missing table, or else the entities', () => {
+  it('the next try has the files that name the missing table, or else the entities', async () => {
     const files = {
       'migrations/1.sql': TABLE,
       'infra/init.sql': 'create table fines (id int)',
       'src/tax.entity.ts': '@Entity() class Tax {}',
     }
-    expect(next(files, '42P01', 'relation "public.fines" does not exist')?.migrations).toEqual(['infra'])
-    expect(next(files, '42P01', 'relation "tax" does not exist')?.migrations).toMatchObject([
+    expect((await next(files, '42P01', 'relation "public.fines" does not exist'))?.migrations).toEqual(['infra'])
+    expect((await next(files, '42P01', 'relation "tax" does not exist'))?.migrations).toMatchObject([
       { entry: 'kafka-trial/synchronize', args: ['src/main.ts'] },
     ])
   })
 
-  it("the next try has the tables from another service's code, or from the README", () => {
+  it("the next try has the tables from another service's code, or from the README", async () => {
     const files = {
       'api/db.js': "db.query(`CREATE TABLE fines (\n  id int, -- a key\n  state char(4) CHECK (state IN ('open')))`)",
       'README.md': 'Run\n```sql\ncreate table tax (id int);\n```',
     }
-    expect(next(files, '42P01', 'relation "fines" does not exist')?.migrations).toEqual([
+    expect((await next(files, '42P01', 'relation "fines" does not exist'))?.migrations).toEqual([
       "CREATE TABLE fines ( id int, state char(4) CHECK (state IN ('open')))",
     ])
-    expect(next(files, '42P01', 'relation "tax" does not exist')?.migrations).toEqual(['create table tax (id int)'])
+    expect((await next(files, '42P01', 'relation "tax" does not exist'))?.migrations).toEqual([
+      'create table tax (id int)',
+    ])
   })
 
-  it('the next try has the missing extension or schema', () => {
-    expect(next({}, '0A000', 'extension "citext" is not available')?.extensions).toEqual(['citext'])
-    expect(next({}, '3F000', 'schema "shop" does not exist')?.migrations).toEqual(['create schema "shop"'])
+  it('the next try has the missing extension or schema', async () => {
+    expect((await next({}, '0A000', 'extension "citext" is not available'))?.extensions).toEqual(['citext'])
+    expect((await next({}, '3F000', 'schema "shop" does not exist'))?.migrations).toEqual(['create schema "shop"'])
   })
 })
 
@@ -173,4 +175,37 @@ it('follows aliases of modules, and loads first what the start command loads, bu
   })
   expect(config).toContain("preload: ['module-alias/register', './hotel.js']")
   expect(config).toContain("BILLS_DATABASE_URL: '{postgres}'")
+})
+
+it.for<readonly [string, string | undefined, readonly string[] | undefined]>([
+  ['only with its migrations', undefined, []],
+  ['also without them', 'refused', undefined],
+])('drops the migrations of a draft that is refused %s', async ([, control, migrations]) => {
+  const service = serviceOf({ 'src/main.ts': main(), 'db/1.sql': TABLE })
+  const refused = (message?: string) => observed({ refusal: message ? { message, hint: undefined } : undefined })
+  const learner = new TablesLearner(service, findMigrations(service))
+  const next = await learner.propose(surmiseService(service).draft, refused('refused'), async () => refused(control))
+  expect(next?.draft.postgres!.migrations).toEqual(migrations)
+})
+
+it.for<readonly [string, boolean]>([
+  ['some-orm', true],
+  ['adapter/sub', true],
+  ['health', false],
+])('has the declared driver that %s loads: %s', ([name, expected]) => {
+  const optional = (peer: string) => ({ peerDependenciesMeta: { [peer]: { optional: true } } })
+  const packages = {
+    'some-orm': optional('pg'),
+    adapter: { peerDependencies: { 'some-orm': '*' } },
+    health: optional('some-orm'),
+  }
+  const files = Object.entries(packages).map(([one, json]) => [
+    `node_modules/${one}/package.json`,
+    JSON.stringify(json),
+  ])
+  const dependencies = { pg: '8', 'some-orm': '1', adapter: '1', health: '1' }
+  const own = { 'package.json': JSON.stringify({ dependencies }), 'src/main.ts': main(`import '${name}'`) }
+  expect(surmiseService(serviceOf({ ...own, ...Object.fromEntries(files) })).draft.postgres !== undefined).toBe(
+    expected,
+  )
 })

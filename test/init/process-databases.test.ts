@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { CommandStart } from '../../src/init/command/command-start.ts'
 import { findCommands } from '../../src/init/command/find-commands.ts'
+import { refusesTextKeys } from '../../src/init/command/language-types.ts'
 import { learnCommand } from '../../src/init/command/learn-command.ts'
 import { propertiesOf } from '../../src/init/command/settings.ts'
 import { typedCommand } from '../../src/init/command/typed-command.ts'
@@ -13,6 +14,7 @@ import { SystemStart } from '../../src/init/system/system-start.ts'
 import { observedProcess } from '../../src/init/try-command.ts'
 import type { CommandSurvey } from '../../src/service/injection/live/command-survey.ts'
 import { ROW_WRITES } from '../../src/service/row-writes.ts'
+import { SERVICE_ACTIVITY } from '../../src/service/service-activity.ts'
 import { noRequestedTopics } from '../../src/service/traffic/requested-topics.ts'
 import type { Outside } from '../../workloads/outside.ts'
 import { DJANGO, SCRIPT, SPRING } from './other-languages.ts'
@@ -86,6 +88,98 @@ it('gives a program of a system the SQL that names a missing table', async () =>
   expect(sqlOf(draft)).toEqual([expect.stringContaining('one/sql')])
 })
 
+describe('the next source of tables', () => {
+  const files = { ...SCRIPT, 'consumer.py': `${SCRIPT['consumer.py']}\ncursor.execute("CREATE TABLE log (line text)")` }
+  const tried = async (survey: CommandSurvey) => {
+    const start = startOf(files)
+    const { draft } = await learned(start, ({ postgres }) => (postgres!.migrations.length > 0 ? VALID : survey))
+    return [draft.postgres!.migrations, start.tables!.migrations]
+  }
+  const crashed = (unusedDatabases: readonly string[]): CommandSurvey => {
+    const survey = failing([])
+    SERVICE_ACTIVITY.of(survey.run!.outside).crashes.all.push({} as never)
+    return { ...survey, unusedDatabases }
+  }
+
+  it.for<readonly [string, CommandSurvey, readonly string[]]>([
+    [
+      'an error code at the start',
+      failing([['42P01', 'die Relation »lines« existiert nicht']], { inputAt: 9 }),
+      ['init.sql'],
+    ],
+    ['a crash after a connection to the database', crashed([]), ['init.sql']],
+    ['a crash without one', crashed(['postgres']), []],
+    ['a line of output alone', { ...failing([]), output: ['migration of relation "a" does not exist'] }, []],
+  ])('after %s', async ([, survey, migrations]) => {
+    expect(await tried(survey)).toEqual([migrations, migrations])
+  })
+
+  it('is taken back if the process still ends', async () => {
+    const start = startOf(files)
+    const { draft } = await learned(start, () => crashed([]))
+    expect([draft.postgres!.migrations, start.tables!.migrations]).toEqual([[], []])
+  })
+})
+
+it.for<readonly [string, readonly string[]]>([
+  ['import orm, os\nos.environ["DATABASE_URL"]', ['postgres']],
+  ['import orm', []],
+  ['import pymongo, os\nos.environ["DB_HOST"]', ['mongodb']],
+])('takes an installed driver for %j: %j', ([code, databases]) => {
+  const main = `${code}\nimport kafka\nwhile True: kafka.KafkaConsumer("a")`
+  expect(startOf({ 'requirements.txt': 'psycopg', 'main.py': main }).surroundings.databases).toEqual(databases)
+})
+
+it('reads the source of a typed command whose client is not known', () => {
+  const checkout = checkoutOf({ 'main.py': 'import bus, os\nwhile True: bus.read(os.environ["BROKERS"])' })
+  expect(findCommands(checkout)).toEqual([])
+  const start = new CommandStart(typedCommand(['python', 'main.py'], [], checkout, ''), MACHINE)
+  expect(start.first().env).toEqual({ BROKERS: '{kafka.host}:{kafka.port}' })
+})
+
+it('reads a further resource as settings if the code names it or it has the address of a server', () => {
+  const resources = { 'named.properties': 'a=1', 'bus.yml': 'at: localhost:9092', 'texts_de.properties': 'topic=Thema' }
+  const java = { 'stock/src/main/java/shop/A.java': '@PropertySource("classpath:named.properties") class A {}' }
+  const [found] = findCommands(checkoutOf({ ...SPRING, ...java, ...within('stock/src/main/resources', resources) }))
+  const files = new Set(propertiesOf(found!).properties.map(({ file }) => file.split('/').at(-1)))
+  expect([...files].sort()).toEqual(['application.yml', 'bus.yml', 'named.properties'])
+})
+
+it.for<readonly [string, boolean]>([
+  ['org.apache.kafka.common.serialization.DoubleDeserializer', true],
+  ['OrderKeyDeserializer', true],
+  ['StringDeserializer', false],
+  ['keyDeserializer', false],
+])('gives %s no key: %s', ([name, expected]) => {
+  expect(refusesTextKeys(name)).toBe(expected)
+})
+
+it.for<readonly [string, string, string]>([
+  ['KAFKA_URL', 'http://localhost:9092', 'http://{kafka.host}:{kafka.port}'],
+  ['BOOTSTRAP_SERVERS', 'http://kafka:29093', 'http://{kafka.host}:{kafka.port}'],
+  ['KAFKA_REST_URL', 'http://kafka:8082', 'http://kafka:8082'],
+  ['ALERTS_URL', 'http://alerts:9093', 'http://alerts:9093'],
+])('gives %s=%s the value %s', ([name, value, expected]) => {
+  const main = `import kafka, os\nwhile True: kafka.KafkaConsumer(os.getenv("${name}", "${value}"))`
+  expect(startOf({ 'main.py': main }).first().env[name]).toBe(expected)
+})
+
+it.for<readonly [boolean, number | undefined]>([
+  [true, 8123],
+  [false, undefined],
+])('sends requests to a fixed port of the source only with isolation (%s)', async ([canIsolate, port]) => {
+  const files = { ...SCRIPT, 'consumer.py': `${SCRIPT['consumer.py']}\napp.run(port=8123)` }
+  const start = new CommandStart(findCommands(checkoutOf(files))[0]!, { ...MACHINE, canIsolate })
+  const plans = [{ from: 'a.json', kinds: [{ shape: new Map(), rows: [] }] }]
+  const given = { records: [], routes: [{ method: 'POST', path: '/a', plans }] }
+  const { draft } = await learned(
+    start,
+    ({ fields }) => (fields['requests']!.includes('port: 8123') ? VALID : failing([])),
+    given,
+  )
+  expect(draft.requestPort).toBe(port)
+})
+
 describe('the errors of a try', () => {
   const RACE: Failure = ['42P07', 'relation "versions" already exists']
   const seen = (survey: CommandSurvey) => {
@@ -151,11 +245,14 @@ it('tries no other records or topics while no server listens for the requests', 
   expect(tries).toBe(1)
 })
 
-it('creates the topics in the settings of a system that does not work', () => {
+it('creates the topics in the settings of a system that does not work', async () => {
   const settings = { 'two/config.yaml': 'topics: { output: shipments, partitions: 3 }' }
   const start = systemOf({ ...within('one', SCRIPT), ...within('two', SCRIPT), ...settings })
   const draft = { ...start.first(), feeds: [{ topic: 'orders', fields: {} }], writes: [] }
-  const proposal = start.propose(draft, observedProcess({ ...VALID, verdict: 'unknown', reads: ['orders'] }, draft))
+  const proposal = await start.propose(
+    draft,
+    observedProcess({ ...VALID, verdict: 'unknown', reads: ['orders'] }, draft),
+  )
   expect(proposal?.draft.writes).toEqual(expect.arrayContaining(['shipments']))
   expect(proposal?.draft.writes).not.toContain('3')
 })

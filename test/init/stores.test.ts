@@ -21,6 +21,7 @@ it.each([
   ['DB_HOST', 'prod.example.com', 'mysql'],
   ['DB_DIALECT', 'mariadb', 'mariadb'],
   ['DATABASE_URL', '', '{mysql}'],
+  ['KAFKA_URL', 'http://kafka:9092', 'http://broker-1:9092'],
 ])('gives %s=%s the value %s', (name, value, expected) => {
   const given = { value, isPrivate: true, file: '.env', line: 1 }
   const uses = new VariableUses(new ProgramCode(projectOf({}), []))

@@ -73,6 +73,15 @@ export class CommandStart implements Learner {
     return this.untried?.before
   }
 
+  get canIsolate(): boolean {
+    return this.machine.canIsolate
+  }
+
+  /** The program that gets the requests of a draft. */
+  mainOf(_draft: Draft): FoundCommand {
+    return this.found
+  }
+
   /** The source files of all programs. */
   get files(): readonly string[] {
     return this.found.files

@@ -12,6 +12,7 @@ import type { RecordPlan } from '../records/record-plan.ts'
 import { isBelow, isSame, type Shape } from '../records/shape.ts'
 import type { CommandStart } from './command-start.ts'
 import { filesIn } from './found-command.ts'
+import { fixedPortLearner } from './listening-port.ts'
 import { type RecordGuess, RecordShapes } from './record-shapes.ts'
 import { withoutUnusedDatabases } from './unused-databases.ts'
 
@@ -26,7 +27,8 @@ export function surmiseCommand(start: CommandStart, given: GivenInput, first = s
 export async function learnCommand(start: CommandStart, learning: Learning, first = start.first()): Promise<Learned> {
   const given = withProjectRoutes(start, learning.given)
   const hints = hintsOf(start.found.project, start.files)
-  const learners = { starting: [new PrerequisitesLearner(), start], guesses: guessesOf(start), hints }
+  const ofPort = start.canIsolate ? [fixedPortLearner(draft => start.mainOf(draft))] : []
+  const learners = { starting: [new PrerequisitesLearner(), ...ofPort, start], guesses: guessesOf(start), hints }
   return completed(start, withoutUnusedDatabases(await learn(first, learners, { ...learning, given })))
 }
 

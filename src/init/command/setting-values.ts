@@ -1,5 +1,6 @@
 /** Chooses the value of a setting that leads to a server, or that instances must not share. */
 import type { PortProtocol } from '../../service/definition/definition.ts'
+import { isBrokerWithHttp } from '../system/addresses.ts'
 import { withoutUserAndQuery } from '../written-values.ts'
 import type { Setting } from './settings.ts'
 
@@ -82,6 +83,7 @@ export function serverValue(setting: Setting, known: string, surrounding: Surrou
   if (/SCHEMA_?REGISTRY(?:_(?:URL|URI|HOST|ENDPOINT))?$/.test(name)) return '{registry}'
   if (name.endsWith('SECURITY_PROTOCOL')) return /^plaintext$/i.test(known) ? undefined : 'PLAINTEXT'
   if (name.endsWith('STATE_DIR')) return '{disk}'
+  if (isBrokerWithHttp(known, firstOf(BY_NAME, name) === 'kafka')) return 'http://{kafka.host}:{kafka.port}'
   if (/^https?:\/\//.test(known)) return /ORIGIN/.test(name) ? undefined : withoutUserAndQuery(known)
   if (/^(?:sqlite|jdbc:h2|jdbc:sqlite|file):?/.test(known) && !databases.includes('postgres')) return undefined
   const system =

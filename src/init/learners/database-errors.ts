@@ -4,7 +4,7 @@ import { wordsOf } from '../progress.ts'
 import { isMissingColumn, isMissingFunction, isMissingTable, isMissingType } from './error-codes.ts'
 
 // The errors have no field for the name of what is missing, so it comes from the messages of the servers.
-const MISSING_IN_POSTGRES = /(?:relation|schema|column) "?(?:[^" ]*\.)?(\w+)"?(?: of relation .*)? does not exist/
+const MISSING_IN_POSTGRES = /(?:relation|table|schema|column) "?(?:[^" ]*\.)?(\w+)"?(?: of relation .*)? does not exist/
 const MISSING_IN_MYSQL = /(?:Table (?='[^']*' doesn't)|Unknown column )'(?:[^']*\.)?(\w+)'/
 const MISSING_EXTENSION = /extension "([\w-]+)" is not available/
 /** What a server has before the first migration runs. */

@@ -31,7 +31,7 @@ export class RoutesLearner implements Learner {
   }
 
   prepare(draft: Draft): Draft {
-    return this.sent.length === 0 || 'requests' in draft.fields ? draft : this.applied(draft)
+    return this.sent.length === 0 ? draft : this.applied(draft)
   }
 
   propose(draft: Draft, observed: Observed): Proposal | undefined {
@@ -75,17 +75,22 @@ export class RoutesLearner implements Learner {
 
   private applied(draft: Draft): Draft {
     const { requests: _, ...fields } = draft.fields
-    const requests = block('requests: ', this.sent.map(requestCode), '[]').slice('requests: '.length)
+    const requests = block(
+      'requests: ',
+      this.sent.map(one => requestCode(one, draft.requestPort)),
+      '[]',
+    ).slice('requests: '.length)
     return { ...draft, fields: { ...fields, ...(this.sent.length > 0 && { requests }) } }
   }
 }
 
-function requestCode({ route: { method, path }, plan }: SentRoute): string {
+function requestCode({ route: { method, path }, plan }: SentRoute, port: number | undefined): string {
   const shape = changed(plan.kinds[0]!.shape, [['key', path.includes(ID) ? text(path) : constant(path)]])
   const { key, value, ...others } = new FeedCode(shape).fields()
   const fields = {
     ...(method !== 'POST' && { method: quoted(method) }),
     path: key!.replace(/^\(\) => /, ''),
+    ...(port !== undefined && { port: String(port) }),
     ...(plan.samples === undefined ? { body: value, ...others } : { samples: samplesCode(plan) }),
   }
   const parts = Object.entries(fields).map(([name, code]) => `${name}: ${code}`)

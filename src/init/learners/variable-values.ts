@@ -3,6 +3,7 @@ import { isSecretName } from '../../base/env-file.ts'
 import type { StoreName } from '../../service/definition/stores.ts'
 import { storeValue } from '../find-stores.ts'
 import { placeholderOf } from '../placeholder.ts'
+import { isBrokerWithHttp } from '../system/addresses.ts'
 import type { VariableUses } from '../variable-uses.ts'
 import type { GivenValue } from '../variables.ts'
 import { isConfidential, withoutUser } from '../written-values.ts'
@@ -45,6 +46,7 @@ export function serverValue(variable: string, given: GivenValue | undefined, sur
   const text = given?.value ?? ''
   if (/SCHEMA_?REGISTRY(?:_(?:URL|URI|HOST|ENDPOINT))?$/.test(name)) return '{registry}'
   if (/^postgres(?:ql)?:\/\//.test(text)) return '{postgres}'
+  if (isBrokerWithHttp(text, KAFKA.test(name) && !NOT_KAFKA.test(name))) return `http://${ONE_BROKER}`
   const isOfDatabase = !hasPostgres && SQL.test(name) && !NOT_SQL.test(name)
   const ofStore = TLS.test(name) ? undefined : storeValue(variable, text, { uses, stores }, isOfDatabase)
   if (ofStore !== undefined) return ofStore

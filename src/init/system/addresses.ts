@@ -1,4 +1,7 @@
 /** Reads the address in the value of a variable. */
+import { isKafkaPort } from '../../service/runtime/routes.ts'
+
+const DEFAULT_BROKER_PORT = 9092
 
 export interface NamedAddress {
   /** Without `jdbc:` and the like. Undefined: the value is no URL. */
@@ -28,3 +31,13 @@ export function addressIn(value: string): NamedAddress | undefined {
 }
 
 export const isHttp = ({ scheme }: NamedAddress): boolean => scheme === 'http' || scheme === 'https'
+
+/**
+ * Kafka's clients ignore the scheme of a broker, so some projects write `http://`. Other servers, such as Prometheus'
+ * Alertmanager, use the ports above 9092 too, so with these the name or the container must stand for Kafka.
+ */
+export function isBrokerWithHttp(value: string, isOfKafka: boolean): boolean {
+  const address = addressIn(value)
+  if (address?.port === undefined || !isHttp(address) || address.path !== '') return false
+  return address.port === DEFAULT_BROKER_PORT || (isOfKafka && isKafkaPort(address.port))
+}

@@ -5,7 +5,7 @@ import { type Database, serverValue, type System, withServedPort } from '../comm
 import type { Surroundings } from '../command/surroundings.ts'
 import { Variables } from '../variables.ts'
 import { withoutUserAndQuery, WrittenValues } from '../written-values.ts'
-import { addressIn, isHttp } from './addresses.ts'
+import { addressIn, isBrokerWithHttp, isHttp } from './addresses.ts'
 import { type Container, containerAt } from './containers.ts'
 import { type Member, standsFor } from './members.ts'
 
@@ -27,7 +27,9 @@ export const referencesOf = ({ container }: Member, containers: readonly Contain
 
 /** A server with Kafka in its name may also be a proxy or a worker of Connect, which speak HTTP. */
 export const serverOf = ({ value, target: { server } }: Reference): Container['server'] =>
-  server === 'registry' || !isHttp(addressIn(value)!) ? server : undefined
+  server === 'registry' || !isHttp(addressIn(value)!) || (server === 'kafka' && isBrokerWithHttp(value, true))
+    ? server
+    : undefined
 
 interface Around {
   readonly members: readonly Member[]
@@ -75,6 +77,7 @@ function addressOf(reference: Reference, known: string | undefined): string | un
   if (server === 'registry') return '{registry}'
   if (scheme === undefined && port === undefined) return `{${server}.host}`
   if (server === 'kafka' && known?.includes('{kafka') === true) return known
+  if (isHttp(addressIn(reference.value)!)) return 'http://{kafka.host}:{kafka.port}'
   // The scheme of a URL says enough, whatever its port.
   return scheme === undefined ? `{${server}.host}:{${server}.port}` : undefined
 }

@@ -2,6 +2,7 @@
 import { SENT_REQUESTS } from '../../service/requests/sent-requests.ts'
 import { isOwnTopic } from '../../service/definition/sinks.ts'
 import { CommandStart, type Machine } from '../command/command-start.ts'
+import type { FoundCommand } from '../command/found-command.ts'
 import { missingDatabases } from '../command/missing-databases.ts'
 import { resolved } from '../command/settings.ts'
 import { subscribedTopics } from '../command/subscribed-topics.ts'
@@ -74,6 +75,10 @@ export class SystemStart extends CommandStart {
     this.given = given
   }
 
+  override mainOf({ name }: Draft): FoundCommand {
+    return this.programs.find(one => one.name === name)!.found
+  }
+
   override get files(): readonly string[] {
     return [...new Set(this.programs.flatMap(({ found }) => found.files))]
   }
@@ -104,6 +109,11 @@ export class SystemStart extends CommandStart {
     return ofTopics ?? this.withNextMain(draft, observed) ?? this.withVariables(draft, observed)
   }
 
+  /** After a change to the programs. It keeps what was learned of the input. */
+  private rebuilt({ feeds, writes, fields, requestPort }: Draft): Draft {
+    return { ...this.first(), feeds, writes, fields, ...(requestPort !== undefined && { requestPort }) }
+  }
+
   /** A refused connection does not name its program, so all programs without a known database share the new one. */
   private withMissingDatabases(draft: Draft, observed: Observed): Proposal | undefined {
     const missing = missingDatabases(draft, observed)
@@ -115,8 +125,7 @@ export class SystemStart extends CommandStart {
       const database = program.database ?? (used && { ...used, identity: used.store })
       return { ...program, databases: [...program.databases, ...missing], database }
     })
-    const { feeds, writes, fields } = draft
-    return { draft: { ...this.first(), feeds, writes, fields }, because: `with ${missing.join(', ')}` }
+    return { draft: this.rebuilt(draft), because: `with ${missing.join(', ')}` }
   }
 
   /** An error does not name its program, so the SQL that names the missing table shows whose it is. */
@@ -129,9 +138,8 @@ export class SystemStart extends CommandStart {
       const otherTables = database.otherTables.filter(one => one !== tables)
       const changed = { ...program, database: { ...database, tables, otherTables } }
       this.programs = this.programs.map(one => (one === program ? changed : one))
-      const { feeds, writes, fields } = draft
       return {
-        draft: { ...this.first(), feeds, writes, fields },
+        draft: this.rebuilt(draft),
         because: `with tables of ${name} from ${tables.from}`,
       }
     }
