@@ -114,6 +114,20 @@ describe('the next source of tables', () => {
     expect(await tried(survey)).toEqual([migrations, migrations])
   })
 
+  it.for<readonly [string, boolean, readonly string[]]>([
+    ['its migrations', true, []],
+    ['something else', false, ['init.sql']],
+  ])('after a refusal of %s', async ([, isOfMigrations, migrations]) => {
+    const start = startOf(SCRIPT)
+    const run = async (draft: Draft) => {
+      const isRefused = !isOfMigrations || draft.postgres!.migrations.length > 0
+      const refusal = isRefused ? { message: 'refused', hint: undefined } : undefined
+      return { ...observedProcess(isRefused ? failing([]) : VALID, draft), refusal }
+    }
+    const { draft } = await learnCommand(start, { given: NO_INPUT, run })
+    expect([draft.postgres!.migrations, start.tables!.migrations]).toEqual([migrations, migrations])
+  })
+
   it('is taken back if the process still ends', async () => {
     const start = startOf(files)
     const { draft } = await learned(start, () => crashed([]))
@@ -245,14 +259,11 @@ it('tries no other records or topics while no server listens for the requests', 
   expect(tries).toBe(1)
 })
 
-it('creates the topics in the settings of a system that does not work', async () => {
+it('creates the topics in the settings of a system that does not work', () => {
   const settings = { 'two/config.yaml': 'topics: { output: shipments, partitions: 3 }' }
   const start = systemOf({ ...within('one', SCRIPT), ...within('two', SCRIPT), ...settings })
   const draft = { ...start.first(), feeds: [{ topic: 'orders', fields: {} }], writes: [] }
-  const proposal = await start.propose(
-    draft,
-    observedProcess({ ...VALID, verdict: 'unknown', reads: ['orders'] }, draft),
-  )
+  const proposal = start.propose(draft, observedProcess({ ...VALID, verdict: 'unknown', reads: ['orders'] }, draft))
   expect(proposal?.draft.writes).toEqual(expect.arrayContaining(['shipments']))
   expect(proposal?.draft.writes).not.toContain('3')
 })

@@ -3,8 +3,7 @@ import type { PortProtocol } from '../../service/definition/definition.ts'
 import type { CommandSurvey, NetworkAbilities } from '../../service/injection/live/command-survey.ts'
 import { OTHER_PROTOCOLS } from '../../service/runtime/routes.ts'
 import { quoted } from '../config-text.ts'
-import type { Draft, Learner, Observed, Proposal, Run } from '../draft.ts'
-import { Refusals } from '../learners/tables-learner.ts'
+import type { Draft, Learner, Observed, Proposal } from '../draft.ts'
 import { guessedValue } from '../learners/variable-values.ts'
 import { ProgramCode } from '../parsers/code/program-code.ts'
 import { stringsAmong } from '../parsers/code/syntax.ts'
@@ -43,7 +42,8 @@ export class CommandStart implements Learner {
   private untried: TableSource | undefined
   private source = 0
   private tableGuesses = 0
-  private readonly refusals = new Refusals()
+  /** Refusals that other migrations have not changed. */
+  private readonly otherRefusals = new Set<string>()
   private subcommand: string | undefined
   /** Each is proposed once: another learner may take it out. */
   private readonly known = new Set<string>()
@@ -138,7 +138,7 @@ export class CommandStart implements Learner {
     return isAlone ? { ...draft, fields: { ...draft.fields, instances: '1' } } : draft
   }
 
-  async propose(draft: Draft, observed: Observed, run: Run): Promise<Proposal | undefined> {
+  propose(draft: Draft, observed: Observed): Proposal | undefined {
     const survey = observed.process!
     const words = wordsOf(observed)
     const missing = missingDatabases(draft, observed)
@@ -152,9 +152,9 @@ export class CommandStart implements Learner {
     if (ofTopics !== undefined) return ofTopics
     // A service that works may log an error about a table that it can do without.
     const mayLackTables = survey.verdict !== 'valid' && this.source + 1 < this.sources.length
-    if (mayLackTables && (missesTable(observed) || (await this.refusals.isOfMigrations(draft, observed, run))))
-      return this.withNextTables(draft)
-    if (observed.refusal !== undefined) return undefined
+    if (mayLackTables && missesTable(observed)) return this.withNextTables(draft)
+    if (observed.refusal !== undefined)
+      return mayLackTables ? this.afterRefusal(draft, observed.refusal.message) : undefined
     const opened = this.portsFor(draft, survey)
     if (Object.keys(opened).length > 0) return withPorts(draft, opened)
     const hasStarted = observed.topics.reads.size > 0 || workingTopics(observed).length > 0
@@ -168,6 +168,19 @@ export class CommandStart implements Learner {
     this.source = source
     const next = this.withTables({ ...draft, env: { ...this.surroundings.env, ...env } })
     return { draft: next, because: `with tables from ${this.tables!.from}` }
+  }
+
+  /** A refusal has no code for its cause. If it stays the same with other migrations, these were not the cause. */
+  private afterRefusal(draft: Draft, message: string): Proposal | undefined {
+    if (this.tables!.migrations.length === 0 || this.otherRefusals.has(message)) return undefined
+    const before = this.source
+    const isKept = ({ refusal }: Observed): boolean => {
+      if (refusal?.message !== message) return true
+      this.otherRefusals.add(message)
+      this.source = before
+      return false
+    }
+    return { ...this.withNextTables(draft), isKept }
   }
 
   /** A program that compares the catalogue with its models, as Hibernate does, ends without a failed statement. */

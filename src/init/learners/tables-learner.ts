@@ -28,7 +28,7 @@ export function migrated(draft: Draft, migrations: readonly DraftMigration[]): D
 }
 
 /** A refusal has no code for its cause, so a try without the migrations shows whether they are that cause. */
-export class Refusals {
+class Refusals {
   /** The message of that try, by the rest of its draft. */
   private readonly controls = new Map<string, string | undefined>()
 
@@ -36,7 +36,7 @@ export class Refusals {
     if (refusal === undefined || !migrationsOf(draft)?.length) return false
     const control = migrated(draft, [])
     const key = JSON.stringify(control)
-    if (!this.controls.has(key)) this.controls.set(key, (await run(control, { isAlone: true })).refusal?.message)
+    if (!this.controls.has(key)) this.controls.set(key, (await run(control)).refusal?.message)
     return this.controls.get(key) !== refusal.message
   }
 }

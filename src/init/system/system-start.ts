@@ -99,7 +99,7 @@ export class SystemStart extends CommandStart {
     return draft
   }
 
-  override async propose(draft: Draft, observed: Observed): Promise<Proposal | undefined> {
+  override propose(draft: Draft, observed: Observed): Proposal | undefined {
     if (observed.refusal !== undefined) return undefined
     const ofTables = this.withMissingDatabases(draft, observed) ?? this.withOtherTables(draft, observed)
     if (ofTables !== undefined) return ofTables
