@@ -66,13 +66,17 @@ const dataSourcesOf = ({ project, folder }: FoundCommand) =>
 const databasesNamedBy = (names: readonly string[]): readonly Database[] =>
   DRIVERS.flatMap(([database, pattern]) => (names.some(name => pattern.test(name)) ? database : []))
 
-/** @param settings their names and values */
+/** @param variables with their values in the project */
 function databasesOf(
   found: FoundCommand,
   code: ProgramCode,
-  settings: readonly (readonly [string, string])[],
+  variables: ReadonlyMap<string, string>,
+  properties: readonly Property[],
 ): readonly Database[] {
   const { language, manifest, project, folder } = found
+  // The frameworks of Java bind their properties to variables.
+  const own = language === 'jvm' ? [] : properties.map(({ key, value }) => [variableOf(key), value] as const)
+  const settings = [...variables, ...own]
   const providers = code.mentions('PrismaClient') ? dataSourcesOf(found).map(({ provider }) => provider) : []
   // A URL or the name of a driver has no spaces, unlike a message.
   const named = [...code.modules, ...code.strings.filter(text => !text.includes(' ')), ...providers]
@@ -97,8 +101,7 @@ export function surroundingsOf(found: FoundCommand): Surroundings {
   const settings = allSettings(found, properties, given, code)
   const knownOf = (name: string): string => knownValue(name, settings, given)
   const names = settings.map(({ name }) => name)
-  const ownProperties = language === 'jvm' ? [] : properties.map(({ key, value }) => [variableOf(key), value] as const)
-  const databases = databasesOf(found, code, [...names.map(name => [name, knownOf(name)] as const), ...ownProperties])
+  const databases = databasesOf(found, code, new Map(names.map(name => [name, knownOf(name)])), properties)
   const takesList = language === 'jvm' || code.imports(/confluent|rdkafka|aiokafka/) || code.commaSplits.length > 0
   const values = new Map<string, string>()
   const leading: { readonly system: string; readonly file: string }[] = []
