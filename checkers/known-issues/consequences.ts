@@ -21,6 +21,7 @@ import {
   onSkippedRecord,
   onTransaction,
   onUncheckedProducer,
+  onUndoneCommit,
   onUnsafeCommit,
   onWrongResponse,
 } from './dependence.ts'
@@ -127,6 +128,8 @@ const CONSEQUENCES: Readonly<Record<KnownIssueId, readonly Harm[]>> = {
   'late-join-fences': [harm(onWrongResponse, ['fenced-living-member'])],
   'late-commit-wins': [
     harm(onWrongResponse, ['commit-regression', 'nonlinearizable', 'duplicate-output']),
+    // A consumer that commits first may begin its work on a record after that commit has been undone.
+    harm(onUndoneCommit, ['duplicate-output']),
     harm(onEarlierRecord, ['missing-output']),
   ],
   'former-member-commits': [harm(onWrongResponse, ['vanished-offset', 'fenced-commit', 'duplicate-output'])],

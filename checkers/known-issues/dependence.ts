@@ -74,6 +74,12 @@ export const onEarlierRecord: Dependence = (finding, { time }, seen) =>
     offsetsIn(finding, key).some(offset => (seen.logTimes.appendedAt(key, offset) ?? Infinity) <= time),
   )
 
+/** The finding is about a record that was committed until the mechanism moved the offset of its group back. */
+export const onUndoneCommit: Dependence = (finding, { time }, seen) =>
+  seen.facts.undoneCommits.some(
+    ({ key, offsets, takenAt }) => takenAt === time && offsetsIn(finding, key).some(at => includes(offsets, at)),
+  )
+
 /** After the mechanism, a leader let a share group start after the record of the finding. */
 export const onSkippedRecord: Dependence = ({ offset = Infinity }, { key, time }, seen) =>
   seen.facts.shareStarts.of(key).some(start => start.time >= time && start.offset > offset)

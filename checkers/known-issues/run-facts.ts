@@ -48,6 +48,12 @@ export class RunFacts {
   readonly shareStarts = new Lists<{ readonly offset: number; readonly time: number }>()
   /** By transactional id: the transactions that its producers have committed. */
   readonly commits = new Lists<{ readonly beganAt: number; readonly endedAt: number }>()
+  /** The records that were committed until the late commit at `takenAt` moved the offset of their group back. */
+  readonly undoneCommits: { readonly key: string; readonly offsets: OffsetRange; readonly takenAt: number }[] = []
+  /** By group and partition. */
+  private readonly committedOffsets = new Map<string, number>()
+  /** By group and member: the time of a late commit that has not moved an offset back yet. */
+  private readonly lateCommits = new Map<string, number>()
   /** By partition. */
   private readonly lastOffsets = new Map<string, number>()
   /** By host and transactional id. */
@@ -85,6 +91,21 @@ export class RunFacts {
     },
     'share-records': (event, _node, time) => {
       if (event.change === 'initialized') this.shareStarts.add(keyOf(event), { offset: event.startOffset, time })
+    },
+    'late-commit-taken': ({ groupId, committer }, _node, time) => {
+      this.lateCommits.set(`${groupId} ${committer}`, time)
+    },
+    'offset-committed': ({ groupId, memberId, offsets }) => {
+      const member = `${groupId} ${memberId}`
+      const takenAt = this.lateCommits.get(member)
+      for (const { offset, ...partition } of offsets) {
+        const key = keyOf(partition)
+        const before = this.committedOffsets.get(`${groupId} ${key}`) ?? 0
+        this.committedOffsets.set(`${groupId} ${key}`, offset)
+        if (takenAt === undefined || offset >= before) continue
+        this.undoneCommits.push({ key, offsets: [offset, before - 1], takenAt })
+        this.lateCommits.delete(member)
+      }
     },
     'client-transaction': ({ transactionalId, phase }, host, time) => {
       const producer = `${host} ${transactionalId}`

@@ -118,6 +118,31 @@ it('a late commit explains no regression that began after it', () => {
   expectOnlyFirst('late-commit-wins', from(0), from(2))
 })
 
+it('a late commit explains a later duplicate only of a record whose commit it has undone', () => {
+  const commit = (offset: number, memberId = 'a'): Observation => ({
+    kind: 'offset-committed',
+    groupId: 'billing',
+    memberId,
+    producerId: -1,
+    offsets: [{ topic: 'orders', partition: 0, offset }],
+  })
+  const late = (): Recorded =>
+    new Recorded().see(commit(10)).see({ kind: 'late-commit-taken', groupId: 'billing', committer: 'a' })
+  const ofInput = (offset: number): Partial<Finding> => ({
+    anomaly: 'duplicate-output',
+    evidence: { group: 'billing', input: ['orders-0', offset] },
+  })
+  expectOnlyFirst(
+    'late-commit-wins',
+    [late().see(commit(9)), ofInput(9)],
+    [late().see(commit(9)), ofInput(8)],
+    [late().see(commit(9)), ofInput(10)],
+    [late().see(commit(10)), ofInput(9)],
+    [late().see(commit(9, 'b')), ofInput(9)],
+    [late().see(commit(9)).see(commit(5)), ofInput(5)],
+  )
+})
+
 it('a late request has not fenced a producer that committed another transaction', () => {
   const producer = { transactionalId: 'copier', producerId: PRODUCER, producerEpoch: 0 }
   const begun = (): Recorded =>
