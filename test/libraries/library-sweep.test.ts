@@ -1,7 +1,9 @@
 /** The verdict that the sweep of a library draws from the results of its runs. */
 import { describe, expect, it } from 'vitest'
 import type { LibraryPoint } from '../../src/libraries/live/library-cluster.ts'
+import { LEADER_MOVES } from '../../src/libraries/live/library-experiment.ts'
 import { LibrarySweep, type LibrarySweepOptions } from '../../src/libraries/live/library-sweep.ts'
+import { libraryToken, readLibraryToken } from '../../src/libraries/live/library-token.ts'
 import type { LibraryRun, LibraryRunOptions } from '../../src/libraries/live/run-library.ts'
 import { INTERRUPTED } from '../../src/service/injection/live/live-run.ts'
 
@@ -54,6 +56,19 @@ describe('the sweep of a library', () => {
       sweep: { planned: 0 },
     })
     expect((await sweep([], { faults: [] })).verdict).toBe('valid')
+  })
+
+  it('begins with a series of leader moves if that fault is chosen', async () => {
+    const roundsOf = async (faults: LibrarySweepOptions['faults']) =>
+      (await sweep([], { faults })).sweep.tried.map(({ round }) => round)
+    expect((await roundsOf(['kill', 'move-leader'])).slice(0, 2)).toEqual([LEADER_MOVES, 'kill before Produce'])
+    expect(await roundsOf(['kill'])).not.toContain(LEADER_MOVES)
+  })
+
+  it('keeps every kind of experiment in a token', () => {
+    const experiments = [LEADER_MOVES, 1, [{ fault: 'kill', point: 'before Produce' }]] as const
+    const token = { anomaly: 'duplicate', seed: 'a', metadata: 'kraft', experiments } as const
+    expect(readLibraryToken(libraryToken(token))).toEqual(token)
   })
 
   it('counts a stall only if it comes back', async () => {

@@ -3,6 +3,7 @@ import { drawFaults, partUs } from '../../backend/served/drawn-faults.ts'
 import { partitionName } from '../../base/partition-name.ts'
 import { type Millis, US_PER_MS } from '../../base/time.ts'
 import { timeSpan } from '../../base/words.ts'
+import { brokersOf } from '../../config/cluster.ts'
 import { isOfStart } from '../../config/injection-point.ts'
 import { faultFor } from '../../nemesis/in-zookeeper-mode.ts'
 import { type AimedFault, type Experiment, experimentText } from '../../plan/sweep/experiment.ts'
@@ -15,11 +16,18 @@ import { hasAllLeaders } from '../../trial/cluster-health.ts'
 import type { LibraryCluster } from './library-cluster.ts'
 import { PARTITIONS, TOPIC } from '../verifiable-protocol.ts'
 
-/** Faults at injection points, or the number of a series of random faults. */
-export type LibraryExperiment = Experiment | number
+/** A single move rarely hits a race between a new leader and a request in flight, so this experiment makes many. */
+export const LEADER_MOVES = 'leader moves'
 
-export const libraryExperimentText = (experiment: LibraryExperiment): string =>
-  typeof experiment === 'number' ? `random faults ${experiment + 1}` : experimentText(experiment)
+/** Faults at injection points, a series of leader moves, or the number of a series of random faults. */
+export type LibraryExperiment = Experiment | typeof LEADER_MOVES | number
+
+export const isAimed = (experiment: LibraryExperiment): experiment is Experiment => typeof experiment === 'object'
+
+export function libraryExperimentText(experiment: LibraryExperiment): string {
+  if (isAimed(experiment)) return experimentText(experiment)
+  return experiment === LEADER_MOVES ? experiment : `random faults ${experiment + 1}`
+}
 
 export interface ExperimentLimits {
   /** How long a lasting fault goes on at most. */
@@ -41,6 +49,8 @@ const LINES_MS = 50
 const PAUSE_MS = 1_500
 const TAKE_OVER_MS = 15_000
 const VOTERS = 3
+const MOVES = 15
+const BETWEEN_MOVES_MS = 700
 const KEYS_OF_PARTITIONS = Array.from({ length: PARTITIONS }, (_, index) => partitionName(TOPIC, index))
 
 /**
@@ -78,11 +88,24 @@ export class RunningExperiment {
     const { cluster, limits } = this
     let isInjected = true
     if (typeof experiment === 'number') await this.injectRandom(experiment)
+    else if (experiment === LEADER_MOVES) isInjected = await this.moveLeaders()
     else for (const fault of experiment) isInjected &&= await this.injectAt(fault)
     await cluster.until(() => hasAllLeaders(cluster.trial), limits.recoveryMs)
     const idle = watchProgress(cluster)
     if (await cluster.until(() => idle() === undefined, limits.recoveryMs)) return { isInjected, stall: undefined }
     return { isInjected, stall: `For ${timeSpan(limits.recoveryMs)} after the last fault, ${idle()}.` }
+  }
+
+  private async moveLeaders(): Promise<boolean> {
+    const { cluster } = this
+    const brokers = brokersOf(cluster.trial.plan.cluster)
+    let hasMoved = false
+    for (let move = 0; move < MOVES; move++) {
+      const target = { host: brokers[move % brokers.length]!.host }
+      if (injectActions(cluster, [{ kind: 'move-leader', target, scope: 'all' }])) hasMoved = true
+      await cluster.sleep(BETWEEN_MOVES_MS)
+    }
+    return hasMoved
   }
 
   private async injectRandom(part: number): Promise<void> {

@@ -8,7 +8,7 @@ import { INTERRUPTED } from '../../service/injection/live/live-run.ts'
 import { besideClusterBugs } from '../../trial/attribution/cluster-bugs.ts'
 import { whyUnknown } from '../../trial/trial-result.ts'
 import type { LibraryPoint } from './library-cluster.ts'
-import { type LibraryExperiment, libraryExperimentText } from './library-experiment.ts'
+import { isAimed, LEADER_MOVES, type LibraryExperiment, libraryExperimentText } from './library-experiment.ts'
 import { failuresOf, type LibraryRun, type LibraryRunOptions, runLibrary } from './run-library.ts'
 
 export interface LibrarySweepOptions extends Omit<LibraryRunOptions, 'next'> {
@@ -84,7 +84,7 @@ export class LibrarySweep {
     }
     const missed = tried.filter(({ isInjected }) => !isInjected).length
     if (missed > tried.length / 2) unknownReasons.push(`${missed} of ${count(tried.length, 'fault')} did not fire`)
-    const untried = (this.queue ?? []).filter(one => typeof one !== 'number' && one.length === 1)
+    const untried = (this.queue ?? []).filter(one => isAimed(one) && one.length === 1)
     const isComplete = tried.length >= this.planned && this.queue !== undefined
     if (!isComplete) unknownReasons.push('the runs ended before their experiments, although their checks found nothing')
     const { faults, only } = this.options
@@ -129,7 +129,7 @@ export class LibrarySweep {
         round: libraryExperimentText(experiment),
         isInjected,
         seconds,
-        faults: typeof experiment === 'number' ? 0 : experiment.length,
+        faults: isAimed(experiment) ? experiment.length : 0,
         ...(isFailing ? { verdict: 'invalid', anomaly } : { verdict: isOpen ? 'unknown' : 'valid' }),
       })
     }
@@ -149,7 +149,8 @@ export class LibrarySweep {
       // The catalogue takes the first point for the fetch.
       this.points = [...points].sort((a, b) => Number(b.kind === 'fetch') - Number(a.kind === 'fetch'))
       const series = Array.from({ length: random }, (_, part) => part)
-      this.queue = [...(only ?? [...planSweep(this.points, { faults, seed }).experiments, ...series])]
+      const moves: LibraryExperiment[] = faults.includes('move-leader') ? [LEADER_MOVES] : []
+      this.queue = [...(only ?? [...moves, ...planSweep(this.points, { faults, seed }).experiments, ...series])]
       this.planned = this.queue.length
     }
     const experiment = finished < EXPERIMENTS_PER_RUN ? this.queue.shift() : undefined

@@ -5,7 +5,7 @@ import { TrialError } from '../../base/trial-error.ts'
 import { findWrongValue, isCount, isListOf, isOneOf, isShaped, isText } from '../../base/value-checks.ts'
 import { METADATA_MODES, type MetadataMode } from '../../config/cluster.ts'
 import { EXPERIMENT_FAULTS } from '../../plan/sweep/fault-catalogue.ts'
-import type { LibraryExperiment } from './library-experiment.ts'
+import { LEADER_MOVES, type LibraryExperiment } from './library-experiment.ts'
 
 export interface LibraryToken {
   readonly anomaly: string
@@ -19,7 +19,8 @@ const PREFIX = 'c1-'
 const MAX_BYTES = 100_000
 
 const isAimed = isListOf(isShaped({ fault: isOneOf(...EXPERIMENT_FAULTS), point: isText }))
-const isExperiment = (value: unknown): boolean => isCount(value) || findWrongValue(value, isAimed) === undefined
+const isExperiment = (value: unknown): boolean =>
+  value === LEADER_MOVES || isCount(value) || findWrongValue(value, isAimed) === undefined
 
 export const libraryToken = ({ anomaly, seed, metadata, experiments }: LibraryToken): string =>
   PREFIX + deflateRawSync(JSON.stringify([anomaly, seed, metadata, experiments])).toString('base64url')
