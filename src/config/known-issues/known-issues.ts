@@ -52,8 +52,9 @@ const issues = [
     area: 'producers',
     symptom: 'An idempotent producer writes a record twice.',
     mechanism:
-      'After an OUT_OF_ORDER_SEQUENCE_NUMBER, the Java client raises its epoch and renumbers its batches, although ' +
-      'an older batch may already be in the log. The broker then cannot detect the duplicate.',
+      'After an OUT_OF_ORDER_SEQUENCE_NUMBER, or an error that it does not retry, the Java client raises its epoch ' +
+      'and renumbers its batches, although one of them may already be in the log. The broker then cannot detect ' +
+      'the duplicate.',
     inZooKeeperMode: CLIENTS_OF_4_3,
     link: 'https://issues.apache.org/jira/browse/KAFKA-14034',
     plans: ['known-renumbered-after-fencing'],

@@ -1,4 +1,5 @@
 /** Scenes in which a single broker lacks the state of an idempotent producer. */
+import { setTimeout as sleep } from 'node:timers/promises'
 import { defineScene } from '../scene.ts'
 import { must, mustSucceed } from '../stage/must.ts'
 import { ONE_BROKER } from '../stage/shapes.ts'
@@ -65,6 +66,39 @@ const snapshot = defineScene({
   harmless: { copies: 1 },
 })
 
+/** The Java producer sends a request, or handles a response, within this time. */
+const SENDER_MS = 1_000
+
+const renumbered = defineScene({
+  id: 'KAFKA-14034',
+  does:
+    'The first batch of a Java producer is too large for the topic, and the broker appends the second. The ' +
+    'response to the second is lost. The producer retries it in a new epoch, and its record is in the log twice.',
+  control: 'The first batch is small enough.',
+  shape: ONE_BROKER,
+  seconds: 4,
+  async play(stage, isControl) {
+    const topic = await stage.topic({ 'max.message.bytes': 1_000 })
+    const producer = await stage.producer({ 'batch.size': 0 })
+    const from = { api: 'Produce', from: producer } as const
+    const requests = stage.network.hold(from)
+    let responses = 0
+    const second = stage.network.holdResponses({ ...from, response: () => ++responses === 2 })
+    await producer.call('sendAsync', topic.name, 0, 'x'.repeat(isControl ? 1 : 2_000))
+    await requests.caught()
+    await producer.call('sendAsync', topic.name, 0, 'second')
+    await sleep(SENDER_MS)
+    requests.release()
+    await second.caught()
+    await sleep(SENDER_MS)
+    second.drop()
+    await producer.send(topic, 'last')
+    return { copies: (await topic.read()).filter(value => value === 'second').length }
+  },
+  harm: { copies: 2 },
+  harmless: { copies: 1 },
+})
+
 const behindLogStart = defineScene({
   id: 'producer-state-behind-log-start',
   does:
@@ -120,4 +154,4 @@ const expired = defineScene({
   harmless: ['once'],
 })
 
-export const IDEMPOTENCE_SCENES = [firstSequence, snapshot, behindLogStart, expired]
+export const IDEMPOTENCE_SCENES = [firstSequence, snapshot, renumbered, behindLogStart, expired]

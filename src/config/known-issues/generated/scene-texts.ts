@@ -13,6 +13,11 @@ export const SCENE_TEXTS: readonly SceneText[] = [
     "control": "The connection breaks, but the broker does not restart."
   },
   {
+    "id": "KAFKA-14034",
+    "does": "The first batch of a Java producer is too large for the topic, and the broker appends the second. The response to the second is lost. The producer retries it in a new epoch, and its record is in the log twice.",
+    "control": "The first batch is small enough."
+  },
+  {
     "id": "producer-state-behind-log-start",
     "does": "The only batch of an idempotent producer is deleted with `DeleteRecords`, and the broker restarts. A retry of the batch is appended at a new offset.",
     "control": "The broker does not restart."
