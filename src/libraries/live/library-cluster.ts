@@ -1,4 +1,5 @@
 /** A run of `trial client` in progress: its real processes, and the gates at which their messages pass or are held. */
+import { setImmediate } from 'node:timers/promises'
 import type { InjectionPoint } from '../../config/injection-point.ts'
 import type { Observation, ObservationKind, Observer } from '../../env/observation.ts'
 import type { Json } from '../../history/operation.ts'
@@ -19,6 +20,15 @@ interface Instance {
 export interface LibraryPoint extends InjectionPoint {
   /** The program whose message it is. */
   readonly role: string
+}
+
+/**
+ * A consumer prints its records before it commits them, but Node may read the socket before the pipe, and a kill in
+ * between would drop the lines. All that was written before this call has been read after one whole turn of the loop.
+ */
+async function afterOutput(): Promise<void> {
+  await setImmediate()
+  await setImmediate()
 }
 
 export class LibraryCluster extends LiveSimulation implements LiveSession, Observer {
@@ -76,7 +86,10 @@ export class LibraryCluster extends LiveSimulation implements LiveSession, Obser
       return this.aim({ name, step: { ...step, program: role }, host, peer, cut })
     }
     return {
-      request: bytes => pass('before', frames.request(bytes)),
+      request(bytes) {
+        const steps = frames.request(bytes)
+        return steps[0]?.kind === 'commit' ? afterOutput().then(() => pass('before', steps)) : pass('before', steps)
+      },
       response: bytes => pass('after', frames.response(bytes)),
     }
   }
