@@ -3,7 +3,6 @@ import { describe, expect, it } from 'vitest'
 import type { LibraryPoint } from '../../src/libraries/live/library-cluster.ts'
 import { LEADER_MOVES } from '../../src/libraries/live/library-experiment.ts'
 import { LibrarySweep, type LibrarySweepOptions } from '../../src/libraries/live/library-sweep.ts'
-import { libraryToken, readLibraryToken } from '../../src/libraries/live/library-token.ts'
 import type { LibraryRun, LibraryRunOptions } from '../../src/libraries/live/run-library.ts'
 import { INTERRUPTED } from '../../src/service/injection/live/live-run.ts'
 
@@ -14,10 +13,11 @@ interface ScriptedRun {
   readonly endsEarly?: boolean
   readonly anomalies?: readonly string[]
   readonly isInterrupted?: boolean
+  readonly isStallProven?: boolean
 }
 
 async function runOf({ next }: LibraryRunOptions, scripted: ScriptedRun): Promise<LibraryRun> {
-  const { endsEarly = false, anomalies = [], isInterrupted = false } = scripted
+  const { endsEarly = false, anomalies = [], isInterrupted = false, isStallProven = false } = scripted
   if (isInterrupted) throw INTERRUPTED
   const finished: object[] = []
   while (!endsEarly) {
@@ -27,13 +27,13 @@ async function runOf({ next }: LibraryRunOptions, scripted: ScriptedRun): Promis
   }
   const findings = anomalies.map(anomaly => ({ anomaly, status: 'bad' }))
   const result = { verdict: findings.length > 0 ? 'invalid' : 'valid', findings, results: [] }
-  return { result, finished, isSuspect: endsEarly || findings.length > 0 } as unknown as LibraryRun
+  return { result, finished, isStallProven, isSuspect: endsEarly || findings.length > 0 } as unknown as LibraryRun
 }
 
 /** Runs after the last of `script` find nothing. */
 function sweep(script: ScriptedRun[], options: Partial<LibrarySweepOptions> = {}) {
   const limits = { outageMs: 1, recoveryMs: 1, random: 0, maxFailures: 0 }
-  const listeners = { onExperiment() {}, async onFailure() {} }
+  const listeners = { onExperiment() {}, async onFailure() {}, async onUnconfirmed() {} }
   return new LibrarySweep({ programs: [], seed: 'a', faults: ['kill'], ...limits, ...listeners, ...options }, run =>
     runOf(run, script.shift() ?? {}),
   ).run()
@@ -65,16 +65,20 @@ describe('the sweep of a library', () => {
     expect(await roundsOf(['kill'])).not.toContain(LEADER_MOVES)
   })
 
-  it('keeps every kind of experiment in a token', () => {
-    const experiments = [LEADER_MOVES, 1, [{ fault: 'kill', point: 'before Produce' }]] as const
-    const token = { anomaly: 'duplicate', seed: 'a', metadata: 'kraft', experiments } as const
-    expect(readLibraryToken(libraryToken(token))).toEqual(token)
-  })
-
   it('counts a stall only if it comes back', async () => {
     const stall = { anomalies: ['no-progress'] }
     expect((await sweep([stall])).verdict).toBe('unknown')
     expect((await sweep([stall, stall])).verdict).toBe('invalid')
+  })
+
+  it('counts a stall that its run proves, although it does not come back', async () => {
+    expect((await sweep([{ anomalies: ['no-progress'], isStallProven: true }])).verdict).toBe('invalid')
+  })
+
+  it('hands over the run of a finding that has not come back, for its report', async () => {
+    const unconfirmed: object[] = []
+    await sweep([{ anomalies: ['skipped-record'] }], { onUnconfirmed: async one => void unconfirmed.push(one) })
+    expect(unconfirmed).toMatchObject([{ finding: { anomaly: 'skipped-record' }, failed: 0, runs: 3 }])
   })
 
   it.each([

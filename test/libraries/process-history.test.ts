@@ -4,7 +4,8 @@ import { guaranteesFor } from '../../checkers/guarantees.ts'
 import type { Env } from '../../src/env/env.ts'
 import { HistoryRecorder } from '../../src/history/history-recorder.ts'
 import { checkLibrary } from '../../src/libraries/check-library.ts'
-import { watchProgress } from '../../src/libraries/live/library-experiment.ts'
+import { watchProgress } from '../../src/libraries/live/progress.ts'
+import { LEADER_MOVES } from '../../src/libraries/live/library-experiment.ts'
 import { libraryToken, readLibraryToken } from '../../src/libraries/live/library-token.ts'
 import { ProcessHistory } from '../../src/libraries/process-history.ts'
 import { LibraryReports } from '../../src/libraries/reported.ts'
@@ -121,7 +122,7 @@ describe('the progress of a producer', () => {
 })
 
 describe('the token of a library', () => {
-  const experiments = [[{ fault: 'cut', point: 'after Produce' } as const], 1]
+  const experiments = [[{ fault: 'cut', point: 'after Produce' } as const], 1, LEADER_MOVES] as const
   const failure = { anomaly: 'lost-write', seed: 'a', metadata: 'kraft', experiments } as const
 
   it('holds its experiments', () => expect(readLibraryToken(libraryToken(failure))).toEqual(failure))

@@ -22,7 +22,7 @@ export interface ClientFlags extends CommonFlags, Partial<Record<ClientRole, str
   readonly out: string
 }
 
-export interface ClientRequest extends Omit<LibrarySweepOptions, 'onExperiment' | 'onFailure' | 'signal'> {
+export interface ClientRequest extends Omit<LibrarySweepOptions, `on${string}` | 'signal'> {
   readonly out: string
   readonly token: LibraryToken | undefined
   /** The flags that a token needs beside it. */

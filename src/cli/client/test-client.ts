@@ -28,6 +28,10 @@ export async function testClient(request: ClientRequest, output: CliOutput): Pro
     signal: interrupt.signal,
     onExperiment: text => output.progress(text, true),
     onFailure: async failure => void failures.push(await report(failure, request, output)),
+    async onUnconfirmed(failure) {
+      const { report: path } = await writeReport(failure, request, output)
+      if (path !== null) output.line(`note: ${failure.finding.anomaly} did not come back. Its report is ${path}`)
+    },
   })
     .run()
     .finally(() => interrupt.done())
@@ -63,6 +67,16 @@ function printVerdict(swept: LibrarySweepResult, name: string, request: ClientRe
 }
 
 async function report(failure: LibraryFailure, request: ClientRequest, output: CliOutput): Promise<ReportedFailure> {
+  const reported = await writeReport(failure, request, output)
+  printFailure({ text: reported.text, token: null, report: reported.report }, output)
+  return reported
+}
+
+async function writeReport(
+  failure: LibraryFailure,
+  request: ClientRequest,
+  output: CliOutput,
+): Promise<ReportedFailure> {
   const { run, finding, experiments, failed, runs } = failure
   const { plan, result } = run
   const metadata = plan.cluster.metadata ?? 'kraft'
@@ -82,6 +96,5 @@ async function report(failure: LibraryFailure, request: ClientRequest, output: C
     finding.isClusterBug === true ? options : { ...options, repeated },
   )
   const report = output.attempt(write) ? reported.report : null
-  printFailure({ text: reported.text, token: null, report }, output)
   return { ...reported, report, repetition: { round, faults: experiments.length, failed, runs } }
 }

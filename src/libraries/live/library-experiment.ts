@@ -1,8 +1,6 @@
 /** One experiment of `trial client`. Records flow all the time; it injects its faults, and waits for the recovery. */
 import { drawFaults, partUs } from '../../backend/served/drawn-faults.ts'
-import { partitionName } from '../../base/partition-name.ts'
 import { type Millis, US_PER_MS } from '../../base/time.ts'
-import { timeSpan } from '../../base/words.ts'
 import { brokersOf } from '../../config/cluster.ts'
 import { isOfStart } from '../../config/injection-point.ts'
 import { faultFor } from '../../nemesis/in-zookeeper-mode.ts'
@@ -14,7 +12,7 @@ import { scaledTimeout } from '../../service/injection/live/wait-limits.ts'
 import type { Hold } from '../../service/runtime/process/contract.ts'
 import { hasAllLeaders } from '../../trial/cluster-health.ts'
 import type { LibraryCluster } from './library-cluster.ts'
-import { PARTITIONS, TOPIC } from '../verifiable-protocol.ts'
+import { awaitRecovery, type Stall, watchProgress } from './progress.ts'
 
 /** A single move rarely hits a race between a new leader and a request in flight, so this experiment makes many. */
 export const LEADER_MOVES = 'leader moves'
@@ -38,8 +36,7 @@ export interface ExperimentLimits {
 
 export interface ExperimentOutcome {
   readonly isInjected: boolean
-  /** Says who has not recovered. */
-  readonly stall: string | undefined
+  readonly stall: Stall | undefined
 }
 
 /** After the clients work again, a heartbeat or a commit may still take this long. */
@@ -51,26 +48,6 @@ const TAKE_OVER_MS = 15_000
 const VOTERS = 3
 const MOVES = 15
 const BETWEEN_MOVES_MS = 700
-const KEYS_OF_PARTITIONS = Array.from({ length: PARTITIONS }, (_, index) => partitionName(TOPIC, index))
-
-/**
- * A consumer that lags on a busy machine is not stalled, so any record that it has not had before counts.
- * @returns a function that names a client which has not worked since this call, or undefined if all have
- */
-export function watchProgress(cluster: Pick<LibraryCluster, 'reported' | 'hostsOf'>): () => string | undefined {
-  const { acknowledged, delivered, deliveries } = cluster.reported
-  const [sends, counts] = [new Map(acknowledged), new Map(deliveries)]
-  const sizes = new Map([...delivered].map(([key, { size }]) => [key, size]))
-  const consumers = cluster.hostsOf('consumer')
-  return () => {
-    const unwritten = KEYS_OF_PARTITIONS.find(key => acknowledged.get(key) === sends.get(key))
-    if (unwritten !== undefined) return `the producer has got no acknowledgement for ${unwritten}`
-    const unread = KEYS_OF_PARTITIONS.find(key => delivered.get(key)?.size === sizes.get(key))
-    if (consumers.length > 0 && unread !== undefined) return `no consumer has got a new record of ${unread}`
-    const idle = consumers.find(host => deliveries.get(host) === counts.get(host))
-    return idle && `${idle} has got no record`
-  }
-}
 
 export class RunningExperiment {
   private readonly cluster: LibraryCluster
@@ -91,9 +68,7 @@ export class RunningExperiment {
     else if (experiment === LEADER_MOVES) isInjected = await this.moveLeaders()
     else for (const fault of experiment) isInjected &&= await this.injectAt(fault)
     await cluster.until(() => hasAllLeaders(cluster.trial), limits.recoveryMs)
-    const idle = watchProgress(cluster)
-    if (await cluster.until(() => idle() === undefined, limits.recoveryMs)) return { isInjected, stall: undefined }
-    return { isInjected, stall: `For ${timeSpan(limits.recoveryMs)} after the last fault, ${idle()}.` }
+    return { isInjected, stall: await awaitRecovery(cluster, limits.recoveryMs) }
   }
 
   private async moveLeaders(): Promise<boolean> {

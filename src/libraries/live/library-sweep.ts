@@ -21,6 +21,8 @@ export interface LibrarySweepOptions extends Omit<LibraryRunOptions, 'next'> {
   readonly only?: readonly LibraryExperiment[] | undefined
   onExperiment(text: string): void
   onFailure(failure: LibraryFailure): Promise<void>
+  /** A finding that needs a second run has not come back. */
+  onUnconfirmed(failure: LibraryFailure): Promise<void>
 }
 
 export interface LibraryFailure {
@@ -49,8 +51,10 @@ const EXPERIMENTS_PER_RUN = 20
 const REPETITIONS = 3
 const MAX_UNKNOWN = 2
 const MAX_EMPTY_RUNS = 3
-/** A busy machine can cause these, so they count only if they come back. The recording proves all others. */
-const DEPEND_ON_TIMING = ['no-progress', 'skipped-record']
+
+/** A busy machine can cause the other findings, so they count only if they come back. */
+const isProvenBy = (run: LibraryRun, { anomaly }: Finding): boolean =>
+  anomaly === 'no-progress' ? run.isStallProven : anomaly !== 'skipped-record'
 
 export class LibrarySweep {
   private readonly options: LibrarySweepOptions
@@ -112,7 +116,7 @@ export class LibrarySweep {
     const { options, anomalies, unknownReasons } = this
     const run = await this.runOnce({ ...options, next: (points, finished) => this.next(points, finished) })
     const failures = failuresOf(run)
-    const finding = failures.find(({ anomaly }) => !DEPEND_ON_TIMING.includes(anomaly)) ?? failures[0]
+    const finding = failures.find(one => isProvenBy(run, one)) ?? failures[0]
     const { result, finished } = run
     const bug = result.findings.find(({ status, isClusterBug }) => status === 'bad' && isClusterBug === true)
     if (bug !== undefined) this.clusterBug ??= { run, finding: bug }
@@ -163,11 +167,11 @@ export class LibrarySweep {
   private async confirm(run: LibraryRun, finding: Finding, suspects: LibraryRun['finished']) {
     const { options, anomalies } = this
     const { anomaly } = finding
-    if (anomalies.has(anomaly) && !DEPEND_ON_TIMING.includes(anomaly)) return anomaly
+    const isCertain = isProvenBy(run, finding)
+    if (anomalies.has(anomaly) && isCertain) return anomaly
     const experiments = suspects.map(({ experiment }) => experiment)
     let failure: LibraryFailure = { run, finding, experiments, failed: 0, runs: 0 }
     const faults = experiments.map(libraryExperimentText).join('; ') || 'the baseline'
-    const isCertain = !DEPEND_ON_TIMING.includes(anomaly)
     const tries = options.only !== undefined && isCertain ? 0 : experiments.length === 1 ? REPETITIONS : 1
     while (failure.failed === 0 && failure.runs < (anomaly === 'no-progress' ? 1 : tries)) {
       options.onExperiment(`${anomaly} was seen; again: ${faults}`)
@@ -181,9 +185,9 @@ export class LibrarySweep {
       failure = { ...failure, runs: failure.runs + 1, ...(same && { run: again, finding: same, failed: 1 }) }
     }
     if (failure.failed === 0 && !isCertain) {
-      this.unknownReasons.push(
-        `${anomaly} was seen once, but not in ${count(failure.runs, 'more run')}: ${finding.title}`,
-      )
+      const seen = `${anomaly} was seen once, but not in ${count(failure.runs, 'more run')}`
+      this.unknownReasons.push(`${seen}: ${finding.title}`)
+      await options.onUnconfirmed(failure)
       return undefined
     }
     if (!anomalies.has(anomaly)) await options.onFailure(failure)

@@ -17,13 +17,9 @@ import type { TrialResult } from '../../trial/trial-result.ts'
 import { runMasked } from '../../trial/users/masked-run.ts'
 import { checkLibrary } from '../check-library.ts'
 import { LibraryCluster, type LibraryPoint } from './library-cluster.ts'
-import {
-  type ExperimentLimits,
-  type LibraryExperiment,
-  RunningExperiment,
-  watchProgress,
-} from './library-experiment.ts'
+import { type ExperimentLimits, type LibraryExperiment, RunningExperiment } from './library-experiment.ts'
 import { libraryPlan } from './library-plan.ts'
+import { watchProgress } from './progress.ts'
 import { GRACE_MS, LIBRARY_DEFINITION, libraryWorkload } from '../library-workload.ts'
 import type { RunOutcome } from '../reported.ts'
 import { prefixFlags, readLine } from '../verifiable-protocol.ts'
@@ -50,6 +46,8 @@ export interface LibraryRun {
   readonly finished: readonly FinishedExperiment[]
   /** The run was ended because its last experiment, or its baseline, looked like a failure. */
   readonly isSuspect: boolean
+  /** See `Stall`. */
+  readonly isStallProven: boolean
   /** The names and versions of the libraries. */
   readonly software: readonly string[]
   readonly isIdempotent: boolean
@@ -111,13 +109,15 @@ export async function runLibrary(options: LibraryRunOptions): Promise<LibraryRun
     real.output(host).flatMap(line => (line.startsWith('{') ? [] : `${host}: ${line}`))
   const output = masked([...cluster.instances.keys()].flatMap(host => linesOf(host).slice(-SHOWN_LINES)))
   const { software, isIdempotent, acks } = cluster.reported
-  const { finished, isSuspect } = run
-  return { plan, result, finished, isSuspect, software: [...new Set(software.values())], isIdempotent, acks, output }
+  const { finished, isSuspect, isStallProven } = run
+  const names = [...new Set(software.values())]
+  return { plan, result, finished, isSuspect, isStallProven, software: names, isIdempotent, acks, output }
 }
 
 class Experiments {
   readonly finished: FinishedExperiment[] = []
   isSuspect = false
+  isStallProven = false
   private readonly cluster: LibraryCluster
   private readonly options: LibraryRunOptions
 
@@ -159,7 +159,8 @@ class Experiments {
       finished.push({ experiment, isInjected, seconds: Math.round(performance.now() - began) / 1_000 })
       if (stall === undefined) continue
       this.isSuspect = true
-      return { stall }
+      this.isStallProven = stall.isProven
+      return { stall: stall.text }
     }
     return {}
   }
