@@ -10,6 +10,7 @@ import { trial } from '../stores/projects.ts'
 
 const ADAPTERS = fileURLToPath(new URL('../../../examples/clients', import.meta.url))
 const LIMIT_MS = 300_000
+const LOOK_EVERY_MS = 5_000
 
 interface ReleasedBug {
   readonly name: string
@@ -69,18 +70,34 @@ const { only } = new Command('check-libraries')
 const folder = mkdtempSync(join(tmpdir(), 'kafka-trial-libraries-'))
 
 /** @returns by anomaly, the time until its report was written */
-async function failuresOf({ adapter, command, install }: ReleasedBug, version: string): Promise<Map<string, number>> {
+function reportsIn(cwd: string, began: number): Map<string, number> {
+  const runs = join(cwd, 'reports/runs')
+  const models = existsSync(runs) ? readdirSync(runs).map(name => join(runs, name, 'report.json')) : []
+  const anomalyIn = (file: string): string => JSON.parse(readFileSync(file, 'utf8')).verdict.anomaly
+  return new Map(models.filter(existsSync).map(file => [anomalyIn(file), statSync(file).mtimeMs - began]))
+}
+
+/** The affected release is interrupted once it has shown its bug. The fixed one must get through its sweep. */
+async function failuresOf(bug: ReleasedBug, version: string): Promise<Map<string, number>> {
+  const { adapter, command, install, anomalies } = bug
   const cwd = join(folder, `${adapter}-${version}`)
   cpSync(join(ADAPTERS, adapter), cwd, { recursive: true })
   for (const [program, ...words] of install(version)) execFileSync(program, words, { cwd, stdio: 'pipe' })
   const began = Date.now()
+  let timer: NodeJS.Timeout | undefined
+  let isInterrupted = false
+  const interruptWhenFound = (pid: number): void => {
+    timer = setInterval(() => {
+      if (isInterrupted || !anomalies.some(one => reportsIn(cwd, began).has(one))) return
+      isInterrupted = process.kill(pid, 'SIGINT')
+    }, LOOK_EVERY_MS)
+  }
   const programs = ['producer', 'consumer'].flatMap(role => [`--${role}`, `${command} ${role}`])
-  const { code, stdout, stderr } = await trial(cwd, ['client', ...programs, '--seed', 'a', '--progress', 'none'])
-  if (code !== 0 && code !== 1) throw new Error(`trial client ended with ${code}\n${stdout}${stderr}`)
-  const runs = join(cwd, 'reports/runs')
-  const models = readdirSync(runs).map(name => join(runs, name, 'report.json'))
-  const anomalyIn = (file: string): string => JSON.parse(readFileSync(file, 'utf8')).verdict.anomaly
-  return new Map(models.filter(existsSync).map(file => [anomalyIn(file), statSync(file).mtimeMs - began]))
+  const words = ['client', ...programs, '--seed', 'a', '--progress', 'none']
+  const { code, stdout, stderr } = await trial(cwd, words, version === bug.affected ? interruptWhenFound : undefined)
+  clearInterval(timer)
+  if (!isInterrupted && code !== 0 && code !== 1) throw new Error(`trial client ended with ${code}\n${stdout}${stderr}`)
+  return reportsIn(cwd, began)
 }
 
 for (const bug of BUGS.filter(({ name }) => only?.includes(name) ?? true)) {
