@@ -72,7 +72,9 @@ const folder = mkdtempSync(join(tmpdir(), 'kafka-trial-libraries-'))
 /** @returns by anomaly, the time until its report was written */
 function reportsIn(cwd: string, began: number): Map<string, number> {
   const runs = join(cwd, 'reports/runs')
-  const models = existsSync(runs) ? readdirSync(runs).map(name => join(runs, name, 'report.json')) : []
+  // Other folders are drafts, which may be half written.
+  const names = existsSync(runs) ? readdirSync(runs).filter(name => name.startsWith('seed-')) : []
+  const models = names.map(name => join(runs, name, 'report.json'))
   const anomalyIn = (file: string): string => JSON.parse(readFileSync(file, 'utf8')).verdict.anomaly
   return new Map(models.filter(existsSync).map(file => [anomalyIn(file), statSync(file).mtimeMs - began]))
 }
