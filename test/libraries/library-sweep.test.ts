@@ -1,6 +1,7 @@
 /** The verdict that the sweep of a library draws from the results of its runs. */
 import { describe, expect, it } from 'vitest'
 import type { LibraryPoint } from '../../src/libraries/live/library-cluster.ts'
+import { LEADER_MOVES } from '../../src/libraries/live/library-experiment.ts'
 import { LibrarySweep, type LibrarySweepOptions } from '../../src/libraries/live/library-sweep.ts'
 import type { LibraryRun, LibraryRunOptions } from '../../src/libraries/live/run-library.ts'
 import { INTERRUPTED } from '../../src/service/injection/live/live-run.ts'
@@ -12,10 +13,11 @@ interface ScriptedRun {
   readonly endsEarly?: boolean
   readonly anomalies?: readonly string[]
   readonly isInterrupted?: boolean
+  readonly isStallProven?: boolean
 }
 
 async function runOf({ next }: LibraryRunOptions, scripted: ScriptedRun): Promise<LibraryRun> {
-  const { endsEarly = false, anomalies = [], isInterrupted = false } = scripted
+  const { endsEarly = false, anomalies = [], isInterrupted = false, isStallProven = false } = scripted
   if (isInterrupted) throw INTERRUPTED
   const finished: object[] = []
   while (!endsEarly) {
@@ -25,13 +27,13 @@ async function runOf({ next }: LibraryRunOptions, scripted: ScriptedRun): Promis
   }
   const findings = anomalies.map(anomaly => ({ anomaly, status: 'bad' }))
   const result = { verdict: findings.length > 0 ? 'invalid' : 'valid', findings, results: [] }
-  return { result, finished, isSuspect: endsEarly || findings.length > 0 } as unknown as LibraryRun
+  return { result, finished, isStallProven, isSuspect: endsEarly || findings.length > 0 } as unknown as LibraryRun
 }
 
 /** Runs after the last of `script` find nothing. */
 function sweep(script: ScriptedRun[], options: Partial<LibrarySweepOptions> = {}) {
   const limits = { outageMs: 1, recoveryMs: 1, random: 0, maxFailures: 0 }
-  const listeners = { onExperiment() {}, async onFailure() {} }
+  const listeners = { onExperiment() {}, async onFailure() {}, async onUnconfirmed() {} }
   return new LibrarySweep({ programs: [], seed: 'a', faults: ['kill'], ...limits, ...listeners, ...options }, run =>
     runOf(run, script.shift() ?? {}),
   ).run()
@@ -56,10 +58,27 @@ describe('the sweep of a library', () => {
     expect((await sweep([], { faults: [] })).verdict).toBe('valid')
   })
 
+  it('begins with a series of leader moves if that fault is chosen', async () => {
+    const roundsOf = async (faults: LibrarySweepOptions['faults']) =>
+      (await sweep([], { faults })).sweep.tried.map(({ round }) => round)
+    expect((await roundsOf(['kill', 'move-leader'])).slice(0, 2)).toEqual([LEADER_MOVES, 'kill before Produce'])
+    expect(await roundsOf(['kill'])).not.toContain(LEADER_MOVES)
+  })
+
   it('counts a stall only if it comes back', async () => {
     const stall = { anomalies: ['no-progress'] }
     expect((await sweep([stall])).verdict).toBe('unknown')
     expect((await sweep([stall, stall])).verdict).toBe('invalid')
+  })
+
+  it('counts a stall that its run proves, although it does not come back', async () => {
+    expect((await sweep([{ anomalies: ['no-progress'], isStallProven: true }])).verdict).toBe('invalid')
+  })
+
+  it('hands over the run of a finding that has not come back, for its report', async () => {
+    const unconfirmed: object[] = []
+    await sweep([{ anomalies: ['skipped-record'] }], { onUnconfirmed: async one => void unconfirmed.push(one) })
+    expect(unconfirmed).toMatchObject([{ finding: { anomaly: 'skipped-record' }, failed: 0, runs: 3 }])
   })
 
   it.each([
