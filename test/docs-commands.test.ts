@@ -1,12 +1,13 @@
 /** Tests how `npm run check -- docs` follows a page and compares its output. */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { delimiter, dirname, join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { type Followed, followPage, runInShell } from '../scripts/docs/follow-page.ts'
 import { readPage } from '../scripts/docs/markdown.ts'
 import { firstDifference, updated } from '../scripts/docs/shown-output.ts'
-import { stepsOf } from '../scripts/docs/steps.ts'
+import { programsNeededBy, stepsOf } from '../scripts/docs/steps.ts'
+import { readerEnvironment } from '../scripts/docs/workspace.ts'
 
 describe('shown output', () => {
   it.each([
@@ -14,6 +15,7 @@ describe('shown output', () => {
     ['report  runs/t5AAAAAAAAAA/report.html', 'report runs/t5Bb1234567x/report.html'],
     ['…\nb\n…\nb\nc', 'a\nb\nb\nx\nb\nc'],
     ['a\n…', 'a'],
+    ['trial replay r1-AbCdEfGh', 'trial replay r1-zyxwvu7'],
     ['billing-1 is killed …', 'billing-2 is killed before it writes'],
   ])('%j fits %j', (shown, real) => expect(firstDifference(shown, real)).toBeUndefined())
 
@@ -69,6 +71,25 @@ describe('following a page', () => {
     expect(follow(block('sh', 'false\nfalse')).problems).toHaveLength(1)
     expect(() => follow(block('diff file=a.js', '-one\n+two'))).toThrow('one')
     expect(() => follow(block('bash', 'true'))).toThrow('unchecked')
+  })
+
+  it.each(['java', 'python', 'xml', 'yaml'])('writes a file in %s into a new folder', language => {
+    const page =
+      block(`${language} file=src/main/a`, 'one') + block('sh', 'cat \\\n  src/main/a') + block('text', 'one')
+    expect(follow(page).problems).toEqual([])
+  })
+
+  it('leaves out an illustration, and finds the programs that a page needs', () => {
+    const page = block('sh check=no', 'false') + block('java check=no', 'class A {}') + block('sh needs=java,mvn', ':')
+    expect(stepsOf(page)).toEqual([{ command: ':', exit: 0 }])
+    expect(programsNeededBy(page)).toEqual(['java', 'mvn'])
+  })
+
+  it('installs global packages below its own folder, and finds their programs first', () => {
+    const env = readerEnvironment(home, { ...process.env, NPM_CONFIG_PREFIX: join(tmpdir(), 'elsewhere') })
+    const prefix = runInShell('npm prefix --global', home, env).output.trim()
+    expect(dirname(prefix)).toBe(home)
+    expect(env.PATH!.split(delimiter)[0]).toBe(join(prefix, 'bin'))
   })
 
   it('finds the two commands of a clone in a README of at most 120 lines', () => {

@@ -1,7 +1,7 @@
 /** Follows a page as its reader would, and compares what happens with what the page shows. */
 import { spawnSync } from 'node:child_process'
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
-import { resolve } from 'node:path'
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { dirname, resolve } from 'node:path'
 import { firstDifference, updated } from './shown-output.ts'
 import { type CommandStep, stepsOf } from './steps.ts'
 
@@ -39,7 +39,9 @@ export function followPage(page: string, start: string | undefined, execute: Exe
   for (const step of stepsOf(page)) {
     if ('file' in step) {
       const path = resolve(folder, step.file)
-      if (start !== undefined) writeFileSync(path, step.change(existsSync(path) ? readFileSync(path, 'utf8') : ''))
+      if (start === undefined) continue
+      mkdirSync(dirname(path), { recursive: true })
+      writeFileSync(path, step.change(existsSync(path) ? readFileSync(path, 'utf8') : ''))
       continue
     }
     if (step.command.startsWith('cd ')) {

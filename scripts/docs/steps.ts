@@ -4,7 +4,9 @@
  *   ```sh exit=1          commands, one a line or joined by `&&`; the exit code of the last one, by default 0
  *   ```text               the output of the command before it
  *   ```diff file=PATH     an edit of this file
- *   ```js file=PATH       a new file, in any language
+ *   ```java file=PATH     a new file, in any language and any folder
+ *   ```sh needs=java,mvn  programs beside Node that the page needs
+ *   ```sh check=no        an illustration, which the reader does not run or save
  */
 import { type CodeBlock, codeBlocks } from './markdown.ts'
 
@@ -25,9 +27,11 @@ export function stepsOf(page: string): (CommandStep | FileStep)[] {
   for (const block of codeBlocks(page)) {
     const { language, attributes, code } = block
     const { file, exit = '0' } = attributes
+    if (attributes.check === 'no') continue
     if (file !== undefined) steps.push({ file, change: text => (language === 'diff' ? patched(text, code) : code) })
     else if (language === 'sh') {
       const commands = code
+        .replace(/ *\\\n */g, ' ')
         .split(/\n| && /)
         .map(line => line.replace(/(?:^|\s)#.*/, '').trim())
         .filter(line => line !== '')
@@ -37,10 +41,14 @@ export function stepsOf(page: string): (CommandStep | FileStep)[] {
       if (last === undefined || !('command' in last) || last.shown !== undefined)
         throw new Error(`no command belongs to this output:\n${code}`)
       last.shown = block
-    } else if (language !== 'ts') throw new Error(`this block would go unchecked; give it a language:\n${code}`)
+    } else if (language !== 'ts')
+      throw new Error(`this block would go unchecked; give it file=PATH or check=no:\n${code}`)
   }
   return steps
 }
+
+export const programsNeededBy = (page: string): string[] =>
+  codeBlocks(page).flatMap(({ attributes }) => attributes.needs?.split(',') ?? [])
 
 function patched(text: string, diff: string): string {
   const side = (other: string): string => diff.replace(new RegExp(`^\\${other}.*\n`, 'gm'), '').replace(/^./gm, '')
