@@ -4,10 +4,13 @@ import { tmpdir } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { type Followed, followPage, runInShell } from '../scripts/docs/follow-page.ts'
+import { firstSection, guides, missingFromOpening } from '../scripts/docs/followed-pages.ts'
 import { readPage } from '../scripts/docs/markdown.ts'
 import { firstDifference, updated } from '../scripts/docs/shown-output.ts'
 import { programsNeededBy, stepsOf } from '../scripts/docs/steps.ts'
 import { readerEnvironment } from '../scripts/docs/workspace.ts'
+
+const block = (head: string, code: string): string => `\`\`\`${head}\n${code}\n\`\`\`\n`
 
 describe('shown output', () => {
   it.each([
@@ -45,7 +48,6 @@ describe('shown output', () => {
 describe('following a page', () => {
   const home = mkdtempSync(join(tmpdir(), 'kafka-trial-page-'))
   afterAll(() => rmSync(home, { recursive: true, force: true }))
-  const block = (head: string, code: string): string => `\`\`\`${head}\n${code}\n\`\`\`\n`
   const follow = (page: string): Followed =>
     followPage(page, mkdtempSync(join(home, 'try-')), (command, folder) => runInShell(command, folder, process.env))
   const pageShowing = (output: string): string =>
@@ -79,10 +81,22 @@ describe('following a page', () => {
     expect(follow(page).problems).toEqual([])
   })
 
+  it('ignores colours', () => {
+    expect(follow(block('sh', "printf '\\033[31mred\\033[39m'") + block('text', 'red')).problems).toEqual([])
+  })
+
   it('leaves out an illustration, and finds the programs that a page needs', () => {
     const page = block('sh check=no', 'false') + block('java check=no', 'class A {}') + block('sh needs=java,mvn', ':')
     expect(stepsOf(page)).toEqual([{ command: ':', exit: 0 }])
     expect(programsNeededBy(page)).toEqual(['java', 'mvn'])
+  })
+
+  it('compares a file that a command has written, and runs the steps of a workflow', () => {
+    const workflow = 'jobs: { a: { steps: [{ uses: b }, { run: echo one > c }, { run: cat c; exit 1 }] } }'
+    const page = (shown: string): string =>
+      block('yaml run=steps exit=1', workflow) + block('text', 'one') + block('ts shows=c', shown)
+    expect(follow(page('one')).problems).toEqual([])
+    expect(follow(page('two'))).toEqual({ problems: [expect.any(String)], page: page('one') })
   })
 
   it('installs global packages below its own folder, and finds their programs first', () => {
@@ -97,5 +111,20 @@ describe('following a page', () => {
     const commands = stepsOf(readme).flatMap(step => ('command' in step ? step.command : []))
     expect(commands.join(' && ')).toContain('npm ci && npm start && npm ci && npm test')
     expect(readme.trimEnd().split('\n').length).toBeLessThanOrEqual(120)
+  })
+})
+
+describe('a guide', () => {
+  it.each(guides())('%s begins with its purpose, an example and its output', path => {
+    expect(missingFromOpening(readPage(path))).toEqual([])
+  })
+
+  it('counts only what its first section has', () => {
+    const [head, command, output] = ['# Title\n\nPurpose.\n\n', block('sh', 'echo "## a"'), block('text', '## a')]
+    expect(firstSection(`${head}${command}${output}## Next\n`)).toBe(head + command + output)
+    expect(missingFromOpening(`${head}## Next\n${command}${output}`)).toEqual(['example', 'output'])
+    expect(missingFromOpening(head + block('sh check=no', 'true'))).toEqual(['example', 'output'])
+    expect(missingFromOpening(head + command + block('text', '…'))).toEqual(['output'])
+    expect(missingFromOpening(`# Title\n\n${command}${output}`)).toEqual(['purpose'])
   })
 })

@@ -14,7 +14,7 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { join, posix } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { publicExports } from '../scripts/docs/api-reference.ts'
 import { SCENES } from './real-kafka/index.ts'
@@ -35,6 +35,10 @@ function sourcesIn(folder: string): string[] {
   })
 }
 
+/** Paths of the manual in any text, except within addresses on the web. */
+const pagesNamedIn = (text: string): string[] =>
+  text.replace(/https?:\S+/g, '').match(/\bdocs\/[\w/-]+\.md(?:#[\w-]+)?/g) ?? []
+
 describe('Markdown files', () => {
   it('have only links that lead somewhere', () => {
     expect([...PAGES].flatMap(([path, page]) => brokenLinks(path, page).map(link => `${path}: ${link}`))).toEqual([])
@@ -43,12 +47,30 @@ describe('Markdown files', () => {
     expect(brokenLinks('docs/benchmarks.md', page)).toEqual(wrong)
   })
 
-  it('are there when the source names them', () => {
-    const named = ['src', 'checkers', 'workloads', 'reports', 'bench', 'scripts', '.ci']
+  it('have no link to a file that the package lacks', () => {
+    const { files } = JSON.parse(readPage('package.json')) as { files: string[] }
+    const has = (prefix: string, path: string): boolean =>
+      files.some(entry => `${prefix}${path}/`.startsWith(`${entry}/`))
+    const isShipped = (path: string): boolean => path === 'README.md' || (has('', path) && !has('!', path))
+    const dead = [...PAGES]
+      .filter(([path]) => isShipped(path))
+      .flatMap(([path, page]) =>
+        linksOf(page)
+          .filter(link => !/^(?:[a-z]+:|#)/.test(link))
+          .filter(link => !isShipped(posix.join(posix.dirname(path), link.split('#')[0]!)))
+          .map(link => `${path}: ${link}`),
+      )
+    expect(dead).toEqual([])
+  })
+
+  it('are there, with their anchors, when a message or a comment names them', () => {
+    const sample = "`docs/a.md#b-1`, 'kafka-trial/docs/c/d.md'. See https://example.com/docs/e.md"
+    expect(pagesNamedIn(sample)).toEqual(['docs/a.md#b-1', 'docs/c/d.md'])
+    const named = ['src', 'checkers', 'workloads', 'reports', 'bench', 'scripts', 'bin', 'examples', '.ci', '.github']
       .flatMap(sourcesIn)
-      .flatMap(path => readPage(path).match(/(?<=^|[ (.]\/?)docs\/[a-z/-]+\.md/gm) ?? [])
+      .flatMap(path => pagesNamedIn(readPage(path)).map(target => ({ path, target })))
     expect(named).not.toEqual([])
-    expect(named.filter(path => !exists(path))).toEqual([])
+    expect(named.filter(({ target }) => !exists(target))).toEqual([])
   })
 })
 

@@ -1,13 +1,16 @@
 /**
  * `npm run check -- docs`: follows pages as they are written (steps.ts), and compares the output that they show
- * (shown-output.ts). Each page begins in a clone of the working tree, with nothing left from another page. A command of
- * the README that a quick start has too runs only there, because it needs the project of that quick start.
+ * (shown-output.ts). Nothing is left from one page for the next.
+ *
+ * - The README and the quick starts begin in a clone of the working tree. A command of the README that a quick start
+ *   has too runs only there, because it needs the project of that quick start.
+ * - The first section of each guide begins in a project that has only the packed package installed.
  */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { Command, Option } from 'commander'
 import { type Execute, followPage, type Outcome, runInShell } from './follow-page.ts'
-import { commandsOf, followedPages, quickStarts, README } from './followed-pages.ts'
+import { commandsOf, firstSection, followedPages, guides, quickStarts, README } from './followed-pages.ts'
 import { readPage, ROOT } from './markdown.ts'
 import { programsNeededBy } from './steps.ts'
 import { Workspace } from './workspace.ts'
@@ -16,7 +19,7 @@ const RECORD = join(ROOT, 'reports/runs/docs-output.json')
 
 const flags = new Command('check-docs')
   .addOption(new Option('--only <PAGE...>', 'the pages to follow').choices(followedPages()))
-  .option('--skip <COMMAND...>', 'commands that are checked elsewhere; without `npm ci` the clone gets this build', [])
+  .option('--skip <COMMAND...>', 'commands of the README to leave out; without `npm ci` the clone gets this build', [])
   .option('--update', 'write the real output into the pages')
   .option('--recorded', 'run nothing, and take the output of earlier checks')
   .parse()
@@ -30,11 +33,16 @@ const workspace = new Workspace()
 
 function run(command: string, folder: string): Outcome {
   const start = performance.now()
-  // A campaign without `--seed` would take a random one. The scripts of the clone choose their own seeds.
-  const seed = folder === workspace.clone && command.startsWith('npm ') ? {} : { TRIAL_SEED: '1' }
+  // A campaign without `--seed` would take a random one. Test runners keep the seed that a reader gets.
+  const seed = /^(?:npx )?trial /.test(command) ? { TRIAL_SEED: '1' } : {}
   const { exit, output } = runInShell(command, folder, { ...workspace.env, ...seed })
   console.log(`${((performance.now() - start) / 1000).toFixed(1).padStart(6)} s   ${command}`)
   return { exit, output: output.replaceAll(workspace.home, '/home/me') }
+}
+
+function runOrThrow(command: string, folder: string): void {
+  const { exit, output } = run(command, folder)
+  if (exit !== 0) throw new Error(`${command} failed:\n${output}`)
 }
 
 /** Gives the outcomes of a page again, in their order. */
@@ -63,7 +71,7 @@ function runAndRecord(path: string): Execute {
 function exceptElsewhere(path: string, execute: Execute): Execute {
   const others = path === README ? quickStarts() : []
   return (command, folder) => {
-    if (flags.skip.includes(command) || (command === 'npm ci' && path === README)) return undefined
+    if (path === README && (command === 'npm ci' || flags.skip.includes(command))) return undefined
     const other = others.find(one => commandsOf(readPage(one)).includes(command))
     return other === undefined ? execute(command, folder) : ran[other]?.[command]?.[0]
   }
@@ -74,17 +82,20 @@ function follow(path: string, text: string): ReturnType<typeof followPage> {
   const missing = programsNeededBy(text).filter(name => runInShell(`command -v ${name}`, ROOT, workspace.env).exit)
   if (missing.length > 0) throw new Error(`install what this page needs: ${missing.join(', ')}`)
   workspace.reset()
-  return followPage(text, workspace.clone, exceptElsewhere(path, runAndRecord(path)))
+  const start = guides().includes(path) ? workspace.newProject(runOrThrow) : workspace.clone
+  return followPage(text, start, exceptElsewhere(path, runAndRecord(path)))
 }
 
 function check(path: string): readonly string[] {
   console.log(path)
-  const followed = follow(path, readPage(path))
+  const page = readPage(path)
+  const text = guides().includes(path) ? firstSection(page) : page
+  const followed = follow(path, text)
   ran[path] = record[path] ?? {}
   const changes = flags.recorded ? '' : workspace.changes()
   const changed = changes === '' ? [] : [`the commands have changed the clone:\n${changes}`]
   if (!flags.update) return [...followed.problems, ...changed]
-  writeFileSync(join(ROOT, path), followed.page)
+  writeFileSync(join(ROOT, path), followed.page + page.slice(text.length))
   // What an update cannot put right, such as an exit code, is still a problem.
   return [...followPage(followed.page, undefined, exceptElsewhere(path, recall(ran[path]))).problems, ...changed]
 }
@@ -101,14 +112,13 @@ function problemsOf(path: string): readonly string[] {
 /** Every page begins after the README's first command. */
 function install(): void {
   workspace.makeClone()
-  if (flags.skip.includes('npm ci')) return workspace.borrowBuild()
-  const { exit, output } = run('npm ci', workspace.clone)
-  if (exit !== 0) throw new Error(`npm ci failed:\n${output}`)
+  if (flags.skip.includes('npm ci')) workspace.borrowBuild()
+  else runOrThrow('npm ci', workspace.clone)
 }
 
 const problems = flags.skip
-  .filter(command => !followedPages().some(path => readPage(path).includes(command)))
-  .map(command => `no page has the skipped command \`${command}\``)
+  .filter(command => !commandsOf(readPage(README)).includes(command))
+  .map(command => `the README lacks the skipped command \`${command}\``)
 try {
   if (!flags.recorded) install()
   for (const path of followedPages().filter(one => flags.only?.includes(one) ?? true))

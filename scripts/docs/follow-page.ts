@@ -2,12 +2,13 @@
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
+import { stripVTControlCharacters } from 'node:util'
 import { firstDifference, updated } from './shown-output.ts'
 import { type CommandStep, stepsOf } from './steps.ts'
 
 export interface Outcome {
   readonly exit: number | null
-  /** Standard output and standard error, in the order of writing. */
+  /** Standard output and standard error, in the order of writing and without colours. */
   readonly output: string
 }
 
@@ -25,7 +26,7 @@ const MAX_COMMAND_MS = 900_000
 export function runInShell(command: string, cwd: string, env: NodeJS.ProcessEnv): Outcome {
   const options = { cwd, env, encoding: 'utf8', input: '', timeout: MAX_COMMAND_MS, maxBuffer: 1 << 28 } as const
   const { status, stdout, error } = spawnSync('sh', ['-c', `exec 2>&1\n${command}`], options)
-  return { exit: status, output: error === undefined ? stdout : `${stdout ?? ''}${error.message}` }
+  return { exit: status, output: stripVTControlCharacters(`${stdout ?? ''}${error?.message ?? ''}`) }
 }
 
 /**

@@ -7,7 +7,7 @@ const MAX_COLUMNS = 120
 
 /** What may differ between two runs, or with the plans that a seed generates. Everything else must be equal. */
 const MASKS: readonly (readonly [RegExp, string])[] = [
-  [/\b(?:t5|r\d-)[\w-]{6,}/g, 'TOKEN'],
+  [/\b(?:t5|[cr]\d-)[\w-]{6,}/g, 'TOKEN'],
   [/\b(build|seed) (?=[a-z]*\d)\w+/g, '$1 ID'],
   [/(?:\b\d+(?:\.\d+)? ?(?:ms|s|min|h)\b ?)+/g, 'TIME '],
   // Counts, offsets and the numbers in names; not settings such as `acks=1`, lines of source, or ids of Kafka's issues.

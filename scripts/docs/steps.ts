@@ -5,9 +5,12 @@
  *   ```text               the output of the command before it
  *   ```diff file=PATH     an edit of this file
  *   ```java file=PATH     a new file, in any language and any folder
+ *   ```ts shows=PATH      a file that a command has written, in any language
+ *   ```yaml run=steps     a workflow of GitHub, whose steps with `run` are commands
  *   ```sh needs=java,mvn  programs beside Node that the page needs
  *   ```sh check=no        an illustration, which the reader does not run or save
  */
+import { parse } from 'yaml'
 import { type CodeBlock, codeBlocks } from './markdown.ts'
 
 export interface CommandStep {
@@ -26,17 +29,14 @@ export function stepsOf(page: string): (CommandStep | FileStep)[] {
   const steps: (CommandStep | FileStep)[] = []
   for (const block of codeBlocks(page)) {
     const { language, attributes, code } = block
-    const { file, exit = '0' } = attributes
+    const { file, shows, run, exit = '0' } = attributes
     if (attributes.check === 'no') continue
+    if (shows !== undefined) steps.push({ command: `cat ${shows}`, exit: 0, shown: block })
     if (file !== undefined) steps.push({ file, change: text => (language === 'diff' ? patched(text, code) : code) })
-    else if (language === 'sh') {
-      const commands = code
-        .replace(/ *\\\n */g, ' ')
-        .split(/\n| && /)
-        .map(line => line.replace(/(?:^|\s)#.*/, '').trim())
-        .filter(line => line !== '')
-      steps.push(...commands.map((command, index) => ({ command, exit: index < commands.length - 1 ? 0 : +exit })))
-    } else if (language === 'text') {
+    else if (run === 'steps') steps.push(...commandsIn(scriptOfWorkflow(code), +exit))
+    else if (shows !== undefined) continue
+    else if (language === 'sh') steps.push(...commandsIn(code, +exit))
+    else if (language === 'text') {
       const last = steps.at(-1)
       if (last === undefined || !('command' in last) || last.shown !== undefined)
         throw new Error(`no command belongs to this output:\n${code}`)
@@ -45,6 +45,22 @@ export function stepsOf(page: string): (CommandStep | FileStep)[] {
       throw new Error(`this block would go unchecked; give it file=PATH or check=no:\n${code}`)
   }
   return steps
+}
+
+function commandsIn(script: string, lastExit: number): CommandStep[] {
+  const commands = script
+    .replace(/ *\\\n */g, ' ')
+    .split(/\n| && /)
+    .map(line => line.replace(/(?:^|\s)#.*/, '').trim())
+    .filter(line => line !== '')
+  return commands.map((command, index) => ({ command, exit: index < commands.length - 1 ? 0 : lastExit }))
+}
+
+function scriptOfWorkflow(workflow: string): string {
+  const { jobs } = parse(workflow) as { jobs: Record<string, { steps: { run?: string }[] }> }
+  return Object.values(jobs)
+    .flatMap(job => job.steps.flatMap(step => step.run ?? []))
+    .join('\n')
 }
 
 export const programsNeededBy = (page: string): string[] =>

@@ -60,6 +60,22 @@ export class Workspace {
     mkdirSync(join(this.env.npm_config_prefix!, 'lib'), { recursive: true })
   }
 
+  /** Gives a project that has only the packed package, which is installed once and then copied for each page. */
+  newProject(run: (command: string, folder: string) => void): string {
+    // Beside the clone, as in the README.
+    const project = join(this.home, 'project')
+    const installed = join(this.root, 'installed')
+    const copy = (from: string, to: string): void => cpSync(from, to, { recursive: true, verbatimSymlinks: true })
+    if (existsSync(installed)) copy(installed, project)
+    else {
+      mkdirSync(project)
+      run('npm init --yes', project)
+      run(`npm install --save-dev "$(npm pack --silent ../${CLONE})"`, project)
+      copy(project, installed)
+    }
+    return project
+  }
+
   /** The files of the clone that git would show as changed. */
   changes(): string {
     return git(this.clone, 'ls-files', '--modified', '--others', '--exclude-standard')
