@@ -7,6 +7,7 @@ import { cpSync, mkdirSync, rmSync, symlinkSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { ExitCode } from '../src/base/exit-code.ts'
+import { MAX_COLUMNS, wrappedDetail, wrappedHeadline } from '../src/cli/wrap-failure.ts'
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url))
 const COPY = '.example/billing'
@@ -15,11 +16,22 @@ const COMMAND = join(ROOT, COPY, 'node_modules/.bin/trial')
 /** What a user may have added by trying the example in its own folder. */
 const NOT_COPIED = ['node_modules', 'reports', 'trial.config.ts']
 
+/** `trial` wraps lines only on a terminal. The README is compared with a pipe, and must show whole sentences too. */
+const asOnTerminal = (output: string): string =>
+  output
+    .split('\n')
+    .flatMap(line => (line.startsWith('FAIL ') ? wrappedHeadline : wrappedDetail)(line, MAX_COLUMNS))
+    .join('\n')
+
 /** @returns the exit code, which is one of those expected */
 function trial(folder: string, args: readonly string[], expected: readonly number[] = [ExitCode.Valid]): number {
   console.log(`\n$ npx trial ${args.join(' ')}`)
-  const options = { cwd: join(ROOT, folder), stdio: 'inherit' } as const
-  const { status } = spawnSync(process.execPath, [COMMAND, ...args], options)
+  const { status, stdout } = spawnSync(process.execPath, [COMMAND, ...args], {
+    cwd: join(ROOT, folder),
+    stdio: ['inherit', process.stdout.isTTY ? 'inherit' : 'pipe', 'inherit'],
+    encoding: 'utf8',
+  })
+  process.stdout.write(asOnTerminal(stdout ?? ''))
   if (status === null || !expected.includes(status)) process.exit(status ?? 1)
   return status
 }

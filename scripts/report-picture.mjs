@@ -1,36 +1,34 @@
-/** Makes `docs/report.png`: the page of a stored failure of examples/billing, in Chromium. */
+/** Makes `docs/report.png` in Chromium: the HTML report of `npm run example`, whose failure the README shows. */
 import { spawnSync } from 'node:child_process'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
-import './run-typescript.mjs'
-
-const { BILLING_PLAN, makeBillingProject } = await import('./browser/billing-project.ts')
 
 const root = fileURLToPath(new URL('..', import.meta.url))
-const out = mkdtempSync(join(tmpdir(), 'kafka-trial-picture-'))
-try {
-  const project = join(out, 'billing')
-  makeBillingProject(project, 'Ada')
-  // Unlike a replay, shrinking gives a token.
-  const args = [join(root, 'bin/trial.js'), 'shrink', BILLING_PLAN, '--shrink-budget', '2', '--out', out]
-  const run = spawnSync(process.execPath, args, { cwd: project, stdio: 'inherit' })
-  if (run.status !== 1) throw new Error(`the plan shows no failure: exit code ${run.status}`)
-  const page = pathToFileURL(join(out, readFileSync(join(out, 'latest'), 'utf8').trim(), 'report.html')).href
-  const options = ['--headless', '--no-sandbox', '--disable-gpu', '--hide-scrollbars', '--virtual-time-budget=3000']
-  const picture = join(root, 'docs/report.png')
-  const shown = spawnSync(process.env.CHROMIUM ?? 'chromium', [
-    ...options,
-    '--disable-lcd-text',
-    '--window-size=1440,900',
-    `--screenshot=${picture}`,
-    page,
-  ])
-  if (shown.status !== 0) throw new Error(`Chromium made no picture: ${shown.error ?? shown.stderr}`)
-  // A palette makes the file much smaller.
-  if (spawnSync('pngquant', ['--nofs', '--strip', '--force', '--output', picture, '128', picture]).status !== 0)
-    console.error('the picture keeps all its colours: pngquant was not found')
-} finally {
-  rmSync(out, { recursive: true, force: true })
-}
+const runs = join(root, 'reports/runs')
+const picture = join(root, 'docs/report.png')
+
+// On a terminal, the example would open the report in the user's browser.
+const example = spawnSync('npm', ['run', 'example'], { cwd: root, stdio: ['ignore', 'ignore', 'inherit'] })
+if (example.status !== 0) throw new Error(`npm run example has ended with exit code ${example.status}`)
+
+// The check of the README's output ignores ids, so only this comparison keeps text and picture to one run.
+const run = readFileSync(join(runs, 'latest'), 'utf8').trim()
+if (!readFileSync(join(root, 'README.md'), 'utf8').includes(`reports/runs/${run}/report.html`))
+  throw new Error(`the README shows another run than ${run}: first run \`npm run check -- docs --update\``)
+
+const shown = spawnSync(process.env.CHROMIUM ?? 'chromium', [
+  '--headless',
+  '--no-sandbox',
+  '--disable-gpu',
+  '--hide-scrollbars',
+  '--virtual-time-budget=3000',
+  '--disable-lcd-text',
+  '--window-size=1440,900',
+  `--screenshot=${picture}`,
+  pathToFileURL(join(runs, run, 'report.html')).href,
+])
+if (shown.status !== 0) throw new Error(`Chromium made no picture: ${shown.error ?? shown.stderr}`)
+// A palette makes the file much smaller.
+if (spawnSync('pngquant', ['--nofs', '--strip', '--force', '--output', picture, '128', picture]).status !== 0)
+  console.error('the picture keeps all its colours: pngquant was not found')

@@ -9,25 +9,18 @@ import type { ReportedFailure } from '../artifacts/report-failure.ts'
 import { commandName, pathHere, trialCommand } from '../artifacts/shell-command.ts'
 import { DEFAULT_OUT } from '../artifacts/write-artifacts.ts'
 import type { CliOutput, Style } from './output.ts'
-import { wrapped } from './wrap.ts'
+import { labelOf, MAX_COLUMNS, wrappedDetail, wrappedHeadline } from './wrap-failure.ts'
 
 export type PrintedFailure = Pick<ReportedFailure, 'text' | 'token' | 'report'>
-
-/** Longer lines are hard to read, even if the terminal has room for them. */
-const MAX_COLUMNS = 120
-/** The number of a step, or a label such as `why`, with the spaces around it. */
-const LABEL = /^ {2}(?:\d+\. |[a-z]{7} |[a-z]+ {2,})/
-/** Commands, paths and settings stay on one line, so that they can be copied. */
-const COPIED = /^ {2}(?:repro|report|token|accept|docs) /
 
 export function printFailure(failure: PrintedFailure, output: CliOutput): void {
   const { columns } = output
   const [headline = '', ...details] = (columns === undefined ? failure.text : withRunId(failure)).split('\n')
   const width = columns === undefined ? Number.POSITIVE_INFINITY : Math.min(columns, MAX_COLUMNS)
-  for (const line of wrapped(headline, width, 5)) output.line(output.style(colourOf(headline), line))
+  for (const line of wrappedHeadline(headline, width)) output.line(output.style(colourOf(headline), line))
   for (const detail of details) {
-    const label = LABEL.exec(detail)?.[0] ?? ''
-    const text = COPIED.test(detail) ? detail : wrapped(detail, width, label.length).join('\n')
+    const label = labelOf(detail)
+    const text = wrappedDetail(detail, width).join('\n')
     output.line(label === '' ? text : output.style('dim', label) + text.slice(label.length))
   }
 }
