@@ -3,6 +3,7 @@
  * the same fault at the same injection point, so the report says how often that failed.
  */
 import type { Finding } from '../../../../checkers/contract.ts'
+import { KEPT_INSTANCES } from '../../../../checkers/finding-collector.ts'
 import { hasStoredInput, type WorkloadInput } from '../../../config/input.ts'
 import { sendsOf } from './batches.ts'
 import { type Candidate, candidatesOf, halvesOf } from './candidates.ts'
@@ -74,14 +75,24 @@ class Confirmation {
   async repeat(): Promise<void> {
     const { finding, input, experiments } = this.smallest
     const namesRecords = this.how.isDefaultCheck && !isSharedRow(finding) && !this.isStall
-    if (namesRecords && experiments.length === 1 && input === undefined) {
-      const repeated = Array<Experiment>(RUNS - this.smallest.runs).fill(experiments[0]!)
-      const run = await this.how.run({ ...this.smallest, experiments: repeated })
-      const failed = countFailedExperiments(run, finding.anomaly)
-      if (failed !== undefined) this.count(failed, run.finished.length)
-    }
+    if (namesRecords && experiments.length === 1 && input === undefined) await this.repeatInSharedRuns(experiments[0]!)
     while (this.smallest.runs < RUNS && !(this.isStall && this.smallest.failed > 0))
       this.count(Number(this.sameFailureIn(await this.how.run(this.smallest)) !== undefined), 1)
+  }
+
+  /** A result lists only its first findings, so a run gets no more repetitions than that list has room for. */
+  private async repeatInSharedRuns(experiment: Experiment): Promise<void> {
+    const { anomaly } = this.smallest.finding
+    const findings = failuresOf(this.smallest.run).filter(one => one.anomaly === anomaly).length
+    const room = Math.floor(KEPT_INSTANCES / findings)
+    while (room > 1 && this.smallest.runs < RUNS) {
+      const experiments = Array<Experiment>(Math.min(room, RUNS - this.smallest.runs)).fill(experiment)
+      const run = await this.how.run({ ...this.smallest, experiments })
+      const failed = countFailedExperiments(run, anomaly)
+      if (failed === undefined) return
+      this.count(failed, run.finished.length)
+      if (run.finished.length < experiments.length) return
+    }
   }
 
   private count(failed: number, runs: number): void {
