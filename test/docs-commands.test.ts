@@ -36,7 +36,8 @@ describe('shown output', () => {
   ])('%j does not fit %j', (shown, real) => expect(firstDifference(shown, real)).toBeDefined())
 
   it('is updated to the same excerpt, with long lines cut', () => {
-    const real = `head\nFAIL lost record 7\n  a new step\n  repro t5${'x'.repeat(500)}\n  why ${'12 s or so '.repeat(20)}\n  page at b\ntail\n`
+    const longLines = `  repro t5${'x'.repeat(500)}\n  why ${'12 s or so '.repeat(20)}`
+    const real = `head\nFAIL lost record 7\n  a new step\n${longLines}\n  page at b\ntail\n`
     const text = updated('…\nFAIL lost order 1\n  page at a\n…\n', real)
     const firstWords = text.split('\n').map(line => line.trim().split(' ')[0])
     expect(firstWords).toEqual(['…', 'FAIL', 'a', 'repro', 'why', 'page', '…', ''])
