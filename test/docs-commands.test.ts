@@ -1,12 +1,16 @@
 /** Tests how `npm run check -- docs` follows a page and compares its output. */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { delimiter, dirname, join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { type Followed, followPage, runInShell } from '../scripts/docs/follow-page.ts'
+import { firstSection, guides, missingFromOpening } from '../scripts/docs/followed-pages.ts'
 import { readPage } from '../scripts/docs/markdown.ts'
 import { firstDifference, updated } from '../scripts/docs/shown-output.ts'
-import { stepsOf } from '../scripts/docs/steps.ts'
+import { programsNeededBy, stepsOf } from '../scripts/docs/steps.ts'
+import { readerEnvironment } from '../scripts/docs/workspace.ts'
+
+const block = (head: string, code: string): string => `\`\`\`${head}\n${code}\n\`\`\`\n`
 
 describe('shown output', () => {
   it.each([
@@ -14,6 +18,7 @@ describe('shown output', () => {
     ['report  runs/t5AAAAAAAAAA/report.html', 'report runs/t5Bb1234567x/report.html'],
     ['…\nb\n…\nb\nc', 'a\nb\nb\nx\nb\nc'],
     ['a\n…', 'a'],
+    ['trial replay r1-AbCdEfGh', 'trial replay r1-zyxwvu7'],
     ['billing-1 is killed …', 'billing-2 is killed before it writes'],
   ])('%j fits %j', (shown, real) => expect(firstDifference(shown, real)).toBeUndefined())
 
@@ -31,7 +36,8 @@ describe('shown output', () => {
   ])('%j does not fit %j', (shown, real) => expect(firstDifference(shown, real)).toBeDefined())
 
   it('is updated to the same excerpt, with long lines cut', () => {
-    const real = `head\nFAIL lost record 7\n  a new step\n  repro t5${'x'.repeat(500)}\n  why ${'12 s or so '.repeat(20)}\n  page at b\ntail\n`
+    const longLines = `  repro t5${'x'.repeat(500)}\n  why ${'12 s or so '.repeat(20)}`
+    const real = `head\nFAIL lost record 7\n  a new step\n${longLines}\n  page at b\ntail\n`
     const text = updated('…\nFAIL lost order 1\n  page at a\n…\n', real)
     const firstWords = text.split('\n').map(line => line.trim().split(' ')[0])
     expect(firstWords).toEqual(['…', 'FAIL', 'a', 'repro', 'why', 'page', '…', ''])
@@ -43,7 +49,6 @@ describe('shown output', () => {
 describe('following a page', () => {
   const home = mkdtempSync(join(tmpdir(), 'kafka-trial-page-'))
   afterAll(() => rmSync(home, { recursive: true, force: true }))
-  const block = (head: string, code: string): string => `\`\`\`${head}\n${code}\n\`\`\`\n`
   const follow = (page: string): Followed =>
     followPage(page, mkdtempSync(join(home, 'try-')), (command, folder) => runInShell(command, folder, process.env))
   const pageShowing = (output: string): string =>
@@ -71,10 +76,56 @@ describe('following a page', () => {
     expect(() => follow(block('bash', 'true'))).toThrow('unchecked')
   })
 
+  it.each(['java', 'python', 'xml', 'yaml'])('writes a file in %s into a new folder', language => {
+    const page =
+      block(`${language} file=src/main/a`, 'one') + block('sh', 'cat \\\n  src/main/a') + block('text', 'one')
+    expect(follow(page).problems).toEqual([])
+  })
+
+  it('ignores colours', () => {
+    expect(follow(block('sh', "printf '\\033[31mred\\033[39m'") + block('text', 'red')).problems).toEqual([])
+  })
+
+  it('leaves out an illustration, and finds the programs that a page needs', () => {
+    const page = block('sh check=no', 'false') + block('java check=no', 'class A {}') + block('sh needs=java,mvn', ':')
+    expect(stepsOf(page)).toEqual([{ command: ':', exit: 0 }])
+    expect(programsNeededBy(page)).toEqual(['java', 'mvn'])
+  })
+
+  it('compares a file that a command has written, and runs the steps of a workflow', () => {
+    const workflow = 'jobs: { a: { steps: [{ uses: b }, { run: echo one > c }, { run: cat c; exit 1 }] } }'
+    const page = (shown: string): string =>
+      block('yaml run=steps exit=1', workflow) + block('text', 'one') + block('ts shows=c', shown)
+    expect(follow(page('one')).problems).toEqual([])
+    expect(follow(page('two'))).toEqual({ problems: [expect.any(String)], page: page('one') })
+  })
+
+  it('installs global packages below its own folder, and finds their programs first', () => {
+    const env = readerEnvironment(home, { ...process.env, NPM_CONFIG_PREFIX: join(tmpdir(), 'elsewhere') })
+    const prefix = runInShell('npm prefix --global', home, env).output.trim()
+    expect(dirname(prefix)).toBe(home)
+    expect(env.PATH!.split(delimiter)[0]).toBe(join(prefix, 'bin'))
+  })
+
   it('finds the two commands of a clone in a README of at most 120 lines', () => {
     const readme = readPage('README.md')
     const commands = stepsOf(readme).flatMap(step => ('command' in step ? step.command : []))
     expect(commands.join(' && ')).toContain('npm ci && npm start && npm ci && npm test')
     expect(readme.trimEnd().split('\n').length).toBeLessThanOrEqual(120)
+  })
+})
+
+describe('a guide', () => {
+  it.each(guides())('%s begins with its purpose, an example and its output', path => {
+    expect(missingFromOpening(readPage(path))).toEqual([])
+  })
+
+  it('counts only what its first section has', () => {
+    const [head, command, output] = ['# Title\n\nPurpose.\n\n', block('sh', 'echo "## a"'), block('text', '## a')]
+    expect(firstSection(`${head}${command}${output}## Next\n`)).toBe(head + command + output)
+    expect(missingFromOpening(`${head}## Next\n${command}${output}`)).toEqual(['example', 'output'])
+    expect(missingFromOpening(head + block('sh check=no', 'true'))).toEqual(['example', 'output'])
+    expect(missingFromOpening(head + command + block('text', '…'))).toEqual(['output'])
+    expect(missingFromOpening(`# Title\n\n${command}${output}`)).toEqual(['purpose'])
   })
 })

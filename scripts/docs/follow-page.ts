@@ -1,13 +1,14 @@
 /** Follows a page as its reader would, and compares what happens with what the page shows. */
 import { spawnSync } from 'node:child_process'
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
-import { resolve } from 'node:path'
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { dirname, resolve } from 'node:path'
+import { stripVTControlCharacters } from 'node:util'
 import { firstDifference, updated } from './shown-output.ts'
 import { type CommandStep, stepsOf } from './steps.ts'
 
 export interface Outcome {
   readonly exit: number | null
-  /** Standard output and standard error, in the order of writing. */
+  /** Standard output and standard error, in the order of writing and without colours. */
   readonly output: string
 }
 
@@ -25,7 +26,7 @@ const MAX_COMMAND_MS = 900_000
 export function runInShell(command: string, cwd: string, env: NodeJS.ProcessEnv): Outcome {
   const options = { cwd, env, encoding: 'utf8', input: '', timeout: MAX_COMMAND_MS, maxBuffer: 1 << 28 } as const
   const { status, stdout, error } = spawnSync('sh', ['-c', `exec 2>&1\n${command}`], options)
-  return { exit: status, output: error === undefined ? stdout : `${stdout ?? ''}${error.message}` }
+  return { exit: status, output: stripVTControlCharacters(`${stdout ?? ''}${error?.message ?? ''}`) }
 }
 
 /**
@@ -39,7 +40,9 @@ export function followPage(page: string, start: string | undefined, execute: Exe
   for (const step of stepsOf(page)) {
     if ('file' in step) {
       const path = resolve(folder, step.file)
-      if (start !== undefined) writeFileSync(path, step.change(existsSync(path) ? readFileSync(path, 'utf8') : ''))
+      if (start === undefined) continue
+      mkdirSync(dirname(path), { recursive: true })
+      writeFileSync(path, step.change(existsSync(path) ? readFileSync(path, 'utf8') : ''))
       continue
     }
     if (step.command.startsWith('cd ')) {
