@@ -3,7 +3,7 @@ import { STORE_NAMES, type StoreName, STORES } from '../service/definition/store
 import { namesDialect, usesPostgres } from './find-database.ts'
 import { loadedDrivers } from './loaded-drivers.ts'
 import { directivesAmong, directivesIn } from './parsers/redis-settings.ts'
-import { shellCommandsIn } from './parsers/shell.ts'
+import { commandsRunBy } from './parsers/shell.ts'
 import { startLinesOf } from './parsers/start-lines.ts'
 import { codeOf, type FoundService, usesTransport } from './survey.ts'
 import type { VariableUses } from './variable-uses.ts'
@@ -93,7 +93,7 @@ export function syncsEverySecond({ sources: { project } }: FoundService): boolea
     .filter(file => /(?:redis|valkey)[\w.-]*\.conf$/.test(file))
     .map(file => directivesIn(project.text(file) ?? ''))
   const ofCommands = startLinesOf(project)
-    .flatMap(({ command }) => shellCommandsIn(command))
-    .map(({ words }) => directivesAmong(words))
+    .flatMap(({ command }) => commandsRunBy(command))
+    .map(directivesAmong)
   return [...ofFiles, ...ofCommands].some(one => one.get('appendfsync')?.[0]?.toLowerCase() === 'everysec')
 }

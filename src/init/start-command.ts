@@ -1,5 +1,5 @@
 /** Finds the file that a command line starts: `NODE_ENV=production node --enable-source-maps dist/main.js`. */
-import { shellCommandsIn } from './parsers/shell.ts'
+import { commandsRunBy } from './parsers/shell.ts'
 
 export interface StartedFile {
   /** As written: it may lack its ending or lie in a folder of built files. */
@@ -32,26 +32,34 @@ export function startedFile(
   depth = 0,
 ): StartedFile | undefined {
   // Only the last program goes on running: `npm run migrate && node dist/main.js`.
-  for (const { words } of shellCommandsIn(line).toReversed()) {
+  for (const words of commandsRunBy(line).toReversed()) {
     const found = startedBy(words, scripts, depth)
     if (found !== undefined) return found
   }
   return undefined
 }
 
-/** The words of each command of a line, with the scripts that it calls put in: `npm run typeorm -- migration:run`. */
+/**
+ * The words of each command of a line, with the scripts that it calls put in: `npm run typeorm -- migration:run`.
+ * `init` tries these commands as migrations, so it follows neither `npm start` and `npm test` nor the calls of a called
+ * script, which lead to the service, to its tests, or to the steps of a build.
+ */
 export function expandedCommands(
   line: string,
   scripts: Readonly<Record<string, string>>,
-  depth = 0,
 ): readonly (readonly string[])[] {
-  return shellCommandsIn(line).flatMap(({ words }) => {
+  return commandsRunBy(line).flatMap(words => {
     const start = words.findIndex((_, at) => isScript(words.slice(at), scripts) !== undefined)
-    if (start < 0 || depth > MAX_DEPTH) return [words]
+    if (start < 0) return [words]
     const script = isScript(words.slice(start), scripts)!
-    const args = words.slice(words.indexOf(script, start + 1) + 1).filter(word => word !== '--')
-    const inner = expandedCommands(scripts[script]!, scripts, depth + 1)
-    return inner.map((command, at) => (at === inner.length - 1 ? [...command, ...args] : command))
+    const end = words.indexOf(script, start + 1)
+    if (words[start] === 'npm' && !words.slice(start, end).includes('run')) return [words]
+    const args = words.slice(end + 1).filter(word => word !== '--')
+    return commandsRunBy(scripts[script]!).map((command, at, all) => [
+      ...(at === 0 ? words.slice(0, start) : []),
+      ...command,
+      ...(at === all.length - 1 ? args : []),
+    ])
   })
 }
 
@@ -96,7 +104,7 @@ function isScript(
 ): string | undefined {
   if (!/^(?:npm|yarn|pnpm|bun)$/.test(program ?? '')) return undefined
   const name = words.find(word => !word.startsWith('-') && word !== 'run' && word !== 'run-script')
-  return name !== undefined && Object.hasOwn(scripts, name) ? name : undefined
+  return name !== undefined && typeof scripts[name] === 'string' ? name : undefined
 }
 
 const COMPILERS = /^(?:ts-node|tsx|tsconfig-paths|jiti|@swc|@babel|esbuild|source-map)/

@@ -99,6 +99,21 @@ describe('migrations', () => {
   })
 })
 
+it.for([
+  'npm run build && node up.js',
+  'node up.js && npm test',
+  'node up.js && npm start',
+  'node up.js && npm --prefix clean run up',
+  'node up.js && echo now use npm run clean',
+  'node up.js && npm run broken',
+  'sh -c "sleep 1 && node up.js"',
+])('takes no other program than the migration from the script %j', migrate => {
+  const others = { build: 'npm run clean && tsc', clean: 'node wipe.js', test: 'node wipe.js', broken: ['a'] }
+  const manifest = JSON.stringify({ scripts: { migrate, start: 'node main.js', ...others } })
+  const service = serviceOf({ 'package.json': manifest, 'main.js': main(), 'up.js': '', 'wipe.js': '' })
+  expect(findMigrations(service).flatMap(({ migrations }) => migrations)).toMatchObject([{ entry: 'up.js' }])
+})
+
 describe('after a statement has failed', () => {
   async function next(files: Files, code: string, message: string) {
     const service = serviceOf({ 'src/main.ts': main(), ...files })

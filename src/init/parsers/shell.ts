@@ -12,6 +12,9 @@ const SEPARATORS = '\n;&|()'
 /** The longest first. `<<<` and `&>` are Bash's. */
 const REDIRECTIONS = ['<<<', '<<-', '&>>', '<<', '>>', '<&', '>&', '&>', '>|', '<>', '<', '>']
 const DELIMITERS = `${SEPARATORS}<>`
+const SHELL = /(?:^|\/)(?:a|ba|da|z)?sh$/
+/** `-c`, also with other options. */
+const TAKES_SCRIPT = /^-[a-z]*c[a-z]*$/
 
 function lineEnd(script: string, from: number): number {
   const end = script.indexOf('\n', from)
@@ -26,11 +29,17 @@ function readHereDocument(script: string, from: number, delimiter: string, into:
   return lineEnd(script, at) + 1
 }
 
-/** The parentheses of `$(...)` and the braces of `${...}` are part of a word. */
+/**
+ * The parentheses of `$(...)` and the braces of `${...}` are part of a word. A substitution that goes on in the next
+ * line is read as commands, because it may have a here-document.
+ */
 function wordAt(script: string, from: number) {
   let { word, end } = shellWordAt(script, from, DELIMITERS)
+  if (!word?.includes('$') || script[from] === "'" || script[from] === '"') return { word, end }
+  const rest = script.slice(end, lineEnd(script, end))
+  if (!rest.includes(')') && !rest.includes('}')) return { word, end }
   const isOpen = (open: string, close: string): boolean => word!.split(open).length > word!.split(close).length
-  while (word !== undefined && script[from] !== "'" && script[from] !== '"' && end < lineEnd(script, end)) {
+  while (end < script.length && script[end] !== '\n') {
     const opens = script[end] === '(' && word.endsWith('$')
     if (!opens && !isOpen('$(', ')') && !isOpen('${', '}')) break
     const next = shellWordAt(script, end + 1, DELIMITERS)
@@ -68,3 +77,10 @@ export function shellCommandsIn(script: string): readonly ShellCommand[] {
   }
   return commands.filter(({ words }) => words.length > 0)
 }
+
+/** The words of each command that a line runs. The script of `sh -c SCRIPT` stands for that command. */
+export const commandsRunBy = (line: string): readonly (readonly string[])[] =>
+  shellCommandsIn(line).flatMap(({ words }) => {
+    const script = words.find((_, at) => SHELL.test(words[at - 2] ?? '') && TAKES_SCRIPT.test(words[at - 1]!))
+    return script === undefined ? [words] : commandsRunBy(script)
+  })
