@@ -18,8 +18,10 @@ it.each([
 ])('seeds the row that %s has missed', LONG, async (_, handler) => {
   const cwd = installed({
     'a.json': '{"id":1,"depot":"north"}',
+    'application-prod.yml': 'vault:\n  pin: QWERTY',
     'package.json': JSON.stringify({ name: 'parcels', dependencies: { kafkajs: '2', pg: '8' } }),
-    'schema.sql': `CREATE TABLE depots (code text PRIMARY KEY, name text NOT NULL);
+    'schema.sql': `CREATE TABLE depots (code text PRIMARY KEY, name text NOT NULL,
+        pin text NOT NULL CHECK (pin ~ '^[A-Z]{6}$'));
       CREATE TABLE parcels (id int PRIMARY KEY, depot text REFERENCES depots)`,
     'main.js': program({
       brokers: "process.env.KAFKA_BROKERS.split(',')",
@@ -29,4 +31,5 @@ it.each([
   })
   const { code, stdout } = await trial(cwd, 'init', '--record', 'parcels=a.json', '--', 'node', 'main.js')
   expect([code, configIn(cwd)], stdout).toEqual([0, expect.stringContaining("seed: { depots: { code: 'north', name:")])
+  expect(configIn(cwd)).not.toContain('QWERTY')
 })

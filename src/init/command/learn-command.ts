@@ -7,7 +7,7 @@ import { learn, type Learned, type Learning, surmise } from '../learn.ts'
 import type { RecordGuesses } from '../learners/candidates-learner.ts'
 import { PrerequisitesLearner } from '../learners/database-errors.ts'
 import { withSinks } from '../propose-sinks.ts'
-import { hintsOf } from '../records/hints.ts'
+import { quantityHintsOf } from '../records/hints.ts'
 import type { RecordPlan } from '../records/record-plan.ts'
 import { isBelow, isSame, type Shape } from '../records/shape.ts'
 import type { CommandStart } from './command-start.ts'
@@ -26,7 +26,7 @@ export function surmiseCommand(start: CommandStart, given: GivenInput, first = s
 /** @param first may have further `programs` */
 export async function learnCommand(start: CommandStart, learning: Learning, first = start.first()): Promise<Learned> {
   const given = withProjectRoutes(start, learning.given)
-  const hints = hintsOf(start.found.project, start.files)
+  const hints = quantityHintsOf(start.found.project, start.files)
   const ofPort = start.canIsolate ? [fixedPortLearner(draft => start.mainOf(draft))] : []
   const learners = { starting: [new PrerequisitesLearner(), ...ofPort, start], guesses: guessesOf(start), hints }
   return completed(start, withoutUnusedDatabases(await learn(first, learners, { ...learning, given })))

@@ -7,6 +7,7 @@ import { calleeOf, type Expression, stringValue, type TypeUse } from '../parsers
 import { type CodeToken, tokensOf } from '../parsers/code/tokens.ts'
 import { inEmbeddedCode } from '../parsers/embedded-code.ts'
 import type { Project } from '../project.ts'
+import { withoutUser } from '../written-values.ts'
 import { quantitiesOf, type Quantity } from './quantities.ts'
 
 interface Hint {
@@ -36,6 +37,8 @@ const TYPES: Readonly<Record<string, string>> = {
 /** By their first tokens. */
 const JSON_VALUES = new Map(Object.entries({ '[': 'array', '{': 'object', true: 'boolean', false: 'boolean' }))
 
+const hasLogin = (sample: string): boolean => withoutUser(sample) !== sample
+
 type Found = readonly [type: string | undefined, ...samples: string[]]
 
 /** @param code the source files of the service */
@@ -49,11 +52,17 @@ export function hintsOf(project: Project, code: readonly string[] = []): Hints {
     const samples = SECRET.test(name) ? [] : found.flatMap(([, ...texts]) => texts)
     known.set(name, {
       type: byFrequency(found.flatMap(([type]) => type ?? []))[0],
-      samples: byFrequency(samples).filter(sample => SAMPLE.test(sample) && sample !== 'string'),
+      samples: byFrequency(samples).filter(sample => SAMPLE.test(sample) && sample !== 'string' && !hasLogin(sample)),
       quantity: others => quantities(name, others),
     })
     return known.get(name)!
   }
+}
+
+/** Without samples, because the settings of a real process may stand in any file, such as `application-prod.yml`. */
+export function quantityHintsOf(project: Project, code: readonly string[]): Hints {
+  const quantities = quantitiesOf(project, code)
+  return name => ({ ...NO_HINTS(name), quantity: others => quantities(name, others) })
 }
 
 function foundIn(project: Project, file: string, name: string): readonly Found[] {

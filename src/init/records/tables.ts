@@ -117,7 +117,8 @@ export function checksOf(definitions: readonly string[]) {
   const valuesAfter = (...operator: readonly string[]): readonly string[] =>
     tokens.flatMap(({ value }, at) => {
       const [before, ...signs] = tokens.slice(Math.max(0, at - operator.length - 1), at).map(({ word }) => word)
-      return value !== undefined && signs.join() === operator.join() && !'<>!'.includes(before!) ? value : []
+      // After one of these, the signs end a longer operator, such as `<>`, `->`, or `~~` for LIKE.
+      return value !== undefined && signs.join() === operator.join() && !'<>!~-'.includes(before!) ? value : []
     })
   const numberAfter = (...operator: readonly string[]): number | undefined =>
     valuesAfter(...operator)

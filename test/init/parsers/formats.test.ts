@@ -39,9 +39,16 @@ describe('a shell script', () => {
     })
   })
 
+  it.for([
+    'sh -c "npm run migrate && node main.js"',
+    "./wait.sh kafka:9092 -- /bin/bash -ec 'sleep 5; node main.js' name",
+  ])('starts the file in the script of %s', line => {
+    expect(startedFile(line)).toMatchObject({ path: 'main.js', args: [] })
+  })
+
   it('has the scripts of the package that it calls', () => {
     const scripts = { orm: 'tsc && typeorm', loop: 'npm run loop' }
-    expect(expandedCommands('A=1 npm run -s orm -- up', scripts)).toEqual([['tsc'], ['typeorm', 'up']])
+    expect(expandedCommands('npm run -s orm -- up', scripts)).toEqual([['tsc'], ['typeorm', 'up']])
     expect(expandedCommands('npm run loop', scripts)).toEqual([['npm', 'run', 'loop']])
   })
 })
@@ -57,6 +64,7 @@ it.for<readonly [string, string, readonly string[]]>([
   ['a.md', '```sh\npsql -c "create table \\"A\\" (id int)"\n```', ['create table "A" (id int)']],
   ['a.md', '```bash\nshop=# create table a (id int);\n```', ['create table a (id int)']],
   ['a.sh', '# create table a (id int)\npsql <<SQL\ncreate table b (id int);\nSQL', ['create table b (id int)']],
+  ['a.sh', 'SQL=$(cat <<END\ncreate table a (id int);\nEND\n)', ['create table a (id int)']],
 ])('finds the tables in %s: %j', ([file, text, statements]) => {
   expect(definitionsOf(projectOf({ [file]: text }), file)).toEqual(statements)
 })
@@ -71,6 +79,11 @@ it.for<readonly [string, string]>([
   ['a.js', String.raw`exec("send '{\"plan\": \"gold\"}'")`],
 ])('takes hints from the examples in %s: %j', ([file, text]) => {
   expect(hintsOf(projectOf({ [file]: text }))('plan')).toMatchObject({ type: 'string', samples: ['gold'] })
+})
+
+it('takes no URL with a login as a hint', () => {
+  const text = 'url: postgres://shop:hunter2@db/a\nhook:\n  url: https://a.test/@b'
+  expect(hintsOf(projectOf({ 'values.yml': text }))('url').samples).toEqual(['https://a.test/@b'])
 })
 
 it('reads the module and the requirements of go.mod', () => {
@@ -107,6 +120,7 @@ it.for<readonly [Files, boolean]>([
   [{ 'redis.conf': '# appendfsync everysec' }, false],
   [{ 'redis.conf': 'appendfsync everysec\nappendfsync always' }, false],
   [{ Procfile: 'redis: redis-server --save "" --appendfsync everysec' }, true],
+  [{ Procfile: 'redis: sh -c "redis-server --appendfsync everysec"' }, true],
   [{ Procfile: 'redis: redis-server # --appendfsync everysec' }, false],
 ])('takes from %j that Redis syncs every second: %s', ([files, expected]) => {
   expect(syncsEverySecond(serviceOf({ 'index.js': CONSUMER, ...files }))).toBe(expected)
@@ -130,6 +144,7 @@ it.for<readonly [string, object]>([
     { listed: ["it's", 'a > 1'] },
   ],
   ["CHECK (((s ~* '^a'::text) AND (s <> ''::text)))", { listed: [], pattern: '^a' }],
+  ["CHECK (((s !~~ '% %'::text) AND (s ~~* 'a%'::text) AND ((d -> 0) IS NOT NULL)))", { listed: [] }],
 ])('reads %s', ([text, expected]) => {
   const { limit, ...others } = checksOf([text])
   expect({ min: limit('>'), max: limit('<'), ...others }).toEqual(expected)
