@@ -139,6 +139,9 @@ it.for<readonly [string, readonly string[]]>([
   ['import orm, os\nos.environ["DATABASE_URL"]', ['postgres']],
   ['import orm', []],
   ['import pymongo, os\nos.environ["DB_HOST"]', ['mongodb']],
+  ['import orm, pymongo, os\nos.environ["DATABASE_URL"]\nos.environ["MONGO_URL"]', ['postgres', 'mongodb']],
+  ['import orm, pymongo, os\nos.environ["POSTGRES_HOST"]', ['postgres', 'mongodb']],
+  ['import dj_database_url\nDATABASES = {"default": dj_database_url.config(default="sqlite:///a.db")}', ['postgres']],
 ])('takes an installed driver for %j: %j', ([code, databases]) => {
   const main = `${code}\nimport kafka\nwhile True: kafka.KafkaConsumer("a")`
   expect(startOf({ 'requirements.txt': 'psycopg', 'main.py': main }).surroundings.databases).toEqual(databases)

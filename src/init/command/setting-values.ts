@@ -54,10 +54,9 @@ const asVariable = (name: string): string => name.replace(/^-+/, '').replaceAll(
 
 export const systemAt = (address: string): System | undefined => firstOf(BY_ADDRESS, address)
 
-export function isOfSqlDatabase(name: string, value: string): boolean {
-  const system = systemAt(value) ?? firstOf(BY_NAME, asVariable(name))
-  return system === undefined ? SQL.test(asVariable(name)) : system === 'postgres' || system === 'mysql'
-}
+/** The server of a setting. `database`: it does not say which one, as `DB_HOST` does not. */
+export const serverOfSetting = (name: string, value: string): System | 'database' | undefined =>
+  systemAt(value) ?? firstOf(BY_NAME, asVariable(name)) ?? (SQL.test(asVariable(name)) ? 'database' : undefined)
 
 /** The runtime gives it the port and the login of the trial. Its options may hold secrets, and only some are needed. */
 function withoutLogin(url: string, system: Database): string {

@@ -6,7 +6,7 @@ import { dependenciesOf } from '../survey.ts'
 import { Variables } from '../variables.ts'
 import { valuesOfCommand, WrittenValues } from '../written-values.ts'
 import { filesIn, type FoundCommand, wayFrom } from './found-command.ts'
-import { type Database, isOfSqlDatabase, serverValue, type System, systemAt, withServedPort } from './setting-values.ts'
+import { type Database, serverOfSetting, serverValue, type System, systemAt, withServedPort } from './setting-values.ts'
 import { type Property, propertiesOf, resolved, type Setting, settingsOf, variableOf } from './settings.ts'
 
 export interface FixedAddress {
@@ -39,6 +39,8 @@ const DRIVERS: readonly (readonly [Database, RegExp])[] = [
   ['mongodb', /pymongo|\bmotor\b|beanie|mongoengine|mongodb|mongo-driver|mongoose/],
   ['redis', /^(?:aio|io)?redis(?:$|\.)|go-redis|redigo|data-redis|jedis|lettuce|redisson/],
 ]
+/** With these packages, Django reads `DATABASE_URL` although the source does not name it. */
+const READS_DATABASE_URL = /^(?:dj_database_url|environ)$/
 /** What the trial does not have, and what these services go on without. */
 const SWITCHED_OFF: readonly (readonly [RegExp, Readonly<Record<string, string>>])[] = [
   [/eureka-client/, { EUREKA_CLIENT_ENABLED: 'false' }],
@@ -63,8 +65,18 @@ export const isLoopback = (host: string): boolean => /^(?:localhost|127\.0\.0\.1
 const dataSourcesOf = ({ project, folder }: FoundCommand) =>
   filesIn(project, folder, /\.prisma$/).map(file => dataSourceOf(project, file))
 
+const isSql = (server: string | undefined): boolean => server === 'postgres' || server === 'mysql'
+
 const databasesNamedBy = (names: readonly string[]): readonly Database[] =>
   DRIVERS.flatMap(([database, pattern]) => (names.some(name => pattern.test(name)) ? database : []))
+
+/** A program with the settings of a SQL database and without a driver in its source lets a library load that driver. */
+function lacksSqlDriver(drivers: readonly Database[], servers: readonly (string | undefined)[]): boolean {
+  if (drivers.some(isSql)) return false
+  // A setting such as `DB_HOST` is for MongoDB, unless MongoDB has a setting of its own.
+  const isOfMongo = drivers.includes('mongodb') && !servers.includes('mongodb')
+  return servers.some(isSql) || (servers.includes('database') && !isOfMongo)
+}
 
 /** @param variables with their values in the project */
 function databasesOf(
@@ -80,10 +92,9 @@ function databasesOf(
   const providers = code.mentions('PrismaClient') ? dataSourcesOf(found).map(({ provider }) => provider) : []
   // A URL or the name of a driver has no spaces, unlike a message.
   const named = [...code.modules, ...code.strings.filter(text => !text.includes(' ')), ...providers]
-  // A program with the settings of a SQL database and without a driver in its source lets a library load that driver.
-  const namesDriver = databasesNamedBy(named).some(one => one !== 'redis')
-  const loadsDriver =
-    language === 'jvm' || (!namesDriver && settings.some(([name, value]) => isOfSqlDatabase(name, value)))
+  const servers = settings.map(([name, value]) => serverOfSetting(name, value))
+  if (code.imports(READS_DATABASE_URL)) servers.push('database')
+  const loadsDriver = language === 'jvm' || lacksSqlDriver(databasesNamedBy(named), servers)
   const installed = !loadsDriver ? [] : language === 'node' ? dependenciesOf(project, folder) : [manifest]
   const used = databasesNamedBy([...named, ...installed])
   const values = settings.map(([, value]) => value).join()
