@@ -22,7 +22,9 @@ export interface ClientFlags extends CommonFlags, Partial<Record<ClientRole, str
   readonly out: string
 }
 
-export interface ClientRequest extends Omit<LibrarySweepOptions, `on${string}` | 'signal'> {
+type Listener = 'onExperiment' | 'onFailure' | 'onUnconfirmed'
+
+export interface ClientRequest extends Omit<LibrarySweepOptions, Listener | 'signal'> {
   readonly out: string
   readonly token: LibraryToken | undefined
   /** The flags that a token needs beside it. */
