@@ -9,7 +9,8 @@ const runs = join(root, 'reports/runs')
 const picture = join(root, 'docs/report.png')
 
 // On a terminal, the example would open the report in the user's browser.
-const example = spawnSync('npm', ['run', 'example'], { cwd: root, stdio: ['ignore', 'ignore', 'inherit'] })
+const example = spawnSync('npm', ['run', 'example'], { cwd: root, stdio: ['ignore', 'pipe', 'inherit'] })
+process.stdout.write(example.stdout ?? '')
 if (example.status !== 0) throw new Error(`npm run example has ended with exit code ${example.status}`)
 
 // The check of the README's output ignores ids, so only this comparison keeps text and picture to one run.
