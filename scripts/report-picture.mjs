@@ -13,11 +13,11 @@ const example = spawnSync('npm', ['run', 'example'], { cwd: root, stdio: ['ignor
 process.stdout.write(example.stdout ?? '')
 if (example.status !== 0) throw new Error(`npm run example has ended with exit code ${example.status}`)
 
-// The check of the README's output ignores ids, so only this comparison keeps text and picture to one run.
-const run = readFileSync(join(runs, 'latest'), 'utf8').trim()
-if (!readFileSync(join(root, 'README.md'), 'utf8').includes(`reports/runs/${run}/report.html`))
-  throw new Error(`the README shows another run than ${run}: first run \`npm run check -- docs --update\``)
+// The check of the README's output ignores numbers, so only this comparison keeps text and picture to one run.
+const [story] = /^FAIL [^…]+/m.exec(readFileSync(join(root, 'README.md'), 'utf8'))
+if (!example.stdout.includes(story)) throw new Error('the README shows another run: copy the failure above into it')
 
+const run = readFileSync(join(runs, 'latest'), 'utf8').trim()
 const shown = spawnSync(process.env.CHROMIUM ?? 'chromium', [
   '--headless',
   '--no-sandbox',
