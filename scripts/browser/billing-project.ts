@@ -9,9 +9,9 @@ export const BILLING_PLAN = join(ROOT, 'scripts/browser/billing.trial.json')
 /** The customer has the id of a host and holds markup: the page must show both as they are. */
 export const CUSTOMER = '<b>for client-3 only</b>'
 
-const configOf = (customer: string): string => `import { defineConfig, defineService } from 'kafka-trial'
+const CONFIG = `import { defineConfig, defineService } from 'kafka-trial'
 
-const value = (id: number) => JSON.stringify({ orderId: id, customer: '${customer}', cents: 12 })
+const value = (id: number) => JSON.stringify({ orderId: id, customer: '${CUSTOMER}', cents: 12 })
 const feeds = [{ name: 'orders', value }]
 const postgres = { migrations: './migrations' }
 
@@ -21,7 +21,7 @@ export default defineConfig({
 `
 
 /** @returns the path of its config file */
-export function makeBillingProject(folder: string, customer = CUSTOMER): string {
+export function makeBillingProject(folder: string): string {
   const config = join(folder, 'trial.config.ts')
   if (existsSync(config)) return config
   cpSync(join(ROOT, 'examples/billing'), folder, { recursive: true, filter: path => basename(path) !== 'node_modules' })
@@ -31,6 +31,6 @@ export function makeBillingProject(folder: string, customer = CUSTOMER): string 
   symlinkSync(ROOT, join(folder, 'node_modules/kafka-trial'))
   for (const name of ['kafkajs', 'pg', '@electric-sql'])
     symlinkSync(join(ROOT, 'node_modules', name), join(folder, 'node_modules', name))
-  writeFileSync(config, configOf(customer))
+  writeFileSync(config, CONFIG)
   return config
 }
