@@ -52,7 +52,7 @@ export class RunFacts {
   readonly undoneCommits: { readonly key: string; readonly offsets: OffsetRange; readonly takenAt: number }[] = []
   /** By group and partition. */
   private readonly committedOffsets = new Map<string, number>()
-  /** By group and member: the time of a late commit that has not moved an offset back yet. */
+  /** By group and member: the time of a late commit that has not been confirmed yet. */
   private readonly lateCommits = new Map<string, number>()
   /** By partition. */
   private readonly lastOffsets = new Map<string, number>()
@@ -102,8 +102,9 @@ export class RunFacts {
         const key = keyOf(partition)
         const before = this.committedOffsets.get(`${groupId} ${key}`) ?? 0
         this.committedOffsets.set(`${groupId} ${key}`, offset)
-        if (takenAt === undefined || offset >= before) continue
-        this.undoneCommits.push({ key, offsets: [offset, before - 1], takenAt })
+        // Commits that were accepted before the late one may still be confirmed first, but they advance the offset.
+        if (takenAt === undefined || offset > before) continue
+        if (offset < before) this.undoneCommits.push({ key, offsets: [offset, before - 1], takenAt })
         this.lateCommits.delete(member)
       }
     },

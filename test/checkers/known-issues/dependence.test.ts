@@ -138,6 +138,7 @@ it('a late commit explains a later duplicate only of a record whose commit it ha
     [late().see(commit(9)), ofInput(8)],
     [late().see(commit(9)), ofInput(10)],
     [late().see(commit(10)), ofInput(9)],
+    [late().see(commit(10)).see(commit(20)).see(commit(5)), ofInput(9)],
     [late().see(commit(9, 'b')), ofInput(9)],
     [late().see(commit(9)).see(commit(5)), ofInput(5)],
   )
