@@ -1,7 +1,7 @@
 /** The verdict that the sweep of a library draws from the results of its runs. */
 import { describe, expect, it } from 'vitest'
 import type { LibraryPoint } from '../../src/libraries/live/library-cluster.ts'
-import { LEADER_MOVES } from '../../src/libraries/live/library-experiment.ts'
+import { isAimed, LEADER_MOVES } from '../../src/libraries/live/library-experiment.ts'
 import { LibrarySweep, type LibrarySweepOptions } from '../../src/libraries/live/library-sweep.ts'
 import type { LibraryRun, LibraryRunOptions } from '../../src/libraries/live/run-library.ts'
 import { INTERRUPTED } from '../../src/service/injection/live/live-run.ts'
@@ -14,6 +14,8 @@ interface ScriptedRun {
   readonly anomalies?: readonly string[]
   readonly isInterrupted?: boolean
   readonly isStallProven?: boolean
+  /** The experiments with this many faults do not fire. */
+  readonly missedLength?: number
 }
 
 async function runOf({ next }: LibraryRunOptions, scripted: ScriptedRun): Promise<LibraryRun> {
@@ -23,7 +25,8 @@ async function runOf({ next }: LibraryRunOptions, scripted: ScriptedRun): Promis
   while (!endsEarly) {
     const experiment = next(POINTS, finished.length)
     if (experiment === undefined) break
-    finished.push({ experiment, isInjected: true, seconds: 1 })
+    const isInjected = !isAimed(experiment) || experiment.length !== scripted.missedLength
+    finished.push({ experiment, isInjected, seconds: 1 })
   }
   const findings = anomalies.map(anomaly => ({ anomaly, status: 'bad' }))
   const result = { verdict: findings.length > 0 ? 'invalid' : 'valid', findings, results: [] }
@@ -63,6 +66,18 @@ describe('the sweep of a library', () => {
       (await sweep([], { faults })).sweep.tried.map(({ round }) => round)
     expect((await roundsOf(['kill', 'move-leader'])).slice(0, 2)).toEqual([LEADER_MOVES, 'kill before Produce'])
     expect(await roundsOf(['kill'])).not.toContain(LEADER_MOVES)
+  })
+
+  it.each([
+    ['pairs of faults', 2, 'valid'],
+    ['single faults', 1, 'unknown'],
+  ])('if its %s do not fire, the verdict follows the single faults', async (_, missedLength, verdict) => {
+    expect((await sweep([{ missedLength }])).verdict).toBe(verdict)
+  })
+
+  it('has no verdict if the only experiment of a token does not fire', async () => {
+    const kill = { fault: 'kill', point: 'before Produce' } as const
+    expect((await sweep([{ missedLength: 2 }], { only: [[kill, kill]] })).verdict).toBe('unknown')
   })
 
   it('counts a stall only if it comes back', async () => {

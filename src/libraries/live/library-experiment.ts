@@ -68,7 +68,9 @@ export class RunningExperiment {
     else if (experiment === LEADER_MOVES) isInjected = await this.moveLeaders()
     else for (const fault of experiment) isInjected &&= await this.injectAt(fault)
     await cluster.until(() => hasAllLeaders(cluster.trial), limits.recoveryMs)
-    return { isInjected, stall: await awaitRecovery(cluster, limits.recoveryMs) }
+    const stall = await awaitRecovery(cluster, limits.recoveryMs)
+    // No client can work on a partition without a leader.
+    return { isInjected, stall: stall && { ...stall, isProven: stall.isProven && hasAllLeaders(cluster.trial) } }
   }
 
   private async moveLeaders(): Promise<boolean> {

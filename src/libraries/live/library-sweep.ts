@@ -86,8 +86,10 @@ export class LibrarySweep {
       unknownReasons.unshift('interrupted before all experiments were checked')
       cutShort = 'interrupt'
     }
-    const missed = tried.filter(({ isInjected }) => !isInjected).length
-    if (missed > tried.length / 2) unknownReasons.push(`${missed} of ${count(tried.length, 'fault')} did not fire`)
+    // The first fault of a pair often keeps the client from reaching the second, so pairs count only for a token.
+    const counted = this.options.only === undefined ? tried.filter(one => one.faults === 1) : tried
+    const missed = counted.filter(({ isInjected }) => !isInjected).length
+    if (missed > counted.length / 2) unknownReasons.push(`${missed} of ${count(counted.length, 'fault')} did not fire`)
     const untried = (this.queue ?? []).filter(one => isAimed(one) && one.length === 1)
     const isComplete = tried.length >= this.planned && this.queue !== undefined
     if (!isComplete) unknownReasons.push('the runs ended before their experiments, although their checks found nothing')
