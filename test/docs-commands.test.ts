@@ -35,14 +35,40 @@ describe('shown output', () => {
     ['a', ''],
   ])('%j does not fit %j', (shown, real) => expect(firstDifference(shown, real)).toBeDefined())
 
-  it('is updated to the same excerpt, with long lines cut', () => {
-    const longLines = `  repro t5${'x'.repeat(500)}\n  why ${'12 s or so '.repeat(20)}`
-    const real = `head\nFAIL lost record 7\n  a new step\n${longLines}\n  page at b\ntail\n`
+  it('is updated to the same excerpt, with new lines whole and a long token cut', () => {
+    const why = `  why     ${'12 s or so '.repeat(20).trim()}`
+    const real = `head\nFAIL lost record 7\n  a new step\n  repro t5${'x'.repeat(500)}\n${why}\n  page at b\ntail\n`
     const text = updated('…\nFAIL lost order 1\n  page at a\n…\n', real)
-    const firstWords = text.split('\n').map(line => line.trim().split(' ')[0])
-    expect(firstWords).toEqual(['…', 'FAIL', 'a', 'repro', 'why', 'page', '…', ''])
-    expect(text).not.toMatch(/.{121}/)
+    expect(text).toBe(`…\nFAIL lost record 7\n  a new step\n  repro t5xxxxxxxxxx…\n${why}\n  page at b\n…\n`)
     expect(firstDifference(text, real)).toBeUndefined()
+  })
+})
+
+describe('a long line of output', () => {
+  const words = (count: number): string => ' word'.repeat(count)
+  const real = (id: number, end = 'end'): string => `FAIL ${id}${words(30)} ${end}\n  why    ${words(30)}\n`
+  const forms = {
+    whole: real,
+    wrapped: (id: number) =>
+      `FAIL ${id}${words(22)}\n    ${words(8)} end\n  why    ${words(22)}\n         ${words(8)}\n`,
+    cut: (id: number) => `FAIL ${id}${words(22)} …\n  why     word …\n`,
+  }
+
+  it.each(['whole', 'wrapped', 'cut'] as const)('may be shown %s, and an update keeps that form', name => {
+    const form = forms[name]
+    expect(firstDifference(form(1), real(2))).toBeUndefined()
+    expect(updated(form(1), real(2))).toBe(form(2))
+  })
+
+  it('is compared to its end, also if the command has wrapped it', () => {
+    expect(firstDifference(forms.wrapped(1), real(1, 'other'))).toBeDefined()
+    expect(firstDifference(real(1), forms.wrapped(1))).toBeUndefined()
+    expect(updated(forms.wrapped(1), forms.wrapped(2))).toBe(forms.wrapped(2))
+  })
+
+  it('stays whole in an update if it holds a token to copy', () => {
+    const repro = (letter: string): string => `  repro   trial replay r1-${letter.repeat(120)}\n`
+    expect(updated(repro('a'), repro('b'))).toBe(repro('b'))
   })
 })
 
@@ -105,6 +131,11 @@ describe('following a page', () => {
     const prefix = runInShell('npm prefix --global', home, env).output.trim()
     expect(dirname(prefix)).toBe(home)
     expect(env.PATH!.split(delimiter)[0]).toBe(join(prefix, 'bin'))
+  })
+
+  it('does not let npx fetch a program that the page has not installed', () => {
+    const env = readerEnvironment(home, { ...process.env, npm_config_yes: 'true' })
+    expect(runInShell('npm config get yes', home, env).output.trim()).toBe('false')
   })
 
   it('finds the two commands of a clone in a README of at most 120 lines', () => {

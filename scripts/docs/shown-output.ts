@@ -1,9 +1,10 @@
 /**
  * Compares the output that a page shows with what its command printed, and brings it up to date. A line `…` stands
- * for any lines, and `…` at the end of a line for the rest of it.
+ * for any lines, and `…` at the end of a line for the rest of it. A long line may be wrapped as on a terminal.
  */
+import { MAX_COLUMNS, wrappedLine } from '../../src/cli/wrap-failure.ts'
+
 const GAP = '…'
-const MAX_COLUMNS = 120
 
 /** What may differ between two runs, or with the plans that a seed generates. Everything else must be equal. */
 const MASKS: readonly (readonly [RegExp, string])[] = [
@@ -17,8 +18,23 @@ const MASKS: readonly (readonly [RegExp, string])[] = [
 ]
 
 const masked = (line: string): string => MASKS.reduce((text, [from, to]) => text.replace(from, to), line).trim()
-const linesOf = (text: string): string[] => (text.trim() === '' ? [] : text.replace(/^\n+|\s+$/g, '').split('\n'))
+const rowsOf = (text: string): string[] => (text.trim() === '' ? [] : text.replace(/^\n+|\s+$/g, '').split('\n'))
 const isGap = (line: string | undefined): boolean => line?.trim() === GAP
+
+/** Joins the rows into which a terminal would have wrapped a line. */
+function linesOf(text: string): string[] {
+  const lines: string[] = []
+  let previous = GAP
+  for (const row of rowsOf(text)) {
+    const joined = `${lines.at(-1)} ${row.trim()}`
+    const mayContinue = row.startsWith(' ') && !isGap(row) && !previous.endsWith(GAP)
+    if (mayContinue && wrappedLine(joined).slice(-2).join('\n') === `${previous}\n${row}`)
+      lines[lines.length - 1] = joined
+    else lines.push(row)
+    previous = row
+  }
+  return lines
+}
 
 const fits = (shown: string, real: string): boolean =>
   masked(shown) === masked(real) || (shown.endsWith(GAP) && masked(real).startsWith(masked(shown.slice(0, -1))))
@@ -48,29 +64,43 @@ export function updated(shownText: string, realText: string): string {
     while (last + 1 < shown.length && !isGap(shown[last + 1])) last++
     const from = first === 0 ? 0 : mostLike(shown[first]!, real, next)
     const to = last === shown.length - 1 ? real.length - 1 : mostLike(shown[last]!, real, from)
-    if (from > next) result.push(GAP)
-    result.push(...real.slice(from, to + 1).map(cut))
+    if (from > next) result.push(shown[first - 1]!)
+    const passage = shown.slice(first, last + 1)
+    result.push(...real.slice(from, to + 1).map(line => cutAsIn(passage, line)))
     next = to + 1
     first = last
   }
-  if (shown.length === 0) result.push(...real.map(cut))
+  if (shown.length === 0) result.push(...real.map(withShortToken))
   else if (next < real.length) result.push(GAP)
-  return result.map(line => `${line}\n`).join('')
+  const isWrapped = shown.length < rowsOf(shownText).length
+  return (isWrapped ? result.flatMap(wrappedLine) : result).map(line => `${line}\n`).join('')
+}
+
+/** A line stays whole, unless the page has cut the line that it replaces. */
+function cutAsIn(passage: readonly string[], line: string): string {
+  const replaced = passage.find(shown => fits(shown, line)) ?? passage[mostLike(line, passage, 0)]!
+  if (!replaced.endsWith(GAP)) return withShortToken(line)
+  return line.startsWith(replaced.slice(0, -1)) ? replaced : cut(withShortToken(line))
 }
 
 function mostLike(shown: string, real: readonly string[], from: number): number {
-  const words = new Set(masked(shown).split(' '))
+  const wordsOf = (line: string): Set<string> => new Set(masked(cut(withShortToken(line))).split(' '))
+  const words = wordsOf(shown)
   const scores = real.slice(from).map(line => {
-    const others = new Set(masked(cut(line)).split(' '))
+    const others = wordsOf(line)
     return [...others].filter(word => words.has(word)).length / new Set([...words, ...others]).size
   })
   return from + scores.indexOf(Math.max(...scores))
 }
 
+/** The token of a plan has hundreds of characters, and a page has no use for them. */
+function withShortToken(line: string): string {
+  const start = line.length > MAX_COLUMNS ? /^.*?\bt5\w{10}(?=\w{30})/.exec(line) : null
+  return start === null ? line.trimEnd() : start[0] + GAP
+}
+
 /** Cuts between words, and before a number, since its mask may include what follows it. */
 function cut(line: string): string {
-  if (line.length <= MAX_COLUMNS) return line.trimEnd()
-  const start = line.slice(0, MAX_COLUMNS - 1)
-  const token = /^.*?\bt5\w{10}(?=\w{30})/.exec(start)
-  return token === null ? `${start.replace(/(?: +[\d.,]+(?: \w{1,3})?)* +\S*$/, '')} ${GAP}` : token[0] + GAP
+  if (line.length <= MAX_COLUMNS) return line
+  return `${line.slice(0, MAX_COLUMNS - 1).replace(/(?: +[\d.,]+(?: \w{1,3})?)* +\S*$/, '')} ${GAP}`
 }

@@ -20,6 +20,8 @@ export function readerEnvironment(home: string, inherited: NodeJS.ProcessEnv): N
   return {
     ...Object.fromEntries(Object.entries(inherited).filter(([name]) => !NOT_PASSED.some(one => one.test(name)))),
     npm_config_prefix: prefix,
+    // Without a terminal, npx would fetch a missing program from the registry and run it, without asking.
+    npm_config_yes: 'false',
     PATH: [join(prefix, 'bin'), ...path].join(delimiter),
     PIP_REQUIRE_VIRTUALENV: 'true',
     BROWSER: 'true',

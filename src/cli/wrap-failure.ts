@@ -14,3 +14,7 @@ export const wrappedHeadline = (headline: string, width: number): string[] => wr
 
 export const wrappedDetail = (detail: string, width: number): string[] =>
   COPIED.test(detail) ? [detail] : wrapped(detail, width, labelOf(detail).length)
+
+/** Wraps any line of a failure as a wide terminal does. */
+export const wrappedLine = (line: string): string[] =>
+  (line.startsWith('FAIL ') ? wrappedHeadline : wrappedDetail)(line, MAX_COLUMNS)
