@@ -32,7 +32,7 @@ export interface Reproducible {
 
 /** @param config the config file that was loaded, if any */
 export function homeOf(workload: Workload, config: string | undefined): Home {
-  if (isShipped(workload)) return 'package'
+  if (isShipped(workload) || workload.testsLibrary === true) return 'package'
   return config === undefined ? 'test' : { config }
 }
 

@@ -1,10 +1,12 @@
 /** What the check makes of the lines of verifiable clients. */
 import { describe, expect, it } from 'vitest'
 import { guaranteesFor } from '../../checkers/guarantees.ts'
+import { homeOf } from '../../src/artifacts/reproduce-lines.ts'
 import type { Env } from '../../src/env/env.ts'
 import { HistoryRecorder } from '../../src/history/history-recorder.ts'
 import { checkLibrary } from '../../src/libraries/check-library.ts'
 import { watchProgress } from '../../src/libraries/live/progress.ts'
+import { libraryWorkload } from '../../src/libraries/library-workload.ts'
 import { LEADER_MOVES } from '../../src/libraries/live/library-experiment.ts'
 import { libraryToken, readLibraryToken } from '../../src/libraries/live/library-token.ts'
 import { ProcessHistory } from '../../src/libraries/process-history.ts'
@@ -119,6 +121,10 @@ describe('the progress of a producer', () => {
     sendFrom(3)
     expect(idle()).toBeUndefined()
   })
+})
+
+it('replays the recording of a library from the package, without a test or a config', () => {
+  expect(homeOf(libraryWorkload, undefined)).toBe('package')
 })
 
 describe('the token of a library', () => {
