@@ -6,7 +6,7 @@ import { isTopic } from '../observation/locate-steps.ts'
 import type { LoggedInput, ObservedStep, RunObservation } from '../observation/observation.ts'
 import type { CheckedStep, RepeatedEffect } from './check-ids.ts'
 
-const ON_PURPOSE = 'A service that drops records on purpose needs `checked: false` for their feed, and `sinks`.'
+const ON_PURPOSE = 'If the service drops such records on purpose, set `checked: false` for their feed and add `sinks`.'
 const MAX_NAMED = 4
 export const NEW_GROUP = 'skipped-by-new-group'
 
