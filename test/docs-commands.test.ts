@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { type Followed, followPage, runInShell } from '../scripts/docs/follow-page.ts'
-import { firstSection, guides, missingFromOpening } from '../scripts/docs/followed-pages.ts'
-import { readPage } from '../scripts/docs/markdown.ts'
+import { firstSection, guides, missingFromOpening, quickStarts } from '../scripts/docs/followed-pages.ts'
+import { codeBlocks, readPage } from '../scripts/docs/markdown.ts'
 import { firstDifference, updated } from '../scripts/docs/shown-output.ts'
 import { programsNeededBy, stepsOf } from '../scripts/docs/steps.ts'
 import { readerEnvironment } from '../scripts/docs/workspace.ts'
@@ -143,6 +143,15 @@ describe('following a page', () => {
     const commands = stepsOf(readme).flatMap(step => ('command' in step ? step.command : []))
     expect(commands.join(' && ')).toContain('npm ci && npm start && npm ci && npm test')
     expect(readme.trimEnd().split('\n').length).toBeLessThanOrEqual(120)
+  })
+
+  it("runs the README's code in a quick start", () => {
+    const blocksOf = (path: string) => codeBlocks(readPage(path)).filter(({ language }) => language === 'ts')
+    const saved = quickStarts()
+      .flatMap(blocksOf)
+      .flatMap(({ attributes, code }) => (attributes['file'] ? code : []))
+    expect(blocksOf('README.md')).not.toEqual([])
+    for (const { code } of blocksOf('README.md')) expect(saved).toContain(code)
   })
 })
 
