@@ -35,7 +35,8 @@ export function withClientCauses(
 }
 
 function libraryCause(software: readonly string[]): Cause {
-  const names = software.length === 0 ? 'The library has not told its name' : `It uses ${software.join(' and ')}`
+  const names =
+    software.length === 0 ? 'Its requests do not name the library or its version' : `It uses ${software.join(' and ')}`
   const text = `No monitor saw the cluster break a rule, so the client is at fault. ${names}.`
   return causeOf('client-library', text, { software })
 }

@@ -19,7 +19,7 @@ export function checkLibrary(history: History, context: CheckContext, reported: 
   // A program that never prints a record fails the baseline, which leaves the verdict unknown.
   if (reported.delivered.size > 0) findUndelivered(reported, found)
   for (const commit of reported.unconfirmed) found.add('unconfirmed-commit', () => unconfirmed(commit))
-  if (outcome.stall !== undefined) found.add('no-progress', () => stalled(outcome.stall!), [])
+  if (outcome.stall !== undefined) found.add('no-progress', () => stalled(outcome.stall!, reported), [])
   const own = found.result(outcome.unknownReason ?? ofLog.reason)
   return {
     ...own,
@@ -70,9 +70,14 @@ function unconfirmed({ key, offset, host, time }: TimedPlace) {
   }
 }
 
-const stalled = (title: string) => ({
-  title,
-  evidence: null,
-  steps: [],
-  contradiction: `A client must recover when the faults have ended; however: ${title}`,
-})
+function stalled(title: string, { outcome: { stalledKey: key }, delivered }: LibraryReports) {
+  const last = key === undefined ? undefined : [...(delivered.get(key)?.values() ?? [])].at(-1)
+  const text = `${last?.host} gets offset ${last?.offset} of ${key}, and no consumer gets a later record of it.`
+  return {
+    title,
+    evidence: last === undefined ? null : { node: last.host, lastOffset: last.offset },
+    steps: last === undefined ? [] : [{ text, time: last.time }],
+    contradiction: `A client must recover when the faults have ended; however: ${title}`,
+    ...(key !== undefined && { key }),
+  }
+}

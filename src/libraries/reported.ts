@@ -40,4 +40,6 @@ export interface RunOutcome {
   readonly unknownReason?: string | undefined
   /** Says who has made no progress. */
   readonly stall?: string | undefined
+  /** The partition that has stalled, if `stall` is about one. */
+  readonly stalledKey?: string
 }

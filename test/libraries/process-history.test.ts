@@ -29,7 +29,7 @@ const committed = (offset: number, success = true) => ({
 const ASSIGNED = { name: 'partitions_assigned', partitions: [PLACE] }
 const THREE = [sent(0), sent(1), sent(2)]
 
-function check(
+function resultOf(
   lines: readonly (object | string)[],
   prepare: (reported: LibraryReports) => unknown = () => {},
   drained = false,
@@ -41,7 +41,11 @@ function check(
   prepare(reported)
   for (const line of lines) history.wrote(typeof line === 'string' ? line : JSON.stringify(line))
   const context = { guarantees: guaranteesFor(STRICT), drained, isReadToEnd: drained, logStart: {} }
-  const { verdict, findings } = checkLibrary(recorder.history.operations, context, reported)
+  return checkLibrary(recorder.history.operations, context, reported)
+}
+
+function check(...run: Parameters<typeof resultOf>) {
+  const { verdict, findings } = resultOf(...run)
   return { verdict, anomalies: findings.flatMap(({ anomaly, status }) => (status === 'bad' ? anomaly : [])) }
 }
 
@@ -121,6 +125,13 @@ describe('the progress of a producer', () => {
     sendFrom(3)
     expect(idle()).toBeUndefined()
   })
+})
+
+it('names the partition of a stall, and its last delivery', () => {
+  const { findings } = resultOf([...THREE, got(0), got(1)], reported => {
+    reported.outcome = { stall: 'no record', stalledKey: 'records-0' }
+  })
+  expect(findings).toMatchObject([{ anomaly: 'no-progress', key: 'records-0', evidence: { lastOffset: 1 } }])
 })
 
 it('replays the recording of a library from the package, without a test or a config', () => {

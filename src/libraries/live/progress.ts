@@ -10,6 +10,8 @@ type Clients = Pick<LibraryCluster, 'reported' | 'hostsOf'>
 export interface Stall {
   /** Says who has not recovered. */
   readonly text: string
+  /** The partition that `text` names, if any. */
+  readonly key: string | undefined
   /** One partition has stalled while records passed through another, so a busy machine is not the cause. */
   readonly isProven: boolean
 }
@@ -60,6 +62,7 @@ export async function awaitRecovery(
   const [stalled, paused] = [sinceFaults(), lately()].map(({ unwritten, unread }) => new Set([...unwritten, ...unread]))
   return {
     text: `For ${timeSpan(recoveryMs)} after the last fault, ${idle()}.`,
+    key: [...stalled!][0],
     isProven: stalled!.size > 0 && paused!.size < KEYS.length,
   }
 }

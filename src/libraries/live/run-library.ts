@@ -160,7 +160,7 @@ class Experiments {
       if (stall === undefined) continue
       this.isSuspect = true
       this.isStallProven = stall.isProven
-      return { stall: stall.text }
+      return { stall: stall.text, ...(stall.key !== undefined && { stalledKey: stall.key }) }
     }
     return {}
   }
