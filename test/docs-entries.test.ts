@@ -41,6 +41,7 @@ it('explains each reason for an unknown verdict that has a code', () => {
     'empty-topics': true,
     rejected: true,
     'unread-partition': true,
+    'unchanged-table': true,
   }
   expect(Object.keys(codes).filter(code => !TROUBLESHOOTING.includes(`<!-- ${code} -->`))).toEqual([])
 })

@@ -12,6 +12,8 @@ export interface SinkWrite {
   readonly transactionIds?: ReadonlySet<number>
   /** False: the statement succeeded, but changed no row. */
   readonly hasChanged: boolean
+  /** Only for databases: it may replace a row, as an UPDATE does. */
+  readonly overwrites?: boolean
   readonly time: Micros
   /** Only for records: where the broker put the first one. A transaction may still be aborted. */
   readonly stored?: { readonly partition: string; readonly offset: number; readonly isTransactional: boolean }

@@ -24,7 +24,8 @@ export interface ServiceBaseline extends KnownSinks {
 
 const NO_RACE =
   'No two records or requests wrote the same row or key in the baseline, so this input cannot show a lost update. ' +
-  'Let records share entities, as in `value: id => ({ id, account: id % 3 })`, or define `entities`.'
+  'Let records share entities, as in `value: id => ({ id, account: id % 3 })` or with `samples.shared`, or define ' +
+  '`entities`.'
 
 /** @param runs the baseline, and further runs without faults that may show other paths through the service */
 export function learnBaseline(

@@ -12,7 +12,13 @@ import { shortened } from '../../base/shortened.ts'
 import { isStored } from '../traces.ts'
 
 export interface BaselineProblem {
-  readonly code: 'failing-write' | 'dead-lettered' | 'empty-topics' | 'rejected' | 'unread-partition'
+  readonly code:
+    | 'failing-write'
+    | 'dead-lettered'
+    | 'empty-topics'
+    | 'rejected'
+    | 'unread-partition'
+    | 'unchanged-table'
   readonly sink: string
   readonly text: string
   /** False: it may be intended, and a definition without `sinks` cannot say so. That is only a warning. */
@@ -33,6 +39,7 @@ export function findProblem(definition: ServiceDefinition, baseline: RunObservat
     emptyTopics(definition, baseline),
     rejected(definition, baseline, sinks),
     unreadPartition(baseline, sinks),
+    unchangedTable(baseline, sinks),
   ]
   return all.find(problem => problem?.isCertain) ?? all.find(problem => problem !== undefined)
 }
@@ -145,4 +152,21 @@ function unreadPartition({ unreadPartitions = [] }: RunObservation, sinks: Sinks
     `the service writes to ${unreadPartitions.join(', ')}, but reads only other partitions of ${topic}. ` +
     `If that topic has one partition in production, add to \`writes\`: { name: '${topic}', partitions: 1 }`
   return { code: 'unread-partition', sink: sinkName('topic', topic), text, isCertain: sinks.areDeclared }
+}
+
+/** Such a service takes only its path for a missing row, such as a refusal, so its real work would not be tested. */
+function unchangedTable({ steps, writes }: RunObservation, sinks: Sinks): BaselineProblem | undefined {
+  const checked = steps.filter(({ checks }) => checks !== 'none')
+  const groups = [...groupBy(checked, ({ source, kind }) => `${source} ${kind}`).values()]
+  for (const [sink, own] of groupBy(writes, write => write.sink)) {
+    if (own.some(({ hasChanged }) => hasChanged) || sinks.of(sink).role !== 'result') continue
+    const updated = new Set(own.flatMap(({ overwrites, ids }) => (overwrites === true ? [...ids] : [])))
+    const group = groups.find(all => all.every(({ id }) => updated.has(id)))
+    if (group === undefined) continue
+    const text =
+      `the service updates ${sink} for each input of ${group[0]!.source}, but never changes a row. Add a \`seed\` for ` +
+      `the rows that it updates. If that is intended, add to \`sinks\`: ${sinks.line(sink, { role: 'bookkeeping' })}`
+    return { code: 'unchanged-table', sink, text, isCertain: sinks.areDeclared }
+  }
+  return undefined
 }

@@ -237,6 +237,7 @@ it('guesses no dead letters where the baseline writes, nor a call in place of a 
 
 describe('the baseline', () => {
   const [topics, dead] = [{ 'topic events': {} }, { 'topic events': { role: 'dead-letter' } } as const]
+  const unchecked = { 'table cards': { role: 'bookkeeping' } } as const
 
   it.each<[string, Handler, Model['sinks'], string | undefined]>([
     ['a write that always fails', ({ id }, world) => world.refuse('table scans', id), {}, 'failing-write'],
@@ -245,6 +246,11 @@ describe('the baseline', () => {
     ['an update that fails after its insert', ({ id }, world) => world.refuse('table bills', id), {}, 'failing-write'],
     ['a retry', ({ id }, world) => (world.refuse('table scans', id), world.claim('scans', id)), {}, undefined],
     ['a unique violation', ({ id }, world) => world.refuse('table scans', id, true), {}, undefined],
+    ['an update that finds no row', ({ id }, world) => world.updateNothing('cards', id), {}, 'unchanged-table'],
+    ['one before an insert', ({ id }, world) => world.updateNothing('bills', id), {}, undefined],
+    ['one for some records', ({ id, n }, world) => n === 1 && world.updateNothing('cards', id), {}, undefined],
+    ['one for no record', (_, world) => world.updateNothing('locks', undefined), {}, undefined],
+    ['one that is intended', ({ id }, world) => world.updateNothing('cards', id), unchecked, undefined],
     ['an empty result topic', () => {}, topics, 'empty-topics'],
     ['an empty dead-letter topic', () => {}, dead, undefined],
     ['only dead letters', ({ id }, world) => world.send('events', id), dead, 'dead-lettered'],

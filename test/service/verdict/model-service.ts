@@ -109,6 +109,12 @@ class World {
     this.errors.push({ sink, ids, code: '42601', message: 'refused', isConflict, time: ++this.now })
   }
 
+  /** An UPDATE that finds no row. */
+  updateNothing(table: string, id: number | undefined): void {
+    const ids = new Set(id === undefined ? [] : [id])
+    this.writes.push({ sink: `table ${table}`, ids, hasChanged: false, overwrites: true, time: ++this.now })
+  }
+
   logError(text: string): void {
     this.loggedErrors.push({ text, time: ++this.now })
   }
