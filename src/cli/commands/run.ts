@@ -103,7 +103,10 @@ export function defineRun(command: Command): void {
     .option('--seed <SEED>', 'base seed: any text, or @git for the commit of this folder; default: random, and printed')
     .option('--time <TIME>', 'start no more trials after this time, such as 10m')
     .option('--until-failure', 'run until the first failure, or until --seeds or --time are spent')
-    .option('-x, --max-failures <N>', 'stop after N failing trials')
+    .option(
+      '-x, --max-failures <N>',
+      'stop after N failing trials; a sweep looks for losses before it stops for a duplicate',
+    )
     .option('--jobs <N>', 'worker threads, a number or a percentage of the processors; default: all')
     .option('--backend <KIND>', 'simulated, or kafka: real brokers, with 10 trials and one job by default')
     .option('--kafka-home <DIR>', KAFKA_HOME_HELP)
