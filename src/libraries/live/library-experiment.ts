@@ -12,7 +12,7 @@ import { scaledTimeout } from '../../service/injection/live/wait-limits.ts'
 import type { Hold } from '../../service/runtime/process/contract.ts'
 import { hasAllLeaders } from '../../trial/cluster-health.ts'
 import type { LibraryCluster } from './library-cluster.ts'
-import { awaitRecovery, type Stall, watchProgress } from './progress.ts'
+import { awaitRecovery, type LibraryStall, watchProgress } from './progress.ts'
 
 /** A single move rarely hits a race between a new leader and a request in flight, so this experiment makes many. */
 export const LEADER_MOVES = 'leader moves'
@@ -36,7 +36,7 @@ export interface ExperimentLimits {
 
 export interface ExperimentOutcome {
   readonly isInjected: boolean
-  readonly stall: Stall | undefined
+  readonly stall: LibraryStall | undefined
 }
 
 /** After the clients work again, a heartbeat or a commit may still take this long. */

@@ -7,7 +7,7 @@ import type { LibraryCluster } from './library-cluster.ts'
 
 type Clients = Pick<LibraryCluster, 'reported' | 'hostsOf'>
 
-export interface Stall {
+export interface LibraryStall {
   /** Says who has not recovered. */
   readonly text: string
   /** The partition that `text` names, if any. */
@@ -53,7 +53,7 @@ export function watchProgress(cluster: Clients): () => string | undefined {
 export async function awaitRecovery(
   cluster: Clients & Pick<LibraryCluster, 'until'>,
   recoveryMs: Millis,
-): Promise<Stall | undefined> {
+): Promise<LibraryStall | undefined> {
   const [idle, sinceFaults] = [watchProgress(cluster), watchPartitions(cluster)]
   const hasRecovered = (): boolean => idle() === undefined
   if (await cluster.until(hasRecovered, recoveryMs * (1 - LAST_SHARE))) return undefined

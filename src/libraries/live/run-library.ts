@@ -46,7 +46,7 @@ export interface LibraryRun {
   readonly finished: readonly FinishedExperiment[]
   /** The run was ended because its last experiment, or its baseline, looked like a failure. */
   readonly isSuspect: boolean
-  /** See `Stall`. */
+  /** See `LibraryStall`. */
   readonly isStallProven: boolean
   /** The names and versions of the libraries. */
   readonly software: readonly string[]
