@@ -1,5 +1,7 @@
-/** Tests the rows that `trial init` seeds for a real process. */
+/** Tests the rows that `trial init` seeds. */
 import { afterAll, expect, it } from 'vitest'
+import { FeedCode } from '../../src/init/records/feed-code.ts'
+import { changed, pathOf, text } from '../../src/init/records/shape.ts'
 import { removeFolders, trial } from '../cli/run-cli.ts'
 import { LONG } from '../long.ts'
 import { configIn, installed, program } from './projects.ts'
@@ -32,4 +34,68 @@ it.each([
   const { code, stdout } = await trial(cwd, 'init', '--record', 'parcels=a.json', '--', 'node', 'main.js')
   expect([code, configIn(cwd)], stdout).toEqual([0, expect.stringContaining("seed: { depots: { code: 'north', name:")])
   expect(configIn(cwd)).not.toContain('QWERTY')
+})
+
+const CARDS = `CREATE TABLE owners (id int PRIMARY KEY);
+  CREATE TABLE cards (code text PRIMARY KEY, owner int NOT NULL REFERENCES owners, balance int NOT NULL);
+  CREATE TABLE redemptions (id text PRIMARY KEY, code text NOT NULL, status text NOT NULL)`
+
+const giftCards = (handler: string): string =>
+  installed({
+    'a.json': '{"redemptionId":"r-1","code":"GIFT-7","amount":250}',
+    'package.json': JSON.stringify({ name: 'cards', main: 'main.js', dependencies: { kafkajs: '2', pg: '8' } }),
+    'schema.sql': CARDS,
+    'main.js': program({
+      brokers: "process.env.KAFKA_BROKERS.split(',')",
+      before: "const pool = new (require('pg').Pool)({ connectionString: process.env.DATABASE_URL })",
+      handler: `const { redemptionId, code, amount } = record\n${handler}`,
+    }),
+  })
+
+const LOST_UPDATE = `
+  await pool.query("INSERT INTO redemptions VALUES ($1, $2, 'declined') ON CONFLICT DO NOTHING", [redemptionId, code])
+  const { rows } = await pool.query('SELECT balance FROM cards WHERE code = $1', [code])
+  if (rows.length === 0 || rows[0].balance < amount) return
+  await pool.query('UPDATE cards SET balance = $1 WHERE code = $2', [rows[0].balance - amount, code])
+  await pool.query("UPDATE redemptions SET status = 'approved' WHERE id = $1", [redemptionId])`
+
+it.each([
+  ['with samples', ['--record', 'parcels=a.json'], /shared: \['value.code'\]/],
+  ['without samples', [], /code: [^,]*9000000 \+ \(id % 3\)/],
+])('lets records share the seeded rows that they update, %s', LONG, async (_, options, shared) => {
+  const cwd = giftCards(LOST_UPDATE)
+  const { stdout, stderr } = await trial(cwd, 'init', ...options)
+  const config = configIn(cwd)
+  expect(config, stdout + stderr).toMatch(shared)
+  expect(config).toMatch(/owners: \[9000000, 9000001, 9000002\].*cards: \[9000000, 9000001, 9000002\]/)
+  // A card that runs out would leave most records without an update.
+  expect(Number(/balance: (\d+)/.exec(config)![1])).toBeGreaterThan(1000)
+})
+
+it('keeps in the seed of a feed only the rows that have the id of a record', () => {
+  const [code, order] = [text('GIFT-{id}'), text('o-{id}')]
+  const columns = { cards: code, orders: order }
+  const rows = Object.keys(columns).map(table => ({ table, path: pathOf('rows', table), isShared: false }))
+  const shape = changed(new Map(), [
+    [pathOf('value', 'code'), code],
+    [pathOf('value', 'order'), order],
+    ...Object.entries(columns).map(([table, field]) => [pathOf('rows', table, 'id'), field] as const),
+  ])
+  // The table that the field selects is not the seeded one.
+  const shared = { paths: [pathOf('value', 'code'), pathOf('rows', 'cards', 'id')], table: 'redemptions' }
+  const feed = new FeedCode(shape, { shared })
+  expect([feed.fields([rows])['seed'], feed.entitySeed([rows])]).toEqual([
+    'id => ({ orders: { id: `o-${id}` } })',
+    'cards: [9000000, 9000001, 9000002].map(id => ({ id: `GIFT-${id}` }))',
+  ])
+})
+
+it('seeds the row that an UPDATE of a real process has missed, although the record has a result', LONG, async () => {
+  const cwd = giftCards(`
+    const debit = 'UPDATE cards SET balance = balance - $1 WHERE code = $2 AND balance >= $1'
+    const state = (await pool.query(debit, [amount, code])).rowCount > 0 ? 'approved' : 'declined'
+    const insert = 'INSERT INTO redemptions VALUES ($1, $2, $3) ON CONFLICT DO NOTHING'
+    await pool.query(insert, [redemptionId, code, state])`)
+  const { stdout, stderr } = await trial(cwd, 'init', '--record', 'parcels=a.json', '--', 'node', 'main.js')
+  expect(configIn(cwd), stdout + stderr).toMatch(/seed: .*cards: .*GIFT-/)
 })

@@ -8,13 +8,29 @@ import { idsIn, type Trace } from '../../service/traces.ts'
 import type { Draft, DraftFeed, Learner, Observed, Proposal } from '../draft.ts'
 import { named, workingTopics, works } from '../progress.ts'
 import { isAmount } from '../records/demands.ts'
-import { codeOf, type RecordPlan, withPlans } from '../records/record-plan.ts'
-import { type Field, isBelow, isSame, leafValue, nameOf, type Path, shownPath } from '../records/shape.ts'
+import { dividedRows, isInTable, type SharedFields } from '../records/entity-rows.ts'
+import { LARGE_SUPPLY } from '../records/quantities.ts'
+import { feedOf, type RecordPlan, withEntityRows, withPlans } from '../records/record-plan.ts'
+import {
+  type Change,
+  changed,
+  constant,
+  type Field,
+  fieldsOf,
+  isBelow,
+  isSame,
+  leafValue,
+  nameOf,
+  type Path,
+  shownPath,
+} from '../records/shape.ts'
 import { repetitionsIn } from '../repetitions.ts'
 import { workingKinds } from './candidates-learner.ts'
 
 /** Each costs a try. */
 const MAX_SELECTORS = 3
+/** It fits into an integer of 32 bits. */
+const MAX_SUPPLY = 1_000_000_000
 
 export class VarietyLearner implements Learner {
   private readonly tried = new Set<string>()
@@ -36,8 +52,8 @@ export class VarietyLearner implements Learner {
   private *guesses(draft: Draft, feeds: readonly DraftFeed[], observed: Observed): Iterable<Proposal | undefined> {
     const changing = (because: string, change: (feed: DraftFeed) => Partial<RecordPlan> | undefined) => {
       const changes = feeds.flatMap(feed => {
-        const changed = change(feed)
-        return changed === undefined ? [] : [[feed.topic, { ...feed.records!, ...changed }] as const]
+        const parts = change(feed)
+        return parts === undefined ? [] : [[feed.topic, { ...feed.records!, ...parts }] as const]
       })
       const next = withPlans(draft, new Map(changes))
       const isKept = (now: Observed, before: Observed): boolean => {
@@ -60,7 +76,12 @@ export class VarietyLearner implements Learner {
     })
     for (const feed of feeds)
       if (feed.records!.shared === undefined)
-        for (const shared of selectorsOf(feed, observed).slice(0, MAX_SELECTORS)) yield sharing(draft, feed, shared)
+        for (const shared of selectorsOf(feed, observed).slice(0, MAX_SELECTORS)) {
+          const plan = { ...feed.records!, shared }
+          const supplied = withSupplies(plan, observed)
+          if (supplied !== undefined) yield sharing(draft, feed.topic, supplied, ', with larger numbers in its rows')
+          yield sharing(draft, feed.topic, plan)
+        }
   }
 
   private note(feed: DraftFeed, observed: Observed): void {
@@ -87,8 +108,11 @@ export class VarietyLearner implements Learner {
   }
 }
 
-const placesIn = ({ records }: Observed): ReadonlySet<string> =>
-  new Set(records.flatMap(({ sideEffects }) => sideEffects.map(({ place }) => place)))
+/** Each with its table. The place of a change to a seeded row also names the column, as in `table cards.balance`. */
+const placesIn = ({ records }: Observed): ReadonlyMap<string, string | undefined> =>
+  new Map(records.flatMap(({ sideEffects }) => sideEffects.map(one => [one.place, tableOfEffect(one)] as const)))
+
+const tableOfEffect = ({ place, seeded }: Trace): string | undefined => tableOf(seeded?.sink ?? place)
 
 /** @param beside a table in which ids need not show any more */
 function isAsGood(now: Observed, before: Observed, beside?: string): boolean {
@@ -98,7 +122,7 @@ function isAsGood(now: Observed, before: Observed, beside?: string): boolean {
   return (
     !now.isStuck &&
     workingTopics(before).every(topic => workingTopics(now).includes(topic)) &&
-    [...placesIn(before)].every(place => places.has(place) || (beside !== undefined && tableOf(place) === beside)) &&
+    [...placesIn(before)].every(([place, table]) => places.has(place) || (beside !== undefined && table === beside)) &&
     repeated.duplicated.every(place => earlier.duplicated.includes(place)) &&
     timesOf(repeated) === timesOf(earlier) &&
     (now.failedStatements.length === 0 || before.failedStatements.length > 0) &&
@@ -120,10 +144,10 @@ function amountsOf(feed: DraftFeed, { records }: Observed): readonly Path[] {
   })
 }
 
-type Shared = NonNullable<RecordPlan['shared']>
+type SharingPlan = RecordPlan & { readonly shared: SharedFields }
 
 /** The fields whose values are the keys of updated rows, if another field still tells the records apart. */
-export function selectorsOf(feed: DraftFeed, { records, updated, state }: Observed): readonly Shared[] {
+export function selectorsOf(feed: DraftFeed, { records, updated, state }: Observed): readonly SharedFields[] {
   const carriers = leavesOf(feed).filter(([, { is }]) => is === 'id' || is === 'text')
   const fields = carriers.filter(([path]) => isBelow(path, 'value'))
   const ids = records.flatMap(({ topic, id }) => (topic === feed.topic ? id : []))
@@ -148,14 +172,35 @@ export function selectorsOf(feed: DraftFeed, { records, updated, state }: Observ
 const keysOf = ({ row = {} }: Trace, values: ReadonlySet<string>): readonly string[] =>
   Object.keys(row).filter(column => values.has(String(row[column])))
 
-function sharing(draft: Draft, { topic, records }: DraftFeed, shared: Shared): Proposal {
-  const plan = { ...records!, shared }
-  const rows = codeOf(plan).entitySeed(plan.kinds.map(kind => kind.rows))
-  const { seed } = draft.fields
-  const fields = rows === undefined ? {} : { seed: `{ ${seed === undefined ? '' : `...${seed}, `}${rows} }` }
+/**
+ * Raises the seeded numbers that a record has lowered. All records take from a shared row, and once it has run out,
+ * the service would refuse the rest of them. Undefined: no number is too small.
+ */
+function withSupplies(plan: SharingPlan, { state }: Observed): SharingPlan | undefined {
+  const raised = plan.kinds.map(({ shape, rows }) =>
+    dividedRows(shape, rows, plan.shared).ofEntity.flatMap(row =>
+      fieldsOf(shape, row.path).flatMap(([column, path]): readonly Change[] => {
+        const field = shape.get(path)!
+        if (field.is !== 'constant' || typeof field.value !== 'number') return []
+        const seeded = field.value
+        const ends = state.flatMap(one => (isInTable(row, tableOf(one.place) ?? '') ? (one.row?.[column] ?? []) : []))
+        const taken = Math.max(0, ...ends.map(end => seeded - Number(end)))
+        const needed = Math.min(Math.ceil(taken) * LARGE_SUPPLY, MAX_SUPPLY)
+        return needed > seeded ? [[path, constant(needed)]] : []
+      }),
+    ),
+  )
+  if (raised.flat().length === 0) return undefined
+  return { ...plan, kinds: plan.kinds.map((kind, at) => ({ ...kind, shape: changed(kind.shape, raised[at]!) })) }
+}
+
+function sharing(draft: Draft, topic: string, plan: SharingPlan, detail = ''): Proposal {
+  const { shared } = plan
+  const next = withPlans(draft, new Map([[topic, plan]]))
+  const seed = withEntityRows(draft.fields['seed'], [feedOf(topic, plan)])
   return {
-    draft: withPlans({ ...draft, fields: { ...draft.fields, ...fields } }, new Map([[topic, plan]])),
-    because: `with few values of ${shownPath(shared.paths[0]!)} in ${topic}, for ${shared.table}`,
+    draft: seed === undefined ? next : { ...next, fields: { ...next.fields, seed } },
+    because: `with few values of ${shownPath(shared.paths[0]!)} in ${topic}, for ${shared.table}${detail}`,
     isKept: (now, before) => isAsGood(now, before, shared.table) && accumulates(shared.table, now, before),
   }
 }

@@ -2,6 +2,7 @@
 import { amountValues, SHARED_NUMBERS } from '../../service/feeds/samples/sample-fields.ts'
 import { keyText, quoted } from '../config-text.ts'
 import type { Code } from '../draft.ts'
+import { dividedRows, type SharedFields } from './entity-rows.ts'
 import type { SeededRow } from './rows.ts'
 import { constant, type Field, fieldsOf, ID, isSame, OBJECT, type Path, type Shape } from './shape.ts'
 
@@ -12,8 +13,7 @@ const UUID = /^a\{id\}-a000-4000-8000-[\da-f]{12}$/
 /** How records differ beside their ids and kinds. */
 export interface Variety {
   readonly amounts?: readonly Path[] | undefined
-  /** Fields that take few values, and the table whose rows they select. */
-  readonly shared?: { readonly paths: readonly Path[]; readonly table: string } | undefined
+  readonly shared?: SharedFields | undefined
 }
 
 export class FeedCode {
@@ -30,7 +30,7 @@ export class FeedCode {
   /** @param rows those of each shape */
   fields(rows: readonly (readonly SeededRow[])[] = []): Code {
     const { shapes } = this
-    const own = shapes.map((_, at) => (rows[at] ?? []).filter(row => !row.isShared && !this.isOfEntity(row)))
+    const own = shapes.map((shape, at) => dividedRows(shape, rows[at] ?? [], this.options.shared).ofRecord)
     const value = this.written('value', WIDTH - 'value: id => ()'.length)
     const hasHeaders = shapes.some(shape => fieldsOf(shape, 'headers').length > 0)
     const headers = hasHeaders ? this.written('headers', WIDTH - 20) : undefined
@@ -62,15 +62,26 @@ export class FeedCode {
     return listed(tables, '{}', WIDTH - 15)
   }
 
-  /** The entry of the service's `seed` with the rows that records share. Undefined: they need none. */
+  /** The entries of the service's `seed` with the rows that records share. Undefined: they need none. */
   entitySeed(rows: readonly (readonly SeededRow[])[]): string | undefined {
-    const at = rows.findIndex(all => all.some(row => this.isOfEntity(row)))
-    const row = rows[at]?.find(one => this.isOfEntity(one))
-    if (row === undefined) return undefined
     // The same UUIDs as in the records.
     this.fields(rows)
-    const code = this.written(row.path, WIDTH - 50, [this.shapes[at]!], true)
-    return `${tableText(row.table)}: [${SHARED_NUMBERS.join(', ')}].map(id => (${code}))`
+    const byTable = new Map<string, Map<string, string>>()
+    for (const [at, shape] of this.shapes.entries())
+      for (const { table, path } of dividedRows(shape, rows[at] ?? [], this.options.shared).ofEntity) {
+        const codes = byTable.get(table) ?? new Map<string, string>()
+        // Several kinds of record may need the same row, in different states. The first one counts.
+        const columns = fieldsOf(shape, path).filter(([, column]) => this.options.shared!.paths.includes(column))
+        const key = columns.length === 0 ? path : JSON.stringify(columns.map(([name, one]) => [name, shape.get(one)]))
+        if (!codes.has(key)) codes.set(key, this.written(path, WIDTH - 50, [shape], true))
+        byTable.set(table, codes)
+      }
+    const entries = [...byTable].map(([table, codes]) => {
+      const all = [...new Set(codes.values())]
+      const each = all.length === 1 ? `map(id => (${all[0]}))` : `flatMap(id => ${listed(all, '[]', WIDTH - 50)})`
+      return `${tableText(table)}: [${SHARED_NUMBERS.join(', ')}].${each}`
+    })
+    return entries.length === 0 ? undefined : entries.join(',\n')
   }
 
   /** The `key` of an entity: the value of the shared field. */
@@ -84,10 +95,6 @@ export class FeedCode {
     this.isStep = true
     const roots = fieldsOf(this.shapes[0]!, 'headers').length > 0 ? ['headers', 'value'] : ['value']
     return roots.map(root => `${root}: (id, key) => (${this.written(root, WIDTH - 30)})`)
-  }
-
-  private isOfEntity({ table, isShared }: SeededRow): boolean {
-    return !isShared && table.replaceAll('"', '').toLowerCase() === this.options.shared?.table
   }
 
   /** @param isPlain `id` stands for the number of an entity already */

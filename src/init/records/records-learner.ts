@@ -12,7 +12,7 @@ import { FeedCode } from './feed-code.ts'
 import { type Hints, hintsOf } from './hints.ts'
 import { regularPlaces, REPLIES, writesWithoutId } from './outcome.ts'
 import { type Learned, MAX_PROBE_MS, Probe } from './probe.ts'
-import { feedOf, isOfRecord, type RecordPlan } from './record-plan.ts'
+import { feedOf, isOfRecord, type RecordPlan, withEntityRows } from './record-plan.ts'
 import { type Encoding, encodingsOf } from './schemas.ts'
 import { type Change, constant, ID, isLeaf, namesOf, pathOf, type Shape, shownPath, text } from './shape.ts'
 
@@ -243,7 +243,7 @@ class RecordsLearner implements Learner {
     const common = new FeedCode(new Map(kinds.flatMap(({ shape }) => [...shape])))
     const [learned, given] = [common.responses(), this.responses?.given]
     const responses = learned && given ? `{ ...${given}, ...${learned} }` : learned
-    const seed = common.seed([...new Map(shared.map(row => [row.path, row])).values()])
+    const seed = withEntityRows(common.seed([...new Map(shared.map(row => [row.path, row])).values()]), feeds)!
     return {
       ...draft,
       feeds,
