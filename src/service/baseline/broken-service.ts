@@ -164,8 +164,9 @@ function unchangedTable({ steps, writes }: RunObservation, sinks: Sinks): Baseli
     const group = groups.find(all => all.every(({ id }) => updated.has(id)))
     if (group === undefined) continue
     const text =
-      `the service updates ${sink} for each input of ${group[0]!.source}, but never changes a row. Add a \`seed\` for ` +
-      `the rows that it updates. If that is intended, add to \`sinks\`: ${sinks.line(sink, { role: 'bookkeeping' })}`
+      `the service updates ${sink} for each input of ${group[0]!.source}, but never changes a row. ` +
+      'Add a `seed` for the rows that it updates. If that is intended, add to `sinks`: ' +
+      sinks.line(sink, { role: 'bookkeeping' })
     return { code: 'unchanged-table', sink, text, isCertain: sinks.areDeclared }
   }
   return undefined
