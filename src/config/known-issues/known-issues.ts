@@ -10,7 +10,7 @@ import { ZOOKEEPER_ISSUES } from './zookeeper-issues.ts'
 
 export type { KnownIssue } from './known-issue.ts'
 
-const CLIENTS_OF_4_3 = 'It lies in the Java client, which is that of 4.3.1 in both modes.'
+const CLIENTS_OF_4_3 = 'It lies in the Java client, and both modes use the client of 4.3.1.'
 const NOT_TRACED = 'Trials can show it, since both modes run this code. Whether Kafka 3.9.1 has it is not established.'
 
 const issues = [

@@ -30,13 +30,13 @@ const TYPES: Readonly<Record<string, readonly string[]>> = {
 /** Of java.util, Kotlin's collections, and Python's builtins and `typing`. */
 export const LISTS = 'List Set Collection ArrayList Array MutableList list set Sequence tuple Tuple'.split(' ')
 
-/** They stand for their first argument: those of java.util and Python's `typing`, and SQLAlchemy's `Mapped`. */
+/** Generic types that stand for their first argument, from java.util, Python's `typing` and SQLAlchemy. */
 export const WRAPPERS = ['Optional', 'Annotated', 'Required', 'NotRequired', 'Mapped', 'Union']
 
 export const plainTypeOf = (name: string): string =>
   Object.keys(TYPES).find(type => TYPES[type]!.includes(name)) ?? name
 
-/** Those of org.apache.kafka.common.serialization that take any bytes, and Spring's wrapper around another one. */
+/** Kafka's deserializers that accept any bytes, and Spring's wrapper around another deserializer. */
 const FOR_ANY_KEY = ['String', 'ByteArray', 'ByteBuffer', 'Bytes', 'ErrorHandling']
 
 /** @param name of a class, with or without its package */

@@ -92,7 +92,7 @@ function createdTables(sql: string): readonly (readonly ValuedToken[])[] {
 export const flatTokens = (tokens: readonly ValuedToken[]): readonly ValuedToken[] =>
   tokens.flatMap(token => [token, ...flatTokens(token.inner ?? [])])
 
-/** The names in a script, in lower case, without those of its INSERT statements. */
+/** The names in a script, in lower case. INSERT statements are left out. */
 export const definedNamesIn = (sql: string): readonly string[] =>
   [...createdTables(sql), ...statementsOf(withoutRows(sql)).filter(([first]) => first?.word !== 'INSERT')]
     .flatMap(flatTokens)

@@ -75,7 +75,7 @@ function inSql(sql: string): readonly Arithmetic[] {
   })
 }
 
-/** @param files those of the service */
+/** @param files the service's own files */
 export function quantitiesOf(project: Project, files: readonly string[]): Quantities {
   let all: readonly Arithmetic[] | undefined
   const read = (): readonly Arithmetic[] => {
