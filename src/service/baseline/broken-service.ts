@@ -155,13 +155,17 @@ function unreadPartition({ unreadPartitions = [] }: RunObservation, sinks: Sinks
 }
 
 /** Such a service takes only its path for a missing row, such as a refusal, so its real work would not be tested. */
-function unchangedTable({ steps, writes }: RunObservation, sinks: Sinks): BaselineProblem | undefined {
-  const checked = steps.filter(({ checks }) => checks !== 'none')
+function unchangedTable({ steps, intervals, writes }: RunObservation, sinks: Sinks): BaselineProblem | undefined {
+  const checked = steps.filter(({ checks }) => checks === 'all')
   const groups = [...groupBy(checked, ({ source, kind }) => `${source} ${kind}`).values()]
+  const start = intervals[0]?.from ?? 0
   for (const [sink, own] of groupBy(writes, write => write.sink)) {
-    if (own.some(({ hasChanged }) => hasChanged) || sinks.of(sink).role !== 'result') continue
-    const updated = new Set(own.flatMap(({ overwrites, ids }) => (overwrites === true ? [...ids] : [])))
-    const group = groups.find(all => all.every(({ id }) => updated.has(id)))
+    if (own.some(({ hasChanged, time }) => hasChanged && time >= start) || sinks.of(sink).role !== 'result') continue
+    const misses = own.filter(({ overwrites, hasChanged }) => overwrites === true && !hasChanged)
+    // An update by a shared key has no id, so its time decides, unless a timer sends it without any input too.
+    const during = byStep(misses.some(({ time }) => time < start) ? [] : intervals, misses)
+    const ids = new Set(misses.flatMap(miss => [...miss.ids]))
+    const group = groups.find(all => all.every(({ id }) => ids.has(id) || (during.get(id)?.length ?? 0) > 0))
     if (group === undefined) continue
     const text =
       `the service updates ${sink} for each input of ${group[0]!.source}, but never changes a row. ` +

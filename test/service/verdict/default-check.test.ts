@@ -249,7 +249,7 @@ describe('the baseline', () => {
     ['an update that finds no row', ({ id }, world) => world.updateNothing('cards', id), {}, 'unchanged-table'],
     ['one before an insert', ({ id }, world) => world.updateNothing('bills', id), {}, undefined],
     ['one for some records', ({ id, n }, world) => n === 1 && world.updateNothing('cards', id), {}, undefined],
-    ['one for no record', (_, world) => world.updateNothing('locks', undefined), {}, undefined],
+    ['one by a key that is no id', (_, world) => world.updateNothing('cards', undefined), {}, 'unchanged-table'],
     ['one that is intended', ({ id }, world) => world.updateNothing('cards', id), unchecked, undefined],
     ['an empty result topic', () => {}, topics, 'empty-topics'],
     ['an empty dead-letter topic', () => {}, dead, undefined],
@@ -260,6 +260,25 @@ describe('the baseline', () => {
       [0, 1],
     )
     expect([outcome, baseline.problem?.code]).toEqual([code === undefined ? 'valid' : 'unknown', code])
+  })
+
+  it.each<[string, NonNullable<Model['start']>, string | undefined]>([
+    ['a row that was inserted at the start', world => world.put('cards', { key: 'house' }), 'unchanged-table'],
+    ['the same update before any input, as from a timer', world => world.updateNothing('cards', undefined), undefined],
+  ])('with updates that find no row, and %s', async (_, start, code) => {
+    const handle: Handler = (one, world) => (bills(one, world), world.updateNothing('cards', undefined))
+    expect((await verdictOf({ handle, start }, [0, 1])).baseline.problem?.code).toBe(code)
+  })
+
+  it('with updates that find no row has no problem if their feed is not checked', async () => {
+    const handle: Handler = (one, world) => (one.n % 2 === 0 ? bills(one, world) : world.updateNothing('holds', one.id))
+    const feeds = [{ name: 'orders' }, { name: 'cancellations', checked: false }]
+    expect((await verdictOf({ handle, feeds }, [0, 1])).baseline.problem).toBeUndefined()
+  })
+
+  it('with updates that find no row passes without `sinks`, as it did in the releases', async () => {
+    const handle: Handler = (one, world) => (bills(one, world), world.updateNothing('cards', one.id))
+    expect(await outcomeOf({ handle }, [0, 1], false)).toBe('valid')
   })
 
   it.each<[string, Handler, boolean, string | undefined]>([
