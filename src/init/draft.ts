@@ -7,7 +7,7 @@ import type { OutsideCall } from '../service/runtime/runtime.ts'
 import type { StoreName } from '../service/definition/stores.ts'
 import type { Trace } from '../service/traces.ts'
 import type { FailedStatement, WatchedConnection } from '../service/watch.ts'
-import type { RecordPlan } from './records/record-plan.ts'
+import type { RecordKind, RecordPlan } from './records/record-plan.ts'
 import type { WrittenValues } from './written-values.ts'
 
 /** Paths are relative to the project. */
@@ -38,6 +38,8 @@ export interface Draft {
   readonly postgres?: DraftPostgres
   readonly stores?: { readonly [Name in StoreName]?: DraftStore }
   readonly sqlite?: { readonly file: string | undefined; readonly migrations: readonly DraftMigration[] }
+  /** The kinds of record and request whose constant rows are in `seed` of `fields`. */
+  readonly seededKinds?: readonly RecordKind[] | undefined
   /** Further fields of `defineService`, as code by their names. */
   readonly fields: Code
   /** Statements before the definition, such as imports. */

@@ -166,7 +166,9 @@ it('seeds a document that a value of the record refers to, also from JSON in a s
     [],
   )
   const seeded = changed(shape, reader.missed.flat())
-  expect(new FeedCode(seeded).seed(seededRows(seeded, undefined))).toBe("{ skills: { skillId: 'SK001' } }")
+  expect(new FeedCode(seeded).rowCodes(seededRows(seeded, undefined))).toEqual([
+    { table: 'skills', code: "{ skillId: 'SK001' }" },
+  ])
 })
 
 it('makes requests from the schemas of an OpenAPI file', () => {

@@ -1,7 +1,10 @@
 /** Tests the rows that `trial init` seeds. */
+import { runInNewContext } from 'node:vm'
 import { afterAll, expect, it } from 'vitest'
-import { FeedCode } from '../../src/init/records/feed-code.ts'
-import { changed, pathOf, text } from '../../src/init/records/shape.ts'
+import type { Draft } from '../../src/init/draft.ts'
+import { feedOf } from '../../src/init/records/record-plan.ts'
+import { withServiceSeed } from '../../src/init/records/service-seed.ts'
+import { changed, constant, pathOf, text } from '../../src/init/records/shape.ts'
 import { removeFolders, trial } from '../cli/run-cli.ts'
 import { LONG } from '../long.ts'
 import { configIn, installed, program } from './projects.ts'
@@ -72,6 +75,8 @@ it.each([
   expect(Number(/balance: (\d+)/.exec(config)![1])).toBeGreaterThan(1000)
 })
 
+const serviceSeedOf = (feeds: Draft['feeds']) => withServiceSeed({ feeds, fields: {} } as Draft).fields['seed']
+
 it('keeps in the seed of a feed only the rows that have the id of a record', () => {
   const [code, order] = [text('GIFT-{id}'), text('o-{id}')]
   const columns = { cards: code, orders: order }
@@ -83,11 +88,27 @@ it('keeps in the seed of a feed only the rows that have the id of a record', () 
   ])
   // The table that the field selects is not the seeded one.
   const shared = { paths: [pathOf('value', 'code'), pathOf('rows', 'cards', 'id')], table: 'redemptions' }
-  const feed = new FeedCode(shape, { shared })
-  expect([feed.fields([rows])['seed'], feed.entitySeed([rows])]).toEqual([
+  const feed = feedOf('orders', { from: '', kinds: [{ shape, rows }], shared })
+  expect([feed.fields['seed'], serviceSeedOf([feed])]).toEqual([
     'id => ({ orders: { id: `o-${id}` } })',
-    'cards: [9000000, 9000001, 9000002].map(id => ({ id: `GIFT-${id}` }))',
+    '{ cards: [9000000, 9000001, 9000002].map(id => ({ id: `GIFT-${id}` })) }',
   ])
+})
+
+it('seeds one row for feeds that share it, with the larger balance, after its parent', () => {
+  const code = text('GIFT-{id}')
+  const feed = (topic: string, balance: number, parents: readonly string[]) => {
+    const rows = [...parents, 'cards'].map(table => ({ table, path: pathOf('rows', table), isShared: false }))
+    const paths = [pathOf('value', 'code'), ...rows.map(({ path }) => pathOf(path, 'code'))]
+    const shape = changed(new Map(), [
+      ...paths.map(path => [path, code] as const),
+      [pathOf('rows', 'cards', 'balance'), constant(balance)],
+    ])
+    return feedOf(topic, { from: '', kinds: [{ shape, rows }], shared: { paths, table: 'cards' } })
+  }
+  const seed = runInNewContext(`(${serviceSeedOf([feed('redemptions', 5_000, []), feed('top-ups', 10, ['codes'])])})`)
+  expect(Object.keys(seed)).toEqual(['codes', 'cards'])
+  expect(seed.cards).toEqual([0, 1, 2].map(n => ({ code: `GIFT-900000${n}`, balance: 5_000 })))
 })
 
 it('seeds the row that an UPDATE of a real process has missed, although the record has a result', LONG, async () => {
@@ -98,4 +119,17 @@ it('seeds the row that an UPDATE of a real process has missed, although the reco
     await pool.query(insert, [redemptionId, code, state])`)
   const { stdout, stderr } = await trial(cwd, 'init', '--record', 'parcels=a.json', '--', 'node', 'main.js')
   expect(configIn(cwd), stdout + stderr).toMatch(/seed: .*cards: .*GIFT-/)
+})
+
+const FEE = `
+  const house = await pool.query("SELECT balance FROM cards WHERE code = 'house'")
+  if (house.rows.length === 0) return
+  ${LOST_UPDATE}`
+
+it('keeps a constant row beside the shared rows of the same table', LONG, async () => {
+  const cwd = giftCards(FEE)
+  const { stdout, stderr } = await trial(cwd, 'init', '--record', 'parcels=a.json')
+  const config = configIn(cwd).replace(/\s+/g, ' ')
+  expect(config, stdout + stderr).toContain("shared: ['value.code']")
+  expect(config).toMatch(/cards: \[ ?\{ code: 'house'.*\.\.\.\[9000000, 9000001, 9000002\]/)
 })

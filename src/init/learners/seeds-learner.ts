@@ -8,10 +8,10 @@ import { idsIn } from '../../service/traces.ts'
 import { SERVICE_WATCH } from '../../service/watch.ts'
 import type { Draft, DraftFeed, Learner, Observed, Proposal } from '../draft.ts'
 import { hasSideEffects, named } from '../progress.ts'
-import { FeedCode } from '../records/feed-code.ts'
 import type { Hints } from '../records/hints.ts'
-import { type RecordKind, type RecordPlan, recordsOfKind, withEntityRows, withPlans } from '../records/record-plan.ts'
+import { type RecordKind, type RecordPlan, recordsOfKind, withPlans } from '../records/record-plan.ts'
 import { seededRows, StatementReader } from '../records/rows.ts'
+import { withServiceSeed } from '../records/service-seed.ts'
 import { changed } from '../records/shape.ts'
 import { writtenTable } from '../records/sql.ts'
 import { storeTablesIn } from '../records/store-tables.ts'
@@ -111,11 +111,7 @@ function withMissedRows(
   }
   if (plans.size === 0) return undefined
   const next = withPlans(draft, plans)
-  const kinds = kindsOf(next)
-  const shared = new Map(kinds.flatMap(({ rows }) => rows.filter(row => row.isShared)).map(row => [row.path, row]))
-  const common = new FeedCode(new Map(kinds.flatMap(({ shape }) => [...shape]))).seed([...shared.values()])
-  const seed = withEntityRows(common, next.feeds)!
-  return { draft: shared.size === 0 ? next : { ...next, fields: { ...next.fields, seed } }, statements }
+  return { draft: withServiceSeed(next, kindsOf(next)), statements }
 }
 
 interface RowSearch {

@@ -10,7 +10,8 @@ import { named, workingTopics, works } from '../progress.ts'
 import { isAmount } from '../records/demands.ts'
 import { dividedRows, isInTable, type SharedFields } from '../records/entity-rows.ts'
 import { LARGE_SUPPLY } from '../records/quantities.ts'
-import { feedOf, type RecordPlan, withEntityRows, withPlans } from '../records/record-plan.ts'
+import { type RecordPlan, withPlans } from '../records/record-plan.ts'
+import { withServiceSeed } from '../records/service-seed.ts'
 import {
   type Change,
   changed,
@@ -196,10 +197,8 @@ function withSupplies(plan: SharingPlan, { state }: Observed): SharingPlan | und
 
 function sharing(draft: Draft, topic: string, plan: SharingPlan, detail = ''): Proposal {
   const { shared } = plan
-  const next = withPlans(draft, new Map([[topic, plan]]))
-  const seed = withEntityRows(draft.fields['seed'], [feedOf(topic, plan)])
   return {
-    draft: seed === undefined ? next : { ...next, fields: { ...next.fields, seed } },
+    draft: withServiceSeed(withPlans(draft, new Map([[topic, plan]]))),
     because: `with few values of ${shownPath(shared.paths[0]!)} in ${topic}, for ${shared.table}${detail}`,
     isKept: (now, before) => isAsGood(now, before, shared.table) && accumulates(shared.table, now, before),
   }

@@ -4,7 +4,7 @@ import { keyText, quoted } from '../config-text.ts'
 import type { Code } from '../draft.ts'
 import { dividedRows, type SharedFields } from './entity-rows.ts'
 import type { SeededRow } from './rows.ts'
-import { constant, type Field, fieldsOf, ID, isSame, OBJECT, type Path, type Shape } from './shape.ts'
+import { constant, type Field, fieldsOf, ID, isSame, leafValue, OBJECT, type Path, type Shape } from './shape.ts'
 
 /** What is left of a line for a field of a feed. */
 const WIDTH = 108
@@ -14,6 +14,18 @@ const UUID = /^a\{id\}-a000-4000-8000-[\da-f]{12}$/
 export interface Variety {
   readonly amounts?: readonly Path[] | undefined
   readonly shared?: SharedFields | undefined
+}
+
+export interface RowCode {
+  readonly table: string
+  readonly code: string
+}
+
+/** In its code, `id` is the number of an entity. */
+interface EntityRowCode extends RowCode {
+  /** Rows of a table that have the same key are the same row. */
+  readonly key: string
+  readonly largestNumber: number
 }
 
 export class FeedCode {
@@ -35,7 +47,9 @@ export class FeedCode {
     const hasHeaders = shapes.some(shape => fieldsOf(shape, 'headers').length > 0)
     const headers = hasHeaders ? this.written('headers', WIDTH - 20) : undefined
     const key = shapes.some(shape => shape.has('key')) ? this.written('key') : undefined
-    const seeds = own.map((all, at) => this.seed(all, shapes[at]))
+    const seeds = own.map((all, at) =>
+      seedCode([...new Set(all.map(({ table }) => table))], this.rowCodes(all, shapes[at])),
+    )
     return {
       ...(key !== undefined && { key: ofId(key) }),
       ...(headers !== undefined && { headers: usesId(headers) ? ofId(headers) : headers }),
@@ -51,37 +65,27 @@ export class FeedCode {
     return parts.length === 0 ? undefined : listed(parts, '{}', WIDTH - 8)
   }
 
-  /** The rows by table. */
-  seed(rows: readonly SeededRow[], shape = this.shapes[0]!): string {
-    const tables = [...new Set(rows.map(({ table }) => table))].map(table => {
-      const texts = rows
-        .filter(row => row.table === table)
-        .map(({ path }) => this.written(path, WIDTH - table.length - 6, [shape]))
-      return `${tableText(table)}: ${texts.length === 1 ? texts[0] : listed(texts, '[]', WIDTH - 20)}`
-    })
-    return listed(tables, '{}', WIDTH - 15)
+  rowCodes(rows: readonly SeededRow[], shape = this.shapes[0]!): readonly RowCode[] {
+    return rows.map(({ table, path }) => ({ table, code: this.written(path, WIDTH - table.length - 6, [shape]) }))
   }
 
-  /** The entries of the service's `seed` with the rows that records share. Undefined: they need none. */
-  entitySeed(rows: readonly (readonly SeededRow[])[]): string | undefined {
+  /** The rows that records share, which belong in the service's `seed`. */
+  entityRows(rows: readonly (readonly SeededRow[])[]): readonly EntityRowCode[] {
     // The same UUIDs as in the records.
     this.fields(rows)
-    const byTable = new Map<string, Map<string, string>>()
+    const found: EntityRowCode[] = []
     for (const [at, shape] of this.shapes.entries())
       for (const { table, path } of dividedRows(shape, rows[at] ?? [], this.options.shared).ofEntity) {
-        const codes = byTable.get(table) ?? new Map<string, string>()
-        // Several kinds of record may need the same row, in different states. The first one counts.
-        const columns = fieldsOf(shape, path).filter(([, column]) => this.options.shared!.paths.includes(column))
+        const all = fieldsOf(shape, path)
+        const columns = all.filter(([, column]) => this.options.shared!.paths.includes(column))
         const key = columns.length === 0 ? path : JSON.stringify(columns.map(([name, one]) => [name, shape.get(one)]))
-        if (!codes.has(key)) codes.set(key, this.written(path, WIDTH - 50, [shape], true))
-        byTable.set(table, codes)
+        // Several kinds of record may need the same row, in different states. The first one counts.
+        if (found.some(one => one.table === table && one.key === key)) continue
+        const numbers = all.map(([, column]) => leafValue(shape.get(column)!, 0)).filter(one => typeof one === 'number')
+        const code = this.written(path, WIDTH - 50, [shape], true)
+        found.push({ table, key, code, largestNumber: Math.max(0, ...numbers) })
       }
-    const entries = [...byTable].map(([table, codes]) => {
-      const all = [...new Set(codes.values())]
-      const each = all.length === 1 ? `map(id => (${all[0]}))` : `flatMap(id => ${listed(all, '[]', WIDTH - 50)})`
-      return `${tableText(table)}: [${SHARED_NUMBERS.join(', ')}].${each}`
-    })
-    return entries.length === 0 ? undefined : entries.join(',\n')
+    return found
   }
 
   /** The `key` of an entity: the value of the shared field. */
@@ -155,6 +159,20 @@ export class FeedCode {
 interface FeedCodeOptions extends Variety {
   /** UUIDs are not numbered anew, because a file of samples has the same ones. */
   readonly keepsUuids?: boolean
+}
+
+/** The rows by table. Each of `shared` stands for one row of each entity. */
+export function seedCode(tables: readonly string[], rows: readonly RowCode[], shared: readonly RowCode[] = []): string {
+  const entries = tables.map(table => {
+    const codesIn = (all: readonly RowCode[]): string[] => all.flatMap(row => (row.table === table ? row.code : []))
+    const [plain, each] = [codesIn(rows), [...new Set(codesIn(shared))]]
+    const call = each.length === 1 ? `map(id => (${each[0]}))` : `flatMap(id => ${listed(each, '[]', WIDTH - 50)})`
+    const ofEntities = each.length === 0 ? [] : [`[${SHARED_NUMBERS.join(', ')}].${call}`]
+    const [only, ...others] = [...plain, ...ofEntities]
+    const parts = [...plain, ...ofEntities.map(code => `...${code}`)]
+    return `${tableText(table)}: ${others.length === 0 ? only : listed(parts, '[]', WIDTH - 20)}`
+  })
+  return listed(entries, '{}', WIDTH - 15)
 }
 
 const tableText = (table: string): string => keyText(table.replaceAll('"', ''))

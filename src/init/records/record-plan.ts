@@ -46,19 +46,11 @@ export function feedOf(topic: string, records: RecordPlan): DraftFeed {
   return { topic, records, fields: { ...(schema !== undefined && { schema }), ...(own ?? code) } }
 }
 
-const codeOf = (plan: RecordPlan): FeedCode =>
+export const codeOf = (plan: RecordPlan): FeedCode =>
   new FeedCode(
     plan.kinds.map(({ shape }) => shape),
     { ...plan, keepsUuids: plan.samples !== undefined },
   )
-
-/** The code of the service's `seed`, with the rows that the records of these feeds share. */
-export function withEntityRows(seed: string | undefined, feeds: readonly DraftFeed[]): string | undefined {
-  const entries = feeds.flatMap(
-    ({ records }) => (records && codeOf(records).entitySeed(records.kinds.map(({ rows }) => rows))) ?? [],
-  )
-  return entries.length === 0 ? seed : block('', [...(seed === undefined ? [] : [`...${seed}`]), ...entries], '{}', 6)
-}
 
 export function samplesCode({ kinds, samples, amounts = [], shared }: RecordPlan): string {
   const carriers = kinds.flatMap(({ shape }) =>

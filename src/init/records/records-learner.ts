@@ -12,7 +12,8 @@ import { FeedCode } from './feed-code.ts'
 import { type Hints, hintsOf } from './hints.ts'
 import { regularPlaces, REPLIES, writesWithoutId } from './outcome.ts'
 import { type Learned, MAX_PROBE_MS, Probe } from './probe.ts'
-import { feedOf, isOfRecord, type RecordPlan, withEntityRows } from './record-plan.ts'
+import { feedOf, isOfRecord, type RecordPlan } from './record-plan.ts'
+import { withServiceSeed } from './service-seed.ts'
 import { type Encoding, encodingsOf } from './schemas.ts'
 import { type Change, constant, ID, isLeaf, namesOf, pathOf, type Shape, shownPath, text } from './shape.ts'
 
@@ -239,17 +240,12 @@ class RecordsLearner implements Learner {
     const written = all.flatMap(({ outcome }) =>
       outcome.sideEffects.flatMap(({ place }) => /^topic (.*)/.exec(place)?.[1] ?? []),
     )
-    const shared = kinds.flatMap(({ rows }) => rows.filter(({ isShared }) => isShared))
     const common = new FeedCode(new Map(kinds.flatMap(({ shape }) => [...shape])))
     const [learned, given] = [common.responses(), this.responses?.given]
     const responses = learned && given ? `{ ...${given}, ...${learned} }` : learned
-    const seed = withEntityRows(common.seed([...new Map(shared.map(row => [row.path, row])).values()]), feeds)!
-    return {
-      ...draft,
-      feeds,
-      writes: [...new Set([...draft.writes, ...written])],
-      fields: { ...draft.fields, ...(shared.length > 0 && { seed }), ...(responses && { responses }) },
-    }
+    const writes = [...new Set([...draft.writes, ...written])]
+    const fields = { ...draft.fields, ...(responses && { responses }) }
+    return withServiceSeed({ ...draft, feeds, writes, fields }, kinds)
   }
 
   private lacking(topic: string): readonly string[] {

@@ -3,6 +3,7 @@ import { block, quoted } from '../config-text.ts'
 import type { Draft } from '../draft.ts'
 import { FeedCode } from '../records/feed-code.ts'
 import type { Learned } from '../records/probe.ts'
+import { withServiceSeed } from '../records/service-seed.ts'
 import { changed, constant, ID, leafValue, pathOf, text } from '../records/shape.ts'
 import { ANY_PARAMETER, PARAMETER, type ProbedRoute } from './request-probe.ts'
 
@@ -20,13 +21,12 @@ export function withRoutes(
   hasPorts: boolean,
 ): Draft {
   const common = new FeedCode(new Map(found.flatMap(({ shape }) => [...shape])))
-  const shared = found.flatMap(({ rows }) => rows.filter(({ isShared }) => isShared))
-  const seed = shared.length > 0 && common.seed([...new Map(shared.map(row => [row.path, row])).values()])
   const responses = common.responses()
   const codes = found.map(one => requestCode(one, idHeaders, hasPorts))
   const requests = block('requests: ', codes, '[]').slice('requests: '.length)
   // What the records need comes first. If a request then lacks something, its try shows that.
-  return { ...draft, fields: { ...(seed && { seed }), ...(responses && { responses }), ...draft.fields, requests } }
+  const seeded = withServiceSeed(draft, draft.seededKinds ?? found)
+  return { ...seeded, fields: { ...(responses && { responses }), ...seeded.fields, requests } }
 }
 
 function requestCode({ route, shape, rows, times }: FoundRoute, idHeaders: readonly string[], hasPorts: boolean) {
