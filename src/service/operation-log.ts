@@ -12,6 +12,8 @@ export interface SinkWrite {
   readonly transactionIds?: ReadonlySet<number>
   /** False: the statement succeeded, but changed no row. */
   readonly hasChanged: boolean
+  /** The database has not counted the rows of this write, so `hasChanged` may be wrong. */
+  readonly isUncounted?: boolean | undefined
   /** Only for databases: it may replace a row, as an UPDATE does. */
   readonly overwrites?: boolean
   readonly time: Micros

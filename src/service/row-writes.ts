@@ -15,6 +15,8 @@ export interface PendingWrite {
   readonly ids: ReadonlySet<number>
   /** False: it has changed no row. */
   readonly hasChanged: boolean
+  /** The count of rows belongs to another part of the statement, so `hasChanged` may be wrong. */
+  readonly isUncounted?: boolean
   /** It may replace a row. */
   readonly overwrites: boolean
   readonly isDelete?: boolean
@@ -120,7 +122,8 @@ export class RowWrites {
     for (const table of new Set(tables)) {
       const operations = statement.writes.flatMap(({ operation }, at) => (tables[at] === table ? operation : []))
       const isDelete = operations.every(operation => operation === 'delete')
-      writes.push({ table, ids: ids(), hasChanged, overwrites: operations.includes('update'), isDelete })
+      const isUncounted = tables.length > 1 || verb === 'SELECT'
+      writes.push({ table, ids: ids(), hasChanged, isUncounted, overwrites: operations.includes('update'), isDelete })
     }
   }
 

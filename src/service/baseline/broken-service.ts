@@ -155,7 +155,13 @@ function unreadPartition({ unreadPartitions = [] }: RunObservation, sinks: Sinks
 }
 
 /** Such a service takes only its path for a missing row, such as a refusal, so its real work would not be tested. */
-function unchangedTable({ steps, intervals, writes }: RunObservation, sinks: Sinks): BaselineProblem | undefined {
+function unchangedTable(run: RunObservation, sinks: Sinks): BaselineProblem | undefined {
+  const { steps, intervals, rowHistory } = run
+  const writes = run.writes.map(write =>
+    write.isUncounted && rowHistory !== undefined
+      ? { ...write, hasChanged: rowHistory.changes.has(write.sink) }
+      : write,
+  )
   const checked = steps.filter(({ checks }) => checks === 'all')
   const groups = [...groupBy(checked, ({ source, kind }) => `${source} ${kind}`).values()]
   const start = intervals[0]?.from ?? 0
@@ -169,7 +175,7 @@ function unchangedTable({ steps, intervals, writes }: RunObservation, sinks: Sin
     if (group === undefined) continue
     const text =
       `the service updates ${sink} for each input of ${group[0]!.source}, but never changes a row. ` +
-      'Add a `seed` for the rows that it updates. If that is intended, add to `sinks`: ' +
+      'Add a `seed` with rows that its update changes. If that is intended, add to `sinks`: ' +
       sinks.line(sink, { role: 'bookkeeping' })
     return { code: 'unchanged-table', sink, text, isCertain: sinks.areDeclared }
   }

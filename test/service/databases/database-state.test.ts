@@ -91,6 +91,19 @@ describe.each(['sqlite', 'mysql', 'mongodb', 'redis'] as const)('the verdict on 
   })
 })
 
+it.each([
+  ['changes a row, although the main statement returns none', 1, 'select 1 from debit where false', 'valid'],
+  ['finds no row, although the main statement returns one', 2, 'select count(*) from debit', 'unknown'],
+])('notices whether an UPDATE within WITH %s', LONG, async (_, card, main, verdict) => {
+  const STATEMENTS = JSON.stringify([
+    'create table cards (code int primary key, uses int)',
+    'insert into cards values (1, 0)',
+  ])
+  const FOR_EACH = `with debit as (update cards set uses = uses + 1 where code = ${card} returning 1) ${main}`
+  const workload = service('postgres', { STATEMENTS, FOR_EACH })
+  expect(await runTrial(baselinePlan(workload, 3), workload)).toMatchObject({ verdict })
+})
+
 /** Runs the statements, and then payment 1. Ids are shown without `FIRST_ID`. */
 async function observe(store: Store, statements: readonly unknown[]) {
   const workload = service(store, { STATEMENTS: JSON.stringify(statements) }, record => ({ record, id: FIRST_ID + 1 }))

@@ -1,10 +1,10 @@
 // Stores each payment once in the database STORE, and raises a total. With RAISES=always, a repeated payment raises it
-// again. With STATEMENTS, the service first runs those and ignores their errors.
+// again. With STATEMENTS, the service first runs those and ignores their errors. It runs FOR_EACH for each record.
 const { once } = require('node:events')
 const net = require('node:net')
 const { Kafka } = require('kafkajs')
 
-const { STORE, RAISES, STATEMENTS = '[]', KAFKA_BROKERS, REDIS_URL, DATABASE_URL } = process.env
+const { STORE, RAISES, STATEMENTS = '[]', FOR_EACH, KAFKA_BROKERS, REDIS_URL, DATABASE_URL } = process.env
 const always = RAISES === 'always'
 
 // The drivers of MySQL and MongoDB take longer to load than these trials take to run. Each response is one chunk.
@@ -88,6 +88,7 @@ async function main() {
   await consumer.subscribe({ topic: 'payments', fromBeginning: true })
   await consumer.run({
     async eachMessage({ message }) {
+      if (FOR_EACH !== undefined) await store.run(FOR_EACH)
       await store.pay(JSON.parse(message.value).id)
       if (String(message.key) === 'slow') await new Promise(done => setTimeout(done, 4_000))
     },
