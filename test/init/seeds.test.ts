@@ -4,7 +4,7 @@ import { afterAll, expect, it } from 'vitest'
 import type { Draft } from '../../src/init/draft.ts'
 import { feedOf } from '../../src/init/records/record-plan.ts'
 import { withServiceSeed } from '../../src/init/records/service-seed.ts'
-import { changed, constant, pathOf, text } from '../../src/init/records/shape.ts'
+import { changed, constant, type Field, pathOf, text } from '../../src/init/records/shape.ts'
 import { removeFolders, trial } from '../cli/run-cli.ts'
 import { LONG } from '../long.ts'
 import { configIn, installed, program } from './projects.ts'
@@ -96,18 +96,21 @@ it('keeps in the seed of a feed only the rows that have the id of a record', () 
 })
 
 it('seeds one row for feeds that share it, with the larger balance, after its parent', () => {
-  const code = text('GIFT-{id}')
-  const feed = (topic: string, balance: number, parents: readonly string[]) => {
-    const rows = [...parents, 'cards'].map(table => ({ table, path: pathOf('rows', table), isShared: false }))
-    const paths = [pathOf('value', 'code'), ...rows.map(({ path }) => pathOf(path, 'code'))]
+  const [code, hold] = [text('GIFT-{id}'), text('HOLD-{id}')]
+  const feed = (tables: readonly string[], balance: number, column: string, value: Field) => {
+    const rows = tables.map(table => ({ table, path: pathOf('rows', table), isShared: false }))
+    const paths = [pathOf('value', column), pathOf(rows.at(-1)!.path, column)]
     const shape = changed(new Map(), [
-      ...paths.map(path => [path, code] as const),
+      ...rows.map(({ path }) => [pathOf(path, 'code'), code] as const),
+      ...paths.map(path => [path, value] as const),
       [pathOf('rows', 'cards', 'balance'), constant(balance)],
     ])
-    return feedOf(topic, { from: '', kinds: [{ shape, rows }], shared: { paths, table: 'cards' } })
+    return feedOf(column, { from: '', kinds: [{ shape, rows }], shared: { paths, table: tables.at(-1)! } })
   }
-  const seed = runInNewContext(`(${serviceSeedOf([feed('redemptions', 5_000, []), feed('top-ups', 10, ['codes'])])})`)
-  expect(Object.keys(seed)).toEqual(['codes', 'cards'])
+  // The second feed needs a card only as the parent of a hold.
+  const feeds = [feed(['cards'], 5_000, 'code', code), feed(['codes', 'cards', 'holds'], 10, 'hold', hold)]
+  const seed = runInNewContext(`(${serviceSeedOf(feeds)})`)
+  expect(Object.keys(seed)).toEqual(['codes', 'cards', 'holds'])
   expect(seed.cards).toEqual([0, 1, 2].map(n => ({ code: `GIFT-900000${n}`, balance: 5_000 })))
 })
 

@@ -4,7 +4,7 @@ import { keyText, quoted } from '../config-text.ts'
 import type { Code } from '../draft.ts'
 import { dividedRows, type SharedFields } from './entity-rows.ts'
 import type { SeededRow } from './rows.ts'
-import { constant, type Field, fieldsOf, ID, isSame, leafValue, OBJECT, type Path, type Shape } from './shape.ts'
+import { constant, type Field, fieldsOf, ID, isSame, OBJECT, type Path, type Shape } from './shape.ts'
 
 /** What is left of a line for a field of a feed. */
 const WIDTH = 108
@@ -22,9 +22,9 @@ export interface RowCode {
 }
 
 /** In its code, `id` is the number of an entity. */
-interface EntityRowCode extends RowCode {
-  /** Rows of a table that have the same key are the same row. */
-  readonly key: string
+export interface EntityRowCode extends RowCode {
+  /** By name, the code of each column that has the number of the entity. */
+  readonly idColumns: ReadonlyMap<string, string>
   readonly largestNumber: number
 }
 
@@ -73,19 +73,29 @@ export class FeedCode {
   entityRows(rows: readonly (readonly SeededRow[])[]): readonly EntityRowCode[] {
     // The same UUIDs as in the records.
     this.fields(rows)
-    const found: EntityRowCode[] = []
+    const found = new Map<string, EntityRowCode>()
     for (const [at, shape] of this.shapes.entries())
-      for (const { table, path } of dividedRows(shape, rows[at] ?? [], this.options.shared).ofEntity) {
-        const all = fieldsOf(shape, path)
-        const columns = all.filter(([, column]) => this.options.shared!.paths.includes(column))
-        const key = columns.length === 0 ? path : JSON.stringify(columns.map(([name, one]) => [name, shape.get(one)]))
+      for (const row of dividedRows(shape, rows[at] ?? [], this.options.shared).ofEntity) {
+        const columns = fieldsOf(shape, row.path).filter(([, column]) => this.options.shared!.paths.includes(column))
+        const values = columns.map(([name, column]) => [name, shape.get(column)])
+        const key = JSON.stringify([row.table, columns.length === 0 ? row.path : values])
         // Several kinds of record may need the same row, in different states. The first one counts.
-        if (found.some(one => one.table === table && one.key === key)) continue
-        const numbers = all.map(([, column]) => leafValue(shape.get(column)!, 0)).filter(one => typeof one === 'number')
-        const code = this.written(path, WIDTH - 50, [shape], true)
-        found.push({ table, key, code, largestNumber: Math.max(0, ...numbers) })
+        if (!found.has(key)) found.set(key, this.entityRow(row, shape))
       }
-    return found
+    return [...found.values()]
+  }
+
+  private entityRow({ table, path }: SeededRow, shape: Shape): EntityRowCode {
+    const code = this.written(path, WIDTH - 50, [shape], true)
+    const idColumns = new Map<string, string>()
+    let largestNumber = 0
+    for (const [name, column] of fieldsOf(shape, path)) {
+      const field = shape.get(column)!
+      if (field.is === 'id' || field.is === 'text') idColumns.set(name, this.written(column, WIDTH, [shape], true))
+      else if (field.is === 'constant' && typeof field.value === 'number')
+        largestNumber = Math.max(largestNumber, field.value)
+    }
+    return { table, code, idColumns, largestNumber }
   }
 
   /** The `key` of an entity: the value of the shared field. */

@@ -179,10 +179,10 @@ export class SystemStart extends CommandStart {
     const isUnknown = sent.length > 0 && sent.every(({ response }) => NO_SUCH_ROUTE.includes(response?.status ?? 0))
     if (!isUnknown || this.turns + 1 >= this.programs.length) return undefined
     this.turns++
-    const { feeds, writes, fields } = draft
+    const { feeds, writes, seededKinds, fields } = draft
     const next = this.first()
     return {
-      draft: { ...next, feeds, writes, fields: { ...fields, ...next.fields } },
+      draft: { ...next, feeds, writes, seededKinds, fields: { ...fields, ...next.fields } },
       because: `with requests to ${next.name}`,
     }
   }
