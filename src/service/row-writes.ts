@@ -53,6 +53,8 @@ export interface RanStatement {
   ids(): ReadonlySet<number>
   readonly error: DatabaseError | 'injected' | undefined
   readonly hasChanged: boolean
+  /** So many of its first writes are within WITH. The database counts only the rows of the main statement. */
+  readonly uncountedWrites?: number
 }
 
 const plainTable = (name: string): string => name.replace(/["`[\]]/g, '').toLowerCase()
@@ -106,7 +108,8 @@ export class RowWrites {
   }
 
   /** Notes a statement of SQL. Its writes are pending until `end`. */
-  ran(connection: object, { statement, ids, error, hasChanged }: RanStatement, time: Micros): void {
+  ran(connection: object, ran: RanStatement, time: Micros): void {
+    const { statement, ids, error, hasChanged, uncountedWrites = 0 } = ran
     this.lastStatementAt = time
     if (error === 'injected') return
     const { verb, savepoint } = statement
@@ -122,7 +125,7 @@ export class RowWrites {
     for (const table of new Set(tables)) {
       const operations = statement.writes.flatMap(({ operation }, at) => (tables[at] === table ? operation : []))
       const isDelete = operations.every(operation => operation === 'delete')
-      const isUncounted = tables.length > 1 || verb === 'SELECT'
+      const isUncounted = tables.slice(0, uncountedWrites).includes(table)
       writes.push({ table, ids: ids(), hasChanged, isUncounted, overwrites: operations.includes('update'), isDelete })
     }
   }

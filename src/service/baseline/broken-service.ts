@@ -7,7 +7,7 @@ import { resultTopicsOf, type Sinks } from '../definition/sinks.ts'
 import { storesOf } from '../definition/stores.ts'
 import { isTopic, locateSteps } from '../observation/locate-steps.ts'
 import { byStep, type RunObservation } from '../observation/observation.ts'
-import type { SinkError } from '../operation-log.ts'
+import type { SinkError, SinkWrite } from '../operation-log.ts'
 import { shortened } from '../../base/shortened.ts'
 import { isStored } from '../traces.ts'
 
@@ -156,15 +156,11 @@ function unreadPartition({ unreadPartitions = [] }: RunObservation, sinks: Sinks
 
 /** Such a service takes only its path for a missing row, such as a refusal, so its real work would not be tested. */
 function unchangedTable(run: RunObservation, sinks: Sinks): BaselineProblem | undefined {
-  const { steps, intervals, rowHistory } = run
-  const writes = run.writes.map(write =>
-    write.isUncounted && rowHistory !== undefined
-      ? { ...write, hasChanged: rowHistory.changes.has(write.sink) }
-      : write,
-  )
+  const { steps, intervals } = run
+  const start = intervals[0]?.from ?? 0
+  const writes = withCorrectedChanges(run, start)
   const checked = steps.filter(({ checks }) => checks === 'all')
   const groups = [...groupBy(checked, ({ source, kind }) => `${source} ${kind}`).values()]
-  const start = intervals[0]?.from ?? 0
   for (const [sink, own] of groupBy(writes, write => write.sink)) {
     if (own.some(({ hasChanged, time }) => hasChanged && time >= start) || sinks.of(sink).role !== 'result') continue
     const misses = own.filter(({ overwrites, hasChanged }) => overwrites === true && !hasChanged)
@@ -180,4 +176,19 @@ function unchangedTable(run: RunObservation, sinks: Sinks): BaselineProblem | un
     return { code: 'unchanged-table', sink, text, isCertain: sinks.areDeclared }
   }
   return undefined
+}
+
+/** Where the database has not counted the rows of a write, the history of the rows corrects `hasChanged` if it can. */
+function withCorrectedChanges({ writes, rowHistory }: RunObservation, start: number): readonly SinkWrite[] {
+  if (rowHistory === undefined) return writes
+  const named = new Set(writes.flatMap(({ sink, time }) => (time >= start ? sink : [])))
+  // A write to a view or a partition changes rows under another name.
+  const hasUnnamedChanges = [...rowHistory.changes.keys()].some(sink => !named.has(sink))
+  return writes.map(write => {
+    if (write.isUncounted !== true) return write
+    const changes = rowHistory.changes.get(write.sink)
+    if (changes === undefined) return hasUnnamedChanges ? write : { ...write, hasChanged: false }
+    // New rows prove nothing, because they may be seeded ones.
+    return changes.updates.size > 0 ? { ...write, hasChanged: true } : write
+  })
 }

@@ -73,7 +73,8 @@ export function notePostgresWrites(env: Env, outside: Outside): (session: Sessio
       // A COMMIT after an error rolls back.
       const statement = { verb: tag === 'ROLLBACK' ? tag : one.verb, writes, savepoint: one.savepoint }
       const ids = (): ReadonlySet<number> => (allIds ??= idsOfUnit(unit))[text] ?? new Set()
-      rowWrites.ran(session, { statement, ids, error, hasChanged }, time)
+      const uncountedWrites = one.writes.length - (tag.startsWith('SELECT') ? 0 : 1)
+      rowWrites.ran(session, { statement, ids, error, hasChanged, uncountedWrites: Math.max(0, uncountedWrites) }, time)
       if (error !== undefined) break
     }
     if (session.isInTransaction) return

@@ -10,6 +10,7 @@ import { MYSQL } from '../../../src/service/databases/mysql/engine.ts'
 import { Mysqld } from '../../../src/service/databases/mysql/mysqld.ts'
 import { POSTGRES_DATABASE } from '../../../src/service/databases/postgres-host.ts'
 import { findProgram } from '../../../src/service/databases/stores/find-program.ts'
+import type { ServiceDefinition } from '../../../src/service/definition/definition.ts'
 import { ROW_WRITES } from '../../../src/service/row-writes.ts'
 import { FIRST_ID } from '../../../src/service/traces.ts'
 import { defineService } from '../../../src/service/workload/define-service.ts'
@@ -42,7 +43,12 @@ type Store = keyof typeof MIGRATIONS
 const folder = mkdtempSync(join(tmpdir(), 'database-state-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
-function service(store: Store, env: Readonly<Record<string, string>>, value = (id: number) => ({ id })): Workload {
+function service(
+  store: Store,
+  env: Readonly<Record<string, string>>,
+  value = (id: number) => ({ id }),
+  more: Pick<ServiceDefinition, 'seed'> = {},
+): Workload {
   const migrations = join(folder, `${store}.sql`)
   writeFileSync(migrations, MIGRATIONS[store])
   return defineService({
@@ -53,6 +59,7 @@ function service(store: Store, env: Readonly<Record<string, string>>, value = (i
     feeds: [{ name: 'payments', partitions: 1, value }],
     records: [3, 3],
     sinks: {},
+    ...more,
     [store]: {
       migrations,
       ...(store === 'sqlite' && { file: 'totals.db' }),
@@ -91,17 +98,35 @@ describe.each(['sqlite', 'mysql', 'mongodb', 'redis'] as const)('the verdict on 
   })
 })
 
-it.each([
-  ['changes a row, although the main statement returns none', 1, 'select 1 from debit where false', 'valid'],
-  ['finds no row, although the main statement returns one', 2, 'select count(*) from debit', 'unknown'],
-])('notices whether an UPDATE within WITH %s', LONG, async (_, card, main, verdict) => {
+describe('an UPDATE within WITH', LONG, () => {
+  const debit = (table: string, card: number): string =>
+    `with debit as (update ${table} set uses = uses + 1 where code = ${card} returning 1)`
+  const [NONE, ONE] = ['select 1 from debit where false', 'select count(*) from debit']
   const STATEMENTS = JSON.stringify([
     'create table cards (code int primary key, uses int)',
     'insert into cards values (1, 0)',
+    'create view open_cards as select * from cards',
   ])
-  const FOR_EACH = `with debit as (update cards set uses = uses + 1 where code = ${card} returning 1) ${main}`
-  const workload = service('postgres', { STATEMENTS, FOR_EACH })
-  expect(await runTrial(baselinePlan(workload, 3), workload)).toMatchObject({ verdict })
+
+  it.each([
+    ['changes a row, and the main statement returns none', `${debit('cards', 1)} ${NONE}`, 'valid'],
+    ['finds no row, and the main statement returns one', `${debit('cards', 2)} ${ONE}`, 'unknown'],
+    ['changes a row through a view', `${debit('open_cards', 1)} ${ONE}`, 'valid'],
+    [
+      'is told from the main one, which sets the same value',
+      'with d as (delete from notes) update cards set uses = 0',
+      'valid',
+    ],
+  ])('%s', async (_, FOR_EACH, verdict) => {
+    const workload = service('postgres', { STATEMENTS, FOR_EACH })
+    expect(await runTrial(baselinePlan(workload, 3), workload)).toMatchObject({ verdict })
+  })
+
+  it('finds no row in a table that was seeded after the start', async () => {
+    const env = { STATEMENTS, FOR_EACH: `${debit('cards', 2)} ${NONE}` }
+    const workload = service('postgres', env, undefined, { seed: { cards: { code: 3, uses: 0 } } })
+    expect(await runTrial(baselinePlan(workload, 3), workload)).toMatchObject({ verdict: 'unknown' })
+  })
 })
 
 /** Runs the statements, and then payment 1. Ids are shown without `FIRST_ID`. */
