@@ -9,6 +9,9 @@ const kafka = new Kafka({ clientId: 'catalogue', brokers })
 const consumer = kafka.consumer({ groupId })
 const producer = kafka.producer({ idempotent: true })
 
+// kafkajs does not restart its consumer after every error, so the supervisor must restart the process.
+consumer.on(consumer.events.CRASH, ({ payload }) => payload.restart || process.exit(1))
+
 async function start() {
   await producer.connect()
   await consumer.connect()
