@@ -8,9 +8,11 @@ import threading
 import uuid
 
 import psycopg
-from confluent_kafka import Consumer, KafkaException
+from confluent_kafka import Consumer, KafkaError, KafkaException
 
 MISTAKE = os.environ.get("MISTAKE")
+# After these errors, librdkafka may never fetch a partition again (its issue 5586). A restart helps.
+NEEDS_RESTART = (KafkaError.NOT_COORDINATOR, KafkaError.COORDINATOR_NOT_AVAILABLE)
 
 
 def accept(database: psycopg.Connection, order: dict) -> None:
@@ -47,7 +49,11 @@ def main() -> None:
     with contextlib.closing(consumer):
         while not stopping.is_set():
             message = consumer.poll(0.2)
-            if message is None or message.error():
+            if message is None:
+                continue
+            if message.error():
+                if message.error().code() in NEEDS_RESTART:
+                    raise KafkaException(message.error())
                 continue
             accept(database, json.loads(message.value()))
             # After a failed commit, the next owner of the partition reads the order again, which does no harm.

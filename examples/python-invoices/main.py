@@ -10,11 +10,13 @@ import uuid
 from dataclasses import dataclass
 
 import psycopg
-from confluent_kafka import Consumer, KafkaException
+from confluent_kafka import Consumer, KafkaError, KafkaException
 
 BROKERS = os.environ.get("KAFKA_BOOTSTRAP_SERVERS", "localhost:9092")
 DATABASE_URL = os.environ.get("DATABASE_URL", "postgresql://localhost:5432/invoices")
 MISTAKE = os.environ.get("MISTAKE")
+# After these errors, librdkafka may never fetch a partition again (its issue 5586). A restart helps.
+NEEDS_RESTART = (KafkaError.NOT_COORDINATOR, KafkaError.COORDINATOR_NOT_AVAILABLE)
 
 log = logging.getLogger("invoices")
 
@@ -87,6 +89,8 @@ def main() -> None:
             if message is None:
                 continue
             if message.error():
+                if message.error().code() in NEEDS_RESTART:
+                    raise KafkaException(message.error())
                 log.warning("%s", message.error())
                 continue
             order = Order(**json.loads(message.value()))

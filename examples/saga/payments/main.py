@@ -5,11 +5,13 @@ import logging
 import os
 
 import psycopg
-from confluent_kafka import Consumer, KafkaException, Producer
+from confluent_kafka import Consumer, KafkaError, KafkaException, Producer
 
 BROKERS = os.environ["KAFKA_BROKERS"]
 DATABASE_URL = os.environ["DATABASE_URL"]
 MISTAKE = os.environ.get("MISTAKE")
+# After these errors, librdkafka may never fetch a partition again (its issue 5586). A restart helps.
+NEEDS_RESTART = (KafkaError.NOT_COORDINATOR, KafkaError.COORDINATOR_NOT_AVAILABLE)
 
 log = logging.getLogger("payments")
 
@@ -48,6 +50,8 @@ def main() -> None:
         if message is None:
             continue
         if message.error():
+            if message.error().code() in NEEDS_RESTART:
+                raise KafkaException(message.error())
             log.warning("%s", message.error())
             continue
         order = json.loads(message.value())
