@@ -18,6 +18,8 @@ export interface StoreCase {
     readonly flags?: readonly string[]
     /** A kind of fault that the shrunk plan must have. */
     readonly fault?: string
+    /** Two instances can cause the anomaly without any fault, so the shrunk plan may have none. */
+    readonly isRace?: boolean
   }
 }
 

@@ -54,7 +54,7 @@ async function convicts(path: string, anomaly: string, flags: readonly string[])
 }
 
 async function findsMistake(path: string, { mistake }: StoreCase): Promise<string> {
-  const { file, from, to, anomaly, flags = [], fault } = mistake
+  const { file, from, to, anomaly, flags = [], fault, isRace = false } = mistake
   const pieces = readFileSync(join(path, file), 'utf8').split(from)
   if (pieces.length !== 2) throw new Error(`${file} does not have this piece once: ${from}`)
   writeFileSync(join(path, file), pieces.join(to))
@@ -63,7 +63,8 @@ async function findsMistake(path: string, { mistake }: StoreCase): Promise<strin
   const { plan } = JSON.parse(shrunk) as { plan: { faults: { action: { kind: string } }[] } }
   const kinds = plan.faults.map(({ action }) => action.kind)
   const text = `${anomaly} found in trial ${trials}, shrunk to ${kinds.join(', ') || 'no fault'}`
-  if (kinds.length === 0 || kinds.length > MAX_FAULTS || !kinds.includes(fault ?? kinds[0]!)) throw new Error(text)
+  const lacksFault = fault === undefined ? kinds.length === 0 && !isRace : !kinds.includes(fault)
+  if (lacksFault || kinds.length > MAX_FAULTS) throw new Error(text)
   return text
 }
 

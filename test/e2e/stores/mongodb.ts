@@ -49,6 +49,8 @@ export const MONGODB: StoreCases = {
         from: 'Entry.create([reading], { session })',
         to: 'Entry.create([reading])',
         anomaly: 'handled-twice',
+        // After a write conflict on the total, the driver runs the transaction again.
+        isRace: true,
       },
     },
   ],
