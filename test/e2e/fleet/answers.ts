@@ -55,15 +55,18 @@ export async function killStarter(
   return trialsOf(fleet, machine).length
 }
 
+/** The durations of the campaign and of its experiments differ from run to run. */
+const withoutRealTimes = (key: string, value: unknown): unknown =>
+  key === 'wallSeconds' || key === 'seconds' ? 0 : value
+
 /** From the files of the reporters, without what depends on the clock. */
 export async function answersOf(fleet: LocalFleet, machine: string, run: Running) {
   await until(`the campaign on ${machine}`, () => run.code !== undefined, 1_200)
   assert.notEqual(fleet.read(machine, 'result.json'), '', run.output)
-  const result = JSON.parse(fleet.read(machine, 'result.json')) as Result
+  const result = JSON.parse(fleet.read(machine, 'result.json'), withoutRealTimes) as Result
   return {
     code: run.code,
     ...result,
-    wallSeconds: 0,
     knownBehaviours: result.knownBehaviours.map(known => JSON.stringify(known)).sort(),
     digests: trialsOf(fleet, machine)
       .sort((a, b) => a.index - b.index)
