@@ -15,6 +15,8 @@ import type { ClientWire, ReportRule, TimedStep, WireClient } from './client-wir
 
 const { NONE, OFFSET_OUT_OF_RANGE } = ErrorCode
 
+type FetchedPartition = FetchRequest['topics'][number]['partitions'][number]
+
 class Position {
   /** The next fetch may be at any offset from `delivered` to `received`. Both are -1 before the first fetch. */
   delivered = -1
@@ -23,6 +25,9 @@ class Position {
   receivedAt = 0
   /** Where it would have continued before its last jump. A fetch for that offset may still wait for its connection. */
   former = -1
+  /** The highest leader epoch in its fetches, and whether its latest fetch had a lower one. */
+  leaderEpoch = -1
+  wasOutdated = false
   /** The offsets at which a response has allowed it to begin, each with the client's number of rebalances then. */
   readonly offered = new Map<number, number>()
   /** That number for the offset at which it began last. */
@@ -74,8 +79,22 @@ export class PositionRule {
 
   private fetches(exchange: Asked<'Fetch'>): void {
     for (const topic of exchange.request.topics)
-      for (const { partition, fetchOffset } of topic.partitions)
-        this.fetchesAt(this.wire.clientOf(exchange), this.wire.keyOf(topic, partition), fetchOffset)
+      for (const asked of topic.partitions) {
+        const [client, key] = [this.wire.clientOf(exchange), this.wire.keyOf(topic, asked.partition)]
+        if (!this.takeOvertaken(this.positionOf(client, key), asked)) this.fetchesAt(client, key, asked.fetchOffset)
+      }
+  }
+
+  /**
+   * A fetch that waits for its connection to a former leader may be overtaken by fetches from the new leader. It then
+   * has an earlier offset, and the consumer discards its response. A second such fetch in a row is no leftover.
+   */
+  private takeOvertaken(position: Position, { currentLeaderEpoch, fetchOffset }: FetchedPartition): boolean {
+    const isOutdated = currentLeaderEpoch >= 0 && currentLeaderEpoch < position.leaderEpoch
+    const isOvertaken = isOutdated && !position.wasOutdated && fetchOffset < position.delivered
+    position.leaderEpoch = Math.max(position.leaderEpoch, currentLeaderEpoch)
+    position.wasOutdated = isOutdated
+    return isOvertaken
   }
 
   private fetchesAt(client: WireClient, key: string, offset: number): void {

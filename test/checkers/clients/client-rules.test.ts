@@ -51,6 +51,12 @@ class Client {
     return this
   }
 
+  fetchInEpoch(currentLeaderEpoch: number, fetchOffset: number): this {
+    const partitions = [{ partition: 0, fetchOffset, currentLeaderEpoch }]
+    this.wire.exchange('Fetch', { topics: [{ topicId: TOPIC_ID, partitions }] }, { responses: [] })
+    return this
+  }
+
   commit(committedOffset: number, errorCode = 0): this {
     const topics = [{ ...TOPIC, partitions: [{ committedOffset, errorCode }] }]
     this.wire.exchange('OffsetCommit', { groupId: 'g', topics }, { topics })
@@ -143,6 +149,15 @@ describe('the position of a consumer', () => {
     client.wire.see('client-seek', { topic: 'orders', partition: 0 }, client.wire.client)
     expect(client.fetch(0).fetch(20).broken).toEqual([])
     expect(client.fetch(20).broken).toEqual(['position-skips'])
+  })
+
+  it('is not shown by a fetch that has waited for its connection to the former leader', () => {
+    const moved = (): Client => reader('reference').fetchInEpoch(1, 20)
+    expect(moved().fetchInEpoch(0, 10).fetchInEpoch(1, 20).broken).toEqual([])
+    expect(moved().fetchInEpoch(0, 10).fetchInEpoch(1, 10).broken).toEqual(['position-goes-back'])
+    expect(moved().fetchInEpoch(0, 10).fetchInEpoch(0, 10).broken).toEqual(['position-goes-back'])
+    expect(moved().fetchInEpoch(-1, 10).broken).toEqual(['position-goes-back'])
+    expect(moved().fetchInEpoch(0, 30).broken).toEqual(['position-skips'])
   })
 
   it('of a library counts as a jump only if the deliveries follow it', () => {
