@@ -307,7 +307,8 @@ export function losesCommitted({ anomalies }: Harm): boolean {
 }
 
 /** The harms that this occurrence of a mechanism can do. */
-export function harmsOf({ issue, coordinatorTopic, alsoCauses = [] }: Mechanism): readonly Harm[] {
+export function harmsOf({ issue, coordinatorTopic, alsoCauses = [], onlyCauses }: Mechanism): readonly Harm[] {
+  if (onlyCauses !== undefined) return onlyCauses
   if (coordinatorTopic === undefined) return [...CONSEQUENCES[issue], ...alsoCauses]
   return [harm(onDamage, LOSS_OF_COORDINATOR_STATE.get(coordinatorTopic) ?? [])]
 }

@@ -34,6 +34,10 @@ export const onReplicaState: Dependence = (finding, mechanism) => {
   return broker === mechanism.node
 }
 
+/** The client of the finding gave up a batch between its two uses of a sequence number. */
+export const onAbandonedBatch: Dependence = (finding, { node, time }) =>
+  evidenceOf(finding)['node'] === node && time >= startOf(finding)
+
 /** The finding is about records that the mechanism has harmed (`Detection.offsets`). */
 export const onRecords: Dependence = (finding, { key, offsets }, seen) =>
   offsets !== undefined && isAbout(finding, key, offsets, seen)

@@ -39,6 +39,8 @@ export interface Detection {
   readonly coordinatorTopic?: string
   /** Harms that this instance can do, besides the harms listed for its issue (`CONSEQUENCES`). */
   readonly alsoCauses?: readonly Harm[]
+  /** The only harms that this instance can do, in place of the harms listed for its issue. */
+  readonly onlyCauses?: readonly Harm[]
   /** The node that shows the behaviour; absent: the node that published the observation. */
   readonly node?: string
   /**

@@ -5,7 +5,8 @@
 import { msToUs, usToMs } from '../../src/base/time.ts'
 import type { ObservationOf } from '../../src/env/observation.ts'
 import { OperatorAborts } from '../operator-aborts.ts'
-import { WRONG_OUTCOME_OF_OFFSETS } from './harms.ts'
+import { onAbandonedBatch } from './dependence.ts'
+import { harm, WRONG_OUTCOME_OF_OFFSETS } from './harms.ts'
 import { type Detection, type Detectors, keyOf } from './detector.ts'
 import { LostDecisions } from './lost-decisions.ts'
 import { transactionKey } from './subjects.ts'
@@ -17,13 +18,21 @@ export function transactionMechanisms(): Detectors {
 
 /**
  * KAFKA-17754 through a late record: a client gives up a record but keeps its producer epoch. The record may still
- * arrive, and then becomes part of the client's next transaction.
+ * arrive, and then becomes part of the client's next transaction. The next record also gets its sequence number.
  */
 function lateRecords(): Detectors {
   /** By partition and producer: the client that gave up a record and kept its producer epoch. */
   const keptEpochs = new Map<string, string>()
   return {
-    'client-epoch-kept': (event, client) => void keptEpochs.set(`${keyOf(event)} ${event.producerId}`, client),
+    'client-epoch-kept': (event, client) => {
+      keptEpochs.set(`${keyOf(event)} ${event.producerId}`, client)
+      return {
+        issue: 'KAFKA-17754',
+        keys: [keyOf(event)],
+        onlyCauses: [harm(onAbandonedBatch, ['sequence-reused'])],
+        text: 'gives up a record and keeps its producer epoch, so the next record gets the same sequence number,',
+      }
+    },
     'transaction-opened': event => {
       const client = keptEpochs.get(`${keyOf(event)} ${event.producerId}`)
       // If the leader does not verify transactions with the coordinator (`guarded` is false), it accepts late records
