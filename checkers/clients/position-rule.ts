@@ -4,7 +4,7 @@
  * was out of range, or the group has no committed offset.
  *
  * A library may fetch ahead and discard records, so only its confirmed commits show what it has delivered. A
- * reference consumer fetches a partition only when it has delivered all earlier records.
+ * reference consumer fetches a partition only when it has delivered all earlier records, but such a fetch may be late.
  */
 import { partitionName } from '../../src/base/partition-name.ts'
 import { ErrorCode } from '../../src/kafka/protocol/errors.ts'
@@ -87,9 +87,11 @@ export class PositionRule {
 
   /**
    * A fetch that waits for its connection to a former leader may be overtaken by fetches from the new leader. It then
-   * has an earlier offset, and the consumer discards its response. A second such fetch in a row is no leftover.
+   * has an earlier offset, and a reference consumer discards its response. A second such fetch in a row is no leftover.
+   * Of a library, only its deliveries can show that it has discarded the response.
    */
   private takeOvertaken(position: Position, { currentLeaderEpoch, fetchOffset }: FetchedPartition): boolean {
+    if (this.fetchesAhead) return false
     const isOutdated = currentLeaderEpoch >= 0 && currentLeaderEpoch < position.leaderEpoch
     const isOvertaken = isOutdated && !position.wasOutdated && fetchOffset < position.delivered
     position.leaderEpoch = Math.max(position.leaderEpoch, currentLeaderEpoch)

@@ -160,6 +160,12 @@ describe('the position of a consumer', () => {
     expect(moved().fetchInEpoch(0, 30).broken).toEqual(['position-skips'])
   })
 
+  it('of a library has gone back if it delivers the records of such a fetch', () => {
+    const late = (): Client => reader('library').fetchInEpoch(1, 20).fetchInEpoch(0, 10)
+    expect(late().delivers(19, 10, 11).broken).toEqual(['position-goes-back'])
+    expect(late().delivers(19, 20, 21).broken).toEqual([])
+  })
+
   it('of a library counts as a jump only if the deliveries follow it', () => {
     const jumped = (offset: number): Client => reader('library').fetch(offset, 10)
     expect(jumped(12).delivers(19, 20, 21).broken).toEqual([])

@@ -141,9 +141,7 @@ export class ProducerTransactionState {
   /** A record could not be sent. As in Kafka, this requires no new epoch once a commit or abort has begun. */
   sendFailed(errorCode: number, error: string): void {
     if (FATAL.has(errorCode)) return this.fail(error)
-    // This stands for the fix of KAFKA-17754 in the middle of a run. An abort has queued its requests already.
-    const isFixed = this.phase === 'committing' && this.env.fixes.has('drop-late-transaction-requests')
-    if (!this.isV2 && (!this.isCompleting || isFixed)) this.epochBumpRequired = true
+    if (!this.isV2 && !this.isCompleting) this.epochBumpRequired = true
     this.failTransaction(error)
   }
 
