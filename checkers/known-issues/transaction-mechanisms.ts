@@ -18,7 +18,7 @@ export function transactionMechanisms(): Detectors {
 
 /**
  * KAFKA-17754 through a late record: a client gives up a record but keeps its producer epoch. The record may still
- * arrive, and then becomes part of the client's next transaction. The next record also gets its sequence number.
+ * arrive, and then becomes part of the client's next transaction. The next record may also get its sequence number.
  */
 function lateRecords(): Detectors {
   /** By partition and producer: the client that gave up a record and kept its producer epoch. */
@@ -26,6 +26,7 @@ function lateRecords(): Detectors {
   return {
     'client-epoch-kept': (event, client) => {
       keptEpochs.set(`${keyOf(event)} ${event.producerId}`, client)
+      if (event.freesSequence !== true) return undefined
       return {
         issue: 'KAFKA-17754',
         keys: [keyOf(event)],

@@ -619,11 +619,11 @@ const issues = [
     mechanism:
       'With transaction.version 1, all transactions of a producer have the same epoch. A delayed copy of an EndTxn ' +
       'request or of a marker can therefore end a later transaction, and a delayed record of an earlier transaction ' +
-      'can become part of a later one. If a send fails after the call of commit, the producer also keeps its epoch, ' +
-      'and gives the next record the same sequence number. With the fix, the cluster uses transaction.version 2.',
+      'can become part of a later one. If a broker rejects a send after the call of commit, the producer keeps its ' +
+      'epoch and gives the next record the same sequence number. With the fix, the cluster uses transaction.version 2.',
     notes:
       'In the middle of a run the fix drops the delayed requests instead, because clients learn of another version ' +
-      'only when they connect. A producer whose commit fails for a send then asks for a new epoch.',
+      'only when they connect. A producer then asks for a new epoch before it would reuse a sequence number.',
     inZooKeeperMode: 'Kafka 3.9 has only transaction.version 1, so no setting avoids it there.',
     link: 'https://issues.apache.org/jira/browse/KAFKA-17754',
     methods: ['TransactionManager#maybeTransitionToErrorState'],
@@ -1200,7 +1200,7 @@ export function fixesIn(mode: MetadataMode | undefined, ids: readonly KnownIssue
 /**
  * The switch that fixes an issue from the middle of a run on. The fix of KAFKA-17754 is another transaction.version,
  * which clients learn only when they connect; in a running cluster brokers drop the delayed requests instead, and a
- * producer whose commit fails for a send asks for a new epoch.
+ * producer asks for a new epoch after a send was rejected during its commit.
  */
 export function switchWhileRunning(id: KnownIssueId): FixSwitch {
   return id === 'KAFKA-17754' ? 'drop-late-transaction-requests' : id

@@ -70,6 +70,8 @@ export type ClientObservation =
       readonly topic: string
       readonly partition: number
       readonly producerId: number
+      /** The next record of the partition gets the sequence number of the failed one. */
+      readonly freesSequence?: true
     }
   /**
    * A consumer took over its complete new assignment, or gave up partitions. `generationId` is the member epoch under

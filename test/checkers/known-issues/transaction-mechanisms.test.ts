@@ -265,6 +265,21 @@ it('a record that was given up may show in a later transaction, in its partition
   ])
 })
 
+it.each([
+  ['explains its reuse', {}, true, ['KAFKA-17754']],
+  ['explains no reuse if the record has kept its number', {}, false, []],
+  ['explains no reuse by another client', { evidence: { node: 'client-2' } }, true, []],
+  ['explains no reuse in another partition', { key: 'orders-1' }, true, []],
+  ['explains no reuse of a number that was first used later', { steps: [{ text: '', time: 5 }] }, true, []],
+  ['explains no other anomaly', { anomaly: 'aborted-read' }, true, []],
+])('a sequence number that a failed commit has freed %s', (_, differences, isFreed, expected) => {
+  const kept = { kind: 'client-epoch-kept', topic: 'orders', partition: 0, producerId: 3 } as const
+  const recorded = new Recorded().see(isFreed ? { ...kept, freesSequence: true } : kept, 'client-1')
+  const steps = [0, 5].map(time => ({ text: '', time }))
+  const finding = { anomaly: 'sequence-reused', evidence: { node: 'client-1' }, steps, ...differences }
+  expect(recorded.harmfulIssues(finding)).toEqual(expected)
+})
+
 describe('a producer that is fenced though no other has its transactional id', () => {
   const issues = (...events: readonly Observation[]): readonly string[] => {
     const recorded = events.reduce((all, event) => all.see(event), new Recorded())

@@ -57,8 +57,19 @@ export class TransactionalSequences extends ProducerSequences {
     // Known issue KAFKA-17754, only with transaction version 1: after a call of commit or abort,
     // TransactionManager#maybeTransitionToErrorState requests no new epoch, so the next transaction keeps the epoch of
     // this one. With version 2, every transaction has its own epoch.
-    if (!this.state.isV2 && this.state.isCompleting && batch.hasSequence)
-      this.env.observe({ kind: 'client-epoch-kept', topic, partition, producerId })
+    if (!this.state.isV2 && this.state.isCompleting && batch.hasSequence) {
+      const freesSequence = sequenceLost && wasTracked && !this.state.epochBumpRequired
+      this.env.observe({
+        kind: 'client-epoch-kept',
+        topic,
+        partition,
+        producerId,
+        ...(freesSequence && { freesSequence }),
+      })
+      // The fix in the middle of a run. For an abort it would come too late, because its requests are queued already.
+      if (freesSequence && this.state.phase === 'committing' && this.env.fixes.has('drop-late-transaction-requests'))
+        this.state.epochBumpRequired = true
+    }
     this.state.sendFailed(errorCode, error)
     this.untrack(batch)
     if (this.state.phase === 'fatal-error') return
