@@ -6,11 +6,13 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Command } from 'commander'
 import { check, counts } from '../../../scripts/check-report.ts'
+import { readLibraryToken } from '../../../src/libraries/live/library-token.ts'
 import { trial } from '../stores/projects.ts'
 
 const ADAPTERS = fileURLToPath(new URL('../../../examples/clients', import.meta.url))
 const LIMIT_MS = 300_000
 const LOOK_EVERY_MS = 5_000
+const MAX_STARTS = 3
 
 interface ReleasedBug {
   readonly name: string
@@ -79,12 +81,23 @@ function reportsIn(cwd: string, began: number): Map<string, number> {
   return new Map(models.filter(existsSync).map(file => [anomalyIn(file), statSync(file).mtimeMs - began]))
 }
 
-/** The affected release is interrupted once it has shown its bug. The fixed one must get through its sweep. */
+/** Another bug of a library may fail the baseline by chance. No fault follows then, so the sweep must start again. */
 async function failuresOf(bug: ReleasedBug, version: string): Promise<Map<string, number>> {
-  const { adapter, command, install, anomalies } = bug
-  const cwd = join(folder, `${adapter}-${version}`)
-  cpSync(join(ADAPTERS, adapter), cwd, { recursive: true })
-  for (const [program, ...words] of install(version)) execFileSync(program, words, { cwd, stdio: 'pipe' })
+  const cwd = join(folder, `${bug.adapter}-${version}`)
+  cpSync(join(ADAPTERS, bug.adapter), cwd, { recursive: true })
+  for (const [program, ...words] of bug.install(version)) execFileSync(program, words, { cwd, stdio: 'pipe' })
+  for (let start = 1; start <= MAX_STARTS; start++) {
+    rmSync(join(cwd, 'reports'), { recursive: true, force: true })
+    const { times, hasBaselineFailed } = await sweep(bug, version, cwd)
+    if (!hasBaselineFailed || bug.anomalies.some(one => times.has(one))) return times
+    console.log(`the baseline of ${version} has failed with ${[...times.keys()].join(', ')}`)
+  }
+  throw new Error(`the baseline has failed ${MAX_STARTS} times`)
+}
+
+/** The affected release is interrupted once it has shown its bug. The fixed one must get through its sweep. */
+async function sweep(bug: ReleasedBug, version: string, cwd: string) {
+  const { command, anomalies } = bug
   const began = Date.now()
   let timer: NodeJS.Timeout | undefined
   let isInterrupted = false
@@ -99,7 +112,9 @@ async function failuresOf(bug: ReleasedBug, version: string): Promise<Map<string
   const { code, stdout, stderr } = await trial(cwd, words, version === bug.affected ? interruptWhenFound : undefined)
   clearInterval(timer)
   if (!isInterrupted && code !== 0 && code !== 1) throw new Error(`trial client ended with ${code}\n${stdout}${stderr}`)
-  return reportsIn(cwd, began)
+  const tokens = [...new Set(stdout.match(/(?<= client )c1-\S+/g))].map(readLibraryToken)
+  const hasBaselineFailed = tokens.length === 1 && tokens[0]!.experiments.length === 0
+  return { times: reportsIn(cwd, began), hasBaselineFailed }
 }
 
 for (const bug of BUGS.filter(({ name }) => only?.includes(name) ?? true)) {
