@@ -114,6 +114,46 @@ it('seeds one row for feeds that share it, with the larger balance, after its pa
   expect(seed.cards).toEqual([0, 1, 2].map(n => ({ code: `GIFT-900000${n}`, balance: 5_000 })))
 })
 
+const [CODE, SERIAL, OWNER] = [text('GIFT-{id}'), text('S-{id}'), text('o-{id}')]
+
+/** Its records select the row of the last table by the first column of that row. */
+function sharingFeed(tables: Record<string, Record<string, Field>>) {
+  const rows = Object.keys(tables).map(table => ({ table, path: pathOf('rows', table), isShared: false }))
+  const selected = rows.at(-1)!
+  const [column, value] = Object.entries(tables[selected.table]!)[0]!
+  const shape = changed(new Map(), [
+    [pathOf('value', column), value],
+    ...rows.flatMap(({ table, path }) =>
+      Object.entries(tables[table]!).map(([name, field]) => [pathOf(path, name), field] as const),
+    ),
+  ])
+  const shared = { paths: [pathOf('value', column), pathOf(selected.path, column)], table: selected.table }
+  return feedOf(column, { from: '', kinds: [{ shape, rows }], shared })
+}
+
+const mergedSeed = (...feeds: Parameters<typeof sharingFeed>[0][]) =>
+  runInNewContext(`(${serviceSeedOf(feeds.map(sharingFeed))})`)
+
+it('gives a row that two feeds share the columns of both, and the larger value of each number', () => {
+  const [card] = mergedSeed(
+    { cards: { code: CODE, balance: constant(5_000), points: constant(1), currency: constant('EUR') } },
+    { cards: { code: CODE, balance: constant(10), points: constant(900), is_member: constant(true) } },
+  ).cards
+  expect(card).toEqual({ code: 'GIFT-9000000', balance: 5_000, points: 900, currency: 'EUR', is_member: true })
+})
+
+it('seeds a parent first if only the last feed refers to it', () => {
+  const [owners, cards] = [{ id: OWNER }, { code: CODE }]
+  const seed = mergedSeed({ cards }, { owners }, { owners, cards: { ...cards, owner: OWNER } })
+  expect(Object.keys(seed)).toEqual(['owners', 'cards'])
+})
+
+it('joins the rows of two feeds if a third feed has the keys of both', () => {
+  const [code, serial] = [{ code: CODE }, { serial: SERIAL }]
+  const seed = mergedSeed({ cards: code }, { cards: serial }, { cards: { ...code, ...serial } })
+  expect(seed.cards).toEqual([0, 1, 2].map(n => ({ code: `GIFT-900000${n}`, serial: `S-900000${n}` })))
+})
+
 it('seeds the row that an UPDATE of a real process has missed, although the record has a result', LONG, async () => {
   const cwd = giftCards(`
     const debit = 'UPDATE cards SET balance = balance - $1 WHERE code = $2 AND balance >= $1'

@@ -22,10 +22,17 @@ export interface RowCode {
 }
 
 /** In its code, `id` is the number of an entity. */
-export interface EntityRowCode extends RowCode {
-  /** By name, the code of each column that has the number of the entity. */
-  readonly idColumns: ReadonlyMap<string, string>
-  readonly largestNumber: number
+export interface EntityRow {
+  readonly table: string
+  readonly columns: ReadonlyMap<string, ColumnCode>
+}
+
+interface ColumnCode {
+  readonly code: string
+  /** Whether it has the number of the entity. */
+  readonly hasId: boolean
+  /** Its value, if that is a constant number. */
+  readonly number: number | undefined
 }
 
 export class FeedCode {
@@ -70,10 +77,10 @@ export class FeedCode {
   }
 
   /** The rows that records share, which belong in the service's `seed`. */
-  entityRows(rows: readonly (readonly SeededRow[])[]): readonly EntityRowCode[] {
+  entityRows(rows: readonly (readonly SeededRow[])[]): readonly EntityRow[] {
     // The same UUIDs as in the records.
     this.fields(rows)
-    const found = new Map<string, EntityRowCode>()
+    const found = new Map<string, EntityRow>()
     for (const [at, shape] of this.shapes.entries())
       for (const row of dividedRows(shape, rows[at] ?? [], this.options.shared).ofEntity) {
         const columns = fieldsOf(shape, row.path).filter(([, column]) => this.options.shared!.paths.includes(column))
@@ -85,17 +92,17 @@ export class FeedCode {
     return [...found.values()]
   }
 
-  private entityRow({ table, path }: SeededRow, shape: Shape): EntityRowCode {
-    const code = this.written(path, WIDTH - 50, [shape], true)
-    const idColumns = new Map<string, string>()
-    let largestNumber = 0
+  private entityRow({ table, path }: SeededRow, shape: Shape): EntityRow {
+    const columns = new Map<string, ColumnCode>()
     for (const [name, column] of fieldsOf(shape, path)) {
       const field = shape.get(column)!
-      if (field.is === 'id' || field.is === 'text') idColumns.set(name, this.written(column, WIDTH, [shape], true))
-      else if (field.is === 'constant' && typeof field.value === 'number')
-        largestNumber = Math.max(largestNumber, field.value)
+      columns.set(name, {
+        code: this.written(column, innerWidth(name, column), [shape], true),
+        hasId: field.is === 'id' || field.is === 'text',
+        number: field.is === 'constant' && typeof field.value === 'number' ? field.value : undefined,
+      })
     }
-    return { table, code, idColumns, largestNumber }
+    return { table, columns }
   }
 
   /** The `key` of an entity: the value of the shared field. */
@@ -133,8 +140,8 @@ export class FeedCode {
     if (field.is === 'text') return this.template(field.template, id)
     if (field.is === 'constant') return this.constant(path, field.value)
     const parts = fieldsOf(shape, path).map(([name, inner]) => {
-      const code = this.written(inner, WIDTH - 8 - name.length - 2 * inner.split('\t').length, shapes, isPlain)
-      return field.is === 'list' || code === name ? code : `${keyText(name)}: ${code}`
+      const code = this.written(inner, innerWidth(name, inner), shapes, isPlain)
+      return field.is === 'list' ? code : propertyCode(name, code)
     })
     if (field.is === 'json') return `JSON.stringify(${listed(parts, '{}', width - 16)})`
     return listed(parts, field.is === 'list' ? '[]' : '{}', width)
@@ -184,6 +191,16 @@ export function seedCode(tables: readonly string[], rows: readonly RowCode[], sh
   })
   return listed(entries, '{}', WIDTH - 15)
 }
+
+export function entityRowCode({ table, columns }: EntityRow): RowCode {
+  const parts = [...columns].map(([name, { code }]) => propertyCode(name, code))
+  return { table, code: listed(parts, '{}', WIDTH - 50) }
+}
+
+const propertyCode = (name: string, code: string): string => (code === name ? code : `${keyText(name)}: ${code}`)
+
+/** What is left of a line for the value of a property. */
+const innerWidth = (name: string, path: Path): number => WIDTH - 8 - name.length - 2 * path.split('\t').length
 
 const tableText = (table: string): string => keyText(table.replaceAll('"', ''))
 
