@@ -623,7 +623,7 @@ const issues = [
       'epoch and gives the next record the same sequence number. With the fix, the cluster uses transaction.version 2.',
     notes:
       'In the middle of a run the fix drops the delayed requests instead, because clients learn of another version ' +
-      'only when they connect. A producer then asks for a new epoch before it would reuse a sequence number.',
+      'only when they connect. If a broker then rejects a send during a commit, the producer asks for a new epoch.',
     inZooKeeperMode: 'Kafka 3.9 has only transaction.version 1, so no setting avoids it there.',
     link: 'https://issues.apache.org/jira/browse/KAFKA-17754',
     methods: ['TransactionManager#maybeTransitionToErrorState'],
