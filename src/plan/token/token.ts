@@ -35,7 +35,19 @@ export function witnessBitsOf(anomaly: string): number {
   return hash & 0xfff || 1
 }
 
-export function encodeToken({ plan, eventBits, historyBits, buildBits, witnessBits }: TokenContent): string {
+export const encodeToken = (content: TokenContent): string => tokenOfBytes(packContent(content))
+
+/** @returns undefined if the token would have more than `longest` characters */
+export function encodeTokenWithin(content: TokenContent, longest: number): string | undefined {
+  const bytes = packContent(content)
+  // A byte needs more than one letter. The time to write the letters grows with the square of their number, and the
+  // plan of a real process contains its whole recording.
+  if (bytes.length > longest) return undefined
+  const token = tokenOfBytes(bytes)
+  return token.length > longest ? undefined : token
+}
+
+function packContent({ plan, eventBits, historyBits, buildBits, witnessBits }: TokenContent): Uint8Array {
   if (eventBits >= 2 ** 20 || historyBits >= 2 ** 12 || buildBits >= 2 ** 16 || witnessBits >= 2 ** 16) {
     throw new TrialError('internal', 'a digest does not fit into the token')
   }
@@ -43,7 +55,11 @@ export function encodeToken({ plan, eventBits, historyBits, buildBits, witnessBi
   head.setUint32(0, eventBits * 2 ** 12 + historyBits)
   head.setUint16(4, buildBits)
   head.setUint16(6, witnessBits)
-  const payload = lettersOf(Uint8Array.from([...new Uint8Array(head.buffer), ...packPlan(plan)]))
+  return Buffer.concat([new Uint8Array(head.buffer), packPlan(plan)])
+}
+
+function tokenOfBytes(bytes: Uint8Array): string {
+  const payload = lettersOf(bytes)
   return PREFIX + payload + checkOf(payload)
 }
 

@@ -3,7 +3,7 @@ import type { Finding } from '../../../checkers/contract.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import type { Plan } from '../../plan/plan.ts'
-import { decodeToken, encodeToken, VIOLATION_BIT, witnessBitsOf } from '../../plan/token/token.ts'
+import { decodeToken, encodeTokenWithin, VIOLATION_BIT, witnessBitsOf } from '../../plan/token/token.ts'
 import { buildId } from '../build-id.ts'
 import { planProblem } from './plan-problems.ts'
 import { withFittingTiming } from '../released/fitting-timing.ts'
@@ -29,15 +29,15 @@ export function tokenOf(
   longest = LONGEST_TOKEN,
 ): string | undefined {
   const pinned: PinnedPlan = unfired.length === 0 ? plan : { ...plan, unfired }
-  const token = encodeToken({
+  const content = {
     plan: pinned,
     witnessBits:
       finding === undefined ? 0 : witnessBitsOf(finding.anomaly) | (finding.status === 'bad' ? VIOLATION_BIT : 0),
     eventBits: eventBitsOf(digests),
     historyBits: historyBitsOf(digests),
     buildBits: buildBitsOf(buildId()),
-  })
-  return token.length > longest ? undefined : token
+  }
+  return encodeTokenWithin(content, longest)
 }
 
 export interface ResolvedToken {

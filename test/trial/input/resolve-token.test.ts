@@ -1,4 +1,5 @@
 /** Tests that a token gives back the plan of a run, and that tokens of the released build still do. */
+import { createHash } from 'node:crypto'
 import { expect, it } from 'vitest'
 import { TrialError } from '../../../src/base/trial-error.ts'
 import { elementsOf, keepElements } from '../../../src/plan/shrink/elements.ts'
@@ -33,6 +34,13 @@ it('a token gives back the plan, which runs with the same digests', async () => 
 
 it('a plan that would need too long a token has none', () => {
   const plan = drawn(1, { operations: 200 })
+  expect(tokenOf(plan, { events: 'f'.repeat(16), history: 'f'.repeat(16), eventCount: 1 }, BAD)).toBeUndefined()
+})
+
+// Writing the letters of this plan would take many minutes, so the test would not end within its timeout.
+it('a plan of the size of a long recording has no token', () => {
+  const incompressible = createHash('shake256', { outputLength: 500_000 }).update('a').digest('base64')
+  const plan = { ...drawn(1), seed: incompressible }
   expect(tokenOf(plan, { events: 'f'.repeat(16), history: 'f'.repeat(16), eventCount: 1 }, BAD)).toBeUndefined()
 })
 
