@@ -116,22 +116,26 @@ it('seeds one row for feeds that share it, with the larger balance, after its pa
 
 const [CODE, SERIAL, OWNER] = [text('GIFT-{id}'), text('S-{id}'), text('o-{id}')]
 
+type RowsByTable = Record<string, Record<string, Field>>
+
 /** Its records select the row of the last table by the first column of that row. */
-function sharingFeed(tables: Record<string, Record<string, Field>>) {
-  const rows = Object.keys(tables).map(table => ({ table, path: pathOf('rows', table), isShared: false }))
-  const selected = rows.at(-1)!
-  const [column, value] = Object.entries(tables[selected.table]!)[0]!
-  const shape = changed(new Map(), [
-    [pathOf('value', column), value],
-    ...rows.flatMap(({ table, path }) =>
+function sharingFeed(ofKinds: RowsByTable | RowsByTable[]) {
+  const all = [ofKinds].flat()
+  const [selected, columns] = Object.entries(all[0]!).at(-1)!
+  const [column, value] = Object.entries(columns)[0]!
+  const kinds = all.map(tables => {
+    const rows = Object.keys(tables).map(table => ({ table, path: pathOf('rows', table), isShared: false }))
+    const fields = rows.flatMap(({ table, path }) =>
       Object.entries(tables[table]!).map(([name, field]) => [pathOf(path, name), field] as const),
-    ),
-  ])
-  const shared = { paths: [pathOf('value', column), pathOf(selected.path, column)], table: selected.table }
-  return feedOf(column, { from: '', kinds: [{ shape, rows }], shared })
+    )
+    const key = tables[selected]![column] ?? value
+    return { shape: changed(new Map(), [[pathOf('value', column), key], ...fields]), rows }
+  })
+  const shared = { paths: [pathOf('value', column), pathOf('rows', selected, column)], table: selected }
+  return feedOf(column, { from: '', kinds, shared })
 }
 
-const mergedSeed = (...feeds: Parameters<typeof sharingFeed>[0][]) =>
+const mergedSeed = (...feeds: (RowsByTable | RowsByTable[])[]) =>
   runInNewContext(`(${serviceSeedOf(feeds.map(sharingFeed))})`)
 
 it('gives a row that two feeds share the columns of both, and the larger value of each number', () => {
@@ -146,6 +150,29 @@ it('seeds a parent first if only the last feed refers to it', () => {
   const [owners, cards] = [{ id: OWNER }, { code: CODE }]
   const seed = mergedSeed({ cards }, { owners }, { owners, cards: { ...cards, owner: OWNER } })
   expect(Object.keys(seed)).toEqual(['owners', 'cards'])
+})
+
+it('seeds a parent first if only the second kind of record of a feed refers to it', () => {
+  const both = { owners: { id: OWNER }, cards: { code: CODE, owner: OWNER } }
+  const seed = mergedSeed(both, [{ cards: { code: SERIAL } }, both])
+  expect(Object.keys(seed)).toEqual(['owners', 'cards'])
+})
+
+it('takes a text on which two feeds differ from the feed that takes most from the row', () => {
+  const [card] = mergedSeed(
+    { cards: { code: CODE, status: constant('x'), balance: constant(10) } },
+    { cards: { code: CODE, status: constant('active'), balance: constant(5_000) } },
+  ).cards
+  expect(card).toEqual({ code: 'GIFT-9000000', status: 'active', balance: 5_000 })
+})
+
+it('gives the key of a row to only one of the rows that match it', () => {
+  const transfer = ['FROM', 'TO'].map(side => ({ cards: { code: text(`${side}-{id}`), owner: OWNER } }))
+  const { cards } = mergedSeed(transfer, { cards: { serial: SERIAL, owner: OWNER } })
+  expect(cards.slice(0, 2)).toEqual([
+    { code: 'FROM-9000000', owner: 'o-9000000', serial: 'S-9000000' },
+    { code: 'TO-9000000', owner: 'o-9000000' },
+  ])
 })
 
 it('joins the rows of two feeds if a third feed has the keys of both', () => {

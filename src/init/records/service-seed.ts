@@ -1,6 +1,6 @@
 /** Writes the `seed` of the service: the rows without anything of a record, and the rows that records share. */
 import type { Draft } from '../draft.ts'
-import { type EntityRow, entityRowCode, FeedCode, type RowCode, seedCode } from './feed-code.ts'
+import { type EntityRow, entityRowCode, FeedCode, seedCode } from './feed-code.ts'
 import { codeOf, type RecordKind } from './record-plan.ts'
 
 /** @param learned if these need constant rows, they replace the constant rows of the draft */
@@ -13,27 +13,39 @@ export function withServiceSeed(draft: Draft, learned: readonly RecordKind[] = [
     records === undefined ? [] : codeOf(records).entityRows(records.kinds.map(({ rows }) => rows)),
   )
   const shared = ofFeeds.reduce(mergedRows, []).map(entityRowCode)
-  if (common.length + shared.length === 0) return draft
-  const seed = seedCode(tablesInOrder([common, ...ofFeeds]), common, shared)
+  const seeded = new Set([...common, ...shared].map(({ table }) => table))
+  if (seeded.size === 0) return draft
+  const allKinds = [...kinds, ...draft.feeds.flatMap(({ records }) => records?.kinds ?? [])]
+  const tables = tablesInOrder(allKinds).filter(table => seeded.has(table))
+  const seed = seedCode(tables, common, shared)
   return { ...draft, seededKinds, fields: { ...draft.fields, seed } }
 }
 
 function mergedRows(earlier: readonly EntityRow[], later: readonly EntityRow[]): readonly EntityRow[] {
-  const kept = new Map<EntityRow, EntityRow>()
-  for (const row of earlier) {
-    const merged = later.filter(one => isSameRow(one, row)).reduce(mergedRow, row)
-    // The added columns may show that two rows, which had no key in common, are the same.
-    const same = [...kept].find(([before, now]) => !isSameRow(before, row) && isSameRow(now, merged))
-    if (same === undefined) kept.set(row, merged)
-    else kept.set(same[0], mergedRow(same[1], merged))
+  let kept = earlier
+  const added: EntityRow[] = []
+  for (const row of later) {
+    const [first, ...others] = kept.filter(one => isSameRow(one, row))
+    if (first === undefined) {
+      added.push(row)
+      continue
+    }
+    // This row may show that two rows, which had no key in common, are the same.
+    const joined = others.filter(other => commonIdColumns(first, other).length === 0)
+    const merged = [...joined, row].reduce(mergedRow, first)
+    kept = kept.filter(one => !joined.includes(one)).map(one => (one === first ? merged : one))
   }
-  return [...kept.values(), ...later.filter(row => !earlier.some(one => isSameRow(one, row)))]
+  return [...kept, ...added]
 }
 
-/** A row of two feeds needs the columns of both. Each number must be enough for the feed that takes most from it. */
+/**
+ * A row of two feeds needs the columns of both, and each number must be enough for both. Where other values differ,
+ * the feed that takes most from the row decides.
+ */
 function mergedRow(earlier: EntityRow, later: EntityRow): EntityRow {
-  const columns = new Map(earlier.columns)
-  for (const [name, column] of later.columns) {
+  const [deciding, other] = largestNumber(later) > largestNumber(earlier) ? [later, earlier] : [earlier, later]
+  const columns = new Map(deciding.columns)
+  for (const [name, column] of other.columns) {
     const own = columns.get(name)
     const isLarger = own?.number !== undefined && column.number !== undefined && column.number > own.number
     if (own === undefined || isLarger) columns.set(name, column)
@@ -41,18 +53,24 @@ function mergedRow(earlier: EntityRow, later: EntityRow): EntityRow {
   return { table: earlier.table, columns }
 }
 
+const largestNumber = ({ columns }: EntityRow): number =>
+  Math.max(0, ...[...columns.values()].map(({ number = 0 }) => number))
+
+const commonIdColumns = (one: EntityRow, other: EntityRow): readonly string[] =>
+  [...one.columns].flatMap(([name, { hasId }]) => (hasId && other.columns.get(name)?.hasId === true ? name : []))
+
 function isSameRow(one: EntityRow, other: EntityRow): boolean {
-  const common = [...one.columns].filter(([name, { hasId }]) => hasId && other.columns.get(name)?.hasId)
-  const agree = common.every(([name, { code }]) => other.columns.get(name)!.code === code)
+  const common = commonIdColumns(one, other)
+  const agree = common.every(name => one.columns.get(name)!.code === other.columns.get(name)!.code)
   return one.table === other.table && common.length > 0 && agree
 }
 
-/** Each list has parents before their children, and so has the result. */
-function tablesInOrder(lists: readonly (readonly Pick<RowCode, 'table'>[])[]): readonly string[] {
-  const orders = lists.map(rows => [...new Set(rows.map(({ table }) => table))])
+/** The rows of each kind have parents before their children, and so has the result. */
+function tablesInOrder(kinds: readonly RecordKind[]): readonly string[] {
+  const orders = kinds.map(({ rows }) => [...new Set(rows.map(({ table }) => table))])
   const seen = new Set<string>()
   const withEarlierTables = (table: string): readonly string[] => {
-    // Two lists may differ in the order of tables that do not refer to each other.
+    // Two kinds may differ in the order of tables that do not refer to each other.
     if (seen.has(table)) return []
     seen.add(table)
     const earlier = orders.flatMap(tables => tables.slice(0, Math.max(0, tables.indexOf(table))))
