@@ -7,6 +7,7 @@ import type { TimeView } from './time-view.ts'
 
 export function linkToAddress(view: TimeView, element: HTMLElement, messageCount: number): void {
   const follow = (): void => {
+    knownHash = location.hash
     const place = parseHash(location.hash)
     if (place === null) return
     view.message = place.message < messageCount ? place.message : -1
@@ -36,10 +37,17 @@ export function linkToAddress(view: TimeView, element: HTMLElement, messageCount
 
 const WAIT_MS = 200
 let waiting: ReturnType<typeof setTimeout> | undefined
+/** The address that the page has last followed or written. */
+let knownHash = ''
 
 /** Browsers refuse more than some hundred changes in half a minute. */
 function replaceHash(hash: string): void {
-  waiting = setTimeout(() => history.replaceState(null, '', hash), WAIT_MS)
+  waiting = setTimeout(() => {
+    // Another address comes from a click on a link that the browser has not reported yet.
+    if (location.hash !== knownHash) return
+    history.replaceState(null, '', hash)
+    knownHash = hash
+  }, WAIT_MS)
 }
 
 /** Scrolls to the explorer when it is out of sight. */
