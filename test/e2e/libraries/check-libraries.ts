@@ -6,19 +6,27 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Command } from 'commander'
 import { check, counts } from '../../../scripts/check-report.ts'
-import { readLibraryToken } from '../../../src/libraries/live/library-token.ts'
 import { trial } from '../stores/projects.ts'
 
 const ADAPTERS = fileURLToPath(new URL('../../../examples/clients', import.meta.url))
-const LIMIT_MS = 300_000
 const LOOK_EVERY_MS = 5_000
-const MAX_STARTS = 3
+const MAX_STARTS = 8
+
+interface Failure {
+  readonly anomaly: string
+  readonly evidence: { readonly offsets?: readonly number[] } | null
+  readonly whichFaults: string
+  /** The time from the start of the sweep until its report was written. */
+  readonly ms: number
+}
 
 interface ReleasedBug {
   readonly name: string
   readonly adapter: string
   /** A consumer that goes back breaks a rule on the wire only if its commit was confirmed before. */
   readonly anomalies: readonly string[]
+  /** Only if another bug of these releases has the same anomaly. */
+  isShownBy?(failure: Failure): boolean
   readonly affected: string
   readonly fixed: string
   readonly command: string
@@ -42,6 +50,8 @@ const BUGS: readonly ReleasedBug[] = [
     name: 'franz-go-1217',
     adapter: 'franz-go',
     anomalies: ['sequence-reused'],
+    // Both releases also reuse the sequence number of a record that times out during a leader change.
+    isShownBy: ({ whichFaults }) => whichFaults.startsWith('stall-replication'),
     affected: '1.20.6',
     fixed: '1.20.7',
     command: 'build/client',
@@ -56,6 +66,8 @@ const BUGS: readonly ReleasedBug[] = [
     name: 'platformatic-223',
     adapter: 'platformatic-kafka',
     anomalies: ['position-goes-back'],
+    // The fallback position is offset 0. Both releases can also go back a few records, by repeating an earlier fetch.
+    isShownBy: ({ evidence }) => evidence?.offsets?.[0] === 0,
     affected: '1.27.0',
     fixed: '1.31.0',
     command: 'node main.mjs',
@@ -71,65 +83,69 @@ const { only } = new Command('check-libraries')
 
 const folder = mkdtempSync(join(tmpdir(), 'kafka-trial-libraries-'))
 
-/** @returns by anomaly, the time until its report was written */
-function reportsIn(cwd: string, began: number): Map<string, number> {
+function failuresIn(cwd: string, began: number): Failure[] {
   const runs = join(cwd, 'reports/runs')
   // Other folders are drafts, which may be half written.
   const names = existsSync(runs) ? readdirSync(runs).filter(name => name.startsWith('seed-')) : []
-  const models = names.map(name => join(runs, name, 'report.json'))
-  const anomalyIn = (file: string): string => JSON.parse(readFileSync(file, 'utf8')).verdict.anomaly
-  return new Map(models.filter(existsSync).map(file => [anomalyIn(file), statSync(file).mtimeMs - began]))
+  return names.map(name => {
+    const read = (file: string) => JSON.parse(readFileSync(join(runs, name, file), 'utf8'))
+    const { anomaly, evidence } = read('verdict.json').finding
+    const ms = statSync(join(runs, name, 'report.json')).mtimeMs - began
+    return { anomaly, evidence, whichFaults: read('report.json').verdict.whichFaults, ms }
+  })
 }
 
-/** Another bug of a library may fail the baseline by chance. No fault follows then, so the sweep must start again. */
-async function failuresOf(bug: ReleasedBug, version: string): Promise<Map<string, number>> {
+const anomaliesOf = (failures: readonly Failure[]): string => failures.map(({ anomaly }) => anomaly).join(', ')
+
+/**
+ * Other bugs of a release can hide this one. They may end the sweep early, or show the same anomaly first, which a
+ * sweep reports only once. Such a sweep proves nothing, so it starts again.
+ */
+async function search(bug: ReleasedBug, version: string) {
   const cwd = join(folder, `${bug.adapter}-${version}`)
   cpSync(join(ADAPTERS, bug.adapter), cwd, { recursive: true })
   for (const [program, ...words] of bug.install(version)) execFileSync(program, words, { cwd, stdio: 'pipe' })
   for (let start = 1; start <= MAX_STARTS; start++) {
     rmSync(join(cwd, 'reports'), { recursive: true, force: true })
-    const { times, hasBaselineFailed } = await sweep(bug, version, cwd)
-    if (!hasBaselineFailed || bug.anomalies.some(one => times.has(one))) return times
-    console.log(`the baseline of ${version} has failed with ${[...times.keys()].join(', ')}`)
+    const { failures, isComplete } = await sweep(bug, cwd)
+    const alike = failures.filter(({ anomaly }) => bug.anomalies.includes(anomaly))
+    const shown = alike.find(failure => bug.isShownBy?.(failure) ?? true)
+    if (shown !== undefined || (isComplete && alike.length === 0)) return { shown, failures }
+    console.log(`sweep ${start} of ${version} has ended with other bugs: ${anomaliesOf(failures)}`)
   }
-  throw new Error(`the baseline has failed ${MAX_STARTS} times`)
+  throw new Error(`other bugs have ended ${MAX_STARTS} sweeps`)
 }
 
-/** The affected release is interrupted once it has shown its bug. The fixed one must get through its sweep. */
-async function sweep(bug: ReleasedBug, version: string, cwd: string) {
-  const { command, anomalies } = bug
+/** The sweep is interrupted once it has reported an anomaly of the bug. */
+async function sweep({ command, anomalies }: ReleasedBug, cwd: string) {
   const began = Date.now()
   let timer: NodeJS.Timeout | undefined
   let isInterrupted = false
   const interruptWhenFound = (pid: number): void => {
     timer = setInterval(() => {
-      if (isInterrupted || !anomalies.some(one => reportsIn(cwd, began).has(one))) return
+      if (isInterrupted || !failuresIn(cwd, began).some(({ anomaly }) => anomalies.includes(anomaly))) return
       isInterrupted = process.kill(pid, 'SIGINT')
     }, LOOK_EVERY_MS)
   }
   const programs = ['producer', 'consumer'].flatMap(role => [`--${role}`, `${command} ${role}`])
   const words = ['client', ...programs, '--seed', 'a', '--progress', 'none']
-  const { code, stdout, stderr } = await trial(cwd, words, version === bug.affected ? interruptWhenFound : undefined)
+  const { code, stdout, stderr } = await trial(cwd, words, interruptWhenFound)
   clearInterval(timer)
   if (!isInterrupted && code !== 0 && code !== 1) throw new Error(`trial client ended with ${code}\n${stdout}${stderr}`)
-  const tokens = [...new Set(stdout.match(/(?<= client )c1-\S+/g))].map(readLibraryToken)
-  const hasBaselineFailed = tokens.length === 1 && tokens[0]!.experiments.length === 0
-  return { times: reportsIn(cwd, began), hasBaselineFailed }
+  return { failures: failuresIn(cwd, began), isComplete: /\((\d+) of \1 experiments\)/.test(stdout) }
 }
 
 for (const bug of BUGS.filter(({ name }) => only?.includes(name) ?? true)) {
-  const { name, anomalies, affected, fixed } = bug
-  const anomaly = anomalies.join(' or ')
+  const { name, affected, fixed } = bug
   await check(`${name} in ${affected}`, async () => {
-    const times = await failuresOf(bug, affected)
-    const ms = Math.min(...anomalies.map(one => times.get(one) ?? Infinity))
-    if (ms > LIMIT_MS) throw new Error(`${anomaly} was not reported within ${LIMIT_MS / 1_000} s`)
-    return `${anomaly} after ${Math.round(ms / 1_000)} s`
+    const { shown } = await search(bug, affected)
+    if (shown === undefined) throw new Error('a complete sweep did not show the bug')
+    return `${shown.anomaly} after ${Math.round(shown.ms / 1_000)} s`
   })
   await check(`${name} in ${fixed}`, async () => {
-    const found = [...(await failuresOf(bug, fixed)).keys()]
-    if (found.some(one => anomalies.includes(one))) throw new Error(`the fixed release shows ${anomaly}`)
-    return found.length === 0 ? 'valid' : `only ${found.join(', ')}`
+    const { shown, failures } = await search(bug, fixed)
+    if (shown !== undefined) throw new Error(`the fixed release shows ${shown.anomaly}`)
+    return failures.length === 0 ? 'valid' : `only ${anomaliesOf(failures)}`
   })
 }
 if (counts.failed === 0) rmSync(folder, { recursive: true, force: true })
