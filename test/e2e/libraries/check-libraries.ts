@@ -9,10 +9,9 @@ import { check, counts } from '../../../scripts/check-report.ts'
 import { trial } from '../stores/projects.ts'
 
 const ADAPTERS = fileURLToPath(new URL('../../../examples/clients', import.meta.url))
+const LIMIT_MS = 300_000
 const LOOK_EVERY_MS = 5_000
 const MAX_STARTS = 8
-/** These bugs are races between real processes, which a sweep can miss. */
-const MAX_MISSES = 3
 
 interface Failure {
   readonly anomaly: string
@@ -140,12 +139,10 @@ async function sweep({ command, anomalies }: ReleasedBug, cwd: string) {
 for (const bug of BUGS.filter(({ name }) => only?.includes(name) ?? true)) {
   const { name, affected, fixed } = bug
   await check(`${name} in ${affected}`, async () => {
-    for (let miss = 1; miss <= MAX_MISSES; miss++) {
-      const { shown } = await search(bug, affected)
-      if (shown !== undefined) return `${shown.anomaly} after ${Math.round(shown.ms / 1_000)} s`
-      console.log(`a complete sweep of ${affected} has missed the bug`)
-    }
-    throw new Error(`${MAX_MISSES} complete sweeps did not show the bug`)
+    const { shown } = await search(bug, affected)
+    if (shown === undefined) throw new Error('a complete sweep did not show the bug')
+    if (shown.ms > LIMIT_MS) throw new Error(`${shown.anomaly} was not reported within ${LIMIT_MS / 1_000} s`)
+    return `${shown.anomaly} after ${Math.round(shown.ms / 1_000)} s`
   })
   await check(`${name} in ${fixed}`, async () => {
     const { shown, failures } = await search(bug, fixed)
