@@ -7,9 +7,12 @@ import type { CampaignRequest } from '../../campaign/campaign-request.ts'
 
 /** With more trials, the slower code costs more than the compiler saves. */
 const MAX_TRIALS_OF_A_WORKER = 50
-/** Flags of V8, each with its value for short campaigns and its default in Node 20. */
+/**
+ * Flags of V8, each with its value for short campaigns and its default in Node 20. They change while V8 may be
+ * compiling, so each must be only a budget. V8 checks a limit such as `max-inlined-bytecode-size` twice in one
+ * compilation, and aborts the process if the answers differ.
+ */
 const FLAGS = [
-  ['max-inlined-bytecode-size', 40, 460],
   ['max-inlined-bytecode-size-cumulative', 100, 920],
   ['interrupt-budget', 200_000, 67_584],
   // Optimising PostgreSQL's WebAssembly takes longer than a few trials spend in it.
