@@ -24,6 +24,11 @@ const RELEASES = [
     commit: 'f946f5e944bb0064a26238d52c6b04e42e19b567',
     folder: join(ROOT, '.released/.later/f946f5e9'),
   },
+  {
+    name: 'ccbae3c2',
+    commit: 'ccbae3c280a3a140449615b49065581462b11194',
+    folder: join(ROOT, '.released/.later/ccbae3c2'),
+  },
 ]
 
 const mainOf = ({ folder }) => join(folder, 'dist/src/cli/main.js')

@@ -49,6 +49,7 @@ it('the corrections named are those since the release that concern the plan and 
       { rule: 'bank', concerns: ({ workload }) => workload === 'bank' },
     ],
     f946f5e9: [],
+    ccbae3c2: [],
   }
   const isDuplicate = (anomaly: string) => anomaly === 'duplicate'
   expect(correctedRules('06176e3', plan, isDuplicate, corrections)).toEqual(['any', 'duplicates'])

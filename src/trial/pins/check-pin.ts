@@ -15,7 +15,7 @@ export interface Pin extends Pick<PointSearch, 'checkers' | 'signal'> {
   /** False for a plan without the digests of a run. Its author has chosen the points, so its faults are not moved. */
   readonly isRecorded: boolean
   /** A release made it that did not require its faults to fire. */
-  readonly isReleased: boolean
+  readonly mayMissFaults: boolean
   /** Ids of the faults that did not fire in the recorded run either. */
   readonly unfired?: readonly number[] | undefined
   /** True for the pinned anomaly; absent: the pin names none. */
@@ -53,7 +53,7 @@ export async function checkPin(first: RunWithPoints, pin: Pin): Promise<PinCheck
     const beside = others.map(anomaly => `at another point the pinned faults lead to ${anomaly}: run new trials`)
     return { ...check, warnings: [...moved, ...beside, ...lostChoices(first), ...outdatedValues(first)] }
   }
-  return pin.isReleased
+  return pin.mayMissFaults
     ? { ...check, warnings: [`${reason}; the pin passes only because an earlier release made it`] }
     : { ...check, unknownReason: reason, warnings: [] }
 }
@@ -61,10 +61,10 @@ export async function checkPin(first: RunWithPoints, pin: Pin): Promise<PinCheck
 /** Ids of the faults that must fire. */
 export function requiredFaults(
   { plan, result }: Pick<RunWithPoints, 'plan' | 'result'>,
-  { isReleased, isRecorded, unfired = [] }: Pin,
+  { mayMissFaults, isRecorded, unfired = [] }: Pin,
 ): number[] {
   // Before shrinking a plan has many faults that never fire, and these pins do not tell which.
-  const isOpen = (isReleased || !isRecorded) && plan.choices.mode === 'drawn' && result.faults.length > 0
+  const isOpen = (mayMissFaults || !isRecorded) && plan.choices.mode === 'drawn' && result.faults.length > 0
   const faults = isOpen ? result.faults : plan.faults.filter(({ isMoment }) => isMoment !== true)
   return faults.map(({ id }) => id).filter(id => !unfired.includes(id))
 }

@@ -107,6 +107,7 @@ const CORRECTIONS: Corrections = {
       rule: 'records that `flush.messages` has flushed survive a power failure',
     },
   ],
+  ccbae3c2: [],
 }
 
 /**

@@ -2,9 +2,10 @@
 
 /** Oldest first. `build`: the build id that the commit writes into its files. */
 export const RELEASES = [
-  { commit: '8fd9719', build: '2f36889ad73ffa4f' },
-  { commit: '06176e3', build: '6730b32ef4b0ee32' },
-  { commit: 'f946f5e9', build: '070b916cb38e02bd' },
+  { commit: '8fd9719', version: '0.1.0', build: '2f36889ad73ffa4f' },
+  { commit: '06176e3', version: '0.1.0', build: '6730b32ef4b0ee32' },
+  { commit: 'f946f5e9', version: '0.1.0', build: '070b916cb38e02bd' },
+  { commit: 'ccbae3c2', version: '0.2.0', build: '786acf410573f2f8' },
 ] as const
 
 export type Release = (typeof RELEASES)[number]['commit']

@@ -136,7 +136,12 @@ describe('a pin', LONG, () => {
     expect(run.result.verdict).toBe('unknown')
   })
 
-  it('of a release then passes with a warning', async () => {
+  it('of version 0.2.0 is then unknown, as it was in that version', async () => {
+    const { run } = await replay(saved({ ...file, build: RELEASES[3].build }), NO_SENDS)
+    expect(run.result.verdict).toBe('unknown')
+  })
+
+  it('of version 0.1.0 then passes with a warning', async () => {
     const { run, pin } = await replay(saved({ ...file, build: RELEASES[2].build }), NO_SENDS)
     expect([run.result.verdict, pin?.warnings]).toEqual(['valid', [expect.stringContaining('plan.faults[0]')]])
   })
