@@ -39,6 +39,11 @@ export class TransactionDecisions {
   private readonly requested = new Map<string, boolean>()
   /** Transactional ids with a transaction that the coordinator is ending by itself, without an EndTxn request. */
   private readonly unrequested = new Set<string>()
+  /**
+   * By transactional id: `requested` at the time of the latest decision. The state follows only when the decision is
+   * replicated, and the client may send its own EndTxn request in between.
+   */
+  private readonly requestedAtDecision = new Map<string, ReadonlyMap<string, boolean>>()
   /** By producer id: the last state of its transaction. */
   private readonly states = new Map<number, ObservationOf<'transaction-state'>>()
 
@@ -50,6 +55,7 @@ export class TransactionDecisions {
         this.requested.set(producerOf(event), event.commit)
         return undefined
       case 'transaction-decided':
+        this.requestedAtDecision.set(event.transactionalId, new Map(this.requested))
         if (event.isAsked) this.unrequested.delete(event.transactionalId)
         else this.unrequested.add(event.transactionalId)
         return undefined
@@ -91,7 +97,8 @@ export class TransactionDecisions {
     if (this.unrequested.delete(event.transactionalId)) return
     const decisions = this.decided.get(event.transactionalId)
     const commit = event.state === 'PrepareCommit'
-    const isRequested = this.requested.get(producerOf(event)) === commit
+    const requested = this.requestedAtDecision.get(event.transactionalId) ?? this.requested
+    const isRequested = requested.get(producerOf(event)) === commit
     const decision = { commit, isRequested, partitions: event.partitions }
     if (decisions === undefined) this.decided.set(event.transactionalId, [decision])
     else decisions.push(decision)

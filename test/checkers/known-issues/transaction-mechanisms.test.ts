@@ -138,6 +138,10 @@ describe('KAFKA-17754', () => {
       [client('begin'), state('PrepareCommit'), requests(true), client('takeover')],
     ],
     [
+      'decided before its client requests it, and replicated afterwards',
+      [client('begin'), decides(true, true), requests(true), state('PrepareCommit'), client('fenced')],
+    ],
+    [
       'decided by a late copy of the request for the transaction before',
       [client('begin'), requests(true), client('commit'), client('begin'), state('PrepareCommit'), client('fenced')],
     ],
