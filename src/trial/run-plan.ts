@@ -262,8 +262,8 @@ function* recover(trial: RunningTrial): Steps<Recovery> {
   const { settleUs } = trial.plan.timing
   trial.nemesis?.healAll()
   simulation.calm()
-  // Repeats the latest client quotas, because a delayed copy of an earlier change may still arrive.
-  world.admin.lookAfterQuotas()
+  // A delayed copy of an earlier change of a quota or a topic may still arrive.
+  world.admin.restoreSettings()
   const healedAt = simulation.now
   const deadline = healedAt + settleUs
   stopClients.complete()

@@ -3,12 +3,14 @@ import type { Task } from '../../base/task.ts'
 import { msToUs } from '../../base/time.ts'
 import { BROKER_PORT, brokersOf, type ClusterConfig, CONTROLLER_PORT, controllersOf } from '../../config/cluster.ts'
 import type { Env } from '../../env/env.ts'
+import type { ObservationOf } from '../../env/observation.ts'
 import type { AdminPort, LeaderMove, VoterChange } from '../../nemesis/ports.ts'
 import type { Simulation } from '../../sim/simulation.ts'
 import { CONFIG_HOST, ELECTION_HOST, OPERATOR_HOST, RELEASE_HOST, SHELL_HOST } from '../reserved-hosts.ts'
 import { alterConfigs, type PlannedConfigChange } from './config-operator.ts'
 import { deleteControllerZnode } from './controller-operator.ts'
 import { LeaderOperator } from './leader-operator.ts'
+import { RequestedConfigs } from './requested-configs.ts'
 import { changeVoters, updateMetadataVersion } from './voter-operator.ts'
 
 export class Administrator implements AdminPort {
@@ -21,6 +23,8 @@ export class Administrator implements AdminPort {
   private readonly configChanges: PlannedConfigChange[] = []
   /** Requested quotas, each with its latest value. */
   private readonly quotas = new Map<string, PlannedConfigChange>()
+  private readonly topicConfigs = new RequestedConfigs()
+  private isHealed = false
   private leaderOperator: LeaderOperator | undefined = undefined
 
   constructor(simulation: Simulation, cluster: ClusterConfig) {
@@ -37,7 +41,14 @@ export class Administrator implements AdminPort {
   }
 
   alterConfig(topic: string, name: string, value: string | null): void {
+    this.topicConfigs.request({ topic, name, value })
     this.ask({ topic, name, value })
+  }
+
+  observeConfigs(event: ObservationOf<'configs-changed'>): void {
+    this.topicConfigs.observe(event)
+    // An observer runs inside the controller's process, so it may not start another one.
+    if (this.mustRestoreTopics) this.simulation.schedule(1, () => this.alterConfigs())
   }
 
   alterClientQuota(clientId: string | null, name: string, value: number | null): void {
@@ -74,11 +85,14 @@ export class Administrator implements AdminPort {
   }
 
   /**
-   * Called after healing. A broker that was partitioned may still hold a duplicate of an earlier quota change, and
-   * forward it to the controller after a later change was acknowledged. The administrator therefore repeats the latest
-   * values, the last time when no such duplicate can remain.
+   * Called after healing. A broker that was partitioned may still hold a duplicate of an earlier change, and forward it
+   * to the controller after a later change was acknowledged. The administrator therefore repeats the latest quotas, the
+   * last time when no such duplicate can remain. It repeats the setting of a topic only if an earlier value has
+   * returned, because a change of min.insync.replicas also clears the ELR.
    */
-  lookAfterQuotas(): void {
+  restoreSettings(): void {
+    this.isHealed = true
+    this.alterConfigs()
     if (this.quotas.size === 0) return
     for (const sessions of [1, 3]) {
       this.simulation.schedule(sessions * msToUs(this.cluster.server.brokerSessionTimeoutMs), () => {
@@ -92,7 +106,14 @@ export class Administrator implements AdminPort {
     this.alterConfigs()
   }
 
+  /** While the operator is at work, the latest value may still be on its way. */
+  private get mustRestoreTopics(): boolean {
+    const isIdle = this.isBusy.get(CONFIG_HOST) === false && this.configChanges.length === 0
+    return this.isHealed && isIdle && this.topicConfigs.hasUndone
+  }
+
   private alterConfigs(): void {
+    if (this.mustRestoreTopics) this.configChanges.push(...this.topicConfigs.takeUndone())
     if (this.configChanges.length === 0) return
     const brokers = brokersOf(this.cluster).map(({ host }) => host)
     // More changes may be requested while the operator is stopping.

@@ -103,6 +103,10 @@ export class World implements WorldPort {
       observers: [
         ...(cluster.metadata === 'zookeeper' ? [new Supervisor(this, restartDelayUs)] : []),
         { wants: kind => kind === 'process-stopped', observe: (_event, node) => this.watchStops(node) },
+        {
+          wants: kind => kind === 'configs-changed',
+          observe: event => event.kind === 'configs-changed' && this.admin.observeConfigs(event),
+        },
         ...options.observers,
       ],
       ...(options.trace === undefined ? {} : { trace: options.trace }),
