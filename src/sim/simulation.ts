@@ -91,6 +91,10 @@ export class Simulation {
     return this.kernel.schedule(delay, callback)
   }
 
+  get slowSyncsEndAt(): Micros {
+    return this.kernel.slowSyncsEndAt
+  }
+
   /** Publishes observations of the harness itself (faults). */
   observe(event: Observation, node = '', incarnation = -1): void {
     this.kernel.observe(event, node, incarnation)

@@ -223,6 +223,7 @@ export class RunningTrial {
         const { hasDrifted, hasStepped } = this.simulation.machine(host).clock
         return !hasDrifted && !hasStepped
       },
+      slowSyncsEndAt: () => this.simulation.slowSyncsEndAt,
       isUnderWay: () => this.nemesis !== undefined,
       choices: () => this.simulation.choicesFired,
     }

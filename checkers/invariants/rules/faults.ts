@@ -50,7 +50,7 @@ export function faultsView(watch: Watch): ObservedFaults {
     isOverdue: (host, since, timeoutMs) =>
       watch.now - since > 2 * timeoutMs * US_PER_MS + PREEMPTIONS_US + 10 * watch.setting.maxStepUs &&
       holding.size === 0 &&
-      heldUntil < since &&
+      Math.max(heldUntil, watch.setting.slowSyncsEndAt()) < since &&
       watch.setting.hasSteadyClock(host),
   }
   watch.on('fault', ({ phase, id, fault }) => {

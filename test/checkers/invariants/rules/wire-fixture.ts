@@ -49,6 +49,7 @@ export class Wire {
           retryBackoffMs: () => 100,
           stray: 'stray',
           hasSteadyClock: () => true,
+          slowSyncsEndAt: () => -1,
           isUnderWay: () => this.isUnderWay,
           choices: () => [],
         },
