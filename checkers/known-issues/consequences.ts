@@ -1,6 +1,6 @@
 /**
- * The harms of each known issue of Kafka: the anomalies that it can cause, and how a run shows that it did. It explains
- * no other finding (known-issues.ts).
+ * The harms of each known issue of Kafka: the anomalies that it can cause, the rules that it can break, and how a run
+ * shows that it did. It explains no other finding (known-issues.ts).
  */
 import type { KnownIssueId } from '../../src/config/known-issues/known-issues.ts'
 import {
@@ -216,9 +216,9 @@ const CONSEQUENCES: Readonly<Record<KnownIssueId, readonly Harm[]>> = {
       'producer-state-mismatch',
       'wrong-offset-for-timestamp',
       'forgotten-producer',
-      // A fetch ends at the position of an offset, and an earlier batch of the file may have a later offset.
-      'replica-breaks-rule',
     ]),
+    // A fetch ends at the position of an offset, and an earlier batch of the file may have a later offset.
+    harm(onRecords, [], ['shows-committed']),
   ],
   // The log itself stays right: offsets that repeat after this failure are a defect (KAFKA-7866).
   'failed-index-loses-abort': [harm(onAbortedRecords, LOSS_OF_ABORT), harm(onRecords, STUCK_READERS)],

@@ -3,12 +3,14 @@ import { type Dependence, onDamage, onLostRecords, onReplicaState, onTransaction
 
 export interface Harm {
   readonly anomalies: readonly string[]
+  /** The ids of the rules that it can break (checkers/invariants/rules). Unrelated rules share an anomaly. */
+  readonly rules: readonly string[]
   /** Whether the run shows this harm, and a finding of one of these anomalies depends on it. */
   readonly depends: Dependence
 }
 
-export function harm(depends: Dependence, anomalies: readonly string[]): Harm {
-  return { anomalies, depends }
+export function harm(depends: Dependence, anomalies: readonly string[], rules: readonly string[] = []): Harm {
+  return { anomalies, rules, depends }
 }
 
 /** Anomalies that can follow when a leader does not recognise a repeated or late batch. */

@@ -5,9 +5,9 @@
  * - on a subject of the finding (subjects.ts), or in the coordinator of that subject (coordinator-map.ts),
  * - for a producer that the finding concerns, if the mechanism names one,
  *
- * and the anomaly must be among the consequences of the issue. That makes the issue a suspect. It stays one only if the
- * run also shows its harm, and the finding depends on that harm (`withHarm`). The trial runner then confirms it by a
- * run with the fix (src/trial/attribution/attribute-findings.ts).
+ * and the anomaly, or the broken rule, must be among the consequences of the issue. That makes the issue a suspect. It
+ * stays one only if the run also shows its harm, and the finding depends on that harm (`withHarm`). The trial runner
+ * then confirms it by a run with the fix (src/trial/attribution/attribute-findings.ts).
  */
 import type { MetadataMode } from '../../src/config/cluster.ts'
 import { KNOWN_ISSUES, type KnownIssueId } from '../../src/config/known-issues/known-issues.ts'
@@ -15,6 +15,7 @@ import { belongsTo } from '../../src/config/metadata-modes.ts'
 import { canLoseCommitted, harmsOf, losesCommitted } from './consequences.ts'
 import type { Harm } from './harms.ts'
 import type { Finding } from '../contract.ts'
+import { RULE_BOOKS } from '../invariants/rules/rule-books.ts'
 import type { Mechanism, Mechanisms } from './mechanisms.ts'
 import { evidenceOf, joinSubjects, keysOf, offsetsOf, type Subjects, subjectsOf, timeOf } from './subjects.ts'
 
@@ -47,6 +48,9 @@ export interface Circumstances {
 const PROVOKED: { readonly [first in KnownIssueId]?: ReadonlySet<KnownIssueId> } = {
   'KAFKA-14359': new Set(['KAFKA-14034']),
 }
+
+/** The anomalies that stand for any rule of a list. */
+const OF_RULES: ReadonlySet<string> = new Set(RULE_BOOKS.map(({ anomaly }) => anomaly))
 
 /** Issues by which a client only reacts to what a broker did. The broker's issue is the better answer. */
 const REACTIONS: ReadonlySet<KnownIssueId> = new Set(['KAFKA-14034'])
@@ -98,6 +102,8 @@ export function withHarm(suspect: Suspect, finding: Finding, seen: Mechanisms): 
 /** The harms of a mechanism from which the anomaly of the finding can follow. */
 function harmsBehind(finding: Finding, mechanism: Mechanism, seen: Mechanisms): readonly Harm[] {
   const { anomaly, key } = finding
+  if (OF_RULES.has(anomaly))
+    return harmsOf(mechanism).filter(({ rules }) => rules.includes(String(evidenceOf(finding)['rule'])))
   // Missing progress names a partition if its leader or ISR does not recover, and neither depends on a coordinator.
   if (mechanism.coordinatorTopic !== undefined && anomaly === 'no-progress' && key !== undefined) return []
   const followsLoss = canLoseCommitted(mechanism.issue) && isDuplicateAcrossLogs(finding, seen)

@@ -1,5 +1,6 @@
 /** Tests the detection of mechanisms of logs on disk, with similar events that must not be detected. */
 import { describe, expect, it } from 'vitest'
+import { RULE_BOOKS } from '../../../checkers/invariants/rules/rule-books.ts'
 import type { Finding } from '../../../checkers/contract.ts'
 import type { Observation } from '../../../src/env/observation.ts'
 import type { Json } from '../../../src/history/operation.ts'
@@ -114,6 +115,13 @@ describe('a failed index write', () => {
     ]
     expect(issues('inconsistent-offsets')).toEqual([['failed-index-repeats-offsets'], []])
     expect(issues('aborted-read')).toEqual([['failed-index-repeats-offsets'], ['failed-index-loses-abort']])
+  })
+
+  it('explains only the broken rule that it declares', () => {
+    const explained = RULE_BOOKS.flatMap(({ anomaly, rules }) =>
+      rules.filter(({ id }) => failed('offset').issues({ anomaly, evidence: { rule: id } }).length > 0),
+    )
+    expect(explained.map(({ id }) => id)).toEqual(['shows-committed'])
   })
 
   it.each(['producer-state-mismatch', 'forgotten-producer'])(
