@@ -241,6 +241,10 @@ export const MISTAKES = {
     evidence: 'A producer gave other records the sequence number of a batch that may have been stored.',
     fix: 'Upgrade the client library, or report the run to its authors.',
   },
+  'client-drops-records': {
+    evidence: 'A `send()` of kafkajs resolved, although no broker had acknowledged the missing record.',
+    fix: 'Pass one record to each `send()`, and await it before the next. `idempotent: true` does not prevent the loss.',
+  },
   'client-library': {
     evidence:
       'Under `trial client`, what a library told its caller differs from the log, and the cluster kept its rules.',
