@@ -2,6 +2,7 @@
  * Decodes JSON and other text files. People and Windows also save them with a byte-order mark or as UTF-16. The first
  * two bytes show UTF-16: they are its byte-order mark, or one is 0, because JSON begins with an ASCII character.
  */
+import { withinDepth } from './input-limits.ts'
 import { TrialError } from './trial-error.ts'
 
 function encodingOf([first, second]: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
@@ -36,8 +37,9 @@ export const decodeLeniently = (bytes: Uint8Array): string => new TextDecoder(en
  */
 export function parseJsonFile(text: string, name: string, cutOffHint = 'the file may be cut off'): unknown {
   try {
-    return JSON.parse(text)
+    return withinDepth(JSON.parse(text), name)
   } catch (error) {
+    if (error instanceof TrialError) throw error
     const { message } = error as SyntaxError
     const position = errorPosition(text, message)
     // Node 20 names no line.

@@ -2,7 +2,9 @@
  * The corpus of the search that learns, as a file. It holds seeds and variations, not whole plans: a later campaign
  * draws the plans again with its own options and its own version of the workloads.
  */
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
+import { LimitError, withinDepth } from '../base/input-limits.ts'
+import { readWithin } from '../base/read-file.ts'
 import { reasonOf, writeWhole } from '../artifacts/write-file.ts'
 import { decodeFile } from '../base/file-text.ts'
 import { TrialError } from '../base/trial-error.ts'
@@ -26,8 +28,9 @@ export function readCorpus(path: string, mayBeAbsent: boolean): readonly Recipe[
   if (mayBeAbsent && !existsSync(path)) return []
   let value: unknown
   try {
-    value = JSON.parse(decodeFile(readFileSync(path), path))
+    value = withinDepth(JSON.parse(decodeFile(readWithin('data-size', path), path)), path)
   } catch (error) {
+    if (error instanceof LimitError) throw error
     throw new TrialError('input', `cannot read a corpus from '${path}': ${reasonOf(error)}`, HINT)
   }
   if (!isCorpus(value)) throw new TrialError('input', `'${path}' is no corpus of format ${FORMAT}`, HINT)

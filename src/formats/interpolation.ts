@@ -1,6 +1,6 @@
 /** Fills in variables, and reads env files, as Docker Compose does. */
+import { checkLimit } from '../base/input-limits.ts'
 import { errorAt, type FilePlace, type PlacedValue } from './places.ts'
-import { lineAt } from './read-text.ts'
 
 /** Undefined: the variable is not set. */
 export type VariableLookup = (name: string) => string | undefined
@@ -15,17 +15,30 @@ export function closingBrace(text: string, start: number): number {
   return -1
 }
 
+/** Defaults nest, and a lookup may interpolate another value, so the depth is counted across calls. */
+let nesting = 0
+
 /**
  * @param isLenient a variable without value gives an empty text, as in Compose. Otherwise it is an error, because the
  * value probably comes from a shell or a file that was not given.
  */
 export function interpolate(text: string, lookup: VariableLookup, place: FilePlace, isLenient = false): string {
+  try {
+    checkLimit('depth', ++nesting, place.file)
+    return filledIn(text, lookup, place, isLenient)
+  } finally {
+    nesting--
+  }
+}
+
+function filledIn(text: string, lookup: VariableLookup, place: FilePlace, isLenient: boolean): string {
   const unset = (name: string): string => {
     if (isLenient) return ''
     throw errorAt(place, `the variable ${name} has no value`, 'export it, or put it into .env beside the compose file')
   }
   let [result, rest] = ['', text]
   for (let match; (match = /\$(?:\$|\{|[A-Za-z_]\w*)/.exec(rest)) !== null;) {
+    checkLimit('variable-length', result.length, place.file)
     const start = match.index + match[0].length
     result += rest.slice(0, match.index)
     if (match[0] !== '${') {
@@ -49,6 +62,7 @@ export function interpolate(text: string, lookup: VariableLookup, place: FilePla
     else result += isSet ? value : sign === '-' ? interpolate(other, lookup, place, isLenient) : unset(name)
     rest = rest.slice(end + 1)
   }
+  checkLimit('variable-length', result.length, place.file)
   return result + rest
 }
 
@@ -61,16 +75,22 @@ const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', $
  * Node's `parseEnv` would not do: it knows no lines, and does not tell which values stood in single quotes.
  * @returns `isLiteral` says that no variable in `written` is filled in
  */
-export const assignmentsIn = (text: string) =>
-  [...text.matchAll(ASSIGNMENT)].map(({ 1: name, 2: literal, 3: quoted, 4: plain, index }) => ({
+export function assignmentsIn(text: string) {
+  let [line, counted] = [1, 0]
+  const lineOf = (index: number): number => {
+    for (; counted < index; counted++) if (text[counted] === '\n') line++
+    return line
+  }
+  return [...text.matchAll(ASSIGNMENT)].map(({ 1: name, 2: literal, 3: quoted, 4: plain, index }) => ({
     name: name!,
-    line: lineAt(text, index),
+    line: lineOf(index),
     isLiteral: literal !== undefined,
     written:
       literal ??
       quoted?.replace(/\\(["\\$nrt])/g, (_, sign: string) => ESCAPES[sign] ?? sign) ??
       plain!.replace(/\s+#.*/, '').trim(),
   }))
+}
 
 /** @param outer wins over the variables further up in the file */
 export function parseEnvFile(
@@ -82,12 +102,14 @@ export function parseEnvFile(
   const variables = new Map<string, PlacedValue>()
   for (const { name, line, isLiteral, written } of assignmentsIn(text)) {
     const place = { file, line }
-    const above = new Map(variables)
+    const above = new Map(written.match(/(?<=\$\{?)\w+/g)?.map(other => [other, variables.get(other)]))
+    // Without it, a chain of variables that each use the previous one twice would take exponential time.
+    let expanded: string | undefined
     const lookup: VariableLookup = other => outer(other) ?? above.get(other)?.text()
     variables.set(name, {
       place,
       label: name,
-      text: () => (isLiteral ? written : interpolate(written, lookup, place, isLenient)),
+      text: () => (isLiteral ? written : (expanded ??= interpolate(written, lookup, place, isLenient))),
     })
   }
   return variables

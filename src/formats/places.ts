@@ -1,4 +1,5 @@
 /** Where a value stands in a user's files, and the errors that name that place. */
+import { LimitError } from '../base/input-limits.ts'
 import { TrialError } from '../base/trial-error.ts'
 
 /** The value of a flag has the flag as its `file`. */
@@ -40,7 +41,7 @@ export function textIfKnown(value: PlacedValue | undefined): string | undefined 
   try {
     return textOf(value)
   } catch (error) {
-    if (error instanceof TrialError) return undefined
+    if (error instanceof TrialError && !(error instanceof LimitError)) return undefined
     throw error
   }
 }

@@ -1,6 +1,8 @@
 /** Reads a configuration file as text with plain line breaks, however it was saved. */
-import { readFileSync, statSync } from 'node:fs'
+import { statSync } from 'node:fs'
 import { dirname, isAbsolute, join } from 'node:path'
+import { LimitError } from '../base/input-limits.ts'
+import { readWithin } from '../base/read-file.ts'
 import { decodeLeniently } from '../base/file-text.ts'
 import { errorAt, type FilePlace } from './places.ts'
 
@@ -16,8 +18,9 @@ export function readConfigText(file: string, namedAt?: FilePlace): string {
     namedAt === undefined ? errorAt({ file }, `this ${cause}`, hint) : errorAt(namedAt, `${file} ${cause}`, hint)
   let bytes: Uint8Array
   try {
-    bytes = readFileSync(file)
+    bytes = readWithin('file-size', file)
   } catch (error) {
+    if (error instanceof LimitError) throw error
     const { code } = error as NodeJS.ErrnoException
     if (code === 'EISDIR') throw refuse('is a folder', 'name the files in it')
     throw code === 'ENOENT' || code === 'ENOTDIR'

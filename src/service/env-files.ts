@@ -2,6 +2,8 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import util from 'node:util'
+import { LimitError } from '../base/input-limits.ts'
+import { readWithin } from '../base/read-file.ts'
 import { isEnvFile, isExampleFile, isHarmless } from '../base/env-file.ts'
 import { decodeLeniently } from '../base/file-text.ts'
 import { addSecret } from '../base/secrets.ts'
@@ -9,18 +11,15 @@ import { declaredCredentialsIn } from '../base/credentials.ts'
 
 type Variables = Readonly<Record<string, string>>
 
-/** Larger files are data. */
-const MAX_BYTES = 262_144
-
-/** What the files that services have read would set if they were `.env` files, by their paths. */
-const read = new Map<string, Variables>()
+/** The files that services have read, which may be `.env` files. Most are data, so they are parsed on demand. */
+const read = new Map<string, { readonly bytes: Buffer; variables?: Variables }>()
 
 export function variablesIn(bytes: Uint8Array): Variables {
   const text = decodeLeniently(bytes).replace(/\r\n?/g, '\n')
   // dotenv also takes `NAME: value`, and the parser of Node gives up at some lines.
   const lines = [...text.matchAll(/^[ \t]*(?:export[ \t]+)?([A-Za-z_][\w.-]*)[ \t]*(?:=|: )(.*)$/gm)]
   const single = lines.map(([, name, value]) => ({ [name!]: '', ...util.parseEnv(`${name}=${value}`) }))
-  return Object.assign({}, ...single, util.parseEnv(text)) as Variables
+  return Object.fromEntries([...single, util.parseEnv(text)].flatMap(Object.entries)) as Variables
 }
 
 function addSecrets(variables: Variables): void {
@@ -29,13 +28,12 @@ function addSecrets(variables: Variables): void {
 
 /** Reads a real file for a service. @param setsVariables it is a `.env` file, whatever its name */
 export function readForService(path: string, setsVariables = isEnvFile(path)): Buffer {
-  const bytes = readFileSync(path)
-  const maySet =
-    setsVariables || (bytes.length <= MAX_BYTES && !/[/\\]node_modules[/\\]|\.[cm]?[jt]s(?:on)?$/.test(path))
+  const bytes = setsVariables ? readWithin('file-size', path) : readFileSync(path)
+  const maySet = setsVariables || !/[/\\]node_modules[/\\]|\.[cm]?[jt]s(?:on)?$/.test(path)
   if (!maySet || isExampleFile(path) || (read.has(path) && !setsVariables)) return bytes
-  const variables = variablesIn(bytes)
-  read.set(path, variables)
-  if (setsVariables) addSecrets(variables)
+  // The service may change its buffer.
+  read.set(path, { bytes: Buffer.from(bytes) })
+  if (setsVariables) addSecrets(variablesIn(bytes))
   return bytes
 }
 
@@ -44,8 +42,12 @@ export function readForService(path: string, setsVariables = isEnvFile(path)): B
  * has expanded or decrypted.
  */
 export function noteVariable(name: string, value: string): void {
-  for (const variables of read.values())
+  for (const file of read.values()) {
+    // The second form is UTF-16.
+    if (!file.bytes.includes(name) && !file.bytes.includes(Buffer.from([...name].join('\0')))) continue
+    const variables = (file.variables ??= variablesIn(file.bytes))
     if (Object.hasOwn(variables, name)) for (const secrets of [variables, { [name]: value }]) addSecrets(secrets)
+  }
 }
 
 /** A definition may pass on what the harness has read from such a file: `env: { KEY: process.env.KEY }`. */
@@ -90,8 +92,10 @@ function namesIn(folder: string): string[] {
 
 export function variablesAt(path: string): readonly Variables[] {
   try {
-    return [variablesIn(readFileSync(path))]
-  } catch {
+    return [variablesIn(readWithin('file-size', path))]
+  } catch (error) {
+    // Skipping the file would leave its secrets unmasked.
+    if (error instanceof LimitError) throw error
     // Python's environments are folders with such names.
     return []
   }

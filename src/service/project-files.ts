@@ -1,7 +1,10 @@
 /** Lists and reads the files that a user's project consists of, without dependencies and build results. */
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
+import { existsSync, readdirSync, statSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
+import { LimitError, warnOfSkipped } from '../base/input-limits.ts'
+import { readWithin } from '../base/read-file.ts'
+import { isEnvFile } from '../base/env-file.ts'
 import { decodeLeniently } from '../base/file-text.ts'
 
 /** Folders that hold what others wrote, or what was built. */
@@ -9,7 +12,6 @@ const SKIPPED = new Set(['node_modules', 'dist', 'build', 'out', 'coverage', 're
 /** Below `src`, a folder with one of these names is a module of the project. */
 const OF_SOURCES = /(?:^|\/)src(?:\/|$)/
 const MAX_FILES = 20_000
-const MAX_BYTES = 1_000_000
 
 /** XML counts as source, because most of its URLs only name schemas. */
 export const SOURCE = /\.(?:xml|py|go|java|kt|scala|clj|[cm]?[jt]s|rb|rs|cs|php|exs?|c|cc|cpp|sh)$/
@@ -65,12 +67,17 @@ export function entriesOf(folder: string) {
   }
 }
 
-export function readText(path: string): string | undefined {
+/**
+ * Undefined: the file is missing or unreadable, or it is too large, which causes a warning.
+ * @param consequence of skipping it, for that warning
+ */
+export function readText(path: string, consequence?: string): string | undefined {
   try {
-    const stats = statSync(path)
     // Password managers offer `.env` as a pipe, which would block.
-    return stats.isFile() && stats.size <= MAX_BYTES ? decodeLeniently(readFileSync(path)) : undefined
-  } catch {
+    if (!statSync(path).isFile()) return undefined
+    return decodeLeniently(readWithin(isEnvFile(path) ? 'file-size' : 'project-file-size', path))
+  } catch (error) {
+    if (error instanceof LimitError) warnOfSkipped(error, consequence)
     return undefined
   }
 }

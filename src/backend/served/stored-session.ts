@@ -5,6 +5,7 @@
 import { closeSync, openSync, readFileSync, readSync } from 'node:fs'
 import { basename } from 'node:path'
 import { gunzipSync } from 'node:zlib'
+import { checkLimit, withinDepth } from '../../base/input-limits.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { isSessionInput, type SessionInput } from '../../plan/served-session.ts'
 
@@ -43,6 +44,7 @@ export class StoredRecording implements Iterable<SessionInput> {
         from = end + 1
       }
       rest = bytes.subarray(from)
+      checkLimit('data-size', rest.length, `${this.#path}:${number + 1}`)
     }
   }
 
@@ -53,7 +55,7 @@ export class StoredRecording implements Iterable<SessionInput> {
     } catch {
       input = undefined
     }
-    if (isSessionInput(input)) return input
+    if (isSessionInput(input)) return withinDepth(input, this.#path)
     throw new TrialError(
       'input',
       `line ${number} of '${this.#path}' is not ${isSessionInput.accepted}`,

@@ -1,7 +1,8 @@
 /** Checks the settings that `trial run` and `runTrials` share, and turns them into the request of a campaign. */
 import { execFileSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
-import { readFileSync } from 'node:fs'
+import { LimitError, withinDepth } from '../../base/input-limits.ts'
+import { readWithin } from '../../base/read-file.ts'
 import { selectCheckers } from '../../../checkers/index.ts'
 import { decodeFile } from '../../base/file-text.ts'
 import { TrialError } from '../../base/trial-error.ts'
@@ -174,8 +175,9 @@ function verifyEveryOf(value: string | boolean | undefined): number {
 export function readThresholds(path: string): MarkCounts {
   let parsed: unknown
   try {
-    parsed = JSON.parse(decodeFile(readFileSync(path), path))
+    parsed = withinDepth(JSON.parse(decodeFile(readWithin('file-size', path), path)), path)
   } catch (error) {
+    if (error instanceof LimitError) throw error
     throw new TrialError(
       'input',
       `cannot read marks from '${path}': ${error instanceof Error ? error.message : String(error)}`,

@@ -3,10 +3,11 @@
  * verdict. Every test run executes them. If another build recorded the digests of a plan (hashes of its run), only its
  * verdict is compared.
  */
-import { existsSync, readdirSync, readFileSync, renameSync } from 'node:fs'
+import { existsSync, readdirSync, renameSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import type { Command } from 'commander'
+import { readWithin } from '../../base/read-file.ts'
 import { compareRun, type Likeness, whereToLook } from '../../artifacts/compare-run.ts'
 import { correctedRule } from '../../artifacts/corrected-rule.ts'
 import { DEFAULT_OUT, planFileOf, prepareOut, seedInName, toJson } from '../../artifacts/write-artifacts.ts'
@@ -141,7 +142,7 @@ async function prune(flags: CorpusFlags, output: CliOutput): Promise<ExitCode> {
   const { workloads } = await loadWorkloads(flags)
   for (const path of corpusFiles(flags.dir)) {
     try {
-      const { plan } = parsePlanFile(readFileSync(path), path)
+      const { plan } = parsePlanFile(readWithin('data-size', path), path)
       if (!workloads.some(({ name }) => name === plan.workload))
         output.line(
           `${path}: left as it is: workload '${plan.workload}' is not known here; give --config the file that ` +

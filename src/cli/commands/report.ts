@@ -1,7 +1,9 @@
 /** `trial report RUN`: renders a stored report again, in another format. */
-import { existsSync, readFileSync, statSync } from 'node:fs'
+import { existsSync, statSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import type { Command } from 'commander'
+import { withinDepth } from '../../base/input-limits.ts'
+import { readWithin } from '../../base/read-file.ts'
 import { junitXml, outcomeOfRun } from '../../../reports/ci/junit.ts'
 import { REPORT_SCHEMA, type ReportModel } from '../../../reports/report-model.ts'
 import { summaryMarkdown, terminalDigest } from '../../../reports/text/terminal-digest.ts'
@@ -92,7 +94,7 @@ function readReport(run: string): { model: ReportModel; folder: string } {
     const isFolder = statSync(run).isDirectory()
     const folder = isFolder ? run : join(run, '..')
     const file = isFolder ? join(run, 'report.json') : run
-    const model = JSON.parse(readFileSync(file, 'utf8')) as Partial<ReportModel> | null
+    const model = withinDepth(JSON.parse(readWithin('data-size', file).toString()), file) as Partial<ReportModel> | null
     if (model === null || typeof model !== 'object' || model.verdict === undefined || model.schema === undefined)
       throw new TrialError('input', `'${file}' contains no report`, 'give the folder of a run below reports/runs')
     if (model.schema !== REPORT_SCHEMA)

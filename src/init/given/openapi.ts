@@ -1,6 +1,7 @@
 /** Makes requests from the operations of an OpenAPI or Swagger file, by their examples or else by their schemas. */
-import { parseDocument } from 'yaml'
-import { TrialError } from '../../base/trial-error.ts'
+import { checkLimit, withinDepth } from '../../base/input-limits.ts'
+import { withPlainLines } from '../../formats/read-text.ts'
+import { dataOfNode, parseYamlNodes } from '../../formats/yaml-nodes.ts'
 import { FIRST_ID } from '../../service/traces.ts'
 import type { Foreign } from '../records/complaints.ts'
 import { isIdentity, meeting } from '../records/demands.ts'
@@ -35,16 +36,27 @@ interface DescribedRoute extends GivenRoute {
  * @throws TrialError('input')
  */
 export function openApiRoutes(source: string, name: string): readonly DescribedRoute[] | undefined {
-  const parsed = parseDocument(source)
-  if (!parsed.has('openapi') && !parsed.has('swagger')) return undefined
-  const [error] = parsed.errors
-  if (error !== undefined)
-    throw new TrialError('input', `line ${error.linePos?.[0].line} of '${name}' is not YAML`, 'correct the file')
-  const api = new OpenApi(parsed.toJS(), name)
+  const document = mayBeOpenApi(source) ? documentIn(withPlainLines(source), name) : undefined
+  if ((document?.openapi ?? document?.swagger) === undefined) return undefined
+  const api = new OpenApi(document, name)
   return api.routes().toSorted((a, b) => Number(a.path.includes(ID)) - Number(b.path.includes(ID)))
 }
 
+/** Spares a file of samples the parser of YAML and its limits. */
+export const mayBeOpenApi = (source: string): boolean => /\b(?:openapi|swagger)["']?\s*:\s*["']?\d/.test(source)
+
+function documentIn(source: string, name: string): Foreign {
+  try {
+    return withinDepth(JSON.parse(source), name)
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error
+    return parseYamlNodes(name, source).map(dataOfNode)[0]
+  }
+}
+
 class OpenApi {
+  /** The schemas that were visited. References may repeat one any number of times. */
+  private expanded = 0
   private readonly document: Foreign
   private readonly name: string
 
@@ -98,6 +110,7 @@ class OpenApi {
   }
 
   private fieldsOf(given: Foreign, path: Path, depth: number): readonly Change[] {
+    checkLimit('expansion', ++this.expanded, this.name)
     if (depth > MAX_DEPTH) return []
     const schema = this.resolved(given)
     const inner = (one: Foreign, at = path): readonly Change[] => this.fieldsOf(one, at, depth + 1)

@@ -1,4 +1,5 @@
 /** For files that the program may never load, such as a template among the compose files: they must not stop `init`. */
+import { LimitError, warnOfSkipped } from '../../base/input-limits.ts'
 import { TrialError } from '../../base/trial-error.ts'
 
 /** @returns undefined if a parser refuses the file */
@@ -7,6 +8,7 @@ export function unlessRefused<T>(read: () => T, onRefusal?: (error: TrialError) 
     return read()
   } catch (error) {
     if (!(error instanceof TrialError)) throw error
+    if (onRefusal === undefined && error instanceof LimitError) warnOfSkipped(error)
     onRefusal?.(error)
     return undefined
   }

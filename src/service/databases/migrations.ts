@@ -1,7 +1,8 @@
 /** Finds the migrations of a service: SQL as text, in files, or in folders of files; and programs for Node. */
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
+import { existsSync, readdirSync, statSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join, relative, resolve } from 'node:path'
+import { readWithin } from '../../base/read-file.ts'
 import { decodeLeniently } from '../../base/file-text.ts'
 import { PACKAGE } from '../../base/package-folder.ts'
 import { TrialError } from '../../base/trial-error.ts'
@@ -73,7 +74,7 @@ function migrationsAt(folder: string, path: string): Migration[] {
   const name = relative(folder, path)
   const schemas = (statSync(path).isDirectory() ? prismaFilesIn(path) : [path]).filter(file => file.endsWith('.prisma'))
   if (schemas.length > 0)
-    return [{ name, sql: sqlOfPrisma(schemas.map(file => decodeLeniently(readFileSync(file))).join('\n')) }]
+    return [{ name, sql: sqlOfPrisma(schemas.map(file => decodeLeniently(readWithin('data-size', file))).join('\n')) }]
   if (!statSync(path).isDirectory())
     return [PROGRAM.test(path) ? { name, program: path } : { name, sql: upwards(path) }]
   const files = inFlywayOrder(sqlFilesIn(path))
@@ -99,7 +100,7 @@ const FOR_SERVER =
 
 export const withoutServerStatements = (sql: string): string => sql.replace(FOR_SERVER, '')
 
-const upwards = (file: string): string => decodeLeniently(readFileSync(file)).replace(UNDOES, '')
+const upwards = (file: string): string => decodeLeniently(readWithin('data-size', file)).replace(UNDOES, '')
 
 /** A schema in several files. Where there are migrations, too, those count. */
 const prismaFilesIn = (folder: string): readonly string[] =>

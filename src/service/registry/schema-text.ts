@@ -1,6 +1,6 @@
 /** Reads schema files, and the JSON of schemas, which may have comments and integers that a double cannot hold. */
-import { readFileSync } from 'node:fs'
 import { extname } from 'node:path'
+import { readWithin } from '../../base/read-file.ts'
 import { decodeLeniently, parseJsonFile } from '../../base/file-text.ts'
 
 const STRING_OR_COMMENT = /("(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*')|\/\/.*|\/\*[^]*?\*\//g
@@ -14,7 +14,7 @@ export const withoutComments = (text: string): string =>
 
 /** Reads UTF-8 or UTF-16, with or without a byte order mark. @throws TrialError('input') for broken JSON */
 export function readSchemaFile(path: string): string {
-  const text = decodeLeniently(readFileSync(path))
+  const text = decodeLeniently(readWithin('file-size', path))
   if (extname(path) === '.proto') return text
   const json = withoutComments(quotedIfName(text))
   parseJsonFile(json, path)

@@ -1,6 +1,7 @@
 /** `.trial.json` files: a whole plan with the digests (hashes) of its run, for plans that do not fit into a token. */
-import { readFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
+import { LimitError } from '../../base/input-limits.ts'
+import { readWithin } from '../../base/read-file.ts'
 import type { Finding } from '../../../checkers/contract.ts'
 import { decodeFile, parseJsonFile } from '../../base/file-text.ts'
 import { TrialError } from '../../base/trial-error.ts'
@@ -52,8 +53,9 @@ const isOfRealKafka = isShaped({ version: isText, finding: isOptional(isShaped({
 export function readPlanFile(path: string): PlanFile {
   let bytes: Uint8Array
   try {
-    bytes = readFileSync(path)
-  } catch {
+    bytes = readWithin('data-size', path)
+  } catch (error) {
+    if (error instanceof LimitError) throw error
     throw new TrialError('input', `cannot read '${path}'`, 'give a token or the path of a .trial.json file')
   }
   return parsePlanFile(bytes, path)

@@ -16,6 +16,7 @@ const SETTINGS = /\.(?:properties|ya?ml|toml|ini|cfg|conf|json)$/
 /** Tests, and the files of other tools, do not decide where the service connects. */
 const TESTS = /(?:^|\/)(?:tests?|__tests__|testdata)\/|[._](?:test|spec)\.\w+$/
 const OF_OTHER_TOOLS = /^(?:(?:docker-)?compose\b|trial\.config\.|package\.json$|pom\.xml$)|-lock\.\w+$/
+const IF_SKIPPED = 'it is not searched for real servers that the service could reach'
 const COMMENT = /^[ \t]*(?:#|\/\/|\/?\*|;).*/gm
 
 const kindOf = (path: string): ProjectText['kind'] | undefined =>
@@ -32,7 +33,7 @@ export function projectTexts(program: ProgramDefinition, folder: string): readon
   const named = [...command, ...Object.values(env)].flatMap(word => word.split(/[\s=:,]/))
   return [...new Set([...found, ...named].map(file => resolve(cwd, file)))].flatMap(path => {
     const kind = kindOf(path)
-    const text = kind && readText(path)?.replace(/\r\n?/g, '\n').replace(COMMENT, '')
+    const text = kind && readText(path, IF_SKIPPED)?.replace(/\r\n?/g, '\n').replace(COMMENT, '')
     return kind === undefined || text === undefined ? [] : { file: relative(folder, path), kind, text }
   })
 }
