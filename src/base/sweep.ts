@@ -45,12 +45,17 @@ export interface RefusedConnection {
   readonly protocol?: string
 }
 
+/** The id of a user of this machine. It is unknown if the client had closed its socket before the check. */
+export type RefusedUser = number | 'unknown'
+
 /** What the processes of a service could reach. */
 export interface NetworkReport {
   readonly kind: NetworkKind
   readonly refused: readonly RefusedConnection[]
   /** Databases of the definition to which no process connected. */
   readonly unusedDatabases: readonly string[]
+  /** Other users whose connections to a database of the trial were refused. Absent if there were none. */
+  readonly refusedUsers?: readonly RefusedUser[]
 }
 
 /** How a failure of real processes was confirmed. */

@@ -7,13 +7,13 @@ const TCP_LISTEN = '0A'
 /** The TCP ports on which a program listens, at any address. */
 export function listeningPorts(): ReadonlySet<number> {
   if (process.platform !== 'linux') return portsOfNetstat(netstat())
-  const rows = ['tcp', 'tcp6'].flatMap(linesOf).map(line => line.trim().split(/\s+/))
+  const rows = ['tcp', 'tcp6'].flatMap(socketTable).map(line => line.trim().split(/\s+/))
   return new Set(rows.filter(row => row[3] === TCP_LISTEN).map(row => Number.parseInt(row[1]!.split(':')[1]!, 16)))
 }
 
 /** The paths at which Unix sockets are bound. Only Linux tells them. */
 export function boundSocketPaths(): readonly string[] {
-  return [...new Set(linesOf('unix').flatMap(line => / (\/.*)$/.exec(line)?.[1] ?? []))]
+  return [...new Set(socketTable('unix').flatMap(line => / (\/.*)$/.exec(line)?.[1] ?? []))]
 }
 
 /** macOS and the BSDs write a dot before the port: `tcp4 0 0 127.0.0.1.5432 *.* LISTEN`. */
@@ -30,7 +30,8 @@ function netstat(): string {
   }
 }
 
-function linesOf(table: string): readonly string[] {
+/** The rows of a table in `/proc/net`. */
+export function socketTable(table: string): readonly string[] {
   try {
     return readFileSync(`/proc/net/${table}`, 'utf8').split('\n').slice(1)
   } catch {

@@ -19,6 +19,19 @@ export function livingGroups(groups: ReadonlySet<number>): Set<number> {
 export const processesOf = (groups: ReadonlySet<number>): readonly number[] =>
   descendants(livingProcesses() ?? [], groups).map(({ pid }) => pid)
 
+/** The effective user ids of those processes. Only Linux tells them. */
+export const usersOf = (groups: ReadonlySet<number>): ReadonlySet<number> =>
+  new Set(
+    processesOf(groups).flatMap(pid => {
+      try {
+        return Number(/^Uid:\t\d+\t(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'latin1'))![1])
+      } catch {
+        // It has just ended.
+        return []
+      }
+    }),
+  )
+
 function descendants(rows: readonly Row[], groups: ReadonlySet<number>): readonly Row[] {
   const [found, pids] = [new Set<number>(), new Set<number>()]
   for (let known = -1; pids.size > known;) {

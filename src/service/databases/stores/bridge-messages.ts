@@ -8,8 +8,8 @@ export type Order =
       readonly id: number
       readonly folder: number
       readonly command: readonly string[]
-      /** The id of the user and group that it runs as. */
-      readonly owner: number | undefined
+      /** The user and group that it runs as. */
+      readonly owner: { readonly uid: number; readonly gid: number } | undefined
       /** It gets this signal first, and SIGKILL only if it does not end. */
       readonly stopSignal: string | undefined
     }

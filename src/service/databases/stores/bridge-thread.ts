@@ -59,7 +59,7 @@ function carryOut(order: Order): void {
       const shell = spawn('/bin/sh', ['-c', keepServer(order.stopSignal), 'trial-server', ...order.command], {
         cwd,
         detached: true,
-        ...(order.owner !== undefined && { uid: order.owner, gid: order.owner }),
+        ...order.owner,
         env: { PATH, LD_LIBRARY_PATH, HOME: cwd, TMPDIR: cwd, TZ: 'UTC', LC_ALL: 'C' },
         stdio: ['pipe', 'pipe', 'pipe', streams.get(order.folder)!],
       })

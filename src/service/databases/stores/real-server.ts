@@ -3,7 +3,7 @@
  * outlives the thread. A server that dies or hangs is an error of the harness.
  */
 import { randomBytes } from 'node:crypto'
-import { chownSync, statSync } from 'node:fs'
+import { chmodSync, chownSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { TrialError } from '../../../base/trial-error.ts'
@@ -17,8 +17,11 @@ const RETRY_MS = 5
 /** The end of a process is reported a moment after that of its sockets. */
 const LAST_WORDS_MS = 200
 const SHOWN_LINES = 6
-/** Not the system's user of that database, who owns the data of the user's own server. */
-const NOBODY = 65_534
+/**
+ * Not the system's user of that database, who owns the data of the user's own server. Other programs run as `nobody`
+ * too, so only the group gives access to the folder. Its id is from a range that systems leave unassigned.
+ */
+const NOBODY = { uid: 65_534, gid: 65_529 }
 
 /** Whether all users can reach this path. */
 export const isPublic = (path: string): boolean =>
@@ -31,13 +34,13 @@ export function serversFolder(): string {
 }
 
 export class RealServer {
-  /** Only this user can enter it. It is the working directory of the programs. */
+  /** Only this user and the server can enter it. It is the working directory of the programs. */
   readonly folder: string
   private readonly title: string
   private readonly watchdogMs: number
   private readonly bridge = Bridge.ofThread
   private readonly keeper: Handle
-  private readonly owner: number | undefined
+  private readonly owner: typeof NOBODY | undefined
   private process: Handle | undefined = undefined
 
   /**
@@ -55,11 +58,13 @@ export class RealServer {
     this.bridge.until(() => keeper.isOpened || keeper.end !== undefined, WATCHDOG_MS)
     if (!keeper.isOpened || keeper.end !== undefined)
       throw new TrialError('output', `the folder for ${title} could not be created in ${parent}`, keeper.end?.trim())
+    if (this.owner === undefined) return
     try {
-      if (this.owner !== undefined) chownSync(path, this.owner, this.owner)
+      chownSync(path, 0, this.owner.gid)
+      chmodSync(path, 0o770)
     } catch (error) {
       this.remove()
-      const what = `${title} does not run as root, and its folder could not be given to the user nobody`
+      const what = `${title} does not run as root, and its folder could not be given to the group ${this.owner.gid}`
       throw new TrialError('config', what, `run the trial as another user (${String(error)})`)
     }
   }

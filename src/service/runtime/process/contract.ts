@@ -5,7 +5,7 @@
  * real process does enters the simulation as a recorded input, so a replay gives the same events without it.
  */
 import type { Outside } from '../../../../workloads/outside.ts'
-import type { RefusedConnection } from '../../../base/sweep.ts'
+import type { RefusedConnection, RefusedUser } from '../../../base/sweep.ts'
 import type { Observer } from '../../../env/observation.ts'
 import type { Json } from '../../../history/operation.ts'
 import type { PortProtocol } from '../../definition/definition.ts'
@@ -82,4 +82,5 @@ export interface RealProcesses {
 export interface Connections {
   readonly used: ReadonlySet<Wire['protocol']>
   readonly refused: readonly RefusedConnection[]
+  readonly refusedUsers: readonly RefusedUser[]
 }

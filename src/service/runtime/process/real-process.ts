@@ -86,6 +86,10 @@ export class RealProcess implements RealHalf, Caller {
     return this.group?.groups ?? new Set()
   }
 
+  get isRunning(): boolean {
+    return !this.isKilled && this.group !== undefined
+  }
+
   /** Kills, pauses or resumes the process as the simulation has done. */
   follow(): void {
     const { isAlive, isPaused = false } = this.env
@@ -104,7 +108,7 @@ export class RealProcess implements RealHalf, Caller {
   }
 
   accept(socket: Socket, destination: Destination): void {
-    if (this.isKilled || this.group === undefined) return reset(socket.on('error', () => {}))
+    if (!this.isRunning) return reset(socket.on('error', () => {}))
     this.sockets.add(socket.on('close', () => this.sockets.delete(socket)))
     // MySQL's server speaks first.
     if ('protocol' in destination && destination.protocol === 'mysql') this.serve(socket, destination)

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import type { Outside } from '../../../../workloads/outside.ts'
 import { LOOPBACK } from '../../../backend/served/broker-port.ts'
 import { observeUnsupported } from '../../../backend/served/unsupported-protocols.ts'
+import type { RefusedUser } from '../../../base/sweep.ts'
 import { BROKER_PORT } from '../../../config/cluster.ts'
 import type { Observer } from '../../../env/observation.ts'
 import type { PortProtocol, ServiceDefinition } from '../../definition/definition.ts'
@@ -59,6 +60,7 @@ class Instances implements RealProcesses {
   private readonly session: LiveSession
   private readonly instances = new Map<string, Instance>()
   private readonly used = new Set<Wire['protocol']>()
+  private readonly refusedUsers = new Set<RefusedUser>()
   private network: Network | undefined = undefined
   private processes: Processes | undefined = undefined
   private authority: Authority | undefined = undefined
@@ -93,6 +95,7 @@ class Instances implements RealProcesses {
         processOn: host => this.instances.get(host)?.process,
         destinationOf: (protocol, address) => this.destinationOf(protocol, address),
         connectToProgram: address => this.connectToProgram(address),
+        refusedUser: user => void this.refusedUsers.add(user),
         fail: error => this.session.fail(error),
       }
       this.network = isIsolated ? new IsolatedNetwork(context) : new HostNetwork(context, network)
@@ -130,7 +133,7 @@ class Instances implements RealProcesses {
     this.isClosed = true
     for (const { process } of this.instances.values()) process?.kill()
     await this.processes?.close()
-    return { used: this.used, refused: (await this.network?.close()) ?? [] }
+    return { used: this.used, refused: (await this.network?.close()) ?? [], refusedUsers: [...this.refusedUsers] }
   }
 
   private destinationOf(protocol: PortProtocol, address: Address): Destination {

@@ -8,6 +8,7 @@ import { includesAddress, passThroughOf } from '../../../definition/isolation.ts
 import type { Program } from '../../../definition/programs.ts'
 import { Launch } from '../launch.ts'
 import { BareHosts, NO_HOST } from './bare-hosts.ts'
+import { accessWarnings } from './database-access.ts'
 import { namespaces } from './isolated-network.ts'
 import { namedServers } from './named-servers.ts'
 import { projectTexts } from './project-texts.ts'
@@ -83,6 +84,7 @@ export async function chooseNetwork(
     if (servers.length > 0 && flags.allowRealServers !== true) throw new RealServersError(definition.name, servers)
     if (servers.length > 0) warn(`with --allow-real-servers, its processes can reach ${listed(servers)}`)
   }
+  for (const sentence of await accessWarnings(definition)) warn(sentence)
   if (withheld.length > 0)
     warn(
       `a host without its port would lead to a server of yours, so the trial sets ${withheld.join(', ')} to ` +

@@ -1,7 +1,8 @@
 /** Ports that stand in the code of a service, such as 9092 of `localhost`. All instances share them. */
-import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
+import { readdirSync, readlinkSync } from 'node:fs'
 import { createServer, type Server, type Socket } from 'node:net'
 import { processesOf } from '../../../../backend/processes/process-table.ts'
+import { peerOf } from '../../../../backend/processes/socket-peers.ts'
 
 /** The machine has no IPv6. */
 const NO_ADDRESS = ['EADDRNOTAVAIL', 'EAFNOSUPPORT']
@@ -38,13 +39,7 @@ export class FixedPorts {
     socket: Socket,
     candidates: readonly T[],
   ): T | undefined {
-    const hex = (port = 0): string => port.toString(16).toUpperCase().padStart(4, '0')
-    const row = new RegExp(
-      `^ *\\d+: \\w+:${hex(socket.remotePort)} \\w+:${hex(socket.localPort)}(?: +\\S+){6} +([1-9]\\d*)`,
-      'm',
-    )
-    const tables = ['tcp', 'tcp6'].map(name => attempt(() => readFileSync(`/proc/net/${name}`, 'latin1')))
-    const [, inode] = row.exec(tables.join('\n')) ?? []
+    const inode = peerOf(socket)?.inode
     const has = (pid: number): boolean =>
       (attempt(() => readdirSync(`/proc/${pid}/fd`)) ?? []).some(
         fd => attempt(() => readlinkSync(`/proc/${pid}/fd/${fd}`)) === `socket:[${inode}]`,

@@ -1,15 +1,17 @@
 /** Without isolation, instances share the network of this machine. Each gets free ports of its own on loopback. */
 import type { Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { knowsPeers } from '../../../../backend/processes/socket-peers.ts'
 import { BrokerPort, LOOPBACK } from '../../../../backend/served/broker-port.ts'
 import { portsFrom } from '../../../../backend/served/free-ports.ts'
 import type { RefusedConnection } from '../../../../base/sweep.ts'
 import { TrialError } from '../../../../base/trial-error.ts'
 import type { PortProtocol } from '../../../definition/definition.ts'
 import type { Program } from '../../../definition/programs.ts'
-import type { Destination } from '../real-process.ts'
+import type { Destination, RealProcess } from '../real-process.ts'
 import { SECOND_LOOPBACK } from './bare-hosts.ts'
 import { type NetworkChoice, RealServersError } from './choose-network.ts'
+import { admitUser } from './database-access.ts'
 import { FixedPorts, knowsCallers } from './fixed-ports.ts'
 import { deliver, type InstanceNetwork, type Network, type NetworkContext, splitPorts } from './network.ts'
 import { connectTo } from './sockets.ts'
@@ -28,6 +30,7 @@ export class HostNetwork implements Network {
   /** Also those on which the harness does not listen. */
   private readonly taken = [...usualPorts().keys()]
   private readonly refused = new Map<number, RefusedConnection>()
+  private checksUsers = true
 
   constructor(context: NetworkContext, { heldPorts, bareHosts }: NetworkChoice) {
     this.context = context
@@ -39,6 +42,7 @@ export class HostNetwork implements Network {
 
   async open(): Promise<void> {
     const { programs, definition } = this.context
+    this.checksUsers = await knowsPeers()
     const entries = programs.flatMap(program => Object.entries(program.definition.ports ?? {}))
     const listed = new Map(entries.map(([port, protocol]) => [Number(port), protocol]))
     for (const [port, protocol] of listed) {
@@ -66,7 +70,7 @@ export class HostNetwork implements Network {
       this.taken.push(...block)
       const { ports, own, nowhere } = splitPorts(block)
       const listeners = destinations.flatMap((destination, index) => {
-        const accept = (socket: Socket): void => deliver(this.context.processOn(host), socket, destination)
+        const accept = (socket: Socket): void => this.admit(this.context.processOn(host), socket, destination)
         return this.addresses.map(address => ({ destination, port: new BrokerPort(ports[index]!, accept, address) }))
       })
       const follow: InstanceNetwork['follow'] = isUp => {
@@ -93,10 +97,18 @@ export class HostNetwork implements Network {
     return this.hosts.flatMap(host => this.context.processOn(host) ?? [])
   }
 
+  /** Every connection passes here, whatever its port is. */
+  private admit(process: RealProcess | undefined, socket: Socket, destination: Destination): void {
+    const isDatabase = 'protocol' in destination && destination.protocol !== 'kafka'
+    const isChecked = this.checksUsers && isDatabase && process?.isRunning === true
+    if (!isChecked || admitUser(socket, process.groups, user => this.context.refusedUser(user)))
+      deliver(process, socket, destination)
+  }
+
   private accept(socket: Socket, port: number, protocol: PortProtocol): void {
     const { running } = this
     const process = running.length === 1 ? running[0] : FixedPorts.ownerOf(socket, running)
-    deliver(process, socket, this.context.destinationOf(protocol, { host: 'localhost', port }))
+    this.admit(process, socket, this.context.destinationOf(protocol, { host: 'localhost', port }))
   }
 
   /** Another program of the user may expect its own server there. Its data must not end up in a trial. */
@@ -105,6 +117,6 @@ export class HostNetwork implements Network {
     const process = knowsCallers() ? FixedPorts.ownerOf(socket, this.running) : undefined
     const isMissing = protocol !== 'kafka' && this.context.definition[protocol] === undefined
     if (!knowsCallers() || (isMissing && process !== undefined)) this.refused.set(port, { ...address, protocol })
-    deliver(process, socket, this.context.destinationOf(protocol, address))
+    this.admit(process, socket, this.context.destinationOf(protocol, address))
   }
 }

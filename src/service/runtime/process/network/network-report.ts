@@ -1,5 +1,5 @@
 /** Tells the user which connections were refused and which databases were not used, with the lines that change that. */
-import type { NetworkKind, NetworkReport, RefusedConnection } from '../../../../base/sweep.ts'
+import type { NetworkKind, NetworkReport, RefusedConnection, RefusedUser } from '../../../../base/sweep.ts'
 import { masked } from '../../../../base/secrets.ts'
 import type { ServiceDefinition } from '../../../definition/definition.ts'
 import { addressText, passThroughOf } from '../../../definition/isolation.ts'
@@ -16,7 +16,13 @@ export function networkReport(
   const unusedDatabases = DATABASE_NAMES.filter(
     name => definition[name] !== undefined && runs.length > 0 && !runs.some(({ used }) => used.has(name)),
   )
-  return { kind, refused: masked([...refused.values()]), unusedDatabases }
+  const refusedUsers = [...new Set(runs.flatMap(run => run.refusedUsers))]
+  return {
+    kind,
+    refused: masked([...refused.values()]),
+    unusedDatabases,
+    ...(refusedUsers.length > 0 && { refusedUsers }),
+  }
 }
 
 export function networkWarnings(report: NetworkReport, definition: ServiceDefinition): readonly string[] {
@@ -26,6 +32,7 @@ export function networkWarnings(report: NetworkReport, definition: ServiceDefini
       address => `side effects at the real server ${addressText(address)} were not checked`,
     ),
     ...report.refused.map(connection => refusalText(connection, definition)),
+    ...(report.refusedUsers ?? []).map(refusedUserText),
     ...report.unusedDatabases.map(
       name =>
         `the definition has \`${name}\`, but no process connected to the trial's ` +
@@ -33,6 +40,13 @@ export function networkWarnings(report: NetworkReport, definition: ServiceDefini
     ),
   ]
 }
+
+const refusedUserText = (user: RefusedUser): string =>
+  user === 'unknown'
+    ? 'a database of the trial ignored a client that closed its connection before its user could be checked. ' +
+      'If that was the service, let it wait for the response, or use --isolate'
+    : `a database of the trial refused a connection of user id ${user}. ` +
+      'If that was the service, as in a container, run it under your own user id'
 
 function refusalText({ host, port, protocol }: RefusedConnection, definition: ServiceDefinition): string {
   const address = `${host}:${port ?? 'PORT'}`

@@ -1,6 +1,6 @@
 /** How the connections of real processes reach a trial: from a network namespace, or through this machine's ports. */
 import type { Socket } from 'node:net'
-import type { RefusedConnection } from '../../../../base/sweep.ts'
+import type { RefusedConnection, RefusedUser } from '../../../../base/sweep.ts'
 import type { PortProtocol, ServiceDefinition } from '../../../definition/definition.ts'
 import type { Program } from '../../../definition/programs.ts'
 import type { Address } from '../../runtime.ts'
@@ -18,6 +18,8 @@ export interface NetworkContext {
   destinationOf(protocol: PortProtocol, address: Address): Destination
   /** @returns undefined if no program of the trial has this host name */
   connectToProgram(address: Address): Promise<Socket> | undefined
+  /** A database has refused a connection of this user. */
+  refusedUser(user: RefusedUser): void
   fail(error: unknown): void
 }
 
