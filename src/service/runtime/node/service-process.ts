@@ -40,15 +40,14 @@ export function startService(surroundings: Surroundings, options: StartOptions):
   const sqlite = sqliteOf(incarnation, parts.process.cwd)
   const builtins = builtinsOf(incarnation, parts, sqlite.builtin)
   const globals = globalsOf(incarnation, parts)
-  const scope = scopeOf(incarnation, globals, (id, from) => loader.import(id, from))
-  const names = ['global', 'globalThis', 'Function', ...Object.keys(globals)]
+  const { bindings, names } = scopeOf(incarnation, globals, (id, from) => loader.import(id, from))
   sources ??= new ModuleSources(names, resolver)
   sources.rewriterOf = surroundings.rewriterOf
   const loader: ModuleLoader = new ModuleLoader({
     sources,
     resolver,
-    globals: names.map(name => scope[name]),
-    importerAt: file => dynamicCodeOf(scope).importerAt(file),
+    globals: bindings,
+    importerAt: file => dynamicCodeOf(bindings.scope).importerAt(file),
     builtin,
     addOn: sqlite.addOn,
     refuse: (name, member) => refuseAddOn(incarnation, name, member),

@@ -4,12 +4,18 @@
  */
 import { resolve } from 'node:path'
 import { Script } from 'node:vm'
+import {
+  BINDINGS,
+  type CodeWithGlobals,
+  type GlobalBindings,
+  type GlobalNames,
+  type Scope,
+} from '../modules/global-bindings.ts'
 import { convertScript, globalsDeclaredIn, IMPORT, needsConversion } from '../modules/module-convert.ts'
 import { FUNCTION_KINDS } from '../pristine.ts'
 import { callingFile } from '../stacks.ts'
 import { runningProcess } from '../thread.ts'
 
-type Scope = Record<PropertyKey, unknown>
 type Given = readonly unknown[]
 
 /** `import()` as in this file; undefined: as in the program. */
@@ -31,7 +37,7 @@ const MAX_CACHED_TEXTS = 1_000
 /** In a script of its own, Node refuses an `import()` that was not converted. In this module it would load. */
 const compile = new Script('(...texts) => new Function(...texts)').runInThisContext() as (
   ...texts: readonly string[]
-) => (...values: Given) => unknown
+) => CodeWithGlobals
 
 const ofScopes = new WeakMap<object, DynamicCode>()
 
@@ -40,15 +46,16 @@ export const dynamicCodeOf = (scope: Scope): DynamicCode => ofScopes.get(scope)!
 export class DynamicCode {
   readonly Function = makingFunctions(Function, 'function', () => this)
   private readonly scope: Scope
-  private readonly names: readonly string[]
+  private readonly bindings: GlobalBindings
+  private readonly names: GlobalNames
   private readonly load: Import
 
-  /** @param names of the globals in `scope` that replace those of Node */
-  constructor(scope: Scope, names: readonly string[], load: Import) {
-    this.scope = scope
+  constructor(bindings: GlobalBindings, names: GlobalNames, load: Import) {
+    this.scope = bindings.scope
+    this.bindings = bindings
     this.names = names
     this.load = load
-    ofScopes.set(scope, this)
+    ofScopes.set(this.scope, this)
     replaceConstructors()
   }
 
@@ -78,10 +85,10 @@ export class DynamicCode {
   }
 
   private compiled(expression: string, original: string): unknown {
-    const { names, scope } = this
+    const [before, after] = this.names.around(original, IMPORT)
     // As in Node, names of modules are relative to the file that has made the code.
     const importer = this.importerAt(needsConversion(original) ? callingFile() : undefined)
-    return compile(...names, IMPORT, `return ${expression}`)(...names.map(name => scope[name]), importer)
+    return this.bindings.evaluate(compile(BINDINGS, before + expression + after), importer)
   }
 }
 

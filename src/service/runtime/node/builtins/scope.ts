@@ -3,6 +3,7 @@
  * harness and Node keep there, such as the real client behind `fetch`.
  */
 import type { Incarnation } from '../incarnation.ts'
+import { GlobalBindings, GlobalNames, type Scope } from '../modules/global-bindings.ts'
 import { runningProcess } from '../thread.ts'
 import { DynamicCode, type Import } from './dynamic-code.ts'
 
@@ -26,18 +27,36 @@ export const PURE_GLOBALS: ReadonlySet<string> = new Set(
   ].flatMap(names => names.split(' ')),
 )
 
-let pure: PropertyDescriptorMap | undefined
+/** Reading one of these loads Node's HTTP client, so they are not read for a module that only mentions them. */
+const COSTLY_GLOBALS = new Set(['CloseEvent', 'FormData', 'Headers', 'MessageEvent', 'Request', 'Response'])
 
-/** Node makes many globals when they are first read, so only their descriptors are copied. */
+let pure: PropertyDescriptorMap | undefined
+let names: GlobalNames | undefined
+
 function pureDescriptors(): PropertyDescriptorMap {
-  const found = [...PURE_GLOBALS].map(name => [name, Object.getOwnPropertyDescriptor(globalThis, name)] as const)
-  return Object.fromEntries(found.filter(([, descriptor]) => descriptor !== undefined)) as PropertyDescriptorMap
+  const present = [...PURE_GLOBALS].filter(name => Object.hasOwn(globalThis, name))
+  return Object.fromEntries(present.map(name => [name, pureDescriptor(name)]))
 }
 
-export type Scope = Record<PropertyKey, unknown>
+/** Node makes many globals when they are first read. Its setters would replace them for the harness, too. */
+function pureDescriptor(name: string): PropertyDescriptor {
+  const descriptor = Object.getOwnPropertyDescriptor(globalThis, name)!
+  if (descriptor.get === undefined) return descriptor
+  return {
+    ...descriptor,
+    get: (): unknown => Reflect.get(globalThis, name),
+    set(value: unknown) {
+      Object.defineProperty(this, name, { value, writable: true, configurable: true })
+    },
+  }
+}
 
 /** `globals`: what the service gets in place of the globals of Node. They get `Function` and `eval`, too. */
-export function scopeOf(incarnation: Incarnation, globals: Record<string, unknown>, load: Import): Scope {
+export function scopeOf(
+  incarnation: Incarnation,
+  globals: Record<string, unknown>,
+  load: Import,
+): { readonly bindings: GlobalBindings; readonly names: GlobalNames } {
   if (pure === undefined) {
     pure = pureDescriptors()
     keepUndeclared()
@@ -49,19 +68,24 @@ export function scopeOf(incarnation: Incarnation, globals: Record<string, unknow
       return true
     },
   })
-  const scope = Object.create(above, pure) as Scope
+  const object = Object.create(above, pure) as Scope
   for (const [name, value] of Object.entries(globals))
-    Object.defineProperty(scope, name, { value, writable: true, enumerable: false, configurable: true })
-  Object.defineProperty(scope, Symbol.toStringTag, { value: 'global' })
-  const dynamic = new DynamicCode(scope, ['globalThis', 'global', 'Function', ...Object.keys(globals)], load)
+    Object.defineProperty(object, name, { value, writable: true, enumerable: false, configurable: true })
+  Object.defineProperty(object, Symbol.toStringTag, { value: 'global' })
+  // Their values need the bindings, which need all names.
+  Object.assign(object, { Function: undefined, globalThis: undefined, global: undefined })
+  names ??= new GlobalNames(Object.getOwnPropertyNames(object).filter(name => !COSTLY_GLOBALS.has(name)))
+  const bindings = new GlobalBindings(object)
+  const { scope } = bindings
+  const dynamic = new DynamicCode(bindings, names, load)
   scope['Function'] = dynamic.Function
   Object.defineProperty(scope, 'eval', { value: dynamic.eval, writable: true, configurable: true })
   scope['global'] = scope['globalThis'] = scope
   incarnation.scope = scope
-  return scope
+  return { bindings, names }
 }
 
-/** Code can name a global that it has assigned, without `global.` in front. It reads that of the process that runs. */
+/** In code that is not strict, `this` may be the global object of the harness. It shows what the service has added. */
 function showGlobally(name: string): void {
   if (name in globalThis) return
   Object.defineProperty(globalThis, name, {

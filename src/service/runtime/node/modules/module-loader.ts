@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { decodeLeniently } from '../../../../base/file-text.ts'
 import { lazyExports, loadsLazily, SCRATCH_MODULE, scratchBuffer } from './costly-packages.ts'
+import type { GlobalBindings } from './global-bindings.ts'
 import { type EsModule, exposeEarly, isAssigned, type Located, ModuleGraph, type OtherModule } from './module-graph.ts'
 import { requiredNamespace } from './module-namespace.ts'
 import { codedError, type Kind } from './module-packages.ts'
@@ -40,8 +41,7 @@ export interface Require {
 export interface LoaderOptions {
   readonly sources: ModuleSources
   readonly resolver: ModuleResolver
-  /** Values of the globals, in the order of their names in `sources`. */
-  readonly globals: readonly unknown[]
+  readonly globals: GlobalBindings
   /** What stands for `import()` in the converted code of a file. */
   readonly importerAt: (file: string) => unknown
   /** Module of Node by its name without `node:`. @throws Error for one that the simulation refuses */
@@ -89,7 +89,7 @@ export class ModuleLoader {
       resolve: (id, from) => this.resolveAddress(id, from),
       begin: ({ file, code }, common) => {
         const given = common === undefined ? [] : this.variablesOf(common as CommonModule)
-        return code.code(...options.globals, options.importerAt(file), ...given) as (
+        return options.globals.evaluate(code.code, options.importerAt(file), ...given) as (
           ...given: readonly unknown[]
         ) => EsModule['body']
       },
@@ -196,14 +196,14 @@ export class ModuleLoader {
     const variables = this.variablesOf(module)
     const importer = importerAt(module.filename)
     if (compiled.kind !== 'compiled')
-      return void (compiled.code(...globals, importer) as Function).call(module.exports, ...variables)
+      return void (globals.evaluate(compiled.code, importer) as Function).call(module.exports, ...variables)
     const own = new CompiledModule(module.exports as object, {
       settings: compiled.settings,
       namespaces: this.graph.others,
       require: module.require,
       import: id => this.import(id, module.filename),
     })
-    ;(compiled.code(...globals, importer, ...variables) as Function).call(module.exports, own)
+    ;(globals.evaluate(compiled.code, importer, ...variables) as Function).call(module.exports, own)
     own.settle(name => compiled.changing.has(name))
   }
 

@@ -1,6 +1,6 @@
 /**
  * Compiles modules of a service once for each process of the harness. Their code becomes a function that takes the
- * service's globals as parameters, so that each incarnation of the service can run it anew with globals of its own.
+ * service's globals as a parameter, so that each incarnation of the service can run it anew with globals of its own.
  */
 import { readFileSync } from 'node:fs'
 import { Script } from 'node:vm'
@@ -11,6 +11,7 @@ import type { RewriterOf } from '../../../probe.ts'
 import { showInStacks } from '../stacks.ts'
 import { CodeMap } from './code-map.ts'
 import { withSharedScratch } from './costly-packages.ts'
+import { BINDINGS, type CodeWithGlobals, type GlobalNames } from './global-bindings.ts'
 import {
   COMPILED,
   type Converted,
@@ -34,7 +35,7 @@ import { lowered, withoutTypes } from './typescript/transform.ts'
 const COMMON = 'exports,require,module,__filename,__dirname'
 
 /** Takes the globals of a service and `import()`; returns the function of the module. */
-type Outer = (...given: readonly unknown[]) => unknown
+type Outer = CodeWithGlobals
 
 export interface CommonCode {
   readonly kind: 'commonjs'
@@ -73,13 +74,12 @@ export class ModuleSources {
   readonly schemas = new KnownSchemas()
   /** Of the present run. Rewritten modules are kept apart, so that no other run gets them. */
   rewriterOf: RewriterOf | undefined = undefined
-  private readonly globals: readonly string[]
+  private readonly globals: GlobalNames
   private resolver: ModuleResolver
   private declarations: Declarations
   private readonly compiled = new Map<string, Code>()
 
-  /** @param globals names of the globals */
-  constructor(globals: readonly string[], resolver: ModuleResolver) {
+  constructor(globals: GlobalNames, resolver: ModuleResolver) {
     this.globals = globals
     this.resolver = resolver
     this.declarations = new Declarations(resolver.typesOf)
@@ -149,11 +149,13 @@ export class ModuleSources {
 
   /** @param heads more parameters of the outer function, and the head of the module's function */
   private evaluate(file: string, heads: readonly [string, string], edited: Edited, transformed?: Aligned): Outer {
+    const [opening, closing] = this.globals.around(edited.text, `${IMPORT},${heads[0]}`)
     // A function of its own for the module, because it may declare names of globals. All on the first line.
-    const before = `(function(${this.globals.join(',')},${IMPORT},${heads[0]}){return (${heads[1]}{${edited.prologue}`
+    const before = `(function(${BINDINGS}){${opening}(${heads[1]}{${edited.prologue}`
     showInStacks(file, new CodeMap(file, before.length, edited.shifts, transformed))
     const map = transformed === undefined ? '' : sourceMapComment(transformed, edited, before.length)
-    const outer = new Script(`${before}${edited.text}\n})})${map}`, { filename: file }).runInThisContext() as Outer
+    const text = `${before}${edited.text}\n})${closing}})${map}`
+    const outer = new Script(text, { filename: file }).runInThisContext() as Outer
     publishRuntimeEvent({ kind: 'module-compiled', file, column: before.length })
     return outer
   }

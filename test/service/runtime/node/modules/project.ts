@@ -5,6 +5,7 @@ import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterAll } from 'vitest'
+import { GlobalBindings, GlobalNames } from '../../../../../src/service/runtime/node/modules/global-bindings.ts'
 import { ModuleLoader } from '../../../../../src/service/runtime/node/modules/module-loader.ts'
 import { ModuleResolver } from '../../../../../src/service/runtime/node/modules/module-resolver.ts'
 import { ModuleSources } from '../../../../../src/service/runtime/node/modules/module-source.ts'
@@ -36,7 +37,7 @@ const real = createRequire(import.meta.url)
 export class Host {
   readonly lines: string[] = []
   private readonly resolver = new ModuleResolver()
-  private readonly sources = new ModuleSources(['print'], this.resolver)
+  private readonly sources = new ModuleSources(new GlobalNames(['print']), this.resolver)
 
   /** Runs the program as a new incarnation of a process. */
   async run(file: string, standIns: Files = {}): Promise<string[]> {
@@ -45,7 +46,9 @@ export class Host {
       importerAt: file => (id: unknown) => loader.import(id, file),
       sources: this.sources,
       resolver: this.resolver,
-      globals: [(...values: readonly unknown[]) => lines.push(values.map(String).join(' '))],
+      globals: new GlobalBindings({
+        print: (...values: readonly unknown[]) => lines.push(values.map(String).join(' ')),
+      }),
       builtin: name => (name === 'module' ? { createRequire: loader.createRequire } : real(`node:${name}`)),
       standIns: new Map(Object.entries(standIns)),
       refuse(name, member) {

@@ -1,0 +1,97 @@
+/**
+ * Makes a bare name such as `fetch` refer to the global object of its service. The code runs inside a `with`
+ * statement for that object. V8 cannot optimize such lookups, so the globals that the code only reads are also
+ * variables around it, which are updated whenever the service changes one of them.
+ */
+export type Scope = Record<PropertyKey, unknown>
+
+/** The name of the `GlobalBindings` in compiled code. */
+export const BINDINGS = '$trialGlobals'
+
+/** Follows a name that may be assigned, alone or in a pattern. A wrong match costs only speed. */
+const ASSIGNMENT = /(?:\s*(?:\|\||&&|\?\?)?|[\w\s,:]{0,200}[}\]]\s*)=(?![=>])/y
+
+/** The globals that may be kept in variables. They are the same for all processes, which share compiled code. */
+export class GlobalNames {
+  private readonly pattern: RegExp
+
+  constructor(names: readonly string[]) {
+    this.pattern = new RegExp(`\\b(?:${names.join('|')})\\b`, 'g')
+  }
+
+  /**
+   * The text around an expression, without a line break. The whole is the body of a `CodeWithGlobals`.
+   * @param code is searched and not parsed, because parsing all packages of a service would take seconds
+   * @param parameters further names that the expression sees
+   */
+  around(code: string, parameters: string): readonly [before: string, after: string] {
+    const names = this.onlyReadIn(code).join()
+    const variables = names && `var ${names};${BINDINGS}.follow(values=>({${names}}=values));`
+    return [`with(${BINDINGS}.lookup)return(function(${BINDINGS},${parameters}){${variables}return `, '})']
+  }
+
+  private onlyReadIn(code: string): readonly string[] {
+    const [used, assigned] = [new Set<string>(), new Set<string>()]
+    for (const { 0: name, index } of code.matchAll(this.pattern)) {
+      used.add(name)
+      ASSIGNMENT.lastIndex = index + name.length
+      if (code[index - 1] !== '.' && ASSIGNMENT.test(code)) assigned.add(name)
+    }
+    return [...used].filter(name => !assigned.has(name))
+  }
+}
+
+export type CodeWithGlobals = (bindings: GlobalBindings) => (...given: readonly unknown[]) => unknown
+
+/** The globals of one process. */
+export class GlobalBindings {
+  /** What the service knows as `globalThis`. */
+  readonly scope: Scope
+  /** The object of the `with` statement. */
+  readonly lookup: object
+  private readonly initialNames: ReadonlySet<PropertyKey>
+  /** What variables get. It holds the result of a service's getter, which must not run again for each module. */
+  private readonly values: Scope
+  private readonly followers: ((values: Scope) => void)[] = []
+
+  /** @param object must be changed only through `scope` from now on */
+  constructor(object: Scope) {
+    this.initialNames = new Set(Object.getOwnPropertyNames(object))
+    this.values = Object.create(object) as Scope
+    const updating = (name: PropertyKey, isChanged: boolean): boolean => {
+      if (isChanged && this.initialNames.has(name)) this.update(name)
+      return isChanged
+    }
+    this.scope = new Proxy(object, {
+      set: (_, name, value, receiver) => updating(name, Reflect.set(object, name, value, receiver)),
+      defineProperty: (_, name, descriptor) => updating(name, Reflect.defineProperty(object, name, descriptor)),
+      deleteProperty: (_, name) => updating(name, Reflect.deleteProperty(object, name)),
+    })
+    this.lookup = new Proxy(this.scope, {
+      // Only the real `eval` sees local variables. A deleted global must not uncover that of the harness.
+      has: (_, name) => name !== 'eval' && (this.initialNames.has(name) || Object.hasOwn(object, name)),
+    })
+  }
+
+  /** @returns the value of the expression in `code` */
+  evaluate(code: CodeWithGlobals, ...given: readonly unknown[]): unknown {
+    return code(this)(this, ...given)
+  }
+
+  /** Compiled code calls this with a function that assigns its variables. */
+  follow(assign: (values: Scope) => void): void {
+    this.followers.push(assign)
+    assign(this.values)
+  }
+
+  private update(name: PropertyKey): void {
+    let value: unknown
+    try {
+      value = this.scope[name]
+    } catch {
+      // In Node, defining a getter does not call it, so its error must not end the service.
+    }
+    Object.defineProperty(this.values, name, { value, configurable: true })
+    for (const assign of this.followers) assign(this.values)
+  }
+}
