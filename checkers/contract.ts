@@ -240,6 +240,8 @@ export interface CheckContext {
   readonly drained: boolean
   /** A send that completes without an offset counts as acknowledged, because the clients do not always tell offsets. */
   readonly mayOmitOffsets?: boolean
+  /** Whether consumers must pass over this offset, although the drain may have read an aborted record there. */
+  readonly isHidden?: (key: string, offset: number) => boolean
   /** By partition, the offset below which retention, DeleteRecords or compaction may have removed records. */
   readonly logStart: { readonly [key: string]: number }
   /**

@@ -28,20 +28,33 @@ export function withClientCauses(
   const explain = (finding: Finding): Finding => {
     const broken = rules.broken.find(one => explains(one, finding))
     const isOfLibrary = rules.kind === 'library' && isClusterSound && isBad(finding)
-    const cause = broken ? causeFor(broken) : isOfLibrary ? libraryCause(rules.software) : undefined
+    const cause = broken ? causeFor(broken) : isOfLibrary ? libraryCause(finding, rules) : undefined
     return cause === undefined ? finding : { ...finding, causes: [cause, ...(finding.causes ?? [])] }
   }
   return results.map(result => ({ ...result, findings: result.findings.map(explain) }))
 }
 
-function libraryCause(software: readonly string[]): Cause {
-  const names =
-    software.length === 0 ? 'Its requests do not name the library or its version' : `It uses ${software.join(' and ')}`
-  const text = `No monitor saw the cluster break a rule, so the client is at fault. ${names}.`
-  return causeOf('client-library', text, { software })
+/** Producer and consumer may use different libraries. The names of their hosts begin with their role. */
+function libraryCause({ evidence }: Finding, { clients }: ClientRules): Cause {
+  const { role } = Object(evidence) as Evidence
+  const own = role === undefined ? [] : clients.filter(({ host }) => host.startsWith(role))
+  const software = [...new Set(own.flatMap(client => client.software ?? []))]
+  const name = software.join(' and ') || (own[0] && softwareOf(own[0]))
+  const text = `No monitor saw the cluster break a rule, so the ${role ?? 'client'} is at fault.`
+  return causeOf('client-library', name ? `${text} It uses ${name}.` : text, { software, ...(role && { role }) })
+}
+
+/** The libraries that the causes of these findings name, or the roles of those that have no name. */
+export function librariesAtFault(findings: readonly Finding[]): readonly string[] {
+  const names = findings.flatMap(({ causes }) => {
+    const { software = [], role = 'client' } = causes?.[0]?.evidence ?? {}
+    return [software].flat().join(' and ') || `the ${String(role)}`
+  })
+  return [...new Set(names)]
 }
 
 interface Evidence {
+  readonly role?: string
   readonly id?: number
   readonly value?: string
   readonly values?: readonly string[]

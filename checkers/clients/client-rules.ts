@@ -3,7 +3,14 @@ import type { CheckResult } from '../contract.ts'
 import { FindingCollector } from '../finding-collector.ts'
 import type { GuaranteeSet } from '../guarantees.ts'
 import type { WireWatch } from '../invariants/rules/watch.ts'
-import { type BrokenRule, type ClientRule, ClientWire, type ReportRule, softwareOf } from './client-wire.ts'
+import {
+  type BrokenRule,
+  type ClientRule,
+  ClientWire,
+  type ReportRule,
+  softwareOf,
+  type WireClient,
+} from './client-wire.ts'
 import { reportDeliveredJumps } from './delivered-jumps.ts'
 import { OwnerRule } from './owner-rule.ts'
 import { PositionRule } from './position-rule.ts'
@@ -49,9 +56,8 @@ export class ClientRules {
     for (const Rule of [PositionRule, SequenceRule, OwnerRule]) new Rule(wire, filtered, kind !== 'reference')
   }
 
-  /** The names and versions that clients have sent in ApiVersions. */
-  get software(): readonly string[] {
-    return [...this.wire.software]
+  get clients(): readonly WireClient[] {
+    return this.wire.all
   }
 
   results(): readonly CheckResult[] {

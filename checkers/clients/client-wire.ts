@@ -3,7 +3,7 @@ import { partitionName } from '../../src/base/partition-name.ts'
 import type { Micros } from '../../src/base/time.ts'
 import { OWN_SOFTWARE } from '../../src/config/client.ts'
 import type { Exchange } from '../../src/env/exchange.ts'
-import { entry, type WireWatch } from '../invariants/rules/watch.ts'
+import type { WireWatch } from '../invariants/rules/watch.ts'
 
 export type ClientRule = 'position-goes-back' | 'position-skips' | 'sequence-reused' | 'offsets-from-non-owner'
 
@@ -58,8 +58,8 @@ interface NamedTopic {
 
 export class ClientWire {
   readonly watch: WireWatch
-  /** Of all real clients that have named theirs. */
-  readonly software = new Set<string>()
+  /** The clients of all processes, also of those that have ended. */
+  readonly all: WireClient[] = []
   private readonly clients: (host: string) => Map<string | null, WireClient>
   private readonly topicNames = new Map<string, string>()
 
@@ -68,7 +68,7 @@ export class ClientWire {
     this.clients = watch.perProcess(() => new Map())
     watch.sent('ApiVersions', exchange => {
       const { clientSoftwareName: name, clientSoftwareVersion: version } = exchange.request
-      if (name && name !== OWN_SOFTWARE) this.software.add((this.clientOf(exchange).software = `${name} ${version}`))
+      if (name && name !== OWN_SOFTWARE) this.clientOf(exchange).software = `${name} ${version}`
     })
     // A client can only use the ids that a Metadata response has told it.
     watch.responded('Metadata', ({ response }) => {
@@ -83,10 +83,12 @@ export class ClientWire {
 
   clientOf({ client: host, clientId }: Pick<Exchange, 'client' | 'clientId'>): WireClient {
     const own = this.clients(host)
-    return (
-      own.get(clientId) ??
-      entry(own, clientId, () => ({ host, clientId, software: undefined, groups: new Set<string>(), rebalances: 0 }))
-    )
+    let client = own.get(clientId)
+    if (client === undefined) {
+      own.set(clientId, (client = { host, clientId, software: undefined, groups: new Set(), rebalances: 0 }))
+      this.all.push(client)
+    }
+    return client
   }
 
   keyOf({ name, topic, topicId = '' }: NamedTopic, partition: number): string {

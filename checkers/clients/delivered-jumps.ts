@@ -17,11 +17,17 @@ export function reportDeliveredJumps(wire: ClientWire, report: ReportRule): Repo
   const all = watch.perProcess(() => new Map<string, Deliveries>())
   const deliveriesOf = (host: string, key: string): Deliveries =>
     entry(all(host), key, () => ({ last: undefined, jumps: new Map() }))
-  watch.on('client-delivered', ({ topic, partition, offset }, host) => {
+  watch.on('client-delivered', ({ topic, partition, offset, hiddenBefore = 0 }, host) => {
     const deliveries = deliveriesOf(host, partitionName(topic, partition))
-    const jump = deliveries.jumps.get(offset)
-    if (jump !== undefined && deliveries.last !== offset - 1) report(jump)
-    deliveries.jumps.delete(offset)
+    const { last, jumps } = deliveries
+    // A fetch at any offset from here on brings this record first.
+    const first = offset - hiddenBefore
+    const isNext = last !== undefined && last >= first - 1 && last < offset
+    for (let fetched = first; fetched <= offset; fetched++) {
+      const jump = jumps.get(fetched)
+      if (jump !== undefined && !isNext) report(jump)
+      jumps.delete(fetched)
+    }
     deliveries.last = offset
   })
   // After a rebalance, a consumer may begin at the committed offset, whatever it has fetched before.

@@ -28,8 +28,11 @@ export function findPollOrder(scan: Scan, story: Story, context: CheckContext, f
     : undefined
   polls.forEach((key, from, to, passage, isFirst) => {
     const partition = to <= from || !scan.judges(key) ? undefined : scan.partitionOf(key)
-    const skipped = partition?.firstReadBetween(from, to)
-    if (partition !== undefined && skipped !== undefined)
+    if (partition === undefined) return
+    let skipped = partition.firstReadBetween(from, to)
+    while (skipped !== undefined && context.isHidden?.(partition.key, skipped) === true)
+      skipped = partition.firstReadBetween(skipped, to)
+    if (skipped !== undefined)
       addSkip({ gap: polls.moveOf(from, to, passage, isFirst), skipped, partition }, story, requires, found)
   })
 }

@@ -3,7 +3,9 @@ import type { ClientRecorder, OpenOperation } from '../../workloads/contract.ts'
 import { partitionName } from '../base/partition-name.ts'
 import { decodeUtf8 } from '../base/utf8.ts'
 import type { Env } from '../env/env.ts'
-import { producerIdOf } from '../kafka/protocol/records/record-batch.ts'
+import type { FetchResponsePartitionData } from '../kafka/protocol/generated/types.ts'
+import { baseOffsetOf, batchPositions, isControlOf, producerIdOf } from '../kafka/protocol/records/record-batch.ts'
+import { READ_COMMITTED, recordsFrom } from '../kafka/wire/tap/fetched-records.ts'
 import type { NamedPartition } from '../kafka/wire/tap/log-names.ts'
 import type { Subscriber, TappedExchange } from '../kafka/wire/tap/tap.ts'
 import { dataIn } from '../service/traffic/seen-records.ts'
@@ -52,11 +54,9 @@ export class ProcessHistory implements Subscriber {
     }
   }
 
-  read({ onResponse }: TappedExchange<'read'>): void {
+  read({ request, onResponse }: TappedExchange<'read'>): void {
     onResponse(({ fetched }) => {
-      for (const { data, ...named } of fetched)
-        for (const record of data.records === null ? [] : dataIn(data.records))
-          inner(this.reported.fetched, keyOf(named)).set(record.offset, valueOf(record))
+      for (const { data, ...named } of fetched) this.receive(keyOf(named), data, request.isolationLevel)
     })
   }
 
@@ -113,6 +113,19 @@ export class ProcessHistory implements Subscriber {
     begin(value)
   }
 
+  private receive(key: string, data: FetchResponsePartitionData, isolationLevel: number): void {
+    const { records, abortedTransactions } = data
+    if (records === null) return
+    const hidden = inner(this.reported.hidden, key)
+    for (const at of batchPositions(records))
+      if (isControlOf(records, at)) hidden.set(baseOffsetOf(records, at), 'marker')
+    const hasAborted = isolationLevel === READ_COMMITTED && (abortedTransactions?.length ?? 0) > 0
+    const committed = hasAborted ? new Map(recordsFrom(data, 0, true).records) : undefined
+    for (const record of dataIn(records))
+      if (committed?.has(record.offset) === false) hidden.set(record.offset, 'aborted')
+      else inner(this.reported.fetched, key).set(record.offset, valueOf(record))
+  }
+
   private complete(value: string): OpenOperation | undefined {
     this.invoke(value)
     const operation = this.sends.get(value)
@@ -124,7 +137,10 @@ export class ProcessHistory implements Subscriber {
     const { reported, env } = this
     if (offset < 0) return void (reported.problem ??= `${env.node} has printed a record with offset ${offset}`)
     this.recorder.invoke('poll', [['poll']], { consumer: this.name }).ok([['poll', { [key]: [[offset, value]] }]])
-    env.observe({ kind: 'client-delivered', topic: TOPIC, partition: Number(key.slice(TOPIC.length + 1)), offset })
+    let hiddenBefore = 0
+    while (reported.isHidden(key, offset - hiddenBefore - 1)) hiddenBefore++
+    const partition = Number(key.slice(TOPIC.length + 1))
+    env.observe({ kind: 'client-delivered', topic: TOPIC, partition, offset, hiddenBefore })
     const delivered = inner(reported.delivered, key)
     if (!delivered.has(offset)) delivered.set(offset, this.at({ key, offset }))
     reported.deliveries.set(env.node, (reported.deliveries.get(env.node) ?? 0) + 1)

@@ -1,7 +1,7 @@
 /** What the libraries of one run have told their callers, and what the wire has shown beside that. */
 import { OutsideKey } from '../../workloads/outside.ts'
 import type { Micros } from '../base/time.ts'
-import type { Place } from './verifiable-protocol.ts'
+import type { ClientRole, Place } from './verifiable-protocol.ts'
 
 export const REPORTED = new OutsideKey('library-reports', () => new LibraryReports())
 
@@ -20,6 +20,8 @@ export class LibraryReports {
   readonly acknowledged = new Map<string, number>()
   /** By partition and offset, the values in Fetch responses. */
   readonly fetched = new Map<string, Map<number, string>>()
+  /** By partition and offset, what Fetch responses have held that a consumer must not deliver. */
+  readonly hidden = new Map<string, Map<number, 'marker' | 'aborted'>>()
   /** By partition and offset, the first delivery of each record. */
   readonly delivered = new Map<string, Map<number, TimedPlace>>()
   /** By host, the number of deliveries. */
@@ -33,6 +35,8 @@ export class LibraryReports {
   unsupported: string | undefined = undefined
   /** Set at the end of the run. */
   outcome: RunOutcome = { unknownReason: 'the recording ends before the processes have' }
+
+  readonly isHidden = (key: string, offset: number): boolean => this.hidden.get(key)?.has(offset) === true
 }
 
 /** What only the runner can know. Recordings hold these fields. */
@@ -42,4 +46,6 @@ export interface RunOutcome {
   readonly stall?: string | undefined
   /** The partition that has stalled, if `stall` is about one. */
   readonly stalledKey?: string
+  /** Absent in older recordings. */
+  readonly stalledRole?: ClientRole
 }

@@ -29,7 +29,7 @@ it('finds no stall if all partitions work again just in time', async () => {
 })
 
 it('proves the stall of one partition by the others', async () => {
-  expect(await recovery(() => [0, 1])).toMatchObject({ isProven: true })
+  expect(await recovery(() => [0, 1])).toMatchObject({ isProven: true, role: 'consumer' })
 })
 
 it.each<[string, Parameters<typeof recovery>]>([

@@ -1,4 +1,6 @@
 /** Runs the sweep of a client library, and prints its failures as they come, its table and its verdict. */
+import { librariesAtFault } from '../../../checkers/clients/client-causes.ts'
+import type { Finding } from '../../../checkers/contract.ts'
 import { reportFailure, type ReportedFailure } from '../../artifacts/report-failure.ts'
 import { trialCommand } from '../../artifacts/shell-command.ts'
 import { prepareOut } from '../../artifacts/write-artifacts.ts'
@@ -21,13 +23,17 @@ import type { ClientRequest } from './client-request.ts'
 export async function testClient(request: ClientRequest, output: CliOutput): Promise<ExitCode> {
   prepareOut(request.out)
   const failures: ReportedFailure[] = []
+  const findings: Finding[] = []
   const interrupt = onInterrupt(output, 'interrupted: stopping the processes')
   output.note(`seed ${request.seed}`)
   const swept = await new LibrarySweep({
     ...request,
     signal: interrupt.signal,
     onExperiment: text => output.progress(text, true),
-    onFailure: async failure => void failures.push(await report(failure, request, output)),
+    async onFailure(failure) {
+      findings.push(failure.finding)
+      failures.push(await report(failure, request, output))
+    },
     async onUnconfirmed(failure) {
       const { report: path } = await writeReport(failure, request, output)
       if (path !== null) output.line(`note: ${failure.finding.anomaly} did not come back. Its report is ${path}`)
@@ -39,7 +45,7 @@ export async function testClient(request: ClientRequest, output: CliOutput): Pro
   const name = lastRun?.software.join(' and ') || 'the client'
   if (sweep.tried.length > 0) for (const line of sweepLines(tableOf(name, sweep, failures))) output.line(line)
   if (clusterBug !== undefined) await report({ ...clusterBug, experiments: [], failed: 0, runs: 0 }, request, output)
-  printVerdict(swept, name, request, output)
+  printVerdict(swept, verdict === 'invalid' ? librariesAtFault(findings) : [name], request, output)
   return interrupt.code ?? { valid: ExitCode.Valid, invalid: ExitCode.Invalid, unknown: ExitCode.Unknown }[verdict]
 }
 
@@ -50,8 +56,14 @@ function tableOf(name: string, sweep: Sweep, failures: readonly ReportedFailure[
   return { ...table, notes: [...table.notes, ...random] }
 }
 
-function printVerdict(swept: LibrarySweepResult, name: string, request: ClientRequest, output: CliOutput): void {
+function printVerdict(
+  swept: LibrarySweepResult,
+  names: readonly string[],
+  request: ClientRequest,
+  output: CliOutput,
+): void {
   const { verdict, reason, sweep, lastRun } = swept
+  const [name, is] = [names.join(' and '), names.length > 1 ? 'are' : 'is']
   const injected = sweep.tried.filter(({ isInjected }) => isInjected).length
   const scope = injected === 0 ? 'without faults' : `in ${count(injected, 'experiment')}`
   if (lastRun?.isIdempotent === false)
@@ -61,7 +73,7 @@ function printVerdict(swept: LibrarySweepResult, name: string, request: ClientRe
   if (verdict === 'unknown') {
     for (const line of lastRun?.output ?? []) output.note(`  | ${line}`)
     output.line(output.style('yellow', `unknown: ${masked(reason)}`))
-  } else if (verdict === 'invalid') output.line(output.style('red', `invalid: ${name} is at fault`))
+  } else if (verdict === 'invalid') output.line(output.style('red', `invalid: ${name} ${is} at fault`))
   else if (request.token !== undefined) output.line(`valid: ${request.token.anomaly} did not occur in this run`)
   else output.line(output.style('green', `valid: ${name} kept its guarantees ${scope}`))
 }

@@ -203,7 +203,14 @@ export type ClientObservation =
   /** The application moves the position of a reference consumer. */
   | { readonly kind: 'client-seek'; readonly topic: string; readonly partition: number }
   /** Under `trial client`, a library has given a record to its caller. */
-  | { readonly kind: 'client-delivered'; readonly topic: string; readonly partition: number; readonly offset: number }
+  | {
+      readonly kind: 'client-delivered'
+      readonly topic: string
+      readonly partition: number
+      readonly offset: number
+      /** The number of transaction markers and aborted records directly before it. */
+      readonly hiddenBefore?: number
+    }
   /** A KIP-848 member takes over partitions that its newest assignment no longer has. */
   | {
       readonly kind: 'client-took-withdrawn'

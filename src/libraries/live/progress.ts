@@ -2,7 +2,7 @@
 import { partitionName } from '../../base/partition-name.ts'
 import type { Millis } from '../../base/time.ts'
 import { timeSpan } from '../../base/words.ts'
-import { PARTITIONS, TOPIC } from '../verifiable-protocol.ts'
+import { type ClientRole, PARTITIONS, TOPIC } from '../verifiable-protocol.ts'
 import type { LibraryCluster } from './library-cluster.ts'
 
 type Clients = Pick<LibraryCluster, 'reported' | 'hostsOf'>
@@ -10,6 +10,7 @@ type Clients = Pick<LibraryCluster, 'reported' | 'hostsOf'>
 export interface LibraryStall {
   /** Says who has not recovered. */
   readonly text: string
+  readonly role: ClientRole
   /** The partition that `text` names, if any. */
   readonly key: string | undefined
   /** One partition has stalled while records passed through another, so a busy machine is not the cause. */
@@ -62,6 +63,7 @@ export async function awaitRecovery(
   const [stalled, paused] = [sinceFaults(), lately()].map(({ unwritten, unread }) => new Set([...unwritten, ...unread]))
   return {
     text: `For ${timeSpan(recoveryMs)} after the last fault, ${idle()}.`,
+    role: sinceFaults().unwritten.length > 0 ? 'producer' : 'consumer',
     key: [...stalled!][0],
     isProven: stalled!.size > 0 && paused!.size < KEYS.length,
   }

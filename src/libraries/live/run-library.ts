@@ -16,6 +16,7 @@ import type { RunningTrial } from '../../trial/running-trial.ts'
 import type { TrialResult } from '../../trial/trial-result.ts'
 import { runMasked } from '../../trial/users/masked-run.ts'
 import { checkLibrary } from '../check-library.ts'
+import { ROLES } from '../verifiable-protocol.ts'
 import { LibraryCluster, type LibraryPoint } from './library-cluster.ts'
 import { type ExperimentLimits, type LibraryExperiment, RunningExperiment } from './library-experiment.ts'
 import { libraryPlan } from './library-plan.ts'
@@ -110,7 +111,12 @@ export async function runLibrary(options: LibraryRunOptions): Promise<LibraryRun
   const output = masked([...cluster.instances.keys()].flatMap(host => linesOf(host).slice(-SHOWN_LINES)))
   const { software, isIdempotent, acks } = cluster.reported
   const { finished, isSuspect, isStallProven } = run
-  const names = [...new Set(software.values())]
+  // Beside a library that has a name, one without a name must not go unmentioned.
+  const all = ROLES.flatMap(role => {
+    const hosts = cluster.hostsOf(role).filter(host => cluster.instances.has(host))
+    return hosts.length === 0 ? [] : (hosts.flatMap(host => software.get(host) ?? [])[0] ?? `the ${role}`)
+  })
+  const names = software.size === 0 ? [] : [...new Set(all)]
   return { plan, result, finished, isSuspect, isStallProven, software: names, isIdempotent, acks, output }
 }
 
@@ -160,7 +166,7 @@ class Experiments {
       if (stall === undefined) continue
       this.isSuspect = true
       this.isStallProven = stall.isProven
-      return { stall: stall.text, ...(stall.key !== undefined && { stalledKey: stall.key }) }
+      return { stall: stall.text, stalledRole: stall.role, ...(stall.key !== undefined && { stalledKey: stall.key }) }
     }
     return {}
   }

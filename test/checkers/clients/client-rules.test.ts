@@ -1,6 +1,6 @@
 /** The rules for clients, each with messages that break it and with the near misses that a correct client sends. */
 import { describe, expect, it } from 'vitest'
-import { withClientCauses } from '../../../checkers/clients/client-causes.ts'
+import { librariesAtFault, withClientCauses } from '../../../checkers/clients/client-causes.ts'
 import type { ClientKind } from '../../../checkers/clients/client-rules.ts'
 import type { Finding } from '../../../checkers/contract.ts'
 import { encodeUtf8 } from '../../../src/base/utf8.ts'
@@ -174,6 +174,19 @@ describe('the position of a consumer', () => {
     expect(jumped(12).assigned().told(12).delivers(19, 12).broken).toEqual([])
   })
 
+  it('of a library may pass a transaction marker, but not go back to one', () => {
+    const afterMarker = (client: Client, offset: number): string[] => {
+      client.wire.see(
+        'client-delivered',
+        { topic: 'orders', partition: 0, offset, hiddenBefore: 1 },
+        client.wire.client,
+      )
+      return client.broken
+    }
+    expect(afterMarker(reader('library').fetch(12).fetch(20).delivers(18), 20)).toEqual([])
+    expect(afterMarker(reader('library').fetch(12).delivers(19), 13)).toEqual(['position-goes-back'])
+  })
+
   it('is the committed offset in a new process, whatever the old one has received', () => {
     const client = reader()
     client.wire.see('process-started', {}, client.wire.client)
@@ -215,6 +228,18 @@ describe('offsets in a transaction', () => {
     ['that are refused', zombie().transact({ errorCode: ErrorCode.INVALID_PRODUCER_EPOCH })],
     ['from a member that has not heard of the rebalance', zombie().transact({ memberId: 'm' })],
   ])('%s break no rule', (_, client) => expect(client.broken).toEqual([]))
+})
+
+it.each([
+  ['producer', 'writer 1'],
+  ['consumer', 'the consumer'],
+])('blames only the library of the %s', (role, name) => {
+  const client = new Client('library').as('consumer-1').assigned().as('producer')
+  client.wire.exchange('ApiVersions', { clientSoftwareName: 'writer', clientSoftwareVersion: '1' })
+  const fields: Partial<Finding> = { status: 'bad', evidence: { role } }
+  const results = [{ checker: 'own', verdict: 'invalid', findings: [fields as Finding], counts: {} } as const]
+  const [result] = withClientCauses(results, client.wire.invariants.clientRules, () => false)
+  expect(librariesAtFault(result!.findings)).toEqual([name])
 })
 
 describe('for an application', () => {

@@ -13,7 +13,7 @@ import type { LogNames } from './log-names.ts'
 import type { TappedClient } from './session-tap.ts'
 import type { TappedExchange, Subscriber } from './tap.ts'
 
-const READ_COMMITTED = 1
+export const READ_COMMITTED = 1
 
 interface Polled {
   readonly records: { [log: string]: [number, Json][] }
@@ -81,7 +81,8 @@ export class FetchedRecords implements Subscriber<TappedClient> {
 
 const POLL: Json = Object.freeze([['poll']])
 
-function recordsFrom(
+/** The records that a correct consumer delivers from this response. */
+export function recordsFrom(
   data: FetchResponsePartitionData,
   fetchOffset: number,
   readCommitted: boolean,
