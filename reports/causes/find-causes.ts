@@ -10,6 +10,7 @@ import { isHarness } from '../story/telling-events.ts'
 import { factsOf } from '../story/user-facts.ts'
 import { attemptsIn } from '../story/attempts.ts'
 import { withClientAdvice } from './client-advice.ts'
+import { droppedByClient } from './dropped-by-client.ts'
 import { keyInParallel } from './key-order.ts'
 import { lostByKafka } from './lost-by-kafka.ts'
 import { lostRequest } from './lost-request.ts'
@@ -36,6 +37,7 @@ const DETECTORS: readonly Detector[] = [
   stuckPartitions,
   unreadResult,
   keyInParallel,
+  droppedByClient,
   lostByKafka,
   lostSend,
   lostRequest,

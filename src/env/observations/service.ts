@@ -50,6 +50,16 @@ export type ServiceObservation =
       readonly firstOffset: number
       readonly lastOffset: number
     })
+  /** Its client reports a send as successful, although no broker has acknowledged some of the records. */
+  | {
+      readonly kind: 'service-records-dropped'
+      /** The name and version of the client. */
+      readonly software: string
+      readonly topic: string
+      /** The number of those records, and the ids that they may carry. */
+      readonly records: number
+      readonly ids: readonly number[]
+    }
   /** It made an HTTP request to another host. */
   | (OfLine & {
       readonly kind: 'service-called'

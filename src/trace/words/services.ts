@@ -113,6 +113,15 @@ export const SERVICE_WORDS: WordsFor<ServiceObservation> = {
     label: offsets.length === 1 ? label(`asks to commit ${offsets[0]!.offset}`) : commitLabel(offsets),
     about: [groupId, ...offsets.map(placeOf)],
   }),
+  'service-records-dropped': ({ software, topic, records }) => ({
+    kind: 'failed',
+    weight: 2,
+    text:
+      `is told that its send to ${shown(topic)} succeeded, ` +
+      `but ${shown(software)} left out ${count(records, 'record')}`,
+    label: 'records dropped',
+    about: [topic],
+  }),
   'service-refused': ({ request, error }) => ({
     kind: 'retry',
     weight: 1,

@@ -13,6 +13,7 @@ import { lazy, partsOf } from './builtins/parts.ts'
 import { refuseAddOn } from './builtins/refuse.ts'
 import { scopeOf } from './builtins/scope.ts'
 import { Incarnation } from './incarnation.ts'
+import { KafkajsSends, SENDS_MODULE } from './modules/kafkajs-sends.ts'
 import { ModuleLoader } from './modules/module-loader.ts'
 import { ModuleResolver } from './modules/module-resolver.ts'
 import { ModuleSources } from './modules/module-source.ts'
@@ -53,7 +54,10 @@ export function startService(surroundings: Surroundings, options: StartOptions):
     refuse: (name, member) => refuseAddOn(incarnation, name, member),
     cwd: parts.process.cwd,
     standIns: options.standIns ?? new Map(),
-    replaced: new Map([['thread-stream', lazy(() => threadStreamOf(parts.output))]]),
+    replaced: new Map<string, () => unknown>([
+      [SENDS_MODULE, lazy(() => new KafkajsSends(surroundings.env))],
+      ['thread-stream', lazy(() => threadStreamOf(parts.output))],
+    ]),
   })
   // In an event of its own: promise jobs of services that start together would all run as those of the last one.
   incarnation.later(() => {

@@ -1,0 +1,64 @@
+/**
+ * A client library has reported a send as successful, and has left the missing record out. Later detectors would see
+ * only the failed request, and take it for an error that the service has swallowed.
+ */
+import { causeOf } from '../../checkers/catalogue/mistakes.ts'
+import { isSameSink, sinkName } from '../../src/base/sink-name.ts'
+import { isAboutId, isOfMissingResult, isOwnAnomaly } from '../story/finding-fields.ts'
+import { isMissing } from '../story/service-steps.ts'
+import { copiesOf } from '../story/stored-copies.ts'
+import { stepAt } from '../story/story.ts'
+import { type Fact, factsOf, isSameProcess } from '../story/user-facts.ts'
+import type { Detector, FoundCause, Scene } from './scene.ts'
+
+type Drop = Fact<'service-records-dropped'>
+
+export const droppedByClient: Detector = scene => {
+  const { finding, told, timeline, trace } = scene
+  // A user's own check does not say what is missing, so the record must have no side effect at all.
+  const isLoss = isOwnAnomaly(finding) ? told !== undefined && isMissing(told, scene) : isOfMissingResult(finding)
+  if (!isLoss) return []
+  for (const drop of factsOf('service-records-dropped', 'failed', timeline, trace).toReversed()) {
+    const id = drop.data.ids.find(one => isAboutId(finding, one))
+    if (id !== undefined && explainsLoss(drop, String(id), scene)) return [causeFor(drop, id, scene)]
+  }
+  return []
+}
+
+function explainsLoss(drop: Drop, id: string, scene: Scene): boolean {
+  const { topic } = drop.data
+  const sink = sinkName('topic', topic)
+  const { missed } = Object(scene.finding.evidence) as { readonly missed?: readonly string[] }
+  if (missed?.some(one => isSameSink(one, sink)) === false) return false
+  // A request that has failed may have been stored all the same.
+  const isStored = copiesOf(id, { partition: '', offset: -1 }, scene.timeline).some(
+    ({ partition, fate }) => fate === 'stored' && partition.slice(0, partition.lastIndexOf('-')) === topic,
+  )
+  const isSentAgain = scene.attempts.some(one => one.index > drop.index && one.place === sink && one.ids.includes(id))
+  return !isStored && !isSentAgain && !isInFailedTransaction(drop, scene)
+}
+
+/** Then the record would be missing even if the client had sent it. */
+function isInFailedTransaction(drop: Drop, { timeline, trace }: Scene): boolean {
+  const phases = factsOf('client-transaction', 'transaction', timeline, trace).filter(one => isSameProcess(one, drop))
+  return (
+    phases.findLast(({ index }) => index < drop.index)?.data.phase === 'begin' &&
+    phases.find(({ index }) => index > drop.index)?.data.phase !== 'commit'
+  )
+}
+
+function causeFor(drop: Drop, id: number, { attempts, nameOf }: Scene): FoundCause {
+  const { software, topic } = drop.data
+  const who = nameOf(drop.event.host)
+  const send = attempts.findLast(
+    one => one.place === sinkName('topic', topic) && one.ids.includes(String(id)) && isSameProcess(one, drop),
+  )
+  const text =
+    `This is a bug of ${software}, not of your code. It retried a send to ${topic} without the record for ${id}, and ` +
+    `reported success. Its retry skips each broker that has responded, even one that should now get further records.`
+  const step = `The send() of ${who} resolves, although no broker has acknowledged the record for ${id}.`
+  return {
+    cause: causeOf('client-drops-records', text, { id, topic, client: 'kafkajs', software }, send?.event.source),
+    steps: [stepAt({ code: 'cause' }, step, drop.index, drop.event)],
+  }
+}

@@ -1,0 +1,93 @@
+/**
+ * Observes a `send()` of kafkajs that resolves without some of its records. On the wire this looks like an error that
+ * the service has swallowed, so only the library can show it. Calls are added to its source, because a wrapper around
+ * its promise would change the stacks of errors and the order of promise jobs.
+ */
+import { withSlashes } from '../../../../base/native-path.ts'
+import type { Env } from '../../../../env/env.ts'
+import { possibleIdsOf } from '../../../traces.ts'
+import type { Packages } from './module-packages.ts'
+
+/** The module that exports the `KafkajsSends` of a process. */
+export const SENDS_MODULE = 'kafka-trial:sends'
+
+const FILE = /\/node_modules\/kafkajs\/src\/producer\/sendMessages\.js$/
+const REQUESTS = 'const topicData = createTopicData(topicDataForBroker)'
+const ACKNOWLEDGED = 'responsePerBroker.set(broker, formattedResponse)'
+const RESOLVES = 'await Promise.all(requests)'
+const PARAMETER = 'topicMessages }) =>'
+
+/** A version with other code stays as it is. */
+export function withObservedSends(file: string, source: string, packages: Packages): string {
+  if (
+    !FILE.test(withSlashes(file)) ||
+    ![REQUESTS, ACKNOWLEDGED, RESOLVES, PARAMETER].every(text => source.includes(text))
+  )
+    return source
+  const sends = `require('${SENDS_MODULE}')`
+  const version = JSON.stringify(packages.of(file)?.['version'])
+  return source
+    .replace(REQUESTS, line => `${line};${sends}.requests(topicMessages, topicData)`)
+    .replace(ACKNOWLEDGED, line => `${line};${sends}.acknowledged(topicData)`)
+    .replace(RESOLVES, line => `${line};${sends}.resolves(topicMessages, ${version})`)
+}
+
+interface Message {
+  readonly key?: unknown
+  readonly value?: unknown
+  readonly headers?: object | null
+}
+
+interface Messages {
+  readonly messages: readonly Message[]
+}
+
+/** kafkajs makes this array anew for each call, and keeps it for the retries. */
+type Send = readonly (Messages & { readonly topic: string })[]
+type Request = readonly { readonly topic: string; readonly partitions: readonly Messages[] }[]
+
+export class KafkajsSends {
+  private readonly env: Env
+  private readonly attempts = new WeakMap<Send, readonly Request[]>()
+  private readonly successes = new WeakSet<Request>()
+
+  constructor(env: Env) {
+    this.env = env
+  }
+
+  requests(send: Send, request: Request): void {
+    if (this.env.isTraced) this.attempts.set(send, [...(this.attempts.get(send) ?? []), request])
+  }
+
+  acknowledged(request: Request): void {
+    if (this.env.isTraced) this.successes.add(request)
+  }
+
+  resolves(send: Send, version: string): void {
+    const attempts = this.attempts.get(send) ?? []
+    const successes = attempts.filter(one => this.successes.has(one))
+    if (successes.length === attempts.length) return
+    for (const { topic, messages } of send) {
+      const [sent, stored] = [messagesIn(attempts, topic), messagesIn(successes, topic)]
+      // If the service adds to its array or empties it during the call, the loss is its own mistake.
+      const dropped = messages.filter(message => sent.has(message) && !stored.has(message))
+      if (dropped.length === 0) continue
+      const ids = [...new Set(dropped.flatMap(idsOf))]
+      const software = `kafkajs ${version}`
+      this.env.observe({ kind: 'service-records-dropped', software, topic, records: dropped.length, ids })
+    }
+  }
+}
+
+function messagesIn(requests: readonly Request[], topic: string): ReadonlySet<Message> {
+  const partitions = requests.flat().flatMap(one => (one.topic === topic ? one.partitions : []))
+  return new Set(partitions.flatMap(({ messages }) => messages))
+}
+
+const bytesOf = (part: unknown): Uint8Array | null =>
+  part instanceof Uint8Array ? part : typeof part === 'string' ? Buffer.from(part) : null
+
+const idsOf = ({ key, value, headers }: Message): number[] =>
+  [key, value, ...Object.values(headers ?? {}).flat()].flatMap(part => [
+    ...possibleIdsOf({ key: null, value: bytesOf(part), headers: [] }),
+  ])
