@@ -18,6 +18,8 @@ export type ServiceObservation =
   | { readonly kind: 'service-got-records'; readonly partition: string; readonly lastOffset: number }
   /** The first ApiVersions request of a process that names the software of its client. */
   | { readonly kind: 'service-names-client'; readonly name: string; readonly version: string }
+  /** It begins to fetch this `topic-partition` at its end, and has never asked for the committed offset. */
+  | { readonly kind: 'service-begins-at-end'; readonly partition: string; readonly offset: number }
   /** It sends a JoinGroup. */
   | {
       readonly kind: 'service-joins'

@@ -40,6 +40,13 @@ export const SERVICE_WORDS: WordsFor<ServiceObservation> = {
     label: 'client',
     about: [],
   }),
+  'service-begins-at-end': ({ partition, offset }) => ({
+    kind: 'note',
+    weight: 1,
+    text: `begins at the end of ${partition}, offset ${offset}, without asking for the committed offset`,
+    label: 'begins at the end',
+    about: [],
+  }),
   'service-joins': ({ groupId, sessionTimeoutMs }) => ({
     kind: 'call',
     weight: 1,
