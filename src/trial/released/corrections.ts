@@ -4,6 +4,7 @@
  */
 import { findWorkload } from '../../../workloads/index.ts'
 import { DEFAULT_SERVER_CONFIG } from '../../config/cluster.ts'
+import type { ClientSpec } from '../../config/workload.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { type Release, RELEASES } from './releases.ts'
 
@@ -19,6 +20,16 @@ interface Correction {
 export type Corrections = Readonly<Record<Release, readonly Correction[]>>
 
 const isRetention = (config: string): boolean => config.startsWith('retention.')
+
+const hasFault =
+  (kind: string) =>
+  ({ faults }: Plan): boolean =>
+    faults.some(({ action }) => action.kind === kind)
+
+function isTransactional(client: ClientSpec): boolean {
+  const config = client.kind === 'app' ? client.producer : client.config
+  return 'transactionalId' in config && typeof config.transactionalId === 'string'
+}
 
 /** By the last release that had the wrong rule. */
 const CORRECTIONS: Corrections = {
@@ -107,7 +118,25 @@ const CORRECTIONS: Corrections = {
       rule: 'records that `flush.messages` has flushed survive a power failure',
     },
   ],
-  ccbae3c2: [],
+  ccbae3c2: [
+    {
+      anomaly: 'aborted-read',
+      concerns: ({ cluster, clients }) => cluster.server.transactionVersion < 2 && clients.some(isTransactional),
+      rule: 'KAFKA-17754 also explains a late EndTxn whose decision is replicated after the client has sent its own',
+    },
+    {
+      anomaly: 'no-progress',
+      concerns: hasFault('alter-config'),
+      rule: 'the administrator restores the setting of a topic if a late copy of an earlier request has undone it',
+    },
+    ...['request-breaks-rule', 'replica-breaks-rule', 'group-breaks-rule', 'missed-timeout', 'ignored-setting'].map(
+      anomaly => ({
+        anomaly,
+        concerns: hasFault('disk-slow'),
+        rule: 'a server may wait for a slow fsync that outlasts its fault',
+      }),
+    ),
+  ],
 }
 
 /**
