@@ -1,4 +1,6 @@
 /** Adds up the trials of one or more campaigns: totals, failures that are equal counted together, and the exit code. */
+import { findWorkload } from '../../workloads/index.ts'
+import { NO_WRITE } from '../trial/coverage/acknowledged-writes.ts'
 import { addToTotals, addWithoutMarks, type CampaignTotals, emptyTotals, provesNothing } from './campaign.ts'
 import { ExitCode, strongest } from '../base/exit-code.ts'
 import type { CampaignOutcome, DistinctFailure, KnownIssueFinding, UnknownTrial } from './campaign-outcome.ts'
@@ -124,10 +126,26 @@ export class CampaignTally {
     const { trials, nondeterminism } = this.counts
     return [
       ...(trials === 0 && !this.mayBeEmpty ? ['no trial ran'] : []),
-      ...this.idleServices.map(name => `no record had a side effect in any trial of ${name}, so nothing was checked`),
-      ...this.unharmedServices.map(name => `no fault fired in any trial of ${name}, so nothing was tested`),
+      ...this.unknownReasons,
       ...(nondeterminism === 0 ? [] : [`${count(nondeterminism, 'trial')} gave other digests in a second run`]),
     ]
+  }
+
+  /** Why the campaign as a whole is unknown, whatever `--unknown` accepts. */
+  private get unknownReasons(): string[] {
+    return [
+      ...this.idleServices.map(name => `no record had a side effect in any trial of ${name}, so nothing was checked`),
+      ...this.unharmedServices.map(name => `no fault fired in any trial of ${name}, so nothing was tested`),
+      ...(this.wroteNothing ? ['no write was acknowledged in any trial, so nothing was checked'] : []),
+    ]
+  }
+
+  /** True if built-in workloads ran, and none of their trials had an acknowledged write or found a violation. */
+  private get wroteNothing(): boolean {
+    const builtIn = [...this.workloads].flatMap(([name, totals]) => (findWorkload(name) === undefined ? [] : totals))
+    return (
+      builtIn.length > 0 && builtIn.every(({ trials, invalid, marks }) => invalid === 0 && marks[NO_WRITE] === trials)
+    )
   }
 
   /** Services that have had only experiments, none of which has fired or failed. */
@@ -155,9 +173,7 @@ export class CampaignTally {
       this.harnessError,
       invalid > unsteady ? ExitCode.Invalid : ExitCode.Valid,
       nondeterminism > 0 ? ExitCode.Determinism : ExitCode.Valid,
-      (unknown > 0 && this.isUnknownFailing) || this.idleServices.length + this.unharmedServices.length > 0
-        ? ExitCode.Unknown
-        : ExitCode.Valid,
+      (unknown > 0 && this.isUnknownFailing) || this.unknownReasons.length > 0 ? ExitCode.Unknown : ExitCode.Valid,
       (trials === 0 && !this.mayBeEmpty) || isIncomplete ? ExitCode.NothingRun : ExitCode.Valid,
     )
   }

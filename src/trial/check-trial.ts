@@ -8,7 +8,7 @@ import type { CheckContext, CheckResult, Finding } from '../../checkers/contract
 import { kafkaLogChecker } from '../../checkers/kafka-log/kafka-log-checker.ts'
 import { checkLiveness, type LivePartition, neverCameUp } from '../../checkers/liveness/liveness.ts'
 import type { DrainResult } from '../../workloads/contract.ts'
-import { isShipped } from '../../workloads/index.ts'
+import { isShipped, WORKLOADS } from '../../workloads/index.ts'
 import { EXCEEDED_LIMIT } from '../../workloads/outside.ts'
 import { CLIENT_SETTINGS } from '../../workloads/user/scripts/client-settings.ts'
 import { thrownAt } from '../../workloads/user/scripts/thrown-at.ts'
@@ -16,6 +16,7 @@ import { rejectDatabaseCrash } from '../base/database-failure.ts'
 import type { Micros } from '../base/time.ts'
 import { TrialError } from '../base/trial-error.ts'
 import { isAboutServers, markClusterBugs } from './attribution/cluster-bugs.ts'
+import { hasAcknowledgedWrite, NO_WRITE } from './coverage/acknowledged-writes.ts'
 import { brokenValueMarks } from './coverage/faults-at-work.ts'
 import { withClientHints } from './users/client-hints.ts'
 import { ownErrors } from './own-errors.ts'
@@ -143,7 +144,7 @@ function livePartition(trial: RunningTrial, topic: string, partition: number): L
 
 /** @throws TrialError('config') when Kafka's clients rejected a configuration of the user */
 export function resultOf(trial: RunningTrial, checked: readonly CheckResult[], drained: boolean): TrialResult {
-  const { simulation, guarantees, coverage, nemesis, situations } = trial
+  const { simulation, guarantees, nemesis, situations } = trial
   const { history } = trial.recorder
   rejectDatabaseCrash(simulation.crashes, trial.workload.database)
   rejectMistakes(trial)
@@ -163,10 +164,7 @@ export function resultOf(trial: RunningTrial, checked: readonly CheckResult[], d
     },
     digests: { events: simulation.digest.events, history: history.digest, eventCount: simulation.digest.count },
     checkpoints: simulation.digest.checkpoints,
-    marks:
-      trial.workload.isService === true
-        ? { ...coverage.counts, ...brokenValueMarks(trial.plan, () => history.operations) }
-        : coverage.counts,
+    marks: marksOf(trial),
     ...(situations === undefined ? {} : { reached: situations.reached }),
     faults: nemesis?.fired ?? [],
     ...leadsOf(trial),
@@ -176,6 +174,11 @@ export function resultOf(trial: RunningTrial, checked: readonly CheckResult[], d
     drained,
     checkers: results.map(result => result.checker),
   }
+}
+
+function marksOf({ plan, workload, coverage: { counts }, recorder: { history } }: RunningTrial): TrialResult['marks'] {
+  if (workload.isService === true) return { ...counts, ...brokenValueMarks(plan, () => history.operations) }
+  return WORKLOADS.includes(workload) && !hasAcknowledgedWrite(history) ? { ...counts, [NO_WRITE]: 1 } : counts
 }
 
 /** What follow-ups need to know of the run (src/trial/follow). */
