@@ -21,7 +21,7 @@ export const INPUT_LIMITS = {
   'yaml-tokens': { max: 500_000, unit: 'YAML tokens', hint: 'keep only the part that is needed' },
   expansion: { max: 100_000, unit: 'values from aliases or references', hint: 'use fewer of them' },
   'variable-length': { max: MIB, unit: 'characters in an expanded variable', hint: 'use fewer variables in it' },
-  'sample-fields': { max: 2_000, unit: 'fields in a sample', hint: 'shorten its lists' },
+  'sample-fields': { max: 10_000, unit: 'fields', hint: 'give fewer samples, or shorten their lists' },
   includes: { max: 500, unit: 'uses of include and extends', hint: 'pass the output of `docker compose config`' },
 } as const satisfies Record<string, InputLimit>
 
@@ -34,7 +34,7 @@ export function limitOf(name: LimitName): number {
   return factor > 1 ? Math.min(Math.floor(max * factor), INPUT_LIMITS['data-size'].max) : max
 }
 
-/** Such as `8 MiB` or `2 000 fields in a sample`. */
+/** Such as `8 MiB` or `10 000 fields`. */
 export function limitText(name: LimitName): string {
   const [max, { unit }] = [limitOf(name), INPUT_LIMITS[name]]
   return unit === 'bytes' ? `${max / MIB} MiB` : `${String(max).replace(/\B(?=(?:\d{3})+$)/g, ' ')} ${unit}`

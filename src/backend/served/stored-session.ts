@@ -34,17 +34,20 @@ export class StoredRecording implements Iterable<SessionInput> {
   /** A last line without its end is left out: the process that wrote it was killed. */
   *[Symbol.iterator](): Generator<SessionInput> {
     let number = 0
-    let rest: Buffer = Buffer.alloc(0)
+    let rest: Buffer[] = []
     for (const part of this.parts()) {
-      const bytes = rest.length === 0 ? part : Buffer.concat([rest, part])
+      if (!part.includes(NEW_LINE)) {
+        checkLimit('data-size', rest.push(part) * PART, `${this.#path}:${number + 1}`)
+        continue
+      }
+      const bytes = Buffer.concat([...rest, part])
       let from = 0
       for (let end = bytes.indexOf(NEW_LINE); end >= 0; end = bytes.indexOf(NEW_LINE, from)) {
         number++
         yield this.parse(bytes.toString('utf8', from, end), number)
         from = end + 1
       }
-      rest = bytes.subarray(from)
-      checkLimit('data-size', rest.length, `${this.#path}:${number + 1}`)
+      rest = [bytes.subarray(from)]
     }
   }
 

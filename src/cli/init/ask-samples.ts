@@ -3,10 +3,12 @@ import { existsSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 import { writeWhole } from '../../artifacts/write-file.ts'
 import { TrialError } from '../../base/trial-error.ts'
-import type { GivenInput } from '../../init/given/given-input.ts'
+import { firstSamples, type GivenInput } from '../../init/given/given-input.ts'
 import type { Learned } from '../../init/learn.ts'
+import { unlessRefused } from '../../init/parsers/refused.ts'
 import { whyFailed } from '../../init/progress.ts'
-import { parseSamples, readSamples } from '../../service/feeds/samples/read-samples.ts'
+import { parseSamples } from '../../service/feeds/samples/read-samples.ts'
+import { readSampleText } from '../../service/feeds/samples/sample-text.ts'
 import type { CliOutput } from '../output.ts'
 
 const MAX_TOPICS = 4
@@ -48,7 +50,7 @@ export const canAsk = (output: CliOutput): boolean => output.columns !== undefin
 
 /** @returns an empty text at the end of the input */
 function ask(question: string): Promise<string> {
-  const lines = createInterface({ input: process.stdin, output: process.stdout })
+  const lines = createInterface({ input: process.stdin, output: process.stdout, prompt: question })
   return new Promise(resolve => {
     lines.once('close', () => resolve(''))
     // While it reads, the terminal sends no signal.
@@ -56,10 +58,18 @@ function ask(question: string): Promise<string> {
       lines.close()
       process.kill(process.pid, 'SIGINT')
     })
-    lines.question(question, answer => {
-      resolve(answer.trim())
+    let answer = ''
+    lines.on('line', line => {
+      answer = `${answer}\n${line}`.trim()
+      // Pasted JSON may have several lines. An empty one ends it, even if it is incomplete.
+      if (line !== '' && /^[{[]/.test(answer) && !unlessRefused(() => parseSamples(answer, 'the answer'))) {
+        lines.setPrompt('... ')
+        return lines.prompt()
+      }
+      resolve(answer)
       lines.close()
     })
+    lines.prompt()
   })
 }
 
@@ -68,7 +78,7 @@ export async function askForRecords(topics: readonly string[], output: CliOutput
   const words: string[] = []
   for (const topic of topics)
     for (;;) {
-      const answer = await ask(`A record of ${topic} (a file, or JSON on one line; Enter skips): `)
+      const answer = await ask(`A record of ${topic} (a file, or JSON; Enter skips): `)
       if (answer === '') break
       try {
         words.push(`${topic}=${fileOf(answer, topic, output)}`)
@@ -83,7 +93,7 @@ export async function askForRecords(topics: readonly string[], output: CliOutput
 
 function fileOf(answer: string, topic: string, output: CliOutput): string {
   if (!['{', '['].includes(answer[0]!)) {
-    readSamples(answer)
+    firstSamples(readSampleText(answer), answer)
     return answer
   }
   parseSamples(answer, 'the answer')

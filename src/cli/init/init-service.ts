@@ -61,9 +61,10 @@ export async function initService(request: ServiceRequest, output: CliOutput): P
   const root = posix.join(way(dirname(file), repository) || '.', '/')
   const place = { file, root, here: here.startsWith('..') ? '' : here }
   const inProject = (sample: string): string => way(repository, sample)
+  const note = (sentence: string): void => output.line(sentence)
   const given = {
-    records: request.records.flatMap(word => givenRecords(word, inProject)),
-    routes: request.requests.flatMap(word => givenRoutes(word, inProject)),
+    records: request.records.flatMap(word => givenRecords(word, inProject, note)),
+    routes: request.requests.flatMap(word => givenRoutes(word, inProject, note)),
   }
   const placed = { ...request, place, given, tellOthers }
   const ofSystem = await initSystem(checkout, below, placed, output)

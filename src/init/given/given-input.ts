@@ -1,8 +1,16 @@
 /** What the user has given to `trial init`: sample records, and requests. */
-import { readSampleFile, parseSamples, readSamples, type Sample } from '../../service/feeds/samples/read-samples.ts'
+import { LimitError } from '../../base/input-limits.ts'
+import { type Sample, type SampleFile, scanSamples } from '../../service/feeds/samples/read-samples.ts'
+import {
+  binaryError,
+  hasControlCharacter,
+  readSampleText,
+  type SampleText,
+} from '../../service/feeds/samples/sample-text.ts'
+import { count, listed } from '../../base/words.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import type { RecordPlan } from '../records/record-plan.ts'
-import { openApiRoutes } from './openapi.ts'
+import { mayBeOpenApi, openApiRoutes } from './openapi.ts'
 import { samplePlans } from './sample-plans.ts'
 
 export interface GivenRecords {
@@ -30,12 +38,36 @@ export const NO_INPUT: GivenInput = { records: [], routes: [] }
 /** Gives the path of a file within the project. */
 type InProject = (file: string) => string
 
+/** Gets a sentence about a part of a file that is not used. */
+type Note = (sentence: string) => void
+
+/** The few samples that are tried are chosen among so many. */
+const MAX_READ = 5_000
+const MAX_NAMED_LINES = 5
+
+/** @throws TrialError('input') */
+export function firstSamples(source: SampleText, file: string, note: Note = () => {}): SampleFile {
+  const read = scanSamples(source, file, MAX_READ)
+  const { samples, skipped, hasMore } = read
+  // The bytes of a binary value may happen to be valid UTF-8.
+  if (samples.some(({ value }) => typeof value === 'string' && hasControlCharacter(value))) throw binaryError(file)
+  const more = skipped.length > MAX_NAMED_LINES ? [`${skipped.length - MAX_NAMED_LINES} more`] : []
+  const lines = listed([...skipped.slice(0, MAX_NAMED_LINES).map(String), ...more])
+  const remarks = [
+    ...(skipped.length > 0 ? [`skipped other text in ${skipped.length > 1 ? 'lines' : 'line'} ${lines}`] : []),
+    ...(samples.some(({ envelope }) => envelope) ? ['took the field `value` as the value of a record'] : []),
+  ]
+  if (hasMore || remarks.length > 0)
+    note([`${file}: read ${hasMore ? 'only the first ' : ''}${count(samples.length, 'sample')}`, ...remarks].join('; '))
+  return read
+}
+
 /** @param word `[TOPIC=]FILE`. @throws TrialError('input') */
-export function givenRecords(word: string, inProject: InProject): readonly GivenRecords[] {
+export function givenRecords(word: string, inProject: InProject, note?: Note): readonly GivenRecords[] {
   const [, named, file = word] = /^([\w.-]+)=(.+)$/s.exec(word) ?? []
-  const samples = readSamples(file)
+  const { samples, hasMore } = firstSamples(readSampleText(file), file, note)
   const topics = [...new Set(samples.map(({ topic }) => topic))]
-  const plansOf = (own: readonly Sample[]) => samplePlans(own, inProject(file))
+  const plansOf = (own: readonly Sample[]) => samplePlans(own, inProject(file), hasMore ? Infinity : own.length)
   if (topics.length === 1) return [{ topic: named ?? topics[0], plans: plansOf(samples) }]
   if (topics.includes(undefined) || (named !== undefined && !topics.includes(named)))
     throw new TrialError(
@@ -51,11 +83,12 @@ export function givenRecords(word: string, inProject: InProject): readonly Given
 }
 
 /** @param word `[[METHOD ]PATH=]FILE`. @throws TrialError('input' | 'usage') */
-export function givenRoutes(word: string, inProject: InProject): readonly GivenRoute[] {
+export function givenRoutes(word: string, inProject: InProject, note?: Note): readonly GivenRoute[] {
   const [, method = 'POST', path, file = word] = /^(?:([A-Za-z]+) +)?(\/.*)=([^=]+)$/s.exec(word) ?? []
   const named = path && `${method.toUpperCase()} ${path}`
-  const text = readSampleFile(file)
-  const described = openApiRoutes(text, file)
+  const source = readSampleText(file)
+  if (source.isCut && mayBeOpenApi(source.text)) throw new LimitError('file-size', file)
+  const described = openApiRoutes(source.text, file)
   if (described !== undefined) {
     const plain = (route: string): string => route.replace(/\{[^}]*\}/g, '{id}')
     const routes = described.filter(one => !named || plain(named) === `${one.method} ${one.template}`)
@@ -63,13 +96,13 @@ export function givenRoutes(word: string, inProject: InProject): readonly GivenR
     const what = `'${file}' describes no ${named ?? 'POST, PUT or PATCH'} with a body of JSON`
     throw new TrialError('input', what, "give a sample of the body: --request 'POST /orders=order.json'")
   }
-  const samples = parseSamples(text, file)
+  const { samples, hasMore } = firstSamples(source, file, note)
   if (!named && samples.some(({ route }) => route === undefined))
     throw new TrialError('usage', `'${file}' does not say where to send it`, `--request 'POST /orders=${file}'`)
   return [...new Set(samples.map(({ route }) => named ?? route!))].map(route => {
     const own = samples.filter(sample => (named ?? sample.route) === route)
     const space = route.indexOf(' ')
-    const plans = samplePlans(own, inProject(file), samples.length)
+    const plans = samplePlans(own, inProject(file), hasMore ? Infinity : samples.length)
     return { method: route.slice(0, space), path: route.slice(space + 1).replace(/\{[^}]*\}/g, '{id}'), plans }
   })
 }

@@ -1,6 +1,14 @@
 /** Proposes which fields of the user's samples get the id. Tries decide among the proposals. */
+import { WrittenNumber } from '../../base/exact-json.ts'
+import { checkLimit } from '../../base/input-limits.ts'
 import type { Sample } from '../../service/feeds/samples/read-samples.ts'
-import { fieldsOfSample, mapFields, type SampleParts, withId } from '../../service/feeds/samples/sample-fields.ts'
+import {
+  fieldsOfSample,
+  type FieldValue,
+  mapFields,
+  type SampleParts,
+  withId,
+} from '../../service/feeds/samples/sample-fields.ts'
 import { looksLikeId } from '../../service/feeds/samples/sampled-input.ts'
 import { isAmount, isIdentity } from '../records/demands.ts'
 import type { RecordPlan } from '../records/record-plan.ts'
@@ -30,7 +38,7 @@ const UUID = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i
 
 interface SampleField {
   readonly path: Path
-  readonly value: string | number | bigint
+  readonly value: FieldValue
   readonly isInList: boolean
 }
 
@@ -52,6 +60,7 @@ function fieldsIn(sample: SampleParts): readonly SampleField[] {
 export function samplePlans(all: readonly Sample[], file: string, count = all.length): readonly RecordPlan[] {
   const samples = representatives(all)
   const fields = samples.flatMap(fieldsIn)
+  checkLimit('sample-fields', fields.length, file)
   const choices = idChoices(samples)
   const plans = choices.map((ids): RecordPlan => {
     const kinds = samples.map(sample => ({ shape: shapeOfSample(sample, ids), rows: [], sample: sample.number }))
@@ -100,20 +109,17 @@ export function idChoices(samples: readonly SampleParts[]): readonly ReadonlySet
   const names = ({ path, value }: SampleField): boolean => isIdentity(path) || UUID.test(String(value))
   // The items of a list must stay different from each other.
   const identities = pathsOf(ofValue.filter(field => names(field) && !field.isInList))
-  const others = pathsOf(ofValue.filter(({ path }) => !identities.includes(path) && !isAmount(path)))
+  const isOther = ({ path }: SampleField): boolean => !identities.includes(path) && !isAmount(path)
+  const others = pathsOf(ofValue.filter(isOther))
   // A key or header that repeats a field of the value follows that field.
   const isCopy = (field: SampleField, paths: readonly Path[]): boolean =>
-    ofValue.some(({ path, value }) => paths.includes(path) && String(value) === String(field.value))
-  const envelope = fields.filter(field => !ofValue.includes(field))
+    ofValue.some(({ path, value }) => String(value) === String(field.value) && paths.includes(path))
+  const envelope = fields.filter(({ path }) => !path.startsWith('value'))
   const ownIds = envelope.filter(field => !isCopy(field, pathsOf(ofValue)) && names(field))
+  const likeIds = pathsOf(fields.filter(({ value }) => looksLikeId(value)))
   const completed = (paths: readonly Path[], own = ownIds): ReadonlySet<Path> =>
-    new Set([
-      ...paths,
-      ...pathsOf(envelope.filter(field => isCopy(field, paths))),
-      ...pathsOf(own),
-      ...pathsOf(fields.filter(({ value }) => looksLikeId(value))),
-    ])
-  const further = ofValue.filter(({ path, isInList }) => others.includes(path) && !isInList)
+    new Set([...paths, ...pathsOf(envelope.filter(field => isCopy(field, paths))), ...pathsOf(own), ...likeIds])
+  const further = ofValue.filter(field => isOther(field) && !field.isInList)
   const strings = pathsOf(further.filter(({ value }) => typeof value === 'string'))
   const additions = [
     ...pathsOf(further)
@@ -125,9 +131,10 @@ export function idChoices(samples: readonly SampleParts[]): readonly ReadonlySet
   const extended = identities.length === 0 ? [] : additions.map(paths => [...identities, ...paths])
   const single = [...identities, ...others, ...pathsOf(ofValue)].map(path => [path])
   const choices = [identities, ...extended, ...single].filter(paths => paths.length > 0)
-  const chosen = [...new Map(choices.map(paths => [keyOf(completed(paths)), paths])).values()].slice(0, MAX_CHOICES)
+  const distinct = new Map<string, readonly Path[]>()
+  for (const paths of choices) if (distinct.size < MAX_CHOICES) distinct.set(keyOf(completed(paths)), paths)
   const ofHeaders = ownIds.filter(({ path }) => path.startsWith('headers'))
-  const all = chosen.flatMap(paths => [ownIds, ofHeaders, []].map(own => completed(paths, own)))
+  const all = [...distinct.values()].flatMap(paths => [ownIds, ofHeaders, []].map(own => completed(paths, own)))
   return all.length === 0 ? [completed([])] : [...new Map(all.map(ids => [keyOf(ids), ids])).values()]
 }
 
@@ -140,6 +147,7 @@ export function shapeOfSample(sample: SampleParts, ids: ReadonlySet<Path>): Shap
   const shape = new Map<Path, Field>()
   const add = (path: Path, data: unknown): void => {
     if (data === undefined) return
+    if (data instanceof WrittenNumber) return add(path, Number(data))
     const nested = ids.has(path) ? undefined : objectIn(data)
     if (nested !== undefined || (typeof data === 'object' && data !== null)) {
       shape.set(path, nested ? { is: 'json' } : Array.isArray(data) ? { is: 'list' } : OBJECT)

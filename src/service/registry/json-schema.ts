@@ -1,5 +1,6 @@
 /** JSON Schema, through ajv. Only encoding needs the package. */
 import type { Ajv, ValidateFunction } from 'ajv'
+import { writtenJsonOf } from '../../base/exact-json.ts'
 import { decodeUtf8, encodeUtf8 } from '../../base/utf8.ts'
 import type { Codec, Dependency, Libraries } from './codec.ts'
 import { compactJson, identityOf, parseSchemaJson } from './schema-text.ts'
@@ -20,7 +21,7 @@ export function jsonCodec(text: string, dependencies: readonly Dependency[], lib
     identity: { structure: identityOf(schema, true), keyOrder: identityOf(schema, false) },
     text: () => compact,
     encode(data) {
-      const json = JSON.stringify(data)
+      const json = writtenJsonOf(data) ?? JSON.stringify(data)
       validate ??= compile()
       if (validate(JSON.parse(json))) return encodeUtf8(json)
       const [{ instancePath = '', message = 'is invalid' } = {}] = validate.errors ?? []

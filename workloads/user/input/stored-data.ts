@@ -3,6 +3,7 @@
  * after the schema of its topic has changed. The tags are part of the plan format.
  */
 import { inspect, types } from 'node:util'
+import { writtenJsonOf } from '../../../src/base/exact-json.ts'
 import { encodeUtf8 } from '../../../src/base/utf8.ts'
 import { masked } from '../../../src/base/secrets.ts'
 
@@ -53,5 +54,6 @@ export const toJson = (data: unknown, shown: (bytes: Uint8Array) => unknown): st
 /** Text and bytes as they are, all else as JSON. */
 export function bytesOf(data: unknown): Uint8Array {
   if (types.isUint8Array(data)) return data
-  return encodeUtf8(typeof data === 'string' ? data : toJson(data, bytes => Buffer.from(bytes).toString('base64')))
+  if (typeof data === 'string') return encodeUtf8(data)
+  return encodeUtf8(writtenJsonOf(data) ?? toJson(data, bytes => Buffer.from(bytes).toString('base64')))
 }

@@ -1,8 +1,10 @@
-/** Reads a file of sample records or requests: JSON, JSON Lines, or the output of `kcat -J`. */
-import { readFileSync } from 'node:fs'
+/** Reads a file of sample records or requests: JSON values, or the output of `kcat -J` or of the console consumer. */
+import { parseExactly } from '../../../base/exact-json.ts'
+import { LimitError } from '../../../base/input-limits.ts'
 import { isObject } from '../../../../workloads/user/input/record-parts.ts'
-import { decodeFile } from '../../../base/file-text.ts'
 import { TrialError } from '../../../base/trial-error.ts'
+import { FORMATS, PastedJson } from './pasted-json.ts'
+import type { SampleText } from './sample-text.ts'
 
 export interface Sample {
   /** Its position in the file, from 1. */
@@ -13,82 +15,57 @@ export interface Sample {
   /** Undefined: the file says nothing about keys. */
   readonly key?: unknown
   readonly headers: Readonly<Record<string, string>>
-  /** An integer that a number cannot hold is a `bigint`. */
+  /** Its numbers are those of `exactNumber`. */
   readonly value: unknown
+  /** The whole envelope, if it has unknown fields and so may also be meant as the value. */
+  readonly envelope?: Fields
+}
+
+export interface SampleFile {
+  readonly samples: readonly Sample[]
+  /** The numbers of the lines that have text but no sample. */
+  readonly skipped: readonly number[]
+  /** The file has further samples, which were not read. */
+  readonly hasMore: boolean
 }
 
 type Fields = Readonly<Record<string, unknown>>
 
-const FORMATS = 'give one JSON value, a list of them, one on each line, or the output of `kcat -C -J -e`'
-const ENVELOPE = ['topic', 'partition', 'offset', 'timestamp', 'key', 'headers', 'value']
+const OF_RECORD = ['topic', 'partition', 'offset', 'key', 'headers']
+const ENVELOPE = [...OF_RECORD, 'timestamp', 'value']
 const REQUEST = ['method', 'path', 'headers', 'body']
-const TOKEN = /"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*/g
-const LONG_INTEGER = /^-?\d{16,}$/
-/** Begins a string that stands for a `bigint` while JSON is read or written. */
-const MARK = '\u0000integer '
+/** The columns of Kafka's `DefaultMessageFormatter` that precede headers and key. */
+const METADATA = /^(?:(?:CreateTime|LogAppendTime|Partition|Offset|Delivery|Epoch):(?:-?\d+|NOT_PRESENT)|NO_TIMESTAMP)$/
 
-function parseExactly(json: string): unknown {
-  const isTooLong = (token: string): boolean => LONG_INTEGER.test(token) && !Number.isSafeInteger(Number(token))
-  const marked = json.replace(TOKEN, token => (isTooLong(token) ? JSON.stringify(MARK + token) : token))
-  return JSON.parse(marked, (_, value) =>
-    typeof value === 'string' && value.startsWith(MARK) ? BigInt(value.slice(MARK.length)) : value,
-  )
-}
-
-/** The data, or its JSON if it has a `bigint`, which would otherwise be sent in quotes or lose digits. */
-export function exactData(data: unknown): unknown {
-  const exact = exactJson(data)
-  return exact === markedJson(data) ? data : exact
-}
-
-const markedJson = (data: unknown): string =>
-  JSON.stringify(data, (_, value) => (typeof value === 'bigint' ? MARK + value : value))
-
-/** A `bigint` is written as a number. */
-export const exactJson = (data: unknown): string => markedJson(data).replace(/"\\u0000integer (-?\d+)"/g, '$1')
-
-/** The error of the parser is not passed on, because it quotes the file, and a sample may hold a credential. */
-function attempt(json: string): { readonly data: unknown } | undefined {
-  try {
-    return { data: parseExactly(json) }
-  } catch {
-    return undefined
+/**
+ * Tombstones are left out, since they cannot be told from lost records.
+ * @param last the position after which it stops reading
+ * @throws TrialError('input')
+ */
+export function scanSamples({ text, isCut }: SampleText, name: string, last = Infinity): SampleFile {
+  const pasted = new PastedJson(text, name, isCut)
+  const samples: Sample[] = []
+  let number = 0
+  for (const found of pasted.values()) {
+    if (++number > last) break
+    const data = pasted.parse(found)
+    const parts = found.columns.length > 0 ? ofColumns(found.columns, data) : partsOf(data)
+    if (parts.value !== null) samples.push({ number, ...parts })
   }
-}
-
-/** @param name of the file, for messages. @throws TrialError('input') */
-export function readSamples(path: string, name = path): readonly Sample[] {
-  return parseSamples(readSampleFile(path, name), name)
+  if (samples.length === 0 && isCut) throw new LimitError('file-size', name)
+  if (samples.length === 0) throw new TrialError('input', `'${name}' has no sample with a JSON value`, FORMATS)
+  return { samples, skipped: pasted.skipped, hasMore: isCut || number > last }
 }
 
 /** @throws TrialError('input') */
-export function readSampleFile(path: string, name = path): string {
-  let bytes: Uint8Array
-  try {
-    bytes = readFileSync(path)
-  } catch (error) {
-    const reason = (error as Error).message.split(', ')[0]
-    throw new TrialError('input', `cannot read the samples in '${name}': ${reason}`, 'give the path of a file')
-  }
-  return decodeFile(bytes, name)
-}
+export const parseSamples = (text: string, name: string): readonly Sample[] =>
+  scanSamples({ text, isCut: false }, name).samples
 
-/** Tombstones are left out, since they cannot be told from lost records. @throws TrialError('input') */
-export function parseSamples(text: string, name: string): readonly Sample[] {
-  const whole = attempt(text)
-  const items = whole !== undefined ? [whole.data].flat() : linesOf(text, name)
-  const samples = items.map((item, at) => ({ number: at + 1, ...partsOf(item) })).filter(({ value }) => value !== null)
-  if (samples.length === 0) throw new TrialError('input', `'${name}' has no sample with a value`, FORMATS)
-  return samples
-}
-
-function linesOf(text: string, name: string): readonly unknown[] {
-  return text.split('\n').flatMap((line, at) => {
-    if (line.trim() === '') return []
-    const parsed = attempt(line)
-    if (parsed === undefined) throw new TrialError('input', `line ${at + 1} of '${name}' is not JSON`, FORMATS)
-    return [parsed.data]
-  })
+/** The console consumer prints headers as `a:1,b:2`, and then the key. A single column counts as the key. */
+function ofColumns(columns: readonly string[], value: unknown): Omit<Sample, 'number'> {
+  const [key, headers = ''] = columns.filter(column => !METADATA.test(column) && column !== 'NO_HEADERS').reverse()
+  const pairs = headers.split(/,(?=[\w.-]+:)/).flatMap(header => /^([^:]+):(.*)/.exec(header)?.slice(1) ?? [])
+  return recordOf({ key: key === 'null' ? null : key, headers: pairs, value })
 }
 
 function partsOf(item: unknown): Omit<Sample, 'number'> {
@@ -98,6 +75,9 @@ function partsOf(item: unknown): Omit<Sample, 'number'> {
     return recordOf({ key: null, ...item, value: item['payload'] })
   // `{ "key": "a", "value": 1 }` may be a value by itself.
   if (hasOnly(ENVELOPE) && 'value' in item && ('topic' in item || 'headers' in item)) return recordOf(item)
+  // Each tool adds fields of its own.
+  if ('value' in item && OF_RECORD.filter(name => name in item).length >= 2)
+    return { ...recordOf(item), envelope: item }
   const { method = 'POST', path, headers, body } = item
   if (hasOnly(REQUEST) && 'body' in item && typeof path === 'string' && path.startsWith('/'))
     return { route: `${String(method).toUpperCase()} ${path}`, headers: headersOf(headers), value: decoded(body) }
@@ -113,7 +93,9 @@ const recordOf = ({ topic, key, headers, value }: Fields): Omit<Sample, 'number'
 
 /** The object or list in a string of JSON, as kcat prints the bytes of a record. Anything else stays as it is. */
 export const decoded = (part: unknown): unknown =>
-  typeof part === 'string' && /^\s*[{[]/.test(part) ? (attempt(part)?.data ?? part) : part
+  typeof part === 'string' && /^\s*[{[]/.test(part)
+    ? (parseExactly(part, 'JSON in a string of a sample') ?? part)
+    : part
 
 /** kcat prints names and values in turn, and older versions print an object. rpk prints a list of pairs. */
 function headersOf(given: unknown): Sample['headers'] {

@@ -1,6 +1,7 @@
 /** Changes the fields of a sample for one record, and keeps the format of each. */
+import { exactJson, exactNumber, WrittenNumber } from '../../../base/exact-json.ts'
 import { uuidOf } from '../uuid-of.ts'
-import { decoded, exactJson, type Sample } from './read-samples.ts'
+import { decoded, type Sample } from './read-samples.ts'
 
 /** What a shared field has in place of the id. They are as long as ids, so that it keeps its format, but are none. */
 export const SHARED_NUMBERS = [9_000_000, 9_000_001, 9_000_002] as const
@@ -8,6 +9,8 @@ export const AMOUNT_VALUES = 7
 const UUID = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/i
 /** An ObjectId, a ULID, a hash and the like, whose length a service may check. */
 const FIXED_TOKEN = /(?=[a-z]*\d)(?=\d*[a-z])[a-z\d]{12,}/i
+
+export type FieldValue = string | number | bigint | WrittenNumber
 
 export type SampleParts = Pick<Sample, 'key' | 'headers' | 'value'>
 
@@ -17,7 +20,7 @@ export type SampleParts = Pick<Sample, 'key' | 'headers' | 'value'>
  */
 export function mapFields(
   { key, headers, value }: SampleParts,
-  change: (field: string | number | bigint, names: readonly string[]) => unknown,
+  change: (field: FieldValue, names: readonly string[]) => unknown,
 ): SampleParts {
   const visit = (data: unknown, names: readonly string[]): unknown => {
     const nested = decoded(data)
@@ -27,6 +30,7 @@ export function mapFields(
       return changed === exactJson(nested) ? data : changed
     }
     if (typeof data === 'string' || typeof data === 'number' || typeof data === 'bigint') return change(data, names)
+    if (data instanceof WrittenNumber) return change(data, names)
     if (Array.isArray(data)) return data.map((item, at) => visit(item, [...names, String(at)]))
     if (typeof data !== 'object' || data === null) return data
     return Object.fromEntries(Object.entries(data).map(([name, inner]) => [name, visit(inner, [...names, name])]))
@@ -35,8 +39,8 @@ export function mapFields(
 }
 
 /** By name, such as `value.lines.0.sku`. */
-export function fieldsOfSample(sample: SampleParts): ReadonlyMap<string, string | number | bigint> {
-  const fields = new Map<string, string | number | bigint>()
+export function fieldsOfSample(sample: SampleParts): ReadonlyMap<string, FieldValue> {
+  const fields = new Map<string, FieldValue>()
   mapFields(sample, (field, names) => (fields.set(names.join('.'), field), field))
   return fields
 }
@@ -45,7 +49,7 @@ export function fieldsOfSample(sample: SampleParts): ReadonlyMap<string, string 
  * A value in the format of `field` that carries the id, with no digit beside it.
  * @param uuids those of the sample so far: equal ones stay equal, and different ones stay different
  */
-export function withId(field: string | number | bigint, id: number, uuids: string[]): string | number {
+export function withId(field: FieldValue, id: number, uuids: string[]): string | number {
   if (typeof field !== 'string') return id
   const [uuid] = UUID.exec(field) ?? []
   if (uuid !== undefined) {
@@ -67,9 +71,9 @@ export function withId(field: string | number | bigint, id: number, uuids: strin
 export const amountValues = (amount: number): number => Math.max(1, Math.min(AMOUNT_VALUES, Math.floor(amount)))
 
 /** With the decimal places of `field`, also if it is a text such as `19.90`. */
-export function variedAmount(field: string | number | bigint, id: number): string | number | bigint {
+export function variedAmount(field: FieldValue, id: number): FieldValue {
   const [, whole, fraction = ''] = /^(\d{1,15})(\.\d+)?$/.exec(String(field)) ?? []
   if (whole === undefined) return field
   const varied = `${Number(whole) - (id % amountValues(Number(whole)))}${fraction}`
-  return typeof field === 'string' ? varied : Number(varied)
+  return typeof field === 'string' ? varied : exactNumber(varied)
 }

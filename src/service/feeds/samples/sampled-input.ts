@@ -1,5 +1,7 @@
 /** Turns `samples` of feeds and requests into the functions that a definition would otherwise have. */
 import { resolve } from 'node:path'
+import { exactJson, withWrittenJson, WrittenNumber } from '../../../base/exact-json.ts'
+import { LimitError } from '../../../base/input-limits.ts'
 import { isObject } from '../../../../workloads/user/input/record-parts.ts'
 import type { Refuse } from '../../../../workloads/user/scripts/definition-problems.ts'
 import { TrialError } from '../../../base/trial-error.ts'
@@ -8,15 +10,34 @@ import { checkFields } from '../../definition/unknown-fields.ts'
 import type { RequestDefinition } from '../../requests/definition.ts'
 import { FIRST_ID, idsIn } from '../../traces.ts'
 import type { FedTopicDefinition, RecordData, SamplesDefinition } from '../definition.ts'
-import { exactData, readSamples, type Sample, samplesOfTopic } from './read-samples.ts'
+import { type Sample, samplesOfTopic, scanSamples } from './read-samples.ts'
 import { fieldsOfSample, mapFields, type SampleParts, SHARED_NUMBERS, variedAmount, withId } from './sample-fields.ts'
+import { readSampleText } from './sample-text.ts'
 
 const EXAMPLE = "samples: { file: './orders.jsonl', ids: ['value.orderId'] }"
 /** More than the records of any trial. */
 const MAX_IDS = 20_000
 
+const hasId = (text: string): boolean => [...idsIn(text)].some(id => id <= FIRST_ID + MAX_IDS)
+
 /** A number in a sample that a trial would take for the id of another record. */
-export const looksLikeId = (field: unknown): boolean => [...idsIn(String(field))].some(id => id <= FIRST_ID + MAX_IDS)
+export const looksLikeId = (field: unknown): boolean =>
+  hasId(String(field instanceof WrittenNumber ? Number(field) : field))
+
+/** The data with ordinary numbers, which is still sent with the digits of the sample. */
+function dataOf(exact: unknown, schema?: unknown): RecordData {
+  let needsText = exact instanceof WrittenNumber
+  const plain = (one: unknown): unknown => {
+    needsText ||= typeof one === 'bigint'
+    if (one instanceof WrittenNumber) return Number(one)
+    if (Array.isArray(one)) return one.map(plain)
+    return isObject(one) ? Object.fromEntries(Object.entries(one).map(([name, inner]) => [name, plain(inner)])) : one
+  }
+  const data = plain(exact) as RecordData
+  // A schema encodes data, and takes a `bigint` as it is.
+  if (needsText && schema === undefined) return exactJson(exact)
+  return typeof data === 'object' && data !== null ? withWrittenJson(data, exactJson(exact)) : data
+}
 
 /** @param folder of the config file. @throws TrialError('config') */
 export function withSamples(options: ServiceOptions, folder: string): ServiceOptions {
@@ -38,8 +59,6 @@ function sampledFeed({ samples: given, ...feed }: FedTopicDefinition, folder: st
   const place = ` for topic '${feed.name}'`
   if (feed.value !== undefined) refuse(`has both \`samples\` and \`value\`${place}`, 'keep one of them')
   const { samples, partsOf } = loadSamples(given!, { folder, place, topic: feed.name }, refuse)
-  // A schema encodes data, and takes a `bigint` as it is.
-  const dataOf = (data: unknown, schema: unknown) => (schema === undefined ? exactData(data) : data) as RecordData
   const key = (id: number, usual: string | null): RecordData => {
     const own = partsOf(id).key
     return own === undefined ? usual : dataOf(own, feed.keySchema)
@@ -59,7 +78,7 @@ function sampledRequest({ samples: given, ...request }: RequestDefinition, folde
   return {
     ...(samples.some(hasHeaders) && { headers: (id: number) => partsOf(id).headers }),
     ...request,
-    body: (id: number) => exactData(partsOf(id).value) as RecordData,
+    body: (id: number) => dataOf(partsOf(id).value),
   }
 }
 
@@ -106,16 +125,35 @@ function loadSamples(given: SamplesDefinition, where: SamplesPlace, refuse: Refu
     return mapFields(samples[id % samples.length]!, (field, names) => {
       const name = names.join('.')
       if (shared.has(name)) return withId(field, entity, uuids)
-      return ids.has(name) ? withId(field, id, uuids) : amounts.has(name) ? variedAmount(field, id) : field
+      if (ids.has(name)) return withId(field, id, uuids)
+      const sent = amounts.has(name) ? variedAmount(field, id) : field
+      // The decimals of 0.1000000 would be taken for the id of another record.
+      return sent instanceof WrittenNumber && hasId(String(sent)) ? Number(sent) : sent
     })
   }
   return { samples, partsOf }
 }
 
-function chosenSamples({ file, only }: SamplesDefinition, { folder, place, topic }: SamplesPlace, refuse: Refuse) {
+/** Reads no further than the definition needs. @throws TrialError('input') */
+function neededSamples({ file, only, ids }: SamplesDefinition, folder: string): readonly Sample[] {
+  const last = (Array.isArray(only) && Math.max(0, ...only)) || Infinity
+  const source = readSampleText(resolve(folder, file), file)
+  if (source.isCut && last === Infinity) throw new LimitError('file-size', file)
+  const { samples } = scanSamples(source, file, last)
+  if (source.isCut && samples.at(-1)!.number < last) throw new LimitError('file-size', file)
+  // A value may look like an envelope, as that of a dead letter does. The names in `ids` show which one is meant.
+  const namedIn = (sample: Sample): number => [ids].flat().filter(name => fieldsOfSample(sample).has(name)).length
+  return samples.map(sample => {
+    const whole = sample.envelope && { number: sample.number, headers: {}, value: sample.envelope }
+    return whole !== undefined && namedIn(whole) > namedIn(sample) ? whole : sample
+  })
+}
+
+function chosenSamples(given: SamplesDefinition, { folder, place, topic }: SamplesPlace, refuse: Refuse) {
+  const { file, only } = given
   let all: readonly Sample[]
   try {
-    all = readSamples(resolve(folder, file), file)
+    all = neededSamples(given, folder)
   } catch (error) {
     if (!(error instanceof TrialError)) throw error
     return refuse(`has samples${place} that cannot be used: ${error.message}`, error.hint ?? EXAMPLE)
