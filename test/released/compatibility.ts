@@ -13,8 +13,8 @@ interface ReleasedInterface {
   readonly flags: Readonly<Record<string, readonly string[]>>
   /** Command lines that end with exit code 0. */
   readonly accepted: readonly string[]
-  /** `keys` has the paths of the JSON keys in `stdout` or a file, joined by `|`. */
-  readonly outputs: readonly { readonly command: string; readonly keys: object }[]
+  /** `keys` has the paths of the JSON keys in `stdout` or a file, joined by `|`. `code` is the exit code. */
+  readonly outputs: readonly { readonly command: string; readonly code?: number; readonly keys: object }[]
 }
 
 export function itReplays(cwd: string, runs: readonly ReleasedRun[]): void {
@@ -71,9 +71,10 @@ export function itKeepsInterface(cwd: string, released: ReleasedInterface, ofFla
     },
   )
 
-  it('JSON keeps its keys', LONG, async () => {
+  it('commands keep their exit codes and the keys of their JSON', LONG, async () => {
     const outcomes = await runAll(cwd, ...released.outputs.map(({ command }) => command))
-    for (const [index, { command, keys }] of released.outputs.entries()) {
+    for (const [index, { command, code, keys }] of released.outputs.entries()) {
+      if (code !== undefined) expect(outcomes[index]!.code, command).toBe(code)
       for (const [place, expected] of Object.entries<string>(keys as Record<string, string>)) {
         const text = place === 'stdout' ? outcomes[index]!.stdout : readFileSync(join(cwd, place), 'utf8')
         const values = /^.*\}\n\{/.test(text) ? text.trim().split('\n') : [text]

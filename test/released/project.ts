@@ -12,8 +12,8 @@ export function releasedProject(release: Release): string {
   cpSync(fileURLToPath(new URL(`${release}/project`, import.meta.url)), folder, { recursive: true })
   mkdirSync(join(folder, 'node_modules'))
   symlinkSync(ROOT, join(folder, 'node_modules/kafka-trial'), 'junction')
-  for (const client of ['kafkajs', 'pg'])
-    symlinkSync(join(ROOT, 'node_modules', client), join(folder, 'node_modules', client), 'junction')
+  for (const name of ['kafkajs', 'pg', 'fast-check'])
+    symlinkSync(join(ROOT, 'node_modules', name), join(folder, 'node_modules', name), 'junction')
   return folder
 }
 
