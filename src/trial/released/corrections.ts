@@ -19,6 +19,7 @@ interface Correction {
 
 export type Corrections = Readonly<Record<Release, readonly Correction[]>>
 
+const isUsers = ({ workload, served }: Plan): boolean => served === undefined && findWorkload(workload) === undefined
 const isRetention = (config: string): boolean => config.startsWith('retention.')
 
 const hasFault =
@@ -43,7 +44,7 @@ const CORRECTIONS: Corrections = {
   '06176e3': [
     {
       // The consumers of the workloads that ship all have a listener. A user's check may give the harm any name.
-      concerns: ({ workload, served }) => served === undefined && findWorkload(workload) === undefined,
+      concerns: isUsers,
       rule:
         "a script's KIP-848 consumer without a listener drops lost partitions at once, " +
         'and commits nothing for them',
@@ -55,11 +56,11 @@ const CORRECTIONS: Corrections = {
       rule: "an index that fills up in the middle of a follower's append fails that append",
     },
     {
-      concerns: ({ workload, served }) => served === undefined && findWorkload(workload) === undefined,
+      concerns: isUsers,
       rule: 'the time for recovery counts the timeouts that your own clients set',
     },
     {
-      concerns: ({ workload, served }) => served === undefined && findWorkload(workload) === undefined,
+      concerns: isUsers,
       rule: "a service's timers, sockets and TypeScript behave as with Node and tsc; short sleeps are exact",
     },
     {
@@ -74,7 +75,7 @@ const CORRECTIONS: Corrections = {
     },
     {
       anomaly: 'handled-twice',
-      concerns: ({ workload, served }) => served === undefined && findWorkload(workload) === undefined,
+      concerns: isUsers,
       rule: 'a refused call is no side effect, nor is the same PUT, DELETE or idempotency key again',
     },
     {
@@ -92,7 +93,7 @@ const CORRECTIONS: Corrections = {
       rule: 'a database ends the session of a client whose last packet was lost in a power failure',
     },
     {
-      concerns: ({ workload, served }) => served === undefined && findWorkload(workload) === undefined,
+      concerns: isUsers,
       rule: 'a statement of SQL is a write or a commit by what it does, also after WITH or a comment',
     },
     {
@@ -136,6 +137,12 @@ const CORRECTIONS: Corrections = {
         rule: 'a server may wait for a slow fsync that outlasts its fault',
       }),
     ),
+    { concerns: isUsers, rule: 'a global that a service replaces, such as fetch, is replaced in all its modules' },
+    ...['skipped-record', 'poll-skip', 'position-skips'].map(anomaly => ({
+      anomaly,
+      concerns: ({ workload }: Plan) => workload === 'client-library',
+      rule: 'a consumer passes over transaction markers, and with read_committed over aborted records',
+    })),
   ],
 }
 
