@@ -143,6 +143,16 @@ const CORRECTIONS: Corrections = {
       concerns: ({ workload }: Plan) => workload === 'client-library',
       rule: 'a consumer passes over transaction markers, and with read_committed over aborted records',
     })),
+    ...['never-handled', 'wrong-state', 'handled-twice'].map(anomaly => ({
+      anomaly,
+      concerns: ({ workload }: Plan) => findWorkload(workload) === undefined,
+      rule: 'a topic that only gets records after a fault leaves the trial unknown until `sinks` gives it a role',
+    })),
+    {
+      anomaly: 'handled-twice',
+      concerns: ({ workload }) => findWorkload(workload) === undefined,
+      rule: 'a topic that a service reads may have a record twice, unless `sinks` lists it',
+    },
   ],
 }
 
