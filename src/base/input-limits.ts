@@ -1,4 +1,5 @@
 /** The limits on users' files, and how a reader reports one. `docs/reference/input-limits.md` lists them. */
+import { plainText } from './plain-text.ts'
 import { TrialError } from './trial-error.ts'
 
 const MIB = 1 << 20
@@ -66,12 +67,6 @@ export function withinDepth<T>(data: T, file: string, depth = 1): T {
 }
 
 const warnings = new Set<string>()
-let warn = (sentence: string): void => process.emitWarning(sentence)
-
-/** Replaces Node's own warnings, which programs that use the API get. */
-export function onSkippedFile(listener: (sentence: string) => void): void {
-  warn = listener
-}
 
 /**
  * For a reader that searches a project, and goes on without a file that exceeds a limit. It warns once.
@@ -79,6 +74,6 @@ export function onSkippedFile(listener: (sentence: string) => void): void {
  */
 export function warnOfSkipped({ message, hint }: LimitError, consequence = 'nothing in it is used'): void {
   const sentence = `warning: ${message}, so ${consequence}. If that matters, ${hint}`
-  if (!warnings.has(sentence)) warn(sentence)
+  if (!warnings.has(sentence)) process.stderr.write(`${plainText(sentence)}\n`)
   warnings.add(sentence)
 }

@@ -5,7 +5,6 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type Command, Option } from 'commander'
-import { onSkippedFile } from '../base/input-limits.ts'
 import { PACKAGE } from '../base/package-folder.ts'
 import { type ExitCode, exitCodeOf } from '../base/exit-code.ts'
 import { CliOutput } from './output.ts'
@@ -45,7 +44,6 @@ export function runAction<F extends CommonFlags>(
   action: (output: CliOutput) => Promise<ExitCode>,
 ): Promise<void> {
   const output = new CliOutput(flags)
-  onSkippedFile(sentence => output.warn(sentence))
   return action(output).then(
     code => {
       output.clearProgress()

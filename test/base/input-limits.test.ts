@@ -2,7 +2,7 @@
 import { readFileSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, afterEach, expect, it, vi } from 'vitest'
-import { INPUT_LIMITS, type LimitName, limitOf, limitText, onSkippedFile } from '../../src/base/input-limits.ts'
+import { INPUT_LIMITS, type LimitName, limitOf, limitText } from '../../src/base/input-limits.ts'
 import { readWithin } from '../../src/base/read-file.ts'
 import { masked } from '../../src/base/secrets.ts'
 import { parseEnvFile } from '../../src/formats/interpolation.ts'
@@ -19,7 +19,7 @@ import { emptyFolder, removeFolders } from '../cli/run-cli.ts'
 import { LONG } from '../long.ts'
 
 afterAll(removeFolders)
-afterEach(() => void vi.unstubAllEnvs())
+afterEach(() => void vi.unstubAllEnvs().restoreAllMocks())
 
 function fileBeyond(limit: LimitName, excess = 1): string {
   const file = join(emptyFolder(), 'large')
@@ -69,8 +69,7 @@ it('reads what is at a limit, or within a raised one', () => {
 })
 
 it('warns once of a project file that it skips', () => {
-  const [file, warn] = [fileBeyond('project-file-size'), vi.fn()]
-  onSkippedFile(warn)
+  const [file, warn] = [fileBeyond('project-file-size'), vi.spyOn(process.stderr, 'write').mockReturnValue(true)]
   expect([readText(file), readText(file)]).toEqual([undefined, undefined])
   expect(warn.mock.calls).toEqual([[expect.stringContaining(file)]])
 })
