@@ -60,6 +60,8 @@ export type AbsenceReason =
   | 'unacknowledged'
   /** A finding reports it. */
   | 'lost'
+  /** No reason is known, so the trial is not valid. */
+  | 'unexplained'
 
 /** Why values were not compared. */
 export type UncomparedReason =

@@ -21,7 +21,7 @@ import type { Draft, DraftFeed, Observed, RunOptions } from './draft.ts'
 import { Tables } from './records/tables.ts'
 import { hasLooped } from './repetitions.ts'
 import { observeRun } from '../service/observation/observe-run.ts'
-import { locateSteps } from '../service/observation/locate-steps.ts'
+import { locateSteps, withTopicsAsResults } from '../service/observation/locate-steps.ts'
 import { Sinks } from '../service/definition/sinks.ts'
 
 /** A definition needs a feed, even if nobody reads it. */
@@ -151,7 +151,8 @@ export function workOf(ended: Pick<FinishedRun, 'history' | 'outside' | 'isDrain
   // Records at which the service got stuck count, too: they are what a learner must correct.
   const run = observeRun(definition, { history, outside, isDrained })
   const steps = run.steps.map(step => ({ ...step, isWaiting: false }))
-  const all = locateSteps({ ...run, steps }, new Sinks(definition)).filter(({ isRequired }) => isRequired)
+  const located = locateSteps({ ...run, steps, forwarded: [] }, new Sinks(definition))
+  const all = withTopicsAsResults(located, () => true).filter(({ isRequired }) => isRequired)
   // Behind a loop the other records never get their turn.
   const done = hasLooped({ outside }) ? all.filter(({ results }) => results.size > 0) : []
   const records = (done.length > 0 ? done : all).map(({ id, source, results }) => ({

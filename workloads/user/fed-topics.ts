@@ -131,6 +131,8 @@ export interface UserDrainOptions {
   isFed?(record: ReadRecord): boolean
   /** Default: read_committed if there are transactional ids. */
   readonly isolationLevel?: IsolationLevel
+  /** Further topics to read. Only `onRecord` gets their records, so the user's check does not see them. */
+  readonly furtherTopics?: DrainContext['topics']
   /** Called with each record of all topics. */
   onRecord?(record: ConsumerRecord): void
 }
@@ -143,7 +145,7 @@ export function* drainForUser(
   context: DrainContext,
   payload: PayloadOf,
   transactionalIds: ReadonlySet<string>,
-  { isFed = () => true, onRecord, isolationLevel }: UserDrainOptions = {},
+  { isFed = () => true, onRecord, isolationLevel, furtherTopics = [] }: UserDrainOptions = {},
 ): Task<DrainResult> {
   const { outside, clients } = context
   const changes = requestedChanges(outside)
@@ -153,7 +155,7 @@ export function* drainForUser(
   // have changed those of the producers.
   const own = {
     ...context,
-    topics,
+    topics: [...topics, ...furtherTopics],
     operations,
     clients: [...clients.filter(({ kind }) => kind === 'consumer'), ...clients],
   }
@@ -169,7 +171,7 @@ export function* drainForUser(
     record => (isOfPlan(record) && isFed(record) ? valueOf(record, payload) : undefined),
     isolationLevel ?? (transactionalIds.size > 0 ? 'read_committed' : 'read_uncommitted'),
     record => {
-      log.take(record, payload, recreated)
+      if (!furtherTopics.some(({ name }) => name === record.topic)) log.take(record, payload, recreated)
       onRecord?.(record)
     },
   )

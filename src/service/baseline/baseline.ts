@@ -3,17 +3,21 @@ import type { Note } from '../../../checkers/contract.ts'
 import type { BaselineEvidence } from '../../../checkers/sinks.ts'
 import type { ServiceDefinition } from '../definition/definition.ts'
 import { type KnownSinks, Sinks } from '../definition/sinks.ts'
-import { isTopic, locateSteps } from '../observation/locate-steps.ts'
+import { isTopic, type LocatedStep, locateSteps, withTopicsAsResults } from '../observation/locate-steps.ts'
 import type { RunObservation } from '../observation/observation.ts'
 import { idsIn } from '../traces.ts'
 import { type BaselineProblem, findProblem } from './broken-service.ts'
+import { mayBeResult, requiredTopics } from './intermediate-topics.ts'
 import { type RequiredSink, requiredSinks } from './required-sinks.ts'
 import { groupBy } from '../../base/group-by.ts'
 
 export interface ServiceBaseline extends KnownSinks {
   readonly gotInput: boolean
   readonly required: readonly RequiredSink[]
-  /** By each feed or route whose ids have reached a result sink, these sinks. */
+  /** The intermediate topics that are required. Absent in released recordings. */
+  readonly requiredTopics?: readonly RequiredSink[]
+  /** By feed or route, the sinks that have all of its steps. Absent in released recordings. */
+  readonly reachedByAll?: Readonly<Record<string, readonly string[]>>
   readonly usedBy: Readonly<Record<string, readonly string[]>>
   /** The input has led to a change that has no id. */
   readonly hasUnnamedWrites: boolean
@@ -36,9 +40,15 @@ export function learnBaseline(
   const [baseline] = runs
   const used = [...new Set(runs.flatMap(usedSinks))]
   const sinks = new Sinks(definition, { used, endpoints })
-  const steps = runs
-    .flatMap(run => locateSteps(run, sinks))
-    .filter(({ isRequired, missedBy, deadLetters }) => isRequired && missedBy === undefined && deadLetters.length === 0)
+  const byRun = runs.map(run => locateSteps(run, sinks).filter(isUndisturbed))
+  const possibleResults = [...baseline.intermediate].filter(topic => mayBeResult(topic, definition, baseline, sinks))
+  const steps = withTopicsAsResults(byRun.flat(), topic => possibleResults.includes(topic))
+  const required = requiredSinks(steps)
+  // The first run with a feed decides, so that a loss early in a trial of real processes makes no sink optional.
+  const bySource = new Map(byRun.toReversed().flatMap(own => [...groupBy(own, ({ source }) => source)]))
+  const isCheckable = (sink: string): boolean => !baseline.uncheckable?.includes(sink)
+  const reachedByAll = (own: readonly LocatedStep[]): readonly string[] =>
+    own[0]!.reached.filter(sink => isCheckable(sink) && own.every(({ reached }) => reached.includes(sink)))
   const errors = baseline.errors.flatMap(({ sink, code }) => (sink === undefined ? [] : { place: sink, code }))
   const handled = groupBy(
     steps.filter(({ results }) => results.size > 0),
@@ -50,7 +60,11 @@ export function learnBaseline(
     used,
     endpoints,
     gotInput: baseline.gotInput,
-    required: requiredSinks(steps),
+    required,
+    requiredTopics: requiredTopics([...bySource.values()].flat()).filter(
+      ({ group, sink }) => isCheckable(sink) && !required.some(one => one.group === group && one.sink === sink),
+    ),
+    reachedByAll: Object.fromEntries([...bySource].map(([source, own]) => [source, reachedByAll(own)])),
     usedBy: Object.fromEntries(
       [...handled].map(([source, own]) => [source, [...new Set(own.flatMap(({ results }) => [...results.keys()]))]]),
     ),
@@ -66,6 +80,12 @@ export function learnBaseline(
     notes: [...baseline.notes, ...raceNotes(baseline)],
   }
 }
+
+const isUndisturbed = ({ isRequired, missedBy, deadLetters }: LocatedStep): boolean =>
+  isRequired && missedBy === undefined && deadLetters.length === 0
+
+export const isRequiredTopic = (sink: string, baseline: ServiceBaseline): boolean =>
+  baseline.requiredTopics?.some(one => one.sink === sink) === true
 
 function usedSinks({ steps, effects, writes, intervals, rowHistory }: RunObservation): readonly string[] {
   const sent = new Set(steps.map(({ id }) => id))

@@ -16,6 +16,10 @@ export interface KnownSinks {
   readonly used: readonly string[]
   /** HTTP endpoints, with `*` for each segment of a path that differs from call to call. */
   readonly endpoints: readonly string[]
+  /** By each feed or route whose ids have reached a result sink, these sinks. */
+  readonly usedBy?: Readonly<Record<string, readonly string[]>>
+  /** Topics that may be dead-letter topics. The trial is checked as if they were, and cannot be valid. */
+  readonly topicsWithoutRole?: readonly string[]
 }
 
 type WithSinks = Pick<ServiceDefinition, 'sinks' | 'writes'>
@@ -42,6 +46,12 @@ export class Sinks {
       this.sinks.set(sink, (found = { ...parseSink(sink), entry, role, ignore, allowed }))
     }
     return found
+  }
+
+  /** Whether the work on a record may end in this topic, although a service reads it and `sinks` does not list it. */
+  isFinal(topic: string): boolean {
+    const { usedBy = {}, topicsWithoutRole = [] } = this.known ?? {}
+    return [topicsWithoutRole, ...Object.values(usedBy)].some(sinks => sinks.includes(topic))
   }
 
   /** The sink to which a call belongs. Any other sink is returned as it is. */
@@ -74,6 +84,7 @@ export class Sinks {
   }
 
   private defaultRole(sink: string): SinkRole {
+    if (this.known?.topicsWithoutRole?.includes(sink)) return 'dead-letter'
     if (this.areDeclared || this.known === undefined || this.known.used.includes(sink)) return 'result'
     const isInWrites = this.definition.writes?.some(({ name }) => sinkName('topic', name) === sink) === true
     return isInWrites || suggestsDeadLetters(sink) ? 'dead-letter' : 'result'

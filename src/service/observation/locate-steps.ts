@@ -9,6 +9,8 @@ import type { ObservedStep, RunObservation } from './observation.ts'
 export interface LocatedStep extends ObservedStep {
   /** Its side effects in result sinks. Each changed column of a seeded row counts as a sink of its own. */
   readonly results: ReadonlyMap<string, readonly Trace[]>
+  /** Its records in topics that a service reads. They may be required, but never replace a result. */
+  readonly intermediate: ReadonlyMap<string, readonly Trace[]>
   readonly deadLetters: readonly string[]
   readonly deadLetterEffects: ReadonlyMap<string, readonly Trace[]>
   /** All sinks with its id, with intermediate topics and without bookkeeping. */
@@ -26,22 +28,33 @@ export const isResultRow = (sink: string, sinks: Sinks): boolean =>
 export function locateSteps(run: RunObservation, sinks: Sinks): readonly LocatedStep[] {
   const sent = new Set(run.steps.map(({ id }) => id))
   const sinkOf = ({ place, seeded }: Trace) => sinks.of(seeded?.sink ?? place)
-  const named = [...run.effects, ...unreadDeadLetters(run, sinks)].flatMap(effect => {
+  const named = [...run.effects, ...(run.forwarded ?? []), ...unreadDeadLetters(run, sinks)].flatMap(effect => {
     const { role, ignore } = sinkOf(effect)
     const isIgnored = role === 'bookkeeping' || ignore.includes(effect.seeded?.column ?? '')
     if (isIgnored || ![...idsIn(effect.text)].some(id => sent.has(id))) return []
     return sinks.areDeclared ? { ...effect, place: sinks.endpointOf(effect.place) } : effect
   })
-  const final = named.filter(({ place }) => !run.intermediate.has(place))
-  const [all, ends] = [byId(named), byId(withoutFruitlessCalls(final.length > 0 || sinks.areDeclared ? final : named))]
+  const topics = new Set([...run.intermediate].filter(topic => !sinks.isFinal(topic)))
+  const [all, ends] = [byId(named), byId(withoutFruitlessCalls(named.filter(({ place }) => !topics.has(place))))]
   return run.steps.map(step => {
     const own = [...(ends.get(step.id) ?? [])]
     const results = new Map(own.filter(([, [effect]]) => sinkOf(effect!).role === 'result'))
     const deadLetterEffects = new Map(own.filter(([sink]) => !results.has(sink)))
     const deadLetters = [...deadLetterEffects.keys()]
     const reached = [...(all.get(step.id)?.keys() ?? [])]
-    return { ...step, results, deadLetters, deadLetterEffects, reached, isRequired: isRequired(step, reached, sinks) }
+    const intermediate = new Map([...(all.get(step.id) ?? [])].filter(([sink]) => topics.has(sink)))
+    const located = { ...step, results, intermediate, deadLetters, deadLetterEffects, reached }
+    return { ...located, isRequired: isRequired(step, reached, sinks) }
   })
+}
+
+/** If no step has any other result, as in a service that keeps its state in memory, these topics are the results. */
+export function withTopicsAsResults(steps: readonly LocatedStep[], isResult: (topic: string) => boolean) {
+  if (steps.some(({ results }) => results.size > 0)) return steps
+  return steps.map((step): LocatedStep => ({
+    ...step,
+    results: new Map([...step.intermediate].filter(([topic]) => isResult(topic))),
+  }))
 }
 
 /** A request without a response may have all of its side effects, or none. */

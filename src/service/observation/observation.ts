@@ -75,9 +75,16 @@ export interface RunObservation {
   readonly errors: readonly SinkError[]
   /** The topics, as sinks, from which a service has to take a record further. */
   readonly intermediate: ReadonlySet<string>
-  /** Partitions of these topics that got records, and that nobody fetched although others of their topic were. */
+  /** The records that the services wrote to intermediate topics which are not in `writes`. `effects` has the others. */
+  readonly forwarded?: readonly Trace[]
+  /**
+   * Topics in which a missing record proves nothing: those that the drain has not read, those that Kafka Streams caches
+   * and purges, and feeds in which the records of the services cannot be told from the input.
+   */
+  readonly uncheckable?: readonly string[]
+  /** Partitions of intermediate topics that got records, and were not fetched although others of their topic were. */
   readonly unreadPartitions?: readonly string[]
-  /** Sinks that were written, but not read at the end, because the definition does not name them. */
+  /** Sinks that were written, but are no part of `state`, because the definition does not name them. */
   readonly undeclared: readonly string[]
   readonly gotInput: boolean
   /** The services had not finished their work when their time was over. */
@@ -96,8 +103,10 @@ export interface RunObservation {
   readonly realTime?: RealTimeEnd | undefined
 }
 
+type FinalState = Pick<RunObservation, 'state' | 'undeclared' | 'forwarded' | 'uncheckable'>
+
 /** The drain leaves this, because later runs reset the databases. */
-export const FINAL_STATE = new OutsideKey<Pick<RunObservation, 'state' | 'undeclared'>>('service-final-state', () => ({
+export const FINAL_STATE = new OutsideKey<FinalState>('service-final-state', () => ({
   state: [],
   undeclared: [],
 }))

@@ -1,6 +1,7 @@
 /** Decides by their ids which steps were lost, and which were handled more than once. */
 import { parseSink } from '../../base/sink-name.ts'
 import type { ServiceBaseline } from '../baseline/baseline.ts'
+import { missedTopics } from '../baseline/intermediate-topics.ts'
 import { missedSinks } from '../baseline/required-sinks.ts'
 import { suggestsDeadLetters } from '../definition/released-roles.ts'
 import type { Sinks } from '../definition/sinks.ts'
@@ -25,14 +26,21 @@ export interface CheckedStep extends LocatedStep {
    */
   readonly outcome: 'handled' | 'dead-lettered' | 'late' | 'pending' | 'accepted' | 'lost'
   readonly missed: readonly string[]
+  /** It has a result, or needs none that has its id. */
+  readonly hasResult: boolean
   readonly repeats: readonly RepeatedEffect[]
 }
 
 const isCall = (sink: string): boolean => parseSink(sink).kind === 'call'
 
 export function checkIds(run: RunObservation, comparison: ServiceComparison, sinks: Sinks): readonly CheckedStep[] {
-  return locateSteps(run, sinks).map(step => {
-    const found = { ...step, ...outcomeOf(step, comparison, sinks), repeats: repeatsOf(step, comparison, sinks) }
+  return locateSteps(run, sinks).map(located => {
+    const hasResult = located.results.size > 0 || comparison.exceptions.withoutId?.includes(located.id) === true
+    const step = { ...located, hasResult }
+    const repeats = repeatsOf(step, comparison, sinks).map(one =>
+      run.intermediate.has(one.sink) ? { ...one, isAllowed: true } : one,
+    )
+    const found = { ...step, ...outcomeOf(step, run, comparison, sinks), repeats }
     const mayCome = run.realTime?.unknownReason !== undefined || run.realTime?.uncommitted.has(step.id) === true
     return found.outcome === 'lost' && mayCome ? { ...found, outcome: 'pending' } : found
   })
@@ -43,19 +51,26 @@ export const settingsName = (sink: string, { required }: ServiceBaseline): strin
   required.find(one => one.sink === sink)?.table ?? sink
 
 function outcomeOf(
-  step: LocatedStep,
+  step: LocatedStep & Pick<CheckedStep, 'hasResult'>,
+  { uncheckable = [] }: RunObservation,
   { baseline, exceptions }: ServiceComparison,
   sinks: Sinks,
 ): Pick<CheckedStep, 'outcome' | 'missed'> & Partial<Pick<CheckedStep, 'deadLetters'>> {
-  const { id, results, deadLetters } = step
-  const hasNone = results.size === 0
+  const { id, results, deadLetters, hasResult } = step
   // Each program may begin at the end of a topic, and then owes its sinks nothing for earlier records.
-  const isExempt = hasNone ? exceptions.withoutId?.includes(id) === true : step.missedBy !== undefined
-  if (!step.isRequired || isExempt) return { outcome: 'handled', missed: [] }
-  const lacking = missedSinks(baseline.required, step).filter(sink => !exceptions.notExpected?.[id]?.includes(sink))
-  if (lacking.length === 0 && !hasNone) return { outcome: 'handled', missed: [] }
+  if (!step.isRequired || (hasResult && step.missedBy !== undefined)) return { outcome: 'handled', missed: [] }
+  const isExpected = (sink: string): boolean => !exceptions.notExpected?.[id]?.includes(sink)
+  const lackingResults = hasResult && results.size === 0 ? [] : missedSinks(baseline.required, step).filter(isExpected)
+  const topics = missedTopics(baseline.requiredTopics, step).filter(topic => !uncheckable.includes(topic))
+  const lacking = [...lackingResults, ...topics.filter(isExpected)]
+  if (lacking.length === 0 && hasResult) return { outcome: 'handled', missed: [] }
   if (deadLetters.length > 0) return { outcome: 'dead-lettered', missed: lacking }
-  const substitute = sinks.areDeclared ? undefined : substituteFor(lacking, step, baseline)
+  // A saga may report a failure to its next program instead of a success.
+  const failures =
+    hasResult && lackingResults.length === 0 ? [...step.intermediate.keys()].filter(suggestsDeadLetters) : []
+  const substitute = sinks.areDeclared
+    ? undefined
+    : (substituteFor(lacking, step, baseline) ?? failures.find(topic => !baseline.used.includes(topic)))
   if (substitute !== undefined) {
     const isSameEndpoint = lacking.some(sink => sinks.endpointOf(sink) === sinks.endpointOf(substitute))
     return isSameEndpoint
@@ -66,7 +81,7 @@ function outcomeOf(
   if (late?.length === 0) return { outcome: 'late', missed: lacking }
   const isAllowed = (sink: string): boolean => sinks.of(settingsName(sink, baseline)).allowed.includes('never-handled')
   const missed = lacking.filter(sink => !late?.includes(sink) && !isAllowed(sink))
-  return missed.length === 0 && lacking.length > 0
+  return missed.length === 0 && (hasResult || lackingResults.length > 0)
     ? { outcome: 'accepted', missed: lacking }
     : { outcome: 'lost', missed }
 }

@@ -1,12 +1,13 @@
 /** Compares a trial with its baseline and its reference runs. Both runtimes call this before the verdict. */
 import type { StateCheck } from '../../../workloads/contract.ts'
-import { faultFreePart, learnBaseline } from '../baseline/baseline.ts'
+import { faultFreePart, learnBaseline, type ServiceBaseline } from '../baseline/baseline.ts'
+import { commitOrder } from '../baseline/commit-order.ts'
 import { learnEndpoints } from '../baseline/endpoints.ts'
 import type { ReferenceRuns } from '../baseline/reference-runs.ts'
 import { usesDefaultCheck } from '../definition/checks.ts'
 import type { ServiceDefinition } from '../definition/definition.ts'
 import { Sinks } from '../definition/sinks.ts'
-import type { RunObservation } from '../observation/observation.ts'
+import type { ObservedStep, RunObservation } from '../observation/observation.ts'
 import { checkIds } from './check-ids.ts'
 import { compareState } from './compare-state.ts'
 import type { ServiceComparison } from './comparison.ts'
@@ -14,6 +15,7 @@ import { findExceptions } from './id-exceptions.ts'
 import { idFindings } from './id-findings.ts'
 import { NEW_GROUP } from './record-findings.ts'
 import { repeatedUpdates } from './repeated-updates.ts'
+import { topicsWithoutRole } from './topics-without-role.ts'
 import { selectSteps, TrialReferences } from './trial-references.ts'
 
 /** @returns undefined if the verdict needs no comparison */
@@ -24,9 +26,27 @@ export async function compareRun(
   stateCheck: StateCheck = 'full',
 ): Promise<ServiceComparison | undefined> {
   if (!usesDefaultCheck(definition) && trial.gotInput) return undefined
+  const comparison = await compare(definition, trial, runs, stateCheck, {})
+  const topics = topicsWithoutRole(definition, trial, comparison)
+  if (topics.length === 0) return comparison
+  // A topic that this input also reaches without faults is a rare result.
+  const { writes } = await runs.serial(commitOrder(trial.steps.filter(isSent), trial.writes), 'quick')
+  const unused = topics.filter(topic => !writes.some(({ sink }) => sink === topic))
+  return unused.length === 0 ? comparison : compare(definition, trial, runs, stateCheck, { topicsWithoutRole: unused })
+}
+
+const isSent = ({ record, request }: ObservedStep): boolean => (record ?? request) !== undefined
+
+async function compare(
+  definition: ServiceDefinition,
+  trial: RunObservation,
+  runs: ReferenceRuns,
+  stateCheck: StateCheck,
+  assumed: Pick<ServiceBaseline, 'topicsWithoutRole'>,
+): Promise<ServiceComparison> {
   const { allowed = [] } = definition
   const faultFree = [await runs.baseline(), ...(trial.realTime ? [faultFreePart(trial)] : [])] as const
-  let baseline = learnBaseline(definition, faultFree, learnEndpoints([faultFree[0], trial]))
+  let baseline = { ...learnBaseline(definition, faultFree, learnEndpoints([faultFree[0], trial])), ...assumed }
   if (!trial.gotInput) return { baseline, exceptions: {} }
   let sinks = new Sinks(definition, baseline)
   const steps = checkIds(trial, { baseline, exceptions: {} }, sinks)
@@ -36,7 +56,8 @@ export async function compareRun(
     // The trial may have feeds and paths that the baseline lacks.
     const quick = await references.quick()
     const unseen = { ...quick, steps: quick.steps.filter(({ source }) => !(source in baseline.usedBy)), intervals: [] }
-    baseline = learnBaseline(definition, [...faultFree, unseen], learnEndpoints([faultFree[0], trial, quick]))
+    const endpoints = learnEndpoints([faultFree[0], trial, quick])
+    baseline = { ...learnBaseline(definition, [...faultFree, unseen], endpoints), ...assumed }
     sinks = new Sinks(definition, baseline)
   }
   // Without `sinks`, only runs in virtual time have failed for this. Elsewhere it is a warning about the state.

@@ -5,12 +5,14 @@ import { usesDefaultCheck } from '../definition/checks.ts'
 import type { ServiceDefinition } from '../definition/definition.ts'
 import { Sinks, withoutCredentials } from '../definition/sinks.ts'
 import type { RunObservation } from '../observation/observation.ts'
+import { findAbsences, whyUnaccounted } from './absences.ts'
 import { checkIds } from './check-ids.ts'
 import type { ServiceComparison } from './comparison.ts'
 import { type CheckedRun, idFindings, repeatFindings } from './id-findings.ts'
 import { NEW_GROUP, skippedRecord } from './record-findings.ts'
 import { countSinks, sinkWarnings } from './sink-counts.ts'
 import { stateFindings } from './state-findings.ts'
+import { whyRoleIsNeeded } from './topics-without-role.ts'
 import { type UnknownVerdict, whyBroken, whyIncomplete, whyNothingChecked } from './unknown-reasons.ts'
 
 export interface DefaultVerdict {
@@ -49,7 +51,10 @@ export function defaultVerdict(
   // The first finding names the failure of the trial.
   found.sort((a, b) => Number(a.anomaly === NEW_GROUP) - Number(b.anomaly === NEW_GROUP))
   const broken = whyBroken(checked)
-  const [unchecked, incomplete] = [whyNothingChecked(checked, state, waitsForLateWork), whyIncomplete(checked, state)]
+  const absences = findAbsences(checked, comparison)
+  const unchecked = whyNothingChecked(checked, state, waitsForLateWork)
+  const incomplete =
+    whyRoleIsNeeded(checked) ?? whyIncomplete(checked, state) ?? (isDefault ? whyUnaccounted(absences) : undefined)
   const uncheckedFeeds = definition.feeds.flatMap(feed => (feed.checked === false ? feed.name : []))
   const isStuck = state?.unknown?.code === 'reference-failed'
   const hasValues = sinks.areDeclared && state?.hasComparedValues === true
@@ -62,7 +67,7 @@ export function defaultVerdict(
       broken ??
       (incomplete === undefined ? undefined : { reason: incomplete, ...(isStuck && { isReferenceStuck: true }) }),
     counts: {
-      ...countSinks(checked),
+      ...countSinks(checked, absences),
       ...(isDefault && uncheckedFeeds.length > 0 && { unchecked: uncheckedFeeds }),
       ...((isDefault ? hasValues : run.effects.length > 0) && { hasOthers: true }),
       ...(state && { state: state.coverage.map(one => ({ ...one, sink: withoutCredentials(one.sink) })) }),

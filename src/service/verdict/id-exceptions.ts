@@ -1,7 +1,8 @@
 /** Clears the suspicions of the id check that reference runs explain: filters, overwritten rows and late work. */
 import { groupBy } from '../../base/group-by.ts'
 import { isSameSink } from '../../base/sink-name.ts'
-import type { ServiceBaseline } from '../baseline/baseline.ts'
+import { isRequiredTopic, type ServiceBaseline } from '../baseline/baseline.ts'
+import { missedTopics } from '../baseline/intermediate-topics.ts'
 import { missedSinks, requiredSinks } from '../baseline/required-sinks.ts'
 import { comparedRows, learnModel } from '../baseline/sink-model.ts'
 import type { Sinks } from '../definition/sinks.ts'
@@ -30,6 +31,7 @@ export async function findExceptions(references: TrialReferences, baseline: Serv
     }
   else if (lacking.some(({ results }) => results.size > 0))
     exceptions = await explainedConcurrently(lacking, references, baseline, sinks)
+  exceptions = await withBatchedTopics(exceptions, references, baseline, sinks)
   const left = checkIds(trial, { baseline, exceptions }, sinks).filter(isLacking)
   // The relay of an outbox, or a worker that waits for a lease to expire, may only be late.
   const longer = left.length === 0 ? undefined : await references.longer()
@@ -45,10 +47,41 @@ export async function findExceptions(references: TrialReferences, baseline: Serv
 }
 
 /** A filter that no record of the baseline met drops the record without faults, too. */
-function missedIn(run: RunObservation, { required }: ServiceBaseline, sinks: Sinks): Record<number, readonly string[]> {
-  const handled = locateSteps(run, sinks).filter(({ results }) => results.size > 0)
-  const missed = handled.map(step => [step.id, missedSinks(required, step)] as const)
+function missedIn(run: RunObservation, baseline: ServiceBaseline, sinks: Sinks): Record<number, readonly string[]> {
+  const missed = locateSteps(run, sinks).map(step => {
+    const results = step.results.size > 0 ? missedSinks(baseline.required, step) : []
+    const topics = step.isRequired && !run.isStuck ? missedTopics(baseline.requiredTopics, step) : []
+    return [step.id, [...results, ...topics]] as const
+  })
   return Object.fromEntries(missed.filter(([, { length }]) => length > 0))
+}
+
+/**
+ * A changelog or a topic of notifications may get one record for a whole batch. A step needs no record of its own there
+ * if the topic has fewer ids when all steps come at once, and the service has written to it after it got the step.
+ */
+async function withBatchedTopics(
+  exceptions: IdExceptions,
+  references: TrialReferences,
+  baseline: ServiceBaseline,
+  sinks: Sinks,
+): Promise<IdExceptions> {
+  const { trial } = references
+  const suspects = checkIds(trial, { baseline, exceptions }, sinks).filter(
+    step => isLacking(step) && step.hasResult && step.missed.every(sink => isRequiredTopic(sink, baseline)),
+  )
+  if (suspects.length === 0) return exceptions
+  const missedBy = (run: RunObservation) => Object.values(missedIn(run, baseline, sinks)).flat()
+  const [serial, atOnce] = [missedBy(await references.quick()), missedBy(await references.serial('at-once'))]
+  const isBatched = (topic: string): boolean =>
+    atOnce.filter(sink => sink === topic).length > serial.filter(sink => sink === topic).length
+  const notExpected = { ...exceptions.notExpected }
+  for (const { id, missed, deliveries } of suspects) {
+    const later = trial.writes.filter(({ time }) => time >= (deliveries[0] ?? Infinity))
+    const batched = missed.filter(topic => isBatched(topic) && later.some(({ sink }) => sink === topic))
+    notExpected[id] = [...(notExpected[id] ?? []), ...batched]
+  }
+  return { ...exceptions, notExpected }
 }
 
 /** Without `sinks`, nothing can accept a sink that gets one id for each batch, so concurrent runs decide. */
@@ -65,7 +98,7 @@ async function explainedConcurrently(
   const required = requiredSinks(steps)
   for (const step of lacking.filter(({ source }) => required.some(({ group }) => group === source))) {
     const missed = new Set(missedSinks(required, step).map(sink => sinks.endpointOf(sink)))
-    const optional = step.missed.filter(sink => !missed.has(sinks.endpointOf(sink)))
+    const optional = step.missed.filter(sink => !missed.has(sinks.endpointOf(sink)) && !isRequiredTopic(sink, baseline))
     notExpected[step.id] = [...(notExpected[step.id] ?? []), ...optional]
   }
   return { notExpected }
@@ -97,23 +130,25 @@ async function explainedSerially(
   for (const { id, missed, deliveries } of lacking) {
     const gone = missed.filter(sink => hasWritten(id, sink) && isTransient(sink))
     notExpected[id] = [...(filtered[id] ?? []), ...gone]
-    const isAllGone = gone.length > 0 && missed.every(sink => notExpected[id]!.includes(sink))
+    const results = missed.filter(sink => !isRequiredTopic(sink, baseline))
+    const isAllGone =
+      results.some(sink => gone.includes(sink)) && results.every(sink => notExpected[id]!.includes(sink))
     if (isAllGone || (unnamed.has(id) && deliveries.length > 0)) withoutId.push(id)
   }
   return { notExpected, withoutId }
 }
 
-/** By the id of a step, the tables and keys to which a statement with that id was committed. */
-function writtenSinks({ writes }: RunObservation): ReadonlyMap<number, readonly string[]> {
-  const byId = writesById(writes.filter(({ sink }) => isStored(sink)))
+/** By the id of a step, the tables, keys and intermediate topics that have accepted a write with that id. */
+function writtenSinks({ writes, intermediate }: RunObservation): ReadonlyMap<number, readonly string[]> {
+  const byId = writesById(writes.filter(({ sink }) => isStored(sink) || intermediate.has(sink)))
   return new Map([...byId].map(([id, own]) => [id, own.map(({ sink }) => sink)]))
 }
 
-/** The sinks that lose ids without any fault, because rows are overwritten or deleted, or because keys expire. */
+/** The sinks that lose ids without any fault, because rows are overwritten or deleted, or keys or records expire. */
 function transientSinks(run: RunObservation, sinks: Sinks): readonly string[] {
   const written = writtenSinks(run)
-  const gone = locateSteps(run, sinks).flatMap(({ id, results }) => {
-    const kept = [...results].map(([sink, [effect]]) => effect!.seeded?.sink ?? sink)
+  const gone = locateSteps(run, sinks).flatMap(({ id, results, intermediate }) => {
+    const kept = [...results, ...intermediate].map(([sink, [effect]]) => effect!.seeded?.sink ?? sink)
     return (written.get(id) ?? []).filter(sink => !kept.some(one => isSameSink(one, sink)))
   })
   return [...new Set(gone)]

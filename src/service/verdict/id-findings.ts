@@ -1,7 +1,7 @@
 /** The findings of the id check, each with the entry of `sinks` that would accept it. */
 import type { BaselineEvidence } from '../../../checkers/sinks.ts'
 import type { UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
-import type { ServiceBaseline } from '../baseline/baseline.ts'
+import { isRequiredTopic, type ServiceBaseline } from '../baseline/baseline.ts'
 import type { ServiceDefinition } from '../definition/definition.ts'
 import type { Sinks } from '../definition/sinks.ts'
 import { isTopic } from '../observation/locate-steps.ts'
@@ -70,5 +70,10 @@ function lineForLoss({ id, results, missed }: CheckedStep, { run, baseline, sink
   ].find(sink => !used.has(sink))
   if (other !== undefined) return sinks.line(other, { role: 'dead-letter' })
   const lacking = new Set(missed.map(sink => sinks.endpointOf(settingsName(sink, baseline))))
-  return [...lacking].map(sink => sinks.line(sink, { allowed: ['never-handled'] })).join(', ')
+  // Any other entry would make an intermediate topic a result, in which repeats fail.
+  return [...lacking]
+    .map(sink =>
+      sinks.line(sink, isRequiredTopic(sink, baseline) ? { role: 'bookkeeping' } : { allowed: ['never-handled'] }),
+    )
+    .join(', ')
 }

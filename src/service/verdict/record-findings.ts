@@ -31,14 +31,16 @@ export function handledText(steps: readonly CheckedStep[]): string {
 
 /** @param handled from `handledText` */
 export function lostRecord(step: CheckedStep, run: RunObservation, handled: string): UserFinding {
-  const { id, source, record, results } = step
+  const { id, source, record, hasResult, intermediate } = step
   if (step.resetTo !== undefined) return skippedRecord(step)
-  if (results.size > 0) return lostResult(step)
+  if (hasResult) return lostResult(step)
   return {
     anomaly: 'never-handled',
     title:
       `Record ${id} of topic ${source} was never handled: ` +
-      'no row, output record or successful HTTP call contains its id.',
+      (intermediate.size > 0
+        ? `it only got as far as ${listed([...intermediate.keys()])}.`
+        : 'no row, output record or successful HTTP call contains its id.'),
     because: `Kafka acknowledged it, in ${nameOf(record!)}. ${handled}. ` + `${undeclaredNote(run)}${ON_PURPOSE}`,
     ...about(step, {}),
   }
@@ -62,7 +64,7 @@ function lostResult(step: CheckedStep): UserFinding {
   const short = missed.find(sink => results.has(sink))
   const lack =
     short === undefined
-      ? `it is in ${listed(reached)}, but not in ${listed(missed, ' or ')}`
+      ? `it is ${reached.length === 0 ? '' : `in ${listed(reached)}, but `}not in ${listed(missed, ' or ')}`
       : `${short} has it ${times(results.get(short)!.length)}, not ${times(step.times[short]!)}`
   return {
     anomaly: 'never-handled',
@@ -105,8 +107,8 @@ export function handledUncommitted({ id, results }: CheckedStep): UserFinding {
   }
 }
 
-export const undeclaredTopics = ({ undeclared }: RunObservation): readonly string[] =>
-  undeclared.filter(isTopic).map(sink => parseSink(sink).name)
+export const undeclaredTopics = ({ undeclared, intermediate }: RunObservation): readonly string[] =>
+  undeclared.filter(sink => isTopic(sink) && !intermediate.has(sink)).map(sink => parseSink(sink).name)
 
 /** Names topics whose records might be results. Ends with a blank. */
 export function undeclaredNote(run: RunObservation): string {

@@ -1,39 +1,37 @@
 /** Says what a verdict covers: how many steps have reached each sink, why the others have not, and the warnings. */
 import type { Note, PlaceCounts } from '../../../checkers/contract.ts'
-import type { AbsenceReason } from '../../../checkers/sinks.ts'
 import { groupBy } from '../../base/group-by.ts'
 import { sinkName } from '../../base/sink-name.ts'
 import { hostOf } from '../definition/sinks.ts'
-import type { CheckedStep } from './check-ids.ts'
+import type { Absence } from './absences.ts'
 import type { StateResult } from './comparison.ts'
 import type { CheckedRun } from './id-findings.ts'
 import { acceptingLine, differenceText } from './state-findings.ts'
 
-const ABSENCES: Readonly<Record<CheckedStep['outcome'], AbsenceReason>> = {
-  handled: 'not-expected',
-  'dead-lettered': 'dead-lettered',
-  late: 'late',
-  pending: 'late',
-  accepted: 'lost',
-  lost: 'lost',
-}
-
 /** Calls count by their host, because paths may differ for each record. */
-export function countSinks({ definition, steps, baseline, sinks }: CheckedRun): PlaceCounts {
+export function countSinks(
+  { definition, steps, baseline, sinks }: CheckedRun,
+  absences: readonly Absence[],
+): PlaceCounts {
   const required = steps.filter(({ isRequired }) => isRequired)
-  const demanded = new Set(baseline.required.map(({ sink }) => hostOf(sink)))
+  const expected = absences.filter(({ reason }) => reason !== 'not-expected')
+  const reasons = new Map(expected.map(({ id, sink, reason }) => [`${id} ${hostOf(sink)}`, reason]))
+  const demanded = new Set(
+    [...baseline.required, ...(baseline.requiredTopics ?? []), ...expected].map(({ sink }) => hostOf(sink)),
+  )
   const reached = new Map(required.map(step => [step, new Set(step.reached.map(hostOf))]))
   const written = (definition.writes ?? []).map(({ name }) => sinkName('topic', name))
   const all = new Set([...written, ...demanded, ...[...reached.values()].flatMap(own => [...own])])
   const places = [...all].sort().map(place => {
     const others = required.filter(step => !reached.get(step)!.has(place))
-    const absent = [...groupBy(others, step => whyAbsent(step, place))].map(([reason, { length }]) => [reason, length])
-    const { role } = sinks.of(place)
+    const byReason = groupBy(others, ({ id }) => reasons.get(`${id} ${place}`) ?? 'not-expected')
+    const absent = [...byReason].map(([reason, { length }]) => [reason, length])
+    const { role, entry } = sinks.of(place)
     return {
       place,
       reached: required.length - others.length,
       isRequired: demanded.has(place),
-      ...(role !== 'result' && sinks.areDeclared && { role }),
+      ...(role !== 'result' && entry !== undefined && { role }),
       ...(demanded.has(place) && others.length > 0 && { absent: Object.fromEntries(absent) }),
     }
   })
@@ -42,13 +40,21 @@ export function countSinks({ definition, steps, baseline, sinks }: CheckedRun): 
   return { records: required.length, places, ...(hasRequests && { requests }) }
 }
 
-function whyAbsent({ outcome, missed, isAcknowledged }: CheckedStep, place: string): AbsenceReason {
-  if (!missed.some(sink => hostOf(sink) === place)) return 'not-expected'
-  return isAcknowledged ? ABSENCES[outcome] : 'unacknowledged'
+export function sinkWarnings(checked: CheckedRun, state: StateResult | undefined): readonly Note[] {
+  return checked.sinks.areDeclared
+    ? [...unmatchedEntries(checked), ...uncheckedReaders(checked)]
+    : withoutSinks(checked, state)
 }
 
-export function sinkWarnings(checked: CheckedRun, state: StateResult | undefined): readonly Note[] {
-  return checked.sinks.areDeclared ? unmatchedEntries(checked) : withoutSinks(checked, state)
+function uncheckedReaders({ run, baseline }: CheckedRun): readonly Note[] {
+  const results = [...new Set(Object.values(baseline.usedBy).flat())]
+  if (!results.every(sink => run.intermediate.has(sink))) return []
+  return results.map(sink => ({
+    kind: 'sink',
+    sink,
+    amount: 0,
+    text: `The writes to ${sink} were checked, but not what its reader does: it has no result that the trial can see.`,
+  }))
 }
 
 /** A misspelled result would otherwise seem to be checked. */

@@ -45,7 +45,7 @@ export function whyNotRun(
 /** Many clients begin at the end of a topic by default. Ends with a blank. */
 const beganLate = ({ beginnings }: Pick<ServiceTraffic, 'beginnings'>): string =>
   [...beginnings.values()].some(offset => offset > 0)
-    ? 'they began to read at the end of the topics, after all records (kafkajs: set `fromBeginning: true`); '
+    ? 'they began to read at the end of the topics, after all records (see `trial explain begins-at-end`); '
     : ''
 
 /**
@@ -70,6 +70,12 @@ export function whyNothingChecked(checked: CheckedRun, state: StateResult | unde
   const hasLostAll =
     Object.keys(baseline.usedBy).length > 0 && waitsForLateWork && !steps.some(({ outcome }) => outcome === 'late')
   if (!hasLostAll && !steps.some(({ results, deadLetters }) => results.size + deadLetters.length > 0)) {
+    const [topic] = steps.flatMap(({ intermediate }) => [...intermediate.keys()])
+    if (topic !== undefined && (sinks.areDeclared || !baseline.hasUnnamedWrites))
+      return (
+        `the records reach ${topic}, but the service that reads it writes no result with their ids. If that topic is ` +
+        `the result, add to \`sinks\`: ${sinks.line(topic, {})}. ${undeclaredNote(run)}${end}`
+      )
     const hint = sinks.areDeclared
       ? 'No value that the input changes could be compared either. '
       : baseline.hasUnnamedWrites

@@ -10,13 +10,14 @@ import { drainForUser } from '../../../workloads/user/fed-topics.ts'
 import { sinkName } from '../../base/sink-name.ts'
 import type { TopicSpec } from '../../config/workload.ts'
 import { databaseRows, undeclaredKeys } from '../databases/database-state.ts'
+import { usesDefaultCheck } from '../definition/checks.ts'
 import type { ServiceDefinition } from '../definition/definition.ts'
 import { isOwnTopic } from '../definition/sinks.ts'
 import type { TrialFeeds } from '../feeds/trial-feeds.ts'
 import { FINAL_STATE, ROW_HISTORY } from '../observation/observation.ts'
 import { SERVICE_ACTIVITY } from '../service-activity.ts'
 import { type ServiceTraffic, TRAFFIC } from '../traffic/service-traffic.ts'
-import { FIRST_ID, isStored, traceOf, TRACES } from '../traces.ts'
+import { FIRST_ID, isStored, type Trace, traceOf, TRACES } from '../traces.ts'
 import { BROKEN_IDS, brokenIn } from '../feeds/broken-records.ts'
 import { leaveOverwritten } from '../verdict/key-order.ts'
 
@@ -31,9 +32,12 @@ export function* drainServices(
   BROKEN_IDS.set(outside, new Set(brokenIn(context.operations).keys()))
   const traffic = TRAFFIC.in(outside)
   const fed = new Set(feeds.map(({ name }) => name))
-  const unlisted = sinks === undefined || traffic === undefined ? [] : finalTopics(traffic)
+  const outputs = traffic === undefined ? [] : outputTopics(traffic)
+  const { readTopics = new Set<string>(), writtenTopics = [] } = traffic ?? {}
+  const unlisted = sinks === undefined ? [] : outputs.filter(({ name }) => !readTopics.has(name))
   const written = new Set([...writes, ...unlisted].map(({ name }) => name))
   const topics = [...context.topics, ...unlisted.filter(one => !context.topics.some(({ name }) => name === one.name))]
+  const intermediate = usesDefaultCheck(definition) ? outputs.filter(({ name }) => readTopics.has(name)) : []
   const compacted = topics.filter(({ configs }) => configs['cleanup.policy']?.includes('compact'))
   traffic?.concludes(fed)
   SERVICE_ACTIVITY.of(outside).concludes(context.env.now())
@@ -47,41 +51,52 @@ export function* drainServices(
   const isOfService = ({ producerId = -1 }: ReadRecord): boolean =>
     producerIds.has(producerId) && (producerId >= 0 || areFeedersIdempotent)
   const traces = TRACES.of(outside)
+  const forwarded: Trace[] = []
   const texts = (record: ReadRecord) => {
     const id = fed.has(record.topic!) ? valueOf(record, payload) : undefined
     return surroundings.logged(record, typeof id === 'number' ? FIRST_ID + id : undefined)
   }
+  const isDrained = (topic: string): boolean => written.has(topic) || intermediate.some(({ name }) => name === topic)
   const decoding: PayloadOf = Object.assign(payload.bind(undefined), { texts })
   const result = yield* drainForUser({ ...context, topics }, decoding, yield* openTransactions(context), {
     isFed: record => fed.has(record.topic!) && !isOfService(record),
     isolationLevel: 'read_committed',
+    furtherTopics: intermediate.filter(one => !topics.some(({ name }) => name === one.name)),
     onRecord: record => {
-      if (!written.has(record.topic) || (fed.has(record.topic) && !isOfService(record))) return
+      if (!isDrained(record.topic) || (fed.has(record.topic) && !isOfService(record))) return
       const trace = traceOf(record, surroundings.decoded(record))
       const isCompacted = compacted.some(({ name }) => name === record.topic)
-      traces.push(isCompacted ? { ...trace, replaces: String(trace.fields!['key']) } : trace)
+      if (!written.has(record.topic)) forwarded.push(trace)
+      else traces.push(isCompacted ? { ...trace, replaces: String(trace.fields!['key']) } : trace)
     },
   })
-  const unread = [...(traffic?.writtenTopics ?? [])].filter(topic => !written.has(topic) && !fed.has(topic))
+  const unread = [...writtenTopics].filter(topic => !written.has(topic) && !fed.has(topic))
+  const isCheckable = (topic: string): boolean =>
+    isDrained(topic) &&
+    outputs.some(({ name }) => name === topic) &&
+    (!fed.has(topic) || areFeedersIdempotent || !producerIds.has(-1))
   FINAL_STATE.set(outside, {
     state: surroundings.withAllIds([...rows, ...traces.filter(({ place }) => !isStored(place))], outside),
     undeclared: [...unread.map(topic => sinkName('topic', topic)), ...otherKeys],
+    // A record may have only a UUID, which the other side effects connect with a request.
+    forwarded:
+      forwarded.length === 0 ? [] : surroundings.withAllIds([...traces, ...forwarded], outside).slice(traces.length),
+    uncheckable: [...writtenTopics].flatMap(topic => (isCheckable(topic) ? [] : sinkName('topic', topic))),
   })
   surroundings.conclude(outside)
   leaveOverwritten(definition, outside)
   return result
 }
 
-/** The topics that the services write, and do not read. The drain only needs their names and partitions. */
-function finalTopics(traffic: ServiceTraffic): readonly TopicSpec[] {
-  const { writtenTopics, readTopics } = traffic
+/** The topics that the services write, without internal ones. The drain only needs their names and partitions. */
+function outputTopics(traffic: ServiceTraffic): readonly TopicSpec[] {
   const partitionsOf = (name: string): number =>
     1 + Math.max(...[...traffic.ends()].flatMap(({ topic, partition }) => (topic === name ? partition : [])))
   // Kafka Streams names its topics after the group and a store. Another topic may end with the same word.
   const isInternal = (name: string): boolean =>
     isOwnTopic(name) &&
     (name.startsWith('__') || traffic.groupIds.some(id => name.replace(/-[^-]*$/, '').startsWith(`${id}-`)))
-  return [...writtenTopics]
-    .filter(name => !readTopics.has(name) && !isInternal(name))
+  return [...traffic.writtenTopics]
+    .filter(name => !isInternal(name))
     .map(name => ({ name, partitions: partitionsOf(name), replicationFactor: 1, configs: {} }))
 }

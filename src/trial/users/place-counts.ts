@@ -13,6 +13,7 @@ const ABSENCES: Readonly<Record<AbsenceReason, string>> = {
   'not-expected': 'not expected there',
   late: 'late',
   unacknowledged: 'unacknowledged',
+  unexplained: 'unexplained',
 }
 const ABSENCE_REASONS = Object.keys(ABSENCES) as AbsenceReason[]
 

@@ -1,5 +1,5 @@
 // An API that writes a row and a record for each ticket. MODE says how: awaited, hasty, dual or outbox.
-// With BOOKINGS it also takes tickets from a topic, in the way that this variable names.
+// With BOOKINGS it also takes tickets from a topic, in the way that this variable names. SOURCE names that topic.
 const { createServer } = require('node:http')
 const { Kafka, Partitioners } = require('kafkajs')
 
@@ -11,6 +11,7 @@ const send = id => producer.send({ topic: 'tickets', messages: [{ key: String(id
 
 const WAYS = {
   awaited: send,
+  ignored: () => {},
   hasty: id => void setTimeout(() => send(id), 200),
   dual: id => pool.query('INSERT INTO tickets VALUES ($1, true)', [id]).then(() => send(id)),
   outbox: id => pool.query('INSERT INTO tickets VALUES ($1, false)', [id]),
@@ -36,7 +37,7 @@ async function take(request, response) {
 
 async function consume() {
   const consumer = kafka.consumer({ groupId: 'tickets', sessionTimeout: 6000, rebalanceTimeout: 6000 })
-  await consumer.subscribe({ topic: 'bookings', fromBeginning: true })
+  await consumer.subscribe({ topic: process.env.SOURCE ?? 'bookings', fromBeginning: true })
   await consumer.run({ eachMessage: async ({ message }) => WAYS[BOOKINGS](Number(message.value)) })
 }
 

@@ -61,6 +61,14 @@ it('finds a row without its record although there was no response, and waits for
   expect(verdict).toBe('valid')
 })
 
+it('requires a topic that the service also reads, although the definition does not name it', LONG, async () => {
+  const reading = (MODE: string) =>
+    service(MODE, { ...TABLE, env: { MODE, BOOKINGS: 'ignored', SOURCE: 'tickets' }, writes: [{ name: 'refunds' }] })
+  const { findings } = await run(reading('dual'), AFTER_COMMIT)
+  expect(findings).toMatchObject([{ anomaly: 'never-handled', evidence: { missed: ['topic tickets'] } }])
+  expect((await run(reading('outbox'), AFTER_COMMIT)).verdict).toBe('valid')
+})
+
 it('finds the port beside that of metrics, and gives `check` the responses', async () => {
   let seen: readonly SentRequest[] = []
   const requests = [{ path: '/tickets', body: (id: number) => ({ ticketId: id, seat: 7 }) }]

@@ -215,10 +215,12 @@ it.each<[string, Handler, string]>([
   ['POST http://chat.test/alerts', ({ id }, world) => world.call('http://chat.test/alerts', id), 'valid'],
 ])('%s excuses a record if it is declared, and as released without `sinks`', async (sink, instead, released) => {
   const handle = charges(instead)
-  expect(await verdictOf({ handle }, FAULT)).toMatchObject({
-    outcome: 'never-handled',
-    evidence: { accept: `'${sink}': { role: 'dead-letter' }` },
-  })
+  const accept = `'${sink}': { role: 'dead-letter' }`
+  expect(await verdictOf({ handle }, FAULT)).toMatchObject(
+    sink.startsWith('topic')
+      ? { outcome: 'unknown', incomplete: { reason: expect.stringContaining(accept) } }
+      : { outcome: 'never-handled', evidence: { accept } },
+  )
   expect(await outcomeOf({ handle, sinks: { [sink]: { role: 'bookkeeping' } } }, FAULT)).toBe('never-handled')
   const declared = await verdictOf({ handle, sinks: { [sink]: { role: 'dead-letter' } } }, [...FAULT, [2, 'down']])
   expect(declared.outcome).toBe('valid')

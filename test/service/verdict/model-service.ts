@@ -9,6 +9,7 @@ import type { ReferenceRuns, ReferenceStep } from '../../../src/service/baseline
 import type { ServiceDefinition } from '../../../src/service/definition/definition.ts'
 import { withDeclaredSinks } from '../../../src/service/definition/sinks.ts'
 import type { ObservedStep, RunObservation, StepInterval } from '../../../src/service/observation/observation.ts'
+import { intermediateTopics } from '../../../src/service/observation/observe-run.ts'
 import { RowHistory } from '../../../src/service/observation/row-history.ts'
 import type { SinkError, SinkWrite } from '../../../src/service/operation-log.ts'
 import type { LoggedError } from '../../../src/service/service-activity.ts'
@@ -133,6 +134,8 @@ export interface Model extends Partial<ServiceDefinition> {
   /** Runs after the wait for late work. */
   readonly end?: (world: World, hasWaitedLong: boolean) => void
   readonly hasRequests?: boolean
+  /** The topics that the service reads. */
+  readonly reads?: readonly string[]
   readonly stateCheck?: StateCheck
   /** The tables whose column `key` the database would number if the service left it out. */
   readonly numbered?: readonly string[]
@@ -176,7 +179,9 @@ function observe(model: Model, all: readonly Timed[], variant: number, hasWaited
     errors,
     endedAt,
     increments: [],
-    intermediate: new Set(),
+    intermediate: new Set(
+      intermediateTopics({ feeds: [], ...model }, new Set(model.reads)).map(name => `topic ${name}`),
+    ),
     undeclared: [],
     gotInput: true,
     isStuck: false,

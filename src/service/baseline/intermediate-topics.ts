@@ -1,0 +1,39 @@
+/** What the baseline says about the topics that the services both write and read. */
+import { sinkName } from '../../base/sink-name.ts'
+import type { ServiceDefinition } from '../definition/definition.ts'
+import { resultTopicsOf, type Sinks } from '../definition/sinks.ts'
+import { storesOf } from '../definition/stores.ts'
+import type { LocatedStep } from '../observation/locate-steps.ts'
+import { byStep, type RunObservation } from '../observation/observation.ts'
+import { missedSinks, type RequiredSink, requiredSinks } from './required-sinks.ts'
+
+/** A result may be the alternative to an intermediate topic, but not the other way round. */
+const withTopics = (step: LocatedStep) => ({ ...step, results: new Map([...step.results, ...step.intermediate]) })
+
+export function requiredTopics(baseline: readonly LocatedStep[]): readonly RequiredSink[] {
+  const topics = new Set(baseline.flatMap(({ intermediate }) => [...intermediate.keys()]))
+  return topics.size === 0 ? [] : requiredSinks(baseline.map(withTopics)).filter(({ sink }) => topics.has(sink))
+}
+
+export const missedTopics = (required: readonly RequiredSink[] | undefined, step: LocatedStep): readonly string[] =>
+  missedSinks(required ?? [], withTopics(step))
+
+/**
+ * Whether an intermediate topic may count as the result of a service that has no other. If anything suggests a later
+ * result, the reader of the topic may be broken, or the topic may hold the retries of rejected records.
+ */
+export function mayBeResult(topic: string, definition: ServiceDefinition, baseline: RunObservation, sinks: Sinks) {
+  const { writes = [], postgres, sqlite } = definition
+  if (!sinks.areDeclared && writes.some(({ name }) => sinkName('topic', name) === topic)) return true
+  const isInput = baseline.steps.some(({ source, checks }) => checks === 'all' && sinkName('topic', source) === topic)
+  if (isInput || baseline.uncheckable?.includes(topic)) return false
+  const others = [
+    ...Object.keys(definition.sinks ?? {}),
+    ...resultTopicsOf(definition).map(name => sinkName('topic', name)),
+    ...[...baseline.writes, ...baseline.errors].flatMap(({ sink }) => sink ?? []),
+  ].filter(sink => !baseline.intermediate.has(sink) && sinks.of(sink).role === 'result')
+  const hasDatabase = (postgres ?? sqlite ?? storesOf(definition)[0]) !== undefined
+  const logged = byStep(baseline.intervals, baseline.loggedErrors)
+  const hasQuietStep = baseline.steps.some(({ id, checks }) => checks === 'all' && !logged.get(id)?.length)
+  return others.length === 0 && !hasDatabase && hasQuietStep
+}

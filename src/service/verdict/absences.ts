@@ -1,0 +1,67 @@
+/**
+ * Gives the reason why a step is not in a sink. If the sink has every step of that feed in the baseline, the reason must
+ * come from evidence. An absence that the other checks have overlooked therefore leaves the trial unknown.
+ */
+import type { AbsenceReason } from '../../../checkers/sinks.ts'
+import { count } from '../../base/words.ts'
+import { withoutCredentials } from '../definition/sinks.ts'
+import { type CheckedStep, settingsName } from './check-ids.ts'
+import type { ServiceComparison } from './comparison.ts'
+import type { CheckedRun } from './id-findings.ts'
+
+export interface Absence {
+  readonly id: number
+  readonly sink: string
+  readonly reason: AbsenceReason
+}
+
+export function findAbsences(checked: CheckedRun, comparison: ServiceComparison): readonly Absence[] {
+  const { steps, baseline, sinks } = checked
+  return steps.flatMap(step => {
+    if (!step.isRequired) return []
+    const reached = new Set(step.reached.map(sink => sinks.endpointOf(sink)))
+    const usual = (baseline.reachedByAll?.[step.source] ?? []).filter(sink => !reached.has(sinks.endpointOf(sink)))
+    const absent = [...new Set([...step.missed, ...usual])]
+    return absent.map(sink => ({ id: step.id, sink, reason: whyAbsent(step, sink, checked, comparison) }))
+  })
+}
+
+function whyAbsent(step: CheckedStep, sink: string, checked: CheckedRun, comparison: ServiceComparison): AbsenceReason {
+  const { id, outcome, missed, deadLetters } = step
+  const { definition, baseline, sinks } = checked
+  if (!missed.includes(sink) && isNotExpected(step, sink, checked, comparison)) return 'not-expected'
+  if (!step.isAcknowledged) return 'unacknowledged'
+  if (deadLetters.length > 0)
+    return deadLetters.every(topic => baseline.topicsWithoutRole?.includes(topic)) ? 'unexplained' : 'dead-lettered'
+  if (outcome === 'late' || outcome === 'pending' || comparison.exceptions.late?.[id]?.includes(sink)) return 'late'
+  const allowed = [...(definition.allowed ?? []), ...sinks.of(settingsName(sink, baseline)).allowed]
+  return outcome === 'lost' || allowed.includes('never-handled') ? 'lost' : 'unexplained'
+}
+
+function isNotExpected(
+  { id, missedBy }: CheckedStep,
+  sink: string,
+  { run, sinks }: CheckedRun,
+  { exceptions, state }: ServiceComparison,
+): boolean {
+  if (missedBy !== undefined || run.uncheckable?.includes(sink) || exceptions.notExpected?.[id]?.includes(sink))
+    return true
+  if (exceptions.withoutId?.includes(id) && !run.intermediate.has(sink)) return true
+  // The sink has all that a reference run leaves there.
+  const compared = sinks.endpointOf(run.effects.find(({ place }) => place === sink)?.seeded?.sink ?? sink)
+  return (
+    state?.coverage.some(one => one.sink === compared && one.method !== undefined) === true &&
+    !state.differences.some(({ place }) => place === compared)
+  )
+}
+
+export function whyUnaccounted(absences: readonly Absence[]): string | undefined {
+  const unexplained = absences.filter(({ reason }) => reason === 'unexplained')
+  const [first] = unexplained
+  if (first === undefined) return undefined
+  const { length } = unexplained.filter(({ sink }) => sink === first.sink)
+  return (
+    `${withoutCredentials(first.sink)} has every record in the baseline, but lacks ${count(length, 'record')} of ` +
+    `this trial, such as ${first.id}, and nothing explains that`
+  )
+}
