@@ -5,7 +5,7 @@ import { CONSUMER_APIS } from './kafka-clients.ts'
 import { nearestFolder, packagesOf } from './packages.ts'
 import { ProgramCode } from './parsers/code/program-code.ts'
 import { calleeOf } from './parsers/code/syntax.ts'
-import { flattened } from './parsers/settings-files.ts'
+import { flattened } from '../formats/settings-documents.ts'
 import { isBelow, type Project, projectBelow, readJson } from './project.ts'
 import { SOURCE, Sources } from './sources.ts'
 

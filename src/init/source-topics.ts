@@ -3,7 +3,7 @@ import { wordsIn } from './command/names.ts'
 import { variableReadBy } from './command/source-settings.ts'
 import type { ProgramCode } from './parsers/code/program-code.ts'
 import { type Expression, isOperation } from './parsers/code/syntax.ts'
-import { resolved } from './parsers/placeholders.ts'
+import { resolved } from '../formats/placeholders.ts'
 
 /** The calls of Kafka's clients whose first argument is a topic. */
 const SENDING = ['send', 'send_and_wait', 'produce', 'publish', 'emit', 'to', 'ProducerRecord', 'TopicPartition']

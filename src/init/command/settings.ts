@@ -2,10 +2,11 @@
 import { posix } from 'node:path'
 import { ProgramCode } from '../parsers/code/program-code.ts'
 import { isComposeFile } from '../parsers/compose.ts'
-import { JvmSettings } from '../parsers/jvm-settings.ts'
-import { placeholdersIn, propertyAt, resolved } from '../parsers/placeholders.ts'
+import { JvmSettings } from '../../formats/jvm-settings.ts'
+import { placeholdersIn, propertyAt, resolved } from '../../formats/placeholders.ts'
 import { unlessRefused } from '../parsers/refused.ts'
-import { documentsIn, type Property } from '../parsers/settings-files.ts'
+import type { Property } from '../../formats/settings-documents.ts'
+import { documentsIn, documentsOfProject } from '../parsers/settings-files.ts'
 import { isBelow } from '../project.ts'
 import { filesIn, folderOf, type FoundCommand } from './found-command.ts'
 import { systemAt } from './setting-values.ts'
@@ -43,7 +44,7 @@ export function propertiesOf({ project, folder, language, manifest, files: sourc
       properties: guessed(filesIn(project, folder, /./).filter(isSettingsFile)),
     }
   const isQuarkus = manifest.includes('quarkus')
-  const settings = new JvmSettings(project, folder, isQuarkus)
+  const settings = new JvmSettings(documentsOfProject(project), folder, isQuarkus)
   const hasKafka = (all: readonly Property[]): boolean => all.some(({ key }) => key.includes('kafka'))
   const base = settings.properties()
   const isComplete = isQuarkus || settings.namedProfiles.length > 0 || hasKafka(base)

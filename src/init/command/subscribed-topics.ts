@@ -1,7 +1,7 @@
 /** The topics that stand in the calls and annotations of a program. They save a try; a try shows if they are right. */
 import { ProgramCode } from '../parsers/code/program-code.ts'
 import { calleeOf, dottedName, type Expression } from '../parsers/code/syntax.ts'
-import { propertyAt } from '../parsers/placeholders.ts'
+import { propertyAt } from '../../formats/placeholders.ts'
 import type { FoundCommand } from './found-command.ts'
 import { type Property, resolved, settingsOf, variableOf } from './settings.ts'
 import { variableReadBy } from './source-settings.ts'

@@ -1,7 +1,7 @@
 /** The ways in which the SQL database of a real process may get its tables. */
 import { posix } from 'node:path'
 import { migratesAtStart, quotedTables, sqlFolders } from '../find-migrations.ts'
-import { propertyAt, resolved } from '../parsers/placeholders.ts'
+import { propertyAt, resolved } from '../../formats/placeholders.ts'
 import { definedNamesIn } from '../parsers/sql.ts'
 import { isBelow } from '../project.ts'
 import { filesIn, type FoundCommand, wayFrom } from './found-command.ts'

@@ -7,7 +7,8 @@ import { withPlainLines } from '../../formats/read-text.ts'
 import type { Project } from '../project.ts'
 import { tokensOf } from './code/tokens.ts'
 import { unlessRefused } from './refused.ts'
-import { flattened, tomlIn } from './settings-files.ts'
+import { flattened } from '../../formats/settings-documents.ts'
+import { tomlIn } from './settings-files.ts'
 
 export interface JvmBuild {
   /** By which other modules depend on it. */

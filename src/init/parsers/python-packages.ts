@@ -2,7 +2,8 @@
 import type { Project } from '../project.ts'
 import { plainText, sourceOf } from './code/program-code.ts'
 import { unlessRefused } from './refused.ts'
-import { flattened, tomlIn } from './settings-files.ts'
+import { flattened } from '../../formats/settings-documents.ts'
+import { tomlIn } from './settings-files.ts'
 
 export interface PythonPackage {
   /** As they are written, without those for development. */

@@ -4,10 +4,10 @@ import { serverValue } from '../../../src/init/command/setting-values.ts'
 import { composeWarnings } from '../../../src/init/parsers/compose.ts'
 import { dockerVariablesIn } from '../../../src/init/parsers/dockerfile.ts'
 import { jvmBuildOf } from '../../../src/init/parsers/jvm-builds.ts'
-import { JvmSettings } from '../../../src/init/parsers/jvm-settings.ts'
-import { resolved } from '../../../src/init/parsers/placeholders.ts'
+import { JvmSettings } from '../../../src/formats/jvm-settings.ts'
+import { resolved } from '../../../src/formats/placeholders.ts'
 import { pythonPackageOf } from '../../../src/init/parsers/python-packages.ts'
-import { documentsIn } from '../../../src/init/parsers/settings-files.ts'
+import { documentsIn, documentsOfProject } from '../../../src/init/parsers/settings-files.ts'
 import { startLinesOf } from '../../../src/init/parsers/start-lines.ts'
 import { projectOf } from '../../../src/init/project.ts'
 import { Variables } from '../../../src/init/variables.ts'
@@ -18,7 +18,7 @@ function effective(files: Files, isQuarkus = false): Files {
   const project = projectOf(
     Object.fromEntries(Object.entries(files).map(([name, text]) => [`src/main/resources/${name}`, text])),
   )
-  const all = new JvmSettings(project, '', isQuarkus).properties()
+  const all = new JvmSettings(documentsOfProject(project), '', isQuarkus).properties()
   return Object.fromEntries(all.toReversed().map(({ key, value }) => [key, resolved(value, all)]))
 }
 

@@ -1,6 +1,6 @@
 /** The placeholders of Spring, Quarkus and Micronaut: `${key}` and `${key:fallback}`, which may nest. */
-import { closingBrace } from '../../formats/interpolation.ts'
-import type { Property } from './settings-files.ts'
+import { closingBrace } from './interpolation.ts'
+import type { Property } from './settings-documents.ts'
 
 interface Placeholder {
   readonly key: string

@@ -1,10 +1,11 @@
 /** Chooses the files, documents and keys of settings that count for a program of Spring Boot or Quarkus. */
 import { posix } from 'node:path'
-import type { Project } from '../project.ts'
 import { propertyAt, resolved } from './placeholders.ts'
-import { documentsIn, type Property } from './settings-files.ts'
+import type { Property } from './settings-documents.ts'
 
 type Document = readonly Property[]
+/** Undefined: there is no such file. */
+type DocumentsIn = (file: string) => readonly Document[] | undefined
 
 /** A later one overrides an earlier one. */
 const FOLDERS = ['src/main/resources', 'src/main/resources/config', '.', 'config']
@@ -45,12 +46,12 @@ const profilesOfKey = (key: string): readonly string[] =>
 export class JvmSettings {
   /** All files that were read. */
   readonly files = new Set<string>()
-  private readonly project: Project
+  private readonly documentsIn: DocumentsIn
   private readonly folder: string
   private readonly isQuarkus: boolean
 
-  constructor(project: Project, folder: string, isQuarkus: boolean) {
-    this.project = project
+  constructor(documentsIn: DocumentsIn, folder: string, isQuarkus: boolean) {
+    this.documentsIn = documentsIn
     this.folder = folder
     this.isQuarkus = isQuarkus
   }
@@ -93,13 +94,11 @@ export class JvmSettings {
     )
     const seen = new Set<string>()
     const load = (file: string): readonly Document[] => {
-      const text = seen.has(file) || !this.project.files.includes(file) ? undefined : this.project.text(file)
-      if (text === undefined) return []
+      const documents = seen.has(file) ? undefined : this.documentsIn(file)
+      if (documents === undefined) return []
       seen.add(file)
       this.files.add(file)
-      return documentsIn(file, text)
-        .filter(counts)
-        .flatMap(document => [document, ...this.importsOf(document, file).flatMap(load)])
+      return documents.filter(counts).flatMap(document => [document, ...this.importsOf(document, file).flatMap(load)])
     }
     return files
       .flatMap(load)

@@ -1,0 +1,61 @@
+/** Reads the settings of a program from YAML or Java's properties as flat keys, such as `kafka.brokers`. */
+import { propertyEntries } from './java-properties.ts'
+import { errorAt } from './places.ts'
+import { parseYamlNodes, type YamlNode } from './yaml-nodes.ts'
+
+export interface Property {
+  readonly key: string
+  /** The items of a list are joined by commas. */
+  readonly value: string
+  readonly file: string
+  readonly line?: number
+}
+
+export type Pair = readonly [key: string, value: string, line?: number]
+
+const isPlain = (value: unknown): boolean => typeof value !== 'object' || value === null || value instanceof Date
+
+export function flattened(value: unknown, key = ''): readonly Pair[] {
+  if (isPlain(value)) return [[key, value instanceof Date ? value.toISOString() : String(value ?? '')]]
+  if (Array.isArray(value) && value.every(isPlain)) return [[key, value.join()]]
+  return Object.entries(value as object).flatMap(([name, inner]) =>
+    flattened(inner, key === '' ? name : `${key}.${name}`),
+  )
+}
+
+/** Aliases may repeat a node any number of times. */
+const MAX_YAML_NODES = 100_000
+
+/** Maven replaces `@project.version@` before the program reads the file. */
+export const withoutMavenVariables = (text: string): string => text.replace(/(?<=[:-] +)@([\w.-]+)@/g, '$${$1:}')
+
+export function yamlDocuments(file: string, text: string): readonly (readonly Pair[])[] {
+  let count = 0
+  const plain = ({ text: scalar, items, fields }: YamlNode): unknown => {
+    if (++count > MAX_YAML_NODES) throw errorAt({ file }, 'its aliases expand to too many values', 'use fewer aliases')
+    return (
+      scalar ??
+      items?.map(plain) ??
+      (fields && Object.fromEntries([...fields].map(([key, node]) => [key, plain(node)])))
+    )
+  }
+  return parseYamlNodes(file, withoutMavenVariables(text)).map(document => flattened(plain(document)))
+}
+
+/** Spring Boot begins a new document at a line `#---`. */
+export function propertiesDocuments(file: string, text: string): readonly (readonly Pair[])[] {
+  const starts = text
+    .split('\n')
+    .flatMap((line, at) => (at === 0 || ['#---', '!---'].includes(line.trimEnd()) ? at + 1 : []))
+  const entries = propertyEntries(file, text)
+  return starts.map((start, at) =>
+    entries
+      .filter(({ startingLineNumber: line }) => line >= start && line < (starts[at + 1] ?? Infinity))
+      .map(({ key, value, startingLineNumber: line }) => [key, value.trimEnd(), line]),
+  )
+}
+
+/** Of a key that stands twice, the last value counts. */
+export const documentOf = (file: string, pairs: readonly Pair[]): readonly Property[] => [
+  ...new Map(pairs.map(([key, value, line]) => [key, { key, value, file, ...(line && { line }) }])).values(),
+]
