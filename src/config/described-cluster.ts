@@ -52,7 +52,7 @@ export interface ClusterDoubt {
 export type SettingsSource =
   /** `prefix` stands before the name of each setting, such as `spring.kafka.producer.`. */
   | {
-      readonly format: 'properties' | 'strimzi' | 'describe'
+      readonly format: 'properties' | 'yaml' | 'strimzi' | 'describe'
       readonly files: readonly string[]
       readonly prefix?: string
     }

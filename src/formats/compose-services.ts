@@ -1,5 +1,5 @@
 /** Resolves the services of compose files as Docker Compose does: includes, extends, overrides and env files. */
-import { resolve } from 'node:path'
+import { dirname, isAbsolute, join, resolve } from 'node:path'
 import { buildOf, type ComposeBuild, type ComposePort, portsOf } from './compose-fields.ts'
 import { interpolate, parseEnvFile, type VariableLookup } from './interpolation.ts'
 import { errorAt, type FilePlace, placed, type PlacedValue, textIfKnown, wholeNumberOf } from './places.ts'
@@ -36,7 +36,10 @@ export interface ComposeService {
   readonly ports: readonly ComposePort[]
   /** Names of services, from `depends_on` and `links`. */
   readonly dependsOn: readonly string[]
+  /** Without volumes that only this service has, which add no files to those of its image. */
   readonly mounts: readonly ComposeMount[]
+  /** All mounts. */
+  readonly storage: readonly ComposeMount[]
   /** Only a profile that is not active would start it. */
   readonly isOptional: boolean
   readonly isList: boolean
@@ -70,6 +73,12 @@ export function servicesIn(document: YamlNode): ReadonlyMap<string, YamlNode> | 
   return document.fields?.has('include') === true ? new Map() : undefined
 }
 
+/** An entry of `include` is a project of its own. */
+interface IncludedProject {
+  readonly folder: string
+  readonly lookup: VariableLookup
+}
+
 const ID_VARIABLE = /^(?:KAFKA_(?:CFG_)?(?:NODE|BROKER)_ID|ZOOKEEPER_SERVER_ID|ZOO_(?:MY|SERVER)_ID)$/
 
 export class ComposeProject {
@@ -77,6 +86,9 @@ export class ComposeProject {
   private readonly dotEnvs = new Map<string, ReadonlyMap<string, PlacedValue>>()
   /** Volumes whose content comes from outside the project. */
   private readonly externalVolumes = new Set<string>()
+  private readonly memoryVolumes = new Set<string>()
+  /** By the place of each node, since one file may be included several times. */
+  private readonly included = new WeakMap<FilePlace, IncludedProject>()
   private readonly host: ComposeHost
   private first: string | undefined
 
@@ -88,14 +100,11 @@ export class ComposeProject {
   add(document: YamlNode, through: readonly string[] = []): void {
     const { file } = document.place
     this.first ??= file
-    for (const item of itemsAt(document, 'include'))
-      for (const path of item.fields === undefined ? [item] : itemsAt(item, 'path')) {
-        const other = this.pathOf(path)
-        if (through.includes(resolve(other))) throw errorAt(path.place, 'the files include each other', 'remove one')
-        for (const inner of this.load(other, path.place)) this.add(inner, [...through, resolve(file)])
-      }
-    for (const [name, { fields }] of nodeAt(document, 'volumes')?.fields ?? [])
-      if (fields?.has('external') || fields?.has('driver_opts')) this.externalVolumes.add(name)
+    for (const item of itemsAt(document, 'include')) this.include(item, [...through, resolve(file)])
+    for (const [name, volume] of nodeAt(document, 'volumes')?.fields ?? []) {
+      if (volume.fields?.has('external') || volume.fields?.has('driver_opts')) this.externalVolumes.add(name)
+      if (textAt(volume, 'driver_opts', 'type') === 'tmpfs') this.memoryVolumes.add(name)
+    }
     const services = servicesIn(document) ?? new Map<string, YamlNode>()
     for (const name of services.keys()) {
       const own = this.extended(nodeAt({ ...document, fields: services }, name), document, [])
@@ -116,15 +125,47 @@ export class ComposeProject {
       volume !== undefined &&
       !this.externalVolumes.has(volume) &&
       all.filter(({ mounts }) => mounts.some(other => other.volume === volume)).length === 1
-    return all.map(service => ({ ...service, mounts: service.mounts.filter(mount => !addsNothing(mount)) }))
+    return all.map(service => ({
+      ...service,
+      storage: service.mounts,
+      mounts: service.mounts.filter(mount => !addsNothing(mount)),
+    }))
   }
 
   private idOf(layers: Layers): string | undefined {
     return textIfKnown([...this.variablesOf(layers).variables].find(([name]) => ID_VARIABLE.test(name))?.[1])
   }
 
-  private load(file: string, namedAt: FilePlace): readonly YamlNode[] {
-    return parseYamlNodes(file, this.host.read(file, namedAt))
+  /** The variables of the including project win over those of `env_file`, which replaces the included `.env`. */
+  private include(item: YamlNode, through: readonly string[]): void {
+    const paths = item.fields === undefined ? [item] : itemsAt(item, 'path')
+    if (paths.length === 0) return
+    const directory = nodeAt(item, 'project_directory')
+    const folder = directory === undefined ? dirname(this.pathOf(paths[0]!)) : this.pathOf(directory)
+    const named = itemsAt(item, 'env_file').map(node => this.pathOf(node))
+    // `trial init` also reads projects whose env files have not been written yet.
+    const files = (named.length > 0 ? named : [join(folder, '.env')]).filter(
+      file => this.host.exists(file) || (named.length > 0 && !this.host.isLenient),
+    )
+    const outer = this.lookupFor(item.place)
+    const own = new Map(files.flatMap(file => [...this.envFile(file, outer, item.place)]))
+    const project: IncludedProject = { folder, lookup: name => outer(name) ?? own.get(name)?.text() }
+    for (const path of paths) {
+      if (through.includes(resolve(this.pathOf(path))))
+        throw errorAt(path.place, 'the files include each other', 'remove one')
+      for (const inner of this.load(path, project)) this.add(inner, through)
+    }
+  }
+
+  private load(path: YamlNode, project: IncludedProject | undefined): readonly YamlNode[] {
+    const file = this.pathOf(path)
+    const documents = parseYamlNodes(file, this.host.read(file, path.place))
+    const nodes = new Set(project && documents)
+    for (const { place, items, fields } of nodes) {
+      this.included.set(place, project!)
+      for (const inner of items ?? fields?.values() ?? []) nodes.add(inner)
+    }
+    return documents
   }
 
   private envFile(file: string, outer: VariableLookup, namedAt?: FilePlace): ReadonlyMap<string, PlacedValue> {
@@ -136,7 +177,9 @@ export class ComposeProject {
     const base = nodeAt(service, 'extends')
     if (base === undefined) return [service]
     const [name, path] = [base.text ?? textAt(base, 'service') ?? '', nodeAt(base, 'file')]
-    const other = path === undefined ? document : this.load(this.pathOf(path), path.place)[0]
+    const project = this.included.get(base.place)
+    const other =
+      path === undefined ? document : this.load(path, project && { ...project, folder: dirname(this.pathOf(path)) })[0]
     const target = other && servicesIn(other)?.get(name)
     if (target === undefined) throw errorAt(base.place, `there is no service '${name}' to extend`, 'check its name')
     const key = `${resolve(target.place.file)}:${name}`
@@ -145,34 +188,36 @@ export class ComposeProject {
   }
 
   /** As in Compose, the shell wins over `.env`. */
-  private lookupFor(file: string): VariableLookup {
+  private lookupFor(place: FilePlace): VariableLookup {
+    const project = this.included.get(place)
+    if (project !== undefined) return project.lookup
     const { shell: inShell, exists } = this.host
     const dotEnv = (beside: string): ReadonlyMap<string, PlacedValue> => {
       const path = besideFile(beside, '.env')
       if (!this.dotEnvs.has(path)) this.dotEnvs.set(path, exists(path) ? this.envFile(path, inShell) : new Map())
       return this.dotEnvs.get(path)!
     }
-    return name => inShell(name) ?? (dotEnv(file).get(name) ?? dotEnv(this.first!).get(name))?.text()
+    return name => inShell(name) ?? (dotEnv(place.file).get(name) ?? dotEnv(this.first!).get(name))?.text()
   }
 
   private value(node: YamlNode, label: string, written = valueOfNode(node, label).text): PlacedValue {
     const lookup: VariableLookup = name => {
       if (this.host.shell(name) !== undefined) this.host.onShellVariable?.(name)
-      return this.lookupFor(node.place.file)(name)
+      return this.lookupFor(node.place)(name)
     }
     return { place: node.place, label, text: () => interpolate(written(), lookup, node.place, this.host.isLenient) }
   }
 
   private lenient(node: YamlNode | undefined): string {
     if (node === undefined) return ''
-    const lookup = this.lookupFor(node.place.file)
+    const lookup = this.lookupFor(node.place)
     const known: VariableLookup = name =>
       textIfKnown({ place: node.place, label: name, text: () => lookup(name) ?? '' })
     return interpolate(node.text ?? '', known, node.place, true)
   }
 
-  private pathOf(node: YamlNode): string {
-    return besideFile(node.place.file, this.lenient(node))
+  private pathOf(node: YamlNode, path = this.lenient(node)): string {
+    return isAbsolute(path) ? path : join(this.included.get(node.place)?.folder ?? dirname(node.place.file), path)
   }
 
   private variablesOf(layers: Layers): Pick<ComposeService, 'variables' | 'missingFiles'> {
@@ -181,13 +226,13 @@ export class ComposeProject {
     for (const item of joined(layers, 'env_file').flatMap(node => node.items ?? [node])) {
       const [file, { place }] = [this.pathOf(nodeAt(item, 'path') ?? item), item]
       if (this.host.exists(file))
-        for (const [name, value] of this.envFile(file, this.lookupFor(place.file), place)) variables.set(name, value)
+        for (const [name, value] of this.envFile(file, this.lookupFor(place), place)) variables.set(name, value)
       else if (textAt(item, 'required') !== 'false') missingFiles.push({ file, place })
     }
     // A name without a value takes that of the shell, and is not set if there is none.
     const pass = (name: string, node: YamlNode): void => {
       const value = this.value(node, name, () => `\${${name}}`)
-      if (node.tag !== '!reset' && this.lookupFor(node.place.file)(name) !== undefined) variables.set(name, value)
+      if (node.tag !== '!reset' && this.lookupFor(node.place)(name) !== undefined) variables.set(name, value)
       else variables.delete(name)
     }
     for (const environment of joined(layers, 'environment')) {
@@ -218,21 +263,21 @@ export class ComposeProject {
         item.fields === undefined
           ? this.lenient(item).split(':')
           : ['source', 'target'].map(name => this.lenient(nodeAt(item, name)))
-      const path = /^[./]/.test(source) && source !== target ? besideFile(item.place.file, source) : undefined
+      const path = /^[./]/.test(source) && source !== target ? this.pathOf(item, source) : undefined
       const isVolume = /^[\w][\w.-]*$/.test(source) && all('volumes').includes(item)
-      const isInMemory = textAt(item, 'type') === 'tmpfs'
+      const isInMemory = textAt(item, 'type') === 'tmpfs' || this.memoryVolumes.has(source)
       return { source: path, target: target.replace(/\/+$/, ''), isInMemory, ...(isVolume && { volume: source }) }
     })
     const inMemory = all('tmpfs').map(item => this.lenient(item).replace(/\/*(?::.*)?$/, ''))
     return [...volumes, ...inMemory.map(target => ({ source: undefined, target, isInMemory: true }))]
   }
 
-  private serviceOf(name: string, layers: Layers): ComposeService {
+  private serviceOf(name: string, layers: Layers): Omit<ComposeService, 'storage'> {
     const { place } = layers.findLast(layer => layer.fields?.has('image')) ?? layers.at(-1)!
     const parts = ['entrypoint', 'command'].flatMap(key => last(layers, key) ?? [])
     const words = parts.flatMap(node => node.items ?? [node]).map(node => this.lenient(node))
     const profiles = (last(layers, 'profiles')?.items ?? []).map(item => item.text)
-    const active = this.lookupFor(place.file)('COMPOSE_PROFILES')?.split(',') ?? []
+    const active = this.lookupFor(place)('COMPOSE_PROFILES')?.split(',') ?? []
     const aliases = layers
       .flatMap(layer => [...(nodeAt(layer, 'networks')?.fields?.values() ?? [])])
       .flatMap(network => [...itemsAt(network, 'aliases'), ...itemsAt(network, 'ipv4_address')])

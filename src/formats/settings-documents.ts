@@ -11,11 +11,11 @@ export interface Property {
   readonly line?: number
 }
 
-export type Pair = readonly [key: string, value: string, line?: number]
+export type SettingEntry = readonly [key: string, value: string, line?: number]
 
 const isPlain = (value: unknown): boolean => typeof value !== 'object' || value === null || value instanceof Date
 
-export function flattened(value: unknown, key = ''): readonly Pair[] {
+export function flattened(value: unknown, key = ''): readonly SettingEntry[] {
   if (isPlain(value)) return [[key, value instanceof Date ? value.toISOString() : String(value ?? '')]]
   if (Array.isArray(value) && value.every(isPlain)) return [[key, value.join()]]
   return Object.entries(value as object).flatMap(([name, inner]) =>
@@ -29,7 +29,7 @@ const MAX_YAML_NODES = 100_000
 /** Maven replaces `@project.version@` before the program reads the file. */
 export const withoutMavenVariables = (text: string): string => text.replace(/(?<=[:-] +)@([\w.-]+)@/g, '$${$1:}')
 
-export function yamlDocuments(file: string, text: string): readonly (readonly Pair[])[] {
+export function yamlDocuments(file: string, text: string): readonly (readonly SettingEntry[])[] {
   let count = 0
   const plain = ({ text: scalar, items, fields }: YamlNode): unknown => {
     if (++count > MAX_YAML_NODES) throw errorAt({ file }, 'its aliases expand to too many values', 'use fewer aliases')
@@ -43,7 +43,7 @@ export function yamlDocuments(file: string, text: string): readonly (readonly Pa
 }
 
 /** Spring Boot begins a new document at a line `#---`. */
-export function propertiesDocuments(file: string, text: string): readonly (readonly Pair[])[] {
+export function propertiesDocuments(file: string, text: string): readonly (readonly SettingEntry[])[] {
   const starts = text
     .split('\n')
     .flatMap((line, at) => (at === 0 || ['#---', '!---'].includes(line.trimEnd()) ? at + 1 : []))
@@ -56,6 +56,6 @@ export function propertiesDocuments(file: string, text: string): readonly (reado
 }
 
 /** Of a key that stands twice, the last value counts. */
-export const documentOf = (file: string, pairs: readonly Pair[]): readonly Property[] => [
+export const documentOf = (file: string, pairs: readonly SettingEntry[]): readonly Property[] => [
   ...new Map(pairs.map(([key, value, line]) => [key, { key, value, file, ...(line && { line }) }])).values(),
 ]

@@ -61,7 +61,9 @@ function checkEvident(nodes: readonly ClusterNode[], hasOneFile: boolean, found:
   if (brokers.length === 0) {
     const files = [...found.contents.keys()]
     const cause = `${listed(files)} ${files.length > 1 ? 'describe' : 'describes'} no broker`
-    throw new TrialError('input', cause, `pass the brokers' files, or ${ASK}`)
+    // With --brokers, Kafka's defaults would stand in for whatever the unread input says.
+    const other = found.unread.length > 0 ? 'the output of kafka-topics --describe' : ASK
+    throw new TrialError('input', cause, `pass the brokers' files, or ${other}`)
   }
   const { described } = brokers[0]!
   if (!hasOneFile || described === undefined) return

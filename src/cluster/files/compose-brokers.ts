@@ -4,7 +4,15 @@ import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../config/described-cluste
 import { APPLIES_VARIABLES, commandOf, overridesOf, RUNS_TOOL, STARTS_SERVER } from './compose-commands.ts'
 import type { ComposeService } from '../../formats/compose-services.ts'
 import type { FoundParts, FoundServer } from './found.ts'
-import { type KafkaImage, knownImage, otherImage, partsOfImage, SAMPLE_SETTINGS, settingOfVariable } from './images.ts'
+import {
+  DEFAULT_LOGS,
+  type KafkaImage,
+  knownImage,
+  otherImage,
+  partsOfImage,
+  SAMPLE_SETTINGS,
+  settingOfVariable,
+} from './images.ts'
 import { placed, type PlacedValue, type PlacedValues, textIfKnown } from '../../formats/places.ts'
 import { parseProperties } from './properties.ts'
 import { isPlainFile, readConfigText } from '../../formats/read-text.ts'
@@ -101,9 +109,7 @@ export function kafkaServerOf(service: ComposeService, found: FoundParts): { ser
     if (BROKER_SETTINGS.includes(setting)) noteIneffective(value, `${name} starts from a file of properties`, found)
   }
   noteUnknowns(service, { file, takesVariables, shipped }, settings, found)
-  const folder = textIfKnown(settings.get('log.dirs'))
-  const holdsLogs = (target: string): boolean =>
-    folder === undefined ? /kafka(?:\/data|-logs)?$|^\/bitnami$/.test(target) : `${folder}/`.startsWith(`${target}/`)
+  const logs = takesVariables ? image.logs : DEFAULT_LOGS
   const server: FoundServer = {
     name,
     place,
@@ -111,12 +117,35 @@ export function kafkaServerOf(service: ComposeService, found: FoundParts): { ser
     settings,
     release: image.release(tag),
     clusterId: textIfKnown(variables.get('CLUSTER_ID') ?? variables.get('KAFKA_KRAFT_CLUSTER_ID')),
-    isEphemeral: service.mounts.some(({ isInMemory, target }) => isInMemory === true && holdsLogs(target)),
+    isEphemeral: keepsLogsInMemory(service, settings, logs, found),
     source: takesVariables
       ? { format: 'compose', files: [place.file], prefix: image.prefix, isList }
       : { format: 'properties', files: [file ?? place.file] },
   }
   return { server, ...(typeof file === 'string' && { file }) }
+}
+
+/** @param standard the folder of the logs if no setting gives one, as far as it is known */
+function keepsLogsInMemory(
+  { storage, place }: ComposeService,
+  settings: PlacedValues,
+  standard: string | undefined,
+  found: FoundParts,
+): boolean {
+  if (!storage.some(({ isInMemory }) => isInMemory)) return false
+  const given = settings.get('log.dirs') ?? settings.get('log.dir')
+  const folders = (given === undefined ? standard : textIfKnown(given))?.split(',')
+  const innermostFirst = storage.toSorted((a, b) => b.target.length - a.target.length)
+  const inMemory = folders?.map(
+    folder => innermostFirst.find(({ target }) => `${folder.trim()}/`.startsWith(`${target}/`))?.isInMemory === true,
+  )
+  if (new Set(inMemory).size === 1) return inMemory![0]!
+  found.doubt(
+    'mixed-storage',
+    `A server in ${place.file} may keep some of its logs in a tmpfs. Set log.dirs to folders that are all outside it.`,
+    { canOnlyHarm: true },
+  )
+  return false
 }
 
 function noteUnknowns(service: ComposeService, start: Start, settings: PlacedValues, found: FoundParts): void {
@@ -131,7 +160,12 @@ function noteUnknowns(service: ComposeService, start: Start, settings: PlacedVal
   else if (start.takesVariables && /(?:\bsed\b|>>).*\.properties/.test(command) && mentionsSetting(command))
     found.doubt('hidden-settings', `The command of a server in ${file} edits its settings. Use variables instead.`)
   else if (command !== '' && !APPLIES_VARIABLES.test(command) && !STARTS_SERVER.test(command))
-    found.assume('start-script', `Servers in ${file} have their own command. It is taken to change no setting.`)
+    found.doubt(
+      'start-script',
+      `Servers in ${file} have their own command, which may change their settings. ` +
+        'Pass the properties of the running servers instead.',
+      { canOnlyHarm: true },
+    )
   if (start.shipped !== undefined) return
   found.assume('image', `An image in ${file} is not known. It is taken to turn KAFKA_ variables into settings.`)
   const internal = { [OFFSETS_TOPIC]: 'offsets.topic', [TRANSACTIONS_TOPIC]: 'transaction.state.log' }

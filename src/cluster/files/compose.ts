@@ -8,6 +8,7 @@ import { partsOfImage } from './images.ts'
 import { errorAt, placed, type PlacedValue, textIfKnown, textOf } from '../../formats/places.ts'
 import { parseProperties } from './properties.ts'
 import { isPlainFile, readConfigText } from '../../formats/read-text.ts'
+import { skipSetting, skipText } from './unread-settings.ts'
 import type { YamlNode } from '../../formats/yaml-nodes.ts'
 
 const ZOOKEEPER_VARIABLES = { tickTime: 'TICK_TIME', initLimit: 'INIT_LIMIT', syncLimit: 'SYNC_LIMIT' }
@@ -52,6 +53,14 @@ function copiesOf<T extends { readonly name: string | undefined }>(server: T, se
   )
 }
 
+/** Only the variables of servers, and the commands that start them or change topics, are read. */
+function skipRest(service: ComposeService, isServer: boolean, found: FoundParts): void {
+  const { variables, command } = service
+  for (const [name, value] of isServer ? [] : variables) skipSetting(value.place, name, textIfKnown(value), found)
+  const rest = commandOf(service).replace(/kafka-(?:topics|configs|server-start)[^;&|\n]*/g, '')
+  if (command !== undefined) skipText(command.place, rest, found)
+}
+
 /** @returns the mounted files that it has read */
 export function readCompose(documents: readonly YamlNode[], found: FoundParts): readonly string[] {
   const project = new ComposeProject({
@@ -67,10 +76,12 @@ export function readCompose(documents: readonly YamlNode[], found: FoundParts): 
   const servers = services.filter(service => !ensemble.includes(service) && isKafkaServer(service))
   const needsProfile = servers.every(service => service.isOptional)
   const mounted: string[] = []
+  const topicsBefore = found.topics.length
   for (const service of services) {
     const isServer = servers.includes(service)
     const isStarted = !service.isOptional || needsProfile
     if (isStarted) readCreatedTopics(service, isServer && /wurstmeister|^$/.test(service.image), found)
+    if (isStarted) skipRest(service, isServer, found)
     if (ensemble.includes(service)) found.zookeepers.push(...copiesOf(zooKeeperOf(service, found), service))
     else if (isServer && isStarted) {
       const { server, file } = kafkaServerOf(service, found)
@@ -81,6 +92,7 @@ export function readCompose(documents: readonly YamlNode[], found: FoundParts): 
       found.assume('profile', `${service.name} is left out, because COMPOSE_PROFILES does not name its profile.`)
   }
   for (const { file } of documents.map(document => document.place)) {
+    if (servers.length + ensemble.length === 0 && found.topics.length === topicsBefore) found.unread.push(file)
     const parts = Object.entries({ Kafka: servers, ZooKeeper: ensemble })
       .map(([kind, all]) => [kind, all.filter(service => service.place.file === file).length] as const)
       .flatMap(([kind, length]) => (length === 0 ? [] : count(length, `${kind} service`)))

@@ -2,6 +2,7 @@
 import { count, listed } from '../../base/words.ts'
 import type { FoundParts } from './found.ts'
 import { errorAt, type FilePlace, placed, type PlacedValue, wholeNumberOf } from '../../formats/places.ts'
+import { skipText } from './unread-settings.ts'
 
 const COLUMN = /(?<=^|\s)((?:Adding |Removing )?[A-Z][A-Za-z]+):/g
 /** Brokers and tools write such lines between those of the output. */
@@ -60,6 +61,7 @@ export function readDescribeOutput(file: string, text: string, found: FoundParts
     const [line, place, topic] = [whole.trim(), { file, line: index + 1 }, topics.at(-1)]
     if (!line.startsWith('Topic:')) {
       if (!HARMLESS.test(line)) checkOtherLine(line, place, topic)
+      skipText(place, line, found)
       continue
     }
     const columns = columnsOf(line)
@@ -80,13 +82,19 @@ export function readDescribeOutput(file: string, text: string, found: FoundParts
       throw errorAt(place, `partition ${partition} stands twice, or is beyond PartitionCount`, WHOLE_OUTPUT)
     topic.lists.set(partition, { ids, place })
     if (removed.length > 0 || columns.get('Adding Replicas')) moving.add(name)
-    else if (columns.get('Observers')) observed.add(name)
-    else if (columns.get('Isr')!.split(',').filter(Boolean).length < ids.length) lagging.add(name)
+    const inSync = columns.get('Isr')!.match(/\d+/g)?.map(Number) ?? []
+    if (columns.get('Observers')) observed.add(name)
+    else if (!ids.every(id => inSync.includes(id))) lagging.add(name)
   }
   for (const topic of topics) addTopic(topic, found)
   if (moving.size > 0) found.assume('reassignment', `The reassignment of ${some(moving)} is taken to be complete.`)
   if (lagging.size > 0)
-    found.assume('replicas-in-sync', `${file} shows replicas of ${some(lagging)} out of sync. They start in sync here.`)
+    found.doubt(
+      'replicas-out-of-sync',
+      `${file} shows replicas of ${some(lagging)} out of sync, but every run starts with all in sync. ` +
+        'Describe the topics again when they have caught up.',
+      { topics: [...lagging], canOnlyHarm: true },
+    )
   found.doubt('observers', `Confluent's observers (${file}) are not simulated.`, { topics: [...observed] })
   found.contents.set(file, `output of kafka-topics --describe: ${count(topics.length, 'topic')}`)
 }

@@ -101,6 +101,7 @@ export function addEnsemble(nodes: ClusterNode[], facts: ClusterFacts, found: Fo
       'leave it out',
     )
   if (!isListed && facts.controllers === undefined) {
+    found.areVotersAssumed = members.length === 0
     const basis = members.length > 0 ? 'as zookeeper.connect lists' : 'since no file names them'
     found.assume('controllers', `ZooKeeper has ${count(size, 'server')}, ${basis}. Use --controllers.`)
   }

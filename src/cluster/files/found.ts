@@ -41,8 +41,19 @@ export interface FoundTopic {
   readonly source: SettingsSource | undefined
 }
 
+/** A setting that decides whether records survive, in a place where no reader knows whether it applies. */
+interface SkippedSetting {
+  readonly place: FilePlace
+  readonly name: string
+  /** Empty: the value is not known. It is never printed. */
+  readonly text: string
+  /** What to say about the place, if the setting is not written there. */
+  readonly cause?: string
+}
+
 export interface FoundProducer {
   readonly file: string
+  readonly format: 'properties' | 'yaml'
   readonly settings: PlacedValues
 }
 
@@ -54,6 +65,13 @@ export class FoundParts {
   readonly doubts: ClusterDoubt[] = []
   readonly assumed: { readonly code: string; readonly text: string }[] = []
   readonly ignored = new Set<string>()
+  readonly skipped: SkippedSetting[] = []
+  /** Files and resources that may describe brokers or topics, but that no reader knows. */
+  readonly unread: string[] = []
+  /** By name, the pods that are not tied to one zone, and whether Kubernetes has to spread them evenly. */
+  readonly movablePods = new Map<string, { readonly isSpread: boolean }>()
+  /** Neither files nor flags give the number of controllers or ZooKeeper servers. */
+  areVotersAssumed = false
   /** What each file contains, in a phrase. */
   readonly contents = new Map<string, string>()
   /** The files say that the servers are spread over zones, but not over which. `isKnown`: Kafka is told the zones. */

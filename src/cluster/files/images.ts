@@ -13,8 +13,12 @@ export interface KafkaImage {
   readonly aliases?: Settings
   /** Where a mounted server.properties is looked for, and whether the variables apply to it. */
   readonly mounted?: { readonly folder: string; readonly takesVariables: boolean }
+  /** The folder of the logs, if no setting gives one. Absent: it is not known. */
+  readonly logs?: string
   readonly release: (tag: string) => string | undefined
 }
+
+export const DEFAULT_LOGS = '/tmp/kafka-logs'
 
 /** What the server.properties of Kafka's download changes, as far as it matters. */
 export const SAMPLE_SETTINGS: Settings = {
@@ -67,6 +71,7 @@ const BITNAMI: KafkaImage = {
     KAFKA_INITIAL_CONTROLLERS: 'initial.controllers',
   },
   mounted: { folder: '/bitnami/kafka/config', takesVariables: false },
+  logs: '/bitnami/kafka/data',
   release: tag => releaseIn(tag) ?? LAST_OF_MAJOR[/^(\d)(?:-|$)/.exec(tag)?.[1] ?? ''],
 }
 
@@ -81,10 +86,14 @@ const IMAGES: readonly (readonly [name: RegExp, image: KafkaImage])[] = [
       shipped: {},
       unconfigured: SINGLE_NODE,
       mounted: { folder: '/mnt/shared/config', takesVariables: true },
+      logs: DEFAULT_LOGS,
       release: releaseIn,
     },
   ],
-  [/(?:^|\/)cp-(?:kafka|server|enterprise-kafka)$/, { prefix: 'KAFKA_', shipped: {}, release: releaseOfConfluent }],
+  [
+    /(?:^|\/)cp-(?:kafka|server|enterprise-kafka)$/,
+    { prefix: 'KAFKA_', shipped: {}, logs: '/var/lib/kafka/data', release: releaseOfConfluent },
+  ],
   [/(?:^|\/)confluent-local$/, { prefix: 'KAFKA_', shipped: SINGLE_NODE, release: releaseOfConfluent }],
   [/(?:^|\/)(?:bitnami\w*|soldevelo)\/kafka$/, BITNAMI],
   [

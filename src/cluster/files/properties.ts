@@ -1,26 +1,40 @@
 /** Reads a file of Java properties, and tells from its names whether it is for a server, ZooKeeper or a client. */
+import { isOfClient, OF_ANY_PROCESS, readClient } from './client-settings.ts'
 import type { FoundParts } from './found.ts'
 import { propertyEntries } from '../../formats/java-properties.ts'
 import { errorAt, placed, type PlacedValue, type PlacedValues } from '../../formats/places.ts'
+import { propertiesDocuments } from '../../formats/settings-documents.ts'
 import { producerSettingOf } from './producer.ts'
-import { BROKER_SETTINGS, isBrokerSetting, LAYOUT_SETTINGS } from './setting-names.ts'
+import { BROKER_SETTINGS, isBrokerSetting, isName, LAYOUT_SETTINGS } from './setting-names.ts'
+import { skipSetting } from './unread-settings.ts'
 
-/** A line that was meant to continue a password or a key is parsed as a name, too. Such a name must not be listed. */
-const isName = (key: string, hasValue: boolean): boolean =>
-  /^[a-zA-Z][a-zA-Z_-]*\d?(?:\.[\w-]+)+$/.test(key) || (hasValue && /^[a-zA-Z][a-zA-Z_-]{1,50}$/.test(key))
+type Entry = ReturnType<typeof propertyEntries>[number]
+
+const OF_PLUGIN_TOPIC = /(?<!default|offsets\.topic|transaction\.state\.log)\.replication\.factor$/
+
+const isUsed = (key: string): boolean =>
+  BROKER_SETTINGS.includes(key) || LAYOUT_SETTINGS.includes(key) || producerSettingOf(key) !== undefined
+
+/** Java takes any line for a property. */
+function isSetting({ key, value, separatorChar }: Entry): boolean {
+  const hasValue = separatorChar !== undefined && /[^=]/.test(value)
+  return isUsed(key) || key === 'include' || (isName(key, hasValue) && (separatorChar !== undefined || value !== ''))
+}
 
 export function parseProperties(file: string, text: string, found: FoundParts): PlacedValues {
   const settings = new Map<string, PlacedValue>()
-  for (const { key, value, separatorChar, startingLineNumber: line } of propertyEntries(file, text)) {
-    const isUsed =
-      BROKER_SETTINGS.includes(key) || LAYOUT_SETTINGS.includes(key) || producerSettingOf(key) !== undefined
-    const hasValue = separatorChar !== undefined && /[^=]/.test(value)
-    if (!isUsed && key !== 'include' && !(isName(key, hasValue) && (separatorChar !== undefined || value !== ''))) {
+  for (const entry of propertyEntries(file, text)) {
+    const { key, value, startingLineNumber: line } = entry
+    // Kafka ignores a setting that has a prefix, but another tool may make the server's file from this one. Only
+    // plugins, for their own topics, have such names themselves.
+    if (!isUsed(key) && !isBrokerSetting(key) && !OF_PLUGIN_TOPIC.test(key))
+      skipSetting({ file, line }, key, value, found)
+    if (!isSetting(entry)) {
       found.ignored.add(`line ${line} of ${file}`)
       continue
     }
     const earlier = settings.get(key)
-    if (isUsed && earlier !== undefined && earlier.text().trim() !== value.trim())
+    if (isUsed(key) && earlier !== undefined && earlier.text().trim() !== value.trim())
       found.assume(
         'repeated-setting',
         `${file} has ${key} in lines ${earlier.place.line} and ${line}. The last counts.`,
@@ -34,52 +48,37 @@ export function parseProperties(file: string, text: string, found: FoundParts): 
 
 const OF_SERVER = /^(?:process\.roles|node\.id|broker\.(?:id|rack)|log\.dirs?|controller\.quorum\..*)$/
 const OF_ZOOKEEPER = /^(?:dataDir|clientPort|tickTime|initLimit|syncLimit|server\.\d+)$/
-const OF_CLIENT = /(?:^|\.)(?:bootstrap[.-]servers|metadata\.broker\.list|client\.id|security\.protocol)$/
-const OF_CONSUMER = /^(?:group\.id|(?:key|value)\.deserializer|auto\.offset\.reset|enable\.auto\.commit|max\.poll\..*)$/
-/** Consumers and brokers have these, too. */
-const OF_ANY_PROCESS = /^(?:request\.timeout\.ms|metadata\.max\.age\.ms|topic\.metadata\.refresh\.interval\.ms)$/
-/** As Kafka Connect, Kafka Streams and Spring write the settings of their producers. */
-const PRODUCER_PREFIX = /^(?:.*\.)?producer\.(?:override\.|properties\.)?/
 
 function kindOf(names: readonly string[]): 'server' | 'zookeeper' | 'client' | undefined {
   const has = (pattern: RegExp): boolean => names.some(name => pattern.test(name))
   if (has(OF_SERVER) || names.some(name => BROKER_SETTINGS.includes(name) && !has(/^bootstrap\.servers$/)))
     return 'server'
   if (has(OF_ZOOKEEPER)) return 'zookeeper'
-  if (has(OF_CLIENT) || has(OF_CONSUMER) || names.some(isOfProducer)) return 'client'
+  if (names.some(isOfClient)) return 'client'
   if (names.some(name => isBrokerSetting(name) && !/^(?:ssl|sasl|compression|request)\./.test(name))) return 'server'
   return has(/^(?:ssl|sasl|compression|key|value|batch)\./) || has(OF_ANY_PROCESS) ? 'client' : undefined
 }
 
-const isOfProducer = (name: string): boolean =>
-  !OF_ANY_PROCESS.test(name) && producerSettingOf(name.replace(PRODUCER_PREFIX, '')) !== undefined
-
 export function readProperties(file: string, text: string, found: FoundParts): void {
-  const settings = parseProperties(file, text, found)
-  const kind = kindOf([...settings.keys()])
+  const entries = propertyEntries(file, text)
+  const kind = kindOf(entries.map(({ key }) => key))
   if (kind === undefined) throw unknownFormat(file)
-  if (kind === 'client') return readClient(file, settings, found)
+  if (kind === 'client') return readClient(file, 'properties', propertiesDocuments(file, text), found)
+  const settings = parseProperties(file, text, found)
+  const foreign = entries.find(entry => !isSetting(entry))
+  // No server starts from such a file, so the tool that reads it may have defaults of its own.
+  if (kind === 'server' && foreign && !settings.has('process.roles') && !settings.has('zookeeper.connect'))
+    throw errorAt(
+      { file, line: foreign.startingLineNumber },
+      'this line is no property, so the file has settings of brokers within a format that is not read',
+      'pass the properties of the running brokers, or the output of `kafka-topics --describe`',
+    )
   const common = { name: undefined, place: { file }, hosts: [], settings }
   if (kind === 'zookeeper') found.zookeepers.push(common)
   else found.servers.push({ ...common, source: { format: 'properties', files: [file] }, mayBeShared: true })
   const isController = settings.get('process.roles')?.text().trim() === 'controller'
   const owner = kind === 'zookeeper' ? 'ZooKeeper' : isController ? 'a controller' : 'a broker'
   found.contents.set(file, `properties of ${owner}`)
-}
-
-function readClient(file: string, all: PlacedValues, found: FoundParts): void {
-  const names = [...all.keys()]
-  const isConsumer = names.some(name => OF_CONSUMER.test(name))
-  if (isConsumer && !names.some(isOfProducer)) {
-    for (const name of names) found.ignored.add(name)
-    found.contents.set(file, 'properties of a consumer')
-    return
-  }
-  // A name with the prefix wins over the plain one.
-  const ordered = [...all].sort(([a], [b]) => Number(PRODUCER_PREFIX.test(a)) - Number(PRODUCER_PREFIX.test(b)))
-  const settings = new Map(ordered.map(([name, value]) => [name.replace(PRODUCER_PREFIX, ''), value]))
-  found.producers.push({ file, settings })
-  found.contents.set(file, `properties of a ${names.some(isOfProducer) ? 'producer' : 'client'}`)
 }
 
 export const unknownFormat = (file: string): Error =>

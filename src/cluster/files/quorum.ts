@@ -119,7 +119,8 @@ function addUnlisted(
   const shown = Math.max(described.length, hosts.length)
   if (facts.controllers !== undefined && facts.controllers < shown)
     throw errorAt({ file: '--controllers' }, `the files show ${count(shown, 'controller')}`, 'leave out the flag')
-  if (shown === 0 && facts.controllers === undefined)
+  found.areVotersAssumed = shown === 0 && facts.controllers === undefined
+  if (found.areVotersAssumed)
     found.assume(
       'controllers',
       'No file names the controllers, so there are 3 apart from the brokers. Use --controllers.',

@@ -8,6 +8,7 @@ import { type ClusterNode, isBroker, isController } from './nodes.ts'
 import { errorAt } from '../../formats/places.ts'
 
 const DEFAULT_ZONES = 3
+const failures = ['rack', 'link'] as const
 
 export const hostOfNode = ({ roles, id }: ClusterNode): string => `${roles[0]}-${id}`
 const nameOf = (node: ClusterNode): string => node.name ?? hostOfNode(node)
@@ -48,6 +49,10 @@ export function assignRacks(nodes: readonly ClusterNode[], facts: ClusterFacts, 
   const isKnownToKafka = found.spread?.isKnown ?? brokers.some(node => node.rack !== undefined)
   for (const [name, rack] of Object.entries(facts.racks ?? {})) nodeCalled(nodes, name).rack = rack
   const lacksRack = (node: ClusterNode): boolean => node.rack === undefined
+  const named = Object.keys(facts.racks ?? {}).map(name => nodeCalled(nodes, name))
+  const unplaced = nodes.filter(
+    node => !named.includes(node) && (lacksRack(node) || found.movablePods.has(nameOf(node))),
+  )
   const isSpread = facts.zones === undefined && found.spread !== undefined && brokers.some(lacksRack)
   const zones = facts.zones ?? (isSpread ? Math.max(DEFAULT_ZONES, racksOf(nodes).length) : undefined)
   if (zones !== undefined) spread(nodes, zones)
@@ -56,7 +61,12 @@ export function assignRacks(nodes: readonly ClusterNode[], facts: ClusterFacts, 
     found.assume('racks', 'No broker has a rack, so no rack or link between racks fails. Use --zones or --rack.')
     return
   }
-  const failures = ['rack', 'link'] as const
+  doubtPlacement(
+    nodes,
+    unplaced.filter(node => !lacksRack(node)),
+    facts,
+    found,
+  )
   const unknown = (some: readonly ClusterNode[]): string =>
     `The rack of ${listed(some.map(nameOf))} is not known. Use --rack SERVER=RACK or --zones.`
   const [withoutRack, others] = [brokers.filter(lacksRack), nodes.filter(node => !isBroker(node) && lacksRack(node))]
@@ -64,19 +74,48 @@ export function assignRacks(nodes: readonly ClusterNode[], facts: ClusterFacts, 
   if (others.length > 0) found.doubt('voter-racks', unknown(others), { failures, about: 'writes', canOnlyHarm: true })
   const racks = racksOf(brokers).length
   if (isKnownToKafka || racks === brokers.length || racks <= 1) return
-  // One file for all brokers cannot have the rack of each. The file of a single broker would have it.
-  const described = brokers.flatMap(node => node.described ?? [])
-  if (found.spread === undefined && described.length <= 1 && described.every(({ mayBeShared }) => mayBeShared))
-    return found.assume('rack-awareness', 'The brokers have their rack in broker.rack, so Kafka spreads the replicas.')
+  const isOfStrimzi = brokers.some(node => node.described?.source.format === 'strimzi')
   found.doubt(
     'rack-awareness',
-    `Without ${described[0]?.source.format === 'strimzi' ? 'spec.kafka.rack' : 'broker.rack'}, ` +
-      'Kafka may put several replicas into one zone. ' +
-      'Pass the output of kafka-topics --describe.',
+    `Without ${isOfStrimzi ? 'spec.kafka.rack' : 'broker.rack'}, Kafka may put several replicas into one zone. ` +
+      'Pass files that have it, or the output of kafka-topics --describe with the internal topics.',
     {
       failures,
       canOnlyHarm: true,
       exceptTopics: found.topics.filter(topic => topic.replicas !== undefined).map(topic => topic.name),
     },
+  )
+}
+
+/** @param guessed the servers whose rack neither a file nor `--rack` gives */
+function doubtPlacement(
+  nodes: readonly ClusterNode[],
+  guessed: readonly ClusterNode[],
+  facts: ClusterFacts,
+  found: FoundParts,
+): void {
+  if (facts.zones === undefined && guessed.some(node => found.movablePods.get(nameOf(node))?.isSpread !== true))
+    found.doubt(
+      'zones',
+      'The files do not ensure that the servers are spread evenly, or over how many zones. ' +
+        'If they are, say so with --zones N. Otherwise use --rack SERVER=RACK.',
+      { failures },
+    )
+  if (found.areVotersAssumed && guessed.some(node => !isBroker(node)))
+    found.doubt('voter-racks', 'No file says how many voters the zones have. Use --controllers.', {
+      failures,
+      about: 'writes',
+      canOnlyHarm: true,
+    })
+  const brokers = nodes.filter(isBroker)
+  const racks = racksOf(brokers).length
+  if (!guessed.some(isBroker) || racks === 1 || racks === brokers.length) return
+  const partial = found.topics.filter(({ replicas }) =>
+    replicas?.some(({ ids }) => ids.length > 1 && ids.length < brokers.length),
+  )
+  found.doubt(
+    'shared-zones',
+    'The replica lists name brokers, but nothing says which of them share a zone. Use --rack SERVER=RACK.',
+    { failures, topics: partial.map(({ name }) => name) },
   )
 }

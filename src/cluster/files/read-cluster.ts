@@ -34,6 +34,7 @@ import {
   LAYOUT_SETTINGS,
 } from './setting-names.ts'
 import { topicsOf } from './topics.ts'
+import { doubtUnread } from './unread-settings.ts'
 
 const FIRST_ZOOKEEPER_ID = 201
 const MAX_SERVERS = 1_000
@@ -66,7 +67,10 @@ export function readCluster(files: readonly string[], facts: ClusterFacts = {}):
   const topics = topicsOf(whole, nodes.filter(isBroker).length, found)
   const ofProducer = new Map([...found.setByFlag].filter(([name]) => PRODUCER_SETTINGS.includes(name)))
   const { producer, hasTransactions, settings, files: producerFiles } = producerOf(found, ofProducer)
-  const doubted = addDoubts({ ...basis, server: whole, topics, acks: producer.acks ?? -1 }, found)
+  const cluster = { ...basis, server: whole, topics, acks: producer.acks ?? -1 }
+  const doubted = addDoubts(cluster, found)
+  doubtUnread(cluster, found)
+  const { format } = found.producers.find(({ file }) => file === producerFiles[0]) ?? {}
   listIgnored(name => used.has(name) || doubted.has(name), found)
   return {
     metadata,
@@ -80,8 +84,7 @@ export function readCluster(files: readonly string[], facts: ClusterFacts = {}):
     sources: {
       brokers: joinedSource(serversOf(nodes.filter(isBroker)).map(one => one.source)),
       topics: joinedSource(found.topics.flatMap(topic => topic.source ?? [])),
-      producer:
-        producerFiles.length === 0 ? undefined : { format: 'properties', files: producerFiles, ...prefixOf(found) },
+      producer: format && { format, files: producerFiles, ...prefixOf(found) },
     },
     reading: {
       files: [...found.contents].map(([file, content]) => ({ file, content })),

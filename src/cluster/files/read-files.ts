@@ -1,5 +1,6 @@
 /** Tells the format of each file from its content, and hands it to the reader of that format. */
 import { resolve } from 'node:path'
+import { isOfClient, readClient } from './client-settings.ts'
 import { readCompose } from './compose.ts'
 import { servicesIn } from '../../formats/compose-services.ts'
 import { isDescribeOutput, readDescribeOutput } from './describe-output.ts'
@@ -7,7 +8,9 @@ import type { FoundParts } from './found.ts'
 import { errorAt } from '../../formats/places.ts'
 import { readProperties, unknownFormat } from './properties.ts'
 import { readConfigText } from '../../formats/read-text.ts'
+import { withoutMavenVariables, yamlDocuments } from '../../formats/settings-documents.ts'
 import { isResource, readStrimzi } from './strimzi.ts'
+import { skipYaml } from './unread-settings.ts'
 import { parseYamlNodes, type YamlNode } from '../../formats/yaml-nodes.ts'
 
 /** `name: value` may also be a property, so YAML is told by the keys of its formats, or by a key that opens a map. */
@@ -22,11 +25,19 @@ export function readFiles(files: readonly string[], found: FoundParts): void {
     const text = readConfigText(file)
     if (text.trim() === '') throw errorAt({ file }, 'this is empty', 'check the command that wrote it')
     found.contents.set(file, '')
+    if (/ sensitive=(?:true|false) synonyms=/.test(text))
+      throw errorAt(
+        { file },
+        'this is the output of kafka-configs, which is not read',
+        "its settings win over the brokers' files: give them with --set NAME=VALUE, or pass the output of " +
+          '`kafka-topics --describe`',
+      )
     if (isDescribeOutput(text)) readDescribeOutput(file, text, found)
     else if (YAML_SIGNS.test(text)) {
-      const documents = parseYamlNodes(file, text)
+      const documents = parseYamlNodes(file, /^spring[.:]/m.test(text) ? withoutMavenVariables(text) : text)
       const [ofCompose, ofKubernetes] = [documents.filter(servicesIn), documents.filter(isResource)]
-      if (ofCompose.length + ofKubernetes.length === 0) throw unknownFormat(file)
+      if (ofCompose.length + ofKubernetes.length === 0) readApplication(file, text, found)
+      else for (const other of documents) if (!servicesIn(other) && !isResource(other)) skipYaml(other, found)
       compose.push(...ofCompose)
       for (const document of ofKubernetes) resources.push(document)
     } else properties.set(file, text)
@@ -36,4 +47,10 @@ export function readFiles(files: readonly string[], found: FoundParts): void {
   for (const [file, text] of properties)
     if (mounted.includes(resolve(file))) found.contents.set(file, 'properties that a compose service mounts')
     else readProperties(file, text, found)
+}
+
+function readApplication(file: string, text: string, found: FoundParts): void {
+  const documents = yamlDocuments(file, text)
+  if (!documents.flat().some(([key]) => isOfClient(key))) throw unknownFormat(file)
+  readClient(file, 'yaml', documents, found)
 }

@@ -70,6 +70,10 @@ export const TOPIC_SETTINGS: readonly string[] = [MIN_ISR, UNCLEAN, 'flush.messa
 export const isBrokerSetting = (name: string): boolean =>
   BROKER_CONFIGS.has(name) || ZOOKEEPER_MODE_CONFIGS.brokers.has(name)
 
+/** A line that was meant to continue a password or a key is parsed as a name, too. Such a name must not be listed. */
+export const isName = (key: string, hasValue: boolean): boolean =>
+  /^[a-zA-Z][a-zA-Z_-]*\d?(?:\.[\w-]+)+$/.test(key) || (hasValue && /^[a-zA-Z][a-zA-Z_-]{1,50}$/.test(key))
+
 /** Names of topics' and producers' settings, which are often put into the file of a broker. */
 const MISPLACED: Readonly<Record<string, string>> = {
   acks: 'it is a setting of producers',

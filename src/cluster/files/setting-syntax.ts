@@ -31,8 +31,8 @@ type Entry = readonly [name: string, value: string]
 const lineIn =
   (source: SettingsSource | undefined) =>
   ([name, value]: Entry): string => {
-    if (source?.format !== 'compose')
-      return source?.format === 'strimzi' ? `${name}: ${value}` : `${source?.prefix ?? ''}${name}=${value}`
+    const separator = source?.format === 'strimzi' || source?.format === 'yaml' ? ': ' : '='
+    if (source?.format !== 'compose') return `${source?.prefix ?? ''}${name}${separator}${value}`
     const variable = variableOfSetting(source.prefix, name)
     // Compose takes no booleans as the values of variables.
     return source.isList ? `- ${variable}=${value}` : `${variable}: ${/^\d+$/.test(value) ? value : `'${value}'`}`
@@ -44,13 +44,12 @@ function topicLines(
   topic: string,
   replicas: string | undefined,
 ): string[] {
-  if (source?.format === 'strimzi')
-    return [...(replicas === undefined ? [] : [`replicas: ${replicas}`]), ...entries.map(lineIn(source))]
   const configs = shellWord(entries.map(entry => entry.join('=')).join())
   const alter = `kafka-configs.sh ${SERVER} --alter --entity-type topics --entity-name ${shellWord(topic)}`
   const reassign = `kafka-reassign-partitions.sh ${SERVER} --execute --reassignment-json-file FILE`
-  return [
-    ...(replicas === undefined ? [] : [`${reassign}  # with ${replicas} replicas for each partition of ${topic}`]),
-    ...(entries.length === 0 ? [] : [`${alter} --add-config ${configs}`]),
-  ]
+  const moves =
+    replicas === undefined ? [] : [`${reassign}  # with ${replicas} replicas for each partition of ${topic}`]
+  // Strimzi's operator refuses a change of `replicas`, unless it is set up to use Cruise Control.
+  if (source?.format === 'strimzi') return [...entries.map(lineIn(source)), ...moves]
+  return [...moves, ...(entries.length === 0 ? [] : [`${alter} --add-config ${configs}`])]
 }

@@ -1,7 +1,7 @@
 /** The pods that Strimzi's operator would create: their names, node ids, storage and zones. */
 import type { FoundParts } from './found.ts'
 import { errorAt, type FilePlace, invalidValue, wholeNumberOf } from '../../formats/places.ts'
-import { itemsAt, nodeAt, textAt, valueAt, valueOfNode, type YamlNode } from '../../formats/yaml-nodes.ts'
+import { fieldsAt, itemsAt, nodeAt, textAt, valueAt, valueOfNode, type YamlNode } from '../../formats/yaml-nodes.ts'
 
 export interface Pod {
   readonly name: string
@@ -24,9 +24,32 @@ function zonesOf(pod: YamlNode | undefined, rackKey: string | undefined): string
     .flatMap(one => itemsAt(one, 'values').flatMap(value => value.text ?? []))
 }
 
-function isSpread(pod: YamlNode | undefined): boolean {
-  const apart = itemsAt(pod, 'affinity', 'podAntiAffinity', 'requiredDuringSchedulingIgnoredDuringExecution')
-  return [...itemsAt(pod, 'topologySpreadConstraints'), ...apart].some(one => isZoneKey(textAt(one, 'topologyKey')))
+/** The rules about zones that keep pods apart, or spread them. */
+function zoneRulesOf(pod: YamlNode | undefined) {
+  const rules = (...path: string[]) => itemsAt(pod, ...path).filter(one => isZoneKey(textAt(one, 'topologyKey')))
+  return {
+    apart: rules('affinity', 'podAntiAffinity', 'requiredDuringSchedulingIgnoredDuringExecution'),
+    spread: rules('topologySpreadConstraints'),
+  }
+}
+
+/**
+ * Whether the pods cannot start unless they are spread evenly over the zones that they may use, or over at least three.
+ * @param labels those of the pods, each with whether other pools have it too
+ */
+function mustSpread(pod: YamlNode | undefined, hasZones: boolean, labels: ReadonlyMap<string, boolean>): boolean {
+  const selected = (rule: YamlNode): string[] =>
+    [...fieldsAt(rule, 'labelSelector', 'matchLabels')].map(([name, { text }]) => `${name}=${text}`)
+  const applies = (rule: YamlNode): boolean =>
+    nodeAt(rule, 'labelSelector', 'matchExpressions') === undefined &&
+    selected(rule).every(label => labels.has(label)) &&
+    selected(rule).some(label => !labels.get(label))
+  const isStrict = (rule: YamlNode): boolean =>
+    textAt(rule, 'whenUnsatisfiable') === 'DoNotSchedule' &&
+    textAt(rule, 'maxSkew') === '1' &&
+    (hasZones || Number(textAt(rule, 'minDomains')) >= 3)
+  const { apart, spread } = zoneRulesOf(pod)
+  return [...apart, ...spread.filter(isStrict)].some(applies)
 }
 
 function isEphemeral(storage: YamlNode | undefined, name: string, found: FoundParts): boolean {
@@ -97,7 +120,16 @@ export function podsOf(
     .flatMap(({ name, spec, roles, replicas, wanted }) => {
       const template = nodeAt(spec, 'template', 'pod') ?? nodeAt(common, 'template', 'pod')
       const zones = zonesOf(template, textAt(rack, 'topologyKey'))
-      if (rack !== undefined || (part === 'kafka' && (zones.length > 0 || isSpread(template))))
+      const labels = new Map([
+        [`strimzi.io/pool-name=${name}`, false],
+        [`strimzi.io/name=${cluster}-${part}`, groups.length > 1],
+        [`strimzi.io/cluster=${cluster}`, true],
+      ])
+      // Two pools that are each spread evenly need not be so together.
+      const sharesRole = groups.some(other => other.name !== name && other.roles.some(role => roles.includes(role)))
+      const isSpread = !sharesRole && mustSpread(template, zones.length > 0, labels)
+      const hasRules = Object.values(zoneRulesOf(template)).flat().length > 0
+      if (rack !== undefined || (part === 'kafka' && (zones.length > 0 || hasRules)))
         found.spread = { isKnown: rack !== undefined }
       if (rack !== undefined && !isZoneKey(textAt(rack, 'topologyKey')))
         found.assume(
@@ -110,7 +142,9 @@ export function podsOf(
       return Array.from({ length: replicas }, (_, index): Pod => {
         const id = wanted[index] ?? freeId()
         const zone = zones[index % zones.length]
-        return { name: `${cluster}-${name}-${id}`, id, roles, place: spec.place, rack: zone, isEphemeral: ephemeral }
+        const pod = `${cluster}-${name}-${id}`
+        if (zones.length !== 1) found.movablePods.set(pod, { isSpread })
+        return { name: pod, id, roles, place: spec.place, rack: zone, isEphemeral: ephemeral }
       })
     })
 }

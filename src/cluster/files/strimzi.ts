@@ -13,6 +13,7 @@ import {
 import { releaseIn } from './releases.ts'
 import { LAYOUT_SETTINGS } from './setting-names.ts'
 import { type Pod, podsOf } from './strimzi-pods.ts'
+import { skipYaml } from './unread-settings.ts'
 import {
   fieldsAt,
   isNull,
@@ -31,11 +32,10 @@ export const isResource = (document: YamlNode): boolean => textAt(document, 'kin
 const resourcesIn = (document: YamlNode): readonly YamlNode[] =>
   textAt(document, 'kind')?.endsWith('List') === true ? itemsAt(document, 'items').flatMap(resourcesIn) : [document]
 
-function kindOf(resource: YamlNode): string | undefined {
-  const kind = textAt(resource, 'kind') ?? ''
-  const isOurs = KINDS.includes(kind) && textAt(resource, 'apiVersion')?.startsWith('kafka.strimzi.io/') === true
-  return isOurs ? kind : undefined
-}
+const isOfStrimzi = (resource: YamlNode): boolean => /^\w+\.strimzi\.io\//.test(textAt(resource, 'apiVersion') ?? '')
+
+const kindOf = (resource: YamlNode): string | undefined =>
+  isOfStrimzi(resource) ? KINDS.find(kind => kind === textAt(resource, 'kind')) : undefined
 
 const nameOf = (resource: YamlNode): string => textAt(resource, 'metadata', 'name') ?? ''
 const clusterOf = (resource: YamlNode): string | undefined =>
@@ -48,6 +48,22 @@ const configOf = (owner: YamlNode | undefined): Map<string, PlacedValue> =>
     [...fieldsAt(owner, 'config')].flatMap(([name, node]) => (isNull(node) ? [] : [[name, valueOfNode(node, name)]])),
   )
 
+const isOfOtherOperator = (resource: YamlNode): boolean =>
+  !isOfStrimzi(resource) && /kafka|topic/i.test(`${textAt(resource, 'apiVersion')} ${textAt(resource, 'kind')}`)
+
+/** Whether the resource says that the cluster may differ from its `spec`. One without a status is yet to be applied. */
+function isUnapplied(resource: YamlNode): boolean {
+  const conditions = itemsAt(resource, 'status', 'conditions')
+  const isReady = conditions.some(one => textAt(one, 'type') === 'Ready' && textAt(one, 'status') === 'True')
+  return (
+    (conditions.length > 0 && !isReady) ||
+    Number(textAt(resource, 'status', 'observedGeneration')) < Number(textAt(resource, 'metadata', 'generation')) ||
+    nodeAt(resource, 'status', 'replicasChange') !== undefined ||
+    annotationOf(resource, 'managed') === 'false' ||
+    annotationOf(resource, 'pause-reconciliation') === 'true'
+  )
+}
+
 export function readStrimzi(documents: readonly YamlNode[], found: FoundParts): void {
   const resources = documents.flatMap(resourcesIn)
   for (const { place } of documents)
@@ -56,6 +72,11 @@ export function readStrimzi(documents: readonly YamlNode[], found: FoundParts): 
     const byKind = groupBy(own, kindOf)
     const counts = KINDS.flatMap(kind => (byKind.has(kind) ? `${byKind.get(kind)!.length} ${kind}` : []))
     if (counts.length > 0) found.contents.set(file, `Strimzi resources: ${counts.join(', ')}`)
+    if (!own.some(isOfStrimzi)) found.unread.push(file)
+    else
+      for (const other of own.filter(isOfOtherOperator))
+        found.unread.push(`The ${textAt(other, 'kind')} in ${placeText(other.place)}`)
+    for (const other of byKind.get(undefined) ?? []) skipYaml(other, found)
   }
   const [kafka, second] = resources.filter(resource => kindOf(resource) === 'Kafka')
   if (second !== undefined)
@@ -83,8 +104,18 @@ function readTopic(resource: YamlNode, found: FoundParts): void {
     const value = valueAt(resource, 'spec', name)
     return value && wholeNumberOf(value, 1)
   })
+  const name = textAt(resource, 'spec', 'topicName') ?? nameOf(resource)
+  if (isUnapplied(resource)) {
+    if (found.topics.some(topic => topic.name === name && topic.source?.format === 'describe')) return
+    found.doubt(
+      'not-applied',
+      `The operator has not applied the KafkaTopic in ${placeText(place)}, so ${name} may differ from it. ` +
+        'Pass the output of kafka-topics --describe.',
+      { topics: [name] },
+    )
+  }
   found.topics.push({
-    name: textAt(resource, 'spec', 'topicName') ?? nameOf(resource),
+    name,
     place,
     partitions,
     replicationFactor,
@@ -97,6 +128,11 @@ function readKafka(kafka: YamlNode, pools: readonly YamlNode[], found: FoundPart
   const [spec, kraft] = [nodeAt(kafka, 'spec', 'kafka'), annotationOf(kafka, 'kraft')]
   const zookeeper = kraft === 'enabled' ? undefined : nodeAt(kafka, 'spec', 'zookeeper')
   if (spec === undefined) throw errorAt(kafka.place, 'this Kafka has no spec.kafka', 'check the indentation')
+  if (isUnapplied(kafka))
+    found.doubt(
+      'not-applied',
+      `The operator has not applied the Kafka in ${placeText(kafka.place)}. Pass it again when it is ready.`,
+    )
   // Operators that still know ZooKeeper use node pools only when an annotation says so.
   const usesPools =
     zookeeper === undefined || annotationOf(kafka, 'node-pools') === 'enabled' || !nodeAt(spec, 'replicas')

@@ -7,7 +7,7 @@ import { withPlainLines } from '../../formats/read-text.ts'
 import {
   documentOf,
   flattened,
-  type Pair,
+  type SettingEntry,
   propertiesDocuments,
   type Property,
   yamlDocuments,
@@ -27,7 +27,7 @@ export function tomlIn(file: string, text: string): Readonly<Record<string, unkn
 }
 
 /** As Python's configparser: a line that is indented deeper than its key continues the value. */
-function iniPairs(text: string): readonly Pair[] {
+function iniPairs(text: string): readonly SettingEntry[] {
   const pairs: [string, string][] = []
   let [section, depth] = ['', Infinity]
   for (const whole of text.split('\n')) {
@@ -44,7 +44,7 @@ function iniPairs(text: string): readonly Pair[] {
   return pairs
 }
 
-const READERS: Readonly<Record<string, (file: string, text: string) => readonly (readonly Pair[])[]>> = {
+const READERS: Readonly<Record<string, (file: string, text: string) => readonly (readonly SettingEntry[])[]>> = {
   '.yml': yamlDocuments,
   '.yaml': yamlDocuments,
   '.properties': propertiesDocuments,

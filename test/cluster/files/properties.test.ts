@@ -30,11 +30,12 @@ describe('the servers', () => {
     expect(doubtsIn(read({ a: broker(1), b: broker(2) }, { racks: { c1: 'north' } }))).toContain('broker-racks')
   })
 
-  it('are in zones that Kafka does not know if the file of each lacks broker.rack', () => {
+  it('are in zones that Kafka does not know if their files lack broker.rack', () => {
     const each = { a: broker(1), b: broker(2), c: broker(3), d: broker(4) }
     expect(doubtsIn(read(each, { zones: 3 }))).toEqual(['rack-awareness'])
     expect(doubtsIn(read(each, { zones: 1 }))).toEqual([])
-    expect(doubtsIn(read({ a: broker(1) }, { brokers: 4, zones: 3 }))).toEqual([])
+    expect(doubtsIn(read({ a: broker(1) }, { brokers: 4, zones: 3 }))).toEqual(['rack-awareness'])
+    expect(doubtsIn(read({ a: broker(1, 'broker.rack=${ZONE}') }, { brokers: 4, zones: 3 }))).toEqual([])
   })
 
   it('are all combined if the one described voter is', () => {

@@ -46,3 +46,11 @@ it('writes commands for what no file can change', () => {
     expect.stringMatching(/^kafka-features.* upgrade --feature eligible.leader.replicas.version=1$/),
   ])
 })
+
+it('reassigns a Strimzi topic, whose operator refuses another number of replicas', () => {
+  const settings = { 'replication.factor': '3', 'min.insync.replicas': '2' }
+  expect(settingLines({ format: 'strimzi', files: [] }, 'topics', settings, 't')).toEqual([
+    'min.insync.replicas: 2',
+    expect.stringMatching(/^kafka-reassign-partitions/),
+  ])
+})

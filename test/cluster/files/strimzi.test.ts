@@ -23,7 +23,11 @@ it('reads what Helm renders', () => {
   const config = 'config: { default.replication.factor: 3, min.insync.replicas: "2" }'
   const cluster = read({ k: foreign + NODES + kafka(`${RACK}, ${config}`) + topic })
   expect(layoutOf(cluster)).toEqual([0, 1, 2].map(id => `broker-${id}+controller@zone-${id + 1}`))
-  expect(cluster).toMatchObject({ release: '4.1', doubts: [], sources: { topics: { format: 'strimzi' } } })
+  expect(cluster).toMatchObject({
+    release: '4.1',
+    doubts: [{ code: 'zones' }],
+    sources: { topics: { format: 'strimzi' } },
+  })
   expect(cluster.server).toEqual({ defaultReplicationFactor: 3, minInsyncReplicas: 2 })
   expect(cluster.topics).toEqual([
     { name: 'Orders_1', partitions: 6, replicationFactor: 3, configs: { 'flush.messages': '1' } },
@@ -56,9 +60,12 @@ it('gives pools their ids and zones', () => {
 
 it('doubts the placement if pods are spread, but Kafka does not know their zones', () => {
   const spread = 'template: { pod: { topologySpreadConstraints: [{ topologyKey: topology.kubernetes.io/zone }] } }'
-  expect(doubtsIn(read({ k: kafka(spread) + NODES }))).toEqual([])
+  expect(doubtsIn(read({ k: kafka(spread) + NODES }, { zones: 3 }))).toEqual([])
   const { doubts } = read({ k: kafka(spread) + NODES, t: described('t', ['0,1']) }, { zones: 2 })
-  expect(doubts).toMatchObject([{ code: 'rack-awareness', exceptTopics: ['t'] }])
+  expect(doubts).toMatchObject([
+    { code: 'shared-zones', topics: ['t'] },
+    { code: 'rack-awareness', exceptTopics: ['t'] },
+  ])
   expect(doubtsIn(read({ k: kafka() + NODES }, { zones: 2 }))).toEqual(['rack-awareness'])
 })
 
