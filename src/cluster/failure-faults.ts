@@ -2,7 +2,7 @@
 import { type Micros, msToUs, US_PER_MS, US_PER_SECOND } from '../base/time.ts'
 import { DEFAULT_PRODUCER_CONFIG } from '../config/client.ts'
 import type { DescribedCluster, DescribedServer } from '../config/described-cluster.ts'
-import type { Period } from '../config/workload.ts'
+import type { Period, TopicSpec } from '../config/workload.ts'
 import { zookeeperSettings } from '../config/zookeeper.ts'
 import type { Fault, FaultAction } from '../nemesis/fault.ts'
 import type { ClusterFailure } from './failures.ts'
@@ -53,7 +53,12 @@ export class FailureFaults {
   private readonly times: FailureTimes
 
   /** @param servers those that the plan has */
-  constructor({ kind, failing }: ClusterFailure, servers: readonly DescribedServer[], times: FailureTimes) {
+  constructor(
+    { kind, failing }: ClusterFailure,
+    servers: readonly DescribedServer[],
+    times: FailureTimes,
+    topics: readonly TopicSpec[],
+  ) {
     this.servers = servers
     this.times = times
     const hit = failing.flat().filter(server => servers.includes(server))
@@ -81,7 +86,7 @@ export class FailureFaults {
       'link-cut': () => atWorstTime({ kind: 'partition', shape: 'rack', direction: 'both', target, durationUs }),
       'maintenance-disk': () => this.loseDiskInMaintenance(first, second),
       'maintenance-crash': () => this.crashInMaintenance(first),
-      'lag-disk': () => this.loseDiskAfterLag(first),
+      'lag-disk': () => this.loseDiskAfterLag(first, topics),
       'all-power': () => cutPower({ kind: 'outage', scope: 'all', pick: 0, machine: true, durationUs }),
     }
     inject[kind]()
@@ -140,15 +145,36 @@ export class FailureFaults {
     }
   }
 
-  private loseDiskAfterLag(broker: DescribedServer): void {
-    const lagUs = this.times.lagUs + seconds(10)
-    this.add(BEGIN_US, lag(broker, lagUs + SHUTDOWN_US))
-    this.add(BEGIN_US + lagUs, diskLoss(broker, this.times.downUs))
+  /**
+   * An unclean election chooses the first live replica of a list. That follower leaves the ISR before the others, so
+   * that it lacks records which were acknowledged without it.
+   */
+  private loseDiskAfterLag(broker: DescribedServer, topics: readonly TopicSpec[]): void {
+    const stepUs = this.times.lagUs + seconds(10)
+    const lists = topics.flatMap(({ replicas = [] }) => replicas).filter(ids => ids[0] === broker.nodeId)
+    const early = this.servers
+      .filter(({ nodeId }) => lists.some(ids => ids[1] === nodeId))
+      .sort((a, b) => a.nodeId - b.nodeId)
+    const lossUs = BEGIN_US + (early.length + 1) * stepUs
+    // A held response that arrived before the election would bring the follower the records that it lacks.
+    for (const [step, follower] of early.entries()) {
+      const at = BEGIN_US + step * stepUs
+      this.add(at, lag(broker, lossUs + this.times.downUs - at, follower))
+    }
+    this.add(lossUs - stepUs, lag(broker, stepUs + SHUTDOWN_US))
+    this.add(lossUs, diskLoss(broker, this.times.downUs))
   }
 }
 
-function lag({ host }: DescribedServer, durationUs: Micros): FaultAction {
-  return { kind: 'stall-replication', target: { host }, onlyFetches: true, durationUs }
+/** @param only undefined: all followers lag */
+function lag({ host }: DescribedServer, durationUs: Micros, only?: DescribedServer): FaultAction {
+  return {
+    kind: 'stall-replication',
+    target: { host },
+    onlyFetches: true,
+    ...(only && { follower: only.host }),
+    durationUs,
+  }
 }
 
 function shutdown({ host, isEphemeral }: DescribedServer, durationUs: Micros): FaultAction {

@@ -44,7 +44,9 @@ export function planOf(
   const servers = cluster.servers.filter(({ nodeId }) => kept.has(nodeId))
   const topics = exposed.map(({ topicClass }): TopicSpec => {
     const { name, replicationFactor } = topicClass
-    const replicas = partitions.get(name)!.map(partition => partition.replicas)
+    const replicas = partitions
+      .get(name)!
+      .map(({ replicas: ids }) => (failure.kind === 'lag-disk' ? withSortedFollowers(ids) : ids))
     const holders = servers.filter(({ nodeId }) => replicas.flat().includes(nodeId))
     const configs = withCertainFlush(topicClass, holders)
     return { name, partitions: replicas.length, replicationFactor, configs, replicas }
@@ -56,7 +58,7 @@ export function planOf(
       ? { host, kind: 'admin', config: { bootstrapServers } }
       : { host, kind: 'producer', config: { ...probingProducer(cluster), bootstrapServers } }
   })
-  const { faults, bursts, endUs } = new FailureFaults(failure, servers, timesOf(cluster))
+  const { faults, bursts, endUs } = new FailureFaults(failure, servers, timesOf(cluster), topics)
   const server = withInternalTopics(
     { ...withoutFlushes(serverConfigOf(cluster)), ...FEW_EMPTY_RECORDS },
     topics,
@@ -98,6 +100,12 @@ export function planOf(
   }
   return { plan, partitions }
 }
+
+/** Followers fall behind in the order of their ids, which is then the worst order for every partition. */
+const withSortedFollowers = ([leader, ...followers]: readonly number[]): readonly number[] => [
+  leader!,
+  ...followers.sort((a, b) => a - b),
+]
 
 /** A probe waits for each write. If it lingered, none might be acknowledged just before a broker fails. */
 function probingProducer({ producer }: DescribedCluster): Partial<ProducerConfig> {

@@ -9,6 +9,7 @@ import {
   clusterOf,
   ephemeral,
   inShort,
+  placedTopic,
   SAFE,
   serversIn,
   THREE_ZONES,
@@ -110,6 +111,16 @@ describe('clusters of several servers', LONG, () => {
 
   it.each(cases)('%s, %s', async (_name, kind, cluster, expected) => {
     expect(await answersTo(kind, cluster)).toEqual(expected)
+  })
+
+  it('loses to an unclean election what the first follower to fall behind lacks, in any replica list', async () => {
+    const configs = { 'unclean.leader.election.enable': 'true' }
+    const topics = [
+      placedTopic('a', [[1, 2, 3]], configs),
+      placedTopic('b', [[1, 3, 2]], { ...configs, 'flush.messages': '1' }),
+    ]
+    const [answers] = await answersTo('lag-disk', { ...WITH_ZOOKEEPER, topics })
+    expect(answers!.slice(0, 2)).toEqual([LOSES_AND_STOPS, LOSES_AND_STOPS])
   })
 
   it('does not blame min ISR for a stop of writes with acks=1', async () => {

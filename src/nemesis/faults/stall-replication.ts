@@ -1,13 +1,19 @@
 /** The followers get nothing from a broker, while its clients and the controller still reach it. */
-import { isCount, isOneOf } from '../../base/value-checks.ts'
+import { isCount, isOneOf, isOptional, isText } from '../../base/value-checks.ts'
 import { BROKER_PORT } from '../../config/cluster.ts'
 import { ApiKey } from '../../kafka/protocol/api-keys.ts'
 import { isTarget } from '../target.ts'
 import { defineFault, HARMLESS } from './define-fault.ts'
 import { refuse } from './injection.ts'
 
-/** `onlyFetches`: controllers that are also brokers stay in touch, so the leader can still shrink its ISR. */
-const fields = { target: isTarget, onlyFetches: isOneOf(undefined, true), durationUs: isCount }
+const fields = {
+  target: isTarget,
+  /** Controllers that are also brokers stay in touch, so the leader can still shrink its ISR. */
+  onlyFetches: isOneOf(undefined, true),
+  /** The host of the only broker that is affected. */
+  follower: isOptional(isText),
+  durationUs: isCount,
+}
 
 const REPLICATION = { apiKeys: [ApiKey.Fetch], isResponse: true, port: BROKER_PORT, isOnAllConnections: true } as const
 
@@ -15,21 +21,23 @@ export const stallReplication = defineFault('stall-replication', fields, {
   family: 'partition',
   needs: ['network'],
   summary: 'messages from one broker to all other brokers are held up, so its followers fall behind',
-  describe: ({ onlyFetches }, { target, lasting }) =>
+  describe: ({ onlyFetches, follower }, { target, lasting }) =>
     onlyFetches
-      ? `the followers of ${target} get no records ${lasting}`
-      : `messages from ${target} to the other brokers are held up ${lasting}`,
+      ? follower === undefined
+        ? `the followers of ${target} get no records ${lasting}`
+        : `${follower} gets no records from ${target} ${lasting}`
+      : `messages from ${target} to ${follower ?? 'the other brokers'} are held up ${lasting}`,
 
   schedule: 'apart',
   weight: 1,
   draw: sources => ({ target: sources.broker(), durationUs: sources.outageUs() }),
 
-  inject(context, { target, onlyFetches }) {
+  inject(context, { target, onlyFetches, follower }) {
     const { network } = context.world
     const host = context.hostOf(target)
     const brokers = context.peers('brokers')
-    if (!brokers.includes(host) || brokers.length === 1) refuse('no broker with followers')
-    const others = brokers.filter(other => other !== host)
+    const others = brokers.filter(other => other !== host && other === (follower ?? other))
+    if (!brokers.includes(host) || others.length === 0) refuse('no broker with followers')
     if (onlyFetches) return { hosts: [host], heal: network.holdNext({ from: [host], to: others, ...REPLICATION }) }
     for (const other of others) network.block(host, other)
     return { hosts: [host], involved: others, heal: () => others.forEach(other => network.unblock(host, other)) }
