@@ -1,5 +1,6 @@
 /** Resolves the services of compose files as Docker Compose does: includes, extends, overrides and env files. */
 import { dirname, isAbsolute, join, resolve } from 'node:path'
+import { checkLimit } from '../base/input-limits.ts'
 import { buildOf, type ComposeBuild, type ComposePort, portsOf } from './compose-fields.ts'
 import { interpolate, parseEnvFile, type VariableLookup } from './interpolation.ts'
 import { errorAt, type FilePlace, placed, type PlacedValue, textIfKnown, wholeNumberOf } from './places.ts'
@@ -90,6 +91,7 @@ export class ComposeProject {
   /** By the place of each node, since one file may be included several times. */
   private readonly included = new WeakMap<FilePlace, IncludedProject>()
   private readonly host: ComposeHost
+  private followed = 0
   private first: string | undefined
 
   constructor(host: ComposeHost) {
@@ -153,6 +155,7 @@ export class ComposeProject {
     for (const path of paths) {
       if (through.includes(resolve(this.pathOf(path))))
         throw errorAt(path.place, 'the files include each other', 'remove one')
+      checkLimit('includes', ++this.followed, path.place.file)
       for (const inner of this.load(path, project)) this.add(inner, through)
     }
   }
@@ -176,6 +179,7 @@ export class ComposeProject {
     if (service === undefined) return []
     const base = nodeAt(service, 'extends')
     if (base === undefined) return [service]
+    checkLimit('includes', ++this.followed, base.place.file)
     const [name, path] = [base.text ?? textAt(base, 'service') ?? '', nodeAt(base, 'file')]
     const project = this.included.get(base.place)
     const other =

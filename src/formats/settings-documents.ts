@@ -1,6 +1,5 @@
 /** Reads the settings of a program from YAML or Java's properties as flat keys, such as `kafka.brokers`. */
 import { propertyEntries } from './java-properties.ts'
-import { errorAt } from './places.ts'
 import { parseYamlNodes, type YamlNode } from './yaml-nodes.ts'
 
 export interface Property {
@@ -23,22 +22,12 @@ export function flattened(value: unknown, key = ''): readonly SettingEntry[] {
   )
 }
 
-/** Aliases may repeat a node any number of times. */
-const MAX_YAML_NODES = 100_000
-
 /** Maven replaces `@project.version@` before the program reads the file. */
 export const withoutMavenVariables = (text: string): string => text.replace(/(?<=[:-] +)@([\w.-]+)@/g, '$${$1:}')
 
 export function yamlDocuments(file: string, text: string): readonly (readonly SettingEntry[])[] {
-  let count = 0
-  const plain = ({ text: scalar, items, fields }: YamlNode): unknown => {
-    if (++count > MAX_YAML_NODES) throw errorAt({ file }, 'its aliases expand to too many values', 'use fewer aliases')
-    return (
-      scalar ??
-      items?.map(plain) ??
-      (fields && Object.fromEntries([...fields].map(([key, node]) => [key, plain(node)])))
-    )
-  }
+  const plain = ({ text: scalar, items, fields }: YamlNode): unknown =>
+    scalar ?? items?.map(plain) ?? (fields && Object.fromEntries([...fields].map(([key, node]) => [key, plain(node)])))
   return parseYamlNodes(file, withoutMavenVariables(text)).map(document => flattened(plain(document)))
 }
 

@@ -2,6 +2,7 @@
 import { posix } from 'node:path'
 import { parseXml, XmlElement, XmlError } from '@rgrove/parse-xml'
 import type { TrialError } from '../../base/trial-error.ts'
+import { LimitError } from '../../base/input-limits.ts'
 import { errorAt } from '../../formats/places.ts'
 import { withPlainLines } from '../../formats/read-text.ts'
 import type { Project } from '../project.ts'
@@ -68,8 +69,11 @@ function pomIn(file: string, text: string): JvmBuild {
     // Maven also knows the entities of HTML.
     root = parseXml(text.trimStart(), { ignoreUndefinedEntities: true }).root!
   } catch (error) {
-    if (!(error instanceof XmlError)) throw error
-    const refusal = errorAt({ file, line: error.line }, 'this is not valid XML', 'check this line')
+    if (!(error instanceof XmlError || error instanceof RangeError)) throw error
+    const refusal =
+      error instanceof XmlError
+        ? errorAt({ file, line: error.line }, 'this is not valid XML', 'check this line')
+        : new LimitError('depth', file)
     return { name: '', uses: [], hasModules: false, javaVersion: undefined, error: refusal }
   }
   const all = [root]

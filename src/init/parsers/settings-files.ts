@@ -2,6 +2,7 @@
 import { posix } from 'node:path'
 import { parse as parseToml, TomlError } from 'smol-toml'
 import { parseJsonFile } from '../../base/file-text.ts'
+import { withinDepth } from '../../base/input-limits.ts'
 import { errorAt } from '../../formats/places.ts'
 import { withPlainLines } from '../../formats/read-text.ts'
 import {
@@ -17,7 +18,7 @@ import type { Project } from '../project.ts'
 /** @throws TrialError('input') with file and line */
 export function tomlIn(file: string, text: string): Readonly<Record<string, unknown>> {
   try {
-    return parseToml(withPlainLines(text), { integersAsBigInt: 'asNeeded' })
+    return withinDepth(parseToml(withPlainLines(text), { integersAsBigInt: 'asNeeded' }), file)
   } catch (error) {
     // The parser's own message quotes the file, which may hold secrets.
     if (error instanceof TomlError)
