@@ -96,6 +96,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     ...SERVICE_GROUND,
     ...SERVICE_PARTS,
     ...DATABASE_ENGINES,
+    'formats',
     'plan',
     'backend',
     'backend/processes',

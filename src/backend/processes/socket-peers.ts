@@ -4,7 +4,7 @@ import { type AddressInfo, connect, createServer, type Socket, SocketAddress } f
 import { endianness } from 'node:os'
 import { socketTable } from './listening-sockets.ts'
 
-export interface Peer {
+interface Peer {
   readonly user: number
   readonly inode: string
 }

@@ -1,6 +1,7 @@
 /** What the user has given to `trial init`: sample records, and requests. */
 import { LimitError } from '../../base/input-limits.ts'
 import { type Sample, type SampleFile, scanSamples } from '../../service/feeds/samples/read-samples.ts'
+import { credentialWarnings } from '../../service/feeds/samples/sample-secrets.ts'
 import {
   binaryError,
   hasControlCharacter,
@@ -38,7 +39,7 @@ export const NO_INPUT: GivenInput = { records: [], routes: [] }
 /** Gives the path of a file within the project. */
 type InProject = (file: string) => string
 
-/** Gets a sentence about a part of a file that is not used. */
+/** Gets a sentence about a part of a file that is not used, or that holds credentials. */
 type Note = (sentence: string) => void
 
 /** The few samples that are tried are chosen among so many. */
@@ -59,6 +60,7 @@ export function firstSamples(source: SampleText, file: string, note: Note = () =
   ]
   if (hasMore || remarks.length > 0)
     note([`${file}: read ${hasMore ? 'only the first ' : ''}${count(samples.length, 'sample')}`, ...remarks].join('; '))
+  for (const warning of credentialWarnings(samples, file)) note(warning)
   return read
 }
 

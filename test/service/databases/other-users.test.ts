@@ -98,7 +98,7 @@ function listenersOf(root: number) {
     for (const stat of all) if (stat.split(') ').at(-1)!.split(' ')[1] === `${pid}`) pids.push(Number.parseInt(stat))
   const rowsOf = (table: string) =>
     unlessGone(() => readFileSync(`/proc/net/${table}`, 'utf8').split('\n')).map(line => line.trim().split(/ +/))
-  const listening = new Map([
+  const listening = new Map<string, string>([
     ...['tcp', 'tcp6'].flatMap(rowsOf).flatMap(row => (row[3] === '0A' ? [[`socket:[${row[9]}]`, ''] as const] : [])),
     ...rowsOf('unix').flatMap(row => (row[3] === '00010000' ? [[`socket:[${row[6]}]`, row[7]!] as const] : [])),
   ])

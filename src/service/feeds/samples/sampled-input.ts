@@ -12,6 +12,7 @@ import { FIRST_ID, idsIn } from '../../traces.ts'
 import type { FedTopicDefinition, RecordData, SamplesDefinition } from '../definition.ts'
 import { type Sample, samplesOfTopic, scanSamples } from './read-samples.ts'
 import { fieldsOfSample, mapFields, type SampleParts, SHARED_NUMBERS, variedAmount, withId } from './sample-fields.ts'
+import { maskSamples } from './sample-secrets.ts'
 import { readSampleText } from './sample-text.ts'
 
 const EXAMPLE = "samples: { file: './orders.jsonl', ids: ['value.orderId'] }"
@@ -58,7 +59,7 @@ export function withSamples(options: ServiceOptions, folder: string): ServiceOpt
 function sampledFeed({ samples: given, ...feed }: FedTopicDefinition, folder: string, refuse: Refuse) {
   const place = ` for topic '${feed.name}'`
   if (feed.value !== undefined) refuse(`has both \`samples\` and \`value\`${place}`, 'keep one of them')
-  const { samples, partsOf } = loadSamples(given!, { folder, place, topic: feed.name }, refuse)
+  const { samples, partsOf, secrets } = loadSamples(given!, { folder, place, topic: feed.name }, refuse)
   const key = (id: number, usual: string | null): RecordData => {
     const own = partsOf(id).key
     return own === undefined ? usual : dataOf(own, feed.keySchema)
@@ -67,6 +68,7 @@ function sampledFeed({ samples: given, ...feed }: FedTopicDefinition, folder: st
     ...(samples.some(sample => sample.key !== undefined) && { key }),
     ...(samples.some(hasHeaders) && { headers: (id: number) => partsOf(id).headers }),
     ...feed,
+    ...secrets,
     value: (id: number) => dataOf(partsOf(id).value, feed.schema),
   }
 }
@@ -74,10 +76,11 @@ function sampledFeed({ samples: given, ...feed }: FedTopicDefinition, folder: st
 function sampledRequest({ samples: given, ...request }: RequestDefinition, folder: string, refuse: Refuse) {
   const place = ' in `requests`'
   if (request.body !== undefined) refuse(`has both \`samples\` and \`body\`${place}`, 'keep one of them')
-  const { samples, partsOf } = loadSamples(given!, { folder, place }, refuse)
+  const { samples, partsOf, secrets } = loadSamples(given!, { folder, place }, refuse)
   return {
     ...(samples.some(hasHeaders) && { headers: (id: number) => partsOf(id).headers }),
     ...request,
+    ...secrets,
     body: (id: number) => dataOf(partsOf(id).value),
   }
 }
@@ -131,7 +134,7 @@ function loadSamples(given: SamplesDefinition, where: SamplesPlace, refuse: Refu
       return sent instanceof WrittenNumber && hasId(String(sent)) ? Number(sent) : sent
     })
   }
-  return { samples, partsOf }
+  return { samples, partsOf, secrets: maskSamples(samples, [...ids, ...shared]) }
 }
 
 /** Reads no further than the definition needs. @throws TrialError('input') */

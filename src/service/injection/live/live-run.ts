@@ -39,7 +39,7 @@ export class LiveRun {
   readonly observers: readonly Observer[]
   /** The last lines of the process that has written most, and the statements that have failed. */
   output: readonly string[] = []
-  connections: Connections = { used: new Set(), refused: [] }
+  connections: Connections = { used: new Set(), refused: [], refusedUsers: [] }
   private readonly real: RealProcesses
   private readonly options: LiveOptions
   /** Those that exist when the service starts. */

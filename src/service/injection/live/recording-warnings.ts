@@ -15,17 +15,18 @@ export const limitsMet = (plan: Plan): readonly string[] =>
 
 /** Records and statements are recorded as they are, because the service reads them back. */
 export function secretsInData(plan: Plan, service: Pick<CommandService, 'definition' | 'folder'>): readonly string[] {
-  const { settings } = projectSecrets(service.definition, service.folder)
+  const { settings, ofSamples } = projectSecrets(service.definition, service.folder)
   const data = Buffer.concat(
     eventsOf(plan).flatMap(event => (event.kind === 'data' ? Buffer.from(event.bytes, 'base64') : [])),
   )
-  const sent = settings.filter(({ name, value }) =>
-    distinctiveCredentialsIn(name, value).some(one => data.includes(one)),
-  )
+  const sent = [
+    ...settings.flatMap(({ name, value }) => distinctiveCredentialsIn(name, value).map(one => [name, one] as const)),
+    ...ofSamples,
+  ].filter(([, credential]) => data.includes(credential))
   if (sent.length === 0) return []
-  const names = [...new Set(sent.map(({ name }) => name))].join(', ')
+  const names = [...new Set(sent.map(([name]) => name))].join(', ')
   return [
     `the service has sent the secret of ${names} to Kafka or a database, ` +
-      'so the recording in the run folder holds it. Share only the report, or set a dummy in `env`',
+      'so the recording in the run folder holds it. Share only the report, or put a dummy into `env` or the sample',
   ]
 }

@@ -1,18 +1,17 @@
 /** Collects the secrets that the processes of a service may know. The harness cannot see which files they read. */
-import { createRequire } from 'node:module'
 import { dirname, join, relative, resolve, sep } from 'node:path'
-import type * as Yaml from 'yaml'
 import { credentialsIn, secretsIn, type SettingValue } from '../../../../base/credentials.ts'
-import { isEnvFile, isExampleFile } from '../../../../base/env-file.ts'
 import { addSecret } from '../../../../base/secrets.ts'
 import { SCRAM_PASSWORD } from '../../../../kafka/wire/sasl/authentication.ts'
 import type { ServiceDefinition } from '../../../definition/definition.ts'
-import { variablesIn } from '../../../env-files.ts'
-import { entriesOf, readText, repositoryOf } from '../../../project-files.ts'
+import { secretsOfSamples } from '../../../feeds/samples/sample-secrets.ts'
+import { repositoryOf } from '../../../project-files.ts'
+import { settingsInFolder, settingsOf } from './file-settings.ts'
 import { Masks } from './masks.ts'
 
 export interface ProjectSecrets {
   readonly settings: readonly SettingValue[]
+  readonly ofSamples: readonly Pair[]
   readonly masks: Masks
   /** With SCRAM the server proves that it knows the password, so it tries each of these. */
   readonly passwords: readonly string[]
@@ -21,10 +20,6 @@ export interface ProjectSecrets {
 type Pair = readonly [name: string, value: string]
 
 const CONFIG_FOLDERS = ['.', 'config', 'configs', 'conf', 'src/main/resources']
-/** Without manifests and lock files, whose URLs are public. */
-const CONFIG_FILE = /^(?!package\.|pyproject\.|.*-lock\.).*\.(?:ya?ml|json|properties|toml|ini)$/
-/** Larger files are data. */
-const MAX_LENGTH = 100_000
 
 const known = new WeakMap<ServiceDefinition, ProjectSecrets>()
 
@@ -45,17 +40,22 @@ export function findSecrets(
 ): ProjectSecrets {
   const programs = [definition, ...Object.values(definition.services ?? {})]
   const folders = new Set([...programs.flatMap(({ cwd = '.' }) => upFrom(resolve(folder, cwd))), resolve(folder)])
+  const found = [...folders].flatMap(one => CONFIG_FOLDERS.map(inner => settingsInFolder(join(one, inner))))
+  // The first setting with a secret names its mask, and released tokens contain those names. New sources go last.
   const settings = [
-    ...[...folders].flatMap(one => CONFIG_FOLDERS.flatMap(inner => settingsInFolder(join(one, inner)))),
+    ...found.flatMap(({ written }) => written),
     ...programs.flatMap(({ env = {} }) => settingsOf(Object.entries(env), false)),
+    ...found.flatMap(({ resolved }) => resolved),
   ]
+  const ofSamples = [...definition.feeds, ...(definition.requests ?? [])].flatMap(secretsOfSamples)
   const secrets = settings.flatMap(setting => secretsIn(setting).map((value): Pair => [setting.name, value]))
   for (const [name, value] of secrets) onSecret(name, value)
   const visible = [definition, ...definition.feeds, ...(definition.writes ?? [])].map(({ name }) => name)
   const passwords = settings.flatMap(({ name, value }) => credentialsIn(name, value))
   return {
     settings,
-    masks: new Masks(secrets, visible),
+    ofSamples,
+    masks: new Masks([...secrets, ...ofSamples], visible),
     passwords: [...new Set([SCRAM_PASSWORD, ...passwords, ...secrets.map(([, value]) => value)])],
   }
 }
@@ -66,41 +66,4 @@ function upFrom(start: string): readonly string[] {
   const folders = [start]
   while (folders.length <= levels) folders.push(dirname(folders.at(-1)!))
   return folders
-}
-
-const settingsOf = (pairs: readonly Pair[], isPrivate: boolean): readonly SettingValue[] =>
-  pairs.map(([name, value]) => ({ name, value, isPrivate }))
-
-function settingsInFolder(folder: string): readonly SettingValue[] {
-  const names = entriesOf(folder).flatMap(entry => (entry.isFIFO() || isExampleFile(entry.name) ? [] : entry.name))
-  return names.sort().flatMap(name => {
-    const isPrivate = isEnvFile(name)
-    const text = isPrivate || CONFIG_FILE.test(name) ? readText(join(folder, name)) : undefined
-    if (text === undefined || (!isPrivate && text.length > MAX_LENGTH)) return []
-    return settingsOf(isPrivate ? Object.entries(variablesIn(Buffer.from(text))) : pairsIn(name, text), isPrivate)
-  })
-}
-
-function pairsIn(file: string, text: string): readonly Pair[] {
-  // Lines are read one by one, because the sections of a file repeat names such as `password`.
-  const pairs = /\.(?:ya?ml|json)$/.test(file)
-    ? pairsInYaml(text)
-    : text.split('\n').flatMap(line => Object.entries(variablesIn(Buffer.from(line))))
-  return pairs.map(([name, value]) => [name, value.replace(/\$\{[\w.-]+:-?([^{}]*)\}/g, '$1')])
-}
-
-function pairsInYaml(text: string): readonly Pair[] {
-  // Only projects with such a file pay for loading it.
-  const { isPair, parseAllDocuments, visit } = createRequire(import.meta.url)('yaml') as typeof Yaml
-  const pairs: Pair[] = []
-  for (const document of parseAllDocuments(text, { schema: 'failsafe', uniqueKeys: false }))
-    visit(document, {
-      Scalar(position, { value }, path) {
-        if (position === 'key') return
-        // A compose file may list its variables as `- NAME=value`.
-        const assigned = position === 'value' ? null : /^(\w+)=(.*)$/s.exec(String(value))
-        pairs.push(assigned ? [assigned[1]!, assigned[2]!] : [String(path.findLast(isPair)?.key), String(value)])
-      },
-    })
-  return pairs
 }

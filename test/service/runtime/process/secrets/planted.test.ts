@@ -30,8 +30,9 @@ require('http2').connect('http://grpc.test').on('error', () => {})
 async function eachMessage({ topic, partition, message }) {
   const order = JSON.parse(message.value)
   await consumer.commitOffsets([{ topic, partition, offset: String(Number(message.offset) + 1) }])
+  console.log(order)
   await cache.get('rate')
-  await fetch(process.env.CHAT_URL, { method: 'POST', headers, body: JSON.stringify({ text: order.id, token }) })
+  await fetch(process.env.CHAT_URL, { method: 'POST', headers, body: JSON.stringify({ text: order.id, token, login: order.password }) })
 }
 process.on('SIGTERM', () => consumer.disconnect().finally(() => process.exit(0)))
 consumer.subscribe({ topic: 'orders', fromBeginning: true })
@@ -45,6 +46,7 @@ const FILES = {
     dependencies: { [CLIENT]: '*' },
   }),
   '.env': 'CACHE_PASSWORD=DUMMYredis0\nCHAT_URL=https://chat.test/hooks/DUMMYhook0\n',
+  'orders.jsonl': '{"id":1,"password":"DUMMYsample0"}\n',
   'application.yml': 'token: DUMMYyaml0\n',
   'compose.yml': 'services:\n  notes:\n    environment:\n      PARTNER_AUTH: Bearer DUMMYcompose0\n',
 }
@@ -52,7 +54,8 @@ const FILES = {
 /** The service gets all its real values, and only a call that has them is accepted. */
 const BY_HAND = `import { defineService } from 'kafka-trial'
 export default { workloads: [defineService({
-  name: 'notes', command: ['node', 'main.js'], instances: 1, feeds: [{ name: 'orders' }],
+  name: 'notes', command: ['node', 'main.js'], instances: 1,
+  feeds: [{ name: 'orders', samples: { file: 'orders.jsonl', ids: ['value.id'] } }],
   redis: true,
   env: { PARTNER_AUTH: 'Bearer DUMMYcompose0' },
   responses: {

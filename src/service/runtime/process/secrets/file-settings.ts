@@ -1,0 +1,108 @@
+/**
+ * Lists every value in the files of settings of a folder. Errors in a file are ignored, because a build may still turn
+ * it into one that the service reads.
+ */
+import { statSync } from 'node:fs'
+import { join } from 'node:path'
+import type { SettingValue } from '../../../../base/credentials.ts'
+import { isEnvFile, isExampleFile } from '../../../../base/env-file.ts'
+import { LimitError, warnOfSkipped } from '../../../../base/input-limits.ts'
+import { TrialError } from '../../../../base/trial-error.ts'
+import { ComposeProject, servicesIn } from '../../../../formats/compose-services.ts'
+import { propertiesParser } from '../../../../formats/parsers.ts'
+import { textIfKnown } from '../../../../formats/places.ts'
+import { isPlainFile, withPlainLines } from '../../../../formats/read-text.ts'
+import { parseYamlNodes, type YamlNode } from '../../../../formats/yaml-nodes.ts'
+import { variablesAt, variablesIn } from '../../../env-files.ts'
+import { entriesOf, readText } from '../../../project-files.ts'
+
+type Pair = readonly [name: string, value: string]
+
+/** Without manifests and lock files, whose URLs are public. */
+const CONFIG_FILE = /^(?!package\.|pyproject\.|.*-lock\.).*\.(?:ya?ml|json|properties|toml|ini)$/
+/** Larger files are data, whose ids would all count as secrets. */
+const MAX_JSON_BYTES = 100_000
+const IF_SKIPPED = 'its secrets are not masked'
+
+export const settingsOf = (pairs: readonly Pair[], isPrivate: boolean): readonly SettingValue[] =>
+  pairs.map(([name, value]) => ({ name, value, isPrivate }))
+
+/** @returns in `resolved`, the variables that Compose would pass on, also from other files */
+export function settingsInFolder(folder: string): Record<'written' | 'resolved', readonly SettingValue[]> {
+  const documents: YamlNode[] = []
+  const names = entriesOf(folder).map(({ name }) => name)
+  const written = names.sort().flatMap(name => {
+    const path = join(folder, name)
+    if (isExampleFile(name) || !isPlainFile(path)) return []
+    if (isEnvFile(name)) return settingsOf(variablesAt(path).flatMap(Object.entries), true)
+    if (!CONFIG_FILE.test(name) || (name.endsWith('.json') && statSync(path).size > MAX_JSON_BYTES)) return []
+    const pairs = unlessRefused(() => pairsIn(path, documents))
+    return settingsOf(pairs.map(withDefaults), false)
+  })
+  return {
+    written,
+    resolved: documents.flatMap(one =>
+      settingsOf(
+        unlessRefused(() => composeVariables(one)),
+        false,
+      ),
+    ),
+  }
+}
+
+/** Spring writes `${NAME:default}`, and Compose `${NAME:-default}`. */
+const withDefaults = ([name, value]: Pair): Pair => [name, value.replace(/\$\{[\w.-]+:-?([^{}]*)\}/g, '$1')]
+
+const read = (path: string): string => withPlainLines(readText(path, IF_SKIPPED) ?? '')
+
+/** @param documents gets those of a file in YAML */
+function pairsIn(path: string, documents: YamlNode[]): readonly Pair[] {
+  const text = read(path)
+  if (path.endsWith('.properties')) {
+    const { Properties } = propertiesParser()
+    // The parser would give up at a path such as `C:\users`.
+    const valid = text.replace(/\\(?:\\|u(?![\da-fA-F]{4}))/g, escape => escape.replace('u', '\\u'))
+    // Java keeps quotes, and other languages drop them. The text between them is secret in both cases.
+    return new Properties(valid)
+      .getProperties()
+      .map(({ key, value }) => [key, value.trim().replace(/^(["'])(.*)\1$/s, '$2')])
+  }
+  // Lines are read one by one, because the sections of a file repeat names such as `password`.
+  if (/\.(?:toml|ini)$/.test(path))
+    return text.split('\n').flatMap(line => Object.entries(variablesIn(Buffer.from(line))))
+  const own = parseYamlNodes(path, text, true)
+  documents.push(...own)
+  return own.flatMap(document => pairsBelow(document, 'value'))
+}
+
+/** A value is named after its nearest key. Tokens contain these names. */
+function pairsBelow({ text, items = [], fields }: YamlNode, name: string): readonly Pair[] {
+  if (text !== undefined) return [[name, text]]
+  if (fields !== undefined) return [...fields].flatMap(([key, node]) => pairsBelow(node, key))
+  return items.flatMap((item): readonly Pair[] => {
+    const assigned = /^(\w+)=(.*)$/s.exec(item.text ?? '')
+    return assigned === null ? pairsBelow(item, name) : [[assigned[1]!, assigned[2]!]]
+  })
+}
+
+function composeVariables(document: YamlNode): readonly Pair[] {
+  if (servicesIn(document) === undefined) return []
+  // Masks must not depend on the shell, or a token would not replay in another one.
+  const project = new ComposeProject({ shell: () => undefined, exists: isPlainFile, read, isLenient: true })
+  project.add(document)
+  return project
+    .services()
+    .flatMap(({ variables }) => [...variables])
+    .filter(([, { place }]) => !isExampleFile(place.file))
+    .map(([name, value]) => [name, textIfKnown(value) ?? ''])
+}
+
+function unlessRefused(parse: () => readonly Pair[]): readonly Pair[] {
+  try {
+    return parse()
+  } catch (error) {
+    if (!(error instanceof TrialError)) throw error
+    if (error instanceof LimitError) warnOfSkipped(error, IF_SKIPPED)
+    return []
+  }
+}

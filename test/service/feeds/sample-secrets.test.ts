@@ -1,0 +1,57 @@
+/** The credentials of samples reach the service, but neither output nor recorded calls. */
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, afterEach, expect, it } from 'vitest'
+import { forgetSecrets, masked } from '../../../src/base/secrets.ts'
+import { givenRecords, givenRoutes } from '../../../src/init/given/given-input.ts'
+import { withSamples } from '../../../src/service/feeds/samples/sampled-input.ts'
+import { findSecrets } from '../../../src/service/runtime/process/secrets/project-secrets.ts'
+import { emptyFolder, removeFolders } from '../../cli/run-cli.ts'
+
+afterEach(forgetSecrets)
+afterAll(removeFolders)
+
+const ID = 1_000_042
+const SECRET = 'DUMMY8x7Qk2Lm9ZtAbCd'
+
+function load(sample: object, ids: readonly string[] = [], input: 'feeds' | 'requests' = 'feeds') {
+  const folder = emptyFolder()
+  const file = join(folder, 'a.jsonl')
+  writeFileSync(file, JSON.stringify(sample))
+  const given = withSamples({ name: 'a', [input]: [{ name: 'orders', samples: { file, ids } }] }, folder)
+  const parts = Object.values(given[input]![0]!).filter(one => typeof one === 'function')
+  const sent = JSON.stringify(parts.map(part => part(ID)))
+  const warnings: string[] = []
+  const warn = (sentence: string): void => void warnings.push(sentence)
+  if (input === 'feeds') givenRecords(file, String, warn)
+  else givenRoutes(`/orders=${file}`, String, warn)
+  return { sent, warnings, shown: [masked(sent), findSecrets({ feeds: [], ...given }, folder).masks.hide(sent)] }
+}
+
+it.each([
+  ['value.password', { password: SECRET }],
+  ['value.user.tokens.0', { user: { tokens: [SECRET] } }],
+  ['value.password.string', { password: { string: SECRET } }],
+  ['value.body.apiKey', { body: JSON.stringify({ apiKey: SECRET }) }],
+  ['value.source', { source: `postgres://app:${SECRET}@db/app` }],
+  ['headers.authorization', { headers: { authorization: `Bearer ${SECRET}` }, value: {} }],
+])('a credential in %s is masked and named, also if the field gets the id', (path, sample) => {
+  for (const [ids, input] of [
+    [[], 'feeds'],
+    [[], 'requests'],
+    [[path], 'feeds'],
+  ] as const) {
+    forgetSecrets()
+    const { sent, shown, warnings } = load(sample, ids, input)
+    expect(sent).toContain(ids.length === 0 ? SECRET : 'DUMMY')
+    expect([...shown, ...warnings].join()).not.toContain('DUMMY')
+    expect(shown.map(text => text.includes(String(ID)))).toEqual(shown.map(() => ids.length > 0))
+    expect(warnings).toEqual([expect.stringContaining(path)])
+  }
+})
+
+it('ids and the key of a record are no credentials', () => {
+  const value = { tenant: '3f2a9c1e-77b0-4d2a-9e51-0c6b1a2d3e4f', partitionKey: 'Zx81kkQp02Lm', password: 'example' }
+  const { sent, shown, warnings } = load({ topic: 'orders', key: 'Zx81kkQp02Lm', value })
+  expect({ shown, warnings }).toEqual({ shown: [sent, sent], warnings: [] })
+})
