@@ -1,6 +1,6 @@
 /** Fills in variables, and reads env files, as Docker Compose does. */
 import { checkLimit } from '../base/input-limits.ts'
-import { errorAt, type FilePlace, type PlacedValue } from './places.ts'
+import { errorAt, type FilePlace, placed, type PlacedValue } from './places.ts'
 
 /** Undefined: the variable is not set. */
 export type VariableLookup = (name: string) => string | undefined
@@ -102,6 +102,10 @@ export function parseEnvFile(
   const variables = new Map<string, PlacedValue>()
   for (const { name, line, isLiteral, written } of assignmentsIn(text)) {
     const place = { file, line }
+    if (isLiteral || !written.includes('$')) {
+      variables.set(name, placed(place, name, written))
+      continue
+    }
     const above = new Map(written.match(/(?<=\$\{?)\w+/g)?.map(other => [other, variables.get(other)]))
     // Without it, a chain of variables that each use the previous one twice would take exponential time.
     let expanded: string | undefined
@@ -109,7 +113,7 @@ export function parseEnvFile(
     variables.set(name, {
       place,
       label: name,
-      text: () => (isLiteral ? written : (expanded ??= interpolate(written, lookup, place, isLenient))),
+      text: () => (expanded ??= interpolate(written, lookup, place, isLenient)),
     })
   }
   return variables

@@ -36,6 +36,7 @@ function sentValue(content: string, options: Partial<SamplesDefinition> = {}): u
 
 it.each([
   ['jq', VALUES.map(value => JSON.stringify(value, null, '\t')).join('\r\n'), []],
+  ['a chat', JSON.stringify(VALUES, null, '\u00a0'), []],
   ['colours', `\u001b[1;39m${A}\u001b[0m\n${B}`, []],
   ['one line', `${A}${B}`, []],
   ['part of a list', `${A},\n${B},`, []],

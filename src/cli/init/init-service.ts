@@ -61,7 +61,7 @@ export async function initService(request: ServiceRequest, output: CliOutput): P
   const root = posix.join(way(dirname(file), repository) || '.', '/')
   const place = { file, root, here: here.startsWith('..') ? '' : here }
   const inProject = (sample: string): string => way(repository, sample)
-  const note = (sentence: string): void => output.line(sentence)
+  const note = (sentence: string): void => output.warn(sentence)
   const given = {
     records: request.records.flatMap(word => givenRecords(word, inProject, note)),
     routes: request.requests.flatMap(word => givenRoutes(word, inProject, note)),

@@ -2,6 +2,7 @@
 import { checkLimit, withinDepth } from '../../base/input-limits.ts'
 import { withPlainLines } from '../../formats/read-text.ts'
 import { dataOfNode, parseYamlNodes } from '../../formats/yaml-nodes.ts'
+import { fieldsOfSample } from '../../service/feeds/samples/sample-fields.ts'
 import { FIRST_ID } from '../../service/traces.ts'
 import type { Foreign } from '../records/complaints.ts'
 import { isIdentity, meeting } from '../records/demands.ts'
@@ -104,6 +105,7 @@ class OpenApi {
     const schema = this.resolved(media.schema)
     const value = media.example ?? this.resolved(Object.values(media.examples ?? {})[0]).value ?? schema.example
     const sample = { headers: {}, value }
+    checkLimit('sample-fields', fieldsOfSample(sample).size, this.name)
     const ofExample = value === undefined ? [] : idChoices([sample]).map(ids => shapeOfSample(sample, ids))
     const ofSchema = media.schema === undefined ? [] : [changed(new Map(), this.fieldsOf(schema, 'value', 0))]
     return [...ofExample.slice(0, 1), ...ofSchema, ...ofExample.slice(1)]

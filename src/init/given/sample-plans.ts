@@ -17,13 +17,13 @@ import {
   constant,
   type Field,
   ID,
+  namesOf,
   OBJECT,
   type Path,
   pathOf,
   type Shape,
   text,
 } from '../records/shape.ts'
-import { isInField } from '../records/record-plan.ts'
 
 /** A try must show each of them. */
 const MAX_SAMPLES = 12
@@ -145,7 +145,7 @@ export function shapeOfSample(sample: SampleParts, ids: ReadonlySet<Path>): Shap
   const uuids: string[] = []
   const parts = mapFields(sample, (field, names) => (ids.has(pathOf(...names)) ? withId(field, MARKER, uuids) : field))
   const shape = new Map<Path, Field>()
-  const hasId = (path: Path): boolean => ids.has(path) || [...ids].some(id => isInField(id, path))
+  const withIds = new Set([...ids].flatMap(id => namesOf(id).map((_, at, names) => pathOf(...names.slice(0, at + 1)))))
   const add = (path: Path, data: unknown): void => {
     if (data === undefined) return
     if (data instanceof WrittenNumber) return add(path, Number(data))
@@ -153,7 +153,7 @@ export function shapeOfSample(sample: SampleParts, ids: ReadonlySet<Path>): Shap
     if (nested !== undefined || (typeof data === 'object' && data !== null)) {
       shape.set(path, nested ? { is: 'json' } : Array.isArray(data) ? { is: 'list' } : OBJECT)
       for (const [name, inner] of Object.entries(nested ?? (data as object))) add(pathOf(path, name), inner)
-    } else if (!hasId(path) || data === null || typeof data === 'boolean')
+    } else if (!withIds.has(path) || data === null || typeof data === 'boolean')
       shape.set(path, constant(typeof data === 'bigint' ? Number(data) : (data as Constant)))
     else shape.set(path, typeof data === 'string' ? text(data.replaceAll(String(MARKER), ID)) : { is: 'id' })
   }

@@ -3,8 +3,6 @@ import { parseExactly } from '../../../base/exact-json.ts'
 import { checkLimit } from '../../../base/input-limits.ts'
 import { TrialError } from '../../../base/trial-error.ts'
 
-export const FORMATS = 'give JSON values, a list of them, or the output of `kcat -C -J -e` or of the console consumer'
-
 export interface PastedValue {
   readonly json: string
   readonly line: number
@@ -17,6 +15,8 @@ const SCALAR = /"[^"\\\n]*(?:\\.[^"\\\n]*)*"|-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?|tr
 const OPENING = /\{|\[\s*(?:[[\]{"]|(?:-?\d[\d.eE+-]*|true|false|null)\s*(?:,|\][ \t,]*$))/my
 /** Skipping a line of damaged JSON could turn the objects inside it into samples. */
 const FRAGMENT = /["}\]]/y
+/** Chats and wikis indent with no-break spaces. */
+const STRING_OR_NO_BREAK_SPACE = /("[^"\\]*(?:\\.[^"\\]*)*")|\u00a0/g
 const BETWEEN_VALUES = /[ \t,]*/y
 const BETWEEN_ITEMS = /\s*,?\s*/y
 /** With the prompt of the console producer, which is also a quotation in Markdown. */
@@ -58,7 +58,8 @@ export class PastedJson {
 
   /** @throws TrialError('input') */
   parse({ json, line }: PastedValue): unknown {
-    const data = parseExactly(json, this.file)
+    const plain = json.includes('\u00a0') ? json.replace(STRING_OR_NO_BREAK_SPACE, (_, text = ' ') => text) : json
+    const data = parseExactly(plain, this.file)
     if (data === undefined) throw this.notJson(line)
     return data
   }
@@ -145,6 +146,8 @@ export class PastedJson {
   }
 
   private notJson(line: number): TrialError {
-    return new TrialError('input', `the value that begins in line ${line} of '${this.file}' is not JSON`, FORMATS)
+    const hint =
+      'copy the whole value. JSON allows no single quotes, comments or NaN, and no comma after the last field'
+    return new TrialError('input', `the value that begins in line ${line} of '${this.file}' is not JSON`, hint)
   }
 }

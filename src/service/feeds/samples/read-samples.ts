@@ -3,7 +3,7 @@ import { parseExactly } from '../../../base/exact-json.ts'
 import { LimitError } from '../../../base/input-limits.ts'
 import { isObject } from '../../../../workloads/user/input/record-parts.ts'
 import { TrialError } from '../../../base/trial-error.ts'
-import { FORMATS, PastedJson } from './pasted-json.ts'
+import { PastedJson } from './pasted-json.ts'
 import type { SampleText } from './sample-text.ts'
 
 export interface Sample {
@@ -31,6 +31,7 @@ export interface SampleFile {
 
 type Fields = Readonly<Record<string, unknown>>
 
+const FORMATS = 'give JSON values, a list of them, or the output of `kcat -C -J -e` or of the console consumer'
 const OF_RECORD = ['topic', 'partition', 'offset', 'key', 'headers']
 const ENVELOPE = [...OF_RECORD, 'timestamp', 'value']
 const REQUEST = ['method', 'path', 'headers', 'body']
@@ -85,7 +86,7 @@ function partsOf(item: unknown): Omit<Sample, 'number'> {
 }
 
 const recordOf = ({ topic, key, headers, value }: Fields): Omit<Sample, 'number'> => ({
-  ...(typeof topic === 'string' && { topic }),
+  ...(typeof topic === 'string' && topic !== '' && { topic }),
   ...(key !== undefined && { key: decoded(key) }),
   headers: headersOf(headers),
   value: decoded(value),
