@@ -1,4 +1,5 @@
 /** The test projects, which CONTRIBUTING.md describes. */
+import { existsSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import { setFlagsFromString } from 'node:v8'
@@ -13,6 +14,12 @@ for (const flag of [...COMPILER_FLAGS, ...HEAP_FLAGS]) setFlagsFromString(flag)
 const longFiles = findLongFiles(fileURLToPath(new URL('.', import.meta.url)))
 const checkArguments = process.argv.includes('--') ? process.argv.slice(process.argv.indexOf('--') + 1) : []
 const testsIn = (...folders: string[]): string[] => folders.map(folder => `test/${folder}/**/*.test.ts`)
+
+/** A check has a test file of its own, or is a program that `checks.e2e.ts` starts. */
+function filesOfCheck(name = '*'): string[] {
+  const own = `test/e2e/${name}.e2e.ts`
+  return [name === '*' || existsSync(new URL(own, import.meta.url)) ? own : 'test/e2e/checks.e2e.ts']
+}
 
 const ALL = ['test/**/*.test.ts']
 const CHECKERS = testsIn('checkers', 'history')
@@ -31,7 +38,7 @@ const PROJECTS: Record<string, ProjectConfig> = {
   short: { include: ALL },
   long: { include: longFiles },
   nightly: { include: longFiles },
-  e2e: { include: ['test/e2e/*.e2e.ts'], provide: { longFiles, checkArguments }, testTimeout: 0 },
+  e2e: { include: filesOfCheck(checkArguments[0]), provide: { longFiles, checkArguments }, testTimeout: 0 },
 }
 
 // Vitest would run all projects by default, which would repeat the short tests and need real servers.

@@ -8,7 +8,7 @@ import type { Json } from '../../src/history/operation.ts'
 export interface Mistake {
   /** What the run must show. */
   readonly evidence: string
-  /** The usual fix; absent: there is no usual one. */
+  /** The usual fix, if there is one. The settings of particular clients belong in `client-settings.ts`. */
   readonly fix?: string
 }
 
@@ -31,8 +31,9 @@ export const MISTAKES = {
     fix: 'A commit covers all earlier records of its partition. Commit only up to the first record that is not done, or await all records of a batch before its commit.',
   },
   'begins-at-end': {
-    evidence: 'The group had no committed offset in the partition, and the service started after the record.',
-    fix: "Begin at the earliest offset (kafkajs: `fromBeginning: true`; @platformatic/kafka: `fallbackMode: 'earliest'`).",
+    evidence:
+      'The service started after the record, because its group had no committed offset or it did not ask for one.',
+    fix: 'Begin at the committed offset, and at the earliest offset if the group has none.',
   },
   'dropped-at-sigterm': {
     evidence: 'After SIGTERM the process ended with the work of a committed record or an accepted request pending.',
@@ -42,7 +43,7 @@ export const MISTAKES = {
   },
   'response-before-write': {
     evidence: 'A request got its 2xx before its send, statement or call had a response, and that write was then lost.',
-    fix: 'Await the write before the response (NestJS: `await lastValueFrom(client.emit(...))`), or use an outbox.',
+    fix: 'Await the write before the response, or use an outbox. To await an observable, make it a promise first.',
   },
   'dual-write': {
     evidence: 'A request has one of its results, and the process ended or failed before it had the other.',
@@ -63,11 +64,11 @@ export const MISTAKES = {
   },
   'never-commits': {
     evidence: 'A record was delivered again, and no process asked to commit an offset in the whole run.',
-    fix: 'Commit the offset after the work, or switch automatic commits on. In kafkajs, `commitOffsetsIfNecessary()` without offsets needs `autoCommitInterval` or `autoCommitThreshold`.',
+    fix: 'Commit the offset after the work, or switch automatic commits on. If your code commits only when an interval or a threshold is reached, check that one is set.',
   },
   'handler-slower-than-session': {
     evidence: 'A process with records sent no heartbeat for a whole session, without a fault, and lost its membership.',
-    fix: 'Send heartbeats during the work (kafkajs: `await heartbeat()`), or raise the session timeout above its time.',
+    fix: 'Send heartbeats during the work, or raise the session timeout above its time.',
   },
   'not-idempotent': {
     evidence: 'The work was done, its offset was not committed yet, and the next delivery did it again.',
@@ -78,7 +79,7 @@ export const MISTAKES = {
   'retried-write': {
     evidence: 'A write took effect without a successful response, and the process repeated it within one delivery.',
     fix:
-      'Make the retry idempotent (kafkajs: `idempotent: true`; a unique key; an idempotency key). Only if a ' +
+      'Make the retry idempotent (an idempotent producer, a unique key, an idempotency key). Only if a ' +
       "repetition does no harm, accept it with `allowed: ['handled-twice']`.",
   },
   'applied-twice': {
@@ -122,13 +123,11 @@ export const MISTAKES = {
   },
   'position-not-advanced': {
     evidence: 'One process fetched and processed the same records again and again, without a fault that made it do so.',
-    fix: 'Move the consumer past each record that is done: a commit does not (kafkajs: `resolveOffset()`, or leave `eachBatchAutoResolve` on). After a `seek()` for a retry, wait, and give up after some tries.',
+    fix: 'Move the consumer past each record that is done: a commit does not. After a seek for a retry, wait, and give up after some tries.',
   },
   'consumer-stopped': {
     evidence: 'The process runs, but since an error or since it left its group it has sent no fetch and no heartbeat.',
-    fix:
-      'Exit or start the consumer again when it has stopped, or have your framework retry the record (kafkajs: the ' +
-      'event `CRASH` with `restart: false`).',
+    fix: 'Exit or start the consumer again when it has stopped, or have your framework retry the record.',
   },
   'server-unavailable': {
     evidence: 'A real process refuses requests or does not respond to them, although all faults have ended.',
@@ -221,7 +220,7 @@ export const MISTAKES = {
   'no-group-metadata': {
     evidence: "An output was duplicated, and transactions commit offsets without the group's metadata.",
     fix:
-      'Pass `consumer.groupMetadata()` to `sendOffsetsToTransaction` (KIP-447). If the client cannot, as kafkajs, ' +
+      'Send the group metadata of the consumer with the offsets (KIP-447). If the client cannot, as kafkajs, ' +
       'use one transactional id for each input partition.',
   },
   'known-issue': { evidence: 'The anomaly is gone when a known issue of Kafka is fixed in the same run.' },

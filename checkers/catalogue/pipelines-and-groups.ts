@@ -279,8 +279,7 @@ export const PIPELINE_AND_GROUP_ANOMALIES = defineAnomalies([
     definition:
       'A record was never handled, because the group of the service had no committed offset for its partition and ' +
       'started after it. This happens at a first deployment, to a new partition, and to a service that makes ' +
-      'up a group id at each start. Begin at the earliest offset: `fromBeginning: true` in kafkajs, ' +
-      "`fallbackMode: 'earliest'` in @platformatic/kafka.",
+      'up a group id at each start. Begin at the earliest offset: `trial explain begins-at-end` shows how.',
     forbiddenBy: ['read-stays'],
     promise: 'A service handles each record from its first start on.',
     example: [

@@ -12,7 +12,7 @@ import { isHarness } from '../story/telling-events.ts'
 import { idsIn, type UserFacts, userFacts } from '../story/user-facts.ts'
 import { appendsInQuestion } from './appends-in-question.ts'
 import { withProducerAdvice } from './producer-advice.ts'
-import type { Detector, FoundCause, Scene } from './scene.ts'
+import { type Detector, faultsDuring, type FoundCause, type Scene } from './scene.ts'
 
 type Copies = readonly [first: AppendedRecord, second: AppendedRecord]
 type Sends = readonly [first: BatchSend, retry: BatchSend]
@@ -47,8 +47,15 @@ function retryOf([first, second]: Copies, scene: Scene): Sends | undefined {
     ({ sentAt }) => sentAt <= second.batch.from,
   )
   if (send === undefined || retry?.client !== send.client || send.acks === 0) return undefined
+  // For a real process, the trace shows a response as arrived although an experiment has then cut it off.
+  const isUnanswered = ({ acknowledged, client }: BatchSend): boolean =>
+    acknowledged === undefined ||
+    (scene.isReal === true &&
+      faultsDuring(acknowledged.time, retry.sentAt, timeline).some(
+        ({ kind, involved = [] }) => kind === 'break' && involved.includes(client) && involved.includes(first.host),
+      ))
   // A held request may arrive after its retry was sent, so with equal bytes any request may be the unanswered one.
-  const unanswered = (isSameBytes ? sends : [send]).find(one => one !== retry && one.acknowledged === undefined)
+  const unanswered = (isSameBytes ? sends : [send]).find(one => one !== retry && isUnanswered(one))
   if (unanswered === undefined) return undefined
   return isSameBytes || isEncodedAnew([send, retry], first, scene) ? [unanswered, retry] : undefined
 }

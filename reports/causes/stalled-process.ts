@@ -2,11 +2,16 @@
 import { type CauseCode, causeOf } from '../../checkers/catalogue/mistakes.ts'
 import type { Stall } from '../../checkers/stall.ts'
 import { untimed } from '../story/story.ts'
+import { lateStart } from './late-start.ts'
 import type { Detector } from './scene.ts'
 
-export const stalledProcess: Detector = ({ finding }) => {
+export const stalledProcess: Detector = scene => {
+  const { finding } = scene
   const { stall } = Object(finding.evidence) as { readonly stall?: Stall }
   if (finding.anomaly !== 'no-progress' || stall === undefined) return []
+  const { id, partition, offset } = stall
+  const skipped = partition === undefined || offset === undefined ? [] : lateStart({ id, partition, offset }, scene)
+  if (skipped.length > 0) return skipped
   const [code, text] = explain(stall)
   return [{ cause: causeOf(code, text, { ...stall }), steps: [untimed({ code: 'cause' }, text)] }]
 }

@@ -3,6 +3,7 @@ import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { duration } from '../../src/base/words.ts'
 import { msToUs } from '../../src/base/time.ts'
 import { untimed } from '../story/story.ts'
+import { lateStart } from './late-start.ts'
 import { type Detector, idAt } from './scene.ts'
 
 interface Loop {
@@ -27,11 +28,14 @@ export const endlessLoop: Detector = ({ finding, timeline, reads, nameOf }) => {
   ]
 }
 
-export const beganAtEnd: Detector = ({ finding }) => {
-  if (finding.anomaly !== 'skipped-by-new-group') return []
+export const beganAtEnd: Detector = scene => {
+  const { finding } = scene
   const { id, topic, partition, offset, beganAt } = Object(finding.evidence) as Record<string, string | number>
-  if (beganAt === undefined) return []
   const name = `${topic}-${partition}`
+  // The verdict knows only of consumers that have asked for their offsets.
+  if (finding.anomaly === 'never-handled' && typeof id === 'number' && typeof offset === 'number')
+    return lateStart({ id, partition: name, offset }, scene)
+  if (finding.anomaly !== 'skipped-by-new-group' || beganAt === undefined) return []
   const text =
     `The group had committed nothing in ${name}, so the service began at the end, offset ${beganAt}. Until its first ` +
     'commit there, each restart of the consumer skips what waits or has failed.'

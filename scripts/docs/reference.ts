@@ -2,6 +2,7 @@
 import { apiReference } from './api-reference.ts'
 import { CATALOGUES } from './catalogue-reference.ts'
 import { cliReference } from './cli-reference.ts'
+import { clientReference } from './client-reference.ts'
 import { SCENE_TEXTS_FILE, sceneTextsSource } from './known-issues-reference.ts'
 import { markdownFiles, readPage } from './markdown.ts'
 
@@ -9,6 +10,7 @@ const PARTS: Readonly<Record<string, () => string | Promise<string>>> = {
   ...CATALOGUES,
   api: apiReference,
   cli: cliReference,
+  'client-settings': clientReference,
 }
 const PART = /^<!-- generated: ([\w-]+) -->\n[^]*?^<!-- end -->$/gm
 

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs'
 import { basename } from 'node:path'
 import type { Command } from 'commander'
 import { type Anomaly, ANOMALIES, findAnomaly, promiseOf } from '../../../checkers/anomalies.ts'
+import { testedAdvice } from '../../../checkers/catalogue/client-settings.ts'
 import { entryOf } from '../../../checkers/catalogue/cause-entries.ts'
 import { type CauseCode, type Mistake, MISTAKES } from '../../../checkers/catalogue/mistakes.ts'
 import { GUARANTEES } from '../../../checkers/guarantees.ts'
@@ -92,6 +93,7 @@ function explainCause(name: string): string[] | undefined {
     '',
     evidence,
     ...(fix === undefined ? [] : ['', `Usual fix: ${fix}`]),
+    ...testedAdvice(name as CauseCode).map(sentence => `  ${sentence}`),
     '',
     `In the manual: kafka-trial/${entryOf(name as CauseCode)}`,
   ]

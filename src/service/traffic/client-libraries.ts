@@ -6,6 +6,7 @@
  */
 import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { CLIENTS } from '../../../checkers/catalogue/client-settings.ts'
 import type { Finding } from '../../../checkers/contract.ts'
 import type { CompressionType } from '../../base/compression-type.ts'
 import { type Blockage, blockagesBehind, type StuckServices } from './client-stalls.ts'
@@ -35,6 +36,7 @@ interface Library {
 }
 
 const PLATFORMATIC = 'https://github.com/platformatic/kafka'
+const PLATFORMATIC_CLIENT = CLIENTS['@platformatic/kafka']
 
 const LIBRARIES: Readonly<Record<string, Library>> = {
   kafkajs: {
@@ -84,7 +86,7 @@ const LIBRARIES: Readonly<Record<string, Library>> = {
         sight: 'join timed out',
         text:
           'gives up a JoinGroup after `requestTimeout`, by default 30 s, while the group may wait longer for a ' +
-          'member that has crashed; a `requestTimeout` above `rebalanceTimeout` prevents that',
+          `member that has crashed; in ${PLATFORMATIC_CLIENT.since} or newer, ${PLATFORMATIC_CLIENT.advice.rejoin}`,
         link: `${PLATFORMATIC}/blob/v1.35.0/src/network/connection.ts`,
         mayCause: ['no-progress'],
       },

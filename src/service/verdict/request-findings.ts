@@ -102,7 +102,7 @@ function skippedByNewGroup(request: SentRequest): UserFinding {
     anomaly: NEW_GROUP,
     title: `The record of request ${request.id} was skipped: the group had no committed offset and started after it.`,
     because:
-      'Begin at the earliest offset (kafkajs: `fromBeginning: true`). If the group of your service has long had ' +
+      'Begin at the earliest offset (`trial explain begins-at-end`). If the group of your service has long had ' +
       "offsets, accept this with `allowed: ['skipped-by-new-group']`.",
     evidence: evidenceOf(request),
   }

@@ -16,6 +16,9 @@ interface FetchedSpan {
   readonly lastOffset: number
 }
 
+/** The timestamp with which ListOffsets asks for the end of a log. */
+const LATEST = -1
+
 export class ObservedReads implements Subscriber<string> {
   private readonly context: ServiceContext
   private readonly sessions: FetchSessions
@@ -24,6 +27,12 @@ export class ObservedReads implements Subscriber<string> {
    * when the group had none.
    */
   private readonly lostPositions = new Map<string, number>()
+  /** Partitions whose committed offset the process has asked for. */
+  private readonly asked = new Set<string>()
+  /** The ends of partitions that it has looked up since it last fetched them. Only with a trace. */
+  private readonly listedEnds = new Map<string, number>()
+  /** The offset after the records that it has received. Only with a trace. */
+  private readonly positions = new Map<string, number>()
 
   constructor(context: ServiceContext) {
     this.context = context
@@ -33,6 +42,7 @@ export class ObservedReads implements Subscriber<string> {
   read({ request, onResponse }: TappedExchange<'read'>, broker: string): void {
     const offsets = new Map(this.sessions.offsetsOf(broker, request))
     if (this.lostPositions.size > 0) this.observeResets(request)
+    if (this.listedEnds.size > 0) this.observeStartsAtEnd(offsets)
     const source = this.context.line()
     onResponse(({ errorCode, sessionId, fetched }) => {
       if (errorCode !== 0) return
@@ -47,11 +57,32 @@ export class ObservedReads implements Subscriber<string> {
       for (const topic of [...topics, ...groups.flatMap(group => group.topics)]) {
         for (const { partitionIndex, committedOffset, errorCode } of topic.partitions) {
           const name = this.nameOf(namedPartition(topic, partitionIndex))
+          this.asked.add(name)
           if (errorCode === 0 && committedOffset < 0) this.lostPositions.set(name, -1)
           else this.lostPositions.delete(name)
         }
       }
     })
+  }
+
+  listOffsets({ request, onResponse }: TappedExchange<'listOffsets'>): void {
+    if (!this.context.env.isTraced) return
+    if (!request.topics.every(({ partitions }) => partitions.every(({ timestamp }) => timestamp === LATEST))) return
+    onResponse(({ topics }) => {
+      for (const { name, partitions } of topics)
+        for (const { partitionIndex, offset, errorCode } of partitions)
+          if (errorCode === 0) this.listedEnds.set(partitionName(name, partitionIndex), offset)
+    })
+  }
+
+  private observeStartsAtEnd(offsets: FetchOffsets): void {
+    for (const [partition, offset] of offsets) {
+      // A consumer that measures its lag also looks up the end, which it may have reached by reading.
+      const hasJumped = this.listedEnds.get(partition) === offset && this.positions.get(partition) !== offset
+      this.listedEnds.delete(partition)
+      if (hasJumped && !this.asked.has(partition))
+        this.context.env.observe({ kind: 'service-begins-at-end', partition, offset })
+    }
   }
 
   private nameOf(named: NamedPartition): string {
@@ -82,7 +113,9 @@ export class ObservedReads implements Subscriber<string> {
       if (data.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) this.lostPositions.set(name, from)
       if (data.records === null || !env.isTraced) continue
       const span = spanFrom(data.records, from)
-      if (span !== undefined) partitions.push({ ...this.context.partition(named), ...span })
+      if (span === undefined) continue
+      this.positions.set(name, span.lastOffset + 1)
+      partitions.push({ ...this.context.partition(named), ...span })
     }
     if (fetched.some(({ data }) => (data.records?.length ?? 0) > 0)) env.observe({ kind: 'service-fetched' })
     if (partitions.length > 0) env.observe({ kind: 'client-polled', partitions, source, isFetched: true })

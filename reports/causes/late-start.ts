@@ -1,0 +1,45 @@
+/** Finds a consumer that began to read after a record which nobody had committed. */
+import { causeOf } from '../../checkers/catalogue/mistakes.ts'
+import { partitionName } from '../../src/base/partition-name.ts'
+import { holds } from '../story/find-subject.ts'
+import { commitAfter } from '../story/service-commits.ts'
+import { stepAt } from '../story/story.ts'
+import { isHarness } from '../story/telling-events.ts'
+import { factsOf } from '../story/user-facts.ts'
+import type { FoundCause, Scene } from './scene.ts'
+
+/** Each time that a process of the service began in this partition without a committed offset. */
+function startsIn(partition: string, { timeline, trace }: Scene) {
+  const unasked = factsOf('service-begins-at-end', 'note', timeline, trace)
+    .filter(({ data }) => data.partition === partition)
+    .map(fact => ({ ...fact, beganAt: fact.data.offset, why: 'without asking for the committed offset' }))
+  const resets = factsOf('client-position-reset', 'polled', timeline, trace)
+    .filter(({ data }) => data.reason === 'initial' && partitionName(data.topic, data.partition) === partition)
+    .map(fact => ({ ...fact, beganAt: fact.data.to, why: 'because its group had no committed offset' }))
+  return [...unasked, ...resets].filter(({ event }) => !isHarness(event.host))
+}
+
+export function lateStart(record: { id: number; partition: string; offset: number }, scene: Scene): FoundCause[] {
+  const { id, partition, offset } = record
+  const { reads, timeline, trace } = scene
+  const starts = startsIn(partition, scene)
+  const own = reads.filter(read => holds(read, record))
+  const start = starts.find(({ beganAt, index }) => beganAt > offset && own.every(read => read.index < index))
+  if (start === undefined || own.some(read => commitAfter(read, record, timeline, trace) !== undefined)) return []
+  // One program may follow the end of a topic on purpose, while another one has lost the record.
+  const hasOtherReader = reads.some(
+    ({ data, event }) =>
+      data.partitions.some(one => partitionName(one.topic, one.partition) === partition) &&
+      !starts.some(other => other.event.host === event.host),
+  )
+  if (hasOtherReader) return []
+  const { beganAt, why, index, event } = start
+  const text = (verb: string): string =>
+    `${scene.nameOf(event.host)} ${verb} to read ${partition} at offset ${beganAt}, after record ${id}, ${why}.`
+  return [
+    {
+      cause: causeOf('begins-at-end', text('began'), { id, partition, offset, beganAt }),
+      steps: [stepAt({ code: 'cause' }, text('begins'), index, event)],
+    },
+  ]
+}
