@@ -15,7 +15,7 @@ const MAX_SHOWN = 300
 const hasRecord = ({ reached }: CheckedStep): boolean => reached.some(isTopic)
 
 export function lostRequest(step: CheckedStep, checked: CheckedRun): UserFinding | undefined {
-  const { source, missed, results } = step
+  const { source, missed, results, intermediate } = step
   // Its record still waits for a consumer that is stuck, which is a finding of its own.
   if (checked.run.isStuck && hasRecord(step)) return undefined
   if (step.resetTo !== undefined) return skippedByNewGroup(step.request!)
@@ -25,7 +25,7 @@ export function lostRequest(step: CheckedStep, checked: CheckedRun): UserFinding
   const isHalfWritten = hasRecord(step)
     ? missed.some(sink => isResultRow(sink, checked.sinks))
     : missed.some(isTopic) || (accepted.length > 0 && accepted.every(hasRecord))
-  return isHalfWritten && results.size > 0 ? halfWritten(step) : undefined
+  return isHalfWritten && results.size + intermediate.size > 0 ? halfWritten(step) : undefined
 }
 
 const evidenceOf = ({ id, route, body, host, response }: SentRequest) => ({
@@ -45,11 +45,11 @@ function notHandled(
   others: readonly CheckedStep[],
   { definition, run, sinks }: CheckedRun,
 ): UserFinding {
-  const { reached, missed, results } = step
+  const { reached, missed, hasResult: isPartial } = step
   const { id, route, response } = step.request!
   const undeclared = undeclaredTopics(run)
   const start = `Request ${id} (${route}) got ${response!.status}, but`
-  const isPartial = results.size > 0
+  const where = reached.length === 0 ? '' : `in ${reached.join(', ')}, but `
   const working = others.filter(one => one.reached.length > 0)
   const usual = [...new Set(working.flatMap(one => one.reached))].slice(0, 4).join(', ')
   // The trial need not read the topics between programs.
@@ -65,7 +65,7 @@ function notHandled(
   return {
     anomaly: 'never-handled',
     title: isPartial
-      ? `${start} was handled only in part: it is in ${reached.join(', ')}, but not in ${missed.join(' or ')}.`
+      ? `${start} was handled only in part: it is ${where}not in ${missed.join(' or ')}.`
       : reached.length === 0
         ? `${start} was never handled: no row, output record or successful HTTP call contains its id.`
         : `${start} was never handled: it only got as far as ${reached.join(', ')}.`,
