@@ -70,6 +70,8 @@ class LossFinder {
         const send = acknowledged.at(i)
         const offset = sends.offsets.at(send)
         if ((sends.flags[send]! & READ) !== 0 || offset < start) continue
+        // Only the drain can tell whether a record is at an offset that consumers must pass over.
+        if (!isRead && context.isHidden?.(partition.key, offset) === true) continue
         // In a history that was recorded outside a trial, offsets between the starting position of a reader and its
         // first record count as passed, too.
         const at = isRead

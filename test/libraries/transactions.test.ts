@@ -26,8 +26,12 @@ function batchOf(value: string, offset: number): Buffer {
   return bytes
 }
 
-/** @param lastAcknowledged the offset that the producer reports for the last record */
-function failuresOf(isolationLevel: number, delivered: readonly number[], lastAcknowledged = 6): string[] {
+/** `lastAcknowledged` is the offset that the producer reports for the last record */
+function failuresOf(
+  isolationLevel: number,
+  delivered: readonly number[],
+  { lastAcknowledged = 6, drained = true } = {},
+): string[] {
   const recorder = new HistoryRecorder(() => 0)
   const reported = Object.assign(new LibraryReports(), { outcome: {} })
   const processOf = (node: string): ProcessHistory => {
@@ -35,15 +39,16 @@ function failuresOf(isolationLevel: number, delivered: readonly number[], lastAc
     return new ProcessHistory(env, recorder.client(node), reported)
   }
   const [producer, consumer] = [processOf('producer'), processOf('consumer-1')]
+  producer.take({ kind: 'acknowledged', key, offset: 2, value: '1.1' })
   producer.take({ kind: 'acknowledged', key, offset: lastAcknowledged, value: '1.3' })
   const data = { records: Buffer.concat(LOG.map(batchOf)), abortedTransactions: [{ producerId: 7, firstOffset: 2 }] }
   const onResponse = (take: (response: object) => void) => take({ fetched: [{ name: 'records', partition: 0, data }] })
   consumer.read({ request: { isolationLevel }, onResponse } as TappedExchange<'read'>)
   for (const offset of delivered) consumer.take({ kind: 'delivered', key, offset, value: LOG[offset]! })
   reported.confirmed.set(key, { key, offset: LOG.length, host: 'consumer-1', time: 0 })
-  const drain = recorder.client('drain').invoke('poll', [['poll']], { drain: true })
-  drain.ok([['poll', { [key]: [0, 2, 4, 6].map(offset => [offset, LOG[offset]!]) }]])
-  const context = { guarantees: guaranteesFor(STRICT), drained: true, logStart: {} }
+  const drain = !drained ? undefined : recorder.client('drain').invoke('poll', [['poll']], { drain: true })
+  drain?.ok([['poll', { [key]: [0, 2, 4, 6].map(offset => [offset, LOG[offset]!]) }]])
+  const context = { guarantees: guaranteesFor(STRICT), drained, logStart: {} }
   const { findings } = checkLibrary(recorder.history.operations, context, reported)
   return findings.flatMap(({ status, anomaly, evidence }) =>
     status === 'bad' ? `${anomaly} ${Object(evidence).role}` : [],
@@ -63,6 +68,10 @@ it.each([
   expect(failuresOf(isolationLevel, delivered)).toEqual(failures)
 })
 
+it('does not take an aborted record for lost while the programs still run', () => {
+  expect(failuresOf(1, [0, 4, 6], { drained: false })).toEqual([])
+})
+
 it('blames the producer for an offset that a correct delivery contradicts', () => {
-  expect(failuresOf(1, [0, 4, 6], 4)).toContain('inconsistent-offsets producer')
+  expect(failuresOf(1, [0, 4, 6], { lastAcknowledged: 4 })).toContain('inconsistent-offsets producer')
 })
