@@ -6,7 +6,8 @@ export const MIN_LENGTH = 4
 const MIN_ENCODED_LENGTH = 6
 
 export const AUTHORIZATION = /^(Bearer|Basic|Token|Bot|ApiKey)\s+(\S+)$/i
-export const URLS = /[a-z][a-z\d+.-]*:\/\/[^\s"',]+/gi
+/** Without a bound on the scheme, a long run of letters and digits would take quadratic time. */
+export const URLS = /[a-z][a-z\d+.-]{0,63}:\/\/[^\s"',]+/gi
 
 export interface SecretForm {
   readonly text: string

@@ -81,8 +81,18 @@ export const literalPattern = (text: string): string => text.replace(/[\\^$.*+?(
 const patternOf = (character: string): string =>
   isInWord(character) ? character : `(?:${[...new Set(spellingsOf(character))].map(literalPattern).join('|')})`
 
+/** A pattern with more alternatives is slower than a lookup at every position. Samples may have thousands of tokens. */
+const MAX_ALTERNATIVES = 2_000
+
+interface Group<T> {
+  readonly order: number
+  readonly start: RegExp
+  readonly wanted: readonly T[]
+}
+
 export class SpellingSearch<T extends { readonly text: string }> {
-  private readonly groups: readonly (readonly [start: RegExp, wanted: readonly T[]])[]
+  /** By the letters and digits that they begin with, which have only one spelling. */
+  private readonly groups = new Map<string, Group<T>[]>()
   private readonly starts: RegExp
 
   constructor(wanted: readonly T[]) {
@@ -91,19 +101,32 @@ export class SpellingSearch<T extends { readonly text: string }> {
       const start = Array.from(one.text).slice(0, START_LENGTH).map(patternOf).join('')
       groups.set(start, [...(groups.get(start) ?? []), one])
     }
-    this.groups = [...groups].map(([start, group]) => [new RegExp(start, 'y'), group])
-    this.starts = new RegExp([...groups.keys()].join('|') || '(?!)', 'g')
+    for (const [order, [start, group]] of [...groups].entries()) {
+      const [prefix] = /^[a-z\d]*/i.exec(start)!
+      const others = this.groups.get(prefix) ?? []
+      this.groups.set(prefix, [...others, { order, start: new RegExp(start, 'y'), wanted: group }])
+    }
+    this.starts = new RegExp(groups.size > MAX_ALTERNATIVES ? '[^]' : [...groups.keys()].join('|') || '(?!)', 'g')
   }
 
   /** The next position at which some of the texts begin, and how far each of them matches. */
   next(text: string, from: number): { at: number; matches: readonly (T & Spelled)[] } | undefined {
     this.starts.lastIndex = from
-    const at = this.starts.exec(text)?.index
-    if (at === undefined) return undefined
-    const matches = this.groups.flatMap(([start, group]) => {
-      start.lastIndex = at
-      return start.test(text) ? group.map(one => ({ ...one, ...spelledAt(text, at, one.text) })) : []
-    })
-    return { at, matches }
+    for (let found = this.starts.exec(text); found !== null; found = this.starts.exec(text)) {
+      const at = found.index
+      const wanted = this.beginningAt(text, at)
+      if (wanted.length > 0) return { at, matches: wanted.map(one => ({ ...one, ...spelledAt(text, at, one.text) })) }
+    }
+    return undefined
+  }
+
+  private beginningAt(text: string, at: number): readonly T[] {
+    const found: Group<T>[] = []
+    for (let end = at; end <= Math.min(at + START_LENGTH, text.length); end++)
+      for (const group of this.groups.get(text.slice(at, end)) ?? []) {
+        group.start.lastIndex = at
+        if (group.start.test(text)) found.push(group)
+      }
+    return found.sort((a, b) => a.order - b.order).flatMap(({ wanted }) => wanted)
   }
 }

@@ -1,4 +1,5 @@
 /** The credentials of samples reach the service, but neither output nor recorded calls. */
+import { createHash } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, afterEach, expect, it } from 'vitest'
@@ -48,6 +49,12 @@ it.each([
     expect(shown.map(text => text.includes(String(ID)))).toEqual(shown.map(() => ids.length > 0))
     expect(warnings).toEqual([expect.stringContaining(path)])
   }
+})
+
+it('hundreds of different tokens are all masked', () => {
+  const tokens = Array.from({ length: 600 }, (_, at) => createHash('md5').update(`${at}`).digest('base64url'))
+  const { shown } = load({ tokens })
+  expect(tokens.filter(token => shown.some(text => text.includes(token)))).toEqual([])
 })
 
 it('ids and the key of a record are no credentials', () => {

@@ -120,8 +120,9 @@ describe.skipIf(process.platform === 'win32')('the real PostgreSQL', LONG, () =>
     expect(databases.admit('postgres', 'postgres')).toBe('shop')
     expect(() => databases.query(toItself, [])).toThrow(withCode('08001'))
     expect(databases.query('show listen_addresses', [])).toEqual([{ listen_addresses: '' }])
-    const { mode, uid } = statSync(postmaster.real.folder)
-    expect([mode & 0o777, uid === 0]).toEqual([0o700, false])
+    const { mode, uid, gid } = statSync(postmaster.real.folder)
+    expect(uid).toBe(process.getuid!())
+    expect({ mode: mode & 0o777, gid }).toMatchObject(uid === 0 ? { mode: 0o770, gid: 65_529 } : { mode: 0o700 })
   })
 
   it('relays COPY, cursors, waits for locks and replication', async () => {

@@ -32,12 +32,17 @@ export class Masks {
   /** @param visible topic names and the like, which are no secrets even if a setting has them */
   constructor(secrets: readonly (readonly [name: string, value: string])[], visible: readonly string[] = []) {
     const labels = new Set<string>()
+    // Thousands of samples may have a field of the same name, so numbering goes on where it has stopped.
+    const counts = new Map<string, number>()
     for (const [name, value] of secrets)
       for (const form of namedForms(value)) {
         const text = Buffer.from(form.text).toString('latin1')
         if (text.length < MIN_LENGTH || this.masks.has(text) || visible.includes(text.replace(/^\//, ''))) continue
         let label = name + form.part
-        for (let count = 2; this.texts.has(maskOf(label, text)); count++) label = `${name}${form.part}~${count}`
+        const first = maskOf(label, text)
+        let count = counts.get(first) ?? 1
+        while (this.texts.has(maskOf(label, text))) label = `${name}${form.part}~${++count}`
+        counts.set(first, count)
         const mask = maskOf(label, text)
         this.masks.set(text, mask)
         this.texts.set(mask, text)
