@@ -79,6 +79,9 @@ const CONSEQUENCES: Readonly<Record<KnownIssueId, readonly Harm[]>> = {
       'int-nonmonotonic-send',
       'lost-latest',
       'producer-state-mismatch',
+      // After a crash the log start can go back, so that the replica serves its own records below it again.
+      'vanished-read',
+      'duplicate',
     ]),
   ],
   'watermark-waits-for-write': [harm(onLastingState, ['no-progress'])],

@@ -23,7 +23,7 @@ export function logMechanisms(registrations: PartitionRegistrations, times: LogT
       // The leader forgot the epochs below its log start when that moved.
       since: times.removedAt(keyOf(event), 0),
       text:
-        `truncates its log to offset ${event.offset}, where the log of its leader starts, but keeps the state of ` +
+        `keeps its log up to offset ${event.offset}, where the log of its leader starts, with the state of ` +
         'producers that wrote below,',
     }),
     'epoch-behind-gap': event => ({

@@ -913,10 +913,11 @@ const issues = [
       'A leader forgets where leader epochs started below its log start. A replica with different records there ' +
       'truncates its log only to that log start. The records below are soon deleted, but the replica keeps their ' +
       'producer state. If it becomes leader, it treats a repeated batch that was never committed as a duplicate and ' +
-      'acknowledges it, although no log contains the batch.',
+      'acknowledges it, although no log contains the batch. If it crashes before it has deleted these records or ' +
+      'checkpointed its log start, consumers can also read them in place of the committed ones.',
     link: 'https://github.com/apache/kafka/blob/4.3.1/storage/src/main/java/org/apache/kafka/storage/internals/epoch/LeaderEpochFileCache.java',
     methods: ['LeaderEpochFileCache#endOffsetFor'],
-    plans: ['known-diverged-below-log-start'],
+    plans: ['known-diverged-below-log-start', 'known-diverged-records-return'],
     upstream: {
       status: 'not-found',
       searched: 'divergence below the log start offset',

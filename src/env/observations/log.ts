@@ -88,7 +88,7 @@ export type LogObservation =
    */
   | (Replica & { readonly kind: 'epochs-left-behind'; readonly epoch: number })
   /**
-   * Known issue diverged-below-log-start: a follower truncates its log to `offset`, the leader's log start. Below
+   * Known issue diverged-below-log-start: a follower keeps its log up to `offset`, the leader's log start. Below
    * that, the leader no longer knows where the logs diverge.
    */
   | (Replica & { readonly kind: 'kept-below-leader-start'; readonly offset: number })

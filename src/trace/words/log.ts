@@ -109,9 +109,9 @@ export const LOG_WORDS: WordsFor<LogObservation> = {
     kind: 'truncated',
     weight: 2,
     text:
-      `truncates ${placeOf(event)} only to ${event.offset}, the log start of its leader, which no longer knows where ` +
+      `keeps ${placeOf(event)} up to ${event.offset}, the log start of its leader, which no longer knows where ` +
       'the logs diverge below that',
-    label: label(`truncates only to ${event.offset}`, 'truncates too little'),
+    label: label(`keeps up to ${event.offset}`, 'truncates too little'),
   }),
   'epoch-behind-gap': event => ({
     kind: 'note',

@@ -23,11 +23,12 @@ it('metadata-log-start-forgotten concerns the server that dies of it, then', () 
 
 it('a replica that remembers whose records it had below the log start of its leader may acknowledge them', () => {
   const recorded = new Recorded().see({ kind: 'kept-below-leader-start', ...WHERE, offset: 15 })
-  expect([recorded.issues({ anomaly: 'inconsistent-offsets' }), recorded.issues({ anomaly: 'vanished-read' })]).toEqual(
-    [['diverged-below-log-start'], []],
-  )
+  expect([recorded.issues({ anomaly: 'inconsistent-offsets' }), recorded.issues({ anomaly: 'aborted-read' })]).toEqual([
+    ['diverged-below-log-start'],
+    [],
+  ])
   expect(recorded.seen.list[0]!.text).toBe(
-    'broker-1 truncates its log to offset 15, where the log of its leader starts, but keeps the state of producers ' +
+    'broker-1 keeps its log up to offset 15, where the log of its leader starts, with the state of producers ' +
       'that wrote below, on orders-0.',
   )
 })

@@ -20,6 +20,7 @@ export function appendFetched(env: Env, state: ReplicaFetchState, data: FetchRes
   const { partition } = state
   const { log } = partition
   const { records } = data
+  observeUncheckedRecords(env, state, data.logStartOffset)
   if (records !== null && records.length > 0) {
     makeRoomForCutBatch(log, records)
     log.appendAsFollower(records, state.leaderEpoch)
@@ -43,6 +44,17 @@ export function appendFetched(env: Env, state: ReplicaFetchState, data: FetchRes
   }
   if (data.logStartOffset > log.logStartOffset) log.maybeIncrementLogStartOffset(data.logStartOffset, 'leader')
   return { nextOffset: log.logEndOffset, highWatermarkChanged }
+}
+
+/**
+ * Known issue diverged-below-log-start, without a truncation: the follower's uncommitted records of an earlier epoch
+ * end exactly at the leader's log start. The leader takes that offset for the end of every epoch that it has forgotten.
+ */
+function observeUncheckedRecords(env: Env, state: ReplicaFetchState, leaderStart: number): void {
+  const { fetchOffset, leaderEpoch, lastFetchedEpoch = leaderEpoch } = state
+  const { log, topicId, topic, partition } = state.partition
+  if (fetchOffset === leaderStart && log.highWatermark < leaderStart && lastFetchedEpoch < leaderEpoch)
+    env.observe({ kind: 'kept-below-leader-start', topicId, topic, partition, offset: leaderStart })
 }
 
 /**
