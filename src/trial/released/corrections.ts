@@ -153,6 +153,11 @@ const CORRECTIONS: Corrections = {
       concerns: ({ workload }) => findWorkload(workload) === undefined,
       rule: 'a topic that a service reads may have a record twice, unless `sinks` lists it',
     },
+    ...['vanished-read', 'inconsistent-offsets', 'duplicate'].map(anomaly => ({
+      anomaly,
+      concerns: ({ topics }: Plan) => topics.some(({ configs }) => Object.keys(configs).some(isRetention)),
+      rule: 'diverged-below-log-start also explains diverged records that end at the log start and return after a crash',
+    })),
   ],
 }
 
