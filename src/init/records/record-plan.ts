@@ -37,7 +37,9 @@ export interface RecordPlan extends Variety {
 
 export function feedOf(topic: string, records: RecordPlan): DraftFeed {
   const { schema, samples } = records
-  const code = codeOf(records).fields(records.kinds.map(({ rows }) => rows))
+  const rows = records.kinds.map(kind => kind.rows)
+  // Samples need code only for their rows, and the code of a large one takes long.
+  const code = samples !== undefined && rows.flat().length === 0 ? {} : codeOf(records).fields(rows)
   const own = samples && {
     samples: samplesCode(records),
     ...samples.added,
