@@ -35,7 +35,7 @@ it('the token of a client library shows its anomaly', LONG, async () => {
 
 it.each(Object.entries(tokens.clusters))("the token of a cluster's row %s shows its loss", LONG, async (_, token) => {
   const outcome = await trial(cwd, 'replay', token, '--no-report')
-  expect(outcome).toMatchObject({ code: 0, stdout: expect.stringMatching(/allowed: (lost-write|unseen)/) })
+  expect(outcome).toMatchObject({ code: 1, stdout: expect.stringMatching(/allowed: (lost-write|unseen)/) })
 })
 
 it('a program that uses the new exports and options compiles and runs', LONG, async () => {
