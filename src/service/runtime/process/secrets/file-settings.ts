@@ -2,9 +2,8 @@
  * Lists every value in the files of settings of a folder. Errors in a file are ignored, because a build may still turn
  * it into one that the service reads.
  */
-import { statSync } from 'node:fs'
 import { join } from 'node:path'
-import type { SettingValue } from '../../../../base/credentials.ts'
+import { declaredCredentialsIn, type SettingValue } from '../../../../base/credentials.ts'
 import { isEnvFile, isExampleFile } from '../../../../base/env-file.ts'
 import { LimitError, warnOfSkipped } from '../../../../base/input-limits.ts'
 import { TrialError } from '../../../../base/trial-error.ts'
@@ -20,8 +19,8 @@ type Pair = readonly [name: string, value: string]
 
 /** Without manifests and lock files, whose URLs are public. */
 const CONFIG_FILE = /^(?!package\.|pyproject\.|.*-lock\.).*\.(?:ya?ml|json|properties|toml|ini)$/
-/** Larger files are data, whose ids would all count as secrets. */
-const MAX_JSON_BYTES = 100_000
+/** Larger JSON is data, in which a value that only looks generated is an id. */
+const MAX_JSON_LENGTH = 100_000
 const IF_SKIPPED = 'its secrets are not masked'
 
 export const settingsOf = (pairs: readonly Pair[], isPrivate: boolean): readonly SettingValue[] =>
@@ -35,7 +34,7 @@ export function settingsInFolder(folder: string): Record<'written' | 'resolved',
     const path = join(folder, name)
     if (isExampleFile(name) || !isPlainFile(path)) return []
     if (isEnvFile(name)) return settingsOf(variablesAt(path).flatMap(Object.entries), true)
-    if (!CONFIG_FILE.test(name) || (name.endsWith('.json') && statSync(path).size > MAX_JSON_BYTES)) return []
+    if (!CONFIG_FILE.test(name)) return []
     const pairs = unlessRefused(() => pairsIn(path, documents))
     return settingsOf(pairs.map(withDefaults), false)
   })
@@ -72,7 +71,9 @@ function pairsIn(path: string, documents: YamlNode[]): readonly Pair[] {
     return text.split('\n').flatMap(line => Object.entries(variablesIn(Buffer.from(line))))
   const own = parseYamlNodes(path, text, true)
   documents.push(...own)
-  return own.flatMap(document => pairsBelow(document, 'value'))
+  const pairs = own.flatMap(document => pairsBelow(document, 'value'))
+  const isData = path.endsWith('.json') && text.length > MAX_JSON_LENGTH
+  return isData ? pairs.filter(([name, value]) => declaredCredentialsIn(name, value).length > 0) : pairs
 }
 
 /** A value is named after its nearest key. Tokens contain these names. */

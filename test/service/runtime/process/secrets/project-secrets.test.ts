@@ -45,3 +45,8 @@ it('the variables of a compose file are resolved as Compose does', () => {
   }
   expect(hidden('DUMMY$one1 DUMMYtwo2 changeMe3', files)).toBe('[PASSWORD~2] [TOKEN] changeMe3')
 })
+
+it('in a large file of JSON a password is masked, and an id is not', () => {
+  const data = { text: 'word '.repeat(21_000), id: '3f2a9c1e77b04d2a', password: 'DUMMYone1' }
+  expect(hidden(`${data.id} ${data.password}`, { 'data.json': JSON.stringify(data) })).toBe(`${data.id} [password]`)
+})
