@@ -75,14 +75,14 @@ export interface RunObservation {
   readonly errors: readonly SinkError[]
   /** The topics, as sinks, from which a service has to take a record further. */
   readonly intermediate: ReadonlySet<string>
-  /** The records that the services wrote to intermediate topics which are not in `writes`. `effects` has the others. */
+  /** The records of the services in intermediate topics that are not in `writes`. `effects` has the others. */
   readonly forwarded?: readonly Trace[]
   /**
    * Topics in which a missing record proves nothing: those that the drain has not read, those that Kafka Streams caches
    * and purges, and feeds in which the records of the services cannot be told from the input.
    */
   readonly uncheckable?: readonly string[]
-  /** Partitions of intermediate topics that got records, and were not fetched although others of their topic were. */
+  /** Partitions of intermediate topics with records that were not fetched, although others of their topic were. */
   readonly unreadPartitions?: readonly string[]
   /** Sinks that were written, but are no part of `state`, because the definition does not name them. */
   readonly undeclared: readonly string[]

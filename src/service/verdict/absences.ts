@@ -1,6 +1,6 @@
 /**
- * Gives the reason why a step is not in a sink. If the sink has every step of that feed in the baseline, the reason must
- * come from evidence. An absence that the other checks have overlooked therefore leaves the trial unknown.
+ * Gives the reason why a step is not in a sink. If the sink has every step of that feed in the baseline, the reason
+ * must come from evidence. An absence that the other checks have overlooked therefore leaves the trial unknown.
  */
 import type { AbsenceReason } from '../../../checkers/sinks.ts'
 import { count } from '../../base/words.ts'

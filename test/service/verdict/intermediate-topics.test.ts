@@ -39,6 +39,8 @@ describe.each([true, false])('a topic that the service reads, with `sinks`: %s,'
   it('shows a dual write of a request without a response', async () => {
     const model: Model = { ...votes(), hasRequests: true, step: n => n === 2 && requestOf(n, undefined) }
     expect([await outcome(model), await outcome(model, [0, [2, 'drop']])]).toEqual(['never-handled', 'valid'])
+    const sendsFirst: Handler = ({ id, fault }, world) => (world.send('votes', id), fault ?? world.claim('votes', id))
+    expect(await outcome({ ...model, handle: sendsFirst })).toBe('never-handled')
   })
 
   it('may get a record late, from an outbox', async () => {
