@@ -674,7 +674,7 @@ const issues = [
     symptom: 'With a wrong clock, transactions time out too late or at once.',
     mechanism:
       'A transaction times out by the wall clock, counted from the start time that its first coordinator recorded. ' +
-      'If that clock was ahead, the next coordinator aborts the transaction too late, and consumers with ' +
+      'If that clock was ahead or steps back, the transaction is aborted too late, and consumers with ' +
       'read_committed wait. If a clock steps forward, new transactions time out at once and their producers are ' +
       'fenced.',
     link: 'https://github.com/apache/kafka/blob/4.3.1/core/src/main/scala/kafka/coordinator/transaction/TransactionStateManager.scala',

@@ -156,7 +156,7 @@ const CORRECTIONS: Corrections = {
     ...['vanished-read', 'inconsistent-offsets', 'duplicate'].map(anomaly => ({
       anomaly,
       concerns: ({ topics }: Plan) => topics.some(({ configs }) => Object.keys(configs).some(isRetention)),
-      rule: 'diverged-below-log-start also explains diverged records that end at the log start and return after a crash',
+      rule: 'diverged-below-log-start also explains records that end at the log start and return after a crash',
     })),
   ],
 }

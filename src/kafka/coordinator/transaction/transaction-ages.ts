@@ -15,6 +15,7 @@ import type { TransactionMetadata } from './transaction-metadata.ts'
 interface FirstSeen {
   readonly startedMs: Millis
   readonly since: Micros
+  wasInFuture: boolean
 }
 
 export class TransactionAges {
@@ -30,15 +31,17 @@ export class TransactionAges {
     const { startedMs, partitions } = metadata.fields
     const age = this.env.wallClock() - startedMs
     let firstSeen = this.firstSeen.get(metadata)
-    if (firstSeen?.startedMs !== startedMs) {
-      this.firstSeen.set(metadata, (firstSeen = { startedMs, since: this.env.now() }))
-      if (age < 0)
-        this.env.observe({
-          kind: 'transaction-begins-in-future',
-          transactionalId: metadata.transactionalId,
-          aheadMs: -age,
-          partitions: [...partitions.keys()],
-        })
+    if (firstSeen?.startedMs !== startedMs)
+      this.firstSeen.set(metadata, (firstSeen = { startedMs, since: this.env.now(), wasInFuture: false }))
+    // The coordinator's own clock may step back at any time while the transaction is open.
+    if (age < 0 && !firstSeen.wasInFuture) {
+      firstSeen.wasInFuture = true
+      this.env.observe({
+        kind: 'transaction-begins-in-future',
+        transactionalId: metadata.transactionalId,
+        aheadMs: -age,
+        partitions: [...partitions.keys()],
+      })
     }
     return this.env.fixes.has('transaction-timeout-by-wall-clock') ? usToMs(this.env.now() - firstSeen.since) : age
   }
