@@ -158,6 +158,10 @@ const CORRECTIONS: Corrections = {
       concerns: ({ topics }: Plan) => topics.some(({ configs }) => Object.keys(configs).some(isRetention)),
       rule: 'diverged-below-log-start also explains records that end at the log start and return after a crash',
     })),
+    {
+      concerns: plan => hasFault('clock-step')(plan) && plan.clients.some(isTransactional),
+      rule: "transaction-timeout-by-wall-clock also explains a stall after the coordinator's own clock steps back",
+    },
   ],
 }
 
