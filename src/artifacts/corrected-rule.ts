@@ -1,13 +1,13 @@
 /** Explains why a token or plan file of a release no longer shows its anomaly. */
 import { correctedRules } from '../trial/released/corrections.ts'
 import { releasedFinding } from '../trial/released/released-engine.ts'
-import type { Release } from '../trial/released/releases.ts'
+import { isOfFirstVersion, type Release } from '../trial/released/releases.ts'
 import type { TrialResult } from '../trial/trial-result.ts'
 import type { Reproduction } from './reproduction.ts'
 
 /** @returns a sentence, or undefined when the run shows what it showed then, or is not of a release */
 export async function correctedRule(reproduction: Reproduction, result: TrialResult): Promise<string | undefined> {
-  const { release, plan, token, isWitness, recordedAnomalies } = reproduction
+  const { release, plan, token, isWitness, isReported, recordedAnomalies } = reproduction
   if (release === undefined) return undefined
   const shows = (isMeant: (anomaly: string) => boolean): boolean =>
     result.findings.some(({ anomaly }) => isMeant(anomaly))
@@ -31,8 +31,11 @@ export async function correctedRule(reproduction: Reproduction, result: TrialRes
     return names.length === 0 ? undefined : gone(`${names.join(', ')} here`, anomaly => names.includes(anomaly))
   }
   if (isInvalid) return undefined
-  // A token that names no anomaly was made for a violation. A plan file alone does not tell what its run showed.
-  return token === undefined ? ofPlanFile(release, reproduction, result) : gone('a violation here', () => true)
+  if (isReported !== undefined) return gone('a violation here', isReported)
+  // A plan file alone does not tell what its run showed.
+  if (token === undefined) return ofPlanFile(release, reproduction, result)
+  // Later versions make a token without an anomaly only for a run that has passed.
+  return isOfFirstVersion(release) ? gone('a violation here', () => true) : undefined
 }
 
 function ofPlanFile(release: Release, reproduction: Reproduction, { digests }: TrialResult): string | undefined {

@@ -10,7 +10,7 @@ import type { RemainingElement } from '../plan/shrink/shrink.ts'
 import { checkPin, type Pin, type PinCheck, requiredFaults } from '../trial/pins/check-pin.ts'
 import { InjectionPoints } from '../trial/pins/injection-points.ts'
 import { passes } from '../trial/pins/search-points.ts'
-import { RELEASES } from '../trial/released/releases.ts'
+import { isOfFirstVersion } from '../trial/released/releases.ts'
 import { sizeOf, unshrunk } from '../trial/shrink-failure.ts'
 import type { TrialResult } from '../trial/trial-result.ts'
 import { unfiredText, wasInjected } from '../trial/users/scenario-trial.ts'
@@ -77,7 +77,7 @@ export async function replayPin(reproduction: Reproduction, request: ReplayReque
 const pinOf = (reproduction: Reproduction): Pin => ({
   ...reproduction,
   isRecorded: reproduction.sameBuild !== undefined,
-  mayMissFaults: RELEASES.some(({ commit, version }) => commit === reproduction.release && version === '0.1.0'),
+  mayMissFaults: isOfFirstVersion(reproduction.release),
 })
 
 /** What a new plan file must keep of a pin, whatever the current code does with its plan. */

@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
 import type { Plan } from '../../src/plan/plan.ts'
-import { decodeToken, encodeToken, witnessBitsOf } from '../../src/plan/token/token.ts'
+import { decodeToken, encodeToken, VIOLATION_BIT, witnessBitsOf } from '../../src/plan/token/token.ts'
 import { correctedRules, type Corrections } from '../../src/trial/released/corrections.ts'
 import { buildBitsOf, releaseOfBuildBits, RELEASES } from '../../src/trial/released/releases.ts'
 import { emptyFolder, removeFolders, trials } from '../cli/run-cli.ts'
@@ -37,6 +37,18 @@ it('tokens, plan files, run folders and corpora whose anomaly is gone say so, wi
   expect(outcomes.map(({ code }) => code)).toEqual([0, 0, 0, 0, 1])
   for (const { stdout } of outcomes) expect(stdout).toContain('release 06176e3')
   for (const { stdout } of outcomes.slice(3)) expect(stdout).toContain('showed duplicate')
+})
+
+it('a token of version 0.2.0 has lost a violation only if it names one', LONG, async () => {
+  const buildBits = buildBitsOf(RELEASES[3].build)
+  const runs = [0, witnessBitsOf('duplicate') | VIOLATION_BIT].map(witnessBits =>
+    encodeToken({ ...content, plan, buildBits, witnessBits }),
+  )
+  const outcomes = await trials(runs.map(run => ({ cwd: emptyFolder(), args: ['replay', run, '--no-report'] })))
+  expect(outcomes.map(({ code, stdout }) => [code, stdout.includes('ccbae3c2')])).toEqual([
+    [0, false],
+    [0, true],
+  ])
 })
 
 it('the corrections named are those since the release that concern the plan and its anomaly', () => {
