@@ -83,8 +83,7 @@ export function samplesCode({ kinds, samples, amounts = [], shared }: RecordPlan
   return block('', parts, '{}', 4 + 'samples: '.length)
 }
 
-export const isInField = (path: Path, field: Path): boolean =>
-  namesOf(field).every((name, at) => namesOf(path)[at] === name)
+const isInField = (path: Path, field: Path): boolean => namesOf(field).every((name, at) => namesOf(path)[at] === name)
 
 export const isOfRecord = (path: Path): boolean => ['value', 'key', 'headers'].includes(namesOf(path)[0]!)
 
