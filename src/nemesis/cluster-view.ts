@@ -36,6 +36,8 @@ export class ObservedCluster implements ClusterView, Observer {
   private controllerEpoch = -1
   private votersEpoch = -1
   private readonly unfenced = new Set<string>()
+  /** Hosts whose process has started since they were last unfenced. Only in KRaft. */
+  private readonly restarted = new Set<string>()
   private readonly brokerEpochs = new Map<string | undefined, number>()
   /**
    * By partition, ISR members that joined while they were fenced or shutting down, which Kafka forbids. This is kept
@@ -119,8 +121,16 @@ export class ObservedCluster implements ClusterView, Observer {
         // Each voter is `id-directory`.
         this.voters = new Set(this.hostsOf(event.voters.map(voter => Number(voter.slice(0, voter.indexOf('-'))))))
         break
+      default:
+        this.observeServers(event, node)
+    }
+  }
+
+  private observeServers(event: Observation, node: string): void {
+    switch (event.kind) {
       case 'broker-unfenced':
         this.unfenced.add(this.hostOf(event.brokerId) ?? '')
+        this.restarted.delete(this.hostOf(event.brokerId) ?? '')
         this.brokerEpochs.set(this.hostOf(event.brokerId), event.brokerEpoch)
         break
       case 'broker-fenced':
@@ -128,6 +138,7 @@ export class ObservedCluster implements ClusterView, Observer {
         break
       default:
         if (this.ensemble.hosts.length > 0) this.ensemble.observe(event, node)
+        else if (event.kind === 'process-started') this.restarted.add(node)
     }
   }
 
@@ -137,6 +148,10 @@ export class ObservedCluster implements ClusterView, Observer {
 
   isUnfenced(host: string): boolean {
     return this.unfenced.has(host)
+  }
+
+  knowsBrokerEpoch(host: string): boolean {
+    return this.unfenced.has(host) && !this.restarted.has(host)
   }
 
   brokerEpochOf(host: string): number {

@@ -236,6 +236,11 @@ export interface ClusterView {
   readonly quorumLeaders: readonly string[]
   hostOf(brokerId: number): string | undefined
   isUnfenced(host: string): boolean
+  /**
+   * True if the running process has certainly registered. After a quick restart, the unfenced registration may still be
+   * that of the former process.
+   */
+  knowsBrokerEpoch(host: string): boolean
   /** That of its last registration; -1: none. */
   brokerEpochOf(host: string): number
   leaderOf(topic: string, partition: number): string | undefined

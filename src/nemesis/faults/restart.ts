@@ -19,9 +19,9 @@ export const restart = defineFault('restart', fields, {
 
   inject(context, { target, emptiesDisk }) {
     const host = context.runningHost(target)
-    // A fenced broker may write no broker epoch to its clean-shutdown file. Its next start then counts as one after a
-    // crash (KIP-966).
-    if (!context.view.isUnfenced(host)) {
+    // A broker that has not registered writes no broker epoch to its clean-shutdown file. Its next start then counts as
+    // one after a crash (KIP-966).
+    if (!context.view.knowsBrokerEpoch(host)) {
       context.requireBudget([host])
       context.markUnclean(host)
     }

@@ -114,9 +114,9 @@ class RollingRestart {
   private mayStop(host: string): boolean {
     const { context } = this
     if (context.stopProblem(host) !== undefined) return false
-    // An unfenced broker has registered, so its clean-shutdown file will contain its broker epoch. A fenced broker may
-    // lack that epoch, and its next start then counts as one after a crash (KIP-966).
-    if (context.view.isUnfenced(host)) return true
+    // A broker that has not registered writes no broker epoch to its clean-shutdown file. Its next start then counts as
+    // one after a crash (KIP-966).
+    if (context.view.knowsBrokerEpoch(host)) return true
     if (!context.isAffordable([host])) return false
     context.markUnclean(host)
     return true
