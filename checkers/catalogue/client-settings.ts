@@ -71,7 +71,7 @@ const SETTINGS = {
       commit: 'consume with `autocommit: false`, and call `await message.commit()` after the work',
       send: null,
       start: "consume with both `mode: 'committed'` and `fallbackMode: 'earliest'`",
-      acks: 'pass `acks: -1` to each send, because the same option of the producer has no effect',
+      acks: 'pass `acks: -1` to each send, because a send may ignore the same option of its producer',
       idempotence: 'create the producer with `idempotent: true`',
       rejoin: 'set `requestTimeout` above `rebalanceTimeout`',
     },

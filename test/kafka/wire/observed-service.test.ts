@@ -139,3 +139,20 @@ it('observes where a consumer begins when its group has no offset', () => {
     .ask(ApiKey.Fetch, { topics: fetched, forgottenTopicsData: [] }, { errorCode: 0, sessionId: 0, responses: [] })
   expect(seen).toEqual([{ kind: 'client-position-reset', ...ORDERS, from: -1, to: 8, reason: 'initial' }])
 })
+
+it.each([
+  { isTraced: true, asks: false, timestamp: -1, fetchOffset: 8, isObserved: true },
+  { isTraced: false, asks: false, timestamp: -1, fetchOffset: 8, isObserved: false },
+  { isTraced: true, asks: true, timestamp: -1, fetchOffset: 8, isObserved: false },
+  { isTraced: true, asks: false, timestamp: -2, fetchOffset: 8, isObserved: false },
+  { isTraced: true, asks: false, timestamp: -1, fetchOffset: 3, isObserved: false },
+])('observes a consumer that begins at the end without asking for its offset: %j', given => {
+  const { isTraced, asks, timestamp, fetchOffset, isObserved } = given
+  const partitions = [{ partitionIndex: 0, timestamp, offset: 8, committedOffset: 8, errorCode: 0 }]
+  const topics = [{ name: 'orders', partitions }]
+  const fetched = [{ topic: 'orders', partitions: [{ partition: 0, fetchOffset }] }]
+  const talk = new Talk(isTraced).ask(ApiKey.ListOffsets, { topics }, { topics })
+  if (asks) talk.ask(ApiKey.OffsetFetch, {}, { topics, groups: [] })
+  talk.ask(ApiKey.Fetch, { topics: fetched, forgottenTopicsData: [] }, { errorCode: 0, sessionId: 0, responses: [] })
+  expect(talk.seen).toEqual(isObserved ? [{ kind: 'service-begins-at-end', partition: 'orders-0', offset: 8 }] : [])
+})
