@@ -50,8 +50,6 @@ const DETECTORS: readonly Detector[] = [
 export function findCauses(run: ServiceRun, textOf: Scene['textOf']): readonly FoundCause[] {
   const { finding, timeline, trace } = run
   const given = (finding.causes ?? []).map(cause => ({ cause }))
-  // The wire has shown what the client did, and the other detectors would blame the application.
-  if (given.some(({ cause }) => isOfClientRule(cause))) return given
   // What a bug of Kafka or of a client library has caused is no mistake of the user.
   if (finding.isUsers !== true || finding.known !== undefined || finding.guarantee !== null) return given
   const reads = factsOf('client-polled', 'polled', timeline, trace).filter(
@@ -62,6 +60,12 @@ export function findCauses(run: ServiceRun, textOf: Scene['textOf']): readonly F
   const own = record === undefined ? [] : reads.filter(read => holds(read, record))
   const told = own.length === 0 ? undefined : recordCase(subject!, record!, own, run)
   const scene: Scene = { ...run, told, reads, attempts: attemptsIn(timeline, trace), textOf }
+  // The wire has shown what the client did, and the other detectors would blame the application.
+  if (given.some(({ cause }) => isOfClientRule(cause))) {
+    // A consumer that is configured to begin at the end skips records too, and that is no bug of its library.
+    const [start] = given.some(({ cause }) => cause.code === 'client-skips') ? beganAtEnd(scene) : []
+    return start === undefined ? given : [{ ...start, cause: withClientAdvice(start.cause, scene) }]
+  }
   const state = stateEvidenceOf(finding)
   // The other detectors follow an id, and would take a write without it for a missing write.
   if (state !== undefined) return [...stateCauses(state, scene), ...given]

@@ -113,6 +113,13 @@ export const LIBRARIES: Readonly<Record<ClientName, Library>> = {
         anomaly: 'never-handled',
         edits: [["mode: 'committed'", "fallbackMode: 'earliest'", '$1, $2']],
       },
+      {
+        ...START,
+        variant: 'with the defaults, after a commit',
+        point: 'after OffsetCommit',
+        anomaly: 'never-handled',
+        edits: [["mode: 'committed',", '', '$1, $2,']],
+      },
       { ...START, variant: 'with only mode', edits: [NEW_GROUP_IN_NODE, ["mode: 'committed'", '$&', '$1, $2']] },
       {
         ...COMMIT,
