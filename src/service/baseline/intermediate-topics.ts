@@ -20,13 +20,14 @@ export const missedTopics = (required: readonly RequiredSink[] | undefined, step
 
 /**
  * Whether an intermediate topic may count as the result of a service that has no other. If anything suggests a later
- * result, the reader of the topic may be broken, or the topic may hold the retries of rejected records.
+ * result, the reader of the topic may be broken. Only a request has a response that shows that it was accepted: with
+ * records as the input, the topic may hold the retries or dead letters of all of them.
  */
 export function mayBeResult(topic: string, definition: ServiceDefinition, baseline: RunObservation, sinks: Sinks) {
   const { writes = [], postgres, sqlite } = definition
   if (!sinks.areDeclared && writes.some(({ name }) => sinkName('topic', name) === topic)) return true
-  const isInput = baseline.steps.some(({ source, checks }) => checks === 'all' && sinkName('topic', source) === topic)
-  if (isInput || baseline.uncheckable?.includes(topic)) return false
+  const hasRecords = baseline.steps.some(({ request, checks }) => checks === 'all' && request === undefined)
+  if (hasRecords || baseline.uncheckable?.includes(topic)) return false
   const others = [
     ...Object.keys(definition.sinks ?? {}),
     ...resultTopicsOf(definition).map(name => sinkName('topic', name)),

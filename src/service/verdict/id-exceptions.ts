@@ -32,6 +32,8 @@ export async function findExceptions(references: TrialReferences, baseline: Serv
   else if (lacking.some(({ results }) => results.size > 0))
     exceptions = await explainedConcurrently(lacking, references, baseline, sinks)
   exceptions = await withBatchedTopics(exceptions, references, baseline, sinks)
+  if (!sinks.areDeclared && trial.realTime)
+    exceptions = await withBatchedResults(exceptions, references, baseline, sinks)
   const left = checkIds(trial, { baseline, exceptions }, sinks).filter(isLacking)
   // The relay of an outbox, or a worker that waits for a lease to expire, may only be late.
   const longer = left.length === 0 ? undefined : await references.longer()
@@ -57,8 +59,8 @@ function missedIn(run: RunObservation, baseline: ServiceBaseline, sinks: Sinks):
 }
 
 /**
- * A changelog or a topic of notifications may get one record for a whole batch. A step needs no record of its own there
- * if the topic has fewer ids when all steps come at once, and the service has written to it after it got the step.
+ * A changelog may get only the latest value of each key in a batch. A step needs no record of its own there if the
+ * topic has fewer ids when all steps come at once, and the service has written the step's key after it got the step.
  */
 async function withBatchedTopics(
   exceptions: IdExceptions,
@@ -72,15 +74,56 @@ async function withBatchedTopics(
   )
   if (suspects.length === 0) return exceptions
   const missedBy = (run: RunObservation) => Object.values(missedIn(run, baseline, sinks)).flat()
-  const [serial, atOnce] = [missedBy(await references.quick()), missedBy(await references.serial('at-once'))]
+  const quick = await references.quick()
+  const [serial, atOnce] = [missedBy(quick), missedBy(await references.serial('at-once'))]
   const isBatched = (topic: string): boolean =>
     atOnce.filter(sink => sink === topic).length > serial.filter(sink => sink === topic).length
   const notExpected = { ...exceptions.notExpected }
+  const [expectedKeys, writtenKeys] = [keysIn(quick, sinks), keysIn(trial, sinks)]
   for (const { id, missed, deliveries } of suspects) {
     const later = trial.writes.filter(({ time }) => time >= (deliveries[0] ?? Infinity))
-    const batched = missed.filter(topic => isBatched(topic) && later.some(({ sink }) => sink === topic))
+    const batched = missed.filter(isBatched).filter(topic => {
+      const others = later.flatMap(({ sink, ids }) => (sink === topic ? [...ids] : []))
+      const [keys, laterKeys] = [expectedKeys(id, topic), others.flatMap(other => writtenKeys(other, topic))]
+      return keys.length > 0 && keys.every(key => key !== null && laterKeys.includes(key))
+    })
     notExpected[id] = [...(notExpected[id] ?? []), ...batched]
   }
+  return { ...exceptions, notExpected }
+}
+
+/** Looks up the keys of the records that a step has in an intermediate topic. */
+function keysIn(run: RunObservation, sinks: Sinks): (id: number, topic: string) => readonly unknown[] {
+  const records = new Map(locateSteps(run, sinks).map(({ id, intermediate }) => [id, intermediate]))
+  return (id, topic) => (records.get(id)?.get(topic) ?? []).map(({ fields }) => fields?.['key'] ?? null)
+}
+
+/**
+ * A sink of real processes is not required if a step has missed it before any fault. That is explained if steps also
+ * miss it in a run in which they all come at once, as with one checkpoint for each batch.
+ */
+async function withBatchedResults(
+  exceptions: IdExceptions,
+  references: TrialReferences,
+  { reachedByAll, required }: ServiceBaseline,
+  sinks: Sinks,
+): Promise<IdExceptions> {
+  const { trial } = references
+  const isOptional = (sink: string): boolean =>
+    !trial.intermediate.has(sink) && !required.some(one => one.sink === sink)
+  const absencesIn = (run: RunObservation) =>
+    locateSteps(run, sinks)
+      .filter(({ results }) => results.size > 0)
+      .flatMap(({ id, source, reached }) =>
+        (reachedByAll?.[source] ?? []).flatMap(sink =>
+          isOptional(sink) && !reached.includes(sink) ? { id, sink } : [],
+        ),
+      )
+  const absences = absencesIn(trial)
+  if (absences.length === 0) return exceptions
+  const batched = new Set(absencesIn(await references.serial('at-once')).map(({ sink }) => sink))
+  const notExpected = { ...exceptions.notExpected }
+  for (const { id, sink } of absences) if (batched.has(sink)) notExpected[id] = [...(notExpected[id] ?? []), sink]
   return { ...exceptions, notExpected }
 }
 

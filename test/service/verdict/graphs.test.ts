@@ -68,7 +68,10 @@ itScaled('a run is valid, but never after a step has lost its side effect in one
     const [model, lost] = [modelOf(graph), graph.loss.node % graph.nodes.length]
     const withLoss = STEPS.map(n => (n === graph.loss.step ? ([n, 'lose'] as const) : n))
     expect(await outcomeOf(model, withLoss, graph.hasSinks)).not.toBe('valid')
-    expect(await outcomeOf(model, STEPS, graph.hasSinks)).toBe('valid')
+    // Records that only reach intermediate topics may all be waiting for a retry.
+    const isIntermediate = model.reads!.length === graph.nodes.length && !graph.nodes.some(({ isListed }) => isListed)
+    const hasNoResult = isIntermediate && graph.hasSinks && !graph.hasRequests
+    expect(await outcomeOf(model, STEPS, graph.hasSinks)).toBe(hasNoResult ? 'unknown' : 'valid')
     if (reachable(graph, lost).has(lost)) lossesOnCycles++
   })
   await fc.assert(property, { seed: 1, numRuns })

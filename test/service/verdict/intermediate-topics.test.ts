@@ -53,13 +53,22 @@ describe.each([true, false])('a topic that the service reads, with `sinks`: %s,'
     expect(await outcome({ ...votes(), handle }, [0, 21])).toBe('valid')
   })
 
-  it('may get one record for a batch, but not none', async () => {
-    const handle: Handler = ({ id, n, fault }, world) => {
-      world.claim('votes', id)
-      if (fault === undefined || n === 3) world.send('votes', id)
-    }
-    expect(await outcome({ ...votes(), handle })).toBe('valid')
-    expect(await outcome({ ...votes(), handle }, FAULT.slice(0, 3))).toBe('never-handled')
+  it('may get only the latest record of each key in a batch', async () => {
+    const batching = (keyOf: (n: number) => string | null): Model => ({
+      ...votes(),
+      handle({ id, n, fault }, world) {
+        world.claim('votes', id)
+        if (fault === undefined || n === 3) world.send('votes', id, keyOf(n))
+      },
+    })
+    expect(await outcome(batching(() => 'total'))).toBe('valid')
+    expect(
+      await outcome(
+        batching(() => 'total'),
+        FAULT.slice(0, 3),
+      ),
+    ).toBe('never-handled')
+    for (const keyOf of [String, () => null]) expect(await outcome(batching(keyOf))).toBe('never-handled')
   })
 
   it('is not required if it is internal to Kafka Streams', async () => {
@@ -83,7 +92,7 @@ it('requires a topic that the service reads beside results without ids', async (
 })
 
 describe('a service that only writes a topic which it reads', () => {
-  const model: Model = { reads: ['settings'], handle: ({ id }, world) => world.send('settings', id) }
+  const model: Model = { hasRequests: true, reads: ['settings'], handle: ({ id }, world) => world.send('settings', id) }
 
   it('has its writes checked, with a warning about the reader', async () => {
     const warnings = [{ kind: 'sink', sink: 'topic settings' }]
@@ -93,7 +102,7 @@ describe('a service that only writes a topic which it reads', () => {
 
   it.each<[string, Partial<Model>]>([
     ['a database', { mongodb: {} }],
-    ['that topic as its feed', { feeds: [{ name: 'settings' }] }],
+    ['records as its input, which it may all have rejected', { hasRequests: false }],
     ['another result', { sinks: { 'host pay.test': {} } }],
     ['another topic', { writes: [{ name: 'settings' }, { name: 'applied' }] }],
     ['an error for each record', { handle: (one, world) => (model.handle(one, world), world.logError('bad value')) }],
@@ -142,4 +151,13 @@ it('is unknown if a real process loses a result before any fault, and no check r
     outcome: 'unknown',
     counts: { places: [{}, { absent: { unexplained: 1 } }, {}] },
   })
+})
+
+it('accepts one checkpoint for each batch from a real process without `sinks`', async () => {
+  const realTime = { faultFree: new Set([0, 1].map(idOf)), uncommitted: new Set<number>(), unknownReason: undefined }
+  const handle: Handler = ({ id, n, fault }, world) => {
+    world.claim('votes', id)
+    if (fault !== 'batch' || n % 2 === 1) world.send('checkpoints', id)
+  }
+  expect(await outcomeOf({ handle, trial: { realTime } }, [[0, 'batch'], 1, 2, 3], false)).toBe('valid')
 })
