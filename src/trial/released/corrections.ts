@@ -162,6 +162,11 @@ const CORRECTIONS: Corrections = {
       concerns: plan => hasFault('clock-step')(plan) && plan.clients.some(isTransactional),
       rule: "transaction-timeout-by-wall-clock also explains a stall after the coordinator's own clock steps back",
     },
+    {
+      concerns: plan =>
+        plan.cluster.metadata !== 'zookeeper' && ['restart', 'rolling-restart'].some(kind => hasFault(kind)(plan)),
+      rule: 'the restart of a broker that has not registered again counts as a crash in the survivability budget',
+    },
   ],
 }
 
