@@ -14,7 +14,7 @@ type Problem = readonly [verdict: 'invalid' | 'unknown', reason: string]
 
 export function judgeRequirement(
   { group, isOnlyLoss }: Requirement,
-  rows: readonly ClusterRow[],
+  rows: readonly Pick<ClusterRow, 'group' | 'label' | 'cells'>[],
   { impossible, cluster, classes }: Pick<ClusterTrials, 'impossible' | 'cluster' | 'classes'>,
 ): RequiredResult {
   const own = rows.filter(row => row.group === group)

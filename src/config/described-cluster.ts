@@ -48,6 +48,19 @@ export interface ClusterDoubt {
   readonly canOnlyHarm?: true
 }
 
+/** An assumption that may be wrong. The optional fields say what the cluster has in that case. */
+export interface ClusterGuess {
+  readonly code: string
+  /** Says what may be the case, and how to settle it. */
+  readonly reason: string
+  readonly server?: Partial<ServerConfig>
+  readonly topics?: readonly DescribedTopic[] | undefined
+  /** The quorum is a single server, which is a broker too if it is `combined`. */
+  readonly onlyVoter?: 'combined' | 'separate'
+  /** It matters only with eligible leader replicas, so it comes after the guess about them. */
+  readonly needsElr?: boolean
+}
+
 /** Where a setting would be changed. */
 export type SettingsSource =
   /** `prefix` stands before the name of each setting, such as `spring.kafka.producer.`. */
@@ -78,6 +91,7 @@ export interface DescribedCluster {
   /** A producer has a `transactional.id`. */
   readonly hasTransactions: boolean
   readonly doubts: readonly ClusterDoubt[]
+  readonly guesses?: readonly ClusterGuess[]
   /** Undefined: no file has such settings. */
   readonly sources: { readonly [Of in 'brokers' | 'topics' | 'producer']: SettingsSource | undefined }
   readonly reading: ClusterReading

@@ -1,5 +1,5 @@
 /** Reads a configuration file as text with plain line breaks, however it was saved. */
-import { statSync } from 'node:fs'
+import { readdirSync, statSync } from 'node:fs'
 import { dirname, isAbsolute, join } from 'node:path'
 import { LimitError } from '../base/input-limits.ts'
 import { readWithin } from '../base/read-file.ts'
@@ -43,6 +43,15 @@ export function isPlainFile(path: string): boolean {
     return statSync(path).isFile()
   } catch {
     return false
+  }
+}
+
+/** The entries of a folder, or else the path itself. */
+export function filesAt(path: string): string[] {
+  try {
+    return readdirSync(path).map(name => join(path, name))
+  } catch {
+    return [path]
   }
 }
 

@@ -9,6 +9,7 @@ import { writeWhole } from '../../artifacts/write-file.ts'
 import { ExitCode, strongest } from '../../base/exit-code.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { adviceFor } from '../../cluster/advice.ts'
+import { checkAlternatives } from '../../cluster/alternatives.ts'
 import { FAILURE_KINDS, FAILURES } from '../../cluster/failures.ts'
 import { readCluster } from '../../cluster/files/read-cluster.ts'
 import { judgeRequirement } from '../../cluster/requirements.ts'
@@ -66,7 +67,10 @@ async function answer(files: readonly string[], flags: ClusterFlags, output: Cli
   printer?.answers(answered)
   phase = 'trying changes'
   const advice = flags.advice ? await adviceFor(trials) : null
-  const required = requirements.map(requirement => judgeRequirement(requirement, rows, trials))
+  phase = 'trying other assumptions'
+  const required = []
+  for (const one of requirements)
+    required.push(await checkAlternatives(one, judgeRequirement(one, rows, trials), trials))
   const planned: ClusterReport = {
     ...answered,
     advice,

@@ -108,6 +108,9 @@ export function kafkaServerOf(service: ComposeService, found: FoundParts): { ser
     found.ignored.add(value.label)
     if (BROKER_SETTINGS.includes(setting)) noteIneffective(value, `${name} starts from a file of properties`, found)
   }
+  if (knownImage(imageName) === undefined)
+    for (const [setting, value] of ofVariables)
+      if (settings.get(setting) === value) found.settingsOfUnknownImages.add(setting)
   noteUnknowns(service, { file, takesVariables, shipped }, settings, found)
   const logs = takesVariables ? image.logs : DEFAULT_LOGS
   const server: FoundServer = {

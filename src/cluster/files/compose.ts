@@ -2,9 +2,10 @@
 import { count } from '../../base/words.ts'
 import { isKafkaServer, kafkaServerOf, mountedAt } from './compose-brokers.ts'
 import { commandOf, readCreatedTopics } from './compose-commands.ts'
+import { skipMounted, withScripts } from './compose-mounts.ts'
 import { ComposeProject, type ComposeService } from '../../formats/compose-services.ts'
 import type { FoundParts, FoundZooKeeper } from './found.ts'
-import { partsOfImage } from './images.ts'
+import { knownImage, partsOfImage } from './images.ts'
 import { errorAt, placed, type PlacedValue, textIfKnown, textOf } from '../../formats/places.ts'
 import { parseProperties } from './properties.ts'
 import { isPlainFile, readConfigText } from '../../formats/read-text.ts'
@@ -61,6 +62,19 @@ function skipRest(service: ComposeService, isServer: boolean, found: FoundParts)
   if (command !== undefined) skipText(command.place, rest, found)
 }
 
+function readCommand(written: ComposeService, isServer: boolean, found: FoundParts): void {
+  const { service, hasUnread } = withScripts(written)
+  readCreatedTopics(service, isServer && /wurstmeister|^$/.test(service.image), found)
+  skipRest(service, isServer, found)
+  if (!hasUnread) return
+  const cause = `${service.name} in ${service.place.file} runs a script that could not be read.`
+  const hasTools = knownImage(partsOfImage(service.image).name) !== undefined
+  if (isServer)
+    found.doubt('start-script', `${cause} Pass the properties of the running servers instead.`, { canOnlyHarm: true })
+  else if (hasTools && !found.topics.some(({ source }) => source?.format === 'describe'))
+    found.doubt('unread-topics', `${cause} Pass the output of kafka-topics --describe.`, { canOnlyHarm: true })
+}
+
 /** @returns the mounted files that it has read */
 export function readCompose(documents: readonly YamlNode[], found: FoundParts): readonly string[] {
   const project = new ComposeProject({
@@ -80,8 +94,7 @@ export function readCompose(documents: readonly YamlNode[], found: FoundParts): 
   for (const service of services) {
     const isServer = servers.includes(service)
     const isStarted = !service.isOptional || needsProfile
-    if (isStarted) readCreatedTopics(service, isServer && /wurstmeister|^$/.test(service.image), found)
-    if (isStarted) skipRest(service, isServer, found)
+    if (isStarted) readCommand(service, isServer, found)
     if (ensemble.includes(service)) found.zookeepers.push(...copiesOf(zooKeeperOf(service, found), service))
     else if (isServer && isStarted) {
       const { server, file } = kafkaServerOf(service, found)
@@ -91,6 +104,8 @@ export function readCompose(documents: readonly YamlNode[], found: FoundParts): 
     if (isServer && !isStarted)
       found.assume('profile', `${service.name} is left out, because COMPOSE_PROFILES does not name its profile.`)
   }
+  const others = services.filter(service => !servers.includes(service) && (!service.isOptional || needsProfile))
+  skipMounted(others, [...found.contents.keys(), ...mounted, ...services.map(({ place }) => place.file)], found)
   for (const { file } of documents.map(document => document.place)) {
     if (servers.length + ensemble.length === 0 && found.topics.length === topicsBefore) found.unread.push(file)
     const parts = Object.entries({ Kafka: servers, ZooKeeper: ensemble })

@@ -70,6 +70,8 @@ export class FoundParts {
   readonly unread: string[] = []
   /** By name, the pods that are not tied to one zone, and whether Kubernetes has to spread them evenly. */
   readonly movablePods = new Map<string, { readonly isSpread: boolean }>()
+  /** The names of settings that are in force only if an unknown image applies its variables. */
+  readonly settingsOfUnknownImages = new Set<string>()
   /** Neither files nor flags give the number of controllers or ZooKeeper servers. */
   areVotersAssumed = false
   /** What each file contains, in a phrase. */

@@ -17,6 +17,7 @@ import { addBrokers, replicaPlaces } from './brokers.ts'
 import { addDoubts } from './doubts.ts'
 import { addEnsemble } from './ensemble.ts'
 import { FoundParts } from './found.ts'
+import { guessesOf } from './guesses.ts'
 import { modeOf } from './metadata-mode.ts'
 import { type ClusterNode, describedNodes, freeId, isBroker, isController } from './nodes.ts'
 import { errorAt, placed, type PlacedValues, SET_FLAG } from '../../formats/places.ts'
@@ -81,6 +82,7 @@ export function readCluster(files: readonly string[], facts: ClusterFacts = {}):
     producer,
     hasTransactions,
     doubts: found.doubts,
+    guesses: guessesOf(cluster, found),
     sources: {
       brokers: joinedSource(serversOf(nodes.filter(isBroker)).map(one => one.source)),
       topics: joinedSource(found.topics.flatMap(topic => topic.source ?? [])),

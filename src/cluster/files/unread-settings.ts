@@ -19,7 +19,8 @@ function fewestReplicas({ server, topics }: DoubtedCluster): number {
 
 /** Whether a value is harmless. A name comes before those in which it ends. */
 const DECISIVE: Readonly<Record<string, (text: string, cluster: DoubtedCluster) => boolean>> = {
-  acks: (text, { acks }) => ['all', '-1', String(acks)].includes(text),
+  // A producer's acks is never a boolean, so such a value belongs to another setting with the same ending.
+  acks: (text, { acks }) => ['all', '-1', String(acks), 'true', 'false'].includes(text),
   [MIN_ISR]: (text, { server }) => Number(text) === server.minInsyncReplicas,
   [UNCLEAN]: (text, { server }) => text === 'false' || server.uncleanLeaderElectionEnable,
   'transaction.state.log.min.isr': (text, { server }) => Number(text) === server.transactionStateLogMinIsr,

@@ -40,6 +40,7 @@ describe("an application's file", () => {
     [`level=1\n${SPRING}=\${level}`, 1],
     ['v: @project.version@\nspring:\n  kafka:\n    producer:\n      acks: 1', 1],
     ['spring.kafka.bootstrap-servers=a:1\napp.callbacks=1\ndb.retries=0', undefined],
+    ['spring.kafka.bootstrap-servers=a:1\nspring.kafka.listener.async-acks=true', undefined],
   ])('%j has acks=%s', (app, acks) => {
     const { producer, doubts } = read({ server, app })
     expect([producer.acks, doubts]).toEqual([acks, []])
@@ -156,4 +157,27 @@ describe('a compose file', () => {
     const cluster = read({ c })
     expect([cluster.servers[0]!.isEphemeral === true, doubtsIn(cluster)]).toEqual([isEphemeral, codes])
   })
+})
+
+describe('what a compose service mounts', () => {
+  const CREATE = 'kafka-topics.sh --create --topic t --replication-factor'
+  const other = (image: string, command = ''): string =>
+    `${compose('', 'KAFKA_DEFAULT_REPLICATION_FACTOR: 3')}  o: { image: ${image}, volumes: [./m:/m], ${command} }`
+  const init = other('apache/kafka', 'command: bash /m/a.sh')
+  const sourcing = compose('volumes: [./e:/e]\n    command: bash -c "source /e && /etc/kafka/docker/run"')
+
+  it('may create topics, also through a further script', () => {
+    const scripts = { 'm/a.sh': '/m/b', 'm/b': `#!/bin/sh\n${CREATE} 1 || /m/a.sh` }
+    expect(read({ c: init }, {}, scripts)).toMatchObject({ doubts: [], topics: [{ name: 't', replicationFactor: 1 }] })
+  })
+
+  it.each<[string, string, Files, ...string[]]>([
+    ['a missing script', init, {}, 'unread-topics'],
+    ['a script with a variable', init, { 'm/a.sh': `${CREATE} $1` }, 'unread-topics'],
+    ["a server's missing variables", sourcing, {}, 'start-script'],
+    ["a server's variables", sourcing, { e: 'export KAFKA_MIN_INSYNC_REPLICAS=3' }, 'unread-setting'],
+    ['harmless variables', sourcing, { e: 'export KAFKA_HEAP_OPTS=-Xmx1g' }],
+    ["a producer's settings", other('app'), { 'm/a.properties': `${SPRING}=1` }, 'unread-setting'],
+    ['the settings of another system', other('loki'), { 'm/a.yaml': 'replication_factor: 1' }],
+  ])('may be %s', (_, c, beside, ...codes) => expect(doubtsIn(read({ c }, {}, beside))).toEqual(codes))
 })
