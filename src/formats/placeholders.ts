@@ -1,4 +1,5 @@
 /** The placeholders of Spring, Quarkus and Micronaut: `${key}` and `${key:fallback}`, which may nest. */
+import { checkLimit } from '../base/input-limits.ts'
 import { closingBrace } from './interpolation.ts'
 import type { Property } from './settings-documents.ts'
 
@@ -31,13 +32,24 @@ export const propertyAt = (properties: readonly Property[], key: string): Proper
 
 /**
  * Fills in placeholders, as far as properties and fallbacks go.
- * @param within the keys whose values are being filled in. In `port: ${PORT:80}`, the placeholder means a variable
+ * @throws LimitError
  */
-export function resolved(text: string, properties: readonly Property[], within: readonly string[] = []): string {
-  return placeholdersIn(text).reduceRight((rest, { key, fallback, from, to }) => {
-    const known = within.includes(relaxed(key)) ? undefined : propertyAt(properties, key)?.value
-    const value = known ?? fallback
-    if (value === undefined) return rest
-    return rest.slice(0, from) + resolved(value, properties, [...within, relaxed(key)]) + rest.slice(to)
-  }, text)
+export function resolved(text: string, properties: readonly Property[]): string {
+  if (!text.includes('${')) return text
+  const byKey = new Map(properties.toReversed().map(one => [relaxed(one.key), one]))
+  let filled = 0
+  // `within` has the keys whose values are being filled in. In `port: ${PORT:80}`, the placeholder means a variable.
+  const fill = (part: string, within: readonly string[], file: string): string =>
+    placeholdersIn(part).reduceRight((rest, { key, fallback, from, to }) => {
+      const name = relaxed(key)
+      const known = within.includes(name) ? undefined : byKey.get(name)
+      const value = known?.value ?? fallback
+      if (value === undefined) return rest
+      checkLimit('expansion', ++filled, file)
+      checkLimit('depth', within.length, file)
+      const whole = rest.slice(0, from) + fill(value, [...within, name], known?.file ?? file) + rest.slice(to)
+      checkLimit('variable-length', whole.length, file)
+      return whole
+    }, part)
+  return fill(text, [], properties.find(({ value }) => value === text)?.file ?? 'a placeholder')
 }

@@ -15,6 +15,8 @@ export interface PlacedValue {
   readonly label: string
   /** @throws TrialError('input') if it needs a variable that has no value */
   readonly text: () => string
+  /** The text before other settings were filled into it. Errors use this one, because those may be secrets. */
+  readonly written?: string
 }
 
 /** By Kafka's names, or by the names of variables. */
@@ -52,7 +54,8 @@ export const isPlaceholder = (text: string): boolean => /\$\{|\{\{|<%|^\$\w+$|^<
 /** Only a short word is quoted: a continued line or a missing line break may have joined a password to the value. */
 export function invalidValue(value: PlacedValue, takes: string): TrialError {
   const text = value.text().trim()
-  const cause = /^[\w.+-]{0,20}$/.test(text) ? `cannot be '${text}'` : 'has an invalid value'
+  const shown = value.written?.trim() ?? text
+  const cause = /^[\w.+-]{0,20}$/.test(shown) ? `cannot be '${shown}'` : 'has an invalid value'
   const hint = isPlaceholder(text)
     ? 'pass the file with its placeholders filled in, or use --set NAME=VALUE'
     : `it takes ${takes}${/\s#/.test(text) ? '; a comment needs a line of its own' : ''}`

@@ -86,7 +86,7 @@ function settingsOf(active: readonly Property[], found: FoundParts): Map<string,
     if (used === undefined || isShadowed || isOpen) skipSetting(place, key, isOpen ? undefined : text, found)
     if (used === undefined && !isName(label, /[^=]/.test(value))) continue
     if (isShadowed || (isOfSpring && !isLiteral(text))) found.ignored.add(label)
-    else settings.set(name, placed(place, label, text))
+    else settings.set(name, { ...placed(place, label, text), written: value })
     if (!isShadowed) winners.set(used ?? name, owner + name)
   }
   return settings

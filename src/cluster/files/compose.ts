@@ -58,6 +58,8 @@ function copiesOf<T extends { readonly name: string | undefined }>(server: T, se
 function skipRest(service: ComposeService, isServer: boolean, found: FoundParts): void {
   const { variables, command } = service
   for (const [name, value] of isServer ? [] : variables) skipSetting(value.place, name, textIfKnown(value), found)
+  for (const { place } of isServer ? [] : service.missingFiles)
+    found.skipped.push({ place, name: 'acks', text: '', cause: 'names an env file that is missing, and may set acks' })
   const rest = commandOf(service).replace(/kafka-(?:topics|configs|server-start)[^;&|\n]*/g, '')
   if (command !== undefined) skipText(command.place, rest, found)
 }

@@ -1,5 +1,5 @@
 /** Says for each assumption about the release, the controllers and the image how the cluster may be instead. */
-import { DEFAULT_SERVER_CONFIG, type ServerConfig } from '../../config/cluster.ts'
+import type { ServerConfig } from '../../config/cluster.ts'
 import type { ClusterGuess } from '../../config/described-cluster.ts'
 import { effectiveText, serversOf } from './broker-settings.ts'
 import type { DoubtedCluster } from './doubts.ts'
@@ -11,14 +11,16 @@ import { ELR, MIN_ISR, UNCLEAN } from './setting-names.ts'
 const FACTOR = 'default.replication.factor'
 
 /** What a server has that starts from the properties in Kafka's download. */
-const UNCONFIGURED: Readonly<Record<string, readonly [field: keyof ServerConfig, value: number | boolean]>> = {
+const UNCONFIGURED: Readonly<
+  Record<string, readonly [field: keyof ServerConfig, value: number | boolean | undefined]>
+> = {
   [FACTOR]: ['defaultReplicationFactor', 1],
   [MIN_ISR]: ['minInsyncReplicas', 1],
   [UNCLEAN]: ['uncleanLeaderElectionEnable', false],
   'offsets.topic.replication.factor': ['offsetsTopicReplicationFactor', 1],
   'transaction.state.log.replication.factor': ['transactionStateLogReplicationFactor', 1],
   'transaction.state.log.min.isr': ['transactionStateLogMinIsr', 1],
-  'log.flush.interval.messages': ['logFlushIntervalMessages', DEFAULT_SERVER_CONFIG.logFlushIntervalMessages],
+  'log.flush.interval.messages': ['logFlushIntervalMessages', undefined],
 }
 
 export const guessesOf = (cluster: DoubtedCluster, found: FoundParts): ClusterGuess[] =>

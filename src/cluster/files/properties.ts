@@ -10,8 +10,6 @@ import { skipSetting } from './unread-settings.ts'
 
 type Entry = ReturnType<typeof propertyEntries>[number]
 
-const OF_PLUGIN_TOPIC = /(?<!default|offsets\.topic|transaction\.state\.log)\.replication\.factor$/
-
 const isUsed = (key: string): boolean =>
   BROKER_SETTINGS.includes(key) || LAYOUT_SETTINGS.includes(key) || producerSettingOf(key) !== undefined
 
@@ -25,11 +23,8 @@ export function parseProperties(file: string, text: string, found: FoundParts): 
   const settings = new Map<string, PlacedValue>()
   for (const entry of propertyEntries(file, text)) {
     const { key, value, startingLineNumber: line } = entry
-    // Kafka ignores a setting that has a prefix, but another tool may make the server's file from this one. Only
-    // plugins, for their own topics, have such names themselves.
-    if (!isUsed(key) && !isBrokerSetting(key) && !OF_PLUGIN_TOPIC.test(key))
-      skipSetting({ file, line }, key, value, found)
     if (!isSetting(entry)) {
+      skipSetting({ file, line }, key, value, found)
       found.ignored.add(`line ${line} of ${file}`)
       continue
     }
@@ -66,13 +61,17 @@ export function readProperties(file: string, text: string, found: FoundParts): v
   if (kind === 'client') return readClient(file, 'properties', propertiesDocuments(file, text), found)
   const settings = parseProperties(file, text, found)
   const foreign = entries.find(entry => !isSetting(entry))
+  const isFragment = kind === 'server' && !settings.has('process.roles') && !settings.has('zookeeper.connect')
   // No server starts from such a file, so the tool that reads it may have defaults of its own.
-  if (kind === 'server' && foreign && !settings.has('process.roles') && !settings.has('zookeeper.connect'))
+  if (isFragment && foreign)
     throw errorAt(
       { file, line: foreign.startingLineNumber },
       'this line is no property, so the file has settings of brokers within a format that is not read',
       'pass the properties of the running brokers, or the output of `kafka-topics --describe`',
     )
+  // Kafka leaves names with a prefix to its plugins, but a tool that completes a fragment may remove the prefix.
+  for (const [name, value] of isFragment ? settings : [])
+    if (!isUsed(name) && !isBrokerSetting(name)) skipSetting(value.place, name, value.text(), found)
   const common = { name: undefined, place: { file }, hosts: [], settings }
   if (kind === 'zookeeper') found.zookeepers.push(common)
   else found.servers.push({ ...common, source: { format: 'properties', files: [file] }, mayBeShared: true })

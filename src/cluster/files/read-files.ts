@@ -1,5 +1,5 @@
 /** Tells the format of each file from its content, and hands it to the reader of that format. */
-import { resolve } from 'node:path'
+import { basename, dirname, resolve } from 'node:path'
 import { isOfClient, readClient } from './client-settings.ts'
 import { readCompose } from './compose.ts'
 import { servicesIn } from '../../formats/compose-services.ts'
@@ -7,15 +7,18 @@ import { isDescribeOutput, readDescribeOutput } from './describe-output.ts'
 import type { FoundParts } from './found.ts'
 import { errorAt } from '../../formats/places.ts'
 import { readProperties, unknownFormat } from './properties.ts'
-import { readConfigText } from '../../formats/read-text.ts'
+import { filesAt, isPlainFile, readConfigText } from '../../formats/read-text.ts'
 import { withoutMavenVariables, yamlDocuments } from '../../formats/settings-documents.ts'
 import { isResource, readStrimzi } from './strimzi.ts'
-import { skipYaml } from './unread-settings.ts'
+import { skipText, skipYaml } from './unread-settings.ts'
 import { parseYamlNodes, type YamlNode } from '../../formats/yaml-nodes.ts'
 
 /** `name: value` may also be a property, so YAML is told by the keys of its formats, or by a key that opens a map. */
 const YAML_SIGNS =
   /^[ \t]*["']?(?:apiVersion|kind|services)["']?[ \t]*:|^[\w-]+:[ \t]*(?:&\S+[ \t]*)?(?:#.*)?\n\s*[ -]|^\s*\{\s*"/m
+
+const OF_FRAMEWORK = /^(?:%[^.]*\.)?(?:spring|quarkus|mp|micronaut)\./
+const isApplicationFile = (file: string): boolean => /^application(?:-.+)?\.(?:properties|ya?ml)$/.test(basename(file))
 
 export function readFiles(files: readonly string[], found: FoundParts): void {
   const compose: YamlNode[] = []
@@ -47,10 +50,22 @@ export function readFiles(files: readonly string[], found: FoundParts): void {
   for (const [file, text] of properties)
     if (mounted.includes(resolve(file))) found.contents.set(file, 'properties that a compose service mounts')
     else readProperties(file, text, found)
+  skipOtherProfiles(files, found)
+}
+
+/** A program may be started with any of its profiles, and then also loads their files. */
+function skipOtherProfiles(files: readonly string[], found: FoundParts): void {
+  const passed = new Set(files.map(file => resolve(file)))
+  const folders = new Set(files.filter(isApplicationFile).map(file => dirname(file)))
+  for (const file of [...folders].flatMap(filesAt).filter(isApplicationFile).sort())
+    if (!passed.has(resolve(file)) && isPlainFile(file)) skipText({ file }, readConfigText(file), found)
 }
 
 function readApplication(file: string, text: string, found: FoundParts): void {
   const documents = yamlDocuments(file, text)
-  if (!documents.flat().some(([key]) => isOfClient(key))) throw unknownFormat(file)
+  const keys = documents.flat().map(([key]) => key)
+  // Other YAML, such as the values of a chart, may describe the brokers beside their clients.
+  const isApplication = isApplicationFile(file) || keys.some(key => OF_FRAMEWORK.test(key))
+  if (!isApplication || !keys.some(isOfClient)) throw unknownFormat(file)
   readClient(file, 'yaml', documents, found)
 }

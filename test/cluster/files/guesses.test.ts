@@ -62,6 +62,32 @@ describe("an application's file", () => {
     expect(read({ server, app }, { set: { acks: 'all' } }).doubts).toEqual([])
   })
 
+  it('leaves acks open if the file of a profile beside it has another', () => {
+    const files = { server, 'application.properties': `spring.profiles.active=prod\n${SPRING}=all` }
+    const beside = (acks: string) => doubtsIn(read(files, {}, { 'application-prod.yml': `${SPRING}: ${acks}` }))
+    expect([beside('1'), beside('all')]).toEqual([['unread-setting'], []])
+  })
+
+  it("is not a chart's values with some settings of clients", () => {
+    const values = 'kafka:\n  bootstrapServers: a\n  producer: { acks: all }\n  replicaCount: 1'
+    expect(() => read({ server, values })).toThrow(trialError('input', 'values'))
+  })
+
+  it('is refused without the value that a placeholder refers to', () => {
+    const refused = { message: expect.not.stringContaining('hunter2') }
+    expect(() => read({ server, app: `pw=hunter2\n${SPRING}=\${pw}` })).toThrow(expect.objectContaining(refused))
+  })
+
+  it.each([
+    ['expansion', '', 17, 2],
+    ['variable-length', 'x'.repeat(2_000), 10, 2],
+    ['depth', '1', 510, 1],
+  ])('has the limit %s on placeholders', (limit, first, length, copies) => {
+    const lines = Array.from({ length }, (_, at) => `a.v${at + 1}=${`\${a.v${at}}`.repeat(copies)}`)
+    const app = [`a.v0=${first}`, ...lines, `${SPRING}=\${a.v${length}}`].join('\n')
+    expect(() => read({ server, app })).toThrow(expect.objectContaining({ limit }))
+  })
+
   it('gets advice in its own syntax', () => {
     const app = 'spring:\n  kafka:\n    producer:\n      acks: 1\n'
     const [line] = settingLines(read({ server, app }).sources.producer, 'producer', { acks: 'all' })
@@ -84,10 +110,14 @@ describe('input that is not read', () => {
     ['another service', { c: `${compose()}  app: { image: app, environment: [APP_ACKS=0] }` }, 'unread-setting'],
     ['a start script', { c: compose('command: /start.sh') }, 'start-script'],
     ['a line of a script', { a: `${server}export KAFKA_MIN_INSYNC_REPLICAS=1` }, 'unread-setting'],
-    ['a name with a prefix', { a: `${server}kafka.min.insync.replicas=1` }, 'unread-setting'],
+    ['a prefix in a fragment', { a: 'broker.rack=${z}\nkafka.min.insync.replicas=2' }, 'unread-setting'],
+    ['the producer of a plugin', { a: `${server}confluent.metrics.reporter.acks=1` }],
+    ['a missing env file', { c: `${compose()}  app: { image: app, env_file: gone.env }` }, 'unread-setting'],
     ['the topic of a plugin', { a: `${server}confluent.license.topic.replication.factor=1` }],
     ['a short ISR', { server, t: described('t', ['1,2,3']).replace('Isr: 1,2,3', 'Isr: 1,2') }, 'replicas-out-of-sync'],
-  ])('%s', (_, files, ...codes) => expect(doubtsIn(read(files, { zones: 3 }))).toEqual(codes))
+  ])('%s', (_, files, ...codes) =>
+    expect(doubtsIn(read(files, { zones: 3, brokers: 3, controllers: 3 }))).toEqual(codes),
+  )
 
   it.each([
     ['resource "a" "b" {\n  text = <<END\nmin.insync.replicas=2\nEND\n}', 'a:1'],
