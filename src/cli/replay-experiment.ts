@@ -3,6 +3,7 @@ import { ExitCode } from '../base/exit-code.ts'
 import { TrialError } from '../base/trial-error.ts'
 import { experimentText } from '../plan/sweep/experiment.ts'
 import { readExperimentToken } from '../service/injection/live/experiment-token.ts'
+import { correctionNotes } from '../trial/released/corrections.ts'
 import { warningsOn } from '../trial/users/notes.ts'
 import { placeLines } from '../trial/users/place-counts.ts'
 import type { CommonFlags } from './command-context.ts'
@@ -80,6 +81,7 @@ export async function replayExperimentToken(token: string, flags: Flags, output:
       .filter(({ isInjected }) => isInjected)
       .map(({ round }) => round)
       .join('; ') || experimentText([])
+  for (const note of correctionNotes(anomaly)) output.note(note)
   output.line(`valid: '${tried}' did not lead to ${anomaly} in this run`)
   return ExitCode.Valid
 }

@@ -14,6 +14,7 @@ import { libraryExperimentText } from '../../libraries/live/library-experiment.t
 import { type LibraryFailure, LibrarySweep, type LibrarySweepResult } from '../../libraries/live/library-sweep.ts'
 import { libraryToken } from '../../libraries/live/library-token.ts'
 import { libraryWorkload } from '../../libraries/library-workload.ts'
+import { correctionNotes } from '../../trial/released/corrections.ts'
 import { onInterrupt } from '../interrupt.ts'
 import type { CliOutput } from '../output.ts'
 import { printFailure } from '../print-failure.ts'
@@ -70,6 +71,8 @@ function printVerdict(
     output.line('note: the producer is not idempotent, so duplicates and the order of its records were not checked')
   if (lastRun !== undefined && lastRun.acks !== -1)
     output.line(`note: the producer sends acks=${lastRun.acks} despite --acks -1, so a lost record is no failure`)
+  if (verdict === 'valid' && request.token !== undefined)
+    for (const note of correctionNotes(request.token.anomaly)) output.note(note)
   if (verdict === 'unknown') {
     for (const line of lastRun?.output ?? []) output.note(`  | ${line}`)
     output.line(output.style('yellow', `unknown: ${masked(reason)}`))

@@ -13,6 +13,8 @@ interface Correction {
   readonly anomaly?: string
   /** Whether the rule can act in a run of the plan; absent: in every run. */
   readonly concerns?: (plan: Plan) => boolean
+  /** It can make the experiment of an `r1-`, `r2-` or `c1-` token pass. Those hold neither a plan nor a release. */
+  readonly concernsExperiments?: boolean
   /** The rule as it is now. */
   readonly rule: string
 }
@@ -141,6 +143,7 @@ const CORRECTIONS: Corrections = {
     ...['skipped-record', 'poll-skip', 'position-skips'].map(anomaly => ({
       anomaly,
       concerns: ({ workload }: Plan) => workload === 'client-library',
+      concernsExperiments: true,
       rule: 'a consumer passes over transaction markers, and with read_committed over aborted records',
     })),
     ...['never-handled', 'wrong-state', 'handled-twice'].map(anomaly => ({
@@ -151,6 +154,7 @@ const CORRECTIONS: Corrections = {
     {
       anomaly: 'handled-twice',
       concerns: ({ workload }) => findWorkload(workload) === undefined,
+      concernsExperiments: true,
       rule: 'a topic that a service reads may have a record twice, unless `sinks` lists it',
     },
     ...['vanished-read', 'inconsistent-offsets', 'duplicate'].map(anomaly => ({
@@ -186,3 +190,11 @@ export function correctedRules(
     .map(({ rule }) => rule)
   return [...new Set(rules)]
 }
+
+/** The notes for a token of real processes whose experiment no longer shows this anomaly. */
+export const correctionNotes = (anomaly: string): readonly string[] =>
+  RELEASES.flatMap(({ commit, version }) =>
+    CORRECTIONS[commit]
+      .filter(one => one.concernsExperiments === true && one.anomaly === anomaly)
+      .map(({ rule }) => `note: corrected after version ${version}: ${rule}`),
+  )
