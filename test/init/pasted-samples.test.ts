@@ -43,6 +43,7 @@ it.each([
   ['a fenced list', `\`\`\`json\n[${A},\n${B}]\n\`\`\``, [1, 4]],
   ['kcat', `[ada@host ~]$ kcat -C\n${A}\n% Reached end of topic orders [0] at offset 1\n${B}`, [1, 3]],
   ['logs', `[2025-01-31 10:00:00,1] WARN {orders=UNKNOWN}\n${A}\n${B}\n^CProcessed a total of 2 messages`, [1, 4]],
+  ['curl with its status', `$ curl x\n200\n${A}\n${B}\n200`, [1, 2, 5]],
   ['a producer', `$ echo '{"id":3}'\n>${A}\n>${B}\n// {"id":4}`, [1, 4]],
 ])('finds the samples in %s', (_, text, lines) => {
   const { samples, skipped } = read(text)
@@ -77,6 +78,15 @@ it('sends the value of an envelope with further fields, unless the ids name fiel
   const envelope = { topic: 'orders', offset: 1, timestampType: 'CREATE_TIME', value: { id: 1 } }
   expect(sentValue(JSON.stringify(envelope))).toEqual({ id: ID })
   expect(sentValue(JSON.stringify(envelope), { ids: ['value.value.id'] })).toEqual({ ...envelope, value: { id: ID } })
+})
+
+it('tells a value with the field `value: null` from a tombstone in an envelope', () => {
+  const empty = { id: 1, topic: 'x', key: 'k', value: null }
+  expect(read(JSON.stringify(empty)).samples).toMatchObject([{ value: empty }])
+  const both = JSON.stringify([empty, { ...empty, value: { order: 1 } }])
+  expect(read(both).samples).toMatchObject([{ number: 2 }])
+  expect(sentValue(both, { ids: ['value.order'] })).toEqual({ order: ID })
+  expect(sentValue(both)).toEqual({ ...empty, id: ID })
 })
 
 it('sends numbers as they are written, and gives checks ordinary numbers', () => {

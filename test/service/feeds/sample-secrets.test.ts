@@ -15,10 +15,10 @@ afterAll(removeFolders)
 const ID = 1_000_042
 const SECRET = 'DUMMY8x7Qk2Lm9ZtAbCd'
 
-function load(sample: object, ids: readonly string[] = [], input: 'feeds' | 'requests' = 'feeds') {
+function load(sample: object | string, ids: readonly string[] = [], input: 'feeds' | 'requests' = 'feeds') {
   const folder = emptyFolder()
   const file = join(folder, 'a.jsonl')
-  writeFileSync(file, JSON.stringify(sample))
+  writeFileSync(file, typeof sample === 'string' ? sample : JSON.stringify(sample))
   const given = withSamples({ name: 'a', [input]: [{ name: 'orders', samples: { file, ids } }] }, folder)
   const parts = Object.values(given[input]![0]!).filter(one => typeof one === 'function')
   const sent = JSON.stringify(parts.map(part => part(ID)))
@@ -34,6 +34,11 @@ it.each([
   ['value.user.tokens.0', { user: { tokens: [SECRET] } }],
   ['value.password.string', { password: { string: SECRET } }],
   ['value.body.apiKey', { body: JSON.stringify({ apiKey: SECRET }) }],
+  ['value.credentials.value', { credentials: { value: SECRET } }],
+  ['value.secrets.partner', { secrets: { partner: SECRET } }],
+  ['value.fields.0.value', { fields: [{ name: 'x-api-key', value: SECRET }] }],
+  ['value.fields.0.Value', { fields: [{ Value: SECRET, Key: 'password' }] }],
+  ['headers.Cookie', { headers: { Cookie: `theme=dark; sid=${SECRET}` }, value: {} }],
   ['value.source', { source: `postgres://app:${SECRET}@db/app` }],
   ['headers.authorization', { headers: { authorization: `Bearer ${SECRET}` }, value: {} }],
 ])('a credential in %s is masked and named, also if the field gets the id', (path, sample) => {
@@ -49,6 +54,13 @@ it.each([
     expect(shown.map(text => text.includes(String(ID)))).toEqual(shown.map(() => ids.length > 0))
     expect(warnings).toEqual([expect.stringContaining(path)])
   }
+})
+
+it.each([[[]], [['key']]])('headers that the console consumer prints without a key are masked, with ids %j', ids => {
+  const { sent, shown, warnings } = load(`type:paid,Authorization:Bearer ${SECRET}\t{"id":1}`, ids)
+  expect(sent).toContain('DUMMY')
+  expect(shown.join()).not.toContain('DUMMY')
+  expect(warnings).toHaveLength(1)
 })
 
 it('hundreds of different tokens are all masked', () => {

@@ -21,6 +21,7 @@ const BETWEEN_VALUES = /[ \t,]*/y
 const BETWEEN_ITEMS = /\s*,?\s*/y
 /** With the prompt of the console producer, which is also a quotation in Markdown. */
 const INDENTATION = /[\s>,]*/y
+const LINE_WITH_OBJECT = /^[ >]*\[?\{|\t\{/m
 const TABBED_COLUMNS = /^(.*)\t(?=[{[])/
 const KEY_AND_SEPARATOR = /^(\w[^\s{[]*?) ?[-:;,|=#~] ?(?=[{[])/
 
@@ -66,10 +67,14 @@ export class PastedJson {
 
   private *outerValues(): Generator<PastedValue> {
     const { text } = this
+    const hasObjects = LINE_WITH_OBJECT.test(text)
     for (this.skip(INDENTATION); this.at < text.length; this.skip(INDENTATION)) {
       const [{ line }, rest] = [this, this.restOfLine()]
       if (this.match(SCALAR) === rest.trimEnd()) {
-        yield { json: this.take(this.at + rest.length), line, columns: [] }
+        const json = this.take(this.at + rest.length)
+        // Beside objects in the output of commands, a lone number is a status or a count.
+        if (hasObjects && this.skipped.length > 0) this.skipped.push(line)
+        else yield { json, line, columns: [] }
         continue
       }
       const columns = this.columns(rest)

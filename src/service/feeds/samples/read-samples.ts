@@ -41,22 +41,36 @@ const METADATA = /^(?:(?:CreateTime|LogAppendTime|Partition|Offset|Delivery|Epoc
 /**
  * Tombstones are left out, since they cannot be told from lost records.
  * @param last the position after which it stops reading
+ * @param isValue whether an object with `value: null` and unknown fields is a value, also beside other envelopes
  * @throws TrialError('input')
  */
-export function scanSamples({ text, isCut }: SampleText, name: string, last = Infinity): SampleFile {
+export function scanSamples(
+  { text, isCut }: SampleText,
+  name: string,
+  last = Infinity,
+  isValue?: (whole: Sample) => boolean,
+): SampleFile {
   const pasted = new PastedJson(text, name, isCut)
-  const samples: Sample[] = []
+  const all: Sample[] = []
   let number = 0
   for (const found of pasted.values()) {
     if (++number > last) break
     const data = pasted.parse(found)
     const parts = found.columns.length > 0 ? ofColumns(found.columns, data) : partsOf(data)
-    if (parts.value !== null) samples.push({ number, ...parts })
+    if (parts.value !== null || parts.envelope !== undefined) all.push({ number, ...parts })
   }
+  const hasEnvelopes = all.some(({ envelope, value }) => envelope !== undefined && value !== null)
+  const samples = all.flatMap(sample => {
+    if (sample.value !== null) return sample
+    const whole = wholeEnvelope(sample)
+    return !hasEnvelopes || isValue?.(whole) ? whole : []
+  })
   if (samples.length === 0 && isCut) throw new LimitError('file-size', name)
   if (samples.length === 0) throw new TrialError('input', `'${name}' has no sample with a JSON value`, FORMATS)
   return { samples, skipped: pasted.skipped, hasMore: isCut || number > last }
 }
+
+export const wholeEnvelope = ({ number, envelope }: Sample): Sample => ({ number, headers: {}, value: envelope })
 
 /** @throws TrialError('input') */
 export const parseSamples = (text: string, name: string): readonly Sample[] =>
@@ -65,9 +79,11 @@ export const parseSamples = (text: string, name: string): readonly Sample[] =>
 /** The console consumer prints headers as `a:1,b:2`, and then the key. A single column counts as the key. */
 function ofColumns(columns: readonly string[], value: unknown): Omit<Sample, 'number'> {
   const [key, headers = ''] = columns.filter(column => !METADATA.test(column) && column !== 'NO_HEADERS').reverse()
-  const pairs = headers.split(/,(?=[\w.-]+:)/).flatMap(header => /^([^:]+):(.*)/.exec(header)?.slice(1) ?? [])
-  return recordOf({ key: key === 'null' ? null : key, headers: pairs, value })
+  return recordOf({ key: key === 'null' ? null : key, headers: printedHeaders(headers), value })
 }
+
+export const printedHeaders = (column: string): Sample['headers'] =>
+  headersOf(column.split(/,(?=[\w.-]+:)/).flatMap(header => /^([^:]+):(.*)/.exec(header)?.slice(1) ?? []))
 
 function partsOf(item: unknown): Omit<Sample, 'number'> {
   if (!isObject(item)) return { headers: {}, value: item }

@@ -1,9 +1,11 @@
 /** Finds the credentials in samples. The service gets them as they are, and output masks them. */
-import { declaredCredentialsIn } from '../../../base/credentials.ts'
+import { declaredCredentialsIn, looksGenerated } from '../../../base/credentials.ts'
+import { isSecretName } from '../../../base/env-file.ts'
 import { isRandom } from '../../../base/secret-forms.ts'
 import { addSecret } from '../../../base/secrets.ts'
 import { FIRST_ID } from '../../traces.ts'
-import { mapFields, type SampleParts, withId } from './sample-fields.ts'
+import { printedHeaders } from './read-samples.ts'
+import { fieldsOfSample, mapFields, type SampleParts, withId } from './sample-fields.ts'
 
 type Secret = readonly [name: string, value: string]
 
@@ -24,15 +26,46 @@ const MAX_NAMED_FIELDS = 5
 /** Unlike in a setting, a value does not count merely because it looks generated: most such values are ids. */
 function credentialsOf(samples: readonly SampleParts[]): readonly Credential[] {
   const found: Credential[] = []
-  for (const sample of samples)
+  for (const sample of samples) {
+    const fields = new Map([...fieldsOfSample(sample)].map(([path, field]) => [path.toLowerCase(), String(field)]))
     mapFields(sample, (value, names) => {
-      // The key of a record, a position in a list, and the branch of a union in Avro's JSON say nothing of the value.
-      const name = names.slice(1).findLast(one => !/^(?:\d+|string)$/.test(one)) ?? 'sample'
       const field = String(value)
-      for (const text of declaredCredentialsIn(name, field)) found.push({ path: names.join('.'), name, field, text })
+      for (const [name, text] of secretsInField(field, names, fields))
+        found.push({ path: names.join('.'), name, field, text })
       return value
     })
+  }
   return found
+}
+
+/** @param fields all of the sample, by their paths in lower case */
+function secretsInField(
+  field: string,
+  path: readonly string[],
+  fields: ReadonlyMap<string, string>,
+): readonly Secret[] {
+  // The key of a record, a position in a list, and a wrapper, as of a union in Avro's JSON, say nothing of the value.
+  const names = path.slice(1).filter(one => !/^(?:\d+|string|value)$/i.test(one))
+  const own = secretsNamed(names.at(-1) ?? 'sample', field)
+  // Headers that the console consumer prints without a key cannot be told from a key.
+  if (path.join() === 'key')
+    return [...own, ...Object.entries(printedHeaders(field)).flatMap(header => secretsNamed(...header))]
+  // As in `{ "name": "password", "value": "..." }`.
+  const pair = /^(.+)\.value(?:\.string)?$/.exec(path.join('.').toLowerCase())?.[1]
+  const label = pair && (fields.get(`${pair}.name`) ?? fields.get(`${pair}.key`))
+  // An object such as `credentials` also has open fields, and one such as `primaryKey` has only ids.
+  const parent = names.slice(0, -1).findLast(name => isSecretName(name) && !/key$/i.test(name))
+  return [
+    ...own,
+    ...(label && /^[\w.-]+$/.test(label) ? secretsNamed(label, field) : []),
+    ...(parent && looksGenerated(field) ? secretsNamed(parent, field) : []),
+  ]
+}
+
+/** A session's cookie may have any name. */
+function secretsNamed(name: string, text: string): readonly Secret[] {
+  const cookies = /cookies?$/i.test(name) ? text.split(';').map(one => one.slice(one.indexOf('=') + 1).trim()) : []
+  return [...declaredCredentialsIn(name, text), ...cookies.filter(looksGenerated)].map(secret => [name, secret])
 }
 
 /** The pieces of a credential that are still sent when its field gets the id of a record. */

@@ -10,7 +10,7 @@ import { checkFields } from '../../definition/unknown-fields.ts'
 import type { RequestDefinition } from '../../requests/definition.ts'
 import { FIRST_ID, idsIn } from '../../traces.ts'
 import type { FedTopicDefinition, RecordData, SamplesDefinition } from '../definition.ts'
-import { type Sample, samplesOfTopic, scanSamples } from './read-samples.ts'
+import { type Sample, samplesOfTopic, scanSamples, wholeEnvelope } from './read-samples.ts'
 import { fieldsOfSample, mapFields, type SampleParts, SHARED_NUMBERS, variedAmount, withId } from './sample-fields.ts'
 import { maskSamples } from './sample-secrets.ts'
 import { readSampleText } from './sample-text.ts'
@@ -142,12 +142,12 @@ function neededSamples({ file, only, ids }: SamplesDefinition, folder: string): 
   const last = (Array.isArray(only) && Math.max(0, ...only)) || Infinity
   const source = readSampleText(resolve(folder, file), file)
   if (source.isCut && last === Infinity) throw new LimitError('file-size', file)
-  const { samples } = scanSamples(source, file, last)
-  if (source.isCut && samples.at(-1)!.number < last) throw new LimitError('file-size', file)
   // A value may look like an envelope, as that of a dead letter does. The names in `ids` show which one is meant.
   const namedIn = (sample: Sample): number => [ids].flat().filter(name => fieldsOfSample(sample).has(name)).length
+  const { samples } = scanSamples(source, file, last, whole => namedIn(whole) > 0)
+  if (source.isCut && samples.at(-1)!.number < last) throw new LimitError('file-size', file)
   return samples.map(sample => {
-    const whole = sample.envelope && { number: sample.number, headers: {}, value: sample.envelope }
+    const whole = sample.envelope && wholeEnvelope(sample)
     return whole !== undefined && namedIn(whole) > namedIn(sample) ? whole : sample
   })
 }
