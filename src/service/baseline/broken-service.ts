@@ -119,7 +119,8 @@ function emptyTopics(definition: ServiceDefinition, run: RunObservation): Baseli
   const text =
     `no record reaches ${expected.join(' or ')}. ` +
     (error === undefined ? '' : `The last error was: ${errorText(error)}. `) +
-    `If a topic is only for failures, add to \`sinks\`: '${expected[0]}': { role: 'dead-letter' }`
+    `If a topic is only for dead letters, add to \`sinks\`: '${expected[0]}': { role: 'dead-letter' }. ` +
+    "A topic for retries or alerts takes the role 'bookkeeping'"
   return { code: 'empty-topics', sink: expected[0]!, text, isCertain: isDeclared || run.isStuck || cause !== undefined }
 }
 

@@ -15,6 +15,7 @@ import { findExceptions } from './id-exceptions.ts'
 import { idFindings } from './id-findings.ts'
 import { NEW_GROUP } from './record-findings.ts'
 import { repeatedUpdates } from './repeated-updates.ts'
+import { findShortfalls } from './topic-shortfalls.ts'
 import { topicsWithoutRole } from './topics-without-role.ts'
 import { selectSteps, TrialReferences } from './trial-references.ts'
 
@@ -67,10 +68,14 @@ async function compare(
     exceptions: await findExceptions(references, baseline, sinks),
     ...(hasUpdates && { repeatedUpdates: repeatedUpdates(trial, await references.quick()) }),
   }
-  const found = idFindings({ definition, run: trial, steps: checkIds(trial, byIds, sinks), baseline, sinks })
+  const checked = checkIds(trial, byIds, sinks)
+  const found = idFindings({ definition, run: trial, steps: checked, baseline, sinks })
   const hasFailed = found.some(({ anomaly }) => anomaly !== NEW_GROUP && !allowed.includes(anomaly))
   if (stateCheck === 'none' || hasFailed || trial.isStuck || trial.realTime?.unknownReason !== undefined) return byIds
-  return { ...byIds, state: await compareState(references, sinks, allowed, stateCheck === 'full') }
+  const state = await compareState(references, sinks, allowed, stateCheck === 'full')
+  const isSettled = allowed.includes('never-handled') || (sinks.areDeclared && state.differences.length > 0)
+  const shortfalls = isSettled || stateCheck !== 'full' ? [] : await findShortfalls(checked, references, sinks)
+  return { ...byIds, state, ...(shortfalls.length > 0 && { shortfalls }) }
 }
 
 /** For a run without reference runs, such as a released recording: its own steps before any fault are the baseline. */

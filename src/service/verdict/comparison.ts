@@ -34,6 +34,14 @@ export type StateUnknown =
   | 'indeterminate-step'
   | 'work-pending'
 
+/** A step has fewer records in an intermediate topic than without faults. */
+export interface TopicShortfall {
+  readonly id: number
+  readonly topic: string
+  /** Kafka refused the last send of the step to that topic. */
+  readonly wasRefused: boolean
+}
+
 export interface ServiceComparison {
   readonly baseline: ServiceBaseline
   readonly exceptions: IdExceptions
@@ -41,6 +49,7 @@ export interface ServiceComparison {
   readonly repeatedUpdates?: ByStep<Readonly<Record<string, number>>>
   /** Absent if the ids already show a failure, or the services did not finish. */
   readonly state?: StateResult
+  readonly shortfalls?: readonly TopicShortfall[]
 }
 
 export const COMPARISON = optionalKey<ServiceComparison>('service-comparison')

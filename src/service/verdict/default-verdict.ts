@@ -12,6 +12,7 @@ import { type CheckedRun, idFindings, repeatFindings } from './id-findings.ts'
 import { NEW_GROUP, skippedRecord } from './record-findings.ts'
 import { countSinks, sinkWarnings } from './sink-counts.ts'
 import { stateFindings } from './state-findings.ts'
+import { shortfallWarnings, whyTopicIsShort } from './topic-shortfalls.ts'
 import { whyRoleIsNeeded } from './topics-without-role.ts'
 import { type UnknownVerdict, whyBroken, whyIncomplete, whyNothingChecked } from './unknown-reasons.ts'
 
@@ -36,7 +37,7 @@ export function defaultVerdict(
   comparison: ServiceComparison,
   waitsForLateWork = true,
 ): DefaultVerdict {
-  const { baseline, state } = comparison
+  const { baseline, state, shortfalls = [] } = comparison
   const sinks = new Sinks(definition, baseline)
   const checked = { definition, run, steps: checkIds(run, comparison, sinks), baseline, sinks }
   const isDefault = usesDefaultCheck(definition)
@@ -54,7 +55,10 @@ export function defaultVerdict(
   const absences = findAbsences(checked, comparison)
   const unchecked = whyNothingChecked(checked, state, waitsForLateWork)
   const incomplete =
-    whyRoleIsNeeded(checked) ?? whyIncomplete(checked, state) ?? (isDefault ? whyUnaccounted(absences) : undefined)
+    whyRoleIsNeeded(checked) ??
+    whyIncomplete(checked, state) ??
+    whyTopicIsShort(shortfalls, sinks) ??
+    (isDefault ? whyUnaccounted(absences) : undefined)
   const uncheckedFeeds = definition.feeds.flatMap(feed => (feed.checked === false ? feed.name : []))
   const isStuck = state?.unknown?.code === 'reference-failed'
   const hasValues = sinks.areDeclared && state?.hasComparedValues === true
@@ -72,7 +76,7 @@ export function defaultVerdict(
       ...((isDefault ? hasValues : run.effects.length > 0) && { hasOthers: true }),
       ...(state && { state: state.coverage.map(one => ({ ...one, sink: withoutCredentials(one.sink) })) }),
     },
-    warnings: isDefault ? sinkWarnings(checked, state) : [],
+    warnings: isDefault ? [...sinkWarnings(checked, state), ...shortfallWarnings(shortfalls, sinks)] : [],
   }
 }
 

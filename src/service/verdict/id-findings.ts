@@ -60,13 +60,20 @@ export function renamed(finding: UserFinding, anomaly: string, because: string):
 const accepting = (finding: UserFinding, accept: string): UserFinding =>
   accept === '' ? finding : { ...finding, evidence: { ...(finding.evidence as object), accept } }
 
+/** The reader of a retry topic works on the record again. The reader of a dead-letter topic may only log it. */
+function hasEndedIn(topic: string, id: number, { writes, errors }: RunObservation): boolean {
+  const arrival = writes.find(({ sink, ids }) => sink === topic && ids.has(id))
+  return arrival !== undefined && ![...writes, ...errors].some(({ ids, time }) => ids.has(id) && time > arrival.time)
+}
+
 /** A sink that has the record only after a fault may be a dead-letter sink. The user decides that. */
-function lineForLoss({ id, results, missed }: CheckedStep, { run, baseline, sinks }: CheckedRun): string {
+function lineForLoss({ id, results, intermediate, missed }: CheckedStep, { run, baseline, sinks }: CheckedRun): string {
   const used = new Set(baseline.used.map(sink => sinks.endpointOf(sink)))
   const unread = run.undeclared.filter(sink => isTopic(sink) && !run.intermediate.has(sink))
   const other = [
     ...[...results].map(([sink, [effect]]) => sinks.endpointOf(effect!.seeded?.sink ?? sink)),
     ...unread.filter(sink => run.writes.some(write => write.sink === sink && write.ids.has(id))),
+    ...[...intermediate.keys()].filter(topic => hasEndedIn(topic, id, run)),
   ].find(sink => !used.has(sink))
   if (other !== undefined) return sinks.line(other, { role: 'dead-letter' })
   const lacking = new Set(missed.map(sink => sinks.endpointOf(settingsName(sink, baseline))))
