@@ -48,6 +48,7 @@ class SerialSender {
   private readonly stored = new Map<number, { readonly partition: string; readonly offset: number }>()
   private readonly timeouts = new Map<string, number>()
   private followedWrites = 0
+  private finishedSends = 0
 
   constructor(context: ClientContext, definition: ServiceDefinition, feeds: TrialFeeds, input: SerialInput) {
     this.context = context
@@ -76,6 +77,8 @@ class SerialSender {
       STEP_INTERVALS.of(outside).push({ id: FIRST_ID + operation.id, from, until: env.now() })
       if (index < MAX_FOLLOWED_STEPS) this.followRows(FIRST_ID + operation.id)
     }
+    // Closing the producer would drop the records that are still on their way.
+    yield* this.until(() => this.finishedSends === steps.length, START_US)
     yield* this.sleepUntil(Math.max(begin + input.endsAt, env.now() + input.quietUs))
     yield* sender.close()
     if (input.stopsAtOnce) TRAFFIC.in(outside)?.finishes()
@@ -84,6 +87,7 @@ class SerialSender {
 
   private *send(operation: InputOperation): Task<void> {
     yield* this.sender.send(operation)
+    this.finishedSends++
   }
 
   private steps(): readonly { readonly operation: InputOperation; readonly at: Micros }[] {
