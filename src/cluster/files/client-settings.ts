@@ -37,6 +37,8 @@ const isOfProducer = (key: string): boolean =>
 export const isOfClient = (key: string): boolean =>
   [ADDRESSES, OF_CLIENT, OF_CONSUMER, OF_BINDER].some(pattern => pattern.test(key)) || isOfProducer(key)
 
+export const mayHideAcks = (key: string): boolean => IMPORT.test(withDots(key)) || OF_BINDER.test(key)
+
 export function readClient(
   file: string,
   format: 'properties' | 'yaml',

@@ -27,10 +27,10 @@ export const overridesOf = (service: ComposeService): ReadonlyMap<string, Placed
   service.command === undefined ? new Map() : pairsAfter('--override', commandOf(service), service.command)
 
 /**
- * @param standIn the name of a topic whose own name is a variable, and that has settings of its own
- * @returns `unread` if it has the brokers' defaults as far as durability goes, and `doubtful` if that is not known
+ * @param standIn the name of a topic whose own name is a variable
+ * @returns `doubtful` if a setting that decides its durability is not known
  */
-function createdBy(statement: string, command: PlacedValue, standIn: string): FoundTopic | 'unread' | 'doubtful' {
+function createdBy(statement: string, command: PlacedValue, standIn: string): FoundTopic | 'doubtful' {
   const option = (name: string): string | undefined =>
     new RegExp(String.raw`--${name}[\s=]+["']?([^\s"']+)`).exec(statement)?.[1]
   const [name = '', count, factor] = ['topic', 'partitions', 'replication-factor'].map(option)
@@ -44,8 +44,7 @@ function createdBy(statement: string, command: PlacedValue, standIn: string): Fo
   if (isOpen || (factor !== undefined && !replicationFactor) || /--replica-(?:assignment|placement)/.test(statement))
     return 'doubtful'
   const topic = { name, place: command.place, partitions, replicationFactor, configs, source: undefined }
-  if (/^[\w.-]+$/.test(name) && (count === undefined || partitions)) return topic
-  return factor !== undefined || TOPIC_SETTINGS.some(one => configs.has(one)) ? { ...topic, name: standIn } : 'unread'
+  return /^[\w.-]+$/.test(name) && (count === undefined || partitions) ? topic : { ...topic, name: standIn }
 }
 
 /** Topics that an init container creates with `kafka-topics`, or a broker from `KAFKA_CREATE_TOPICS`. */

@@ -1,6 +1,6 @@
 /** Tells the format of each file from its content, and hands it to the reader of that format. */
 import { basename, dirname, resolve } from 'node:path'
-import { isOfClient, readClient } from './client-settings.ts'
+import { isOfClient, mayHideAcks, readClient } from './client-settings.ts'
 import { readCompose } from './compose.ts'
 import { servicesIn } from '../../formats/compose-services.ts'
 import { isDescribeOutput, readDescribeOutput } from './describe-output.ts'
@@ -8,7 +8,7 @@ import type { FoundParts } from './found.ts'
 import { errorAt } from '../../formats/places.ts'
 import { readProperties, unknownFormat } from './properties.ts'
 import { filesAt, isPlainFile, readConfigText } from '../../formats/read-text.ts'
-import { withoutMavenVariables, yamlDocuments } from '../../formats/settings-documents.ts'
+import { propertiesDocuments, withoutMavenVariables, yamlDocuments } from '../../formats/settings-documents.ts'
 import { isResource, readStrimzi } from './strimzi.ts'
 import { skipText, skipYaml } from './unread-settings.ts'
 import { parseYamlNodes, type YamlNode } from '../../formats/yaml-nodes.ts'
@@ -57,8 +57,19 @@ export function readFiles(files: readonly string[], found: FoundParts): void {
 function skipOtherProfiles(files: readonly string[], found: FoundParts): void {
   const passed = new Set(files.map(file => resolve(file)))
   const folders = new Set(files.filter(isApplicationFile).map(file => dirname(file)))
-  for (const file of [...folders].flatMap(filesAt).filter(isApplicationFile).sort())
-    if (!passed.has(resolve(file)) && isPlainFile(file)) skipText({ file }, readConfigText(file), found)
+  for (const file of [...folders].flatMap(filesAt).filter(isApplicationFile).sort()) {
+    if (passed.has(resolve(file)) || !isPlainFile(file)) continue
+    const text = readConfigText(file)
+    skipText({ file }, text, found)
+    const documents = file.endsWith('.properties') ? propertiesDocuments(file, text) : yamlDocuments(file, text)
+    if (documents.flat().some(([key]) => mayHideAcks(key)))
+      found.skipped.push({
+        place: { file },
+        name: 'acks',
+        text: '',
+        cause: 'was not passed, and may lead to another acks',
+      })
+  }
 }
 
 function readApplication(file: string, text: string, found: FoundParts): void {

@@ -19,8 +19,8 @@ function fewestReplicas({ server, topics }: DoubtedCluster): number {
 
 /** Whether a value is harmless. A name comes before those in which it ends. */
 const DECISIVE: Readonly<Record<string, (text: string, cluster: DoubtedCluster) => boolean>> = {
-  // A producer's acks is never a boolean, so such a value belongs to another setting with the same ending.
-  acks: (text, { acks }) => ['all', '-1', String(acks), 'true', 'false'].includes(text),
+  // `true` belongs to another setting with the same ending, whereas `false` may stand for acks=0.
+  acks: (text, { acks }) => ['all', '-1', String(acks), 'true'].includes(text),
   [MIN_ISR]: (text, { server }) => Number(text) === server.minInsyncReplicas,
   [UNCLEAN]: (text, { server }) => text === 'false' || server.uncleanLeaderElectionEnable,
   'transaction.state.log.min.isr': (text, { server }) => Number(text) === server.transactionStateLogMinIsr,

@@ -92,6 +92,7 @@ describe('a service', () => {
     expect(layoutOf(cluster)).toEqual(THREE)
     expect(cluster.topics).toEqual([
       { name: 'orders', partitions: 4, replicationFactor: 2, configs: { 'min.insync.replicas': '2' } },
+      expect.objectContaining({ name: 'topic-2-of-init' }),
     ])
     expect(assumedIn(cluster)).toEqual(expect.arrayContaining(['unread-topics', 'profile']))
   })

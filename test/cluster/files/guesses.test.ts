@@ -68,6 +68,15 @@ describe("an application's file", () => {
     expect([beside('1'), beside('all')]).toEqual([['unread-setting'], []])
   })
 
+  it.each(['spring.config.import', 'spring.cloud.stream.bindings.out.destination'])(
+    'leaves acks open if the file of a profile beside it has %s',
+    key => {
+      const files = { server, 'application.properties': 'spring.kafka.bootstrap-servers=a:1' }
+      for (const name of ['application-prod.yml', 'application-prod.properties'])
+        expect(doubtsIn(read(files, {}, { [name]: `${key}: x` }))).toEqual(['unread-setting'])
+    },
+  )
+
   it("is not a chart's values with some settings of clients", () => {
     const values = 'kafka:\n  bootstrapServers: a\n  producer: { acks: all }\n  replicaCount: 1'
     expect(() => read({ server, values })).toThrow(trialError('input', 'values'))
@@ -108,6 +117,11 @@ describe('input that is not read', () => {
     ['a command', beside('args: [kafka-topics --create --replication-factor 1]'), 'unread-setting'],
     ['harmless values', beside('data: { acks: all, replicationFactor: 3, replicas: 1 }')],
     ['another service', { c: `${compose()}  app: { image: app, environment: [APP_ACKS=0] }` }, 'unread-setting'],
+    [
+      'acks that are off',
+      { c: `${compose()}  app: { image: app, environment: [WAIT_FOR_ACKS=false] }` },
+      'unread-setting',
+    ],
     ['a start script', { c: compose('command: /start.sh') }, 'start-script'],
     ['a line of a script', { a: `${server}export KAFKA_MIN_INSYNC_REPLICAS=1` }, 'unread-setting'],
     ['a prefix in a fragment', { a: 'broker.rack=${z}\nkafka.min.insync.replicas=2' }, 'unread-setting'],
@@ -201,7 +215,16 @@ describe('what a compose service mounts', () => {
     expect(read({ c: init }, {}, scripts)).toMatchObject({ doubts: [], topics: [{ name: 't', replicationFactor: 1 }] })
   })
 
+  it.each(['cd /m && ./a.sh', 'for f in /m/*.sh; do sh $$f; done'])('may create topics with %s', command => {
+    const { topics } = read({ c: other('apache/kafka', `command: '${command}'`) }, {}, { 'm/a.sh': `${CREATE} 1` })
+    expect(topics).toMatchObject([{ name: 't', replicationFactor: 1 }])
+  })
+
   it.each<[string, string, Files, ...string[]]>([
+    ['a script that prints', init, { 'm/a.sh': 'echo "source topics"; jq -c . topics.json' }],
+    ["a script that uses the image's own", init, { 'm/a.sh': '. /etc/kafka/docker/bash-config' }],
+    ['a script that makes another', init, { 'm/a.sh': 'generate > /b; . /b' }, 'unread-topics'],
+    ['another compose file', other('app'), { 'm/test.yml': compose('', 'KAFKA_DEFAULT_REPLICATION_FACTOR: 1') }],
     ['a missing script', init, {}, 'unread-topics'],
     ['a script with a variable', init, { 'm/a.sh': `${CREATE} $1` }, 'unread-topics'],
     ["a server's missing variables", sourcing, {}, 'start-script'],
