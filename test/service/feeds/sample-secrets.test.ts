@@ -39,6 +39,7 @@ it.each([
   ['value.fields.0.value', { fields: [{ name: 'x-api-key', value: SECRET }] }],
   ['value.fields.0.Value', { fields: [{ Value: SECRET, Key: 'password' }] }],
   ['headers.Cookie', { headers: { Cookie: `theme=dark; sid=${SECRET}` }, value: {} }],
+  ['value.cookies.sid', { cookies: { sid: SECRET } }],
   ['value.source', { source: `postgres://app:${SECRET}@db/app` }],
   ['headers.authorization', { headers: { authorization: `Bearer ${SECRET}` }, value: {} }],
 ])('a credential in %s is masked and named, also if the field gets the id', (path, sample) => {

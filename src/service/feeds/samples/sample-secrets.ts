@@ -23,6 +23,8 @@ interface Credential {
 const SECRETS = Symbol('the secrets of samples')
 const MAX_NAMED_FIELDS = 5
 
+const OF_COOKIES = /cookies?$/i
+
 /** Unlike in a setting, a value does not count merely because it looks generated: most such values are ids. */
 function credentialsOf(samples: readonly SampleParts[]): readonly Credential[] {
   const found: Credential[] = []
@@ -54,7 +56,9 @@ function secretsInField(
   const pair = /^(.+)\.value(?:\.string)?$/.exec(path.join('.').toLowerCase())?.[1]
   const label = pair && (fields.get(`${pair}.name`) ?? fields.get(`${pair}.key`))
   // An object such as `credentials` also has open fields, and one such as `primaryKey` has only ids.
-  const parent = names.slice(0, -1).findLast(name => isSecretName(name) && !/key$/i.test(name))
+  const parent = names
+    .slice(0, -1)
+    .findLast(name => OF_COOKIES.test(name) || (isSecretName(name) && !/key$/i.test(name)))
   return [
     ...own,
     ...(label && /^[\w.-]+$/.test(label) ? secretsNamed(label, field) : []),
@@ -64,7 +68,7 @@ function secretsInField(
 
 /** A session's cookie may have any name. */
 function secretsNamed(name: string, text: string): readonly Secret[] {
-  const cookies = /cookies?$/i.test(name) ? text.split(';').map(one => one.slice(one.indexOf('=') + 1).trim()) : []
+  const cookies = OF_COOKIES.test(name) ? text.split(';').map(one => one.replace(/^[^=]*=(?=[^=])/, '').trim()) : []
   return [...declaredCredentialsIn(name, text), ...cookies.filter(looksGenerated)].map(secret => [name, secret])
 }
 
