@@ -29,6 +29,7 @@ export function findAbsences(checked: CheckedRun, comparison: ServiceComparison)
 function whyAbsent(step: CheckedStep, sink: string, checked: CheckedRun, comparison: ServiceComparison): AbsenceReason {
   const { id, outcome, missed, deadLetters } = step
   const { definition, baseline, sinks } = checked
+  if (comparison.exceptions.uncertain?.[id]?.includes(sink)) return 'unexplained'
   if (!missed.includes(sink) && isNotExpected(step, sink, checked, comparison)) return 'not-expected'
   if (!step.isAcknowledged) return 'unacknowledged'
   if (deadLetters.length > 0)
@@ -62,6 +63,7 @@ export function whyUnaccounted(absences: readonly Absence[]): string | undefined
   const { length } = unexplained.filter(({ sink }) => sink === first.sink)
   return (
     `${withoutCredentials(first.sink)} has every record in the baseline, but lacks ${count(length, 'record')} of ` +
-    `this trial, such as ${first.id}, and nothing explains that`
+    `this trial, such as ${first.id}, and nothing explains that. ` +
+    "If it need not have every record, give it the role 'bookkeeping' in `sinks`"
   )
 }

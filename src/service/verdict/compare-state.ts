@@ -17,14 +17,10 @@ import { hasNoId, type RowDifference, rowsOf, signatureOf } from './row-differen
 import { SinkComparer } from './sink-comparer.ts'
 import { evidenceOf, writersOf } from './state-evidence.ts'
 import { unknownText, whyUncertain } from './state-uncertainty.ts'
-import { otherSelections, type TrialReferences } from './trial-references.ts'
+import { hasFailed, otherSelections, type TrialReferences } from './trial-references.ts'
 
 /** For each sink. */
 const MAX_REPORTED = 20
-
-/** A run that has not processed its input cannot say what the state should be. */
-const hasFailed = ({ isStuck, steps }: RunObservation): boolean =>
-  isStuck || steps.some(({ deliveries, checks }) => deliveries.length === 0 && checks === 'all')
 
 /**
  * @param allowed the anomalies that the whole service accepts
@@ -115,7 +111,7 @@ class StateComparison {
 
   private async tryBatches(suspects: Suspects): Promise<void> {
     const { comparer, actual: trial, expected: serial } = this
-    const atOnce = () => this.references.serial('at-once').then(run => (hasFailed(run) ? undefined : run))
+    const atOnce = () => this.references.atOnce()
     for (const [sink, differences] of suspects) {
       const isUpdated = (this.behaviourOf(sink).changes?.updates.size ?? 0) > 0
       this.batched.set(sink, await explainBatches({ sink, comparer, trial, serial, isUpdated, atOnce }, differences))

@@ -9,6 +9,8 @@ type ByStep<T> = { readonly [id: number]: T }
 export interface IdExceptions {
   /** The required sinks that need not have the id of a step. */
   readonly notExpected?: ByStep<readonly string[]>
+  /** Those of `notExpected` in which no run can tell a lost record from one that a later record stands for. */
+  readonly uncertain?: ByStep<readonly string[]>
   /** Steps that write, but leave their id in no sink. Only the state shows whether they were handled. */
   readonly withoutId?: readonly number[]
   /** The required sinks that a step reaches if the trial waits longer. An empty list stands for all of them. */

@@ -7,7 +7,7 @@ import { missedSinks, requiredSinks } from '../baseline/required-sinks.ts'
 import { comparedRows, learnModel } from '../baseline/sink-model.ts'
 import type { Sinks } from '../definition/sinks.ts'
 import { locateSteps } from '../observation/locate-steps.ts'
-import { type RunObservation, writesById } from '../observation/observation.ts'
+import { type ObservedStep, type RunObservation, writesById } from '../observation/observation.ts'
 import { stateOf } from '../observation/rows.ts'
 import { isStored } from '../traces.ts'
 import { type CheckedStep, checkIds } from './check-ids.ts'
@@ -61,6 +61,7 @@ function missedIn(run: RunObservation, baseline: ServiceBaseline, sinks: Sinks):
 /**
  * A changelog may get only the latest value of each key in a batch. A step needs no record of its own there if the
  * topic has fewer ids when all steps come at once, and the service has written the step's key after it got the step.
+ * A later record with another key or none may be a notification for the batch, or unrelated.
  */
 async function withBatchedTopics(
   exceptions: IdExceptions,
@@ -75,22 +76,27 @@ async function withBatchedTopics(
   if (suspects.length === 0) return exceptions
   const missedBy = (run: RunObservation) => Object.values(missedIn(run, baseline, sinks)).flat()
   const quick = await references.quick()
-  const [serial, atOnce] = [missedBy(quick), missedBy(await references.serial('at-once'))]
+  const [serial, atOnce] = [missedBy(quick), missedBy((await references.atOnce()) ?? quick)]
   const isBatched = (topic: string): boolean =>
     atOnce.filter(sink => sink === topic).length > serial.filter(sink => sink === topic).length
   const notExpected = { ...exceptions.notExpected }
   const [expectedKeys, writtenKeys] = [keysIn(quick, sinks), keysIn(trial, sinks)]
-  for (const { id, missed, deliveries } of suspects) {
-    const later = trial.writes.filter(({ time }) => time >= (deliveries[0] ?? Infinity))
-    const batched = missed.filter(isBatched).filter(topic => {
-      const others = later.flatMap(({ sink, ids }) => (sink === topic ? [...ids] : []))
-      const [keys, laterKeys] = [expectedKeys(id, topic), others.flatMap(other => writtenKeys(other, topic))]
-      return keys.length > 0 && keys.every(key => key !== null && laterKeys.includes(key))
-    })
+  const uncertain: Record<number, readonly string[]> = {}
+  for (const step of suspects) {
+    const { id, missed } = step
+    const batched = missed.filter(topic => isBatched(topic) && writesAfter(step, topic, trial).length > 0)
     notExpected[id] = [...(notExpected[id] ?? []), ...batched]
+    uncertain[id] = batched.filter(topic => {
+      const others = writesAfter(step, topic, trial).flatMap(({ ids }) => [...ids])
+      const [keys, laterKeys] = [expectedKeys(id, topic), others.flatMap(other => writtenKeys(other, topic))]
+      return keys.length === 0 || keys.some(key => key === null || !laterKeys.includes(key))
+    })
   }
-  return { ...exceptions, notExpected }
+  return { ...exceptions, notExpected, uncertain }
 }
+
+const writesAfter = ({ deliveries }: ObservedStep, sink: string, { writes }: RunObservation) =>
+  writes.filter(write => isSameSink(write.sink, sink) && write.time >= (deliveries[0] ?? Infinity))
 
 /** Looks up the keys of the records that a step has in an intermediate topic. */
 function keysIn(run: RunObservation, sinks: Sinks): (id: number, topic: string) => readonly unknown[] {
@@ -100,7 +106,7 @@ function keysIn(run: RunObservation, sinks: Sinks): (id: number, topic: string) 
 
 /**
  * A sink of real processes is not required if a step has missed it before any fault. That is explained if steps also
- * miss it in a run in which they all come at once, as with one checkpoint for each batch.
+ * miss it in a run in which they all come at once, and a later write follows, as with one checkpoint for each batch.
  */
 async function withBatchedResults(
   exceptions: IdExceptions,
@@ -114,16 +120,18 @@ async function withBatchedResults(
   const absencesIn = (run: RunObservation) =>
     locateSteps(run, sinks)
       .filter(({ results }) => results.size > 0)
-      .flatMap(({ id, source, reached }) =>
-        (reachedByAll?.[source] ?? []).flatMap(sink =>
-          isOptional(sink) && !reached.includes(sink) ? { id, sink } : [],
+      .flatMap(step =>
+        (reachedByAll?.[step.source] ?? []).flatMap(sink =>
+          isOptional(sink) && !step.reached.includes(sink) ? { step, sink } : [],
         ),
       )
-  const absences = absencesIn(trial)
-  if (absences.length === 0) return exceptions
-  const batched = new Set(absencesIn(await references.serial('at-once')).map(({ sink }) => sink))
+  const absences = absencesIn(trial).filter(({ step, sink }) => writesAfter(step, sink, trial).length > 0)
+  const atOnce = absences.length === 0 ? undefined : await references.atOnce()
+  if (atOnce === undefined) return exceptions
+  const batched = new Set(absencesIn(atOnce).map(({ sink }) => sink))
   const notExpected = { ...exceptions.notExpected }
-  for (const { id, sink } of absences) if (batched.has(sink)) notExpected[id] = [...(notExpected[id] ?? []), sink]
+  for (const { step, sink } of absences)
+    if (batched.has(sink)) notExpected[step.id] = [...(notExpected[step.id] ?? []), sink]
   return { ...exceptions, notExpected }
 }
 

@@ -31,7 +31,7 @@ export async function findShortfalls(
   }
   if (suspects.length > 0) keepShort(trial, cheapest)
   if (suspects.length > 0) keepShort(trial, await references.quick())
-  if (suspects.length > 0) keepShort(trial, await references.serial('at-once'))
+  if (suspects.length > 0) keepShort(trial, (await references.atOnce()) ?? cheapest)
   if (suspects.length > 0) keepShort((await references.longer()) ?? trial, await references.quick())
   return suspects.map(({ id, topic }) => {
     const [refused, stored] = [trial.errors, trial.writes].map(

@@ -63,6 +63,10 @@ export function otherSelections({ optional, effective, possible }: StepSelection
   return all.filter(({ length }) => length !== effective.length)
 }
 
+/** A run that has not processed its input cannot say what the state should be. */
+export const hasFailed = ({ isStuck, steps }: RunObservation): boolean =>
+  isStuck || steps.some(({ deliveries, checks }) => deliveries.length === 0 && checks === 'all')
+
 export class TrialReferences {
   readonly trial: RunObservation
   readonly runs: ReferenceRuns
@@ -90,6 +94,12 @@ export class TrialReferences {
 
   quick(order = this.order): Promise<RunObservation> {
     return this.serial('quick', order)
+  }
+
+  /** All steps are sent together. Undefined: that run has failed, so it is no evidence. */
+  async atOnce(): Promise<RunObservation | undefined> {
+    const run = await this.serial('at-once')
+    return hasFailed(run) ? undefined : run
   }
 
   async cheapest(): Promise<RunObservation> {

@@ -68,7 +68,7 @@ describe.each([true, false])('a topic that the service reads, with `sinks`: %s,'
         FAULT.slice(0, 3),
       ),
     ).toBe('never-handled')
-    for (const keyOf of [String, () => null]) expect(await outcome(batching(keyOf))).toBe('never-handled')
+    for (const keyOf of [String, () => null]) expect(await outcome(batching(keyOf))).toBe('unknown')
   })
 
   it('is not required if it is internal to Kafka Streams', async () => {
@@ -160,4 +160,5 @@ it('accepts one checkpoint for each batch from a real process without `sinks`', 
     if (fault !== 'batch' || n % 2 === 1) world.send('checkpoints', id)
   }
   expect(await outcomeOf({ handle, trial: { realTime } }, [[0, 'batch'], 1, 2, 3], false)).toBe('valid')
+  expect(await outcomeOf({ handle, trial: { realTime } }, [[0, 'batch'], 1, [2, 'batch']], false)).toBe('unknown')
 })
