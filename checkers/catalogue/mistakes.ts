@@ -64,7 +64,9 @@ export const MISTAKES = {
   },
   'never-commits': {
     evidence: 'A record was delivered again, and no process asked to commit an offset in the whole run.',
-    fix: 'Commit the offset after the work, or switch automatic commits on. If your code commits only when an interval or a threshold is reached, check that one is set.',
+    fix:
+      'Commit the offset after the work, or switch automatic commits on. ' +
+      'If your code commits only when an interval or a threshold is reached, check that one is set.',
   },
   'handler-slower-than-session': {
     evidence: 'A process with records sent no heartbeat for a whole session, without a fault, and lost its membership.',
@@ -123,7 +125,9 @@ export const MISTAKES = {
   },
   'position-not-advanced': {
     evidence: 'One process fetched and processed the same records again and again, without a fault that made it do so.',
-    fix: 'Move the consumer past each record that is done: a commit does not. After a seek for a retry, wait, and give up after some tries.',
+    fix:
+      'Move the consumer past each record that is done: a commit does not. ' +
+      'After a seek for a retry, wait, and give up after some tries.',
   },
   'consumer-stopped': {
     evidence: 'The process runs, but since an error or since it left its group it has sent no fetch and no heartbeat.',
@@ -242,7 +246,9 @@ export const MISTAKES = {
   },
   'client-drops-records': {
     evidence: 'A `send()` of kafkajs resolved, although no broker had acknowledged the missing record.',
-    fix: 'Pass one record to each `send()`, and await it before the next. `idempotent: true` does not prevent the loss.',
+    fix:
+      'Pass one record to each `send()`, and await it before the next. ' +
+      '`idempotent: true` does not prevent the loss.',
   },
   'client-library': {
     evidence:

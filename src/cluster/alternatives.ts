@@ -50,7 +50,7 @@ async function firstProblem(requirement: Requirement, trials: ClusterTrials): Pr
   return undefined
 }
 
-/** @param result that of the cluster as it was assumed */
+/** @param result the verdict on the cluster as it was assumed */
 export async function checkAlternatives(
   requirement: Requirement,
   result: RequiredResult,

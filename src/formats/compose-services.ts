@@ -37,7 +37,7 @@ export interface ComposeService {
   readonly ports: readonly ComposePort[]
   /** Names of services, from `depends_on` and `links`. */
   readonly dependsOn: readonly string[]
-  /** Without volumes that only this service has, which add no files to those of its image. */
+  /** Without volumes that only this service has, which add no files to its image. */
   readonly mounts: readonly ComposeMount[]
   /** All mounts. */
   readonly storage: readonly ComposeMount[]
@@ -138,7 +138,7 @@ export class ComposeProject {
     return textIfKnown([...this.variablesOf(layers).variables].find(([name]) => ID_VARIABLE.test(name))?.[1])
   }
 
-  /** The variables of the including project win over those of `env_file`, which replaces the included `.env`. */
+  /** The variables of the including project override `env_file`, which replaces the included `.env`. */
   private include(item: YamlNode, through: readonly string[]): void {
     const paths = item.fields === undefined ? [item] : itemsAt(item, 'path')
     if (paths.length === 0) return

@@ -237,8 +237,8 @@ export interface ClusterView {
   hostOf(brokerId: number): string | undefined
   isUnfenced(host: string): boolean
   /**
-   * True if the running process has certainly registered. After a quick restart, the unfenced registration may still be
-   * that of the former process.
+   * True if the running process has certainly registered. After a quick restart, the unfenced registration may still
+   * belong to the former process.
    */
   knowsBrokerEpoch(host: string): boolean
   /** That of its last registration; -1: none. */

@@ -69,12 +69,13 @@ function ofElr({ metadata, release, server }: DoubtedCluster, found: FoundParts)
   const isOn = server.eligibleLeaderReplicasEnable
   if (metadata !== 'kraft' || found.setByFlag.has(ELR) || (release !== undefined && !isOn)) return []
   const reason =
-    `Eligible leader replicas may be ${isOn ? 'off, as after an upgrade' : 'on, as in a new cluster from Kafka 4.1'}. ` +
+    'Eligible leader replicas may be ' +
+    `${isOn ? 'off, as after an upgrade' : 'on, as in a new cluster from Kafka 4.1'}. ` +
     `Give the level that kafka-features describe shows with --set ${ELR}=LEVEL, or 0 if it shows none.`
   return [{ code: 'elr', reason, server: { eligibleLeaderReplicasEnable: !isOn } }]
 }
 
-/** The active controller takes these defaults of topics from its own file, which often lacks those of the brokers. */
+/** The active controller takes these defaults of topics from its own file, which often lacks the brokers' values. */
 function ofControllers(cluster: DoubtedCluster, found: FoundParts): ClusterGuess[] {
   const { metadata, nodes, release, server } = cluster
   if (metadata !== 'kraft') return []

@@ -35,7 +35,7 @@ function zoneRulesOf(pod: YamlNode | undefined) {
 
 /**
  * Whether the pods cannot start unless they are spread evenly over the zones that they may use, or over at least three.
- * @param labels those of the pods, each with whether other pools have it too
+ * @param labels the pods' labels, each with whether other pools have it too
  */
 function mustSpread(pod: YamlNode | undefined, hasZones: boolean, labels: ReadonlyMap<string, boolean>): boolean {
   const selected = (rule: YamlNode): string[] =>

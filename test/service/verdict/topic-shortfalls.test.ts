@@ -1,4 +1,4 @@
-/** Tests losses in intermediate topics that the ids do not show, and the advice for records that end in such a topic. */
+/** Tests losses in intermediate topics that the ids do not show, and the advice for records that end there. */
 import { describe, expect, it } from 'vitest'
 import { type Delivery, type Handler, idOf, type Model, outcomeOf, verdictOf } from './model-service.ts'
 

@@ -15,7 +15,7 @@ export interface Sample {
   /** Undefined: the file says nothing about keys. */
   readonly key?: unknown
   readonly headers: Readonly<Record<string, string>>
-  /** Its numbers are those of `exactNumber`. */
+  /** Its numbers come from `exactNumber`, so they keep their digits. */
   readonly value: unknown
   /** The whole envelope, if it has unknown fields and so may also be meant as the value. */
   readonly envelope?: Fields

@@ -142,7 +142,7 @@ function neededSamples({ file, only, ids }: SamplesDefinition, folder: string): 
   const last = (Array.isArray(only) && Math.max(0, ...only)) || Infinity
   const source = readSampleText(resolve(folder, file), file)
   if (source.isCut && last === Infinity) throw new LimitError('file-size', file)
-  // A value may look like an envelope, as that of a dead letter does. The names in `ids` show which one is meant.
+  // A value may look like an envelope, as a dead letter does. The names in `ids` show which one is meant.
   const namedIn = (sample: Sample): number => [ids].flat().filter(name => fieldsOfSample(sample).has(name)).length
   const { samples } = scanSamples(source, file, last, whole => namedIn(whole) > 0)
   if (source.isCut && samples.at(-1)!.number < last) throw new LimitError('file-size', file)

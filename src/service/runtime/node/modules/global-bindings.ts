@@ -68,7 +68,7 @@ export class GlobalBindings {
       deleteProperty: (_, name) => updating(name, Reflect.deleteProperty(object, name)),
     })
     this.lookup = new Proxy(this.scope, {
-      // Only the real `eval` sees local variables. A deleted global must not uncover that of the harness.
+      // Only the real `eval` sees local variables. A deleted global must not expose the harness's own value.
       has: (_, name) => name !== 'eval' && (this.initialNames.has(name) || Object.hasOwn(object, name)),
     })
   }

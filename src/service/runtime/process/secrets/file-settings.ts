@@ -54,7 +54,7 @@ const withDefaults = ([name, value]: Pair): Pair => [name, value.replace(/\$\{[\
 
 const read = (path: string): string => withPlainLines(readText(path, IF_SKIPPED) ?? '')
 
-/** @param documents gets those of a file in YAML */
+/** @param documents receives the parsed documents if the file is YAML */
 function pairsIn(path: string, documents: YamlNode[]): readonly Pair[] {
   const text = read(path)
   if (path.endsWith('.properties')) {

@@ -32,7 +32,8 @@ async function eachMessage({ topic, partition, message }) {
   await consumer.commitOffsets([{ topic, partition, offset: String(Number(message.offset) + 1) }])
   console.log(order)
   await cache.get('rate')
-  await fetch(process.env.CHAT_URL, { method: 'POST', headers, body: JSON.stringify({ text: order.id, token, login: order.password }) })
+  await fetch(process.env.CHAT_URL, { method: 'POST', headers,
+    body: JSON.stringify({ text: order.id, token, login: order.password }) })
 }
 process.on('SIGTERM', () => consumer.disconnect().finally(() => process.exit(0)))
 consumer.subscribe({ topic: 'orders', fromBeginning: true })
