@@ -3,8 +3,8 @@
  * frames with responses, over a codec that does nothing. The caller provides the clock, in milliseconds.
  */
 import type { Task } from '../src/base/task.ts'
-import type { Env } from '../src/env/env.ts'
-import type { Frame } from '../src/env/network.ts'
+import type { Env } from '../src/sim-api/env.ts'
+import type { Frame } from '../src/sim-api/network.ts'
 import { Simulation } from '../src/sim/simulation.ts'
 
 const CODEC = { transfer: (frame: Frame) => ({ body: frame.body, size: 100, hash: 7 }) }

@@ -1,6 +1,6 @@
 /** The texts of a run that come from the user's code or definition, which reports must show as they are. */
 import { messageOf } from '../src/base/log-message.ts'
-import type { ObservationKind } from '../src/env/observation.ts'
+import type { ObservationKind } from '../src/sim-api/observation.ts'
 import type { ColumnarTrace } from '../src/trace/columnar-trace.ts'
 import type { Timeline } from '../src/trace/timeline/timeline.ts'
 

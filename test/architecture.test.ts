@@ -11,7 +11,8 @@ import { describe, expect, it } from 'vitest'
 const ROOT = fileURLToPath(new URL('..', import.meta.url))
 const ROOMS = ['src', 'checkers', 'workloads', 'reports', 'bench', 'examples']
 
-const GROUND = ['base', 'env', 'config', 'kafka/protocol']
+const BASE = ['base', 'secrets', 'sql', 'sweep']
+const GROUND = [...BASE, 'sim-api', 'config', 'kafka/protocol']
 const CLUSTER = [
   ...GROUND,
   'kafka/rpc',
@@ -32,15 +33,18 @@ const DATABASE_ENGINES = ['service/databases/postgres', 'service/databases/sqlit
 /** Folder -> other folders that it may import. A subfolder that is listed does not count as part of its parent. */
 const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   base: [],
-  env: ['base', 'config'],
-  config: ['base'],
-  formats: ['base'],
-  'cluster/files': ['base', 'config', 'formats'],
-  'kafka/protocol': ['base', 'env'],
-  history: ['base'],
-  'backend/processes': ['base'],
-  trace: ['base', 'env', 'kafka/protocol'],
-  sim: ['base', 'env', 'config', 'trace'],
+  secrets: [],
+  sql: [],
+  sweep: ['base'],
+  'sim-api': [...BASE, 'config'],
+  config: [...BASE],
+  formats: [...BASE],
+  'subjects/cluster-config/files': [...BASE, 'config', 'formats'],
+  'kafka/protocol': [...BASE, 'sim-api'],
+  history: [...BASE],
+  'backend/processes': [...BASE],
+  trace: [...BASE, 'sim-api', 'kafka/protocol'],
+  sim: [...BASE, 'sim-api', 'config', 'trace'],
   'kafka/rpc': GROUND,
   'kafka/storage': GROUND,
   'kafka/metadata': GROUND,
@@ -69,20 +73,20 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     ...ZOOKEEPER_MODE,
   ],
   'kafka/client': [...GROUND, 'kafka/rpc'],
-  nemesis: ['base', 'env', 'config', 'kafka/protocol'],
-  plan: ['base', 'config', 'kafka/protocol', 'trace', 'nemesis'],
+  nemesis: [...BASE, 'sim-api', 'config', 'kafka/protocol'],
+  plan: [...BASE, 'config', 'kafka/protocol', 'trace', 'nemesis'],
   checkers: [...GROUND, 'history'],
   'kafka/wire': [...GROUND, 'kafka/client', 'history'],
-  workloads: [...GROUND, 'kafka/client', 'history', 'checkers', 'cluster/files'],
-  'service/databases/sqlite': ['base', 'env'],
+  workloads: [...GROUND, 'kafka/client', 'history', 'checkers', 'subjects/cluster-config/files'],
+  'service/databases/sqlite': [...BASE, 'sim-api'],
   // Definition, traffic and verdict import neither a runtime nor PostgreSQL. Only `service/workload` chooses a runtime.
   service: [...SERVICE_GROUND, 'service/databases/sqlite'],
   'service/traffic': [...SERVICE_GROUND, 'service'],
   'service/observation': [...SERVICE_GROUND, 'service', 'service/traffic'],
   'service/baseline': [...SERVICE_GROUND, 'service', 'service/observation'],
   'service/verdict': [...SERVICE_GROUND, 'service', 'service/traffic', 'service/observation', 'service/baseline'],
-  'service/runtime/node': ['base', 'env', 'kafka/wire', 'workloads', 'service', 'service/databases/sqlite'],
-  'service/databases/postgres': ['base', 'env', 'service'],
+  'service/runtime/node': [...BASE, 'sim-api', 'kafka/wire', 'workloads', 'service', 'service/databases/sqlite'],
+  'service/databases/postgres': [...BASE, 'sim-api', 'service'],
   'service/databases': [
     ...GROUND,
     'backend/processes',
@@ -111,7 +115,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     ...RUNTIMES,
   ],
   'service/injection': [...SERVICE_GROUND, ...SERVICE_PARTS, 'service/baseline'],
-  'service/injection/live': [
+  'subjects/process': [
     'service/injection',
     ...SERVICE_GROUND,
     ...SERVICE_PARTS,
@@ -125,20 +129,20 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'backend',
     'trial',
   ],
-  libraries: [
+  'subjects/client': [
     ...SERVICE_GROUND,
     ...SERVICE_PARTS,
     'service/runtime/process',
     'service/workload',
     'service/injection',
-    'service/injection/live',
+    'subjects/process',
     'nemesis',
     'plan',
     'backend',
     'trial',
   ],
-  init: ['base', 'formats', 'checkers', 'workloads', 'plan', 'trial', ...SERVICE_PARTS, 'service/injection/live'],
-  'backend/kafka/jvm': ['base', 'backend/processes'],
+  init: [...BASE, 'formats', 'checkers', 'workloads', 'plan', 'trial', ...SERVICE_PARTS, 'subjects/process'],
+  'backend/kafka/jvm': [...BASE, 'backend/processes'],
   'backend/kafka': [...CLUSTER, 'sim', 'nemesis', 'plan', 'kafka/wire', 'backend', 'backend/kafka/jvm'],
   backend: [
     ...CLUSTER,
@@ -154,8 +158,8 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   ],
   trial: [...CLUSTER, 'trace', 'sim', 'nemesis', 'plan', 'history', 'checkers', 'workloads', 'backend'],
   'trial/confirm': [
-    'base',
-    'env',
+    ...BASE,
+    'sim-api',
     'trace',
     'nemesis',
     'plan',
@@ -165,9 +169,22 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     ...REAL_KAFKA,
     'trial',
   ],
-  reports: ['base', 'env', 'config', 'trace', 'history', 'checkers', 'plan', 'nemesis'],
-  artifacts: [
-    'base',
+  reports: [...BASE, 'sim-api', 'config', 'trace', 'history', 'checkers', 'plan', 'nemesis'],
+  'run-store': [
+    ...BASE,
+    'config',
+    'trace',
+    'history',
+    'checkers',
+    'plan',
+    'workloads',
+    'backend',
+    'trial',
+    'reports',
+    'replay',
+  ],
+  replay: [
+    ...BASE,
     'config',
     'nemesis',
     'trace',
@@ -180,10 +197,10 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'trial/confirm',
     'reports',
   ],
-  cluster: [
-    'base',
+  'subjects/cluster-config': [
+    ...BASE,
     'config',
-    'cluster/files',
+    'subjects/cluster-config/files',
     'history',
     'nemesis',
     'plan',
@@ -193,34 +210,36 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'reports',
   ],
   campaign: [
-    'base',
+    ...BASE,
     'config',
     'nemesis',
     'checkers',
     'workloads',
     'plan',
     'trial',
-    'artifacts',
+    'replay',
+    'run-store',
     'reports',
     'trial/confirm',
     'backend/kafka/jvm',
-    'service/injection/live',
+    'subjects/process',
     'service/workload',
   ],
   vitest: [
-    'base',
+    ...BASE,
     'config',
-    'service/injection/live',
+    'subjects/process',
     'checkers',
     'workloads',
     'reports',
     'plan',
     'trial',
-    'artifacts',
+    'replay',
+    'run-store',
     'campaign',
   ],
   cli: [
-    'base',
+    ...BASE,
     'config',
     'trace',
     'sim',
@@ -232,10 +251,10 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'service/databases',
     'init',
     'formats',
-    'libraries',
-    'cluster',
-    'cluster/files',
-    'service/injection/live',
+    'subjects/client',
+    'subjects/cluster-config',
+    'subjects/cluster-config/files',
+    'subjects/process',
     'service/workload',
     'reports',
     'plan',
@@ -243,18 +262,19 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     ...REAL_KAFKA,
     'trial',
     'trial/confirm',
-    'artifacts',
+    'replay',
+    'run-store',
     'campaign',
   ],
   commonjs: ['index', 'vitest'],
-  index: ['base', 'config', 'history', 'checkers', 'workloads', 'service', 'service/workload', 'trial'],
+  index: [...BASE, 'config', 'history', 'checkers', 'workloads', 'service', 'service/workload', 'trial'],
 }
 
 function filesBelow(folder: string): string[] {
   return readdirSync(join(ROOT, folder), { withFileTypes: true, recursive: true })
     .filter(entry => entry.isFile() && /\.tsx?$/.test(entry.name))
     .map(entry => relative(ROOT, join(entry.parentPath, entry.name)))
-    .filter(path => !path.startsWith('reports/runs'))
+    .filter(path => !path.startsWith('reports/runs') && !path.startsWith('src/types/'))
     .sort()
 }
 
@@ -264,6 +284,7 @@ const files = ROOMS.flatMap(filesBelow)
 function folderOf(path: string): string {
   // Like the other real servers, it is built on the hosts of databases, which PGlite's code must not know.
   if (path.startsWith('src/service/databases/postgres/real/')) return 'service/databases'
+  if (path.startsWith('src/subjects/process/campaign/')) return 'campaign'
   const parts = path.replace(/^src\/|\.ts$/g, '').split('/')
   const folders = parts.map((_, depth) => parts.slice(0, depth + 1).join('/'))
   return folders.findLast(folder => folder in MAY_IMPORT) ?? parts[0]!
@@ -352,7 +373,9 @@ describe('a file', () => {
 
 it('no two files export a type of the same name', () => {
   // Service testing wraps databases and parts of Node, each with its own `Connection`, `Statement` or `Session`.
-  const checked = files.filter(path => !/^(?:src\/service|src\/init|bench|examples)\//.test(path))
+  const checked = files.filter(
+    path => !/^(?:src\/service|src\/subjects\/process|src\/init|bench|examples)\//.test(path),
+  )
   const declaration = /^export (?:abstract )?(?:type|interface|class) (\w+)/gm
   const filesByName = new Map<string, string[]>()
   for (const path of checked)

@@ -10,16 +10,18 @@ afterAll(removeFolders)
 
 /** These run around a simulation, or in real time. */
 const REAL = [
-  'artifacts',
+  'replay',
+  'run-store',
+  'types',
   'campaign',
   'cli',
   'commonjs',
   'init',
-  'libraries/live',
+  'subjects/client/live',
   'vitest',
   'backend/kafka',
   'backend/processes',
-  'service/injection/live',
+  'subjects/process',
 ].map(name => `src/${name}/`)
 
 it.each(['export const now = Date.now()', "export { setTimeout } from 'node:timers/promises'"])(

@@ -9,7 +9,7 @@
  * the commits of such a member from the histories of clients.
  */
 import { partitionName } from '../../src/base/partition-name.ts'
-import type { ObservationOf } from '../../src/env/observation.ts'
+import type { ObservationOf } from '../../src/sim-api/observation.ts'
 import type { ClusterShadow } from './cluster-shadow.ts'
 import { InvariantMonitor, type MonitorContext, type Observed } from './invariant-monitor.ts'
 import type { ObservedStep } from './partition-shadow.ts'

@@ -2,7 +2,7 @@
  * Detects the known issue fetch-without-broker-epoch. Many replicas join the ISR without a broker epoch and without
  * harm, so a join counts only if the replica has loaded a shorter log than its fetch had claimed.
  */
-import type { ObservationOf } from '../../src/env/observation.ts'
+import type { ObservationOf } from '../../src/sim-api/observation.ts'
 import { type Detection, type Detectors, keyOf } from './detector.ts'
 
 type Join = ObservationOf<'joins-without-broker-epoch'> & { readonly time: number }

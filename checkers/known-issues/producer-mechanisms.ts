@@ -3,7 +3,7 @@
  * clients renumber their batches. `issue`: the switch (`--fix`) that corrects the behaviour. `text`: a part of a
  * sentence, see `Detection`.
  */
-import type { ObservationOf } from '../../src/env/observation.ts'
+import type { ObservationOf } from '../../src/sim-api/observation.ts'
 import { type Detection, type Detectors, type InPartition, keyOf } from './detector.ts'
 import type { Mechanisms } from './mechanisms.ts'
 import { BATCHES_TO_RETAIN, RememberedBatches } from './remembered-batches.ts'

@@ -7,7 +7,7 @@
  * The internal topics hold the state of transactions and groups, so a loss there is also reported as a mechanism of
  * its own, which may explain findings about them (`LOSS_OF_COORDINATOR_STATE`).
  */
-import type { Observation, ObservationOf } from '../../src/env/observation.ts'
+import type { Observation, ObservationOf } from '../../src/sim-api/observation.ts'
 import { ClusterShadow } from '../invariants/cluster-shadow.ts'
 import type { PartitionShadow } from '../invariants/partition-shadow.ts'
 import { canLoseCommitted, harmsOf, losesCommitted } from './consequences.ts'

@@ -3,7 +3,7 @@
  * high watermark. `issue`: the switch (`--fix`) that corrects the behaviour. `text`: a part of a sentence, see
  * `Detection`.
  */
-import type { ObservationOf } from '../../src/env/observation.ts'
+import type { ObservationOf } from '../../src/sim-api/observation.ts'
 import { type Detection, type Detectors, type InPartition, keyOf, type Until } from './detector.ts'
 import type { PartitionRegistrations } from './partition-registrations.ts'
 

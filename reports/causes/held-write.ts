@@ -1,6 +1,6 @@
 /** A real process has committed a record while an experiment held its write, as an automatic commit does. */
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
-import { HELD_WRITE } from '../../src/env/observations/service.ts'
+import { HELD_WRITE } from '../../src/sim-api/observations/service.ts'
 import { isSameProcess } from '../story/user-facts.ts'
 import type { Delivery } from './lost-work.ts'
 import { faultsDuring, type FoundCause, idAt, recordFields, type Scene } from './scene.ts'

@@ -2,7 +2,7 @@
  * Why services make no progress: for each partition that they have not read to its end, the record at which it stands,
  * and the exception that is thrown there, or the call or statement that never returned.
  */
-import { COMMIT_REQUEST } from '../../src/env/observations/service.ts'
+import { COMMIT_REQUEST } from '../../src/sim-api/observations/service.ts'
 import { loggedMessage } from '../../src/trace/words/services.ts'
 import { type Cause, causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { duration } from '../../src/base/words.ts'

@@ -2,7 +2,7 @@
  * The calls of users' own code as operations of the page. They are taken from the trace: the history holds only what
  * checkers judge.
  */
-import type { ObservationOf } from '../../src/env/observation.ts'
+import type { ObservationOf } from '../../src/sim-api/observation.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import type { PageOperation } from './page-data.ts'
 

@@ -1,7 +1,7 @@
 /** The sends, statements and calls of services in one form: when each began, and whether and how it ended. */
 import { partitionName } from '../../src/base/partition-name.ts'
 import { sinkName } from '../../src/base/sink-name.ts'
-import { sendRequest } from '../../src/env/observations/service.ts'
+import { sendRequest } from '../../src/sim-api/observations/service.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import { shownWithin } from '../../src/trace/words/phrases.ts'

@@ -1,5 +1,5 @@
 /** Tells the signals of a deploy that has ended a process of the story, and what that process left pending. */
-import type { ObservationOf } from '../../src/env/observation.ts'
+import type { ObservationOf } from '../../src/sim-api/observation.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import type { TimelineEvent } from '../../src/trace/timeline/timeline.ts'
 import { exitText } from '../../src/trace/words/deploys.ts'

@@ -3,7 +3,7 @@
  * transactional ids, and producer ids, without which a broker does not recognise a repeated batch.
  */
 import type { Finding } from '../../checkers/contract.ts'
-import type { ObservationKind } from '../../src/env/observation.ts'
+import type { ObservationKind } from '../../src/sim-api/observation.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
 import type { StoryStep } from './story.ts'

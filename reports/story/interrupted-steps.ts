@@ -1,5 +1,5 @@
 /** Tells which client died, such as while it handled the records of a poll, and what it had written by then. */
-import type { ObservationOf } from '../../src/env/observation.ts'
+import type { ObservationOf } from '../../src/sim-api/observation.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
 import { stepAt, type StoryStep } from './story.ts'

@@ -1,6 +1,6 @@
 /** Tells what became of an HTTP request of the trial: what was written for it, its response, and what came between. */
 import { loggedMessage } from '../../src/trace/words/services.ts'
-import type { ObservationOf } from '../../src/env/observation.ts'
+import type { ObservationOf } from '../../src/sim-api/observation.ts'
 import { hasName } from '../../src/trace/timeline/causes.ts'
 import { endInDeploy } from './deploy-steps.ts'
 import { isAboutId, isHandedOn } from './finding-fields.ts'

@@ -1,7 +1,7 @@
 /** Whether an unmodified service committed an offset after a record, and what came of it. */
-import { COMMIT_REQUEST } from '../../src/env/observations/service.ts'
+import { COMMIT_REQUEST } from '../../src/sim-api/observations/service.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
-import type { ObservationOf } from '../../src/env/observation.ts'
+import type { ObservationOf } from '../../src/sim-api/observation.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import type { PartitionOffset } from './find-subject.ts'

@@ -1,5 +1,5 @@
 /** What users' own code did in a run: the records it got, and the rows of its database that it read and changed. */
-import type { ObservationKind, ObservationOf } from '../../src/env/observation.ts'
+import type { ObservationKind, ObservationOf } from '../../src/sim-api/observation.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
 

@@ -2,12 +2,12 @@
  * Records the results of a campaign while its trials end: prints what needs attention, writes the report of each
  * failure, and passes each finished trial to the reporters and to the file with which `--resume` continues.
  */
-import { UNSTEADY_HINT } from '../artifacts/compare-run.ts'
-import { type FailureReport, reportFailure, type ReportedFailure, withoutReport } from '../artifacts/report-failure.ts'
-import { homeOf } from '../artifacts/reproduce-lines.ts'
-import { trialSeedHint } from '../artifacts/seeds/find-seed.ts'
+import { UNSTEADY_HINT } from '../replay/compare-run.ts'
+import { type FailureReport, reportFailure, type ReportedFailure, withoutReport } from '../run-store/report-failure.ts'
+import { homeOf } from '../replay/reproduce-lines.ts'
+import { trialSeedHint } from '../run-store/find-seed.ts'
 import { findWorkload } from '../../workloads/index.ts'
-import type { Sweep } from '../base/sweep.ts'
+import type { Sweep } from '../sweep/sweep.ts'
 import { TrialError } from '../base/trial-error.ts'
 import type { CampaignJob, TrialSummary } from './campaign.ts'
 import { missedThresholds } from '../trial/coverage/coverage.ts'

@@ -9,7 +9,7 @@ import type { StoredCampaign, StoredRequest } from './campaign-state.ts'
 import { type Search, type CampaignShard, trialsOfShard, WHOLE } from './search/blocks.ts'
 import type { Recipe } from './search/knowledge.ts'
 import type { CampaignName } from './trial-record.ts'
-import type { CommandRun } from './commands/run-command.ts'
+import type { CommandRun } from '../subjects/process/campaign/run-command.ts'
 
 export interface CampaignRequest {
   /** Folder of reports. */

@@ -3,11 +3,11 @@
  * once. After an interrupt no trial starts any more, and trials on worker threads have some seconds to finish. Each
  * trial depends only on the options and its index, never on the number of workers, also in the learning search.
  */
-import type { Sweep } from '../base/sweep.ts'
+import type { Sweep } from '../sweep/sweep.ts'
 import { availableParallelism } from 'node:os'
 import type { Note, PlaceCounts, Verdict } from '../../checkers/contract.ts'
 import type { Workload } from '../../workloads/contract.ts'
-import type { ReportedFailure, ReportOptions } from '../artifacts/report-failure.ts'
+import type { ReportedFailure, ReportOptions } from '../run-store/report-failure.ts'
 import { IS_COMPILED } from '../base/package-folder.ts'
 import type { KnownIssueId } from '../config/known-issues/known-issues.ts'
 import type { GenerateOptions } from '../plan/generate-options.ts'

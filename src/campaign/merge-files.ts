@@ -2,8 +2,8 @@
  * Reads the JSON Lines of several shards as one campaign, and reports which of its trials are missing: a shard that was
  * killed must not look as if all of its trials had passed.
  */
-import { partsOf } from '../artifacts/descriptors.ts'
-import { isSystemError, reasonOf } from '../artifacts/write-file.ts'
+import { partsOf } from '../run-store/descriptors.ts'
+import { isSystemError, reasonOf } from '../run-store/write-file.ts'
 import { decodeParts } from '../base/file-text.ts'
 import { TrialError } from '../base/trial-error.ts'
 import { trialsOfShard } from './search/blocks.ts'

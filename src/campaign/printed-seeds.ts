@@ -1,8 +1,8 @@
 /** Makes the seeds that a campaign prints replayable: gives each trial its whole command, and logs its seed. */
 import { basename, dirname, relative } from 'node:path'
-import { homeOf, seedCommand } from '../artifacts/reproduce-lines.ts'
-import { SeedLog } from '../artifacts/seeds/seed-log.ts'
-import { originOf } from '../artifacts/seeds/seed-origin.ts'
+import { homeOf, seedCommand } from '../replay/reproduce-lines.ts'
+import { SeedLog } from '../run-store/seed-log.ts'
+import { originOf } from '../replay/seed-origin.ts'
 import type { TrialListener } from './campaign-record.ts'
 import type { CampaignRequest } from './campaign-request.ts'
 import type { TrialRecord } from './trial-record.ts'

@@ -1,8 +1,8 @@
 /** Runs the campaign that a user has requested. Both `trial run` and `runTrials` call `runRequest`. */
 import { findChecker, HISTORY_CHECKERS } from '../../checkers/index.ts'
-import { withoutReport } from '../artifacts/report-failure.ts'
-import { homeOf } from '../artifacts/reproduce-lines.ts'
-import { checkWritable } from '../artifacts/write-file.ts'
+import { withoutReport } from '../run-store/report-failure.ts'
+import { homeOf } from '../replay/reproduce-lines.ts'
+import { checkWritable } from '../run-store/write-file.ts'
 import { settingWarnings } from '../config/given-settings.ts'
 import { generatePlan } from '../plan/generate-plan.ts'
 import { trialSeed } from '../plan/seed-random.ts'
@@ -64,7 +64,7 @@ async function runCommands(
   const { workloads, baseSeed: seed, commands, failOnClusterBug } = request
   const real = workloads.filter(workload => !isSimulated(workload))
   if (real.length === 0) return
-  const { runCommand } = await import('./commands/run-command.ts')
+  const { runCommand } = await import('../subjects/process/campaign/run-command.ts')
   const { metadata } = request.generate
   const run = { ...request, ...commands, seed, signal, metadata, failsOnClusterBug: failOnClusterBug }
   output.note(`base seed ${seed}; real processes of ${real.map(({ name }) => name).join(', ')}`)

@@ -1,8 +1,8 @@
 /** Plans, runs, shrinks and reports one trial of a campaign on the simulated cluster. */
 import type { Finding } from '../../checkers/contract.ts'
 import type { Workload } from '../../workloads/contract.ts'
-import { causeCodeOf, type SeededFailure } from '../artifacts/report-failure.ts'
-import { originOf } from '../artifacts/seeds/seed-origin.ts'
+import { causeCodeOf, type SeededFailure } from '../run-store/report-failure.ts'
+import { originOf } from '../replay/seed-origin.ts'
 import type { Plan } from '../plan/plan.ts'
 import { hasRandomTrials } from '../plan/sweep/sweep-turns.ts'
 import { besideClusterBugs } from '../trial/attribution/cluster-bugs.ts'

@@ -2,9 +2,9 @@
  * The record of a finished trial, as a line of JSON. `--reporter jsonl` writes these lines; `trial merge` and
  * `--resume` read them. Each line names its campaign, so that a part of a file is enough to know what is missing.
  */
-import type { ReportedFailure } from '../artifacts/report-failure.ts'
-import type { SeedOrigin } from '../artifacts/seeds/seed-origin.ts'
-import { trialCommand } from '../artifacts/shell-command.ts'
+import type { ReportedFailure } from '../run-store/report-failure.ts'
+import type { SeedOrigin } from '../replay/seed-origin.ts'
+import { trialCommand } from '../replay/shell-command.ts'
 import { TrialError } from '../base/trial-error.ts'
 import type { TrialSummary } from './campaign.ts'
 import type { Search } from './search/blocks.ts'

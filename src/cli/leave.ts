@@ -3,7 +3,7 @@
  * that a config file has left open must not keep the process running.
  */
 import { thrownAt } from '../../workloads/user/scripts/thrown-at.ts'
-import { isStartedByUser } from '../artifacts/shell-command.ts'
+import { isStartedByUser } from '../replay/shell-command.ts'
 import { TrialError } from '../base/trial-error.ts'
 import { ExitCode } from '../base/exit-code.ts'
 import { CliOutput } from './output.ts'

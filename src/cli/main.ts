@@ -4,7 +4,7 @@
  */
 import { Command, CommanderError } from 'commander'
 import { COMMANDS, layOutProgramHelp } from './commands/index.ts'
-import { commandName, trialCommand, withCommandName } from '../artifacts/shell-command.ts'
+import { commandName, trialCommand, withCommandName } from '../replay/shell-command.ts'
 import { arrangeWords } from './arrange-words.ts'
 import { useCompileCache } from './compile-cache.ts'
 import { packageVersion, withCommonFlags } from './command-context.ts'

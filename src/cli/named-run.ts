@@ -1,10 +1,10 @@
 /** Finds the run that a command names, in the folders in which runs of this project are kept. */
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
-import { findReproduction, type Reproduction } from '../artifacts/reproduction.ts'
-import { findSeed, type FoundSeed, reproductionOfSeed } from '../artifacts/seeds/find-seed.ts'
-import { storedRun, tokenIn } from '../artifacts/stored-runs.ts'
-import { DEFAULT_OUT } from '../artifacts/write-artifacts.ts'
+import { findReproduction, type Reproduction } from '../replay/reproduction.ts'
+import { findSeed, type FoundSeed, reproductionOfSeed } from '../run-store/find-seed.ts'
+import { storedRun, tokenIn } from '../run-store/stored-runs.ts'
+import { DEFAULT_OUT } from '../run-store/write-artifacts.ts'
 import { isExperimentToken, isLibraryToken, isToken } from '../base/token-form.ts'
 import { TrialError } from '../base/trial-error.ts'
 import type { TrialConfig } from '../trial/input/load-config.ts'
@@ -44,7 +44,9 @@ export async function findRun(name: string, flags: Flags, output: CliOutput): Pr
 export async function reproductionOf({ source, workloads }: NamedRun, output: CliOutput): Promise<Reproduction> {
   if (typeof source !== 'string') return reproductionOfSeed(source, workloads, text => output.warn(text))
   // Only a recording can be of `trial client`, and its workload takes a while to load.
-  const ofRecordings = existsSync(source) ? [(await import('../libraries/library-workload.ts')).libraryWorkload] : []
+  const ofRecordings = existsSync(source)
+    ? [(await import('../subjects/client/library-workload.ts')).libraryWorkload]
+    : []
   return findReproduction(source, [...workloads, ...ofRecordings])
 }
 

@@ -5,9 +5,9 @@
 import { basename, dirname, resolve } from 'node:path'
 import type { ReportModel } from '../../reports/report-model.ts'
 import { terminalDigest } from '../../reports/text/terminal-digest.ts'
-import type { ReportedFailure } from '../artifacts/report-failure.ts'
-import { commandName, pathHere, trialCommand } from '../artifacts/shell-command.ts'
-import { DEFAULT_OUT } from '../artifacts/write-artifacts.ts'
+import type { ReportedFailure } from '../run-store/report-failure.ts'
+import { commandName, pathHere, trialCommand } from '../replay/shell-command.ts'
+import { DEFAULT_OUT } from '../run-store/write-artifacts.ts'
 import type { CliOutput, Style } from './output.ts'
 import { labelOf, MAX_COLUMNS, wrappedDetail, wrappedHeadline } from './wrap-failure.ts'
 

@@ -2,7 +2,7 @@
 import { ExitCode } from '../base/exit-code.ts'
 import { TrialError } from '../base/trial-error.ts'
 import { experimentText } from '../plan/sweep/experiment.ts'
-import { readExperimentToken } from '../service/injection/live/experiment-token.ts'
+import { readExperimentToken } from '../subjects/process/experiment-token.ts'
 import { correctionNotes } from '../trial/released/corrections.ts'
 import { warningsOn } from '../trial/users/notes.ts'
 import { placeLines } from '../trial/users/place-counts.ts'
@@ -12,7 +12,7 @@ import type { IsolationFlags } from './isolation-flags.ts'
 import { loadWorkloads } from './load-workloads.ts'
 import type { CliOutput } from './output.ts'
 import { printFailure } from './print-failure.ts'
-import { replayExperiment } from '../campaign/commands/replay-experiment.ts'
+import { replayExperiment } from '../subjects/process/campaign/replay-experiment.ts'
 
 interface Flags extends CommonFlags, IsolationFlags {
   readonly out: string

@@ -1,6 +1,6 @@
 /** Gives a command with many options a help of one screen for `-h`. `--help` and `trial help` still list them all. */
 import { type Command, Help, Option } from 'commander'
-import { trialCommand } from '../artifacts/shell-command.ts'
+import { trialCommand } from '../replay/shell-command.ts'
 
 export interface ShortHelp {
   /** Long flags, in the order of the help. A pair replaces a description that is too long or needs its neighbours. */

@@ -2,7 +2,7 @@
 import type { SinkRole } from '../../checkers/sinks.ts'
 import type { ReadonlyOutside } from '../../workloads/outside.ts'
 import type { MigrationCommand, PortProtocol } from '../service/definition/definition.ts'
-import type { CommandSurvey } from '../service/injection/live/command-survey.ts'
+import type { CommandSurvey } from '../subjects/process/command-survey.ts'
 import type { OutsideCall } from '../service/runtime/runtime.ts'
 import type { StoreName } from '../service/definition/stores.ts'
 import type { Trace } from '../service/traces.ts'

@@ -1,6 +1,6 @@
 /** How far a service got in a try, and what stopped it. */
 import { stripVTControlCharacters } from 'node:util'
-import { masked } from '../base/secrets.ts'
+import { masked } from '../secrets/secrets.ts'
 import { LOAD_BALANCER } from '../service/requests/load-balancer.ts'
 import { SENT_REQUESTS } from '../service/requests/sent-requests.ts'
 import { SERVICE_ACTIVITY } from '../service/service-activity.ts'

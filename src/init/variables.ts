@@ -1,7 +1,7 @@
 /** Values of environment variables, as the files of a project give them: `.env`, examples of it, and Docker's files. */
 import { posix } from 'node:path'
-import type { SettingValue } from '../base/credentials.ts'
-import { isEnvFile, isExampleFile } from '../base/env-file.ts'
+import type { SettingValue } from '../secrets/credentials.ts'
+import { isEnvFile, isExampleFile } from '../secrets/env-file.ts'
 import type { ComposeService } from '../formats/compose-services.ts'
 import { assignmentsIn, interpolate, type VariableLookup } from '../formats/interpolation.ts'
 import { withPlainLines } from '../formats/read-text.ts'

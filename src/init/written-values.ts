@@ -1,10 +1,10 @@
 /** The check that values pass before `trial init` writes them. People commit the config, so it must hold no secret. */
-import { credentialsIn, distinctiveCredentialsIn, secretsIn, type SettingValue } from '../base/credentials.ts'
-import { isHarmless, isSecretName } from '../base/env-file.ts'
-import { generatedPartsOf } from '../base/generated-parts.ts'
-import { formsOf, isRandom } from '../base/secret-forms.ts'
-import { addSecret } from '../base/secrets.ts'
-import { literalPattern } from '../base/spellings.ts'
+import { credentialsIn, distinctiveCredentialsIn, secretsIn, type SettingValue } from '../secrets/credentials.ts'
+import { isHarmless, isSecretName } from '../secrets/env-file.ts'
+import { generatedPartsOf } from '../secrets/generated-parts.ts'
+import { formsOf, isRandom } from '../secrets/secret-forms.ts'
+import { addSecret } from '../secrets/secrets.ts'
+import { literalPattern } from '../secrets/spellings.ts'
 import { placeholderOf } from './placeholder.ts'
 
 const confidentialParts = (name: string, value: string): readonly string[] =>

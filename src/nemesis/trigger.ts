@@ -1,6 +1,6 @@
 /**
  * Triggers: when a fault fires. Either at a time, or some time after the n-th occurrence of an event that a node
- * reports (an observation, src/env/observation.ts).
+ * reports (an observation, src/sim-api/observation.ts).
  */
 import type { Micros } from '../base/time.ts'
 import {
@@ -14,7 +14,7 @@ import {
   isWholeWithin,
 } from '../base/value-checks.ts'
 import { fitsPoint } from '../config/injection-point.ts'
-import type { Observation, ObservationKind, ObservationOf, RaftRole } from '../env/observation.ts'
+import type { Observation, ObservationKind, ObservationOf, RaftRole } from '../sim-api/observation.ts'
 
 /** The events that are no observations. */
 export const DERIVED_EVENTS = ['exposed', 'point-reached', 'new-mark'] as const

@@ -4,10 +4,10 @@ import { join } from 'node:path'
 import util from 'node:util'
 import { LimitError } from '../base/input-limits.ts'
 import { readWithin } from '../base/read-file.ts'
-import { isEnvFile, isExampleFile, isHarmless } from '../base/env-file.ts'
+import { isEnvFile, isExampleFile, isHarmless } from '../secrets/env-file.ts'
 import { decodeLeniently } from '../base/file-text.ts'
-import { addSecret } from '../base/secrets.ts'
-import { declaredCredentialsIn } from '../base/credentials.ts'
+import { addSecret } from '../secrets/secrets.ts'
+import { declaredCredentialsIn } from '../secrets/credentials.ts'
 
 type Variables = Readonly<Record<string, string>>
 

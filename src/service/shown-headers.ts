@@ -1,6 +1,6 @@
 /** Which headers of an HTTP call may stand in a recording or a report. */
-import { isHarmless } from '../base/env-file.ts'
-import { masked } from '../base/secrets.ts'
+import { isHarmless } from '../secrets/env-file.ts'
+import { masked } from '../secrets/secrets.ts'
 import { IDEMPOTENCY_HEADER } from './traces.ts'
 
 /** These describe the message. Any other header may be a credential, since every API has its own name for one. */

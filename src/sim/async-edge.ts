@@ -13,7 +13,7 @@
 import { Future } from '../base/task.ts'
 import { type Micros, US_PER_MS } from '../base/time.ts'
 import { TrialError } from '../base/trial-error.ts'
-import type { Env } from '../env/env.ts'
+import type { Env } from '../sim-api/env.ts'
 import type { Kernel } from './kernel.ts'
 
 /**

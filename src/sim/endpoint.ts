@@ -1,6 +1,6 @@
 /** One end of a connection, used by its process. */
 import type { Micros } from '../base/time.ts'
-import type { CloseReason, Connection, Frame } from '../env/network.ts'
+import type { CloseReason, Connection, Frame } from '../sim-api/network.ts'
 import type { Link } from './link.ts'
 import type { ConnectionEventKind } from '../trace/trace.ts'
 import type { SimProcess } from './process.ts'

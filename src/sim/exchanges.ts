@@ -1,5 +1,5 @@
 /** Pairs the requests and responses of one connection for the wiretap. Changes nothing in the run. */
-import type { Exchange } from '../env/exchange.ts'
+import type { Exchange } from '../sim-api/exchange.ts'
 import type { Kernel } from './kernel.ts'
 import type { Packet } from './stream.ts'
 

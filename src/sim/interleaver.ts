@@ -3,7 +3,7 @@
  * run. It counts the visits of each label over all incarnations, so that a recorded choice identifies the n-th visit.
  */
 import { below, draw32 } from '../base/random.ts'
-import { ONLY_FOR_STALLS } from '../env/pause-points.ts'
+import { ONLY_FOR_STALLS } from '../sim-api/pause-points.ts'
 import type { Kernel } from './kernel.ts'
 
 /** Delays are 50 us times a power of two, up to 3.2 ms (25.6 ms with stalled threads), plus up to half of that. */

@@ -3,7 +3,7 @@
  * accepts connections for a paused process, refuses them on ports without a listener, and resets unknown connections.
  */
 import type { Micros } from '../base/time.ts'
-import type { CloseReason } from '../env/network.ts'
+import type { CloseReason } from '../sim-api/network.ts'
 import { Endpoint } from './endpoint.ts'
 import { Exchanges } from './exchanges.ts'
 import type { Kernel } from './kernel.ts'

@@ -2,7 +2,7 @@
  * Holds of single messages. A hold waits for the next frame that fits its filter, and stalls the stream of that frame
  * until the hold ends. Other connections between the same hosts go on, as when TCP repeats one lost segment.
  */
-import type { Frame, MessageFilter } from '../env/network.ts'
+import type { Frame, MessageFilter } from '../sim-api/network.ts'
 import type { Kernel } from './kernel.ts'
 import type { Packet } from './stream.ts'
 

@@ -4,7 +4,7 @@
  */
 import { defined, invariant } from '../base/assert.ts'
 import type { Micros } from '../base/time.ts'
-import type { Connection, MessageFilter, Network } from '../env/network.ts'
+import type { Connection, MessageFilter, Network } from '../sim-api/network.ts'
 import type { Endpoint } from './endpoint.ts'
 import type { Kernel } from './kernel.ts'
 import { Link } from './link.ts'

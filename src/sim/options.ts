@@ -4,8 +4,8 @@ import type { Micros, Millis } from '../base/time.ts'
 import type { Buggify } from '../config/buggify.ts'
 import type { Defects } from '../config/defects.ts'
 import type { Fixes } from '../config/known-issues/known-issues.ts'
-import type { Frame } from '../env/network.ts'
-import type { Observer } from '../env/observation.ts'
+import type { Frame } from '../sim-api/network.ts'
+import type { Observer } from '../sim-api/observation.ts'
 import type { TraceSink } from '../trace/trace.ts'
 
 /**

@@ -9,7 +9,7 @@
 import { invariant } from '../base/assert.ts'
 import { copyBytes } from '../base/bytes.ts'
 import { Future, type Task } from '../base/task.ts'
-import { DiskError, type File } from '../env/disk.ts'
+import { DiskError, type File } from '../sim-api/disk.ts'
 import type { SimDirectory } from './sim-directory.ts'
 import type { SimDisk } from './disk.ts'
 

@@ -9,8 +9,8 @@
  */
 import { invariant } from '../base/assert.ts'
 import type { Micros } from '../base/time.ts'
-import type { Exchange } from '../env/exchange.ts'
-import type { Frame } from '../env/network.ts'
+import type { Exchange } from '../sim-api/exchange.ts'
+import type { Frame } from '../sim-api/network.ts'
 import { frameIndex } from './choices.ts'
 import { DigestKind } from './digest.ts'
 import type { Endpoint } from './endpoint.ts'

@@ -1,6 +1,6 @@
 /** A trace of a run of unknown length. When it has become too long to be shown, it keeps nothing. */
 import type { Micros } from '../base/time.ts'
-import type { Observation } from '../env/observation.ts'
+import type { Observation } from '../sim-api/observation.ts'
 import { ColumnarTrace } from './columnar-trace.ts'
 import type { ConnectionEventKind, FrameEventKind, ProcessEventKind, TracedFrame, TraceSink } from './trace.ts'
 

@@ -2,7 +2,7 @@
  * Writes a trace as JSON Lines, one event on each line. Observations are complete. Long message bodies are shortened: a
  * trace is for reading, not for replay.
  */
-import type { Observation } from '../env/observation.ts'
+import type { Observation } from '../sim-api/observation.ts'
 import { apiName } from '../kafka/protocol/api-keys.ts'
 import type { ColumnarTrace } from './columnar-trace.ts'
 

@@ -6,8 +6,8 @@
  * Frame ids are unique within a simulation. Bodies are stored by reference, because they never change after sending.
  */
 import type { Micros } from '../base/time.ts'
-import type { Frame } from '../env/network.ts'
-import type { Observation } from '../env/observation.ts'
+import type { Frame } from '../sim-api/network.ts'
+import type { Observation } from '../sim-api/observation.ts'
 
 export type FrameEventKind = 'sent' | 'delivered' | 'held' | 'dropped'
 export type ConnectionEventKind = 'connecting' | 'opened' | 'refused' | 'reset' | 'timed-out' | 'closed'

@@ -1,6 +1,6 @@
 /** Collects what the services of a run print, without their secrets. */
-import { masked } from '../base/secrets.ts'
-import type { Observation, ObservationKind, Observer } from '../env/observation.ts'
+import { masked } from '../secrets/secrets.ts'
+import type { Observation, ObservationKind, Observer } from '../sim-api/observation.ts'
 
 const MAX_LINES = 12
 const LONGEST_LINE = 300

@@ -1,8 +1,8 @@
 /** Makes the request of a campaign from the options of `runTrials`. */
 import type { Workload } from '../../workloads/contract.ts'
 import { WORKLOADS } from '../../workloads/index.ts'
-import { homeOutsideTests } from '../artifacts/reproduce-lines.ts'
-import { DEFAULT_OUT } from '../artifacts/write-artifacts.ts'
+import { homeOutsideTests } from '../replay/reproduce-lines.ts'
+import { DEFAULT_OUT } from '../run-store/write-artifacts.ts'
 import { oneOf } from '../base/setting-values.ts'
 import { TrialError } from '../base/trial-error.ts'
 import type { CampaignOutput } from '../campaign/campaign-record.ts'

@@ -38,8 +38,9 @@ describe('the entry of the command line', () => {
     expect(
       loaded.filter(
         path =>
-          !/^(?:src\/(?:cli|artifacts|base)\/|workloads\/user\/scripts\/(?:thrown-at|user-place)\.ts)/.test(path) &&
-          path !== 'commander',
+          !/^(?:src\/(?:cli|replay|run-store|base|secrets)\/|workloads\/user\/scripts\/(?:thrown-at|user-place)\.ts)/.test(
+            path,
+          ) && path !== 'commander',
       ),
     ).toEqual([])
     expect(loaded.length).toBeLessThan(25)

@@ -3,7 +3,7 @@
  * undone.
  */
 import { describe, expect, it } from 'vitest'
-import { DiskError } from '../../src/env/disk.ts'
+import { DiskError } from '../../src/sim-api/disk.ts'
 import type { Fault, FaultAction } from '../../src/nemesis/fault.ts'
 import { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import { PORT, request } from '../sim/world.ts'

@@ -2,8 +2,8 @@
  * Three brokers, two controllers and a client on the kernel, with no Kafka in them: every process listens, and writes
  * one byte that it syncs and one that it does not. What the cluster knows is told by the test.
  */
-import type { Env } from '../../src/env/env.ts'
-import type { Observation, ObservationOf } from '../../src/env/observation.ts'
+import type { Env } from '../../src/sim-api/env.ts'
+import type { Observation, ObservationOf } from '../../src/sim-api/observation.ts'
 import { ObservedCluster } from '../../src/nemesis/cluster-view.ts'
 import type { Fault, FaultAction, Target } from '../../src/nemesis/fault.ts'
 import { Nemesis, type SurvivalBudget } from '../../src/nemesis/nemesis.ts'

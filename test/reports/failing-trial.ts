@@ -4,7 +4,7 @@
  */
 import type { Finding } from '../../checkers/contract.ts'
 import { RULE_BOOKS } from '../../checkers/invariants/rules/rule-books.ts'
-import { type TracedRun, traceRun } from '../../src/artifacts/failure-report.ts'
+import { type TracedRun, traceRun } from '../../src/replay/failure-report.ts'
 import { DEFAULT_GENERATE_OPTIONS, type GenerateOptions } from '../../src/plan/generate-options.ts'
 import { trialSeed } from '../../src/plan/seed-random.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'

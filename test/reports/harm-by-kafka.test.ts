@@ -1,7 +1,7 @@
 /** Tests the reports of users' code that has failed because Kafka lost a record or appended it twice. */
 import { describe, expect, it } from 'vitest'
 import { whatBroke } from '../../reports/story/what-broke.ts'
-import type { TracedRun } from '../../src/artifacts/failure-report.ts'
+import type { TracedRun } from '../../src/replay/failure-report.ts'
 import { ApiKey } from '../../src/kafka/protocol/api-keys.ts'
 import type { Plan } from '../../src/plan/plan.ts'
 import { LONG } from '../long.ts'

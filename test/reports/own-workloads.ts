@@ -1,6 +1,6 @@
 /** Workloads of a user with checks of their own, and the reports of their stored plans. */
 import { fileURLToPath } from 'node:url'
-import { traceRun } from '../../src/artifacts/failure-report.ts'
+import { traceRun } from '../../src/replay/failure-report.ts'
 import type { ProducerConfig } from '../../src/config/client.ts'
 import type { Plan } from '../../src/plan/plan.ts'
 import { readPlanFile } from '../../src/trial/input/plan-file.ts'

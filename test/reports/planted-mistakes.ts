@@ -1,6 +1,6 @@
 /** Runs a service with planted mistakes in a plan made by hand, and returns what its report says. */
 import { expect } from 'vitest'
-import { traceRun } from '../../src/artifacts/failure-report.ts'
+import { traceRun } from '../../src/replay/failure-report.ts'
 import type { Fault } from '../../src/nemesis/fault.ts'
 import type { Plan } from '../../src/plan/plan.ts'
 import type { ServiceDefinition } from '../../src/service/definition/definition.ts'

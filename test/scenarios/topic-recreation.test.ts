@@ -5,7 +5,7 @@
 import { describe, expect, test } from 'vitest'
 import { BROKER_PORT } from '../../src/config/cluster.ts'
 import type { Task } from '../../src/base/task.ts'
-import type { Env } from '../../src/env/env.ts'
+import type { Env } from '../../src/sim-api/env.ts'
 import { ApiKey } from '../../src/kafka/protocol/api-keys.ts'
 import { ErrorCode } from '../../src/kafka/protocol/errors.ts'
 import type { FetchResponse, ProduceResponse } from '../../src/kafka/protocol/generated/types.ts'

@@ -5,7 +5,7 @@
 import type { Task } from '../../src/base/task.ts'
 import { US_PER_MS } from '../../src/base/time.ts'
 import { BROKER_PORT } from '../../src/config/cluster.ts'
-import type { Env } from '../../src/env/env.ts'
+import type { Env } from '../../src/sim-api/env.ts'
 import { ApiKey } from '../../src/kafka/protocol/api-keys.ts'
 import { ErrorCode, errorName } from '../../src/kafka/protocol/errors.ts'
 import type {

@@ -1,7 +1,7 @@
 /** Tests deploys of a service with pending work: signals, the grace period, successors, and what the story tells. */
 import { describe, expect, it } from 'vitest'
 import { buildStory } from '../../reports/story/build-story.ts'
-import type { Observation } from '../../src/env/observation.ts'
+import type { Observation } from '../../src/sim-api/observation.ts'
 import type { FaultAction } from '../../src/nemesis/fault.ts'
 import type { Plan } from '../../src/plan/plan.ts'
 import type { ServiceDefinition } from '../../src/service/definition/definition.ts'

@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it } from 'vitest'
 import { Future, type Task } from '../../src/base/task.ts'
-import type { Env } from '../../src/env/env.ts'
+import type { Env } from '../../src/sim-api/env.ts'
 import type { Simulation } from '../../src/sim/simulation.ts'
 import { world } from './world.ts'
 

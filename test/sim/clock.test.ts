@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import type { Env } from '../../src/env/env.ts'
+import type { Env } from '../../src/sim-api/env.ts'
 import { world } from './world.ts'
 
 describe('clocks', () => {

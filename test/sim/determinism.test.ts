@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { Task } from '../../src/base/task.ts'
-import type { Env } from '../../src/env/env.ts'
+import type { Env } from '../../src/sim-api/env.ts'
 import { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import type { Simulation } from '../../src/sim/simulation.ts'
 import type { SimulationOptions } from '../../src/sim/options.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import type { Frame } from '../../src/env/network.ts'
+import type { Frame } from '../../src/sim-api/network.ts'
 import { connected, PORT, request, response, textOf, watch, world } from './world.ts'
 
 const HOSTS = ['client', 'server']

@@ -1,6 +1,6 @@
 /** Tests that each observation reaches the observers of its kind, and the observers of all kinds. */
 import { describe, expect, it } from 'vitest'
-import type { Observer } from '../../src/env/observation.ts'
+import type { Observer } from '../../src/sim-api/observation.ts'
 import { connected, Recorder, request, world } from './world.ts'
 
 class Marks extends Recorder implements Observer {

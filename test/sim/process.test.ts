@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { InvariantError } from '../../src/base/assert.ts'
 import { Future, Lock, Signal, type Task } from '../../src/base/task.ts'
-import type { Env, Timer } from '../../src/env/env.ts'
+import type { Env, Timer } from '../../src/sim-api/env.ts'
 import { Recorder, world } from './world.ts'
 
 function started(simulation = world(['node'])): { simulation: ReturnType<typeof world>; env: Env; log: string[] } {

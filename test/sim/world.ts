@@ -1,8 +1,8 @@
 /** Small simulations for tests of the kernel. Messages are `{ text }`, and the codec hashes their text. */
 import { mixString } from '../../src/base/random.ts'
-import type { Env } from '../../src/env/env.ts'
-import type { Connection, Frame } from '../../src/env/network.ts'
-import type { Observation, Observer } from '../../src/env/observation.ts'
+import type { Env } from '../../src/sim-api/env.ts'
+import type { Connection, Frame } from '../../src/sim-api/network.ts'
+import type { Observation, Observer } from '../../src/sim-api/observation.ts'
 import type { FrameTransfer, SimulationOptions } from '../../src/sim/options.ts'
 import { Simulation } from '../../src/sim/simulation.ts'
 

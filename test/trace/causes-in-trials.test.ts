@@ -1,6 +1,6 @@
 /** Follows events of whole trials back to what caused them. */
 import { expect, it } from 'vitest'
-import type { Observation, ObservationOf } from '../../src/env/observation.ts'
+import type { Observation, ObservationOf } from '../../src/sim-api/observation.ts'
 import { apiName } from '../../src/kafka/protocol/api-keys.ts'
 import { causesOf } from './follow-causes.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'

@@ -1,7 +1,7 @@
 /** Tests the words for the events of several corpus plans, and for names that users may choose. */
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
-import type { Observation } from '../../src/env/observation.ts'
+import type { Observation } from '../../src/sim-api/observation.ts'
 import { ColumnarTrace, type TraceEvent } from '../../src/trace/columnar-trace.ts'
 import { describeEvent, describeObservation, hostOf, textOf } from '../../src/trace/words/describe-event.ts'
 import { eventLine } from '../../src/trace/words/event-line.ts'

@@ -1,6 +1,6 @@
 /** Tests that a timeline drops what the cluster has removed: offsets, groups, members, topics and transactional ids. */
 import { describe, expect, it } from 'vitest'
-import type { Observation } from '../../src/env/observation.ts'
+import type { Observation } from '../../src/sim-api/observation.ts'
 import { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import { buildTimeline } from '../../src/trace/timeline/build-timeline.ts'
 import { describeState } from '../../src/trace/timeline/state/describe-state.ts'

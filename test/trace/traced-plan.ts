@@ -1,7 +1,7 @@
 /** Runs plans of `test/corpus` with a trace, each once for all tests. */
 import { fileURLToPath } from 'node:url'
 import type { Finding } from '../../checkers/contract.ts'
-import { type TracedRun, traceRun } from '../../src/artifacts/failure-report.ts'
+import { type TracedRun, traceRun } from '../../src/replay/failure-report.ts'
 import { readPlanFile } from '../../src/trial/input/plan-file.ts'
 import { sizeOf } from '../../src/trial/shrink-failure.ts'
 import { findWorkload } from '../../workloads/index.ts'

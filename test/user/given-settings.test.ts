@@ -15,7 +15,7 @@ import {
 import { DEFAULT_GENERATE_OPTIONS, type GenerateOptions } from '../../src/plan/generate-options.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'
 import type { Plan } from '../../src/plan/plan.ts'
-import { processPlan } from '../../src/service/injection/live/process-plan.ts'
+import { processPlan } from '../../src/subjects/process/process-plan.ts'
 import type { CommandService } from '../../src/service/workload/command-workload.ts'
 import { runAttributed } from '../../src/trial/attribution/attribute-findings.ts'
 import { notesOf } from '../../src/trial/users/notes.ts'

@@ -1,6 +1,6 @@
 /** Known issue static-member-locked-out, as a user's consumer meets it. */
 import { expect, it } from 'vitest'
-import type { Observation } from '../../src/env/observation.ts'
+import type { Observation } from '../../src/sim-api/observation.ts'
 import { defineWorkload } from '../../src/index.ts'
 import type { Fault } from '../../src/nemesis/fault.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'

@@ -3,7 +3,7 @@
  * it, so its state at a response is the state in which it has decided.
  */
 import type { Micros } from '../../../src/base/time.ts'
-import type { RaftRole } from '../../../src/env/observation.ts'
+import type { RaftRole } from '../../../src/sim-api/observation.ts'
 import { ErrorCode } from '../../../src/kafka/protocol/errors.ts'
 import { faultsView } from './faults.ts'
 import { replicaIdOf } from './replica-views.ts'

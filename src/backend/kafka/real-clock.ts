@@ -4,7 +4,7 @@
  * its virtual time or received before its real time, and each operation of the history spans what really happened.
  */
 import { type Micros, US_PER_MS } from '../../base/time.ts'
-import type { Env } from '../../env/env.ts'
+import type { Env } from '../../sim-api/env.ts'
 import type { Simulation } from '../../sim/simulation.ts'
 
 /** Longest virtual time without a look at the sockets. */

@@ -1,6 +1,6 @@
 /** One server of a plan as a JVM, through all its incarnations: what happens to its simulated machine happens to it. */
 import type { ServerHandle } from '../../kafka/broker/start-server.ts'
-import type { Env } from '../../env/env.ts'
+import type { Env } from '../../sim-api/env.ts'
 import type { KafkaServer, Settings } from './jvm/kafka-server.ts'
 import { cutPower, type KeptBytes } from './jvm/power-cut.ts'
 import { type ObservedServer, ServerObserver } from './observe/server-observer.ts'

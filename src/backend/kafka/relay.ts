@@ -3,8 +3,8 @@
  * simulated network, also those between servers, so network faults act as in any other trial.
  */
 import { connect, type Socket } from 'node:net'
-import type { Env } from '../../env/env.ts'
-import { CHUNK, type Connection, type Frame } from '../../env/network.ts'
+import type { Env } from '../../sim-api/env.ts'
+import { CHUNK, type Connection, type Frame } from '../../sim-api/network.ts'
 import { FrameSplitter } from '../../kafka/wire/frame-splitter.ts'
 import { LOOPBACK } from './jvm/jvm-group.ts'
 import type { ServerObserver } from './observe/server-observer.ts'

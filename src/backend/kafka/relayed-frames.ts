@@ -2,7 +2,7 @@
  * Turns the bytes of JVMs into frames of the simulated network, and back. Between servers a message stays bytes unless
  * it would be encoded exactly as it came, since a build of the user's may have versions and fields that 4.3.1 lacks.
  */
-import { CHUNK, type Chunk, chunkFrame, type Frame } from '../../env/network.ts'
+import { CHUNK, type Chunk, chunkFrame, type Frame } from '../../sim-api/network.ts'
 import { decodeRequest, decodeResponse, encodeFrame } from '../../kafka/protocol/frame-bytes.ts'
 
 /** Behind the length of a request come its API key, its version, its correlation id and its client id. */

@@ -3,8 +3,8 @@
  * the replicas that it had in the simulation. And segments may be small only by `internal.segment.bytes`, which Kafka's
  * own tests use.
  */
-import type { Frame } from '../../env/network.ts'
-import type { Observation, ObservationKind, Observer } from '../../env/observation.ts'
+import type { Frame } from '../../sim-api/network.ts'
+import type { Observation, ObservationKind, Observer } from '../../sim-api/observation.ts'
 import { ApiKey, type RequestOf, type ResponseOf } from '../../kafka/protocol/api-keys.ts'
 import { ErrorCode } from '../../kafka/protocol/errors.ts'
 import { isRequest } from '../../kafka/protocol/frame-bytes.ts'

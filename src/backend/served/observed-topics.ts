@@ -5,7 +5,7 @@
 import type { ServerConfig } from '../../config/cluster.ts'
 import { isCompacted, resolveTopicConfig, type TopicConfig } from '../../config/topic.ts'
 import { topicDefaults } from '../../kafka/metadata/effective-config.ts'
-import type { Observation, ObservationKind, ObservationOf, Observer } from '../../env/observation.ts'
+import type { Observation, ObservationKind, ObservationOf, Observer } from '../../sim-api/observation.ts'
 
 /** What the durability of a topic depends on, at its weakest. */
 export interface TopicSettings {

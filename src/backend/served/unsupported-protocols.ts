@@ -1,6 +1,6 @@
 /** Notices a real client that asks for what the cluster does not have, and would retry in silence for ever. */
 import { TrialError } from '../../base/trial-error.ts'
-import type { Observer } from '../../env/observation.ts'
+import type { Observer } from '../../sim-api/observation.ts'
 
 /** `tell` is called once. */
 export function observeUnsupported(tell: (problem: TrialError) => void): Observer {

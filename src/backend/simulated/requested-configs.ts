@@ -1,5 +1,5 @@
 /** The topic settings that the administrator has requested, and which of them an earlier request has undone. */
-import type { ObservationOf } from '../../env/observation.ts'
+import type { ObservationOf } from '../../sim-api/observation.ts'
 import type { PlannedConfigChange } from './config-operator.ts'
 
 type TopicChange = Extract<PlannedConfigChange, { topic: string; name: string }>

@@ -4,7 +4,7 @@
  * the first waits for the end of its fault, the second is a finding.
  */
 import type { Micros } from '../../base/time.ts'
-import type { Observation, ObservationKind, Observer } from '../../env/observation.ts'
+import type { Observation, ObservationKind, Observer } from '../../sim-api/observation.ts'
 import type { Simulation } from '../../sim/simulation.ts'
 
 interface Supervised {

@@ -15,7 +15,7 @@ import {
   recordWords,
   writeWords,
 } from '../../../reports/cluster/cluster-words.ts'
-import { pathHere, trialCommand } from '../../artifacts/shell-command.ts'
+import { pathHere, trialCommand } from '../../replay/shell-command.ts'
 import { count } from '../../base/words.ts'
 import { isInternalTopic } from '../../config/described-cluster.ts'
 import { STYLES, widthOf } from '../guarantees/print-matrix.ts'

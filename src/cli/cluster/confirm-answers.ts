@@ -10,8 +10,12 @@ import { fitToKafka } from '../../backend/kafka/fit-plan.ts'
 import { findKafka, type InstallOptions } from '../../backend/kafka/jvm/kafka-install.ts'
 import { openKafka } from '../../backend/kafka/jvm/open-kafka.ts'
 import { LearnedPlacement } from '../../backend/kafka/topic-creation.ts'
-import { type ComparedAnswers, compareAnswers, obstacleToRealBrokers } from '../../cluster/real-answers.ts'
-import { answersOf } from '../../cluster/topic-answers.ts'
+import {
+  type ComparedAnswers,
+  compareAnswers,
+  obstacleToRealBrokers,
+} from '../../subjects/cluster-config/real-answers.ts'
+import { answersOf } from '../../subjects/cluster-config/topic-answers.ts'
 import type { Plan } from '../../plan/plan.ts'
 import type { ConfirmVerdict } from '../../trial/confirm/confirm.ts'
 import { runOnKafka } from '../../trial/confirm/run-on-kafka.ts'

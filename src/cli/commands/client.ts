@@ -1,7 +1,7 @@
 /** `trial client`: tests a client library through programs that speak the protocol of Kafka's verifiable clients. */
 import type { Command } from 'commander'
-import { trialCommand } from '../../artifacts/shell-command.ts'
-import { DEFAULT_OUT } from '../../artifacts/write-artifacts.ts'
+import { trialCommand } from '../../replay/shell-command.ts'
+import { DEFAULT_OUT } from '../../run-store/write-artifacts.ts'
 import { FAULT_NAMES } from '../../plan/sweep/fault-catalogue.ts'
 import { type ClientFlags, clientRequestOf } from '../client/client-request.ts'
 import { testClient } from '../client/test-client.ts'

@@ -3,7 +3,7 @@
  * the first event and the first client operation that differ.
  */
 import type { Command } from 'commander'
-import { DEFAULT_OUT } from '../../artifacts/write-artifacts.ts'
+import { DEFAULT_OUT } from '../../run-store/write-artifacts.ts'
 import type { ColumnarTrace } from '../../trace/columnar-trace.ts'
 import { differenceOf, firstDifferentEvent } from '../../trace/compare-traces.ts'
 import { namesOf } from '../../trace/words/known-names.ts'

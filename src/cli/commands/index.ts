@@ -3,7 +3,7 @@
  * loaded only when the command is called.
  */
 import type { Command } from 'commander'
-import { trialCommand } from '../../artifacts/shell-command.ts'
+import { trialCommand } from '../../replay/shell-command.ts'
 import { LIST_NAMES } from '../list-names.ts'
 
 /** The headings of `--help`. They appear in the order of their first commands. */

@@ -1,8 +1,8 @@
 /** `trial trace TOKEN|FILE|RUN`: runs a plan once more, and prints what happened in it, one event on each line. */
 import { setImmediate } from 'node:timers/promises'
 import type { Command } from 'commander'
-import { trialCommand } from '../../artifacts/shell-command.ts'
-import { DEFAULT_OUT } from '../../artifacts/write-artifacts.ts'
+import { trialCommand } from '../../replay/shell-command.ts'
+import { DEFAULT_OUT } from '../../run-store/write-artifacts.ts'
 import { formatTime } from '../../base/time.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import type { ColumnarTrace, TraceEvent } from '../../trace/columnar-trace.ts'

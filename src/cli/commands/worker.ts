@@ -1,6 +1,6 @@
 /** `trial worker --redis URL`: runs the trials of the campaigns on a Redis until it is stopped. */
 import type { Command } from 'commander'
-import { trialCommand } from '../../artifacts/shell-command.ts'
+import { trialCommand } from '../../replay/shell-command.ts'
 import { ExitCode } from '../../base/exit-code.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { count } from '../../base/words.ts'

@@ -18,7 +18,7 @@ const TEST = /\.(?:test|spec)\.\w+$/
 const SETTINGS = /^(?:package\.json|[jt]sconfig.*\.json|\.env(?:\..*)?)$/
 const SKIPPED = /^(?:\..*|node_modules|coverage|reports|tests?|__tests__)$/
 /** The build stands for the code of this package. */
-const OWN = ['dist', 'cjs', 'src', 'workloads', 'checkers'].map(folder => join(PACKAGE, folder, sep))
+const OWN = ['dist', 'src', 'workloads', 'checkers'].map(folder => join(PACKAGE, folder, sep))
 
 export function fingerprintOf(configFile: string | undefined, workloads: readonly Workload[]): Fingerprint {
   if (configFile === undefined) return { build: buildId(), parts: {} }

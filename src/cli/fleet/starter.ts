@@ -1,7 +1,7 @@
 /** The part of `trial run --redis` that differs from `trial run`: where its trials run, and where its state is kept. */
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { withCommandName } from '../../artifacts/shell-command.ts'
+import { withCommandName } from '../../replay/shell-command.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import type { CampaignOptions } from '../../campaign/campaign.ts'
 import type { TrialKeeper } from '../../campaign/campaign-record.ts'

@@ -1,9 +1,9 @@
 /** Writes the reports to which the page of `trial guarantees` links: of each witness, and of each known issue. */
 import { basename, dirname } from 'node:path'
 import { findWorkload } from '../../../workloads/index.ts'
-import { type ReportRequest, traceRun } from '../../artifacts/failure-report.ts'
-import { runWhatIf, WHAT_IF_BUDGET } from '../../artifacts/what-if.ts'
-import { PAGE_FILE, prepareReport } from '../../artifacts/write-artifacts.ts'
+import { type ReportRequest, traceRun } from '../../replay/failure-report.ts'
+import { runWhatIf, WHAT_IF_BUDGET } from '../../replay/what-if.ts'
+import { PAGE_FILE, prepareReport } from '../../run-store/write-artifacts.ts'
 import type { GuaranteeRow } from '../../campaign/guarantee-row.ts'
 import type { KnownIssueOfRow } from '../../campaign/guarantee-trials.ts'
 import type { RowOutcome } from '../../campaign/guarantees.ts'

@@ -1,7 +1,7 @@
 /** Gets the sample that `trial init` lacks: by a question in a terminal, and elsewhere by naming its flag. */
 import { existsSync } from 'node:fs'
 import { createInterface } from 'node:readline'
-import { writeWhole } from '../../artifacts/write-file.ts'
+import { writeWhole } from '../../run-store/write-file.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { firstSamples, type GivenInput } from '../../init/given/given-input.ts'
 import type { Learned } from '../../init/learn.ts'

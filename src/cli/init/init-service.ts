@@ -1,7 +1,7 @@
 /** The part of `trial init` for a project with services: chooses one, learns its definition, and says how it went. */
 import { existsSync, statSync } from 'node:fs'
 import { dirname, posix, relative, resolve, sep } from 'node:path'
-import { prepareOut } from '../../artifacts/write-artifacts.ts'
+import { prepareOut } from '../../run-store/write-artifacts.ts'
 import type { ExitCode } from '../../base/exit-code.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { commandOfService, findCommands } from '../../init/command/find-commands.ts'

@@ -11,7 +11,7 @@ import { notProvided, notStarted, sharedRedis } from '../../init/system/not-prov
 import { databaseNames } from '../../init/system/system-draft.ts'
 import { byInput, SystemStart, takingPart } from '../../init/system/system-start.ts'
 import { installedPostgres } from '../../service/databases/postgres/real/installation.ts'
-import { networkAbilities } from '../../service/injection/live/survey-command.ts'
+import { networkAbilities } from '../../subjects/process/survey-command.ts'
 import type { CliOutput } from '../output.ts'
 import { refuse } from './conclude.ts'
 import { processTries, tellCommand } from './init-command.ts'

@@ -1,6 +1,6 @@
 /** Says in plain lines what `trial init` has learned of a service, and what it has not. */
 import { STORES, storesOf } from '../../service/definition/stores.ts'
-import { masked } from '../../base/secrets.ts'
+import { masked } from '../../secrets/secrets.ts'
 import type { LearnedService } from '../../init/learn-service.ts'
 import { migrationText } from '../../init/learners/tables-learner.ts'
 import { wordsOf } from '../../init/progress.ts'

@@ -1,8 +1,8 @@
 /** Reporters for programs: one JSON object for the campaign, or one line of JSON for each trial. */
 import { existsSync, lstatSync, renameSync } from 'node:fs'
 import { isClientBug } from '../../../checkers/known-source.ts'
-import { toJson } from '../../artifacts/write-artifacts.ts'
-import { LineFile } from '../../artifacts/write-file.ts'
+import { toJson } from '../../run-store/write-artifacts.ts'
+import { LineFile } from '../../run-store/write-file.ts'
 import { allProblems, type CampaignOutcome, type DistinctFailure } from '../../campaign/campaign-outcome.ts'
 import { warningLines } from '../../campaign/campaign-warnings.ts'
 import { type EndRecord, valueOf } from '../../campaign/trial-record.ts'

@@ -1,5 +1,5 @@
 /** The interface of the reporters of a campaign. `index.ts` lists all reporters. */
-import { writeWhole } from '../../artifacts/write-file.ts'
+import { writeWhole } from '../../run-store/write-file.ts'
 import type { CliOutput } from '../output.ts'
 import type { CampaignOutcome } from '../../campaign/campaign-outcome.ts'
 import type { TrialListener } from '../../campaign/campaign-record.ts'

@@ -3,7 +3,7 @@
  * reporters, and the summary that GitHub shows on the page of a job.
  */
 import { appendFileSync, fstatSync, statSync } from 'node:fs'
-import { reasonOf } from '../../artifacts/write-file.ts'
+import { reasonOf } from '../../run-store/write-file.ts'
 import type { CliOutput } from '../output.ts'
 import { markdownOf } from '../reporters/ci-reporters.ts'
 import type { Reporter } from '../reporters/reporter.ts'

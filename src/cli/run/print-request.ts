@@ -1,5 +1,5 @@
 /** Prints what `trial run` is about to do: its settings, its first trials, or the lines above a campaign. */
-import { pathHere, withCommandName } from '../../artifacts/shell-command.ts'
+import { pathHere, withCommandName } from '../../replay/shell-command.ts'
 import { buildId } from '../../trial/build-id.ts'
 import { plannedJobs, planOfJob } from '../../campaign/jobs.ts'
 import { ALL_FAMILIES, hasClusterFamilies } from '../../plan/generate-options.ts'

@@ -1,6 +1,6 @@
 /** The first draft for a real process, from its files, and the corrections by which it gets to read its topics. */
 import type { PortProtocol } from '../../service/definition/definition.ts'
-import type { CommandSurvey, NetworkAbilities } from '../../service/injection/live/command-survey.ts'
+import type { CommandSurvey, NetworkAbilities } from '../../subjects/process/command-survey.ts'
 import { OTHER_PROTOCOLS } from '../../service/runtime/routes.ts'
 import { quoted } from '../config-text.ts'
 import type { Draft, Learner, Observed, Proposal } from '../draft.ts'

@@ -1,5 +1,5 @@
 /** The statements of real processes that have failed in a try, without those that did no harm. */
-import type { CommandSurvey } from '../../service/injection/live/command-survey.ts'
+import type { CommandSurvey } from '../../subjects/process/command-survey.ts'
 import { type FailedStatement, ROW_WRITES } from '../../service/row-writes.ts'
 import type { Observed } from '../draft.ts'
 import { missingName } from '../learners/database-errors.ts'

@@ -6,8 +6,8 @@
 import { invariant } from '../../base/assert.ts'
 import { msToUs } from '../../base/time.ts'
 import type { Millis } from '../../base/time.ts'
-import type { Env } from '../../env/env.ts'
-import type { Connection, Frame } from '../../env/network.ts'
+import type { Env } from '../../sim-api/env.ts'
+import type { Connection, Frame } from '../../sim-api/network.ts'
 import type { ApiKey, ApiName, KeyOf, RequestOf, ResponseOf } from '../protocol/api-keys.ts'
 import type { Draft } from '../protocol/codec.ts'
 

@@ -8,8 +8,8 @@
  * example because of distant timestamps.
  */
 import type { Task } from '../../base/task.ts'
-import type { File } from '../../env/disk.ts'
-import type { Env } from '../../env/env.ts'
+import type { File } from '../../sim-api/disk.ts'
+import type { Env } from '../../sim-api/env.ts'
 
 export class RolledFlush {
   private readonly env: Env

@@ -13,7 +13,7 @@ import {
   OPERATIONS,
   SQL_ERRORS,
   STORE_ERRORS,
-} from '../../env/injected-errors.ts'
+} from '../../sim-api/injected-errors.ts'
 import { isTarget } from '../target.ts'
 import { defineFault, HARMLESS } from './define-fault.ts'
 import { refuse } from './injection.ts'

@@ -1,7 +1,7 @@
 /** Observes the statements of one connection of a service to SQLite, and their results. */
-import { accessOf } from '../../base/sql/classify.ts'
+import { accessOf } from '../../sql/classify.ts'
 import { isUtf8 } from 'node:buffer'
-import type { Env } from '../../env/env.ts'
+import type { Env } from '../../sim-api/env.ts'
 import type { Connection, StatementEnd } from './sqlite/connection.ts'
 import { nameOf, SqliteFailure } from './sqlite/result-codes.ts'
 import type { Statement } from './sqlite/statement.ts'

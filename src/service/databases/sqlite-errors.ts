@@ -1,6 +1,6 @@
 /** Injects errors into the statements of SQLite, and leaves the transaction as SQLite does. */
-import type { Env } from '../../env/env.ts'
-import type { DependencyOperation } from '../../env/injected-errors.ts'
+import type { Env } from '../../sim-api/env.ts'
+import type { DependencyOperation } from '../../sim-api/injected-errors.ts'
 import type { Dependencies } from '../dependencies/dependencies.ts'
 import { idsIn } from '../traces.ts'
 import { BUSY, FULL, IOERR, SqliteFailure } from './sqlite/result-codes.ts'

@@ -1,6 +1,6 @@
 /** Tells `RowWrites` what PostgreSQL and SQLite have run. */
-import { classifySql, classifyStatement, type SqlStatement } from '../../base/sql/classify.ts'
-import type { Env } from '../../env/env.ts'
+import { classifySql, classifyStatement, type SqlStatement } from '../../sql/classify.ts'
+import type { Env } from '../../sim-api/env.ts'
 import type { Outside } from '../../../workloads/outside.ts'
 import { type DatabaseError, ROW_WRITES } from '../row-writes.ts'
 import { idsIn } from '../traces.ts'

@@ -3,7 +3,7 @@
  * service that still waits after that has no timeout at all, so its stall is its own.
  */
 import { type Micros, msToUs } from '../../base/time.ts'
-import type { Env } from '../../env/env.ts'
+import type { Env } from '../../sim-api/env.ts'
 import { OutsideKey } from '../../../workloads/outside.ts'
 
 /** A little more than `headersTimeout` of undici. */

@@ -3,9 +3,9 @@
  * An error at a service's start or in its idle time would use up a fault and test nothing.
  */
 import { type Micros, msToUs } from '../../base/time.ts'
-import type { Env } from '../../env/env.ts'
-import type { InjectedError, InjectedErrorName, DependencyOperation } from '../../env/injected-errors.ts'
-import type { DependencyFailure } from '../../env/observations/dependency.ts'
+import type { Env } from '../../sim-api/env.ts'
+import type { InjectedError, InjectedErrorName, DependencyOperation } from '../../sim-api/injected-errors.ts'
+import type { DependencyFailure } from '../../sim-api/observations/dependency.ts'
 import type { Subscriber } from '../../kafka/wire/tap/tap.ts'
 import { OutsideKey } from '../../../workloads/outside.ts'
 

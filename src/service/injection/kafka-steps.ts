@@ -1,7 +1,7 @@
 /** Reads the frames between a service and a broker, and finds the records that each concerns. */
 import { decodeSubscription } from '../../kafka/protocol/consumer-protocol.ts'
 import { partitionName } from '../../base/partition-name.ts'
-import type { Frame } from '../../env/network.ts'
+import type { Frame } from '../../sim-api/network.ts'
 import { ApiKey, apiName } from '../../kafka/protocol/api-keys.ts'
 import { baseOffsetOf } from '../../kafka/protocol/records/record-batch.ts'
 import { unlessMalformed } from '../../kafka/wire/tap/decode.ts'

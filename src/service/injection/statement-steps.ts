@@ -1,7 +1,7 @@
 /** Reads the bytes between a service and its database, and finds the records that each statement concerns. */
 import type { Outside } from '../../../workloads/outside.ts'
-import type { Env } from '../../env/env.ts'
-import type { Observation } from '../../env/observation.ts'
+import type { Env } from '../../sim-api/env.ts'
+import type { Observation } from '../../sim-api/observation.ts'
 import { ObservedStatements } from '../databases/observed-statements.ts'
 import { STORE_TRIALS } from '../databases/store-host.ts'
 import { possibleIds } from '../feeds/encoded-ids.ts'

@@ -1,8 +1,8 @@
 /** Sends one HTTP request through the simulated network, and waits for its response. */
 import { Future } from '../../base/task.ts'
 import { msToUs } from '../../base/time.ts'
-import type { Env } from '../../env/env.ts'
-import { type Chunk, chunkFrame } from '../../env/network.ts'
+import type { Env } from '../../sim-api/env.ts'
+import { type Chunk, chunkFrame } from '../../sim-api/network.ts'
 import { decodeResponse, encodeRequest, type RequestMessage, type ResponseMessage } from './http-messages.ts'
 import type { Listener } from './load-balancer.ts'
 

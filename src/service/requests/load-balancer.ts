@@ -1,5 +1,5 @@
 /** Knows which processes of a trial listen for HTTP, and gives each request to the next of them. */
-import type { Env } from '../../env/env.ts'
+import type { Env } from '../../sim-api/env.ts'
 import { OutsideKey } from '../../../workloads/outside.ts'
 import { isAccepted } from './http-messages.ts'
 

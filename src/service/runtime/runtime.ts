@@ -1,8 +1,8 @@
 /** What hosts the programs of a service. Definition and verdict do not depend on it. */
 import type { Micros } from '../../base/time.ts'
-import type { Env } from '../../env/env.ts'
-import type { HTTP_ERRORS } from '../../env/injected-errors.ts'
-import type { Connection, Frame } from '../../env/network.ts'
+import type { Env } from '../../sim-api/env.ts'
+import type { HTTP_ERRORS } from '../../sim-api/injected-errors.ts'
+import type { Connection, Frame } from '../../sim-api/network.ts'
 import type { ConnectionTap } from '../../kafka/wire/tap/tap.ts'
 import type { ConnectionObserver } from '../databases/sqlite/connection.ts'
 import type { Storage } from '../databases/sqlite/storage.ts'

@@ -3,7 +3,7 @@
  * take minutes, and a group that begins anew at each start does more than at-least-once delivery explains.
  */
 import { type Micros, msToUs } from '../../base/time.ts'
-import type { Env } from '../../env/env.ts'
+import type { Env } from '../../sim-api/env.ts'
 
 /** No fault makes a process read what it has committed itself so often in a row. */
 const MAX_ROUNDS_BEHIND_COMMIT = 50

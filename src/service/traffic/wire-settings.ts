@@ -1,5 +1,5 @@
 /** Reads the settings of a service's clients from their requests. */
-import type { Env } from '../../env/env.ts'
+import type { Env } from '../../sim-api/env.ts'
 import type { Subscriber } from '../../kafka/wire/tap/tap.ts'
 import type { ClientSettings } from '../../../workloads/user/scripts/client-settings.ts'
 

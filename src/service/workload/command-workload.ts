@@ -13,7 +13,7 @@ import {
 import { TrialError } from '../../base/trial-error.ts'
 import type { GivenCluster } from '../../config/given-settings.ts'
 import type { ClientSpec, OperationDraft, PlanOperation, WorkloadShape } from '../../config/workload.ts'
-import type { Env } from '../../env/env.ts'
+import type { Env } from '../../sim-api/env.ts'
 import type { Json } from '../../history/operation.ts'
 import type { CommandRuntime } from '../runtime/process/contract.ts'
 import { watchMissingValues, withMissingValues } from '../runtime/process/secrets/missing-values.ts'

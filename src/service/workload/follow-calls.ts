@@ -2,7 +2,7 @@
  * Follows the HTTP calls of one process: those that it makes, which faults may hit, and those that it gets from other
  * programs of the trial. A call is a side effect if its host has accepted it, whether or not the caller learns of that.
  */
-import type { Connection } from '../../env/network.ts'
+import type { Connection } from '../../sim-api/network.ts'
 import type { ClientContext } from '../../../workloads/contract.ts'
 import { OutsideKey } from '../../../workloads/outside.ts'
 import { CLIENT_SETTINGS } from '../../../workloads/user/scripts/client-settings.ts'

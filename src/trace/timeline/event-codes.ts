@@ -1,5 +1,5 @@
 /** The code and the fields of an event. Rules decide by these, so that the sentence of an event can be reworded. */
-import type { ObservationKind, ObservationOf } from '../../env/observation.ts'
+import type { ObservationKind, ObservationOf } from '../../sim-api/observation.ts'
 import type { ListedMark } from '../words/marks.ts'
 
 /** The code of an observation is its kind, and the observation itself has the fields. */

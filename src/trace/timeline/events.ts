@@ -1,5 +1,5 @@
 /** The events of a run, each with its code, its fields and its words. */
-import type { Observation } from '../../env/observation.ts'
+import type { Observation } from '../../sim-api/observation.ts'
 import type { TraceEvent } from '../columnar-trace.ts'
 import type { KnownNames } from '../words/known-names.ts'
 import type { TimelineEvent } from './timeline.ts'

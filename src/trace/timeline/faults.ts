@@ -1,5 +1,5 @@
 /** The faults of a run, each with its hosts and the time that it lasted. */
-import type { ObservationOf } from '../../env/observation.ts'
+import type { ObservationOf } from '../../sim-api/observation.ts'
 import type { InjectedFault } from '../words/known-names.ts'
 import { hasName } from './causes.ts'
 import type { FaultSpan } from './timeline.ts'

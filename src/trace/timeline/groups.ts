@@ -1,7 +1,7 @@
 /** Groups: their state, members with their assignments, and committed offsets. */
 import { partitionName } from '../../base/partition-name.ts'
-import type { Frame } from '../../env/network.ts'
-import type { Observation, ObservationOf } from '../../env/observation.ts'
+import type { Frame } from '../../sim-api/network.ts'
+import type { Observation, ObservationOf } from '../../sim-api/observation.ts'
 import { ApiKey } from '../../kafka/protocol/api-keys.ts'
 import type { KnownNames } from '../words/known-names.ts'
 import { orderNames } from './order-names.ts'

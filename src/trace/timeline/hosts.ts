@@ -1,5 +1,5 @@
 /** What is known about each host: its process, its place in the cluster, and what faults do to it. */
-import type { Observation, ObservationOf } from '../../env/observation.ts'
+import type { Observation, ObservationOf } from '../../sim-api/observation.ts'
 import type { ProcessEventKind } from '../trace.ts'
 import type { KnownNames } from '../words/known-names.ts'
 import { orderNames } from './order-names.ts'

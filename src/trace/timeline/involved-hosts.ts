@@ -1,5 +1,5 @@
 /** Finds the hosts that the fields of an observation refer to. What is wrong with one of them may explain the event. */
-import type { Observation } from '../../env/observation.ts'
+import type { Observation } from '../../sim-api/observation.ts'
 import { committerName } from '../words/groups.ts'
 import type { KnownNames } from '../words/known-names.ts'
 

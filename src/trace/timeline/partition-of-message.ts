@@ -2,7 +2,7 @@
  * Finds the partition that a message concerns. Where a message names its partitions follows from Kafka's message
  * definitions: in a list of topics, each with a list of partitions, possibly within other lists.
  */
-import type { Frame } from '../../env/network.ts'
+import type { Frame } from '../../sim-api/network.ts'
 import { partitionName } from '../../base/partition-name.ts'
 import { apiDescription, isApiKey } from '../../kafka/protocol/api-keys.ts'
 import { messageTable } from '../../kafka/protocol/codec.ts'

@@ -1,6 +1,6 @@
 /** Partitions: what the controller has registered, and the log of each replica. */
 import { partitionName } from '../../base/partition-name.ts'
-import type { Observation, ObservationOf } from '../../env/observation.ts'
+import type { Observation, ObservationOf } from '../../sim-api/observation.ts'
 import type { KnownNames } from '../words/known-names.ts'
 import { orderNames } from './order-names.ts'
 import { RecordContents } from './record-contents.ts'

@@ -1,6 +1,6 @@
 /** The log of one replica: the batches that it held, and when and why each left it. */
-import { type BatchColumns, DAMAGED } from '../../env/batch-columns.ts'
-import type { Observation, ObservationOf } from '../../env/observation.ts'
+import { type BatchColumns, DAMAGED } from '../../sim-api/batch-columns.ts'
+import type { Observation, ObservationOf } from '../../sim-api/observation.ts'
 import type { BatchCell, ReplicaTimeline } from './timeline.ts'
 import { addValue, type GrowingTrack } from './track.ts'
 

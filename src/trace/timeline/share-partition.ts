@@ -1,5 +1,5 @@
 /** Records that a share group has in flight in one partition, as the leader of the share-partition keeps them. */
-import type { ObservationOf } from '../../env/observation.ts'
+import type { ObservationOf } from '../../sim-api/observation.ts'
 import type { GroupTimeline } from './timeline.ts'
 import { addValue, type GrowingTrack } from './track.ts'
 

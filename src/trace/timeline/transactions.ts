@@ -1,5 +1,5 @@
 /** States of transactional ids, as their coordinators report them. */
-import type { Observation } from '../../env/observation.ts'
+import type { Observation } from '../../sim-api/observation.ts'
 import type { TransactionSnapshot } from './timeline.ts'
 import { addValue, type GrowingTrack } from './track.ts'
 

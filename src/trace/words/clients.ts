@@ -1,5 +1,5 @@
 /** What producers and consumers do, and which errors they meet. */
-import type { ClientObservation } from '../../env/observations/client.ts'
+import type { ClientObservation } from '../../sim-api/observations/client.ts'
 import { errorName } from '../../kafka/protocol/errors.ts'
 import type { Names } from './event-words.ts'
 import { type Described, label, offsets, placeOf, places, shown, unlisted, type WordsFor } from './phrases.ts'

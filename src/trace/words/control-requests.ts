@@ -1,5 +1,5 @@
 /** Brokers in ZooKeeper mode, and the requests of their controller. */
-import type { ControlRequestObservation } from '../../env/observations/control-requests.ts'
+import type { ControlRequestObservation } from '../../sim-api/observations/control-requests.ts'
 import { ErrorCode } from '../../kafka/protocol/errors.ts'
 import { placeOf, places, unlisted, type WordsFor } from './phrases.ts'
 

@@ -1,5 +1,5 @@
 /** What the active controller decides about brokers, topics and the leaders of partitions. */
-import type { ControllerObservation } from '../../env/observations/controller.ts'
+import type { ControllerObservation } from '../../sim-api/observations/controller.ts'
 import { errorName } from '../../kafka/protocol/errors.ts'
 import type { Names } from './event-words.ts'
 import { count, type Described, hosts, isInternal, label, placeOf, unlisted, type WordsFor } from './phrases.ts'

@@ -1,6 +1,6 @@
 /** What services ask of their dependencies, and the errors that faults make these return. */
-import { INJECTED_ERRORS, OPERATIONS } from '../../env/injected-errors.ts'
-import type { DependencyObservation } from '../../env/observations/dependency.ts'
+import { INJECTED_ERRORS, OPERATIONS } from '../../sim-api/injected-errors.ts'
+import type { DependencyObservation } from '../../sim-api/observations/dependency.ts'
 import { label, shownWithin, unlisted, type WordsFor } from './phrases.ts'
 
 const MAX_SUBJECT = 160

@@ -2,8 +2,8 @@
 import { exitedWith, killedBy } from '../../base/exit-reason.ts'
 import { msToUs } from '../../base/time.ts'
 import { duration } from '../../base/words.ts'
-import type { ObservationOf } from '../../env/observation.ts'
-import type { DeployObservation } from '../../env/observations/deploy.ts'
+import type { ObservationOf } from '../../sim-api/observation.ts'
+import type { DeployObservation } from '../../sim-api/observations/deploy.ts'
 import { count, shownWithin, unlisted, type WordsFor } from './phrases.ts'
 
 const MAX_LINES = 2

@@ -3,7 +3,7 @@
  * file of its own. The compiler finds kinds of observations that have no words.
  */
 import { duration } from '../../base/words.ts'
-import type { Observation } from '../../env/observation.ts'
+import type { Observation } from '../../sim-api/observation.ts'
 import type { TraceEvent } from '../columnar-trace.ts'
 import { CLIENT_WORDS } from './clients.ts'
 import { CONTROL_REQUEST_WORDS } from './control-requests.ts'

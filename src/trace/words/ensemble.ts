@@ -1,6 +1,6 @@
 /** ZooKeeper's servers: their elections, synchronization, commits and the expiry of sessions. */
 import { count } from '../../base/words.ts'
-import type { EnsembleObservation } from '../../env/observations/ensemble.ts'
+import type { EnsembleObservation } from '../../sim-api/observations/ensemble.ts'
 import { zxidText } from '../../kafka/protocol/zookeeper/transactions.ts'
 import { label, type WordsFor } from './phrases.ts'
 

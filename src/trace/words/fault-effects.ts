@@ -3,7 +3,7 @@
  * says in one sentence what all of them do.
  */
 import { duration } from '../../base/words.ts'
-import type { FaultEffect } from '../../env/observations/fault-effects.ts'
+import type { FaultEffect } from '../../sim-api/observations/fault-effects.ts'
 import { count, label, unlisted, type WordsFor } from './phrases.ts'
 
 const routine = (text: string, short: string): { kind: 'note'; weight: 0; text: string; label: string } => ({

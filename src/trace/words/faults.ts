@@ -1,8 +1,8 @@
 /** Faults, what they do to processes and disks, and marks: rare steps that coverage is measured by. */
 import { duration } from '../../base/words.ts'
-import { STALL_POINTS, type StallPoint } from '../../env/pause-points.ts'
-import type { Observation } from '../../env/observation.ts'
-import type { SimulationObservation } from '../../env/observations/simulation.ts'
+import { STALL_POINTS, type StallPoint } from '../../sim-api/pause-points.ts'
+import type { Observation } from '../../sim-api/observation.ts'
+import type { SimulationObservation } from '../../sim-api/observations/simulation.ts'
 import { apiName } from '../../kafka/protocol/api-keys.ts'
 import { type ListedMark, MARK_WORDS } from './marks.ts'
 import { count, label, unlisted, type WordsFor } from './phrases.ts'

@@ -1,5 +1,5 @@
 /** Group coordinators: members, assignments and committed offsets. */
-import type { CoordinatorObservation } from '../../env/observations/coordinator.ts'
+import type { CoordinatorObservation } from '../../sim-api/observations/coordinator.ts'
 import type { Names } from './event-words.ts'
 import { count, type Described, label, placeOf, places, shown, unlisted, type WordsFor } from './phrases.ts'
 

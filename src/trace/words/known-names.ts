@@ -2,8 +2,8 @@
  * Names of hosts, topics, members, producers and faults, because the events of a trace contain only their ids. They are
  * learned from the trace itself, in the order of its events.
  */
-import type { Frame } from '../../env/network.ts'
-import type { Observation } from '../../env/observation.ts'
+import type { Frame } from '../../sim-api/network.ts'
+import type { Observation } from '../../sim-api/observation.ts'
 import { ApiKey } from '../../kafka/protocol/api-keys.ts'
 import { METADATA_TOPIC_ID } from '../../kafka/protocol/uuid.ts'
 import type { TraceEvent } from '../columnar-trace.ts'

@@ -1,5 +1,5 @@
 /** What happens to the log of a replica: appends, truncation, retention and compaction. */
-import type { LogObservation } from '../../env/observations/log.ts'
+import type { LogObservation } from '../../sim-api/observations/log.ts'
 import { duration } from '../../base/words.ts'
 import { US_PER_MS } from '../../base/time.ts'
 import type { Names } from './event-words.ts'

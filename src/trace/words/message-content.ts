@@ -4,7 +4,7 @@
  */
 import { partitionName } from '../../base/partition-name.ts'
 import type { Fields } from '../../base/value-checks.ts'
-import type { Frame } from '../../env/network.ts'
+import type { Frame } from '../../sim-api/network.ts'
 import { ApiKey } from '../../kafka/protocol/api-keys.ts'
 import { errorName } from '../../kafka/protocol/errors.ts'
 import type { Names } from './event-words.ts'

@@ -1,5 +1,5 @@
 /** Requests and responses in words, each with what it carries. */
-import { CHUNK, type Chunk, type Frame } from '../../env/network.ts'
+import { CHUNK, type Chunk, type Frame } from '../../sim-api/network.ts'
 import { ApiKey, apiName } from '../../kafka/protocol/api-keys.ts'
 import { errorName } from '../../kafka/protocol/errors.ts'
 import type {

@@ -1,7 +1,7 @@
 /** Parts of the sentences about events: names, offsets, errors, and labels that fit into the diagram. */
 import { partitionName } from '../../base/partition-name.ts'
 import { codeOf, showInvisible } from '../../base/plain-text.ts'
-import type { Observation } from '../../env/observation.ts'
+import type { Observation } from '../../sim-api/observation.ts'
 import type { EventWords, Names } from './event-words.ts'
 
 /** Without `about`, the event is about the partition, group and transactional id that it contains. */

@@ -1,5 +1,5 @@
 /** What a log knows of its producers: repeated and rejected batches, transaction markers, and lost state. */
-import type { ProducerStateObservation } from '../../env/observations/producer-state.ts'
+import type { ProducerStateObservation } from '../../sim-api/observations/producer-state.ts'
 import { errorName } from '../../kafka/protocol/errors.ts'
 import { count, isInternal, label, placeOf, unlisted, type WordsFor } from './phrases.ts'
 

@@ -1,5 +1,5 @@
 /** The metadata quorum: elections among its voters, its log and its snapshots. */
-import type { QuorumObservation } from '../../env/observations/quorum.ts'
+import type { QuorumObservation } from '../../sim-api/observations/quorum.ts'
 import type { Names } from './event-words.ts'
 import { type Described, label, offsets, type WordsFor } from './phrases.ts'
 

@@ -1,5 +1,5 @@
 /** What brokers do as leaders and followers of partitions: roles, ISR, high watermark, reads and share-partitions. */
-import type { BrokerObservation } from '../../env/observations/broker.ts'
+import type { BrokerObservation } from '../../sim-api/observations/broker.ts'
 import type { Names } from './event-words.ts'
 import { count, type Described, hosts, isInternal, label, offsets, placeOf, shown, type WordsFor } from './phrases.ts'
 

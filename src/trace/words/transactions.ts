@@ -1,7 +1,7 @@
 /** Coordinators and their state, and the transactions that they decide. */
 import { US_PER_MS } from '../../base/time.ts'
 import { duration } from '../../base/words.ts'
-import type { CoordinatorObservation } from '../../env/observations/coordinator.ts'
+import type { CoordinatorObservation } from '../../sim-api/observations/coordinator.ts'
 import type { Names } from './event-words.ts'
 import { type GroupObservation, partitionOf } from './groups.ts'
 import { type Described, label, placeOf, places, shown, unlisted, type WordsFor } from './phrases.ts'

@@ -1,5 +1,5 @@
 /** The calls that users' own code makes. */
-import type { UserCallObservation } from '../../env/observations/user-call.ts'
+import type { UserCallObservation } from '../../sim-api/observations/user-call.ts'
 import { label, shown, unlisted, type WordsFor } from './phrases.ts'
 
 export const failedCallText = (call: string, error: string): string => `${call}() fails with ${shown(error)}`

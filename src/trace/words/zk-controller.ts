@@ -1,5 +1,5 @@
 /** The controller of ZooKeeper mode. */
-import type { ZkControllerObservation } from '../../env/observations/zk-controller.ts'
+import type { ZkControllerObservation } from '../../sim-api/observations/zk-controller.ts'
 import { hosts, placeOf, type WordsFor } from './phrases.ts'
 
 export const ZK_CONTROLLER_WORDS: WordsFor<ZkControllerObservation> = {

@@ -1,5 +1,5 @@
 /** Brokers as clients of ZooKeeper: sessions, watches and repeated writes. */
-import type { ZkSessionObservation } from '../../env/observations/zk-session.ts'
+import type { ZkSessionObservation } from '../../sim-api/observations/zk-session.ts'
 import type { WordsFor } from './phrases.ts'
 
 const WATCH_WORDS = {

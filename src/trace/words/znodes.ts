@@ -1,5 +1,5 @@
 /** What brokers write to ZooKeeper by themselves: registrations, topics and configs. */
-import type { ZnodeObservation } from '../../env/observations/znodes.ts'
+import type { ZnodeObservation } from '../../sim-api/observations/znodes.ts'
 import type { WordsFor } from './phrases.ts'
 
 const OWNER_WORDS = {

@@ -1,7 +1,7 @@
 /** Tests the known issue fetch-without-broker-epoch: what the leader reports, the fix, and which joins count. */
 import { expect, it } from 'vitest'
-import { BatchColumns } from '../../../src/env/batch-columns.ts'
-import type { Observation } from '../../../src/env/observation.ts'
+import { BatchColumns } from '../../../src/sim-api/batch-columns.ts'
+import type { Observation } from '../../../src/sim-api/observation.ts'
 import { brokerEpochOf, Fixture } from '../../kafka/broker/replication/partition-fixture.ts'
 import { committed, elected, ledIn, Recorded, WHERE } from './recorded-mechanisms.ts'
 

@@ -1,6 +1,6 @@
 /** Tests when a known issue that loses committed records explains the anomalies of coordinators. */
 import { expect, it } from 'vitest'
-import type { Observation } from '../../../src/env/observation.ts'
+import type { Observation } from '../../../src/sim-api/observation.ts'
 import { committed, elected, forgotten, ledIn, Recorded, type Where, WHERE } from './recorded-mechanisms.ts'
 
 const ISSUE = 'pending-isr-overwritten'

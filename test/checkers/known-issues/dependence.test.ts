@@ -4,7 +4,7 @@
  */
 import { describe, expect, it } from 'vitest'
 import type { Finding } from '../../../checkers/contract.ts'
-import type { Observation } from '../../../src/env/observation.ts'
+import type { Observation } from '../../../src/sim-api/observation.ts'
 import { accepted, committed, elected, forgotten, ledIn, PRODUCER, Recorded, WHERE } from './recorded-mechanisms.ts'
 
 type Case = readonly [Recorded, Partial<Finding>]

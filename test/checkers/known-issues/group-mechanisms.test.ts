@@ -1,6 +1,6 @@
 /** Tests the detection of mechanisms of group coordinators, with similar events that must not be detected. */
 import { describe, expect, it } from 'vitest'
-import type { Observation } from '../../../src/env/observation.ts'
+import type { Observation } from '../../../src/sim-api/observation.ts'
 import { ledIn, Recorded } from './recorded-mechanisms.ts'
 
 describe('a coordinator that answers from memory', () => {

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { RULE_BOOKS } from '../../../checkers/invariants/rules/rule-books.ts'
 import type { Finding } from '../../../checkers/contract.ts'
-import type { Observation } from '../../../src/env/observation.ts'
+import type { Observation } from '../../../src/sim-api/observation.ts'
 import type { Json } from '../../../src/history/operation.ts'
 import { ledIn, Recorded, WHERE } from './recorded-mechanisms.ts'
 

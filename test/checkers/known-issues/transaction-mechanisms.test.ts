@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import type { Finding } from '../../../checkers/contract.ts'
 import { suspectedIssues } from '../../../checkers/known-issues/known-issues.ts'
-import type { Observation, ObservationOf } from '../../../src/env/observation.ts'
+import type { Observation, ObservationOf } from '../../../src/sim-api/observation.ts'
 import { DUPLICATE, ledIn, PRODUCER, Recorded, WHERE } from './recorded-mechanisms.ts'
 
 it('transaction-timeout-by-wall-clock concerns the partitions of the transaction, and progress as a whole', () => {

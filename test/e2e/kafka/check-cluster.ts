@@ -10,8 +10,8 @@ import { join, resolve } from 'node:path'
 import { Command } from 'commander'
 import type { ClusterReport } from '../../../reports/cluster/cluster-report.ts'
 import { check, counts } from '../../../scripts/check-report.ts'
-import type { ComparedAnswers } from '../../../src/cluster/real-answers.ts'
-import { broker, combined, described } from '../../cluster/files/server-files.ts'
+import type { ComparedAnswers } from '../../../src/subjects/cluster-config/real-answers.ts'
+import { broker, combined, described } from '../../subjects/cluster-config/files/server-files.ts'
 
 const { parts } = new Command('check-cluster')
   .option('--parts <LIST>', 'real, large', 'real,large')

@@ -12,7 +12,7 @@ import type { SendResult } from '../../../src/kafka/client/send-result.ts'
 import { DEFAULT_ADMIN_CONFIG, DEFAULT_CONSUMER_CONFIG, DEFAULT_PRODUCER_CONFIG } from '../../../src/config/client.ts'
 import { DEFAULT_SERVER_CONFIG } from '../../../src/config/cluster.ts'
 import type { ClusterConfig, ServerSpec } from '../../../src/config/cluster.ts'
-import type { Env } from '../../../src/env/env.ts'
+import type { Env } from '../../../src/sim-api/env.ts'
 import { bytesFrameCodec } from '../../../src/kafka/protocol/frame-codec.ts'
 import { Simulation } from '../../../src/sim/simulation.ts'
 

@@ -2,8 +2,8 @@
 import { describe, expect, test } from 'vitest'
 import type { KnownIssueId } from '../../../src/config/known-issues/known-issues.ts'
 import { checkLateCommit, checkLateInit, checkLateJoin } from '../../../src/kafka/coordinator/late-requests.ts'
-import type { Env } from '../../../src/env/env.ts'
-import type { Observation } from '../../../src/env/observation.ts'
+import type { Env } from '../../../src/sim-api/env.ts'
+import type { Observation } from '../../../src/sim-api/observation.ts'
 import { ApiError } from '../../../src/kafka/protocol/api-error.ts'
 import { Recorder, world } from '../../sim/world.ts'
 

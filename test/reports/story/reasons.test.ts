@@ -6,7 +6,7 @@ import { idleFor, withoutSideEffects } from '../../../reports/story/idle-events.
 import { missedSteps } from '../../../reports/story/missed-record.ts'
 import { untimed } from '../../../reports/story/story.ts'
 import { userFacts } from '../../../reports/story/user-facts.ts'
-import type { Observation } from '../../../src/env/observation.ts'
+import type { Observation } from '../../../src/sim-api/observation.ts'
 import type { Plan } from '../../../src/plan/plan.ts'
 import { ColumnarTrace } from '../../../src/trace/columnar-trace.ts'
 import { buildTimeline } from '../../../src/trace/timeline/build-timeline.ts'

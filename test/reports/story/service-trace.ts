@@ -1,5 +1,5 @@
 /** A trace of an unmodified service that reads `orders` and writes `bills`, for tests of its stories. */
-import type { Observation, ObservationOf } from '../../../src/env/observation.ts'
+import type { Observation, ObservationOf } from '../../../src/sim-api/observation.ts'
 import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
 import { buildBatch, crcOf, lastOffsetOf, stampOffsets } from '../../../src/kafka/protocol/records/record-batch.ts'
 import { ColumnarTrace } from '../../../src/trace/columnar-trace.ts'

@@ -1,6 +1,6 @@
 /** The parts of MongoDB's and MySQL's protocols that need no server. `npm run check -- stores` has the servers. */
 import { describe, expect, it } from 'vitest'
-import { InjectedErrors } from '../../../src/env/injected-errors.ts'
+import { InjectedErrors } from '../../../src/sim-api/injected-errors.ts'
 import { textOf } from '../../../src/service/databases/mongodb/commands.ts'
 import { bson, type Document, fromUser, plain } from '../../../src/service/databases/mongodb/documents.ts'
 import { decode, encode } from '../../../src/service/databases/mongodb/messages.ts'

@@ -1,16 +1,16 @@
 /** Which experiments a sweep has, in which order, and what its result says about those that did not run. */
 import { describe, expect, it } from 'vitest'
-import type { TriedExperiment } from '../../../src/base/sweep.ts'
-import { sweepTable } from '../../../src/base/sweep-table.ts'
+import type { TriedExperiment } from '../../../src/sweep/sweep.ts'
+import { sweepTable } from '../../../src/sweep/sweep-table.ts'
 import { experimentFaultsOf } from '../../../src/campaign/request/command-settings.ts'
-import { INJECTED_ERRORS } from '../../../src/env/injected-errors.ts'
+import { INJECTED_ERRORS } from '../../../src/sim-api/injected-errors.ts'
 import { experimentText } from '../../../src/plan/sweep/experiment.ts'
 import { BASIC_FAULTS, EXPERIMENT_FAULTS } from '../../../src/plan/sweep/fault-catalogue.ts'
 import type { InjectionPoint } from '../../../src/config/injection-point.ts'
 import { planSweep } from '../../../src/plan/sweep/plan-sweep.ts'
 import { refusalOf } from '../../../src/plan/sweep/refusals.ts'
-import { withConfirmation } from '../../../src/service/injection/live/run-findings.ts'
-import { SweepQueue } from '../../../src/service/injection/live/sweep-queue.ts'
+import { withConfirmation } from '../../../src/subjects/process/run-findings.ts'
+import { SweepQueue } from '../../../src/subjects/process/sweep-queue.ts'
 
 const around = (name: string, point: Omit<InjectionPoint, 'name'>): InjectionPoint[] =>
   ['before', 'after'].map(phase => ({ ...point, name: `${phase} ${name}` }))

@@ -2,7 +2,7 @@
 import { fileURLToPath } from 'node:url'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { counterexampleOf } from '../../../src/artifacts/counterexample.ts'
+import { counterexampleOf } from '../../../src/replay/counterexample.ts'
 import { isInputOperation } from '../../../src/config/input.ts'
 import {
   defineService,
@@ -11,8 +11,8 @@ import {
   type JudgedTrial,
   type ServiceOptions,
 } from '../../../src/index.ts'
-import { readExperimentToken, experimentToken } from '../../../src/service/injection/live/experiment-token.ts'
-import { runSweep } from '../../../src/service/injection/live/run-sweep.ts'
+import { readExperimentToken, experimentToken } from '../../../src/subjects/process/experiment-token.ts'
+import { runSweep } from '../../../src/subjects/process/run-sweep.ts'
 import { judgePlan } from '../../../src/trial/judge-trial.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
 import { baselinePlan } from '../../../src/trial/users/control-runs.ts'

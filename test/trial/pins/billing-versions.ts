@@ -1,8 +1,8 @@
 /** Later versions of examples/billing/src/main.ts, which commits the offset of an order before it writes the bill. */
 import { cpSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { type ReplayedPin, replayPin } from '../../../src/artifacts/replay-pin.ts'
-import { findReproduction } from '../../../src/artifacts/reproduction.ts'
+import { type ReplayedPin, replayPin } from '../../../src/replay/replay-pin.ts'
+import { findReproduction } from '../../../src/replay/reproduction.ts'
 import { serviceIn } from '../../../src/service/workload/define-service.ts'
 import { emptyFolder } from '../../cli/run-cli.ts'
 

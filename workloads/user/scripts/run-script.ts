@@ -9,7 +9,7 @@
 import { Future, type Task } from '../../../src/base/task.ts'
 import { type Micros, msToUs } from '../../../src/base/time.ts'
 import { DEFAULT_ADMIN_CONFIG } from '../../../src/config/client.ts'
-import type { Env } from '../../../src/env/env.ts'
+import type { Env } from '../../../src/sim-api/env.ts'
 import type { ClientContext, Edge } from '../../contract.ts'
 import type { ConsumerWatch } from './async-consumer.ts'
 import { CLIENT_SETTINGS, type ClientSettings } from './client-settings.ts'

@@ -4,7 +4,7 @@
  */
 import { shownValue } from '../../../src/base/shown-value.ts'
 import { Future, type Task } from '../../../src/base/task.ts'
-import type { Env } from '../../../src/env/env.ts'
+import type { Env } from '../../../src/sim-api/env.ts'
 import type { Edge } from '../../contract.ts'
 import { callingLine } from './user-place.ts'
 import { isError } from '../../../src/base/kinds.ts'

@@ -6,9 +6,9 @@
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Frame } from '../../../env/network.ts'
-import type { Observation, ObservationKind } from '../../../env/observation.ts'
-import type { Replica } from '../../../env/observations/replica.ts'
+import type { Frame } from '../../../sim-api/network.ts'
+import type { Observation, ObservationKind } from '../../../sim-api/observation.ts'
+import type { Replica } from '../../../sim-api/observations/replica.ts'
 import { ApiKey, type ResponseOf } from '../../../kafka/protocol/api-keys.ts'
 import { isRequest } from '../../../kafka/protocol/frame-bytes.ts'
 import { MetadataCopy } from './metadata-copy.ts'

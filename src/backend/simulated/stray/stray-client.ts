@@ -3,8 +3,8 @@
  * request that gets a response without an error.
  */
 import { BROKER_PORT, brokersOf, type ClusterConfig } from '../../../config/cluster.ts'
-import type { Env } from '../../../env/env.ts'
-import type { Frame } from '../../../env/network.ts'
+import type { Env } from '../../../sim-api/env.ts'
+import type { Frame } from '../../../sim-api/network.ts'
 import type { StrayPort } from '../../../nemesis/ports.ts'
 import { apiDescription, ApiKey, type ApiName } from '../../../kafka/protocol/api-keys.ts'
 import { projectMessage } from '../../../kafka/protocol/codec.ts'

@@ -1,7 +1,7 @@
 /** One incarnation of MongoDB in the simulation: it hands the commands of clients to the real server. */
 import { msToUs } from '../../../base/time.ts'
-import type { Timer } from '../../../env/env.ts'
-import type { DependencyOperation } from '../../../env/injected-errors.ts'
+import type { Timer } from '../../../sim-api/env.ts'
+import type { DependencyOperation } from '../../../sim-api/injected-errors.ts'
 import { type PendingWrite, tableOf } from '../../row-writes.ts'
 import { idsIn } from '../../traces.ts'
 import type { StoreClient, StoreMachine } from '../stores/store-machine.ts'

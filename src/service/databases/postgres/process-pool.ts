@@ -3,7 +3,7 @@
  * transactions, and gets its settings and prepared statements back with the next one. When no session can lend its
  * process, the pool grows.
  */
-import type { Env, Timer } from '../../../env/env.ts'
+import type { Env, Timer } from '../../../sim-api/env.ts'
 import type { PostgresDatabase } from './database.ts'
 import type { PostgresProcess } from './process.ts'
 import { message, queryMessage } from './protocol.ts'

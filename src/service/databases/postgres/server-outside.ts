@@ -1,6 +1,6 @@
 /** What a process of the database learns from outside: time and randomness of the simulation. */
 import { msToUs } from '../../../base/time.ts'
-import type { Env, Timer } from '../../../env/env.ts'
+import type { Env, Timer } from '../../../sim-api/env.ts'
 import type { Outside } from './process.ts'
 
 export class ServerOutside implements Outside {

@@ -3,7 +3,7 @@
  * exit.
  */
 import { msToUs } from '../../../base/time.ts'
-import type { Env, Timer } from '../../../env/env.ts'
+import type { Env, Timer } from '../../../sim-api/env.ts'
 import type { PostgresProcess } from './process.ts'
 
 /** The error with which a session ends. */

@@ -1,5 +1,5 @@
 /** One connection of a client, and the state that PostgreSQL keeps for it. */
-import { type Chunk, chunkFrame, type Connection } from '../../../env/network.ts'
+import { type Chunk, chunkFrame, type Connection } from '../../../sim-api/network.ts'
 import type { Catalog } from './catalog.ts'
 import type { PostgresProcess } from './process.ts'
 import {

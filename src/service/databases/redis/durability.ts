@@ -3,7 +3,7 @@
  * a power loss may, the end of the process does not.
  */
 import { US_PER_SECOND } from '../../../base/time.ts'
-import type { FileSystem } from '../../../env/disk.ts'
+import type { FileSystem } from '../../../sim-api/disk.ts'
 import type { StoreMachine } from '../stores/store-machine.ts'
 import type { Keyspace, RedisSnapshot } from './keyspace.ts'
 

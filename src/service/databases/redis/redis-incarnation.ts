@@ -1,6 +1,6 @@
 /** What the sessions of one process of Redis share: scripts, waiting commands, and messages for subscribers. */
 import { type Millis, msToUs } from '../../../base/time.ts'
-import type { Timer } from '../../../env/env.ts'
+import type { Timer } from '../../../sim-api/env.ts'
 import type { Wire } from '../stores/real-server.ts'
 import type { StoreMachine } from '../stores/store-machine.ts'
 import type { EverySecond } from './durability.ts'

@@ -1,7 +1,7 @@
 /** One connection of a service to Redis. */
 import { type Millis, msToUs } from '../../../base/time.ts'
-import type { Timer } from '../../../env/env.ts'
-import type { DependencyOperation } from '../../../env/injected-errors.ts'
+import type { Timer } from '../../../sim-api/env.ts'
+import type { DependencyOperation } from '../../../sim-api/injected-errors.ts'
 import { idsIn } from '../../traces.ts'
 import type { Wire } from '../stores/real-server.ts'
 import type { StoreClient, StoreSession } from '../stores/store-machine.ts'

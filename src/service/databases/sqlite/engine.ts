@@ -2,7 +2,7 @@
  * SQLite for one process, with its operating system (the "VFS"): files, locks, clock and random numbers. SQLite writes
  * and syncs its own journals, so after a crash it recovers as it does on a real disk.
  */
-import { DiskError } from '../../../env/disk.ts'
+import { DiskError } from '../../../sim-api/disk.ts'
 import { FileLocks } from './locks.ts'
 import { CANTOPEN, FULL, IOERR, OK } from './result-codes.ts'
 import { MemoryStorage, type Storage, type StoredFile } from './storage.ts'

@@ -1,9 +1,9 @@
 /** One incarnation of a store's process in the simulation: it accepts clients, and hands their requests to an engine. */
 import type { Micros } from '../../../base/time.ts'
 import { TrialError } from '../../../base/trial-error.ts'
-import type { Env, Timer } from '../../../env/env.ts'
-import type { DependencyOperation, StoreErrorName } from '../../../env/injected-errors.ts'
-import { type Chunk, chunkFrame, type Connection } from '../../../env/network.ts'
+import type { Env, Timer } from '../../../sim-api/env.ts'
+import type { DependencyOperation, StoreErrorName } from '../../../sim-api/injected-errors.ts'
+import { type Chunk, chunkFrame, type Connection } from '../../../sim-api/network.ts'
 import type { Outside } from '../../../../workloads/outside.ts'
 import { DEPENDENCIES } from '../../dependencies/dependencies.ts'
 import { ROW_WRITES, type RowWrites } from '../../row-writes.ts'

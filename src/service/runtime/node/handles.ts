@@ -2,7 +2,7 @@
  * Counts what keeps a process of Node alive: timers, connections and listening servers. When nothing is left, and no
  * promise can add anything, the process ends by itself.
  */
-import type { Env } from '../../../env/env.ts'
+import type { Env } from '../../../sim-api/env.ts'
 
 export class Handles {
   private readonly env: Env

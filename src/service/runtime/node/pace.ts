@@ -3,7 +3,7 @@
  * a chain that goes on and on is slowed down, as on a busy machine. Input, or any longer timer, ends a chain.
  */
 import { type Micros, US_PER_MS } from '../../../base/time.ts'
-import type { Env } from '../../../env/env.ts'
+import type { Env } from '../../../sim-api/env.ts'
 
 /** What has led to the code that runs: the numbers of short timers, and of immediates since the last of them. */
 export interface Chain {

@@ -1,6 +1,6 @@
 /** What the two halves of the runtime exchange: recorded events inwards, and calls on the real half outwards. */
 import { optionalKey } from '../../../../workloads/outside.ts'
-import type { Env } from '../../../env/env.ts'
+import type { Env } from '../../../sim-api/env.ts'
 import type { AddressOf } from '../../../kafka/wire/addresses.ts'
 import type { OutsideAnswer } from '../runtime.ts'
 import type { Wire } from './contract.ts'

@@ -1,7 +1,7 @@
 /** The real process behind one simulated process: it follows that one's fate, and reports all that it does. */
 import type { Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Env } from '../../../env/env.ts'
+import type { Env } from '../../../sim-api/env.ts'
 import type { Json } from '../../../history/operation.ts'
 import type { AddressOf } from '../../../kafka/wire/addresses.ts'
 import type { OutsideAnswer } from '../runtime.ts'

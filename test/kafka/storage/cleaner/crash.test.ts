@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest'
 import { below } from '../../../../src/base/random.ts'
 import type { Task } from '../../../../src/base/task.ts'
 import { DEFAULT_SERVER_CONFIG } from '../../../../src/config/cluster.ts'
-import type { Env } from '../../../../src/env/env.ts'
+import type { Env } from '../../../../src/sim-api/env.ts'
 import {
   batchPositions,
   isValidBatch,

@@ -1,6 +1,6 @@
 /** Runs a program with node-postgres beside a database, in a small simulation. */
-import type { InjectedError } from '../../../../src/env/injected-errors.ts'
-import type { Observation, Observer } from '../../../../src/env/observation.ts'
+import type { InjectedError } from '../../../../src/sim-api/injected-errors.ts'
+import type { Observation, Observer } from '../../../../src/sim-api/observation.ts'
 import type { PostgresDatabase } from '../../../../src/service/databases/postgres/database.ts'
 import { PostgresServer } from '../../../../src/service/databases/postgres/server.ts'
 import { trial } from '../../runtime/node/programs.ts'

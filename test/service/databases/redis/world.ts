@@ -1,6 +1,6 @@
 /** A real Redis behind a machine of a small simulation, and clients that speak RESP to it. */
-import type { Env } from '../../../../src/env/env.ts'
-import { type Chunk, chunkFrame } from '../../../../src/env/network.ts'
+import type { Env } from '../../../../src/sim-api/env.ts'
+import { type Chunk, chunkFrame } from '../../../../src/sim-api/network.ts'
 import { objectFrameCodec } from '../../../../src/kafka/protocol/frame-codec.ts'
 import { REDIS } from '../../../../src/service/databases/redis/redis-engine.ts'
 import * as resp from '../../../../src/service/databases/redis/resp.ts'

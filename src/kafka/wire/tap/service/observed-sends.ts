@@ -1,5 +1,5 @@
 /** Produce requests of a service. */
-import { sendRequest } from '../../../../env/observations/service.ts'
+import { sendRequest } from '../../../../sim-api/observations/service.ts'
 import { ErrorCode, errorName } from '../../../protocol/errors.ts'
 import {
   baseSequenceOf,

@@ -4,7 +4,7 @@
  * themselves. Findings, triggers of faults and the story of a failure are built from them.
  */
 import type { TopicPartition } from '../../../../base/partition-name.ts'
-import type { Env } from '../../../../env/env.ts'
+import type { Env } from '../../../../sim-api/env.ts'
 import type { Decoded } from '../../../protocol/records/record-text.ts'
 import { ZERO_UUID } from '../../../protocol/uuid.ts'
 import type { NamedPartition } from '../log-names.ts'

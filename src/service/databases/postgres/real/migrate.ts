@@ -1,6 +1,6 @@
 /** Runs the migrations of a service on the real server, and leaves the data with which each run begins. */
 import { TrialError } from '../../../../base/trial-error.ts'
-import type { Env } from '../../../../env/env.ts'
+import type { Env } from '../../../../sim-api/env.ts'
 import { POSTGRES } from '../../../runtime/routes.ts'
 import type { MigratedStore } from '../../migration-program.ts'
 import type { OwnMigration as Migration } from '../../own-migrations.ts'

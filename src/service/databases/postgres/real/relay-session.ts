@@ -1,5 +1,5 @@
 /** One connection of a client to the real server: it cuts requests into units, and finds the end of each response. */
-import { type Chunk, chunkFrame, type Connection } from '../../../../env/network.ts'
+import { type Chunk, chunkFrame, type Connection } from '../../../../sim-api/network.ts'
 import {
   ASKS_TO_ENCRYPT,
   CANCELS,

@@ -1,7 +1,7 @@
 /** The clocks of a service: `Date`, `Intl.DateTimeFormat`, `performance` and `process.hrtime`, all in virtual time. */
 import { createHistogram } from 'node:perf_hooks'
 import { type Micros, type Millis, US_PER_MS, US_PER_SECOND, usToMs } from '../../../../base/time.ts'
-import type { Env } from '../../../../env/env.ts'
+import type { Env } from '../../../../sim-api/env.ts'
 import { callable, instancesOf } from './callable.ts'
 
 const NS_PER_US = 1_000

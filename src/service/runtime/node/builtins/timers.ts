@@ -1,7 +1,7 @@
 /** Timers of a service, in virtual time: `setTimeout`, `setInterval`, `setImmediate`, and `node:timers/promises`. */
 import { inspect, promisify } from 'node:util'
 import { msToUs, US_PER_MS } from '../../../../base/time.ts'
-import type { Timer } from '../../../../env/env.ts'
+import type { Timer } from '../../../../sim-api/env.ts'
 import type { Incarnation } from '../incarnation.ts'
 import { type Chain, immediateDelay, isIdle, NO_CHAIN, shortDelay, TimerOrder } from '../pace.ts'
 import { lineOfTimer } from '../user-lines.ts'

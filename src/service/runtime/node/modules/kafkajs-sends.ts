@@ -4,7 +4,7 @@
  * its promise would change the stacks of errors and the order of promise jobs.
  */
 import { withSlashes } from '../../../../base/native-path.ts'
-import type { Env } from '../../../../env/env.ts'
+import type { Env } from '../../../../sim-api/env.ts'
 import { possibleIdsOf } from '../../../traces.ts'
 import type { Packages } from './module-packages.ts'
 

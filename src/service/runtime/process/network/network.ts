@@ -1,6 +1,6 @@
 /** How the connections of real processes reach a trial: from a network namespace, or through this machine's ports. */
 import type { Socket } from 'node:net'
-import type { RefusedConnection, RefusedUser } from '../../../../base/sweep.ts'
+import type { RefusedConnection, RefusedUser } from '../../../../sweep/sweep.ts'
 import type { PortProtocol, ServiceDefinition } from '../../../definition/definition.ts'
 import type { Program } from '../../../definition/programs.ts'
 import type { Address } from '../../runtime.ts'

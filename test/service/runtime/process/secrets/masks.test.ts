@@ -1,13 +1,13 @@
 /** Masked calls hold no secret, and keep all that the check and the tokens depend on. */
 import { gunzipSync, gzipSync } from 'node:zlib'
 import { expect, it } from 'vitest'
-import { forgetSecrets } from '../../../../../src/base/secrets.ts'
+import { forgetSecrets } from '../../../../../src/secrets/secrets.ts'
 import type { Plan } from '../../../../../src/plan/plan.ts'
 import { type Call, maskedCall, originalCall } from '../../../../../src/service/runtime/process/secrets/masked-call.ts'
 import { Masks } from '../../../../../src/service/runtime/process/secrets/masks.ts'
-import { secretsInData } from '../../../../../src/service/injection/live/recording-warnings.ts'
+import { secretsInData } from '../../../../../src/subjects/process/recording-warnings.ts'
 import { stepOfCall } from '../../../../../src/service/injection/statement-steps.ts'
-import { withCurrentNames } from '../../../../../src/service/injection/live/stored-names.ts'
+import { withCurrentNames } from '../../../../../src/subjects/process/stored-names.ts'
 import { idsIn, traceOfCall } from '../../../../../src/service/traces.ts'
 
 const SECRETS = [

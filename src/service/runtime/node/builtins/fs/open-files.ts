@@ -1,6 +1,6 @@
 /** Open files of a service, by their numbers. 0, 1 and 2 are its input and outputs. */
 import { constants } from 'node:fs'
-import { DiskError, type File } from '../../../../../env/disk.ts'
+import { DiskError, type File } from '../../../../../sim-api/disk.ts'
 import type { Output } from '../output.ts'
 import { fileError } from '../system-error.ts'
 import type { Overlay, PathLike } from './overlay.ts'

@@ -2,7 +2,7 @@
 import type { IncomingMessage, Server } from 'node:http'
 import type { Socket } from 'node:net'
 import { type Micros, msToUs } from '../../../../../base/time.ts'
-import type { Env } from '../../../../../env/env.ts'
+import type { Env } from '../../../../../sim-api/env.ts'
 import type { Timeout, Timers } from '../timers.ts'
 
 interface ParsedSocket extends Socket {

@@ -4,7 +4,7 @@
  * effect never arrives whole.
  */
 import { STATUS_CODES } from 'node:http'
-import type { CloseReason } from '../../../../../env/network.ts'
+import type { CloseReason } from '../../../../../sim-api/network.ts'
 import { RequestReader } from '../../../../dependencies/http-requests.ts'
 import type { Address, CallFate } from '../../../runtime.ts'
 import type { Incarnation } from '../../incarnation.ts'

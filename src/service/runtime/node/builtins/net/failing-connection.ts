@@ -3,8 +3,8 @@
  * shows a held request with the line that has sent it. What a process holds is lost when the process ends.
  */
 import type { Micros } from '../../../../../base/time.ts'
-import type { Env } from '../../../../../env/env.ts'
-import type { CloseReason, Connection, Frame } from '../../../../../env/network.ts'
+import type { Env } from '../../../../../sim-api/env.ts'
+import type { CloseReason, Connection, Frame } from '../../../../../sim-api/network.ts'
 import type { MessageGate } from '../../../runtime.ts'
 
 /** One direction. While it holds a message, the later ones wait behind it. */

@@ -1,7 +1,7 @@
 /** `net.Server` for a service: the class of Node, listening on a port of its simulated machine. */
 import { Server as HttpServer } from 'node:http'
 import * as net from 'node:net'
-import type { Connection } from '../../../../../env/network.ts'
+import type { Connection } from '../../../../../sim-api/network.ts'
 import type { Incarnation } from '../../incarnation.ts'
 import { callable } from '../callable.ts'
 import { refuse } from '../refuse.ts'

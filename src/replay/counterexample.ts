@@ -1,0 +1,96 @@
+/** What a failure shows beside its story: the input that is left after shrinking, and a diff. */
+import { CHECK_FAILED, type Finding } from '../../checkers/contract.ts'
+import type { RowWriter, StateEvidence } from '../../checkers/sinks.ts'
+import { idsByOffset } from '../../reports/page/record-ids.ts'
+import { stateEvidenceOf } from '../../reports/story/finding-fields.ts'
+import type { SentInput } from '../../reports/story/input-steps.ts'
+import type { Workload } from '../../workloads/contract.ts'
+import { partitionName } from '../base/partition-name.ts'
+import { masked } from '../secrets/secrets.ts'
+import { hasStoredInput, inputGroups, isInputOperation, type WorkloadInput } from '../config/input.ts'
+import type { History } from '../history/operation.ts'
+import type { Plan } from '../plan/plan.ts'
+import type { CounterexampleSection } from '../../reports/report-model.ts'
+
+/** More than this is no counterexample that anyone reads. The plan file has all of the input. */
+const MAX_LINES = 12
+const MAX_WRITERS = 5
+
+export function counterexampleOf(
+  plan: Plan,
+  input: WorkloadInput | undefined,
+  finding: Finding | undefined,
+  history: History,
+  /** Added to the id of an operation, it gives the id that a service sees. */
+  firstId = 0,
+): CounterexampleSection | undefined {
+  if (finding === undefined || finding.isClusterBug === true) return undefined
+  const lines = input === undefined ? [] : inputLines(plan, input, finding, history, firstId)
+  const state = stateEvidenceOf(finding)
+  if (state !== undefined) {
+    const diff = [`${state.place} (- expected, + actual)`, ...state.diff]
+    return masked({ input: lines, diff, writers: writerLines(state) })
+  }
+  const evidence = finding.evidence as { readonly diff?: unknown } | null
+  const diff = finding.anomaly === CHECK_FAILED && Array.isArray(evidence?.diff) ? evidence.diff.map(String) : []
+  return input === undefined || lines.length + diff.length === 0 ? undefined : masked({ input: lines, diff })
+}
+
+/** Writers that were delivered more than once come first, so that they are not cut. */
+function writerLines({ writers }: StateEvidence): string[] {
+  const lines = writers.toSorted((a, b) => b.deliveries - a.deliveries).map(writerText)
+  if (lines.length <= MAX_WRITERS) return lines
+  return [...lines.slice(0, MAX_WRITERS - 1), `... and ${lines.length - MAX_WRITERS + 1} more`]
+}
+
+function writerText({ id, topic, partition, offset, deliveries }: RowWriter): string {
+  if (topic === undefined || partition === undefined || offset === undefined) return `request ${id}`
+  const times = deliveries === 1 ? '' : `, delivered ${deliveries} times`
+  return `record ${id} at offset ${offset} of ${partitionName(topic, partition)}${times}`
+}
+
+/** Input without generated values is only shown if it is short, and the finding names no record of its own. */
+function inputLines(
+  { operations, served }: Plan,
+  input: WorkloadInput,
+  finding: Finding,
+  history: History,
+  firstId: number,
+) {
+  const sends = history.filter(({ type, f }) => type === 'invoke' && f === 'send')
+  const sent = new Set(sends.map(({ value }) => (value as readonly (readonly unknown[])[] | null)?.[0]?.[2]))
+  const requested = new Set(history.flatMap(({ f, value }) => (f === 'request' ? (value as unknown[])?.[1] : [])))
+  // The plan of real processes also has the records of experiments that did not run.
+  const all = inputGroups(operations)
+    .filter(([first]) => (first!.f === 'request' ? !served || requested.has(firstId + first!.id) : sent.has(first!.id)))
+    .flat()
+  const tested = all.filter(one => one.isBaseline !== true)
+  const shown = tested.length > 0 ? tested : all
+  const isWanted =
+    hasStoredInput(shown) || (finding.isUsers === true && finding.records === undefined && shown.length <= MAX_LINES)
+  const lines = shown.slice(0, isWanted ? MAX_LINES : 0).map(operation => input.describe(operation))
+  if (isWanted && shown.length > MAX_LINES) lines.push(`... and ${shown.length - MAX_LINES} more in the plan file`)
+  return lines
+}
+
+/** The records and requests that were sent to a user's code, by time. None for a workload that ships. */
+export function sentInputs({ operations }: Plan, { input, userCode }: Workload, history: History): SentInput[] {
+  if (input === undefined) return []
+  const firstId = userCode?.firstId ?? 0
+  const planned = new Map(operations.filter(isInputOperation).map(operation => [operation.id, operation]))
+  const places = new Map(
+    Object.entries(idsByOffset(history)).flatMap(([partition, ids]) =>
+      // Of the copies of a record, the first one counts.
+      Object.entries(ids)
+        .map(([offset, id]) => [id, { partition, offset: Number(offset) }] as const)
+        .toReversed(),
+    ),
+  )
+  return history.flatMap(({ type, f, value, node = '', time, index }): SentInput[] => {
+    if (type !== 'invoke' || (f !== 'send' && f !== 'request') || !Array.isArray(value)) return []
+    const operation = planned.get(f === 'send' ? value[0]?.[2] : value[1] - firstId)
+    if (operation?.f !== f) return []
+    const [id, text, place] = [firstId + operation.id, masked(input.describe(operation)), places.get(operation.id)]
+    return [{ id, isRequest: f === 'request', text, host: node, time, operation: index, place: place ?? null }]
+  })
+}

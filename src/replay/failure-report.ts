@@ -1,0 +1,297 @@
+/**
+ * Makes the report of a trial: runs its plan, which may be shrunk, once more with the trace on. If digests of an
+ * earlier run are given, the new digests must be equal.
+ */
+import { join, relative } from 'node:path'
+import type { Cause } from '../../checkers/catalogue/mistakes.ts'
+import type { Finding } from '../../checkers/contract.ts'
+import { buildReport, type ReportSize } from '../../reports/build-report.ts'
+import { findCauses } from '../../reports/causes/find-causes.ts'
+import { kafkaCauses } from '../../reports/causes/kafka-causes.ts'
+import { programAtFault } from '../../reports/causes/program-at-fault.ts'
+import type { ReportModel } from '../../reports/report-model.ts'
+import { isOwnAnomaly } from '../../reports/story/finding-fields.ts'
+import type { SentInput } from '../../reports/story/input-steps.ts'
+import type { StoryStep } from '../../reports/story/story.ts'
+import { buildStory, namesOf } from '../../reports/story/build-story.ts'
+import type { UserCode, Workload } from '../../workloads/contract.ts'
+import { isShipped } from '../../workloads/index.ts'
+import { guaranteeConfigOf } from '../backend/plan-guarantees.ts'
+import { TrialError } from '../base/trial-error.ts'
+import type { KafkaRun } from '../trial/confirm/run-on-kafka.ts'
+import type { Plan } from '../plan/plan.ts'
+import type { RemainingElement } from '../plan/shrink/shrink.ts'
+import { ColumnarTrace } from '../trace/columnar-trace.ts'
+import { buildTimeline } from '../trace/timeline/build-timeline.ts'
+import type { Timeline } from '../trace/timeline/timeline.ts'
+import { buildId } from '../trial/build-id.ts'
+import { runAttributed } from '../trial/attribution/attribute-findings.ts'
+import type { RunOptions } from '../trial/run-plan.ts'
+import { type TrialResult, whyUnknown } from '../trial/trial-result.ts'
+import { whereToLook } from './compare-run.ts'
+import { asInjected } from './element-text.ts'
+import { confirmLines, type Home, homeOf, pinned, reproduceLines } from './reproduce-lines.ts'
+import { notesOf, noteTexts, warningTexts } from '../trial/users/notes.ts'
+import type { SeedOrigin } from './seed-origin.ts'
+import { filesIn, userCodeOf } from './user-code.ts'
+import { counterexampleOf, sentInputs } from './counterexample.ts'
+
+/** What is known about a trial before its run for the report. */
+export interface ReportRequest {
+  readonly plan: Plan
+  readonly token: string | undefined
+  /** The finding that the report describes. Absent: `choose` selects it, or it is the first bad finding of the run. */
+  readonly finding?: Finding
+  /** Selects the finding from those of the run, when it is not known in advance. */
+  readonly choose?: (findings: readonly Finding[]) => Finding | undefined
+  /** What the report of a run without a failure is about. */
+  readonly subject?: Finding
+  /** The finding of a monitor that has led to this plan; absent: none has. */
+  readonly followed?: Finding
+  /** Digests that the run must give. */
+  readonly expected?: { readonly events: string; readonly history: string }
+  /** Size of the plan before and after shrinking. */
+  readonly before: ReportSize
+  readonly after: ReportSize
+  /** Number of runs that shrinking needed. */
+  readonly executions: number
+  /** True: shrinking ended at its budget, so the plan may not be minimal. */
+  readonly cutShort: boolean
+  /** Elements of the shrunk plan (faults, operations, ...), and how the trial ends without each. */
+  readonly remaining: readonly RemainingElement[]
+  /** Faults that shrinking removed, in words; absent: none. */
+  readonly removed?: readonly string[]
+  readonly checkers?: readonly string[]
+  /**
+   * Where the workload is defined. Absent: a workload of this package, or a workload that only a test defines.
+   */
+  readonly home?: Home
+  /** Plan file or run folder from which the plan was read. */
+  readonly file?: string
+  /** How the trial was generated from its seed. */
+  readonly origin?: SeedOrigin | undefined
+  /** Only of real processes: the sentences on the failing experiment, and the command that runs it again. */
+  readonly repeated?: {
+    readonly faults: string
+    readonly isolate?: boolean
+    readonly howFound: string
+    readonly command: string
+    readonly token: string
+  }
+}
+
+type PassedOn = Pick<ReportRequest, 'file' | 'origin' | 'checkers' | 'repeated'>
+
+export interface TracedRun extends PassedOn {
+  readonly plan: Plan
+  readonly token: string | undefined
+  readonly home: Home
+  readonly result: TrialResult
+  readonly finding: Finding | undefined
+  readonly trace: ColumnarTrace
+  readonly timeline: Timeline
+  readonly story: readonly StoryStep[]
+  /** What the story is about: `finding`, or else a known issue or an anomaly that the settings allow. */
+  readonly subject?: Finding | undefined
+  /** What the trial has sent to a user's code. */
+  readonly inputs?: readonly SentInput[]
+  readonly model: ReportModel
+  /** Only for a pin that did not fail: what it asks for. A plan file of this run asks for the same. */
+  readonly pinned?: { readonly faults: readonly number[]; readonly anomalyBits: number | undefined }
+  readonly userCode?: UserCode | undefined
+  /** Only of a run on real servers: the name of its folder, and all that they have logged, by host. */
+  readonly realKafka?: Pick<KafkaRun, 'version' | 'logs'> & { readonly name: string }
+}
+
+export const PLAN_FILE = 'repro.trial.json'
+
+/** @throws TrialError('determinism') when the digests are not as expected */
+export async function traceRun(
+  request: ReportRequest,
+  workload: Workload,
+  observers: RunOptions['observers'] = [],
+): Promise<TracedRun> {
+  const { plan, expected } = request
+  const trace = new ColumnarTrace()
+  const result = await runAttributed(plan, workload, {
+    trace,
+    observers,
+    ...(request.checkers === undefined ? {} : { checkers: request.checkers }),
+  })
+  if (
+    expected !== undefined &&
+    (expected.events !== result.digests.events || expected.history !== result.digests.history)
+  ) {
+    if (!isShipped(workload))
+      throw new TrialError('determinism', `two runs of the same plan differ: ${await whereToLook(plan, workload)}`)
+    throw new TrialError(
+      'determinism',
+      `running the plan again gave event digest ${result.digests.events} instead of ${expected.events}`,
+      'two identical runs differed, which is a bug of Kafka Trial: try `trial run --verify-determinism`',
+    )
+  }
+  return describeRun(request, workload, result, trace)
+}
+
+/** Of several programs, the story and the causes are those of the one at fault. */
+function explain(run: Parameters<typeof findCauses>[0], userCode: UserCode | undefined) {
+  const program = programAtFault(run, userCode?.hosts)
+  const told = program?.ownFinding ?? run.finding
+  const textOf = userCode === undefined ? () => undefined : filesIn(userCode.folder)
+  return { program, told, causes: program?.lacksId ? [] : findCauses({ ...run, finding: told }, textOf) }
+}
+
+/** The report of a run that has a trace already. */
+export function describeRun(
+  request: ReportRequest,
+  workload: Workload,
+  result: TrialResult,
+  trace: ColumnarTrace,
+): TracedRun {
+  const { plan, token, expected } = request
+  const finding = findingOf(request, result)
+  // The report of a valid run explains the known issue of Kafka that it showed, if any.
+  const known = result.findings.find(({ status }) => status === 'known')
+  // The report of a session is also about anomalies that its settings allow.
+  const subject = finding ?? request.subject ?? known ?? (plan.served === undefined ? undefined : result.findings[0])
+  const { home = homeOf(workload, undefined), file, origin } = request
+  const expect = pinned(finding, plan, home)
+  const timeline = buildTimeline(trace, { servers: plan.cluster.servers, faults: result.faults })
+  const { userCode } = workload
+  const seen = { timeline, trace, nameOf: namesOf(plan), isReal: plan.served !== undefined }
+  const { program, told, causes = [] } = subject === undefined ? {} : explain({ finding: subject, ...seen }, userCode)
+  const inputs = sentInputs(plan, workload, result.history)
+  const story = buildStory({
+    inputs,
+    ofCauses: causes.flatMap(({ steps }) => steps ?? []),
+    plan,
+    finding: told,
+    timeline,
+    trace,
+    history: result.history,
+    isShipped: isShipped(workload),
+  })
+  const report = buildReport({
+    plan,
+    finding: subject,
+    isValid: finding === undefined,
+    whyUnknown: result.verdict === 'unknown' ? whyUnknown(result) : undefined,
+    timeline,
+    trace,
+    story,
+    program,
+    causes: causes.length > 0 ? causes.map(({ cause }) => cause) : causesInKafka(subject, plan, result),
+    findings: result.findings,
+    ...notesAndWarnings(result),
+    counterexample: counterexampleOf(plan, workload.input, subject, result.history, userCode?.firstId),
+    owed: result.owed,
+    checkers: result.checkers,
+    history: result.history,
+    marks: result.marks,
+    digests: result.digests,
+    firedFaults: result.faults,
+    token,
+    build: buildId(),
+    // Expected digests come from an earlier run of the same plan.
+    reproduced: expected === undefined ? 1 : 2,
+    // A replay knows its virtual time only now.
+    before: { ...request.before, virtualUs: request.before.virtualUs || result.virtualUs },
+    after: { ...request.after, virtualUs: result.virtualUs },
+    executions: request.executions,
+    cutShort: request.cutShort,
+    remaining: asInjected(request.remaining, plan, result.faults),
+    ...(request.removed === undefined ? {} : { removed: request.removed }),
+    ...(request.followed === undefined ? {} : { followed: request.followed }),
+    reproduce: {
+      expect,
+      ...reproduceLines({ home, origin, target: token ?? file, anomaly: finding?.anomaly ?? 'valid', expect }),
+    },
+  })
+  const run = { plan, token, home, result, finding, subject, inputs, trace, timeline, story, userCode }
+  return { ...run, model: withUserCode(withRepetition(report, request), run), ...passedOn(request) }
+}
+
+function withUserCode(model: ReportModel, run: Omit<TracedRun, 'model'>): ReportModel {
+  const { subject, result, userCode } = run
+  const findings = subject === undefined ? result.findings : [subject, ...result.findings]
+  return {
+    ...model,
+    ...(subject && isOwnAnomaly(subject) && { isOwnAnomaly: true }),
+    ...(userCode && userCodeOf({ ...run, findings }, userCode)),
+  }
+}
+
+/** The plan of a recording has none of the settings of its clients. */
+const causesInKafka = (finding: Finding | undefined, plan: Plan, { marks, faults }: TrialResult): Cause[] =>
+  finding === undefined || (plan.served !== undefined && finding.known === undefined)
+    ? []
+    : kafkaCauses({ finding, plan, marks, faults, config: guaranteeConfigOf(plan) })
+
+function notesAndWarnings({ results, verdict }: TrialResult): { notes: string[]; warnings: string[] } {
+  // What the input cannot show limits a pass, but would distract from a failure.
+  const notes = notesOf(results).filter(({ kind }) => kind !== 'race' || verdict !== 'invalid')
+  return { notes: noteTexts(notes), warnings: warningTexts(notes) }
+}
+
+const passedOn = ({ file, origin, checkers, repeated }: ReportRequest): PassedOn => ({
+  ...(origin && { origin }),
+  ...(file !== undefined && { file }),
+  ...(checkers && { checkers }),
+  ...(repeated && { repeated }),
+})
+
+/** The test pins the experiment, because the recording would go on failing when the service is fixed. */
+function withRepetition(model: ReportModel, { repeated, home = 'test' }: ReportRequest): ReportModel {
+  if (repeated === undefined) return model
+  const { faults: whichFaults, howFound, command, token, isolate } = repeated
+  const { vitest } = reproduceLines({ home, target: token, isolate, anomaly: model.verdict.anomaly, expect: 'valid' })
+  return {
+    ...model,
+    verdict: { ...model.verdict, whichFaults, howFound },
+    reproduce: { ...model.reproduce, command, vitest },
+  }
+}
+
+/** The finding of this run that the request asks for. */
+function findingOf(request: ReportRequest, result: TrialResult): Finding | undefined {
+  return (
+    result.findings.find(
+      other =>
+        request.finding !== undefined &&
+        other.anomaly === request.finding.anomaly &&
+        other.status === request.finding.status &&
+        other.isClusterBug === request.finding.isClusterBug,
+    ) ??
+    request.finding ??
+    request.choose?.(result.findings) ??
+    result.findings.find(({ status }) => status === 'bad')
+  )
+}
+
+type Placeable = Pick<TracedRun, 'model' | 'token' | 'home' | 'file' | 'origin' | 'repeated'>
+
+/**
+ * The report as written to a folder together with its plan. Its command and its test name the plan by its token, or by
+ * the file that it was read from. If it has neither, they name the copy of the plan in the folder.
+ */
+export function reportIn(folder: string, { model, token, home, file, origin, repeated }: Placeable): ReportModel {
+  const {
+    verdict: { anomaly },
+    reproduce,
+  } = model
+  const lines = reproduceLines({
+    home,
+    origin,
+    target: token ?? file ?? join(folder, PLAN_FILE),
+    anomaly,
+    expect: reproduce.expect ?? anomaly,
+  })
+  return {
+    ...model,
+    reproduce: {
+      ...reproduce,
+      ...(repeated === undefined && (model.realKafka === undefined ? lines : confirmLines(folder, home))),
+      ...(typeof home === 'string' ? {} : { config: relative(folder, home.config) }),
+    },
+  }
+}

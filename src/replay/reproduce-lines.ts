@@ -1,0 +1,103 @@
+/**
+ * Makes the lines with which a user reproduces a run: a shell command, and a test that pins the run. Their paths may be
+ * relative to the current folder, so both must be used there.
+ */
+import { resolve, sep } from 'node:path'
+import type { Finding } from '../../checkers/contract.ts'
+import type { ReproduceSection } from '../../reports/report-model.ts'
+import type { Workload } from '../../workloads/contract.ts'
+import { isShipped } from '../../workloads/index.ts'
+import type { Plan } from '../plan/plan.ts'
+import { isExperimentToken, isToken } from '../base/token-form.ts'
+import { findConfigFile, loadConfig } from '../trial/input/load-config.ts'
+import { seedArguments } from './seed-arguments.ts'
+import type { SeedOrigin } from './seed-origin.ts'
+import { pathHere, trialCommand } from './shell-command.ts'
+
+/** Where the workload of a run is defined: in this package, in a config file, or only in the test that ran it. */
+export type Home = 'package' | 'test' | { readonly config: string }
+
+export interface Reproducible {
+  readonly home: Home
+  /** A token, or the path of a plan file or of a run folder. Undefined: the run has neither. */
+  readonly target: string | undefined
+  readonly origin?: SeedOrigin | undefined
+  /** The anomaly that the run shows, or `valid`. */
+  readonly anomaly: string
+  /** The verdict that a test of the run expects. */
+  readonly expect: string
+  /** The real processes of the run were isolated by a setting, which the test must repeat. */
+  readonly isolate?: boolean | undefined
+}
+
+/** @param config the config file that was loaded, if any */
+export function homeOf(workload: Workload, config: string | undefined): Home {
+  if (isShipped(workload) || workload.testsLibrary === true) return 'package'
+  return config === undefined ? 'test' : { config }
+}
+
+/** Where the command line finds a workload that a test runs: a config file in the current folder may define it, too. */
+export async function homeOutsideTests(workload: Workload): Promise<Home> {
+  const file = findConfigFile(process.cwd())
+  if (isShipped(workload) || file === undefined) return homeOf(workload, undefined)
+  const { workloads = [] } = await loadConfig(file).catch(() => ({ workloads: [] }))
+  return homeOf(workload, workloads.some(({ name }) => name === workload.name) ? file : undefined)
+}
+
+/**
+ * The verdict that a test of this run expects: `valid` if the run has no finding, or if users can fix the failure
+ * because it concerns their own code. Otherwise the anomaly.
+ */
+export function pinned(finding: Finding | undefined, plan: Plan, home: Home): string {
+  const isFixable =
+    home !== 'package' && finding?.status === 'bad' && finding.isClusterBug !== true && plan.defects.length === 0
+  return finding === undefined || isFixable ? 'valid' : finding.anomaly
+}
+
+export function reproduceLines(run: Reproducible): Pick<ReproduceSection, 'command' | 'vitest'> {
+  const { home, target, origin } = run
+  // Unlike a path, the seed also works on another machine. On this one it leads to the plan file.
+  const bySeed = origin === undefined || isToken(target ?? '') ? undefined : seedCommand(origin, home)
+  if (target === undefined)
+    return { command: bySeed ?? 'repeat this run with a report, whose folder gets the plan as a file', vitest: '' }
+  const name = isToken(target) || isExperimentToken(target) ? target : pathHere(target)
+  if (home === 'test') {
+    const option = `regressions: [${inCode(name)}]`
+    return {
+      command: `${option} among the options of runTrials`,
+      vitest: `// Among the options of the runTrials that found it:\n${option},`,
+    }
+  }
+  return { command: bySeed ?? trialCommand('replay', name, ...configFlags(home)), vitest: testOf(run, name) }
+}
+
+/** The command that replays a seed on any machine; undefined if only a test defines the workload. */
+export const seedCommand = (origin: SeedOrigin, home: Home): string | undefined =>
+  home === 'test' ? undefined : trialCommand('replay', ...seedArguments(origin), ...configFlags(home))
+
+/** For a run on real servers, which only another such run can repeat, and no test can pin. */
+export function confirmLines(folder: string, home: Home): Pick<ReproduceSection, 'command' | 'vitest'> {
+  return { command: trialCommand('confirm', pathHere(folder), ...configFlags(home)), vitest: '' }
+}
+
+const configFlags = (home: Home): string[] =>
+  typeof home === 'string' || resolve(home.config) === findConfigFile(process.cwd())
+    ? []
+    : ['--config', pathHere(home.config)]
+
+function testOf({ home, anomaly, expect, isolate }: Reproducible, target: string): string {
+  const title =
+    anomaly === 'valid' ? 'stays valid' : expect === 'valid' ? `${anomaly} does not come back` : `${anomaly} is seen`
+  const config = typeof home === 'string' ? '' : `, config: ${inCode(pathHere(home.config))}`
+  return [
+    "import { test } from 'vitest'",
+    "import { replayToken } from 'kafka-trial/vitest'",
+    '',
+    `test(${inCode(title)}, async () => {`,
+    `  await replayToken(${inCode(target)}, { expect: ${inCode(expect)}${config}${isolate ? ', isolate: true' : ''} })`,
+    '}, 60_000)',
+  ].join('\n')
+}
+
+/** Text or path as a TypeScript string literal. */
+const inCode = (text: string): string => `'${text.replaceAll(sep, '/').replace(/['\\]/g, '\\$&')}'`

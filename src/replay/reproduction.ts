@@ -1,0 +1,125 @@
+/**
+ * Finds the run that a user names by a token, a plan file or a run folder. Returns its plan and the expected digests,
+ * which are hashes of the run.
+ */
+import { existsSync, statSync } from 'node:fs'
+import { join } from 'node:path'
+import type { Finding } from '../../checkers/contract.ts'
+import type { Workload } from '../../workloads/contract.ts'
+import { REPLAYED_WORKLOADS } from '../../workloads/index.ts'
+import { PLAN_FILE } from './failure-report.ts'
+import { TrialError } from '../base/trial-error.ts'
+import type { Plan } from '../plan/plan.ts'
+import { witnessBitsOf } from '../plan/token/token.ts'
+import { isExperimentToken, isToken } from '../base/token-form.ts'
+import { buildId } from '../trial/build-id.ts'
+import { type PlanFile, readPlanFile } from '../trial/input/plan-file.ts'
+import { type Release, releaseOfBuild } from '../trial/released/releases.ts'
+import { resolveToken } from '../trial/input/resolve-token.ts'
+import type { Digests } from '../trial/trial-result.ts'
+import { type RecordedAnomaly, recordedAnomalies } from './recorded-anomalies.ts'
+import type { SeedOrigin } from './seed-origin.ts'
+
+export interface Reproduction {
+  readonly name: string
+  readonly plan: Plan
+  readonly workload: Workload
+  readonly token?: string
+  /** Only for a run that was named by its seed, as are `checkers`. */
+  readonly origin?: SeedOrigin | undefined
+  readonly checkers?: readonly string[] | undefined
+  /** The plan was not stored, but generated from its seed. */
+  readonly isGenerated?: true
+  /** As in `PlanFile`. */
+  readonly unfired?: readonly number[] | undefined
+  readonly anomalyBits?: number | undefined
+  readonly experiment?: string | undefined
+  /** Set if the token was made to show an anomaly that the configuration allows: returns true for that anomaly. */
+  isWitness?(anomaly: string): boolean
+  /** Set if the token or file names the violation that was reported: returns true for that anomaly. */
+  isReported?(anomaly: string): boolean
+  /** True when this build made the token or the plan file. Absent for a plan file without digests to compare. */
+  readonly sameBuild?: boolean
+  /** The release that made the token or the plan file, if any did. */
+  readonly release: Release | undefined
+  /** What the run of a released plan file showed, if the file or its run folder tells. */
+  readonly recordedAnomalies?: readonly RecordedAnomaly[] | undefined
+  /** The expected digest after every 1 024 events, with which a replay finds where it differs. */
+  readonly checkpoints?: readonly string[]
+  /** Only for the plan file of a run on real brokers. */
+  readonly realKafka?: PlanFile['realKafka']
+  matchesEvents(digests: Digests): boolean
+  matchesHistory(digests: Digests): boolean
+  /** The expected event digest; a token holds only its last bits. */
+  readonly expectedEvents?: string
+}
+
+/** The violation that the token or file was reported with, if the run still has it. */
+export const reportedViolation = ({ isReported }: Reproduction, findings: readonly Finding[]): Finding | undefined =>
+  findings.find(({ anomaly, status }) => status === 'bad' && isReported?.(anomaly) === true)
+
+/** The name of a run folder: the beginning of a token. */
+const RUN_ID = /^t\d[\da-zA-Z]{10}(?:-[\w-]+)?$/
+
+/** @throws TrialError('config') */
+export function workloadNamed(name: string, workloads: readonly Workload[]): Workload {
+  const workload = workloads.find(one => one.name === name)
+  if (workload === undefined)
+    throw new TrialError('config', `workload '${name}' is not known here`, 'give --config the file that defines it')
+  return workload
+}
+
+/** @throws TrialError('token' | 'input' | 'config') */
+export async function findReproduction(input: string, workloads: readonly Workload[]): Promise<Reproduction> {
+  const named = (name: string): Workload => workloadNamed(name, [...workloads, ...REPLAYED_WORKLOADS])
+  if (isToken(input.replace(/\s+/g, '')) && !existsSync(input)) {
+    const { isOfThisBuild, ...resolved } = await resolveToken(input, workloads)
+    const { token, plan } = resolved
+    return {
+      ...resolved,
+      name: token,
+      workload: named(plan.workload),
+      sameBuild: isOfThisBuild,
+    }
+  }
+  if (isExperimentToken(input) && !existsSync(input))
+    throw new TrialError(
+      'input',
+      'this token starts the real processes of a `command` again, which only `trial replay` does',
+      'the folder of its report has the recording',
+    )
+  const path = existsSync(input) && statSync(input).isDirectory() ? join(input, PLAN_FILE) : input
+  if (!existsSync(path) && RUN_ID.test(input))
+    throw new TrialError(
+      'input',
+      `there is no stored run '${input}' here`,
+      'a run id works where its report is kept (see `trial list runs`, or give --out); elsewhere use the token, ' +
+        'which `trial report` prints there',
+    )
+  if (!existsSync(path))
+    throw new TrialError(
+      'input',
+      `'${input}' is neither a token nor a file, nor a seed that ran here`,
+      'a token is one long word that begins with t5 or t3-; a plan file ends with .trial.json; a seed from ' +
+        'elsewhere needs --out, or the whole `trial replay` command that was printed with it',
+    )
+  const { plan, digests, checkpoints, build, expect, realKafka, anomaly, anomalyBits, unfired, experiment } =
+    readPlanFile(path)
+  const release = releaseOfBuild(build)
+  return {
+    name: input,
+    plan,
+    release,
+    realKafka,
+    unfired,
+    experiment,
+    ...(anomaly !== undefined && { isReported: other => other === anomaly, anomalyBits: witnessBitsOf(anomaly) }),
+    ...(anomalyBits !== undefined && { isReported: other => witnessBitsOf(other) === anomalyBits, anomalyBits }),
+    recordedAnomalies: release === undefined ? undefined : recordedAnomalies(path, expect),
+    workload: named(plan.workload),
+    ...(digests === undefined ? {} : { sameBuild: build === buildId(), expectedEvents: digests.events }),
+    ...(checkpoints === undefined ? {} : { checkpoints }),
+    matchesEvents: other => digests === undefined || other.events === digests.events,
+    matchesHistory: other => digests === undefined || other.history === digests.history,
+  }
+}

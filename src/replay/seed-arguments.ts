@@ -1,0 +1,70 @@
+/**
+ * The arguments with which `trial replay` generates the trial of a seed on any machine. Options appear as the flags of
+ * `trial run`. The value of `--derived` holds what no flag can say, such as the variations of the search.
+ */
+import { deflateRawSync, inflateRawSync } from 'node:zlib'
+import { TrialError } from '../base/trial-error.ts'
+import { ALL_FAMILIES, type GenerateOptions, hasClusterFamilies } from '../plan/generate-options.ts'
+import { experimentText } from '../plan/sweep/experiment.ts'
+import { isSeedOrigin, type SeedOrigin } from './seed-origin.ts'
+
+const PREFIX = 'd1'
+const MAX_BYTES = 100_000
+
+type Options = Required<GenerateOptions>
+/** Each returns false for a value that `runTrials` takes and the flag does not. */
+type Flags = { readonly [K in keyof Options]?: (value: Options[K], origin: SeedOrigin) => string[] | false }
+
+const FLAGS: Flags = {
+  metadata: mode => ['--metadata', mode],
+  brokers: brokers => ['--nodes', String(brokers)],
+  families: (families, { isService, options }) => {
+    const isInOrder = ALL_FAMILIES.filter(family => families.includes(family)).join() === families.join()
+    const impliesExotic = isService === true && hasClusterFamilies(families) && options.exotic !== true
+    return isInOrder && !impliesExotic && ['--faults', families.join() || 'none']
+  },
+  scenario: steps =>
+    steps.every(one => (one.nth ?? one.leaderOf) === undefined) && ['--scenario', experimentText(steps)],
+  faultRate: rate => ['--fault-rate', rate],
+  chaosMs: ms => Number.isInteger(ms) && ms >= 100 && ms <= 3_600_000 && ['--sim-time', `${ms}ms`],
+  operations: operations => operations <= 60_000 && ['--ops', String(operations)],
+  profile: name => ['--configuration', name],
+  defects: ids => ['--defect', ids.join()],
+  mends: ids => ['--fix', ids.join()],
+  wire: form => ['--wire', form],
+  beyondBudget: isOn => isOn && ['--beyond-budget'],
+  exotic: (isOn, { isService }) => isOn && isService === true && ['--exotic'],
+}
+
+export function seedArguments(origin: SeedOrigin): string[] {
+  const { seed, workload, checkers, descent, isFollowed } = origin
+  const flags = ['--workload', workload]
+  let options: object | undefined
+  for (const [name, value] of Object.entries(origin.options).sort(([a], [b]) => (a < b ? -1 : 1))) {
+    const flag = FLAGS[name as keyof Options]?.(value as never, origin)
+    if (flag) flags.push(...flag)
+    else options = { ...options, [name]: value }
+  }
+  if (checkers !== undefined) flags.push('--checkers', checkers.join())
+  const rest = JSON.stringify({ options, descent, isFollowed })
+  if (rest !== '{}') flags.push('--derived', PREFIX + deflateRawSync(rest).toString('base64url'))
+  return [seed, ...flags]
+}
+
+/** Adds the value of `--derived` to what the other flags say. @throws TrialError('usage') */
+export function withDerived(origin: SeedOrigin, code: string): SeedOrigin {
+  try {
+    const bytes = inflateRawSync(Buffer.from(code.slice(PREFIX.length), 'base64url'), { maxOutputLength: MAX_BYTES })
+    const { options, descent, isFollowed } = JSON.parse(bytes.toString()) as Partial<SeedOrigin>
+    const whole = {
+      ...origin,
+      options: { ...origin.options, ...options },
+      ...(descent && { descent }),
+      ...(isFollowed && { isFollowed }),
+    }
+    if (code.startsWith(PREFIX) && isSeedOrigin(whole)) return whole
+  } catch {
+    // The error below says all that a user can act on.
+  }
+  throw new TrialError('usage', 'the value of --derived is damaged or cut off', 'copy the whole command again')
+}

@@ -1,0 +1,91 @@
+/** All that decides the plan of a trial besides its seed, and how to generate that plan again. */
+import type { Workload } from '../../workloads/contract.ts'
+import { isCount, isFlag, isListOf, isOneOf, isOptional, isShaped, isText } from '../base/value-checks.ts'
+import { CLUSTER_FAMILIES } from '../nemesis/fault.ts'
+import {
+  ALL_FAMILIES,
+  DEFAULT_GENERATE_OPTIONS,
+  FAULT_RATES,
+  type GenerateOptions,
+  PROFILE_NAMES,
+} from '../plan/generate-options.ts'
+import type { Experiment } from '../plan/sweep/experiment.ts'
+import { isScenario } from '../plan/sweep/scenario.ts'
+import { planOfSeed } from '../trial/users/scenario-trial.ts'
+import type { Plan } from '../plan/plan.ts'
+import { type Descent, isVariation, variedPlan } from '../plan/vary-plan.ts'
+import { boundsOf } from '../trial/follow/follow-violation.ts'
+import { judgePlan } from '../trial/judge-trial.ts'
+
+export interface SeedOrigin {
+  readonly seed: string
+  readonly workload: string
+  readonly isService?: true
+  /** The options that differ from the defaults of `trial run` for this workload. */
+  readonly options: Partial<GenerateOptions>
+  readonly checkers?: readonly string[]
+  /** Set if the search has derived the plan from another. `seed` is then only its name. */
+  readonly descent?: Descent
+  /** The reported failure is in a follow-up of the plan (src/trial/follow). */
+  readonly isFollowed?: true
+}
+
+export const isSeedOrigin = isShaped({
+  seed: isText,
+  workload: isText,
+  options: isShaped({
+    profile: isOptional(isOneOf(...PROFILE_NAMES)),
+    families: isOptional(isListOf(isOneOf(...ALL_FAMILIES))),
+    faultRate: isOptional(isOneOf(...FAULT_RATES)),
+    operations: isOptional(isCount),
+    brokers: isOptional(isCount),
+    defects: isOptional(isListOf(isText)),
+    mends: isOptional(isListOf(isText)),
+    scenario: isOptional(isScenario),
+  }),
+  checkers: isOptional(isListOf(isText)),
+  descent: isOptional(isShaped({ seed: isText, variations: isListOf(isVariation) })),
+  isFollowed: isOptional(isFlag),
+})
+
+const defaultsOf = ({ name, isService }: Workload): GenerateOptions => ({
+  ...DEFAULT_GENERATE_OPTIONS,
+  workload: name,
+  families: isService === true ? ALL_FAMILIES : CLUSTER_FAMILIES,
+})
+
+interface OfSweep {
+  readonly experiment?: { readonly faults: Experiment } | undefined
+}
+
+export function originOf(
+  { seed, descent, experiment }: Pick<SeedOrigin, 'seed' | 'descent'> & OfSweep,
+  { generate, checkers }: { readonly generate: GenerateOptions; readonly checkers?: readonly string[] | undefined },
+  workload: Workload,
+): SeedOrigin {
+  const defaults = defaultsOf(workload)
+  const { experiments: _, scenario = experiment?.faults, ...others } = generate
+  // The families do not change the plan of a scenario.
+  const deciding = { ...others, workload: workload.name, ...(scenario && { scenario, families: defaults.families }) }
+  const differing = Object.entries(deciding).filter(
+    ([name, value]) => JSON.stringify(value) !== JSON.stringify(Reflect.get(defaults, name)),
+  )
+  return {
+    seed,
+    workload: workload.name,
+    ...(workload.isService === true && { isService: true }),
+    options: Object.fromEntries(differing),
+    ...(checkers && { checkers }),
+    ...(descent && { descent }),
+  }
+}
+
+/** The plan as the campaign ran it, before shrinking. */
+export async function planOfOrigin(origin: SeedOrigin, workload: Workload): Promise<Plan> {
+  const { seed, descent, checkers, isFollowed } = origin
+  const options = { ...defaultsOf(workload), ...origin.options }
+  const plan = descent ? variedPlan(seed, descent, options, workload) : await planOfSeed(seed, options, workload)
+  if (isFollowed !== true) return plan
+  const judge = { shrinkBudget: 0, followWithin: boundsOf(options), failOnClusterBug: true }
+  return (await judgePlan(plan, workload, { ...judge, ...(checkers && { checkers }) })).failure?.plan ?? plan
+}

@@ -1,0 +1,188 @@
+/** Turns a judged failure into its output for people and machines: digest, command, token, and the report on disk. */
+import type { Cause } from '../../checkers/catalogue/mistakes.ts'
+import { clusterNoteOf, NOT_YOUR_CODE } from '../../reports/cluster-bug-words.ts'
+import { acceptingEntry } from '../../reports/story/finding-fields.ts'
+import { acceptLines, causeLines } from '../../reports/text/cause-lines.ts'
+import { terminalDigest } from '../../reports/text/terminal-digest.ts'
+import type { Workload } from '../../workloads/contract.ts'
+import type { Repetition } from '../sweep/sweep.ts'
+import type { Needs } from '../config/needs.ts'
+import { needsOf } from '../plan/needs.ts'
+import type { ShrunkFailure } from '../trial/shrink-failure.ts'
+import { type ReportRequest, traceRun } from '../replay/failure-report.ts'
+import { homeOf, type Home, reproduceLines } from '../replay/reproduce-lines.ts'
+import type { SeedOrigin } from '../replay/seed-origin.ts'
+import { runWhatIf } from '../replay/what-if.ts'
+import { prepareReport } from './write-artifacts.ts'
+
+/** The failure of a campaign knows how its trial was generated. */
+export type SeededFailure = ShrunkFailure & { readonly origin?: SeedOrigin }
+
+/** A failing trial as reporters receive it. */
+export interface ReportedFailure {
+  readonly token: string | null
+  readonly anomaly: string
+  /** The finding is about the simulated servers alone, in a trial of a user's code. */
+  readonly isClusterBug?: true
+  /** As in `VerdictSection`. */
+  readonly clusterNote?: string
+  /** Hash of all events of the run. */
+  readonly digest: string
+  readonly title: string
+  /** The partition that the finding concerns, as `topic-index`; null: no single partition. */
+  readonly key: string | null
+  readonly workload: string
+  readonly seed: string
+  readonly origin?: SeedOrigin
+  readonly command: string
+  /** Path of the HTML report; null when none was written. */
+  readonly report: string | null
+  /** Text for the terminal. */
+  readonly text: string
+  /**
+   * The steps that explain the failure best. `story`, `why` and `faults` are absent if no report was made, or if an
+   * older version of the program found the failure.
+   */
+  readonly story?: readonly string[]
+  /** Why the steps of `story` contradict what was guaranteed. */
+  readonly why?: string
+  readonly faults?: string
+  /** Which of several programs is at fault; absent: the run does not show one. */
+  readonly program?: string
+  /** Why the user's code has failed; absent: no cause is known. */
+  readonly causes?: readonly Cause[]
+  /** The entry of `sinks` that would accept the failure. */
+  readonly accept?: string
+  /** Absent: shrinking has not tested the settings. */
+  readonly needs?: Needs
+  /** Only of a service with a `command`. */
+  readonly repetition?: Repetition
+}
+
+export interface ReportOptions extends Pick<ReportRequest, 'repeated'> {
+  readonly out: string
+  /** True: write the report to disk. False: only return its text. */
+  readonly write: boolean
+  /** True: the report on disk includes the trace of the run. */
+  readonly trace: boolean
+  /** Names of the checkers that judge the run; absent: all. */
+  readonly checkers?: readonly string[]
+  /** As in `ReportRequest`. */
+  readonly home?: Home
+}
+
+/** The failure, ready to be printed, and a function that then writes its report. */
+export interface FailureReport {
+  readonly failure: ReportedFailure
+  /** As `PreparedReport#write`. */
+  readonly write: () => string | undefined
+}
+
+/** Runs the reduced plan once more with the trace on. @throws TrialError('determinism' | 'usage') */
+export async function reportFailure(
+  failure: SeededFailure,
+  workload: Workload,
+  options: ReportOptions,
+): Promise<FailureReport> {
+  const { out, write, trace, checkers, home, repeated } = options
+  const { token, finding, plan, before, after, executions, cutShort, remaining, removed } = failure
+  const traced = await traceRun(
+    {
+      plan,
+      token,
+      origin: failure.origin,
+      finding,
+      expected: failure.result.digests,
+      before,
+      after,
+      executions,
+      cutShort,
+      remaining,
+      removed,
+      ...(failure.followed === undefined ? {} : { followed: failure.followed }),
+      ...(checkers === undefined ? {} : { checkers }),
+      ...(home === undefined ? {} : { home }),
+      ...(repeated && { repeated }),
+    },
+    workload,
+  )
+  const prepared = prepareReport(traced, out, { trace })
+  const whatIf = write && !prepared.isKept ? await runWhatIf(traced, workload) : undefined
+  const [model, report] = write ? [prepared.model, prepared.report] : [traced.model, null]
+  return {
+    failure: {
+      ...summaryOf(failure),
+      report,
+      command: model.reproduce.command,
+      text: terminalDigest(model, report ?? '(not written)'),
+      story: model.verdict.whatHappened.map(({ text }) => text),
+      why: model.verdict.whyImpossible,
+      faults: model.verdict.whichFaults,
+      ...(model.verdict.program && { program: model.verdict.program.name }),
+      ...(model.verdict.causes === undefined ? {} : { causes: model.verdict.causes }),
+    },
+    write: () => (write ? prepared.write(whatIf) : undefined),
+  }
+}
+
+/** Runs the plan once more with the trace on. @returns undefined if no cause is known */
+export async function causeCodeOf(
+  { result: _, ...failure }: ShrunkFailure,
+  workload: Workload,
+  { checkers }: Pick<ReportOptions, 'checkers'>,
+): Promise<string | undefined> {
+  const { model } = await traceRun({ ...failure, ...(checkers && { checkers }) }, workload)
+  return model.verdict.causes?.[0]?.code
+}
+
+/** The output for a failure without a report. */
+export function withoutReport(
+  failure: SeededFailure,
+  workload: Workload,
+  home = homeOf(workload, undefined),
+): ReportedFailure {
+  const { token, finding, plan, origin } = failure
+  const { command } = reproduceLines({ home, origin, target: token, anomaly: finding.anomaly, expect: finding.anomaly })
+  const summary = summaryOf(failure)
+  const text = [
+    `${wordFor(summary)} ${finding.anomaly}  ${finding.title}   workload ${plan.workload}`,
+    `  why     ${finding.contradiction}`,
+    ...causeLines(finding.causes),
+    ...acceptLines(summary.accept),
+    ...(summary.clusterNote === undefined ? [] : [`  note    ${summary.clusterNote}`]),
+    `  repro   ${command}`,
+    '  report  (not written)',
+  ].join('\n')
+  return { ...summary, report: null, command, text }
+}
+
+/** The first word of the text of a failure. */
+export const wordFor = ({ isClusterBug }: Pick<ReportedFailure, 'isClusterBug'>): string =>
+  isClusterBug === true ? NOT_YOUR_CODE : 'FAIL'
+
+function summaryOf({
+  token,
+  finding,
+  plan,
+  result,
+  origin,
+}: SeededFailure): Omit<ReportedFailure, 'report' | 'command' | 'text'> {
+  const accept = acceptingEntry(finding)
+  const needs = needsOf(plan, finding.anomaly)
+  const clusterNote = clusterNoteOf(finding, result.findings, plan)
+  return {
+    token: token ?? null,
+    anomaly: finding.anomaly,
+    ...(finding.isClusterBug === true ? { isClusterBug: true } : {}),
+    ...(clusterNote === undefined ? {} : { clusterNote }),
+    ...(finding.causes === undefined ? {} : { causes: finding.causes }),
+    ...(accept !== undefined && { accept }),
+    ...(needs && { needs }),
+    digest: result.digests.events,
+    title: finding.title,
+    key: finding.key ?? null,
+    workload: plan.workload,
+    seed: plan.seed,
+    ...(origin && { origin }),
+  }
+}

@@ -1,0 +1,44 @@
+/** The token of a failure of `trial client`. It holds the experiments to run again, and no command. */
+import { deflateRawSync, inflateRawSync } from 'node:zlib'
+import { isLibraryToken } from '../../../base/token-form.ts'
+import { TrialError } from '../../../base/trial-error.ts'
+import { findWrongValue, isCount, isListOf, isOneOf, isShaped, isText } from '../../../base/value-checks.ts'
+import { METADATA_MODES, type MetadataMode } from '../../../config/cluster.ts'
+import { EXPERIMENT_FAULTS } from '../../../plan/sweep/fault-catalogue.ts'
+import { LEADER_MOVES, type LibraryExperiment } from './library-experiment.ts'
+
+export interface LibraryToken {
+  readonly anomaly: string
+  /** It decides the random faults. */
+  readonly seed: string
+  readonly metadata: MetadataMode
+  readonly experiments: readonly LibraryExperiment[]
+}
+
+const PREFIX = 'c1-'
+const MAX_BYTES = 100_000
+
+const isAimed = isListOf(isShaped({ fault: isOneOf(...EXPERIMENT_FAULTS), point: isText }))
+const isExperiment = (value: unknown): boolean =>
+  value === LEADER_MOVES || isCount(value) || findWrongValue(value, isAimed) === undefined
+
+export const libraryToken = ({ anomaly, seed, metadata, experiments }: LibraryToken): string =>
+  PREFIX + deflateRawSync(JSON.stringify([anomaly, seed, metadata, experiments])).toString('base64url')
+
+/** @throws TrialError('token') */
+export function readLibraryToken(token: string): LibraryToken {
+  try {
+    const bytes = inflateRawSync(Buffer.from(token.slice(PREFIX.length), 'base64url'), { maxOutputLength: MAX_BYTES })
+    const [anomaly, seed, metadata, experiments] = JSON.parse(bytes.toString()) as [unknown, unknown, MetadataMode, []]
+    const hasFields = isText(anomaly) && isText(seed) && METADATA_MODES.includes(metadata)
+    if (isLibraryToken(token) && hasFields && experiments.every(isExperiment))
+      return { anomaly, seed, metadata, experiments }
+  } catch {
+    // The error below says all that a user can act on.
+  }
+  throw new TrialError(
+    'token',
+    'this is no whole token of `trial client`',
+    `copy it as one word; it begins with ${PREFIX}`,
+  )
+}

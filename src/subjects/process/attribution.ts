@@ -1,0 +1,167 @@
+/**
+ * Attributes statements, sends and calls that carry no id, such as a child row or a total, to the records that their
+ * process is working on. What the service also does while it is idle is periodic work, and belongs to no record.
+ */
+import { groupBy } from '../../base/group-by.ts'
+import { type Micros, type Millis, US_PER_MS } from '../../base/time.ts'
+import { inProgram } from '../../config/injection-point.ts'
+import { endpointsOf, withEndpoint } from '../../service/injection/call-names.ts'
+import type { Step } from '../../service/injection/step.ts'
+import type { RecordTracker } from './record-tracker.ts'
+
+/** These messages have names of their own, so that `#2` in a token keeps counting only the messages with an id. */
+const NO_ID = ' (no id)'
+/** More messages of one name for each record are a loop or periodic work, which must not prolong a wait. */
+const MAX_PER_RECORD = 4
+
+/** What the baseline has shown, for the later runs of a sweep. */
+export interface AttributionRules {
+  /** The shapes of the messages of the idle service. */
+  readonly periodic: ReadonlySet<string>
+  readonly endpoints: readonly string[]
+  /** By injection point without an id, how often it comes for each record. */
+  readonly occurrences: ReadonlyMap<string, number>
+}
+
+interface TableUse {
+  readonly table: string
+  readonly program: string | undefined
+}
+
+interface Attributed {
+  readonly point: string
+  readonly shape: string
+  readonly ids: readonly number[]
+  readonly batch: number
+  readonly time: Micros
+}
+
+export class Attribution {
+  private readonly tracker: RecordTracker
+  private readonly now: () => Micros
+  private rules: AttributionRules | undefined
+  private endpoints: readonly string[]
+  private periodic: Set<string>
+  /** The messages without an id, and all calls, until the rules are known. */
+  private baseline: Attributed[] = []
+  private readonly calls: string[] = []
+  /** The tables that statements without an id have used, each with its program. */
+  private readonly polled = new Map<string, TableUse>()
+  private readonly written = new Set<string>()
+  /** The records of the current batch, each with the machines that have fetched it. */
+  private readonly fetchedBy = new Map<number, Set<string>>()
+  private readonly counts = new Map<string, number>()
+  private batches = 0
+  private isIdle = false
+
+  constructor(tracker: RecordTracker, now: () => Micros, rules?: AttributionRules) {
+    this.tracker = tracker
+    this.now = now
+    this.rules = rules
+    this.endpoints = rules?.endpoints ?? []
+    this.periodic = new Set(rules?.periodic)
+  }
+
+  beginBatch(): void {
+    this.batches++
+    this.fetchedBy.clear()
+    this.counts.clear()
+  }
+
+  /** Notes a message for its records. @returns it with its final name; undefined: it concerns no record */
+  pass(phase: 'before' | 'after', message: Step, host: string): Step | undefined {
+    const { tracker, fetchedBy } = this
+    const { kind, protocol, acks, sink, program, isInternal, ids, tables = [] } = message
+    if (protocol === 'http' && phase === 'before' && this.rules === undefined) this.calls.push(message.name)
+    const name = withEndpoint(message.name, this.endpoints)
+    if (ids.length === 0) return this.passWithoutId(phase, { ...message, name }, host)
+    const step = { ...message, name: inProgram(name, program) }
+    for (const id of ids) {
+      tracker.pass(id, { point: `${phase} ${step.name}`, kind, protocol, acks, sink, program, isInternal, host })
+      if (kind === 'fetch') fetchedBy.set(id, (fetchedBy.get(id) ?? new Set<string>()).add(host))
+    }
+    if (kind === 'write') for (const table of tables) this.written.add(table)
+    return step
+  }
+
+  /** Whether the service searches a table in which it has stored records, as the relay of an outbox does. */
+  get pollsResults(): boolean {
+    return this.pollers.length > 0
+  }
+
+  /** The programs that do so. */
+  get pollers(): readonly (string | undefined)[] {
+    return [...this.polled.values()].filter(({ table }) => this.written.has(table)).map(({ program }) => program)
+  }
+
+  /** If a message of the baseline is periodic, it comes again within this time. Undefined: all had ids. */
+  get longestPeriodMs(): Millis | undefined {
+    const gaps = [...groupBy(this.baseline, ({ shape }) => shape).values()].flatMap(same =>
+      same.map(({ time }, at) => time - (same[at - 1]?.time ?? time)),
+    )
+    return gaps.length === 0 ? undefined : gaps.reduce((a, b) => Math.max(a, b)) / US_PER_MS
+  }
+
+  /** @param wait resolves after a time in which the service has no record to work on */
+  async observeIdle(wait: () => Promise<unknown>): Promise<void> {
+    this.isIdle = true
+    await wait()
+    this.isIdle = false
+    this.baseline = this.baseline.filter(({ shape }) => !this.periodic.has(shape))
+    const kept = groupBy(this.baseline, ({ point }) => point)
+    this.tracker.revise((passed, id) =>
+      passed.isByTime !== true || kept.get(passed.point)?.some(({ ids }) => ids.includes(id)) ? [passed] : [],
+    )
+  }
+
+  /** Also renames the calls that have passed. */
+  learnEndpoints(): void {
+    this.endpoints = endpointsOf(this.calls)
+    const renamed = (name: string): string => withEndpoint(name, this.endpoints)
+    this.periodic = new Set([...this.periodic].map(renamed))
+    this.baseline = this.baseline.map(one => ({ ...one, point: renamed(one.point), shape: renamed(one.shape) }))
+    this.tracker.revise(passed => [{ ...passed, point: renamed(passed.point) }])
+  }
+
+  /** A message that is missing in one batch of the baseline opens a connection, fills a cache, or is a rare job. */
+  endBaseline(): AttributionRules {
+    const occurrences = new Map<string, number>()
+    for (const [point, same] of groupBy(this.baseline, one => one.point)) {
+      const records = new Set(same.flatMap(({ ids }) => ids)).size
+      if (new Set(same.map(({ batch }) => batch)).size === this.batches)
+        occurrences.set(point, Math.max(1, Math.round(same.length / records)))
+    }
+    this.tracker.revise(passed => (passed.isByTime !== true || occurrences.has(passed.point) ? [passed] : []))
+    return (this.rules = { periodic: this.periodic, endpoints: this.endpoints, occurrences })
+  }
+
+  private passWithoutId(phase: 'before' | 'after', step: Step, host: string): Step | undefined {
+    const { tracker, rules } = this
+    const { kind, protocol, acks, sink, program, isInternal, tables = [] } = step
+    const shape = inProgram(step.shape ?? step.name, program)
+    for (const table of tables) this.polled.set(inProgram(table, program), { table, program })
+    if (this.isIdle) this.periodic.add(shape)
+    const ids = this.periodic.has(shape) ? [] : this.recordsAt(host)
+    if (ids.length === 0) return undefined
+    const name = inProgram(step.name + NO_ID, program)
+    const point = `${phase} ${name}`
+    if (rules === undefined) this.baseline.push({ point, shape, ids, batch: this.batches, time: this.now() })
+    if (rules?.occurrences.has(point) !== false) {
+      const count = (this.counts.get(point) ?? 0) + 1
+      this.counts.set(point, count)
+      if (count <= MAX_PER_RECORD * this.fetchedBy.size) tracker.progressAt = this.now()
+      // The records of one fetch share these messages, so a second one is no repetition.
+      for (const id of ids)
+        if (!tracker.passed(id).some(passed => passed.point === point))
+          tracker.pass(id, { point, kind, protocol, acks, sink, program, isInternal, host, isByTime: true })
+    }
+    return { ...step, name, ids }
+  }
+
+  /** After its commits, a process may still write from a timer. One that has fetched nothing may work for others. */
+  private recordsAt(host: string): readonly number[] {
+    const all = [...this.fetchedBy.keys()]
+    const own = all.filter(id => this.fetchedBy.get(id)!.has(host))
+    return [own.filter(id => !this.tracker.isCommitted(id)), own].find(ids => ids.length > 0) ?? all
+  }
+}

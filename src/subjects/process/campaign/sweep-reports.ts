@@ -1,0 +1,120 @@
+/** Makes the reports of a sweep. Each replays a recording with a trace, which gives the same verdict again. */
+import { resolve } from 'node:path'
+import type { Workload } from '../../../../workloads/contract.ts'
+import { type ReportRequest, traceRun } from '../../../replay/failure-report.ts'
+import { reportFailure, type ReportedFailure } from '../../../run-store/report-failure.ts'
+import { homeOf, reproduceLines } from '../../../replay/reproduce-lines.ts'
+import { pathHere, trialCommand } from '../../../replay/shell-command.ts'
+import { prepareReport } from '../../../run-store/write-artifacts.ts'
+import { masked } from '../../../secrets/secrets.ts'
+import type { Sweep } from '../../../sweep/sweep.ts'
+import { count } from '../../../base/words.ts'
+import type { Candidate } from '../candidates.ts'
+import type { Confirmed } from '../confirm.ts'
+import { experimentText } from '../../../plan/sweep/experiment.ts'
+import { experimentToken } from '../experiment-token.ts'
+import { isOfStart } from '../../../config/injection-point.ts'
+import type { ProcessRun } from '../run-processes.ts'
+import { describeStall } from '../stalled-run.ts'
+import { findConfigFile } from '../../../trial/input/load-config.ts'
+import { type ShrunkFailure, unshrunk } from '../../../trial/shrink-failure.ts'
+import type { CampaignOutput } from '../../../campaign/campaign-record.ts'
+
+export interface SweepReports {
+  readonly out: string
+  readonly writesReports: boolean
+  readonly keepsTraces: boolean
+  readonly configFile: string | undefined
+  readonly isolate?: boolean | undefined
+  /** Those that define the service on the command line. */
+  readonly words?: readonly string[] | undefined
+}
+
+/** A recording is too long for a token. */
+export const recorded = (failed: Parameters<typeof unshrunk>[0]): ShrunkFailure => ({
+  ...unshrunk(failed),
+  token: undefined,
+})
+
+const textOf = ({ experiments }: Candidate): string =>
+  experiments.flat().length === 0 ? experimentText([]) : experiments.map(experimentText).join('; ')
+
+export async function reportConfirmed(
+  confirmed: Confirmed,
+  workload: Workload,
+  options: SweepReports,
+  output: CampaignOutput,
+): Promise<{ readonly failure: ShrunkFailure; readonly reported: ReportedFailure }> {
+  const { run, finding, experiments, instances, failed, runs } = confirmed
+  const processes = count(instances, 'real process', 'real processes')
+  const howOften =
+    failed === 0
+      ? `With ${processes}, it failed once, and an interrupt came before that was confirmed.`
+      : `With ${processes}, it failed again in ${failed} of ${count(runs, 'run')}.`
+  const repeated = repetitionOf(confirmed, finding.anomaly, howOften, workload, options)
+  const failure = recorded({ plan: run.plan, result: run.result, finding, workload })
+  const { failure: reported, write } = await reportFailure(failure, workload, {
+    out: options.out,
+    write: options.writesReports,
+    trace: options.keepsTraces,
+    home: homeOf(workload, options.configFile),
+    repeated,
+  })
+  const isWritten = output.attempt(write)
+  const repetition = { round: textOf(confirmed), faults: experiments.flat().length, failed, runs }
+  return { failure, reported: { ...reported, token: repeated.token, repetition, ...(!isWritten && { report: null }) } }
+}
+
+/** For a run whose last experiment has ended with a stall that is no failure. */
+export async function reportStall(
+  run: ProcessRun,
+  workload: Workload,
+  options: SweepReports,
+  output: CampaignOutput,
+): Promise<{ readonly fields: NonNullable<Sweep['stall']>; readonly lines: readonly string[] }> {
+  const { subject, candidate, experiment } = describeStall(run)
+  const repeated = repetitionOf({ ...candidate, run }, subject.anomaly, 'It was seen once.', workload, options)
+  let report: string | null = null
+  if (options.writesReports) {
+    const { finding: _, ...request } = recorded({ plan: run.plan, result: run.result, finding: subject, workload })
+    const home = homeOf(workload, options.configFile)
+    const traced = await traceRun({ ...request, subject, home, repeated }, workload)
+    const prepared = prepareReport(traced, options.out, { trace: options.keepsTraces })
+    if (output.attempt(() => prepared.write(undefined))) report = prepared.report
+  }
+  return {
+    fields: { round: experimentText(experiment), token: repeated.token, report },
+    lines: [`  repro   ${repeated.command}`, `  report  ${report ?? '(not written)'}`],
+  }
+}
+
+function repetitionOf(
+  candidate: Candidate & Pick<Confirmed, 'run'>,
+  anomaly: string,
+  howOften: string,
+  workload: Workload,
+  { configFile, words, isolate = false }: SweepReports,
+): NonNullable<ReportRequest['repeated']> {
+  const { experiments, instances, input, run } = candidate
+  const { metadata } = run.plan.cluster
+  const token = experimentToken({ workload: workload.name, anomaly, instances, experiments, input, metadata })
+  const isFound = configFile === undefined || resolve(configFile) === findConfigFile(process.cwd())
+  const home = homeOf(workload, configFile)
+  const definedBy = masked(words) ?? (isFound ? [] : ['--config', pathHere(configFile)])
+  const faults = experiments.flat().length
+  const startPoints = (run.baseline?.points ?? []).filter(isOfStart).map(({ name }) => name)
+  const restart = experiments.flat().some(({ point }) => startPoints.includes(point)) ? ', after a kill' : ''
+  return {
+    token,
+    isolate,
+    command:
+      home === 'test' && words === undefined
+        ? reproduceLines({ home, target: token, anomaly, expect: 'valid' }).command
+        : trialCommand('replay', token, ...(isolate ? ['--isolate'] : []), ...definedBy),
+    faults:
+      faults === 0
+        ? 'None: it happens without any fault.'
+        : `${faults === 1 ? 'One fault' : `${faults} faults`}: ${textOf(candidate)}${restart}.`,
+    howFound: `${howOften} The token repeats that experiment; the folder of the report replays this run exactly.`,
+  }
+}

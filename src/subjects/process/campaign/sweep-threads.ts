@@ -1,0 +1,43 @@
+/** The threads that help with the sweep of a service. Each starts at its first share. */
+import { SHARE_ENV, Worker } from 'node:worker_threads'
+import { IS_COMPILED, programFile } from '../../../base/package-folder.ts'
+import type { ShareResult, ShareRunner } from '../run-share.ts'
+import type { SweepWorkerData } from './sweep-worker.ts'
+
+const SCRIPT = programFile('src/subjects/process/campaign/sweep-worker.js')
+/** A sweep has too few experiments for more. */
+const MAX_THREADS = 4
+
+export class SweepThreads {
+  readonly runners: readonly ShareRunner[]
+  private readonly workers: Worker[] = []
+
+  /** @param configFile undefined: no other thread can load the workload */
+  constructor(workload: string, configFile: string | undefined, jobs: number) {
+    const length = configFile === undefined || !IS_COMPILED ? 0 : Math.min(jobs, MAX_THREADS) - 1
+    this.runners = Array.from({ length }, () => this.runner({ workload, configFile: configFile! }))
+  }
+
+  async close(): Promise<void> {
+    await Promise.all(this.workers.map(worker => worker.terminate()))
+  }
+
+  private runner(workerData: SweepWorkerData): ShareRunner {
+    let thread: { readonly worker: Worker; readonly ended: Promise<ShareResult> } | undefined
+    return (share, signal) => {
+      const { worker, ended } = (thread ??= this.start(workerData))
+      const stop = (): void => worker.postMessage('stop')
+      signal.addEventListener('abort', stop)
+      worker.postMessage(share)
+      const result = new Promise<ShareResult>(resolve => worker.once('message', resolve))
+      return Promise.race([result, ended]).finally(() => signal.removeEventListener('abort', stop))
+    }
+  }
+
+  /** The experiments of a thread that dies, at any time, return to the sweep. */
+  private start(workerData: SweepWorkerData) {
+    const worker = new Worker(SCRIPT, { env: SHARE_ENV, workerData }).on('error', () => {})
+    this.workers.push(worker)
+    return { worker, ended: new Promise<ShareResult>(resolve => worker.once('exit', () => resolve({ tried: [] }))) }
+  }
+}

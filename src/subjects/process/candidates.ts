@@ -1,0 +1,97 @@
+/** The smaller runs that may show the same failure as a run of many experiments. */
+import type { Finding } from '../../../checkers/contract.ts'
+import type { RowWriter } from '../../../checkers/sinks.ts'
+import type { MetadataMode } from '../../config/cluster.ts'
+import { BASELINE_BATCHES, type Batch } from './batches.ts'
+import type { Experiment } from '../../plan/sweep/experiment.ts'
+import { experimentOf, isSharedRow, writersOf } from './run-findings.ts'
+import type { ProcessRun } from './run-processes.ts'
+
+/** Earlier experiments that are tried alone, beside the one that has the record of the finding. */
+const MAX_SUSPECTS = 3
+const MAX_WITH_INPUT = 8
+
+export interface Candidate {
+  readonly experiments: readonly Experiment[]
+  readonly instances: number
+  /** The generated records of the baseline and of these experiments. */
+  readonly input?: readonly Batch[] | undefined
+  /** Absent: KRaft. */
+  readonly metadata?: MetadataMode | undefined
+}
+
+/** The indices of experiments: first those that missed a write, then those in which a writer of the row came again. */
+function byEvidence(finished: ProcessRun['finished'], writers: readonly RowWriter[]): readonly number[] {
+  const weights = finished.map(({ ids, suspicion }) => {
+    const own = writers.filter(({ id }) => ids.includes(id))
+    return 3 * Number(suspicion === 'lacking') + Number(own.length > 0) + Number(own.some(one => one.deliveries > 1))
+  })
+  return [...finished.keys()].sort((a, b) => weights[b]! - weights[a]!)
+}
+
+/** Generated records stay with their experiments. */
+export function halvesOf({ experiments, instances, input }: Candidate): readonly Candidate[] {
+  const middle = Math.ceil(experiments.length / 2)
+  const part = (from: number, to: number): Candidate => ({
+    instances,
+    experiments: experiments.slice(from, to),
+    input: input && [...input.slice(0, BASELINE_BATCHES), ...input.slice(BASELINE_BATCHES).slice(from, to)],
+  })
+  return experiments.length > 1 && experiments.flat().length > 0
+    ? [part(middle, experiments.length), part(0, middle)]
+    : []
+}
+
+/** The smallest first. The last one is taken if none fails at its first try. */
+export function candidatesOf(found: ProcessRun, finding: Finding, shrinks: boolean): readonly Candidate[] {
+  const { finished, input, instances } = found
+  const candidate = (
+    indices: readonly number[],
+    experiments = indices.map(index => finished[index]!.experiment),
+  ): Candidate => ({
+    experiments,
+    instances,
+    ...(input && {
+      input: [
+        ...input.slice(0, BASELINE_BATCHES).map(batch => ({ ...batch, trailers: [] })),
+        ...indices.map(index => input[BASELINE_BATCHES + index]!),
+      ],
+    }),
+  })
+  const all = [...finished.keys()]
+  // The input of such a run is all that it tries.
+  const isOfInput = input !== undefined && all.length === 1 && finished[0]!.experiment.length === 0
+  if (!shrinks || all.length === 0 || isOfInput) return [candidate(all)]
+  const at = experimentOf(found, finding)
+  const isLocated = at !== undefined && at >= 0
+  // A fault may show only in the records of the next experiment, as a state that was lost does. With generated input,
+  // experiments differ in their records too, and the run may have ended at the one that looked wrong.
+  const before = isLocated ? all.slice(0, at + 1) : all
+  const isShared = !isLocated && isSharedRow(finding)
+  const likeliest = isShared
+    ? byEvidence(finished, writersOf(finding)!)
+    : isLocated || input
+      ? before.toReversed()
+      : before
+  const suspects = likeliest.slice(0, input ? MAX_WITH_INPUT : MAX_SUSPECTS)
+  const first = suspects.slice(0, 1)
+  const { experiment } = finished[first[0]!]!
+  // A single instance starts sooner and waits for no rebalance, but has nobody to overtake it in a pause.
+  const isSimple = instances > 1 && experiment.length === 1 && experiment[0]!.fault !== 'pause'
+  const smaller = [
+    ...(at === -1 || (input && !isLocated) ? [candidate([])] : []),
+    // The values alone may be the cause, or a race between the instances.
+    ...(input || (isShared && instances > 1)
+      ? [
+          candidate(
+            isLocated ? first : all,
+            (isLocated ? first : all).map(() => []),
+          ),
+        ]
+      : []),
+    ...(isSimple ? [{ ...candidate(first), instances: 1 }] : []),
+    ...(experiment.length > 1 ? experiment.map(fault => candidate(first, [[fault]])) : []),
+    ...suspects.map(index => candidate([index])),
+  ]
+  return all.length === 1 ? smaller : [...smaller, candidate(before)]
+}

@@ -1,0 +1,142 @@
+/**
+ * Shrinks a failed run to its failing experiment, and runs that again. Real processes cannot be replayed, only given
+ * the same fault at the same injection point, so the report says how often that failed.
+ */
+import type { Finding } from '../../../checkers/contract.ts'
+import { KEPT_INSTANCES } from '../../../checkers/finding-collector.ts'
+import { hasStoredInput, type WorkloadInput } from '../../config/input.ts'
+import { sendsOf } from './batches.ts'
+import { type Candidate, candidatesOf, halvesOf } from './candidates.ts'
+import type { Experiment } from '../../plan/sweep/experiment.ts'
+import { INTERRUPTED } from './live-run.ts'
+import { experimentWith, failuresOf, isSharedRow, kindOf, listsAll } from './run-findings.ts'
+import type { ProcessRun } from './run-processes.ts'
+import { shrinkBatches } from './shrink-batches.ts'
+import { hasStalled } from './stalled-run.ts'
+
+const RUNS = 5
+
+export interface Confirmed extends Candidate {
+  /** The smallest run that has failed. */
+  readonly run: ProcessRun
+  readonly finding: Finding
+  /** It has failed again in `failed` of `runs` runs. */
+  readonly failed: number
+  readonly runs: number
+  readonly isInterrupted?: true
+}
+
+export interface Confirming {
+  /** True: findings name their records, so one run can hold several repetitions. */
+  readonly isDefaultCheck: boolean
+  readonly shrinks: boolean
+  readonly shrinkBudget?: number | undefined
+  readonly input?: WorkloadInput | undefined
+  run(candidate: Candidate): Promise<ProcessRun>
+}
+
+/** After an interrupt, the result is the smallest failure so far. */
+export async function confirm(found: ProcessRun, finding: Finding, how: Confirming): Promise<Confirmed> {
+  const confirmation = new Confirmation(found, finding, how)
+  try {
+    await confirmation.shrink()
+    await confirmation.repeat()
+    return confirmation.smallest
+  } catch (error) {
+    if (error !== INTERRUPTED) throw error
+    return { ...confirmation.smallest, isInterrupted: true }
+  }
+}
+
+class Confirmation {
+  smallest: Confirmed
+  private readonly candidates: readonly Candidate[]
+  private readonly how: Confirming
+  /** Each repetition of a stall takes more than a minute, so one is enough. */
+  private readonly isStall: boolean
+
+  constructor(run: ProcessRun, finding: Finding, how: Confirming) {
+    this.how = how
+    this.candidates = candidatesOf(run, finding, how.shrinks)
+    this.smallest = { ...this.candidates.at(-1)!, run, finding, failed: 0, runs: 0 }
+    this.isStall = finding.anomaly === 'no-progress' && hasStalled(run)
+  }
+
+  async shrink(): Promise<void> {
+    const { shrinks, input, shrinkBudget = Infinity } = this.how
+    const isShared = isSharedRow(this.smallest.finding)
+    if (!(await this.failsWithOneOf(this.candidates))) return this.count(0, 1)
+    if (!shrinks || this.isStall) return
+    if (isShared) while (await this.failsWithOneOf(halvesOf(this.smallest)));
+    if (input !== undefined && this.smallest.input !== undefined && hasStoredInput(sendsOf(this.smallest.input)))
+      await shrinkBatches(this.smallest.input, input, shrinkBudget, smaller => this.failsWithInput(smaller))
+  }
+
+  async repeat(): Promise<void> {
+    const { finding, input, experiments } = this.smallest
+    const namesRecords = this.how.isDefaultCheck && !isSharedRow(finding) && !this.isStall
+    if (namesRecords && experiments.length === 1 && input === undefined) await this.repeatInSharedRuns(experiments[0]!)
+    while (this.smallest.runs < RUNS && !(this.isStall && this.smallest.failed > 0))
+      this.count(Number(this.sameFailureIn(await this.how.run(this.smallest)) !== undefined), 1)
+  }
+
+  /** A result lists only its first findings, so a run gets no more repetitions than that list has room for. */
+  private async repeatInSharedRuns(experiment: Experiment): Promise<void> {
+    const { anomaly } = this.smallest.finding
+    const findings = failuresOf(this.smallest.run).filter(one => one.anomaly === anomaly).length
+    const room = Math.floor(KEPT_INSTANCES / findings)
+    while (room > 1 && this.smallest.runs < RUNS) {
+      const experiments = Array<Experiment>(Math.min(room, RUNS - this.smallest.runs)).fill(experiment)
+      const run = await this.how.run({ ...this.smallest, experiments })
+      const failed = countFailedExperiments(run, anomaly)
+      if (failed === undefined) return
+      this.count(failed, run.finished.length)
+      if (run.finished.length < experiments.length) return
+    }
+  }
+
+  private count(failed: number, runs: number): void {
+    const { smallest } = this
+    this.smallest = { ...smallest, failed: smallest.failed + failed, runs: smallest.runs + runs }
+  }
+
+  private sameFailureIn(run: ProcessRun): Finding | undefined {
+    const { finding } = this.smallest
+    return failuresOf(run).find(other => other.anomaly === finding.anomaly && kindOf(other) === kindOf(finding))
+  }
+
+  private async failsWithOneOf(candidates: readonly Candidate[]): Promise<boolean> {
+    for (const candidate of candidates) {
+      const run = await this.how.run(candidate)
+      const finding = this.sameFailureIn(run)
+      if (finding === undefined) continue
+      this.smallest = { ...candidate, run, finding, failed: 1, runs: 1 }
+      return true
+    }
+    return false
+  }
+
+  private async failsWithInput(input: NonNullable<Candidate['input']>): Promise<boolean> {
+    const { smallest, how } = this
+    const { experiments } = smallest
+    const run = await how.run({ ...smallest, input })
+    const finding = this.sameFailureIn(run)
+    const injected = run.finished.filter(({ isInjected }) => isInjected).length
+    if (finding === undefined || injected < experiments.length) return false
+    // A smaller value may fail without the fault, as an amount of zero that needs no call. No fix would pass its pin.
+    const isNewValue = sendsOf(input).some(send => !sendsOf(smallest.input!).includes(send))
+    const withoutFaults = { ...smallest, input, experiments: experiments.map(() => []) }
+    if (isNewValue && experiments.flat().length > 0 && this.sameFailureIn(await how.run(withoutFaults))) return false
+    this.smallest = { ...smallest, input, run, finding }
+    return true
+  }
+}
+
+/** Undefined if the findings do not tell: a loop names no record, and a result lists only the first findings. */
+function countFailedExperiments(run: ProcessRun, anomaly: string): number | undefined {
+  const ids = failuresOf(run)
+    .filter(finding => finding.anomaly === anomaly)
+    .map(finding => (isSharedRow(finding) ? undefined : (finding.evidence as { readonly id?: number } | null)?.id))
+  const failed = new Set(ids.map(id => experimentWith(run, id ?? -1)).filter(at => at >= 0)).size
+  return failed === run.finished.length || (listsAll(run, anomaly) && !ids.includes(undefined)) ? failed : undefined
+}

@@ -1,0 +1,271 @@
+/** Takes the processes of a run through their start, the experiments and an orderly stop. */
+import { LATE_TOPICS_DUE } from '../../../workloads/outside.ts'
+import { type Millis, msToUs } from '../../base/time.ts'
+import { count } from '../../base/words.ts'
+import { inputGroups } from '../../config/input.ts'
+import type { ServiceDefinition } from '../../service/definition/definition.ts'
+import { hasPglite } from '../../service/definition/own-databases.ts'
+import { resultTopicsOf, Sinks } from '../../service/definition/sinks.ts'
+import type { Stall } from '../../../checkers/stall.ts'
+import { isIdle } from '../../trial/cluster-health.ts'
+import { FIRST_ID } from '../../service/traces.ts'
+import { EXPERIMENT_STATE } from '../../service/workload/experiment-state.ts'
+import type { Batch } from './batches.ts'
+import { isChecked } from '../../service/injection/input-steps.ts'
+import { Expectations } from './expectations.ts'
+import { awaitStart, type InstanceProblem, sharingProblem } from './instances.ts'
+import type { LiveCluster } from './live-cluster.ts'
+import { commitMsOf, type ProcessBaseline, processBaselineOf } from './process-baseline.ts'
+import { awaitPrograms } from './programs.ts'
+import type { Passed } from './record-tracker.ts'
+import { commitWaitMs, RecordWaits } from './record-waits.ts'
+import { type ExperimentInput, type FinishedExperiment, RunningExperiment } from './running-experiment.ts'
+import {
+  FIRST_COMMIT_MS,
+  FIRST_WRITE_MS,
+  IDLE_MS,
+  LATE_MS,
+  MAX_FAILED_STARTS,
+  MAX_GRACE_MS,
+  MAX_WAIT_MS,
+  RARE_COMMITS_MS,
+  RELAY_MS,
+  scaledTimeout,
+  SETTLE_MS,
+} from './wait-limits.ts'
+
+export class ExperimentRunner {
+  /** Why the service must run as a single instance. */
+  whyAlone: string | undefined = undefined
+  private readonly cluster: LiveCluster
+  private readonly definition: ServiceDefinition
+  private readonly unchecked = new Set<number>()
+  private readonly baselineIds: number[] = []
+  private readonly expected: Expectations
+  private readonly waits: RecordWaits
+  private stall: Stall | undefined = undefined
+  private backlogIds: readonly number[] = []
+
+  constructor(cluster: LiveCluster, definition: ServiceDefinition, note?: (sentence: string) => void) {
+    this.cluster = cluster
+    this.definition = definition
+    this.expected = new Expectations(cluster.tracker, this.baselineIds)
+    this.waits = new RecordWaits(cluster, definition, this.expected, note)
+  }
+
+  get checkedIds(): readonly number[] {
+    return this.cluster.tracker.ids.filter(id => !this.unchecked.has(id))
+  }
+
+  get canGoOn(): boolean {
+    return this.waits.canGoOn
+  }
+
+  /** Why the work of the service could not be waited for. */
+  get unknownReason(): string | undefined {
+    return this.waits.unknownReason
+  }
+
+  /** Whether any record without faults has led to a write. */
+  private get hasWrites(): boolean {
+    return this.baselineIds.some(id => this.expected.hasWrites(id))
+  }
+
+  /** Whether each checked feed has a record that has led to more than a dead letter. A user's check may expect none. */
+  private get isAtWork(): boolean {
+    const { tracker } = this.cluster
+    const sinks = new Sinks(this.definition)
+    const isResult = ({ kind, sink }: Passed): boolean =>
+      kind === 'write' && (sink === undefined || sinks.of(sink).role === 'result')
+    const busy = new Set(this.baselineIds.filter(id => tracker.passed(id).some(isResult)).map(id => tracker.feedOf(id)))
+    return (
+      busy.size > 0 &&
+      (this.definition.check !== undefined || this.baselineIds.every(id => busy.has(tracker.feedOf(id))))
+    )
+  }
+
+  feedBacklog({ records }: Batch): void {
+    this.backlogIds = this.feed(records, false)
+  }
+
+  async start(feeds: readonly string[], onSilence: () => void): Promise<void> {
+    this.report(await awaitStart(this.cluster, this.definition, feeds, { onSilence, wait: this.waits.until }))
+  }
+
+  async startPrograms(known: ProcessBaseline | undefined): Promise<void> {
+    const problem = this.canGoOn ? await awaitPrograms(this.cluster, known?.readers) : undefined
+    if (problem !== undefined) this.waits.giveUp(problem)
+  }
+
+  /**
+   * Feeds the batches without faults.
+   * @param known from an earlier run
+   * @returns undefined if the service does no work at which a fault could be aimed
+   */
+  async runBaseline(
+    batches: readonly Batch[],
+    known: ProcessBaseline | undefined,
+  ): Promise<ProcessBaseline | undefined> {
+    const { cluster, expected } = this
+    const { tracker, attribution } = cluster
+    const observeIdle = (ms: Millis) => attribution.observeIdle(() => cluster.sleep(ms))
+    let batch = batches[0]!
+    this.waits.knownLateMs = known?.lateMs ?? 0
+    if (known === undefined) await observeIdle(IDLE_MS)
+    // All feeds of the service may be late topics.
+    if (batch.records.length === 0) return known
+    await this.feedBaseline(batch, known)
+    const sharing = hasPglite(this.definition) ? cluster.databaseNames.problem : undefined
+    // Released definitions have no `sinks`. They keep their verdict, and get a warning.
+    if (sharing !== undefined && this.definition.sinks !== undefined) this.waits.giveUp(sharing)
+    if (!this.canGoOn || !this.isAtWork) return undefined
+    if (known !== undefined) return known
+    attribution.learnEndpoints()
+    // With rare commits, a second batch would only wait for the next one.
+    if (commitMsOf(tracker, batch.targets) < RARE_COMMITS_MS) await this.feedBaseline((batch = batches[1]!), undefined)
+    const periodMs = attribution.longestPeriodMs
+    if (periodMs !== undefined) {
+      await this.waits.forQuiet(LATE_MS / 3)
+      await observeIdle(Math.min(periodMs, FIRST_WRITE_MS))
+      // Periodic work may have been taken for the writes of these records.
+      await cluster.until(() => this.isAtWork || cluster.isQuietFor(FIRST_WRITE_MS), MAX_WAIT_MS)
+    }
+    const rules = attribution.endBaseline()
+    const routes = new Set(this.baselineIds.filter(id => tracker.isRequest(id)).map(id => tracker.feedOf(id)))
+    const sources = this.definition.feeds.filter(feed => feed.checked !== false).length + routes.size
+    if (!this.isAtWork) return undefined
+    const baseline = processBaselineOf(tracker, batch.targets, expected.lateMs, sources > 1, rules)
+    // A program that only waits for a reply now and then is in no group.
+    for (const { program, isReading, isJoining } of cluster.instances.values())
+      if (program !== undefined && isReading && isJoining === true) cluster.readers.add(program)
+    const points = [...baseline.points, ...cluster.startPoints.values()]
+    const { readers, workers } = cluster
+    return { ...baseline, points, ...(cluster.isSystem && { readers: [...readers], workers: [...workers], sharing }) }
+  }
+
+  private async feedBaseline(batch: Batch, known: ProcessBaseline | undefined): Promise<void> {
+    const { cluster, expected } = this
+    const { tracker } = cluster
+    const isFirst = this.baselineIds.length === 0
+    // Without a group, a consumer that fetches one partition may still look for the end of the others.
+    if (isFirst && tracker.readers.size === 0) await cluster.sleep(scaledTimeout(LATE_MS))
+    const usual = known?.usualWrites ?? expected.usualWrites
+    cluster.attribution.beginBatch()
+    const ids = this.feed(batch.records, true)
+    this.baselineIds.push(...ids)
+    await this.waits.forFetches(ids)
+    const ends = (): number => Math.max(...[...cluster.instances.values()].map(one => one.ends))
+    const endsBefore = ends()
+    const isOver = (ms: Millis): boolean =>
+      !this.canGoOn || cluster.isQuietFor(ms) || (!this.hasWrites && ends() >= endsBefore + MAX_FAILED_STARTS)
+    const mayBeRelayed = (): boolean =>
+      isFirst &&
+      ids.some(id => expected.isOnlyStored(id)) &&
+      (cluster.attribution.pollsResults || cluster.now - tracker.progressAt < msToUs(RELAY_MS))
+    const haveWrites = (): boolean =>
+      ids.every(id => !expected.isLacking(id) && expected.hasAll(id, usual)) &&
+      (known !== undefined || (this.hasDeclaredWrites && !mayBeRelayed()))
+    const writeMs = Math.max(FIRST_WRITE_MS, 2 * (known?.lateMs ?? expected.lateMs))
+    await this.waits.until('the writes for the baseline records', () => haveWrites() || isOver(writeMs))
+    const firstCommitMs =
+      !this.hasWrites || !(isFirst || tracker.hasCommits)
+        ? 0
+        : tracker.readers.size > 0
+          ? FIRST_COMMIT_MS
+          : RARE_COMMITS_MS
+    const commitMs = known === undefined ? firstCommitMs : commitWaitMs(known)
+    await this.waits.until('a commit of offsets', () => ids.every(id => tracker.isCommitted(id)) || isOver(commitMs))
+    await this.waits.forQuiet(known === undefined && isFirst ? LATE_MS / 3 : SETTLE_MS)
+    if (isFirst && cluster.instances.size > 1 && this.definition.services === undefined)
+      this.report(sharingProblem(cluster, this.definition, ids))
+  }
+
+  async runExperiment(input: Omit<ExperimentInput, 'feed'>): Promise<FinishedExperiment> {
+    this.cluster.activity.beginExperiment()
+    const { arrival, records: own } = input.batch
+    if (arrival === 'late-topics') await this.createLateTopics()
+    const feed = (records: Batch['records']): readonly number[] =>
+      arrival === 'backlog' && records === own ? this.backlogIds : this.feed(records, false)
+    const finished = await new RunningExperiment(this.waits, { ...input, feed }).run()
+    this.stall = finished.stall
+    return finished
+  }
+
+  private async createLateTopics(): Promise<void> {
+    const { cluster } = this
+    cluster.tell({ createsLateTopics: true })
+    await cluster.until(() => isIdle(cluster.trial), scaledTimeout(FIRST_WRITE_MS))
+  }
+
+  /** Lets the sender of a reference run begin, and waits for it and for late work. */
+  async runSerial(
+    records: Batch['records'],
+    isSent: () => boolean,
+    baseline: ProcessBaseline | undefined,
+  ): Promise<void> {
+    const { cluster, expected } = this
+    const { lateMs = 0, commitMs = 0, usualWrites = new Map() } = baseline ?? {}
+    this.waits.knownLateMs = lateMs
+    if (cluster.tracker.readers.size === 0) await cluster.sleep(scaledTimeout(LATE_MS))
+    const ids = this.feed(records, true)
+    this.baselineIds.push(...ids)
+    // Each wait of the sender has a limit.
+    await cluster.until(() => isSent() || !this.canGoOn)
+    const isDone = (id: number): boolean => cluster.tracker.isCommitted(id) && expected.hasAll(id, usualWrites)
+    const isOver = (): boolean => !this.canGoOn || cluster.isQuietFor(commitMs + this.waits.lateMs)
+    await this.waits.until('the records of a reference run', () => ids.every(isDone) || isOver())
+    await this.waits.forQuiet(SETTLE_MS)
+  }
+
+  /** Only what is still missing after an orderly stop is lost. */
+  async stop(): Promise<void> {
+    const { cluster } = this
+    const { tracker, instances, trial } = cluster
+    const ids = this.checkedIds
+    if (this.canGoOn && (this.hasWrites || this.baselineIds.length === 0)) await this.waits.forWrites(ids)
+    // The wire shows neither what a user's check looks at, nor how many writes without an id are still to come.
+    const mayGoOn = this.definition.check !== undefined || ids.some(id => this.expected.mayWriteWithoutId(id))
+    if (this.canGoOn && mayGoOn) await this.waits.forQuiet(this.waits.lateMs)
+    cluster.enter(['heal'])
+    // The drain reads all topics, also if the run has ended before it needed the late ones.
+    if (trial.topics.some(({ createdAt }) => createdAt !== undefined) && !LATE_TOPICS_DUE.in(trial.outside).isSettled)
+      await this.createLateTopics()
+    cluster.tell({ stop: true })
+    const haveEnded = (): boolean => [...instances.values()].every(one => !one.isRunning)
+    await this.waits.until('the processes to end after SIGTERM', haveEnded, MAX_GRACE_MS)
+    const { stored } = EXPERIMENT_STATE.in(trial.outside)
+    for (const [id, { partition, offset }] of stored) tracker.liesAt(id, partition, offset)
+    const uncommitted = ids.filter(id => !tracker.isCommitted(id))
+    const waiting = uncommitted.filter(id => this.expected.isLacking(id))
+    if (this.definition.check !== undefined && this.hasWrites && waiting.length > 0)
+      this.waits.giveUp(`${count(waiting.length, 'record')} had neither all writes nor a committed offset at the end`)
+    const { unknownReason, stall } = this
+    cluster.tell({ uncommitted, ...(unknownReason !== undefined && { doubt: unknownReason }), ...(stall && { stall }) })
+  }
+
+  private get hasDeclaredWrites(): boolean {
+    const writes = resultTopicsOf(this.definition)
+    return writes.length === 0 || writes.some(name => this.cluster.topics.writes.has(name))
+  }
+
+  /** @returns the ids of those that must have side effects */
+  private feed(records: Batch['records'], isBaseline: boolean): number[] {
+    const { tracker, masks } = this.cluster
+    for (const steps of inputGroups(records))
+      for (const [at, step] of steps.entries()) {
+        const isRequest = step.f === 'request'
+        const follows = at === 0 ? undefined : FIRST_ID + steps[at - 1]!.id
+        // The route becomes a part of the names of injection points.
+        tracker.add(FIRST_ID + step.id, isRequest ? masks.hideInName(step.route) : step.topic, { isRequest, follows })
+        if (!isChecked(this.definition, step)) this.unchecked.add(FIRST_ID + step.id)
+      }
+    const ids = records.map(({ id }) => FIRST_ID + id)
+    this.cluster.tell({ feed: ids, isCalm: isBaseline })
+    return ids.filter(id => !this.unchecked.has(id))
+  }
+
+  private report(problem: InstanceProblem | undefined): void {
+    if (problem?.isOfSecond === true) this.whyAlone ??= problem.reason
+    if (problem !== undefined) this.waits.giveUp(problem.reason)
+  }
+}

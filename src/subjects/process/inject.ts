@@ -1,0 +1,112 @@
+/** Watches the messages of one experiment, and starts the procedure of each fault at its injection point. */
+import { type Millis, msToUs } from '../../base/time.ts'
+import { hasStoredInput } from '../../config/input.ts'
+import type { FaultAction } from '../../nemesis/fault.ts'
+import type { Hold } from '../../service/runtime/process/contract.ts'
+import { FIRST_ID } from '../../service/traces.ts'
+import type { Batch } from './batches.ts'
+import type { AimedFault, Experiment } from '../../plan/sweep/experiment.ts'
+import { FAULT_PROCEDURES, injectActions } from './fault-procedures.ts'
+import { isOfStart, pointName } from '../../config/injection-point.ts'
+import type { LiveCluster, PassingMessage } from './live-cluster.ts'
+import type { ProcessBaseline } from './process-baseline.ts'
+import { recordReactions } from './record-reactions.ts'
+
+/** Longer than the session of a broker, so that a follower leads before the delayed records arrive. */
+const CLOG_US = msToUs(3_500)
+
+export interface InjectionPlan {
+  readonly experiment: Experiment
+  readonly batch: Batch
+  readonly baseline: ProcessBaseline
+  readonly outageMs: Millis
+}
+
+export class Injection {
+  /** Number of faults that were injected. */
+  count = 0
+  /** False: one of them has had no effect. */
+  hasHit = true
+  /** Number of faults whose procedure is running. */
+  private running = 0
+  /** Whether the next fault waits for its injection point. */
+  private isArmed = true
+  /** By record and injection point, how often it has come since the last fault. */
+  private readonly seen = new Map<string, number>()
+  private readonly cluster: LiveCluster
+  private readonly plan: InjectionPlan
+
+  constructor(cluster: LiveCluster, plan: InjectionPlan) {
+    this.cluster = cluster
+    this.plan = plan
+  }
+
+  get isBusy(): boolean {
+    return this.running > 0
+  }
+
+  readonly aim = (message: PassingMessage): Hold => {
+    const { cluster } = this
+    const next = this.plan.experiment[this.count]
+    if (next === undefined || !this.isArmed) return undefined
+    if (next.fault === 'crash') this.delayReplication(next.point, message)
+    const target = this.targetOf(next, message)
+    if (target === undefined) return undefined
+    this.isArmed = false
+    this.running++
+    return new Promise(release => {
+      const inject = (...actions: readonly FaultAction[]): void => this.inject(actions)
+      const missed = (): void => void (this.hasHit = false)
+      const reactions = recordReactions(cluster, message, target, this.plan.baseline)
+      const aimed = { ...message, outageMs: this.plan.outageMs, cluster, reactions, inject, missed, release }
+      // A procedure enters the simulation, so it must not run within the event that has sent this message.
+      setImmediate(() => {
+        FAULT_PROCEDURES[next.fault](aimed)
+          .catch((error: unknown) => cluster.fail(error))
+          .finally(() => {
+            this.running--
+            cluster.tracker.progressAt = cluster.now
+            release()
+          })
+      })
+    })
+  }
+
+  private inject(actions: readonly FaultAction[]): void {
+    const { cluster } = this
+    if (!injectActions(cluster, actions)) return
+    this.count++
+    this.isArmed = true
+    this.seen.clear()
+    cluster.tracker.progressAt = cluster.now
+  }
+
+  /** @returns the record for which this message is the injection point of the fault */
+  private targetOf({ point }: AimedFault, message: PassingMessage): number | undefined {
+    const { records, targets } = this.plan.batch
+    if (isOfStart(message.step)) return message.name === point ? (targets[0] ?? FIRST_ID + records[0]!.id) : undefined
+    return this.targetsAt(point)
+      .filter(id => message.step.ids.includes(id))
+      .find(id => this.nameFor(id, message) === point)
+  }
+
+  /** Followers fetch within a millisecond, so otherwise no crash would show what acks=1 risks. */
+  private delayReplication(wanted: string, { name, step, peer }: PassingMessage): void {
+    const isAimed = name.startsWith('before') && wanted.split(/ #| for /)[0] === `after ${step.name}`
+    if (!isAimed || step.acks !== 1 || !step.ids.some(id => this.targetsAt(wanted).includes(id))) return
+    this.cluster.enter(['fault', { kind: 'stall-replication', target: { host: peer! }, durationUs: CLOG_US }])
+  }
+
+  /** With generated input, the batch has already chosen targets that may take different paths. */
+  private targetsAt(point: string): readonly number[] {
+    const { batch, baseline } = this.plan
+    const isBranch = baseline.points.find(({ name }) => name === point)?.isBranch === true
+    return isBranch && !hasStoredInput(batch.records) ? batch.records.map(({ id }) => FIRST_ID + id) : batch.targets
+  }
+
+  private nameFor(id: number, { name }: PassingMessage): string {
+    const occurrence = (this.seen.get(`${id} ${name}`) ?? 0) + 1
+    this.seen.set(`${id} ${name}`, occurrence)
+    return pointName(name, occurrence, this.plan.baseline.namesFeeds ? this.cluster.tracker.feedOf(id) : undefined)
+  }
+}

@@ -1,0 +1,33 @@
+/** Decodes the bytes between a real process and a broker for a reader of frames. */
+import type { Frame } from '../../sim-api/network.ts'
+import { ApiKey } from '../../kafka/protocol/api-keys.ts'
+import { decodeRequest, decodeResponse } from '../../kafka/protocol/frame-bytes.ts'
+import { unlessMalformed } from '../../kafka/wire/tap/decode.ts'
+import type { Step, StepReader } from '../../service/injection/step.ts'
+
+const CORRELATION_ID_AT = 4
+
+export class KafkaFrames implements StepReader {
+  private readonly steps: StepReader<Frame>
+  private readonly asked = new Map<number, Frame>()
+
+  constructor(steps: StepReader<Frame>) {
+    this.steps = steps
+  }
+
+  request(bytes: Uint8Array): readonly Step[] {
+    const frame = unlessMalformed(() => decodeRequest(bytes.slice(), true))
+    // The response may have another version.
+    if (frame === undefined || frame.apiKey === ApiKey.ApiVersions) return []
+    this.asked.set(frame.correlationId, frame)
+    return this.steps.request(frame)
+  }
+
+  response(bytes: Uint8Array): readonly Step[] {
+    const correlationId = new DataView(bytes.buffer, bytes.byteOffset).getInt32(CORRELATION_ID_AT)
+    const request = this.asked.get(correlationId)
+    this.asked.delete(correlationId)
+    const frame = request && unlessMalformed(() => decodeResponse(bytes.slice(), request.apiKey, request.apiVersion))
+    return frame === undefined ? [] : this.steps.response(frame)
+  }
+}

@@ -1,0 +1,20 @@
+/** Chooses the topics to feed when the definition has no `feeds`. */
+import type { ServiceDefinition } from '../../service/definition/definition.ts'
+import { suggestsDeadLetters } from '../../service/definition/released-roles.ts'
+import type { RequestedTopics } from '../../service/traffic/requested-topics.ts'
+import { isOwnTopic } from '../../service/definition/sinks.ts'
+
+/** The topics that the service reads and has not written. */
+export const inputTopics = ({ reads, lookedUp, writes }: RequestedTopics): readonly string[] =>
+  [...(reads.size > 0 ? reads : lookedUp)].filter(name => !writes.has(name) && !isOwnTopic(name))
+
+/** Leaves out topics that are named like retry or dead-letter topics, unless the service reads no others. */
+export function guessedFeeds(topics: RequestedTopics): readonly string[] {
+  const all = inputTopics(topics)
+  const regular = all.filter(name => !suggestsDeadLetters(`topic ${name}`) && !/retry/i.test(name))
+  return regular.length > 0 ? regular : all
+}
+
+/** With `sinks`, names mean nothing. Without, a service gets the same feeds as in earlier releases. */
+export const learnedFeeds = (topics: RequestedTopics, { sinks }: Pick<ServiceDefinition, 'sinks'>): readonly string[] =>
+  sinks === undefined ? guessedFeeds(topics) : inputTopics(topics).filter(name => !(`topic ${name}` in sinks))

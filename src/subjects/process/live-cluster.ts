@@ -1,0 +1,281 @@
+/** A run of a service in progress: its real processes, and the gates at which their messages pass or are held. */
+import type { ServiceDriver } from '../../backend/served/service-backend.ts'
+import { GeneratedIds } from '../../base/generated-ids.ts'
+import { type Micros, type Millis, msToUs } from '../../base/time.ts'
+import type { Observation, ObservationKind, Observer } from '../../sim-api/observation.ts'
+import type { Json } from '../../history/operation.ts'
+import type { SessionInput } from '../../plan/served-session.ts'
+import type { RunningTrial } from '../../trial/running-trial.ts'
+import { POSTGRES_HOST } from '../../service/databases/postgres-host.ts'
+import { POSTGRES_RECORDER } from '../../service/databases/postgres/real/real-postgres.ts'
+import type { CallGate, Hold, LiveSession, Wire, WireGate } from '../../service/runtime/process/contract.ts'
+import type { Masks } from '../../service/runtime/process/secrets/masks.ts'
+import type { HttpRequest } from '../../service/runtime/runtime.ts'
+import { isTelemetry } from '../../service/traces.ts'
+import { noRequestedTopics } from '../../service/traffic/requested-topics.ts'
+import { CLEAN_EXIT } from '../../base/exit-reason.ts'
+import { EXPERIMENT_STATE, type ExperimentEvent, RUNNER_HOST } from '../../service/workload/experiment-state.ts'
+import { Attribution, type AttributionRules } from './attribution.ts'
+import { type KafkaProcess, KafkaSteps } from '../../service/injection/kafka-steps.ts'
+import { StatementSteps, stepOfCall } from '../../service/injection/statement-steps.ts'
+import { type InjectionPoint, inProgram, isOfStart } from '../../config/injection-point.ts'
+import { DatabaseNames } from './database-names.ts'
+import { ProcessActivity } from './process-activity.ts'
+import { RecordTracker } from './record-tracker.ts'
+import { type FollowIds, mergeSteps, type Step } from '../../service/injection/step.ts'
+import { KafkaFrames } from './kafka-frames.ts'
+import { LiveSimulation } from './live-simulation.ts'
+import { scaledTimeout } from './wait-limits.ts'
+import type { RecordedEvent } from '../../service/runtime/process/events.ts'
+import { SERVICE_ACTIVITY } from '../../service/service-activity.ts'
+import { StartOrder } from './start-order.ts'
+
+/** A request or response that is about to pass. */
+export interface PassingMessage {
+  /** Such as `before OffsetCommit`. */
+  readonly name: string
+  readonly step: Step
+  readonly host: string
+  /** Undefined: a host outside. */
+  readonly peer: string | undefined
+  cut(): void
+}
+
+export interface Instance extends KafkaProcess {
+  /** Undefined: the definition has only one. */
+  readonly program: string | undefined
+  /** When it started, or last wrote a line or opened a connection. */
+  heardAt: Micros
+  isRunning: boolean
+  /** Its program has a `ready` line, which this process has not written yet. */
+  awaitsReadyLine: boolean
+  /** The ports for the requests of the trial at which it does not listen yet. */
+  readonly closedPorts: Set<number>
+  /** How often a process of this machine has ended by itself, other than in good order after reading. */
+  readonly ends: number
+}
+
+/** What the process of a machine must do before it is ready, apart from reading its topics. */
+interface Readiness extends Pick<Instance, 'program'> {
+  readonly ready: string | RegExp | undefined
+  readonly ports: readonly number[]
+  /** The machine of the instance that must have started before this one. */
+  readonly startsAfter?: string | undefined
+}
+
+const KINDS: readonly ObservationKind[] = ['process-started', 'process-stopped', 'became-leader', 'service-requested']
+/** A request of the trial counts as the fetch of a record does. */
+const REQUEST = { name: 'Request', kind: 'fetch', protocol: 'http' } as const
+const MAX_FAILED_STATEMENTS = 3
+
+export class LiveCluster extends LiveSimulation implements LiveSession, Observer {
+  readonly tracker = new RecordTracker(
+    () => this.now,
+    id => EXPERIMENT_STATE.in(this.trial.outside).requestOutcomes.get(id),
+  )
+  readonly attribution: Attribution
+  readonly activity = new ProcessActivity(() => this.now)
+  /** The injection points of requests that belong to no record, in the order in which they first came. */
+  readonly startPoints = new Map<string, InjectionPoint>()
+  /** Of several programs, those that are known to read topics. */
+  readonly readers = new Set<string>()
+  /** Of several programs, those that have written something after they had fetched records. */
+  readonly workers = new Set<string>()
+  readonly topics = noRequestedTopics()
+  readonly databaseNames = new DatabaseNames()
+  readonly instances = new Map<string, Instance>()
+  /** The first ones, each with its error. */
+  readonly failedStatements = new Set<string>()
+  /** Called at each injection point. */
+  aim: (message: PassingMessage) => Hold = () => undefined
+  /** When a process last sent something to a database. */
+  queriedAt: Micros = -Infinity
+  /** A process has read its topics and then ended in good order by itself: it relies on being started again. */
+  endsWhenIdle = false
+  private readonly topicNames = new Map<string, string>()
+  readonly masks: Masks
+  private readonly readiness: ReadonlyMap<string, Readiness>
+  /** By the machine of each first instance for which others wait. */
+  private readonly startOrders = new Map<string, StartOrder>()
+  /** Only for several programs, which often know a record by a UUID that the first one has made. */
+  private readonly follow: FollowIds | undefined
+
+  constructor(readiness: ReadonlyMap<string, Readiness>, masks: Masks, rules?: AttributionRules) {
+    super()
+    this.attribution = new Attribution(this.tracker, () => this.now, rules)
+    this.masks = masks
+    this.readiness = readiness
+    for (const host of readiness.keys()) this.newInstance(host, false, 0)
+    for (const { startsAfter } of readiness.values())
+      if (startsAfter !== undefined) this.startOrders.set(startsAfter, new StartOrder())
+    const generated = new GeneratedIds()
+    this.follow = this.isSystem ? (text, own) => generated.follow(text, own) : undefined
+  }
+
+  wants(kind: ObservationKind): boolean {
+    return KINDS.includes(kind)
+  }
+
+  observe(event: Observation, host: string): void {
+    if (event.kind === 'became-leader') return void this.topicNames.set(event.topicId, event.topic)
+    const { ends, program, isReading = false } = this.instances.get(host) ?? {}
+    if (event.kind === 'service-requested')
+      return void this.attribution.pass('after', { ...REQUEST, program, ids: [event.id] }, host)
+    if (ends === undefined) return
+    const hasEnded = event.kind === 'process-stopped' && event.how === 'halt'
+    const wasIdle = hasEnded && isReading && event.reason === CLEAN_EXIT
+    this.endsWhenIdle ||= wasIdle
+    if (hasEnded && !wasIdle) this.activity.fails(event.reason, true)
+    this.newInstance(host, event.kind === 'process-started', hasEnded && !wasIdle ? ends + 1 : ends)
+    // Nobody waits for the session of a dead member.
+    if (event.kind === 'process-stopped') setImmediate(() => this.enter(['expire', host]))
+  }
+
+  override attach(trial: RunningTrial): void {
+    super.attach(trial)
+    POSTGRES_RECORDER.set(trial.outside, {
+      enter: event => this.enter(['service', POSTGRES_HOST, event]),
+      keep: event => this.keep(POSTGRES_HOST, event),
+    })
+  }
+
+  /** A request in a version that the cluster does not serve. */
+  get unsupported(): string | undefined {
+    return SERVICE_ACTIVITY.in(this.trial.outside).unsupported
+  }
+
+  get takesRequests(): boolean {
+    return [...this.readiness.values()].some(({ ports }) => ports.length > 0)
+  }
+
+  /** Whether the definition has several programs. */
+  get isSystem(): boolean {
+    return [...this.readiness.values()].some(({ program }) => program !== undefined)
+  }
+
+  /** Whether the instance of one of several programs is ready only when it reads. */
+  mustRead({ program, isJoining }: Instance): boolean {
+    return program !== undefined && (isJoining === true || this.readers.has(program))
+  }
+
+  /** Whether the process of this machine starts only after the first instance of its program. */
+  startsLate(host: string): boolean {
+    return this.readiness.get(host)!.startsAfter !== undefined
+  }
+
+  mayStart(host: string): boolean {
+    const { startsAfter, ready, ports } = this.readiness.get(host)!
+    if (startsAfter === undefined) return true
+    const first = this.instances.get(startsAfter)!
+    const hasSignal = first.isReading || this.endsWhenIdle || ready !== undefined || ports.length > 0
+    const isReady = hasSignal && !first.awaitsReadyLine && first.closedPorts.size === 0
+    // A process that is held back must not count as one that has fallen silent.
+    this.instances.get(host)!.heardAt = this.now
+    return this.startOrders.get(startsAfter)!.update({ ...first, isReady }, this.now)
+  }
+
+  input(host: string, event: Json): void {
+    const recorded = event as RecordedEvent
+    const instance = this.instances.get(host)
+    if (instance !== undefined && (recorded.kind === 'line' || recorded.kind === 'open')) instance.heardAt = this.now
+    if (recorded.kind === 'line') this.readLine(host, recorded.text)
+    if (recorded.kind === 'listens') this.instances.get(host)!.closedPorts.delete(recorded.port)
+    this.enter(['service', host, event])
+  }
+
+  /** Adds what is known only after the run to the end of its recording. */
+  append(event: ExperimentEvent): void {
+    const input: SessionInput = [this.inputs.at(-1)![0], 'service', RUNNER_HOST, event]
+    this.inputs.splice(-1, 0, input)
+    ;(this.trial.driver as ServiceDriver).apply(input)
+  }
+
+  gate(wire: Wire, cut: () => void): WireGate {
+    const { tracker, topics, activity, follow } = this
+    const { host, peer } = wire
+    const isKafka = wire.protocol === 'kafka'
+    const instance = this.instances.get(host)!
+    const topicOf = (id: string): string | undefined => this.topicNames.get(id)
+    const reader = isKafka
+      ? new KafkaFrames(new KafkaSteps(instance, { tracker, topics, activity, follow, topicOf }))
+      : new StatementSteps({ ...wire, follow }, this.trial.outside, tracker.has, text => {
+          activity.fails(text)
+          if (this.failedStatements.size < MAX_FAILED_STATEMENTS) this.failedStatements.add(text)
+        })
+    const place = { host, peer, cut }
+    // Statements are recorded as they are, but a secret in a key of Redis must not get into a token.
+    const named = (steps: readonly Step[]): readonly Step[] =>
+      isKafka ? steps : steps.map(step => ({ ...step, name: this.masks.hideInName(step.name) }))
+    return {
+      request: bytes => {
+        const { program } = this.instances.get(host)!
+        if (isKafka) instance.hasConnected = true
+        else this.queriedAt = this.now
+        if (!isKafka) this.startOrders.get(host)?.queries(bytes, this.now)
+        if (wire.protocol === 'postgres' && program !== undefined) this.databaseNames.read(program, bytes)
+        return this.pass('before', named(reader.request(bytes)), place)
+      },
+      response: bytes => this.pass('after', named(reader.response(bytes)), place),
+    }
+  }
+
+  callGate(host: string, call: HttpRequest, cut: () => void, callee?: string): CallGate {
+    const isInternal = callee === undefined ? undefined : true
+    const steps = isTelemetry(call) ? [] : [{ ...stepOfCall(call, this.tracker.has, this.follow), isInternal } as const]
+    const place = { host, peer: callee, cut }
+    return { request: () => this.pass('before', steps, place), response: () => this.pass('after', steps, place) }
+  }
+
+  /** Whether nothing new has happened to any record for this time, or for longer on a busy machine. */
+  isQuietFor(ms: Millis): boolean {
+    return this.now - this.tracker.progressAt >= msToUs(scaledTimeout(ms))
+  }
+
+  /** Adds an event that a replay only looks up. With the time of the input before, it changes nothing there. */
+  private keep(host: string, event: unknown): void {
+    const last = this.inputs.at(-1)
+    this.inputs.splice(last?.[1] === 'end' ? -1 : this.inputs.length, 0, [last?.[0] ?? 0, 'service', host, event])
+  }
+
+  private pass(phase: 'before' | 'after', steps: readonly Step[], place: Omit<PassingMessage, 'name' | 'step'>): Hold {
+    const holds: Promise<void>[] = []
+    const { program, hasRecords } = this.instances.get(place.host)!
+    if (program !== undefined && hasRecords && steps.some(({ kind }) => kind === 'write')) this.workers.add(program)
+    for (const message of mergeSteps(steps)) {
+      const own = { ...message, program }
+      const step = isOfStart(own) ? this.passAtStart(phase, own) : this.attribution.pass(phase, own, place.host)
+      const hold = step && this.aim({ ...place, name: `${phase} ${step.name}`, step })
+      if (hold !== undefined) holds.push(hold)
+    }
+    return holds.length === 0 ? undefined : Promise.all(holds).then(() => undefined)
+  }
+
+  private passAtStart(phase: 'before' | 'after', message: Step): Step {
+    const { program } = message
+    const step = { ...message, name: inProgram(message.name, program) }
+    const name = `${phase} ${step.name}`
+    this.startPoints.set(name, { name, kind: 'start', protocol: 'kafka', ...(program !== undefined && { program }) })
+    return step
+  }
+
+  private newInstance(host: string, isRunning: boolean, ends: number): void {
+    const { ready, ports, program } = this.readiness.get(host)!
+    const kafka = { hasConnected: false, isReading: false, inTransaction: new Map() }
+    this.instances.set(host, {
+      ...kafka,
+      program,
+      heardAt: this.now,
+      isRunning,
+      ends,
+      awaitsReadyLine: ready !== undefined,
+      closedPorts: new Set(ports),
+    })
+  }
+
+  private readLine(host: string, line: string): void {
+    const { ready } = this.readiness.get(host)!
+    this.activity.logs(line)
+    if (ready !== undefined && (typeof ready === 'string' ? line.includes(ready) : line.search(ready) >= 0))
+      this.instances.get(host)!.awaitsReadyLine = false
+  }
+}

@@ -1,0 +1,108 @@
+/** Runs a plan with new real processes, a new cluster and empty databases, from their start to their orderly stop. */
+import { masked } from '../../secrets/secrets.ts'
+import { brokersOf, type MetadataMode } from '../../config/cluster.ts'
+import type { Observer } from '../../sim-api/observation.ts'
+import type { RunningTrial } from '../../trial/running-trial.ts'
+import type { FedTopicDefinition } from '../../service/definition/definition.ts'
+import { programOn } from '../../service/definition/programs.ts'
+import type { Connections, RealProcesses } from '../../service/runtime/process/contract.ts'
+import type { NetworkChoice } from '../../service/runtime/process/network/choose-network.ts'
+import { realProcesses } from '../../service/runtime/process/real-processes.ts'
+import { projectSecrets } from '../../service/runtime/process/secrets/project-secrets.ts'
+import type { CommandService } from '../../service/workload/command-workload.ts'
+import type { Batch } from './batches.ts'
+import { DISCOVERY_MS } from './wait-limits.ts'
+import { ExperimentRunner } from './experiment-runner.ts'
+import { servedPorts } from './served-ports.ts'
+import type { ProcessBaseline } from './process-baseline.ts'
+import type { ProcessPlan } from './process-plan.ts'
+import { LiveCluster } from './live-cluster.ts'
+import { mayMigrate } from './start-order.ts'
+
+export interface LiveOptions {
+  /** Empty, for a service without requests: the run only learns which topics the service asks for. */
+  readonly feeds: readonly FedTopicDefinition[]
+  readonly network: NetworkChoice
+  readonly metadata?: MetadataMode | undefined
+  /** From an earlier run; undefined: this one learns them. */
+  readonly baseline: ProcessBaseline | undefined
+  readonly signal?: AbortSignal | undefined
+  readonly note?: ((sentence: string) => void) | undefined
+}
+
+/** Thrown by a run that its signal has ended. */
+export const INTERRUPTED = new Error('interrupted')
+
+export class LiveRun {
+  readonly cluster: LiveCluster
+  readonly runner: ExperimentRunner
+  readonly observers: readonly Observer[]
+  /** The last lines of the process that has written most, and the statements that have failed. */
+  output: readonly string[] = []
+  connections: Connections = { used: new Set(), refused: [], refusedUsers: [] }
+  private readonly real: RealProcesses
+  private readonly options: LiveOptions
+  /** Those that exist when the service starts. */
+  private readonly firstFeeds: readonly string[]
+  private readonly backlog: Batch | undefined
+
+  constructor(service: CommandService, { plan, hosts, batches }: ProcessPlan, options: LiveOptions) {
+    const { feeds, network, baseline, note } = options
+    const programs = service.programs.map(one => ({ ...one, hosts: one.hosts.filter(host => hosts.includes(host)) }))
+    this.options = options
+    const served = servedPorts(service.definition, plan.operations)
+    const readiness = hosts.map(host => {
+      const { name, definition, hosts: own } = programOn(programs, host)!
+      const program = programs.length > 1 ? name : undefined
+      const startsAfter = mayMigrate(service.definition) && host !== own[0] ? own[0] : undefined
+      return [host, { program, ready: definition.ready, ports: served.get(name) ?? [], startsAfter }] as const
+    })
+    this.cluster = new LiveCluster(
+      new Map(readiness),
+      projectSecrets(service.definition, service.folder).masks,
+      baseline?.rules,
+    )
+    const late = plan.topics.flatMap(({ name, createdAt }) => (createdAt === undefined ? [] : name))
+    const patience = late.length > 0 && { recoveryMs: service.definition.recoveryMs ?? DISCOVERY_MS }
+    this.firstFeeds = feeds.map(({ name }) => name).filter(name => !late.includes(name))
+    this.backlog = batches.find(({ arrival }) => arrival === 'backlog')
+    this.runner = new ExperimentRunner(this.cluster, { ...service.definition, feeds, ...patience }, note)
+    this.real = realProcesses(
+      { ...service, programs, brokers: brokersOf(plan.cluster), network, servedPorts: served },
+      this.cluster,
+    )
+    this.observers = [this.cluster, this.cluster.tracker, this.real.observer]
+  }
+
+  /** @param work is called when the processes read their feeds */
+  async serve(trial: RunningTrial, work: () => Promise<void>): Promise<void> {
+    const { cluster, runner, real } = this
+    const { feeds, signal, note } = this.options
+    const interrupt = (): void => cluster.fail(INTERRUPTED)
+    cluster.attach(trial)
+    signal?.addEventListener('abort', interrupt)
+    try {
+      await real.open(trial.outside)
+      cluster.begin(() => real.turned())
+      if (signal?.aborted === true) interrupt()
+      if (this.backlog !== undefined) runner.feedBacklog(this.backlog)
+      await runner.start(this.firstFeeds, () =>
+        note?.(['the command has not connected to Kafka yet', ...this.lastOutput().slice(-5)].join('\n  | ')),
+      )
+      if (cluster.isSystem) await runner.startPrograms(this.options.baseline)
+      if ((feeds.length > 0 || cluster.takesRequests) && runner.canGoOn) await work()
+      await runner.stop()
+    } finally {
+      signal?.removeEventListener('abort', interrupt)
+      cluster.end()
+      const refusals = cluster.unsupported === undefined ? [] : [`Error: ${cluster.unsupported}`]
+      this.output = [...this.lastOutput(), ...masked([...cluster.failedStatements, ...refusals])]
+      this.connections = await real.close()
+    }
+  }
+
+  private lastOutput(): readonly string[] {
+    const outputs = [...this.cluster.instances.keys()].map(host => [...this.real.output(host)])
+    return masked(outputs.sort((a, b) => b.length - a.length)[0] ?? [])
+  }
+}

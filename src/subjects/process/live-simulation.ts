@@ -1,0 +1,105 @@
+/** A simulation on a real clock, beside real processes. Everything that enters it is recorded. */
+import { setTimeout as sleep } from 'node:timers/promises'
+import { LiveClock } from '../../backend/served/live-clock.ts'
+import type { ServiceDriver } from '../../backend/served/service-backend.ts'
+import { databaseFailure } from '../../base/database-failure.ts'
+import type { Micros, Millis } from '../../base/time.ts'
+import type { SessionInput } from '../../plan/served-session.ts'
+import type { RunningTrial } from '../../trial/running-trial.ts'
+import { type ExperimentEvent, RUNNER_HOST } from '../../service/workload/experiment-state.ts'
+
+type Rest<T> = T extends readonly [unknown, ...infer R] ? R : never
+
+const LOOK_EVERY_MS = 20
+/** The wall clocks of the cluster are set when they are off by more. */
+const CLOCK_ERROR_MS = 1_000
+
+export abstract class LiveSimulation {
+  readonly inputs: SessionInput[] = []
+  /** By host, its current process. A new process has a new entry. */
+  abstract readonly instances: ReadonlyMap<string, { readonly program: string | undefined }>
+  /** Set by `attach`. */
+  trial!: RunningTrial
+  private clock: LiveClock | undefined = undefined
+  private start: Micros = 0
+  private failure: { readonly error: unknown } | undefined = undefined
+
+  attach(trial: RunningTrial): void {
+    this.trial = trial
+    this.start = trial.world.now
+  }
+
+  /** Starts the clients, and lets virtual time follow real time. */
+  begin(turned: () => void): void {
+    const { trial } = this
+    trial.clients.startAll(trial.world)
+    this.clock = new LiveClock(trial.simulation, {
+      turned: () => {
+        this.setClocks()
+        turned()
+      },
+      failed: error => this.fail(error),
+    })
+    this.clock.start()
+    this.setClocks()
+  }
+
+  end(): void {
+    this.enter(['end'])
+    this.clock?.stop()
+  }
+
+  get now(): Micros {
+    return this.trial?.world.now ?? 0
+  }
+
+  hostsOf(program: string | undefined): readonly string[] {
+    return [...this.instances].flatMap(([host, one]) => (one.program === program ? host : []))
+  }
+
+  enter(input: Rest<SessionInput>): void {
+    this.clock?.enter(() => {
+      const dated = [this.now - this.start, ...input] as unknown as SessionInput
+      this.inputs.push(dated)
+      ;(this.trial.driver as ServiceDriver).apply(dated)
+    })
+  }
+
+  tell(event: ExperimentEvent): void {
+    this.enter(['service', RUNNER_HOST, event])
+  }
+
+  accepts(host: string, port: number): boolean {
+    return this.trial.simulation.machine(host).process?.network.acceptor(port) !== undefined
+  }
+
+  fail(error: unknown): void {
+    this.failure ??= { error }
+  }
+
+  /**
+   * Waits in virtual time, which is paused while this process does not get the processor.
+   * @returns false if the time is over first
+   * @throws what has ended the run
+   */
+  async until(condition: () => boolean, limitMs: Millis = Infinity): Promise<boolean> {
+    const end = this.now + limitMs * 1_000
+    for (;;) {
+      if (this.failure !== undefined) throw this.failure.error
+      const crash = this.trial.simulation.crashes.find(({ node }) => node === this.trial.workload.database)
+      if (crash !== undefined) throw databaseFailure(crash.error)
+      if (condition()) return true
+      if (this.now >= end) return false
+      await sleep(LOOK_EVERY_MS)
+    }
+  }
+
+  async sleep(ms: Millis): Promise<void> {
+    await this.until(() => false, ms)
+  }
+
+  private setClocks(): void {
+    const behindMs = Date.now() - this.trial.simulation.wallClock
+    if (behindMs > CLOCK_ERROR_MS) this.enter(['clock', behindMs])
+  }
+}

@@ -1,0 +1,96 @@
+/**
+ * The experiments of a token, on code that may have changed. A fault that does not reach its injection point tests
+ * nothing, so it is moved to each point that the service has now.
+ */
+import type { TriedExperiment } from '../../sweep/sweep.ts'
+import type { Candidate } from './candidates.ts'
+import { type InjectionPoint, isOfStart } from '../../config/injection-point.ts'
+import { recordPointsFor } from '../../plan/sweep/plan-sweep.ts'
+import { type AimedFault, type Experiment, experimentText } from '../../plan/sweep/experiment.ts'
+
+export class PinnedExperiments {
+  private readonly experiments: readonly Experiment[]
+  private readonly hasInput: boolean
+  private readonly points: readonly InjectionPoint[]
+  private readonly warn: ((sentence: string) => void) | undefined
+  /** For each pinned experiment that was moved, the experiments that replace it. */
+  private readonly moved = new Map<Experiment, readonly Experiment[]>()
+
+  /** @param points the injection points of the baseline */
+  constructor(
+    { experiments, input }: Pick<Candidate, 'experiments' | 'input'>,
+    points: readonly InjectionPoint[],
+    warn?: (sentence: string) => void,
+  ) {
+    this.experiments = experiments
+    this.hasInput = input !== undefined
+    this.points = points
+    this.warn = warn
+  }
+
+  get isMoved(): boolean {
+    return this.moved.size > 0
+  }
+
+  /** The experiments to begin with. */
+  first(): readonly Experiment[] {
+    // A stored record may reach a point that no record of the baseline does.
+    if (this.hasInput) return this.experiments
+    return this.experiments.flatMap(experiment => {
+      const gone = this.goneIn(experiment)
+      return gone.length === 0 ? [experiment] : this.move(experiment, gone)
+    })
+  }
+
+  /** Further experiments, in place of pinned ones that did not reach their points. */
+  after(finished: readonly { readonly experiment: Experiment; readonly isInjected: boolean }[]): readonly Experiment[] {
+    const missed = finished.flatMap(({ experiment, isInjected }) =>
+      !isInjected && experiment.length > 0 && this.experiments.includes(experiment) && !this.moved.has(experiment)
+        ? [experiment]
+        : [],
+    )
+    return missed.flatMap(experiment => {
+      const gone = this.goneIn(experiment)
+      // In a pair, the first fault often ends the work that the second waits for.
+      const others = this.move(experiment, gone.length > 0 ? gone : experiment.slice(-1))
+      // Stored records belong to experiments by position, so each replacement repeats the whole sequence.
+      return this.hasInput
+        ? others.flatMap(other => this.experiments.map(one => (one === experiment ? other : one)))
+        : others
+    })
+  }
+
+  /** A sentence for each pinned experiment that was injected nowhere. */
+  unfired(tried: readonly Pick<TriedExperiment, 'round' | 'isInjected'>[]): readonly string[] {
+    const injected = new Set(tried.filter(({ isInjected }) => isInjected).map(({ round }) => round))
+    const names = this.points.flatMap(point => (isOfStart(point) ? [] : point.name)).join(', ') || 'none'
+    return this.experiments
+      .filter(
+        experiment =>
+          experiment.length > 0 &&
+          !(this.moved.get(experiment) ?? [experiment]).some(one => injected.has(experimentText(one))),
+      )
+      .map(experiment => `'${experimentText(experiment)}' was never reached; the injection points are now: ${names}`)
+  }
+
+  private goneIn(experiment: Experiment): readonly AimedFault[] {
+    return experiment.filter(({ point }) => !this.points.some(({ name }) => name === point))
+  }
+
+  private move(experiment: Experiment, missed: readonly AimedFault[]): readonly Experiment[] {
+    let others: readonly Experiment[] = [[]]
+    for (const aimed of experiment) {
+      const { fault } = aimed
+      const moved = recordPointsFor(fault, this.points).map(({ name }) => ({ fault, point: name }))
+      const choices = missed.includes(aimed) ? moved : [aimed]
+      others = others.flatMap(before => choices.map(choice => [...before, choice]))
+    }
+    this.moved.set(experiment, others)
+    if (others.length > 0)
+      this.warn?.(
+        `'${experimentText(experiment)}' is not reached, so these run instead: ` +
+          others.map(experimentText).join('; '),
+      )
+    return others
+  }
+}

@@ -1,0 +1,148 @@
+/** What the baseline shows of a service: the injection points of a record, and how long its work takes. */
+import { groupBy } from '../../base/group-by.ts'
+import { type Millis, US_PER_MS } from '../../base/time.ts'
+import type { AttributionRules } from './attribution.ts'
+import { Expectations, type UsualWrites } from './expectations.ts'
+import { type InjectionPoint, MAX_OCCURRENCES, PERIODIC_MS, pointName } from '../../config/injection-point.ts'
+import type { Passed, RecordTracker } from './record-tracker.ts'
+
+export interface ProcessBaseline {
+  readonly points: readonly InjectionPoint[]
+  /** The service has several feeds, so the name of each point ends with its feed. */
+  readonly namesFeeds: boolean
+  /** From the last write for a record to its commit, at most. Undefined: the service commits no offsets. */
+  readonly commitMs: Millis | undefined
+  /** A commit was sent while a write for its record had no response yet. */
+  readonly commitsEarly: boolean
+  /** Records were left without their writes or a commit, as by a service that waits for a full batch. */
+  readonly holdsRecords: boolean
+  /** As in `Expectations`. */
+  readonly lateMs: Millis
+  /** As in `Expectations`. */
+  readonly usualWrites: UsualWrites
+  readonly rules: AttributionRules | undefined
+  /** Of several programs, those that read topics. */
+  readonly readers?: readonly string[]
+  /** Of several programs, those that have written something after they had fetched records. */
+  readonly workers?: readonly string[]
+  /** Says which programs share a database although they name different ones. */
+  readonly sharing?: string | undefined
+}
+
+/** The injection points of one record, in their order. */
+function pointsOf(
+  tracker: RecordTracker,
+  id: number,
+  namesFeeds: boolean,
+  rules?: AttributionRules,
+): readonly InjectionPoint[] {
+  const counts = new Map<string, number>()
+  return tracker.passed(id).flatMap(({ point, kind, protocol, acks, program, isInternal, isByTime = false }) => {
+    const before = counts.get(point) ?? 0
+    // A consumer that has dropped a response fetches the same records again.
+    const count = Math.min(rules?.occurrences.get(point) ?? before + 1, kind === 'fetch' ? 1 : MAX_OCCURRENCES)
+    counts.set(point, count)
+    return Array.from({ length: count - before }, (_, at) => ({
+      kind,
+      protocol,
+      acks,
+      ...(program !== undefined && { program }),
+      ...(isInternal && { isInternal }),
+      name: pointName(point, before + at + 1, namesFeeds ? tracker.feedOf(id) : undefined),
+      isUncertain: isByTime,
+    }))
+  })
+}
+
+/** The points of the targets, and the writes of other kinds of record. */
+function injectionPoints(
+  tracker: RecordTracker,
+  targets: readonly number[],
+  ofRecord: (id: number) => readonly InjectionPoint[],
+) {
+  const found = new Map<string, InjectionPoint>()
+  const records = tracker.ids.map(id => ({ id, feed: tracker.feedOf(id), points: ofRecord(id) }))
+  const ofTargets = records.filter(({ id }) => targets.includes(id))
+  for (const { id, feed, points } of [...ofTargets, ...records]) {
+    if (!ofTargets.some(target => target.feed === feed)) continue
+    const peers = records.filter(other => other.feed === feed)
+    for (const point of points.filter(({ name }) => !found.has(name))) {
+      const reached = peers.filter(peer => peer.points.some(({ name }) => name === point.name)).length
+      const isBranch = reached < peers.length && (point.kind === 'write' || point.kind === 'read')
+      if (targets.includes(id)) found.set(point.name, { ...point, isBranch })
+      // A second occurrence in other records is mostly a retry while the service warms up.
+      else if (point.kind === 'write' && reached > 1 && !point.name.includes(' #')) {
+        const isCommon = point.isUncertain !== true && 2 * reached > peers.length
+        found.set(point.name, { ...point, isBranch, isUncertain: true, ...(isCommon && { isCommon }) })
+      }
+    }
+  }
+  // A request that is cut off before it arrives leaves nothing to check.
+  return [...found.values()].filter(({ kind, protocol }) => kind !== 'fetch' || protocol === 'kafka')
+}
+
+export function processBaselineOf(
+  tracker: RecordTracker,
+  targets: readonly number[],
+  lateMs: Millis,
+  namesFeeds = false,
+  rules?: AttributionRules,
+): ProcessBaseline {
+  const points = injectionPoints(tracker, targets, id => pointsOf(tracker, id, namesFeeds, rules))
+  const commitsEarly = turnsOf(tracker).some(passed => {
+    const commit = passed.findIndex(({ point }) => point.startsWith('before OffsetCommit'))
+    return commit >= 0 && commit < passed.findLastIndex(({ kind }) => kind === 'write')
+  })
+  const expected = new Expectations(tracker, tracker.ids)
+  const commitMs = tracker.hasCommits ? commitMsOf(tracker, targets) : undefined
+  return {
+    points,
+    namesFeeds,
+    lateMs,
+    rules,
+    commitsEarly,
+    commitMs,
+    holdsRecords: tracker.ids.some(id => expected.isLacking(id) && !tracker.isCommitted(id)),
+    usualWrites: expected.usualWrites,
+  }
+}
+
+/** The messages for each record. Of several programs each has its own list, and a new one when it fetches again. */
+function turnsOf(tracker: RecordTracker): readonly (readonly Passed[])[] {
+  return tracker.ids.flatMap(id =>
+    [...groupBy(tracker.passed(id), ({ program }) => program)].flatMap(([program, passed]) => {
+      if (program === undefined) return [passed]
+      const turns: Passed[][] = [[]]
+      for (const one of passed)
+        if (one.kind === 'fetch') turns.push([one])
+        else turns.at(-1)!.push(one)
+      return turns
+    }),
+  )
+}
+
+/** The first commit of a record says nothing of the programs that get it later. */
+function commitDelaysOfPrograms(tracker: RecordTracker): readonly Millis[] {
+  return turnsOf(tracker).flatMap(passed => {
+    const at = passed.findIndex(({ kind, program }) => kind === 'commit' && program !== undefined)
+    return at > 0 ? (passed[at]!.time - passed[at - 1]!.time) / US_PER_MS : []
+  })
+}
+
+/** A timer may have been about to fire, so its period counts: the time since the commit before. */
+export function commitMsOf(tracker: RecordTracker, targets: readonly number[]): Millis {
+  const times = tracker.ids.flatMap(id => tracker.committedAt(id) ?? [])
+  const delays = tracker.ids.map(id => {
+    const at = tracker.committedAt(id) ?? 0
+    const worked = tracker.passed(id).findLast(({ kind, time }) => kind !== 'commit' && time <= at)
+    return (at - (worked?.time ?? at)) / US_PER_MS
+  })
+  const longest = Math.max(0, ...delays, ...commitDelaysOfPrograms(tracker))
+  if (longest <= PERIODIC_MS) return longest
+  const periods = targets.map(id => {
+    const [at = 0, fetchedAt = 0] = [tracker.committedAt(id), tracker.passed(id)[0]?.time]
+    const earlier = times.filter(time => time < fetchedAt)
+    return earlier.length === 0 ? 0 : (at - Math.max(...earlier)) / US_PER_MS
+  })
+  return Math.max(longest, ...periods)
+}

@@ -1,0 +1,55 @@
+/** Waits until each program of a system is at work, and tells of those that no fault can hit. */
+import { groupBy } from '../../base/group-by.ts'
+import { msToUs } from '../../base/time.ts'
+import type { Program } from '../../service/definition/programs.ts'
+import type { Instance, LiveCluster } from './live-cluster.ts'
+import type { ProcessBaseline } from './process-baseline.ts'
+import { MAX_FAILED_STARTS, scaledTimeout, START_MS, STARTING_MS } from './wait-limits.ts'
+
+const instancesByProgram = (cluster: LiveCluster): ReadonlyMap<string | undefined, readonly Instance[]> =>
+  groupBy([...cluster.instances.values()], ({ program }) => program)
+
+/**
+ * A consumer that begins at the end of its topic would miss the first records if it were still starting. Nothing says
+ * that a program will read, so in the first run one that has fallen silent counts as started.
+ * @param readers the programs that have read in an earlier run
+ * @returns why the system cannot work
+ */
+export async function awaitPrograms(cluster: LiveCluster, readers?: readonly string[]): Promise<string | undefined> {
+  for (const program of readers ?? []) cluster.readers.add(program)
+  const isSilent = ({ heardAt }: Instance): boolean => cluster.now - heardAt >= msToUs(scaledTimeout(STARTING_MS))
+  // An instance that starts late may still be starting when all readers are at work.
+  const isLate = (one: Instance): boolean =>
+    cluster.hostsOf(one.program).some(host => cluster.instances.get(host) === one && cluster.startsLate(host))
+  const hasStarted = (one: Instance): boolean =>
+    one.isReading ||
+    (one.isRunning && !cluster.mustRead(one) && ((readers !== undefined && !isLate(one)) || isSilent(one)))
+  // A program may end a few times because it needs another one, which is still starting.
+  const hasFailed = (one: Instance): boolean => !hasStarted(one) && one.ends >= 3 * MAX_FAILED_STARTS
+  const isDecided = (): boolean => [...cluster.instances.values()].every(one => hasStarted(one) || hasFailed(one))
+  await cluster.until(isDecided, scaledTimeout(START_MS))
+  const [failed] = [...instancesByProgram(cluster)].find(([, all]) => all.every(hasFailed)) ?? []
+  return failed && `the program ${failed} ends as soon as it has started`
+}
+
+const programsWithPoints = ({ points }: ProcessBaseline): ReadonlySet<string | undefined> =>
+  new Set(points.flatMap(({ kind, program }) => (kind === 'start' ? [] : program)))
+
+/** Such a program is on the way of the records, but nothing waits for its writes, so their loss would pass. */
+export function whyProgramUnchecked(baseline: ProcessBaseline | undefined): readonly string[] {
+  const program = baseline?.workers?.find(one => !programsWithPoints(baseline).has(one))
+  if (program === undefined) return []
+  return [
+    `the program ${program} fetches records and writes, but none of its writes could be traced to a record of the ` +
+      'input. Let the records between the programs contain the id, or test that program alone',
+  ]
+}
+
+export function systemWarnings(programs: readonly Program[], baseline?: ProcessBaseline): readonly string[] {
+  if (programs.length < 2 || baseline === undefined) return []
+  const busy = programsWithPoints(baseline)
+  const idle = programs.flatMap(({ name }) =>
+    busy.has(name) ? [] : `the input led to no read or write of the program ${name}, so its work was not tested`,
+  )
+  return baseline.sharing === undefined ? idle : [...idle, baseline.sharing]
+}

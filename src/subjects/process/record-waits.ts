@@ -1,0 +1,144 @@
+/** The waits for what real processes do with their records. A wait that fails leaves the run without a verdict. */
+import { type Millis, msToUs } from '../../base/time.ts'
+import { timeSpan } from '../../base/words.ts'
+import type { ServiceDefinition } from '../../service/definition/definition.ts'
+import { SERVICE_ACTIVITY } from '../../service/service-activity.ts'
+import { TRAFFIC } from '../../service/traffic/service-traffic.ts'
+import type { Expectations } from './expectations.ts'
+import { isReady } from './instances.ts'
+import type { LiveCluster } from './live-cluster.ts'
+import type { ProcessBaseline } from './process-baseline.ts'
+import {
+  DETACHED_MS,
+  FIRST_WRITE_MS,
+  LATE_MS,
+  LONG_WAIT_MS,
+  MAX_WAIT_MS,
+  POLLED_MS,
+  RARE_COMMITS_MS,
+  scaledTimeout,
+  STALL_MS,
+  SUBSCRIBE_MS,
+} from './wait-limits.ts'
+
+/** 0: the commits are too rare to wait for, or there are none. */
+export const commitWaitMs = ({ commitMs }: ProcessBaseline): Millis =>
+  commitMs === undefined || commitMs > RARE_COMMITS_MS ? 0 : commitMs + LATE_MS
+
+export class RecordWaits {
+  /** Why the work of the service cannot be waited for. */
+  unknownReason: string | undefined = undefined
+  /** `lateMs` of the baseline of an earlier run. */
+  knownLateMs: Millis = 0
+  readonly cluster: LiveCluster
+  readonly definition: ServiceDefinition
+  readonly expected: Expectations
+  private readonly note: ((sentence: string) => void) | undefined
+
+  constructor(cluster: LiveCluster, definition: ServiceDefinition, expected: Expectations, note?: RecordWaits['note']) {
+    this.cluster = cluster
+    this.definition = definition
+    this.expected = expected
+    this.note = note
+  }
+
+  get canGoOn(): boolean {
+    return this.unknownReason === undefined && !this.isInLoop
+  }
+
+  get isReady(): boolean {
+    return isReady(this.cluster, this.definition)
+  }
+
+  get isInLoop(): boolean {
+    return TRAFFIC.in(this.cluster.trial.outside)?.livelock !== undefined
+  }
+
+  get lateMs(): Millis {
+    return LATE_MS + 2 * Math.max(this.expected.lateMs, this.knownLateMs)
+  }
+
+  readonly isFetched = (id: number): boolean =>
+    this.cluster.tracker.passed(id).length > 0 || this.cluster.tracker.hasFailed(id)
+
+  /** A record without a commit is done if it has all its writes, and the commit is overdue. */
+  isDone(ids: readonly number[], baseline: ProcessBaseline): boolean {
+    const { cluster, expected } = this
+    const open = ids.filter(id => !cluster.tracker.isCommitted(id))
+    // Between two programs, as in an outbox, a record has no offset that waits for a commit.
+    const isUnderWay = cluster.isSystem && ids.some(id => expected.isLacking(id)) && !cluster.isQuietFor(this.lateMs)
+    if (open.length === 0) return !isUnderWay
+    if (!this.isReady) return false
+    if (!open.some(id => expected.isLacking(id))) return cluster.isQuietFor(commitWaitMs(baseline))
+    // The service may have skipped it, and only the commit of a later record would show that.
+    const skippedMs = Math.max(FIRST_WRITE_MS, (baseline.commitMs ?? 0) + this.lateMs)
+    return open.every(this.isFetched) && cluster.isQuietFor(skippedMs)
+  }
+
+  async forFetches(ids: readonly number[]): Promise<void> {
+    const { cluster, isFetched } = this
+    const { tracker, topics } = cluster
+    const isAskedFor = (id: number): boolean => topics.reads.has(tracker.feedOf(id))
+    const limitMs = (): Millis =>
+      ids.some(isFetched) ? FIRST_WRITE_MS : ids.some(isAskedFor) ? STALL_MS : SUBSCRIBE_MS / 4
+    await this.until(
+      'the service to fetch its records',
+      () => ids.every(isFetched) || this.isInLoop || cluster.isQuietFor(limitMs()),
+    )
+    const read = new Set(ids.filter(isFetched).map(id => tracker.feedOf(id)))
+    const unread = [...new Set(ids.map(id => tracker.feedOf(id)))].filter(feed => !read.has(feed))
+    const others = [...topics.reads].join(', ') || 'no topic'
+    if (unread.length > 0) this.giveUp(`the service fetched no record of ${unread.join(' or ')}; it asks for ${others}`)
+  }
+
+  async forWrites(ids: readonly number[], isNeedless = (): boolean => false): Promise<void> {
+    const { cluster, expected } = this
+    const lacking = (): readonly number[] => (isNeedless() ? [] : ids.filter(id => expected.isLacking(id)))
+    // The relay of an outbox may wait for its next turn, or for the lease of a dead process.
+    const isPolled = (): boolean =>
+      lacking().some(id => expected.isHandedOver(id, cluster.attribution.pollsResults) && this.mayPoll(id))
+    // A successor may find work that its predecessor has left.
+    await this.forInstances(() => lacking().length === 0)
+    const readyAt = cluster.now
+    const isOverdue = (ms: Millis): boolean => cluster.isQuietFor(ms) && cluster.now - readyAt >= msToUs(LATE_MS / 3)
+    await this.until(
+      'writes that are missing',
+      () => lacking().length === 0 || !this.canGoOn || isOverdue(isPolled() ? POLLED_MS : this.lateMs),
+    )
+  }
+
+  /** If one of several programs has fetched the record and owes its next write, the relays of others do not count. */
+  private mayPoll(id: number): boolean {
+    const { cluster, expected } = this
+    const program = expected.owingConsumer(id)
+    if (program !== undefined && !cluster.attribution.pollers.includes(program)) return false
+    return (
+      cluster.queriedAt > cluster.tracker.progressAt + msToUs(LATE_MS / 3) || this.lateMs > LATE_MS + 2 * DETACHED_MS
+    )
+  }
+
+  forInstances(isNeedless = (): boolean => false): Promise<void> {
+    const isOver = (): boolean => isNeedless() || this.isReady || !this.canGoOn
+    return this.until('all instances to read', isOver, scaledTimeout(STALL_MS))
+  }
+
+  forQuiet(ms: Millis): Promise<void> {
+    const isQuiet = (): boolean => this.unknownReason !== undefined || this.cluster.isQuietFor(ms)
+    return this.until('the service to come to rest', isQuiet)
+  }
+
+  /** @param limitMs absent: the condition has a limit of its own, and the run has no verdict if that fails */
+  readonly until = async (what: string, isOver: () => boolean, limitMs?: Millis): Promise<void> => {
+    const { cluster } = this
+    // Both faults of a pair may last.
+    const allMs = limitMs ?? scaledTimeout(MAX_WAIT_MS) + 2 * (this.definition.outageMs ?? 0)
+    if (await cluster.until(isOver, Math.min(allMs, LONG_WAIT_MS))) return
+    this.note?.(`waiting for ${what}${limitMs === undefined ? '' : `, for at most ${timeSpan(limitMs)}`}`)
+    if (!(await cluster.until(isOver, allMs - LONG_WAIT_MS)) && limitMs === undefined)
+      this.giveUp(`the trial waited ${timeSpan(allMs)} for ${what}`)
+  }
+
+  giveUp(reason: string): void {
+    this.unknownReason ??= `${reason} (${SERVICE_ACTIVITY.in(this.cluster.trial.outside).lastOutput})`
+  }
+}

@@ -1,0 +1,32 @@
+/** What the user must know of a recording, whatever its verdict is. */
+import { distinctiveCredentialsIn } from '../../secrets/credentials.ts'
+import type { Plan } from '../../plan/plan.ts'
+import { NO_HTTP2 } from '../../service/runtime/process/calls.ts'
+import type { ProcessEvent } from '../../service/runtime/process/events.ts'
+import { projectSecrets } from '../../service/runtime/process/secrets/project-secrets.ts'
+import type { CommandService } from '../../service/workload/command-workload.ts'
+
+const eventsOf = ({ served }: Plan): readonly ProcessEvent[] =>
+  [...served!.inputs].flatMap(input => (input[1] === 'service' ? [input[3] as ProcessEvent] : []))
+
+/** The limits of a trial that its processes have met. Their own output may have pushed these lines out of sight. */
+export const limitsMet = (plan: Plan): readonly string[] =>
+  eventsOf(plan).some(event => event.kind === 'line' && event.text === NO_HTTP2) ? [NO_HTTP2] : []
+
+/** Records and statements are recorded as they are, because the service reads them back. */
+export function secretsInData(plan: Plan, service: Pick<CommandService, 'definition' | 'folder'>): readonly string[] {
+  const { settings, ofSamples } = projectSecrets(service.definition, service.folder)
+  const data = Buffer.concat(
+    eventsOf(plan).flatMap(event => (event.kind === 'data' ? Buffer.from(event.bytes, 'base64') : [])),
+  )
+  const sent = [
+    ...settings.flatMap(({ name, value }) => distinctiveCredentialsIn(name, value).map(one => [name, one] as const)),
+    ...ofSamples,
+  ].filter(([, credential]) => data.includes(credential))
+  if (sent.length === 0) return []
+  const names = [...new Set(sent.map(([name]) => name))].join(', ')
+  return [
+    `the service has sent the secret of ${names} to Kafka or a database, ` +
+      'so the recording in the run folder holds it. Share only the report, or put a dummy into `env` or the sample',
+  ]
+}

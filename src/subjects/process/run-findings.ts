@@ -1,0 +1,99 @@
+/** The findings of one run of real processes, and the experiments to which they belong. */
+import type { Finding } from '../../../checkers/contract.ts'
+import type { RowWriter, StateEvidence } from '../../../checkers/sinks.ts'
+import type { TriedExperiment } from '../../sweep/sweep.ts'
+import { isDuplicate } from '../../trial/duplicates.ts'
+import { idsIn } from '../../service/traces.ts'
+import { EXPERIMENT_STATE } from '../../service/workload/experiment-state.ts'
+import { type Experiment, experimentText } from '../../plan/sweep/experiment.ts'
+import type { ProcessRun } from './run-processes.ts'
+
+/** The findings about the service. */
+export const failuresOf = ({ result }: ProcessRun): readonly Finding[] =>
+  result.findings.filter(({ status, isClusterBug }) => status === 'bad' && isClusterBug !== true)
+
+const stateEvidenceOf = ({ evidence, isBuiltIn }: Finding): Partial<StateEvidence> =>
+  isBuiltIn === true ? (Object(evidence) as Partial<StateEvidence>) : {}
+
+/** Undefined: the finding is not one of the state comparison. */
+export const writersOf = (finding: Finding): readonly RowWriter[] | undefined => stateEvidenceOf(finding).writers
+
+/** A total has the records of many experiments, and a row that a timer writes has none. */
+export const isSharedRow = (finding: Finding): boolean => (writersOf(finding)?.length ?? 1) !== 1
+
+/** Equal for two findings that a sweep reports only once. */
+export const kindOf = (finding: Finding): string => (isDuplicate(finding) ? 'handled-twice' : finding.anomaly)
+
+/** The last experiment with this record: an uncommitted record also belongs to the experiment after its own. */
+export const experimentWith = ({ finished }: ProcessRun, id: number): number =>
+  finished.findLastIndex(({ ids }) => ids.includes(id))
+
+/** The first experiment with a record of the finding. Undefined: its records do not tell; -1: the baseline. */
+export function experimentOf(run: ProcessRun, finding: Finding): number | undefined {
+  const { stored, faultFree } = EXPERIMENT_STATE.in(run.outside)
+  const ofWriters = writersOf(finding)?.map(({ id }) => experimentWith(run, id))
+  if (ofWriters !== undefined) return new Set(ofWriters).size === 1 ? ofWriters[0] : undefined
+  const named = [...stored].filter(([, { partition, offset }]) =>
+    finding.records?.some(record => record.key === partition && record.offset === offset),
+  )
+  const ids = [...idsIn(`${finding.title} ${JSON.stringify(finding.evidence)}`), ...named.map(([id]) => id)]
+  const found = ids.map(id => experimentWith(run, id)).filter(at => at >= 0)
+  return found.length > 0 ? Math.min(...found) : ids.some(id => faultFree.has(id)) ? -1 : undefined
+}
+
+/** A result keeps only the first findings of each anomaly. */
+export const listsAll = (run: ProcessRun, anomaly: string): boolean =>
+  run.result.results.reduce((sum, { bad }) => sum + (bad?.[anomaly] ?? 0), 0) <=
+  failuresOf(run).filter(finding => finding.anomaly === anomaly).length
+
+/**
+ * The outcome of each experiment of a run.
+ * @param verdict of the whole run
+ */
+export function triedIn(run: ProcessRun, verdict: TriedExperiment['verdict']): readonly TriedExperiment[] {
+  const located = failuresOf(run).map(finding => ({ finding, at: experimentOf(run, finding) }))
+  // A failure that names no experiment is shown at the last one, until `withConfirmation` knows better.
+  const failureAt = (index: number): Finding | undefined =>
+    located.find(({ at = run.finished.length - 1 }) => at === index)?.finding
+  // The others have passed if the check was complete, and each of its findings belongs to one experiment.
+  const areOthersValid =
+    run.result.results.every(({ reason }) => reason === undefined) &&
+    located.every(({ finding, at }) => at !== undefined && at >= 0 && listsAll(run, finding.anomaly))
+  return run.finished.map(({ experiment, isInjected, seconds }, index) => {
+    const failure = failureAt(index)
+    return {
+      round: experimentText(experiment),
+      faults: experiment.length,
+      isInjected,
+      verdict: located.length === 0 ? verdict : failure ? 'invalid' : areOthersValid ? 'valid' : 'unknown',
+      seconds,
+      ...(failure && { anomaly: failure.anomaly }),
+    }
+  })
+}
+
+/**
+ * A fault may show only in the records of a later experiment, so the confirmation decides which one has failed.
+ * @param tried the result of `triedIn` for the run that has failed
+ * @param suspect the index of the experiment at which that shows the failure
+ * @param failing the experiments that have failed again; empty if the failure needs none, or never came back
+ * @param confirmed the anomalies that were confirmed before, and keep their experiments
+ */
+export function withConfirmation(
+  tried: readonly TriedExperiment[],
+  suspect: number,
+  anomaly: string,
+  failing: readonly Experiment[],
+  confirmed: readonly string[] = [],
+): readonly TriedExperiment[] {
+  const texts = failing.map(experimentText)
+  const isAlone = (index: number): boolean =>
+    texts.length === 1 && (tried[index]!.round === texts[0] || (tried.length === 1 && tried[0]!.faults === 0))
+  return tried.map(({ anomaly: own, ...one }, index) => {
+    if (own !== undefined && own !== anomaly && confirmed.includes(own)) return tried[index]!
+    if (isAlone(index) || (index === suspect && texts.includes(one.round)))
+      return { ...one, verdict: 'invalid', anomaly }
+    const isDoubtful = index === suspect || (one.verdict === 'valid' && texts.includes(one.round))
+    return isDoubtful ? { ...one, verdict: 'unknown' } : { ...one, ...(own !== undefined && { anomaly: own }) }
+  })
+}

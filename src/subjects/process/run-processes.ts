@@ -1,0 +1,147 @@
+/** One run of a sweep: a new cluster and new processes, the baseline, some experiments, and the check. */
+import { MechanismRecorder } from '../../../checkers/known-issues/mechanism-recorder.ts'
+import type { FinishedRun, Workload } from '../../../workloads/contract.ts'
+import type { Plan } from '../../plan/plan.ts'
+import { attributeRun } from '../../trial/attribution/attribute-findings.ts'
+import { runServed } from '../../trial/run-plan.ts'
+import type { TrialResult } from '../../trial/trial-result.ts'
+import { runMasked } from '../../trial/users/masked-run.ts'
+import type { Connections } from '../../service/runtime/process/contract.ts'
+import type { RequestedTopics } from '../../service/traffic/requested-topics.ts'
+import { commandOf, LEARNED } from '../../service/workload/command-workload.ts'
+import type { ExperimentRunner } from './experiment-runner.ts'
+import type { FinishedExperiment } from './running-experiment.ts'
+import type { ProcessBaseline } from './process-baseline.ts'
+import type { RunningTrial } from '../../trial/running-trial.ts'
+import { observeRun } from '../../service/observation/observe-run.ts'
+import { type LiveOptions, LiveRun } from './live-run.ts'
+import type { ProcessReferences } from './process-references.ts'
+import { limitsMet } from './recording-warnings.ts'
+import type { Experiment } from '../../plan/sweep/experiment.ts'
+import { processPlan } from './process-plan.ts'
+import type { Outside } from '../../../workloads/outside.ts'
+import { BASELINE_BATCHES, type Batch } from './batches.ts'
+import { hasStoredInput } from '../../config/input.ts'
+
+export interface ProcessRunOptions extends LiveOptions {
+  readonly seed: string
+  readonly instances: number
+  readonly references: ProcessReferences
+  /** True: the run only has to show that the service works. */
+  readonly isSurvey?: boolean | undefined
+  readonly maxExperiments: number
+  /** Runs with different numbers generate different values. */
+  readonly inputSeed?: number
+  /** Stored input, which also limits the number of experiments. */
+  readonly input?: readonly Batch[] | undefined
+  /** @returns undefined: the run ends */
+  next(baseline: ProcessBaseline, finished: readonly FinishedExperiment[]): Experiment | undefined
+  /** True: `next` does not look at suspicions. */
+  readonly isBlind?: boolean
+}
+
+export interface ProcessRun {
+  /** With the recording. */
+  readonly plan: Plan
+  readonly result: TrialResult
+  /** Of each program, at most. */
+  readonly instances: number
+  readonly baseline: ProcessBaseline | undefined
+  readonly finished: readonly FinishedExperiment[]
+  /** Undefined: all experiments get records of the same form, so a token need not hold them. */
+  readonly input: readonly Batch[] | undefined
+  readonly topics: RequestedTopics
+  readonly whyAlone: string | undefined
+  /** The last lines of the process that has written most, and the statements that have failed. */
+  readonly output: readonly string[]
+  readonly outside: Outside
+  readonly connections: Connections
+  /** Those of which a record has led to a write. */
+  readonly busyFeeds: ReadonlySet<string>
+  /** The records that were fed and must have side effects. */
+  readonly checkedRecords: readonly { readonly id: number; readonly topic: string }[]
+}
+
+export async function runProcesses(workload: Workload, options: ProcessRunOptions): Promise<ProcessRun> {
+  const service = commandOf(workload)!
+  const planned = processPlan(service, { ...options, experiments: BASELINE_BATCHES + options.maxExperiments })
+  const { plan: empty, batches } = planned
+  const live = new LiveRun(service, planned, options)
+  const { cluster, runner } = live
+  const plan = { ...empty, served: { ...empty.served!, inputs: cluster.inputs } }
+  const mechanisms = new MechanismRecorder()
+  const state: Progress = { baseline: options.baseline, finished: [] }
+  const serve = (trial: RunningTrial) => live.serve(trial, () => runAll(runner, batches, options, state))
+  const beforeVerdict = async (run: FinishedRun): Promise<void> => {
+    if (!run.isDrained || !needsReferences(live, options, state)) return
+    const definition = LEARNED.in(run.outside)!
+    const source = { ...options, baseline: state.baseline, batches }
+    const comparison = await options.references.compare(definition, observeRun(definition, run), source)
+    if (comparison !== undefined) cluster.append({ comparison })
+  }
+  const result = await runMasked(plan, workload, {}, async () => {
+    await workload.prepare?.(plan.served.migratedAtMs)
+    const observers = [...live.observers, mechanisms]
+    const checked = await runServed(empty, workload, serve, { observers, beforeVerdict }).finally(() =>
+      workload.ended?.(),
+    )
+    return attributeRun({ plan, result: checked, seen: mechanisms.seen }, workload)
+  })
+  const { output, connections } = live
+  const { outside } = cluster.trial
+  const { tracker } = cluster
+  return {
+    ...state,
+    plan,
+    result,
+    instances: options.instances,
+    input: options.input ?? (hasStoredInput(plan.operations) ? batches : undefined),
+    topics: cluster.topics,
+    whyAlone: runner.whyAlone,
+    output: [...output, ...limitsMet(plan).filter(line => line !== output.at(-1))],
+    outside,
+    connections,
+    busyFeeds: new Set(
+      tracker.ids.filter(id => tracker.passed(id).some(({ kind }) => kind === 'write')).map(id => tracker.feedOf(id)),
+    ),
+    checkedRecords: runner.checkedIds.map(id => ({ id, topic: tracker.feedOf(id) })),
+  }
+}
+
+function needsReferences(
+  { cluster, runner }: LiveRun,
+  { isSurvey }: ProcessRunOptions,
+  { baseline }: Progress,
+): boolean {
+  const messages = runner.checkedIds.map(id => cluster.tracker.passed(id))
+  if (runner.whyAlone !== undefined || messages.every(passed => passed.length === 0)) return false
+  const hasSinks = LEARNED.in(cluster.trial.outside)!.sinks !== undefined
+  // The wire has shown no write, but a function of the database may have made one.
+  if (baseline === undefined) return hasSinks && isSurvey !== true && runner.unknownReason === undefined
+  if (isSurvey !== true) return true
+  const writes = messages.map(passed => passed.filter(({ kind }) => kind === 'write'))
+  return hasSinks && writes.some(own => own.length > 0 && own.every(({ isByTime }) => isByTime))
+}
+
+interface Progress {
+  baseline: ProcessBaseline | undefined
+  readonly finished: FinishedExperiment[]
+}
+
+async function runAll(
+  runner: ExperimentRunner,
+  batches: readonly Batch[],
+  options: ProcessRunOptions,
+  state: Progress,
+) {
+  const baseline = await runner.runBaseline(batches, options.baseline)
+  if (baseline === undefined) return
+  state.baseline = baseline
+  for (const batch of batches.slice(BASELINE_BATCHES)) {
+    const experiment = runner.canGoOn ? options.next(baseline, state.finished) : undefined
+    if (experiment === undefined) return
+    const finished = await runner.runExperiment({ experiment, batch, baseline, waitsLate: options.isBlind !== true })
+    const earlier = state.finished.at(-1)?.uncommitted ?? []
+    state.finished.push({ ...finished, ids: [...earlier, ...finished.ids] })
+  }
+}

@@ -1,0 +1,89 @@
+/** One reference run of real processes: a single instance gets the records of a trial without faults. */
+import type { FinishedRun, Workload } from '../../../workloads/contract.ts'
+import { EXCEEDED_LIMIT, IS_INPUT_SENT } from '../../../workloads/outside.ts'
+import type { Millis } from '../../base/time.ts'
+import { runServed } from '../../trial/run-plan.ts'
+import { type ReferenceStep, SERIAL_INPUT, type SerialInput } from '../../service/baseline/reference-runs.ts'
+import type { RunObservation } from '../../service/observation/observation.ts'
+import { observeRun } from '../../service/observation/observe-run.ts'
+import { CALLER_HOST } from '../../service/requests/sent-requests.ts'
+import { FIRST_ID } from '../../service/traces.ts'
+import { commandOf, LEARNED } from '../../service/workload/command-workload.ts'
+import { type Batch, sendsOf } from './batches.ts'
+import { type LiveOptions, LiveRun } from './live-run.ts'
+import { processPlan } from './process-plan.ts'
+
+export const MINUTE_MS = 60_000
+
+/** The trial that a reference run repeats. */
+export interface ReferenceSource extends LiveOptions {
+  readonly seed: string
+  /** Also those that were not fed, because the database has their seeded rows. */
+  readonly batches: readonly Batch[]
+}
+
+export interface ReferenceInput extends SerialInput {
+  readonly steps: readonly ReferenceStep[]
+  /** The first step waits until the wall clock is this long before the end of a minute. */
+  readonly beforeMinuteMs?: Millis
+}
+
+export interface ReferenceRun {
+  readonly observation: RunObservation
+  /** How many minutes of the wall clock ended while the service had records. */
+  readonly endedMinutes: number
+}
+
+export async function runReference(
+  workload: Workload,
+  source: ReferenceSource,
+  input: ReferenceInput,
+): Promise<ReferenceRun> {
+  const service = commandOf(workload)!
+  const records = sendsOf(source.batches).map(send => ({ ...send, client: CALLER_HOST }))
+  const planned = processPlan(service, {
+    // Random numbers of the databases must differ between the two runs of a pair.
+    seed: `${source.seed}/reference/${input.skipsGeneratedKeys}`,
+    feeds: source.feeds,
+    metadata: source.metadata,
+    instances: 1,
+    experiments: 1,
+    input: [{ records, targets: [], trailers: [] }],
+  })
+  const live = new LiveRun(service, planned, source)
+  const { cluster, runner } = live
+  const sent = new Set(input.steps.map(({ id }) => id))
+  let beganAt = Date.now()
+  const work = async (): Promise<void> => {
+    const { beforeMinuteMs } = input
+    beganAt = Date.now()
+    if (beforeMinuteMs !== undefined) beganAt += MINUTE_MS - ((beganAt + beforeMinuteMs) % MINUTE_MS)
+    await cluster.until(() => Date.now() >= beganAt)
+    const isSent = (): boolean => IS_INPUT_SENT.in(cluster.trial.outside) === true
+    await runner.runSerial(
+      records.filter(({ id }) => sent.has(FIRST_ID + id)),
+      isSent,
+      source.baseline,
+    )
+  }
+  let finished!: FinishedRun
+  // Nothing of the run that asks for this one may stay in the thread.
+  workload.ended?.()
+  await workload.prepare?.(planned.plan.served!.migratedAtMs)
+  await runServed(
+    planned.plan,
+    workload,
+    trial => {
+      SERIAL_INPUT.set(trial.outside, input)
+      return live.serve(trial, work)
+    },
+    { observers: live.observers, checkers: [], coverage: false, beforeVerdict: async run => void (finished = run) },
+  ).finally(() => workload.ended?.())
+  const observation = observeRun(LEARNED.in(finished.outside)!, finished)
+  const failure = runner.unknownReason ?? EXCEEDED_LIMIT.in(finished.outside)
+  return {
+    observation: failure === undefined ? observation : { ...observation, isStuck: true, lastOutput: failure },
+    // The clock of a database may be a second behind.
+    endedMinutes: Math.floor(Date.now() / MINUTE_MS) - Math.floor((beganAt - 1_000) / MINUTE_MS),
+  }
+}

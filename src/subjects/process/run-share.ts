@@ -1,0 +1,66 @@
+/** A share of the experiments of a sweep, which runs in another thread with a cluster and processes of its own. */
+import type { Workload } from '../../../workloads/contract.ts'
+import type { TriedExperiment } from '../../sweep/sweep.ts'
+import type { MetadataMode } from '../../config/cluster.ts'
+import { type Experiment, experimentText } from '../../plan/sweep/experiment.ts'
+import { type TrialResult, whyUnknown } from '../../trial/trial-result.ts'
+import { besideClusterBugs } from '../../trial/attribution/cluster-bugs.ts'
+import type { Connections } from '../../service/runtime/process/contract.ts'
+import { chooseNetwork, type IsolationOptions } from '../../service/runtime/process/network/choose-network.ts'
+import { commandOf } from '../../service/workload/command-workload.ts'
+import type { ProcessBaseline } from './process-baseline.ts'
+import { ProcessReferences } from './process-references.ts'
+import { failuresOf, triedIn } from './run-findings.ts'
+import { runProcesses } from './run-processes.ts'
+
+/** Plain data, so that it can be sent to a thread. */
+export interface Share extends IsolationOptions {
+  readonly seed: string
+  readonly inputSeed: number
+  readonly experiments: readonly Experiment[]
+  readonly instances: number
+  readonly feeds: readonly string[]
+  readonly baseline: ProcessBaseline
+  readonly metadata: MetadataMode | undefined
+  /** No experiment begins after this time of the wall clock. */
+  readonly deadline: number
+}
+
+export interface ShareResult {
+  /** The first experiments of the share, if their run was valid. */
+  readonly tried: readonly TriedExperiment[]
+  readonly result?: TrialResult
+  readonly connections?: Connections
+  /** What was wrong with its run. It keeps the sweep from being valid, even if it does not come again. */
+  readonly doubt?: string
+}
+
+export type ShareRunner = (share: Share, signal: AbortSignal) => Promise<ShareResult>
+
+export function shareRunner(workload: Workload): ShareRunner {
+  const service = commandOf(workload)!
+  const references = new ProcessReferences(workload)
+  return async (share, signal) => {
+    const { experiments, deadline } = share
+    const run = await runProcesses(workload, {
+      ...share,
+      signal,
+      references,
+      network: await chooseNetwork(service, share, () => {}),
+      feeds: share.feeds.map(name => service.definition.feeds.find(feed => feed.name === name) ?? { name }),
+      maxExperiments: experiments.length,
+      next: (_, finished) =>
+        Date.now() >= deadline || finished.at(-1)?.suspicion === 'lacking' ? undefined : experiments[finished.length],
+    })
+    const { result, connections, finished } = run
+    const [failure] = failuresOf(run)
+    if (result.verdict === 'valid') return { tried: triedIn(run, 'valid'), result, connections }
+    // Processes that cannot start beside those of the sweep say nothing about the service.
+    if (finished.length === 0 || besideClusterBugs(result)?.verdict === 'valid') return { tried: [], connections }
+    const what = failure
+      ? `showed ${failure.anomaly}, unconfirmed: ${failure.title}`
+      : `had no verdict: ${whyUnknown(result)}`
+    const last = experimentText(finished.at(-1)!.experiment)
+    return { tried: [], connections, doubt: `a run in another thread, which ended with '${last}', ${what}` }
+  }
+}

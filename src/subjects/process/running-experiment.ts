@@ -1,0 +1,246 @@
+/** One experiment with real processes. It feeds its records, injects its faults, and checks the recovery. */
+import { timeSpan } from '../../base/words.ts'
+import type { Stall } from '../../../checkers/stall.ts'
+import { RESPONSE_TIMEOUT_MS } from '../../service/requests/exchange.ts'
+import { sourceOf } from '../../service/injection/input-steps.ts'
+import { type Batch, PROBES } from './batches.ts'
+import { type Experiment, experimentText } from '../../plan/sweep/experiment.ts'
+import { killOf } from '../../plan/sweep/experiment-faults.ts'
+import { Injection } from './inject.ts'
+import type { InjectionPoint } from '../../config/injection-point.ts'
+import type { LiveCluster } from './live-cluster.ts'
+import type { ProcessBaseline } from './process-baseline.ts'
+import { commitWaitMs, type RecordWaits } from './record-waits.ts'
+import {
+  FIRST_COMMIT_MS,
+  HEARTBEAT_MS,
+  OUTAGE_MS,
+  RARE_COMMITS_MS,
+  REFUSING_MS,
+  scaledTimeout,
+  SETTLE_MS,
+  STALL_MS,
+} from './wait-limits.ts'
+import { watchStall } from './watch-stall.ts'
+
+export interface ExperimentInput {
+  readonly experiment: Experiment
+  readonly batch: Batch
+  readonly baseline: ProcessBaseline
+  /** False: missing writes are waited for only at the end of the run. */
+  readonly waitsLate: boolean
+  /** Sends records. @returns the ids of those that must have side effects */
+  feed(records: Batch['records']): readonly number[]
+}
+
+export interface FinishedExperiment {
+  readonly experiment: Experiment
+  readonly ids: readonly number[]
+  /** The last of them, if their commit was not waited for. The next fault may hit them too. */
+  readonly uncommitted: readonly number[]
+  readonly isInjected: boolean
+  /** What the wire suggests. Only the check at the end of the run decides. */
+  readonly suspicion: 'lacking' | 'repeated' | undefined
+  readonly stall?: Stall | undefined
+  readonly seconds: number
+}
+
+export class RunningExperiment {
+  private readonly waits: RecordWaits
+  private readonly cluster: LiveCluster
+  private readonly input: ExperimentInput
+  private readonly injection: Injection
+  private readonly ids: number[] = []
+  /** Undefined until they are fed. */
+  private trailers: readonly number[] | undefined = undefined
+  private faultsBeforeTrailers = 0
+
+  constructor(waits: RecordWaits, input: ExperimentInput) {
+    this.waits = waits
+    this.cluster = waits.cluster
+    this.input = input
+    this.injection = new Injection(waits.cluster, { ...input, outageMs: waits.definition.outageMs ?? OUTAGE_MS })
+  }
+
+  async run(): Promise<FinishedExperiment> {
+    const { waits, cluster, ids, injection } = this
+    const { experiment, waitsLate } = this.input
+    const began = performance.now()
+    await waits.forInstances()
+    await this.injectFaults()
+    const stall = await this.checkRecovery()
+    // The process that was paused may still write.
+    await waits.forQuiet(experiment.some(({ fault }) => fault === 'pause') ? 5 * SETTLE_MS : SETTLE_MS)
+    if (waitsLate) await waits.forWrites(ids)
+    const { expected, definition } = waits
+    const isRepeated = !definition.allowed?.includes('handled-twice') && ids.some(id => expected.isRepeated(id))
+    return {
+      experiment,
+      ids,
+      uncommitted: (this.trailers ?? []).filter(id => !cluster.tracker.isCommitted(id)),
+      isInjected: injection.count === experiment.length && injection.hasHit,
+      suspicion: ids.some(id => expected.isLacking(id)) ? 'lacking' : isRepeated ? 'repeated' : undefined,
+      stall,
+      seconds: Math.round(performance.now() - began) / 1_000,
+    }
+  }
+
+  private get firstPoint(): InjectionPoint | undefined {
+    const { experiment, baseline } = this.input
+    return baseline.points.find(({ name }) => name === experiment[0]?.point)
+  }
+
+  private get isDone(): boolean {
+    return this.waits.isDone(this.ids, this.input.baseline)
+  }
+
+  private async injectFaults(): Promise<void> {
+    const { cluster, injection, ids } = this
+    const { batch, baseline, feed } = this.input
+    if (this.firstPoint?.kind === 'start') this.restartInstances(cluster.hostsOf(this.firstPoint.program))
+    cluster.aim = injection.aim
+    cluster.attribution.beginBatch()
+    ids.push(...feed(batch.records))
+    await this.settle()
+    const isCommitted = ids.every(id => cluster.tracker.isCommitted(id))
+    // Clients do not repeat a commit that has failed, but the next one covers it.
+    if (!isCommitted && commitWaitMs(baseline) > 0 && !cluster.isQuietFor(STALL_MS)) {
+      this.feedTrailers()
+      await this.settle()
+    }
+    if (injection.count === 0 && this.isDone) {
+      await this.awaitLatePoint()
+      await this.settle()
+    }
+    cluster.aim = () => undefined
+  }
+
+  private settle(isEnough = (): boolean => false): Promise<void> {
+    const { waits, cluster, injection } = this
+    const limitMs = Math.min(STALL_MS, waits.definition.recoveryMs ?? Infinity)
+    return waits.until(
+      'the records of the experiment to be written and committed',
+      () => !injection.isBusy && (isEnough() || this.isDone || waits.isInLoop || cluster.isQuietFor(limitMs)),
+    )
+  }
+
+  private feedTrailers(): readonly number[] {
+    this.trailers = this.input.feed(this.input.batch.trailers)
+    this.faultsBeforeTrailers = this.injection.count
+    this.ids.push(...this.trailers)
+    return this.trailers
+  }
+
+  private restartInstances(hosts: Iterable<string> = this.cluster.instances.keys()): void {
+    const { cluster } = this
+    for (const host of hosts) cluster.enter(['fault', killOf({ host })])
+    cluster.tracker.progressAt = cluster.now
+  }
+
+  /** The records are done before a rare commit, a heartbeat or the turn of a relay, unless the fault aims at that. */
+  private async awaitLatePoint(): Promise<void> {
+    const { waits, cluster, injection, ids } = this
+    const kind = this.firstPoint?.kind
+    const hasCome = (): boolean => injection.isBusy || injection.count > 0
+    if (kind === 'start') await cluster.until(hasCome, scaledTimeout(HEARTBEAT_MS))
+    if (kind === 'write' || kind === 'read') await waits.forWrites(ids, hasCome)
+    if (kind !== 'commit' || (this.input.baseline.commitMs ?? 0) <= RARE_COMMITS_MS) return
+    const isOver = (): boolean =>
+      ids.every(id => cluster.tracker.isCommitted(id)) || cluster.isQuietFor(FIRST_COMMIT_MS)
+    await waits.until('a commit of offsets', () => hasCome() || waits.isInLoop || isOver())
+  }
+
+  /** A consumer may stop after its last record, and the kill of a later experiment would hide that. */
+  private async checkRecovery(): Promise<Stall | undefined> {
+    const { waits } = this
+    const { experiment } = this.input
+    const isReplaced = ['kill', 'deploy'].includes(experiment.at(-1)?.fault ?? '')
+    const needsProof = (this.injection.count > 0 && !isReplaced) || this.waiting.length > 0
+    if (this.trailers === undefined && waits.canGoOn && (!waits.isReady || (needsProof && this.isDone))) {
+      this.feedTrailers()
+      await this.settle(() => this.waiting.length === 0)
+    }
+    const { recoveryMs } = waits.definition
+    // A record that went to a dead-letter sink, or needs no write, waits until the next commit.
+    const commitMs = (this.input.baseline.commitMs ?? 0) + waits.lateMs
+    const watch = { stuckRecord: () => this.stuckRecord, recoveryMs: recoveryMs && Math.max(recoveryMs, commitMs) }
+    let stall = await watchStall(waits, watch)
+    // Whoever accepts a stall relies on a liveness probe.
+    if (stall !== undefined && waits.definition.allowed?.includes('no-progress') === true) {
+      this.restartInstances()
+      stall = await watchStall(waits, watch)
+    }
+    const startMs = scaledTimeout(Math.max(STALL_MS, recoveryMs ?? 0))
+    if (stall === undefined)
+      await waits.until('all instances to read', () => waits.isReady || this.isDone || !waits.canGoOn, startMs)
+    if (stall === undefined && waits.isReady) await this.settle(() => this.waiting.length === 0)
+    const after = `after '${experimentText(experiment)}'`
+    const timedOut = stall === undefined ? this.timedOutTrailer : undefined
+    if (timedOut !== undefined) {
+      // Nobody sends a request again, so the trial cannot see whether the service recovers later.
+      waits.giveUp(`${after} the service did not respond to request ${timedOut} before its caller gave up`)
+      return { id: timedOut, waitedMs: RESPONSE_TIMEOUT_MS, isRequest: true }
+    }
+    if (stall === undefined && waits.canGoOn) stall = await this.probeServer()
+    if (stall !== undefined) waits.giveUp(`${after} ${stallText(stall)}`)
+    else if (!this.isDone && !waits.isReady && !waits.isInLoop)
+      waits.giveUp(`${after} an instance did not read again within ${timeSpan(startMs)}`)
+    return stall
+  }
+
+  /** A refused request owes nothing, so a server that refuses all of them would pass. It may have a circuit breaker. */
+  private async probeServer(): Promise<Stall | undefined> {
+    const { cluster, waits, trailers = [] } = this
+    const { tracker } = cluster
+    const { batch, feed } = this.input
+    const { recoveryMs } = waits.definition
+    const refused = trailers.find(id => tracker.outcomeOf(id) === 'failed' && waits.expected.acceptsAll(id))
+    const probes = (batch.probes ?? []).filter(
+      probe => refused && cluster.masks.hideInName(sourceOf(probe)) === tracker.feedOf(refused),
+    )
+    if (probes.length === 0 || this.injection.count > this.faultsBeforeTrailers) return undefined
+    const waitedMs = recoveryMs ?? REFUSING_MS
+    let id = refused!
+    for (const [at, probe] of probes.entries()) {
+      await cluster.sleep((waitedMs * 2 ** at) / (2 ** PROBES - 1))
+      id = feed([probe])[0]!
+      this.ids.push(id)
+      await this.settle()
+      if (tracker.outcomeOf(id) === 'accepted') return undefined
+    }
+    if (waits.definition.allowed?.includes('no-progress') === true) return void this.restartInstances()
+    return { id, waitedMs, isRequest: true, ...(recoveryMs !== undefined && { evidence: 'recovery-time' }) }
+  }
+
+  /** A request that was sent after all faults had ended, and never got a response. */
+  private get timedOutTrailer(): number | undefined {
+    if (this.injection.count > this.faultsBeforeTrailers) return undefined
+    return this.trailers?.find(id => this.cluster.tracker.outcomeOf(id) === 'timed-out')
+  }
+
+  /** The records that have neither all their writes nor a committed offset. */
+  private get waiting(): readonly number[] {
+    return this.ids.filter(id => !this.cluster.tracker.isCommitted(id) && this.waits.expected.isLacking(id))
+  }
+
+  /**
+   * A record that was fetched may have been skipped, or may wait for a full batch. Only a service that otherwise
+   * commits all its records shows a stall by leaving several of them.
+   */
+  private get stuckRecord(): number | undefined {
+    const { waits, waiting } = this
+    const { commitMs, holdsRecords } = this.input.baseline
+    const isConclusive = commitMs !== undefined && !holdsRecords && waiting.length > 1
+    const isStuck = isConclusive || !waiting.every(waits.isFetched) || !waits.isReady
+    if (!waits.canGoOn) return undefined
+    return (isStuck ? waiting[0] : undefined) ?? this.ids.find(id => this.cluster.tracker.awaitsResponse(id))
+  }
+}
+
+function stallText({ id, waitedMs, evidence, isRequest }: Stall): string {
+  const what = isRequest === true ? `did not accept request ${id}` : `record ${id} still waits`
+  const text = `the service made no progress for ${timeSpan(waitedMs)}, and ${what}`
+  return evidence === undefined
+    ? `${text}. It may be backing off: set \`recoveryMs\` to say how long it may take`
+    : text
+}

@@ -1,0 +1,63 @@
+/** Finds the injection points that a token names. Released tokens have names from before secrets were masked. */
+import { isSecretName } from '../../secrets/env-file.ts'
+import { type InjectionPoint, inProgram, isOfStart, pointName } from '../../config/injection-point.ts'
+import type { ProjectSecrets } from '../../service/runtime/process/secrets/project-secrets.ts'
+import { withEndpoint } from '../../service/injection/call-names.ts'
+import type { Experiment } from '../../plan/sweep/experiment.ts'
+
+/** Without ` #2` and ` for orders`. */
+const messageOf = (name: string): string => name.replace(/(?: #\d+)?(?: for \S+)?$/, '')
+
+/** Released tokens name no program, and count the messages of all programs together. */
+function namesWithoutPrograms(points: readonly InjectionPoint[]): ReadonlyMap<string, string> {
+  const counts = new Map<string, number>()
+  const current = new Map<string, string>()
+  for (const point of points) {
+    const { name, program } = point
+    const message = messageOf(name).slice(0, -inProgram('', program).length || undefined)
+    const feed = isOfStart(point) ? undefined : / for (\S+)$/.exec(name)?.[1]
+    const occurrence = (counts.get(`${message} ${feed}`) ?? 0) + 1
+    counts.set(`${message} ${feed}`, occurrence)
+    if (program !== undefined) current.set(pointName(message, occurrence, feed), name)
+  }
+  return current
+}
+
+/** The experiments of a token, with the names that their injection points have in this baseline. */
+export function inBaseline(
+  stored: readonly Experiment[],
+  points: readonly InjectionPoint[],
+  secrets: Pick<ProjectSecrets, 'masks' | 'settings'>,
+  endpoints?: readonly string[],
+): readonly Experiment[] {
+  const current = namesWithoutPrograms(points)
+  const known = [...points.map(({ name }) => name), ...current.keys()]
+  return withCurrentNames(stored, known, secrets, endpoints).map(experiment =>
+    experiment.map(one => ({ ...one, point: current.get(one.point) ?? one.point })),
+  )
+}
+
+/** @param known the injection points of the baseline */
+export function withCurrentNames(
+  experiments: readonly Experiment[],
+  known: readonly string[],
+  { masks, settings }: Pick<ProjectSecrets, 'masks' | 'settings'>,
+  endpoints: readonly string[] = [],
+): readonly Experiment[] {
+  const messages = new Set(known.map(messageOf))
+  // In the path of a call, that release wrote the bare name of such a variable in place of its value.
+  const named = settings
+    .filter(({ name, isPrivate }) => isPrivate && isSecretName(name))
+    .sort((a, b) => b.name.length - a.name.length)
+  const current = (stored: string): string => {
+    const message = messageOf(stored)
+    const expanded = [String, encodeURIComponent].map(encode =>
+      named.reduce((rest, { name, value }) => rest.replaceAll(name, () => encode(value)), message),
+    )
+    const spellings = [message, ...[message, ...expanded].map(one => masks.hideInName(one))]
+    const found = [...spellings, ...spellings.map(one => withEndpoint(one, endpoints))].find(one => messages.has(one))
+    // An unknown path may be a secret that the project has replaced since, or that only the token's author has.
+    return (found ?? masks.hideInName(message).replace(/ \/.+/, ' /…')) + stored.slice(message.length)
+  }
+  return experiments.map(experiment => experiment.map(({ fault, point }) => ({ fault, point: current(point) })))
+}

@@ -1,0 +1,81 @@
+/** Runs a service with a `command` without faults, and tells `trial init` what it did. */
+import type { Workload } from '../../../workloads/contract.ts'
+import { placeCountsOf } from '../../trial/users/place-counts.ts'
+import { canIsolate } from '../../service/runtime/process/network/choose-network.ts'
+import { knowsCallers } from '../../service/runtime/process/network/fixed-ports.ts'
+import type { ServiceOptions } from '../../service/definition/definition.ts'
+import { isOwnTopic } from '../../service/definition/sinks.ts'
+import { newWatch, SERVICE_WATCH } from '../../service/watch.ts'
+import { serviceIn } from '../../service/workload/define-service.ts'
+import { EXPERIMENT_STATE } from '../../service/workload/experiment-state.ts'
+import { guessedFeeds } from './learned-feeds.ts'
+import { failuresOf } from './run-findings.ts'
+import type { CommandSurvey, NetworkAbilities } from './command-survey.ts'
+import { runSweep } from './run-sweep.ts'
+import type { SweepOptions } from './sweep-options.ts'
+import { rejectedFeeds, rejectedRecords } from './survey-rejections.ts'
+import { TRACES } from '../../service/traces.ts'
+
+export const networkAbilities = async (): Promise<NetworkAbilities> => ({
+  canIsolate: await canIsolate(),
+  canSharePorts: knowsCallers(),
+})
+
+/** Each run gets a watch, from which `trial init` learns the rows that the service has missed. */
+function watched(folder: string, options: ServiceOptions): Workload {
+  const workload = serviceIn(folder, options)
+  return {
+    ...workload,
+    client(context) {
+      if (SERVICE_WATCH.in(context.outside) === undefined) SERVICE_WATCH.set(context.outside, newWatch())
+      return workload.client(context)
+    },
+  }
+}
+
+/** @throws TrialError('config') for a definition that cannot be used, or a program that does not exist */
+export async function surveyCommand(
+  options: ServiceOptions,
+  folder: string,
+  more: Pick<SweepOptions, 'allowRealServers' | 'warn'> = {},
+): Promise<CommandSurvey> {
+  const { verdict, reason, sweep, runs, instances, feeds, warnings } = await runSweep(watched(folder, options), {
+    ...more,
+    isolate: true,
+    isSurvey: true,
+    seed: 'init',
+    faults: [],
+    only: { experiments: [], instances: options.instances ?? 2 },
+  })
+  const run = runs.at(-1)
+  const failure = run && failuresOf(run)[0]
+  const { places = [], state = [] } = (run && placeCountsOf(run.result.results)) ?? {}
+  const { reads = new Set<string>(), writes = [] } = run?.topics ?? {}
+  const rejections = run ? [...rejectedFeeds(run.checkedRecords, TRACES.in(run.outside))] : []
+  const rejected = rejections.map(([feed]) => feed)
+  const [rejection] = rejections.map(
+    ([feed, sink]) => `records of ${feed} reach ${sink}, so the service seems to reject them`,
+  )
+  const idle = feeds.filter(name => run?.busyFeeds.has(name) !== true || rejected.includes(name))
+  const isRejected = rejected.length > 0 && idle.length === feeds.length
+  const withIds = places.flatMap(({ place, reached }) => (reached > 0 ? place : []))
+  const compared = state.flatMap(({ sink, method }) => (method === undefined ? [] : sink))
+  return {
+    verdict: verdict === 'valid' && rejection !== undefined ? 'unknown' : verdict,
+    reason: reason ?? failure?.title ?? rejection,
+    anomaly: failure?.anomaly,
+    failedSink: (Object(failure?.evidence) as { readonly place?: string }).place,
+    idle,
+    reads: run === undefined ? [] : guessedFeeds(run.topics),
+    writes: [...writes].filter(name => !reads.has(name) && !isOwnTopic(name)),
+    places: isRejected ? [] : [...new Set([...withIds, ...compared])],
+    instances,
+    output: run?.output ?? [],
+    refused: sweep.network!.refused,
+    unusedDatabases: sweep.network!.unusedDatabases,
+    warnings,
+    rejectedIds: new Set(run && rejectedRecords(run.checkedRecords, TRACES.in(run.outside))),
+    isBlocked: verdict !== 'valid' && run !== undefined && EXPERIMENT_STATE.in(run.outside).uncommitted.size > 0,
+    run: run && { history: run.result.history, outside: run.outside, isDrained: true, topics: run.topics },
+  }
+}

@@ -1,0 +1,106 @@
+/** The failures of a sweep of real processes: which findings are new, and which of them come back. */
+import type { Finding } from '../../../checkers/contract.ts'
+import type { Workload } from '../../../workloads/contract.ts'
+import { groupBy } from '../../base/group-by.ts'
+import type { TriedExperiment } from '../../sweep/sweep.ts'
+import { count } from '../../base/words.ts'
+import { hasStoredInput } from '../../config/input.ts'
+import { experimentText } from '../../plan/sweep/experiment.ts'
+import { isDuplicate } from '../../trial/duplicates.ts'
+import { commandOf } from '../../service/workload/command-workload.ts'
+import { sendsOf } from './batches.ts'
+import { confirm, type Confirmed } from './confirm.ts'
+import { experimentOf, failuresOf, kindOf, withConfirmation } from './run-findings.ts'
+import type { ProcessRun, ProcessRunOptions } from './run-processes.ts'
+import type { SweepOptions } from './sweep-options.ts'
+
+export interface Suspect {
+  readonly run: ProcessRun
+  readonly finding: Finding
+  /** The position of the experiments of its run among all that were tried. */
+  readonly firstTried: number
+}
+
+/** What differs between the runs of one sweep. */
+export type RunRequest = Pick<ProcessRunOptions, 'maxExperiments' | 'next'> & Partial<ProcessRunOptions>
+
+export class SweepFailures {
+  readonly confirmed: Confirmed[] = []
+  /** The causes of these, each with its kind of failure. */
+  private readonly causes = new Set<string>()
+  private readonly workload: Workload
+  private readonly options: SweepOptions
+
+  constructor(workload: Workload, options: SweepOptions) {
+    this.workload = workload
+    this.options = options
+  }
+
+  /** An anomaly that is confirmed already is new only with another cause. */
+  async newIn(run: ProcessRun): Promise<readonly Finding[]> {
+    const found: Finding[] = []
+    for (const [kind, [finding]] of groupBy(failuresOf(run), kindOf)) {
+      const isKnown = this.confirmed.some(one => kindOf(one.finding) === kind)
+      const cause = isKnown && !isDuplicate(finding!) ? await this.options.causeOf?.(run, finding!) : undefined
+      if (!isKnown || (cause !== undefined && !this.causes.has(`${kind} ${cause}`))) found.push(finding!)
+    }
+    return found
+  }
+
+  /**
+   * @param tried gets the outcomes of the confirmation
+   * @returns why the verdict is unknown, if the failure does not count
+   */
+  async confirm(
+    { run, finding, firstTried }: Suspect,
+    tried: TriedExperiment[],
+    start: (request: RunRequest) => Promise<ProcessRun>,
+  ): Promise<string | undefined> {
+    const { shrinks = true, shrinkBudget, note, onExperiment, signal } = this.options
+    if (signal?.aborted !== true) note?.(`${finding.anomaly} was seen; its experiment runs again to confirm it`)
+    const confirmed = await confirm(run, finding, {
+      isDefaultCheck: commandOf(this.workload)!.definition.check === undefined,
+      shrinks,
+      input: this.workload.input,
+      shrinkBudget,
+      run: ({ experiments, instances, input }) => {
+        const others = experiments.length > 1 ? `, and ${count(experiments.length - 1, 'more experiment')}` : ''
+        onExperiment?.(`again: ${experimentText(experiments[0] ?? [])}${others}`)
+        const next: ProcessRunOptions['next'] = (_, { length }) => experiments[length]
+        return start({ instances, maxExperiments: experiments.length, input, isBlind: true, next })
+      },
+    })
+    const { failed, runs, isInterrupted = false } = confirmed
+    const { length } = run.finished
+    const failing = failed > 0 || isInterrupted ? confirmed.experiments : []
+    const own = tried.slice(firstTried, firstTried + length)
+    const suspect = experimentOf(run, finding) ?? length - 1
+    const earlier = this.confirmed.map(one => one.finding.anomaly)
+    tried.splice(firstTried, length, ...withConfirmation(own, suspect, finding.anomaly, failing, earlier))
+    if (takesOtherPath(confirmed))
+      return (
+        `without any fault, a generated record reaches fewer sinks than all records of the baseline, ` +
+        `which needs a \`check\` of your own if it is intended: ${confirmed.finding.title}`
+      )
+    if (failed === 0 && !isInterrupted)
+      return `${finding.anomaly} was seen once, but in none of ${runs} more runs: ${finding.title}`
+    await this.add(confirmed)
+    return undefined
+  }
+
+  private async add(confirmed: Confirmed): Promise<void> {
+    const { maxFailures = 1, causeOf } = this.options
+    const { run, finding } = confirmed
+    const cause = `${kindOf(finding)} ${maxFailures > 1 ? await causeOf?.(run, finding) : undefined}`
+    // The smaller run may show a cause that is known already.
+    if (!this.causes.has(cause)) this.confirmed.push(confirmed)
+    this.causes.add(cause)
+  }
+}
+
+/** The few records of the baseline cannot show every path that generated records take through the service. */
+const takesOtherPath = ({ input, experiments, finding }: Confirmed): boolean =>
+  hasStoredInput(sendsOf(input ?? [])) &&
+  experiments.flat().length === 0 &&
+  finding.anomaly === 'never-handled' &&
+  'missed' in Object(finding.evidence)

@@ -1,0 +1,22 @@
+/** A valid run that shows a known issue of Kafka has a report that explains it. */
+import { readFileSync } from 'node:fs'
+import { expect, it } from 'vitest'
+import { traceRun } from '../../src/replay/failure-report.ts'
+import type { PlanFile } from '../../src/trial/input/plan-file.ts'
+import { findWorkload } from '../../workloads/index.ts'
+
+it('explains the known issue, and calls the run valid', async () => {
+  const file = new URL('../corpus/known-deleted-value-lives-on.trial.json', import.meta.url)
+  const { plan } = JSON.parse(readFileSync(file, 'utf8')) as PlanFile
+  const size = { operations: 0, faults: 0, servers: 0, partitions: 0, virtualUs: 0 }
+  const run = await traceRun(
+    { plan, token: undefined, before: size, after: size, executions: 0, cutShort: false, remaining: [] },
+    findWorkload(plan.workload)!,
+  )
+  expect(run.finding).toBeUndefined()
+  const { badge, anomaly, excuse, whatBroke, whatHappened } = run.model.verdict
+  expect({ badge, anomaly, excuse }).toEqual({ badge: 'VALID', anomaly: 'valid', excuse: 'known' })
+  expect(run.model.verdict.knownIssue).toBe(run.result.findings.find(({ known }) => known)!.known!.mend)
+  expect(whatBroke).toMatch(/missed tombstone/)
+  expect(whatHappened.length).toBeGreaterThan(2)
+})

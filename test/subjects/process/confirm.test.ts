@@ -1,0 +1,41 @@
+/** How many runs the confirmation of a failure takes. Each run starts real processes, which may take a minute. */
+import { describe, expect, it } from 'vitest'
+import { KEPT_INSTANCES } from '../../../checkers/finding-collector.ts'
+import { confirm } from '../../../src/subjects/process/confirm.ts'
+import { failuresOf } from '../../../src/subjects/process/run-findings.ts'
+import type { ProcessRun } from '../../../src/subjects/process/run-processes.ts'
+
+/** A run in which each experiment loses this many records. Its result lists only the first findings, as a real one. */
+function runLosing(losses: readonly number[]): ProcessRun {
+  const finished = losses.map((_, at) => ({ experiment: [], ids: [0, 1, 2, 3, 4, 5].map(one => 10 * at + one) }))
+  const lost = finished.flatMap(({ ids }, at) => ids.slice(0, losses[at]))
+  const findings = lost
+    .slice(0, KEPT_INSTANCES)
+    .map(id => ({ anomaly: 'never-handled', status: 'bad', evidence: { id } }))
+  const result = { findings, results: [{ bad: { 'never-handled': lost.length } }] }
+  return { finished, instances: 1, result } as unknown as ProcessRun
+}
+
+describe('the confirmation of a loss', () => {
+  it.each([
+    { losses: [1, 1, 1, 1, 1], sizes: [1, 4], failed: 5 },
+    { losses: [3, 3, 3, 3, 3], sizes: [1, 2, 2], failed: 5 },
+    { losses: [3, 0, 3, 4, 0], sizes: [1, 2, 2], failed: 3 },
+    { losses: [5, 5, 5, 5, 5], sizes: [1, 1, 1, 1, 1], failed: 5 },
+    // The second run has more findings than it lists, so it does not count.
+    { losses: [1, 4, 4, 4, 4, 1, 0, 1, 1], sizes: [1, 4, 1, 1, 1, 1], failed: 4 },
+  ])('of $losses records takes runs with $sizes experiments', async ({ losses, sizes, failed }) => {
+    const found = runLosing(losses.slice(0, 1))
+    const [left, started] = [[...losses], [] as number[]]
+    const confirmed = await confirm(found, failuresOf(found)[0]!, {
+      isDefaultCheck: true,
+      shrinks: false,
+      run: ({ experiments }) => {
+        started.push(experiments.length)
+        return Promise.resolve(runLosing(left.splice(0, experiments.length)))
+      },
+    })
+    expect(started).toEqual(sizes)
+    expect(confirmed).toMatchObject({ failed, runs: 5 })
+  })
+})

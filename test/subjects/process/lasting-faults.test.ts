@@ -1,0 +1,135 @@
+/** Real processes under faults that outlast a retry, their stalls, and a duplicate beside a loss. */
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { afterAll, describe, expect, it } from 'vitest'
+import type { Repetition, Sweep } from '../../../src/sweep/sweep.ts'
+import { defineService } from '../../../src/index.ts'
+import { readExperimentToken } from '../../../src/subjects/process/experiment-token.ts'
+import { emptyFolder, ENTRY, removeFolders, trial } from '../../cli/run-cli.ts'
+import { LONG, NIGHTLY } from '../../long.ts'
+
+const MAILER = fileURLToPath(new URL('../../service/programs/real-mailer.cjs', import.meta.url))
+const COMMON = { name: 'mailer', instances: 1, feeds: [{ name: 'orders' }] }
+const REFUSAL = 'refuse before POST /send'
+
+interface Outcome {
+  readonly passes: readonly [Sweep]
+  readonly failures: readonly {
+    readonly anomaly: string
+    readonly report: string
+    readonly token: string
+    readonly repetition: Repetition
+    readonly causes: readonly { readonly code: string }[]
+  }[]
+}
+
+afterAll(removeFolders)
+
+async function run(env: object, more: object, ...flags: readonly string[]) {
+  const folder = emptyFolder()
+  const fields = {
+    ...COMMON,
+    command: [process.execPath, MAILER],
+    env: { MAIL_URL: 'http://mail.example.com/send', ...env },
+    outageMs: 2_000,
+    ...more,
+  }
+  writeFileSync(
+    join(folder, 'trial.config.mjs'),
+    `import { defineService } from ${JSON.stringify(ENTRY)}
+    export default { workloads: [defineService(${JSON.stringify(fields)})] }`,
+  )
+  const reporters = ['--reporter', 'json', '--reporter', 'html=page.html']
+  const { code, stdout, stderr } = await trial(folder, 'run', '--config', 'trial.config.mjs', ...reporters, ...flags)
+  expect(stdout, stderr).not.toBe('')
+  return { code, stderr, folder, ...(JSON.parse(stdout) as Outcome) }
+}
+
+it.each([
+  { entry: MAILER, recoveryMs: 5_000 },
+  { entry: MAILER, ready: 'up' },
+  { command: ['node'], outageMs: 0.5 },
+  { command: ['node'], ready: '' },
+])('a definition with %j is refused', fields => {
+  expect(() => defineService({ ...COMMON, ...fields })).toThrow(expect.objectContaining({ code: 'config' }))
+})
+
+describe.skipIf(process.platform === 'win32')('a real process whose host keeps failing', LONG, () => {
+  it('passes if it retries until the host is back', async () => {
+    const { code, stderr, passes } = await run({}, { ready: 'is up' }, '--faults', 'refuse,delay', '--rounds', '4')
+    expect(code, stderr).toBe(0)
+    expect(passes[0].tried.filter(({ isInjected }) => isInjected).map(({ round }) => round)).toEqual([
+      REFUSAL,
+      'delay after POST /send',
+      'refuse before OffsetCommit',
+      'delay after OffsetCommit',
+    ])
+    // These are all single faults, since those at the start of a process need `kill`.
+    expect(passes[0].cutShort).toBeUndefined()
+  })
+
+  it('fails if it gives up, and that loss is reported before the duplicate that was seen first', async () => {
+    const env = { ON_ERROR: 'gives-up', REPEATS: '1' }
+    const { code, failures, folder, passes } = await run(env, {}, '--faults', 'kill,refuse', '--max-failures', '1')
+    expect(code).toBe(1)
+    expect(passes[0].tried.at(-1)).toMatchObject({ round: REFUSAL, verdict: 'invalid' })
+    expect(failures).toMatchObject([
+      { anomaly: 'never-handled', repetition: { round: REFUSAL }, causes: [{ code: 'swallowed-error' }] },
+      { anomaly: 'handled-twice', repetition: { round: 'kill before OffsetCommit' } },
+    ])
+    const [table] = /<section class="block"><h2>mailer.*?<\/section>/s.exec(
+      readFileSync(join(folder, 'page.html'), 'utf8'),
+    )!
+    for (const { report } of failures) expect(table).toContain(`href="${report}"`)
+  })
+
+  it('fails with no-progress if it has not recovered within the time of its definition', async () => {
+    const { code, failures } = await run({ ON_ERROR: 'hangs' }, { recoveryMs: 3_000 }, '--faults', 'refuse')
+    expect(code).toBe(1)
+    expect(failures).toMatchObject([{ anomaly: 'no-progress', repetition: { round: REFUSAL, failed: 1, runs: 1 } }])
+  })
+
+  it('runs a scenario in ZooKeeper mode, which its token keeps', async () => {
+    const flags = ['--scenario', REFUSAL, '--metadata', 'zookeeper']
+    const { code, failures } = await run({ ON_ERROR: 'gives-up' }, {}, ...flags)
+    expect(code).toBe(1)
+    expect(readExperimentToken(failures[0]!.token)).toMatchObject({ metadata: 'zookeeper', anomaly: 'never-handled' })
+  })
+
+  it('gets no verdict without that time, since it may be backing off, but a token and a report', NIGHTLY, async () => {
+    const { code, passes, folder } = await run({ ON_ERROR: 'hangs' }, {}, '--faults', 'refuse', '--rounds', '1')
+    const { round, token, report } = passes[0].stall!
+    expect({ code, round }).toEqual({ code: 2, round: REFUSAL })
+    expect(readExperimentToken(token).experiments).toEqual([[{ fault: 'refuse', point: 'before POST /send' }]])
+    expect(existsSync(join(folder, report!))).toBe(true)
+  })
+})
+
+describe.skipIf(process.platform === 'win32')('a real process with harder input', NIGHTLY, () => {
+  it('passes if it handles all of it', async () => {
+    const more = { brokenRecords: true, backlog: 60, lateTopics: ['orders'] }
+    const { code, stderr, passes } = await run({}, more, '--faults', 'none')
+    expect(code, stderr).toBe(0)
+    expect(passes[0].tried).toMatchObject(Object.keys(more).map(round => ({ round, verdict: 'valid' })))
+  })
+
+  it.each([
+    ['brokenRecords', { PARSES: '1' }, { brokenRecords: ['not-json'] }],
+    ['lateTopics', { PATTERN: '1' }, { lateTopics: [{ name: 'orders-2', like: 'orders' }] }],
+  ])('fails if it cannot handle %s', async (round, env, more) => {
+    const { code, stderr, passes } = await run(env, { ...more, recoveryMs: 3_000 }, '--faults', 'none')
+    expect(code, stderr).toBe(1)
+    expect(passes[0].tried).toMatchObject([{ round, verdict: 'invalid', anomaly: 'no-progress' }])
+  })
+})
+
+describe.skipIf(process.platform === 'win32')('a sweep in two threads', NIGHTLY, () => {
+  it('tries each experiment once', async () => {
+    const { code, stderr, passes } = await run({}, { instances: 2 }, '--rounds', '20', '--jobs', '2')
+    expect(code, stderr).toBe(0)
+    expect(new Set(passes[0].tried.map(({ round }) => round)).size).toBe(20)
+    // The progress line names only the experiments of the first thread.
+    expect(stderr.match(/experiment \d+ of/g)!.length).toBeLessThan(20)
+  })
+})
