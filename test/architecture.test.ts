@@ -116,6 +116,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   ],
   'service/injection': [...SERVICE_GROUND, ...SERVICE_PARTS, 'service/baseline'],
   'subjects/process': [
+    'campaign/core',
     'service/injection',
     ...SERVICE_GROUND,
     ...SERVICE_PARTS,
@@ -130,6 +131,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'trial',
   ],
   'subjects/client': [
+    'campaign/core',
     ...SERVICE_GROUND,
     ...SERVICE_PARTS,
     'service/runtime/process',
@@ -141,7 +143,18 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'backend',
     'trial',
   ],
-  init: [...BASE, 'formats', 'checkers', 'workloads', 'plan', 'trial', ...SERVICE_PARTS, 'subjects/process'],
+  'campaign/core': [...BASE, 'checkers', 'trial'],
+  init: [
+    ...BASE,
+    'campaign/core',
+    'formats',
+    'checkers',
+    'workloads',
+    'plan',
+    'trial',
+    ...SERVICE_PARTS,
+    'subjects/process',
+  ],
   'backend/kafka/jvm': [...BASE, 'backend/processes'],
   'backend/kafka': [...CLUSTER, 'sim', 'nemesis', 'plan', 'kafka/wire', 'backend', 'backend/kafka/jvm'],
   backend: [
@@ -198,6 +211,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'reports',
   ],
   'subjects/cluster-config': [
+    'campaign/core',
     ...BASE,
     'config',
     'subjects/cluster-config/files',
@@ -210,6 +224,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'reports',
   ],
   campaign: [
+    'campaign/core',
     ...BASE,
     'config',
     'nemesis',
@@ -226,6 +241,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'service/workload',
   ],
   vitest: [
+    'campaign/core',
     ...BASE,
     'config',
     'subjects/process',
@@ -239,6 +255,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'campaign',
   ],
   cli: [
+    'campaign/core',
     ...BASE,
     'config',
     'trace',

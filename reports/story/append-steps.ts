@@ -1,11 +1,11 @@
 /** Tells which leader first had a record in its log. */
 import type { BatchCell, Timeline } from '../../src/trace/timeline/timeline.ts'
 import { eventsAt } from './events-at.ts'
-import type { PartitionOffset, Subject } from './find-subject.ts'
+import type { PartitionOffset, StorySubject } from './find-subject.ts'
 import type { StoryStep } from './story.ts'
 
 export function appendSteps(
-  { name, isNamedByOffset }: Subject,
+  { name, isNamedByOffset }: StorySubject,
   { partition, offset }: PartitionOffset,
   timeline: Timeline,
 ): StoryStep[] {

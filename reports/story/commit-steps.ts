@@ -2,7 +2,7 @@
 import type { GroupTimeline, Timeline } from '../../src/trace/timeline/timeline.ts'
 import { valueAt } from '../../src/trace/timeline/track.ts'
 import { eventsAt } from './events-at.ts'
-import type { PartitionOffset, Subject } from './find-subject.ts'
+import type { PartitionOffset, StorySubject } from './find-subject.ts'
 import type { StoryStep } from './story.ts'
 import type { RankedStep, UserRun } from './user-steps.ts'
 
@@ -20,7 +20,7 @@ export function rankCommits(steps: readonly StoryStep[], isWritten: boolean): Ra
  * For each group: the first commit that went past the record, and the first later one that went back to it or before.
  */
 export function commitSteps(
-  { name }: Subject,
+  { name }: StorySubject,
   { partition, offset }: PartitionOffset,
   writtenAt: number,
   { timeline, nameOf }: Pick<UserRun, 'timeline' | 'nameOf'>,

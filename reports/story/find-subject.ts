@@ -18,7 +18,7 @@ export const holds = ({ data }: Pick<Fact<'client-polled'>, 'data'>, { partition
       partitionName(one.topic, one.partition) === partition && one.firstOffset <= offset && one.lastOffset >= offset,
   )
 
-export interface Subject {
+export interface StorySubject {
   /** What rows, statements and log lines about the record contain: `17`. */
   readonly id: string
   /** Only for sentences: `record 17`, or `the record at offset 4`. */
@@ -31,7 +31,11 @@ export interface Subject {
 }
 
 /** Undefined: the finding is about no row and no record of the run. */
-export function findSubject(finding: Finding, writes: readonly RowWrite[], timeline: Timeline): Subject | undefined {
+export function findSubject(
+  finding: Finding,
+  writes: readonly RowWrite[],
+  timeline: Timeline,
+): StorySubject | undefined {
   const [id] = reportedIds(finding)
   const [given] = (finding.records ?? []).map(({ key, offset }) => ({ partition: key, offset }))
   if (id === undefined) {
@@ -48,13 +52,13 @@ const textAt = ({ partition, offset }: PartitionOffset, { partitions }: Timeline
   partitions[partition]?.records[offset] ?? ''
 
 /** In "The bank moved 100 cents", the word `cents` may lead to a record, but does not name it. */
-const isFieldName = ({ id, row, record }: Subject, timeline: Timeline): boolean =>
+const isFieldName = ({ id, row, record }: StorySubject, timeline: Timeline): boolean =>
   row === null && record !== null && !/\d/.test(id) && textAt(record, timeline).includes(`"${id}":`)
 
 const FED_ID = /(?<!\d)1\d{6}(?!\d)/
 
 /** Undefined: the record has no id by which its side effects could be found. */
-function fedRecord(record: PartitionOffset, timeline: Timeline): Subject | undefined {
+function fedRecord(record: PartitionOffset, timeline: Timeline): StorySubject | undefined {
   const id = FED_ID.exec(textAt(record, timeline))?.[0]
   return id === undefined ? undefined : { id, name: `record ${id}`, row: null, record }
 }
@@ -65,7 +69,7 @@ function subjectInText(
   { key, offset }: Finding,
   writes: readonly RowWrite[],
   timeline: Timeline,
-): Subject | undefined {
+): StorySubject | undefined {
   const title = withPlaces(given, timeline)
   const rows = [...new Set(writes.map(write => write.key))]
   const place = key === undefined || offset === undefined ? null : { partition: key, offset }

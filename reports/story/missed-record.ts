@@ -3,7 +3,7 @@ import { partitionName } from '../../src/base/partition-name.ts'
 import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
 import { valueAt } from '../../src/trace/timeline/track.ts'
 import { eventsAt } from './events-at.ts'
-import type { PartitionOffset, Subject } from './find-subject.ts'
+import type { PartitionOffset, StorySubject } from './find-subject.ts'
 import { stepAt, type StoryStep, untimed } from './story.ts'
 import { isHarness } from './telling-events.ts'
 import { type Fact, factsOf, processOf, type UserFacts } from './user-facts.ts'
@@ -19,7 +19,12 @@ const HELD_WORTH = 4
 /** A record that became readable sooner than this was replicated as usual. */
 const HELD_US = 300_000
 
-export function missedSteps({ name }: Subject, record: WrittenRecord, facts: UserFacts, run: UserRun): RankedStep[] {
+export function missedSteps(
+  { name }: StorySubject,
+  record: WrittenRecord,
+  facts: UserFacts,
+  run: UserRun,
+): RankedStep[] {
   const { timeline } = run
   const read = facts.polls.filter(({ event }) => !isHarness(event.host))
   // Where clients only write, none was to get the record.

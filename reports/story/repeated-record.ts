@@ -7,7 +7,7 @@ import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import { appendSteps } from './append-steps.ts'
 import { recordFor, withoutQuotes } from './fate-of-sends.ts'
-import type { PartitionOffset, Subject } from './find-subject.ts'
+import type { PartitionOffset, StorySubject } from './find-subject.ts'
 import type { RankedStep, UserRun } from './user-steps.ts'
 
 /** With more copies than this, the value is one that all records have. */
@@ -15,7 +15,7 @@ const MAX_COPIES = 3
 const WORTH = 8
 const AGAIN = ' again, in a new call: idempotence covers only the retries of the producer itself'
 
-export function repeatedSteps(subject: Subject, record: PartitionOffset, run: UserRun): RankedStep[] {
+export function repeatedSteps(subject: StorySubject, record: PartitionOffset, run: UserRun): RankedStep[] {
   const { timeline, trace, nameOf } = run
   const copies = copiesOf(record, timeline)
   if (copies.length === 0 || copies.length >= MAX_COPIES) return []

@@ -6,7 +6,7 @@
 import { accessOf } from '../../src/sql/classify.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import { hasName } from '../../src/trace/timeline/causes.ts'
-import type { Subject } from './find-subject.ts'
+import type { StorySubject } from './find-subject.ts'
 import type { StoryStep } from './story.ts'
 import type { RowRead, RowWrite, StatementRun, UserFacts } from './user-facts.ts'
 
@@ -26,7 +26,7 @@ const LATE_US = 300_000
 
 /** @param facts with the polls that may have led to the writes */
 export function rowSteps(
-  subject: Subject,
+  subject: StorySubject,
   facts: UserFacts,
   run: RowRun,
 ): { readonly step: StoryStep; readonly worth: number }[] {
@@ -84,7 +84,11 @@ function firstOutdated(
  * A client that gets a record again may find the row that an earlier attempt has written, and skip the record.
  * Undefined: no client did.
  */
-function readOfKnown({ row, record }: Subject, facts: UserFacts, writes: readonly RowWrite[]): RowRead | undefined {
+function readOfKnown(
+  { row, record }: StorySubject,
+  facts: UserFacts,
+  writes: readonly RowWrite[],
+): RowRead | undefined {
   const [first, ...again] = record === null ? [] : facts.polls
   const poll = again.at(-1)
   if (first === undefined || poll === undefined || writes.length !== 1 || writes[0]!.index > poll.index)
@@ -96,7 +100,7 @@ function readOfKnown({ row, record }: Subject, facts: UserFacts, writes: readonl
 }
 
 /** Statements that should have changed the row, but changed none. */
-function idleStatements({ id, row }: Subject, { statements, polls }: UserFacts): StatementRun[] {
+function idleStatements({ id, row }: StorySubject, { statements, polls }: UserFacts): StatementRun[] {
   return statements.filter(({ sql, result, index, event }) => {
     if (result !== null || isQuery(sql)) return false
     if (row !== null) return namesRow(sql, row)

@@ -12,7 +12,7 @@ import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import { hasName } from '../../src/trace/timeline/causes.ts'
 import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
 import { endInDeploy } from './deploy-steps.ts'
-import type { PartitionOffset, Subject } from './find-subject.ts'
+import type { PartitionOffset, StorySubject } from './find-subject.ts'
 import { isHandedOn, isOfMissingResult } from './finding-fields.ts'
 import { commitAfter, commitFact, commitText, type ServiceCommit } from './service-commits.ts'
 import { failureStep } from './service-failures.ts'
@@ -64,7 +64,7 @@ const SOON_US = 1_000_000
 
 /** @param reads when a process of the service got the record */
 export function recordCase(
-  { id, name }: Subject,
+  { id, name }: StorySubject,
   record: PartitionOffset,
   reads: readonly Fact<'client-polled'>[],
   run: ServiceRun,
@@ -97,7 +97,7 @@ export function recordCase(
 }
 
 export function serviceSteps(
-  subject: Subject,
+  subject: StorySubject,
   record: PartitionOffset,
   reads: readonly Fact<'client-polled'>[],
   run: ServiceRun,

@@ -9,7 +9,7 @@ import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import { hasName } from '../../src/trace/timeline/causes.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import { commitSteps, rankCommits } from './commit-steps.ts'
-import { findSubject, type PartitionOffset, type Subject } from './find-subject.ts'
+import { findSubject, type PartitionOffset, type StorySubject } from './find-subject.ts'
 import { MAX_INPUTS, type SentInput, sentStep } from './input-steps.ts'
 import { deathSteps, interruptedSteps } from './interrupted-steps.ts'
 import { missedSteps } from './missed-record.ts'
@@ -156,7 +156,7 @@ function stepsOfInput(input: SentInput, facts: UserFacts, run: UserRun): RankedS
 const isInterrupted = (polls: UserFacts['polls'], run: UserRun): boolean => interruptedSteps('', polls, run).length > 0
 
 /** Whether any row may be about the record, or clients write no rows at all. */
-function hasRow({ id }: Subject, { partition, offset }: PartitionOffset, { writes }: UserFacts): boolean {
+function hasRow({ id }: StorySubject, { partition, offset }: PartitionOffset, { writes }: UserFacts): boolean {
   const place = new RegExp(`\\b${partition.slice(partition.lastIndexOf('-') + 1)}\\W${offset}$`)
   const isOfRecord = ({ key, value }: UserFacts['writes'][number]): boolean =>
     hasName(key, id) || hasName(value ?? '', id) || place.test(key)
@@ -172,7 +172,12 @@ const pollsOf = ({ partition, offset }: PartitionOffset, { polls }: UserFacts): 
     return holds && !isHarness(event.host)
   })
 
-function pollSteps({ name }: Subject, record: PartitionOffset, facts: UserFacts, { nameOf }: UserRun): StoryStep[] {
+function pollSteps(
+  { name }: StorySubject,
+  record: PartitionOffset,
+  facts: UserFacts,
+  { nameOf }: UserRun,
+): StoryStep[] {
   return pollsOf(record, facts)
     .slice(0, MAX_POLLS)
     .map(({ index, event, data }, nth) => {
@@ -190,7 +195,7 @@ function pollSteps({ name }: Subject, record: PartitionOffset, facts: UserFacts,
 
 /** The last client that got the record goes on to later records of the partition. */
 function passedOverSteps(
-  { name }: Subject,
+  { name }: StorySubject,
   record: PartitionOffset,
   facts: UserFacts,
   { nameOf }: UserRun,

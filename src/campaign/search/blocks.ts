@@ -2,18 +2,14 @@
  * How the trials of a campaign are divided. The search that learns begins anew with each block of trials, so that
  * blocks are independent, and a shard takes whole blocks. In a random search each trial is independent.
  */
+import { type CampaignShard, WHOLE } from '../core/shards.ts'
+
 export const SEARCHES = ['learning', 'random'] as const
 export type Search = (typeof SEARCHES)[number]
 
 export const BLOCK_TRIALS = 500
 
-export interface CampaignShard {
-  /** From 0. */
-  readonly index: number
-  readonly of: number
-}
-
-export const WHOLE: CampaignShard = { index: 0, of: 1 }
+export { type CampaignShard, WHOLE }
 
 const unitOf = (search: Search): number => (search === 'learning' ? BLOCK_TRIALS : 1)
 
