@@ -46,8 +46,11 @@ export function print(text: string): void {
 }
 
 /** Combines the exit code of the command with the code for failed writes. A code of `trial serve` may be any. */
+export const withWriteFailure = (code: ExitCode): ExitCode =>
+  code in EXIT_CODE_MEANINGS ? strongest(code, writeFailure) : code
+
 export function finalExitCode(code: ExitCode): ExitCode {
-  const final = code in EXIT_CODE_MEANINGS ? strongest(code, writeFailure) : code
+  const final = withWriteFailure(code)
   writeFailure = ExitCode.Valid
   return final
 }
@@ -90,9 +93,14 @@ export class CliOutput {
 
   /** Prints a part of a line. */
   text(text: string): void {
+    this.escaped(displayed(text))
+  }
+
+  /** Prints text that is escaped already and may stand among other text, such as annotations for GitHub. */
+  escaped(text: string): void {
     this.clearProgress()
-    if (this.hasData) process.stderr.write(displayed(text))
-    else print(displayed(text))
+    if (this.hasData) process.stderr.write(text)
+    else print(text)
   }
 
   /** From now on only `data` prints to standard output, for programs to read. Other text goes to standard error. */

@@ -61,6 +61,22 @@ export function checkWritable(path: string): void {
   }
 }
 
+/** True if both paths lead to one regular file, also through links, or would create the same file. */
+export function isSameFile(one: string, other: string): boolean {
+  const [a, b] = [one, other].map(path => {
+    try {
+      const target = targetOf(path)
+      if (target.kind === 'file' && target.before === undefined) return target.path
+      const stats = statSync(path, { bigint: true })
+      return stats.isFile() ? `${stats.dev}:${stats.ino}` : undefined
+    } catch {
+      // The code that reads or writes the path reports what is wrong with it.
+      return undefined
+    }
+  })
+  return a !== undefined && a === b
+}
+
 /** A file, device or pipe that is written line by line. Earlier content of a file is removed at once. */
 export class LineFile {
   private readonly path: string

@@ -1,0 +1,108 @@
+/** The formats in which every command with a verdict can write its outcome. Each escapes the text of users. */
+import { type JunitCase, junitXml } from '../../../reports/ci/junit.ts'
+import { markdownCode, markdownText } from '../../../reports/text/markdown.ts'
+import { EXIT_CODE_MEANINGS, ExitCode } from '../../base/exit-code.ts'
+import { exitCodeOfOutcome, isFailing, type Outcome, type OutcomeCase } from '../../base/outcome.ts'
+import { plainText, showInvisible } from '../../base/plain-text.ts'
+import { masked } from '../../secrets/secrets.ts'
+
+/** GitHub shows only a few annotations of a step. */
+const MAX_ANNOTATIONS = 5
+
+export const FORMATS = { pretty: prettyOf, json: jsonOf, junit: junitOf, github: githubOf, markdown: markdownOf }
+
+/** A failing case for an exit code that no other case explains. Without it, the report would look like a pass. */
+function unexplained(outcome: Outcome): OutcomeCase[] {
+  const code = exitCodeOfOutcome(outcome)
+  if (code === ExitCode.Valid || outcome.cases.some(isFailing)) return []
+  return [{ name: `exit code ${code}`, status: 'unknown', message: EXIT_CODE_MEANINGS[code] }]
+}
+
+/** Secrets are masked before a format escapes them, because they could not be recognized afterwards. */
+function contentOf(outcome: Outcome) {
+  const { summary, cases, warnings = [] } = outcome
+  return masked({ summary, cases: [...cases, ...unexplained(outcome)], warnings })
+}
+
+const joined = (separator: string, ...parts: (string | undefined)[]): string => parts.filter(Boolean).join(separator)
+
+const messageOf = ({ anomaly, message, status }: OutcomeCase): string => joined(': ', anomaly, message) || status
+
+const detailsOf = ({ details = '', command = '' }: OutcomeCase): string =>
+  details.includes(command) ? details : joined('\n', details, command)
+
+function prettyOf(outcome: Outcome): string {
+  const { summary, cases, warnings } = contentOf(outcome)
+  const texts = cases.map(one =>
+    joined('\n', joined(': ', one.status, one.name, one.anomaly, one.message), detailsOf(one)),
+  )
+  return plainText([summary, ...warnings, ...texts, ''].join('\n'))
+}
+
+function jsonOf(outcome: Outcome): string {
+  const exitCode = exitCodeOfOutcome(outcome)
+  const isInvalid = outcome.cases.some(({ status }) => status === 'invalid')
+  const verdict = exitCode === ExitCode.Valid ? 'valid' : isInvalid ? 'invalid' : 'unknown'
+  const value = masked(outcome.json?.()) ?? { verdict, exitCode, ...contentOf(outcome) }
+  // The escapes of `plainText` are also escapes of JSON, so a parser reads the original text.
+  return `${plainText(Array.isArray(value) ? JSON.stringify(value) : JSON.stringify({ ...value, exitCode }, null, 2))}\n`
+}
+
+function junitOf(outcome: Outcome): string {
+  const { cases, warnings } = contentOf(outcome)
+  // JUnit has no warnings. Viewers list a skipped case with its message, and it fails no build.
+  const skipped = warnings.map((warning, index) => ({ name: `warning ${index + 1}`, skipped: warning }))
+  return junitXml('kafka-trial', cases.map(junitCase).toSpliced(1, 0, ...skipped))
+}
+
+function junitCase(one: OutcomeCase): JunitCase {
+  const [{ name, status }, message, text] = [one, messageOf(one), detailsOf(one)]
+  if (status === 'invalid') return { name, failure: { message, text } }
+  const passed = { name, ...(text !== '' && { output: text }) }
+  if (status === 'valid') return passed
+  return status === 'unknown' ? { ...passed, error: message } : { ...passed, skipped: message }
+}
+
+function githubOf(outcome: Outcome): string {
+  const { cases, warnings } = contentOf(outcome)
+  const annotations = (status: OutcomeCase['status'], level: string): string[] => {
+    const all = cases.filter(one => one.status === status)
+    const lines = all.slice(0, MAX_ANNOTATIONS).map(one => {
+      const text = detailsOf({ ...one, details: one.details || one.message || status })
+      return annotation(level, one.anomaly ?? one.name, text)
+    })
+    return all.length > lines.length ? [...lines, `::${level}::and ${all.length - lines.length} more`] : lines
+  }
+  const lines = [
+    ...annotations('invalid', 'error'),
+    ...annotations('unknown', 'error'),
+    ...(warnings.length === 0 ? [] : [annotation('warning', 'campaign', warnings.join('\n'))]),
+    ...annotations('warning', 'warning'),
+  ]
+  return `${lines.join('\n')}\n`
+}
+
+/** In the title, `:` would end it and `,` begin the next property. */
+function annotation(level: string, title: string, text: string): string {
+  const escape = (part: string, special: RegExp): string => showInvisible(part).replace(special, encodeURIComponent)
+  return `::${level} title=${escape(title, /[%\r\n:,]/g)}::${escape(text, /[%\r\n]/g)}`
+}
+
+function markdownOf(outcome: Outcome): string {
+  const bold = (text: string): string => `\n**${markdownText(text)}**\n`
+  if (outcome.markdown !== undefined)
+    return [outcome.markdown(), ...unexplained(outcome).map(one => bold(joined(': ', one.name, one.message)))].join('')
+  const { summary, cases, warnings } = contentOf(outcome)
+  const rows = [...cases.filter(isFailing), ...cases.filter(one => !isFailing(one))].map(one => {
+    const message = markdownText(joined(': ', one.anomaly, one.message))
+    const details = joined('<br>', message, one.command && markdownCode(one.command, true))
+    return `| ${isFailing(one) ? `**${one.status}**` : one.status} | ${markdownText(one.name)} | ${details} |\n`
+  })
+  const code = exitCodeOfOutcome(outcome)
+  return [
+    `## Kafka Trial${code === ExitCode.Valid ? '' : ` (exit code ${code})`}: ${markdownText(summary)}\n`,
+    ...warnings.map(bold),
+    '\n| result | case | details |\n|---|---|---|\n',
+    ...rows,
+  ].join('')
+}
