@@ -19,12 +19,27 @@ export async function cliReference(): Promise<string> {
     '## Options of every command',
     ...optionTables(common),
     ...[...byTask.values()].flat().flatMap(command => section(command, common)),
+    '## Aliases',
+    'These spellings are accepted, too. The help does not list them.',
+    aliasTable([...byTask.values()].flat()),
   ].join('\n\n')
 }
 
 function indexTable(commands: readonly Command[]): string {
   const rows = commands.map(one => [`[\`${nameOf(one)}\`](#${anchorOf(nameOf(one))})`, escaped(one.description())])
   return markdownTable(['command', 'what it does'], rows).join('\n')
+}
+
+/** The description of a hidden option is its present spelling. */
+function aliasTable(commands: readonly Command[]): string {
+  const rows = commands.flatMap(command =>
+    command.options
+      .filter(({ hidden }) => hidden)
+      .map(({ flags, description }) =>
+        [nameOf(command), flags.replace(/[<>]/g, ''), description].map(text => `\`${text}\``),
+      ),
+  )
+  return markdownTable(['command', 'alias', 'stands for'], rows).join('\n')
 }
 
 const nameOf = (command: Command): string =>

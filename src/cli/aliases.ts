@@ -5,6 +5,9 @@
 import { type Command, Option } from 'commander'
 import { ValueOption } from './value-option.ts'
 
+/** Keeps the value of a renamed option under its released name, which campaign files and settings use. */
+export const storedAs = (name: string, option: Option): Option => Object.assign(option, { attributeName: () => name })
+
 /**
  * Adds an alias that passes its value on to an option of the command.
  * @param present a flag, or a flag with a value: `addAlias(command, '--report <FILE>', '--reporter html=FILE')`
@@ -14,9 +17,11 @@ export function addAlias(command: Command, released: string, present: string): C
   const target = command.options.find(({ long }) => long === flag)!
   const alias =
     target instanceof ValueOption ? new ValueOption(released, present, target.isValue) : new Option(released, present)
+  command.addOption(alias.hideHelp())
+  if (alias.attributeName() === target.attributeName()) return command
   // Commander declares `on`, but not `emit`.
   const events = command as Command & Pick<NodeJS.EventEmitter, 'emit'>
-  return command.addOption(alias.hideHelp()).on(`option:${alias.name()}`, (value: string) => {
+  return command.on(`option:${alias.name()}`, (value: string) => {
     events.emit(`option:${target.name()}`, template?.replace(/[A-Z]+$/, () => value) ?? value)
   })
 }

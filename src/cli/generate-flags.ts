@@ -1,5 +1,5 @@
 /** Flags that control how plans are generated. */
-import type { Command } from 'commander'
+import { type Command, Option } from 'commander'
 import { DEFECTS } from '../config/defects.ts'
 import { KNOWN_ISSUES } from '../config/known-issues/known-issues.ts'
 import { FAULT_NAMES } from '../plan/sweep/fault-catalogue.ts'
@@ -7,11 +7,14 @@ import { FAULT_FAMILIES } from '../nemesis/fault.ts'
 import { FAULT_RATES, PROFILE_NAMES } from '../plan/generate-options.ts'
 import { metadataOption } from './metadata-option.ts'
 import { amongNames, ValueOption } from './value-option.ts'
+import { addAlias, storedAs } from './aliases.ts'
 
 export function withGenerateFlags(command: Command): Command {
-  return command
+  command
     .addOption(metadataOption())
-    .option('--nodes <N>', 'number of brokers; default: random, 3 to 5, and 3 for a service')
+    .addOption(
+      storedAs('nodes', new Option('--brokers <N>', 'number of brokers; default: random, 3 to 5, and 3 for a service')),
+    )
     .option(
       '--faults <LIST>',
       `families of faults: ${Object.keys(FAULT_FAMILIES).join(', ')}; all or none. A service also takes the faults of ` +
@@ -37,12 +40,17 @@ export function withGenerateFlags(command: Command): Command {
         amongNames(DEFECTS.map(({ id }) => id)),
       ),
     )
-    .addOption(fixOption(`correct known issues of Kafka (see \`trial list fixes\`)`))
+    .addOption(storedAs('mend', fixOption()))
     .option('--wire <FORM>', 'objects or bytes: bytes encodes and decodes every message', 'objects')
     .option('--beyond-budget', 'let faults exceed what the configuration survives')
     .option('--exotic', 'give services the random clusters, configurations and faults that test Kafka itself')
+  addAlias(command, '--nodes <N>', '--brokers')
+  return addAlias(command, '--mend <ID...>', '--fix')
 }
 
-/** The flags hold the value as `mend`, its released name, under which campaign files store it. */
-const fixOption = (description: string): ValueOption =>
-  new ValueOption('--fix, --mend <ID...>', description, amongNames(KNOWN_ISSUES.map(({ id }) => id)))
+const fixOption = (): ValueOption =>
+  new ValueOption(
+    '--fix <ID...>',
+    'correct known issues of Kafka (see `trial list fixes`)',
+    amongNames(KNOWN_ISSUES.map(({ id }) => id)),
+  )

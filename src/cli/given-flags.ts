@@ -3,6 +3,8 @@ import type { Command } from 'commander'
 import { checkOptions, type UnusedOptions } from '../base/unused-options.ts'
 import type { CliOutput } from './output.ts'
 
+export const NO_CONFIG: UnusedOptions = { flags: ['--config'], why: 'names a file that this command does not read' }
+
 /** An alias counts as the flag that it stands for. */
 export function givenFlags(command: Command): string[] {
   return command.options.flatMap(option => {

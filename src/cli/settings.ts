@@ -11,7 +11,10 @@ import { isTrue, variableOf } from '../campaign/request/switches.ts'
 type Settings = Readonly<Record<string, string | number | boolean>>
 
 /** Present names of settings, by the released name under which the flags hold them. */
-const ALIASES: Readonly<Record<string, string>> = { mend: 'fix' }
+const ALIASES: Readonly<Record<string, string>> = { mend: 'fix', nodes: 'brokers' }
+
+/** The released values of `report` for false and true, which campaign files store. */
+const REPORT_VALUES: readonly unknown[] = ['never', 'on-failure']
 
 /** Profiles that work without a config file. */
 const BUILT_IN_PROFILES: Readonly<Record<string, Settings>> = {
@@ -37,7 +40,7 @@ export function mergeSettings<F extends object>(
   for (const option of command.options) {
     const name = option.attributeName()
     const source = command.getOptionValueSource(name)
-    if (source === 'cli' || name === 'config' || name === 'profile') continue
+    if (source === 'cli' || option.hidden || name === 'config' || name === 'profile') continue
     const variable = variableOf(name)
     const alias = ALIASES[name] ?? name
     const among = (settings: Settings = {}) => settings[alias] ?? settings[name]
@@ -45,12 +48,13 @@ export function mergeSettings<F extends object>(
     if (value === undefined) continue
     merged[name] = option.variadic
       ? String(value).split(',')
-      : option.isBoolean() || option.negate
+      : (option.isBoolean() || option.negate) && !(name === 'report' && REPORT_VALUES.includes(value))
         ? isTrue(variable, value)
         : typeof value === 'boolean'
           ? value
           : String(value)
   }
+  if (typeof merged['report'] === 'boolean') merged['report'] = REPORT_VALUES[Number(merged['report'])]
   const workload = environment['TRIAL_WORKLOAD'] ?? profile['workload'] ?? config.run?.['workload']
   return (workload === undefined ? merged : { ...merged, workload: String(workload) }) as F
 }
@@ -63,7 +67,11 @@ function profileOf(name: string | undefined, config: TrialConfig): Settings {
 
 function checkNames(command: Command, settings: Settings): void {
   // `workload` is no option: on the command line, workloads are arguments.
-  const known = [...command.options.map(option => option.attributeName()), ...Object.values(ALIASES), 'workload']
+  const known = [
+    ...new Set(command.options.map(option => option.attributeName())),
+    ...Object.values(ALIASES),
+    'workload',
+  ]
   for (const name of Object.keys(settings)) {
     if (known.includes(name)) continue
     const near = closest(name, known)

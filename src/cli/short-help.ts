@@ -53,8 +53,7 @@ class ShortLayout extends Help {
   override visibleOptions(command: Command): Option[] {
     return this.short.options.map(entry => {
       const [flag, summary] = typeof entry === 'string' ? [entry] : entry
-      // Of two long flags, such as `--fix, --mend`, commander keeps the first as `short`.
-      const option = command.options.find(({ long, short }) => long === flag || short === flag)!
+      const option = command.options.find(({ long }) => long === flag)!
       return new Option(option.flags, summary ?? this.optionDescription(option)).helpGroup('Common options:')
     })
   }

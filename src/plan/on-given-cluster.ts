@@ -31,7 +31,7 @@ export function optionsOnCluster(options: GenerateOptions, workload: string, clu
     throw conflict(workload, MODE_NAMES.kraft, 'a defect of ZooKeeper mode')
   const brokers = cluster.servers.filter(isBroker).length
   if (options.brokers > 0 && options.brokers !== brokers)
-    throw conflict(workload, count(brokers, 'broker'), `--nodes ${options.brokers}`)
+    throw conflict(workload, count(brokers, 'broker'), `--brokers ${options.brokers}`)
   const pinned: PinnedConfig = PROFILES[options.profile]
   const pairs = [
     ['default.replication.factor', server.defaultReplicationFactor, pinned.replicationFactor],

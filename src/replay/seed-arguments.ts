@@ -17,7 +17,7 @@ type Flags = { readonly [K in keyof Options]?: (value: Options[K], origin: SeedO
 
 const FLAGS: Flags = {
   metadata: mode => ['--metadata', mode],
-  brokers: brokers => ['--nodes', String(brokers)],
+  brokers: brokers => ['--brokers', String(brokers)],
   families: (families, { isService, options }) => {
     const isInOrder = ALL_FAMILIES.filter(family => families.includes(family)).join() === families.join()
     const impliesExotic = isService === true && hasClusterFamilies(families) && options.exotic !== true

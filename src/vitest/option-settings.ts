@@ -101,7 +101,13 @@ const OPTIONS: Readonly<Record<keyof RunTrialsOptions, readonly [ValueType, (key
   shrink: [SWITCH],
   shrinkBudget: [limit(1_000_000)],
   out: [TEXT],
-  report: [TEXT],
+  report: [
+    type(
+      'true or false',
+      value => SWITCH.accepts(value) || isText(value),
+      value => (value === true ? 'on-failure' : value || 'never'),
+    ),
+  ],
   trace: [TEXT],
   jobs: [NUMBER],
   shard: [TEXT],
@@ -113,7 +119,7 @@ const OPTIONS: Readonly<Record<keyof RunTrialsOptions, readonly [ValueType, (key
 /** Parameters of `fc.assert`, which users of fast-check try first. */
 const FAST_CHECK_NAMES = new Map([
   ['numRuns', 'seeds'],
-  ['interruptAfterTimeLimit', 'timeMs'],
+  ['interruptAfterTimeLimit', 'time'],
   ['examples', 'regressions'],
 ])
 
@@ -153,14 +159,16 @@ export function settingsOf(options: RunTrialsOptions, warn: (sentence: string) =
   return { settings, givenAs }
 }
 
-/** Names options in an error about settings: `--sim-time` becomes `simTime`, or the alias that the user wrote. */
+/** Names options in a sentence about flags: `--sim-time` becomes `simTime`, or the alias that the user wrote. */
+export function inOptionNames(text: string, givenAs: OptionSettings['givenAs']): string {
+  return text.replace(/(?<=^| )--(?:no-)?([a-z-]+)/g, (_, flag: string) => {
+    const name = flag.replace(/-(\w)/g, (_dash, letter: string) => letter.toUpperCase())
+    return `\`${givenAs.get(OPTIONS[name as keyof RunTrialsOptions]?.[1] ?? name) ?? name}\``
+  })
+}
+
 export function withOptionNames(error: TrialError, givenAs: OptionSettings['givenAs']): TrialError {
-  const renamed = (text: string): string =>
-    text.replace(/(?<=^| )--([a-z-]+)/g, (_, flag: string) => {
-      const name = flag.replace(/-(\w)/g, (_dash, letter: string) => letter.toUpperCase())
-      return `\`${givenAs.get(name) ?? name}\``
-    })
-  const hint = error.hint && renamed(error.hint)
+  const hint = error.hint && inOptionNames(error.hint, givenAs)
   // Test runners print only the message.
-  return new TrialError(error.code, renamed(error.message) + (hint ? ` (${hint})` : ''), hint)
+  return new TrialError(error.code, inOptionNames(error.message, givenAs) + (hint ? ` (${hint})` : ''), hint)
 }

@@ -11,11 +11,6 @@ export interface RunTrialsOptions extends Partial<
   /** A workload made with `defineService` or `defineWorkload`, or the name of one in `config` or in this package. */
   readonly workload: Workload | string
   /**
-   * Known issues of Kafka to fix in the simulated cluster (`trial list fixes`). `mends` is an alias.
-   * @default []
-   */
-  readonly fixes?: GenerateOptions['mends']
-  /**
    * Number of trials. With 0 only `regressions` run. All experiments of a `command` together are one trial.
    * @default 100; no limit with `time` or `untilFailure`
    */
@@ -25,11 +20,6 @@ export interface RunTrialsOptions extends Partial<
    * @default the variable `TRIAL_SEED`, or else the name of the workload
    */
   readonly seed?: string
-  /**
-   * Start no new trial after this many milliseconds of wall time.
-   * @default no limit
-   */
-  readonly timeMs?: number
   /**
    * Names of checkers and of groups of checkers.
    * @default ['all']
@@ -133,25 +123,56 @@ export interface RunTrialsOptions extends Partial<
    */
   readonly unknown?: 'fail' | 'warn' | 'ignore'
   /**
-   * When a report is written.
-   * @default 'on-failure'
+   * False: no report is written.
+   * @default true
    */
-  readonly report?: 'on-failure' | 'never'
+  readonly report?: boolean | 'on-failure' | 'never'
   /**
    * Whether the trace is kept beside a report.
    * @default 'full'
    */
   readonly trace?: 'full' | 'off'
-  /** The command line's name for `brokers`. */
-  readonly nodes?: number
-  /** The command line's name for `operations`. */
+  /**
+   * Client operations of each trial.
+   * @default random
+   */
   readonly ops?: number
-  /** The command line's form of `chaosMs`, such as `'10s'`. */
+  /**
+   * Length of the fault phase in virtual time, such as `'10s'`.
+   * @default random
+   */
   readonly simTime?: string
-  /** The command line's name for `profile`. */
+  /**
+   * Settings of Kafka that are fixed instead of random (`trial list configurations`).
+   * @default 'any'; `safe` for a service
+   */
   readonly configuration?: GenerateOptions['profile']
-  /** The command line's name for `defects`. */
+  /**
+   * Historical defects of Kafka to enable (`trial list defects`).
+   * @default []
+   */
   readonly defect?: GenerateOptions['defects']
-  /** The command line's name for `fixes`. */
+  /**
+   * Known issues of Kafka to fix in the simulated cluster (`trial list fixes`).
+   * @default []
+   */
   readonly fix?: GenerateOptions['mends']
+  /** @alias configuration */
+  readonly profile?: GenerateOptions['profile']
+  /** @alias ops */
+  readonly operations?: GenerateOptions['operations']
+  /** @alias simTime */
+  readonly chaosMs?: GenerateOptions['chaosMs']
+  /** @alias faults */
+  readonly families?: GenerateOptions['families']
+  /** @alias defect */
+  readonly defects?: GenerateOptions['defects']
+  /** @alias fix */
+  readonly mends?: GenerateOptions['mends']
+  /** @alias fix */
+  readonly fixes?: GenerateOptions['mends']
+  /** @alias brokers */
+  readonly nodes?: number
+  /** @alias time */
+  readonly timeMs?: number
 }

@@ -88,9 +88,9 @@ const CASES: Readonly<Record<string, Case>> = {
     hint: /for example --seeds/,
   },
   'a number out of range': {
-    args: ['run', '--seeds', '1', '--nodes', '10'],
-    says: /--nodes takes a whole number from 1 to 9, not '10'/,
-    hint: /for example --nodes/,
+    args: ['run', '--seeds', '1', '--brokers', '10'],
+    says: /--brokers takes a whole number from 1 to 9, not '10'/,
+    hint: /for example --brokers/,
   },
   'a time that is none': {
     args: ['run', '--seeds', '1', '--sim-time', 'soon'],
@@ -107,7 +107,7 @@ const CASES: Readonly<Record<string, Case>> = {
     hint: /--shard 1\/4/,
   },
   'options that contradict each other': {
-    args: ['run', '--seeds', '1', '--nodes', '2', '--configuration', 'acks-1'],
+    args: ['run', '--seeds', '1', '--brokers', '2', '--configuration', 'acks-1'],
     says: /2 brokers cannot hold 3 replicas/,
     hint: /more brokers/,
   },

@@ -72,7 +72,7 @@ async function definedOptions(name: string): Promise<string[]> {
   const { usage, load } = COMMANDS[NAMES.indexOf(name)]!
   const command = withCommonFlags(new Command().command(usage))
   ;(await load())(command)
-  return command.options.flatMap(({ flags }) => optionsIn(`  ${flags}`))
+  return command.options.flatMap(({ long, hidden }) => (hidden ? [] : [long!]))
 }
 
 describe('trial --help', () => {

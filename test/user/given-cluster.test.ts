@@ -139,7 +139,7 @@ describe('a conflict', () => {
   })
 
   it.each<[Partial<GenerateOptions>, string]>([
-    [{ brokers: 3 }, '--nodes'],
+    [{ brokers: 3 }, '--brokers'],
     [{ metadata: 'zookeeper' }, '--metadata'],
     [{ profile: 'safe' }, '--configuration'],
   ])('with the options %j is refused', (options, named) => {

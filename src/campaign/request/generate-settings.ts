@@ -98,7 +98,7 @@ export function generateOptionsOf(flags: GenerateFlags, workload: string, hasSer
     mends: knownIssueIds(flags.mend ?? []),
     wire: oneOf('wire form', flags.wire ?? 'objects', ['objects', 'bytes'] as const),
     beyondBudget: flags.beyondBudget === true,
-    brokers: flags.nodes === undefined ? 0 : wholeNumber('--nodes', flags.nodes, 1, MAX_BROKERS),
+    brokers: flags.nodes === undefined ? 0 : wholeNumber('--brokers', flags.nodes, 1, MAX_BROKERS),
     ...(hasServices && (flags.exotic === true || asksForAll) ? { exotic: true } : {}),
     ...(flags.metadata === undefined
       ? {}

@@ -11,29 +11,34 @@ import { writeWhole } from '../../run-store/write-file.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
 import { ExitCode } from '../../base/exit-code.ts'
 import { count } from '../../base/words.ts'
+import { addAlias } from '../aliases.ts'
+import { checkFlags, NO_CONFIG } from '../given-flags.ts'
 
 interface ConvertFlags extends CommonFlags {
-  readonly format?: HistoryFormat
-  readonly from?: ReadFormat
+  readonly outputFormat?: HistoryFormat
+  readonly inputFormat?: ReadFormat
   readonly anyTimes?: boolean
 }
 
 export function defineConvert(command: Command): void {
   command
     .addOption(
-      new Option('--format <FORMAT>', 'format to write; default: by the extension of TO').choices(HISTORY_FORMATS),
+      new Option('--output-format <FORMAT>', 'format to write; default: by the extension of TO').choices(
+        HISTORY_FORMATS,
+      ),
     )
-    .addOption(new Option('--from <FORMAT>', 'format of FROM; default: detected').choices(READ_FORMATS))
+    .addOption(new Option('--input-format <FORMAT>', 'format of FROM; default: detected').choices(READ_FORMATS))
     .option('--any-times', 'allow times that go back')
     .addHelpText('after', `\nExample: ${trialCommand('convert', 'jepsen/history.edn', 'history.jsonl')}\n`)
     .action((from: string, to: string, flags: ConvertFlags) =>
       runAction(flags, async output => {
-        const format = flags.format ?? (to.endsWith('.edn') ? 'edn' : 'jsonl')
+        checkFlags(command, output, [NO_CONFIG])
+        const format = flags.outputFormat ?? (to.endsWith('.edn') ? 'edn' : 'jsonl')
         const options = {
           times: flags.anyTimes === true ? 'any' : 'rising',
           invocations: 'as-recorded',
           marksTextKeys: format === 'edn',
-          ...(flags.from === undefined ? {} : { format: flags.from }),
+          ...(flags.inputFormat === undefined ? {} : { format: flags.inputFormat }),
         } as const
         const { lines, operations, notes } = withHistoryFile(from, options, reader => {
           const keys = new PartitionKeys()
@@ -47,4 +52,6 @@ export function defineConvert(command: Command): void {
         return ExitCode.Valid
       }),
     )
+  addAlias(command, '--format <FORMAT>', '--output-format')
+  addAlias(command, '--from <FORMAT>', '--input-format')
 }

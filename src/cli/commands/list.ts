@@ -21,10 +21,13 @@ import { REPORTER_NAMES } from '../reporters/index.ts'
 import { oneOf } from '../suggest.ts'
 import { LIST_NAMES, type ListName } from '../list-names.ts'
 import { markdownTable, type Row, table } from '../table.ts'
+import { addAlias } from '../aliases.ts'
+import { formatOption, formatsOf } from '../format-option.ts'
+import { checkFlags } from '../given-flags.ts'
+import { writeWhole } from '../../run-store/write-file.ts'
 
 interface ListFlags extends CommonFlags {
-  readonly json?: boolean
-  readonly markdown?: boolean
+  readonly reporter: readonly string[]
   readonly out: string
 }
 
@@ -90,29 +93,38 @@ const LISTS: Readonly<
   runs: async flags => ({ columns: ['run', 'anomaly', 'what broke'], rows: storedRuns(flags.out) }),
 }
 
+const FORMATS = {
+  pretty: table,
+  markdown: markdownTable,
+  json: (columns: readonly string[], rows: readonly Row[]) => {
+    const objects = rows.map(row => Object.fromEntries(columns.map((column, index) => [column, row[index]])))
+    return [JSON.stringify(objects, null, 2)]
+  },
+}
+const FORMAT_NAMES = Object.keys(FORMATS) as (keyof typeof FORMATS)[]
+
 export function defineList(command: Command): void {
   command
-    .option('--json', 'print JSON')
-    .option('--markdown', 'print a Markdown table')
+    .addOption(formatOption(FORMAT_NAMES))
     .option('--out <DIR>', 'where runs are kept', DEFAULT_OUT)
     .action((things: string, flags: ListFlags) =>
       runAction(flags, async output => {
         const list = things === 'mends' ? releasedFixes : LISTS[oneOf('list', things, LIST_NAMES)]
+        checkFlags(command, output, [
+          list !== LISTS.runs && { flags: ['--out'], why: 'is for the list of runs' },
+          list !== LISTS.workloads && { flags: ['--config'], why: 'is for the list of workloads' },
+        ])
         const { columns, rows } = await list(flags)
-        if (flags.json === true)
-          output.line(
-            JSON.stringify(
-              rows.map(row => Object.fromEntries(columns.map((column, index) => [column, row[index]]))),
-              null,
-              2,
-            ),
-          )
-        else
-          for (const line of flags.markdown === true ? markdownTable(columns, rows) : table(columns, rows))
-            output.line(line)
+        for (const { name, path } of formatsOf(flags.reporter, FORMAT_NAMES)) {
+          const text = `${FORMATS[name](columns, rows).join('\n')}\n`
+          if (path === undefined) output.text(text)
+          else writeWhole(path, text)
+        }
         return ExitCode.Valid
       }),
     )
+  addAlias(command, '--json', '--reporter json')
+  addAlias(command, '--markdown', '--reporter markdown')
 }
 
 /** `trial list mends`: the list of fixes under its released name, with the released keys in JSON. */

@@ -1,7 +1,7 @@
 /** `trial report RUN`: renders a stored report again, in another format. */
 import { existsSync, statSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import type { Command } from 'commander'
+import { type Command, Option } from 'commander'
 import { withinDepth } from '../../base/input-limits.ts'
 import { readWithin } from '../../base/read-file.ts'
 import { junitXml, outcomeOfRun } from '../../../reports/ci/junit.ts'
@@ -24,45 +24,55 @@ import { openPage } from '../open-page.ts'
 import type { CliOutput } from '../output.ts'
 import { isToken } from '../../base/token-form.ts'
 import { oneOf } from '../suggest.ts'
+import { formatOption, formatsOf } from '../format-option.ts'
+import { checkFlags } from '../given-flags.ts'
 
 interface ReportFlags extends CommonFlags {
-  readonly format: string
+  readonly reporter: readonly string[]
+  readonly format?: string
   readonly write?: string
   readonly out: string
   readonly open?: boolean
 }
 
-const FORMATS = ['text', 'html', 'markdown', 'json', 'junit'] as const
+const FORMATS = ['pretty', 'html', 'markdown', 'json', 'junit'] as const
 
 export function defineReport(command: Command): void {
   takesRuns(command)
-    .option('--format <FORMAT>', FORMATS.join(', '), 'text')
-    .option('--write <FILE>', 'write to a file instead of standard output')
+    .addOption(formatOption(FORMATS))
+    .addOption(new Option('--format <NAME>', '--reporter NAME').hideHelp().conflicts('reporter'))
+    .addOption(new Option('--write <FILE>', '--reporter NAME=FILE').hideHelp().conflicts('reporter'))
     .option('--open', 'show the HTML report in the browser')
     .option('--out <DIR>', 'where reports are kept', DEFAULT_OUT)
     .action((run: string | undefined, flags: ReportFlags) =>
       runAction(flags, async output => {
-        const format = oneOf('format', flags.format, FORMATS)
+        const formats = chosenFormats(flags)
+        checkFlags(command, output, [flags.open === true && { flags: ['--reporter'], why: 'is not used with --open' }])
         const { model: stored, folder } = readReport(await findReport(run ?? LATEST, flags, output))
         if (flags.open === true) return showPage(join(folder, PAGE_FILE), output)
         const model = renewed(stored, folder, flags.config)
-        const text = render(model, format, join(folder, PAGE_FILE))
-        if (flags.write !== undefined) writeWhole(flags.write, text)
-        else if (format === 'text') output.line(text)
-        else output.data(text.trimEnd())
+        for (const { name, path } of formats) {
+          const text = render(model, name, join(folder, PAGE_FILE))
+          if (path !== undefined) writeWhole(path, text)
+          else if (name === 'pretty') output.line(text)
+          else output.data(text.trimEnd())
+        }
         return ExitCode.Valid
       }),
     )
 }
 
+function chosenFormats({ reporter, format, write }: ReportFlags) {
+  if ((format ?? write) === undefined) return formatsOf(reporter, FORMATS)
+  return [
+    { name: oneOf('format', format === undefined || format === 'text' ? 'pretty' : format, FORMATS), path: write },
+  ]
+}
+
 /** Without a browser it prints the path of the page. @throws TrialError('input') */
 async function showPage(path: string, output: CliOutput): Promise<ExitCode> {
   if (!existsSync(path))
-    throw new TrialError(
-      'input',
-      `there is no HTML report '${path}'`,
-      '`trial report --format html --write FILE` makes one',
-    )
+    throw new TrialError('input', `there is no HTML report '${path}'`, '`trial report --reporter html=FILE` makes one')
   const page = resolve(path)
   if (await openPage(page)) output.note(`opened ${page}`)
   else output.line(page)
@@ -132,7 +142,7 @@ function renewed(model: ReportModel, folder: string, given: string | undefined):
 
 function render(model: ReportModel, format: (typeof FORMATS)[number], path: string): string {
   switch (format) {
-    case 'text':
+    case 'pretty':
       return terminalDigest(model, path)
     case 'html':
       return storedPage(model, path)

@@ -1,6 +1,6 @@
 /** `trial run [workload...]`: runs trials with new seeds until a budget is spent. */
 import { availableParallelism } from 'node:os'
-import type { Command } from 'commander'
+import { type Command, Option } from 'commander'
 import { CHECKER_GROUPS, CHECKERS } from '../../../checkers/index.ts'
 import { pruneRuns } from '../../run-store/prune-runs.ts'
 import { trialCommand } from '../../replay/shell-command.ts'
@@ -42,12 +42,12 @@ const GROUPS: OptionGroups = {
     '--exotic',
     '--configuration',
     '--metadata',
-    '--nodes',
+    '--brokers',
     '--ops',
     '--sim-time',
     '--wire',
     '--defect',
-    '--mend',
+    '--fix',
   ],
   'Real brokers:': ['--backend', '--kafka-home'],
   'Checking and shrinking:': [
@@ -59,7 +59,7 @@ const GROUPS: OptionGroups = {
     '--shrink-budget',
     '--no-shrink',
   ],
-  'Reports:': ['--reporter', '--add-reporter', '--out', '--report', '--trace', '--marks'],
+  'Reports:': ['--reporter', '--add-reporter', '--out', '--no-report', '--trace', '--marks'],
   'Long campaigns:': ['--jobs', '--redis', '--shard', '--resume', '--search', '--corpus', '--save-corpus'],
   'Settings:': ['--config', '--profile', '--print-config', '--list'],
 }
@@ -143,7 +143,8 @@ export function defineRun(command: Command): void {
     )
     .addOption(new ValueOption('--add-reporter <NAME...>', 'an additional reporter', isReporter))
     .option('--out <DIR>', 'where reports go', DEFAULT_OUT)
-    .option('--report <WHEN>', 'on-failure or never', 'on-failure')
+    .option('--no-report', 'write no reports')
+    .addOption(new Option('--report <never>', '--no-report').default('on-failure').hideHelp())
     .option('--trace <KIND>', 'full or off: keep traces beside reports', 'full')
     .option('--marks', 'print how often each mark was reached')
     .option('--resume', 'resume a campaign that was killed or interrupted')

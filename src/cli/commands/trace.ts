@@ -18,6 +18,9 @@ import { selectEvents, type Selection, type EventSelection } from '../trace/sele
 import { traceRuns } from '../traced-run.ts'
 import { amongNames, ValueOption } from '../value-option.ts'
 import { count } from '../../base/words.ts'
+import { addAlias } from '../aliases.ts'
+import { formatOption, formatsOf } from '../format-option.ts'
+import { writeWhole } from '../../run-store/write-file.ts'
 
 interface TraceFlags extends CommonFlags {
   readonly host?: string
@@ -27,12 +30,13 @@ interface TraceFlags extends CommonFlags {
   readonly kind?: readonly string[]
   readonly messages?: boolean
   readonly all?: boolean
-  readonly json?: boolean
+  readonly reporter: readonly string[]
   readonly out: string
 }
 
 /** Lines that are written at once. */
 const LINES = 500
+const FORMATS = ['pretty', 'jsonl'] as const
 
 export function defineTrace(command: Command): void {
   takesRuns(command)
@@ -45,7 +49,7 @@ export function defineTrace(command: Command): void {
     )
     .option('--messages', 'requests and responses, too')
     .option('--all', 'routine events, too, such as copies of records and heartbeats')
-    .option('--json', 'one JSON object on each line')
+    .addOption(formatOption(FORMATS))
     .option('--out <DIR>', 'where `latest` is looked for', DEFAULT_OUT)
     .addHelpText(
       'after',
@@ -61,25 +65,31 @@ Exit code 0: the events are printed, whatever the verdict of the run is.
 `,
     )
     .action((input: string, flags: TraceFlags) => runAction(flags, output => printTrace(input, flags, output)))
+  addAlias(command, '--json', '--reporter jsonl')
 }
 
 async function printTrace(input: string, flags: TraceFlags, output: CliOutput): Promise<ExitCode> {
   const wanted = wantedBy(flags)
+  const formats = formatsOf(flags.reporter, FORMATS)
   const [run] = await traceRuns([input], flags, output)
   const { trace, result } = run!
   const names = namesOf(trace, result.faults)
   const selection = selectEvents(trace, names, wanted)
-  const lines = flags.json === true ? jsonLines(trace, names, selection) : textLines(trace, names, selection)
-  for (;;) {
-    const part = [...take(lines, LINES)]
-    if (part.length === 0) break
-    if (flags.json === true) output.data(part.join('\n'))
-    else output.text(`${part.join('\n')}\n`)
-    // Lets an error of standard output arrive: its reader may have gone, as in `trial trace latest | head`.
-    await setImmediate()
-    if (process.stdout.destroyed) return ExitCode.Valid
+  for (const { name, path } of formats) {
+    const parts = inParts((name === 'jsonl' ? jsonLines : textLines)(trace, names, selection))
+    if (path !== undefined) {
+      writeWhole(path, parts)
+      continue
+    }
+    for (const part of parts) {
+      if (name === 'jsonl') output.data(part.trimEnd())
+      else output.text(part)
+      // Lets an error of standard output arrive: its reader may have gone, as in `trial trace latest | head`.
+      await setImmediate()
+      if (process.stdout.destroyed) break
+    }
   }
-  if (flags.quiet !== true) tellWhatIsLeftOut(selection, wanted, output)
+  if (flags.quiet !== true && !process.stdout.destroyed) tellWhatIsLeftOut(selection, wanted, output)
   return ExitCode.Valid
 }
 
@@ -121,12 +131,10 @@ function* jsonLines(trace: ColumnarTrace, names: Names, { rows }: Selection): Ge
   }
 }
 
-function* take<T>(from: Generator<T>, most: number): Generator<T> {
-  for (let i = 0; i < most; i++) {
-    const next = from.next()
-    if (next.done === true) return
-    yield next.value
-  }
+function* inParts(lines: Iterable<string>): Generator<string> {
+  const part: string[] = []
+  for (const line of lines) if (part.push(`${line}\n`) === LINES) yield part.splice(0).join('')
+  if (part.length > 0) yield part.join('')
 }
 
 function tellWhatIsLeftOut(
