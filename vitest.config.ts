@@ -6,6 +6,7 @@ import { setFlagsFromString } from 'node:v8'
 import { defineConfig } from 'vitest/config'
 import type { ProjectConfig } from 'vitest/node'
 import { findLongFiles } from './test/setup/long-files.ts'
+import { TIMES_FILE } from './test/setup/processor-time.ts'
 import { COMPILER_FLAGS, HEAP_FLAGS } from './test/setup/v8-flags.ts'
 
 // Vitest cannot pass flags of V8 to its threads, but they start with the flags of this process.
@@ -52,7 +53,8 @@ const COMMON: ProjectConfig = {
   ],
   provide: { longFiles },
   isolate: false,
-  pool: 'threads',
+  // The system counts the time of children for a whole process, so a measurement needs a process for each worker.
+  ...(TIMES_FILE === undefined ? { pool: 'threads' } : { pool: 'forks', execArgv: [...COMPILER_FLAGS, ...HEAP_FLAGS] }),
   runner: './test/setup/start-worker.mjs',
   experimental: { viteModuleRunner: false, nodeLoader: false },
   // Tests count work, not time, because other processes may slow them down. These limits only end what hangs.

@@ -2,7 +2,8 @@
  * Gives the tagged tests of a file to the projects `nightly` and `long`, and the others to the other projects. Vitest's
  * own filter for tags would report the tests of another kind as skipped, which hides those that really were skipped.
  */
-import { inject, type RunnerTestFile, type RunnerTestSuite, TestRunner } from 'vitest'
+import { inject, type RunnerTask, type RunnerTestFile, type RunnerTestSuite, TestRunner } from 'vitest'
+import { startMeasuring } from './processor-time.ts'
 
 const kindOf = (names: readonly (string | undefined)[]): string =>
   ['nightly', 'long'].find(kind => names.includes(kind)) ?? 'short'
@@ -20,8 +21,11 @@ function keepTests(suite: RunnerTestSuite, kind: string): void {
 export default class Runner extends TestRunner {
   declare onCollected: (files: RunnerTestFile[]) => unknown
   private report: Runner['onCollected'] | undefined
+  private endFile = startMeasuring()
+  private readonly endTest = new WeakMap<RunnerTask, (name: string) => void>()
 
   onBeforeCollect(): void {
+    this.endFile = startMeasuring()
     // Vitest reports the tests before it calls a runner's own `onCollected`, so its wrapper has to be wrapped.
     const report = (this.report ??= this.onCollected)
     this.onCollected = files => {
@@ -33,6 +37,21 @@ export default class Runner extends TestRunner {
   override importFile(...args: Parameters<TestRunner['importFile']>): unknown {
     if (inject('buildFailed')) throw new Error('The build failed. `npm run build` shows its errors.')
     return super.importFile(...args)
+  }
+
+  override onBeforeRunTask(test: RunnerTask): Promise<void> {
+    if (test.mode === 'run') this.endTest.set(test, startMeasuring())
+    return super.onBeforeRunTask(test)
+  }
+
+  override onAfterRunTask(test: RunnerTask): void {
+    super.onAfterRunTask(test)
+    this.endTest.get(test)?.(`test\t${test.fullName}`)
+  }
+
+  override async onAfterRunSuite(suite: RunnerTestSuite): Promise<void> {
+    await super.onAfterRunSuite(suite)
+    if (suite === suite.file) this.endFile(`file\t${suite.name}`)
   }
 
   private divide(file: RunnerTestFile): void {
