@@ -6,8 +6,20 @@ passed=0
 failed=0
 tools="${XDG_CACHE_HOME:-$HOME/.cache}/kafka-trial/tools"
 PATH="$PATH:/usr/sbin:$tools/bin"
+began=$(date +%s)
+
+# print_times START NAME: prints the time since START, and the processor time of the ended children of this shell.
+print_times() {
+  # In a pipeline, `times` would run in a new shell without children.
+  used=$(mktemp)
+  times > "$used"
+  seconds=$(awk -F '[ms]' 'NR == 2 { printf "%.0f", ($1 + $3) * 60 + $2 + $4 }' "$used")
+  rm "$used"
+  echo "-- $(($(date +%s) - $1)) s, $seconds processor s: $2"
+}
 
 finish() {
+  print_times "$began" 'all steps'
   echo "$passed passed, $failed failed"
   [ "$failed" -eq 0 ]
   exit
@@ -19,14 +31,15 @@ give_up() {
   finish
 }
 
-timed() {
+# The body is a subshell, so that only this command is counted.
+timed() (
   echo "== $*"
   start=$(date +%s)
   "$@"
   code=$?
-  echo "-- $(($(date +%s) - start)) s: $*"
-  return "$code"
-}
+  print_times "$start" "$*"
+  exit "$code"
+)
 
 # run SCRIPT [FLAG...]: runs a script of package.json, and counts it as one test.
 run() {
