@@ -2,6 +2,7 @@
  * The catalogue of anomalies that the checkers look for, for `trial explain` and `trial list anomalies`: the definition
  * of each anomaly, the guarantee that it breaks, a smallest history that shows it, and possible false alarms.
  */
+import type { IsolationEvidence } from './evidence/of-histories.ts'
 import { invariant } from '../src/base/assert.ts'
 import type { Anomaly } from './catalogue/anomaly.ts'
 import { BLACK_BOX_ANOMALIES } from './catalogue/black-box.ts'
@@ -40,23 +41,25 @@ export const ANOMALIES: readonly Anomaly[] = [
 ]
 
 /**
- * The ids that a checker may report, so that the compiler finds an anomaly without a definition. Isolation anomalies
- * are missing here: their ids are combined from cycles and variants.
+ * The ids that a checker may report, so that the compiler finds an anomaly without a definition. The catalogue
+ * computes the ids of isolation anomalies from cycles and variants, so the types of their evidence name them.
  */
-export type AnomalyId = (
-  | typeof BLACK_BOX_ANOMALIES
-  | typeof COMPACTION_ANOMALIES
-  | typeof COLLECTION_ANOMALIES
-  | typeof PIPELINE_AND_GROUP_ANOMALIES
-  | typeof EXPIRY_ANOMALIES
-  | typeof MEMBER_ANOMALIES
-  | typeof PROBE_ANOMALIES
-  | typeof LINEARIZABILITY_ANOMALIES
-  | typeof WHITE_BOX_ANOMALIES
-  | typeof ZOOKEEPER_ANOMALIES
-  | typeof RULE_ANOMALIES
-  | typeof CLIENT_ANOMALIES
-)[number]['id']
+export type AnomalyId =
+  | (
+      | typeof BLACK_BOX_ANOMALIES
+      | typeof COMPACTION_ANOMALIES
+      | typeof COLLECTION_ANOMALIES
+      | typeof PIPELINE_AND_GROUP_ANOMALIES
+      | typeof EXPIRY_ANOMALIES
+      | typeof MEMBER_ANOMALIES
+      | typeof PROBE_ANOMALIES
+      | typeof LINEARIZABILITY_ANOMALIES
+      | typeof WHITE_BOX_ANOMALIES
+      | typeof ZOOKEEPER_ANOMALIES
+      | typeof RULE_ANOMALIES
+      | typeof CLIENT_ANOMALIES
+    )[number]['id']
+  | keyof IsolationEvidence
 
 const byId = new Map(ANOMALIES.map(anomaly => [anomaly.id, anomaly]))
 

@@ -93,6 +93,7 @@ export interface Finding {
    * configuration lacks. Null: no guarantee is concerned.
    */
   readonly guarantee: string | null
+  /** Its type depends on the anomaly. Read it with the functions of evidence/evidence.ts. */
   readonly evidence: Json
   readonly steps: readonly ExplanationStep[]
   /** "A < B, because ...; however, ...": one or two sentences. */

@@ -3,7 +3,7 @@
  * An instance is built only if it is kept, so a history with a hundred thousand anomalies costs little more than a
  * history with eight.
  */
-import type { Json } from '../src/history/operation.ts'
+import type { EvidenceByAnomaly } from './evidence/evidence.ts'
 import { type AnomalyId, statusOf } from './anomalies.ts'
 import type { CheckResult, ExplanationStep, Finding } from './contract.ts'
 import type { GuaranteeId, GuaranteeSet } from './guarantees.ts'
@@ -11,9 +11,9 @@ import type { GuaranteeId, GuaranteeSet } from './guarantees.ts'
 export const KEPT_INSTANCES = 8
 
 /** What a checker writes about an instance of an anomaly. `Finding` explains the fields. */
-export interface FindingBody {
+export interface FindingBody<A extends AnomalyId = AnomalyId> {
   readonly title: string
-  readonly evidence: Json
+  readonly evidence: EvidenceByAnomaly[A]
   readonly steps: readonly ExplanationStep[]
   readonly contradiction: string
   readonly key?: string
@@ -58,9 +58,9 @@ export class FindingCollector {
    *
    * `guarantees`: what is owed where the instance happened, if that differs from the rest.
    */
-  add(
-    anomaly: AnomalyId,
-    build: () => FindingBody,
+  add<A extends AnomalyId>(
+    anomaly: A,
+    build: () => FindingBody<NoInfer<A>>,
     requires?: readonly GuaranteeId[] | 'never',
     richness = 0,
     guarantees = this.guarantees,

@@ -1,6 +1,7 @@
 /** What the verdict of a report says if Kafka has lost or repeated the record of a finding about a user's code. */
 import type { Cause, CauseCode } from '../checkers/catalogue/mistakes.ts'
 import type { Finding } from '../checkers/contract.ts'
+import { serviceEvidence } from '../checkers/evidence/evidence.ts'
 import { listed } from '../src/base/words.ts'
 import { kindOfNeeds, type NeededSetting, type Needs, needsText } from '../src/config/needs.ts'
 import type { VerdictSection } from './report-model.ts'
@@ -14,7 +15,7 @@ export function lossInKafka(
 ): Pick<VerdictSection, 'whatBroke' | 'whyImpossible' | 'isLostByKafka'> | undefined {
   const loss = causes.find(({ code }) => LOSSES.includes(code))
   if (finding?.isBuiltIn !== true || finding.known !== undefined || loss === undefined) return undefined
-  const { id, topic } = Object(finding.evidence) as { readonly id: number; readonly topic?: string }
+  const { id, topic } = serviceEvidence(finding)
   const { partition, offset } = loss.evidence
   const result = `result of ${topic === undefined ? `request ${id}` : `record ${id} of topic ${topic}`}`
   if (offset === undefined)

@@ -1,6 +1,7 @@
 /** Names a broken rule for clients as the cause of the findings about the records that it concerns. */
 import { type Cause, type CauseCode, causeOf } from '../catalogue/mistakes.ts'
 import type { CheckResult, Finding } from '../contract.ts'
+import { evidenceOf } from '../evidence/evidence.ts'
 import type { ClientRules } from './client-rules.ts'
 import { type BrokenRule, type ClientRule, softwareOf } from './client-wire.ts'
 
@@ -35,8 +36,8 @@ export function withClientCauses(
 }
 
 /** Producer and consumer may use different libraries. The names of their hosts begin with their role. */
-function libraryCause({ evidence }: Finding, { clients }: ClientRules): Cause {
-  const { role } = Object(evidence) as Evidence
+function libraryCause(finding: Finding, { clients }: ClientRules): Cause {
+  const { role } = evidenceOf(finding)
   const own = role === undefined ? [] : clients.filter(({ host }) => host.startsWith(role))
   const software = [...new Set(own.flatMap(client => client.software ?? []))]
   const name = software.join(' and ') || (own[0] && softwareOf(own[0]))
@@ -53,21 +54,13 @@ export function librariesAtFault(findings: readonly Finding[]): readonly string[
   return [...new Set(names)]
 }
 
-interface Evidence {
-  readonly role?: string
-  readonly id?: number
-  readonly value?: string
-  readonly values?: readonly string[]
-  readonly offsets?: readonly number[]
-}
-
 /** A history names a record by its key and value, or by its value alone. */
-const isNameOf = (name: string, value: string | undefined): boolean => name === value || name.endsWith(`: ${value}`)
+const isNameOf = (name: string, value: unknown): boolean => name === value || name.endsWith(`: ${value}`)
 
 function explains({ rule, key, offsets, records = [], isAnonymous }: BrokenRule, finding: Finding): boolean {
   if (finding.anomaly === rule) return finding.key === key
   if (!EFFECTS[rule].anomalies.includes(finding.anomaly) || isAnonymous === false) return false
-  const { id, value, values = [], offsets: own = [] } = Object(finding.evidence) as Evidence
+  const { id, value, values = [], offsets: own = [] } = evidenceOf(finding)
   if (offsets === undefined)
     return finding.isUsers === true
       ? id !== undefined && records.some(name => name.includes(String(id)))

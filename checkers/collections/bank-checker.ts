@@ -82,7 +82,7 @@ function bodyOf(
   sum: Amount | undefined,
   total: Amount | undefined,
   accounts: ReadonlySet<string>,
-): FindingBody {
+): FindingBody<BankAnomaly> {
   const { index } = operation
   const balances = balancesOf(operation)
   const steps = [stepOf(operation, balances)]

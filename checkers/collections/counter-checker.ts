@@ -125,7 +125,7 @@ class CounterCheck implements HistoryCheck {
     this.begun.push(begun)
   }
 
-  private findingOf(event: number, value: Amount, { lowest, highest }: Bounds): FindingBody {
+  private findingOf(event: number, value: Amount, { lowest, highest }: Bounds): FindingBody<'counter-out-of-bounds'> {
     return {
       title:
         `A read of the counter returned ${value}, but only ` +

@@ -81,7 +81,7 @@ export function exactlyOnceChecker(semantics: DeliverySemantics = 'exactly-once'
           ...attempts.slice(0, 4).map(at => step(at, `An attempt to write the output for ${name} begins.`)),
           ...aborted.slice(0, 4).map(at => step(at, `An attempt to write the output for ${name} is aborted.`)),
         ]
-        const evidence: Json = {
+        const evidence = {
           input: value,
           outputs,
           attempts: attempts.map(at => history[at]!.index),

@@ -100,7 +100,7 @@ function addNeverRead({ events, values, invoked }: SetHistory, found: FindingCol
   })
 }
 
-function lostElement(set: SetHistory, lifetime: ElementLifetime): FindingBody {
+function lostElement(set: SetHistory, lifetime: ElementLifetime): FindingBody<'lost-element'> {
   const value = show(set.values.at(lifetime.number))
   return {
     title: `Element ${value} was lost.`,
@@ -109,7 +109,7 @@ function lostElement(set: SetHistory, lifetime: ElementLifetime): FindingBody {
   }
 }
 
-function staleElement(set: SetHistory, lifetime: ElementLifetime): FindingBody {
+function staleElement(set: SetHistory, lifetime: ElementLifetime): FindingBody<'stale-element'> {
   const value = show(set.values.at(lifetime.number))
   return {
     title: `Element ${value} was missing from a read that began after it was known.`,
@@ -123,7 +123,7 @@ function storyOf(
   { events, values, acknowledged }: SetHistory,
   { number, since, present, absent }: ElementLifetime,
   ofPresent: string,
-): Pick<FindingBody, 'evidence' | 'steps'> {
+): Pick<FindingBody<'stale-element'>, 'evidence' | 'steps'> {
   const value = show(values.at(number))
   const isAcknowledged = acknowledged.at(number) === since
   return {

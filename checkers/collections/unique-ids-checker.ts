@@ -60,7 +60,7 @@ class UniqueIdsCheck implements HistoryCheck {
     return found.result()
   }
 
-  private findingOf(id: Json, returned: readonly number[]): FindingBody {
+  private findingOf(id: Json, returned: readonly number[]): FindingBody<'duplicate-id'> {
     return {
       title: `Id ${show(id)} was generated ${returned.length} times.`,
       evidence: { id, operations: returned.map(event => this.events.indexOf(event)) },

@@ -4,8 +4,8 @@
  * event.
  */
 import type { Observation, ObservationKind, ObservationOf } from '../../src/sim-api/observation.ts'
-import type { Json } from '../../src/history/operation.ts'
 import type { ExplanationStep, Finding, Monitor } from '../contract.ts'
+import type { ViolationEvidence } from '../evidence/of-monitors.ts'
 import type { ClientKind } from '../clients/client-rules.ts'
 import type { AnomalyId } from '../anomalies.ts'
 import { FindingCollector } from '../finding-collector.ts'
@@ -31,9 +31,11 @@ export interface MonitorContext {
   readonly clients?: ClientKind | undefined
 }
 
-export interface Violation {
+export type MonitoredAnomaly = keyof ViolationEvidence & AnomalyId
+
+export interface Violation<A extends MonitoredAnomaly> {
   readonly title: string
-  readonly evidence: { readonly [key: string]: Json }
+  readonly evidence: ViolationEvidence[A]
   /** Earlier events that led to the violation, without the event itself. */
   readonly before?: readonly (ObservedStep | undefined)[]
   /** The event that broke the invariant. */
@@ -85,20 +87,20 @@ export abstract class InvariantMonitor implements Monitor {
   }
 
   /** `partition` undefined: the violation concerns a group, a transaction or the metadata, not one log. */
-  protected report(
-    anomaly: AnomalyId,
+  protected report<A extends MonitoredAnomaly>(
+    anomaly: A,
     partition: PartitionShadow | undefined,
     node: string,
     time: number,
-    violation: Violation,
+    violation: Violation<NoInfer<A>>,
   ): void {
-    const { title, evidence, before = [], event, contradiction, offset } = violation
+    const { title, evidence, before = [], event, contradiction, offset }: Violation<MonitoredAnomaly> = violation
     const earlier = before.filter(moment => moment !== undefined).sort((a, b) => a.time - b.time)
     const steps = [...earlier, this.cluster.moment(event)].map(stepOf)
     const { uncleanElections, guaranteesOf } = this.context
     const unclean = partition !== undefined && uncleanElections(partition.topic)
     const own = partition === undefined ? undefined : guaranteesOf?.(partition.topic)
-    this.found.add(
+    this.found.add<MonitoredAnomaly>(
       anomaly,
       () => ({
         title,

@@ -74,7 +74,7 @@ export class MetadataSnapshots extends InvariantMonitor {
     }
   }
 
-  private reportMismatch(node: string, time: number, violation: Violation): void {
+  private reportMismatch(node: string, time: number, violation: Violation<'metadata-snapshot-mismatch'>): void {
     if (this.isNew(undefined, node, 'snapshot'))
       this.report('metadata-snapshot-mismatch', undefined, node, time, violation)
   }

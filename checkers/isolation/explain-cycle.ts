@@ -4,6 +4,7 @@
  */
 import type { Json } from '../../src/history/operation.ts'
 import type { ExplanationStep } from '../contract.ts'
+import type { CycleAnomaly } from '../evidence/of-histories.ts'
 import type { FindingBody } from '../finding-collector.ts'
 import { edgeName, PROCESS, REALTIME } from './dependency-graph.ts'
 import type { FoundCycle } from './find-cycles.ts'
@@ -32,7 +33,7 @@ const TOLD = 12
 /** The most transactions and steps in the evidence. */
 const KEPT = 1_000
 
-export function explainCycle(cycle: FoundCycle, teller: CycleTeller): FindingBody {
+export function explainCycle(cycle: FoundCycle, teller: CycleTeller): FindingBody<CycleAnomaly> {
   const { nodes, kinds } = cycle
   const { transactions } = teller
   const name = (place: number): string => `T${(place % nodes.length) + 1}`
@@ -79,14 +80,14 @@ export function explainCycle(cycle: FoundCycle, teller: CycleTeller): FindingBod
     title: `${nodes.length} transactions form a cycle: ${edgeNames(kinds)}.`,
     evidence: {
       length: nodes.length,
-      transactions: nodes.slice(0, kept).map((node, place): Json => ({
+      transactions: nodes.slice(0, kept).map((node, place) => ({
         name: name(place),
         process: transactions.process(node),
         invoked: transactions.invoked(node).index,
         completed: transactions.completed(node).index,
         value: teller.describe(node),
       })),
-      steps: reasons.map(({ type, key, value, next, because }, place): Json => ({
+      steps: reasons.map(({ type, key, value, next, because }, place) => ({
         from: name(place),
         to: name(place + 1),
         type,

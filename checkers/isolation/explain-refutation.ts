@@ -63,7 +63,12 @@ export function proofOf(contradiction: Contradiction): Proof {
   return { steps, contradiction, kinds }
 }
 
-export function explainRefutation(accesses: Accesses, rules: Rules, model: string, proof: Proof): FindingBody {
+export function explainRefutation(
+  accesses: Accesses,
+  rules: Rules,
+  model: string,
+  proof: Proof,
+): FindingBody<'no-version-order'> {
   const { transactions } = accesses
   const teller = new Teller(accesses, rules)
   const told = proof.steps.slice(-MAX_STEPS).map(step => ({ text: teller.step(step) }))

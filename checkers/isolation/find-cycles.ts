@@ -20,6 +20,7 @@
  * first. Every cycle has an edge that points backwards in time and, if it has rw edges, an rw edge against the order of
  * the other edges. Each search starts from such an edge.
  */
+import type { CycleAnomaly } from '../evidence/of-histories.ts'
 import { Budget, Exhausted } from './budget.ts'
 import {
   type Components,
@@ -43,7 +44,7 @@ import {
 
 export interface FoundCycle extends Cycle {
   /** G0, G1c-process, G2-item-realtime, ... */
-  readonly anomaly: string
+  readonly anomaly: CycleAnomaly
   /** True if all data edges of the cycle are wr. Reliable only with `readsAlone`. */
   readonly readsOnly: boolean
 }
@@ -256,7 +257,7 @@ class Classifier {
         if ((session & also) === 0 || (suffix === '-realtime' && session !== REALTIME)) continue
         const name = kind === WW ? 'G0' : kind === WR ? 'G1c' : 'G-single'
         this.cycles.push({
-          anomaly: name + suffix,
+          anomaly: `${name}${suffix}`,
           readsOnly: kind === WR,
           nodes: [original[from]!, original[to]!],
           kinds: [kind, session],
@@ -312,7 +313,7 @@ class Classifier {
    * Returns the first edge of each reported cycle.
    */
   private shortest(
-    anomaly: string,
+    anomaly: CycleAnomaly,
     starts: readonly GraphEdge[],
     region: Region,
     automaton: Automaton,

@@ -2,8 +2,8 @@
  * Judges the anomalies of an isolation checker by the required consistency model. An anomaly that the model does not
  * forbid is reported as allowed. The result also lists the models that are ruled out.
  */
-import type { AnomalyId } from '../anomalies.ts'
 import type { CheckContext, CheckResult } from '../contract.ts'
+import type { IsolationEvidence } from '../evidence/of-histories.ts'
 import { FindingCollector, type FindingBody } from '../finding-collector.ts'
 import { Budget } from './budget.ts'
 import { DEFAULT_MODEL, findModel, forbids, ruledOut } from './consistency-models.ts'
@@ -43,18 +43,22 @@ export class IsolationReport {
    * that no transaction wrote is reported as `garbage-read`. But if it may be the initial value of its key, read too
    * late, the model judges it as G-single-realtime.
    */
-  add(anomaly: string, build: () => FindingBody, proves = anomaly): void {
+  add<A extends keyof IsolationEvidence>(
+    anomaly: A,
+    build: () => FindingBody<NoInfer<A>>,
+    proves: string = anomaly,
+  ): void {
     this.seen.add(proves)
     // An anomaly that the model forbids is a violation, whatever the configuration guarantees (`[]`). Any other is only
     // reported as allowed (`never`).
-    this.found.add(anomaly as AnomalyId, build, this.forbids(proves) ? [] : 'never')
+    this.found.add(anomaly, build, this.forbids(proves) ? [] : 'never')
   }
 
   /** Reports that no order of versions satisfies the required model, nor any other of `models`. */
-  refute(models: readonly string[], build: () => FindingBody): void {
+  refute(models: readonly string[], build: () => FindingBody<'no-version-order'>): void {
     this.refuted = models
     this.seen.add('no-version-order')
-    this.found.add('no-version-order' as AnomalyId, build, [])
+    this.found.add('no-version-order', build, [])
   }
 
   /** True if the required model forbids the anomaly. */

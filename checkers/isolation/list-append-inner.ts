@@ -9,7 +9,6 @@
  */
 import type { Json } from '../../src/history/operation.ts'
 import type { ExplanationStep } from '../contract.ts'
-import type { FindingBody } from '../finding-collector.ts'
 import { isSame } from '../identity.ts'
 import { show } from '../show.ts'
 import type { IsolationReport } from './isolation-report.ts'
@@ -156,7 +155,7 @@ function describeInner(
   transaction: number,
   key: number,
   { read, expected, why }: InnerContradiction,
-): FindingBody {
+) {
   const name = show(history.keys[key]!.name)
   return {
     title: `One transaction read ${shown(read)} from ${name}, but ${why} ${shown(expected)}.`,

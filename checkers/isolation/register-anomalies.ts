@@ -2,7 +2,6 @@
  * Finds the anomalies of register histories that need no cycle of transactions. The definitions are in
  * `catalogue/isolation.ts`. `micro` is the number of a micro-operation: one read or write of a transaction.
  */
-import type { Json } from '../../src/history/operation.ts'
 import type { ExplanationStep } from '../contract.ts'
 import { show } from '../show.ts'
 import type { IsolationReport } from './isolation-report.ts'
@@ -112,7 +111,7 @@ function reading(history: RegisterHistory, reader: number, micro: number) {
       value,
       reader: history.transactions.completed(reader).index,
       ...(writer === NONE ? {} : { writer: history.transactions.completed(writer).index }),
-    } as { readonly [field: string]: Json },
+    },
     steps: [
       ...(writer === NONE || writer === reader
         ? []

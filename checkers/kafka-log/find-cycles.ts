@@ -9,7 +9,6 @@
  * records: a record can be read only after its transaction has committed, so every transaction of the cycle would have
  * ended before itself.
  */
-import type { AnomalyId } from '../anomalies.ts'
 import type { CheckContext } from '../contract.ts'
 import type { FindingCollector } from '../finding-collector.ts'
 import { Budget } from '../isolation/budget.ts'
@@ -41,7 +40,7 @@ export function findTransactionCycles(scan: Scan, context: CheckContext, found: 
     : findCycles(log.withSessions(), budget, options)
   for (const cycle of cycles) {
     const wrong = cycle.readsOnly && context.guarantees.config.isolation === 'read_committed'
-    found.add(cycle.anomaly as AnomalyId, () => explainCycle(cycle, log), wrong ? ['integrity'] : 'never')
+    found.add(cycle.anomaly, () => explainCycle(cycle, log), wrong ? ['integrity'] : 'never')
   }
   return unfinished
 }

@@ -13,6 +13,7 @@
  * have been deleted at any time is not judged. But once a change is acknowledged, the value from before all changes
  * must not come back.
  */
+import type { EvidenceByAnomaly } from '../evidence/evidence.ts'
 import type { Json, Process } from '../../src/history/operation.ts'
 import type { FindingBody, FindingCollector } from '../finding-collector.ts'
 import type { Story } from './story.ts'
@@ -107,7 +108,7 @@ interface Loss {
   /** Place of the description. */
   readonly seenAt: number
   readonly title: string
-  readonly evidence: Json
+  readonly evidence: EvidenceByAnomaly['lost-metadata']
   readonly contradiction: string
 }
 
@@ -150,7 +151,10 @@ function lostConfig(change: Change, changes: readonly Change[], { configs }: Met
   }
 }
 
-function describeLoss({ change, seenAt, title, evidence, contradiction }: Loss, story: Story): FindingBody {
+function describeLoss(
+  { change, seenAt, title, evidence, contradiction }: Loss,
+  story: Story,
+): FindingBody<'lost-metadata'> {
   return {
     title,
     evidence,

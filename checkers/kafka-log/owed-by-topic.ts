@@ -6,9 +6,10 @@
  * `drained: false`: not every partition was read to its end after the faults. Topics with equal guarantees are judged
  * together, and topics that are not named (those that were deleted) not at all.
  */
-import type { Json, Operation } from '../../src/history/operation.ts'
+import type { Operation } from '../../src/history/operation.ts'
 import { mergeResults } from '../compose.ts'
 import type { CheckContext, CheckResult, Finding, HistoryCheck } from '../contract.ts'
+import { evidenceOf } from '../evidence/evidence.ts'
 import { type GuaranteeConfig, type GuaranteeId, type GuaranteeSet, guaranteesFor, whyNotOwed } from '../guarantees.ts'
 import { show } from '../show.ts'
 import { AcrossTopics, type TopicPart } from './across-topics.ts'
@@ -68,12 +69,12 @@ const isTold = ({ status, guarantee, anomaly }: Finding): boolean =>
 
 /** A title says why the cluster may do that: its user chose the settings, perhaps without knowing. */
 function withReason(finding: Finding, guarantees: GuaranteeSet): Finding {
-  const { status, guarantee, title, anomaly, key, evidence } = finding
+  const { status, guarantee, title, anomaly, key } = finding
   const why = status === 'allowed' && guarantee !== null ? whyNotOwed(guarantee as GuaranteeId, guarantees) : undefined
   if (why === undefined) return finding
   const what =
     anomaly === 'lost-write' || anomaly === 'unseen'
-      ? `Acknowledged record ${show((evidence as { readonly value: Json }).value)} on ${show(key!)} was lost`
+      ? `Acknowledged record ${show(evidenceOf(finding).value!)} on ${show(key!)} was lost`
       : title.replace(/\.$/, '')
   return { ...finding, title: `${what}; ${why}.` }
 }

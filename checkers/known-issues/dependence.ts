@@ -4,10 +4,11 @@
  * mechanism that has touched a subject of the finding before the anomaly was complete.
  */
 import type { Finding } from '../contract.ts'
+import { evidenceOf } from '../evidence/evidence.ts'
 import type { Mechanism, Mechanisms } from './mechanisms.ts'
 import { includes, type OffsetRange, overlap } from './offset-range.ts'
 import type { LoggedTransaction, ReceivedBatch } from './run-facts.ts'
-import { evidenceOf, offsetsIn, startOf, timeOf, withoutTopicId } from './subjects.ts'
+import { offsetsIn, startOf, timeOf, withoutTopicId } from './subjects.ts'
 
 export type Dependence = (finding: Finding, mechanism: Mechanism, seen: Mechanisms) => boolean
 
@@ -36,7 +37,7 @@ export const onReplicaState: Dependence = (finding, mechanism) => {
 
 /** The client of the finding gave up a batch between its two uses of a sequence number. */
 export const onAbandonedBatch: Dependence = (finding, { node, time }) =>
-  evidenceOf(finding)['node'] === node && time >= startOf(finding)
+  evidenceOf(finding).node === node && time >= startOf(finding)
 
 /** The finding is about records that the mechanism has harmed (`Detection.offsets`). */
 export const onRecords: Dependence = (finding, { key, offsets }, seen) =>
@@ -142,7 +143,7 @@ export const onRenumberedBatch: Dependence = (finding, { key, producerId, produc
 /** The producer was fenced by the mechanism: it did not begin and commit another transaction in between. */
 export const onFencing: Dependence = (finding, mechanism, seen) =>
   !seen.facts.commits
-    .of(String(evidenceOf(finding)['transactionalId']))
+    .of(String(evidenceOf(finding).transactionalId))
     .some(({ beganAt, endedAt }) => beganAt > mechanism.endedAt && endedAt < timeOf(finding))
 
 /** The finding is about a transaction that was open while the mechanism lasted. */

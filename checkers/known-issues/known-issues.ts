@@ -15,9 +15,10 @@ import { belongsTo } from '../../src/config/metadata-modes.ts'
 import { canLoseCommitted, harmsOf, losesCommitted } from './consequences.ts'
 import type { Harm } from './harms.ts'
 import type { Finding } from '../contract.ts'
+import { evidenceOf } from '../evidence/evidence.ts'
 import { RULE_BOOKS } from '../invariants/rules/rule-books.ts'
 import type { Mechanism, Mechanisms } from './mechanisms.ts'
-import { evidenceOf, joinSubjects, keysOf, offsetsOf, type Subjects, subjectsOf, timeOf } from './subjects.ts'
+import { joinSubjects, keysOf, offsetsOf, type Subjects, subjectsOf, timeOf } from './subjects.ts'
 
 /** A known issue that may have caused an anomaly, and the mechanisms that suggest it. */
 export interface Suspect {
@@ -103,7 +104,7 @@ export function withHarm(suspect: Suspect, finding: Finding, seen: Mechanisms): 
 function harmsBehind(finding: Finding, mechanism: Mechanism, seen: Mechanisms): readonly Harm[] {
   const { anomaly, key } = finding
   if (OF_RULES.has(anomaly))
-    return harmsOf(mechanism).filter(({ rules }) => rules.includes(String(evidenceOf(finding)['rule'])))
+    return harmsOf(mechanism).filter(({ rules }) => rules.includes(String(evidenceOf(finding).rule)))
   // Missing progress names a partition if its leader or ISR does not recover, and neither depends on a coordinator.
   if (mechanism.coordinatorTopic !== undefined && anomaly === 'no-progress' && key !== undefined) return []
   const followsLoss = canLoseCommitted(mechanism.issue) && isDuplicateAcrossLogs(finding, seen)
@@ -117,7 +118,7 @@ function harmsBehind(finding: Finding, mechanism: Mechanism, seen: Mechanisms): 
  */
 function isDuplicateAcrossLogs(finding: Finding, seen: Mechanisms): boolean {
   const { anomaly, key } = finding
-  if (anomaly !== 'duplicate' || key === undefined || evidenceOf(finding)['inOneLog'] === true) return false
+  if (anomaly !== 'duplicate' || key === undefined || evidenceOf(finding).inOneLog === true) return false
   const offsets = offsetsOf(finding)
   const last = Math.max(...offsets)
   const earlier = offsets.filter(offset => offset < last)
@@ -136,7 +137,7 @@ function touchesSubject(finding: Finding, further: Subjects, seen: Mechanisms): 
   const offsets = offsetsOf(finding)
   // A finding about a producer of which the log has no batch can only name it.
   const concerns = (id: number, partition: string): boolean =>
-    offsets.length === 0 ? evidenceOf(finding)['producerId'] === id : seen.producersAt(partition, offsets).has(id)
+    offsets.length === 0 ? evidenceOf(finding).producerId === id : seen.producersAt(partition, offsets).has(id)
   // A client may renumber because a broker wrongly rejected a batch that the broker still held. That is the broker's
   // fault, so the renumbering explains nothing.
   const isOfProducer = (id: number): boolean =>

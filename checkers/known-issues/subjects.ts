@@ -4,8 +4,8 @@
  */
 import { partitionName } from '../../src/base/partition-name.ts'
 import type { TopicSpec } from '../../src/config/workload.ts'
-import type { Json } from '../../src/history/operation.ts'
 import type { Finding } from '../contract.ts'
+import { evidenceOf } from '../evidence/evidence.ts'
 
 export interface Subjects {
   /** Each `topic-partition`. */
@@ -97,13 +97,7 @@ export function offsetsIn(finding: Finding, key: string): readonly number[] {
 }
 
 export function offsetsOf(finding: Finding): readonly number[] {
-  return [evidenceOf(finding)['offsets'], finding.offset].flat().filter(one => typeof one === 'number')
-}
-
-export function evidenceOf({ evidence }: Finding): { readonly [key: string]: Json | undefined } {
-  return typeof evidence === 'object' && evidence !== null && !Array.isArray(evidence)
-    ? (evidence as { readonly [key: string]: Json })
-    : {}
+  return [evidenceOf(finding).offsets, finding.offset].flat().filter(one => typeof one === 'number')
 }
 
 function textsIn(fields: readonly unknown[]): readonly string[] {

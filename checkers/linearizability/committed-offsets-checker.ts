@@ -9,6 +9,7 @@ import type { Micros } from '../../src/base/time.ts'
 import type { History, Json, Operation, Process } from '../../src/history/operation.ts'
 import { mergeVerdicts } from '../compose.ts'
 import type { Checker, Finding } from '../contract.ts'
+import { evidenceFor } from '../evidence/evidence.ts'
 import { lifetimeUs } from '../expiry/may-expire.ts'
 import { linearizabilityChecker } from './linearizability-checker.ts'
 import { committedOffset } from './models/committed-offset.ts'
@@ -63,15 +64,12 @@ function withLapses(history: History, lifetime: Micros): History {
  * must have been committed.
  */
 function inWordsOfKafka(finding: Finding): Finding {
-  const { key, impossible, states } = finding.evidence as {
-    readonly key: Json
-    readonly impossible: { readonly f: string; readonly output?: Json }
-    readonly states: readonly string[]
-  }
+  const evidence = evidenceFor('nonlinearizable', finding)!
+  const { key, impossible, states } = evidence
   const place = /^(.*)\/([^/]+)$/.exec(String(key))
   if (place === null) return finding
   const [group, partition] = [place[1]!, place[2]!]
-  const named = { ...finding, evidence: { ...(finding.evidence as object), group, partition } }
+  const named = { ...finding, evidence: { ...evidence, group, partition } }
   if (impossible.f === 'commit' || states.length !== 1) return named
   const got =
     impossible.f === LAPSE || impossible.output === null

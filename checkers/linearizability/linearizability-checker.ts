@@ -3,8 +3,8 @@
  * separately, as one partition of the history. Each of the first 8 wrong partitions gives one finding, with the first
  * operation that cannot be explained, the operations that contradict it, and the states in which it was tried.
  */
-import type { Json } from '../../src/history/operation.ts'
 import type { Checker, CheckContext, CheckResult, ExplainingOrder, ExplanationStep, HistoryCheck } from '../contract.ts'
+import type { EvidenceOperation } from '../evidence/of-histories.ts'
 import { type FindingBody, FindingCollector } from '../finding-collector.ts'
 import { LinearizabilityCheck, type LinearizabilityOptions } from './check-linearizability.ts'
 import { AT_START } from './initial-values.ts'
@@ -94,7 +94,10 @@ function reasonOf({ exhausted, explored }: LinearizabilityResult): string {
   )
 }
 
-function bodyOf({ key, impossible, first, why, against, prefix, states }: Counterexample, model: Model): FindingBody {
+function bodyOf(
+  { key, impossible, first, why, against, prefix, states }: Counterexample,
+  model: Model,
+): FindingBody<'nonlinearizable'> {
   const where = key === null ? '' : ` on key ${JSON.stringify(key)}`
   const steps: ExplanationStep[] = [
     ...against.map(one => stepOf(one)),
@@ -159,7 +162,7 @@ function stepOf({ text, process, index }: OperationInfo, role = ''): Explanation
     : { text: `Process ${process}: ${sentence}`, operation: index }
 }
 
-function jsonOf({ index, process, f, value, output }: OperationInfo): Json {
+function jsonOf({ index, process, f, value, output }: OperationInfo): EvidenceOperation {
   if (index === AT_START) return { isInitial: true, f, value }
   return { index, process, f, value, ...(output === undefined ? {} : { output }) }
 }

@@ -6,8 +6,8 @@
  * What stays broken on purpose is allowed: replicas on machines that do not run, partitions without an electable
  * running replica, and a drain that waits only for transactions that lost their markers in an unclean election.
  */
-import type { Json } from '../../src/history/operation.ts'
 import type { CheckResult } from '../contract.ts'
+import type { Unrecovered } from '../evidence/of-monitors.ts'
 import { FindingCollector } from '../finding-collector.ts'
 import type { GuaranteeSet } from '../guarantees.ts'
 
@@ -57,7 +57,7 @@ export function checkLiveness(input: LivenessInput, guarantees: GuaranteeSet): C
   /**
    * Reports what has not recovered; a finding only once `boundUs` has passed. `now`: the state at the end of the trial.
    */
-  const miss = (title: string, evidence: { readonly [key: string]: Json }, now: string, key?: string): void => {
+  const miss = (title: string, evidence: Unrecovered, now: string, key?: string): void => {
     missing ??= title
     if (!late) return
     found.add('no-progress', () => ({

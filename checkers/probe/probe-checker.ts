@@ -49,7 +49,11 @@ function stateIn({ f, value }: Operation): string {
   return second === null ? `no offset of group ${first}` : `offset ${second} of group ${first}`
 }
 
-function loss({ faults }: ProbeHistory, key: string, { write, shownBy }: LostWrite): FindingBody {
+function loss(
+  { faults }: ProbeHistory,
+  key: string,
+  { write, shownBy }: LostWrite,
+): FindingBody<'lost-offset-commit' | 'lost-transaction-state' | 'lost-topic'> {
   const { completed } = write
   const acknowledged = stateIn(completed)
   const isRecord = completed.f === 'send'
@@ -69,7 +73,7 @@ function loss({ faults }: ProbeHistory, key: string, { write, shownBy }: LostWri
   }
 }
 
-function stopped(key: string, { end, lasting, first, next }: WriteStop): FindingBody {
+function stopped(key: string, { end, lasting, first, next }: WriteStop): FindingBody<'writes-stopped'> {
   const { invoked, completed } = first
   const write = WRITES[invoked.f]!
   const span = duration(end - invoked.time)

@@ -2,6 +2,7 @@
  * A client library has reported a send as successful, and has left the missing record out. Later detectors would see
  * only the failed request, and take it for an error that the service has swallowed.
  */
+import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { isSameSink, sinkName } from '../../src/base/sink-name.ts'
 import { isAboutId, isOfMissingResult, isOwnAnomaly } from '../story/finding-fields.ts'
@@ -28,7 +29,7 @@ export const droppedByClient: Detector = scene => {
 function explainsLoss(drop: Drop, id: string, scene: Scene): boolean {
   const { topic } = drop.data
   const sink = sinkName('topic', topic)
-  const { missed } = Object(scene.finding.evidence) as { readonly missed?: readonly string[] }
+  const { missed } = serviceEvidence(scene.finding)
   if (missed?.some(one => isSameSink(one, sink)) === false) return false
   // A request that has failed may have been stored all the same.
   const isStored = copiesOf(id, { partition: '', offset: -1 }, scene.timeline).some(

@@ -2,9 +2,9 @@
  * Names the causes of a finding about a user's code. Each detector looks for the evidence of some entries of the
  * catalogue of mistakes (checkers/catalogue/mistakes.ts). To name a further mistake, add its entry and its detector.
  */
+import { stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
 import { isOfClientRule } from '../../checkers/clients/client-causes.ts'
 import { findSubject, holds } from '../story/find-subject.ts'
-import { stateEvidenceOf } from '../story/finding-fields.ts'
 import { recordCase, type ServiceRun } from '../story/service-steps.ts'
 import { isHarness } from '../story/telling-events.ts'
 import { factsOf } from '../story/user-facts.ts'

@@ -1,4 +1,5 @@
 /** A user's code has failed because Kafka lost a record that it had acknowledged, as its settings allow. */
+import { builtInEvidence } from '../../checkers/evidence/evidence.ts'
 import { type Cause, causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { isSameSink, sinkName } from '../../src/base/sink-name.ts'
 import { type BatchSend, sendsOfBatch } from '../../src/trace/timeline/batch-sends.ts'
@@ -44,7 +45,7 @@ export const lostByKafka: Detector = scene => {
 /** The lost ones among the appends to one topic, if the finding may be that the topic lacks them. */
 function missedAmong(appends: readonly AppendedRecord[], { finding, timeline }: Scene): AppendedRecord[] {
   const lost = appends.filter(one => isLost(one, timeline))
-  const { missed } = Object(finding.isBuiltIn === true ? finding.evidence : null) as { missed?: readonly string[] }
+  const { missed } = builtInEvidence(finding)
   const sink = sinkName('topic', topicOf(appends[0]!))
   const isMissed = missed?.some(one => isSameSink(one, sink)) ?? lost.length === appends.length
   return isMissed ? lost.filter(one => !isAborted(one, timeline)) : []

@@ -1,4 +1,5 @@
 /** Why an HTTP request lacks a result: the order of its response and its writes decides, and what became of these. */
+import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import { type Cause, causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { isSameSink } from '../../src/base/sink-name.ts'
 import { hasName } from '../../src/trace/timeline/causes.ts'
@@ -21,10 +22,7 @@ interface LostRequest {
 
 export const lostRequest: Detector = scene => {
   const { finding, timeline, trace, attempts } = scene
-  const { missed, copies } = Object(finding.evidence) as {
-    readonly missed?: readonly string[]
-    readonly copies?: unknown
-  }
+  const { missed, copies } = serviceEvidence(finding)
   if (isHandedOn(finding)) return []
   const request = factsOf('service-requested', 'call', timeline, trace).find(({ data }) => isAboutId(finding, data.id))
   if (request === undefined || copies !== undefined || (finding.anomaly !== 'never-handled' && !missed)) return []

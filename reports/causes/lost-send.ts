@@ -2,6 +2,7 @@
  * A record that was sent with acks=0 has never reached a log. Such a send gets no response, so later detectors
  * would take it for one that the service did not await.
  */
+import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { isSameSink, sinkName } from '../../src/base/sink-name.ts'
 import { type BatchSend, sendsWithoutAcks } from '../../src/trace/timeline/batch-sends.ts'
@@ -27,7 +28,7 @@ export const lostSend: Detector = scene => {
   const input = finding.anomaly === 'never-handled' ? inputOf(scene) : undefined
   if (input === undefined) return []
   const { id, start } = input
-  const { missed } = Object(finding.evidence) as { readonly missed?: readonly string[] }
+  const { missed } = serviceEvidence(finding)
   const stored = copiesOf(id, { partition: '', offset: -1 }, timeline).map(({ partition }) =>
     sinkName('topic', partition.slice(0, partition.lastIndexOf('-'))),
   )

@@ -3,12 +3,12 @@
  * it, so the record is followed backwards, along the way that other records took, to the last program that had it.
  */
 import type { Finding } from '../../checkers/contract.ts'
+import { serviceEvidence, stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
 import type { StateEvidence } from '../../checkers/sinks.ts'
 import { GeneratedIds } from '../../src/base/generated-ids.ts'
 import { isSameSink, sinkName } from '../../src/base/sink-name.ts'
 import { count } from '../../src/base/words.ts'
 import { type Attempt, attemptsIn, hasSucceeded } from '../story/attempts.ts'
-import { stateEvidenceOf } from '../story/finding-fields.ts'
 import type { ServiceRun } from '../story/service-steps.ts'
 import { type Copy, copiesOf } from '../story/stored-copies.ts'
 import { factsOf } from '../story/user-facts.ts'
@@ -24,14 +24,6 @@ export interface ProgramAtFault {
 }
 
 type Hosts = Readonly<Record<string, { readonly program?: string }>>
-
-interface Evidence {
-  readonly id?: number
-  readonly place?: string
-  readonly missed?: readonly string[]
-  readonly failedPrograms?: readonly string[]
-  readonly unread?: readonly { readonly partition: string }[]
-}
 
 interface Work extends Attempt {
   readonly program: string
@@ -52,7 +44,7 @@ export function programAtFault(run: ServiceRun, hosts: Hosts = {}): ProgramAtFau
   const isOfCode = finding.isBuiltIn === true && finding.known === undefined && finding.guarantee === null
   if (programs.size < 2 || !isOfCode || finding.status !== 'bad') return undefined
   const system = new SystemRun(run, hosts)
-  const { id, place, missed, failedPrograms = [], unread = [] }: Evidence = Object(finding.evidence)
+  const { id, place, missed, failedPrograms = [], unread = [] } = serviceEvidence(finding)
   const state = stateEvidenceOf(finding)
   if (state !== undefined) return ofWrongState(state, system)
   if (finding.anomaly === 'no-progress') {
@@ -223,14 +215,14 @@ class SystemRun {
   /** No trace shows a call between real processes, so a program that never had the record is not named. */
   private atStart(id: string, { program: name, place }: Work, own: readonly Work[]): ProgramAtFault | undefined {
     const { finding, timeline, trace } = this.run
-    const { topic }: { readonly topic?: string } = Object(finding.evidence)
+    const { topic } = serviceEvidence(finding)
     const request = factsOf('service-requested', 'call', timeline, trace).find(({ data }) => String(data.id) === id)
     const hasGot =
       own.some(({ program }) => program === name) ||
       (request !== undefined && this.hosts[request.event.host]?.program === name) ||
       (topic !== undefined && this.readersOf(sinkName('topic', topic)).includes(name))
     if (!hasGot) return undefined
-    const ownFinding = { ...finding, evidence: { ...Object(finding.evidence), missed: [place] } }
+    const ownFinding = { ...finding, evidence: { ...serviceEvidence(finding), missed: [place] } }
     return { name, text: `${name} gets ${id} first, and does not bring it to ${place}.`, ownFinding }
   }
 }

@@ -1,4 +1,5 @@
 /** Finds two handlers that read a row before the write of either was visible, and then both acted on what they read. */
+import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import type { StateEvidence } from '../../checkers/sinks.ts'
 import { hasName } from '../../src/trace/timeline/causes.ts'
@@ -119,7 +120,7 @@ function looksFor(read: RowAccess, { query }: RowAccess): boolean {
 /** Two deliveries of one record can race too. The check of ids reports that, with the id in place of a row. */
 export const racingDeliveries: Detector = scene => {
   const { finding, attempts } = scene
-  const { id, place } = Object(finding.evidence) as Partial<StateEvidence>
+  const { id, place } = serviceEvidence(finding)
   if (finding.isBuiltIn !== true || !isOfDuplicate(finding) || id === undefined || place === undefined) return []
   const row = { '': String(id) }
   const evidence: StateEvidence = { place, difference: 'repeated', row, values: [], writers: [], diff: [] }

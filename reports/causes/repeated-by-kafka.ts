@@ -1,4 +1,5 @@
 /** A user's code has failed because a producer without idempotence retried a record, and Kafka appended it twice. */
+import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { isSameSink, sinkName } from '../../src/base/sink-name.ts'
 import { type BatchSend, sendsOfBatch } from '../../src/trace/timeline/batch-sends.ts'
@@ -82,12 +83,12 @@ const sendEvent = ({ client, sentAt }: BatchSend, { timeline: { events } }: Scen
 /** Whether the finding is about the second copy, or about what a reader has made of it. */
 function isFound(copies: Copies, { polls, writes }: UserFacts, { finding, timeline, attempts }: Scene): boolean {
   const topic = topicOf(copies[1])
-  const { records = [], isBuiltIn, evidence } = finding
+  const { records = [], isBuiltIn } = finding
   const isListed = (copy: AppendedRecord): boolean =>
     records.some(({ key, offset }) => key === copy.partition && offset === copy.offset)
   const isOfLog =
     isBuiltIn === true
-      ? isSameSink(String(Object(evidence).place), sinkName('topic', topic))
+      ? isSameSink(String(serviceEvidence(finding).place), sinkName('topic', topic))
       : (records.length === 2 && copies.every(isListed)) ||
         !polls.some(({ data }) => data.partitions.some(one => one.topic === topic))
   if (isOfLog) return true

@@ -1,4 +1,5 @@
 /** Why a record has its result twice. Only the causes that at-least-once delivery brings suggest to allow that. */
+import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import { type Cause, causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { OwnOffsetCommits } from '../../checkers/groups/own-offset-commits.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
@@ -91,7 +92,7 @@ function retried(told: RecordCase, first: ServiceWrite, second: ServiceWrite, sc
 
 /** The trial sends no request twice. */
 function retriedForRequest({ finding, attempts, nameOf }: Scene): FoundCause[] {
-  const { id, request, place } = Object(finding.evidence) as { id?: number; request?: unknown; place?: string }
+  const { id, request, place } = serviceEvidence(finding)
   if (request === undefined || id === undefined || place === undefined) return []
   const [first, second] = attempts.filter(one => one.ids.includes(String(id)) && isSameSink(one.place, place))
   if (second === undefined || (first!.end !== undefined && first!.error === undefined)) return []

@@ -1,4 +1,5 @@
 /** Why a real process has stalled, by the evidence that its run has collected while it waited. */
+import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import { type CauseCode, causeOf } from '../../checkers/catalogue/mistakes.ts'
 import type { Stall } from '../../checkers/stall.ts'
 import { untimed } from '../story/story.ts'
@@ -7,7 +8,7 @@ import type { Detector } from './scene.ts'
 
 export const stalledProcess: Detector = scene => {
   const { finding } = scene
-  const { stall } = Object(finding.evidence) as { readonly stall?: Stall }
+  const { stall } = serviceEvidence(finding)
   if (finding.anomaly !== 'no-progress' || stall === undefined) return []
   const { id, partition, offset } = stall
   const skipped = partition === undefined || offset === undefined ? [] : lateStart({ id, partition, offset }, scene)

@@ -1,6 +1,7 @@
 /** Why a partition has accepted no writes: what the lasting faults have left of its replicas and of the quorum. */
 import { type Cause, causeOf } from '../../checkers/catalogue/mistakes.ts'
 import type { Finding } from '../../checkers/contract.ts'
+import { evidenceFor } from '../../checkers/evidence/evidence.ts'
 import { topicOfProbe } from '../../checkers/probe/partition-answers.ts'
 import { isInternalTopic } from '../../src/config/described-cluster.ts'
 import { resolveTopicConfig } from '../../src/config/topic.ts'
@@ -13,9 +14,9 @@ interface StopReason {
   readonly text: string
 }
 
-export function stopCause(plan: Plan, fired: readonly FiredFault[], { key, evidence }: Finding): Cause {
-  const { code, text } = whyStopped(plan, fired, key!, (evidence as { readonly faults: readonly number[] }).faults)
-  return causeOf(code, `${key} accepts no writes, because ${text}.`, {})
+export function stopCause(plan: Plan, fired: readonly FiredFault[], finding: Finding): Cause {
+  const { code, text } = whyStopped(plan, fired, finding.key!, evidenceFor('writes-stopped', finding)!.faults)
+  return causeOf(code, `${finding.key} accepts no writes, because ${text}.`, {})
 }
 
 /** @param lasting the ids of the faults that were in force */

@@ -2,6 +2,7 @@
  * Why services make no progress: for each partition that they have not read to its end, the record at which it stands,
  * and the exception that is thrown there, or the call or statement that never returned.
  */
+import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import { COMMIT_REQUEST } from '../../src/sim-api/observations/service.ts'
 import { loggedMessage } from '../../src/trace/words/services.ts'
 import { type Cause, causeOf } from '../../checkers/catalogue/mistakes.ts'
@@ -32,9 +33,9 @@ const SHUTDOWN_US = 11_000_000
 const CONSUMING = /^(?:Fetch|Heartbeat|ConsumerGroupHeartbeat|JoinGroup|LeaveGroup)$/
 
 export const stuckPartitions: Detector = scene => {
-  const { anomaly, evidence } = scene.finding
+  const { anomaly } = scene.finding
   if (anomaly !== 'no-progress') return []
-  const { unread = [] } = Object(evidence) as { readonly unread?: readonly { partition: string; offset: number }[] }
+  const { unread = [] } = serviceEvidence(scene.finding)
   const ofTopics = [...new Set(unread.map(({ partition }) => topicOf(partition)))].flatMap(
     topic => unreadFeed(topic, scene) ?? [],
   )
@@ -216,7 +217,7 @@ const endOf = (act: Act, { timeline, trace }: Scene): number =>
   )?.event.time ?? timeline.end
 
 function failingProcess(failures: readonly Failure[], scene: Scene): FoundCause | undefined {
-  const { failedPrograms = [] } = Object(scene.finding.evidence) as { readonly failedPrograms?: readonly string[] }
+  const { failedPrograms = [] } = serviceEvidence(scene.finding)
   const ofFailed = ({ event }: Act): boolean =>
     failedPrograms.some(name => scene.nameOf(event.host) === withProgram(event.host, name))
   const end = failures.findLast(one => !one.isThrown && ofFailed(one))

@@ -1,4 +1,5 @@
 /** Causes whose evidence the finding already has, because the trial needed it for its verdict. */
+import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { duration } from '../../src/base/words.ts'
 import { msToUs } from '../../src/base/time.ts'
@@ -6,16 +7,8 @@ import { untimed } from '../story/story.ts'
 import { lateStart } from './late-start.ts'
 import { type Detector, idAt } from './scene.ts'
 
-interface Loop {
-  readonly host: string
-  readonly partition: string
-  readonly offset: number
-  readonly rounds: number
-  readonly committed: number | null
-}
-
 export const endlessLoop: Detector = ({ finding, timeline, reads, nameOf }) => {
-  const { livelock } = Object(finding.evidence) as { readonly livelock?: Loop }
+  const { livelock } = serviceEvidence(finding)
   if (finding.anomaly !== 'no-progress' || livelock === undefined) return []
   const { host, partition, offset, rounds, committed } = livelock
   const id = idAt(partition, offset, timeline)
@@ -30,7 +23,7 @@ export const endlessLoop: Detector = ({ finding, timeline, reads, nameOf }) => {
 
 export const beganAtEnd: Detector = scene => {
   const { finding } = scene
-  const { id, topic, partition, offset, beganAt } = Object(finding.evidence) as Record<string, string | number>
+  const { id, topic, partition, offset, beganAt } = serviceEvidence(finding)
   const name = `${topic}-${partition}`
   // The verdict knows only of consumers that have asked for their offsets.
   if (finding.anomaly === 'never-handled' && typeof id === 'number' && typeof offset === 'number')
@@ -43,7 +36,7 @@ export const beganAtEnd: Detector = scene => {
 }
 
 export const callWithoutTimeout: Detector = ({ finding, attempts, nameOf }) => {
-  const { id, call, waitedMs } = Object(finding.evidence) as { id?: number; call?: string; waitedMs?: number }
+  const { id, call, waitedMs } = serviceEvidence(finding)
   if (finding.anomaly !== 'waited-too-long' || call === undefined || id === undefined || waitedMs === undefined)
     return []
   const attempt = attempts.find(one => one.kind === 'call' && one.end === undefined && one.ids.includes(String(id)))

@@ -1,15 +1,8 @@
 /** The cycle of transactions that an isolation checker has found, for its picture. */
 import type { Finding } from '../../checkers/contract.ts'
-import type { Json } from '../../src/history/operation.ts'
+import type { CycleEdge } from '../../checkers/evidence/of-histories.ts'
+import { evidenceOf } from '../../checkers/evidence/evidence.ts'
 import { valueText } from '../page/value-text.ts'
-
-interface CycleEdge {
-  readonly from: string
-  readonly to: string
-  /** ww, wr, rw, process or realtime. */
-  readonly type: string
-  readonly because: string
-}
 
 export interface ReportedCycle {
   readonly anomaly: string
@@ -29,25 +22,16 @@ interface CycleTransaction {
 
 const MAX_TRANSACTIONS = 12
 
-interface CycleEvidence {
-  readonly transactions: readonly {
-    readonly name: string
-    readonly process: Json
-    readonly invoked: Json
-    readonly value: Json
-  }[]
-  readonly steps: readonly CycleEdge[]
-}
-
 /** Null for a finding about anything else. */
-export function cycleOf({ anomaly, evidence }: Finding): ReportedCycle | null {
-  const cycle = evidence as unknown as Partial<CycleEvidence> | null
-  if (!Array.isArray(cycle?.transactions) || !Array.isArray(cycle.steps) || cycle.transactions.length < 2) return null
-  const { transactions, steps } = cycle as CycleEvidence
+export function cycleOf(finding: Finding): ReportedCycle | null {
+  const { transactions: named, steps } = evidenceOf(finding)
+  // Other anomalies name their transactions by index, and have no steps.
+  const transactions = [named ?? []].flat().filter(one => typeof one === 'object')
+  if (!Array.isArray(steps) || transactions.length < 2) return null
   const drawn = transactions.slice(0, MAX_TRANSACTIONS)
   const names = new Set(drawn.map(({ name }) => name))
   return {
-    anomaly,
+    anomaly: finding.anomaly,
     omitted: transactions.length - drawn.length,
     transactions: drawn.map(({ name, process, invoked, value }) => ({
       name,

@@ -1,5 +1,6 @@
 /** Chooses the operations of the picture of a finding: those that it names, and what ran beside the last of them. */
 import type { Finding } from '../../checkers/contract.ts'
+import { evidenceOf } from '../../checkers/evidence/evidence.ts'
 import type { PageOperation } from '../page/page-data.ts'
 import { partsIn } from '../page/page-operations.ts'
 
@@ -25,7 +26,7 @@ export function drawnOperations(operations: readonly PageOperation[], finding: F
   if (last === undefined) return []
   // If the finding is about one of several independent keys, operations beside it may be on others, and explain
   // nothing.
-  const isKeyed = typeof finding.evidence === 'object' && (keyOf(finding) ?? null) !== null
+  const isKeyed = (evidenceOf(finding).key ?? null) !== null
   // An operation of unknown outcome may take effect at any later time. This matters only if the finding says that no
   // order explains all operations (`impossible`): otherwise the operation ends when it returned.
   const end = (one: PageOperation): number => (last.part === 'impossible' ? endOf(one) : (one.to ?? Infinity))
@@ -44,5 +45,3 @@ export function drawnOperations(operations: readonly PageOperation[], finding: F
 
 /** An operation of unknown outcome may take effect at any later time. */
 export const endOf = ({ to, outcome }: PageOperation): number => (to === null || outcome === 'info' ? Infinity : to)
-
-const keyOf = ({ evidence }: Finding): unknown => (evidence as { readonly key?: unknown } | null)?.key

@@ -1,6 +1,7 @@
 /** The operations of a history as the page lists them: each invocation with what came of it. */
 import type { Finding } from '../../checkers/contract.ts'
-import type { Json, Operation } from '../../src/history/operation.ts'
+import { evidenceOf } from '../../checkers/evidence/evidence.ts'
+import type { Operation } from '../../src/history/operation.ts'
 import type { PageOperation } from './page-data.ts'
 import { cut, valueText } from './value-text.ts'
 
@@ -109,21 +110,13 @@ export interface Parts {
   readonly order: ReadonlyMap<number, number>
 }
 
-/** The evidence of a finding of the linearizability checker; all other findings have steps only. */
-interface OrderEvidence {
-  readonly impossible?: { readonly index?: Json }
-  readonly against?: readonly { readonly index?: number }[]
-  /** An order that explains the operations before the impossible one: its length, and its last operations by index. */
-  readonly prefix?: { readonly length: number; readonly end: readonly number[] } | null
-}
-
 export function partsIn(findings: readonly Finding[]): Parts {
   const evidence = new Set<number>()
   const impossible = new Set<number>()
   const order = new Map<number, number>()
   for (const finding of findings) {
     for (const { operation } of finding.steps) if (operation !== undefined) evidence.add(operation)
-    const given = (finding.evidence ?? {}) as unknown as OrderEvidence
+    const given = evidenceOf(finding)
     const index = given.impossible?.index
     if (typeof index !== 'number') continue
     impossible.add(index)

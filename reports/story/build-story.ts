@@ -3,6 +3,7 @@
  * the run are added while there is room.
  */
 import type { Finding } from '../../checkers/contract.ts'
+import { stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
 import type { Operation } from '../../src/history/operation.ts'
 import type { Plan } from '../../src/plan/plan.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
@@ -13,7 +14,7 @@ import { coordinatorSteps } from './coordinator-steps.ts'
 import { withDecisiveStep } from './decisive-step.ts'
 import { withDeploys } from './deploy-steps.ts'
 import { faultSteps } from './fault-steps.ts'
-import { stateEvidenceOf, userText } from './finding-fields.ts'
+import { userText } from './finding-fields.ts'
 import { forgottenSteps } from './forgotten-state.ts'
 import { withFatesOfSends } from './fate-of-sends.ts'
 import { programsOf, withProgram } from './host-names.ts'

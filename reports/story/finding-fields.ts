@@ -3,29 +3,12 @@
  * A user's `check` need not give more than a title, so only text that the user wrote is searched.
  */
 import type { Finding } from '../../checkers/contract.ts'
-import type { BaselineEvidence, StateEvidence } from '../../checkers/sinks.ts'
+import { builtInEvidence, evidenceOf } from '../../checkers/evidence/evidence.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
 import type { Json } from '../../src/history/operation.ts'
 import { hasName } from '../../src/trace/timeline/causes.ts'
 import type { Attempt } from './attempts.ts'
 import { isInSink } from './row-match.ts'
-
-/** The evidence of the checks in src/service/verdict. */
-interface BuiltInEvidence extends BaselineEvidence {
-  readonly id?: number
-  /** The record that overtook the record `id`. */
-  readonly later?: { readonly id: number }
-  /** Only in a report: the finding is told as one about the record that another program has sent for it. */
-  readonly isHandedOn?: boolean
-  readonly copies?: readonly string[]
-  readonly crashes?: readonly { readonly reason: string }[]
-}
-
-const builtInEvidence = ({ isBuiltIn, evidence }: Finding): BuiltInEvidence => (isBuiltIn ? Object(evidence) : {})
-
-/** Undefined unless the state comparison has made the finding. */
-export const stateEvidenceOf = (finding: Finding): StateEvidence | undefined =>
-  'difference' in builtInEvidence(finding) ? (finding.evidence as StateEvidence) : undefined
 
 /** The entry of `sinks` that would accept a failure. */
 export const acceptingEntry = (finding: Finding): string | undefined =>
@@ -70,10 +53,10 @@ export const isOfReordering = (finding: Finding): boolean =>
     : /\b(?:out.of.order|reorder|overt[ao]|key.order|wrong.order)/i.test(`${finding.anomaly} ${finding.title}`)
 
 /** The partition of a finding, and the hosts, groups, topics and transactional ids in its evidence. */
-export function namesInFinding({ key, evidence }: Finding): readonly string[] {
-  const { topic, partition } = Object(evidence) as { readonly topic?: Json; readonly partition?: Json }
+export function namesInFinding(finding: Finding): readonly string[] {
+  const { topic, partition } = evidenceOf(finding)
   const inEvidence = typeof topic === 'string' && typeof partition === 'number' ? partitionName(topic, partition) : null
-  return stringsIn([key ?? inEvidence, evidence], 4)
+  return stringsIn([finding.key ?? inEvidence, finding.evidence], 4)
 }
 
 /** The depth is limited because the evidence of a user's check may contain itself. */

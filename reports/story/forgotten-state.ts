@@ -3,6 +3,7 @@
  * transactional ids, and producer ids, without which a broker does not recognise a repeated batch.
  */
 import type { Finding } from '../../checkers/contract.ts'
+import { evidenceOf } from '../../checkers/evidence/evidence.ts'
 import type { ObservationKind } from '../../src/sim-api/observation.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
@@ -20,7 +21,7 @@ export function forgottenSteps(
   trace: ColumnarTrace,
 ): StoryStep[] {
   const until = Math.max(...steps.flatMap(({ time }) => (time === undefined ? [] : [time])))
-  const isRepeat = Array.isArray((evidence as { readonly offsets?: unknown } | null)?.offsets)
+  const isRepeat = Array.isArray(evidenceOf({ evidence }).offsets)
   // Only key events count, because `transaction-state` is one only when the transactional id is removed.
   const isForgotten = ({ weight, row, about }: TimelineEvent): boolean => {
     const traced = weight < 2 ? undefined : trace.at(row)

@@ -1,8 +1,9 @@
 /** Begins the story of a user's code with its input: the records that the failure is about, with their values. */
 import type { Finding } from '../../checkers/contract.ts'
+import { stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
 import { shownWithin } from '../../src/trace/words/phrases.ts'
 import { findSubject, type PartitionOffset } from './find-subject.ts'
-import { reportedIds, stateEvidenceOf } from './finding-fields.ts'
+import { reportedIds } from './finding-fields.ts'
 import type { StoryStep } from './story.ts'
 import { userFacts } from './user-facts.ts'
 import type { UserRun } from './user-steps.ts'

@@ -1,4 +1,5 @@
 /** Tells how a record was overtaken by a later one of its key: when both were read, written, and took effect. */
+import { evidenceFor } from '../../checkers/evidence/evidence.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
 import { isSameSink } from '../../src/base/sink-name.ts'
 import { queriesFor } from './service-queries.ts'
@@ -7,28 +8,14 @@ import { stepAt, type StoryStep, untimed } from './story.ts'
 import { factsOf } from './user-facts.ts'
 import type { UserRun, UserStory } from './user-steps.ts'
 
-/** Of the check for `ordered`. */
-interface OrderEvidence {
-  readonly id: number
-  readonly key: string
-  readonly topic: string
-  readonly partition: number
-  readonly offset: number
-  readonly later: { readonly id: number; readonly offset: number }
-  readonly place: string
-  /** When the writes of the later and of the earlier record were committed; only for tables. */
-  readonly times?: readonly [number, number]
-  readonly isOverwrite?: true
-}
-
 /** @returns undefined for other findings, such as one of a user's check with the same name */
 export function orderStory({ finding, timeline, trace, nameOf }: UserRun): UserStory | undefined {
-  if (finding.anomaly !== 'out-of-order' || !('later' in Object(finding.evidence))) return undefined
-  const evidence = finding.evidence as unknown as OrderEvidence
+  const evidence = evidenceFor('out-of-order', finding)
+  if (evidence === undefined) return undefined
   const { key, place, times, isOverwrite } = evidence
   const partition = partitionName(evidence.topic, evidence.partition)
   const polls = factsOf('client-polled', 'polled', timeline, trace).filter(({ data }) => data.isFetched === true)
-  const workOn = ({ id, offset }: OrderEvidence['later'], time: number | undefined) => {
+  const workOn = ({ id, offset }: typeof evidence.later, time: number | undefined) => {
     const name = `record ${id}`
     const all = [
       ...writesFor(String(id), { partition, offset }, timeline, trace),

@@ -3,6 +3,7 @@
  * and a broker recognises a repeated batch only by its old ones.
  */
 import type { Finding } from '../../checkers/contract.ts'
+import { evidenceOf } from '../../checkers/evidence/evidence.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
@@ -16,7 +17,7 @@ export function renumberedSteps(
   timeline: Timeline,
   trace: ColumnarTrace,
 ): StoryStep[] {
-  const offsets = (evidence as { readonly offsets?: unknown } | null)?.offsets
+  const offsets = evidenceOf({ evidence }).offsets
   if (key === undefined || !Array.isArray(offsets) || offsets.length < 2) return []
   const sent = steps[0]?.time ?? 0
   const fact = factsOf('client-renumbered', 'retry', timeline, trace).find(

@@ -1,4 +1,5 @@
 /** Tells what became of an HTTP request of the trial: what was written for it, its response, and what came between. */
+import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import { loggedMessage } from '../../src/trace/words/services.ts'
 import type { ObservationOf } from '../../src/sim-api/observation.ts'
 import { hasName } from '../../src/trace/timeline/causes.ts'
@@ -66,7 +67,7 @@ function lossSteps(request: Request, response: Fact<'service-responded'> | undef
   const name = nameOf(request.event.host)
   const isLater = (fact: Fact<'service-wrote'> | Fact<'process-stopped'>): boolean =>
     fact.index > request.index && processOf(fact) === processOf(request)
-  const { missed } = Object(finding.evidence) as { readonly missed?: unknown }
+  const { missed } = serviceEvidence(finding)
   const lack = Array.isArray(missed) ? `request ${id} never reaches ${missed.join(' or ')}` : `request ${id} is lost`
   const errors = factsOf('service-wrote', 'note', timeline, trace).filter(
     one =>

@@ -3,6 +3,7 @@
  * offset, and of a duplicate not when it was written. The logs show when the harm became final.
  */
 import type { Finding } from '../../checkers/contract.ts'
+import { evidenceOf } from '../../checkers/evidence/evidence.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import type { PartitionOffset } from './find-subject.ts'
@@ -13,13 +14,6 @@ import type { StoryFact, StoryStep } from './story.ts'
 
 interface Append extends AppendedRecord {
   readonly id: number
-}
-
-interface SentEvidence {
-  readonly value?: unknown
-  readonly values?: unknown
-  readonly producer?: unknown
-  readonly offsets?: unknown
 }
 
 /** A producer that retries may write dozens of copies. */
@@ -52,7 +46,7 @@ const isSameEnd = ({ code, time }: StoryStep, end: StoryStep): boolean => code =
 
 /** Only copies at the offsets of the finding count: another one may have been truncated before anyone saw it. */
 function secondCopy({ evidence }: Finding, appends: readonly Append[]): Append {
-  const { offsets } = Object(evidence) as SentEvidence
+  const { offsets } = evidenceOf({ evidence })
   const seen = appends.filter(
     append =>
       [offsets].flat().includes(append.offset) && appends.findLast(one => one.offset === append.offset) === append,
@@ -68,7 +62,7 @@ export function placeOfSent(finding: Finding, timeline: Timeline): PartitionOffs
 
 /** By time. `key` is a topic if the producer chose the partition and never learned which. */
 function appendsOf({ key, evidence, isUsers }: Finding, timeline: Timeline): Append[] {
-  const { value, values } = Object(evidence) as SentEvidence
+  const { value, values } = evidenceOf({ evidence })
   const ids = (Array.isArray(values) ? values : [value]).filter(id => typeof id === 'number')
   if (ids.length === 0 || isUsers === true) return []
   return leaderAppends(timeline)
@@ -102,7 +96,7 @@ function numberedStep(append: Append, all: readonly Append[], timeline: Timeline
 
 /** No leader has appended the record, and its producer has not learned that. */
 function unstoredSteps({ anomaly, evidence }: Finding, timeline: Timeline, trace: ColumnarTrace): StoryStep[] {
-  const { value: id, producer } = Object(evidence) as SentEvidence
+  const { value: id, producer } = evidenceOf({ evidence })
   if (anomaly !== 'unconfirmed-loss' || typeof id !== 'number' || typeof producer !== 'string') return []
   const request = produceRequestsOf(id, producer, timeline, trace).at(-1)
   if (request === undefined) return []

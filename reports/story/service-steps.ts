@@ -4,6 +4,7 @@
  */
 import { posix } from 'node:path'
 import type { Finding } from '../../checkers/contract.ts'
+import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
 import { isSameSink, parseSink } from '../../src/base/sink-name.ts'
 import { duration } from '../../src/base/words.ts'
@@ -130,14 +131,14 @@ function withoutRefetches(reads: readonly Fact<'client-polled'>[]): readonly Fac
 }
 
 /** The check also finds ids where a story does not look, such as in bytes. Its evidence then names the `copies`. */
-export const isMissing = ({ writes }: Case, { finding: { evidence } }: ServiceRun): boolean =>
-  writes.every(({ isDone }) => !isDone) && !('copies' in Object(evidence))
+export const isMissing = ({ writes }: Case, { finding }: ServiceRun): boolean =>
+  writes.every(({ isDone }) => !isDone) && !('copies' in serviceEvidence(finding))
 
 const isSameStep = (one: StoryStep, other: StoryStep): boolean => one.event === other.event && one.text === other.text
 
 /** The default check names the place that has a record twice (`place`), or those that lack it (`missed`). */
-function placesInQuestion(all: readonly ServiceWrite[], { evidence }: Finding): Pick<Case, 'isInQuestion' | 'where'> {
-  const { place, missed } = (evidence ?? {}) as { readonly place?: unknown; readonly missed?: unknown }
+function placesInQuestion(all: readonly ServiceWrite[], finding: Finding): Pick<Case, 'isInQuestion' | 'where'> {
+  const { place, missed } = serviceEvidence(finding)
   const isAmong = (places: readonly unknown[]) => (other: string) => places.some(one => isSameSink(String(one), other))
   if (Array.isArray(missed)) return { isInQuestion: isAmong(missed), where: ` to ${missed.join(' or ')}` }
   // Had the key been a result, the record would have a side effect.

@@ -1,7 +1,7 @@
 /** Tells how a row got its state: the deliveries of the records that wrote it, and the writes, with or without ids. */
+import { stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
 import { shownWithin } from '../../src/trace/words/phrases.ts'
 import { type Attempt, attemptsIn, attemptText } from './attempts.ts'
-import { stateEvidenceOf } from './finding-fields.ts'
 import {
   mayBeOf,
   mayHaveChanged,

@@ -3,6 +3,7 @@
  * `trial why` leads from these events back to the faults.
  */
 import type { Finding } from '../../checkers/contract.ts'
+import { evidenceOf } from '../../checkers/evidence/evidence.ts'
 import type { BatchCell, Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
 import { lastTroubleOf } from '../../src/trace/timeline/causes.ts'
 import { checkerSteps, type FindingRun } from './checker-steps.ts'
@@ -116,9 +117,9 @@ const SOON_US = 1_000_000
 
 /** If a record was stored at several offsets: the event that appended its last copy. Otherwise -1. */
 function secondAppend({ key, evidence }: Finding, { partitions, events }: Timeline): number {
-  const offsets = (evidence as { readonly offsets?: unknown } | null)?.offsets
+  const offsets = evidenceOf({ evidence }).offsets
   if (key === undefined || !Array.isArray(offsets) || offsets.length < 2) return -1
-  const last = Math.max(...(offsets as readonly number[]))
+  const last = Math.max(...offsets)
   const batches = Object.values(partitions[key]?.replicas ?? {}).flatMap(replica => replica.batches)
   const written = batches.find(batch => batch.isFirstCopy && covers(batch, last))
   return events.findIndex(

@@ -1,8 +1,8 @@
 /** What a failure shows beside its story: the input that is left after shrinking, and a diff. */
 import { CHECK_FAILED, type Finding } from '../../checkers/contract.ts'
+import { evidenceOf, stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
 import type { RowWriter, StateEvidence } from '../../checkers/sinks.ts'
 import { idsByOffset } from '../../reports/page/record-ids.ts'
-import { stateEvidenceOf } from '../../reports/story/finding-fields.ts'
 import type { SentInput } from '../../reports/story/input-steps.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import { partitionName } from '../base/partition-name.ts'
@@ -31,8 +31,8 @@ export function counterexampleOf(
     const diff = [`${state.place} (- expected, + actual)`, ...state.diff]
     return masked({ input: lines, diff, writers: writerLines(state) })
   }
-  const evidence = finding.evidence as { readonly diff?: unknown } | null
-  const diff = finding.anomaly === CHECK_FAILED && Array.isArray(evidence?.diff) ? evidence.diff.map(String) : []
+  const evidence = evidenceOf(finding)
+  const diff = finding.anomaly === CHECK_FAILED && Array.isArray(evidence.diff) ? evidence.diff.map(String) : []
   return input === undefined || lines.length + diff.length === 0 ? undefined : masked({ input: lines, diff })
 }
 

@@ -6,6 +6,7 @@
 import { readFileSync } from 'node:fs'
 import { statusOf } from '../../checkers/anomalies.ts'
 import type { CheckResult, Finding } from '../../checkers/contract.ts'
+import type { EvidenceByAnomaly } from '../../checkers/evidence/evidence.ts'
 import type { GuaranteeSet } from '../../checkers/guarantees.ts'
 import { sourceStack } from '../base/source-stack.ts'
 import { thrownAt } from '../../workloads/user/scripts/thrown-at.ts'
@@ -58,7 +59,12 @@ export function ownErrors(
         ? statusOf('broker-assertion', guarantees, ['metadata-durable'])
         : { status: isOfKafka ? 'allowed' : 'bad', guarantee: null }),
       title: `${clients.describe(node)} died of its own error: ${textOf(error)}${place === undefined ? '' : ` (${place})`}`,
-      evidence: { node, time, stack: stackOf(error), ...(place === undefined ? {} : { place }) },
+      evidence: {
+        node,
+        time,
+        stack: stackOf(error),
+        ...(place === undefined ? {} : { place }),
+      } satisfies EvidenceByAnomaly['broker-assertion' | 'client-error'],
       steps: [{ text: `${node} stops at an error of its own.`, time, event: { kind: 'process-stopped', host: node } }],
       contradiction: isServer(node)
         ? 'A server must survive whatever its peers and its disk may do to it; this one stopped by itself.'

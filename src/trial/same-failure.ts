@@ -6,7 +6,7 @@
  * record that a script expects, and mistake the resulting finding for the original failure.
  */
 import { CHECK_FAILED, type Finding } from '../../checkers/contract.ts'
-import type { StateEvidence } from '../../checkers/sinks.ts'
+import { builtInEvidence, evidenceOf, stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
 import type { Plan } from '../plan/plan.ts'
 import { sameAnomaly, type TrialResult } from './trial-result.ts'
 import { hasStoredInput } from '../config/input.ts'
@@ -24,20 +24,15 @@ export function shapeOf(text: string): string {
   return words.filter((word, index) => /\p{L}/u.test(word) && word !== words[index - 1]).join(' ')
 }
 
-const placeIn = ({ evidence }: Finding): unknown =>
-  typeof evidence === 'object' && evidence !== null && !Array.isArray(evidence)
-    ? (evidence as { readonly place?: unknown }).place
-    : undefined
-
 /** True for findings that depend on the user's code: those of the workload's own check, and errors of its clients. */
 const isOfUser = (workload: string, { checker, anomaly }: Finding): boolean =>
   checker === workload || anomaly === 'client-error'
 
 /** The title of a failed assertion or a wrong state quotes values, and any title may quote generated ones. */
 function ownReason(finding: Finding, hasGeneratedValues = false): string {
-  const isOfState = finding.isBuiltIn === true && 'difference' in Object(finding.evidence)
+  const isOfState = stateEvidenceOf(finding) !== undefined
   const title = hasGeneratedValues || isOfState || finding.anomaly === CHECK_FAILED ? '' : shapeOf(finding.title)
-  return JSON.stringify([finding.checker, title, placeIn(finding) ?? null])
+  return JSON.stringify([finding.checker, title, evidenceOf(finding).place ?? null])
 }
 
 export function sameReason(workload: string, a: Finding, b: Finding, hasGeneratedValues = false): boolean {
@@ -53,7 +48,7 @@ export const includesReason = (reason: string, general: string): boolean =>
 export function reasonOf(workload: string, finding: Finding, cause?: string): string {
   const { anomaly, guarantee, status } = finding
   // A total that is too high has another cause than one that is too low.
-  const { drift } = Object(finding.isBuiltIn === true ? finding.evidence : null) as Partial<StateEvidence>
+  const { drift } = builtInEvidence(finding)
   return [
     workload,
     anomaly,

@@ -3,6 +3,7 @@
  * the same guarantee. A finding that is attributed to a known issue of Kafka stays attributed to the same issue.
  */
 import type { Finding } from '../../checkers/contract.ts'
+import { stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import { backendOf, canVaryPlans } from '../backend/backend.ts'
 import type { Element } from '../plan/shrink/elements.ts'
@@ -129,7 +130,7 @@ export async function shrinkFailure(failed: FailedTrial, options: ShrinkFailureO
   // rare, and `runAttributed`, which finds it by further runs, is slow. The first attempt therefore uses it only for
   // the final plan; if that fails, the second attempt uses it for every plan.
   // The same holds for the runs that confirm a wrong state.
-  const stateCheck = finding.isBuiltIn === true && 'difference' in Object(finding.evidence) ? 'unconfirmed' : 'none'
+  const stateCheck = stateEvidenceOf(finding) !== undefined ? 'unconfirmed' : 'none'
   const runCheaply: Run = (plan, workload, given) => runTrial(plan, workload, { ...given, stateCheck })
   for (const runCandidate of finding.status === 'bad' ? [runCheaply, runAttributed] : [runSmallest]) {
     const spent = executions

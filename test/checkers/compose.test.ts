@@ -5,11 +5,12 @@
 import { describe, expect, it } from 'vitest'
 import { allowAnomalies, compose, mergeVerdicts } from '../../checkers/compose.ts'
 import type { CheckResult, Finding, Verdict } from '../../checkers/contract.ts'
-import { FindingCollector, KEPT_INSTANCES, type FindingBody } from '../../checkers/finding-collector.ts'
+import { FindingCollector, KEPT_INSTANCES } from '../../checkers/finding-collector.ts'
 import { guaranteesFor, type GuaranteeConfig } from '../../checkers/guarantees.ts'
 import { STRICT } from './history-fixture.ts'
 
-const body = (title: string): FindingBody => ({ title, evidence: null, steps: [], contradiction: '' })
+const evidence = { value: 1, values: [1], offsets: [0], producer: 'p', highestRead: 0, foundInstead: null }
+const body = (title: string) => ({ title, evidence, steps: [], contradiction: '' })
 const finding = (anomaly: string, status: Finding['status'], title = ''): Finding => ({
   anomaly,
   checker: 'c',

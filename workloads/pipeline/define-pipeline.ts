@@ -4,7 +4,8 @@
  * outputs back for the checkers, which compare them.
  */
 import type { Finding } from '../../checkers/contract.ts'
-import { evidenceOf, partitionsOf, type Subjects } from '../../checkers/known-issues/subjects.ts'
+import { evidenceOf } from '../../checkers/evidence/evidence.ts'
+import { partitionsOf, type Subjects } from '../../checkers/known-issues/subjects.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
 import type { Task } from '../../src/base/task.ts'
 import type { ConsumerRecord } from '../../src/kafka/client/completed-fetch.ts'

@@ -1,7 +1,7 @@
 /** A monitor that is a list of rules. Each rule says what it promises, and watches the trial by itself. */
+import type { RuleAnomaly } from '../../evidence/of-monitors.ts'
 import type { InModes } from '../../../src/config/metadata-modes.ts'
 import type { Json } from '../../../src/history/operation.ts'
-import type { AnomalyId } from '../../anomalies.ts'
 import { InvariantMonitor, type MonitorContext } from '../invariant-monitor.ts'
 import type { Watch } from './watch.ts'
 
@@ -21,7 +21,7 @@ export interface Rule {
 export interface RuleBook extends InModes {
   readonly name: string
   readonly describes: string
-  readonly anomaly: AnomalyId
+  readonly anomaly: RuleAnomaly
   readonly rules: readonly Rule[]
 }
 

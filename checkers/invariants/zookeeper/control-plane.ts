@@ -8,21 +8,25 @@
  */
 import { partitionName } from '../../../src/base/partition-name.ts'
 import type { Replica } from '../../../src/sim-api/observations/replica.ts'
-import type { AnomalyId } from '../../anomalies.ts'
 import type { ClusterShadow } from '../cluster-shadow.ts'
-import { InvariantMonitor, type MonitorContext, type Violation } from '../invariant-monitor.ts'
+import { InvariantMonitor, type MonitorContext, type MonitoredAnomaly, type Violation } from '../invariant-monitor.ts'
 import type { PartitionShadow } from '../partition-shadow.ts'
 import type { BrokerView } from './broker-views.ts'
 import { proposal } from './ensemble-agreement.ts'
 import { brokerPath, type StateZnodeVersion } from './kafka-znodes.ts'
 
-interface Disagreement extends Pick<Violation, 'evidence' | 'before'> {
-  readonly anomaly: AnomalyId
-  readonly partition?: PartitionShadow
-  readonly node: string
+type Disagreement = { [A in MonitoredAnomaly]: DisagreementOf<A> }[MonitoredAnomaly]
+
+interface DisagreementOf<A extends MonitoredAnomaly> extends Pick<Violation<A>, 'evidence' | 'before'> {
+  readonly anomaly: A
   /** What is wrong, and what must hold instead; both without a full stop. */
   readonly fact: string
   readonly rule: string
+}
+
+interface Location {
+  readonly partition?: PartitionShadow
+  readonly node: string
 }
 
 interface Broker {
@@ -51,7 +55,7 @@ export class ControlPlaneMonitor extends InvariantMonitor {
   }
 }
 
-export function* disagreements(cluster: ClusterShadow): Generator<Disagreement> {
+export function* disagreements(cluster: ClusterShadow): Generator<Disagreement & Location> {
   const { znodes } = cluster
   const registered: Broker[] = []
   for (const { nodeId: id, host } of cluster.brokerSpecs) {
@@ -88,7 +92,7 @@ function* aboutPartition(
   cluster: ClusterShadow,
   replica: Replica,
   brokers: readonly Broker[],
-): Generator<Disagreement> {
+): Generator<Disagreement & Location> {
   const replicas = cluster.znodes.replicasOf(replica)
   if (replicas === undefined) return
   const state = cluster.znodes.stateOf(replica)
@@ -138,7 +142,7 @@ function* aboutBroker(
   { id, host, view }: Broker,
   state: StateZnodeVersion,
   replicas: readonly number[],
-): Generator<Omit<Disagreement, 'node'>> {
+): Generator<Disagreement> {
   const key = partitionName(state.topic, state.partition)
   const cached = view.cache.get(key)
   if (cached?.leader !== state.leader || cached.leaderEpoch !== state.leaderEpoch) {

@@ -1,4 +1,5 @@
 /** The part of `trial init` for a project with services: chooses one, learns its definition, and says how it went. */
+import { serviceEvidence } from '../../../checkers/evidence/evidence.ts'
 import { existsSync, statSync } from 'node:fs'
 import { dirname, posix, relative, resolve, sep } from 'node:path'
 import { prepareOut } from '../../run-store/write-artifacts.ts'
@@ -215,13 +216,13 @@ function confirmed(tried: TriedService, inputs: string, output: CliOutput): bool
   const { verdict, records, sideEffects, finding, reason, isReferenceStuck, log } = tried
   const start = 'tried it once, without faults'
   // The config is right, and a run has something to find.
-  const loops = verdict === 'invalid' && 'livelock' in Object(finding?.evidence)
+  const loops = verdict === 'invalid' && 'livelock' in serviceEvidence(finding ?? {})
   const repeats = verdict === 'invalid' && ['handled-twice', 'commit-off-by-one'].includes(finding?.anomaly ?? '')
   const stalls = verdict === 'unknown' && isReferenceStuck
   // With a reason, the trial would be unknown even without its duplicates.
   const works = verdict === 'valid' || loops || stalls || isRace(finding) || (repeats && reason === undefined)
   // Not done for the user: a loss without faults may be the worst finding of all.
-  const { topic } = (finding?.anomaly === 'never-handled' ? Object(finding.evidence) : {}) as { topic?: string }
+  const topic = finding?.anomaly === 'never-handled' ? serviceEvidence(finding).topic : undefined
   const problem = loops
     ? 'already fails, in an endless loop'
     : isRace(finding)

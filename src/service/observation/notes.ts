@@ -3,11 +3,11 @@
  * note, and a finding beyond the user's `limits`. So is a call without a timeout, which only a fault can show.
  */
 import type { Note } from '../../../checkers/contract.ts'
+import type { ServiceFinding } from '../service-finding.ts'
 import { type Micros, msToUs, US_PER_MS } from '../../base/time.ts'
 import { count, duration } from '../../base/words.ts'
 import type { History } from '../../history/operation.ts'
 import { type ReadonlyOutside } from '../../../workloads/outside.ts'
-import type { UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
 import type { Crash } from '../crashes.ts'
 import { DELAYED_CALLS } from '../dependencies/delayed-calls.ts'
 import { BROKEN_IDS } from '../feeds/broken-records.ts'
@@ -48,7 +48,7 @@ export function withoutFaults(
 ) {
   const [wait, crashes] = [longestWait(run, untilUs), crashesIn(run.outside, untilUs)]
   const own: Note[] = []
-  const findings: UserFinding[] = []
+  const findings: (ServiceFinding<'consumer-crashed'> | ServiceFinding<'waited-too-long'>)[] = []
   const [first] = crashes
   if (first !== undefined) {
     const often = crashes.length === 1 ? '' : ` ${count(crashes.length, 'time')}, first`

@@ -1,4 +1,5 @@
 /** Attributes findings about a service to what Kafka was permitted to do, or to a known bug of a client library. */
+import { serviceEvidence } from '../../../checkers/evidence/evidence.ts'
 import { type Judging, type UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
 import { ClientBugs } from '../traffic/client-libraries.ts'
 import { type ServiceActivity } from '../service-activity.ts'
@@ -6,7 +7,7 @@ import { type ServiceTraffic } from '../traffic/service-traffic.ts'
 import { NEW_GROUP } from './record-findings.ts'
 
 /** Only for findings of the default check. */
-const idOf = ({ evidence }: UserFinding): number | undefined => (evidence as { readonly id?: number } | undefined)?.id
+const idOf = (finding: UserFinding): number | undefined => serviceEvidence(finding).id
 
 /** The default check follows ids, and the traffic shows at which offsets an id has been. */
 export function breachesById(
@@ -17,7 +18,7 @@ export function breachesById(
     const id = idOf(found)
     if (id === undefined || breaches.length === 0 || ofUser.includes(found)) return undefined
     // Any of the records that wrote a row may explain its value.
-    if ('difference' in Object(found.evidence)) return undefined
+    if ('difference' in serviceEvidence(found)) return undefined
     const isLack = found.anomaly === 'never-handled' || found.anomaly === NEW_GROUP
     return [isLack ? records.causeOfLack(id, breaches, log) : records.causeOfSurplus(id, breaches, log)]
   }

@@ -1,5 +1,6 @@
 /** What the default check makes of an observation and its comparison. It knows nothing of the runtime. */
 import type { Note, PlaceCounts } from '../../../checkers/contract.ts'
+import { serviceEvidence } from '../../../checkers/evidence/evidence.ts'
 import type { UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
 import { usesDefaultCheck } from '../definition/checks.ts'
 import type { ServiceDefinition } from '../definition/definition.ts'
@@ -48,7 +49,7 @@ export function defaultVerdict(
   const withErrors = (finding: UserFinding): UserFinding =>
     baseline.errors.length === 0
       ? finding
-      : { ...finding, evidence: { ...(finding.evidence as object), baselineErrors: baseline.errors } }
+      : { ...finding, evidence: { ...serviceEvidence(finding), baselineErrors: baseline.errors } }
   // The first finding names the failure of the trial.
   found.sort((a, b) => Number(a.anomaly === NEW_GROUP) - Number(b.anomaly === NEW_GROUP))
   const broken = whyBroken(checked)

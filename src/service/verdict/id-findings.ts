@@ -1,5 +1,5 @@
 /** The findings of the id check, each with the entry of `sinks` that would accept it. */
-import type { BaselineEvidence } from '../../../checkers/sinks.ts'
+import { serviceEvidence } from '../../../checkers/evidence/evidence.ts'
 import type { UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
 import { isRequiredTopic, type ServiceBaseline } from '../baseline/baseline.ts'
 import type { ServiceDefinition } from '../definition/definition.ts'
@@ -53,12 +53,12 @@ export function repeatFindings({ steps, sinks }: CheckedRun, isAllowed: boolean)
 
 /** The same finding as an anomaly that no entry of `sinks` accepts. */
 export function renamed(finding: UserFinding, anomaly: string, because: string): UserFinding {
-  const { accept: _, ...evidence } = (finding.evidence ?? {}) as BaselineEvidence
+  const { accept: _, ...evidence } = serviceEvidence(finding)
   return { ...finding, anomaly, because, evidence }
 }
 
 const accepting = (finding: UserFinding, accept: string): UserFinding =>
-  accept === '' ? finding : { ...finding, evidence: { ...(finding.evidence as object), accept } }
+  accept === '' ? finding : { ...finding, evidence: { ...serviceEvidence(finding), accept } }
 
 /** The reader of a retry topic works on the record again. The reader of a dead-letter topic may only log it. */
 function hasEndedIn(topic: string, id: number, { writes, errors }: RunObservation): boolean {

@@ -3,6 +3,8 @@
  * effect of a record counts, so a redelivery that repeats some records is no reordering. In a table whose rows are
  * overwritten, the last record must also be the one that stays.
  */
+import type { ServiceFinding } from '../service-finding.ts'
+import type { ReorderedWrites } from '../../../checkers/evidence/of-services.ts'
 import type { Micros } from '../../base/time.ts'
 import { DRAINED_LOG, type UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
 import type { Outside, ReadonlyOutside } from '../../../workloads/outside.ts'
@@ -151,7 +153,11 @@ export function leaveOverwritten(definition: WithFeeds, outside: Outside): void 
 
 const placeOf = ({ topic, partition, offset }: KeyedRecord) => ({ topic, partition, offset })
 
-function finding(earlier: KeyedRecord, later: KeyedRecord, more: object): Omit<UserFinding, 'title'> {
+function finding(
+  earlier: KeyedRecord,
+  later: KeyedRecord,
+  more: ReorderedWrites,
+): Omit<ServiceFinding<'out-of-order'>, 'title'> {
   const { key, topic, partition } = earlier
   return {
     anomaly: OUT_OF_ORDER,
@@ -164,7 +170,7 @@ function finding(earlier: KeyedRecord, later: KeyedRecord, more: object): Omit<U
 }
 
 const overtaken = (earlier: KeyedRecord, later: KeyedRecord, place: string, times: (Micros | undefined)[]) => ({
-  ...finding(earlier, later, { place, ...(times[0] === undefined ? {} : { times }) }),
+  ...finding(earlier, later, { place, ...(times[0] === undefined ? {} : { times: [times[0], times[1]!] }) }),
   title: `Record ${earlier.id} reached ${place} after record ${later.id}, which follows it and has the same key.`,
 })
 

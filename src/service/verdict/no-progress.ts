@@ -1,11 +1,11 @@
 /** The finding about services that were stuck when their time was over. */
-import { type UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
+import type { ServiceFinding } from '../service-finding.ts'
 import { timeSpan } from '../../base/words.ts'
 import type { Stall, StallEvidence } from '../../../checkers/stall.ts'
 import { type ServiceActivity } from '../service-activity.ts'
 import { type ServiceTraffic } from '../traffic/service-traffic.ts'
 
-export function noProgress(traffic: ServiceTraffic, activity: ServiceActivity): UserFinding {
+export function noProgress(traffic: ServiceTraffic, activity: ServiceActivity): ServiceFinding<'no-progress'> {
   const neverRead = (traffic.neverRead ?? []).map(({ text }) => text)
   const { failedPrograms, lastOutput } = activity
   const { livelock } = traffic
@@ -38,7 +38,7 @@ const BECAUSE: Readonly<Record<StallEvidence, string>> = {
 }
 
 /** Without evidence, the finding only gives a report its subject. */
-export function stallFinding(stall: Stall): UserFinding {
+export function stallFinding(stall: Stall): ServiceFinding<'no-progress'> {
   const { id, partition, offset, waitedMs, evidence, isRequest } = stall
   const unread = partition === undefined || offset === undefined ? [] : [{ partition, offset }]
   const where = unread.length === 0 ? '' : `, at offset ${offset} of ${partition},`

@@ -1,5 +1,5 @@
 /** Words the findings about records that were lost or repeated. */
-import type { UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
+import type { ServiceFinding } from '../service-finding.ts'
 import { partitionName } from '../../base/partition-name.ts'
 import { parseSink } from '../../base/sink-name.ts'
 import { isTopic } from '../observation/locate-steps.ts'
@@ -15,7 +15,7 @@ const nameOf = ({ topic, partition, offset }: LoggedInput): string =>
 
 const positionOf = ({ topic, partition, offset }: LoggedInput) => ({ topic, partition, offset })
 
-function about({ id, record }: ObservedStep, more: object): Pick<UserFinding, 'evidence' | 'records'> {
+function about<More extends object>({ id, record }: ObservedStep, more: More) {
   return { evidence: { id, record: nameOf(record!), ...record!, ...more }, records: [positionOf(record!)] }
 }
 
@@ -30,7 +30,11 @@ export function handledText(steps: readonly CheckedStep[]): string {
 }
 
 /** @param handled from `handledText` */
-export function lostRecord(step: CheckedStep, run: RunObservation, handled: string): UserFinding {
+export function lostRecord(
+  step: CheckedStep,
+  run: RunObservation,
+  handled: string,
+): ServiceFinding<'never-handled' | 'skipped-by-new-group'> {
   const { id, source, record, hasResult, intermediate } = step
   if (step.resetTo !== undefined) return skippedRecord(step)
   if (hasResult) return lostResult(step)
@@ -46,7 +50,7 @@ export function lostRecord(step: CheckedStep, run: RunObservation, handled: stri
   }
 }
 
-export function skippedRecord(step: ObservedStep): UserFinding {
+export function skippedRecord(step: ObservedStep): ServiceFinding<'skipped-by-new-group'> {
   const { id, source, record, resetTo } = step
   return {
     anomaly: NEW_GROUP,
@@ -54,11 +58,11 @@ export function skippedRecord(step: ObservedStep): UserFinding {
     because:
       `It is ${nameOf(record!)}. The group had no committed offset for ${partitionName(source, record!.partition)}, ` +
       `so the service began at offset ${resetTo}.`,
-    ...about(step, { beganAt: resetTo }),
+    ...about(step, { beganAt: resetTo! }),
   }
 }
 
-function lostResult(step: CheckedStep): UserFinding {
+function lostResult(step: CheckedStep): ServiceFinding<'never-handled'> {
   const { id, source, kind, record, results, missed } = step
   const reached = [...results.keys()]
   const short = missed.find(sink => results.has(sink))
@@ -77,7 +81,10 @@ function lostResult(step: CheckedStep): UserFinding {
   }
 }
 
-export function repeatedRecord({ id, record }: CheckedStep, { sink, effects, expected }: RepeatedEffect): UserFinding {
+export function repeatedRecord(
+  { id, record }: CheckedStep,
+  { sink, effects, expected }: RepeatedEffect,
+): ServiceFinding<'handled-twice'> {
   const { length } = effects
   return {
     anomaly: 'handled-twice',
@@ -95,7 +102,7 @@ export function repeatedRecord({ id, record }: CheckedStep, { sink, effects, exp
 }
 
 /** Kafka may lose records that it has not acknowledged, but no reader must have got them. */
-export function handledUncommitted({ id, results }: CheckedStep): UserFinding {
+export function handledUncommitted({ id, results }: CheckedStep): ServiceFinding<'handled-uncommitted'> {
   const places = [...results.keys()]
   return {
     anomaly: 'handled-uncommitted',

@@ -2,6 +2,7 @@
  * The findings about requests. One that got a 2xx must have its side effects, as a record must. One that was refused
  * owes nothing. Nor does one without a response, unless it has left a row without its record, or the other way round.
  */
+import type { ServiceFinding } from '../service-finding.ts'
 import type { UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
 import type { SentRequest } from '../../../workloads/user/scripts/sent-request.ts'
 import { isResultRow, isTopic } from '../observation/locate-steps.ts'
@@ -44,7 +45,7 @@ function notHandled(
   step: CheckedStep,
   others: readonly CheckedStep[],
   { definition, run, sinks }: CheckedRun,
-): UserFinding {
+): ServiceFinding<'never-handled'> {
   const { reached, missed, hasResult: isPartial } = step
   const { id, route, response } = step.request!
   const undeclared = undeclaredTopics(run)
@@ -76,7 +77,7 @@ function notHandled(
   }
 }
 
-function halfWritten({ id, source: route, request, reached, missed }: CheckedStep): UserFinding {
+function halfWritten({ id, source: route, request, reached, missed }: CheckedStep): ServiceFinding<'never-handled'> {
   return {
     anomaly: 'never-handled',
     title:
@@ -87,7 +88,10 @@ function halfWritten({ id, source: route, request, reached, missed }: CheckedSte
   }
 }
 
-export function repeatedRequest(step: CheckedStep, { sink: place, effects: same }: RepeatedEffect): UserFinding {
+export function repeatedRequest(
+  step: CheckedStep,
+  { sink: place, effects: same }: RepeatedEffect,
+): ServiceFinding<'handled-twice'> {
   const request = step.request!
   return {
     anomaly: 'handled-twice',
@@ -97,7 +101,7 @@ export function repeatedRequest(step: CheckedStep, { sink: place, effects: same 
   }
 }
 
-function skippedByNewGroup(request: SentRequest): UserFinding {
+function skippedByNewGroup(request: SentRequest): ServiceFinding<'skipped-by-new-group'> {
   return {
     anomaly: NEW_GROUP,
     title: `The record of request ${request.id} was skipped: the group had no committed offset and started after it.`,

@@ -1,6 +1,6 @@
 /** Words the differences of the state as findings, each with the entry of `sinks` that would accept it. */
+import type { ServiceFinding } from '../service-finding.ts'
 import { type StateEvidence, WRONG_STATE } from '../../../checkers/sinks.ts'
-import type { UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
 import { parseSink } from '../../base/sink-name.ts'
 import type { SinkDefinition } from '../definition/definition.ts'
 import type { Sinks } from '../definition/sinks.ts'
@@ -39,7 +39,10 @@ export function acceptingLine(sink: string, { differences, unused }: StateResult
   return sinks.line(sink, { allowed, ignore: own.flatMap(({ values }) => values.map(({ column }) => column)) })
 }
 
-export function stateFindings(state: StateResult, sinks: Sinks): readonly UserFinding[] {
+export function stateFindings(
+  state: StateResult,
+  sinks: Sinks,
+): readonly ServiceFinding<'never-handled' | 'handled-twice' | 'wrong-state'>[] {
   return state.differences.map(evidence => {
     const isSum = state.coverage.some(({ sink, method }) => sink === evidence.place && method === 'sums')
     return {

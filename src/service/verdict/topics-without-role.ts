@@ -2,6 +2,7 @@
  * Finds the topics that only get records after a fault, and whose role decides the verdict. A record in a dead-letter
  * topic is safe, and a record in a topic of alerts is lost. Only the definition can tell the two apart.
  */
+import { serviceEvidence } from '../../../checkers/evidence/evidence.ts'
 import { sinkName } from '../../base/sink-name.ts'
 import { count } from '../../base/words.ts'
 import { isRequiredTopic } from '../baseline/baseline.ts'
@@ -26,7 +27,7 @@ export function topicsWithoutRole(definition: ServiceDefinition, run: RunObserva
   const losses = idFindings({ definition, run, steps, baseline, sinks }).filter(
     ({ anomaly }) => anomaly === 'never-handled' && !allowed.includes(anomaly),
   )
-  const isLost = ({ id }: CheckedStep): boolean => losses.some(({ evidence }) => Object(evidence).id === id)
+  const isLost = ({ id }: CheckedStep): boolean => losses.some(loss => serviceEvidence(loss).id === id)
   const decides = (topic: string, step: CheckedStep): boolean => {
     // The definition names this topic as the input of a service, so that service must bring the record to its result.
     if (named.has(topic) && run.intermediate.has(topic))

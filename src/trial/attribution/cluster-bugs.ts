@@ -5,6 +5,7 @@
  */
 import { CLIENT_RULES } from '../../../checkers/clients/client-rules.ts'
 import type { CheckResult, Finding, Verdict } from '../../../checkers/contract.ts'
+import { evidenceOf } from '../../../checkers/evidence/evidence.ts'
 import { MONITORS } from '../../../checkers/invariants/invariants.ts'
 import type { Json } from '../../history/operation.ts'
 import type { TrialResult } from '../trial-result.ts'
@@ -17,17 +18,14 @@ const OF_BOTH = new Set(['liveness', 'broker-assertion'])
 
 const isBad = ({ status }: Finding): boolean => status === 'bad'
 
-const fieldOf = ({ evidence }: Finding, name: string): Json | undefined =>
-  (evidence as { readonly [name: string]: Json } | null)?.[name]
-
 export function isAboutServers(finding: Finding): boolean {
   const { checker, anomaly, key, isUsers } = finding
   if (isUsers === true || checker === CLIENT_RULES.name) return false
   if (checker === 'broker-assertion') return anomaly === 'broker-assertion'
   // A partition has not recovered, or the cluster never started.
-  if (checker === 'liveness') return key !== undefined || fieldOf(finding, 'waitedUs') !== undefined
+  if (checker === 'liveness') return key !== undefined || evidenceOf(finding).waitedUs !== undefined
   // In the classic protocol a client's assignor chooses the owners.
-  if (anomaly === 'two-owners' && fieldOf(finding, 'protocol') === 'classic') return false
+  if (anomaly === 'two-owners' && evidenceOf(finding).protocol === 'classic') return false
   return MONITORS.some(({ name }) => name === checker)
 }
 
@@ -40,7 +38,7 @@ function isConsequence(finding: Finding, causes: readonly Finding[], isServed: b
   // A session guarantees to fail when its clients have lost a record.
   if (checker === 'kafka-log')
     return !isServed && LOSSES.has(anomaly) && key !== undefined && partitionsOf(false).includes(key)
-  const unread = checker === 'liveness' ? fieldOf(finding, 'unread') : undefined
+  const unread = checker === 'liveness' ? evidenceOf(finding).unread : undefined
   return Array.isArray(unread) && unread.length > 0 && unread.every(one => partitionsOf(true).includes(one))
 }
 

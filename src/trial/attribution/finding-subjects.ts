@@ -1,7 +1,8 @@
 /** The subjects and times of a finding that it does not name itself (checkers/known-issues/subjects.ts). */
 import type { Finding } from '../../../checkers/contract.ts'
+import { evidenceOf } from '../../../checkers/evidence/evidence.ts'
 import type { CoordinatorMap } from '../../../checkers/known-issues/coordinator-map.ts'
-import { evidenceOf, joinSubjects, type Subjects, subjectsOf } from '../../../checkers/known-issues/subjects.ts'
+import { joinSubjects, type Subjects, subjectsOf } from '../../../checkers/known-issues/subjects.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import type { ClientSpec } from '../../config/workload.ts'
 import type { Plan } from '../../plan/plan.ts'

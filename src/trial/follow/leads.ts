@@ -1,5 +1,6 @@
 /** What the finding of a monitor says about where to go on: the server, the moment, and the likely consequences. */
 import type { Finding } from '../../../checkers/contract.ts'
+import { evidenceOf } from '../../../checkers/evidence/evidence.ts'
 import { RULE_BOOKS } from '../../../checkers/invariants/rules/rule-books.ts'
 import type { Micros } from '../../base/time.ts'
 import type { Consequence, Lead } from '../../plan/follow-up/consequences.ts'
@@ -49,18 +50,6 @@ export function consequencesOf({ anomaly, key }: Finding): readonly Consequence[
   return likely === BAD_DISK && key === undefined ? BAD_METADATA : likely
 }
 
-/** The fields that monitors put into their evidence. All have `node` and `time`. */
-interface Evidence {
-  readonly node: string
-  readonly time: Micros
-  readonly broker?: number
-  readonly brokerId?: number
-  readonly controllerIsr?: readonly number[]
-  readonly maximalIsr?: readonly number[]
-  readonly topic?: string
-  readonly partition?: unknown
-}
-
 interface Found {
   readonly violation: Finding
   readonly lead: Lead
@@ -87,20 +76,21 @@ export function leadsOf(violations: readonly Finding[], plan: Plan, beganAt: Mic
 
 /** Undefined if the finding names no server. */
 function leadOf(finding: Finding, { cluster }: Plan, beganAt: Micros): Lead | undefined {
-  const evidence = finding.evidence as unknown as Evidence
-  const { node, time, controllerIsr, maximalIsr } = evidence
+  const evidence = evidenceOf(finding)
+  const { node, time = 0, controllerIsr, maximalIsr } = evidence
   // A controller or leader reports the event, but the bad state may be that of a broker that it counts on.
   const brokerId = evidence.broker ?? evidence.brokerId ?? controllerIsr?.find(id => !maximalIsr?.includes(id))
   const server = cluster.servers.find(({ nodeId, host }) =>
     brokerId === undefined ? host === node : nodeId === brokerId,
   )
   if (server === undefined) return undefined
-  const partition = partitionOf(finding.key, evidence)
+  const partition = partitionOf(finding)
   return { atUs: Math.max(0, time - beganAt), host: server.host, ...(partition === undefined ? {} : { partition }) }
 }
 
-function partitionOf(key: string | undefined, { topic, partition }: Evidence): Lead['partition'] {
-  const named = /^(.+)-(\d+)$/.exec(key ?? '')
+function partitionOf(finding: Finding): Lead['partition'] {
+  const { topic, partition } = evidenceOf(finding)
+  const named = /^(.+)-(\d+)$/.exec(finding.key ?? '')
   if (named !== null) return { topic: named[1]!, partition: Number(named[2]) }
   return topic !== undefined && typeof partition === 'number' ? { topic, partition } : undefined
 }

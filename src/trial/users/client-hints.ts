@@ -1,6 +1,7 @@
 /** Adds to findings about users' clients the causes that the settings of these clients show. */
 import { type Cause, causeOf } from '../../../checkers/catalogue/mistakes.ts'
 import type { CheckResult, Finding } from '../../../checkers/contract.ts'
+import { evidenceOf } from '../../../checkers/evidence/evidence.ts'
 import { CLIENT_SETTINGS, type SharedInstanceId } from '../../../workloads/user/scripts/client-settings.ts'
 import type { AbandonedTransaction } from './abandoned-transactions.ts'
 import type { RunningTrial } from '../running-trial.ts'
@@ -27,7 +28,7 @@ export function withClientHints(trial: RunningTrial, result: CheckResult): Check
 }
 
 function isOfClient({ isUsers, anomaly, evidence }: Finding): boolean {
-  const isUnfinished = anomaly === 'no-progress' && (evidence as { readonly client?: string } | null)?.client
+  const isUnfinished = anomaly === 'no-progress' && evidenceOf({ evidence }).client
   return isUsers === true || anomaly === 'client-error' || Boolean(isUnfinished)
 }
 

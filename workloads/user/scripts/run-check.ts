@@ -3,6 +3,7 @@ import { AssertionError } from 'node:assert'
 import { stripVTControlCharacters } from 'node:util'
 import { runInNewContext } from 'node:vm'
 import { CHECK_FAILED } from '../../../checkers/contract.ts'
+import type { EvidenceByAnomaly } from '../../../checkers/evidence/evidence.ts'
 import { withinRealTime } from '../../../src/base/real-timeout.ts'
 import { shownValue } from '../../../src/base/shown-value.ts'
 import { TrialError } from '../../../src/base/trial-error.ts'
@@ -83,7 +84,10 @@ function findingOfAssertion(error: Error, place: string | undefined): UserFindin
     anomaly: CHECK_FAILED,
     title: `An assertion failed: ${headline.replace(/:$/, '')}`,
     because: `Your \`check\` asserts this${place === undefined ? '' : ` at ${place}`}.`,
-    evidence: { place: place ?? null, diff: [...lines.slice(0, MAX_DIFF_LINES), ...omitted] },
+    evidence: {
+      place: place ?? null,
+      diff: [...lines.slice(0, MAX_DIFF_LINES), ...omitted],
+    } satisfies EvidenceByAnomaly['check-failed'],
   }
 }
 

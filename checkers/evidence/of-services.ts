@@ -1,0 +1,50 @@
+/** The evidence of the anomalies that the built-in checks find in a user's service. `place` is a sink. */
+import type { BaselineEvidence, StateEvidence } from '../sinks.ts'
+import type { Stall } from '../stall.ts'
+
+type Position = { topic: string; partition: number; offset: number }
+/** `record` is the position in words; null if Kafka has not stored the record. */
+type InputRecord = Partial<Position> & { id: number; record: string | null }
+type InputRequest = { id: number; request: string; value: string; host: string; status: number | null }
+type Input = (InputRecord | InputRequest) & BaselineEvidence
+type State = StateEvidence & BaselineEvidence
+
+type Lost = Input & {
+  /** The sinks that have the id. */
+  reached?: readonly string[]
+  /** The required sinks that lack it. Absent if no sink has a result. */
+  missed?: readonly string[]
+  /** Only in a report: the finding is told as one about the record that another program has sent for it. */
+  isHandedOn?: boolean
+}
+
+type Repeated = (Input & { place: string; copies: readonly string[] }) | State
+
+export type ReorderedWrites = {
+  place: string
+  /** When the writes of the later and of the earlier record were committed; only for tables. */
+  times?: readonly [number, number]
+  isOverwrite?: true
+}
+
+export type ServiceEvidence = Record<'handled-twice' | 'commit-off-by-one' | 'never-commits', Repeated> & {
+  'never-handled': Lost | State
+  'wrong-state': State
+  'skipped-by-new-group': Input & { beganAt?: number }
+  'handled-uncommitted': { id: number; places: readonly string[] }
+  /** The record `later` has overtaken the record `id`. */
+  'out-of-order': Position & ReorderedWrites & { id: number; key: string; later: { id: number; offset: number } }
+  'waited-too-long': { id: number; waitedMs: number } & ((Position & { fromUs: number }) | { call: string })
+  'consumer-crashed': { crashes: readonly { program: string; what: string; reason: string }[] }
+  /** Here `place` is the source line of the assertion. */
+  'check-failed': { place: string | null; diff: readonly string[] }
+}
+
+export type StalledServiceEvidence = {
+  id?: number
+  neverRead: readonly string[]
+  unread: readonly { partition: string; offset: number }[]
+  failedPrograms: readonly string[]
+  livelock?: { host: string; partition: string; offset: number; rounds: number; committed: number | null }
+  stall?: Readonly<Stall>
+}
