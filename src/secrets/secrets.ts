@@ -37,6 +37,9 @@ export function keepVisible(texts: readonly string[]): void {
   }
 }
 
+/** For tests, which share a process only while it knows no secret and no visible name. */
+export const isMaskingUsed = (): boolean => names.size + visible.size > 0
+
 /** For tests, which share threads. */
 export function forgetSecrets(): void {
   names.clear()

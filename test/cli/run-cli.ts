@@ -1,5 +1,5 @@
 /**
- * Runs the compiled command line in a new process and an empty folder. The global setup has built it.
+ * Runs the compiled command line in an empty folder. The global setup has built it.
  */
 import { spawn } from 'node:child_process'
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
@@ -7,26 +7,12 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { flagsFor } from '../setup/v8-flags.ts'
+import { type CommandLine, HANGS_AFTER_MS, MAIN, type Outcome, runWarm } from './warm-process.ts'
 
-const BATCH = fileURLToPath(new URL('./batch.mjs', import.meta.url))
+export { type CommandLine, MAIN, type Outcome }
 export const ENTRY = fileURLToPath(new URL('../../dist/src/index.js', import.meta.url))
-export const MAIN = fileURLToPath(new URL('../../dist/src/cli/main.js', import.meta.url))
-
-export interface Outcome {
-  readonly code: number | null
-  readonly stdout: string
-  readonly stderr: string
-}
-
-export interface CommandLine {
-  readonly cwd: string
-  readonly args: readonly string[]
-}
 
 const folders: string[] = []
-
-/** Below the limit of a test, so that a test that fails shows what the process has printed. */
-const HANGS_AFTER_MS = 600_000
 
 /** Call this in `afterAll` of every test file that creates folders. */
 export function removeFolders(): void {
@@ -48,15 +34,21 @@ interface RunOptions {
   readonly interrupt?: boolean
 }
 
+function environment(): NodeJS.ProcessEnv {
+  // VITEST_WORKER_ID changes with each file, which would replace the warm process.
+  const omitted = ['TRIAL_PROFILE', 'FORCE_COLOR', 'GITHUB_STEP_SUMMARY', 'VITEST_WORKER_ID', 'VITEST_POOL_ID']
+  const kept = Object.entries(process.env).filter(([name]) => !omitted.includes(name))
+  return { ...Object.fromEntries(kept), NO_COLOR: '1' }
+}
+
 function run(
   cwd: string,
   args: readonly string[],
   { program = process.execPath, input = '', interrupt = false }: RunOptions = {},
 ): Promise<Outcome> {
-  const { TRIAL_PROFILE: _, FORCE_COLOR: _colour, GITHUB_STEP_SUMMARY: _summary, ...env } = process.env
   const child = spawn(program, args, {
     cwd,
-    env: { ...env, NO_COLOR: '1' },
+    env: environment(),
     timeout: HANGS_AFTER_MS,
     killSignal: 'SIGKILL',
   })
@@ -76,8 +68,13 @@ function run(
   })
 }
 
-/** Runs one command line in a new process. */
-export function trial(cwd: string, ...args: readonly string[]): Promise<Outcome> {
+/** Runs one command line in the warm process of this worker, after the commands that were started before it. */
+export async function trial(cwd: string, ...args: readonly string[]): Promise<Outcome> {
+  return (await trials([{ cwd, args }]))[0]!
+}
+
+/** For tests of how a process starts and ends, of determinism across processes, and of concurrent commands. */
+export function trialInNewProcess(cwd: string, ...args: readonly string[]): Promise<Outcome> {
   return run(cwd, [...flagsFor(args), MAIN, ...args])
 }
 
@@ -99,12 +96,9 @@ export function paste(cwd: string, line: string): Promise<Outcome> {
   return run(cwd, ['-c', line], { program: 'sh' })
 }
 
-/** Runs several command lines in one process, which is much faster than a process for each. */
-export async function trials(lines: readonly CommandLine[]): Promise<readonly Outcome[]> {
-  const flags = new Set(lines.flatMap(({ args }) => flagsFor(args)))
-  const { code, stdout, stderr } = await run(tmpdir(), [...flags, BATCH, MAIN], { input: JSON.stringify(lines) })
-  if (code !== 0) throw new Error(`the batch ended with ${code}: ${stderr}`)
-  return JSON.parse(stdout) as readonly Outcome[]
+/** Runs command lines in the warm process. Unlike calls of `trial`, they share loaded configs and known secrets. */
+export function trials(lines: readonly CommandLine[]): Promise<readonly Outcome[]> {
+  return runWarm(lines, environment())
 }
 
 /** Paths of all files below a folder, separated by `/`. */

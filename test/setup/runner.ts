@@ -3,6 +3,7 @@
  * own filter for tags would report the tests of another kind as skipped, which hides those that really were skipped.
  */
 import { inject, type RunnerTask, type RunnerTestFile, type RunnerTestSuite, TestRunner } from 'vitest'
+import { endWarmProcess } from '../cli/warm-process.ts'
 import { startMeasuring } from './processor-time.ts'
 
 const kindOf = (names: readonly (string | undefined)[]): string =>
@@ -25,6 +26,7 @@ export default class Runner extends TestRunner {
   private readonly endTest = new WeakMap<RunnerTask, (name: string) => void>()
 
   onBeforeCollect(): void {
+    this.onCleanupWorkerContext(endWarmProcess)
     this.endFile = startMeasuring()
     // Vitest reports the tests before it calls a runner's own `onCollected`, so its wrapper has to be wrapped.
     const report = (this.report ??= this.onCollected)

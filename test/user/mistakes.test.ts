@@ -10,7 +10,7 @@ import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { createTrialRunner } from '../../src/campaign/campaign-trial.ts'
 import { loadConfig } from '../../src/trial/input/load-config.ts'
 import { runTrial } from '../../src/trial/run-plan.ts'
-import { inShell, trial } from '../cli/run-cli.ts'
+import { inShell, trial, trialInNewProcess } from '../cli/run-cli.ts'
 import { trialError } from '../trial-error.ts'
 import { LONG } from '../long.ts'
 
@@ -135,7 +135,7 @@ describe('what a config file leaves running', () => {
   const list = ['run', 'offsets', '--list', '--seeds', '1', '--seed', 'a', '--config'] as const
   const run = (name: string, text: string) => {
     writeFileSync(join(folder, name), text)
-    return trial(folder, ...list, name)
+    return trialInNewProcess(folder, ...list, name)
   }
 
   it('does not keep the command running, which ends when all of its output is read', LONG, async () => {

@@ -1,0 +1,23 @@
+/** Tests that a command in the shared process of the tests sees nothing of the commands before it. */
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, afterEach, expect, it, vi } from 'vitest'
+import { emptyFolder, removeFolders, trial } from './run-cli.ts'
+
+afterAll(removeFolders)
+afterEach(() => void vi.unstubAllEnvs())
+
+const cwd = emptyFolder()
+
+function withConfig(code: string): ReturnType<typeof trial> {
+  writeFileSync(join(cwd, 'own.mjs'), `${code}\nexport default {}`)
+  return trial(cwd, 'list', 'workloads', '--config', 'own.mjs')
+}
+
+it('uses the current environment and the current config, and returns the code of a process that exits', async () => {
+  await trial(cwd, '--version')
+  vi.stubEnv('GREETING', 'hello')
+  expect(await withConfig('console.error(process.env.GREETING)')).toMatchObject({ code: 0, stderr: 'hello\n' })
+  expect(await withConfig('process.exit(7)')).toEqual({ code: 7, stdout: '', stderr: '' })
+  expect(await trial(cwd, '--version')).toMatchObject({ code: 0, stderr: '' })
+})
