@@ -1,4 +1,5 @@
-/** Prepares the variables of a test worker, which the processes that tests start inherit. */
+/** Prepares the variables of a test worker, which the processes that tests start inherit, and its seed. */
+import fc from 'fast-check'
 
 const SET_BY_VITEST = /^(?:VITEST.*|TEST|NODE_ENV|MODE|BASE_URL|DEV|PROD|SSR|FORCE_TTY)$/
 
@@ -7,3 +8,6 @@ export const SHELL_ENV = Object.fromEntries(Object.entries(process.env).filter((
 
 // With this variable Node parses all root certificates when it starts, which takes longer than the rest of its start.
 delete process.env['NODE_EXTRA_CA_CERTS']
+
+// A test that gates a commit must not fail by chance. `TEST_SEED` gives the property tests other cases.
+fc.configureGlobal({ seed: Number(process.env['TEST_SEED'] ?? 1) })
