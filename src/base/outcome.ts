@@ -9,9 +9,9 @@ export interface Outcome {
   readonly warnings?: readonly string[]
   /** Overrides the exit code of the cases, as a replay that diverged or the command under `trial serve` does. */
   readonly exitCode?: number | undefined
-  /** Serializes the result for a command whose JSON has a shape of its own. */
+  /** Serializes the result for a command whose JSON has a shape of its own. Its secrets must be masked. */
   readonly json?: () => object
-  /** Escaped Markdown, for a result that a list of cases would not show well. It must mention each failing case. */
+  /** Masked and escaped Markdown, for a result that a list of cases shows badly. It mentions each failing case. */
   readonly markdown?: () => string
 }
 

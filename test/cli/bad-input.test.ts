@@ -263,8 +263,8 @@ const CASES: Readonly<Record<string, Case>> = {
   'a page in place of the history': {
     args: ['check', 'h.jsonl', '--report', './h.jsonl'],
     files: { 'h.jsonl': INVOKE },
-    says: /--report '\.\/h\.jsonl' would replace the history itself/,
-    hint: /report\.html/,
+    says: /would replace the input '\.\/h\.jsonl'/,
+    hint: /another file/,
   },
   "a reporter's file that is a folder": {
     args: ['run', '--seeds', '1', '--reporter', 'json=empty'],

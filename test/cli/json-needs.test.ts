@@ -5,7 +5,7 @@ import type { CampaignOutcome } from '../../src/campaign/campaign-outcome.ts'
 import { emptyTotals } from '../../src/campaign/campaign.ts'
 import { readRecord } from '../../src/campaign/trial-record.ts'
 import type { CliOutput } from '../../src/cli/output.ts'
-import { JSON_LINES, JSON_OBJECT } from '../../src/cli/reporters/json-reporters.ts'
+import { campaignJson, JSON_LINES } from '../../src/cli/reporters/json-reporters.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'
 import type { ShrunkFailure } from '../../src/trial/shrink-failure.ts'
@@ -40,7 +40,7 @@ function reported(anomaly: string): unknown[] {
     problems: [],
     mistake: null,
   }
-  JSON_OBJECT.create(destination).onEnd!(outcome)
+  printed.push(JSON.stringify(campaignJson(outcome)))
   const { trial } = readRecord({ index: 0, seed: 'a', workload: workload.name, verdict: 'invalid', failure }, '')
   JSON_LINES.create(destination).onResult!(trial, campaign)
   return [JSON.parse(printed[0]!).failures[0].needs, JSON.parse(printed[1]!).failure.needs]

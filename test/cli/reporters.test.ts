@@ -7,7 +7,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { CliOutput } from '../../src/cli/output.ts'
-import { createReporters, REPORTER_NAMES } from '../../src/cli/reporters/index.ts'
+import { CAMPAIGN_REPORTERS, REPORTER_NAMES } from '../../src/cli/reporters/index.ts'
+import { openReporters } from '../../src/cli/reporters/reporter-option.ts'
+import { outcomeOfCampaign } from '../../src/cli/run/print-outcome.ts'
 import { progressLine } from '../../src/campaign/progress-line.ts'
 import { CampaignTally } from '../../src/campaign/campaign-tally.ts'
 import type { CampaignName, FoundFailure, TrialRecord } from '../../src/campaign/trial-record.ts'
@@ -61,13 +63,11 @@ function written(valid: Partial<TrialRecord> = {}): Readonly<Record<string, stri
   const trials = [failing(0), failing(1, { isRepeated: false, report: 'r/report.html' }), failing(2), trialOf(3, valid)]
   const all = [...trials, trialOf(4, { verdict: 'unknown', reason: 'no budget' })]
   const tally = new CampaignTally(true)
-  const reporters = createReporters(
-    REPORTER_NAMES.map(name => `${name}=${join(folder, name)}`),
-    new CliOutput({ quiet: true }),
-  )
+  const flags = { reporter: REPORTER_NAMES.map(name => `${name}=${join(folder, name)}`) }
+  const reporters = openReporters(flags, new CliOutput({ quiet: true }), [], CAMPAIGN_REPORTERS)
   for (const trial of all) {
     tally.add(trial)
-    for (const reporter of reporters) reporter.onResult?.(trial, CAMPAIGN)
+    for (const reporter of reporters.listeners) reporter.onResult?.(trial, CAMPAIGN)
   }
   const outcome = {
     ...tally.result,
@@ -77,7 +77,7 @@ function written(valid: Partial<TrialRecord> = {}): Readonly<Record<string, stri
     wallSeconds: 1,
     problems: ['interrupted: 5 of 200 trials ran'],
   } as const
-  for (const reporter of reporters) reporter.onEnd?.(outcome)
+  reporters.deliver(outcomeOfCampaign(outcome, 130))
   return Object.fromEntries(REPORTER_NAMES.map(name => [name, readFileSync(join(folder, name), 'utf8')]))
 }
 

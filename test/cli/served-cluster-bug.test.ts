@@ -1,6 +1,7 @@
 /** A session in which only the simulated servers break a rule fails on request only. */
 import { afterAll, expect, it } from 'vitest'
 import { ExitCode } from '../../src/base/exit-code.ts'
+import { exitCodeOfOutcome } from '../../src/base/outcome.ts'
 import { CliOutput } from '../../src/cli/output.ts'
 import { reportSession } from '../../src/cli/serve/report-session.ts'
 import type { ServeRequest } from '../../src/cli/serve/serve-request.ts'
@@ -26,7 +27,7 @@ it('tells a cluster bug apart in a session', async () => {
   const session = { plan: result.plan, result, trace: new LimitedTrace({ events: 1, bytes: 1 }) }
   const codes = [false, true].map(failsOnClusterBug => {
     const request = { out: emptyFolder(), isStrict: false, failsOnClusterBug } as ServeRequest
-    return reportSession(session, request, output).verdict
+    return exitCodeOfOutcome(reportSession(session, request, output).outcome)
   })
   expect(codes).toEqual([ExitCode.Valid, ExitCode.Invalid])
   expect(lines[0]).toMatch(/^NOT YOUR CODE reign-restarted/)

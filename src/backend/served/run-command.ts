@@ -1,5 +1,5 @@
 /** Runs the command that uses a served cluster, such as a test suite. Its input and output are those of `trial`. */
-import { spawn } from 'node:child_process'
+import { spawn, type SpawnOptions } from 'node:child_process'
 import { constants } from 'node:os'
 import { TrialError } from '../../base/trial-error.ts'
 import { windowsCommandLine } from './windows-command.ts'
@@ -21,8 +21,12 @@ const SIGNALLED = 128
 export function runCommand(
   [program = '', ...args]: readonly string[],
   environment: Readonly<Record<string, string>>,
+  printsTo: 'stdout' | 'stderr' = 'stdout',
 ): Promise<CommandEnd> {
-  const options = { stdio: 'inherit', env: { ...process.env, ...environment } } as const
+  const options: SpawnOptions = {
+    stdio: [0, printsTo === 'stdout' ? 1 : 2, 2],
+    env: { ...process.env, ...environment },
+  }
   // On Windows, commands such as `npm` are scripts, which only a shell starts.
   const child =
     process.platform === 'win32'

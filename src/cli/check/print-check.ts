@@ -1,50 +1,64 @@
-/** Prints the result of `trial check`: the verdict first, then the findings as text; or everything as JSON. */
+/** The result of `trial check`, as an `Outcome` with a case for each checker, and as text with the verdict first. */
 import type { CheckResult, ExplanationStep } from '../../../checkers/contract.ts'
 import { elleName } from '../../../checkers/isolation/elle-names.ts'
 import { show } from '../../../checkers/show.ts'
 import { guaranteesFor } from '../../../checkers/guarantees.ts'
+import type { Outcome, OutcomeCase } from '../../base/outcome.ts'
 import type { CliOutput } from '../output.ts'
 import type { CheckOutcome, CheckRequest } from './check-request.ts'
 import { count } from '../../base/words.ts'
 
 const CUT = { time: 'the time was up', interrupt: 'it was interrupted', memory: 'memory ran out' } as const
 
-export function printCheck(request: CheckRequest, outcome: CheckOutcome, json: boolean, output: CliOutput): void {
-  const { verdict, operations, notes = [], results, cut } = outcome
-  const ofKafka = request.checkers.some(name => name.startsWith('kafka'))
-  const owed = results.find(result => result.owed !== undefined)?.owed ?? [...guaranteesFor(request.guarantees).owed]
-  if (json) {
-    output.line(
-      JSON.stringify(
-        {
-          verdict,
-          operations,
-          ...(ofKafka ? { owed } : {}),
-          ...(request.model === undefined ? {} : { model: request.model }),
-          independent: outcome.independent,
-          ...(notes.length === 0 ? {} : { notes }),
-          ...(cut === undefined ? {} : { interrupted: { why: cut.why, doing: cut.doing } }),
-          results,
-        },
-        null,
-        2,
-      ),
-    )
-    return
+export function outcomeOfCheck(request: CheckRequest, checked: CheckOutcome): Outcome {
+  const { verdict, operations, independent, notes = [], results, cut } = checked
+  const cases = results.map((result): OutcomeCase => {
+    const finding = result.findings.find(({ status }) => status === 'bad')
+    const [message, details] = [finding?.title ?? result.reason, resultLines(result).join('\n')]
+    return { name: result.checker, status: result.verdict, anomaly: finding?.anomaly, message, details }
+  })
+  if (cut !== undefined)
+    cases.push({ name: 'ended early', status: 'unknown', message: `${CUT[cut.why]}; ${cut.doing}` })
+  return {
+    summary: `${verdict}: ${scopeOf(request, checked)}`,
+    cases,
+    warnings: notes,
+    json: () => ({
+      verdict,
+      operations,
+      owed: requiredGuarantees(request, results),
+      model: request.model,
+      independent,
+      notes: notes.length === 0 ? undefined : notes,
+      interrupted: cut,
+      results,
+    }),
   }
-  const judged = request.model === undefined ? `checker ${request.checkers.join(', ')}` : `model ${request.model}`
-  output.line(
-    `${output.style(verdict === 'valid' ? 'green' : verdict === 'invalid' ? 'red' : 'yellow', verdict)}: ` +
-      `${count(operations, 'operation')}, ` +
-      `${ofKafka ? `guarantees ${verdict === 'unknown' ? 'required' : 'enforced'}: ${owed.join(', ')}` : judged}` +
-      (outcome.independent ? ', keys checked separately' : ''),
-  )
+}
+
+/** Only the checkers for Kafka have guarantees. */
+function requiredGuarantees({ checkers, guarantees }: CheckRequest, results: readonly CheckResult[]) {
+  if (!checkers.some(name => name.startsWith('kafka'))) return undefined
+  return results.find(({ owed }) => owed !== undefined)?.owed ?? [...guaranteesFor(guarantees).owed]
+}
+
+function scopeOf(request: CheckRequest, { verdict, operations, results, independent }: CheckOutcome): string {
+  const required = requiredGuarantees(request, results)
+  const checker = request.model === undefined ? `checker ${request.checkers.join(', ')}` : `model ${request.model}`
+  const rules = required && `guarantees ${verdict === 'unknown' ? 'required' : 'enforced'}: ${required.join(', ')}`
+  return `${count(operations, 'operation')}, ${rules ?? checker}${independent ? ', keys checked separately' : ''}`
+}
+
+export function printCheck(request: CheckRequest, checked: CheckOutcome, output: CliOutput): void {
+  const { verdict, notes = [], results, cut } = checked
+  const colour = verdict === 'valid' ? 'green' : verdict === 'invalid' ? 'red' : 'yellow'
+  output.line(`${output.style(colour, verdict)}: ${scopeOf(request, checked)}`)
   if (cut !== undefined)
     output.line(
       `  ended early, ${CUT[cut.why]}${results.some(({ reason }) => reason === cut.doing) ? '' : `; ${cut.doing}`}`,
     )
   for (const note of notes) output.line(`  note: ${note}`)
-  for (const result of results) printResult(result, output)
+  for (const line of results.flatMap(resultLines)) output.line(line)
   if (request.isExplained === true) for (const line of results.flatMap(orderLines)) output.line(line)
   // Scripts read standard output, so the order goes there only with --explain.
   else for (const line of results.filter(({ orders }) => orders !== undefined).flatMap(orderLines)) output.warn(line)
@@ -63,18 +77,17 @@ function orderLines({ checker, verdict, orders }: CheckResult): readonly string[
 const stepLine = ({ text, operation }: ExplanationStep, index: number): string =>
   `  ${index + 1}. ${text}${operation === undefined ? '' : ` (operation ${operation})`}`
 
-function printResult(result: CheckResult, output: CliOutput): void {
-  if (result.reason !== undefined) output.line(`  unknown: ${result.reason}`)
+function resultLines(result: CheckResult): string[] {
+  const lines = result.reason === undefined ? [] : [`  unknown: ${result.reason}`]
   for (const [anomaly, count] of Object.entries(result.counts)) {
     if (count === 0) continue
     // Only isolation checkers rule out consistency models, and only they have names in common with Elle.
     const elles = result.ruledOut === undefined ? undefined : elleName(anomaly)
     const allowed = (result.bad?.[anomaly] ?? 0) > 0 ? '' : ' (allowed by this configuration)'
-    output.line(`  ${count} ${anomaly}${elles === undefined ? '' : `, in Elle ${elles}`}${allowed}`)
+    lines.push(`  ${count} ${anomaly}${elles === undefined ? '' : `, in Elle ${elles}`}${allowed}`)
   }
-  for (const finding of result.findings.filter(({ status }) => status === 'bad')) {
-    output.line(`\n${finding.anomaly}: ${finding.title}`)
-    for (const line of finding.steps.map(stepLine)) output.line(line)
-    output.line(`  ${finding.contradiction}`)
-  }
+  const violations = result.findings
+    .filter(({ status }) => status === 'bad')
+    .flatMap(one => [`\n${one.anomaly}: ${one.title}`, ...one.steps.map(stepLine), `  ${one.contradiction}`])
+  return [...lines, ...violations]
 }

@@ -17,65 +17,63 @@ import {
 } from '../../subjects/cluster-config/real-answers.ts'
 import { answersOf } from '../../subjects/cluster-config/topic-answers.ts'
 import type { Plan } from '../../plan/plan.ts'
-import type { ConfirmVerdict } from '../../trial/confirm/confirm.ts'
+import type { Outcome } from '../../base/outcome.ts'
 import { runOnKafka } from '../../trial/confirm/run-on-kafka.ts'
 import { runPlan } from '../../trial/run-plan.ts'
+import { confirmOutcome } from '../confirm-outcome.ts'
 import type { CliOutput } from '../output.ts'
 import { table } from '../table.ts'
 
 interface ConfirmOptions {
   readonly install: InstallOptions
   readonly tries: number
-  readonly isJson: boolean
   readonly signal: AbortSignal
 }
 
-interface Outcome extends ComparedAnswers {
+interface Attempt extends ComparedAnswers {
   readonly kafka: string | null
   readonly tries: number
 }
 
-export async function confirmAnswers(plan: Plan, options: ConfirmOptions, output: CliOutput): Promise<ConfirmVerdict> {
+export async function confirmAnswers(plan: Plan, options: ConfirmOptions, output: CliOutput): Promise<Outcome> {
   const reason = obstacleToRealBrokers(plan)
-  const outcome: Outcome =
+  const attempt: Attempt =
     reason === undefined
       ? await tryOnKafka(plan, options, output)
       : { answer: 'unknown', agrees: null, reason, topics: [], kafka: null, tries: 0 }
-  if (options.isJson) output.data(JSON.stringify(outcome, null, 2))
-  else print(outcome, output)
-  return outcome.answer
+  const [lines, message] = [comparisonLines(attempt), `${attempt.answer}: ${attempt.reason}`]
+  for (const line of [...lines, output.style(attempt.answer === 'seen' ? 'red' : 'yellow', message)]) output.line(line)
+  return confirmOutcome(attempt, { name: 'real brokers', message, details: lines.join('\n') })
 }
 
 /** Ends with the first run that agrees with the simulation. */
-async function tryOnKafka(plan: Plan, { install, tries, signal }: ConfirmOptions, output: CliOutput): Promise<Outcome> {
+async function tryOnKafka(plan: Plan, { install, tries, signal }: ConfirmOptions, output: CliOutput): Promise<Attempt> {
   findKafka(install)
   const simulated = answersOf(plan, runPlan(plan, probe, { checkers: [], coverage: false }))
   const group = await openKafka(install)
   try {
-    const outcomes: Outcome[] = []
-    while (outcomes.length < tries && outcomes.at(-1)?.agrees !== true) {
-      const [began, what] = [Date.now(), `try ${outcomes.length + 1} of ${tries}`]
+    const attempts: Attempt[] = []
+    while (attempts.length < tries && attempts.at(-1)?.agrees !== true) {
+      const [began, what] = [Date.now(), `try ${attempts.length + 1} of ${tries}`]
       const onTick = (): void => {
         signal.throwIfAborted()
         output.progress(`${what}, on Kafka ${group.kafka.version}: ${Math.round((Date.now() - began) / 1_000)} s`)
       }
       const run = await runOnKafka(fitToKafka(plan), probe, { group, placement: new LearnedPlacement(), onTick })
       const compared = compareAnswers(simulated, answersOf(run.plan, run.result), run.doubt)
-      outcomes.push({ ...compared, kafka: run.version, tries: outcomes.length + 1 })
+      attempts.push({ ...compared, kafka: run.version, tries: attempts.length + 1 })
       if (compared.agrees !== true) output.note(`${what}: ${compared.reason}`)
       // A later run without that harm would refute nothing.
       if (compared.hasNewHarm === true) break
     }
-    return outcomes.findLast(({ agrees }) => agrees !== null) ?? outcomes.at(-1)!
+    return attempts.findLast(({ agrees }) => agrees !== null) ?? attempts.at(-1)!
   } finally {
     await group.close()
   }
 }
 
-function print({ answer, reason, topics, kafka }: Outcome, output: CliOutput): void {
+function comparisonLines({ topics, kafka }: Attempt): string[] {
   const words = ({ records, writes }: TopicAnswer): string => `${recordWords(records).word}, ${writeWords(writes).word}`
   const rows = topics.map(({ topic, simulated, real }) => [topic, words(simulated), words(real)])
-  if (rows.length > 0)
-    for (const line of table(['topic', 'simulated', `Apache Kafka ${kafka}`], rows)) output.line(line)
-  output.line(output.style(answer === 'seen' ? 'red' : 'yellow', `${answer}: ${reason}`))
+  return rows.length === 0 ? [] : table(['topic', 'simulated', `Apache Kafka ${kafka}`], rows)
 }

@@ -1,5 +1,4 @@
 /** `trial check HISTORY`: runs checkers over a recorded history, from a trial or from a real cluster. */
-import { statSync } from 'node:fs'
 import { type Command, Option } from 'commander'
 import { DELIVERY_SEMANTICS, type DeliverySemantics } from '../../../checkers/collections/exactly-once-checker.ts'
 import { DEFAULT_MODEL, findModel } from '../../../checkers/isolation/consistency-models.ts'
@@ -10,29 +9,31 @@ import { TrialError } from '../../base/trial-error.ts'
 import { historyPath } from '../../history/history-file.ts'
 import { READ_FORMATS, type ReadFormat } from '../../history/history-format.ts'
 import { trialCommand } from '../../replay/shell-command.ts'
-import { checkWritable, writeWhole } from '../../run-store/write-file.ts'
-import type { CheckOutcome, CheckRequest } from '../check/check-request.ts'
+import type { Outcome } from '../../base/outcome.ts'
+import type { CheckRequest } from '../check/check-request.ts'
 import { initialValue } from '../check/initial-value.ts'
 import { guaranteeConfig, type KafkaFlags, logStartOf, withKafkaFlags } from '../check/kafka-flags.ts'
 import { pageOf } from '../check/page-of.ts'
-import { printCheck } from '../check/print-check.ts'
+import { outcomeOfCheck, printCheck } from '../check/print-check.ts'
 import { runCheck } from '../check/run-check.ts'
 import { checkerNames, DEFAULT_CHECKER, selectCheckers } from '../check/select-checkers.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
-import { ExitCode } from '../../base/exit-code.ts'
+import type { ExitCode } from '../../base/exit-code.ts'
 import { onInterrupt } from '../interrupt.ts'
 import type { CliOutput } from '../output.ts'
+import { FORMATS } from '../reporters/formats.ts'
+import { textReporter } from '../reporters/reporter.ts'
+import { openReporters, type ReporterFlags, type Reporters, withReporters } from '../reporters/reporter-option.ts'
 import { addShortHelp, type ShortHelp } from '../short-help.ts'
 import { amongNames, ValueOption } from '../value-option.ts'
 import { duration, oneOf, wholeNumber } from '../suggest.ts'
 
-interface CheckFlags extends CommonFlags, KafkaFlags {
+interface CheckFlags extends CommonFlags, KafkaFlags, ReporterFlags {
   readonly checker?: string[]
   readonly model?: string
   readonly engine?: string
   readonly initial?: string
   readonly explain?: boolean
-  readonly json?: boolean
   readonly budget?: string
   readonly time?: string
   readonly report?: string
@@ -57,12 +58,11 @@ const SHORT_HELP: ShortHelp = {
     '--acks',
     '--isolation',
     '--time',
-    '--report',
-    '--json',
+    ['--reporter', 'json, junit, html and others; NAME=PATH writes a file'],
   ],
   examples: [
     'history.jsonl --acks 1',
-    'history.edn --model cas-register --report history.html',
+    'history.edn --model cas-register --reporter html=history.html',
     'history.edn --checker list-append',
   ],
 }
@@ -72,7 +72,7 @@ Examples:
   ${trialCommand('check', 'history.edn', '--model', 'cas-register')}       does one order explain it?
   ${trialCommand('check', 'history.edn', '--checker', 'list-append')}      cycles of transactions, as Elle finds them
   ${trialCommand('check', 'history.jsonl', '--acks', 'all')}               Kafka: loss, duplicates, order (the default checker)
-  ${trialCommand('check', 'history.edn', '--checker', 'bank', '--total', '100', '--json', '--report', 'bank.html')}
+  ${trialCommand('check', 'history.edn', '--checker', 'bank', '--total', '100', '--reporter', 'html=bank.html')}
 
 Exit codes: 0 valid, 1 invalid, 2 unknown. Histories are JSON, one object a line or a list of them:
   {"index":0,"time":0,"process":0,"type":"invoke","f":"write","value":1}
@@ -81,6 +81,8 @@ or EDN, as Jepsen writes them, also packed with gzip; or a folder such as store/
 
 /** The order of this many operations fits on one screen. */
 const SHORT_HISTORY = 20
+
+const REPORTERS = [...FORMATS, textReporter<Outcome & { readonly page: () => string }>('html', ({ page }) => page())]
 
 export function defineCheck(command: Command): void {
   withKafkaFlags(
@@ -96,10 +98,9 @@ export function defineCheck(command: Command): void {
       .option('--initial <VALUE>', 'linearizable: initial value, such as 0, or x=0,y=0 for several keys')
       .option('--explain', 'print an order that explains every result of a valid history')
       .option('--engine <NAME>', 'linearizable: auto, search or monitor; default: auto')
-      .option('--json', 'print the result as JSON')
       .option('--budget <STEPS>', 'limit of search steps; the same limit gives the same verdict on any machine')
       .option('--time <DURATION>', 'stop after this time with a partial result, such as 10s')
-      .option('--report <FILE>', 'write an HTML report of the findings')
+      .addOption(new Option('--report <FILE>', '--reporter html=FILE').hideHelp())
       .addOption(new Option('--format <FORMAT>', 'format of the history; default: detected').choices(READ_FORMATS))
       .option('--independent', 'values are tuples [key, value], each key is checked separately; default: detected')
       .option('--no-independent', 'treat [a, b] as one value')
@@ -126,48 +127,34 @@ export function defineCheck(command: Command): void {
       .option('--accounts <NAME...>', 'bank: names of the accounts; default: the accounts that most reads show')
       .option('--negative-balances', 'bank: accounts may be overdrawn'),
   ).action((path: string, flags: CheckFlags) => runAction(flags, output => check(path, flags, output)))
+  withReporters(command, '--json', REPORTERS)
   addShortHelp(command, SHORT_HELP, EXAMPLES)
 }
 
 async function check(path: string, flags: CheckFlags, output: CliOutput): Promise<ExitCode> {
-  const request = requestOf(path, flags)
+  const aliases = flags.report === undefined ? [] : [`html=${flags.report}`]
+  const history = path === '-' ? '/dev/stdin' : historyPath(path)
+  const reporters = openReporters(flags, output, [history], { definitions: REPORTERS, aliases })
+  const request = requestOf(path, flags, reporters)
   // Report unknown names before reading the file. Whether its keys are independent (`false`) does not matter for that.
   for (const { make } of selectCheckers(request)) make(false)
-  if (flags.report !== undefined) checkPage(flags.report, path)
   const timeMs = flags.time === undefined ? undefined : duration('--time', flags.time)
-  const interrupt = onInterrupt(output, flags.json === true ? '' : 'interrupted: the partial result follows')
+  const interrupt = onInterrupt(output, reporters.hasData ? '' : 'interrupted: the partial result follows')
   try {
     // The start of the process counts towards the time limit, but the check gets at least half of it, even on a busy
     // machine.
     const left = timeMs === undefined ? undefined : Math.max(timeMs / 2, timeMs - performance.now())
-    const outcome = await runCheck(request, { timeMs: left, interrupt: interrupt.signal })
-    printCheck(request, outcome, flags.json === true, output)
-    if (flags.report !== undefined)
-      output.attempt(() => writeWhole(flags.report!, outcome.page ?? pageOf(request, outcome, [])))
-    return interrupt.code ?? exitCodeFor(outcome)
+    const checked = await runCheck(request, { timeMs: left, interrupt: interrupt.signal })
+    if (!reporters.hasData) printCheck(request, checked, output)
+    const page = (): string => checked.page ?? pageOf(request, checked, [])
+    return reporters.deliver({ ...outcomeOfCheck(request, checked), page }, interrupt.code)
   } finally {
     interrupt.done()
   }
 }
 
-function exitCodeFor({ verdict }: CheckOutcome): ExitCode {
-  return verdict === 'valid' ? ExitCode.Valid : verdict === 'invalid' ? ExitCode.Invalid : ExitCode.Unknown
-}
-
 /** @throws TrialError('usage') */
-function checkPage(page: string, history: string): void {
-  checkWritable(page)
-  const [a, b] = [page, historyPath(history)].map(path => statSync(path, { throwIfNoEntry: false }))
-  if (a !== undefined && a.isFile() && a.ino === b?.ino && a.dev === b.dev)
-    throw new TrialError(
-      'usage',
-      `--report '${page}' would replace the history itself`,
-      'name another file, such as report.html',
-    )
-}
-
-/** @throws TrialError('usage') */
-function requestOf(path: string, flags: CheckFlags): CheckRequest {
+function requestOf(path: string, flags: CheckFlags, { hasData, names }: Reporters): CheckRequest {
   const named = (flags.checker ?? []).flatMap(text => text.split(',')).filter(name => name !== '')
   const { total } = flags
   if (total !== undefined && !/^-?\d{1,1000}$/.test(total))
@@ -178,7 +165,7 @@ function requestOf(path: string, flags: CheckFlags): CheckRequest {
     path,
     initial: flags.initial === undefined ? undefined : initialValue(flags.initial),
     isExplained: flags.explain === true,
-    explainedUpTo: flags.json === true || flags.quiet === true ? 0 : SHORT_HISTORY,
+    explainedUpTo: hasData || flags.quiet === true ? 0 : SHORT_HISTORY,
     format: flags.format as ReadFormat | undefined,
     times: flags.anyTimes === true ? 'any' : 'rising',
     checkers: named.length > 0 ? named : [flags.model === undefined ? DEFAULT_CHECKER : LINEARIZABLE],
@@ -201,6 +188,6 @@ function requestOf(path: string, flags: CheckFlags): CheckRequest {
     total,
     accounts: flags.accounts?.flatMap(text => text.split(',')),
     negativeBalances: flags.negativeBalances === true,
-    page: flags.report !== undefined,
+    page: names.includes('html'),
   }
 }

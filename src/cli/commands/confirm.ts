@@ -1,54 +1,51 @@
 /** `trial confirm TOKEN|FILE|RUN`: tries whether a failure of the simulation happens on real Kafka. */
+import { join } from 'node:path'
 import { setImmediate as turn } from 'node:timers/promises'
 import type { Command } from 'commander'
 import type { Workload } from '../../../workloads/contract.ts'
 import { probe } from '../../../workloads/probe/probe.ts'
+import { PLAN_FILE } from '../../replay/failure-report.ts'
 import { describeKafkaRun } from '../../replay/kafka-report.ts'
 import { type Home, homeOf } from '../../replay/reproduce-lines.ts'
 import type { Reproduction } from '../../replay/reproduction.ts'
 import { DEFAULT_OUT, folderOfToken, prepareOut, prepareReport, seedInName } from '../../run-store/write-artifacts.ts'
 import { findKafka, type InstallOptions } from '../../backend/kafka/jvm/kafka-install.ts'
 import { openKafka } from '../../backend/kafka/jvm/open-kafka.ts'
-import { ExitCode } from '../../base/exit-code.ts'
+import type { Outcome } from '../../base/outcome.ts'
 import { TrialError } from '../../base/trial-error.ts'
-import { type ConfirmVerdict, askKafka, type Confirmation, MAX_TRIES } from '../../trial/confirm/confirm.ts'
+import { askKafka, type Confirmation, MAX_TRIES } from '../../trial/confirm/confirm.ts'
 import type { Hardened } from '../../trial/confirm/harden.ts'
 import { asItIs, findingToConfirm, obstacleOf, prepare } from '../../trial/confirm/prepare.ts'
 import { REHEARSALS } from '../../trial/confirm/rehearse.ts'
 import { runOnKafka } from '../../trial/confirm/run-on-kafka.ts'
 import type { WantedFinding } from '../../trial/confirm/same-finding.ts'
 import { runAttributed } from '../../trial/attribution/attribute-findings.ts'
+import { findConfigFile } from '../../trial/input/load-config.ts'
 import { takesRuns } from '../arrange-words.ts'
 import { confirmAnswers } from '../cluster/confirm-answers.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
+import { confirmOutcome } from '../confirm-outcome.ts'
 import { type Interrupt, onInterrupt } from '../interrupt.ts'
 import { openRun } from '../named-run.ts'
 import type { CliOutput } from '../output.ts'
+import { openReporters, type ReporterFlags, withReporters } from '../reporters/reporter-option.ts'
 import { printVerdict } from '../print-failure.ts'
 import { KAFKA_HOME_HELP } from '../run/kafka-request.ts'
 import { wholeNumber } from '../suggest.ts'
 
-interface ConfirmFlags extends CommonFlags {
+interface ConfirmFlags extends CommonFlags, ReporterFlags {
   readonly kafkaHome?: string
   readonly tries: string
   readonly out: string
   readonly report: boolean
-  readonly json?: boolean
-}
-
-const EXIT_CODES: Readonly<Record<ConfirmVerdict, ExitCode>> = {
-  seen: ExitCode.Invalid,
-  'not seen': ExitCode.Valid,
-  unknown: ExitCode.Unknown,
 }
 
 export function defineConfirm(command: Command): void {
-  takesRuns(command)
+  withReporters(takesRuns(command))
     .option('--kafka-home <DIR>', KAFKA_HOME_HELP)
     .option('--tries <N>', 'runs on real brokers, at most; one more runs without faults', String(MAX_TRIES))
     .option('--out <DIR>', 'where reports go', DEFAULT_OUT)
     .option('--no-report', 'write no report')
-    .option('--json', 'print the result as JSON')
     .addHelpText(
       'after',
       '\nNeeds a JDK 17 or newer. Exit code 1: seen. 0: not seen, which refutes nothing. 2: unknown.\n' +
@@ -56,12 +53,14 @@ export function defineConfirm(command: Command): void {
     )
     .action((name: string, flags: ConfirmFlags) =>
       runAction(flags, async output => {
+        const reporters = openReporters(flags, output, [name, join(name, PLAN_FILE), findConfigFile('.')])
         const interrupt = onInterrupt(output, 'interrupted: ending the servers')
         try {
-          return await new Confirming(flags, output, interrupt).run(name)
+          return reporters.deliver(await new Confirming(flags, output, interrupt).run(name))
         } catch (error) {
           if (interrupt.code === undefined) throw error
-          return interrupt.code
+          const result = { answer: 'unknown', reason: 'interrupted' } as const
+          return reporters.deliver(confirmOutcome(result, { name: 'confirm', message: result.reason }), interrupt.code)
         } finally {
           interrupt.done()
         }
@@ -90,15 +89,14 @@ class Confirming {
     this.tries = wholeNumber('--tries', flags.tries, 1, 100)
   }
 
-  async run(name: string): Promise<ExitCode> {
+  async run(name: string): Promise<Outcome> {
     const { flags, output } = this
-    if (flags.json === true) output.keepForData()
     const { reproduction, file, config } = await openRun(name, flags, output)
     const given = flags.kafkaHome ?? process.env['TRIAL_KAFKA_HOME'] ?? config.run?.['kafkaHome']
     const install = { home: given ? String(given) : undefined, note: (text: string) => output.note(text) }
     if (reproduction.workload === probe) {
-      const options = { install, tries: this.tries, isJson: flags.json === true, signal: this.interrupt.signal }
-      return EXIT_CODES[await confirmAnswers(reproduction.plan, options, output)]
+      const options = { install, tries: this.tries, signal: this.interrupt.signal }
+      return confirmAnswers(reproduction.plan, options, output)
     }
     const { wanted, obstacle } = await this.failureOf(reproduction)
     const subject = { reproduction, wanted, home: homeOf(reproduction.workload, file) }
@@ -174,8 +172,8 @@ class Confirming {
     }
   }
 
-  private tell(subject: Subject, confirmation: Confirmation): ExitCode {
-    const { output, flags } = this
+  private tell(subject: Subject, confirmation: Confirmation): Outcome {
+    const { output } = this
     const { answer, reason, tries, run, finding } = confirmation
     const { wanted } = subject
     const where = run === undefined ? 'real Kafka' : `Apache Kafka ${run.version}`
@@ -186,12 +184,11 @@ class Confirming {
       confirmation,
       `By trial confirm on ${where}. Its result is '${answer}'${when}: ${reason}.`,
     )
-    if (flags.json === true) {
-      const { anomaly, guarantee, key = null } = wanted
-      const seen = { kafka: run?.version ?? null, tries, seenAs: finding?.anomaly ?? null, report }
-      output.data(`${JSON.stringify({ answer, reason, anomaly, guarantee, key, ...seen }, null, 2)}\n`)
-    } else output.line(output.style(answer === 'seen' ? 'red' : 'yellow', sentence))
-    return EXIT_CODES[answer]
+    output.line(output.style(answer === 'seen' ? 'red' : 'yellow', sentence))
+    const { anomaly, guarantee, key = null } = wanted
+    const seen = { kafka: run?.version ?? null, tries, seenAs: finding?.anomaly ?? null, report }
+    const result = { answer, reason, anomaly, guarantee, key, ...seen }
+    return confirmOutcome(result, { name: nameOf(wanted), message: sentence, details: finding?.title, report })
   }
 
   /** Also of a run that has not shown the failure: the logs of its servers may tell why. @returns the page */
@@ -207,7 +204,6 @@ class Confirming {
     const traced = describeKafkaRun(run, workload, { finding, home, name, howFound })
     const prepared = flags.report ? prepareReport(traced, flags.out, { trace: true }) : undefined
     const page = prepared !== undefined && output.attempt(prepared.write) ? prepared.report : null
-    if (flags.json === true) return page
     if (finding !== undefined) printVerdict(prepared?.model ?? traced.model, page, output)
     else if (page !== null) output.note(`the last run: ${page}`)
     return page

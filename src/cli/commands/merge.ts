@@ -8,16 +8,16 @@ import { type ClusterBugFlags, clusterBugOption } from '../cluster-bug-option.ts
 import { type CommonFlags, runAction } from '../command-context.ts'
 import type { ExitCode } from '../../base/exit-code.ts'
 import type { CliOutput } from '../output.ts'
-import { createReporters, isReporter, REPORTER_NAMES } from '../reporters/index.ts'
+import { CAMPAIGN_REPORTERS, REPORTER_NAMES } from '../reporters/index.ts'
+import { openReporters, reporterOption } from '../reporters/reporter-option.ts'
 import type { CampaignOutcome } from '../../campaign/campaign-outcome.ts'
 import { readThresholds, UNKNOWN_MEANINGS } from '../../campaign/request/campaign-settings.ts'
 import { CampaignTally } from '../../campaign/campaign-tally.ts'
 import { MergedFiles } from '../../campaign/merge-files.ts'
-import { printOutcome } from '../run/print-outcome.ts'
+import { outcomeOfCampaign, printOutcome } from '../run/print-outcome.ts'
 import { type CampaignName, failingOnClusterBug } from '../../campaign/trial-record.ts'
 import { isSwitchedOn } from '../../campaign/request/switches.ts'
 import { oneOf } from '../suggest.ts'
-import { ValueOption } from '../value-option.ts'
 
 interface MergeFlags extends CommonFlags, ClusterBugFlags {
   readonly reporter: string[]
@@ -31,13 +31,7 @@ const UNNAMED: CampaignName = { baseSeed: 'unknown', settings: '', trials: null,
 
 export function defineMerge(command: Command): void {
   command
-    .addOption(
-      new ValueOption(
-        '--reporter <NAME...>',
-        `${REPORTER_NAMES.join(', ')}; NAME=PATH writes a file`,
-        isReporter,
-      ).default(['pretty']),
-    )
+    .addOption(reporterOption(REPORTER_NAMES).default(['pretty']))
     .option('--unknown <WHAT>', 'what an unknown verdict means: fail, warn or ignore', 'fail')
     .option('--out <DIR>', 'where the printed seeds are kept for `trial replay`', DEFAULT_OUT)
     .addOption(clusterBugOption())
@@ -59,20 +53,19 @@ export function defineMerge(command: Command): void {
 async function merge(files: readonly string[], flags: MergeFlags, output: CliOutput): Promise<ExitCode> {
   const unknown = oneOf('meaning of unknown', flags.unknown, UNKNOWN_MEANINGS)
   const thresholds = flags.requireMarks === undefined ? {} : readThresholds(flags.requireMarks)
-  const reporters = createReporters(flags.reporter, output)
+  const reporters = openReporters(flags, output, [...files, flags.requireMarks], CAMPAIGN_REPORTERS)
   const tally = new CampaignTally(unknown === 'fail')
   const failsOnClusterBug = isSwitchedOn('failOnClusterBug', flags.failOnClusterBug)
   const merged = new MergedFiles()
   // Read everything before a reporter begins its file: one of the files may be no report at all.
   const records = files.flatMap(path => [...merged.trialsIn(path)])
-  if (reporters.some(({ isData }) => isData === true)) output.keepForData()
-  const seeds = seedLogger({ out: flags.out, configFile: flags.config }, reporters, text => output.warn(text))
+  const seeds = seedLogger({ out: flags.out, configFile: flags.config }, reporters.listeners, text => output.warn(text))
   for (const { trial: read, campaign = UNNAMED } of records) {
     const trial = failsOnClusterBug ? failingOnClusterBug(read) : read
     tally.add(trial)
     // A line does not tell whether real processes were isolated, so only its printed command starts them again.
     if (trial.origin !== undefined) seeds.onResult?.(trial, campaign)
-    for (const reporter of reporters) reporter.onResult?.(trial, campaign)
+    for (const reporter of reporters.listeners) reporter.onResult?.(trial, campaign)
   }
   if (merged.note !== undefined) output.note(merged.note)
   const missed = [...merged.missing, ...missedThresholds(tally.totals.marks, thresholds)]
@@ -84,8 +77,8 @@ async function merge(files: readonly string[], flags: MergeFlags, output: CliOut
     wallSeconds: null,
     problems: [...missed, ...tally.problems],
   }
-  printOutcome(outcome, flags.marks === true, reporters, output)
-  return tally.exitCode(missed.length > 0)
+  const code = tally.exitCode(missed.length > 0)
+  return printOutcome(outcomeOfCampaign(outcome, code), flags.marks === true, reporters, output)
 }
 
 /** The name of all campaigns together: their base seeds and builds, each once. The rest is from the first campaign. */

@@ -10,14 +10,14 @@ import { runAction } from '../command-context.ts'
 import type { ExitCode } from '../../base/exit-code.ts'
 import { withGenerateFlags } from '../generate-flags.ts'
 import { onInterrupt } from '../interrupt.ts'
-import type { CliOutput } from '../output.ts'
-import { createReporters, isReporter, REPORTER_NAMES } from '../reporters/index.ts'
-import type { Reporter } from '../reporters/reporter.ts'
+import { CliOutput } from '../output.ts'
+import { CAMPAIGN_REPORTERS, REPORTER_NAMES } from '../reporters/index.ts'
+import { openReporters, reporterOption } from '../reporters/reporter-option.ts'
 import { CampaignRecord } from '../../campaign/campaign-record.ts'
 import { type RunRequest, runRequestOf, type RunFlags } from '../run/run-request.ts'
 import { pruneCampaigns } from '../../campaign/campaign-state.ts'
 import { KAFKA_HOME_HELP, prepareKafka } from '../run/kafka-request.ts'
-import { printOutcome } from '../run/print-outcome.ts'
+import { type CampaignReporters, outcomeOfCampaign, printOutcome } from '../run/print-outcome.ts'
 import { listTrials, printConfig, printHeader } from '../run/print-request.ts'
 import { isShortCampaign, optimiseLess } from '../run/short-campaign.ts'
 import { watchRuns } from '../watch/watch-runs.ts'
@@ -134,14 +134,8 @@ export function defineRun(command: Command): void {
     .option('--require-marks <FILE>', 'JSON file with required counts of marks; exit code 4 if a campaign has fewer')
     .option('--unknown <WHAT>', 'what an unknown verdict means: fail, warn or ignore', 'fail')
     .addOption(clusterBugOption())
-    .addOption(
-      new ValueOption(
-        '--reporter <NAME...>',
-        `${REPORTER_NAMES.join(', ')}; NAME=PATH writes a file`,
-        isReporter,
-      ).default(['pretty']),
-    )
-    .addOption(new ValueOption('--add-reporter <NAME...>', 'an additional reporter', isReporter))
+    .addOption(reporterOption(REPORTER_NAMES).default(['pretty']))
+    .addOption(reporterOption(REPORTER_NAMES, '--add-reporter', 'an additional reporter'))
     .option('--out <DIR>', 'where reports go', DEFAULT_OUT)
     .option('--no-report', 'write no reports')
     .addOption(new Option('--report <never>', '--no-report').default('on-failure').hideHelp())
@@ -182,22 +176,24 @@ async function run(command: Command, words: readonly string[], typed: RunFlags, 
   const { flags, workloads, writesReports } = request
   // The folder must exist before the reporters are created, because they may write files beside the reports.
   if (writesReports && flags.printConfig !== true && flags.list !== true) prepareOut(flags.out)
-  const reporters = createReporters([...flags.reporter, ...(flags.addReporter ?? [])], output)
+  const reporter = [...flags.reporter, ...(flags.addReporter ?? [])]
+  const inputs = [request.configFile, flags.corpus, flags.requireMarks]
+  const reporters = openReporters({ reporter }, output, inputs, CAMPAIGN_REPORTERS)
   checkRequest(request, output)
 
-  if (flags.printConfig === true) return printConfig(request, output)
-  if (flags.list === true) return listTrials(request, output)
-  if (reporters.some(({ isData }) => isData === true)) output.keepForData()
+  // These two print to standard output, whichever reporter has taken it.
+  if (flags.printConfig === true) return printConfig(request, new CliOutput(typed))
+  if (flags.list === true) return listTrials(request, new CliOutput(typed))
   if (workloads.some(isSimulated)) printHeader(request, output)
   if (request.kafka !== undefined) await prepareKafka(request, output)
   return runAndReport(request, reporters, output).finally(() => request.starter?.close())
 }
 
-async function runAndReport(request: RunRequest, reporters: readonly Reporter[], output: CliOutput): Promise<ExitCode> {
+async function runAndReport(request: RunRequest, reporters: CampaignReporters, output: CliOutput): Promise<ExitCode> {
   const { flags, writesReports, starter } = request
   const executor = watchedExecutor(request)
   const fleet = await starter?.start(request)
-  const record = new CampaignRecord(request, reporters, output, flags.verbose === true, fleet?.keeper)
+  const record = new CampaignRecord(request, reporters.listeners, output, flags.verbose === true, fleet?.keeper)
   const interrupt = onInterrupt(output, fleet && 'interrupted: keeping the results so far; once more to stop at once')
   const where =
     fleet?.options(interrupt.signal, text => record.showWorkers(text)) ?? (executor === undefined ? {} : { executor })
@@ -220,10 +216,10 @@ async function runAndReport(request: RunRequest, reporters: readonly Reporter[],
     const place = starter === undefined ? [] : ['--redis', starter.shown, '--seed', request.baseSeed, ...config]
     output.note(`to go on: ${trialCommand('run', ...place, '--resume')}`)
   }
-  printOutcome(outcome, flags.marks === true, reporters, output)
+  const code = interrupt.code ?? record.exitCode()
+  printOutcome(outcomeOfCampaign(outcome, code), flags.marks === true, reporters, output)
   await fleet?.end(outcome.ended !== 'interrupted')
-  const code = record.exitCode()
-  return interrupt.code ?? code
+  return code
 }
 
 function pruneOut(out: string): string[] {

@@ -12,15 +12,17 @@ import { WorkerPool } from '../../campaign/executors/worker-pool.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../plan/generate-options.ts'
 import { WORKLOADS } from '../../../workloads/index.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
-import { ExitCode, strongest } from '../../base/exit-code.ts'
+import { ExitCode } from '../../base/exit-code.ts'
+import { isFailing, type OutcomeCase } from '../../base/outcome.ts'
 import { defectIds } from '../../campaign/request/generate-settings.ts'
 import { checkMetadata, metadataOf } from '../../plan/metadata-mode.ts'
 import { metadataOption, metadataSetting } from '../metadata-option.ts'
 import type { CliOutput } from '../output.ts'
+import { openReporters, type ReporterFlags, withReporters } from '../reporters/reporter-option.ts'
 import { duration, wholeNumber } from '../suggest.ts'
 import { count } from '../../base/words.ts'
 
-interface SelftestFlags extends CommonFlags {
+interface SelftestFlags extends CommonFlags, ReporterFlags {
   readonly defect?: string[]
   readonly metadata?: string
   readonly all?: boolean
@@ -40,12 +42,11 @@ export function defineSelftest(command: Command): void {
     .option('--jobs <N>', 'worker threads; default: all processors')
     .option('--clean <N>', 'trials of the build without defects', '200')
     .action((flags: SelftestFlags) => runAction(flags, output => selftest(flags, output)))
+  withReporters(command)
 }
 
-async function selftest(flags: SelftestFlags, output: CliOutput): Promise<ExitCode> {
-  const timeMs = duration('--time', flags.time)
-  const jobs = flags.jobs === undefined ? defaultJobs() : wholeNumber('--jobs', flags.jobs, 1, 1_024)
-  const clean = wholeNumber('--clean', flags.clean, 1, 1_000_000)
+/** @throws TrialError('usage') */
+function chooseDefects(flags: SelftestFlags) {
   const named = flags.defect && defectIds(flags.defect)
   const asked = metadataSetting(flags.metadata)
   const options = {
@@ -62,6 +63,20 @@ async function selftest(flags: SelftestFlags, output: CliOutput): Promise<ExitCo
         .filter(({ depth }) => flags.all === true || depth <= 2)
         .map(({ id }) => id),
     )
+  return { metadata, defects }
+}
+
+async function selftest(flags: SelftestFlags, output: CliOutput): Promise<ExitCode> {
+  const timeMs = duration('--time', flags.time)
+  const jobs = flags.jobs === undefined ? defaultJobs() : wholeNumber('--jobs', flags.jobs, 1, 1_024)
+  const clean = wholeNumber('--clean', flags.clean, 1, 1_000_000)
+  const { metadata, defects } = chooseDefects(flags)
+  const reporters = openReporters(flags, output)
+  const cases: OutcomeCase[] = []
+  const add = (one: OutcomeCase, ifFailing: string): void => {
+    cases.push(one)
+    output.line(`${isFailing(one) ? ifFailing : 'ok  '} ${one.name}: ${one.message}`)
+  }
   const totals = await runCampaign({
     generate: { ...DEFAULT_GENERATE_OPTIONS, metadata },
     workloads: WORKLOADS.filter(workload => belongsTo(workload, metadata)).map(({ name }) => name),
@@ -75,13 +90,11 @@ async function selftest(flags: SelftestFlags, output: CliOutput): Promise<ExitCo
     verifyEvery: 0,
     onResult: (_, sums) => output.progress(`faithful build: ${sums.trials}/${count(clean, 'trial')}`),
   })
-  const isClean = totals.invalid === 0 && totals.unknown === 0
-  output.line(
-    `${isClean ? 'ok  ' : 'FAIL'} faithful build: ${count(totals.trials, 'trial')}, ${totals.invalid} invalid, ` +
-      `${totals.unknown} unknown`,
-  )
+  const status = totals.invalid + totals.unknown + totals.crashes === 0 ? 'valid' : 'invalid'
+  const counts = `${count(totals.trials, 'trial')}, ${totals.invalid} invalid, ${totals.unknown} unknown`
+  const exitCode = totals.crashes > 0 ? ExitCode.Internal : undefined
+  add({ name: 'faithful build', status, message: counts, exitCode }, 'FAIL')
   const pool = new WorkerPool()
-  let code: ExitCode = totals.crashes > 0 ? ExitCode.Internal : isClean ? ExitCode.Valid : ExitCode.Invalid
   for (const defect of defects) {
     const found = await detect(defect, {
       baseSeed: flags.seed,
@@ -93,13 +106,11 @@ async function selftest(flags: SelftestFlags, output: CliOutput): Promise<ExitCo
       jobs,
       onTrial: trials => output.progress(`${defect}: ${count(trials, 'trial')}`),
     })
-    output.line(
-      found.trials === undefined
-        ? `MISS ${defect}: not seen in ${count(found.tried, 'trial')}`
-        : `ok   ${defect}: trial ${found.trials}, ${found.anomaly}`,
-    )
-    if (found.trials === undefined) code = strongest(code, ExitCode.Invalid)
+    const isFound = found.trials !== undefined
+    const message = isFound ? `trial ${found.trials}, ${found.anomaly}` : `not seen in ${count(found.tried, 'trial')}`
+    add({ name: defect, status: isFound ? 'valid' : 'invalid', message }, 'MISS')
   }
   await pool.close()
-  return code
+  const summary = `${cases.filter(isFailing).length} of ${count(cases.length, 'self-test')} failed`
+  return reporters.deliver({ summary, cases })
 }

@@ -14,6 +14,7 @@ import { loadWorkloads } from '../load-workloads.ts'
 import { metadataOption, metadataSetting } from '../metadata-option.ts'
 import type { ExitCode } from '../../base/exit-code.ts'
 import type { CliOutput } from '../output.ts'
+import { openReporters, type ReporterFlags, withReporters } from '../reporters/reporter-option.ts'
 import { runSession } from '../serve/run-session.ts'
 import { type ServeFlags, serveRequestOf } from '../serve/serve-request.ts'
 import { addShortHelp, type ShortHelp } from '../short-help.ts'
@@ -79,21 +80,29 @@ export function defineServe(command: Command): void {
     .addOption(clusterBugOption())
     .option('--out <DIR>', 'where the report goes', DEFAULT_OUT)
     .action((words: string[], flags: ServeFlags) => runAction(flags, output => serve(words, flags, output)))
+  withReporters(command)
   addShortHelp(command, SHORT_HELP, DETAILS)
 }
 
-async function serve(words: readonly string[], flags: ServeFlags, output: CliOutput): Promise<ExitCode> {
-  const metadata = metadataSetting(flags.metadata, (await loadWorkloads(flags)).config)
+async function serve(
+  words: readonly string[],
+  flags: ServeFlags & ReporterFlags,
+  output: CliOutput,
+): Promise<ExitCode> {
+  const { config, file } = await loadWorkloads(flags)
+  const metadata = metadataSetting(flags.metadata, config)
   const request = serveRequestOf(words, flags, metadata)
   const plan = servedPlan(request.cluster, Date.now())
   const problem = planProblem(plan)
   if (problem !== undefined) throw new TrialError('usage', `this cluster cannot run: ${problem}`)
   prepareOut(flags.out)
+  const reporters = openReporters(flags, output, [file, ...words])
   const { brokers } = request.cluster
   const { port, controlPort: asked } = request
   const ports = await (asked === undefined ? portsFrom(port, brokers + 1) : portsFrom(port, brokers, [asked]))
   const [controlPort] = asked === undefined ? [ports[brokers]] : await portsFrom(asked, 1, ports)
-  // Standard output belongs to the command alone, because programs may read it.
+  // Standard output belongs to a reporter or else to the command, because programs may read it.
   if (words.length > 0) output.keepForData()
-  return runSession({ ...request, port: ports[0]!, controlPort: controlPort! }, plan, output)
+  const settings = { ...request, port: ports[0]!, controlPort: controlPort!, hasData: reporters.hasData }
+  return reporters.deliver(await runSession(settings, plan, output))
 }

@@ -11,14 +11,14 @@ import { warningLines } from '../../campaign/campaign-warnings.ts'
 import { lossLines, noteLines, sideEffectLines } from '../run/campaign-summary.ts'
 import { textReporter } from './reporter.ts'
 
-/** `false`: the text is no data format, so other text may appear beside it on standard output. */
-export const AGENT = textReporter('agent', agentOf, false)
+export const AGENT = textReporter('agent', agentOf, { isData: false })
 
 function agentOf(outcome: CampaignOutcome): string {
   const { totals, campaign, planned, ended } = outcome
   const { trials, valid, invalid, unknown, known } = totals
   const lines = [
-    `trials=${trials} valid=${valid} invalid=${invalid} unknown=${unknown} known=${known} baseSeed=${campaign.baseSeed}` +
+    `trials=${trials} valid=${valid} invalid=${invalid} unknown=${unknown} known=${known} ` +
+      `baseSeed=${campaign.baseSeed}` +
       (ended === 'complete' ? '' : ` ended=${ended} planned=${planned ?? 'unlimited'}`),
     ...warningLines(outcome),
     ...lossLines(totals),

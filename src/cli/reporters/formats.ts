@@ -5,11 +5,22 @@ import { EXIT_CODE_MEANINGS, ExitCode } from '../../base/exit-code.ts'
 import { exitCodeOfOutcome, isFailing, type Outcome, type OutcomeCase } from '../../base/outcome.ts'
 import { plainText, showInvisible } from '../../base/plain-text.ts'
 import { masked } from '../../secrets/secrets.ts'
+import { fileReporter, type ReporterDefinition, textReporter } from './reporter.ts'
 
 /** GitHub shows only a few annotations of a step. */
 const MAX_ANNOTATIONS = 5
 
-export const FORMATS = { pretty: prettyOf, json: jsonOf, junit: junitOf, github: githubOf, markdown: markdownOf }
+/** A command prints its own text for the terminal, so this reporter only has to write files. */
+const PRETTY: ReporterDefinition = {
+  name: 'pretty',
+  create: ({ output, path }) => (path === undefined ? {} : fileReporter(output, path, prettyOf)),
+}
+export const JSON_OBJECT = textReporter('json', jsonOf)
+export const JUNIT = textReporter('junit', junitOf)
+export const GITHUB = textReporter('github', githubOf, { isData: false })
+export const MARKDOWN = textReporter('markdown', markdownOf)
+
+export const FORMATS = [PRETTY, JSON_OBJECT, JUNIT, GITHUB, MARKDOWN]
 
 /** A failing case for an exit code that no other case explains. Without it, the report would look like a pass. */
 function unexplained(outcome: Outcome): OutcomeCase[] {
@@ -43,9 +54,10 @@ function jsonOf(outcome: Outcome): string {
   const exitCode = exitCodeOfOutcome(outcome)
   const isInvalid = outcome.cases.some(({ status }) => status === 'invalid')
   const verdict = exitCode === ExitCode.Valid ? 'valid' : isInvalid ? 'invalid' : 'unknown'
-  const value = masked(outcome.json?.()) ?? { verdict, exitCode, ...contentOf(outcome) }
+  const value = outcome.json?.() ?? { verdict, exitCode, ...contentOf(outcome) }
+  const text = Array.isArray(value) ? JSON.stringify(value) : JSON.stringify({ ...value, exitCode }, null, 2)
   // The escapes of `plainText` are also escapes of JSON, so a parser reads the original text.
-  return `${plainText(Array.isArray(value) ? JSON.stringify(value) : JSON.stringify({ ...value, exitCode }, null, 2))}\n`
+  return `${plainText(text)}\n`
 }
 
 function junitOf(outcome: Outcome): string {
@@ -68,15 +80,15 @@ function githubOf(outcome: Outcome): string {
   const annotations = (status: OutcomeCase['status'], level: string): string[] => {
     const all = cases.filter(one => one.status === status)
     const lines = all.slice(0, MAX_ANNOTATIONS).map(one => {
-      const text = detailsOf({ ...one, details: one.details || one.message || status })
-      return annotation(level, one.anomaly ?? one.name, text)
+      const text = joined('\n', one.details?.includes(one.message ?? '') ? '' : one.message, detailsOf(one))
+      return annotation(level, one.anomaly ?? one.name, text || status)
     })
     return all.length > lines.length ? [...lines, `::${level}::and ${all.length - lines.length} more`] : lines
   }
   const lines = [
     ...annotations('invalid', 'error'),
     ...annotations('unknown', 'error'),
-    ...(warnings.length === 0 ? [] : [annotation('warning', 'campaign', warnings.join('\n'))]),
+    ...(warnings.length === 0 ? [] : [annotation('warning', 'Kafka Trial', warnings.join('\n'))]),
     ...annotations('warning', 'warning'),
   ]
   return `${lines.join('\n')}\n`
@@ -88,7 +100,7 @@ function annotation(level: string, title: string, text: string): string {
   return `::${level} title=${escape(title, /[%\r\n:,]/g)}::${escape(text, /[%\r\n]/g)}`
 }
 
-function markdownOf(outcome: Outcome): string {
+export function markdownOf(outcome: Outcome): string {
   const bold = (text: string): string => `\n**${markdownText(text)}**\n`
   if (outcome.markdown !== undefined)
     return [outcome.markdown(), ...unexplained(outcome).map(one => bold(joined(': ', one.name, one.message)))].join('')

@@ -16,7 +16,7 @@ import { noteLines, reachedMarks, sideEffectLines } from '../run/campaign-summar
 import { sweepTablesOf } from '../run/sweep-lines.ts'
 import { textReporter } from './reporter.ts'
 
-export const HTML = textReporter('html', (outcome, path) => campaignPage(outcome, dirname(path ?? '')))
+export const HTML = textReporter<CampaignOutcome>('html', (outcome, path) => campaignPage(outcome, dirname(path ?? '')))
 
 /** Links lead from the folder of the page to the reports. */
 function campaignPage(outcome: CampaignOutcome, folder: string): string {

@@ -1,18 +1,15 @@
 /** Reporters for programs: one JSON object for the campaign, or one line of JSON for each trial. */
 import { existsSync, lstatSync, renameSync } from 'node:fs'
 import { isClientBug } from '../../../checkers/known-source.ts'
-import { toJson } from '../../run-store/write-artifacts.ts'
 import { LineFile } from '../../run-store/write-file.ts'
 import { allProblems, type CampaignOutcome, type DistinctFailure } from '../../campaign/campaign-outcome.ts'
 import { warningLines } from '../../campaign/campaign-warnings.ts'
 import { type EndRecord, valueOf } from '../../campaign/trial-record.ts'
-import { type ReporterDestination, type Reporter, type ReporterDefinition, textReporter } from './reporter.ts'
+import type { Reporter, ReporterDefinition, ReporterDestination } from './reporter.ts'
 
-export const JSON_OBJECT = textReporter('json', outcome => toJson(jsonOf(outcome)))
+export const JSON_LINES: ReporterDefinition<CampaignOutcome> = { name: 'jsonl', isData: true, create: jsonLines }
 
-export const JSON_LINES: ReporterDefinition = { name: 'jsonl', create: jsonLines }
-
-function jsonOf(outcome: CampaignOutcome): object {
+export function campaignJson(outcome: CampaignOutcome): object {
   const { totals, failures, wallSeconds, campaign, undecided, known, planned, ended } = outcome
   return {
     trials: totals.trials,
@@ -76,7 +73,7 @@ function failureJson(failure: DistinctFailure): object {
  * Writes one line for each trial as it ends, and a last one when the campaign ends before all of its trials have run.
  * After a write error the file keeps its earlier lines and gets no more.
  */
-function jsonLines({ output, path }: ReporterDestination): Reporter {
+function jsonLines({ output, path }: ReporterDestination): Reporter<CampaignOutcome> {
   let file: LineFile | undefined
   let isGivenUp = false
   const attempt = (use: (file: LineFile) => void): void => {
@@ -87,7 +84,6 @@ function jsonLines({ output, path }: ReporterDestination): Reporter {
     else attempt(open => open.write(line))
   }
   return {
-    isData: path === undefined,
     printsEverySeed: true,
     onFolded: () => void (path !== undefined && output.attempt(() => moveAside(path))),
     onResult: (trial, campaign) => write(JSON.stringify(valueOf(trial, campaign))),

@@ -4,10 +4,12 @@ import { type Command, Option } from 'commander'
 import type { ExitCode } from '../../base/exit-code.ts'
 import { exitCodeOfOutcome, type Outcome } from '../../base/outcome.ts'
 import { TrialError } from '../../base/trial-error.ts'
-import { isSameFile, writeWhole } from '../../run-store/write-file.ts'
+import type { TrialListener } from '../../campaign/campaign-record.ts'
+import { isSameFile } from '../../run-store/write-file.ts'
 import { type CliOutput, withWriteFailure } from '../output.ts'
 import { ValueOption } from '../value-option.ts'
 import { FORMATS } from './formats.ts'
+import type { ReporterDefinition } from './reporter.ts'
 import { reporterSpec } from './reporter-spec.ts'
 
 export interface ReporterFlags {
@@ -17,52 +19,85 @@ export interface ReporterFlags {
   readonly config?: string
 }
 
-export interface Reporters {
-  /** True if a reporter prints data for programs. All other text then goes to standard error. */
-  readonly hasData: boolean
-  /** Writes all reports and returns the exit code. `interrupted` is the exit code of a signal, if one has arrived. */
-  deliver(outcome: Outcome, interrupted?: ExitCode): ExitCode
+/** The reporters of a command that has more than the common ones. */
+export interface ReporterChoice<O> {
+  readonly definitions: readonly ReporterDefinition<O>[]
+  /** Further values of `--reporter` that come from an alias. A comma in them belongs to the path. */
+  readonly aliases?: readonly string[]
+  /** True if two reporters with one destination only get a warning, because a release has accepted them. */
+  readonly mayShareDestination?: boolean
 }
 
-const NAMES = Object.keys(FORMATS) as (keyof typeof FORMATS)[]
+export interface Reporters<O extends Outcome = Outcome> {
+  /** True if a reporter prints data for programs. All other text then goes to standard error. */
+  readonly hasData: boolean
+  readonly names: readonly string[]
+  readonly listeners: readonly TrialListener[]
+  /** Writes all reports and returns the exit code. `interrupted` is the exit code of a signal, if one has arrived. */
+  deliver(outcome: O, interrupted?: ExitCode, printSummary?: () => void): ExitCode
+}
 
-export function withReporters(command: Command, jsonAlias = '--json'): Command {
-  // A misspelt `NAME=PATH` counts as a value, so that its error suggests the name.
+export function reporterOption(
+  names: readonly string[],
+  flag = '--reporter',
+  description = `${names.join(', ')}; NAME=PATH writes a file`,
+): Option {
+  // A misspelt `NAME=PATH` is a value too, so that its error suggests the name, but an input `acks=1.edn` is none.
   const isValue = (word: string): boolean =>
-    word.split(',').some(spec => NAMES.some(name => name === spec.split('=')[0])) ||
-    (/^[\w,-]+=/.test(word) && !existsSync(word))
+    word.split(',').some(spec => names.includes(spec.split('=')[0]!)) || (/^[\w,-]+=/.test(word) && !existsSync(word))
+  return new ValueOption(`${flag} <NAME...>`, description, isValue)
+}
+
+export function withReporters(
+  command: Command,
+  jsonAlias = '--json',
+  definitions: readonly { readonly name: string }[] = FORMATS,
+): Command {
   return command
-    .addOption(new ValueOption('--reporter <NAME...>', `${NAMES.join(', ')}; NAME=PATH writes a file`, isValue))
-    .addOption(new Option(jsonAlias, 'the same as --reporter json').hideHelp())
+    .addOption(reporterOption(definitions.map(({ name }) => name)))
+    .addOption(new Option(jsonAlias, `--reporter json${jsonAlias === '--json' ? '' : '[=FILE]'}`).hideHelp())
 }
 
 /** Call it before the work begins. `inputs` are the files that the command reads. @throws TrialError('usage') */
-export function openReporters(
+export function openReporters<O extends Outcome = Outcome>(
   flags: ReporterFlags,
   output: CliOutput,
   inputs: readonly (string | undefined)[] = [],
-): Reporters {
+  { definitions, aliases = [], mayShareDestination = false }: ReporterChoice<O> = { definitions: FORMATS },
+): Reporters<O> {
   const { reporter = [], json = false } = flags
-  const alias = json === false ? [] : [json === true ? 'json' : `json=${json}`]
-  const words = new Set([...reporter.flatMap(list => list.split(',')), ...alias])
-  const specs = [...words].map(word => reporterSpec(word, NAMES))
-  for (const { name, path } of specs)
-    if (path !== undefined && [...inputs, flags.config].some(input => input !== undefined && isSameFile(input, path)))
-      throw new TrialError('usage', `reporter ${name} would replace the input '${path}'`, 'name another file')
-  const data = specs.filter(({ name, path }) => path === undefined && name !== 'pretty' && name !== 'github')
-  if (data.length > 1)
-    throw new TrialError('usage', 'only one reporter can write to standard output', 'give the others a file: NAME=PATH')
+  const ofJson = json === false ? [] : [json === true ? 'json' : `json=${json}`]
+  const known = definitions.map(({ name }) => name)
+  const chosen = [...new Set([...reporter.flatMap(list => list.split(',')), ...ofJson, ...aliases])]
+    .map(word => reporterSpec(word, known))
+    .map(({ name, path }) => ({ ...definitions[known.indexOf(name)]!, path }))
+  const paths = chosen.flatMap(({ path }) => path ?? [])
+  const replaced = paths.find(path => [...inputs, flags.config].some(input => input && isSameFile(input, path)))
+  if (replaced !== undefined)
+    throw new TrialError('usage', `a reporter would replace the input '${replaced}'`, 'name another file')
+  const data = chosen.filter(({ isData, path = '/dev/stdout' }) => isData === true && path === '/dev/stdout')
+  const shared = paths.find((path, index) => paths.slice(0, index).some(other => isSameFile(other, path)))
+  if (data.length > 1 || shared !== undefined) {
+    const where = data.length > 1 ? 'standard output' : `'${shared}'`
+    const hint = 'give each a file of its own: NAME=PATH'
+    if (!mayShareDestination) throw new TrialError('usage', `only one reporter can write to ${where}`, hint)
+    output.warn(`warning: several reporters write to ${where}; ${hint}`)
+  }
   if (data.length > 0) output.keepForData()
+  const listeners = chosen.map(({ create, path }) => ({ ...create({ output, path }), isFile: path !== undefined }))
   return {
     hasData: data.length > 0,
-    deliver(outcome, interrupted) {
+    names: chosen.map(({ name }) => name),
+    listeners,
+    deliver(outcome, interrupted, printSummary) {
       const code = interrupted ?? exitCodeOfOutcome(outcome)
-      for (const { name, path } of specs) {
-        const text = (): string => FORMATS[name]({ ...outcome, exitCode: withWriteFailure(code) })
-        if (path !== undefined) output.attempt(() => writeWhole(path, text()))
-        else if (name === 'github') output.escaped(text())
-        else if (name !== 'pretty') output.data(text().replace(/\n$/, ''))
-      }
+      // A write that fails changes the exit code, which the later reports must show.
+      const current = (): O => ({ ...outcome, exitCode: withWriteFailure(code) })
+      for (const { isFile, onEnd } of listeners) if (!isFile) onEnd?.(current())
+      printSummary?.()
+      for (const { afterSummary } of listeners) afterSummary?.(current())
+      // Files come last, so that the findings are on the screen even if a write blocks.
+      for (const { isFile, onEnd } of listeners) if (isFile) onEnd?.(current())
       return code
     },
   }

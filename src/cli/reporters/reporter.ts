@@ -1,13 +1,15 @@
-/** The interface of the reporters of a campaign. `index.ts` lists all reporters. */
+/** The interface of reporters. `O` is the outcome of the commands that have the reporter. */
+import type { Outcome } from '../../base/outcome.ts'
+import type { TrialListener } from '../../campaign/campaign-record.ts'
 import { writeWhole } from '../../run-store/write-file.ts'
 import type { CliOutput } from '../output.ts'
-import type { CampaignOutcome } from '../../campaign/campaign-outcome.ts'
-import type { TrialListener } from '../../campaign/campaign-record.ts'
 
-export interface ReporterDefinition {
+export interface ReporterDefinition<O = Outcome> {
   /** As in `--reporter NAME` or `--reporter NAME=PATH`. */
   readonly name: string
-  readonly create: (destination: ReporterDestination) => Reporter
+  /** True for a format that programs parse, so that no other text may stand beside it. */
+  readonly isData?: boolean
+  readonly create: (destination: ReporterDestination) => Reporter<O>
 }
 
 export interface ReporterDestination {
@@ -16,32 +18,27 @@ export interface ReporterDestination {
   readonly path: string | undefined
 }
 
-export interface Reporter extends TrialListener {
-  /** True for a reporter that writes a file at the end, after everything is printed. */
-  readonly isFile?: boolean
-  /** True for a reporter that prints a format for programs: standard output must then contain no other text. */
-  readonly isData?: boolean
-  onEnd?(outcome: CampaignOutcome): void
+export interface Reporter<O> extends TrialListener {
+  readonly onEnd?: (outcome: O) => void
   /** Called after the summary is printed, for output that must be last on the screen. */
-  afterSummary?(outcome: CampaignOutcome): void
+  readonly afterSummary?: (outcome: O) => void
 }
 
-type TextOf = (outcome: CampaignOutcome, path: string | undefined) => string
+type TextOf<O> = (outcome: O, path: string | undefined) => string
 
-/**
- * Defines a reporter that writes one text at the end of the campaign. `textOf` must escape control characters itself,
- * because the text is printed as it is. `isData`: no other text may appear on standard output.
- */
-export function textReporter(name: string, textOf: TextOf, isData = true): ReporterDefinition {
+/** Defines a reporter that writes one text at the end. `textOf` must escape control characters itself. */
+export function textReporter<O>(name: string, textOf: TextOf<O>, { isData = true } = {}): ReporterDefinition<O> {
   return {
     name,
-    create: ({ output, path }) =>
-      path === undefined
-        ? { isData, onEnd: outcome => output.data(textOf(outcome, path).replace(/\n$/, '')) }
-        : fileReporter(output, path, textOf),
+    isData,
+    create({ output, path }) {
+      if (path !== undefined) return fileReporter(output, path, textOf)
+      const print = (text: string): void => (isData ? output.data(text.replace(/\n$/, '')) : output.escaped(text))
+      return { onEnd: outcome => print(textOf(outcome, path)) }
+    },
   }
 }
 
-export function fileReporter(output: CliOutput, path: string, textOf: TextOf): Reporter {
-  return { isFile: true, onEnd: outcome => void output.attempt(() => writeWhole(path, textOf(outcome, path))) }
+export function fileReporter<O>(output: CliOutput, path: string, textOf: TextOf<O>): Reporter<O> {
+  return { onEnd: outcome => void output.attempt(() => writeWhole(path, textOf(outcome, path))) }
 }

@@ -19,7 +19,7 @@ import { printFailure } from '../print-failure.ts'
 import { wrapped } from '../wrap.ts'
 
 /** Prints the story of each failure when it is found, and a line for each below the summary. */
-export const PRETTY: ReporterDefinition = {
+export const PRETTY: ReporterDefinition<CampaignOutcome> = {
   name: 'pretty',
   create: ({ output, path }) =>
     path !== undefined
@@ -32,7 +32,7 @@ export const PRETTY: ReporterDefinition = {
       : prettyPrinter(output),
 }
 
-function prettyPrinter(output: CliOutput): Reporter {
+function prettyPrinter(output: CliOutput): Reporter<CampaignOutcome> {
   const printed = new Set<string>()
   const print = (failure: ReportedFailure): void => {
     printed.add(failure.seed)
@@ -67,7 +67,7 @@ function prettyPrinter(output: CliOutput): Reporter {
   }
 }
 
-export const LINE: ReporterDefinition = {
+export const LINE: ReporterDefinition<CampaignOutcome> = {
   name: 'line',
   create: ({ output, path }) => {
     if (path !== undefined) return fileReporter(output, path, outcome => fileText(outcome, linesOf(outcome)))
@@ -89,7 +89,7 @@ export const LINE: ReporterDefinition = {
   },
 }
 
-export const DOT: ReporterDefinition = {
+export const DOT: ReporterDefinition<CampaignOutcome> = {
   name: 'dot',
   create: ({ output, path }) => {
     let dots = ''
@@ -101,7 +101,7 @@ export const DOT: ReporterDefinition = {
               for (const line of linesOf(outcome)) output.line(line)
             },
           }
-        : fileReporter(output, path, outcome => fileText(outcome, linesOf(outcome), dots))),
+        : fileReporter<CampaignOutcome>(output, path, outcome => fileText(outcome, linesOf(outcome), dots))),
       onResult: ({ verdict, clusterBug }) => {
         const dot = { valid: clusterBug === undefined ? '.' : 'c', invalid: 'F', unknown: '?' }[verdict]
         if (path === undefined) output.text(dot)

@@ -1,39 +1,52 @@
-/**
- * Prints the outcome of a campaign, the failures last, and writes its files when everything is printed: those of the
- * reporters, and the summary that GitHub shows on the page of a job.
- */
-import { appendFileSync, fstatSync, statSync } from 'node:fs'
-import { reasonOf } from '../../run-store/write-file.ts'
-import type { CliOutput } from '../output.ts'
-import { markdownOf } from '../reporters/ci-reporters.ts'
-import type { Reporter } from '../reporters/reporter.ts'
+/** Delivers a finished campaign to the terminal, to its reporters, and to the page that GitHub shows for a job. */
+import { appendFileSync, statSync } from 'node:fs'
+import type { ExitCode } from '../../base/exit-code.ts'
+import type { Outcome } from '../../base/outcome.ts'
 import type { CampaignOutcome } from '../../campaign/campaign-outcome.ts'
-import { summarise } from './campaign-summary.ts'
+import { warningLines } from '../../campaign/campaign-warnings.ts'
+import { reasonOf } from '../../run-store/write-file.ts'
+import { type CliOutput, withWriteFailure } from '../output.ts'
+import { markdownOf } from '../reporters/formats.ts'
+import { campaignJson } from '../reporters/json-reporters.ts'
+import type { Reporters } from '../reporters/reporter-option.ts'
+import { campaignCases } from './campaign-cases.ts'
+import { campaignMarkdown } from './campaign-markdown.ts'
+import { summarise, totalsOf } from './campaign-summary.ts'
+
+export type CampaignReporters = Reporters<Outcome & CampaignOutcome>
 
 /** GitHub drops the whole summary of a step that is longer than 1 MiB. */
 const MAX_BYTES = 1_000_000
 
+export const outcomeOfCampaign = (campaign: CampaignOutcome, exitCode: ExitCode): Outcome & CampaignOutcome => ({
+  ...campaign,
+  summary: totalsOf(campaign),
+  cases: campaignCases(campaign),
+  warnings: warningLines(campaign),
+  exitCode,
+  json: () => campaignJson(campaign),
+  markdown: () => campaignMarkdown(campaign),
+})
+
 export function printOutcome(
-  outcome: CampaignOutcome,
+  outcome: Outcome & CampaignOutcome,
   showsMarks: boolean,
-  reporters: readonly Reporter[],
+  reporters: CampaignReporters,
   output: CliOutput,
-): void {
-  for (const reporter of reporters) if (reporter.isFile !== true) reporter.onEnd?.(outcome)
-  summarise(outcome, showsMarks, output)
-  for (const reporter of reporters) reporter.afterSummary?.(outcome)
+): ExitCode {
   const path = process.env['GITHUB_STEP_SUMMARY'] ?? ''
-  const before = path === '' ? undefined : sizeOf(path)
-  for (const reporter of reporters) if (reporter.isFile === true) reporter.onEnd?.(outcome)
-  // If the size has changed, a reporter has already written a summary into this file.
-  if (path !== '' && sizeOf(path) === before) addStepSummary(path, outcome, output)
+  const before = sizeOf(path)
+  const code = reporters.deliver(outcome, undefined, () => summarise(outcome, showsMarks, output))
+  // If the size has changed, a reporter or standard output has already written a summary into this file.
+  if (path !== '' && sizeOf(path) === before)
+    addStepSummary(path, { ...outcome, exitCode: withWriteFailure(code) }, output)
+  return code
 }
 
 /** A container may have the variable but not the file, so a failure to write changes no exit code. */
-function addStepSummary(path: string, outcome: CampaignOutcome, output: CliOutput): void {
+function addStepSummary(path: string, outcome: Outcome, output: CliOutput): void {
   try {
-    // With `--reporter markdown >> $GITHUB_STEP_SUMMARY`, standard output is this file and already has the summary.
-    if (!isStandardOutput(path)) appendFileSync(path, cut(markdownOf(outcome), MAX_BYTES - (sizeOf(path) ?? 0)))
+    appendFileSync(path, cut(markdownOf(outcome), MAX_BYTES - (sizeOf(path) ?? 0)))
   } catch (error) {
     output.warn(`cannot write $GITHUB_STEP_SUMMARY: ${reasonOf(error)}`)
   }
@@ -53,9 +66,4 @@ function sizeOf(path: string): number | undefined {
   } catch {
     return undefined
   }
-}
-
-function isStandardOutput(path: string): boolean {
-  const [file, stdout] = [statSync(path, { throwIfNoEntry: false }), fstatSync(1)]
-  return file !== undefined && file.dev === stdout.dev && file.ino === stdout.ino
 }

@@ -1,6 +1,7 @@
-/** Tells how a session was judged, and writes its report. */
+/** Prints the verdict of a run of `trial serve`, writes its report, and returns its outcome. */
 import { isOfClientRule } from '../../../checkers/clients/client-causes.ts'
-import type { Finding } from '../../../checkers/contract.ts'
+import type { Finding, Verdict } from '../../../checkers/contract.ts'
+import { terminalDigest } from '../../../reports/text/terminal-digest.ts'
 import { served } from '../../../workloads/served.ts'
 import { describeRun } from '../../replay/failure-report.ts'
 import { trialCommand } from '../../replay/shell-command.ts'
@@ -10,7 +11,7 @@ import type { LimitedTrace } from '../../trace/limited-trace.ts'
 import { sizeOf } from '../../trial/shrink-failure.ts'
 import { type TrialResult, whyUnknown } from '../../trial/trial-result.ts'
 import { decidingVerdict } from '../cluster-bug-option.ts'
-import { ExitCode } from '../../base/exit-code.ts'
+import type { Outcome, OutcomeCase } from '../../base/outcome.ts'
 import type { CliOutput } from '../output.ts'
 import type { ServeRequest } from './serve-request.ts'
 import { count } from '../../base/words.ts'
@@ -26,8 +27,7 @@ const MAX_LINES = 8
 const SCOPE = 'this verdict is about the cluster, not your service: what it did with its records was not checked'
 
 export interface Reported {
-  /** The exit code for the verdict. */
-  readonly verdict: ExitCode
+  readonly outcome: Outcome
   /** False: the report could not be written, for example because the disk is full. */
   readonly isWritten: boolean
 }
@@ -62,32 +62,39 @@ export function reportSession(
   const prepared = prepareReport(run, out, { trace: run.finding !== undefined && !trace.isFull })
   const { verdict, findings, history } = result
   const answered = history.filter(({ type, drain }) => type === 'ok' && drain !== true).length
+  const traffic = answered === 0 ? 'no client wrote or read' : `${count(answered, 'operation')} of clients`
+  const message = run.finding?.title ?? (verdict === 'unknown' ? whyUnknown(result) : traffic)
   if (run.finding !== undefined) printVerdict(prepared.model, prepared.report, output)
-  else if (verdict === 'unknown') output.line(`unknown: ${whyUnknown(result)}`)
-  else
-    output.note(
-      `${verdict}: ${answered === 0 ? 'no client wrote or read' : `${count(answered, 'operation')} of clients`}`,
-    )
+  else if (verdict === 'unknown') output.line(`unknown: ${message}`)
+  else output.note(`${verdict}: ${message}`)
   const deciding = decidingVerdict(result, failsOnClusterBug, output)
   // Its cause says that the client is at fault.
   if (run.finding?.causes?.some(isOfClientRule) !== true) output.note(SCOPE)
   const attributed = findings.filter(({ status }) => status !== 'bad')
   const others = attributed.filter(finding => finding !== run.finding)
-  for (const { status, anomaly, title } of others.slice(0, MAX_LINES)) output.line(`  ${status}: ${anomaly}: ${title}`)
-  if (others.length > MAX_LINES) output.line(`  and ${others.length - MAX_LINES} more, in the report`)
+  const warnings = others.slice(0, MAX_LINES).map(({ status, anomaly, title }) => `${status}: ${anomaly}: ${title}`)
+  if (others.length > MAX_LINES) warnings.push(`and ${others.length - MAX_LINES} more, in the report`)
+  for (const warning of warnings) output.line(`  ${warning}`)
   const isWritten = output.attempt(() => prepared.write())
   if (isWritten && trace.isFull)
     output.note(`the report has only what clients did; with all messages: ${trialCommand('replay', prepared.folder)}`)
   if (isWritten && run.finding === undefined) output.note(`report ${prepared.report}`)
-  return { verdict: exitCodeOf({ verdict: deciding, findings }, isStrict), isWritten }
+  const status = strictVerdict({ verdict: deciding, findings }, isStrict)
+  const cluster: OutcomeCase = {
+    name: 'cluster',
+    status: status === 'valid' && run.finding !== undefined ? 'warning' : status,
+    anomaly: run.finding?.anomaly,
+    message,
+    details: run.finding && terminalDigest(prepared.model, isWritten ? prepared.report : '(not written)'),
+    ...(isWritten && { command: trialCommand('replay', prepared.folder), report: prepared.report }),
+  }
+  return { outcome: { summary: `${status}: ${message}`, cases: [cluster], warnings }, isWritten }
 }
 
 /** `isStrict`: what the configuration allows fails, too, but not a known issue of Kafka. */
-export function exitCodeOf(
+export function strictVerdict(
   { verdict, findings }: Pick<TrialResult, 'verdict'> & { readonly findings: readonly Pick<Finding, 'status'>[] },
   isStrict: boolean,
-): ExitCode {
-  if (verdict === 'invalid' || (isStrict && findings.some(({ status }) => status === 'allowed')))
-    return ExitCode.Invalid
-  return verdict === 'unknown' ? ExitCode.Unknown : ExitCode.Valid
+): Verdict {
+  return isStrict && findings.some(({ status }) => status === 'allowed') ? 'invalid' : verdict
 }

@@ -18,6 +18,7 @@ import { attributeRun } from '../../trial/attribution/attribute-findings.ts'
 import { runServed } from '../../trial/run-plan.ts'
 import type { RunningTrial } from '../../trial/running-trial.ts'
 import { ExitCode } from '../../base/exit-code.ts'
+import type { Outcome, OutcomeCase } from '../../base/outcome.ts'
 import { onInterrupt, SAME_KEY_MS } from '../interrupt.ts'
 import type { CliOutput } from '../output.ts'
 import { recordSession } from './record-session.ts'
@@ -34,9 +35,11 @@ const MAX_TRACE = { events: 1_000_000, bytes: 32 << 20 }
 /** With the ports that were free. */
 export interface ServeSettings extends ServeRequest {
   readonly controlPort: number
+  /** True if a reporter has taken standard output, so that the command must print to standard error. */
+  readonly hasData: boolean
 }
 
-export async function runSession(request: ServeSettings, plan: Plan, output: CliOutput): Promise<ExitCode> {
+export async function runSession(request: ServeSettings, plan: Plan, output: CliOutput): Promise<Outcome> {
   const recorder = recordSession(request.out, plan)
   const mechanisms = new MechanismRecorder()
   const trace = new LimitedTrace(MAX_TRACE)
@@ -56,11 +59,11 @@ export async function runSession(request: ServeSettings, plan: Plan, output: Cli
     )
     const recorded = { ...plan, served: { ...plan.served!, inputs: recorder.session } }
     const judged = await attributeRun({ plan: recorded, result, seen: mechanisms.seen }, served)
-    const { verdict, isWritten } = reportSession({ plan: recorded, result: judged, trace }, request, output)
+    const { outcome, isWritten } = reportSession({ plan: recorded, result: judged, trace }, request, output)
     // Without a report, the record is the only copy of the session.
     if (isWritten) recorder.remove()
     else tellKept()
-    return (code === ExitCode.Valid ? verdict : code) as ExitCode
+    return request.words.length === 0 ? outcome : withCommand(outcome, code)
   } catch (error) {
     recorder.close()
     // A command that could not start leaves nothing to look at.
@@ -73,10 +76,17 @@ export async function runSession(request: ServeSettings, plan: Plan, output: Cli
   }
 }
 
+/** The case does not quote the command, because its arguments may hold a password. */
+function withCommand(outcome: Outcome, code: number): Outcome {
+  const message = `the command ended with exit code ${code}`
+  const command: OutcomeCase = { name: 'command', status: code === 0 ? 'valid' : 'invalid', message }
+  return { ...outcome, cases: [...outcome.cases, command], ...(code !== 0 && { summary: message, exitCode: code }) }
+}
+
 /** Serves until the command has ended, or until Ctrl-C. Returns the exit code of the command. */
 async function serveClients(
   trial: RunningTrial,
-  { words, port, users, faults, controlPort }: ServeSettings,
+  { words, port, users, faults, controlPort, hasData }: ServeSettings,
   recorder: SessionRecorder,
   output: CliOutput,
 ): Promise<number> {
@@ -104,8 +114,11 @@ async function serveClients(
     const isStopped = new Promise<number>(resolve => {
       interrupt.signal.addEventListener('abort', () => resolve(ExitCode.Valid))
     })
-    const ended = words.length === 0 ? isStopped : commandEnd(words, environment, output)
-    return await Promise.race([ended, failure])
+    if (words.length === 0) return await Promise.race([isStopped, failure])
+    const ended = runCommand(words, environment, hasData ? 'stderr' : 'stdout')
+    const { code, signal } = await Promise.race([ended, failure])
+    if (signal !== undefined) output.warn(`${signal} ended '${words.join(' ')}'`)
+    return code
   } finally {
     control.close()
     cluster.stop()
@@ -115,14 +128,4 @@ async function serveClients(
     if (cluster.slippedUs > TOLD_SLIP_US)
       output.note(`this machine was busy: the cluster was paused for ${timeSpan(cluster.slippedUs / 1000)} in all`)
   }
-}
-
-async function commandEnd(
-  words: readonly string[],
-  environment: Readonly<Record<string, string>>,
-  output: CliOutput,
-): Promise<number> {
-  const { code, signal } = await runCommand(words, environment)
-  if (signal !== undefined) output.warn(`${signal} ended '${words.join(' ')}'`)
-  return code
 }

@@ -1,0 +1,41 @@
+/** Turns the trials of a campaign into the cases of an `Outcome`. */
+import { sourceOf } from '../../../checkers/known-source.ts'
+import { NOT_YOUR_CODE } from '../../../reports/cluster-bug-words.ts'
+import type { OutcomeCase } from '../../base/outcome.ts'
+import { count } from '../../base/words.ts'
+import { allProblems, type CampaignOutcome, failureText } from '../../campaign/campaign-outcome.ts'
+import type { ReportedFailure } from '../../run-store/report-failure.ts'
+import { noteLines, sideEffectLines } from './campaign-summary.ts'
+
+export const anomalyOf = ({ anomaly, isClusterBug }: ReportedFailure): string =>
+  isClusterBug === true ? `${NOT_YOUR_CODE} ${anomaly}` : anomaly
+
+export function failureCase(failure: ReportedFailure): OutcomeCase {
+  const { workload, seed, isClusterBug, title, text, command, report } = failure
+  // A cluster bug is no case of the user's workload.
+  const name = isClusterBug === true ? `simulated cluster, seed ${seed}` : `${workload} seed ${seed}`
+  return { name, status: 'invalid', anomaly: anomalyOf(failure), message: title, details: text, command, report }
+}
+
+export function campaignCases(outcome: CampaignOutcome): OutcomeCase[] {
+  const { totals, failures, clusterBugs, undecided, known } = outcome
+  const covered = [...sideEffectLines(outcome), ...noteLines(outcome)].join('\n')
+  return [
+    { name: `${count(totals.valid, 'trial')} without a violation`, status: 'valid', details: covered },
+    ...allProblems(outcome).map((message): OutcomeCase => ({ name: 'campaign', status: 'unknown', message })),
+    ...failures.map(failure => ({ ...failureCase(failure), details: failureText(failure) })),
+    ...clusterBugs.map((bug): OutcomeCase => ({ ...failureCase(bug), status: 'warning', details: failureText(bug) })),
+    ...undecided.map(({ seed, workload, reason, isFailing, command }): OutcomeCase => ({
+      name: `${workload} seed ${seed}`,
+      status: isFailing ? 'unknown' : 'skipped',
+      message: isFailing ? `unknown: ${reason}` : reason,
+      command,
+    })),
+    ...known.map(({ seed, workload, anomaly, mend, link, command }): OutcomeCase => ({
+      name: `${workload} seed ${seed}`,
+      status: 'skipped',
+      message: `known: ${anomaly} by ${mend} (${sourceOf({ mend })}), ${link}`,
+      command,
+    })),
+  ]
+}
