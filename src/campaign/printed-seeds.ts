@@ -6,10 +6,11 @@ import { originOf } from '../replay/seed-origin.ts'
 import type { TrialListener } from './campaign-record.ts'
 import type { CampaignRequest } from './campaign-request.ts'
 import type { TrialRecord } from './trial-record.ts'
+import { supports } from '../config/service-runtimes.ts'
 
 export function withOrigin(trial: TrialRecord, request: CampaignRequest): TrialRecord {
   const workload = request.workloads.find(({ name }) => name === trial.workload)
-  if (workload === undefined || workload.command !== undefined || request.kafka !== undefined) return trial
+  if (workload === undefined || !supports(workload, 'deterministic') || request.kafka !== undefined) return trial
   const origin = (trial.failure ?? trial.clusterBug)?.origin ?? originOf(trial, request, workload)
   const command = seedCommand(origin, homeOf(workload, request.configFile))
   return { ...trial, origin, ...(command !== undefined && { command }) }

@@ -7,11 +7,9 @@ import { TrialError } from '../base/trial-error.ts'
 import type { TrialConfig } from '../trial/input/load-config.ts'
 import { closest, oneOf } from './suggest.ts'
 import { isTrue, variableOf } from '../campaign/request/switches.ts'
+import { RENAMED_SETTINGS } from '../config/service-runtimes.ts'
 
 type Settings = Readonly<Record<string, string | number | boolean>>
-
-/** Present names of settings, by the released name under which the flags hold them. */
-const ALIASES: Readonly<Record<string, string>> = { mend: 'fix', nodes: 'brokers' }
 
 /** The released values of `report` for false and true, which campaign files store. */
 const REPORT_VALUES: readonly unknown[] = ['never', 'on-failure']
@@ -42,7 +40,7 @@ export function mergeSettings<F extends object>(
     const source = command.getOptionValueSource(name)
     if (source === 'cli' || option.hidden || name === 'config' || name === 'profile') continue
     const variable = variableOf(name)
-    const alias = ALIASES[name] ?? name
+    const alias = RENAMED_SETTINGS[name] ?? name
     const among = (settings: Settings = {}) => settings[alias] ?? settings[name]
     const value = environment[variableOf(alias)] ?? environment[variable] ?? among(profile) ?? among(defaults)
     if (value === undefined) continue
@@ -69,7 +67,7 @@ function checkNames(command: Command, settings: Settings): void {
   // `workload` is no option: on the command line, workloads are arguments.
   const known = [
     ...new Set(command.options.map(option => option.attributeName())),
-    ...Object.values(ALIASES),
+    ...Object.values(RENAMED_SETTINGS),
     'workload',
   ]
   for (const name of Object.keys(settings)) {

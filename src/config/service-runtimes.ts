@@ -4,6 +4,14 @@
 export type RuntimeName = 'entry' | 'command'
 
 interface RuntimeCapability {
+  readonly id:
+    | 'virtual-time'
+    | 'deterministic'
+    | 'random-trials'
+    | 'loaded-modules'
+    | 'simulated-files'
+    | 'real-processes'
+    | 'long-runs'
   /** The one that has it. */
   readonly runtime: RuntimeName
   readonly text: string
@@ -21,18 +29,21 @@ const VIRTUAL_TIME = 'a simulated service is judged in virtual time; leave it ou
 
 export const RUNTIME_CAPABILITIES: readonly RuntimeCapability[] = [
   {
+    id: 'virtual-time',
     runtime: 'entry',
     text: 'virtual time: a trial takes about a second',
     instead: 'real time: an experiment takes seconds',
     fields: { limits: 'the times of a real process depend on the load of the machine' },
   },
   {
+    id: 'deterministic',
     runtime: 'entry',
     text: 'a seed or token replays a trial exactly, on any machine',
     instead: 'a token repeats the experiment; a recording replays exactly',
-    settings: ['redis', 'shard', 'resume', 'list', 'verifyDeterminism'],
+    settings: ['redis', 'resume', 'list', 'verifyDeterminism'],
   },
   {
+    id: 'random-trials',
     runtime: 'entry',
     text: 'random combinations of all faults, beside the sweep',
     instead: 'the sweep, and pairs of its faults',
@@ -52,6 +63,7 @@ export const RUNTIME_CAPABILITIES: readonly RuntimeCapability[] = [
     ],
   },
   {
+    id: 'loaded-modules',
     runtime: 'entry',
     text: 'the trial loads the modules, so reports have lines of your source',
     instead: 'only messages are seen',
@@ -62,17 +74,20 @@ export const RUNTIME_CAPABILITIES: readonly RuntimeCapability[] = [
     },
   },
   {
+    id: 'simulated-files',
     runtime: 'entry',
     text: 'files are simulated, and lose unsynced writes in a power failure',
     instead: 'files are real, and writes to them are not checked',
     fields: { sqlite: 'the files of a real process are not seen; use `postgres`, or check the topics that it writes' },
   },
   {
+    id: 'real-processes',
     runtime: 'command',
     text: 'any program, also with native add-ons',
     instead: 'JavaScript and TypeScript',
   },
   {
+    id: 'long-runs',
     runtime: 'command',
     text: 'one process runs many experiments, so the trial must be told how long to wait',
     instead: 'each trial starts the service anew, and waits for minutes of virtual time',
@@ -81,13 +96,17 @@ export const RUNTIME_CAPABILITIES: readonly RuntimeCapability[] = [
   },
 ]
 
-const lackedBy = (runtime: RuntimeName) => RUNTIME_CAPABILITIES.filter(one => one.runtime !== runtime)
+/** A workload that is no service runs in the simulation, as a service with an `entry` does. */
+export function supports({ command }: { readonly command?: unknown }, capability: RuntimeCapability['id']): boolean {
+  const own = command === undefined ? 'entry' : 'command'
+  return RUNTIME_CAPABILITIES.some(({ id, runtime }) => id === capability && runtime === own)
+}
 
 export const refusedFields = (runtime: RuntimeName): readonly (readonly [field: string, hint: string])[] =>
-  lackedBy(runtime).flatMap(({ fields = {} }) => Object.entries(fields))
+  RUNTIME_CAPABILITIES.filter(one => one.runtime !== runtime).flatMap(({ fields = {} }) => Object.entries(fields))
 
-export const refusedSettings = (runtime: RuntimeName, kind: 'settings' | 'ownSettings'): readonly string[] =>
-  lackedBy(runtime).flatMap(one => one[kind] ?? [])
+/** Present names of settings, by the released name under which requests and campaign files hold them. */
+export const RENAMED_SETTINGS: Readonly<Record<string, string>> = { mend: 'fix', nodes: 'brokers' }
 
 export const flagOf = (setting: string): string =>
-  `--${setting.replace(/[A-Z]/g, letter => `-${letter.toLowerCase()}`)}`
+  `--${(RENAMED_SETTINGS[setting] ?? setting).replace(/[A-Z]/g, letter => `-${letter.toLowerCase()}`)}`

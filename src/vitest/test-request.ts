@@ -1,6 +1,6 @@
 /** Makes the request of a campaign from the options of `runTrials`. */
 import type { Workload } from '../../workloads/contract.ts'
-import { WORKLOADS } from '../../workloads/index.ts'
+import { isShipped, WORKLOADS } from '../../workloads/index.ts'
 import { homeOutsideTests } from '../replay/reproduce-lines.ts'
 import { DEFAULT_OUT } from '../run-store/write-artifacts.ts'
 import { oneOf } from '../base/setting-values.ts'
@@ -8,11 +8,13 @@ import { TrialError } from '../base/trial-error.ts'
 import type { CampaignOutput } from '../campaign/campaign-record.ts'
 import type { CampaignRequest } from '../campaign/campaign-request.ts'
 import { campaignRequestOf } from '../campaign/request/campaign-settings.ts'
-import { isSimulated, refuseUnfitSettings } from '../campaign/request/command-settings.ts'
+import { unusedSettings } from '../campaign/request/unused-settings.ts'
+import { checkOptions } from '../base/unused-options.ts'
+import { flagOf, supports } from '../config/service-runtimes.ts'
 import { isSwitchedOn } from '../campaign/request/switches.ts'
 import { type GenerateOptions, hasClusterFamilies } from '../plan/generate-options.ts'
 import { loadConfig, type TrialConfig } from '../trial/input/load-config.ts'
-import { type OptionSettings, settingsOf, withOptionNames } from './option-settings.ts'
+import { inOptionNames, type OptionSettings, settingsOf, withOptionNames } from './option-settings.ts'
 import type { RunTrialsOptions } from './trial-options.ts'
 import { configForProcesses } from './test-config.ts'
 
@@ -30,7 +32,9 @@ const DEFAULTS = {
 export async function testRequestOf(options: RunTrialsOptions, output: CampaignOutput): Promise<CampaignRequest> {
   const given = settingsOf(options, sentence => output.warn(sentence))
   try {
-    return await requestOf(options, given)
+    const request = await requestOf(options, given)
+    for (const warning of unusedOptions(request, options, given)) output.warn(inOptionNames(warning, given.givenAs))
+    return request
   } catch (error) {
     throw error instanceof TrialError ? withOptionNames(error, given.givenAs) : error
   }
@@ -39,9 +43,9 @@ export async function testRequestOf(options: RunTrialsOptions, output: CampaignO
 async function requestOf(options: RunTrialsOptions, { settings, givenAs }: OptionSettings): Promise<CampaignRequest> {
   const named = options.config ? await loadConfig(options.config) : {}
   const workload = workloadOf(options.workload, named)
-  const config = isSimulated(workload) ? named : await configForProcesses(options.config)
+  const hasProcesses = supports(workload, 'real-processes')
+  const config = hasProcesses ? await configForProcesses(options.config) : named
   const workloads = [workload]
-  refuseUnfitSettings(workloads, settings, [...givenAs.keys()])
   const findConfig = async (): Promise<string | undefined> => {
     const home = await homeOutsideTests(workload)
     return typeof home === 'string' ? undefined : home.config
@@ -59,17 +63,32 @@ async function requestOf(options: RunTrialsOptions, { settings, givenAs }: Optio
     {
       workloads,
       areNamed: true,
-      configFile: options.config || (isSimulated(workload) ? undefined : await findConfig()),
+      configFile: options.config || (hasProcesses ? await findConfig() : undefined),
       hasDefaultSeeds: !givenAs.has('seeds'),
     },
   )
   return {
     ...request,
     findConfig,
-    ...(isSimulated(workload) && { generate: withPlanOptions(request.generate, options, givenAs) }),
+    ...(supports(workload, 'random-trials') && { generate: withPlanOptions(request.generate, options, givenAs) }),
     ...(givenAs.get('time') === 'timeMs' && { timeMs: Number(options.timeMs) }),
     ...(typeof options.requireMarks === 'object' && { thresholds: { ...options.requireMarks } }),
   }
+}
+
+/** @returns warnings. @throws TrialError('usage') for an option that is refused */
+function unusedOptions(
+  request: CampaignRequest,
+  { workload }: RunTrialsOptions,
+  { settings, givenAs }: OptionSettings,
+): string[] {
+  // False is the default of a switch. With 0, `seeds` and `shrinkBudget` switch their step off for every workload.
+  const isOff = (name: string): boolean => Reflect.get(settings, name) === (name in DEFAULTS ? '0' : false)
+  const isInThisThread = typeof workload !== 'string' && !isShipped(workload)
+  return checkOptions([...givenAs.keys()].filter(name => !isOff(name)).map(flagOf), [
+    isInThisThread && request.jobs > 1 && { flags: ['--jobs'], why: 'is for a workload that is given by its name' },
+    ...unusedSettings(request, settings),
+  ])
 }
 
 function workloadOf(workload: Workload | string, config: TrialConfig): Workload {

@@ -1,6 +1,6 @@
 /** What a campaign's settings mean for services with a `command`, which run in real time and on this machine. */
 import { TrialError } from '../../base/trial-error.ts'
-import { flagOf, refusedSettings } from '../../config/service-runtimes.ts'
+import { supports } from '../../config/service-runtimes.ts'
 import { FAMILIES } from '../../nemesis/faults/define-fault.ts'
 import {
   BROKER_CRASH,
@@ -17,35 +17,6 @@ export const isSimulated = ({ command }: Workload): boolean => command === undef
 
 export const areAllCommands = (workloads: readonly Workload[]): boolean =>
   workloads.length > 0 && !workloads.some(isSimulated)
-
-/**
- * @param typed the settings that were given for this campaign. A config file's settings may be for other workloads.
- * @throws TrialError('usage')
- */
-export function refuseUnfitSettings(workloads: readonly Workload[], flags: object, typed: readonly string[]): void {
-  const service = workloads.find(workload => !isSimulated(workload))?.name
-  if (service === undefined) {
-    const unfit = refusedSettings('entry', 'ownSettings').find(name => typed.includes(name))
-    if (unfit === undefined) return
-    throw new TrialError(
-      'usage',
-      `${flagOf(unfit)} is for a service with a \`command\``,
-      'give the number of trials with --seeds',
-    )
-  }
-  const isAlone = areAllCommands(workloads)
-  const isSet = (name: string): boolean =>
-    isAlone ? typed.includes(name) : (Reflect.get(flags, name) ?? false) !== false
-  const wrong =
-    refusedSettings('command', 'settings').find(isSet) ??
-    (isAlone ? refusedSettings('command', 'ownSettings').find(name => typed.includes(name)) : undefined)
-  if (wrong === undefined) return
-  throw new TrialError(
-    'usage',
-    `${flagOf(wrong)} is for simulated programs, and service '${service}' has a \`command\`, which runs in real time`,
-    isAlone ? 'leave it out; --faults, --rounds and --time say what is tried' : 'name the other workloads',
-  )
-}
 
 const NAMES = [...new Set([...EXPERIMENT_FAULTS, BROKER_CRASH, ...FAMILIES] as const)]
 
@@ -72,7 +43,10 @@ export function checkScenario({ scenario }: GenerateOptions, workloads: readonly
   if (scenario === undefined) return
   if (search === 'learning')
     throw new TrialError('usage', 'the search that learns would vary the faults of --scenario', 'leave one of them out')
-  if (!workloads.every(isSimulated) && scenario.some(({ nth, leaderOf }) => (nth ?? leaderOf) !== undefined))
+  if (
+    !workloads.every(one => supports(one, 'deterministic')) &&
+    scenario.some(({ nth, leaderOf }) => (nth ?? leaderOf) !== undefined)
+  )
     throw new TrialError(
       'usage',
       '`nth` and `leaderOf` of a scenario are for simulated services',

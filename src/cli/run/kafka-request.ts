@@ -6,6 +6,7 @@ import { metadataOf } from '../../plan/metadata-mode.ts'
 import type { CliOutput } from '../output.ts'
 import { oneOf } from '../suggest.ts'
 import type { RunRequest } from './run-request.ts'
+import { supports } from '../../config/service-runtimes.ts'
 
 const BACKENDS = ['simulated', 'kafka'] as const
 export const KAFKA_HOME_HELP = 'a distribution or a built checkout of Kafka; default: 4.3.1, through Maven'
@@ -13,12 +14,9 @@ export const KAFKA_HOME_HELP = 'a distribution or a built checkout of Kafka; def
 const DEFAULT_TRIALS = 10
 
 /** @throws TrialError('usage') for what real brokers cannot do */
-export function withBackend(request: RunRequest, typed: readonly string[], hasDefaultSeeds: boolean): RunRequest {
+export function withBackend(request: RunRequest, hasDefaultSeeds: boolean): RunRequest {
   const { flags, trials } = request
-  if (oneOf('backend', flags.backend ?? 'simulated', BACKENDS) === 'simulated') {
-    if (!typed.includes('kafkaHome')) return request
-    throw new TrialError('usage', '--kafka-home is for real brokers', 'add --backend kafka')
-  }
+  if (oneOf('backend', flags.backend ?? 'simulated', BACKENDS) === 'simulated') return request
   const problem = problemOf(request)
   if (problem !== undefined) throw new TrialError('usage', `--backend kafka ${problem[0]}`, problem[1])
   return {
@@ -32,7 +30,7 @@ export function withBackend(request: RunRequest, typed: readonly string[], hasDe
 
 function problemOf(request: RunRequest): readonly [sentence: string, hint: string] | undefined {
   const { generate, workloads, search, verifyEvery, starter, checkers = ['all'] } = request
-  const command = workloads.find(workload => workload.command !== undefined)
+  const command = workloads.find(workload => supports(workload, 'real-processes'))
   const { history, liveness } = selectCheckers(checkers)
   if (command !== undefined)
     return [`cannot host service '${command.name}', which has a \`command\``, 'run it on the simulated cluster']

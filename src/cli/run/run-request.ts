@@ -12,10 +12,14 @@ import { chooseWorkloads } from './choose-workloads.ts'
 import { seedOfWatch } from '../watch/watched-run.ts'
 import type { ServiceFlags } from '../service-flags.ts'
 import { withBackend } from './kafka-request.ts'
-import { areAllCommands, refuseUnfitSettings } from '../../campaign/request/command-settings.ts'
+import { areAllCommands } from '../../campaign/request/command-settings.ts'
 import { mergeSettings } from '../settings.ts'
 import { findCampaign, resumedFlags } from '../../campaign/resume.ts'
 import { baseSeedOf, campaignRequestOf, type CampaignSettings } from '../../campaign/request/campaign-settings.ts'
+import { partlySupported, unusedSettings } from '../../campaign/request/unused-settings.ts'
+import { checkOptions } from '../../base/unused-options.ts'
+import { givenFlags } from '../given-flags.ts'
+import { supports } from '../../config/service-runtimes.ts'
 
 export interface RunFlags extends CommonFlags, CampaignSettings, ServiceFlags {
   /** Names of workloads with commas between them; only a setting, because the command line has arguments for it. */
@@ -50,6 +54,17 @@ export async function runRequestOf(
   given: RunFlags,
   output: CliOutput,
 ): Promise<RunRequest> {
+  const request = await mergedRequest(command, names, given, output)
+  checkRunFlags(command, request, output)
+  return request
+}
+
+async function mergedRequest(
+  command: Command,
+  names: readonly string[],
+  given: RunFlags,
+  output: CliOutput,
+): Promise<RunRequest> {
   const loaded = await loadWorkloads(given)
   const { redis = '', ...merged } = mergeSettings(command, given, loaded.config, process.env)
   const isDefault = (name: string): boolean => command.getOptionValueSource(name) !== 'cli'
@@ -59,11 +74,10 @@ export async function runRequestOf(
     merged.resume === true && given.ownService === undefined
       ? []
       : chooseWorkloads(names, merged.workload, loaded).workloads
-  refuseUnfitSettings(chosen, { ...merged, ...(redis !== '' && { redis }) }, typed)
   if (areAllCommands(chosen)) {
     const { faults = 'all', ...others } = merged
     const flags = typed.includes('faults') ? { ...others, faults } : others
-    return withBackend(requestOf(flags, names, loaded, true), typed, false)
+    return withBackend(requestOf(flags, names, loaded, true), false)
   }
   // An empty variable is no setting, but `--redis "$URL"` with an empty one is a mistake.
   const isLocal = redis === '' && given.redis === undefined
@@ -75,7 +89,7 @@ export async function runRequestOf(
   const areBothSet = merged.untilFailure === true && isDefault('untilFailure') && merged.seeds !== given.seeds
   if (stored === undefined) {
     const fresh = { ...requestOf(merged, names, loaded, isDefault('seeds') && !areBothSet), ...fleet }
-    return withBackend(fresh, typed, isDefault('seeds') && merged.seeds === given.seeds)
+    return withBackend(fresh, isDefault('seeds') && merged.seeds === given.seeds)
   }
   const { request } = stored
   const flags = resumedFlags(typed, merged, stored)
@@ -84,9 +98,26 @@ export async function runRequestOf(
   const thresholds = typed.includes('requireMarks') ? { thresholds: resumed.thresholds } : {}
   return withBackend(
     { ...resumed, ...stored.files, ...thresholds, stored, ...fleet },
-    typed,
     hasDefaultSeeds && flags.seeds === given.seeds,
   )
+}
+
+/** Warns about the flags that cannot act. @throws TrialError('usage') for those that are refused */
+function checkRunFlags(command: Command, request: RunRequest, output: CliOutput): void {
+  const { flags, starter } = request
+  const given = new Set([...givenFlags(command), ...partlySupported(request, { ...flags, redis: starter })])
+  // Releases accept every flag beside `--resume` for the commands of a config file, and resume the other workloads.
+  const resumable = request.workloads.map(one => supports(one, 'deterministic'))
+  const isLenient = flags.resume === true && flags.ownService === undefined && resumable.includes(false)
+  const rules = [
+    ...unusedSettings(request, flags).map(rule =>
+      isLenient && rule && rule.isRefused ? !resumable.includes(true) && { ...rule, isRefused: false } : rule,
+    ),
+    flags.ownService !== undefined && { flags: ['--config'], why: 'is not read for a command after --' },
+    starter !== undefined && { flags: ['--jobs'], why: 'is for this machine', hint: 'give it to each worker' },
+    flags.printConfig === true && { flags: ['--list'], why: 'is overridden by --print-config' },
+  ]
+  for (const warning of checkOptions([...given], rules)) output.warn(warning)
 }
 
 function requestOf(

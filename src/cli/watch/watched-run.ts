@@ -13,6 +13,7 @@ import { WorkerPool } from '../../campaign/executors/worker-pool.ts'
 import { isShortCampaign, optimiseLess } from '../run/short-campaign.ts'
 import { commandFiles } from './command-files.ts'
 import { commandOf } from '../../service/workload/command-workload.ts'
+import { supports } from '../../config/service-runtimes.ts'
 
 /** Environment variable that gives the runs their common base seed, for a campaign that names none. */
 export const WATCHED = 'KAFKA_TRIAL_WATCHED'
@@ -63,7 +64,7 @@ export async function repeatIfWatched(runCommand: () => Promise<void>): Promise<
 
 /** Real processes start anew in any case. */
 const canStayWarm = (workload: Workload): boolean =>
-  workload.isService !== true || (workload.command === undefined && isReloadable(workload))
+  workload.isService !== true || (supports(workload, 'loaded-modules') && isReloadable(workload))
 
 /** The executor for a campaign in a watched process; undefined in any other. */
 export function watchedExecutor({ workloads, jobs, trials, out, kafka }: CampaignRequest): Executor | undefined {
