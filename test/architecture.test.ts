@@ -224,6 +224,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'reports',
   ],
   campaign: [
+    'subjects/cluster-config',
     'campaign/core',
     ...BASE,
     'config',

@@ -1,5 +1,5 @@
-/** The answers about a user's cluster for CI: JUnit XML, and Markdown for the summary of a job. */
-import { type JunitCase, junitXml } from '../ci/junit.ts'
+/** The answers about a user's cluster as an outcome for reporters, with Markdown for the summary of a job. */
+import type { Outcome, OutcomeCase } from '../../src/base/outcome.ts'
 import { markdownCode, markdownText } from '../text/markdown.ts'
 import type { ClusterCell, ClusterReport } from './cluster-report.ts'
 import {
@@ -19,30 +19,37 @@ import {
 const cellText = ({ records, writes }: ClusterCell): string =>
   `records ${withDetail(recordWords(records))}; writes ${withDetail(writeWords(writes))}`
 
-/** Only a requirement can fail, as only a requirement decides the exit code. Other harm is listed as skipped. */
-export function clusterJunit({ rows, required }: ClusterReport): string {
-  const replayed = ({ evidence }: ClusterCell): string[] =>
-    evidence === undefined ? [] : [`trial replay ${evidence.token}`]
-  const requirements = required.map(({ requirement, verdict, reasons }): JunitCase => {
+/** Only a requirement can fail. A cell with a loss is a warning, and one with a stop or no answer is skipped. */
+export function clusterOutcome(report: ClusterReport): Outcome {
+  const { rows, required, warnings } = report
+  const replayOf = ({ evidence }: ClusterCell): string | undefined => evidence && `trial replay ${evidence.token}`
+  const requirements = required.map(({ requirement, verdict: status, reasons }): OutcomeCase => {
     const name = `--require ${requirement}`
+    if (status === 'valid') return { name, status }
+    if (status === 'unknown') return { name, status, message: reasons.join('\n') }
     const cells = rows.filter(({ group }) => group === requirement.split(':')[0]).flatMap(row => row.cells)
-    const text = [...reasons, ...cells.flatMap(replayed)].join('\n')
-    if (verdict === 'valid') return { name }
-    return verdict === 'unknown'
-      ? { name, error: reasons.join('\n') }
-      : { name, failure: { message: reasons[0]!, text } }
+    const details = [...reasons, ...cells.flatMap(cell => replayOf(cell) ?? [])].join('\n')
+    return { name, status, message: reasons[0], details }
   })
   const answers = rows.flatMap(({ label, cells }) =>
-    cells.map((cell): JunitCase => {
-      const isGood = cell.records.outcome === 'kept' && cell.writes.outcome === 'continue'
-      const output = [cellText(cell), ...replayed(cell)].join('\n')
-      return { name: `${cell.topic}: ${label}`, output, ...(!isGood && { skipped: cellText(cell) }) }
+    cells.map((cell): OutcomeCase => {
+      const [name, details] = [`${cell.topic}: ${label}`, cellText(cell)]
+      if (cell.records.outcome === 'kept' && cell.writes.outcome === 'continue')
+        return { name, status: 'valid', details }
+      const status = cell.records.outcome === 'lost' ? 'warning' : 'skipped'
+      return { name, status, message: details, details, command: replayOf(cell) }
     }),
   )
-  return junitXml('kafka-trial', [...requirements, ...answers])
+  return {
+    summary: clusterSentence(report),
+    cases: [...requirements, ...answers],
+    warnings,
+    json: () => report,
+    markdown: () => clusterMarkdown(report),
+  }
 }
 
-export function clusterMarkdown(report: ClusterReport): string {
+function clusterMarkdown(report: ClusterReport): string {
   const { classes, rows, required, warnings, reading } = report
   const line = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`
   const cellOf = ({ records, writes }: ClusterCell): string =>

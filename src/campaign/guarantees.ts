@@ -11,6 +11,9 @@ import { losesData } from '../nemesis/fault.ts'
 import type { Plan } from '../plan/plan.ts'
 import type { ShrunkFailure } from '../trial/shrink-failure.ts'
 import type { CampaignTotals } from './campaign.ts'
+import { parallelSubject } from './core/parallel-cases.ts'
+import { runSubjects } from './core/run-subjects.ts'
+import type { Scheduler } from './core/scheduler.ts'
 import { WorkerPool } from './executors/worker-pool.ts'
 import { type GuaranteeRow, inTableOrder } from './guarantee-row.ts'
 import { GUARANTEE_ROWS } from './guarantee-rows.ts'
@@ -73,6 +76,8 @@ export interface GuaranteesOptions {
   readonly onTrial: (row: GuaranteeRow) => void
   /** Called when a row has its verdict, which more time may still change. Its worker waits meanwhile. */
   readonly onRow: (outcome: RowOutcome) => void | Promise<void>
+  /** Called after `onRow`, in the order of the table. */
+  readonly onNextRow?: (outcome: RowOutcome) => void
 }
 
 export const ROWS_BY_MODE: Readonly<Record<MetadataMode, readonly GuaranteeRow[]>> = {
@@ -101,8 +106,6 @@ export async function measureGuarantees(options: GuaranteesOptions): Promise<Row
   const lanes = Array.from({ length: jobs }, (_, place): Lane => ({ pool: poolAt(place), baseSeed, signal, onTrial }))
   const outcomes = new Map<GuaranteeRow, RowOutcome>()
   const holding: RowTrials[] = []
-  const waiting = inTableOrder(rows)
-  let batches = 0
 
   const measure = async (row: GuaranteeRow, lane: Lane): Promise<RowOutcome> => {
     const trials = new RowTrials(row)
@@ -114,28 +117,27 @@ export async function measureGuarantees(options: GuaranteesOptions): Promise<Row
     holding.push(trials)
     return holdingOutcome(trials)
   }
-  const isStopped = (): boolean => signal?.aborted === true
-  const measureRows = async (lane: Lane): Promise<void> => {
-    for (let row = waiting.shift(); row !== undefined && !isStopped(); row = waiting.shift()) {
-      const outcome = await measure(row, lane)
-      outcomes.set(row, outcome)
-      await options.onRow(outcome)
-    }
+  const measureOn = (lane: Lane) => async (row: GuaranteeRow) => {
+    const outcome = await measure(row, lane)
+    outcomes.set(row, outcome)
+    await options.onRow(outcome)
+    return outcome
   }
-  const addTrials = async (lane: Lane): Promise<void> => {
-    while (Date.now() < end && !isStopped()) {
-      const unbroken = holding.filter(({ failures }) => failures.length === 0)
-      const trials = unbroken[batches++ % unbroken.length]
-      if (trials === undefined) return
-      const enough = (): boolean => Date.now() >= end
-      await trials.run(lane, { name: String(batches), maxTrials: MORE_TRIALS, enough, shrinkBudget: SHRINK_BUDGET })
-      outcomes.set(trials.row, holdingOutcome(trials))
-    }
+  const addTrialsOn = (lane: Lane) => async (batch: number, scheduler: Scheduler<number>) => {
+    const unbroken = holding.filter(({ failures }) => failures.length === 0)
+    const trials = unbroken[batch % unbroken.length]
+    if (trials === undefined) return scheduler.giveUp()
+    const enough = (): boolean => scheduler.limit !== undefined
+    await trials.run(lane, { name: String(batch + 1), maxTrials: MORE_TRIALS, enough, shrinkBudget: SHRINK_BUDGET })
+    outcomes.set(trials.row, holdingOutcome(trials))
   }
 
   try {
-    await Promise.all(lanes.map(measureRows))
-    await Promise.all(lanes.map(addTrials))
+    const table = { name: 'the rows', cases: inTableOrder(rows), workers: lanes.map(measureOn) }
+    await runSubjects([parallelSubject(table, options.onNextRow)], { signal })
+    const more = { name: 'the rows that hold', cases: (batch: number) => batch, workers: lanes.map(addTrialsOn) }
+    const timeMs = end - Date.now()
+    if (timeMs > 0) await runSubjects([parallelSubject(more)], { signal, timeMs })
   } finally {
     await Promise.all(lanes.map(({ pool }) => pool?.close()))
   }

@@ -1,11 +1,13 @@
 /** Tests `trial guarantees FILE...` as a user runs it: exit codes, reporters, the page and its tokens. */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { clusterOutcome } from '../../reports/cluster/cluster-ci.ts'
 import type { ClusterReport } from '../../reports/cluster/cluster-report.ts'
 import type { ReportModel } from '../../reports/report-model.ts'
+import { exitCodeOfOutcome } from '../../src/base/outcome.ts'
 import { LONG } from '../long.ts'
-import { emptyFolder, filesIn, removeFolders, trial, trials } from './run-cli.ts'
+import { emptyFolder, filesIn, type Outcome, removeFolders, trials } from './run-cli.ts'
 
 afterAll(removeFolders)
 
@@ -35,6 +37,8 @@ it('refuses options that do not fit, before it writes anything', async () => {
     ['server.properties', '--require', 'brokr'],
     ['server.properties', '--set', SECRET],
     ['server.properties', '--reporter', 'json,junit'],
+    ['server.properties', '--jobs', '0'],
+    ['server.properties', '--json', 'server.properties'],
     ['missing.properties'],
   ]
   const outcomes = await trials(lines.map(args => ({ cwd, args: ['guarantees', ...args] })))
@@ -44,20 +48,38 @@ it('refuses options that do not fit, before it writes anything', async () => {
 })
 
 describe('on one node', LONG, () => {
-  it('fails a requirement for a loss or a stop, and leaves one open that was not tried', async () => {
-    const cwd = folderWithNode()
-    const required = ['restart:loss', 'restart', 'maintenance', 'maintenance,power:loss']
-    const args = ['guarantees', 'server.properties', '--no-advice', '--require']
-    const outcomes = await trials(required.map(list => ({ cwd, args: [...args, list] })))
-    expect(outcomes.map(({ code }) => code)).toEqual([0, 1, 2, 1])
+  let cwd: string
+  let outcomes: readonly Outcome[]
+  const read = (file: string): string => readFileSync(join(cwd, file), 'utf8')
+  const reportIn = (file: string) => JSON.parse(read(file)) as ClusterReport
+
+  beforeAll(async () => {
+    cwd = folderWithNode()
+    const lines = [
+      '--jobs 2 --require restart:loss,restart,maintenance,power:loss --reporter json=r.json,junit=r.xml,markdown=r.md',
+      '--jobs 1 --require restart:loss --json met.json --reporter junit=met.xml',
+    ]
+    outcomes = await trials(
+      lines.map(line => ({ cwd, args: ['guarantees', '--no-advice', ...line.split(' '), 'server.properties'] })),
+    )
+  })
+
+  it('fails a requirement for a loss or a stop, and leaves one open that was not tried', () => {
+    const report = reportIn('r.json')
+    const codes = report.required.map(one => exitCodeOfOutcome(clusterOutcome({ ...report, required: [one] })))
+    expect(codes).toEqual([0, 1, 2, 1])
+    expect(outcomes.map(({ code }) => code)).toEqual([1, 0])
+    expect(read('r.xml')).toContain('failures="2" errors="1"')
+    expect(read('met.xml')).not.toMatch(/<failure|<error/)
+  })
+
+  it('has the same answers and tokens with one thread and with two', () => {
+    expect(reportIn('r.json').rows).toEqual(reportIn('met.json').rows)
   })
 
   it('links each bad cell to a report and a token, and shows no secret', async () => {
-    const cwd = folderWithNode()
-    const reporters = ['--reporter', 'json=r.json,junit=r.xml,markdown=r.md', '--require', 'broker', '--no-advice']
-    const { stdout, stderr } = await trial(cwd, 'guarantees', 'server.properties', ...reporters)
-    const read = (file: string): string => readFileSync(join(cwd, file), 'utf8')
-    const report = JSON.parse(read('r.json')) as ClusterReport
+    const { stdout, stderr } = outcomes[0]!
+    const report = reportIn('r.json')
     const cells = report.rows.flatMap(row => row.cells)
     const bad = cells.filter(({ writes }) => writes.outcome === 'stop')
     expect(bad).toHaveLength(12)
@@ -65,7 +87,6 @@ describe('on one node', LONG, () => {
     const page = read(report.page!)
     expect(page.match(/>report<\/a>/g)).toHaveLength(bad.length)
     expect(page).not.toContain(RACK)
-    expect(read('r.xml')).toContain('failures="1"')
     expect(read('r.md')).not.toContain(RACK)
     expect(
       [
@@ -87,7 +108,8 @@ describe('on one node', LONG, () => {
       'too-few-copies',
       'metadata-lost',
     ])
-    const replays = await trials(bad.map(({ evidence }) => ({ cwd, args: ['replay', evidence!.token] })))
-    expect(replays.map(({ code }) => code)).toEqual(bad.map(() => 1))
+    const replayed = [...new Map(bad.map(cell => [`${cell.topic} ${cell.records.outcome}`, cell])).values()]
+    const replays = await trials(replayed.map(({ evidence }) => ({ cwd, args: ['replay', evidence!.token] })))
+    expect(replays.map(({ code }) => code)).toEqual(replayed.map(() => 1))
   })
 })

@@ -3,12 +3,14 @@ import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { guaranteesHtml, type MatrixRow } from '../../reports/html/guarantees-html.ts'
+import { exitCodeOfOutcome } from '../../src/base/outcome.ts'
 import { emptyTotals } from '../../src/campaign/campaign.ts'
 import { inTableOrder } from '../../src/campaign/guarantee-row.ts'
 import { GUARANTEE_ROWS } from '../../src/campaign/guarantee-rows.ts'
-import { matrixRow, VERDICTS } from '../../src/cli/guarantees/matrix-rows.ts'
-import { RowPrinter } from '../../src/cli/guarantees/row-printer.ts'
+import { matrixRow, rowCase, VERDICTS } from '../../src/cli/guarantees/matrix-rows.ts'
+import { MatrixTable } from '../../src/cli/guarantees/print-matrix.ts'
 import { RowProgress } from '../../src/cli/guarantees/row-progress.ts'
+import { FORMATS } from '../../src/cli/reporters/formats.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { LONG } from '../long.ts'
 import { emptyFolder, paste, removeFolders, trial } from './run-cli.ts'
@@ -78,17 +80,33 @@ describe('a row that holds', () => {
   })
 })
 
-it('prints each row as soon as those above it have finished, within 120 columns', () => {
-  const lines: string[] = []
-  const printer = new RowPrinter(GUARANTEE_ROWS, { ...PIPE, line: (text = '') => void lines.push(text) })
+it.each([
+  ['holds', 0, 0],
+  ['unavailable', 0, 0],
+  ['broken', 0, 1],
+  ['missing', 0, 2],
+  ['unproven', 0, 2],
+  ['witnessed', 1, 70],
+] as const)('a row with the verdict %s and %i crashes has exit code %i, and JUnit agrees', (verdict, crashes, code) => {
+  const totals = { ...emptyTotals(), crashes }
+  const row = {
+    row: rowOf('idempotent'),
+    verdict,
+    totals,
+    witness: undefined,
+    knownIssues: [],
+    missedMarks: [],
+    notes: [],
+  }
+  const outcome = { summary: '', cases: [rowCase(row, { pageOf: () => undefined })] }
+  expect(exitCodeOfOutcome(outcome)).toBe(code)
+  expect(/<failure|<error/.test(FORMATS.junit(outcome))).toBe(code !== 0)
+})
+
+it('prints the table within 120 columns', () => {
+  const table = new MatrixTable(GUARANTEE_ROWS, PIPE)
   const rows = inTableOrder(GUARANTEE_ROWS).map(row => holding({}, { ...row, holds: 'nothing lost' }))
-  const printed = (): string[] =>
-    rows.flatMap(({ id, label }) => (lines.some(one => one.includes(`  ${label}  `)) ? id : []))
-  printer.add(rows[1]!)
-  expect(printed()).toEqual([])
-  printer.add(rows[0]!)
-  expect(printed()).toEqual(['acks-0', 'acks-1'])
-  printer.finish(rows)
+  const lines = [...rows.flatMap(row => table.linesOf(row)), ...table.footnoteLines()]
   expect(lines.filter(line => line.includes(VERDICTS.holds.word))).toHaveLength(rows.length)
   expect(Math.max(...lines.map(({ length }) => length))).toBeLessThanOrEqual(120)
 })

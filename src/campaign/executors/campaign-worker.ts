@@ -2,6 +2,7 @@
 import { getEnvironmentData, parentPort } from 'node:worker_threads'
 import { reload } from '../../base/reload.ts'
 import { SERVER_WAITS } from '../../base/server-waits.ts'
+import type { Plan } from '../../plan/plan.ts'
 import type { CampaignJob, TrialSummary, WorkerOptions } from '../campaign.ts'
 import { createTrialRunner } from '../campaign-trial.ts'
 import type { TrialHost } from '../simulated-trial.ts'
@@ -11,6 +12,8 @@ export type ToWorker =
   /** Shared, since a busy thread reads no messages: `interrupted` becomes 1, `progress` rises with virtual time. */
   | { readonly options: WorkerOptions; readonly interrupted: Int32Array; readonly progress: Int32Array }
   | { readonly job: CampaignJob }
+  /** See `WorkerPool.probe`. It needs no options. */
+  | { readonly probe: Plan }
   /** Reply to `failed`. */
   | { readonly mayShrink: boolean }
   /** Between campaigns: the source files of services may change. */
@@ -42,6 +45,11 @@ const host: TrialHost = {
 async function handle(message: ToWorker): Promise<void> {
   if (message === 'reload') return reload()
   if ('mayShrink' in message) return decide?.(message.mayShrink)
+  if ('probe' in message) {
+    const { runProbe } = await import('../../subjects/cluster-config/run-probe.ts')
+    const result = Promise.resolve(message.probe).then(runProbe)
+    return parentPort?.postMessage(await result.catch(() => null))
+  }
   if ('job' in message) return send({ result: await run!(message.job) })
   onProgress = () => void Atomics.add(message.progress, 0, 1)
   // `[]`: workloads that a caller passes as objects have functions, which cannot be sent to a worker.

@@ -2,8 +2,11 @@
  * Worker threads that outlive one campaign, so that their code stays loaded and compiled. A pool has numbered places;
  * each has a thread from its first use until it is discarded.
  */
+import { once } from 'node:events'
 import { SHARE_ENV, Worker } from 'node:worker_threads'
 import { programFile } from '../../base/package-folder.ts'
+import type { Plan } from '../../plan/plan.ts'
+import type { ProbeResult } from '../../subjects/cluster-config/run-probe.ts'
 import type { ToWorker } from './campaign-worker.ts'
 
 const SCRIPT = programFile('src/campaign/executors/campaign-worker.js')
@@ -18,6 +21,12 @@ export class WorkerPool {
   at(place: number): Worker {
     // With a copy of the environment, a thread could not change its time zone, as trials of services do.
     return (this.places[place] ??= new Worker(SCRIPT, { env: SHARE_ENV, resourceLimits }))
+  }
+
+  /** Runs a failure of a user's cluster on an idle thread. @returns null if the run has thrown an error */
+  async probe(place: number, plan: Plan): Promise<ProbeResult | null> {
+    this.at(place).postMessage({ probe: plan } satisfies ToWorker)
+    return (await once(this.at(place), 'message'))[0]
   }
 
   /** The next campaign sees the source files of services as they are then. */

@@ -1,17 +1,17 @@
 /** The options of `trial guarantees FILE...`, and what they ask for. */
-import { type Command, Option } from 'commander'
+import { Option } from 'commander'
 import { TrialError } from '../../base/trial-error.ts'
 import type { Requirement } from '../../subjects/cluster-config/requirements.ts'
 import { type ClusterFacts, FAILURE_GROUPS } from '../../config/described-cluster.ts'
 import type { CommonFlags } from '../command-context.ts'
 import { metadataSetting } from '../metadata-option.ts'
+import type { CliOutput } from '../output.ts'
 import { oneOf, wholeNumber } from '../suggest.ts'
 
 export interface ClusterFlags extends CommonFlags {
   readonly seed: string
   readonly out: string
   readonly metadata?: string
-  readonly json?: string | boolean
   readonly brokers?: string
   readonly controllers?: string
   readonly zones?: string
@@ -19,12 +19,19 @@ export interface ClusterFlags extends CommonFlags {
   readonly release?: string
   readonly set?: readonly string[]
   readonly require?: readonly string[]
-  readonly reporter?: readonly string[]
   readonly advice: boolean
 }
 
-const WITH_FILES = 'With the files of a cluster:'
-const OF_TABLE: readonly string[] = ['--time', '--row', '--jobs', '--without-mechanism']
+/** What the command gives to either of its forms. */
+export interface GuaranteesContext<Flags = ClusterFlags> {
+  readonly flags: Flags
+  readonly jobs: number
+  readonly signal: AbortSignal
+  readonly output: CliOutput
+  /** A reporter prints data in place of the table. */
+  readonly hasData: boolean
+}
+
 const MAX_BROKERS = 1_000
 const MAX_VOTERS = 15
 
@@ -32,8 +39,8 @@ const MAX_VOTERS = 15
 const repeatable = (flags: string, description: string): Option =>
   new Option(flags, description).argParser((value, earlier: string[] = []) => [...earlier, value])
 
-export function addClusterOptions(command: Command): Command {
-  const options = [
+export function clusterOptions(): Option[] {
+  return [
     repeatable(
       '--require <LIST>',
       `exit with 1 unless it survives these: ${FAILURE_GROUPS.join(', ')}; NAME:loss allows a stop`,
@@ -44,28 +51,8 @@ export function addClusterOptions(command: Command): Command {
     repeatable('--rack <SERVER=RACK>', 'the rack of a server, by its name or node id'),
     new Option('--release <VERSION>', 'the release of Kafka, such as 3.9'),
     repeatable('--set <NAME=VALUE>', 'a setting of the brokers or producers, which wins over the files'),
-    repeatable('--reporter <NAME[=PATH]>', 'json, junit or markdown'),
     new Option('--no-advice', 'try no changes'),
   ]
-  for (const option of options) command.addOption(option.helpGroup(WITH_FILES))
-  return command
-}
-
-/** @throws TrialError('usage') for an option that would have no effect */
-export function checkFlagsFit(command: Command, files: readonly string[]): void {
-  const given = command.options.filter(option => command.getOptionValueSource(option.attributeName()) === 'cli')
-  if (files.length === 0) {
-    const flag = given.find(({ helpGroupHeading }) => helpGroupHeading === WITH_FILES)?.long
-    if (flag !== undefined)
-      throw new TrialError(
-        'usage',
-        `${flag} needs the files of a cluster`,
-        'for example: trial guarantees compose.yaml',
-      )
-  } else {
-    const flag = given.find(({ long = '' }) => OF_TABLE.includes(long))?.long
-    if (flag !== undefined) throw new TrialError('usage', `${flag} is only for the table without files`, 'leave it out')
-  }
 }
 
 function pairsOf(flag: string, example: string, words: readonly string[]): Record<string, string> {

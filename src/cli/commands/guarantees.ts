@@ -3,16 +3,19 @@
  * configuration does not guarantee.
  */
 import { dirname, join } from 'node:path'
-import type { Command } from 'commander'
+import { type Command, Option } from 'commander'
 import { type GuaranteesPage, guaranteesHtml } from '../../../reports/html/guarantees-html.ts'
 import { PLAN_FILE } from '../../replay/failure-report.ts'
 import { pathHere, trialCommand } from '../../replay/shell-command.ts'
-import { DEFAULT_OUT, toJson } from '../../run-store/write-artifacts.ts'
-import { checkWritable, writeWhole } from '../../run-store/write-file.ts'
-import { ExitCode, strongest } from '../../base/exit-code.ts'
+import { DEFAULT_OUT } from '../../run-store/write-artifacts.ts'
+import { writeWhole } from '../../run-store/write-file.ts'
+import type { ExitCode } from '../../base/exit-code.ts'
+import { isFailing, type Outcome, type OutcomeCase } from '../../base/outcome.ts'
 import { TrialError } from '../../base/trial-error.ts'
+import type { UnusedOptions } from '../../base/unused-options.ts'
 import { count, timeSpan } from '../../base/words.ts'
 import { defaultJobs } from '../../campaign/campaign.ts'
+import { INTERRUPTED } from '../../campaign/core/subject.ts'
 import { type GuaranteeRow, inTableOrder } from '../../campaign/guarantee-row.ts'
 import {
   BREAKING_CHECKERS,
@@ -25,23 +28,24 @@ import { issuesOfRow } from '../../campaign/row-issues.ts'
 import type { MetadataMode } from '../../config/cluster.ts'
 import { needsOf } from '../../plan/needs.ts'
 import { buildId } from '../../trial/build-id.ts'
-import { addClusterOptions, checkFlagsFit, type ClusterFlags } from '../cluster/cluster-flags.ts'
+import { type ClusterFlags, clusterOptions, type GuaranteesContext } from '../cluster/cluster-flags.ts'
 import { packageVersion, runAction } from '../command-context.ts'
-import { matrixRow, VERDICTS } from '../guarantees/matrix-rows.ts'
-import { detailLines, widthOf } from '../guarantees/print-matrix.ts'
+import { checkFlags } from '../given-flags.ts'
+import { matrixRow, rowCase, VERDICTS } from '../guarantees/matrix-rows.ts'
+import { detailLines, MatrixTable, widthOf } from '../guarantees/print-matrix.ts'
 import { usableOut } from '../guarantees/usable-out.ts'
-import { RowPrinter } from '../guarantees/row-printer.ts'
 import { RowProgress } from '../guarantees/row-progress.ts'
 import { RowReports } from '../guarantees/row-reports.ts'
 import { onInterrupt } from '../interrupt.ts'
 import { metadataOption, metadataSetting } from '../metadata-option.ts'
 import type { CliOutput } from '../output.ts'
 import { runArguments } from '../print-failure.ts'
+import { openReporters, type ReporterFlags, withReporters } from '../reporters/reporter-option.ts'
 import { isShortCampaign, optimiseLess } from '../run/short-campaign.ts'
 import { duration, oneOf, wholeNumber } from '../suggest.ts'
 import { wrapped } from '../wrap.ts'
 
-interface GuaranteesFlags extends ClusterFlags {
+interface GuaranteesFlags extends ClusterFlags, ReporterFlags {
   readonly time?: string
   readonly row?: string[]
   readonly jobs?: string
@@ -62,13 +66,19 @@ export function defineGuarantees(command: Command): void {
   command
     .option('--seed <SEED>', 'base seed of all trials', '1')
     .addOption(metadataOption())
-    .option('--time <TIME>', 'give the rows that hold more trials until this much time has passed, such as 10m')
-    .option('--row <ID...>', `run only these rows: ${ROW_IDS.join(', ')}`)
     .option('--jobs <N>', `threads; default: all processors, without --time at most ${MAX_DEFAULT_JOBS}`)
-    .option('--json [FILE]', 'print or write the results as JSON')
     .option('--out <DIR>', 'where the HTML table and its reports go', DEFAULT_OUT)
-    .option('--without-mechanism', 'disable the mechanism behind each row that holds, to show that the row then breaks')
-  addClusterOptions(command)
+  withReporters(command, '--json [FILE]')
+  const ofTable = addGroup(command, "Only without files, for the table of Kafka's guarantees:", [
+    new Option('--time <TIME>', 'give the rows that hold more trials until this much time has passed, such as 10m'),
+    new Option('--row <ID...>', `run only these rows: ${ROW_IDS.join(', ')}`),
+    new Option(
+      '--without-mechanism',
+      'disable the mechanism behind each row that holds, to show that the row then breaks',
+    ),
+  ])
+  const ofFiles = addGroup(command, 'Only with the files of a cluster:', clusterOptions())
+  command
     .addHelpText(
       'after',
       '\nFiles: properties of brokers and clients, compose files, Strimzi resources, `kafka-topics --describe`.\n' +
@@ -78,24 +88,54 @@ export function defineGuarantees(command: Command): void {
     )
     .action((files: string[], flags: GuaranteesFlags) =>
       runAction(flags, async output => {
-        checkFlagsFit(command, files)
-        if (files.length === 0) return guarantees(flags, output)
-        const { answerCluster } = await import('../cluster/answer-cluster.ts')
-        return answerCluster(files, flags, output)
+        const ofOtherForm =
+          files.length === 0
+            ? {
+                flags: ofFiles,
+                why: 'needs the files of a cluster',
+                hint: 'for example: trial guarantees compose.yaml',
+              }
+            : { flags: ofTable, why: 'is only for the table without files', hint: 'leave it out' }
+        checkFlags(command, output, [{ ...ofOtherForm, isRefused: true }])
+        checkFlags(command, output, unusedByRows(flags))
+        return guarantees(files, flags, output)
       }),
     )
 }
 
-async function guarantees(flags: GuaranteesFlags, output: CliOutput): Promise<ExitCode> {
-  const timeMs = flags.time === undefined ? 0 : duration('--time', flags.time)
+/** @returns the flags of the options */
+function addGroup(command: Command, heading: string, options: readonly Option[]): string[] {
+  for (const option of options) command.addOption(option.helpGroup(heading))
+  return options.map(({ long }) => long!)
+}
+
+async function guarantees(files: readonly string[], flags: GuaranteesFlags, output: CliOutput): Promise<ExitCode> {
+  const usualJobs = timeOf(flags) > 0 ? defaultJobs() : Math.min(defaultJobs(), MAX_DEFAULT_JOBS)
+  const jobs = flags.jobs === undefined ? usualJobs : wholeNumber('--jobs', flags.jobs, 1, 1_024)
+  const reporters = openReporters(flags, output, files)
+  const interrupt = onInterrupt(output)
+  const context = { flags, jobs, output, signal: interrupt.signal, hasData: reporters.hasData }
+  try {
+    if (files.length === 0) return reporters.deliver(await measureTable(context), interrupt.code)
+    const { answerCluster } = await import('../cluster/answer-cluster.ts')
+    return reporters.deliver(await answerCluster(files, context), interrupt.code)
+  } catch (error) {
+    if (error !== INTERRUPTED) throw error
+    return reporters.deliver({ summary: 'interrupted', cases: [] }, interrupt.code)
+  } finally {
+    interrupt.done()
+  }
+}
+
+const timeOf = ({ time }: GuaranteesFlags): number => (time === undefined ? 0 : duration('--time', time))
+
+async function measureTable(context: GuaranteesContext<GuaranteesFlags>): Promise<Outcome> {
+  const { flags, jobs, signal, output, hasData } = context
+  const timeMs = timeOf(flags)
   const withoutMechanism = flags.withoutMechanism === true
   const mode = metadataSetting(flags.metadata) ?? 'kraft'
-  const rows = rowsToRun(rowIdsOf(flags, mode), withoutMechanism, mode)
-  const usualJobs = timeMs > 0 ? defaultJobs() : Math.min(defaultJobs(), MAX_DEFAULT_JOBS)
-  const jobs = flags.jobs === undefined ? usualJobs : wholeNumber('--jobs', flags.jobs, 1, 1_024)
-  const file = typeof flags.json === 'string' ? flags.json : undefined
-  if (file !== undefined) checkWritable(file)
-  if (flags.json === true) output.keepForData()
+  const ids = rowIdsOf(flags, mode)
+  const rows = rowsToRun(ids, withoutMechanism, mode)
   const out = usableOut(flags.out, output)
   const title = withoutMechanism
     ? `The guarantees of ${KAFKAS[mode]} without their mechanisms, in a simulated cluster`
@@ -106,13 +146,13 @@ async function guarantees(flags: GuaranteesFlags, output: CliOutput): Promise<Ex
 
   if (timeMs === 0 && isShortCampaign({ trials: rows.length, jobs }, defaultJobs(), process.versions.node))
     optimiseLess()
-  const interrupt = onInterrupt(output)
   const started = Date.now()
   const reports = new RowReports(out, output)
   const checkers = withoutMechanism ? BREAKING_CHECKERS : undefined
-  const table = new RowPrinter(rows, output)
+  const table = new MatrixTable(rows, output)
+  const print = (lines: readonly string[]): void => lines.forEach(line => output.line(line))
   // More time may change an outcome, and the details come before the table.
-  const printsAtOnce = timeMs === 0 && flags.json !== true && flags.verbose !== true
+  const printsAtOnce = timeMs === 0 && !hasData && flags.verbose !== true
   const progress = new RowProgress(rows.length, withoutMechanism ? 0 : timeMs, output, !printsAtOnce)
   const outcomes = await measureGuarantees({
     baseSeed: flags.seed,
@@ -120,14 +160,14 @@ async function guarantees(flags: GuaranteesFlags, output: CliOutput): Promise<Ex
     jobs,
     timeMs,
     withoutMechanism,
-    signal: interrupt.signal,
+    signal,
     onTrial: row => progress.addTrial(row),
     onRow: async outcome => {
       await reports.add(outcome, checkers)
-      if (printsAtOnce) table.add(matrixRow(outcome, reports))
       progress.addRow()
     },
-  }).finally(() => interrupt.done())
+    onNextRow: outcome => printsAtOnce && print(table.linesOf(matrixRow(outcome, reports))),
+  })
   // The trials that `--time` has added may have found more.
   for (const outcome of outcomes) await reports.add(outcome, checkers)
 
@@ -137,15 +177,31 @@ async function guarantees(flags: GuaranteesFlags, output: CliOutput): Promise<Ex
   const path = out === undefined ? undefined : join(out, name)
   const written = path !== undefined && output.attempt(() => writeWhole(path, guaranteesHtml(page))) ? path : undefined
   const results = outcomes.map(outcome => rowJson(outcome, reports))
-  const json = toJson({ seed: flags.seed, build: buildId(), metadata: mode, met, page: written ?? null, rows: results })
-  if (flags.json === true) output.data(json.trimEnd())
-  else {
+  if (!hasData) {
     if (flags.verbose === true) printDetails(outcomes, reports, withoutMechanism, output)
-    table.finish(page.rows)
+    if (!printsAtOnce) print(page.rows.flatMap(row => table.linesOf(row)))
+    print(table.footnoteLines())
     printPage(page, written, output)
   }
-  if (file !== undefined) output.attempt(() => writeWhole(file, json))
-  return interrupt.code ?? strongest(...outcomes.map(exitCodeOf), ExitCode.Valid)
+  const skipped = ids.filter(id => !rows.some(row => row.id === id))
+  return {
+    summary: page.summary,
+    cases: [
+      ...outcomes.map(outcome => rowCase(outcome, reports)),
+      ...skipped.map((name): OutcomeCase => ({ name, status: 'skipped', message: 'it has no mechanism to disable' })),
+    ],
+    json: () => ({ seed: flags.seed, build: buildId(), metadata: mode, met, page: written ?? null, rows: results }),
+  }
+}
+
+function unusedByRows(flags: GuaranteesFlags): (UnusedOptions | false)[] {
+  const mode = metadataSetting(flags.metadata) ?? 'kraft'
+  const mayHold = rowsToRun(rowIdsOf(flags, mode), true, mode).length > 0
+  const why = 'is for rows that hold, and this run has none'
+  return [
+    !mayHold && { flags: ['--time', '--without-mechanism'], why },
+    flags.withoutMechanism === true && { flags: ['--time'], why },
+  ]
 }
 
 /** @throws TrialError('usage') */
@@ -157,12 +213,6 @@ function rowIdsOf({ row = [] }: GuaranteesFlags, mode: MetadataMode): readonly s
   return ids
 }
 
-function exitCodeOf({ verdict, totals }: RowOutcome): ExitCode {
-  if (totals.crashes > 0) return ExitCode.Internal
-  if (verdict === 'broken') return ExitCode.Invalid
-  return verdict === 'missing' || verdict === 'unproven' ? ExitCode.Unknown : ExitCode.Valid
-}
-
 function summaryOf(
   outcomes: readonly RowOutcome[],
   met: number,
@@ -171,8 +221,9 @@ function summaryOf(
 ): string {
   const trials = outcomes.reduce((sum, { totals }) => sum + totals.trials, 0)
   const virtualUs = outcomes.reduce((sum, { totals }) => sum + totals.virtualUs, 0)
+  const expectations = rows.filter(({ lacks }) => lacks === undefined).length
   return (
-    `${met} of ${count(rows.filter(({ lacks }) => lacks === undefined).length, 'expectation')} met; ${count(trials, 'trial')}, ` +
+    `${met} of ${count(expectations, 'expectation')} met; ${count(trials, 'trial')}, ` +
     `${timeSpan(virtualUs / 1000)} of virtual time in ${timeSpan(Date.now() - started)}`
   )
 }
@@ -205,7 +256,7 @@ function pageOf(
   return {
     title,
     about: flags.withoutMechanism === true ? ABOUT_MECHANISMS : ABOUT,
-    isMet: outcomes.every(outcome => exitCodeOf(outcome) === ExitCode.Valid),
+    isMet: !outcomes.some(outcome => isFailing(rowCase(outcome, reports))),
     summary,
     baseSeed: flags.seed,
     build: buildId(),

@@ -1,6 +1,8 @@
-/** Puts the outcome of a row into words, for the table on the terminal and for the page. */
+/** Puts the outcome of a row into words, for the table on the terminal, the HTML table and the reporters. */
 import type { MatrixIssue } from '../../../reports/footnotes.ts'
 import type { MatrixRow, MatrixVerdict } from '../../../reports/html/guarantees-html.ts'
+import { ExitCode } from '../../base/exit-code.ts'
+import type { OutcomeCase } from '../../base/outcome.ts'
 import { count, listed } from '../../base/words.ts'
 import { type GuaranteeRow, QUESTIONS } from '../../campaign/guarantee-row.ts'
 import type { RowOutcome } from '../../campaign/guarantees.ts'
@@ -11,6 +13,7 @@ import { kindOfIssue, needsOfIssue, wasSeenOnKafka } from '../../config/known-is
 import { KNOWN_ISSUES, type KnownIssue } from '../../config/known-issues/known-issues.ts'
 import { needsText } from '../../config/needs.ts'
 import { needsOf } from '../../plan/needs.ts'
+import { trialCommand } from '../../replay/shell-command.ts'
 import type { RowReports } from './row-reports.ts'
 
 export const VERDICTS = {
@@ -24,6 +27,29 @@ export const VERDICTS = {
   unproven: { word: 'UNPROVEN', tone: 'neutral', meaning: 'the trials prove too little' },
   unavailable: { word: 'not in 3.9', tone: 'neutral', meaning: 'ZooKeeper mode cannot have this configuration' },
 } as const satisfies Record<Exclude<RowOutcome['verdict'], 'witnessed'> | RecordHarm, MatrixVerdict>
+
+const STATUSES = {
+  holds: 'valid',
+  witnessed: 'valid',
+  broken: 'invalid',
+  missing: 'unknown',
+  unproven: 'unknown',
+  unavailable: 'skipped',
+} as const
+
+export function rowCase(outcome: RowOutcome, reports: Pick<RowReports, 'pageOf'>): OutcomeCase {
+  const { row, verdict, totals, witness } = outcome
+  const crashed = `the harness failed in ${count(totals.crashes, 'trial')}`
+  return {
+    name: row.id,
+    status: STATUSES[verdict],
+    anomaly: witness?.finding.anomaly,
+    message: `${row.label}: ${seenIn(outcome)}`,
+    command: witness?.token && trialCommand('replay', witness.token),
+    report: reports.pageOf(row),
+    ...(totals.crashes > 0 && { status: 'unknown', message: crashed, exitCode: ExitCode.Internal }),
+  }
+}
 
 export function matrixRow(outcome: RowOutcome, reports: Pick<RowReports, 'hrefOf'>): MatrixRow {
   const { row, verdict, totals, witness, knownIssues, notes } = outcome

@@ -61,12 +61,13 @@ export class MatrixTable {
   }
 
   footnoteLines(): string[] {
-    return this.footnotes.all.flatMap((issues, index) => {
+    const lines = this.footnotes.all.flatMap((issues, index) => {
       const summary = `[${index + 1}] ${footnoteSummary(issues)}${issues.length > NAMED_ISSUES ? '. Among them' : ''}:`
       return [summary, ...issues.slice(0, NAMED_ISSUES).map(issue => `    ${issueText(issue)}`)].flatMap(line =>
         wrapped(line, widthOf(this.screen), 6),
       )
     })
+    return lines.length === 0 ? [] : ['', ...lines]
   }
 }
 

@@ -93,7 +93,7 @@ async function attempt(
   const isAim = (kind: FailureKind): boolean => changes.some(({ against }) => against.includes(FAILURES[kind].group))
   const aims = (await harmfulKinds(before, gravity, topics)).filter(isAim)
   if (aims.length === 0) return undefined
-  const after = before.on(cluster)
+  const after = before.on(cluster, 'trying changes')
   // What a change costs in a rolling restart is worth knowing even if it does not help.
   const first = await compare(before, after, [...new Set(['rolling-restart' as const, ...aims])])
   const { fixes, costs } = gravest(first.fixes) >= gravity ? await compare(before, after, FAILURE_KINDS) : first
@@ -129,6 +129,8 @@ async function worst(trials: ClusterTrials, kind: FailureKind, topic: string, ha
 }
 
 async function compare(before: ClusterTrials, after: ClusterTrials, kinds: readonly FailureKind[]) {
+  // In one campaign, the failures can run in parallel.
+  await after.of(kinds)
   const changed = { fixes: [] as ChangedAnswer[], costs: [] as ChangedAnswer[] }
   for (const harm of HARMS) {
     for (const kind of kinds) {

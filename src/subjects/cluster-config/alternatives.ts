@@ -2,7 +2,7 @@
 import type { RequiredResult } from '../../../reports/cluster/cluster-report.ts'
 import type { ClusterGuess, DescribedCluster, DescribedServer } from '../../config/described-cluster.ts'
 import { FAILURE_KINDS, FAILURES } from './failures.ts'
-import { judgeRequirement, type Requirement } from './requirements.ts'
+import { checkRequirement, type Requirement } from './requirements.ts'
 import { brokersIn, isVoter, serverConfigOf } from './topic-classes.ts'
 import type { ClusterTrials } from './try-failures.ts'
 
@@ -44,7 +44,7 @@ async function firstProblem(requirement: Requirement, trials: ClusterTrials): Pr
       label,
       cells: [...answers].map(([topic, answer]) => ({ topic, ...answer })),
     }))
-    const [problem] = judgeRequirement(requirement, rows, trials).reasons
+    const [problem] = checkRequirement(requirement, rows, trials).reasons
     if (problem !== undefined) return problem
   }
   return undefined
@@ -58,7 +58,7 @@ export async function checkAlternatives(
 ): Promise<RequiredResult> {
   if (result.verdict === 'unknown') return result
   for (const { cluster, wrong } of alternativesOf(trials.cluster)) {
-    const problem = await firstProblem(requirement, trials.on(cluster))
+    const problem = await firstProblem(requirement, trials.on(cluster, 'trying other assumptions'))
     if ((problem === undefined) === (result.verdict === 'valid')) continue
     const difference =
       problem === undefined

@@ -17,7 +17,7 @@ export interface Requirement {
 
 type Problem = readonly [verdict: 'invalid' | 'unknown', reason: string]
 
-export function judgeRequirement(
+export function checkRequirement(
   { group, isOnlyLoss }: Requirement,
   rows: readonly Pick<ClusterRow, 'group' | 'label' | 'cells'>[],
   { impossible, cluster, classes }: Pick<ClusterTrials, 'impossible' | 'cluster' | 'classes'>,

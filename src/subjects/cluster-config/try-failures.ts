@@ -1,14 +1,16 @@
-/** Runs failures on a described cluster, and gives the answers for each class of its topics. */
+/** A described cluster as the subject of campaigns. Each failure is a case, with an answer for each class of topics. */
 import type { TopicAnswer } from '../../../reports/cluster/cluster-report.ts'
-import { probe } from '../../../workloads/probe/probe.ts'
 import { count } from '../../base/words.ts'
+import { runAllCases } from '../../campaign/core/parallel-cases.ts'
+import type { CampaignLimits } from '../../campaign/core/scheduler.ts'
 import { type ClusterDoubt, type DescribedCluster } from '../../config/described-cluster.ts'
-import { runPlan } from '../../trial/run-plan.ts'
+import type { Plan } from '../../plan/plan.ts'
 import type { Digests } from '../../trial/trial-result.ts'
 import { ExposedPartitions } from './exposed-partitions.ts'
 import { type FailurePlan, planOf } from './failure-plan.ts'
 import { type ClusterFailure, type FailureKind, FailureList, FAILURES } from './failures.ts'
-import { answersOf, unanswered } from './topic-answers.ts'
+import { type ProbeResult, runProbe } from './run-probe.ts'
+import { unanswered } from './topic-answers.ts'
 import { affectsTopic, brokersIn, classesOf, type TopicClass } from './topic-classes.ts'
 
 export interface TriedFailure {
@@ -19,10 +21,14 @@ export interface TriedFailure {
   readonly run: (FailurePlan & { readonly digests: Digests }) | undefined
 }
 
-export interface ClusterTrialOptions {
+type ProbeThread = (plan: Plan) => Promise<ProbeResult | null>
+
+export interface ClusterTrialOptions extends Pick<CampaignLimits, 'signal' | 'onProgress'> {
   readonly seed: string
-  /** Is awaited before each run, and may throw to end the work. */
-  readonly beforeRun?: (failure: ClusterFailure) => Promise<void>
+  /** Other threads that run plans beside this one. Their result is null if the run has thrown an error. */
+  readonly threads?: readonly ProbeThread[]
+  /** Begins each progress line. */
+  readonly activity?: string
 }
 
 export class ClusterTrials {
@@ -36,7 +42,7 @@ export class ClusterTrials {
   private readonly options: ClusterTrialOptions
   private readonly exposed: readonly ExposedPartitions[]
   private readonly list: FailureList
-  private readonly tried = new Map<FailureKind, readonly TriedFailure[]>()
+  private readonly tried: TriedFailure[] = []
 
   constructor(cluster: DescribedCluster, options: ClusterTrialOptions, originalClasses?: readonly TopicClass[]) {
     const brokers = brokersIn(cluster)
@@ -54,21 +60,22 @@ export class ClusterTrials {
   }
 
   /** The same trials on a changed cluster. */
-  on(cluster: DescribedCluster): ClusterTrials {
-    return new ClusterTrials(cluster, this.options, this.originalClasses)
+  on(cluster: DescribedCluster, activity: string): ClusterTrials {
+    return new ClusterTrials(cluster, { ...this.options, activity }, this.originalClasses)
   }
 
-  /** Each kind runs only once. */
+  /** Runs one campaign with the kinds that have not run yet. @throws INTERRUPTED */
   async of(kinds: readonly FailureKind[]): Promise<readonly TriedFailure[]> {
-    for (const kind of kinds.filter(one => !this.tried.has(one))) {
-      const tried: TriedFailure[] = []
-      for (const failure of this.list.of(kind)) tried.push(await this.run(failure))
-      this.tried.set(kind, tried)
-    }
-    return kinds.flatMap(kind => this.tried.get(kind)!)
+    const { threads = [], activity = 'trying', signal, onProgress } = this.options
+    const ofKind = (kind: FailureKind) => this.tried.filter(({ failure }) => failure.kind === kind)
+    const cases = kinds.filter(kind => ofKind(kind).length === 0).flatMap(kind => this.list.of(kind))
+    const workers = [undefined, ...threads].map(thread => (failure: ClusterFailure) => this.run(failure, thread))
+    const describe = ({ label }: ClusterFailure): string => `${activity}: ${label}`
+    this.tried.push(...(await runAllCases({ name: 'the cluster', cases, workers, describe }, { signal, onProgress })))
+    return kinds.flatMap(ofKind)
   }
 
-  private async run(failure: ClusterFailure): Promise<TriedFailure> {
+  private async run(failure: ClusterFailure, thread: ProbeThread | undefined): Promise<TriedFailure> {
     const { cluster, classes, options } = this
     const { notTried, kind } = failure
     if (notTried !== undefined)
@@ -77,12 +84,12 @@ export class ClusterTrials {
         run: undefined,
         answers: new Map(classes.map(({ name }) => [name, unanswered('not-tried', notTried)])),
       }
-    await options.beforeRun?.(failure)
     const planned = planOf(cluster, this.exposed, failure, options.seed)
-    const result = runPlan(planned.plan, probe, { checkers: [], coverage: false })
+    // An error would lose its class, and so its exit code, between threads. The same plan throws it again here.
+    const result = (await thread?.(planned.plan)) ?? runProbe(planned.plan)
     const affects = (name: string, doubt: ClusterDoubt): boolean =>
       affectsTopic(doubt, name) && doubt.failures?.includes(FAILURES[kind].group) !== false
-    const answers = [...answersOf(planned.plan, result)].map(
+    const answers = [...result.answers].map(
       ([name, answer]) =>
         [name, cluster.doubts.filter(doubt => affects(name, doubt)).reduce(withDoubt, answer)] as const,
     )

@@ -1,0 +1,51 @@
+/** Runs the cases of a deterministic subject on several workers, if no case depends on another. */
+import { setImmediate as turn } from 'node:timers/promises'
+import { runSubjects } from './run-subjects.ts'
+import type { CampaignLimits, Scheduler } from './scheduler.ts'
+import { INTERRUPTED, type Subject } from './subject.ts'
+
+interface ParallelCases<Case, Result> extends Pick<Subject<Case>, 'name' | 'describe'> {
+  /** A function makes an endless series, which needs a limit. */
+  readonly cases: readonly Case[] | ((index: number) => Case)
+  /** Each worker runs one case at a time. */
+  readonly workers: readonly ((taken: Case, scheduler: Scheduler<Case>) => Promise<Result>)[]
+}
+
+/** `onResult` gets the results in the order of the cases. */
+export function parallelSubject<Case, Result>(
+  { cases, workers, ...subject }: ParallelCases<Case, Result>,
+  onResult?: (result: Result) => void,
+): Subject<Case> {
+  return {
+    ...subject,
+    capabilities: ['deterministic'],
+    async run(scheduler) {
+      if (typeof cases === 'function') scheduler.planSeries(Infinity, cases)
+      else scheduler.plan(cases)
+      const running = workers.map(async work => {
+        for (let taken = scheduler.take(); taken !== undefined; taken = scheduler.take()) {
+          // Signals and the results of other threads wait for a turn of the event loop while a case runs in this thread.
+          const [result] = await Promise.all([work(taken, scheduler), turn()])
+          scheduler.settle(taken, isWanted => isWanted && onResult?.(result))
+        }
+      })
+      await Promise.all(running).catch(async (error: unknown) => {
+        // The caller ends the threads next, so no worker may go on to another case.
+        scheduler.giveUp()
+        await Promise.allSettled(running)
+        throw error
+      })
+    },
+  }
+}
+
+/** Runs a campaign whose caller needs the result of every case. @throws INTERRUPTED */
+export async function runAllCases<Case, Result>(
+  cases: ParallelCases<Case, Result>,
+  limits: Pick<CampaignLimits, 'signal' | 'onProgress'>,
+): Promise<Result[]> {
+  const results: Result[] = []
+  await runSubjects([parallelSubject(cases, result => results.push(result))], limits)
+  if (limits.signal?.aborted === true) throw INTERRUPTED
+  return results
+}
