@@ -14,7 +14,7 @@ const SHORT = {
   run: '--seeds --time --until-failure --seed --watch --faults --feed --writes --isolate --reporter --jobs --config',
   serve: '--port --topic --server --nodes --faults --fault-rate --seed --strict',
   replay: '--until --step --inspect-brk --fix --exact --write --workload --out --config',
-  check: '--checker --model --consistency-model --acks --isolation --time --report --json',
+  check: '--checker --model --consistency-model --acks --isolation --time --reporter',
 }
 const SHORTENED = Object.keys(SHORT)
 const MIXED = {
