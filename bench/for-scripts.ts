@@ -20,7 +20,7 @@ export {
   recordCountOf,
   stampOffsets,
 } from '../src/kafka/protocol/records/record-batch.ts'
-export { runCampaign } from '../src/campaign/campaign.ts'
+export { runCampaign } from '../src/campaign/simulated-subject.ts'
 export { measureGuarantees } from '../src/campaign/guarantees.ts'
 export { inProcessExecutor } from '../src/campaign/executors/in-process-executor.ts'
 export { threadExecutor } from '../src/campaign/executors/thread-executor.ts'

@@ -3,7 +3,7 @@
  * packing and the starter are the real ones.
  */
 import { WORKLOADS } from '../../workloads/index.ts'
-import type { TrialSummary } from '../../src/campaign/campaign.ts'
+import type { TrialSummary } from '../../src/subjects/trial-summary.ts'
 import { createTrialRunner } from '../../src/campaign/campaign-trial.ts'
 import { runWorker } from '../../src/campaign/fleet/fleet-worker.ts'
 import { parseRedisUrl, RedisConnection } from '../../src/campaign/fleet/redis.ts'

@@ -1,7 +1,7 @@
 /** The result of a finished campaign, as the summary on the terminal and the reporters receive it. */
 import type { ReportedFailure } from '../run-store/report-failure.ts'
 import type { Sweep } from '../sweep/sweep.ts'
-import type { CampaignTotals } from './campaign.ts'
+import type { CampaignTotals } from '../subjects/totals.ts'
 import type { CampaignName, Ending } from './trial-record.ts'
 import { count } from '../base/words.ts'
 
@@ -14,6 +14,8 @@ export interface CampaignOutcome {
   readonly clusterBugs: readonly DistinctFailure[]
   /** The sweeps of services; absent: there is none. */
   readonly passes?: readonly (Sweep & { readonly workload: string })[]
+  /** The `problems` that name a subject which a limit has kept from running; absent: there is none. */
+  readonly notRun?: readonly string[]
   readonly undecided: readonly UnknownTrial[]
   readonly known: readonly KnownIssueFinding[]
   /** Findings of folded trials (folded-trials.ts), which `known` does not list, by their fix. */

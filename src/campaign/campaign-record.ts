@@ -9,7 +9,7 @@ import { trialSeedHint } from '../run-store/find-seed.ts'
 import { findWorkload } from '../../workloads/index.ts'
 import type { Sweep } from '../sweep/sweep.ts'
 import { TrialError } from '../base/trial-error.ts'
-import type { CampaignJob, TrialSummary } from './campaign.ts'
+import type { CampaignJob, TrialSummary } from '../subjects/trial-summary.ts'
 import { missedThresholds } from '../trial/coverage/coverage.ts'
 import { reasonOf } from '../trial/same-failure.ts'
 import type { ShrunkFailure } from '../trial/shrink-failure.ts'
@@ -29,6 +29,9 @@ import { progressLine } from './progress-line.ts'
 import type { CampaignName, Ending, FoundFailure, TrialRecord } from './trial-record.ts'
 import { without } from '../base/without.ts'
 import { count } from '../base/words.ts'
+import type { CampaignOutput } from './core/output.ts'
+import { supports } from '../config/service-runtimes.ts'
+import type { SubjectResult } from './core/subject.ts'
 
 export interface TrialListener {
   /** True if it also prints the seeds of trials without findings. */
@@ -43,17 +46,6 @@ export interface TrialListener {
 
 /** Keeps the finished trials for `--resume`. */
 export type TrialKeeper = Pick<CampaignState, 'add' | 'close'>
-
-export interface CampaignOutput {
-  line(text: string): void
-  /** A line that a quiet run leaves out. */
-  note(text: string): void
-  progress(line: string | (() => string), force?: boolean): void
-  warn(sentence: string): void
-  error(error: unknown, verbose: boolean): void
-  /** Reports the error of `write` instead of throwing it. @returns false after an error */
-  attempt(write: () => unknown): boolean
-}
 
 /** What has limited the sweep of a simulated service, by the end of its campaign. */
 const CUT_SHORT: Readonly<Record<Ending, NonNullable<Sweep['cutShort']>>> = {
@@ -80,7 +72,6 @@ export class CampaignRecord {
   /** Why the campaign has given up after its first trials. */
   private hopeless: string | undefined
   private readonly earlier: number
-  private readonly isOnFleet: boolean
   private workers: string | undefined
   /** The highest index of a finished trial. */
   private reached = 0
@@ -110,7 +101,6 @@ export class CampaignRecord {
     )
     this.campaign = campaignNameOf(request)
     this.earlier = earlierTrials(request)
-    this.isOnFleet = fleet !== undefined
     if (stored?.folded !== undefined && stored.folded.count > 0) {
       this.tally.addFolded(stored.folded)
       for (const reporter of reporters) reporter.onFolded?.()
@@ -118,7 +108,7 @@ export class CampaignRecord {
     for (const trial of stored?.trials ?? []) this.pass(trial)
     this.state =
       fleet ??
-      (writesReports && toResume !== undefined && request.workloads.every(({ command }) => command === undefined)
+      (writesReports && toResume !== undefined && request.workloads.every(one => supports(one, 'deterministic'))
         ? new CampaignState(out, toResume, stored, text => output.warn(text))
         : undefined)
   }
@@ -155,17 +145,22 @@ export class CampaignRecord {
   }
 
   /** Waits for the reports that are still being made. */
-  async finish(isInterrupted: boolean): Promise<CampaignOutcome> {
+  async finish(isInterrupted: boolean, subjects: readonly SubjectResult[]): Promise<CampaignOutcome> {
     await Promise.all(this.pendingReports)
     this.tellUntil(Infinity)
     this.state?.close(!isInterrupted)
     const { tally, request, campaign } = this
-    if (this.isOnFleet) tally.sortFailures()
+    tally.sortFailures()
+    // The trials of a single subject already tell that nothing ran.
+    if (subjects.length > 1)
+      tally.addNotRun(
+        subjects.flatMap(({ name, hasRun, reason }) => (hasRun ? [] : `${name} was not tested: ${reason}`)),
+      )
     const { trials, marks } = tally.totals
     const planned = plannedTrials(request)
     const ran = planned === null ? count(trials, 'trial') : `${trials} of ${count(planned, 'trial')}`
     const { result } = tally
-    const ended = isInterrupted ? 'interrupted' : this.ending(planned)
+    const ended = isInterrupted ? 'interrupted' : this.ending(planned, subjects)
     const passes = result.passes?.map(one => (one.cutShort === 'seeds' ? { ...one, cutShort: CUT_SHORT[ended] } : one))
     return {
       ...result,
@@ -191,14 +186,13 @@ export class CampaignRecord {
     return this.tally.exitCode(missedThresholds(totals.marks, this.request.thresholds).length > 0)
   }
 
-  private ending(planned: number | null): Ending {
-    const { totals, mistake, passes = [] } = this.tally.result
+  private ending(planned: number | null, subjects: readonly SubjectResult[]): Ending {
+    const { totals, mistake } = this.tally.result
     if (mistake !== null) return 'mistake'
     if (this.hopeless !== undefined) return 'unknown'
-    if (passes.some(({ cutShort }) => cutShort === 'time')) return 'time'
-    if (planned !== null && totals.trials >= planned) return 'complete'
-    const { maxFailures } = this.request
-    return maxFailures > 0 && totals.invalid >= maxFailures ? 'failures' : 'time'
+    if (subjects.some(({ ended }) => ended === 'time')) return 'time'
+    const hasAllTrials = planned !== null && totals.trials >= planned && subjects.every(({ hasRun }) => hasRun)
+    return hasAllTrials || subjects.every(({ ended }) => ended !== 'failures') ? 'complete' : 'failures'
   }
 
   /** Stores a newly finished trial for `--resume`, then counts it. */

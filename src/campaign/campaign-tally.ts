@@ -1,7 +1,7 @@
 /** Adds up the trials of one or more campaigns: totals, failures that are equal counted together, and the exit code. */
 import { findWorkload } from '../../workloads/index.ts'
 import { NO_WRITE } from '../trial/coverage/acknowledged-writes.ts'
-import { addToTotals, addWithoutMarks, type CampaignTotals, emptyTotals, provesNothing } from './campaign.ts'
+import { addToTotals, addWithoutMarks, type CampaignTotals, emptyTotals, provesNothing } from '../subjects/totals.ts'
 import { ExitCode, strongest } from '../base/exit-code.ts'
 import type { CampaignOutcome, DistinctFailure, KnownIssueFinding, UnknownTrial } from './campaign-outcome.ts'
 import { addMarks, addTotals, addTotalsWithoutMarks, emptySums, type Sums } from './folded-trials.ts'
@@ -12,7 +12,16 @@ import { count } from '../base/words.ts'
 
 type Tallied = Pick<
   CampaignOutcome,
-  'totals' | 'workloads' | 'failures' | 'clusterBugs' | 'undecided' | 'known' | 'unlistedKnown' | 'mistake' | 'passes'
+  | 'totals'
+  | 'workloads'
+  | 'failures'
+  | 'clusterBugs'
+  | 'undecided'
+  | 'known'
+  | 'unlistedKnown'
+  | 'mistake'
+  | 'passes'
+  | 'notRun'
 >
 
 export class CampaignTally {
@@ -36,6 +45,7 @@ export class CampaignTally {
   private readonly trials = new Map<FoundFailure, Pick<TrialRecord, 'index' | 'command'>>()
   /** The failures that are duplicates. They are listed last. */
   private readonly duplicates = new Set<FoundFailure>()
+  private readonly notRun = new Set<string>()
   private folded = emptySums()
   /** Exit code for errors of the harness; `Valid`: there was none. */
   private harnessError: ExitCode = ExitCode.Valid
@@ -54,7 +64,7 @@ export class CampaignTally {
     addToTotals(this.totalsOf(workload), trial)
     const found = failure ?? trial.clusterBug
     for (const one of found === undefined ? [] : [found, ...(trial.furtherFailures ?? [])])
-      this.trials.set(one, { index: trial.index, ...replayed })
+      this.trials.set(one, { index: trial.pass === undefined ? trial.index : 0, ...replayed })
     if (failure !== undefined) this.found.push(failure, ...(trial.furtherFailures ?? []))
     if (trial.clusterBug !== undefined) this.clusterBugs.push(trial.clusterBug)
     for (const { anomaly, mend, link } of trial.known)
@@ -77,6 +87,11 @@ export class CampaignTally {
     )
   }
 
+  /** @param sentences one for each subject that a limit has kept from running */
+  addNotRun(sentences: readonly string[]): void {
+    for (const sentence of sentences) this.notRun.add(sentence)
+  }
+
   /** Call at most once. */
   addFolded(sums: Sums): void {
     this.folded = sums
@@ -92,7 +107,7 @@ export class CampaignTally {
     return totals
   }
 
-  /** Puts the failures into the order of their trials, in which one thread finds them. */
+  /** Puts the failures into the order of their trials, in which one thread finds them. Sweeps stay first. */
   sortFailures(): void {
     for (const list of [this.found, this.clusterBugs])
       list.sort((a, b) => this.trials.get(a)!.index - this.trials.get(b)!.index)
@@ -114,6 +129,7 @@ export class CampaignTally {
       undecided,
       known,
       ...(passes.length > 0 && { passes }),
+      ...(this.notRun.size > 0 && { notRun: [...this.notRun] }),
       ...(Object.keys(this.folded.known).length === 0 ? {} : { unlistedKnown: this.folded.known }),
       failures: distinct(found, this.folded, commandOf),
       clusterBugs: distinct(this.clusterBugs, this.folded, commandOf),
@@ -126,6 +142,7 @@ export class CampaignTally {
     const { trials, nondeterminism } = this.counts
     return [
       ...(trials === 0 && !this.mayBeEmpty ? ['no trial ran'] : []),
+      ...this.notRun,
       ...this.unknownReasons,
       ...(nondeterminism === 0 ? [] : [`${count(nondeterminism, 'trial')} gave other digests in a second run`]),
     ]
@@ -174,7 +191,7 @@ export class CampaignTally {
       invalid > unsteady ? ExitCode.Invalid : ExitCode.Valid,
       nondeterminism > 0 ? ExitCode.Determinism : ExitCode.Valid,
       (unknown > 0 && this.isUnknownFailing) || this.unknownReasons.length > 0 ? ExitCode.Unknown : ExitCode.Valid,
-      (trials === 0 && !this.mayBeEmpty) || isIncomplete ? ExitCode.NothingRun : ExitCode.Valid,
+      (trials === 0 && !this.mayBeEmpty) || isIncomplete || this.notRun.size > 0 ? ExitCode.NothingRun : ExitCode.Valid,
     )
   }
 }

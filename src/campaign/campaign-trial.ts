@@ -8,14 +8,14 @@ import type { Workload } from '../../workloads/contract.ts'
 import { sourceStack } from '../base/source-stack.ts'
 import { TrialError } from '../base/trial-error.ts'
 import { metadataOf } from '../plan/metadata-mode.ts'
-import type { CampaignJob, TrialSummary, WorkerOptions } from './campaign.ts'
+import type { WorkerOptions } from './campaign.ts'
+import { type CampaignJob, type TrialSummary, summaryOf } from '../subjects/trial-summary.ts'
 import { planOfJob } from './jobs.ts'
 import { boundsOf } from '../trial/follow/follow-violation.ts'
 import type { JudgeOptions } from '../trial/judge-trial.ts'
 import { loadConfiguredWorkloads } from '../trial/input/load-config.ts'
 import { firstBad, type TrialResult } from '../trial/trial-result.ts'
 import { type Running, SimulatedTrial, type TrialHost } from './simulated-trial.ts'
-import { summaryOf } from './trial-summary.ts'
 
 /** For trials without a campaign around them. */
 const SHRINK_ALL: TrialHost = { onFailure: async () => true, onExecution: () => {} }

@@ -1,7 +1,7 @@
 /** Warnings about the user's settings that only the trials of a campaign reveal. */
 import { DELIVERY_TIMEOUT_RAISED } from '../config/client-problems.ts'
 import { warningsOn } from '../trial/users/notes.ts'
-import type { CampaignTotals } from './campaign.ts'
+import type { CampaignTotals } from '../subjects/totals.ts'
 import type { CampaignOutcome } from './campaign-outcome.ts'
 
 /** The warnings that limit the verdict on a service. Every reporter shows them. */

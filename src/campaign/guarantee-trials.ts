@@ -1,7 +1,9 @@
 /** Runs the trials of one row of `trial guarantees`, and keeps what they have shown. */
 import { DEFAULT_GENERATE_OPTIONS, type GenerateOptions } from '../plan/generate-options.ts'
 import type { ShrunkFailure } from '../trial/shrink-failure.ts'
-import { addToTotals, type CampaignTotals, emptyTotals, runCampaign, type TrialSummary } from './campaign.ts'
+import { runCampaign } from './simulated-subject.ts'
+import { addToTotals, type CampaignTotals, emptyTotals } from '../subjects/totals.ts'
+import type { TrialSummary } from '../subjects/trial-summary.ts'
 import type { WorkerPool } from './executors/worker-pool.ts'
 import type { GuaranteeRow } from './guarantee-row.ts'
 
@@ -77,7 +79,7 @@ export class RowTrials {
       jobs: 1,
       ...(lane.pool === undefined ? { ownWorkloads: [] } : { pool: lane.pool }),
       // The time is over at once, so `enough` alone decides.
-      ...(enough === undefined ? { timeMs: 0 } : { timeMs: 1, enough, patienceMs: Number.POSITIVE_INFINITY }),
+      ...(enough === undefined ? { timeMs: 0 } : { timeMs: 1, enough }),
       maxFailures: 1,
       shrinkBudget,
       verifyEvery: 0,

@@ -6,9 +6,10 @@ import type { WorkloadGenerator } from '../plan/plan-basis.ts'
 import { trialSeed } from '../plan/seed-random.ts'
 import { variedPlan } from '../plan/vary-plan.ts'
 import type { SearchOptions } from './search/block-search.ts'
-import { indexInCampaign, type Search, type CampaignShard, WHOLE } from './search/blocks.ts'
+import { type Search, blockOf } from './search/blocks.ts'
+import { indexInCampaign, type CampaignShard, WHOLE } from './core/shards.ts'
 import { LearningSearch } from './search/learning-search.ts'
-import type { CampaignJob } from './campaign.ts'
+import type { CampaignJob } from '../subjects/trial-summary.ts'
 
 /**
  * @param learning undefined in a random search
@@ -41,7 +42,7 @@ export function* plannedJobs(campaign: Campaign): Generator<CampaignJob> {
   const { baseSeed, workloads, trials, search, shard = WHOLE } = campaign
   const learning = search === 'learning' ? new LearningSearch(campaign) : undefined
   for (let nth = 0; ; nth++) {
-    const index = indexInCampaign(nth, search, shard)
+    const index = indexInCampaign(nth, blockOf(search), shard)
     const job = index < trials ? jobOf(index, baseSeed, workloads, learning) : undefined
     if (job === undefined) return
     yield job

@@ -11,7 +11,8 @@ import type { KafkaRun } from '../trial/confirm/run-on-kafka.ts'
 import type { Plan } from '../plan/plan.ts'
 import { type ShrunkFailure, unshrunk } from '../trial/shrink-failure.ts'
 import { firstBad, whyUnknown } from '../trial/trial-result.ts'
-import type { CampaignJob, TrialSummary, WorkerOptions } from './campaign.ts'
+import type { WorkerOptions } from './campaign.ts'
+import type { CampaignJob, TrialSummary } from '../subjects/trial-summary.ts'
 import type { TrialHost } from './simulated-trial.ts'
 
 const INTERRUPTED = Symbol('interrupted')

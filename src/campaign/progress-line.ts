@@ -1,5 +1,5 @@
 /** The progress line of a campaign: trials, remaining time, failures, and how far shrinking has come. */
-import type { CampaignTotals } from './campaign.ts'
+import type { CampaignTotals } from '../subjects/totals.ts'
 import { count, timeSpan } from '../base/words.ts'
 
 export interface Progress {

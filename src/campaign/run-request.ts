@@ -6,29 +6,39 @@ import { checkWritable } from '../run-store/write-file.ts'
 import { settingWarnings } from '../config/given-settings.ts'
 import { generatePlan } from '../plan/generate-plan.ts'
 import { trialSeed } from '../plan/seed-random.ts'
-import { type CampaignOptions, runCampaign, type TrialSummary } from './campaign.ts'
+import type { SimulatedOptions } from './campaign.ts'
+import { SimulatedSubject } from './simulated-subject.ts'
+import type { TrialSummary } from '../subjects/trial-summary.ts'
 import type { CampaignOutcome } from './campaign-outcome.ts'
-import type { CampaignOutput, CampaignRecord } from './campaign-record.ts'
+import type { CampaignRecord } from './campaign-record.ts'
+import type { CampaignOutput } from './core/output.ts'
 import type { CampaignRequest } from './campaign-request.ts'
 import { writeCorpus } from './corpus-file.ts'
-import { isSimulated } from './request/command-settings.ts'
 import type { Recipe } from './search/knowledge.ts'
+import { runSubjects } from './core/run-subjects.ts'
+import type { Subject } from './core/subject.ts'
+import { WHOLE } from './core/shards.ts'
+import { trialsOfShard } from './search/blocks.ts'
+import { supports } from '../config/service-runtimes.ts'
+import type { Workload } from '../../workloads/contract.ts'
 
 /** How the caller runs the trials: where, and until which signal. */
-interface Execution extends Partial<CampaignOptions> {
+interface Execution extends Partial<SimulatedOptions> {
   /** True: a failure gets no report after the signal, because a report runs the user's code several more times. */
   readonly stopsAtOnce?: boolean
 }
+
+const hasPlans = (workload: Workload): boolean => supports(workload, 'random-trials')
 
 /** Prints the warnings about a request, before time is spent on trials. @throws TrialError if it cannot run */
 export function checkRequest(request: CampaignRequest, output: CampaignOutput): void {
   const { workloads, baseSeed, generate, saveCorpus } = request
   for (const name of workloads.flatMap(({ checkers }) => checkers)) findChecker(name)
   // Generates one plan for each workload, so that rejected options are reported once, and not by every trial.
-  for (const workload of workloads.filter(isSimulated))
+  for (const workload of workloads.filter(hasPlans))
     generatePlan(trialSeed(baseSeed, 0), { ...generate, workload: workload.name }, workload)
   for (const workload of workloads)
-    for (const sentence of settingWarnings(workload.given, isSimulated(workload) ? generate.brokers : 0))
+    for (const sentence of settingWarnings(workload.given, hasPlans(workload) ? generate.brokers : 0))
       output.warn(`warning: ${workload.name}: ${sentence}`)
   for (const { name } of HISTORY_CHECKERS)
     if (request.checkers?.includes(name) === true && !workloads.some(({ checkers }) => checkers.includes(name)))
@@ -43,66 +53,81 @@ export async function runRequest(
   execution: Execution,
 ): Promise<CampaignOutcome> {
   const { signal } = execution
-  // Another thread would run the config file's workload of that name, and not the object that the caller has given.
-  await runCommands(execution.ownWorkloads ? { ...request, jobs: 1 } : request, record, output, signal)
-  const workloads = request.workloads.filter(isSimulated)
-  const corpus = workloads.length === 0 ? [] : await runSimulated({ ...request, workloads }, record, execution)
-  const outcome = await record.finish(signal?.aborted === true)
-  const { saveCorpus } = request
+  const { workloads, baseSeed, timeMs, maxFailures, shard, stored, saveCorpus } = request
+  let { corpus } = request
+  const planned = workloads.filter(hasPlans)
+  const swept = workloads.filter(workload => !planned.includes(workload))
+  if (swept.length > 0) output.note(`base seed ${baseSeed}; real processes of ${swept.map(one => one.name).join(', ')}`)
+  // Sweeps come first: they have an end, so the trials get the time that they leave.
+  const subjects = await processSubjects({ ...request, workloads: swept }, record, output, execution)
+  const onCorpus = (learned: readonly Recipe[]): void => void (corpus = learned)
+  // A shard that gets no trial has nothing that a limit could keep from running.
+  const hasTrials = planned.length > 0 && trialsOfShard(request.trials, request.search, shard ?? WHOLE) > 0
+  if (hasTrials || swept.length === 0)
+    subjects.push(simulatedSubject({ ...request, workloads: planned }, record, { onCorpus, ...execution }))
+  const results = await runSubjects(subjects, {
+    // A resumed campaign has only the rest of its time.
+    timeMs: timeMs === 0 ? 0 : Math.max(1, timeMs - (stored?.elapsedMs ?? 0)),
+    maxFailures,
+    shard,
+    signal,
+    onProgress: line => output.progress(line, true),
+  })
+  const outcome = await record.finish(signal?.aborted === true, results)
   // An interrupted campaign writes none: it may have begun with the same file, and needs it unchanged to go on.
   if (saveCorpus !== undefined && outcome.ended !== 'interrupted') output.attempt(() => writeCorpus(saveCorpus, corpus))
   return outcome
 }
 
-/** Real processes suffer from load, so each service runs by itself, before any worker starts. */
-async function runCommands(
+async function processSubjects(
   request: CampaignRequest,
   record: CampaignRecord,
   output: CampaignOutput,
-  signal: AbortSignal | undefined,
-): Promise<void> {
+  { signal, ownWorkloads }: Execution,
+): Promise<Subject[]> {
   const { workloads, baseSeed: seed, commands, failOnClusterBug } = request
-  const real = workloads.filter(workload => !isSimulated(workload))
-  if (real.length === 0) return
+  if (workloads.length === 0) return []
   const { runCommand } = await import('../subjects/process/campaign/run-command.ts')
   const { metadata } = request.generate
-  const run = { ...request, ...commands, seed, signal, metadata, failsOnClusterBug: failOnClusterBug }
-  output.note(`base seed ${seed}; real processes of ${real.map(({ name }) => name).join(', ')}`)
-  for (const [at, workload] of real.entries())
-    if (signal?.aborted !== true) record.add({ ...(await runCommand(workload, run, output)), index: -1 - at })
+  // Another thread would run the config file's workload of that name, and not the object that the caller has given.
+  const jobs = ownWorkloads === undefined ? request.jobs : 1
+  const run = { ...request, ...commands, jobs, seed, signal, metadata, failsOnClusterBug: failOnClusterBug }
+  return workloads.map((workload, at) => ({
+    name: workload.name,
+    capabilities: [],
+    async run(scheduler) {
+      scheduler.plan([])
+      // In released JSON, a sweep is a trial with a negative index.
+      record.add({ ...(await runCommand(workload, run, output)), index: -1 - at })
+    },
+  }))
 }
 
-/** @returns the corpus for a later campaign */
-async function runSimulated(
+function simulatedSubject(
   request: CampaignRequest,
   record: CampaignRecord,
   { stopsAtOnce = false, ...more }: Execution,
-): Promise<readonly Recipe[]> {
-  const { generate, shrinkBudget, verifyEvery, baseSeed, trials, jobs, timeMs, maxFailures } = request
-  const { workloads, shard, checkers, configFile, stored, search, corpus } = request
-  let learned = corpus
+): Subject {
+  const { generate, shrinkBudget, verifyEvery, baseSeed, trials, jobs } = request
+  const { workloads, checkers, configFile, stored, search, corpus } = request
   const reports = {
     out: request.out,
     write: request.writesReports,
     trace: request.keepsTraces,
     startedAs: process.argv[1] ?? '',
   }
-  await runCampaign({
+  return new SimulatedSubject({
     generate,
     shrinkBudget,
     verifyEvery,
     baseSeed,
     trials,
     jobs,
-    // A resumed campaign has only the rest of its time; 0: no limit.
-    timeMs: timeMs === 0 ? 0 : Math.max(1, timeMs - (stored?.elapsedMs ?? 0)),
-    maxFailures,
     mergesFailures: true,
     follows: true,
     failOnClusterBug: request.failOnClusterBug,
     search,
     corpus,
-    onCorpus: recipes => (learned = recipes),
     earlier: (stored?.trials ?? []).map(({ failure, reason: _whyUndecided, ...trial }) => {
       const found = failure ?? trial.clusterBug
       return {
@@ -115,7 +140,6 @@ async function runSimulated(
     ...(request.kafka === undefined && { sweepsEvery: workloads.length }),
     ...more,
     ...(stored?.folded === undefined ? {} : { folded: stored.folded }),
-    ...(shard === undefined ? {} : { shard }),
     ...(request.kafka === undefined ? {} : { kafka: request.kafka }),
     ...(checkers === undefined ? {} : { checkers }),
     // A workload that is given as an object runs in this thread, also if the config file has one of the same name.
@@ -130,7 +154,6 @@ async function runSimulated(
     // A campaign that accepts unknown trials would pass after them, with nothing checked.
     ...(request.unknown === 'fail' ? { onHopeless: (sentence: string) => record.givesUp(sentence) } : {}),
   })
-  return learned
 }
 
 function unreported(summary: TrialSummary, { workloads, configFile }: CampaignRequest): TrialSummary {

@@ -12,10 +12,10 @@ import { runTrial } from '../trial/run-plan.ts'
 import type { ShrunkFailure } from '../trial/shrink-failure.ts'
 import { firstBad, type TrialResult } from '../trial/trial-result.ts'
 import { planOfSeed, recordPointNames, surveyPoints, unfiredText, wasInjected } from '../trial/users/scenario-trial.ts'
-import type { CampaignJob, TrialSummary, WorkerOptions } from './campaign.ts'
+import type { WorkerOptions } from './campaign.ts'
+import { type CampaignJob, type TrialSummary, summaryOf } from '../subjects/trial-summary.ts'
 import { planOfJob } from './jobs.ts'
 import { type SweepTurn, sweepTurnOf } from './sweep-trials.ts'
-import { summaryOf } from './trial-summary.ts'
 import { reportInWorker } from './worker-report.ts'
 
 /** Callbacks from a running trial to its campaign. */

@@ -1,23 +1,14 @@
 /** Decides which trials of a simulated service are the experiments of its sweep, and sums up their results. */
 import type { Workload } from '../../workloads/contract.ts'
 import type { Sweep, TriedExperiment } from '../sweep/sweep.ts'
-import { type Experiment, experimentText } from '../plan/sweep/experiment.ts'
+import { experimentText } from '../plan/sweep/experiment.ts'
 import { planSweep } from '../plan/sweep/plan-sweep.ts'
 import { hasRandomTrials, positionAt, sweptFaults, turnsFor } from '../plan/sweep/sweep-turns.ts'
 import type { RunOptions } from '../trial/run-plan.ts'
 import { recordPointNames, surveyPoints } from '../trial/users/scenario-trial.ts'
-import type { CampaignJob, WorkerOptions } from './campaign.ts'
+import type { WorkerOptions } from './campaign.ts'
+import type { CampaignJob, TrialExperiment } from '../subjects/trial-summary.ts'
 import type { TrialRecord } from './trial-record.ts'
-
-/** Each experiment names the whole sweep, so that any shard or part of a file gives a table. */
-export interface TrialExperiment {
-  readonly faults: Experiment
-  readonly isInjected: boolean
-  /** The injection points of a record, in their order. */
-  readonly points: readonly string[]
-  /** All experiments of the sweep, such as `kill before OffsetCommit`. */
-  readonly sweep: readonly string[]
-}
 
 export interface SweepTurn {
   /** Undefined: the trial is a random combination of faults. */

@@ -6,7 +6,7 @@ import type { ReportedFailure } from '../run-store/report-failure.ts'
 import type { SeedOrigin } from '../replay/seed-origin.ts'
 import { trialCommand } from '../replay/shell-command.ts'
 import { TrialError } from '../base/trial-error.ts'
-import type { TrialSummary } from './campaign.ts'
+import type { TrialSummary } from '../subjects/trial-summary.ts'
 import type { Search } from './search/blocks.ts'
 import type { ExitCode } from '../base/exit-code.ts'
 

@@ -1,13 +1,13 @@
 /** Runs a campaign inside a test, and throws unless `trial run` would end with exit code 0. */
 import { isShipped } from '../../workloads/index.ts'
 import { ExitCode } from '../base/exit-code.ts'
-import { type CampaignTotals, emptyTotals } from '../campaign/campaign.ts'
+import { type CampaignTotals, emptyTotals } from '../subjects/totals.ts'
 import { type CampaignOutcome, failureText } from '../campaign/campaign-outcome.ts'
 import { CampaignRecord } from '../campaign/campaign-record.ts'
 import type { CampaignRequest } from '../campaign/campaign-request.ts'
 import { campaignWarnings, warningLines } from '../campaign/campaign-warnings.ts'
 import { checkRequest, runRequest } from '../campaign/run-request.ts'
-import { isMinor } from '../campaign/seed-queue.ts'
+import { isMinor } from '../campaign/simulated-subject.ts'
 import { missedThresholds } from '../trial/coverage/coverage.ts'
 import { withRealTimers } from './real-timers.ts'
 import { replayToken } from './replay-token.ts'
@@ -16,7 +16,7 @@ import { testRequestOf } from './test-request.ts'
 import type { RunTrialsOptions } from './trial-options.ts'
 
 /** However short its time is: a test without any trial would pass without having checked anything. */
-const AT_LEAST_ONE_TRIAL = { enough: ({ trials }: CampaignTotals) => trials > 0, patienceMs: Number.POSITIVE_INFINITY }
+const AT_LEAST_ONE_TRIAL = { enough: ({ trials }: CampaignTotals) => trials > 0 }
 
 /**
  * Runs trials until the first failure.

@@ -1,16 +1,13 @@
 /**
  * Tests campaigns with the compiled code. The base seed alone decides which trials run, not the number of workers or
- * shards. Two campaigns can share their worker threads, a campaign stops on time, and each trial's verdict counts once.
+ * shards. Two campaigns can share their worker threads, and each trial's verdict counts once.
  */
 import { getEventListeners } from 'node:events'
 import { afterAll, describe, expect, it } from 'vitest'
-import type {
-  runCampaign as RunCampaign,
-  CampaignOptions,
-  CampaignTotals,
-  TrialSummary,
-} from '../../src/campaign/campaign.ts'
-import { addToTotals, emptyTotals } from '../../src/campaign/campaign.ts'
+import type { CampaignOptions } from '../../src/campaign/campaign.ts'
+import type { runCampaign as RunCampaign } from '../../src/campaign/simulated-subject.ts'
+import { type CampaignTotals, addToTotals, emptyTotals } from '../../src/subjects/totals.ts'
+import type { TrialSummary } from '../../src/subjects/trial-summary.ts'
 import type { WorkerPool as Pool } from '../../src/campaign/executors/worker-pool.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { LONG } from '../long.ts'
@@ -79,31 +76,10 @@ describe('a campaign', () => {
     expect(failing[0]!.failure!.token).toMatch(/^t5/)
   })
 
-  it('stops when its time is up, but not before it has done enough', LONG, async () => {
-    expect((await campaign({ trials: 10_000, timeMs: 1, jobs: 1 })).totals.trials).toBeLessThanOrEqual(1)
-    const patient = await campaign({
-      trials: 10_000,
-      timeMs: 1,
-      patienceMs: 900_000,
-      jobs: 1,
-      enough: ({ trials }) => trials >= 3,
-    })
-    expect(patient.totals.trials).toBe(3)
-    expect(
-      (await campaign({ trials: 10_000, timeMs: 1, patienceMs: 300, jobs: 1, enough: () => false })).totals.trials,
-    ).toBeLessThan(1_000)
-  })
-
   it('leaves no listener on its signal', LONG, async () => {
     const { signal } = new AbortController()
     await campaign({ signal, trials: 1 })
     expect(getEventListeners(signal, 'abort')).toEqual([])
-  })
-
-  it('stops when it is told to', LONG, async () => {
-    const stop = new AbortController()
-    const { totals } = await campaign({ trials: 10_000, jobs: 1, signal: stop.signal, onResult: () => stop.abort() })
-    expect(totals.trials).toBe(1)
   })
 
   it('tells what a worker cannot be set up for', LONG, async () => {

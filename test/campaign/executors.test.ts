@@ -1,7 +1,8 @@
 /** Tests what all executors guarantee to a campaign, with the compiled code. */
 import { setTimeout } from 'node:timers/promises'
 import { describe, expect, it } from 'vitest'
-import type { CampaignJob, TrialSummary, WorkerOptions } from '../../src/campaign/campaign.ts'
+import type { WorkerOptions } from '../../src/campaign/campaign.ts'
+import type { CampaignJob, TrialSummary } from '../../src/subjects/trial-summary.ts'
 import type { CampaignHost } from '../../src/campaign/executors/executor.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { LONG } from '../long.ts'

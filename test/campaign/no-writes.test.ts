@@ -2,7 +2,7 @@
 import { afterAll, expect, it } from 'vitest'
 import { ExitCode } from '../../src/base/exit-code.ts'
 import { CampaignTally } from '../../src/campaign/campaign-tally.ts'
-import { summaryOf } from '../../src/campaign/trial-summary.ts'
+import { summaryOf } from '../../src/subjects/trial-summary.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'
 import { runPlan } from '../../src/trial/run-plan.ts'

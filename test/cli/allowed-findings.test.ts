@@ -1,7 +1,7 @@
 /** The summary of a campaign says who has allowed a finding. */
 import { expect, it } from 'vitest'
 import { allowedLines, lossLines } from '../../src/cli/run/campaign-summary.ts'
-import { emptyTotals } from '../../src/campaign/campaign.ts'
+import { emptyTotals } from '../../src/subjects/totals.ts'
 
 it("counts what the configuration permits, what the user accepts, and Kafka's losses on a line each", () => {
   const lines = allowedLines({

@@ -5,12 +5,8 @@ import { readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { afterAll, expect, it, onTestFinished } from 'vitest'
-import { type CampaignOptions, runCampaign } from '../../src/campaign/campaign.ts'
-import { failuresFirst } from '../../src/campaign/executors/failures-first.ts'
 import { type Aspect, stateOf } from '../../src/campaign/executors/file-uses.ts'
-import { lostTrial } from '../../src/campaign/executors/thread-executor.ts'
 import { WatchedFiles } from '../../src/cli/watch/watched-files.ts'
-import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { LONG } from '../long.ts'
 import { folderWith, type ProjectFiles } from './project-folder.ts'
 import { MAIN, removeFolders } from './run-cli.ts'
@@ -102,34 +98,4 @@ it('ignores the output of a run, swap files, and sources that a build step has w
   folderWith({ 'app.py': 'newer', '.env': '' }, folder)
   expect(files.take()).toMatchObject(['.env', 'app.py'].map(name => ({ path: join(folder, name), needsRestart: true })))
   expect(files.peek()).toEqual([])
-})
-
-it.each<[number[], Partial<CampaignOptions>, number[]]>([
-  [[], {}, [0, 1, 2, 3, 4, 5]],
-  [[4, 2], {}, [2, 4, 0, 1, 3, 5]],
-  [[3, 9], {}, [3, 0, 1, 2, 4, 5]],
-  [[4], { maxFailures: 1 }, [4]],
-  [[3], { shard: { index: 1, of: 2 } }, [3, 1, 5]],
-])('runs the failures %j first, with %j', async (failed, more, expected) => {
-  const order: number[] = []
-  await runCampaign({
-    generate: DEFAULT_GENERATE_OPTIONS,
-    shrinkBudget: 0,
-    verifyEvery: 0,
-    baseSeed: 'order',
-    trials: 6,
-    jobs: 1,
-    timeMs: 0,
-    maxFailures: 0,
-    ...more,
-    onResult: ({ index }) => void order.push(index),
-    async executor(_, campaign) {
-      const host = await failuresFirst(campaign, new Set(failed))
-      for (let job = await host.nextJob(); job !== undefined; job = await host.nextJob()) {
-        if (failed.includes(job.index)) await host.onFailure(lostTrial(job, ''))
-        host.onResult(lostTrial(job, ''))
-      }
-    },
-  })
-  expect(order).toEqual(expected)
 })

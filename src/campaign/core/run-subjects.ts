@@ -16,16 +16,14 @@ export async function runSubjects(subjects: readonly Subject[], limits: Campaign
   const { signal, now = Date.now } = limits
   const deadline = now() + (limits.timeMs || Infinity)
   let failuresLeft = limits.maxFailures || Infinity
-  let shares = subjects.reduce((sum, { weight = 1 }) => sum + weight, 0)
   const results: SubjectResult[] = []
   for (const subject of subjects) {
-    const { name, weight = 1, defaultMaxFailures = 0 } = subject
-    const timeMs = ((deadline - now()) * weight) / shares
-    shares -= weight
+    const { name, defaultMaxFailures = 0 } = subject
+    const timeMs = (deadline - now()) / (subjects.length - results.length)
     const isLate = results.length > 0 && timeMs <= 0
     const ended = signal?.aborted ? 'interrupt' : failuresLeft <= 0 ? 'failures' : isLate ? 'time' : undefined
     if (ended !== undefined) {
-      results.push({ name, hasRun: false, ended, verdict: 'unknown', reason: `${name} did not run: ${NOT_RUN[ended]}` })
+      results.push({ name, hasRun: false, ended, verdict: 'unknown', reason: NOT_RUN[ended] })
       continue
     }
     const maxFailures = limits.maxFailures ? failuresLeft : defaultMaxFailures
@@ -60,7 +58,8 @@ async function runSubject(subject: Subject, scheduler: Scheduler<unknown>): Prom
       : (scheduler.unknownReason ?? whyUntested(scheduler, ended))
   const verdict = scheduler.failures > 0 ? 'invalid' : reason === undefined ? 'valid' : 'unknown'
   const { name } = subject
-  const result = { name, hasRun: true, ended, verdict, reason: verdict === 'unknown' ? reason : undefined } as const
+  const hasRun = scheduler.taken > 0 || ended !== 'time' || verdict === 'invalid'
+  const result = { name, hasRun, ended, verdict, reason: verdict === 'unknown' ? reason : undefined } as const
   await subject.report?.(result)
   return result
 }

@@ -10,8 +10,6 @@ export interface CampaignLimits {
   readonly maxFailures?: number | undefined
   readonly shard?: CampaignShard | undefined
   readonly signal?: AbortSignal | undefined
-  /** While this returns true, cases also begin after the time limit. */
-  readonly needsMoreTime?: (() => boolean) | undefined
   readonly onProgress?: ((line: string) => void) | undefined
   /** The clock, in milliseconds. */
   readonly now?: () => number
@@ -50,7 +48,11 @@ export class Scheduler<Case> {
   private firstTier = new Set<Case>()
   /** The cases of a deterministic subject that wait for `settle` or for earlier cases, in the order of `take`. */
   private readonly open = new Map<Case, ((isWanted: boolean) => void) | undefined>()
+  /** A new iterator for each result would pass over all deleted entries, of which a fleet has thousands. */
+  private readonly order = this.open.keys()
+  private oldest: Case | undefined
   private settled = 0
+  private resumedAt = 0
   private hasDropped = false
   private readonly found = new Set<CountedFailure>()
   private readonly reasons = new Set<string>()
@@ -85,7 +87,14 @@ export class Scheduler<Case> {
     this.plan([])
     const at = (nth: number): Case => caseAt(indexInCampaign(nth, block, this.shard))
     this.series = { next: done, end: casesOfShard(length, block, this.shard), at }
-    this.taken = this.settled = done
+    this.taken = this.settled = this.resumedAt = done
+  }
+
+  /** Moves cases to the front. In a series, they must be among the first `within` cases of this shard. */
+  prefer(cases: ReadonlySet<Case>, within: number): void {
+    const { queue, series } = this
+    if (series !== undefined) while (series.next < Math.min(within, series.end)) queue.push(series.at(series.next++))
+    queue.sort((a, b) => Number(cases.has(b)) - Number(cases.has(a)))
   }
 
   /** Drops the plan, so that the subject runs again to make another. */
@@ -136,9 +145,11 @@ export class Scheduler<Case> {
    */
   settle(taken: Case, count: (isWanted: boolean) => void): void {
     this.open.set(taken, count)
-    for (const [first, ready] of this.open) {
+    while (this.open.size > 0) {
+      if (!this.open.has(this.oldest!)) this.oldest = this.order.next().value
+      const ready = this.open.get(this.oldest!)
       if (ready === undefined) return
-      this.open.delete(first)
+      this.open.delete(this.oldest!)
       const isWanted = !this.isStopped
       if (isWanted) this.settled++
       else this.hasDropped = true
@@ -177,7 +188,7 @@ export class Scheduler<Case> {
     this.unknownReason ??= reason
     if (!this.isDeterministic) this.isGivenUp ||= ++this.unknowns >= MAX_UNKNOWN
     else if (shapeOf(reason) === shapeOf(this.unknownReason))
-      this.isGivenUp ||= ++this.unknowns === MAX_UNKNOWN_AT_START && this.unknowns === this.settled
+      this.isGivenUp ||= ++this.unknowns === MAX_UNKNOWN_AT_START && this.unknowns === this.settled - this.resumedAt
   }
 
   /** Ends the subject, because no further case could have a verdict. */
@@ -187,9 +198,8 @@ export class Scheduler<Case> {
 
   /** Why no further case begins; undefined while one may. */
   get ended(): SubjectEnding | undefined {
-    return this.plannedAt !== undefined && this.left === 0 && !this.hasDropped
-      ? 'complete'
-      : (this.limit ?? (this.hasDropped ? 'unknown' : undefined))
+    if (this.hasDropped) return this.limit ?? 'unknown'
+    return this.plannedAt !== undefined && this.left === 0 ? 'complete' : this.limit
   }
 
   /** The limit that has been reached, whether or not cases are left. */
@@ -197,7 +207,11 @@ export class Scheduler<Case> {
     if (this.limits.signal?.aborted === true) return 'interrupt'
     if (this.hasEnoughFailures) return 'failures'
     if (this.isGivenUp) return 'unknown'
-    return this.now() >= this.deadline && this.limits.needsMoreTime?.() !== true ? 'time' : undefined
+    return this.isTimeUp ? 'time' : undefined
+  }
+
+  get isTimeUp(): boolean {
+    return this.now() >= this.deadline && this.subject.needsMoreTime?.() !== true
   }
 
   /** True if the results so far end the subject. The time does not count: a case that began in time is kept. */

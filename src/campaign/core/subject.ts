@@ -9,8 +9,6 @@ export type SubjectCapability = 'deterministic'
 export interface Subject<Case = unknown> {
   readonly name: string
   readonly capabilities: readonly SubjectCapability[]
-  /** Its number of shares of the campaign's time. Absent: one. */
-  readonly weight?: number
   /** Its own limit of failures in a campaign that has none. */
   readonly defaultMaxFailures?: number
   /**
@@ -18,6 +16,8 @@ export interface Subject<Case = unknown> {
    * repeats this until the cases are planned and taken, or a limit is reached. It may throw `INTERRUPTED`.
    */
   run(scheduler: Scheduler<Case>): Promise<void>
+  /** While this returns true, cases also begin after the time limit. */
+  needsMoreTime?(): boolean
   /** Called after the last run, also after an interrupt. It may still report results. */
   finish?(scheduler: Scheduler<Case>, ended: SubjectEnding): void | Promise<void>
   /** Gets the verdict before the next subject begins. */
@@ -41,7 +41,7 @@ export type SubjectEnding = 'complete' | 'interrupt' | 'failures' | 'time' | 'un
 
 export interface SubjectResult {
   readonly name: string
-  /** False: a limit was reached before the subject began. */
+  /** False: a limit was reached before its first case. */
   readonly hasRun: boolean
   readonly ended: SubjectEnding
   readonly verdict: Verdict

@@ -1,5 +1,6 @@
 /** An executor decides where the trials of a campaign run. Only plain data passes between it and its campaign. */
-import type { CampaignJob, TrialSummary, WorkerOptions } from '../campaign.ts'
+import type { WorkerOptions } from '../campaign.ts'
+import type { CampaignJob, TrialSummary } from '../../subjects/trial-summary.ts'
 
 /** Runs the jobs of `host` until there are none. Rejects when it cannot be set up. `signal` also stops shrinking. */
 export type Executor = (options: WorkerOptions, host: CampaignHost, signal?: AbortSignal) => Promise<void>
@@ -7,14 +8,13 @@ export type Executor = (options: WorkerOptions, host: CampaignHost, signal?: Abo
 export interface CampaignHost {
   /** May wait for trials that are still running. */
   readonly nextJob: () => Promise<CampaignJob | undefined>
-  /** Called with a failing trial before it is shrunk. False: it need not be shrunk. */
+  /** Called with a failing trial before it is shrunk. Waits for all earlier trials. False: it need not be shrunk. */
   readonly onFailure: (summary: TrialSummary) => Promise<boolean>
   readonly onShrinking: (job: CampaignJob, executions: number) => void
   readonly onResult: (summary: TrialSummary) => void
-  /**
-   * For an executor that takes jobs far ahead, and passes their results in order. False: the results so far have ended
-   * the campaign before this job.
-   */
-  readonly isWanted?: (job: CampaignJob) => boolean
+  /** Hands out the trials with these indices first. Only for the random search, whose trials are independent. */
+  readonly runFirst?: (indices: ReadonlySet<number>) => void
+  /** True once the results so far have ended the campaign, so that jobs which were taken ahead need not finish. */
+  readonly isStopped?: () => boolean
   readonly isTimeUp?: () => boolean
 }

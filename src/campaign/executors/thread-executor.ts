@@ -6,7 +6,8 @@ import { readFileSync } from 'node:fs'
 import type { Worker } from 'node:worker_threads'
 import { isInspected } from '../../base/debugging.ts'
 import { sourceStack } from '../../base/source-stack.ts'
-import type { CampaignJob, TrialSummary, WorkerOptions } from '../campaign.ts'
+import type { WorkerOptions } from '../campaign.ts'
+import type { CampaignJob, TrialSummary } from '../../subjects/trial-summary.ts'
 import type { FromWorker, ToWorker } from './campaign-worker.ts'
 import type { CampaignHost, Executor } from './executor.ts'
 import { WorkerPool } from './worker-pool.ts'
@@ -120,8 +121,13 @@ class WorkerLoop {
     else if ('failed' in message) {
       this.failed = message.failed
       // The worker may be replaced before the response comes.
-      const { worker } = this
-      host.onFailure(message.failed).then(mayShrink => this.send({ mayShrink }, worker), this.fail)
+      const { worker, progress } = this
+      // A worker that waits for earlier trials does not hang.
+      const waiting = setInterval(() => Atomics.add(progress.steps, 0, 1), LOOK_EVERY_MS).unref()
+      host
+        .onFailure(message.failed)
+        .finally(() => clearInterval(waiting))
+        .then(mayShrink => this.send({ mayShrink }, worker), this.fail)
     } else {
       const { result } = message
       if ((result.failure ?? result.clusterBug) === undefined) this.slowestMs = Math.max(this.slowestMs, result.wallMs)

@@ -5,7 +5,8 @@
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { without } from '../../base/without.ts'
-import type { CampaignJob, TrialSummary, WorkerOptions } from '../campaign.ts'
+import type { WorkerOptions } from '../campaign.ts'
+import type { CampaignJob, TrialSummary } from '../../subjects/trial-summary.ts'
 import type { CampaignHost, Executor } from '../executors/executor.ts'
 import { lostTrial } from '../executors/thread-executor.ts'
 import { type TrialBatch, MAX_BATCH_TRIALS, sharedOptions } from './messages.ts'
@@ -193,7 +194,7 @@ class FleetRun implements JobListener {
     for (const sent of summaries) {
       // Only the campaign knows whether a failure equals an earlier one.
       const summary = without(sent, ['isRepeated'])
-      if (this.host.isWanted?.(summary) === false) return this.dropLine()
+      if (this.host.isStopped?.() === true) return this.dropLine()
       if ((summary.failure ?? summary.clusterBug) === undefined) this.host.onResult(summary)
       else if (!(await this.host.onFailure(summary))) this.host.onResult({ ...summary, isRepeated: true })
       else {

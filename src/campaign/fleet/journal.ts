@@ -8,7 +8,8 @@ import { without } from '../../base/without.ts'
 import { experimentText } from '../../plan/sweep/experiment.ts'
 import { shapeOf } from '../../trial/same-failure.ts'
 import { addSums, emptySums, type FoldedTrials, foldTrial, type Sums } from '../folded-trials.ts'
-import { BLOCK_TRIALS, placeInShard, type Search, type CampaignShard } from '../search/blocks.ts'
+import { BLOCK_TRIALS, type Search, trialsOfShard } from '../search/blocks.ts'
+import type { CampaignShard } from '../core/shards.ts'
 import type { Recipe } from '../search/knowledge.ts'
 import { firstDistinct } from '../search/learning-search.ts'
 import type { TrialRecord } from '../trial-record.ts'
@@ -77,7 +78,7 @@ export class Journal {
   private readonly changed = new Set(['folded', 'examples'])
 
   constructor(search: Search, shard: CampaignShard, earlier?: JournalContent) {
-    this.segmentOf = index => Math.floor(placeInShard(index, search, shard) / SEGMENT_TRIALS)
+    this.segmentOf = index => Math.floor(trialsOfShard(index, search, shard) / SEGMENT_TRIALS)
     this.folded = structuredClone(earlier?.folded) ?? { ...emptySums(), count: 0, best: [] }
     for (const trial of earlier?.trials ?? []) {
       if (this.segmentOf(trial.index) >= this.first) this.add(trial)

@@ -3,7 +3,8 @@
  * trial that kills this process leaves the worker alive.
  */
 import type { ShrunkFailure } from '../../trial/shrink-failure.ts'
-import type { CampaignJob, TrialSummary, WorkerOptions } from '../campaign.ts'
+import type { WorkerOptions } from '../campaign.ts'
+import type { CampaignJob, TrialSummary } from '../../subjects/trial-summary.ts'
 import { threadExecutor } from '../executors/thread-executor.ts'
 import { WorkerPool } from '../executors/worker-pool.ts'
 import type { TrialBatch } from './messages.ts'

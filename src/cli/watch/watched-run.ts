@@ -6,7 +6,6 @@ import type { Workload } from '../../../workloads/contract.ts'
 import { isReloadable, reload } from '../../base/reload.ts'
 import type { CampaignRequest } from '../../campaign/campaign-request.ts'
 import type { CampaignHost, Executor } from '../../campaign/executors/executor.ts'
-import { failuresFirst } from '../../campaign/executors/failures-first.ts'
 import { reportFileUses, reportRead, reportWritten, WATCHED_THREADS } from '../../campaign/executors/file-uses.ts'
 import { threadExecutor } from '../../campaign/executors/thread-executor.ts'
 import { WorkerPool } from '../../campaign/executors/worker-pool.ts'
@@ -88,8 +87,9 @@ export function watchedExecutor({ workloads, jobs, trials, out, kafka }: Campaig
         campaign.onResult(summary)
       },
     }
-    const ordered = options.search === 'learning' ? host : await failuresFirst(host, run.failed, signal)
-    await threadExecutor(Math.min(Math.max(1, jobs), trials), run.pool)(options, ordered, signal)
+    // The user sees at once whether an edit has helped.
+    if (options.search !== 'learning') host.runFirst?.(run.failed)
+    await threadExecutor(Math.min(Math.max(1, jobs), trials), run.pool)(options, host, signal)
     run.staysWarm = kafka === undefined && workloads.every(canStayWarm)
   }
 }

@@ -1,11 +1,8 @@
 /** The executor of a fleet gives the answers of one thread, whatever its queue does with jobs and results. */
 import { describe, expect, it } from 'vitest'
-import {
-  type CampaignJob,
-  type CampaignOptions,
-  runCampaign,
-  type TrialSummary,
-} from '../../../src/campaign/campaign.ts'
+import type { CampaignOptions } from '../../../src/campaign/campaign.ts'
+import { runCampaign } from '../../../src/campaign/simulated-subject.ts'
+import type { CampaignJob, TrialSummary } from '../../../src/subjects/trial-summary.ts'
 import { fleetExecutor, type JobListener, type JobQueue } from '../../../src/campaign/fleet/fleet-executor.ts'
 import { type TrialBatch, readBatch } from '../../../src/campaign/fleet/messages.ts'
 import { pack } from '../../../src/campaign/fleet/packing.ts'

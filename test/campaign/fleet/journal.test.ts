@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 import { trialsWith } from '../../../src/campaign/campaign-outcome.ts'
 import { CampaignTally } from '../../../src/campaign/campaign-tally.ts'
 import { Journal, readJournal } from '../../../src/campaign/fleet/journal.ts'
-import { indexInCampaign } from '../../../src/campaign/search/blocks.ts'
+import { indexInCampaign } from '../../../src/campaign/core/shards.ts'
 import { readRecord, type TrialRecord } from '../../../src/campaign/trial-record.ts'
 import { LONG } from '../../long.ts'
 
@@ -12,7 +12,7 @@ const SHARD = { index: 1, of: 3 }
 function recordOf(place: number): TrialRecord {
   const fails = place % 5 === 0
   const trial = {
-    index: indexInCampaign(place, 'random', SHARD),
+    index: indexInCampaign(place, 1, SHARD),
     seed: `s${place}`,
     workload: 'w',
     marks: { m: place, 'at-work kill': 1 },

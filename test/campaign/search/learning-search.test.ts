@@ -3,12 +3,16 @@ import { describe, expect, it } from 'vitest'
 import { draw32 } from '../../../src/base/random.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
 import { isCloseUpSeed } from '../../../src/plan/swarm.ts'
-import { type CampaignJob, type CampaignOptions, emptyTotals } from '../../../src/campaign/campaign.ts'
-import type { TrialSummary } from '../../../src/campaign/campaign.ts'
-import { SeedQueue } from '../../../src/campaign/seed-queue.ts'
-import { BLOCK_TRIALS, indexInCampaign, SEARCHES, trialsOfShard } from '../../../src/campaign/search/blocks.ts'
+import type { CampaignOptions } from '../../../src/campaign/campaign.ts'
+import type { CampaignJob, TrialSummary } from '../../../src/subjects/trial-summary.ts'
+import { BLOCK_TRIALS, SEARCHES, trialsOfShard, blockOf } from '../../../src/campaign/search/blocks.ts'
+import { indexInCampaign } from '../../../src/campaign/core/shards.ts'
 import { SituationRecorder, situationsOf } from '../../../src/trial/coverage/situations.ts'
 import { LONG } from '../../long.ts'
+import { runCampaign } from '../../../src/campaign/simulated-subject.ts'
+import type { CampaignHost } from '../../../src/campaign/executors/executor.ts'
+import { lostTrial } from '../../../src/campaign/executors/thread-executor.ts'
+import type { Recipe } from '../../../src/campaign/search/knowledge.ts'
 
 const TRIALS = BLOCK_TRIALS + 120
 const RARE_AT_US = 700_000
@@ -21,7 +25,7 @@ function summaryOf(job: CampaignJob, verdict: TrialSummary['verdict']): TrialSum
   if (job.workload === 'rich' && isCloseUpSeed(job.descent?.seed ?? job.seed, job.workload))
     recorder.mark(`rare ${draw32(0, job.seed)}`, 'broker-2', RARE_AT_US)
   recorder.fault(4, 'pause', 1_000_000)
-  return { ...job, verdict, known: [], events: 1_000, reached: recorder.reached } as unknown as TrialSummary
+  return { ...lostTrial(job, ''), verdict, events: 1_000, reached: recorder.reached }
 }
 
 interface Setting extends Partial<CampaignOptions> {
@@ -32,17 +36,25 @@ interface Setting extends Partial<CampaignOptions> {
 async function search({ jobs = 1, verdict = 'valid', ...options }: Setting = {}) {
   const fixed = { generate: DEFAULT_GENERATE_OPTIONS, timeMs: 0, maxFailures: 0, shrinkBudget: 0, verifyEvery: 0 }
   const usual = { baseSeed: 'b', workloads: ['poor', 'rich'], trials: TRIALS, search: 'learning' } as const
-  const queue = new SeedQueue({ ...fixed, ...usual, jobs, onResult() {}, ...options }, emptyTotals())
+  let corpus: readonly Recipe[] = []
   const ran: CampaignJob[] = []
-  const work = async (): Promise<void> => {
-    for (let job = await queue.next(); job !== undefined; job = await queue.next()) {
+  const work = async (host: CampaignHost): Promise<void> => {
+    for (let job = await host.nextJob(); job !== undefined; job = await host.nextJob()) {
       ran.push(job)
       for (let turns = job.index % 97 === 0 ? 500 : draw32(jobs, job.index) % 9; turns > 0; turns--) await undefined
-      queue.end(summaryOf(job, verdict))
+      host.onResult(summaryOf(job, verdict))
     }
   }
-  await Promise.all(Array.from({ length: jobs }, work))
-  return { ran: ran.sort((a, b) => a.index - b.index), corpus: queue.learning!.corpus() }
+  await runCampaign({
+    ...fixed,
+    ...usual,
+    ...options,
+    jobs,
+    onResult() {},
+    onCorpus: learned => (corpus = learned),
+    executor: async (_, host) => void (await Promise.all(Array.from({ length: jobs }, () => work(host)))),
+  })
+  return { ran: ran.sort((a, b) => a.index - b.index), corpus }
 }
 
 const whole = await search()
@@ -108,8 +120,8 @@ it.each(SEARCHES)('shards of a %s search count the trials that they take', kind 
   ] as const) {
     for (let index = 0; index < of; index++) {
       const count = trialsOfShard(trials, kind, { index, of })
-      expect(indexInCampaign(count, kind, { index, of })).toBeGreaterThanOrEqual(trials)
-      if (count > 0) expect(indexInCampaign(count - 1, kind, { index, of })).toBeLessThan(trials)
+      expect(indexInCampaign(count, blockOf(kind), { index, of })).toBeGreaterThanOrEqual(trials)
+      if (count > 0) expect(indexInCampaign(count - 1, blockOf(kind), { index, of })).toBeLessThan(trials)
     }
   }
 })

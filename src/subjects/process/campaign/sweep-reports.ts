@@ -18,7 +18,7 @@ import type { ProcessRun } from '../run-processes.ts'
 import { describeStall } from '../stalled-run.ts'
 import { findConfigFile } from '../../../trial/input/load-config.ts'
 import { type ShrunkFailure, unshrunk } from '../../../trial/shrink-failure.ts'
-import type { CampaignOutput } from '../../../campaign/campaign-record.ts'
+import type { CampaignOutput } from '../../../campaign/core/output.ts'
 
 export interface SweepReports {
   readonly out: string

@@ -1,0 +1,81 @@
+/** The sums over the trials of a campaign. */
+import type { PlaceCounts } from '../../checkers/contract.ts'
+import { addCounts, type MarkCounts } from '../trial/coverage/coverage.ts'
+import { faultsAtWorkIn } from '../trial/coverage/faults-at-work.ts'
+import { addNotes, type CampaignNote } from '../trial/users/notes.ts'
+import { addPlaceCounts } from '../trial/users/place-counts.ts'
+import type { TrialSummary } from './trial-summary.ts'
+
+export interface CampaignTotals {
+  trials: number
+  valid: number
+  invalid: number
+  unknown: number
+  /** Trials with a known issue of Kafka and no other failure; not counted as valid. */
+  known: number
+  virtualUs: number
+  events: number
+  /** Trials without a result, because of an error in Kafka Trial itself. */
+  crashes: number
+  /** Trials that gave another digest in a second run. */
+  nondeterminism: number
+  readonly marks: MarkCounts
+  readonly anomalies: MarkCounts
+  /** See `TrialSummary`; absent: none. */
+  allowedOfUsers?: MarkCounts
+  /** Only with trials of services. */
+  sideEffects?: PlaceCounts
+  /**
+   * Only with valid trials of services: how often each kind of fault reached a service in these trials while it worked
+   * on a record or a request. 0: it was never tried.
+   */
+  faultsAtWork?: MarkCounts
+  /** The worst note of each kind; absent: none. */
+  notes?: readonly CampaignNote[]
+}
+
+export function emptyTotals(): CampaignTotals {
+  return {
+    trials: 0,
+    valid: 0,
+    invalid: 0,
+    unknown: 0,
+    known: 0,
+    virtualUs: 0,
+    events: 0,
+    crashes: 0,
+    nondeterminism: 0,
+    marks: {},
+    anomalies: {},
+  }
+}
+
+type CountedTrial = Omit<TrialSummary, 'failure' | 'clusterBug'>
+
+export function addToTotals(totals: CampaignTotals, summary: CountedTrial): void {
+  addWithoutMarks(totals, summary)
+  addCounts(totals.marks, summary.marks)
+  const atWork = summary.verdict === 'valid' ? faultsAtWorkIn(summary.marks) : undefined
+  if (atWork !== undefined) addCounts((totals.faultsAtWork ??= {}), atWork)
+}
+
+/** A trial has over a hundred marks, and adding them is the largest cost of a result for the starter of a fleet. */
+export function addWithoutMarks(totals: CampaignTotals, summary: CountedTrial): void {
+  totals.trials++
+  totals[summary.verdict === 'valid' && summary.known.length > 0 ? 'known' : summary.verdict]++
+  totals.virtualUs += summary.virtualUs
+  totals.events += summary.events
+  if (summary.crash !== undefined) totals.crashes++
+  if (summary.nondeterminism !== undefined) totals.nondeterminism++
+  addCounts(totals.anomalies, summary.anomalies)
+  if (summary.allowedOfUsers !== undefined) addCounts((totals.allowedOfUsers ??= {}), summary.allowedOfUsers)
+  if (summary.sideEffects !== undefined) totals.sideEffects = addPlaceCounts(totals.sideEffects, summary.sideEffects)
+  if (summary.notes !== undefined) totals.notes = addNotes(totals.notes, summary.notes, summary.seed)
+}
+
+/** True if no trial of a service has failed, and no record has had a side effect in any. */
+export const provesNothing = ({ sideEffects, invalid }: CampaignTotals): boolean =>
+  sideEffects !== undefined &&
+  invalid === 0 &&
+  sideEffects.hasOthers !== true &&
+  sideEffects.places.every(({ reached }) => reached === 0)

@@ -1,0 +1,105 @@
+/** Tests which simulated trials a campaign counts and shrinks. An executor makes their results up. */
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { expect, it } from 'vitest'
+import type { Finding } from '../../checkers/contract.ts'
+import type { CampaignOptions, EarlierTrial } from '../../src/campaign/campaign.ts'
+import type { CampaignHost } from '../../src/campaign/executors/executor.ts'
+import { lostTrial } from '../../src/campaign/executors/thread-executor.ts'
+import { runCampaign } from '../../src/campaign/simulated-subject.ts'
+import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
+import type { TrialSummary } from '../../src/subjects/trial-summary.ts'
+import { reasonOf } from '../../src/trial/same-failure.ts'
+import type { ShrunkFailure } from '../../src/trial/shrink-failure.ts'
+
+const FINDING = { anomaly: 'lost-write', checker: 'kafka-log', status: 'bad', guarantee: 'no-loss' } as Finding
+const failing = (change: object = {}): Partial<TrialSummary> => ({
+  verdict: 'invalid',
+  failure: { finding: { ...FINDING, ...change } } as ShrunkFailure,
+})
+const LOST = failing()
+const earlierTrial = (index: number, isFailed = false): EarlierTrial => ({
+  index,
+  isFailed,
+  verdict: 'valid',
+  events: 0,
+  known: [],
+})
+
+/** Trial 1 is slow, so that with two workers later trials finish first. */
+async function campaign(
+  results: Readonly<Record<number, Partial<TrialSummary>>>,
+  { jobs = 1, first = [], ...options }: Partial<CampaignOptions> & { first?: number[] } = {},
+) {
+  const seen = { counted: [] as number[], shrunk: [] as number[] }
+  const work = async (host: CampaignHost): Promise<void> => {
+    for (let job = await host.nextJob(); job !== undefined; job = await host.nextJob()) {
+      if (job.index === 1) await nextTurn()
+      const summary: TrialSummary = { ...lostTrial(job, ''), verdict: 'valid', ...results[job.index] }
+      if (summary.failure !== undefined && (await host.onFailure(summary))) seen.shrunk.push(job.index)
+      host.onResult(summary)
+    }
+  }
+  await runCampaign({
+    generate: DEFAULT_GENERATE_OPTIONS,
+    baseSeed: 'b',
+    workloads: ['w'],
+    trials: 6,
+    jobs,
+    mergesFailures: true,
+    shrinkBudget: 0,
+    verifyEvery: 0,
+    onResult: ({ index }) => void seen.counted.push(index),
+    async executor(_, host) {
+      host.runFirst?.(new Set(first))
+      await Promise.all(Array.from({ length: jobs }, () => work(host)))
+    },
+    ...options,
+  })
+  return seen
+}
+
+it.each([1, 2])('ends at the failure with the lowest index on %i workers', async jobs => {
+  const results = { 1: LOST, 3: failing({ anomaly: 'duplicate' }) }
+  expect(await campaign(results, { jobs, maxFailures: 1 })).toEqual({ counted: [0, 1], shrunk: [1] })
+})
+
+it.each([1, 2])('shrinks the first of equal failures on %i workers', async jobs => {
+  const others = {
+    3: failing({ guarantee: null }),
+    4: failing({ anomaly: 'duplicate' }),
+    5: { ...LOST, workload: 'v' },
+  }
+  expect((await campaign({ 1: LOST, 2: failing({ title: 'other' }), ...others }, { jobs })).shrunk).toEqual([
+    1, 3, 4, 5,
+  ])
+  expect((await campaign({ 1: LOST, 2: LOST }, { jobs, mergesFailures: false })).shrunk).toHaveLength(2)
+})
+
+it('goes on after a duplicate until its first tier is over, and after a minor failure for 20 trials', async () => {
+  const options = { maxFailures: 1, trials: 30, jobs: 2 }
+  const duplicate = { 0: { ...LOST, countsFrom: 5 } }
+  expect((await campaign(duplicate, options)).counted).toEqual([0, 1, 2, 3, 4])
+  expect((await campaign(duplicate, { ...options, shard: { index: 0, of: 2 } })).counted).toEqual([0, 2, 4])
+  expect((await campaign({ 0: failing({ anomaly: 'skipped-by-new-group' }) }, options)).counted).toHaveLength(20)
+})
+
+it('keeps the trials after one that an interrupt has left without a result', async () => {
+  expect((await campaign({ 1: { isAbandoned: true } }, { jobs: 2 })).counted).toEqual([0, 2, 3, 4, 5])
+})
+
+it('resumes with the trials that are not finished, and with the earlier failures', async () => {
+  const earlier = [earlierTrial(0, true), earlierTrial(1), earlierTrial(4)]
+  expect(await campaign({ 2: LOST }, { earlier })).toEqual({ counted: [2, 3, 5], shrunk: [2] })
+  expect((await campaign({}, { earlier, shard: { index: 0, of: 2 } })).counted).toEqual([2])
+  const reported = [{ ...earlierTrial(0, true), reason: reasonOf('w', FINDING) }]
+  expect(await campaign({ 1: LOST }, { earlier: reported, maxFailures: 2 })).toEqual({ counted: [1], shrunk: [] })
+})
+
+it.each<[number[], Partial<CampaignOptions>, number[]]>([
+  [[4, 2], {}, [2, 4, 0, 1, 3, 5]],
+  [[3, 9], {}, [3, 0, 1, 2, 4, 5]],
+  [[4], { maxFailures: 1 }, [4]],
+  [[3], { shard: { index: 1, of: 2 } }, [3, 1, 5]],
+])('runs the trials %j first, with %j', async (first, options, expected) => {
+  expect((await campaign({ 4: LOST }, { ...options, first })).counted).toEqual(expected)
+})
