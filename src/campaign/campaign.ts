@@ -1,4 +1,4 @@
-/** The options of simulated trials: those of their subject, and the part that its workers get. */
+/** The options of simulated trials: what their subject needs, and the part that its workers get. */
 import { availableParallelism } from 'node:os'
 import type { Workload } from '../../workloads/contract.ts'
 import type { ReportOptions } from '../run-store/report-failure.ts'
@@ -8,7 +8,6 @@ import type { Pace } from '../trial/follow/follow-pace.ts'
 import type { Search } from './search/blocks.ts'
 import type { Recipe } from './search/knowledge.ts'
 import type { Executor } from './executors/executor.ts'
-import type { FoldedTrials } from './folded-trials.ts'
 import type { CampaignJob, TrialSummary } from '../subjects/trial-summary.ts'
 import type { WorkerPool } from './executors/worker-pool.ts'
 import type { CampaignTotals } from '../subjects/totals.ts'
@@ -76,7 +75,11 @@ export interface SimulatedOptions extends WorkerOptions {
   /** Trials that an earlier process of this campaign has finished. They do not run again. */
   readonly earlier?: readonly EarlierTrial[]
   /** More of them, of which only the sums are known. */
-  readonly folded?: FoldedTrials
+  readonly folded?: {
+    readonly count: number
+    readonly best: readonly Recipe[]
+    readonly totals: Readonly<Record<string, CampaignTotals>>
+  }
   /** Called before each execution of a smaller plan, with the number of executions including this one. */
   readonly onShrinking?: (job: CampaignJob, executions: number) => void
   readonly onResult: (summary: TrialSummary, totals: CampaignTotals) => void

@@ -7,8 +7,7 @@ import { hasRandomTrials, positionAt, sweptFaults, turnsFor } from '../plan/swee
 import type { RunOptions } from '../trial/run-plan.ts'
 import { recordPointNames, surveyPoints } from '../trial/users/scenario-trial.ts'
 import type { WorkerOptions } from './campaign.ts'
-import type { CampaignJob, TrialExperiment } from '../subjects/trial-summary.ts'
-import type { TrialRecord } from './trial-record.ts'
+import type { CampaignJob, TrialExperiment, TrialSummary } from '../subjects/trial-summary.ts'
 
 export interface SweepTurn {
   /** Undefined: the trial is a random combination of faults. */
@@ -38,6 +37,8 @@ export async function sweepTurnOf(
   }
 }
 
+type FinishedTrial = Pick<TrialSummary, 'seed' | 'verdict' | 'wallMs'> & { readonly failure?: { anomaly: string } }
+
 /** The experiments that the trials of one workload have tried. */
 export class SweepTally {
   /** The number of valid trials whose fault did not fire. */
@@ -50,7 +51,7 @@ export class SweepTally {
     this.experiment = first
   }
 
-  add({ seed, verdict, wallMs, failure }: TrialRecord, { faults, isInjected }: TrialExperiment): void {
+  add({ seed, verdict, wallMs, failure }: FinishedTrial, { faults, isInjected }: TrialExperiment): void {
     const round = experimentText(faults)
     if (verdict === 'valid' && !isInjected) this.missed++
     const key = `${round} ${verdict} ${isInjected}`
