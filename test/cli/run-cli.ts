@@ -73,6 +73,15 @@ export async function trial(cwd: string, ...args: readonly string[]): Promise<Ou
   return (await trials([{ cwd, args }]))[0]!
 }
 
+/**
+ * Returns a `trial` whose calls keep their process although they load users' code, so that it compiles the simulator
+ * and PostgreSQL only once. It is not for tests of secrets, or for projects whose code changes between commands.
+ */
+export function sharedProcess(): typeof trial {
+  const owner = Symbol()
+  return async (cwd, ...args) => (await runWarm([{ cwd, args }], environment(), owner))[0]!
+}
+
 /** For tests of how a process starts and ends, of determinism across processes, and of concurrent commands. */
 export function trialInNewProcess(cwd: string, ...args: readonly string[]): Promise<Outcome> {
   return run(cwd, [...flagsFor(args), MAIN, ...args])

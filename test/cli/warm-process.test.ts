@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, afterEach, expect, it, vi } from 'vitest'
-import { emptyFolder, removeFolders, trial } from './run-cli.ts'
+import { emptyFolder, removeFolders, sharedProcess, trial } from './run-cli.ts'
 
 afterAll(removeFolders)
 afterEach(() => void vi.unstubAllEnvs())
@@ -20,4 +20,15 @@ it('uses the current environment and the current config, and returns the code of
   expect(await withConfig('console.error(process.env.GREETING)')).toMatchObject({ code: 0, stderr: 'hello\n' })
   expect(await withConfig('process.exit(7)')).toEqual({ code: 7, stdout: '', stderr: '' })
   expect(await trial(cwd, '--version')).toMatchObject({ code: 0, stderr: '' })
+})
+
+it('keeps a process that has loaded a config only for the calls that share it', async () => {
+  const shared = sharedProcess()
+  const counts = []
+  for (const run of [shared, shared, trial]) {
+    const folder = emptyFolder()
+    writeFileSync(join(folder, 'own.mjs'), 'console.error((globalThis.seen ??= []).push(1))\nexport default {}')
+    counts.push(Number((await run(folder, 'list', 'workloads', '--config', 'own.mjs')).stderr))
+  }
+  expect(counts).toEqual([1, 2, 1])
 })

@@ -81,18 +81,24 @@ class WarmProcess {
 }
 
 let warm: WarmProcess | undefined
+let lastOwner: symbol | undefined
 let queue: Promise<unknown> = Promise.resolve()
 
-/** Runs the lines after those of earlier calls. The lines of one call share a process even if they leave state. */
-export function runWarm(lines: readonly CommandLine[], env: NodeJS.ProcessEnv): Promise<Outcome[]> {
+/**
+ * Runs the lines after those of earlier calls. The lines of one call share a process even if they leave state, and so
+ * do consecutive calls with the same `owner`.
+ */
+export function runWarm(lines: readonly CommandLine[], env: NodeJS.ProcessEnv, owner?: symbol): Promise<Outcome[]> {
   const running = queue.then(async () => {
-    if (!isDeepStrictEqual(env, warm?.env)) await endWarmProcess()
+    const hasForeignState = warm?.isReusable === false && owner !== lastOwner
+    if (hasForeignState || !isDeepStrictEqual(env, warm?.env)) await endWarmProcess()
+    lastOwner = owner
     const outcomes: Outcome[] = []
     for (const line of lines) {
       if (warm === undefined || warm.hasEnded) warm = new WarmProcess(env)
       outcomes.push(await warm.run(line))
     }
-    if (warm?.isReusable === false) await endWarmProcess()
+    if (warm?.isReusable === false && owner === undefined) await endWarmProcess()
     return outcomes
   })
   queue = running.catch(() => {})
