@@ -30,7 +30,7 @@ import { needsOf } from '../../plan/needs.ts'
 import { buildId } from '../../trial/build-id.ts'
 import { type ClusterFlags, clusterOptions, type GuaranteesContext } from '../cluster/cluster-flags.ts'
 import { packageVersion, runAction } from '../command-context.ts'
-import { checkFlags } from '../given-flags.ts'
+import { checkFlags, NO_CONFIG } from '../given-flags.ts'
 import { matrixRow, rowCase, VERDICTS } from '../guarantees/matrix-rows.ts'
 import { detailLines, MatrixTable, widthOf } from '../guarantees/print-matrix.ts'
 import { usableOut } from '../guarantees/usable-out.ts'
@@ -97,7 +97,7 @@ export function defineGuarantees(command: Command): void {
               }
             : { flags: ofTable, why: 'is only for the table without files', hint: 'leave it out' }
         checkFlags(command, output, [{ ...ofOtherForm, isRefused: true }])
-        checkFlags(command, output, unusedByRows(flags))
+        checkFlags(command, output, [NO_CONFIG, ...unusedByRows(flags)])
         return guarantees(files, flags, output)
       }),
     )

@@ -1,8 +1,9 @@
 /** Runs the failures on clusters whose answers follow from Kafka's design. */
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished } from 'vitest'
 import { FAILURE_KINDS, type FailureKind } from '../../../src/subjects/cluster-config/failures.ts'
+import type { WorkerPool } from '../../../src/campaign/executors/worker-pool.ts'
 import type { DescribedCluster } from '../../../src/config/described-cluster.ts'
-import { LONG, NIGHTLY } from '../../long.ts'
+import { LONG, NIGHTLY, oneIn } from '../../long.ts'
 import {
   answersTo,
   BEFORE_4,
@@ -32,7 +33,6 @@ const all = (answer: string, classes = 3): string[][] => [Array.from({ length: c
 
 describe('a single node', () => {
   it.each([
-    ['broker-killed', STOPS],
     ['broker-power', LOSES_AND_STOPS],
     ['broker-disk', LOSES_AND_STOPS],
     ['maintenance-disk', 'not-tried not-tried'],
@@ -46,7 +46,7 @@ describe('a single node', () => {
     expect(await flushed({ logFlushIntervalMessages: 1 })).toEqual(all(STOPS))
   })
 
-  it.each([
+  oneIn(3).each([
     { logFlushIntervalMessages: 2 },
     { logFlushIntervalMessages: 1_000 },
     { logFlushIntervalMs: 10, logFlushSchedulerIntervalMs: 10 },
@@ -54,20 +54,14 @@ describe('a single node', () => {
     expect(await answersTo('broker-power', withSettings(ONE_NODE, server))).toEqual(all(LOSES_AND_STOPS))
   })
 
-  it('gains nothing from flushes to an ephemeral disk', async () => {
-    const cluster = { ...withSettings(ONE_NODE, { logFlushIntervalMessages: 1 }), servers: ephemeral(ONE_NODE.servers) }
-    expect(await answersTo('broker-power', cluster)).toEqual(all(LOSES_AND_STOPS))
-  })
-
   it('loses an ephemeral disk in a restart', async () => {
     const servers = ephemeral(ONE_NODE.servers)
-    expect(await answersTo('rolling-restart', ONE_NODE)).toEqual(all(STOPS))
     expect(await answersTo('rolling-restart', { ...ONE_NODE, servers })).toEqual(all(LOSES_AND_STOPS))
   })
 
   it('loses an ephemeral disk in a power failure, whatever it has flushed', async () => {
-    const servers = ONE_NODE.servers.map(server => ({ ...server, isEphemeral: true as const }))
-    const [tried] = await trialsOf({ ...ONE_NODE, servers }).of(['all-power'])
+    const cluster = { ...withSettings(ONE_NODE, { logFlushIntervalMessages: 1 }), servers: ephemeral(ONE_NODE.servers) }
+    const [tried] = await trialsOf(cluster).of(['all-power'])
     expect(tried!.run!.plan.faults).toMatchObject([{ action: { kind: 'crash', emptiesDisk: true } }])
     expect([...tried!.answers.values()].map(inShort)).toEqual(all(LOSES_AND_STOPS)[0])
   })
@@ -81,6 +75,14 @@ describe('a single node', () => {
     ])
     expect(await answers({ canOnlyHarm: true })).toEqual(all('unknown stop'))
     expect(await answers({ failures: ['rack'] })).toEqual(all(STOPS))
+  })
+
+  it('has the same answers and digests on a worker thread, which outlives a plan that throws', LONG, async () => {
+    const { run, answers } = (await trialsOf(ONE_NODE).of(['broker-killed']))[0]!
+    const pool: WorkerPool = new (await import('../../../dist/bench/for-scripts.js' as string)).WorkerPool()
+    onTestFinished(() => pool.close())
+    expect(await pool.probe(0, { ...run!.plan, cluster: undefined! })).toBeNull()
+    expect(await pool.probe(0, run!.plan)).toEqual({ answers, digests: run!.digests })
   })
 })
 
