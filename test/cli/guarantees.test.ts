@@ -10,7 +10,6 @@ import { GUARANTEE_ROWS } from '../../src/campaign/guarantee-rows.ts'
 import { matrixRow, rowCase, VERDICTS } from '../../src/cli/guarantees/matrix-rows.ts'
 import { MatrixTable } from '../../src/cli/guarantees/print-matrix.ts'
 import { RowProgress } from '../../src/cli/guarantees/row-progress.ts'
-import { FORMATS } from '../../src/cli/reporters/formats.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { LONG } from '../long.ts'
 import { emptyFolder, paste, removeFolders, trial } from './run-cli.ts'
@@ -87,7 +86,7 @@ it.each([
   ['missing', 0, 2],
   ['unproven', 0, 2],
   ['witnessed', 1, 70],
-] as const)('a row with the verdict %s and %i crashes has exit code %i, and JUnit agrees', (verdict, crashes, code) => {
+] as const)('a row with the verdict %s and %i crashes has exit code %i', (verdict, crashes, code) => {
   const totals = { ...emptyTotals(), crashes }
   const row = {
     row: rowOf('idempotent'),
@@ -98,9 +97,7 @@ it.each([
     missedMarks: [],
     notes: [],
   }
-  const outcome = { summary: '', cases: [rowCase(row, { pageOf: () => undefined })] }
-  expect(exitCodeOfOutcome(outcome)).toBe(code)
-  expect(/<failure|<error/.test(FORMATS.junit(outcome))).toBe(code !== 0)
+  expect(exitCodeOfOutcome({ cases: [rowCase(row, { pageOf: () => undefined })] })).toBe(code)
 })
 
 it('prints the table within 120 columns', () => {

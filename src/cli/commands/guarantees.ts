@@ -66,7 +66,10 @@ export function defineGuarantees(command: Command): void {
   command
     .option('--seed <SEED>', 'base seed of all trials', '1')
     .addOption(metadataOption())
-    .option('--jobs <N>', `threads; default: all processors, without --time at most ${MAX_DEFAULT_JOBS}`)
+    .option(
+      '--jobs <N>',
+      `threads; default: all processors, half with files; without --time at most ${MAX_DEFAULT_JOBS}`,
+    )
     .option('--out <DIR>', 'where the HTML table and its reports go', DEFAULT_OUT)
   withReporters(command, '--json [FILE]')
   const ofTable = addGroup(command, "Only without files, for the table of Kafka's guarantees:", [
@@ -110,7 +113,9 @@ function addGroup(command: Command, heading: string, options: readonly Option[])
 }
 
 async function guarantees(files: readonly string[], flags: GuaranteesFlags, output: CliOutput): Promise<ExitCode> {
-  const usualJobs = timeOf(flags) > 0 ? defaultJobs() : Math.min(defaultJobs(), MAX_DEFAULT_JOBS)
+  // The runs of a user's cluster are so few that the compiler of each thread needs a processor of its own.
+  const processors = files.length === 0 ? defaultJobs() : Math.ceil(defaultJobs() / 2)
+  const usualJobs = timeOf(flags) > 0 ? processors : Math.min(processors, MAX_DEFAULT_JOBS)
   const jobs = flags.jobs === undefined ? usualJobs : wholeNumber('--jobs', flags.jobs, 1, 1_024)
   const reporters = openReporters(flags, output, files)
   const interrupt = onInterrupt(output)
