@@ -115,6 +115,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     ...RUNTIMES,
   ],
   'service/injection': [...SERVICE_GROUND, ...SERVICE_PARTS, 'service/baseline'],
+  subjects: [...BASE, 'config', 'checkers', 'plan', 'trial', 'run-store'],
   'subjects/process': [
     'campaign/core',
     'service/injection',
@@ -131,6 +132,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'trial',
   ],
   'subjects/client': [
+    'formats',
     'campaign/core',
     ...SERVICE_GROUND,
     ...SERVICE_PARTS,
@@ -224,6 +226,8 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'reports',
   ],
   campaign: [
+    'subjects',
+    'subjects/client',
     'subjects/cluster-config',
     'campaign/core',
     ...BASE,
@@ -242,6 +246,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'service/workload',
   ],
   vitest: [
+    'subjects',
     'campaign/core',
     ...BASE,
     'config',
@@ -256,6 +261,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'campaign',
   ],
   cli: [
+    'subjects',
     'campaign/core',
     ...BASE,
     'config',
@@ -302,7 +308,8 @@ const files = ROOMS.flatMap(filesBelow)
 function folderOf(path: string): string {
   // Like the other real servers, it is built on the hosts of databases, which PGlite's code must not know.
   if (path.startsWith('src/service/databases/postgres/real/')) return 'service/databases'
-  if (path.startsWith('src/subjects/process/campaign/')) return 'campaign'
+  if (path.startsWith('src/subjects/process/campaign/') || path === 'src/subjects/client/test-library.ts')
+    return 'campaign'
   const parts = path.replace(/^src\/|\.ts$/g, '').split('/')
   const folders = parts.map((_, depth) => parts.slice(0, depth + 1).join('/'))
   return folders.findLast(folder => folder in MAY_IMPORT) ?? parts[0]!

@@ -2,6 +2,8 @@
 import { createHash } from 'node:crypto'
 import type { Workload } from '../../workloads/contract.ts'
 import type { GenerateOptions } from '../plan/generate-options.ts'
+import { supports } from '../config/service-runtimes.ts'
+import type { ChosenFaults } from '../plan/sweep/chosen-faults.ts'
 import { buildId } from '../trial/build-id.ts'
 import type { MarkCounts } from '../trial/coverage/coverage.ts'
 import type { WorkerOptions } from './campaign.ts'
@@ -47,10 +49,8 @@ export interface CampaignRequest {
   /** The file for the corpus of the search that learns. */
   readonly saveCorpus: string | undefined
   /** For the services with a `command`. */
-  readonly commands: Pick<
-    CommandRun,
-    'faults' | 'rounds' | 'scenario' | 'shrinks' | 'isolate' | 'allowRealServers' | 'words'
-  >
+  readonly commands: ChosenFaults &
+    Pick<CommandRun, 'rounds' | 'scenario' | 'shrinks' | 'isolate' | 'allowRealServers' | 'words'>
   /** Absent: the cluster is simulated. */
   readonly kafka?: NonNullable<WorkerOptions['kafka']>
   /** Stored in the file of the campaign, so that `--resume` can continue it; absent: no such file is kept. */
@@ -60,8 +60,15 @@ export interface CampaignRequest {
 }
 
 /** Trials of the whole campaign or of its shard, including those that ran before `--resume`; null: until stopped. */
-export function plannedTrials({ trials, search, shard = WHOLE }: CampaignRequest): number | null {
-  return Number.isFinite(trials) ? trialsOfShard(trials, search, shard) : null
+export function plannedTrials(request: CampaignRequest): number | null {
+  const { trials, search, shard = WHOLE } = request
+  const { sweeps, hasOnlySweeps } = sweepsOf(request)
+  return Number.isFinite(trials) ? sweeps.length + trialsOfShard(hasOnlySweeps ? 0 : trials, search, shard) : null
+}
+
+function sweepsOf({ workloads }: CampaignRequest) {
+  const sweeps = workloads.flatMap(one => (supports(one, 'deterministic') ? [] : one.name))
+  return { sweeps, hasOnlySweeps: sweeps.length === workloads.length }
 }
 
 /** Number of trials that ran before `--resume`. */
@@ -79,12 +86,14 @@ export function campaignNameOf(request: CampaignRequest): CampaignName {
   const { baseSeed, trials, shard, workloads, generate, checkers = null, search, corpus } = request
   const isLearning = search === 'learning'
   const names = workloads.map(({ name }) => name)
+  const swept = sweepsOf(request)
   const settings = JSON.stringify([
     names,
     generate,
     checkers,
     ...(isLearning ? [search, corpus] : []),
     ...(request.kafka === undefined ? [] : ['kafka']),
+    ...(swept.sweeps.length === 0 ? [] : [request.commands.faults, request.commands.rounds]),
   ])
   return {
     baseSeed,
@@ -93,5 +102,6 @@ export function campaignNameOf(request: CampaignRequest): CampaignName {
     shard: shard === undefined ? null : `${shard.index + 1}/${shard.of}`,
     build: buildId(),
     ...(isLearning ? { search } : {}),
+    ...(swept.sweeps.length > 0 && swept),
   }
 }

@@ -8,6 +8,8 @@ import { addMarks, addTotals, addTotalsWithoutMarks, emptySums, type Sums } from
 import type { FoundFailure, TrialRecord } from './trial-record.ts'
 import { SweepTally } from './sweep-trials.ts'
 import { includesReason } from '../trial/same-failure.ts'
+import { groupBy } from '../base/group-by.ts'
+import { joinShards } from '../sweep/join-shards.ts'
 import { count } from '../base/words.ts'
 
 type Tallied = Pick<
@@ -121,7 +123,9 @@ export class CampaignTally {
   get result(): Tallied {
     const { totals, undecided, known } = this
     const commandOf = (found: FoundFailure): string | undefined => this.trials.get(found)?.command
-    const passes = [...this.passes, ...[...this.sweeps].map(([workload, { result }]) => ({ workload, ...result }))]
+    const parts = [...groupBy(this.passes, one => (one.requiredOfShards === undefined ? one : one.workload)).values()]
+    const joined = parts.map(own => (own.length === 1 ? own[0]! : { workload: own[0]!.workload, ...joinShards(own) }))
+    const passes = [...joined, ...[...this.sweeps].map(([workload, { result }]) => ({ workload, ...result }))]
     const found = this.found.toSorted((a, b) => Number(this.duplicates.has(a)) - Number(this.duplicates.has(b)))
     return {
       totals,

@@ -8,6 +8,9 @@ import { decodeParts } from '../base/file-text.ts'
 import { TrialError } from '../base/trial-error.ts'
 import { trialsOfShard } from './search/blocks.ts'
 import { type CampaignName, type EndRecord, HINT, isEnd, readRecord, type ParsedTrialRecord } from './trial-record.ts'
+import { groupBy } from '../base/group-by.ts'
+import { uncoveredBy } from '../sweep/join-shards.ts'
+import type { Sweep } from '../sweep/sweep.ts'
 import { count } from '../base/words.ts'
 
 /** One shard, or a whole campaign. */
@@ -15,6 +18,8 @@ interface Shard {
   readonly campaign: CampaignName
   /** Indices of the trials that its files contain. */
   readonly finished: Set<number>
+  /** The sweeps among these trials, by workload. */
+  readonly sweeps: Map<string, Sweep>
   /**
    * The last line that a campaign writes if it ends before all of its trials have run. Undefined: all have run, or the
    * campaign was killed or is still running.
@@ -50,9 +55,8 @@ export class MergedFiles {
 
   /** Number of trials that were to run; null: a campaign had no limit, or its file does not contain the number. */
   get planned(): number | null {
-    const whole = new Map(this.campaigns.map(campaign => [nameOf({ ...campaign, shard: null }), campaign.trials]))
-    if (this.unnamed.size > 0 || [...whole.values()].includes(null)) return null
-    return [...whole.values()].reduce<number>((sum, trials) => sum + (trials ?? 0), 0)
+    const all = this.groups.flatMap(group => allShardsOf(group[0]!.campaign).map(plannedOf))
+    return this.unnamed.size > 0 || all.includes(null) ? null : all.reduce<number>((sum, one) => sum + one!, 0)
   }
 
   /** What is missing, a sentence each. */
@@ -71,7 +75,7 @@ export class MergedFiles {
     return [
       ...this.empty.map(path => `'${path}' is empty: no trial of that run has finished`),
       ...incomplete,
-      ...this.absentShards(),
+      ...this.groups.flatMap(group => [...absentShards(group), ...untested(group)]),
     ]
   }
 
@@ -82,26 +86,16 @@ export class MergedFiles {
       : `${count(this.repeated, 'trial is', 'trials are')} in more than one of the files; each is counted once`
   }
 
-  /** Shards without any file. The names of the other shards (`2/4`) show how many there must be. */
-  private absentShards(): string[] {
-    const groups = new Map<string, CampaignName[]>()
-    for (const campaign of this.campaigns) {
-      const name = nameOf({ ...campaign, shard: null })
-      groups.set(name, [...(groups.get(name) ?? []), campaign])
-    }
-    return [...groups.values()].flatMap(group => {
-      const of = Number(group[0]!.shard?.split('/')[1] ?? 1)
-      const labels = Array.from({ length: of }, (_, index) => (of === 1 ? null : `${index + 1}/${of}`))
-      return labels
-        .filter(label => label !== null && !group.some(({ shard }) => shard === label || shard === null))
-        .map(shard => `${titleOf({ ...group[0]!, shard })} is missing: give its file, too`)
-    })
+  /** The shards of each campaign. */
+  private get groups(): readonly (readonly Shard[])[] {
+    return [...groupBy([...this.shards.values()], ({ campaign }) => nameOf({ ...campaign, shard: null })).values()]
   }
 
   private shardOf(campaign: CampaignName): Shard {
     const name = nameOf(campaign)
     let shard = this.shards.get(name)
-    if (shard === undefined) this.shards.set(name, (shard = { campaign, finished: new Set(), end: undefined }))
+    if (shard === undefined)
+      this.shards.set(name, (shard = { campaign, finished: new Set(), sweeps: new Map(), end: undefined }))
     return shard
   }
 
@@ -112,8 +106,36 @@ export class MergedFiles {
     if (isKnown) this.repeated++
     else if (campaign === undefined) this.unnamed.add(name)
     else this.shardOf(campaign).finished.add(index)
+    if (!isKnown && campaign && trial.pass) this.shardOf(campaign).sweeps.set(workload, trial.pass)
     return !isKnown
   }
+}
+
+/** The name of one shard (`2/4`) shows how many there must be. */
+function allShardsOf(campaign: CampaignName): readonly CampaignName[] {
+  const of = Number(campaign.shard?.split('/')[1] ?? 1)
+  return of === 1 ? [campaign] : Array.from({ length: of }, (_, at) => ({ ...campaign, shard: `${at + 1}/${of}` }))
+}
+
+const absentShards = (group: readonly Shard[]): readonly string[] =>
+  allShardsOf(group[0]!.campaign)
+    .filter(({ shard }) => !group.some(({ campaign }) => campaign.shard === shard || campaign.shard === null))
+    .map(campaign => `${titleOf(campaign)} is missing: give its file, too`)
+
+/** What a campaign with sweeps has left out, even if each of its shards has ended by itself. */
+function untested(group: readonly Shard[]): readonly string[] {
+  const { sweeps: names = [], hasOnlySweeps = false, trials } = group[0]!.campaign
+  const needsTrials = names.length > 0 && !hasOnlySweeps && trials !== 0
+  const lacksTrials = needsTrials && group.every(({ finished, sweeps }) => finished.size === sweeps.size)
+  const ofSweeps = names.flatMap(name => {
+    const idle = group.find(({ sweeps }) => !sweeps.has(name))
+    if (idle !== undefined) return `${name} was not tested in ${titleOf(idle.campaign)}`
+    const parts = group.map(({ sweeps }) => sweeps.get(name)!)
+    const uncovered = uncoveredBy(parts)
+    if (uncovered.length === 0 || parts.some(({ cutShort }) => cutShort === 'failures')) return []
+    return `no shard has tried ${count(uncovered.length, 'fault')} of the sweep of ${name}, such as '${uncovered[0]}'`
+  })
+  return [...ofSweeps, ...(lacksTrials ? ['no simulated trial ran'] : [])]
 }
 
 const nameOf = ({ baseSeed, settings, trials, shard }: CampaignName): string =>
@@ -124,10 +146,10 @@ const titleOf = ({ baseSeed, shard }: CampaignName): string =>
     ? `the campaign with base seed ${baseSeed}`
     : `shard ${shard} of the campaign with base seed ${baseSeed}`
 
-function plannedOf({ trials, shard, search = 'random' }: CampaignName): number | null {
+function plannedOf({ trials, shard, search = 'random', sweeps = [], hasOnlySweeps }: CampaignName): number | null {
   if (trials === null) return null
   const [index, of] = (shard ?? '1/1').split('/').map(Number) as [number, number]
-  return trialsOfShard(trials, search, { index: index - 1, of })
+  return sweeps.length + trialsOfShard(hasOnlySweeps ? 0 : trials, search, { index: index - 1, of })
 }
 
 /**

@@ -5,6 +5,7 @@ import { homeOf } from '../replay/reproduce-lines.ts'
 import { checkWritable } from '../run-store/write-file.ts'
 import { settingWarnings } from '../config/given-settings.ts'
 import { generatePlan } from '../plan/generate-plan.ts'
+import { faultList } from '../plan/sweep/chosen-faults.ts'
 import { trialSeed } from '../plan/seed-random.ts'
 import type { SimulatedOptions } from './campaign.ts'
 import { SimulatedSubject } from './simulated-subject.ts'
@@ -53,11 +54,10 @@ export async function runRequest(
   execution: Execution,
 ): Promise<CampaignOutcome> {
   const { signal } = execution
-  const { workloads, baseSeed, timeMs, maxFailures, shard, stored, saveCorpus } = request
+  const { workloads, timeMs, maxFailures, shard, stored, saveCorpus } = request
   let { corpus } = request
   const planned = workloads.filter(hasPlans)
   const swept = workloads.filter(workload => !planned.includes(workload))
-  if (swept.length > 0) output.note(`base seed ${baseSeed}; real processes of ${swept.map(one => one.name).join(', ')}`)
   // Sweeps come first: they have an end, so the trials get the time that they leave.
   const subjects = await processSubjects({ ...request, workloads: swept }, record, output, execution)
   const onCorpus = (learned: readonly Recipe[]): void => void (corpus = learned)
@@ -85,22 +85,19 @@ async function processSubjects(
   output: CampaignOutput,
   { signal, ownWorkloads }: Execution,
 ): Promise<Subject[]> {
-  const { workloads, baseSeed: seed, commands, failOnClusterBug } = request
+  const { workloads, baseSeed: seed, commands, shard, failOnClusterBug } = request
   if (workloads.length === 0) return []
-  const { runCommand } = await import('../subjects/process/campaign/run-command.ts')
+  const faults = commands.scenario === undefined ? `; faults ${faultList(commands.faults)}` : ''
+  const part = shard === undefined ? '' : `; shard ${shard.index + 1} of ${shard.of}`
+  output.note(`base seed ${seed}; real processes of ${workloads.map(one => one.name).join(', ')}${faults}${part}`)
+  if (commands.faultWarning !== undefined) output.warn(`warning: ${commands.faultWarning}`)
+  const { processSubject } = await import('../subjects/process/campaign/run-command.ts')
   const { metadata } = request.generate
   // Another thread would run the config file's workload of that name, and not the object that the caller has given.
   const jobs = ownWorkloads === undefined ? request.jobs : 1
   const run = { ...request, ...commands, jobs, seed, signal, metadata, failsOnClusterBug: failOnClusterBug }
-  return workloads.map((workload, at) => ({
-    name: workload.name,
-    capabilities: [],
-    async run(scheduler) {
-      scheduler.plan([])
-      // In released JSON, a sweep is a trial with a negative index.
-      record.add({ ...(await runCommand(workload, run, output)), index: -1 - at })
-    },
-  }))
+  // In released JSON, a sweep is a trial with a negative index.
+  return workloads.map((one, at) => processSubject(one, run, output, sweep => record.add({ ...sweep, index: -1 - at })))
 }
 
 function simulatedSubject(

@@ -41,6 +41,10 @@ export interface CampaignName {
   readonly build: string
   /** Absent: `random`. */
   readonly search?: Search
+  /** The services with a `command`. Each shard has one record for its part of each sweep. Absent: none. */
+  readonly sweeps?: readonly string[]
+  /** True: `trials` counts these sweeps, and no simulated trials. */
+  readonly hasOnlySweeps?: boolean
 }
 
 /**

@@ -31,6 +31,7 @@ const CUT_SHORT: Readonly<Record<NonNullable<Sweep['cutShort']>, string>> = {
   time: '--time has ended the sweep',
   rounds: '--rounds has limited the sweep',
   seeds: '--seeds or --shard has limited the sweep',
+  shard: '--shard has limited the sweep',
   failures: 'failures have ended the sweep',
   interrupt: 'the sweep was interrupted',
   unknown: 'the sweep has ended without a verdict',

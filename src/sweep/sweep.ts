@@ -26,8 +26,10 @@ export interface Sweep {
   readonly isComplete: boolean
   /** The single faults of the whole sweep that did not run, as in `TriedExperiment`. */
   readonly untried?: readonly string[]
+  /** Only in a shard of real processes: the single faults that all shards together must try, by its baseline. */
+  readonly requiredOfShards?: readonly string[]
   /** What has ended the sweep early: a limit, its failures, an interrupt, or runs without a verdict. */
-  readonly cutShort?: 'time' | 'rounds' | 'seeds' | 'failures' | 'interrupt' | 'unknown'
+  readonly cutShort?: 'time' | 'rounds' | 'seeds' | 'shard' | 'failures' | 'interrupt' | 'unknown'
   /** A stall that is no failure, since it has no evidence or never came back. */
   readonly stall?: { readonly round: string; readonly token: string; readonly report: string | null }
   /** Absent in the results of earlier releases. */

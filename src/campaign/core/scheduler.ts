@@ -68,9 +68,13 @@ export class Scheduler<Case> {
     this.shard = limits.shard ?? WHOLE
   }
 
-  /** Sets the cases, in place of any earlier plan. @returns the cases of this shard */
-  plan(cases: readonly Case[], firstTier: readonly Case[] = []): readonly Case[] {
-    const own = cases.filter((_, at) => at % this.shard.of === this.shard.index)
+  /**
+   * Sets the cases, in place of any earlier plan.
+   * @param shardOf absent: the shards take turns
+   * @returns the cases of this shard
+   */
+  plan(cases: readonly Case[], firstTier: readonly Case[] = [], shardOf?: (one: Case) => number): readonly Case[] {
+    const own = cases.filter((one, at) => (shardOf?.(one) ?? at % this.shard.of) === this.shard.index)
     this.queue = [...own]
     this.firstTier = new Set(firstTier)
     this.taken = 0
@@ -97,16 +101,17 @@ export class Scheduler<Case> {
     queue.sort((a, b) => Number(cases.has(b)) - Number(cases.has(a)))
   }
 
-  /** Drops the plan, so that the subject runs again to make another. */
-  forgetPlan(): void {
-    this.plan([])
-    this.plannedAt = undefined
-  }
-
   /** Adds cases such as retries to this shard: before the first waiting case that `before` accepts, or else last. */
   add(cases: readonly Case[], before: (waiting: Case) => boolean = () => false): void {
     const at = this.queue.findIndex(before)
     this.queue.splice(at < 0 ? this.queue.length : at, 0, ...cases)
+  }
+
+  /** Takes these waiting cases for another thread, without a progress line. */
+  takeAll(cases: readonly Case[]): readonly Case[] {
+    this.queue = this.queue.filter(one => !cases.includes(one))
+    this.taken += cases.length
+    return cases
   }
 
   /** Returns cases that were taken, but have not run. They come next. */

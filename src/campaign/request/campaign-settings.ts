@@ -9,6 +9,7 @@ import { TrialError } from '../../base/trial-error.ts'
 import type { CampaignRequest } from '../campaign-request.ts'
 import { defaultJobs } from '../campaign.ts'
 import { belongsTo } from '../../config/metadata-modes.ts'
+import { chosenFaults } from '../../plan/sweep/chosen-faults.ts'
 import { checkMetadata, metadataOf } from '../../plan/metadata-mode.ts'
 import type { MarkCounts } from '../../trial/coverage/coverage.ts'
 import { type Search, SEARCHES } from '../search/blocks.ts'
@@ -16,7 +17,7 @@ import type { CampaignShard } from '../core/shards.ts'
 import { readCorpus } from '../corpus-file.ts'
 import { duration, oneOf, wholeNumber } from '../../base/setting-values.ts'
 import type { Workload } from '../../../workloads/contract.ts'
-import { areAllCommands, checkScenario, experimentFaultsOf } from './command-settings.ts'
+import { areAllCommands, checkScenario } from './command-settings.ts'
 import { type GenerateFlags, generateOptionsOf } from './generate-settings.ts'
 
 /** Names and values are written as on the command line. */
@@ -51,13 +52,15 @@ interface Subject extends Pick<CampaignRequest, 'configFile'> {
   /** False: workloads that the metadata mode cannot run are left out, instead of refused. */
   readonly areNamed: boolean
   readonly hasDefaultSeeds: boolean
+  /** True if `faults` is from the command line. A list in the config file is for the simulated workloads. */
+  readonly hasTypedFaults?: boolean
 }
 
 export const UNKNOWN_MEANINGS = ['fail', 'warn', 'ignore'] as const
 
 /** @throws TrialError('usage' | 'config' | 'input') about the first setting with an invalid value */
 export function campaignRequestOf(flags: CampaignSettings, subject: Subject): CampaignRequest {
-  const { workloads: chosen, areNamed, configFile, hasDefaultSeeds } = subject
+  const { workloads: chosen, areNamed, configFile, hasDefaultSeeds, hasTypedFaults = false } = subject
   const hasOnlyCommands = areAllCommands(chosen)
   const { faults, ...withoutFaults } = flags
   const hasServices = chosen.some(({ isService }) => isService === true)
@@ -81,7 +84,7 @@ export function campaignRequestOf(flags: CampaignSettings, subject: Subject): Ca
     timeMs: flags.time === undefined ? 0 : duration('--time', flags.time),
     maxFailures: maxFailuresOf(flags),
     baseSeed,
-    shard: hasOnlyCommands ? undefined : shardOf(flags.shard),
+    shard: shardOf(flags.shard),
     search,
     corpus: corpus.filter(recipe => workloads.some(({ name }) => name === recipe.workload)),
     jobs: jobsOf(flags.jobs),
@@ -95,8 +98,7 @@ export function campaignRequestOf(flags: CampaignSettings, subject: Subject): Ca
     failOnClusterBug: flags.failOnClusterBug === true,
     saveCorpus: flags.saveCorpus,
     commands: {
-      // Beside simulated workloads the setting names their families.
-      faults: experimentFaultsOf(hasOnlyCommands || faults === 'none' ? faults : undefined),
+      ...chosenFaults(hasOnlyCommands || hasTypedFaults || faults === 'none' ? faults : 'all', !hasOnlyCommands),
       rounds: flags.rounds === undefined ? undefined : wholeNumber('--rounds', flags.rounds, 0, 100_000),
       scenario: generate.scenario,
       shrinks: flags.shrink,

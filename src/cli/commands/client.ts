@@ -1,12 +1,16 @@
 /** `trial client`: tests a client library through programs that speak the protocol of Kafka's verifiable clients. */
+import { randomBytes } from 'node:crypto'
 import type { Command } from 'commander'
 import { trialCommand } from '../../replay/shell-command.ts'
 import { DEFAULT_OUT } from '../../run-store/write-artifacts.ts'
 import { FAULT_NAMES } from '../../plan/sweep/fault-catalogue.ts'
-import { type ClientFlags, clientRequestOf } from '../client/client-request.ts'
+import { type LibraryFlags, libraryRequestOf } from '../../subjects/client/library-request.ts'
 import { testClient } from '../client/test-client.ts'
-import { runAction } from '../command-context.ts'
-import { metadataOption } from '../metadata-option.ts'
+import { type CommonFlags, runAction } from '../command-context.ts'
+import { metadataOption, metadataSetting } from '../metadata-option.ts'
+import { openReporters, type ReporterFlags, withReporters } from '../reporters/reporter-option.ts'
+
+type ClientFlags = CommonFlags & ReporterFlags & LibraryFlags
 
 const DETAILS = `
 The programs get the flags of Kafka's VerifiableProducer and VerifiableConsumer, and print their JSON lines.
@@ -27,11 +31,17 @@ export function defineClient(command: Command): void {
     .option('--seed <SEED>', 'seed of the random faults and the pairs of faults; default: random')
     .option('--outage <TIME>', 'how long a lasting fault goes on at most; choose more than the timeouts', '5s')
     .option('--recovery <TIME>', 'how long the clients may take to start, and to work again after a fault', '60s')
+    .option('--time <TIME>', 'begin no experiment after this time, such as 2m')
     .option('-x, --max-failures <N>', 'stop after this many different failures; 0: never', '0')
     .addOption(metadataOption())
     .option('--out <DIR>', 'where reports go', DEFAULT_OUT)
+  withReporters(command)
     .addHelpText('after', DETAILS)
     .action((token: string | undefined, flags: ClientFlags) =>
-      runAction(flags, async output => testClient(clientRequestOf(token, flags), output)),
+      runAction(flags, async output => {
+        const { seed = randomBytes(6).toString('hex') } = flags
+        const request = libraryRequestOf(token, { ...flags, seed, metadata: metadataSetting(flags.metadata) })
+        return testClient(request, openReporters(flags, output), output)
+      }),
     )
 }

@@ -69,7 +69,7 @@ export function lossLines({ anomalies }: CampaignOutcome['totals']): readonly st
 /** For each service, what its verdict rests on. */
 export function sideEffectLines(outcome: CampaignOutcome, linesOf = sweepLines): readonly string[] {
   const sweeps = sweepTablesOf(outcome)
-  const commands = outcome.passes?.flatMap(({ workload, network }) => (network ? workload : [])) ?? []
+  const commands = processSweeps(outcome).map(({ workload }) => workload)
   return Object.entries(outcome.workloads).flatMap(([name, { sideEffects, faultsAtWork }]) => [
     ...(sideEffects === undefined || sideEffects.places.length + (sideEffects.state?.length ?? 0) === 0
       ? []
@@ -94,10 +94,24 @@ function triedLines(name: string, faultsAtWork: MarkCounts): string[] {
 export const noteLines = ({ workloads }: CampaignOutcome): readonly string[] =>
   Object.entries(workloads).flatMap(([name, { notes }]) => noteTexts(notes).map(text => `note on ${name}: ${text}`))
 
-export function totalsOf({ totals, wallSeconds }: CampaignOutcome): string {
-  const { trials, valid, invalid, unknown, known, virtualUs } = totals
+const processSweeps = ({ passes = [] }: CampaignOutcome) => passes.filter(({ network }) => network !== undefined)
+
+/** A sweep of real processes has one verdict, so the totals count it as one trial. */
+function whatRan(outcome: CampaignOutcome): string {
+  const swept = processSweeps(outcome)
+  const names = [...new Set(swept.map(({ workload }) => workload))]
+  const sweeps = names.reduce((sum, name) => sum + outcome.workloads[name]!.trials, 0)
+  const trials = outcome.totals.trials - sweeps
+  if (sweeps === 0) return count(trials, 'trial')
+  const ofSweeps = `${count(sweeps, 'sweep')} with ${count(swept.flatMap(({ tried }) => tried).length, 'experiment')}`
+  return trials === 0 ? ofSweeps : `${count(trials, 'trial')} and ${ofSweeps}`
+}
+
+export function totalsOf(outcome: CampaignOutcome): string {
+  const { totals, wallSeconds } = outcome
+  const { valid, invalid, unknown, known, virtualUs } = totals
   return (
-    `${count(trials, 'trial')}: ${valid} valid, ${invalid} invalid, ${unknown} unknown, ${known} known; ` +
+    `${whatRan(outcome)}: ${valid} valid, ${invalid} invalid, ${unknown} unknown, ${known} known; ` +
     `${timeSpan(virtualUs / 1000)} of virtual time${wallSeconds === null ? '' : ` in ${timeSpan(wallSeconds * 1000)}`}`
   )
 }

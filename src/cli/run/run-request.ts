@@ -88,7 +88,10 @@ async function mergedRequest(
   // `--until-failure` on the command line overrides a number of trials in the settings; two settings both hold.
   const areBothSet = merged.untilFailure === true && isDefault('untilFailure') && merged.seeds !== given.seeds
   if (stored === undefined) {
-    const fresh = { ...requestOf(merged, names, loaded, isDefault('seeds') && !areBothSet), ...fleet }
+    const fresh = {
+      ...requestOf(merged, names, loaded, isDefault('seeds') && !areBothSet, !isDefault('faults')),
+      ...fleet,
+    }
     return withBackend(fresh, isDefault('seeds') && merged.seeds === given.seeds)
   }
   const { request } = stored
@@ -125,11 +128,12 @@ function requestOf(
   names: readonly string[],
   loaded: LoadedConfig,
   hasDefaultSeeds: boolean,
+  hasTypedFaults = false,
 ): RunRequest {
   const { workloads: chosen, isOwn, areNamed } = chooseWorkloads(names, flags.workload, loaded)
   const seed = baseSeedOf(flags.seed ?? seedOfWatch())
   const subject = { workloads: chosen, areNamed: areNamed === true, configFile: loaded.file, hasDefaultSeeds }
-  const request = campaignRequestOf({ ...flags, seed }, subject)
+  const request = campaignRequestOf({ ...flags, seed }, { ...subject, hasTypedFaults })
   return {
     ...request,
     commands: { ...request.commands, words: flags.ownService?.words },

@@ -17,3 +17,10 @@ export type Experiment = readonly AimedFault[]
 /** Such as `kill before OffsetCommit`. */
 export const experimentText = (experiment: Experiment): string =>
   experiment.length === 0 ? 'no fault' : experiment.map(({ fault, point }) => `${fault} ${point}`).join(', then ')
+
+export const isSameExperiment = (a: Experiment, b: Experiment): boolean =>
+  a.length === b.length && a.every(({ fault, point }, at) => fault === b[at]!.fault && point === b[at]!.point)
+
+/** Whether the first fault of the experiment is at one of these injection points. */
+export const aimsAt = ([first]: Experiment, points: readonly { readonly name: string }[]): boolean =>
+  points.some(({ name }) => name === first?.point)

@@ -43,7 +43,9 @@ export function planSweep(points: readonly InjectionPoint[], request: SweepReque
   const singles = [...ofRecords, ...ofStart]
   if (ofRecords.length === 0) return { experiments: [], firstTier, singles: [] }
   const brief = ofRecords.filter(([aimed]) => FAULT_CATALOGUE[aimed!.fault].isLasting !== true)
-  const repeated = Array.from({ length: hasGeneratedInput ? INPUTS_PER_FAULT - 1 : 0 }, () => brief).flat()
+  // A repetition is a copy, so that it does not count as part of the first tier.
+  const again = (): readonly Experiment[] => brief.map(one => [...one])
+  const repeated = Array.from({ length: hasGeneratedInput ? INPUTS_PER_FAULT - 1 : 0 }, again).flat()
   const pair = (index: number): Experiment => drawPair(ofRecords, seed, index)
   const whole = [...ofRecords, ...repeated, ...Array.from({ length: PAIRS }, (_, at) => pair(at)), ...ofStart]
   const { length = whole.length } = request

@@ -8,11 +8,12 @@ import { hasStoredInput, type WorkloadInput } from '../../config/input.ts'
 import { sendsOf } from './batches.ts'
 import { type Candidate, candidatesOf, halvesOf } from './candidates.ts'
 import type { Experiment } from '../../plan/sweep/experiment.ts'
-import { INTERRUPTED } from './live-run.ts'
-import { experimentWith, failuresOf, isSharedRow, kindOf, listsAll } from './run-findings.ts'
+import { INTERRUPTED } from '../../campaign/core/subject.ts'
+import { experimentWith, isSharedRow, kindOf, listsAll } from './run-findings.ts'
 import type { ProcessRun } from './run-processes.ts'
 import { shrinkBatches } from './shrink-batches.ts'
 import { hasStalled } from './stalled-run.ts'
+import { failuresOf } from './sweep-results.ts'
 
 const RUNS = 5
 
@@ -32,6 +33,8 @@ export interface Confirming {
   readonly shrinks: boolean
   readonly shrinkBudget?: number | undefined
   readonly input?: WorkloadInput | undefined
+  /** After this time of the wall clock, a failure that has come back gets no further run. */
+  readonly deadline?: number
   run(candidate: Candidate): Promise<ProcessRun>
 }
 
@@ -66,8 +69,8 @@ class Confirmation {
     const { shrinks, input, shrinkBudget = Infinity } = this.how
     const isShared = isSharedRow(this.smallest.finding)
     if (!(await this.failsWithOneOf(this.candidates))) return this.count(0, 1)
-    if (!shrinks || this.isStall) return
-    if (isShared) while (await this.failsWithOneOf(halvesOf(this.smallest)));
+    if (!shrinks || this.isEnough) return
+    if (isShared) while (!this.isEnough && (await this.failsWithOneOf(halvesOf(this.smallest))));
     if (input !== undefined && this.smallest.input !== undefined && hasStoredInput(sendsOf(this.smallest.input)))
       await shrinkBatches(this.smallest.input, input, shrinkBudget, smaller => this.failsWithInput(smaller))
   }
@@ -76,7 +79,7 @@ class Confirmation {
     const { finding, input, experiments } = this.smallest
     const namesRecords = this.how.isDefaultCheck && !isSharedRow(finding) && !this.isStall
     if (namesRecords && experiments.length === 1 && input === undefined) await this.repeatInSharedRuns(experiments[0]!)
-    while (this.smallest.runs < RUNS && !(this.isStall && this.smallest.failed > 0))
+    while (this.smallest.runs < RUNS && !this.isEnough)
       this.count(Number(this.sameFailureIn(await this.how.run(this.smallest)) !== undefined), 1)
   }
 
@@ -85,7 +88,7 @@ class Confirmation {
     const { anomaly } = this.smallest.finding
     const findings = failuresOf(this.smallest.run).filter(one => one.anomaly === anomaly).length
     const room = Math.floor(KEPT_INSTANCES / findings)
-    while (room > 1 && this.smallest.runs < RUNS) {
+    while (room > 1 && this.smallest.runs < RUNS && !this.isEnough) {
       const experiments = Array<Experiment>(Math.min(room, RUNS - this.smallest.runs)).fill(experiment)
       const run = await this.how.run({ ...this.smallest, experiments })
       const failed = countFailedExperiments(run, anomaly)
@@ -93,6 +96,10 @@ class Confirmation {
       this.count(failed, run.finished.length)
       if (run.finished.length < experiments.length) return
     }
+  }
+
+  private get isEnough(): boolean {
+    return this.smallest.failed > 0 && (this.isStall || Date.now() >= (this.how.deadline ?? Infinity))
   }
 
   private count(failed: number, runs: number): void {
@@ -117,6 +124,7 @@ class Confirmation {
   }
 
   private async failsWithInput(input: NonNullable<Candidate['input']>): Promise<boolean> {
+    if (this.isEnough) return false
     const { smallest, how } = this
     const { experiments } = smallest
     const run = await how.run({ ...smallest, input })

@@ -1,34 +1,34 @@
 /** Why a sweep of real processes that has found no failure is not valid either. */
-import type { Sweep, TriedExperiment } from '../../sweep/sweep.ts'
-import { count } from '../../base/words.ts'
-import { type InjectionPoint, isOfStart } from '../../config/injection-point.ts'
-import { PinnedExperiments } from './pinned-experiments.ts'
-import type { ProcessBaseline } from './process-baseline.ts'
-import type { ShareResult } from './run-share.ts'
-import type { SweepOptions } from './sweep-options.ts'
-import type { SweepQueue } from './sweep-queue.ts'
 import { groupBy } from '../../base/group-by.ts'
+import { count } from '../../base/words.ts'
+import type { Scheduler } from '../../campaign/core/scheduler.ts'
+import { type InjectionPoint, isOfStart } from '../../config/injection-point.ts'
+import { aimsAt, type Experiment, experimentText } from '../../plan/sweep/experiment.ts'
+import { PinnedExperiments } from './pinned-experiments.ts'
+import { optionalPoints, type PlannedSweep } from './planned-sweep.ts'
+import type { SweepOptions } from './sweep-options.ts'
+import { type ExperimentResult, whyTooShort } from './sweep-results.ts'
 
 interface EndedSweep {
-  readonly queue: SweepQueue | undefined
+  readonly scheduler: Scheduler<Experiment>
+  readonly planned: PlannedSweep | undefined
   readonly pinned: PinnedExperiments | undefined
-  readonly baseline: ProcessBaseline | undefined
-  readonly shares: readonly ShareResult[]
-  readonly cutShort: Sweep['cutShort']
+  readonly points: readonly InjectionPoint[]
   readonly isTimeOver: boolean
 }
 
 export function whyIncomplete({ faults, rounds, only, scenario }: SweepOptions, ended: EndedSweep): readonly string[] {
-  const { queue, pinned, shares, cutShort, isTimeOver } = ended
-  const { allTried: tried = [], length = 0, hasFaults = false } = queue ?? {}
-  const { points = [] } = ended.baseline ?? {}
+  const { planned, pinned, points, isTimeOver } = ended
+  const { waiting, shard } = ended.scheduler
+  const { allTried: tried = [], own = [], plan } = planned ?? {}
   const hasWrites = points.some(({ kind }) => kind === 'write')
-  const wantsFaults = (faults.length > 0 && rounds !== 0) || hasFaults
+  // A shard may get no single fault. `trial merge` checks that the other shards have tried them.
+  const isLeftToOthers = own.length < (plan?.experiments.length ?? 0) && own.every(one => one.length > 1)
+  const wantsFaults = !isLeftToOthers && ((faults.length > 0 && rounds !== 0) || own.flat().length > 0)
   const required = pinned ?? (scenario && new PinnedExperiments({ experiments: [scenario] }, points))
   return [
-    ...shares.flatMap(({ doubt }) => doubt ?? []),
     ...(required?.unfired(tried) ?? []),
-    ...(cutShort === 'time' ? queue!.whyTooShort() : []),
+    ...(isTimeOver ? whyTooShort(tried, waiting) : []),
     ...(hasWrites && wantsFaults && !tried.some(({ isInjected }) => isInjected)
       ? ['no fault was injected, since no injection point of the chosen faults was reached in time']
       : []),
@@ -36,26 +36,22 @@ export function whyIncomplete({ faults, rounds, only, scenario }: SweepOptions, 
       ? ['no write for a record was seen on the wire, so no fault could be aimed']
       : []),
     // The few records of a pin need not reach every point to which its fault is moved.
-    ...(pinned === undefined ? [...whyTooFew(tried, points), ...whyWriteUntested(tried, points)] : []),
-    ...(length > 0 && !isTimeOver
-      ? [`${count(length, 'experiment')} could not run, since the service did no work`]
+    ...(pinned === undefined ? [...whyTooFew(tried, points), ...whyWriteUntested(tried, points, shard.of > 1)] : []),
+    ...(waiting.length > 0 && !isTimeOver
+      ? [`${count(waiting.length, 'experiment')} could not run, since the service did no work`]
       : []),
   ]
 }
 
 /** A sweep says little if most of its points never came. Pairs do not count: the first fault often ends the work. */
 export function whyTooFew(
-  tried: readonly TriedExperiment[],
+  tried: readonly ExperimentResult[],
   points: readonly InjectionPoint[] = [],
 ): readonly string[] {
-  // A write that only the first records cause is no reason for doubt, as long as the service has other writes.
-  const hasCertainWrites = points.some(({ kind, isUncertain }) => kind === 'write' && isUncertain !== true)
-  const optional = points.filter(point => isOfStart(point) || (hasCertainWrites && point.isUncertain === true))
-  const singles = tried.filter(
-    ({ faults, round }) => faults === 1 && !optional.some(({ name }) => round.endsWith(name)),
-  )
-  const all = [...new Set(singles.map(({ round }) => round))]
-  const missed = all.filter(text => !singles.some(({ round, isInjected }) => round === text && isInjected))
+  const optional = [...points.filter(isOfStart), ...optionalPoints(points)]
+  const singles = tried.filter(({ experiment }) => experiment.length === 1 && !aimsAt(experiment, optional))
+  const all = [...groupBy(singles, ({ experiment }) => experimentText(experiment))]
+  const missed = all.flatMap(([name, tries]) => (tries.some(({ isInjected }) => isInjected) ? [] : name))
   if (2 * missed.length <= all.length) return []
   return [
     `${missed.length} of ${count(all.length, 'fault')} never reached their injection point, such as '${missed[0]}'`,
@@ -67,16 +63,17 @@ export function whyTooFew(
  * would then pass, however many faults have hit other points.
  */
 export function whyWriteUntested(
-  tried: readonly TriedExperiment[],
+  tried: readonly ExperimentResult[],
   points: readonly InjectionPoint[],
+  isShard = false,
 ): readonly string[] {
   const writes = points.filter(
     ({ kind, name, isUncertain, isCommon }) => kind === 'write' && !name.includes(' #') && (isCommon ?? !isUncertain),
   )
   const [untested] = [...groupBy(writes, ({ name }) => name.slice(name.indexOf(' ') + 1))].flatMap(([write, own]) => {
-    const aimed = tried.filter(({ faults, round }) => faults === 1 && own.some(({ name }) => round.endsWith(name)))
-    // A single miss may be chance.
-    return aimed.length > 1 && !aimed.some(({ isInjected }) => isInjected) ? write : []
+    const aimed = tried.filter(({ experiment }) => experiment.length === 1 && aimsAt(experiment, own))
+    // A single miss may be an accident, but a shard does not know of the misses of the others.
+    return aimed.length > (isShard ? 0 : 1) && !aimed.some(({ isInjected }) => isInjected) ? write : []
   })
   if (untested === undefined) return []
   return [

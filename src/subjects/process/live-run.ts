@@ -1,4 +1,5 @@
 /** Runs a plan with new real processes, a new cluster and empty databases, from their start to their orderly stop. */
+import { INTERRUPTED } from '../../campaign/core/subject.ts'
 import { masked } from '../../secrets/secrets.ts'
 import { brokersOf, type MetadataMode } from '../../config/cluster.ts'
 import type { Observer } from '../../sim-api/observation.ts'
@@ -29,9 +30,6 @@ export interface LiveOptions {
   readonly signal?: AbortSignal | undefined
   readonly note?: ((sentence: string) => void) | undefined
 }
-
-/** Thrown by a run that its signal has ended. */
-export const INTERRUPTED = new Error('interrupted')
 
 export class LiveRun {
   readonly cluster: LiveCluster

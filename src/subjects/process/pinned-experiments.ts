@@ -2,11 +2,11 @@
  * The experiments of a token, on code that may have changed. A fault that does not reach its injection point tests
  * nothing, so it is moved to each point that the service has now.
  */
-import type { TriedExperiment } from '../../sweep/sweep.ts'
+import type { ExperimentResult } from './sweep-results.ts'
 import type { Candidate } from './candidates.ts'
 import { type InjectionPoint, isOfStart } from '../../config/injection-point.ts'
 import { recordPointsFor } from '../../plan/sweep/plan-sweep.ts'
-import { type AimedFault, type Experiment, experimentText } from '../../plan/sweep/experiment.ts'
+import { type AimedFault, type Experiment, experimentText, isSameExperiment } from '../../plan/sweep/experiment.ts'
 
 export class PinnedExperiments {
   private readonly experiments: readonly Experiment[]
@@ -61,15 +61,12 @@ export class PinnedExperiments {
   }
 
   /** A sentence for each pinned experiment that was injected nowhere. */
-  unfired(tried: readonly Pick<TriedExperiment, 'round' | 'isInjected'>[]): readonly string[] {
-    const injected = new Set(tried.filter(({ isInjected }) => isInjected).map(({ round }) => round))
+  unfired(tried: readonly Pick<ExperimentResult, 'experiment' | 'isInjected'>[]): readonly string[] {
+    const wasInjected = (one: Experiment): boolean =>
+      tried.some(({ experiment, isInjected }) => isInjected && isSameExperiment(experiment, one))
     const names = this.points.flatMap(point => (isOfStart(point) ? [] : point.name)).join(', ') || 'none'
     return this.experiments
-      .filter(
-        experiment =>
-          experiment.length > 0 &&
-          !(this.moved.get(experiment) ?? [experiment]).some(one => injected.has(experimentText(one))),
-      )
+      .filter(experiment => experiment.length > 0 && !(this.moved.get(experiment) ?? [experiment]).some(wasInjected))
       .map(experiment => `'${experimentText(experiment)}' was never reached; the injection points are now: ${names}`)
   }
 

@@ -1,16 +1,12 @@
 /** The findings of one run of real processes, and the experiments to which they belong. */
 import type { Finding } from '../../../checkers/contract.ts'
 import type { RowWriter, StateEvidence } from '../../../checkers/sinks.ts'
-import type { TriedExperiment } from '../../sweep/sweep.ts'
 import { isDuplicate } from '../../trial/duplicates.ts'
 import { idsIn } from '../../service/traces.ts'
 import { EXPERIMENT_STATE } from '../../service/workload/experiment-state.ts'
-import { type Experiment, experimentText } from '../../plan/sweep/experiment.ts'
+import { type Experiment, isSameExperiment } from '../../plan/sweep/experiment.ts'
 import type { ProcessRun } from './run-processes.ts'
-
-/** The findings about the service. */
-export const failuresOf = ({ result }: ProcessRun): readonly Finding[] =>
-  result.findings.filter(({ status, isClusterBug }) => status === 'bad' && isClusterBug !== true)
+import { type ExperimentResult, failuresOf } from './sweep-results.ts'
 
 const stateEvidenceOf = ({ evidence, isBuiltIn }: Finding): Partial<StateEvidence> =>
   isBuiltIn === true ? (Object(evidence) as Partial<StateEvidence>) : {}
@@ -50,7 +46,7 @@ export const listsAll = (run: ProcessRun, anomaly: string): boolean =>
  * The outcome of each experiment of a run.
  * @param verdict of the whole run
  */
-export function triedIn(run: ProcessRun, verdict: TriedExperiment['verdict']): readonly TriedExperiment[] {
+export function triedIn(run: ProcessRun, verdict: ExperimentResult['verdict']): readonly ExperimentResult[] {
   const located = failuresOf(run).map(finding => ({ finding, at: experimentOf(run, finding) }))
   // A failure that names no experiment is shown at the last one, until `withConfirmation` knows better.
   const failureAt = (index: number): Finding | undefined =>
@@ -62,8 +58,7 @@ export function triedIn(run: ProcessRun, verdict: TriedExperiment['verdict']): r
   return run.finished.map(({ experiment, isInjected, seconds }, index) => {
     const failure = failureAt(index)
     return {
-      round: experimentText(experiment),
-      faults: experiment.length,
+      experiment,
       isInjected,
       verdict: located.length === 0 ? verdict : failure ? 'invalid' : areOthersValid ? 'valid' : 'unknown',
       seconds,
@@ -80,20 +75,18 @@ export function triedIn(run: ProcessRun, verdict: TriedExperiment['verdict']): r
  * @param confirmed the anomalies that were confirmed before, and keep their experiments
  */
 export function withConfirmation(
-  tried: readonly TriedExperiment[],
+  tried: readonly ExperimentResult[],
   suspect: number,
   anomaly: string,
   failing: readonly Experiment[],
   confirmed: readonly string[] = [],
-): readonly TriedExperiment[] {
-  const texts = failing.map(experimentText)
-  const isAlone = (index: number): boolean =>
-    texts.length === 1 && (tried[index]!.round === texts[0] || (tried.length === 1 && tried[0]!.faults === 0))
+): readonly ExperimentResult[] {
   return tried.map(({ anomaly: own, ...one }, index) => {
     if (own !== undefined && own !== anomaly && confirmed.includes(own)) return tried[index]!
-    if (isAlone(index) || (index === suspect && texts.includes(one.round)))
-      return { ...one, verdict: 'invalid', anomaly }
-    const isDoubtful = index === suspect || (one.verdict === 'valid' && texts.includes(one.round))
+    const isFailing = failing.some(other => isSameExperiment(other, one.experiment))
+    const isAlone = failing.length === 1 && (isFailing || (tried.length === 1 && one.experiment.length === 0))
+    if (isAlone || (index === suspect && isFailing)) return { ...one, verdict: 'invalid', anomaly }
+    const isDoubtful = index === suspect || (one.verdict === 'valid' && isFailing)
     return isDoubtful ? { ...one, verdict: 'unknown' } : { ...one, ...(own !== undefined && { anomaly: own }) }
   })
 }

@@ -1,17 +1,16 @@
 /** A share of the experiments of a sweep, which runs in another thread with a cluster and processes of its own. */
 import type { Workload } from '../../../workloads/contract.ts'
-import type { TriedExperiment } from '../../sweep/sweep.ts'
 import type { MetadataMode } from '../../config/cluster.ts'
 import { type Experiment, experimentText } from '../../plan/sweep/experiment.ts'
 import { type TrialResult, whyUnknown } from '../../trial/trial-result.ts'
-import { besideClusterBugs } from '../../trial/attribution/cluster-bugs.ts'
 import type { Connections } from '../../service/runtime/process/contract.ts'
 import { chooseNetwork, type IsolationOptions } from '../../service/runtime/process/network/choose-network.ts'
 import { commandOf } from '../../service/workload/command-workload.ts'
 import type { ProcessBaseline } from './process-baseline.ts'
 import { ProcessReferences } from './process-references.ts'
-import { failuresOf, triedIn } from './run-findings.ts'
+import { triedIn } from './run-findings.ts'
 import { runProcesses } from './run-processes.ts'
+import { type ExperimentResult, failuresOf, verdictOf } from './sweep-results.ts'
 
 /** Plain data, so that it can be sent to a thread. */
 export interface Share extends IsolationOptions {
@@ -28,11 +27,11 @@ export interface Share extends IsolationOptions {
 
 export interface ShareResult {
   /** The first experiments of the share, if their run was valid. */
-  readonly tried: readonly TriedExperiment[]
+  readonly tried: readonly ExperimentResult[]
   readonly result?: TrialResult
   readonly connections?: Connections
   /** What was wrong with its run. It keeps the sweep from being valid, even if it does not come again. */
-  readonly doubt?: string
+  readonly unknownReason?: string
 }
 
 export type ShareRunner = (share: Share, signal: AbortSignal) => Promise<ShareResult>
@@ -56,11 +55,11 @@ export function shareRunner(workload: Workload): ShareRunner {
     const [failure] = failuresOf(run)
     if (result.verdict === 'valid') return { tried: triedIn(run, 'valid'), result, connections }
     // Processes that cannot start beside those of the sweep say nothing about the service.
-    if (finished.length === 0 || besideClusterBugs(result)?.verdict === 'valid') return { tried: [], connections }
+    if (finished.length === 0 || verdictOf(run).verdict === 'valid') return { tried: [], connections }
     const what = failure
       ? `showed ${failure.anomaly}, unconfirmed: ${failure.title}`
       : `had no verdict: ${whyUnknown(result)}`
     const last = experimentText(finished.at(-1)!.experiment)
-    return { tried: [], connections, doubt: `a run in another thread, which ended with '${last}', ${what}` }
+    return { tried: [], connections, unknownReason: `a run in another thread, which ended with '${last}', ${what}` }
   }
 }

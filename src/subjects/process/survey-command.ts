@@ -1,5 +1,6 @@
 /** Runs a service with a `command` without faults, and tells `trial init` what it did. */
 import type { Workload } from '../../../workloads/contract.ts'
+import { runSubjects } from '../../campaign/core/run-subjects.ts'
 import { placeCountsOf } from '../../trial/users/place-counts.ts'
 import { canIsolate } from '../../service/runtime/process/network/choose-network.ts'
 import { knowsCallers } from '../../service/runtime/process/network/fixed-ports.ts'
@@ -9,9 +10,9 @@ import { newWatch, SERVICE_WATCH } from '../../service/watch.ts'
 import { serviceIn } from '../../service/workload/define-service.ts'
 import { EXPERIMENT_STATE } from '../../service/workload/experiment-state.ts'
 import { guessedFeeds } from './learned-feeds.ts'
-import { failuresOf } from './run-findings.ts'
+import { failuresOf } from './sweep-results.ts'
 import type { CommandSurvey, NetworkAbilities } from './command-survey.ts'
-import { runSweep } from './run-sweep.ts'
+import { ProcessSubject } from './process-subject.ts'
 import type { SweepOptions } from './sweep-options.ts'
 import { rejectedFeeds, rejectedRecords } from './survey-rejections.ts'
 import { TRACES } from '../../service/traces.ts'
@@ -39,7 +40,7 @@ export async function surveyCommand(
   folder: string,
   more: Pick<SweepOptions, 'allowRealServers' | 'warn'> = {},
 ): Promise<CommandSurvey> {
-  const { verdict, reason, sweep, runs, instances, feeds, warnings } = await runSweep(watched(folder, options), {
+  const subject = new ProcessSubject(watched(folder, options), {
     ...more,
     isolate: true,
     isSurvey: true,
@@ -47,6 +48,9 @@ export async function surveyCommand(
     faults: [],
     only: { experiments: [], instances: options.instances ?? 2 },
   })
+  const { verdict, reason } = (await runSubjects([subject], {}))[0]!
+  const { sweep, runs, instances, warnings } = subject
+  const feeds = subject.feeds.map(({ name }) => name)
   const run = runs.at(-1)
   const failure = run && failuresOf(run)[0]
   const { places = [], state = [] } = (run && placeCountsOf(run.result.results)) ?? {}

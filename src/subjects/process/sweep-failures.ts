@@ -2,7 +2,7 @@
 import type { Finding } from '../../../checkers/contract.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { groupBy } from '../../base/group-by.ts'
-import type { TriedExperiment } from '../../sweep/sweep.ts'
+import type { Scheduler } from '../../campaign/core/scheduler.ts'
 import { count } from '../../base/words.ts'
 import { hasStoredInput } from '../../config/input.ts'
 import { experimentText } from '../../plan/sweep/experiment.ts'
@@ -10,9 +10,10 @@ import { isDuplicate } from '../../trial/duplicates.ts'
 import { commandOf } from '../../service/workload/command-workload.ts'
 import { sendsOf } from './batches.ts'
 import { confirm, type Confirmed } from './confirm.ts'
-import { experimentOf, failuresOf, kindOf, withConfirmation } from './run-findings.ts'
+import { experimentOf, kindOf, withConfirmation } from './run-findings.ts'
 import type { ProcessRun, ProcessRunOptions } from './run-processes.ts'
 import type { SweepOptions } from './sweep-options.ts'
+import { type ExperimentResult, failuresOf } from './sweep-results.ts'
 
 export interface Suspect {
   readonly run: ProcessRun
@@ -25,9 +26,8 @@ export interface Suspect {
 export type RunRequest = Pick<ProcessRunOptions, 'maxExperiments' | 'next'> & Partial<ProcessRunOptions>
 
 export class SweepFailures {
+  /** One for each anomaly and cause. A duplicate comes last. */
   readonly confirmed: Confirmed[] = []
-  /** The causes of these, each with its kind of failure. */
-  private readonly causes = new Set<string>()
   private readonly workload: Workload
   private readonly options: SweepOptions
 
@@ -37,32 +37,31 @@ export class SweepFailures {
   }
 
   /** An anomaly that is confirmed already is new only with another cause. */
-  async newIn(run: ProcessRun): Promise<readonly Finding[]> {
+  async newIn(run: ProcessRun, scheduler: Scheduler<unknown>): Promise<readonly Finding[]> {
     const found: Finding[] = []
     for (const [kind, [finding]] of groupBy(failuresOf(run), kindOf)) {
-      const isKnown = this.confirmed.some(one => kindOf(one.finding) === kind)
+      const isKnown = !scheduler.isNew(kind)
       const cause = isKnown && !isDuplicate(finding!) ? await this.options.causeOf?.(run, finding!) : undefined
-      if (!isKnown || (cause !== undefined && !this.causes.has(`${kind} ${cause}`))) found.push(finding!)
+      if (!isKnown || (cause !== undefined && scheduler.isNew(`${kind} by ${cause}`))) found.push(finding!)
     }
     return found
   }
 
-  /**
-   * @param tried gets the outcomes of the confirmation
-   * @returns why the verdict is unknown, if the failure does not count
-   */
+  /** @param tried gets the outcomes of the confirmation */
   async confirm(
     { run, finding, firstTried }: Suspect,
-    tried: TriedExperiment[],
+    tried: ExperimentResult[],
     start: (request: RunRequest) => Promise<ProcessRun>,
-  ): Promise<string | undefined> {
-    const { shrinks = true, shrinkBudget, note, onExperiment, signal } = this.options
+    scheduler: Scheduler<unknown>,
+  ): Promise<void> {
+    const { shrinks = true, shrinkBudget, note, onExperiment, signal, causeOf } = this.options
     if (signal?.aborted !== true) note?.(`${finding.anomaly} was seen; its experiment runs again to confirm it`)
     const confirmed = await confirm(run, finding, {
       isDefaultCheck: commandOf(this.workload)!.definition.check === undefined,
       shrinks,
       input: this.workload.input,
       shrinkBudget,
+      deadline: scheduler.deadline,
       run: ({ experiments, instances, input }) => {
         const others = experiments.length > 1 ? `, and ${count(experiments.length - 1, 'more experiment')}` : ''
         onExperiment?.(`again: ${experimentText(experiments[0] ?? [])}${others}`)
@@ -78,23 +77,25 @@ export class SweepFailures {
     const earlier = this.confirmed.map(one => one.finding.anomaly)
     tried.splice(firstTried, length, ...withConfirmation(own, suspect, finding.anomaly, failing, earlier))
     if (takesOtherPath(confirmed))
-      return (
+      return scheduler.unknown(
         `without any fault, a generated record reaches fewer sinks than all records of the baseline, ` +
-        `which needs a \`check\` of your own if it is intended: ${confirmed.finding.title}`
+          `which needs a \`check\` of your own if it is intended: ${confirmed.finding.title}`,
       )
     if (failed === 0 && !isInterrupted)
-      return `${finding.anomaly} was seen once, but in none of ${runs} more runs: ${finding.title}`
-    await this.add(confirmed)
-    return undefined
+      return scheduler.unknown(`${finding.anomaly} was seen once, but in none of ${runs} more runs: ${finding.title}`)
+    this.add(
+      confirmed,
+      scheduler,
+      scheduler.maxFailures > 1 ? await causeOf?.(confirmed.run, confirmed.finding) : undefined,
+    )
   }
 
-  private async add(confirmed: Confirmed): Promise<void> {
-    const { maxFailures = 1, causeOf } = this.options
-    const { run, finding } = confirmed
-    const cause = `${kindOf(finding)} ${maxFailures > 1 ? await causeOf?.(run, finding) : undefined}`
+  add(confirmed: Confirmed, scheduler: Scheduler<unknown>, cause = 'an unknown cause'): void {
+    const reason = `${kindOf(confirmed.finding)} by ${cause}`
     // The smaller run may show a cause that is known already.
-    if (!this.causes.has(cause)) this.confirmed.push(confirmed)
-    this.causes.add(cause)
+    if (!scheduler.isNew(reason)) return
+    this.confirmed.push(confirmed)
+    scheduler.fail({ reason })
   }
 }
 

@@ -4,7 +4,7 @@
  */
 import type { Experiment } from '../../plan/sweep/experiment.ts'
 import type { Share, ShareResult, ShareRunner } from './run-share.ts'
-import type { SweepQueue } from './sweep-queue.ts'
+import type { PlannedSweep } from './planned-sweep.ts'
 
 /** Fewer are not worth the start of further processes. */
 const MIN_SHARE = 5
@@ -15,24 +15,26 @@ export class SweepHelpers {
   private readonly idle: ShareRunner[]
   private readonly running = new Set<Promise<void>>()
   private readonly stopped = new AbortController()
+  private readonly signal: AbortSignal
 
-  constructor(runners: readonly ShareRunner[]) {
+  constructor(runners: readonly ShareRunner[], interrupt: AbortSignal | undefined) {
+    this.signal = AbortSignal.any([this.stopped.signal, interrupt ?? []].flat())
     this.idle = [...runners]
   }
 
-  lend(queue: SweepQueue, shareOf: (experiments: readonly Experiment[], number: number) => Share): void {
-    while (this.idle.length > 0 && !this.stopped.signal.aborted) {
-      const experiments = queue.lend(this.idle.length + 1, MIN_SHARE, MAX_SHARE)
+  lend(planned: PlannedSweep, shareOf: (experiments: readonly Experiment[], number: number) => Share): void {
+    while (this.idle.length > 0 && !this.signal.aborted) {
+      const experiments = planned.lend(this.idle.length + 1, MIN_SHARE, MAX_SHARE)
       if (experiments.length === 0) return
       const runner = this.idle.pop()!
       const share = shareOf(experiments, this.results.length + this.running.size)
       // The sweep meets the same error itself, unless it came from running beside the sweep.
-      const done: Promise<void> = runner(share, this.stopped.signal)
+      const done: Promise<void> = runner(share, this.signal)
         .catch((): ShareResult => ({ tried: [] }))
         .then(result => {
           this.running.delete(done)
           this.results.push(result)
-          queue.takeBack(experiments, result.tried)
+          planned.takeBack(experiments, result.tried)
           if (result.tried.length > 0) this.idle.push(runner)
         })
       this.running.add(done)

@@ -1,13 +1,10 @@
-/** What a sweep of real processes is asked to do, and what it returns. */
+/** What a sweep of real processes is asked to do. Its limits belong to the campaign. */
 import type { Finding } from '../../../checkers/contract.ts'
-import type { Sweep } from '../../sweep/sweep.ts'
 import type { MetadataMode } from '../../config/cluster.ts'
 import type { Experiment } from '../../plan/sweep/experiment.ts'
 import type { ExperimentFault } from '../../plan/sweep/fault-catalogue.ts'
-import type { TrialResult } from '../../trial/trial-result.ts'
 import type { IsolationOptions } from '../../service/runtime/process/network/choose-network.ts'
 import type { Candidate } from './candidates.ts'
-import type { Confirmed } from './confirm.ts'
 import type { ProcessRun } from './run-processes.ts'
 import type { ShareRunner } from './run-share.ts'
 
@@ -23,10 +20,6 @@ export interface SweepOptions extends IsolationOptions {
   readonly helpers?: readonly ShareRunner[]
   /** The code of the cause of a finding. Absent: failures differ only by their anomaly. */
   readonly causeOf?: ((run: ProcessRun, finding: Finding) => Promise<string | undefined>) | undefined
-  /** No experiment begins after this time. 0: no limit. */
-  readonly timeMs?: number
-  /** The sweep ends with this many different failures. Absent or 0: one. */
-  readonly maxFailures?: number
   /** For `trial init`, which only asks what the service does without faults. */
   readonly isSurvey?: boolean
   readonly shrinks?: boolean
@@ -39,21 +32,4 @@ export interface SweepOptions extends IsolationOptions {
   /** Gets what the user must see also in a quiet run, before any process starts. */
   readonly warn?: (sentence: string) => void
   readonly onExperiment?: (text: string) => void
-}
-
-export interface SweepResult {
-  readonly verdict: 'valid' | 'invalid' | 'unknown'
-  /** Why it is unknown. */
-  readonly reason: string | undefined
-  readonly sweep: Sweep
-  /** About refused connections and unused databases. */
-  readonly warnings: readonly string[]
-  /** Without those that confirm a failure. */
-  readonly runs: readonly ProcessRun[]
-  /** Of the runs in other threads. */
-  readonly otherResults: readonly TrialResult[]
-  readonly feeds: readonly string[]
-  readonly instances: number
-  /** One for each anomaly and cause. A duplicate comes last. */
-  readonly failures: readonly Confirmed[]
 }

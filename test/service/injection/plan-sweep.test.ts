@@ -1,16 +1,17 @@
 /** Which experiments a sweep has, in which order, and what its result says about those that did not run. */
 import { describe, expect, it } from 'vitest'
-import type { TriedExperiment } from '../../../src/sweep/sweep.ts'
+import { Scheduler } from '../../../src/campaign/core/scheduler.ts'
 import { sweepTable } from '../../../src/sweep/sweep-table.ts'
-import { experimentFaultsOf } from '../../../src/campaign/request/command-settings.ts'
+import { chosenFaults } from '../../../src/plan/sweep/chosen-faults.ts'
 import { INJECTED_ERRORS } from '../../../src/sim-api/injected-errors.ts'
-import { experimentText } from '../../../src/plan/sweep/experiment.ts'
+import { type Experiment, experimentText } from '../../../src/plan/sweep/experiment.ts'
 import { BASIC_FAULTS, EXPERIMENT_FAULTS } from '../../../src/plan/sweep/fault-catalogue.ts'
 import type { InjectionPoint } from '../../../src/config/injection-point.ts'
 import { planSweep } from '../../../src/plan/sweep/plan-sweep.ts'
 import { refusalOf } from '../../../src/plan/sweep/refusals.ts'
 import { withConfirmation } from '../../../src/subjects/process/run-findings.ts'
-import { SweepQueue } from '../../../src/subjects/process/sweep-queue.ts'
+import { PlannedSweep } from '../../../src/subjects/process/planned-sweep.ts'
+import { type ExperimentResult, whyTooShort } from '../../../src/subjects/process/sweep-results.ts'
 
 const around = (name: string, point: Omit<InjectionPoint, 'name'>): InjectionPoint[] =>
   ['before', 'after'].map(phase => ({ ...point, name: `${phase} ${name}` }))
@@ -86,29 +87,29 @@ it('a refusal is an error that the real server gives for that operation', () => 
 })
 
 describe('a sweep that is cut short', () => {
-  function after(count: number, changes: Partial<TriedExperiment> = {}): SweepQueue {
-    const queue = new SweepQueue(POINTS, plan())
-    for (let at = 0; at < count; at++) {
-      const round = experimentText(queue.take()!)
-      queue.tried.push({ round, faults: 1, isInjected: true, verdict: 'valid', seconds: 1, ...(at === 0 && changes) })
-    }
-    return queue
+  function after(count: number, changes: Partial<ExperimentResult> = {}) {
+    const scheduler = new Scheduler<Experiment>({ name: 'copier', capabilities: [], async run() {} }, {})
+    const sweep = new PlannedSweep(scheduler, POINTS, plan())
+    for (let at = 0; at < count; at++)
+      sweep.tried.push({
+        experiment: sweep.take()!,
+        isInjected: true,
+        verdict: 'valid',
+        seconds: 1,
+        ...(at === 0 && changes),
+      })
+    return { coverage: sweep.coverage(), reasons: whyTooShort(sweep.tried, scheduler.waiting) }
   }
 
   it('has a verdict only when each basic fault was injected', () => {
-    const lengths = [BASIC_FAULTS.length - 1, BASIC_FAULTS.length].map(count => after(count).whyTooShort().length)
+    const lengths = [BASIC_FAULTS.length - 1, BASIC_FAULTS.length].map(count => after(count).reasons.length)
     expect(lengths).toEqual([1, 0])
-    expect(after(BASIC_FAULTS.length, { isInjected: false }).whyTooShort()).toHaveLength(1)
-  })
-
-  it('is past its first tier only after the last experiment of that tier', () => {
-    const { length } = plan().firstTier
-    expect([after(length - 1).isFirstTierOver, after(length).isFirstTierOver]).toEqual([false, true])
+    expect(after(BASIC_FAULTS.length, { isInjected: false }).reasons).toHaveLength(1)
   })
 
   it('shows what failed, what passed and what was not tried', () => {
     const sweep = {
-      ...after(2, { verdict: 'invalid', anomaly: 'never-handled' }).coverage(),
+      ...after(2, { verdict: 'invalid', anomaly: 'never-handled' }).coverage,
       cutShort: 'time' as const,
     }
     const { faults, rows } = sweepTable('copier', sweep, [{ anomaly: 'never-handled', report: 'a.html' }])
@@ -126,10 +127,10 @@ describe('a sweep that is cut short', () => {
 
 it('shows a failure at the experiment that its confirmation has found', () => {
   const [kill, cut] = [[{ fault: 'kill', point: 'a' }], [{ fault: 'cut', point: 'a' }]] as const
-  const common = { faults: 1, isInjected: true, seconds: 1 }
+  const common = { isInjected: true, seconds: 1 }
   const tried = [
-    { ...common, round: 'kill a', verdict: 'valid' },
-    { ...common, round: 'cut a', verdict: 'invalid', anomaly: 'never-handled' },
+    { ...common, experiment: kill, verdict: 'valid' },
+    { ...common, experiment: cut, verdict: 'invalid', anomaly: 'never-handled' },
   ] as const
   const verdicts = [[kill], [cut], [kill, cut], []].map(failing =>
     withConfirmation(tried, 1, 'never-handled', failing).map(({ verdict }) => verdict),
@@ -150,9 +151,19 @@ describe('--faults for a command', () => {
     ['broker-crash,kill', ['kill', 'crash']],
     ['network', ['cut', 'delay']],
     ['dependency,disk', ['refuse']],
-  ])('%s selects %j', (text, faults) => expect(experimentFaultsOf(text)).toEqual(faults))
+  ])('%s selects %j', (text, faults) => expect(chosenFaults(text).faults).toEqual(faults))
+
+  it.each([
+    ['kill', ['kill'], false],
+    ['broker-crash', ['crash'], false],
+    ['crash', ['kill', 'pause', 'crash'], true],
+    ['disk', EXPERIMENT_FAULTS, true],
+  ])('beside simulated workloads, %s selects %j', (text, expected, warns) => {
+    const { faults, faultWarning } = chosenFaults(text, true)
+    expect([faults, faultWarning !== undefined]).toEqual([expected, warns])
+  })
 
   it.each(['disk', 'kil'])('%s is refused', text =>
-    expect(() => experimentFaultsOf(text)).toThrow(expect.objectContaining({ code: 'usage' })),
+    expect(() => chosenFaults(text).faults).toThrow(expect.objectContaining({ code: 'usage' })),
   )
 })

@@ -12,7 +12,8 @@ import {
   type ServiceOptions,
 } from '../../../src/index.ts'
 import { readExperimentToken, experimentToken } from '../../../src/subjects/process/experiment-token.ts'
-import { runSweep } from '../../../src/subjects/process/run-sweep.ts'
+import { runSubjects } from '../../../src/campaign/core/run-subjects.ts'
+import { ProcessSubject } from '../../../src/subjects/process/process-subject.ts'
 import { judgePlan } from '../../../src/trial/judge-trial.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
 import { baselinePlan } from '../../../src/trial/users/control-runs.ts'
@@ -135,8 +136,11 @@ it('keeps the steps of a real process in the token of its failure', NIGHTLY, asy
     instances: 1,
     experiments: [[{ fault: 'kill', point: 'after Produce transfers for events' }] as const],
   }
-  const { run } = (await runSweep(service(50), { ...options, only })).failures[0]!
+  const first = new ProcessSubject(service(50), { ...options, only })
+  await runSubjects([first], {})
+  const { run } = first.failures.confirmed[0]!
   const token = experimentToken({ workload: 'wallet', anomaly: 'check-failed', ...only, input: run.input })
   expect(token).toMatch(/^r2-/)
-  expect((await runSweep(service(0), { ...options, only: readExperimentToken(token) })).verdict).toBe('invalid')
+  const again = new ProcessSubject(service(0), { ...options, only: readExperimentToken(token) })
+  expect(await runSubjects([again], {})).toMatchObject([{ verdict: 'invalid' }])
 })

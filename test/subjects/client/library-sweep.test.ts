@@ -2,9 +2,10 @@
 import { describe, expect, it } from 'vitest'
 import type { LibraryPoint } from '../../../src/subjects/client/live/library-cluster.ts'
 import { isAimed, LEADER_MOVES } from '../../../src/subjects/client/live/library-experiment.ts'
-import { LibrarySweep, type LibrarySweepOptions } from '../../../src/subjects/client/live/library-sweep.ts'
+import { LibrarySubject, type LibraryOptions } from '../../../src/subjects/client/live/library-subject.ts'
 import type { LibraryRun, LibraryRunOptions } from '../../../src/subjects/client/live/run-library.ts'
-import { INTERRUPTED } from '../../../src/subjects/process/live-run.ts'
+import { runSubjects } from '../../../src/campaign/core/run-subjects.ts'
+import { INTERRUPTED } from '../../../src/campaign/core/subject.ts'
 
 const POINTS: readonly LibraryPoint[] = [{ name: 'before Produce', kind: 'write', protocol: 'kafka', role: 'producer' }]
 
@@ -33,13 +34,17 @@ async function runOf({ next }: LibraryRunOptions, scripted: ScriptedRun): Promis
   return { result, finished, isStallProven, isSuspect: endsEarly || findings.length > 0 } as unknown as LibraryRun
 }
 
-/** Runs after the last of `script` find nothing. */
-function sweep(script: ScriptedRun[], options: Partial<LibrarySweepOptions> = {}) {
-  const limits = { outageMs: 1, recoveryMs: 1, random: 0, maxFailures: 0 }
+/** Runs after the last of `script` find nothing. Each experiment takes one millisecond. */
+async function sweep(script: ScriptedRun[], options: Partial<LibraryOptions> = {}, timeMs = 0) {
+  const limits = { outageMs: 1, recoveryMs: 1, random: 0 }
   const listeners = { onExperiment() {}, async onFailure() {}, async onUnconfirmed() {} }
-  return new LibrarySweep({ programs: [], seed: 'a', faults: ['kill'], ...limits, ...listeners, ...options }, run =>
-    runOf(run, script.shift() ?? {}),
-  ).run()
+  const subject = new LibrarySubject(
+    { programs: [], seed: 'a', faults: ['kill'], ...limits, ...listeners, ...options },
+    run => runOf(run, script.shift() ?? {}),
+  )
+  let clock = 0
+  const [result] = await runSubjects([subject], { timeMs, now: () => clock, onProgress: () => clock++ })
+  return { ...result, sweep: subject.sweep }
 }
 
 describe('the sweep of a library', () => {
@@ -62,7 +67,7 @@ describe('the sweep of a library', () => {
   })
 
   it('begins with a series of leader moves if that fault is chosen', async () => {
-    const roundsOf = async (faults: LibrarySweepOptions['faults']) =>
+    const roundsOf = async (faults: LibraryOptions['faults']) =>
       (await sweep([], { faults })).sweep.tried.map(({ round }) => round)
     expect((await roundsOf(['kill', 'move-leader'])).slice(0, 2)).toEqual([LEADER_MOVES, 'kill before Produce'])
     expect(await roundsOf(['kill'])).not.toContain(LEADER_MOVES)
@@ -78,6 +83,13 @@ describe('the sweep of a library', () => {
   it('has no verdict if the only experiment of a token does not fire', async () => {
     const kill = { fault: 'kill', point: 'before Produce' } as const
     expect((await sweep([{ missedLength: 2 }], { only: [[kill, kill]] })).verdict).toBe('unknown')
+  })
+
+  it.each([
+    [1, 'unknown'],
+    [2, 'valid'],
+  ])('with time for %i of its two kinds of fault is %s', async (timeMs, verdict) => {
+    expect(await sweep([], { faults: ['kill', 'cut'] }, timeMs)).toMatchObject({ verdict, sweep: { cutShort: 'time' } })
   })
 
   it('counts a stall only if it comes back', async () => {

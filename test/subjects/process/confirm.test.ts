@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { KEPT_INSTANCES } from '../../../checkers/finding-collector.ts'
 import { confirm } from '../../../src/subjects/process/confirm.ts'
-import { failuresOf } from '../../../src/subjects/process/run-findings.ts'
+import { failuresOf } from '../../../src/subjects/process/sweep-results.ts'
 import type { ProcessRun } from '../../../src/subjects/process/run-processes.ts'
 
 /** A run in which each experiment loses this many records. Its result lists only the first findings, as a real one. */
@@ -37,5 +37,11 @@ describe('the confirmation of a loss', () => {
     })
     expect(started).toEqual(sizes)
     expect(confirmed).toMatchObject({ failed, runs: 5 })
+  })
+
+  it('takes one run after the time limit', async () => {
+    const found = runLosing([1])
+    const how = { isDefaultCheck: true, shrinks: false, deadline: 0, run: async () => runLosing([1]) }
+    expect(await confirm(found, failuresOf(found)[0]!, how)).toMatchObject({ failed: 1, runs: 1 })
   })
 })

@@ -1,9 +1,10 @@
-/** A service with a `command`: its experiments, its verdict, and what every other entry says to it. */
+/** A service with a `command`: its experiments, its verdict, and the limits and shards of its campaign. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, describe, expect, it } from 'vitest'
 import type { Sweep, Repetition } from '../../../src/sweep/sweep.ts'
+import { sweepTable } from '../../../src/sweep/sweep-table.ts'
 import { isExperimentToken } from '../../../src/base/token-form.ts'
 import { readExperimentToken, experimentToken } from '../../../src/subjects/process/experiment-token.ts'
 import { RecordTracker } from '../../../src/subjects/process/record-tracker.ts'
@@ -56,22 +57,56 @@ describe.skipIf(process.platform === 'win32')('real processes', LONG, () => {
   const service = (mistake: string): string[] =>
     `--feed orders --allow handled-twice --instances 1 --env MISTAKE=${mistake} --`.split(' ').concat(COPIER)
   const run = async (folder: string, ...args: readonly string[]) => {
-    const { code, stdout, stderr } = await trial(folder, 'run', '--reporter', 'json', ...args)
+    const { code, stdout, stderr } = await trial(
+      folder,
+      'run',
+      '--seed',
+      'a',
+      '--jobs',
+      '1',
+      '--reporter',
+      'json',
+      ...args,
+    )
     return { code, stderr, ...(JSON.parse(stdout) as Outcome) }
   }
 
-  it('that commit first are convicted; the token runs the round again, and the folder replays it', async () => {
+  /** A project with one service for each mistake, named a, b and so on. */
+  function projectWith(...mistakes: readonly string[]): string {
     const folder = emptyFolder()
-    const { code, failures, sideEffects } = await run(folder, ...service('commits-first'))
+    const common = { command: COPIER, feeds: [{ name: 'orders' }], instances: 1, allowed: ['handled-twice'] }
+    const services = mistakes.map((MISTAKE, at) => ({ ...common, name: 'ab'[at], env: { MISTAKE } }))
+    writeFileSync(
+      join(folder, 'trial.config.mjs'),
+      `import { defineService } from ${JSON.stringify(ENTRY)}\n` +
+        `export default { workloads: ${JSON.stringify(services)}.map(one => defineService(one)) }`,
+    )
+    return folder
+  }
+
+  it('that commit first end a campaign with -x 1 and only kills; the token and the folder replay that', async () => {
+    const folder = projectWith('commits-first', 'commits-first')
+    const { code, failures, sideEffects, passes } = await run(folder, 'a', 'b', 'queue', '-x', '1', '--faults', 'kill')
+    expect({ passes, failures }).toMatchObject({ passes: [{ workload: 'a' }], failures: [{ workload: 'a' }] })
+    expect(sweepTable('a', passes[0]!, []).faults).toEqual(['kill'])
     const { token, report, anomaly, repetition } = failures[0]!
     expect({ code, anomaly }).toEqual({ code: 1, anomaly: 'never-handled' })
     expect(repetition).toEqual({ round: 'kill before Produce copies', faults: 1, failed: 5, runs: 5 })
     expect(sideEffects[0]!.places).toMatchObject([{ place: 'topic copies', isRequired: true }])
     expect(readFileSync(join(folder, report), 'utf8')).toContain(token)
-    // The recording fails although no process can start, and the round passes with the mistake fixed.
-    const replayed = await trial(folder, 'replay', dirname(report), '--no-report', '--feed', 'orders', '--', 'false')
+    // The recording fails although no process can start, and the experiment passes with the mistake fixed.
+    const replayed = await trial(
+      emptyFolder(),
+      'replay',
+      join(folder, dirname(report)),
+      '--no-report',
+      '--feed',
+      'orders',
+      '--',
+      'false',
+    )
     expect(replayed.code, replayed.stderr).toBe(1)
-    expect((await trial(folder, 'replay', token, ...service('none'))).code).toBe(0)
+    expect((await trial(projectWith('none'), 'replay', token)).code).toBe(0)
   })
 
   it('that commit by a timer while their write is held get that cause', async () => {
@@ -83,7 +118,7 @@ describe.skipIf(process.platform === 'win32')('real processes', LONG, () => {
   })
 
   it('that reject every record get no verdict', async () => {
-    const outcome = await run(emptyFolder(), '--rounds', '1', ...service('rejects-all'))
+    const outcome = await run(emptyFolder(), '--rounds', '0', ...service('rejects-all'))
     expect(outcome).toMatchObject({ code: 2, unknown: 1, failures: [] })
     expect(JSON.stringify(outcome)).toMatch(/"reason":"[^"]*orders\.DLT/)
   })
@@ -94,20 +129,22 @@ describe.skipIf(process.platform === 'win32')('real processes', LONG, () => {
     expect(stderr).toContain('no such 42')
   })
 
-  it('are refused where a plan would have to be drawn', async () => {
-    const folder = emptyFolder()
-    const definition = `defineService({ name: 'copier', command: ${JSON.stringify(COPIER)} })`
-    writeFileSync(
-      join(folder, 'trial.config.mjs'),
-      `import { defineService } from ${JSON.stringify(ENTRY)}\nexport default { workloads: [${definition}] }`,
-    )
-    for (const flags of [
-      ['--redis', 'redis://127.0.0.1:1'],
-      ['--save-corpus', 'a.json'],
-    ]) {
-      const { code, stderr } = await trial(folder, 'run', '--config', 'trial.config.mjs', ...flags)
-      expect(code, stderr).toBe(64)
-      expect(stderr).toContain(flags[0])
+  it('share --time, so the second service does not start once the first has used it up', async () => {
+    const outcome = await run(projectWith('commits-first', 'commits-first'), '--time', '100ms')
+    expect(outcome).toMatchObject({ code: 2, ended: 'time', passes: [{ workload: 'a', tried: [], cutShort: 'time' }] })
+  })
+
+  it('run in shards, which are valid only together', async () => {
+    const folder = projectWith('none')
+    for (const shard of [1, 2]) {
+      const flags = `--faults kill --rounds 3 --shard ${shard}/2 --add-reporter jsonl=${shard}.jsonl`
+      expect(await run(folder, ...flags.split(' '))).toMatchObject({ code: 0, passes: [{ cutShort: 'shard' }] })
     }
+    const { code, stdout } = await trial(folder, 'merge', '1.jsonl', '2.jsonl', '--reporter', 'json')
+    expect({ code, ...JSON.parse(stdout) }).toMatchObject({
+      code: 0,
+      passes: [{ planned: 3, isComplete: true, untried: [] }],
+    })
+    expect((await trial(folder, 'merge', '1.jsonl')).code).toBe(4)
   })
 })

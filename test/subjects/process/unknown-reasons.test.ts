@@ -28,7 +28,12 @@ it.each<[string, boolean, (id: number) => readonly Trace[]]>([
 it('doubts a pass in which most moments never came, also at their second try', () => {
   const doubts = (...rounds: readonly string[]) =>
     whyTooFew(
-      rounds.map(text => ({ round: text[0]!, faults: 1, isInjected: text[1] === '+', verdict: 'valid', seconds: 1 })),
+      rounds.map(text => ({
+        experiment: [{ fault: 'kill', point: text[0]! }],
+        isInjected: text[1] === '+',
+        verdict: 'valid',
+        seconds: 1,
+      })),
     ).length
   expect([doubts('a+', 'b-', 'c-'), doubts('a+', 'b-', 'c-', 'b+', 'c-'), doubts()]).toEqual([1, 0, 0])
 })
@@ -44,8 +49,8 @@ it.each([
     phase => ({ name: `${phase} Produce parcels`, kind: 'write', protocol: 'kafka', ...fields }) as const,
   )
   const tried = rounds.map(text => {
-    const round = `cut ${text.slice(0, -1)} Produce parcels`
-    return { round, faults: 1, isInjected: text.endsWith('+'), verdict: 'valid', seconds: 1 } as const
+    const experiment = [{ fault: 'cut', point: `${text.slice(0, -1)} Produce parcels` }] as const
+    return { experiment, isInjected: text.endsWith('+'), verdict: 'valid', seconds: 1 } as const
   })
   expect(whyWriteUntested(tried, points)).toHaveLength(doubts)
 })

@@ -1,5 +1,4 @@
 /** One run of `trial client`: a new cluster and new processes, some experiments, and the check. */
-import type { Finding } from '../../../../checkers/contract.ts'
 import { MechanismRecorder } from '../../../../checkers/known-issues/mechanism-recorder.ts'
 import { masked } from '../../../secrets/secrets.ts'
 import type { Millis } from '../../../base/time.ts'
@@ -7,7 +6,7 @@ import { timeSpan } from '../../../base/words.ts'
 import { brokersOf, type MetadataMode } from '../../../config/cluster.ts'
 import type { Plan } from '../../../plan/plan.ts'
 import type { Program } from '../../../service/definition/programs.ts'
-import { INTERRUPTED } from '../../process/live-run.ts'
+import { INTERRUPTED } from '../../../campaign/core/subject.ts'
 import { realProcesses } from '../../../service/runtime/process/real-processes.ts'
 import { RUNNER_HOST } from '../../../service/workload/experiment-state.ts'
 import { attributeRun } from '../../../trial/attribution/attribute-findings.ts'
@@ -62,9 +61,6 @@ export interface LibraryRun {
 const BASELINE_MS: Millis = 3_500
 const MAX_FAILED_STARTS = 3
 const SHOWN_LINES = 8
-
-export const failuresOf = ({ result }: LibraryRun): readonly Finding[] =>
-  result.findings.filter(({ status, isClusterBug }) => status === 'bad' && isClusterBug !== true)
 
 /** @throws INTERRUPTED, or TrialError('config') for a command that cannot be started */
 export async function runLibrary(options: LibraryRunOptions): Promise<LibraryRun> {

@@ -1,12 +1,15 @@
-/** Runs the experiments of a service that has a `command`, and sums them up as one trial. */
+/** Adds threads, output and reports to the sweep of a service that has a `command`, and sums it up as one trial. */
 import type { Workload } from '../../../../workloads/contract.ts'
 import { causeCodeOf } from '../../../run-store/report-failure.ts'
 import { trialCommand } from '../../../replay/shell-command.ts'
 import { masked } from '../../../secrets/secrets.ts'
 import { limitsMet, secretsInData } from '../recording-warnings.ts'
 import type { ProcessRun } from '../run-processes.ts'
-import { runSweep } from '../run-sweep.ts'
-import type { SweepOptions, SweepResult } from '../sweep-options.ts'
+import { runSubjects } from '../../../campaign/core/run-subjects.ts'
+import type { SubjectResult } from '../../../campaign/core/subject.ts'
+import { ProcessSubject } from '../process-subject.ts'
+import { clusterBugOf } from '../sweep-results.ts'
+import type { SweepOptions } from '../sweep-options.ts'
 import { hasStalled } from '../stalled-run.ts'
 import { commandOf } from '../../../service/workload/command-workload.ts'
 import { EXPERIMENT_STATE } from '../../../service/workload/experiment-state.ts'
@@ -30,30 +33,55 @@ export interface CommandRun
 
 const SHOWN_LINES = 15
 
-/** @throws TrialError */
-export async function runCommand(
+type SweepSummary = Omit<TrialSummary, 'index'>
+
+const warner = (name: string, output: CampaignOutput) => (sentence: string) =>
+  output.warn(`warning: ${name}: ${masked(sentence)}`)
+
+export function processSubject(
   workload: Workload,
   run: CommandRun,
   output: CampaignOutput,
-): Promise<Omit<TrialSummary, 'index'>> {
-  const began = performance.now()
+  onSummary?: (summary: SweepSummary) => void,
+): ProcessSubject {
   const { name } = workload
-  const warn = (sentence: string): void => output.warn(`warning: ${name}: ${masked(sentence)}`)
   const threads = new SweepThreads(name, run.configFile, run.jobs ?? 1)
-  const swept = await runSweep(workload, {
+  const subject = new ProcessSubject(workload, {
     ...run,
     helpers: threads.runners,
     causeOf: ({ plan, result }, finding) => causeCodeOf(recorded({ plan, result, finding, workload }), workload, {}),
-    warn,
+    warn: warner(name, output),
     note: sentence => output.note(`${name}: ${masked(sentence)}`),
     onExperiment: text => output.progress(`${name}: ${text}`, true),
-  }).finally(() => threads.close())
-  const { verdict, reason, sweep, runs, failures } = swept
+  })
+  return Object.assign(subject, {
+    report: async (result: SubjectResult) => onSummary?.(await summarise(subject, result, run, output)),
+    // The threads must end their processes first.
+    close: () => subject.helpers.stop().then(() => threads.close()),
+  })
+}
+
+/** Runs a campaign that has only this service and no limits, as a token needs it. @throws TrialError */
+export async function runCommand(workload: Workload, run: CommandRun, output: CampaignOutput): Promise<SweepSummary> {
+  const subject = processSubject(workload, run, output)
+  const [result] = await runSubjects([subject], { signal: run.signal, onProgress: line => output.progress(line, true) })
+  return summarise(subject, result!, run, output)
+}
+
+async function summarise(
+  swept: ProcessSubject,
+  { verdict, reason }: SubjectResult,
+  run: CommandRun,
+  output: CampaignOutput,
+): Promise<SweepSummary> {
+  const { name, workload, sweep, runs, began } = swept
+  const failures = swept.failures.confirmed
+  const warn = warner(name, output)
   if (verdict === 'unknown' && run.signal?.aborted !== true) explainUnknown(workload, swept, output)
   const deciding = failures[0]?.run ?? runs.at(-1)
   if (deciding !== undefined) run.onResult?.(deciding.result)
   swept.warnings.forEach(warn)
-  const bug = failures.length === 0 ? clusterBugOf(runs, workload) : undefined
+  const bug = failures.length === 0 ? firstClusterBug(runs, workload) : undefined
   const reports = []
   for (const failure of failures) reports.push(await reportConfirmed(failure, workload, run, output))
   const stalled = failures.some(one => one.finding.anomaly === 'no-progress') ? undefined : runs.find(hasStalled)
@@ -81,7 +109,7 @@ export async function runCommand(
   }
 }
 
-function explainUnknown(workload: Workload, { runs, sweep }: SweepResult, output: CampaignOutput): void {
+function explainUnknown(workload: Workload, { runs, sweep }: ProcessSubject, output: CampaignOutput): void {
   const last = runs.findLast(({ result }) => result.verdict !== 'valid')
   for (const line of last?.output.slice(-SHOWN_LINES) ?? []) output.note(`  | ${line}`)
   const hasFed = last !== undefined && EXPERIMENT_STATE.in(last.outside).stored.size > 0
@@ -92,8 +120,8 @@ function explainUnknown(workload: Workload, { runs, sweep }: SweepResult, output
   )
 }
 
-function sumOf({ runs, otherResults }: SweepResult) {
-  const all = [...otherResults, ...runs.map(({ result }) => result)].map(result => summaryOf(result, 0))
+function sumOf({ runs, helpers }: ProcessSubject) {
+  const all = [...helpers.results, ...runs].flatMap(({ result }) => (result ? summaryOf(result, 0) : []))
   const added = (counts: readonly (Readonly<Record<string, number>> | undefined)[]) => {
     const sums: Record<string, number> = {}
     for (const [name, times] of counts.flatMap(one => Object.entries(one ?? {}))) sums[name] = (sums[name] ?? 0) + times
@@ -118,9 +146,9 @@ function sumOf({ runs, otherResults }: SweepResult) {
   }
 }
 
-function clusterBugOf(runs: readonly ProcessRun[], workload: Workload): ShrunkFailure | undefined {
+function firstClusterBug(runs: readonly ProcessRun[], workload: Workload): ShrunkFailure | undefined {
   for (const { plan, result } of runs) {
-    const finding = result.findings.find(({ status, isClusterBug }) => status === 'bad' && isClusterBug === true)
+    const finding = clusterBugOf({ result })
     if (finding !== undefined) return recorded({ plan, result, finding, workload })
   }
   return undefined

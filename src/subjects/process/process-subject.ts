@@ -1,14 +1,15 @@
 /**
- * A sweep: all experiments for one service, in as few runs as can be. Only the end of a run is checked, so a run ends
- * early when the wire suggests a failure.
+ * The real processes of a service as the subject of a campaign. One run serves many experiments. Only its end is
+ * checked, so it ends early when the wire suggests a failure.
  */
 import type { Workload } from '../../../workloads/contract.ts'
 import type { Sweep } from '../../sweep/sweep.ts'
 import { count } from '../../base/words.ts'
+import type { Scheduler } from '../../campaign/core/scheduler.ts'
+import { type CaseProgress, INTERRUPTED, type Subject, type SubjectEnding } from '../../campaign/core/subject.ts'
 import { hasStoredInput } from '../../config/input.ts'
 import type { Experiment } from '../../plan/sweep/experiment.ts'
 import { planSweep } from '../../plan/sweep/plan-sweep.ts'
-import { besideClusterBugs } from '../../trial/attribution/cluster-bugs.ts'
 import { isDuplicate } from '../../trial/duplicates.ts'
 import { whyUnknown } from '../../trial/trial-result.ts'
 import type { FedTopicDefinition } from '../../service/definition/definition.ts'
@@ -22,120 +23,130 @@ import { type CommandService, commandOf } from '../../service/workload/command-w
 import { batchesFor, generateBatches, INPUT_OPTIONS, sendsOf } from './batches.ts'
 import { whyIncomplete } from './incomplete-sweep.ts'
 import { guessedFeeds, inputTopics, learnedFeeds } from './learned-feeds.ts'
-import { INTERRUPTED } from './live-run.ts'
 import { systemWarnings, whyProgramUnchecked } from './programs.ts'
 import { PinnedExperiments } from './pinned-experiments.ts'
+import { PlannedSweep } from './planned-sweep.ts'
 import type { ProcessBaseline } from './process-baseline.ts'
 import { ProcessReferences } from './process-references.ts'
-import { triedIn } from './run-findings.ts'
+import { kindOf, triedIn } from './run-findings.ts'
 import { type ProcessRun, runProcesses } from './run-processes.ts'
 import type { FinishedExperiment } from './running-experiment.ts'
 import { inBaseline } from './stored-names.ts'
 import { type RunRequest, type Suspect, SweepFailures } from './sweep-failures.ts'
 import { SweepHelpers } from './sweep-helpers.ts'
-import type { SweepOptions, SweepResult } from './sweep-options.ts'
-import { SweepQueue } from './sweep-queue.ts'
+import type { SweepOptions } from './sweep-options.ts'
+import { cutShortBy, verdictOf } from './sweep-results.ts'
 import { OUTAGE_MS } from './wait-limits.ts'
 
 /** The first runs are short, since most failures show early. */
 const EXPERIMENTS_PER_RUN = [6, 16, 40]
 /** After so many runs that a suspicion has ended in vain, it ends no further one. */
 const MAX_VAIN = { lacking: 3, repeated: 1 }
-/** A sweep gives up after so many runs without a verdict. */
-const MAX_UNKNOWN = 2
+/** A duplicate that does not come back gets a second try in another run that has shown one. */
+const MAX_DUPLICATES = 2
 
-/** @throws TrialError('config') also if the processes could reach real servers, and are not allowed to */
-export async function runSweep(workload: Workload, options: SweepOptions): Promise<SweepResult> {
-  const network = await chooseNetwork(commandOf(workload)!, options, sentence => options.warn?.(sentence))
-  return new RunningSweep(workload, options, network).run()
-}
-
-class RunningSweep {
-  private readonly workload: Workload
+export class ProcessSubject implements Subject<Experiment> {
+  readonly name: string
+  readonly capabilities = []
+  /** The confirmation of each failure takes several runs. */
+  readonly defaultMaxFailures = 1
+  /** Without the runs that confirm a failure. */
+  readonly runs: ProcessRun[] = []
+  readonly failures: SweepFailures
+  readonly helpers: SweepHelpers
+  /** About refused connections and unused databases. */
+  readonly warnings: string[] = []
+  sweep: Sweep = { moments: [], planned: 0, tried: [], isComplete: false, untried: [] }
+  feeds: readonly FedTopicDefinition[]
+  instances: number
+  began = performance.now()
+  readonly workload: Workload
   private readonly service: CommandService
   private readonly options: SweepOptions
-  private readonly network: NetworkChoice
+  private scheduler!: Scheduler<Experiment>
+  private network!: NetworkChoice
   private readonly connections: Connections[] = []
-  private readonly began = Date.now()
-  private readonly runs: ProcessRun[] = []
   private readonly vain = { lacking: 0, repeated: 0 }
-  private readonly unknownReasons: string[] = []
-  private readonly failures: SweepFailures
   /** They are confirmed last, so that they cannot keep the sweep from finding a loss. */
   private readonly duplicates: Suspect[] = []
-  private readonly helpers: SweepHelpers
-  private feeds: readonly FedTopicDefinition[]
-  private instances: number
+  private withdrawDuplicate: (() => void) | undefined = undefined
   private whyAlone: string | undefined = undefined
   private references: ProcessReferences
   private baseline: ProcessBaseline | undefined = undefined
-  private queue: SweepQueue | undefined = undefined
-  private plannedAt = 0
+  private planned: PlannedSweep | undefined = undefined
   private pinned: PinnedExperiments | undefined = undefined
 
-  constructor(workload: Workload, options: SweepOptions, network: NetworkChoice) {
+  constructor(workload: Workload, options: SweepOptions) {
+    this.name = workload.name
     this.workload = workload
     this.service = commandOf(workload)!
     this.options = options
-    this.network = network
     this.references = new ProcessReferences(workload)
     this.failures = new SweepFailures(workload, options)
-    this.helpers = new SweepHelpers(options.helpers ?? [])
+    this.helpers = new SweepHelpers(options.helpers ?? [], options.signal)
     this.feeds = this.service.definition.feeds
     this.instances = options.only?.instances ?? Math.max(...this.service.programs.map(({ hosts }) => hosts.length))
   }
 
-  async run(): Promise<SweepResult> {
-    const { unknownReasons, runs, service, helpers, options } = this
-    const failures = this.failures.confirmed
-    const stopHelpers = (): void => void helpers.stop()
-    options.signal?.addEventListener('abort', stopHelpers)
-    try {
-      const { requests = [], entities = [] } = service.definition
-      const hasOtherInput = requests.length + entities.length > 0
-      if (this.feeds.length === 0 && !hasOtherInput) await this.learnFeeds()
-      if (this.feeds.length > 0 || hasOtherInput) await this.searchAll()
-    } catch (error) {
-      if (error !== INTERRUPTED) throw error
-      const earlier = unknownReasons.length === 0 ? '' : `; before that, ${unknownReasons[0]}`
-      unknownReasons.unshift(`interrupted before all experiments were checked${earlier}`)
-    } finally {
-      options.signal?.removeEventListener('abort', stopHelpers)
-      await helpers.stop()
-    }
-    const coverage = this.queue?.coverage() ?? { moments: [], planned: 0, tried: [], isComplete: false, untried: [] }
-    const cutShort = this.whatCutItShort(coverage)
-    for (const duplicate of this.duplicates.slice(0, MAX_UNKNOWN))
-      if (!failures.some(({ finding }) => isDuplicate(finding))) await this.confirm(duplicate)
-    const { results } = helpers
-    const { queue, pinned, baseline, isTimeOver } = this
-    const [incomplete] = whyIncomplete(options, { queue, pinned, baseline, isTimeOver, cutShort, shares: results })
-    // Released definitions have no `sinks`. They keep their verdict, and get a warning.
-    const [unchecked] = service.definition.sinks === undefined || options.isSurvey ? [] : whyProgramUnchecked(baseline)
-    const reason = failures.length === 0 ? (unknownReasons[0] ?? incomplete ?? unchecked) : undefined
-    const connections = [...this.connections, ...results.flatMap(one => one.connections ?? [])]
-    const network = networkReport(this.network.kind, connections, service.definition)
-    return {
-      verdict: failures.length > 0 ? 'invalid' : reason === undefined ? 'valid' : 'unknown',
-      reason,
-      sweep: { ...coverage, ...(cutShort && { cutShort }), network },
-      warnings: [
-        ...networkWarnings(network, service.definition),
-        ...singleInstanceWarnings(this.whyAlone),
-        ...systemWarnings(service.programs, baseline),
-      ],
-      runs,
-      otherResults: results.flatMap(({ result }) => result ?? []),
-      feeds: this.feeds.map(({ name }) => name),
-      instances: this.instances,
-      failures,
-    }
+  /** @throws TrialError('config') also if the processes could reach real servers, and are not allowed to */
+  async run(scheduler: Scheduler<Experiment>): Promise<void> {
+    this.scheduler = scheduler
+    const canGoOn = await (this.runs.length === 0 ? this.begin() : this.search())
+    // Without a baseline there are no experiments, and `whyIncomplete` decides whether any were needed.
+    if (this.planned === undefined) scheduler.plan([])
+    else if (!canGoOn && scheduler.limit === undefined) scheduler.giveUp()
+    // Other threads may still return experiments. After the time limit, theirs have begun in time.
+    if (scheduler.ended !== undefined) await (scheduler.isStopped ? this.helpers.stop() : this.helpers.finish())
   }
 
-  private whatCutItShort({ isComplete, untried = [] }: Partial<Sweep>): Sweep['cutShort'] {
-    if (isComplete === true) return untried.length > 0 ? 'rounds' : undefined
-    if (this.options.signal?.aborted === true) return 'interrupt'
-    return this.hasEnoughFailures ? 'failures' : this.queue !== undefined && this.isTimeOver ? 'time' : 'unknown'
+  async finish(scheduler: Scheduler<Experiment>, ended: SubjectEnding): Promise<void> {
+    const { service, helpers, options, planned, pinned, baseline } = this
+    await helpers.stop()
+    const { isComplete, untried = [] } = planned?.coverage() ?? this.sweep
+    const limitedBy = untried.length === 0 ? undefined : scheduler.shard.of > 1 ? 'shard' : 'rounds'
+    const cutShort = isComplete ? limitedBy : cutShortBy(ended, scheduler)
+    this.withdrawDuplicate?.()
+    for (const duplicate of this.duplicates.slice(0, MAX_DUPLICATES))
+      if (scheduler.isNew(kindOf(duplicate.finding))) await this.confirm(duplicate)
+    const points = baseline?.points ?? []
+    const [reason] = [
+      ...helpers.results.flatMap(({ unknownReason }) => unknownReason ?? []),
+      ...whyIncomplete(options, { scheduler, planned, pinned, points, isTimeOver: ended === 'time' }),
+      // Released definitions have no `sinks`. They keep their verdict, and get a warning.
+      ...(service.definition.sinks === undefined || options.isSurvey ? [] : whyProgramUnchecked(baseline)),
+    ]
+    if (reason !== undefined) scheduler.unknown(reason)
+    const connections = [...this.connections, ...helpers.results.flatMap(one => one.connections ?? [])]
+    const network = networkReport(this.network.kind, connections, service.definition)
+    this.sweep = { ...this.sweep, ...planned?.coverage(), ...(cutShort && { cutShort }), network }
+    this.warnings.push(
+      ...networkWarnings(network, service.definition),
+      ...singleInstanceWarnings(this.whyAlone),
+      ...systemWarnings(service.programs, baseline),
+    )
+  }
+
+  describe(experiment: Experiment, progress: CaseProgress): string {
+    const { outageMs = OUTAGE_MS } = this.service.definition
+    return `${this.name}: ${this.planned!.progress(experiment, progress, outageMs)}`
+  }
+
+  /** Makes the first run, and the runs without faults before and after it. @returns whether another can follow */
+  private async begin(): Promise<boolean> {
+    const { service, options } = this
+    this.began = performance.now()
+    this.network = await chooseNetwork(service, options, sentence => options.warn?.(sentence))
+    const { requests = [], entities = [] } = service.definition
+    if (this.feeds.length + requests.length + entities.length === 0) {
+      await this.learnFeeds()
+      if (this.feeds.length === 0) return false
+    }
+    // A token whose feeds are all late topics has no records for a baseline.
+    if (options.only?.input?.[0]?.records.length === 0)
+      this.baseline = (await this.start({ maxExperiments: 0, next: () => undefined })).baseline
+    const canGoOn = await this.search()
+    if (this.scheduler.shard.index === 0) await this.tryInputOptions()
+    return canGoOn
   }
 
   private async start(own: RunRequest) {
@@ -158,51 +169,29 @@ class RunningSweep {
     this.feeds = names.map(name => ({ name }))
     if (names.length > 0) return note?.(`the service reads ${names.join(', ')}`)
     this.runs.push(run)
-    this.unknownReasons.push(`no topic was seen that the service reads; name it with --feed: ${whyUnknown(run.result)}`)
+    this.scheduler.unknown(`no topic was seen that the service reads; name it with --feed: ${whyUnknown(run.result)}`)
   }
 
   /** A second instance would hide that the one which a fault has hit at its start does not recover. */
   private get nextInstances(): number {
-    return this.options.only === undefined && this.queue?.isAtStartPoint === true ? 1 : this.instances
-  }
-
-  private async searchAll(): Promise<void> {
-    // A token whose feeds are all late topics has no records for a baseline.
-    if (this.options.only?.input?.[0]?.records.length === 0)
-      this.baseline = (await this.start({ maxExperiments: 0, next: () => undefined })).baseline
-    let canGoOn = await this.search()
-    while (canGoOn && this.runs.length === 0) canGoOn = await this.search()
-    await this.tryInputOptions()
-    while (canGoOn && !this.isOver) {
-      const queue = this.queue!
-      if (queue.length === 0) await this.helpers.finish()
-      if (queue.length === 0 || this.isOver) break
-      this.lendExperiments(queue)
-      canGoOn = await this.search()
-    }
-    // Their experiments have begun in time.
-    if (this.isTimeOver) await this.helpers.finish()
-  }
-
-  private get isOver(): boolean {
-    return this.isTimeOver || this.hasEnoughFailures
+    return this.options.only === undefined && this.planned?.isAtStartPoint === true ? 1 : this.instances
   }
 
   /** Two clusters can run side by side if two instances can, and if they share no port and no server. */
-  private lendExperiments(queue: SweepQueue): void {
-    const { seed, only, metadata, isolate, allowRealServers, timeMs = 0 } = this.options
+  private lendExperiments(planned: PlannedSweep): void {
+    const { seed, only, metadata, isolate, allowRealServers } = this.options
+    const { failures, unknownReason, deadline } = this.scheduler
     const { definition } = this.service
     const { kind } = this.network
     const hasOwnPorts = kind === 'isolated' || (kind === 'open' && Object.keys(definition.ports ?? {}).length === 0)
     const hasCopies = this.instances > 1 && this.service.programs.every(({ hosts }) => hosts.length > 1)
     if (only !== undefined || !hasCopies || !hasOwnPorts || passThroughOf(definition).length > 0) return
     // Such a service would fail there as well, and all those experiments would run again here.
-    if (this.failures.confirmed.length + this.duplicates.length + this.unknownReasons.length > 0) return
-    const deadline = timeMs === 0 ? Infinity : this.began + timeMs
+    if (failures > 0 || unknownReason !== undefined) return
     const feeds = this.feeds.map(({ name }) => name)
     const common = { seed, metadata, isolate, allowRealServers, deadline, feeds, baseline: this.baseline! }
     const instances = this.nextInstances
-    this.helpers.lend(queue, (experiments, number) => ({ ...common, experiments, instances, inputSeed: -1 - number }))
+    this.helpers.lend(planned, (experiments, number) => ({ ...common, experiments, instances, inputSeed: -1 - number }))
   }
 
   private async tryInputOptions(): Promise<void> {
@@ -211,19 +200,21 @@ class RunningSweep {
     const service = { ...this.service, definition: { ...this.service.definition, feeds: this.feeds } }
     for (const option of INPUT_OPTIONS) {
       const input = batchesFor(option, service, seed)
-      if (input === undefined || this.hasEnoughFailures) continue
-      if (this.isTimeOver) return this.options.warn?.(`--time ended the sweep before \`${option}\` was tried`)
+      const { limit } = this.scheduler
+      if (input === undefined || limit === 'failures') continue
+      if (limit === 'time') return this.options.warn?.(`--time ended the sweep before \`${option}\` was tried`)
       onExperiment?.(`${option}, without a fault`)
       const run = await this.start({ maxExperiments: 1, input, next: () => [] })
       this.runs.push(run)
-      await this.judge(run, option)
-      if (run.finished.length === 0) this.unknownReasons.push(`\`${option}\` was not tried: the service did no work`)
+      await this.check(run, option)
+      if (run.finished.length === 0) this.scheduler.unknown(`\`${option}\` was not tried: the service did no work`)
     }
   }
 
   /** Makes one run. @returns whether another can follow */
   private async search(): Promise<boolean> {
     const { only, note } = this.options
+    if (this.planned !== undefined) this.lendExperiments(this.planned)
     const { runs, nextInstances: instances } = this
     const isFirstOfPin = only !== undefined && runs.length === 0
     const run = await this.start({
@@ -237,41 +228,41 @@ class RunningSweep {
       note?.(`${run.whyAlone}, so only one runs`)
       this.instances = 1
       this.whyAlone = run.whyAlone
-      if (runs.length === 0) this.forget()
-      return true
+      return runs.length > 0 || this.startOver()
     }
-    if (this.dropsFeeds(run)) return true
+    if (this.dropsFeeds(run)) return this.startOver()
     runs.push(run)
     if (run.baseline !== undefined) this.plan(run.baseline)
-    await this.judge(run)
+    await this.check(run)
     // The rest of a sequence with stored input would get the wrong records in a new run.
     const needed = only?.input === undefined ? 1 : only.experiments.length
     // The baseline is shared, so a service that does not work there gets no verdict in any later run.
     const isHopeless = run.result.results.some(one => one.isHopeless === true)
-    const canGoOn = run.finished.length >= needed && this.unknownReasons.length < MAX_UNKNOWN && !isHopeless
-    return canGoOn && this.queue !== undefined
+    return run.finished.length >= needed && !isHopeless
   }
 
   /** @param option the run tries this option of the definition, and no fault */
-  private async judge(run: ProcessRun, option?: string): Promise<void> {
-    const { result, finished } = run
-    const { verdict, reason = whyUnknown(result) ?? '' } = besideClusterBugs(result) ?? { verdict: result.verdict }
-    const firstTried = this.queue?.tried.length ?? 0
-    if (option === undefined) this.queue?.tried.push(...triedIn(run, verdict))
-    else this.queue?.addTried(triedIn(run, verdict).map(one => ({ ...one, round: option })))
-    const found = await this.failures.newIn(run)
+  private async check(run: ProcessRun, option?: string): Promise<void> {
+    const { scheduler } = this
+    const { finished } = run
+    const { verdict, reason } = verdictOf(run)
+    const firstTried = this.planned?.tried.length ?? 0
+    if (option === undefined) this.planned?.tried.push(...triedIn(run, verdict))
+    else this.planned?.addTried(triedIn(run, verdict).map(one => ({ ...one, name: option })))
+    const found = await this.failures.newIn(run, scheduler)
     // A token asks only whether its experiment fails.
     const urgent = this.options.only === undefined ? found.find(one => !isDuplicate(one)) : found[0]
     const duplicate = this.options.only === undefined ? found.find(isDuplicate) : undefined
     const isFirst = duplicate !== undefined && this.duplicates.push({ run, finding: duplicate, firstTried }) === 1
+    if (isFirst) this.withdrawDuplicate = scheduler.fail({ isDuplicate: true })
     if (urgent !== undefined) return this.confirm({ run, finding: urgent, firstTried })
-    if (isFirst && !this.hasEnoughFailures)
+    if (isFirst && !scheduler.isStopped)
       this.options.note?.(`${duplicate.anomaly} was seen; the sweep goes on, since it may still find a loss`)
-    if (verdict === 'unknown') return void this.unknownReasons.push(option ? `with \`${option}\`, ${reason}` : reason)
+    if (verdict === 'unknown') return scheduler.unknown(option ? `with \`${option}\`, ${reason}` : reason)
     const suspicion = finished.at(-1)?.suspicion
     if (suspicion !== undefined) this.vain[suspicion]++
-    this.queue?.add(this.pinned?.after(finished) ?? [])
-    if (this.options.only === undefined && this.options.rounds === undefined) this.queue?.retryMissed(finished)
+    this.planned?.add(this.pinned?.after(finished) ?? [])
+    if (this.options.only === undefined && this.options.rounds === undefined) this.planned?.retryMissed(finished)
   }
 
   /** A topic that was only learned is no feed if the service fills it itself. */
@@ -280,42 +271,31 @@ class RunningSweep {
     const isLearned = this.service.definition.feeds.length === 0
     if (!isLearned || this.runs.length > 0 || feeds.length === 0 || feeds.length === this.feeds.length) return false
     this.feeds = feeds
-    this.forget()
     return true
   }
 
-  private forget(): void {
-    this.baseline = this.queue = this.pinned = undefined
+  private startOver(): Promise<boolean> {
+    this.baseline = this.planned = this.pinned = undefined
     this.references = new ProcessReferences(this.workload)
+    return this.search()
   }
 
-  private get isTimeOver(): boolean {
-    const { timeMs = 0 } = this.options
-    return timeMs > 0 && Date.now() - this.began >= timeMs
-  }
-
-  private get hasEnoughFailures(): boolean {
-    const countsDuplicate = this.duplicates.length > 0 && this.queue?.isFirstTierOver !== false
-    return this.failures.confirmed.length + Number(countsDuplicate) >= Math.max(1, this.options.maxFailures ?? 1)
-  }
-
-  private plan(baseline: ProcessBaseline): SweepQueue {
-    if (this.queue !== undefined) return this.queue
+  private plan(baseline: ProcessBaseline): PlannedSweep {
+    if (this.planned !== undefined) return this.planned
     const { faults, seed, only, scenario, rounds: length, note, warn } = this.options
+    const { scheduler } = this
     const { points } = baseline
     this.baseline = baseline
-    this.plannedAt = Date.now()
-    if (only !== undefined) {
-      this.pinned = new PinnedExperiments({ ...only, experiments: this.resolved(only.experiments) }, points, warn)
-      return (this.queue = new SweepQueue(points, { experiments: this.pinned.first(), firstTier: [], singles: [] }))
-    }
-    if (scenario !== undefined)
-      return (this.queue = new SweepQueue(points, { experiments: [scenario], firstTier: [], singles: [] }))
+    this.pinned = only && new PinnedExperiments({ ...only, experiments: this.resolved(only.experiments) }, points, warn)
+    const experiments = this.pinned?.first() ?? (scenario && [scenario])
+    if (experiments !== undefined)
+      return (this.planned = new PlannedSweep(scheduler, points, { experiments, firstTier: [], singles: [] }))
     const hasGeneratedInput = hasStoredInput(sendsOf(generateBatches(this.service, seed, 0)))
-    const queue = new SweepQueue(points, planSweep(points, { faults, seed, hasGeneratedInput, length }))
-    const names = queue.coverage().moments.join(', ')
-    if (queue.length > 0) note?.(`${count(queue.length, 'experiment')}; a record has these injection points: ${names}`)
-    return (this.queue = queue)
+    this.planned = new PlannedSweep(scheduler, points, planSweep(points, { faults, seed, hasGeneratedInput, length }))
+    const { planned, moments } = this.planned.coverage()
+    if (planned > 0)
+      note?.(`${count(planned, 'experiment')}; a record has these injection points: ${moments.join(', ')}`)
+    return this.planned
   }
 
   private resolved(stored: readonly Experiment[]): readonly Experiment[] {
@@ -325,27 +305,23 @@ class RunningSweep {
   }
 
   private next(baseline: ProcessBaseline, finished: readonly FinishedExperiment[], instances: number) {
-    const queue = this.plan(baseline)
+    const planned = this.plan(baseline)
     const mayEndEarly = this.pinned?.isMoved !== false && this.options.only?.input === undefined
     const suspicion = mayEndEarly ? finished.at(-1)?.suspicion : undefined
     const isSuspect = suspicion !== undefined && this.vain[suspicion] < MAX_VAIN[suspicion]
     const needsOtherRun = finished.length > 0 && this.nextInstances !== instances
-    if (this.isTimeOver || this.hasEnoughFailures || isSuspect || needsOtherRun) return undefined
+    if (isSuspect || needsOtherRun) return undefined
     // While this run was starting, another thread may have returned experiments that need other instances.
-    const experiment = queue.take(this.options.only === undefined && this.instances > 1 ? instances === 1 : undefined)
-    const { outageMs = OUTAGE_MS } = this.service.definition
-    if (experiment) this.options.onExperiment?.(queue.progress(experiment, Date.now() - this.plannedAt, outageMs))
-    return experiment
+    return planned.take(this.options.only === undefined && this.instances > 1 ? instances === 1 : undefined)
   }
 
   private async confirm(suspect: Suspect): Promise<void> {
     const { only } = this.options
     if (only !== undefined && this.pinned?.isMoved !== true) {
       const pinned = { ...only, experiments: this.resolved(only.experiments) }
-      return void this.failures.confirmed.push({ ...pinned, ...suspect, failed: 1, runs: 1 })
+      return this.failures.add({ ...pinned, ...suspect, failed: 1, runs: 1 }, this.scheduler)
     }
     await this.helpers.stop()
-    const reason = await this.failures.confirm(suspect, this.queue?.tried ?? [], own => this.start(own))
-    if (reason !== undefined) this.unknownReasons.push(reason)
+    await this.failures.confirm(suspect, this.planned?.tried ?? [], own => this.start(own), this.scheduler)
   }
 }

@@ -1,0 +1,95 @@
+/** Runs the campaign of a client library, and writes the reports of its failures. */
+import { librariesAtFault } from '../../../checkers/clients/client-causes.ts'
+import { count } from '../../base/words.ts'
+import type { CampaignOutput } from '../../campaign/core/output.ts'
+import { runSubjects } from '../../campaign/core/run-subjects.ts'
+import { trialCommand } from '../../replay/shell-command.ts'
+import { reportFailure, type ReportedFailure } from '../../run-store/report-failure.ts'
+import { prepareOut } from '../../run-store/write-artifacts.ts'
+import { masked } from '../../secrets/secrets.ts'
+import { recorded } from '../process/campaign/sweep-reports.ts'
+import type { LibraryRequest } from './library-request.ts'
+import { libraryWorkload } from './library-workload.ts'
+import { libraryExperimentText } from './live/library-experiment.ts'
+import { type LibraryFailure, LibrarySubject } from './live/library-subject.ts'
+import { libraryToken } from './live/library-token.ts'
+
+/** @param onFailure gets each failure as soon as its report is written */
+export async function testLibrary(
+  request: LibraryRequest,
+  output: CampaignOutput,
+  onFailure?: (failure: ReportedFailure) => void,
+) {
+  if (request.writesReports !== false) prepareOut(request.out)
+  const found: LibraryFailure[] = []
+  const failures: ReportedFailure[] = []
+  const onProgress = (line: string): void => output.progress(line, true)
+  const subject = new LibrarySubject({
+    ...request,
+    onExperiment: onProgress,
+    async onFailure(failure) {
+      found.push(failure)
+      failures.push(await writeReport(failure, request, output))
+      onFailure?.(failures.at(-1)!)
+    },
+    async onUnconfirmed(failure) {
+      const { report } = await writeReport(failure, request, output)
+      if (report !== null) output.line(`note: ${failure.finding.anomaly} did not come back. Its report is ${report}`)
+    },
+  })
+  const { verdict, reason } = (await runSubjects([subject], { ...request, onProgress }))[0]!
+  const { sweep, lastRun, clusterBug } = subject
+  const { isIdempotent = true, acks = -1 } = lastRun ?? {}
+  const warnings = [
+    ...(isIdempotent
+      ? []
+      : ['the producer is not idempotent, so duplicates and the order of its records were not checked']),
+    ...(acks === -1 ? [] : [`the producer sends acks=${acks} despite --acks -1, so a lost record is no failure`]),
+  ]
+  for (const warning of warnings) output.line(`note: ${warning}`)
+  if (verdict === 'unknown') for (const line of lastRun?.output ?? []) output.note(`  | ${line}`)
+  return {
+    name: lastRun?.software.join(' and ') || subject.name,
+    verdict,
+    reason: masked(reason),
+    sweep,
+    warnings,
+    failures,
+    atFault: librariesAtFault(found.map(({ finding }) => finding)),
+    clusterBug: clusterBug && (await writeReport(clusterBug, request, output)),
+    result: (found[0]?.run ?? lastRun)?.result,
+  }
+}
+
+async function writeReport(
+  failure: LibraryFailure,
+  request: LibraryRequest,
+  output: CampaignOutput,
+): Promise<ReportedFailure> {
+  const { run, finding, experiments, failed, runs } = failure
+  const { plan, result } = run
+  const metadata = plan.cluster.metadata ?? 'kraft'
+  const token = libraryToken({ anomaly: finding.anomaly, seed: plan.seed, metadata, experiments })
+  const round = experiments.map(libraryExperimentText).join('; ')
+  const howOften = runs === 0 ? 'It was seen once.' : `It failed again in ${failed} of ${count(runs, 'run')}.`
+  const repeated = {
+    token,
+    command: trialCommand('client', token, ...masked(request.words)),
+    faults: experiments.length === 0 ? 'None: it happens without any fault.' : `${round}.`,
+    howFound: `${howOften} The token repeats that experiment; the folder of the report replays this run exactly.`,
+  }
+  const { out, writesReports = true, keepsTraces = true } = request
+  const options = { out, write: writesReports, trace: keepsTraces, home: 'package' } as const
+  const { failure: reported, write } = await reportFailure(
+    recorded({ plan, result, finding, workload: libraryWorkload }),
+    libraryWorkload,
+    finding.isClusterBug === true ? options : { ...options, repeated },
+  )
+  const report = output.attempt(write) ? reported.report : null
+  return {
+    ...reported,
+    ...(finding.isClusterBug !== true && { token }),
+    report,
+    repetition: { round, faults: experiments.length, failed, runs },
+  }
+}

@@ -1,0 +1,53 @@
+/** Interprets the runs and experiments of real processes, for the sweeps of both services and client libraries. */
+import type { Finding, Verdict } from '../../../checkers/contract.ts'
+import type { Scheduler } from '../../campaign/core/scheduler.ts'
+import type { SubjectEnding } from '../../campaign/core/subject.ts'
+import { type Experiment, experimentText } from '../../plan/sweep/experiment.ts'
+import { BASIC_FAULTS } from '../../plan/sweep/fault-catalogue.ts'
+import type { Sweep, TriedExperiment } from '../../sweep/sweep.ts'
+import { besideClusterBugs } from '../../trial/attribution/cluster-bugs.ts'
+import { type TrialResult, whyUnknown } from '../../trial/trial-result.ts'
+
+export interface ExperimentResult extends Omit<TriedExperiment, 'round' | 'faults'> {
+  readonly experiment: Experiment
+  /** The name of an experiment that aims no fault, such as one with harder input. */
+  readonly name?: string
+}
+
+interface CheckedRun {
+  readonly result: TrialResult
+}
+
+export const asReported = ({ experiment, name, ...outcome }: ExperimentResult): TriedExperiment => ({
+  round: name ?? experimentText(experiment),
+  faults: experiment.length,
+  ...outcome,
+})
+
+/** The findings about the processes. */
+export const failuresOf = ({ result }: CheckedRun): readonly Finding[] =>
+  result.findings.filter(({ status, isClusterBug }) => status === 'bad' && isClusterBug !== true)
+
+export const clusterBugOf = ({ result }: CheckedRun): Finding | undefined =>
+  result.findings.find(({ status, isClusterBug }) => status === 'bad' && isClusterBug === true)
+
+/** The verdict on the processes alone, with the reason if it is unknown. */
+export function verdictOf({ result }: CheckedRun): { readonly verdict: Verdict; readonly reason: string } {
+  const { verdict, reason = whyUnknown(result) ?? '' } = besideClusterBugs(result) ?? { verdict: result.verdict }
+  return { verdict, reason }
+}
+
+/** Why a sweep is incomplete. A failure of the baseline ends it without reaching any limit. */
+export function cutShortBy(ended: SubjectEnding, scheduler: Scheduler<unknown>): NonNullable<Sweep['cutShort']> {
+  if (ended !== 'complete' && ended !== 'unknown') return ended
+  return scheduler.failures > 0 && scheduler.unknownReason === undefined ? 'failures' : 'unknown'
+}
+
+/** Why a sweep that its time limit has ended has no verdict. */
+export function whyTooShort(tried: readonly ExperimentResult[], waiting: readonly Experiment[]): readonly string[] {
+  const missing = BASIC_FAULTS.filter(fault => {
+    const isAlone = (one: Experiment): boolean => one.length === 1 && one[0]!.fault === fault
+    return waiting.some(isAlone) && !tried.some(({ experiment, isInjected }) => isInjected && isAlone(experiment))
+  })
+  return missing.length === 0 ? [] : [`--time ended the sweep before these faults were tried: ${missing.join(', ')}`]
+}
