@@ -63,7 +63,7 @@ ${edges.join('\n')}
 </ol>`
 }
 
-/** Longest evidence in characters; `--json` prints all of it. */
+/** Longest evidence in characters; `--reporter json` prints all of it. */
 const MAX_EVIDENCE = 20_000
 
 export function evidenceHtml({ anomaly, evidence }: Finding): string {
@@ -73,6 +73,6 @@ export function evidenceHtml({ anomaly, evidence }: Finding): string {
   return `<details><summary>How sure is this</summary>
 ${falseAlarm === undefined ? '' : `<p>Possible false alarms: ${escapeHtml(falseAlarm)}</p>`}
 <p>Evidence as data:</p><pre>${escapeHtml(text.slice(0, MAX_EVIDENCE))}</pre>
-${rest > 0 ? `<p>${rest} more characters are left out; <code>trial check --json</code> prints them.</p>` : ''}
+${rest > 0 ? `<p>${rest} more characters are left out; <code>trial check --reporter json</code> prints them.</p>` : ''}
 </details>`
 }

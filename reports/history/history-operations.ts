@@ -1,5 +1,5 @@
 /**
- * The operations that the page of `trial check --report` shows. Of a long history these are the ones near the
+ * The operations that the page of `trial check` shows. Of a long history these are the ones near the
  * operations that findings name. Such a history comes from elsewhere, and its times may have any unit or be absent.
  * Therefore a time on this page is the index of an event.
  */

@@ -1,5 +1,5 @@
 /**
- * What the page of `trial check --report` tells: each finding as a story whose steps name operations. The operations
+ * What the page of `trial check` tells: each finding as a story whose steps name operations. The operations
  * themselves are in `history-operations.ts`.
  */
 import { findAnomaly } from '../../checkers/anomalies.ts'

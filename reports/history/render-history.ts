@@ -1,5 +1,5 @@
 /**
- * The page of `trial check --report`: one offline file, like that of a trial (`reports/page/render-page.ts`), with the
+ * The page of `trial check`: one offline file, like that of a trial (`reports/page/render-page.ts`), with the
  * same script. Without JavaScript it has every finding with its story and its picture.
  */
 import type { Finding } from '../../checkers/contract.ts'
@@ -130,7 +130,7 @@ function countsHtml({ counts, ruledOut, findings }: HistoryReport): string {
   const omitted = findings.length - MAX_FINDINGS
   return `<section id="counts" class="block"><h2>All findings</h2>
 ${rows.length === 0 ? '<p>None.</p>' : `<table class="plain">${head}<tbody>\n${rows.join('\n')}\n</tbody></table>`}
-${omitted > 0 ? `<p>${count(omitted, 'more finding is', 'more findings are')} not told here; <code>trial check --json</code> prints them.</p>` : ''}
+${omitted > 0 ? `<p>${count(omitted, 'more finding is', 'more findings are')} not told here; <code>trial check --reporter json</code> prints them.</p>` : ''}
 ${ruledOut.length === 0 ? '' : `<p>Consistency models that do not hold: ${escapeHtml(ruledOut.join(', '))}.</p>`}
 </section>`
 }

@@ -179,7 +179,7 @@ export async function runServed(
     throw new TrialError(
       'usage',
       `the cluster did not start within ${SETUP_LIMIT_US / US_PER_SECOND} s`,
-      'look at the settings of --server',
+      'look at the settings of --set',
     )
   trial.startFaults()
   await serve(trial)

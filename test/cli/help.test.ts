@@ -12,9 +12,9 @@ const NAMES = COMMANDS.map(({ usage }) => usage.split(' ')[0]!)
 /** The commands whose `-h` is shorter than their `--help`, with the options that it lists. */
 const SHORT = {
   run: '--seeds --time --until-failure --seed --watch --faults --feed --writes --isolate --reporter --jobs --config',
-  serve: '--port --topic --server --nodes --faults --fault-rate --seed --strict',
+  serve: '--port --topic --set --brokers --faults --fault-rate --seed --strict',
   replay: '--until --step --inspect-brk --fix --exact --write --workload --out --config',
-  check: '--checker --model --consistency-model --acks --isolation --time --reporter',
+  check: '--checkers --model --consistency-model --acks --isolation --time --reporter',
 }
 const SHORTENED = Object.keys(SHORT)
 const MIXED = {

@@ -66,7 +66,7 @@ it('ends with one sentence when something is wrong', LONG, async () => {
     [['--port', '0', '--', 'no-such-command'], 64, "there is no command 'no-such-command'"],
     [['--port', '0', '--', 'sh', '-c', 'kill -9 $$'], 137, "SIGKILL ended 'sh -c kill -9 $$'"],
     [['--server', 'min.insync.replica=1'], 64, "did you mean 'min.insync.replicas'?"],
-    [['--server', 'x'], 64, '--server takes NAME=VALUE'],
+    [['--server', 'x'], 64, '--set takes NAME=VALUE'],
     [['--topic', 'orders:0'], 64, '--topic takes NAME or NAME:PARTITIONS'],
     [['--topic', 'a/b'], 64, "the name 'a/b' has other characters"],
     [['--faults', 'crush'], 64, "did you mean 'crash'?"],

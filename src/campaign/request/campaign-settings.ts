@@ -17,7 +17,7 @@ import type { CampaignShard } from '../core/shards.ts'
 import { readCorpus } from '../corpus-file.ts'
 import { duration, oneOf, wholeNumber } from '../../base/setting-values.ts'
 import type { Workload } from '../../../workloads/contract.ts'
-import { areAllCommands, checkScenario } from './command-settings.ts'
+import { hasOnlySweeps, checkScenario } from './command-settings.ts'
 import { type GenerateFlags, generateOptionsOf } from './generate-settings.ts'
 
 /** Names and values are written as on the command line. */
@@ -61,7 +61,7 @@ export const UNKNOWN_MEANINGS = ['fail', 'warn', 'ignore'] as const
 /** @throws TrialError('usage' | 'config' | 'input') about the first setting with an invalid value */
 export function campaignRequestOf(flags: CampaignSettings, subject: Subject): CampaignRequest {
   const { workloads: chosen, areNamed, configFile, hasDefaultSeeds, hasTypedFaults = false } = subject
-  const hasOnlyCommands = areAllCommands(chosen)
+  const hasOnlyCommands = hasOnlySweeps(chosen)
   const { faults, ...withoutFaults } = flags
   const hasServices = chosen.some(({ isService }) => isService === true)
   const generate = generateOptionsOf(hasOnlyCommands ? withoutFaults : flags, chosen[0]!.name, hasServices)

@@ -7,8 +7,8 @@ import type { Workload } from '../../../workloads/contract.ts'
 
 export const isSimulated = ({ command }: Workload): boolean => command === undefined
 
-export const areAllCommands = (workloads: readonly Workload[]): boolean =>
-  workloads.length > 0 && !workloads.some(isSimulated)
+export const hasOnlySweeps = (workloads: readonly Workload[]): boolean =>
+  workloads.length > 0 && !workloads.some(one => supports(one, 'random-trials'))
 
 /** @throws TrialError('usage') for a scenario that the campaign could not follow */
 export function checkScenario({ scenario }: GenerateOptions, workloads: readonly Workload[], search: Search): void {

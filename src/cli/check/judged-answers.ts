@@ -34,7 +34,7 @@ export class JudgedAnswers {
     if (result.verdict !== 'valid' || !this.idle.has(check)) return result
     const reason = this.answered
       ? `Nothing was checked: ${check.name} knows none of the completed operations ` +
-        `(${[...this.functions].join(', ')}). Select a checker or model that does: --checker, --model.`
+        `(${[...this.functions].join(', ')}). Select a checker or model that does: --checkers, --model.`
       : 'Nothing was checked: no operation completed with ok.'
     return { ...result, verdict: 'unknown', reason }
   }

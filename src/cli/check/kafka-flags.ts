@@ -30,7 +30,7 @@ export function withKafkaFlags(command: Command): Command {
     .option('--no-retries', 'Kafka: producers did not retry')
     .option('--max-in-flight <N>', 'Kafka: max.in.flight.requests.per.connection', '5')
     .option('--isolation <LEVEL>', 'Kafka: read_uncommitted or read_committed', 'read_uncommitted')
-    .option('--follower-reads', 'Kafka: consumers read from followers')
+    .option('--follower-reads', 'Kafka: consumers read from followers, which changes no guarantee')
     .option('--lossy-crashes <N>', 'Kafka: largest number of brokers that had lost unsynced data at the same time', '0')
     .option(
       '--drained',

@@ -24,7 +24,7 @@ export interface SelectedChecker {
   readonly make: (independent: boolean) => Checker
 }
 
-/** All names that `--checker` accepts. */
+/** All names that `--checkers` accepts. */
 export function checkerNames(): string[] {
   return ['kafka', ...[...HISTORY_CHECKERS, ...RECORDED_CHECKERS].map(({ name }) => name)]
 }

@@ -27,9 +27,12 @@ import { openReporters, type ReporterFlags, type Reporters, withReporters } from
 import { addShortHelp, type ShortHelp } from '../short-help.ts'
 import { amongNames, ValueOption } from '../value-option.ts'
 import { duration, oneOf, wholeNumber } from '../suggest.ts'
+import { addAlias } from '../aliases.ts'
+import { checkFlags, NO_CONFIG } from '../given-flags.ts'
+import { GUARANTEE_FLAGS, unusedFlags } from '../check/unused-flags.ts'
 
 interface CheckFlags extends CommonFlags, KafkaFlags, ReporterFlags {
-  readonly checker?: string[]
+  readonly checkers?: string[]
   readonly model?: string
   readonly engine?: string
   readonly initial?: string
@@ -37,7 +40,7 @@ interface CheckFlags extends CommonFlags, KafkaFlags, ReporterFlags {
   readonly budget?: string
   readonly time?: string
   readonly report?: string
-  readonly format?: string
+  readonly inputFormat?: string
   readonly independent?: boolean
   readonly anyTimes?: boolean
   readonly linearizable?: boolean
@@ -52,7 +55,7 @@ interface CheckFlags extends CommonFlags, KafkaFlags, ReporterFlags {
 
 const SHORT_HELP: ShortHelp = {
   options: [
-    ['--checker', `what to look for, such as list-append or bank; default: ${DEFAULT_CHECKER}`],
+    ['--checkers', `what to look for, such as list-append or bank; default: ${DEFAULT_CHECKER}`],
     ['--model', 'check linearizability for this data type, such as register or fifo-queue'],
     '--consistency-model',
     '--acks',
@@ -63,16 +66,16 @@ const SHORT_HELP: ShortHelp = {
   examples: [
     'history.jsonl --acks 1',
     'history.edn --model cas-register --reporter html=history.html',
-    'history.edn --checker list-append',
+    'history.edn --checkers list-append',
   ],
 }
 
 const EXAMPLES = `
 Examples:
   ${trialCommand('check', 'history.edn', '--model', 'cas-register')}       does one order explain it?
-  ${trialCommand('check', 'history.edn', '--checker', 'list-append')}      cycles of transactions, as Elle finds them
+  ${trialCommand('check', 'history.edn', '--checkers', 'list-append')}     cycles of transactions, as Elle finds them
   ${trialCommand('check', 'history.jsonl', '--acks', 'all')}               Kafka: loss, duplicates, order (the default checker)
-  ${trialCommand('check', 'history.edn', '--checker', 'bank', '--total', '100', '--reporter', 'html=bank.html')}
+  ${trialCommand('check', 'history.edn', '--checkers', 'bank', '--total', '100', '--reporter', 'html=bank.html')}
 
 Exit codes: 0 valid, 1 invalid, 2 unknown. Histories are JSON, one object a line or a list of them:
   {"index":0,"time":0,"process":0,"type":"invoke","f":"write","value":1}
@@ -89,7 +92,7 @@ export function defineCheck(command: Command): void {
     command
       .addOption(
         new ValueOption(
-          '--checker <NAME...>',
+          '--checkers <NAME...>',
           `which checkers: ${checkerNames().join(', ')}; default: ${DEFAULT_CHECKER}`,
           amongNames(checkerNames()),
         ),
@@ -99,9 +102,11 @@ export function defineCheck(command: Command): void {
       .option('--explain', 'print an order that explains every result of a valid history')
       .option('--engine <NAME>', 'linearizable: auto, search or monitor; default: auto')
       .option('--budget <STEPS>', 'limit of search steps; the same limit gives the same verdict on any machine')
-      .option('--time <DURATION>', 'stop after this time with a partial result, such as 10s')
+      .option('--time <TIME>', 'stop after this time with a partial result, such as 10s')
       .addOption(new Option('--report <FILE>', '--reporter html=FILE').hideHelp())
-      .addOption(new Option('--format <FORMAT>', 'format of the history; default: detected').choices(READ_FORMATS))
+      .addOption(
+        new Option('--input-format <FORMAT>', 'format of the history; default: detected').choices(READ_FORMATS),
+      )
       .option('--independent', 'values are tuples [key, value], each key is checked separately; default: detected')
       .option('--no-independent', 'treat [a, b] as one value')
       .option('--any-times', 'allow times that go back, and use the order of the lines')
@@ -126,18 +131,21 @@ export function defineCheck(command: Command): void {
       .option('--total <N>', 'bank: total of all balances; default: the total that most reads show')
       .option('--accounts <NAME...>', 'bank: names of the accounts; default: the accounts that most reads show')
       .option('--negative-balances', 'bank: accounts may be overdrawn'),
-  ).action((path: string, flags: CheckFlags) => runAction(flags, output => check(path, flags, output)))
+  ).action((path: string, flags: CheckFlags) => runAction(flags, output => check(command, path, flags, output)))
   withReporters(command, '--json', REPORTERS)
+  addAlias(command, '--checker <NAME...>', '--checkers')
+  addAlias(command, '--format <FORMAT>', '--input-format')
   addShortHelp(command, SHORT_HELP, EXAMPLES)
 }
 
-async function check(path: string, flags: CheckFlags, output: CliOutput): Promise<ExitCode> {
+async function check(command: Command, path: string, flags: CheckFlags, output: CliOutput): Promise<ExitCode> {
   const aliases = flags.report === undefined ? [] : [`html=${flags.report}`]
   const history = path === '-' ? '/dev/stdin' : historyPath(path)
   const reporters = openReporters(flags, output, [history], { definitions: REPORTERS, aliases })
   const request = requestOf(path, flags, reporters)
   // Report unknown names before reading the file. Whether its keys are independent (`false`) does not matter for that.
   for (const { make } of selectCheckers(request)) make(false)
+  checkFlags(command, output, [NO_CONFIG, ...unusedFlags(request)])
   const timeMs = flags.time === undefined ? undefined : duration('--time', flags.time)
   const interrupt = onInterrupt(output, reporters.hasData ? '' : 'interrupted: the partial result follows')
   try {
@@ -145,6 +153,10 @@ async function check(path: string, flags: CheckFlags, output: CliOutput): Promis
     // machine.
     const left = timeMs === undefined ? undefined : Math.max(timeMs / 2, timeMs - performance.now())
     const checked = await runCheck(request, { timeMs: left, interrupt: interrupt.signal })
+    if (checked.results.length === 1 && checked.results[0]!.owed !== undefined) {
+      const why = 'is overridden by the configuration that the history holds'
+      checkFlags(command, output, [{ flags: [...GUARANTEE_FLAGS, '--isolation', '--log-start'], why }])
+    }
     if (!reporters.hasData) printCheck(request, checked, output)
     const page = (): string => checked.page ?? pageOf(request, checked, [])
     return reporters.deliver({ ...outcomeOfCheck(request, checked), page }, interrupt.code)
@@ -155,7 +167,7 @@ async function check(path: string, flags: CheckFlags, output: CliOutput): Promis
 
 /** @throws TrialError('usage') */
 function requestOf(path: string, flags: CheckFlags, { hasData, names }: Reporters): CheckRequest {
-  const named = (flags.checker ?? []).flatMap(text => text.split(',')).filter(name => name !== '')
+  const named = (flags.checkers ?? []).flatMap(text => text.split(',')).filter(name => name !== '')
   const { total } = flags
   if (total !== undefined && !/^-?\d{1,1000}$/.test(total))
     throw new TrialError('usage', `--total takes a whole number, not '${total}'`, 'for example --total 100')
@@ -166,7 +178,7 @@ function requestOf(path: string, flags: CheckFlags, { hasData, names }: Reporter
     initial: flags.initial === undefined ? undefined : initialValue(flags.initial),
     isExplained: flags.explain === true,
     explainedUpTo: hasData || flags.quiet === true ? 0 : SHORT_HISTORY,
-    format: flags.format as ReadFormat | undefined,
+    format: flags.inputFormat as ReadFormat | undefined,
     times: flags.anyTimes === true ? 'any' : 'rising',
     checkers: named.length > 0 ? named : [flags.model === undefined ? DEFAULT_CHECKER : LINEARIZABLE],
     model: flags.model,

@@ -31,6 +31,7 @@ import { EXIT_CODE_MEANINGS, ExitCode } from '../../base/exit-code.ts'
 import { trialCommand } from '../../replay/shell-command.ts'
 import { closest } from '../suggest.ts'
 import { count } from '../../base/words.ts'
+import { checkFlags } from '../given-flags.ts'
 
 interface ExplainFlags extends CommonFlags {
   readonly out: string
@@ -41,6 +42,7 @@ export function defineExplain(command: Command): void {
     .option('--out <DIR>', 'where `latest` is looked for', DEFAULT_OUT)
     .action((thing: string, flags: ExplainFlags) =>
       runAction(flags, async output => {
+        checkFlags(command, output, [!isRun(thing) && { flags: ['--out', '--config'], why: 'is for a token or a run' }])
         for (const line of isRun(thing) ? await explainRun(thing, flags, output) : explainName(thing)) output.line(line)
         return ExitCode.Valid
       }),

@@ -21,6 +21,7 @@ import { initWorkflow, WORKFLOW } from '../init/init-workflow.ts'
 import { realServersOption } from '../isolation-flags.ts'
 import type { CliOutput } from '../output.ts'
 import { wordsBehindDashes } from '../service-flags.ts'
+import { checkFlags } from '../given-flags.ts'
 
 interface InitFlags extends CommonFlags {
   readonly workflow?: boolean
@@ -49,7 +50,14 @@ export function defineInit(command: Command): void {
         'Existing files stay as they are. --config FILE writes the config file there.\n' +
         'Exit code 2: the config file does not work yet, or none could be written.\n',
     )
-    .action((flags: InitFlags) => runAction(flags, output => init(flags, command.args, output)))
+    .action((flags: InitFlags) =>
+      runAction(flags, output => {
+        checkFlags(command, output, [
+          !flags.try && { flags: ['--allow-real-servers'], why: 'is not used with --no-try' },
+        ])
+        return init(flags, command.args, output)
+      }),
+    )
 }
 
 async function init(flags: InitFlags, words: readonly string[], output: CliOutput): Promise<ExitCode> {

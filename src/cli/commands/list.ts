@@ -22,7 +22,8 @@ import { oneOf } from '../suggest.ts'
 import { LIST_NAMES, type ListName } from '../list-names.ts'
 import { markdownTable, type Row, table } from '../table.ts'
 import { addAlias } from '../aliases.ts'
-import { formatOption, formatsOf } from '../format-option.ts'
+import { reporterOption } from '../reporters/reporter-option.ts'
+import { reporterSpecs } from '../reporters/reporter-spec.ts'
 import { checkFlags } from '../given-flags.ts'
 import { writeWhole } from '../../run-store/write-file.ts'
 
@@ -105,7 +106,7 @@ const FORMAT_NAMES = Object.keys(FORMATS) as (keyof typeof FORMATS)[]
 
 export function defineList(command: Command): void {
   command
-    .addOption(formatOption(FORMAT_NAMES))
+    .addOption(reporterOption(FORMAT_NAMES).default(['pretty']))
     .option('--out <DIR>', 'where runs are kept', DEFAULT_OUT)
     .action((things: string, flags: ListFlags) =>
       runAction(flags, async output => {
@@ -115,7 +116,7 @@ export function defineList(command: Command): void {
           list !== LISTS.workloads && { flags: ['--config'], why: 'is for the list of workloads' },
         ])
         const { columns, rows } = await list(flags)
-        for (const { name, path } of formatsOf(flags.reporter, FORMAT_NAMES)) {
+        for (const { name, path } of reporterSpecs(flags.reporter, FORMAT_NAMES)) {
           const text = `${FORMATS[name](columns, rows).join('\n')}\n`
           if (path === undefined) output.text(text)
           else writeWhole(path, text)

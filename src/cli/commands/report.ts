@@ -24,7 +24,8 @@ import { openPage } from '../open-page.ts'
 import type { CliOutput } from '../output.ts'
 import { isToken } from '../../base/token-form.ts'
 import { oneOf } from '../suggest.ts'
-import { formatOption, formatsOf } from '../format-option.ts'
+import { reporterOption } from '../reporters/reporter-option.ts'
+import { reporterSpecs } from '../reporters/reporter-spec.ts'
 import { checkFlags } from '../given-flags.ts'
 
 interface ReportFlags extends CommonFlags {
@@ -39,7 +40,7 @@ const FORMATS = ['pretty', 'html', 'markdown', 'json', 'junit'] as const
 
 export function defineReport(command: Command): void {
   takesRuns(command)
-    .addOption(formatOption(FORMATS))
+    .addOption(reporterOption(FORMATS).default(['pretty']))
     .addOption(new Option('--format <NAME>', '--reporter NAME').hideHelp().conflicts('reporter'))
     .addOption(new Option('--write <FILE>', '--reporter NAME=FILE').hideHelp().conflicts('reporter'))
     .option('--open', 'show the HTML report in the browser')
@@ -63,7 +64,7 @@ export function defineReport(command: Command): void {
 }
 
 function chosenFormats({ reporter, format, write }: ReportFlags) {
-  if ((format ?? write) === undefined) return formatsOf(reporter, FORMATS)
+  if ((format ?? write) === undefined) return reporterSpecs(reporter, FORMATS)
   return [
     { name: oneOf('format', format === undefined || format === 'text' ? 'pretty' : format, FORMATS), path: write },
   ]

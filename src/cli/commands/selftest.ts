@@ -22,6 +22,7 @@ import type { CliOutput } from '../output.ts'
 import { openReporters, type ReporterFlags, withReporters } from '../reporters/reporter-option.ts'
 import { duration, wholeNumber } from '../suggest.ts'
 import { count } from '../../base/words.ts'
+import { checkFlags, NO_CONFIG } from '../given-flags.ts'
 
 interface SelftestFlags extends CommonFlags, ReporterFlags {
   readonly defect?: string[]
@@ -42,7 +43,7 @@ export function defineSelftest(command: Command): void {
     .option('--seed <SEED>', 'base seed', 'selftest')
     .option('--jobs <N>', 'worker threads; default: all processors')
     .option('--clean <N>', 'trials of the build without defects', '200')
-    .action((flags: SelftestFlags) => runAction(flags, output => selftest(flags, output)))
+    .action((flags: SelftestFlags) => runAction(flags, output => selftest(command, flags, output)))
   withReporters(command)
 }
 
@@ -67,11 +68,15 @@ function chooseDefects(flags: SelftestFlags) {
   return { metadata, defects }
 }
 
-async function selftest(flags: SelftestFlags, output: CliOutput): Promise<ExitCode> {
+async function selftest(command: Command, flags: SelftestFlags, output: CliOutput): Promise<ExitCode> {
   const timeMs = duration('--time', flags.time)
   const jobs = flags.jobs === undefined ? defaultJobs() : wholeNumber('--jobs', flags.jobs, 1, 1_024)
   const clean = wholeNumber('--clean', flags.clean, 1, 1_000_000)
   const { metadata, defects } = chooseDefects(flags)
+  checkFlags(command, output, [
+    NO_CONFIG,
+    flags.defect !== undefined && { flags: ['--all'], why: 'is overridden by --defect' },
+  ])
   const reporters = openReporters(flags, output)
   const cases: OutcomeCase[] = []
   const add = (one: OutcomeCase, ifFailing: string): void => {

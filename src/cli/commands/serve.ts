@@ -18,13 +18,15 @@ import { openReporters, type ReporterFlags, withReporters } from '../reporters/r
 import { runSession } from '../serve/run-session.ts'
 import { type ServeFlags, serveRequestOf } from '../serve/serve-request.ts'
 import { addShortHelp, type ShortHelp } from '../short-help.ts'
+import { addAlias } from '../aliases.ts'
+import { checkFlags } from '../given-flags.ts'
 
 const SHORT_HELP: ShortHelp = {
   options: [
     '--port',
     ['--topic', 'a topic to begin with, NAME or NAME:PARTITIONS'],
-    ['--server', 'a broker setting, such as min.insync.replicas=1'],
-    '--nodes',
+    ['--set', 'a broker setting, such as min.insync.replicas=1'],
+    '--brokers',
     '--faults',
     '--fault-rate',
     '--seed',
@@ -42,7 +44,7 @@ Examples:
   ${trialCommand('serve')}
   ${trialCommand('serve', '--port', '0', '--', 'npm', 'test')}
   ${trialCommand('serve', '--faults', 'crash,partition', '--seed', '7', '--', 'go', 'test', './...')}
-  ${trialCommand('serve', '--topic', 'orders:6', '--server', 'min.insync.replicas=1', '--', 'pytest')}
+  ${trialCommand('serve', '--topic', 'orders:6', '--set', 'min.insync.replicas=1', '--', 'pytest')}
 
 Exit code: that of the command. 1: the command succeeded, but an acknowledged record was lost.
 2: no client sent a request. The verdict is about the cluster, not about your service.
@@ -59,14 +61,9 @@ export function defineServe(command: Command): void {
       'port for requests of tests, with faults on demand; default: after those of the brokers',
     )
     .addOption(metadataOption())
-    .option('--nodes <N>', 'number of brokers', '3')
+    .option('--brokers <N>', 'number of brokers', '3')
     .option('--topic <TOPIC>', 'a topic to begin with, NAME or NAME:PARTITIONS; may be repeated', collect, [])
-    .option(
-      '--server <NAME=VALUE>',
-      'a broker setting under the name that Kafka gives it; may be repeated',
-      collect,
-      [],
-    )
+    .option('--set <NAME=VALUE>', 'a broker setting under the name that Kafka gives it; may be repeated', collect, [])
     .option('--user <NAME:PASSWORD>', 'who may log in with SASL; may be repeated; default: everybody', collect, [])
     .option(
       '--faults <LIST>',
@@ -79,12 +76,15 @@ export function defineServe(command: Command): void {
     .option('--strict', 'fail for what the configuration allows, too, such as records lost with acks=1')
     .addOption(clusterBugOption())
     .option('--out <DIR>', 'where the report goes', DEFAULT_OUT)
-    .action((words: string[], flags: ServeFlags) => runAction(flags, output => serve(words, flags, output)))
+    .action((words: string[], flags: ServeFlags) => runAction(flags, output => serve(command, words, flags, output)))
   withReporters(command)
+  addAlias(command, '--nodes <N>', '--brokers')
+  addAlias(command, '--server <NAME=VALUE>', '--set')
   addShortHelp(command, SHORT_HELP, DETAILS)
 }
 
 async function serve(
+  command: Command,
   words: readonly string[],
   flags: ServeFlags & ReporterFlags,
   output: CliOutput,
@@ -92,6 +92,7 @@ async function serve(
   const { config, file } = await loadWorkloads(flags)
   const metadata = metadataSetting(flags.metadata, config)
   const request = serveRequestOf(words, flags, metadata)
+  checkFlags(command, output, [request.faults === undefined && { flags: ['--fault-rate'], why: 'needs --faults' }])
   const plan = servedPlan(request.cluster, Date.now())
   const problem = planProblem(plan)
   if (problem !== undefined) throw new TrialError('usage', `this cluster cannot run: ${problem}`)

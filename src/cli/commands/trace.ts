@@ -19,7 +19,8 @@ import { traceRuns } from '../traced-run.ts'
 import { amongNames, ValueOption } from '../value-option.ts'
 import { count } from '../../base/words.ts'
 import { addAlias } from '../aliases.ts'
-import { formatOption, formatsOf } from '../format-option.ts'
+import { reporterOption } from '../reporters/reporter-option.ts'
+import { reporterSpecs } from '../reporters/reporter-spec.ts'
 import { writeWhole } from '../../run-store/write-file.ts'
 
 interface TraceFlags extends CommonFlags {
@@ -49,7 +50,7 @@ export function defineTrace(command: Command): void {
     )
     .option('--messages', 'requests and responses, too')
     .option('--all', 'routine events, too, such as copies of records and heartbeats')
-    .addOption(formatOption(FORMATS))
+    .addOption(reporterOption(FORMATS).default(['pretty']))
     .option('--out <DIR>', 'where `latest` is looked for', DEFAULT_OUT)
     .addHelpText(
       'after',
@@ -70,7 +71,7 @@ Exit code 0: the events are printed, whatever the verdict of the run is.
 
 async function printTrace(input: string, flags: TraceFlags, output: CliOutput): Promise<ExitCode> {
   const wanted = wantedBy(flags)
-  const formats = formatsOf(flags.reporter, FORMATS)
+  const formats = reporterSpecs(flags.reporter, FORMATS)
   const [run] = await traceRuns([input], flags, output)
   const { trace, result } = run!
   const names = namesOf(trace, result.faults)

@@ -17,3 +17,7 @@ export function reporterSpec<Name extends string>(spec: string, names: readonly 
   if (path !== undefined) checkWritable(path)
   return { name, path }
 }
+
+/** Reads lists such as `pretty,json=out.json`. @throws TrialError('usage') */
+export const reporterSpecs = <Name extends string>(lists: readonly string[], names: readonly Name[]) =>
+  [...new Set(lists.flatMap(list => list.split(',')))].map(spec => reporterSpec(spec, names))

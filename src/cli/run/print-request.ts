@@ -16,6 +16,7 @@ import type { CliOutput } from '../output.ts'
 import { earlierTrials, isShardWithoutBlock } from '../../campaign/campaign-request.ts'
 import type { RunRequest } from './run-request.ts'
 import { count, timeSpan } from '../../base/words.ts'
+import { supports } from '../../config/service-runtimes.ts'
 
 const MAX_LISTED = 1_000
 
@@ -33,7 +34,17 @@ export function printConfig(request: RunRequest, output: CliOutput): ExitCode {
     checkers: checkers ?? ['all'],
     shrinkBudget,
     verifyEvery,
+    maxFailures: request.maxFailures,
+    unknown: request.unknown,
+    failOnClusterBug: request.failOnClusterBug,
+    requireMarks: request.thresholds,
+    report: request.writesReports,
+    trace: request.keepsTraces ? 'full' : 'off',
     generate,
+    // The words of a command are left out, because they may hold passwords.
+    ...(workloads.some(one => supports(one, 'real-processes')) && {
+      commands: { ...request.commands, words: undefined },
+    }),
     ...(request.starter === undefined ? {} : { redis: request.starter.shown }),
     ...(request.kafka === undefined ? {} : { backend: 'kafka', kafkaHome: request.kafka.home ?? null }),
     out: request.out,

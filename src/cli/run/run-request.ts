@@ -12,7 +12,7 @@ import { chooseWorkloads } from './choose-workloads.ts'
 import { seedOfWatch } from '../watch/watched-run.ts'
 import type { ServiceFlags } from '../service-flags.ts'
 import { withBackend } from './kafka-request.ts'
-import { areAllCommands } from '../../campaign/request/command-settings.ts'
+import { hasOnlySweeps } from '../../campaign/request/command-settings.ts'
 import { mergeSettings } from '../settings.ts'
 import { findCampaign, resumedFlags } from '../../campaign/resume.ts'
 import { baseSeedOf, campaignRequestOf, type CampaignSettings } from '../../campaign/request/campaign-settings.ts'
@@ -74,7 +74,7 @@ async function mergedRequest(
     merged.resume === true && given.ownService === undefined
       ? []
       : chooseWorkloads(names, merged.workload, loaded).workloads
-  if (areAllCommands(chosen)) {
+  if (hasOnlySweeps(chosen)) {
     const { faults = 'all', ...others } = merged
     const flags = typed.includes('faults') ? { ...others, faults } : others
     return withBackend(requestOf(flags, names, loaded, true), false)

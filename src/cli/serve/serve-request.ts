@@ -15,9 +15,9 @@ import { oneOf, wholeNumber } from '../suggest.ts'
 export interface ServeFlags extends CommonFlags, ClusterBugFlags {
   readonly port: string
   readonly metadata?: string
-  readonly nodes: string
+  readonly brokers: string
   readonly topic: readonly string[]
-  readonly server: readonly string[]
+  readonly set: readonly string[]
   readonly user: readonly string[]
   readonly controlPort?: string
   readonly faults: string
@@ -48,7 +48,7 @@ const LAST_PORT = 65_535
 
 /** @throws TrialError('usage') */
 export function serveRequestOf(words: readonly string[], flags: ServeFlags, metadata?: MetadataMode): ServeRequest {
-  const brokers = wholeNumber('--nodes', flags.nodes, 1, 9)
+  const brokers = wholeNumber('--brokers', flags.brokers, 1, 9)
   const seed = flags.seed ?? randomBytes(6).toString('hex')
   const families = familiesOf(flags.faults)
   const port = wholeNumber('--port', flags.port, 0, LAST_PORT - brokers)
@@ -58,7 +58,7 @@ export function serveRequestOf(words: readonly string[], flags: ServeFlags, meta
       brokers,
       metadata,
       topics: flags.topic.flatMap(text => text.split(',')).map(topicOf),
-      server: flags.server.reduce((server, text) => withServerSetting(server, text, metadata), {}),
+      server: flags.set.reduce((server, text) => withServerSetting(server, text, metadata), {}),
       seed,
       beyondBudget: flags.beyondBudget === true,
     },
@@ -112,7 +112,7 @@ function userOf(text: string): [name: string, password: string] {
 function withServerSetting(server: Partial<ServerConfig>, text: string, mode?: MetadataMode): Partial<ServerConfig> {
   const at = text.indexOf('=')
   if (at < 1)
-    throw new TrialError('usage', `--server takes NAME=VALUE, not '${text}'`, 'for example --server num.partitions=6')
+    throw new TrialError('usage', `--set takes NAME=VALUE, not '${text}'`, 'for example --set num.partitions=6')
   const name = text.slice(0, at).trim()
   checkSettingIn(mode ?? 'kraft', name)
   return withSetting(server, name, text.slice(at + 1))

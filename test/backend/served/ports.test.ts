@@ -8,9 +8,9 @@ const request = (port: string, controlPort: string) =>
   serveRequestOf([], {
     port,
     controlPort,
-    nodes: '3',
+    brokers: '3',
     topic: [],
-    server: [],
+    set: [],
     user: [],
     faults: 'none',
     out: 'x',

@@ -1,0 +1,51 @@
+/** Finds the flags of `trial check` that none of the chosen checkers reads. */
+import { findChecker, HISTORY_CHECKERS } from '../../../checkers/index.ts'
+import type { UnusedOptions } from '../../base/unused-options.ts'
+import type { CheckRequest } from './check-request.ts'
+import { selectCheckers } from './select-checkers.ts'
+
+/** These flags decide which guarantees a history must keep. */
+export const GUARANTEE_FLAGS = [
+  '--acks',
+  '--replication-factor',
+  '--min-insync-replicas',
+  '--unclean',
+  '--no-idempotence',
+  '--no-retries',
+  '--max-in-flight',
+  '--lossy-crashes',
+]
+
+const SEARCHING = ['linearizable', 'committed-offsets', 'list-append', 'rw-register']
+const DRAINING = ['kafka-log', 'compacted-table', 'exactly-once', 'at-least-once', 'share-group', 'total-queue']
+
+const READERS: readonly (readonly [flags: string[], checkers: string[]])[] = [
+  [['--model', '--initial', '--engine'], ['linearizable']],
+  [['--explain'], SEARCHING],
+  [['--budget'], [...SEARCHING, 'kafka-log']],
+  [['--consistency-model'], ['list-append', 'rw-register']],
+  [['--version-orders'], ['rw-register']],
+  [['--linearizable'], ['set-full']],
+  [['--duplicates'], ['total-queue']],
+  [['--semantics'], ['exactly-once']],
+  [['--total', '--accounts', '--negative-balances'], ['bank']],
+  [['--isolation', '--equal-values', '--log-start'], ['kafka-log']],
+  [['--drained', '--no-drained'], DRAINING],
+]
+
+export function unusedFlags(request: CheckRequest): (UnusedOptions | false)[] {
+  const chosen = new Set(request.checkers.map(name => findChecker(name).name))
+  const hasGuarantees = HISTORY_CHECKERS.some(({ name }) => chosen.has(name))
+  return [
+    ...READERS.map(
+      ([flags, names]) =>
+        !names.some(name => chosen.has(name)) && { flags, why: `is for --checkers ${names.join(' or ')}` },
+    ),
+    !hasGuarantees && { flags: GUARANTEE_FLAGS, why: 'is for histories of Kafka' },
+    selectCheckers(request).every(({ keys }) => keys === 'none') && {
+      flags: ['--independent', '--no-independent'],
+      why: 'is for checkers that can check each key separately',
+    },
+    { flags: ['--follower-reads'], why: 'changes none of the guarantees that are checked' },
+  ]
+}
