@@ -24,7 +24,7 @@ export function parallelSubject<Case, Result>(
       else scheduler.plan(cases)
       const running = workers.map(async work => {
         for (let taken = scheduler.take(); taken !== undefined; taken = scheduler.take()) {
-          // Signals and the results of other threads wait for a turn of the event loop while a case runs in this thread.
+          // While a case runs in this thread, signals and the results of others wait for a turn of the event loop.
           const [result] = await Promise.all([work(taken, scheduler), turn()])
           scheduler.settle(taken, isWanted => isWanted && onResult?.(result))
         }
