@@ -178,12 +178,15 @@ export class CampaignRecord {
     }
   }
 
-  /** Returns the exit code of the campaign, and prints the first error in the user's own workload. */
-  exitCode(): ExitCode {
-    const { mistake, totals } = this.tally
+  /** Prints the first error in the user's own workload. */
+  printMistake(): void {
+    const { mistake } = this.tally
     if (mistake !== undefined)
       this.output.error(new TrialError('config', mistake.message, mistake.hint), this.isVerbose)
-    return this.tally.exitCode(missedThresholds(totals.marks, this.request.thresholds).length > 0)
+  }
+
+  exitCode(): ExitCode {
+    return this.tally.exitCode(missedThresholds(this.tally.totals.marks, this.request.thresholds).length > 0)
   }
 
   private ending(planned: number | null, subjects: readonly SubjectResult[]): Ending {

@@ -54,6 +54,7 @@ async function runUntilFailure(options: RunTrialsOptions): Promise<CampaignTotal
   if (outcome.failures.length === 0) signal?.throwIfAborted()
   // `unknown` may accept single trials, but a scenario that never fires has tested nothing.
   const hasNeverFired = options.scenario !== undefined && outcome.totals.unknown === outcome.totals.trials
+  record.printMistake()
   if (record.exitCode() !== ExitCode.Valid || hasNeverFired) throw new Error(errorText(outcome, output))
   for (const text of [...output.errors, ...(request.unknown === 'warn' ? unknownLines(outcome) : [])]) output.warn(text)
   return outcome.totals

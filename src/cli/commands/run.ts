@@ -219,6 +219,7 @@ async function runAndReport(request: RunRequest, reporters: CampaignReporters, o
   const code = interrupt.code ?? record.exitCode()
   printOutcome(outcomeOfCampaign(outcome, code), flags.marks === true, reporters, output)
   await fleet?.end(outcome.ended !== 'interrupted')
+  record.printMistake()
   return code
 }
 
