@@ -49,7 +49,8 @@ describe('trial client', () => {
 console.log = line => (line.includes('record_data') && JSON.parse(line).offset === 3) || log(line)\n`
     const folder = project(dropsOne + ADAPTER)
     const consumer = ['--consumer', 'node main.mjs consumer']
-    expect((await trial(folder, 'client', ...consumer, '--faults', 'none')).code).toBe(1)
+    const { code, stdout } = await trial(folder, 'client', ...consumer, '--faults', 'none', '--reporter', 'json')
+    expect({ code, ...JSON.parse(stdout) }).toMatchObject({ code: 1, cases: [{ anomaly: 'poll-skip' }] })
     const { run, verdict, reproduce } = modelIn(folder)
     expect(verdict).toMatchObject({ anomaly: 'poll-skip', causes: [{ code: 'client-library' }] })
     expect((await trial(folder, 'replay', run, '--no-report')).code).toBe(1)

@@ -28,7 +28,7 @@ import { hasServiceFlags, SERVICE_FLAGS, typedService, withServiceFlags, wordsBe
 import { amongNames, ValueOption } from '../value-option.ts'
 import { groupOptions, type OptionGroups } from '../option-groups.ts'
 import { addShortHelp, type ShortHelp } from '../short-help.ts'
-import { isSimulated } from '../../campaign/request/command-settings.ts'
+import { supports } from '../../config/service-runtimes.ts'
 import { checkRequest, runRequest } from '../../campaign/run-request.ts'
 
 const GROUPS: OptionGroups = {
@@ -184,7 +184,8 @@ async function run(command: Command, words: readonly string[], typed: RunFlags, 
   // These two print to standard output, whichever reporter has taken it.
   if (flags.printConfig === true) return printConfig(request, new CliOutput(typed))
   if (flags.list === true) return listTrials(request, new CliOutput(typed))
-  if (workloads.some(isSimulated)) printHeader(request, output)
+  const withTrials = workloads.filter(one => supports(one, 'deterministic'))
+  if (withTrials.length > 0) printHeader({ ...request, workloads: withTrials }, output)
   if (request.kafka !== undefined) await prepareKafka(request, output)
   return runAndReport(request, reporters, output).finally(() => request.starter?.close())
 }
@@ -199,7 +200,7 @@ async function runAndReport(request: RunRequest, reporters: CampaignReporters, o
     fleet?.options(interrupt.signal, text => record.showWorkers(text)) ?? (executor === undefined ? {} : { executor })
   const isShort =
     starter === undefined &&
-    request.workloads.some(isSimulated) &&
+    request.workloads.some(one => supports(one, 'deterministic')) &&
     isShortCampaign(request, availableParallelism(), process.versions.node)
   // Shrinking takes hundreds of executions, so it restores full optimisation.
   const onShrinking = isShort ? optimiseLess() : () => {}
@@ -209,7 +210,7 @@ async function runAndReport(request: RunRequest, reporters: CampaignReporters, o
   if (writesReports) for (const sentence of pruneOut(flags.out)) output.warn(sentence)
   if (
     outcome.ended === 'interrupted' &&
-    request.workloads.every(isSimulated) &&
+    request.workloads.every(one => supports(one, 'deterministic')) &&
     (writesReports || starter !== undefined)
   ) {
     const config = flags.config === undefined ? [] : ['--config', flags.config]

@@ -71,22 +71,24 @@ describe.skipIf(process.platform === 'win32')('real processes', LONG, () => {
     return { code, stderr, ...(JSON.parse(stdout) as Outcome) }
   }
 
-  /** A project with one service for each mistake, named a, b and so on. */
-  function projectWith(...mistakes: readonly string[]): string {
+  const feeds = [{ name: 'orders' }]
+
+  /** A project with one service for each mistake, named a and b. */
+  function projectWith(mistakes: readonly string[], ...others: readonly object[]): string {
     const folder = emptyFolder()
-    const common = { command: COPIER, feeds: [{ name: 'orders' }], instances: 1, allowed: ['handled-twice'] }
+    const common = { command: COPIER, feeds, instances: 1, allowed: ['handled-twice'] }
     const services = mistakes.map((MISTAKE, at) => ({ ...common, name: 'ab'[at], env: { MISTAKE } }))
     writeFileSync(
       join(folder, 'trial.config.mjs'),
       `import { defineService } from ${JSON.stringify(ENTRY)}\n` +
-        `export default { workloads: ${JSON.stringify(services)}.map(one => defineService(one)) }`,
+        `export default { workloads: ${JSON.stringify([...services, ...others])}.map(one => defineService(one)) }`,
     )
     return folder
   }
 
   it('that commit first end a campaign with -x 1 and only kills; the token and the folder replay that', async () => {
-    const folder = projectWith('commits-first', 'commits-first')
-    const { code, failures, sideEffects, passes } = await run(folder, 'a', 'b', 'queue', '-x', '1', '--faults', 'kill')
+    const folder = projectWith(['commits-first', 'commits-first'], { name: 'simulated', entry: COPIER[1], feeds })
+    const { code, failures, sideEffects, passes } = await run(folder, '-x', '1', '--faults', 'kill')
     expect({ passes, failures }).toMatchObject({ passes: [{ workload: 'a' }], failures: [{ workload: 'a' }] })
     expect(sweepTable('a', passes[0]!, []).faults).toEqual(['kill'])
     const { token, report, anomaly, repetition } = failures[0]!
@@ -94,19 +96,11 @@ describe.skipIf(process.platform === 'win32')('real processes', LONG, () => {
     expect(repetition).toEqual({ round: 'kill before Produce copies', faults: 1, failed: 5, runs: 5 })
     expect(sideEffects[0]!.places).toMatchObject([{ place: 'topic copies', isRequired: true }])
     expect(readFileSync(join(folder, report), 'utf8')).toContain(token)
-    // The recording fails although no process can start, and the experiment passes with the mistake fixed.
-    const replayed = await trial(
-      emptyFolder(),
-      'replay',
-      join(folder, dirname(report)),
-      '--no-report',
-      '--feed',
-      'orders',
-      '--',
-      'false',
-    )
+    // With the mistake fixed, the recording still fails, and the experiment passes.
+    const fixed = projectWith(['none'])
+    const replayed = await trial(fixed, 'replay', join(folder, dirname(report)), '--no-report')
     expect(replayed.code, replayed.stderr).toBe(1)
-    expect((await trial(projectWith('none'), 'replay', token)).code).toBe(0)
+    expect((await trial(fixed, 'replay', token)).code).toBe(0)
   })
 
   it('that commit by a timer while their write is held get that cause', async () => {
@@ -130,12 +124,12 @@ describe.skipIf(process.platform === 'win32')('real processes', LONG, () => {
   })
 
   it('share --time, so the second service does not start once the first has used it up', async () => {
-    const outcome = await run(projectWith('commits-first', 'commits-first'), '--time', '100ms')
+    const outcome = await run(projectWith(['commits-first', 'commits-first']), '--time', '100ms')
     expect(outcome).toMatchObject({ code: 2, ended: 'time', passes: [{ workload: 'a', tried: [], cutShort: 'time' }] })
   })
 
   it('run in shards, which are valid only together', async () => {
-    const folder = projectWith('none')
+    const folder = projectWith(['none'])
     for (const shard of [1, 2]) {
       const flags = `--faults kill --rounds 3 --shard ${shard}/2 --add-reporter jsonl=${shard}.jsonl`
       expect(await run(folder, ...flags.split(' '))).toMatchObject({ code: 0, passes: [{ cutShort: 'shard' }] })
