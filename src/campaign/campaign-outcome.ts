@@ -14,8 +14,6 @@ export interface CampaignOutcome {
   readonly clusterBugs: readonly DistinctFailure[]
   /** The sweeps of services; absent: there is none. */
   readonly passes?: readonly (Sweep & { readonly workload: string })[]
-  /** The `problems` that name a subject which a limit has kept from running; absent: there is none. */
-  readonly notRun?: readonly string[]
   readonly undecided: readonly UnknownTrial[]
   readonly known: readonly KnownIssueFinding[]
   /** Findings of folded trials (folded-trials.ts), which `known` does not list, by their fix. */

@@ -14,16 +14,7 @@ import { count } from '../base/words.ts'
 
 type Tallied = Pick<
   CampaignOutcome,
-  | 'totals'
-  | 'workloads'
-  | 'failures'
-  | 'clusterBugs'
-  | 'undecided'
-  | 'known'
-  | 'unlistedKnown'
-  | 'mistake'
-  | 'passes'
-  | 'notRun'
+  'totals' | 'workloads' | 'failures' | 'clusterBugs' | 'undecided' | 'known' | 'unlistedKnown' | 'mistake' | 'passes'
 >
 
 export class CampaignTally {
@@ -133,7 +124,6 @@ export class CampaignTally {
       undecided,
       known,
       ...(passes.length > 0 && { passes }),
-      ...(this.notRun.size > 0 && { notRun: [...this.notRun] }),
       ...(Object.keys(this.folded.known).length === 0 ? {} : { unlistedKnown: this.folded.known }),
       failures: distinct(found, this.folded, commandOf),
       clusterBugs: distinct(this.clusterBugs, this.folded, commandOf),

@@ -106,6 +106,18 @@ describe('a campaign that is interrupted', () => {
   })
 })
 
+it('reports only the first failure with -x 1, on one worker and on two workers', LONG, async () => {
+  const cwd = folder()
+  const reported = async (jobs: string): Promise<object> => {
+    const args = ['doomed', ...FLAGS, '-x', '1', '--jobs', jobs, '--no-report', '--reporter', 'json']
+    const { trials, ended, failures } = JSON.parse((await trial(cwd, 'run', ...args)).stdout)
+    return { trials, ended, seed: failures[0].seed, others: failures[0].others }
+  }
+  const one = await reported('1')
+  expect(one).toMatchObject({ trials: 1, ended: 'failures', others: [] })
+  expect(await reported('2')).toEqual(one)
+})
+
 describe('shards', LONG, () => {
   it('give one summary and one exit code; a missing one is named', async () => {
     const cwd = folder()

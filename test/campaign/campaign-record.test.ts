@@ -1,0 +1,23 @@
+/** Tests how the results of its subjects decide the end of a campaign. */
+import { expect, it } from 'vitest'
+import { ExitCode } from '../../src/base/exit-code.ts'
+import { CampaignRecord } from '../../src/campaign/campaign-record.ts'
+import { lostTrial } from '../../src/campaign/executors/thread-executor.ts'
+import { TestOutput } from '../../src/vitest/test-output.ts'
+import { testRequestOf } from '../../src/vitest/test-request.ts'
+
+it.each([
+  ['time', 'valid', ExitCode.NothingRun],
+  ['failures', 'invalid', ExitCode.Invalid],
+] as const)('names a subject that the limit of %s has kept from running', async (ended, verdict, code) => {
+  const output = new TestOutput()
+  const request = await testRequestOf({ workload: 'produce-consume', seeds: 1, unknown: 'ignore' }, output)
+  const record = new CampaignRecord({ ...request, writesReports: false }, [], output, false)
+  record.add({ ...lostTrial({ index: 0, seed: 's', workload: 'produce-consume' }, ''), verdict })
+  const outcome = await record.finish(false, [
+    { name: 'produce-consume', hasRun: true, ended: 'complete', verdict, reason: undefined },
+    { name: 'orders', hasRun: false, ended, verdict: 'unknown', reason: '' },
+  ])
+  expect(outcome).toMatchObject({ ended, problems: [expect.stringContaining('orders')] })
+  expect(record.exitCode()).toBe(code)
+})
