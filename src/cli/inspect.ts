@@ -23,16 +23,6 @@ export const inspectOption = (): ValueOption =>
     word => /^\d{1,5}$|:\d+$/.test(word),
   )
 
-/** @throws TrialError('usage') if the flag is given */
-export function refuseInspectOfCommand({ inspectBrk }: InspectFlags): void {
-  if (inspectBrk === undefined) return
-  throw new TrialError(
-    'usage',
-    '--inspect-brk cannot debug a service with a `command`, which runs in real time in its own processes',
-    'leave it out, or define a service for Node with `entry`',
-  )
-}
-
 /** Calls `run`, under a debugger if the flags ask for one. @throws TrialError('usage') */
 export async function inspecting<T>(
   flags: InspectFlags,
@@ -42,7 +32,6 @@ export async function inspecting<T>(
 ): Promise<T> {
   const { inspectBrk } = flags
   if (inspectBrk === undefined) return run()
-  if (workload.command !== undefined) refuseInspectOfCommand(flags)
   const port = inspectBrk === true ? DEFAULT_PORT : wholeNumber('--inspect-brk', inspectBrk, 0, 65_535)
   const session = waitForDebugger(port, output)
   const stopAtStart = firstStop(session)

@@ -6,6 +6,7 @@ import { workloadNamed } from '../replay/reproduction.ts'
 import { withDerived } from '../replay/seed-arguments.ts'
 import { originOf, type SeedOrigin } from '../replay/seed-origin.ts'
 import { TrialError } from '../base/trial-error.ts'
+import type { UnusedOptions } from '../base/unused-options.ts'
 import { type GenerateFlags, generateOptionsOf } from '../campaign/request/generate-settings.ts'
 import { checkFamilies } from '../plan/generate-options.ts'
 import { checkMetadata } from '../plan/metadata-mode.ts'
@@ -29,18 +30,12 @@ export function withSeedFlags(command: Command): Command {
   return command
 }
 
-/** @throws TrialError('usage') for a flag that would have no effect */
-export function checkSeedFlags(command: Command, { workload }: SeedFlags): void {
-  const given = command.options.find(
-    option => option.helpGroupHeading === HEADING && command.getOptionValueSource(option.attributeName()) === 'cli',
-  )
-  if (given !== undefined && workload === undefined)
-    throw new TrialError(
-      'usage',
-      `${given.long} is for generating the trial of a seed, which needs --workload`,
-      'a token, a plan file and a seed that ran in this folder need neither',
-    )
-}
+export const withoutWorkload = (command: Command): UnusedOptions => ({
+  flags: command.options.filter(option => option.helpGroupHeading === HEADING).map(({ long }) => long!),
+  why: 'is for generating the trial of a seed, which needs --workload',
+  hint: 'a token, a plan file and a seed that ran in this folder need neither',
+  isRefused: true,
+})
 
 /** @throws TrialError('usage' | 'config') */
 export function originOfFlags(seed: string, flags: SeedFlags, workloads: readonly Workload[]): SeedOrigin {

@@ -11,7 +11,7 @@ import { PLAN_FILE } from './failure-report.ts'
 import { TrialError } from '../base/trial-error.ts'
 import type { Plan } from '../plan/plan.ts'
 import { witnessBitsOf } from '../plan/token/token.ts'
-import { isExperimentToken, isToken } from '../base/token-form.ts'
+import { isExperimentToken, isLibraryToken, isToken } from '../base/token-form.ts'
 import { buildId } from '../trial/build-id.ts'
 import { type PlanFile, readPlanFile } from '../trial/input/plan-file.ts'
 import { type Release, releaseOfBuild } from '../trial/released/releases.ts'
@@ -25,6 +25,8 @@ export interface Reproduction {
   readonly plan: Plan
   readonly workload: Workload
   readonly token?: string
+  /** The plan file that was read. */
+  readonly file?: string
   /** Only for a run that was named by its seed, as are `checkers`. */
   readonly origin?: SeedOrigin | undefined
   readonly checkers?: readonly string[] | undefined
@@ -82,10 +84,10 @@ export async function findReproduction(input: string, workloads: readonly Worklo
       sameBuild: isOfThisBuild,
     }
   }
-  if (isExperimentToken(input) && !existsSync(input))
+  if ((isExperimentToken(input) || isLibraryToken(input)) && !existsSync(input))
     throw new TrialError(
       'input',
-      'this token starts the real processes of a `command` again, which only `trial replay` does',
+      'this token starts real processes again, which only `trial replay` does',
       'the folder of its report has the recording',
     )
   const path = existsSync(input) && statSync(input).isDirectory() ? join(input, PLAN_FILE) : input
@@ -108,6 +110,7 @@ export async function findReproduction(input: string, workloads: readonly Worklo
   const release = releaseOfBuild(build)
   return {
     name: input,
+    file: path,
     plan,
     release,
     realKafka,

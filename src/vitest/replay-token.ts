@@ -1,25 +1,16 @@
-/** Replays one plan inside a test, and throws when the run does not show what the test expects. */
-import { existsSync } from 'node:fs'
+/** Replays one run inside a test, and throws when it does not show what the test expects. */
 import type { Workload } from '../../workloads/contract.ts'
 import { WORKLOADS } from '../../workloads/index.ts'
-import { whereToLook } from '../replay/compare-run.ts'
-import { correctedRule } from '../replay/corrected-rule.ts'
-import { replayPin } from '../replay/replay-pin.ts'
-import { homeOf, homeOutsideTests } from '../replay/reproduce-lines.ts'
-import { findReproduction, type Reproduction } from '../replay/reproduction.ts'
-import { findSeed, reproductionOfSeed } from '../run-store/find-seed.ts'
+import { findSource, findTarget } from '../replay/run/find-target.ts'
+import { replay } from '../replay/run/replay.ts'
+import { type Replayed, type ReplaySettings, shows } from '../replay/run/replayed.ts'
 import { serviceOutputInError } from '../replay/service-output.ts'
-import { runWhatIf } from '../replay/what-if.ts'
-import { DEFAULT_OUT, prepareOut, prepareReport } from '../run-store/write-artifacts.ts'
-import { terminalDigest } from '../../reports/text/terminal-digest.ts'
-import { plainText } from '../base/plain-text.ts'
-import { isExperimentToken, isToken } from '../base/token-form.ts'
-import { besideClusterBugs } from '../trial/attribution/cluster-bugs.ts'
+import { DEFAULT_OUT } from '../run-store/write-artifacts.ts'
 import { loadConfiguredWorkloads } from '../trial/input/load-config.ts'
 import type { TrialResult } from '../trial/trial-result.ts'
-import { notesOf, warningsOn } from '../trial/users/notes.ts'
 import { withRealTimers } from './real-timers.ts'
-import { unwritten } from './unwritten.ts'
+import { configForProcesses } from './test-config.ts'
+import { TestOutput } from './test-output.ts'
 
 /** What `replayToken` expects, and where it finds the workload. */
 export interface ReplayOptions {
@@ -59,10 +50,12 @@ export interface ReplayOptions {
    * @default false
    */
   readonly allowRealServers?: boolean
+  /** For a token of `trial client`: its flags, such as `{ producer: 'python main.py producer', outage: '10s' }`. */
+  readonly client?: Partial<Record<'producer' | 'consumer' | 'outage' | 'recovery', string>>
 }
 
 /**
- * Runs the plan that a token, a `.trial.json` file or a run folder names. A workload of this package must give the
+ * Replays a token of any kind, a seed, a `.trial.json` file or a run folder. A workload of this package must give the
  * digests (hashes of the run) that this build recorded. Your own workload may have changed since the recording, and
  * must only be deterministic. With `expect: 'valid'` the pinned faults are then also injected at the points that the
  * code has now, and the replay passes only if they fired and nothing broke.
@@ -76,71 +69,55 @@ export interface ReplayOptions {
  * ```
  */
 export function replayToken(tokenOrFile: string, options: ReplayOptions): Promise<TrialResult> {
-  return withRealTimers(() => replay(tokenOrFile, options))
+  return withRealTimers(() => replayInTest(tokenOrFile, options))
 }
 
-async function replay(tokenOrFile: string, options: ReplayOptions): Promise<TrialResult> {
+async function replayInTest(name: string, options: ReplayOptions): Promise<TrialResult> {
+  const { expect, signal, out = DEFAULT_OUT } = options
+  const output = new TestOutput()
   const workloads = await workloadsOf(options)
-  const runCommand = async (token: string): Promise<TrialResult> =>
-    (await import('./replay-command.ts')).replayCommand(token, workloads, options)
-  if (isExperimentToken(tokenOrFile) && !existsSync(tokenOrFile)) return runCommand(tokenOrFile)
-  const reproduction = await reproductionOf(tokenOrFile, workloads, options.out ?? DEFAULT_OUT)
-  // A recording shows its anomaly whatever the code is now.
-  if (reproduction.workload.command !== undefined && !isExact(options)) {
-    if (reproduction.experiment !== undefined) return runCommand(reproduction.experiment)
-    console.warn(`'${tokenOrFile}' is only a recording, and does not run your code: pin the token of the failure`)
+  const source = findSource(name, [out], output.warn)
+  if (source !== name) {
+    const what = typeof source === 'string' ? 'run' : 'seed'
+    output.warn(`${what} ${name} replays only while '${out}' keeps it: pin its token or its plan file`)
   }
-  return replaySimulated(reproduction, options)
+  const isExact = options.exact === true || expect !== 'valid'
+  // A recording shows its anomaly whatever the code is now, so it cannot test a fix.
+  const target = await findTarget({ source, workloads }, output.warn, isExact ? 'recording' : 'code')
+  const settings: ReplaySettings = {
+    ...options,
+    workloads,
+    out,
+    isExact,
+    detail: 'report and trace',
+    failsOnClusterBug: options.failOnClusterBug === true || expect !== 'valid',
+    configFile: options.config,
+    config: target.kind === 'service' ? await configForProcesses(options.config) : undefined,
+    programs: options.client ?? {},
+  }
+  const replayed = await replay(target, settings, output)
+  if (target.kind === 'plan') return check(target.reproduction.name, replayed, expect, output)
+  if (replayed.failures.length === 0) signal?.throwIfAborted()
+  return check(target.token, replayed, expect, output)
 }
 
-const isExact = ({ exact, expect }: ReplayOptions): boolean => exact === true || expect !== 'valid'
-
-async function replaySimulated(reproduction: Reproduction, options: ReplayOptions): Promise<TrialResult> {
-  const { expect, out = DEFAULT_OUT } = options
-  const { plan, workload } = reproduction
-  const { run, likeness, pin } = await replayPin(reproduction, {
-    home: homeOf(workload, options.config),
-    anomaly: expect,
-    isExact: isExact(options),
-    signal: options.signal,
-  })
-  const { result } = run
-  for (const line of warningsOn(workload.name, notesOf(result.results))) console.warn(plainText(line))
-  const pinLines = (pin?.warnings ?? []).map(sentence => `\n  pin     ${sentence}`).join('')
-  if (pinLines !== '' && pin?.failed === undefined) console.warn(`'${reproduction.name}':${pinLines}`)
-  const { name, expectedEvents = 'another' } = reproduction
-  if (likeness === 'unsteady') throw new Error(`two runs of '${name}' differ: ${await whereToLook(plan, workload)}`)
-  if (likeness === 'diverged') {
-    throw new Error(
-      `the run differs from what '${name}' says: event digest ${result.digests.events}, expected ${expectedEvents}`,
-    )
-  }
-  if (expect === 'valid' ? result.verdict === 'valid' : result.findings.some(({ anomaly }) => anomaly === expect))
-    return result
-  const beside = expect === 'valid' && options.failOnClusterBug !== true ? besideClusterBugs(result) : undefined
-  const failure = (text: string): Error => new Error(text + serviceOutputInError(run))
-  if (beside !== undefined) {
-    console.warn(terminalDigest(run.model, '(not written)'))
-    if (beside.verdict === 'valid') return result
-    throw failure(`'${name}' is unknown, not valid: ${beside.reason}`)
-  }
-  if (run.finding === undefined) {
-    const reason =
-      result.results.find(({ verdict }) => verdict === 'unknown')?.reason ?? (await correctedRule(reproduction, result))
-    throw failure(`'${name}' is ${result.verdict}, not ${expect}${reason === undefined ? '' : `: ${reason}`}`)
-  }
-  prepareOut(out)
-  const home = run.home === 'test' ? await homeOutsideTests(workload) : run.home
-  const { report, model, isKept, write } = prepareReport({ ...run, home }, out, { trace: true, isReplay: true })
-  const whatIf = isKept ? undefined : await runWhatIf(run, workload)
-  throw failure(`expected ${expect}\n${terminalDigest(model, report)}${pinLines}${unwritten(() => write(whatIf))}`)
-}
-
-function reproductionOf(name: string, workloads: readonly Workload[], out: string): Promise<Reproduction> {
-  const seed = isToken(name) || existsSync(name) ? undefined : findSeed(name, [out], console.warn)
-  if (seed === undefined) return findReproduction(name, workloads)
-  console.warn(`seed ${name} replays only while '${out}' keeps it: pin its token or its plan file`)
-  return reproductionOfSeed(seed, workloads, console.warn)
+/** @throws Error unless the replay shows what is expected */
+async function check(name: string, replayed: Replayed, expect: string, output: TestOutput): Promise<TrialResult> {
+  const { verdict, result, run, pin, likeness, divergence, excusesClusterBug } = replayed
+  for (const line of replayed.warnings) output.warn(line)
+  const pinLines = (pin?.warnings ?? []).map(sentence => `  pin     ${sentence}`)
+  if (pinLines.length > 0 && pin?.failed === undefined) output.warn([`'${name}':`, ...pinLines].join('\n'))
+  if (likeness === 'unsteady') throw new Error(`two runs of '${name}' differ: ${divergence}`)
+  if (likeness === 'diverged') throw new Error(`the run differs from what '${name}' says: ${divergence}`)
+  const texts = replayed.failures.map(({ text }) => text)
+  if (excusesClusterBug) for (const text of texts) output.warn(text)
+  if (result !== undefined && shows(replayed, expect)) return result
+  await replayed.pendingReport?.write()
+  const error = (...lines: string[]): Error =>
+    new Error([...lines, ...output.errors].join('\n') + (run === undefined ? '' : serviceOutputInError(run)))
+  if (texts.length > 0 && !excusesClusterBug) throw error(`expected ${expect}`, ...texts, ...pinLines)
+  const reasons = verdict === 'unknown' ? [replayed.reason] : await replayed.corrections()
+  throw error([`'${name}' is ${verdict}, not ${expect}`, ...reasons].filter(Boolean).join(': '), ...output.lines)
 }
 
 /**

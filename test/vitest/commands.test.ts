@@ -3,7 +3,8 @@ import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, describe, expect, it, vi } from 'vitest'
-import { replayExperiment } from '../../src/subjects/process/campaign/replay-experiment.ts'
+import { replay } from '../../src/replay/run/replay.ts'
+import { experimentToken } from '../../src/subjects/process/experiment-token.ts'
 import { defineService } from '../../src/index.ts'
 import { PinnedExperiments } from '../../src/subjects/process/pinned-experiments.ts'
 import { type Experiment, experimentText } from '../../src/plan/sweep/experiment.ts'
@@ -81,11 +82,10 @@ describe.skipIf(process.platform === 'win32')('real processes', LONG, () => {
     }
     const output = new TestOutput()
     const warn = vi.spyOn(output, 'warn').mockImplementation(() => {})
-    const result = await replayExperiment(workload, pin, { out: emptyFolder(), writesReports: false }, output)
+    const settings = { workloads: [workload], out: emptyFolder(), detail: 'story', failsOnClusterBug: false } as const
+    const result = await replay({ kind: 'service', token: experimentToken(pin) }, settings, output)
     expect(result.verdict, result.reason).toBe(verdict)
-    expect(result.pass!.tried).toContainEqual(
-      expect.objectContaining({ round: 'kill before Produce copies', isInjected: true }),
-    )
+    expect(result.failures[0]?.text ?? result.reason).toContain('kill before Produce copies')
     expect(warn).toHaveBeenCalledWith(expect.stringContaining('kill before Produce old'))
   })
 })

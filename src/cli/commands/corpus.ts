@@ -8,8 +8,12 @@ import { basename, join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import type { Command } from 'commander'
 import { readWithin } from '../../base/read-file.ts'
-import { compareRun, type Likeness, whereToLook } from '../../replay/compare-run.ts'
-import { correctedRule } from '../../replay/corrected-rule.ts'
+import { isFailing, type OutcomeCase } from '../../base/outcome.ts'
+import { count } from '../../base/words.ts'
+import type { Likeness } from '../../replay/compare-run.ts'
+import { findTarget } from '../../replay/run/find-target.ts'
+import { replay } from '../../replay/run/replay.ts'
+import { trialCommand } from '../../replay/shell-command.ts'
 import { DEFAULT_OUT, planFileOf, prepareOut, seedInName, toJson } from '../../run-store/write-artifacts.ts'
 import { reasonOf, writeWhole } from '../../run-store/write-file.ts'
 import { TrialError } from '../../base/trial-error.ts'
@@ -21,20 +25,19 @@ import { takesRuns } from '../arrange-words.ts'
 import { type CommonFlags, runAction, withCommonFlags } from '../command-context.ts'
 import { loadWorkloads } from '../load-workloads.ts'
 import { openRun } from '../named-run.ts'
-import { ExitCode, strongest } from '../../base/exit-code.ts'
+import { ExitCode } from '../../base/exit-code.ts'
 import type { CliOutput } from '../output.ts'
-import { findReproduction, type Reproduction } from '../../replay/reproduction.ts'
+import { openReporters, type ReporterFlags, withReporters } from '../reporters/reporter-option.ts'
 import { isPin, pinnedBy } from '../../replay/replay-pin.ts'
 
 const DEFAULT_CORPUS = 'test/corpus'
 const SUFFIX = '.trial.json'
 
-interface CorpusFlags extends CommonFlags {
+interface CorpusFlags extends CommonFlags, ReporterFlags {
   readonly dir: string
   readonly out?: string
   readonly note?: string
   readonly name?: string
-  readonly json?: boolean
 }
 
 export function defineCorpus(corpus: Command): void {
@@ -44,9 +47,8 @@ export function defineCorpus(corpus: Command): void {
     .option('--name <NAME>', 'file name; default: workload and seed')
     .option('--out <DIR>', 'where `latest` is looked for', DEFAULT_OUT)
     .action((input: string, flags: CorpusFlags) => runAction(flags, output => add(input, flags, output)))
-  withCommonFlags(corpus.command('run [names...]').description('run the plans and compare verdicts'))
+  withReporters(withCommonFlags(corpus.command('run [names...]').description('run the plans and compare verdicts')))
     .option('--dir <DIR>', 'folder of the corpus', DEFAULT_CORPUS)
-    .option('--json', 'print JSON')
     .action((names: string[], flags: CorpusFlags) => runAction(flags, output => runAll(names, flags, output)))
   withCommonFlags(corpus.command('prune').description('rename plans that can no longer be read'))
     .option('--dir <DIR>', 'folder of the corpus', DEFAULT_CORPUS)
@@ -88,54 +90,39 @@ async function runAll(names: readonly string[], flags: CorpusFlags, output: CliO
           existsSync(name) ? name : join(flags.dir, name.endsWith(SUFFIX) ? name : `${name}${SUFFIX}`),
         )
       : corpusFiles(flags.dir)
-  if (paths.length === 0) {
-    output.line(`no plans in '${flags.dir}'`)
-    return ExitCode.NothingRun
-  }
-  let code: ExitCode = ExitCode.Valid
-  const outcomes: object[] = []
+  const reporters = openReporters(flags, output, paths)
+  if (paths.length === 0) output.line(`no plans in '${flags.dir}'`)
+  const settings = { workloads, out: DEFAULT_OUT, detail: 'verdict', failsOnClusterBug: true } as const
+  const cases: OutcomeCase[] = []
+  const json: object[] = []
   for (const path of paths) {
     const expected = expectationIn(path)
-    const reproduction = await findReproduction(path, workloads)
-    const result = await runAttributed(reproduction.plan, reproduction.workload, {})
-    const likeness = await compareRun(reproduction, result)
-    const seen = expectationOf(result)
+    const target = await findTarget({ source: path, workloads }, text => output.warn(text))
+    const { result, likeness = 'same', divergence, corrections } = await replay(target, settings, output)
+    const [name, seen] = [basename(path, SUFFIX), expectationOf(result!)]
     const isExpected = expected === undefined || describe(expected) === describe(seen)
-    const isFaithful = likeness !== 'diverged' && likeness !== 'unsteady'
-    const ok = isExpected && isFaithful
-    outcomes.push({ name: basename(path, SUFFIX), ok, ...seen, digests: result.digests })
-    const notes = [isExpected ? '' : `, expected ${describe(expected!)}`, await noteOf(likeness, result, reproduction)]
-    const corrected = isExpected ? undefined : await correctedRule(reproduction, result)
-    if (corrected !== undefined) notes.push(`; ${corrected}`)
-    if (flags.json !== true)
-      output.line(`${ok ? 'ok  ' : 'FAIL'} ${basename(path, SUFFIX)}: ${describe(seen)}${notes.join('')}`)
-    code = strongest(
-      code,
-      isExpected ? ExitCode.Valid : ExitCode.Invalid,
-      isFaithful ? ExitCode.Valid : ExitCode.Determinism,
-    )
+    const ok = isExpected && divergence === undefined
+    const comparison = LIKENESS_NOTES[likeness] + (divergence ?? '')
+    const message = isExpected
+      ? describe(seen) + comparison
+      : [`${describe(seen)}, expected ${describe(expected)}${comparison}`, ...(await corrections())].join('; ')
+    if (!reporters.hasData) output.line(`${ok ? 'ok  ' : 'FAIL'} ${name}: ${message}`)
+    const command = trialCommand('replay', path, ...(flags.config === undefined ? [] : ['--config', flags.config]))
+    if (ok) cases.push({ name, status: 'valid', message })
+    else if (isExpected) cases.push({ name, status: 'unknown', message, command, exitCode: ExitCode.Determinism })
+    else cases.push({ name, status: 'invalid', message, command })
+    json.push({ name, ok, ...seen, digests: result!.digests })
   }
-  if (flags.json === true) output.line(JSON.stringify(outcomes))
-  return code
+  const summary = `${count(cases.length, 'plan')}, ${cases.filter(isFailing).length} failed`
+  return reporters.deliver({ summary, cases, json: () => json })
 }
 
-async function noteOf(
-  likeness: Likeness,
-  { digests }: TrialResult,
-  { plan, workload, expectedEvents }: Reproduction,
-): Promise<string> {
-  switch (likeness) {
-    case 'same':
-      return ''
-    case 'other-build':
-      return ' (other build)'
-    case 'other-code':
-      return ' (your code has changed)'
-    case 'diverged':
-      return `; event digest ${digests.events} instead of ${expectedEvents}`
-    case 'unsteady':
-      return `; two runs of it differ: ${await whereToLook(plan, workload)}`
-  }
+const LIKENESS_NOTES: Readonly<Record<Likeness, string>> = {
+  same: '',
+  'other-build': ' (other build)',
+  'other-code': ' (your code has changed)',
+  diverged: '; ',
+  unsteady: '; two runs of it differ: ',
 }
 
 async function prune(flags: CorpusFlags, output: CliOutput): Promise<ExitCode> {

@@ -1,0 +1,118 @@
+/** Runs the experiments of a token on the current code of a service with a `command`, or of a client library. */
+import { TrialError } from '../../base/trial-error.ts'
+import type { CampaignOutput } from '../../campaign/core/output.ts'
+import { isSwitchedOn } from '../../campaign/request/switches.ts'
+import { experimentText } from '../../plan/sweep/experiment.ts'
+import { reportFailure } from '../../run-store/report-failure.ts'
+import { prepareOut } from '../../run-store/write-artifacts.ts'
+import { libraryRequestOf } from '../../subjects/client/library-request.ts'
+import { readLibraryToken } from '../../subjects/client/live/library-token.ts'
+import { testLibrary } from '../../subjects/client/test-library.ts'
+import { runCommand } from '../../subjects/process/campaign/run-command.ts'
+import { readExperimentToken } from '../../subjects/process/experiment-token.ts'
+import { correctionNotes } from '../../trial/released/corrections.ts'
+import type { TrialResult } from '../../trial/trial-result.ts'
+import { warningsOn } from '../../trial/users/notes.ts'
+import { placeLines } from '../../trial/users/place-counts.ts'
+import { homeOf, homeOutsideTests } from '../reproduce-lines.ts'
+import { type Replayed, type ReplaySettings, writesReport } from './replayed.ts'
+
+/** The verdict is valid only if each fault was injected, at its own injection point or at the current ones. */
+export async function replayService(
+  token: string,
+  settings: ReplaySettings,
+  output: CampaignOutput,
+): Promise<Replayed> {
+  const { ownService, config, configFile, failsOnClusterBug } = settings
+  const only = readExperimentToken(token)
+  const workload = ownService?.workload ?? settings.workloads.find(({ name }) => name === only.workload)
+  if (workload?.command === undefined)
+    throw new TrialError(
+      'config',
+      `no service '${only.workload}' with a \`command\` is known here`,
+      'give --config the file that defines it, or add its flags and -- COMMAND',
+    )
+  const home = configFile === undefined && !ownService ? await homeOutsideTests(workload) : homeOf(workload, configFile)
+  let result: TrialResult | undefined
+  const run = {
+    ...prepareRun(settings),
+    seed: 'again',
+    faults: [],
+    only,
+    failsOnClusterBug,
+    configFile: typeof home === 'string' ? undefined : home.config,
+    words: ownService?.words,
+    isolate: isSwitchedOn('isolate', settings.isolate, config),
+    allowRealServers: isSwitchedOn('allowRealServers', settings.allowRealServers, config),
+    onResult: (deciding: TrialResult) => (result = deciding),
+  }
+  const summary = await runCommand(workload, run, output)
+  const { verdict, reported, sideEffects, clusterBug } = summary
+  const failures = reported === undefined ? [] : [reported]
+  // A sweep reports only the failures of the service, and leaves a cluster bug to its caller.
+  const bug = reported === undefined ? (summary.failure ?? clusterBug) : undefined
+  if (bug !== undefined) {
+    const options = { out: run.out, write: run.writesReports, trace: run.keepsTraces, home }
+    const { failure, write } = await reportFailure(bug, workload, options)
+    failures.push(output.attempt(write) ? failure : { ...failure, report: null })
+  }
+  if (verdict !== 'invalid' && sideEffects !== undefined) for (const line of placeLines(sideEffects)) output.note(line)
+  const tried = summary.pass?.tried.flatMap(one => (one.isInjected ? one.round : [])).join('; ') || experimentText([])
+  return {
+    workload: workload.name,
+    verdict,
+    reason: verdict === 'valid' ? `'${tried}' did not lead to ${only.anomaly} in this run` : summary.reason,
+    result,
+    failures,
+    excusesClusterBug: clusterBug !== undefined,
+    warnings: warningsOn(only.workload, summary.notes),
+    corrections: async () => (verdict === 'valid' ? correctionNotes(only.anomaly) : []),
+  }
+}
+
+export async function replayLibrary(
+  token: string,
+  settings: ReplaySettings,
+  output: CampaignOutput,
+): Promise<Replayed> {
+  const { programs = {}, out, failsOnClusterBug } = settings
+  const { anomaly } = readLibraryToken(token)
+  if (programs.producer === undefined && programs.consumer === undefined)
+    throw new TrialError(
+      'usage',
+      'the token of a client library holds no command, so a replay needs the programs to start',
+      settings.expect === undefined
+        ? "add --producer 'COMMAND', --consumer 'COMMAND' or both; the folder of the report replays without them"
+        : "give replayToken the option client: { producer: 'COMMAND', consumer: 'COMMAND' }",
+    )
+  const tested = await testLibrary(
+    { ...libraryRequestOf(token, { ...programs, out }), ...prepareRun(settings) },
+    output,
+  )
+  const { clusterBug, atFault } = tested
+  const verdict = clusterBug !== undefined && failsOnClusterBug ? 'invalid' : tested.verdict
+  const reasons = {
+    valid: `${anomaly} did not occur in this run`,
+    invalid:
+      atFault.length === 0 ? undefined : `${atFault.join(' and ')} ${atFault.length > 1 ? 'are' : 'is'} at fault`,
+    unknown: tested.reason,
+  }
+  return {
+    workload: tested.name,
+    verdict,
+    reason: reasons[verdict],
+    result: tested.result,
+    failures: tested.failures.concat(clusterBug ?? []),
+    excusesClusterBug: clusterBug !== undefined && verdict !== 'invalid',
+    warnings: tested.warnings.map(warning => `note: ${warning}`),
+    corrections: async () => (verdict === 'valid' ? correctionNotes(anomaly) : []),
+  }
+}
+
+/** Creates the folder for reports, so that a wrong path fails before any process starts. */
+function prepareRun(settings: ReplaySettings) {
+  const { out, detail, signal } = settings
+  const writesReports = writesReport(settings)
+  if (writesReports) prepareOut(out)
+  return { out, writesReports, keepsTraces: detail === 'report and trace', ...(signal && { signal }) }
+}

@@ -1,0 +1,60 @@
+/** The settings and the result of a replay, which are the same for every kind of run. */
+import type { Verdict } from '../../../checkers/contract.ts'
+import type { Workload } from '../../../workloads/contract.ts'
+import type { ReportedFailure } from '../../run-store/report-failure.ts'
+import type { TrialConfig } from '../../trial/input/load-config.ts'
+import type { TrialResult } from '../../trial/trial-result.ts'
+import type { ReplayedPin, ReplayRequest } from '../replay-pin.ts'
+
+export interface ReplaySettings extends Pick<ReplayRequest, 'fixes' | 'isExact' | 'signal'> {
+  readonly workloads: readonly Workload[]
+  readonly configFile?: string | undefined
+  readonly out: string
+  /** How much to produce. `verdict` runs a plan as written and without a trace, and `story` writes no file. */
+  readonly detail: 'verdict' | 'story' | 'report' | 'report and trace'
+  /** The number of runs without one fault or operation that the report compares. */
+  readonly whatIfRuns?: number | undefined
+  /** What a test expects: `valid` or an anomaly. A plan then gets a report only if it fails the test. */
+  readonly expect?: string
+  readonly failsOnClusterBug: boolean
+  /** The config may switch on `isolate` and `allowRealServers`. */
+  readonly config?: TrialConfig | undefined
+  readonly isolate?: boolean | undefined
+  readonly allowRealServers?: boolean | undefined
+  /** A service that the command line defines, and the words that define it. */
+  readonly ownService?: { readonly workload: Workload; readonly words: readonly string[] } | undefined
+  /** The flags of `trial client`. No command is ever taken from a token or a stored run. */
+  readonly programs?: Partial<Record<'producer' | 'consumer' | 'outage' | 'recovery', string>>
+}
+
+type ReplayedFailure = Pick<ReportedFailure, 'anomaly' | 'title' | 'text' | 'token' | 'command' | 'report'>
+
+/** Only a plan has the fields of `ReplayedPin`. */
+export interface Replayed extends Partial<ReplayedPin> {
+  readonly workload: string
+  /** A cluster bug makes the verdict invalid only with `failsOnClusterBug`. */
+  readonly verdict: Verdict
+  /** Why the verdict is unknown. Real processes may also explain their other verdicts. */
+  readonly reason: string | undefined
+  /** The result of the run that has decided. Undefined if real processes have not finished any run. */
+  readonly result: TrialResult | undefined
+  /** Includes cluster bugs, and the allowed anomaly that a token was made to show. */
+  readonly failures: readonly ReplayedFailure[]
+  /** True if the failures are cluster bugs that do not count. */
+  readonly excusesClusterBug: boolean
+  /** True if the run has the allowed anomaly that its token was made to show. */
+  readonly isWitnessed?: boolean | undefined
+  readonly warnings: readonly string[]
+  /** Set if the plan is not deterministic: the digests that differ, or the lines of the user's code to look at. */
+  readonly divergence?: string | undefined
+  /** Names the rules that were corrected since a release showed the anomaly. This may need a further run. */
+  corrections(): Promise<readonly string[]>
+  /** The report of a plan needs further runs, so callers write it after they have shown the verdict. */
+  readonly pendingReport?: { readonly path: string; write(): Promise<void> }
+}
+
+export const writesReport = ({ detail }: ReplaySettings): boolean => detail !== 'verdict' && detail !== 'story'
+
+/** @param expect `valid` or an anomaly */
+export const shows = ({ verdict, result }: Replayed, expect: string): boolean =>
+  expect === 'valid' ? verdict === 'valid' : result?.findings.some(({ anomaly }) => anomaly === expect) === true
