@@ -7,22 +7,14 @@ import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import type { ReportModel } from '../../reports/report-model.ts'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { type Outcome, emptyFolder, filesIn, removeFolders, trial, trials } from './run-cli.ts'
+import { type Outcome, emptyFolder, filesIn, removeFolders, trial, trialInNewProcess, trials } from './run-cli.ts'
 import { LONG } from '../long.ts'
 
 afterAll(removeFolders)
 
-const SMALL = ['--seed', 'd', '--jobs', '1', '--ops', '40', '--sim-time', '2s', '--nodes', '3']
-const BROKEN = [
-  '--defect',
-  'reads-beyond-high-watermark',
-  '--configuration',
-  'acks-1',
-  '--faults',
-  'partition,crash',
-  '--fault-rate',
-  'high',
-]
+const SMALL = '--seed d --jobs 1 --ops 4 --sim-time 2s --brokers 3'.split(' ')
+/** The first trial shows this defect. With only monitors as checkers, no follow-up plans run. */
+const BROKEN = '--defect KAFKA-13790 --faults crash --fault-rate high --checkers invariants'.split(' ')
 const ARTIFACTS = [
   'history.jsonl',
   'junit.xml',
@@ -91,25 +83,8 @@ describe('a failure', LONG, () => {
   /** The run folder is named after the first letters of the token. */
   const folder = (): string => results.failures[0]!.token.slice(0, 12)
   beforeAll(async () => {
-    outcome = await trial(
-      cwd,
-      'run',
-      'produce-consume',
-      '--seeds',
-      '40',
-      '--max-failures',
-      '1',
-      ...SMALL,
-      ...BROKEN,
-      '--shrink-budget',
-      '80',
-      '--reporter',
-      'json=results.json',
-      'junit=results.xml',
-      'pretty',
-      '--out',
-      'out',
-    )
+    const flags = '--seeds 8 -x 1 --shrink-budget 20 --reporter json=results.json junit=results.xml pretty --out out'
+    outcome = await trial(cwd, 'run', 'produce-consume', ...SMALL, ...BROKEN, ...flags.split(' '))
     results = resultsIn(join(cwd, 'results.json'))
   })
 
@@ -139,7 +114,7 @@ describe('a failure', LONG, () => {
 
   it('replays in another process with the same digest and the same bytes of report', async () => {
     const [{ token, anomaly, digest }] = results.failures as [Results['failures'][number]]
-    const { code, stdout } = await trial(
+    const { code, stdout } = await trialInNewProcess(
       cwd,
       'replay',
       ` ${token.slice(0, 20)}\n  ${token.slice(20)}`,
@@ -173,7 +148,7 @@ describe('a failure', LONG, () => {
     )
     expect(explained).toMatchObject({
       code: 0,
-      stdout: expect.stringMatching(/made by this build\ndefects reads-beyond-high-watermark; /),
+      stdout: expect.stringMatching(/made by this build\ndefects KAFKA-13790; /),
     })
     expect(text).toMatchObject({
       code: 0,
@@ -183,7 +158,8 @@ describe('a failure', LONG, () => {
       0,
       readFileSync(join(cwd, run, 'junit.xml'), 'utf8'),
     ])
-    expect(checked!.code).toBe(1)
+    // Only a monitor sees this defect, so the history of the clients is valid.
+    expect(checked!.code).toBe(0)
     expect(added).toMatchObject({ code: 0, stdout: expect.stringMatching(new RegExp(`invalid \\(.*${anomaly}`)) })
     expect(corpus).toMatchObject({ code: 0, stdout: expect.stringMatching(/^ok {3}produce-consume-\w+: invalid/) })
     const [file] = filesIn(join(cwd, 'corpus'))
@@ -208,7 +184,7 @@ describe('a failure', LONG, () => {
     )
     const [other, elsewhere, same] = await trials(
       [
-        ['replay', 'other.trial.json', '--no-report'],
+        ['replay', 'other.trial.json', '--no-report', '--reporter', 'json=other.json'],
         ['replay', 'elsewhere.trial.json', '--no-report'],
         ['replay', `out/${folder()}`, '--no-report'],
       ].map(args => ({ cwd, args })),
@@ -219,6 +195,7 @@ describe('a failure', LONG, () => {
         /^the run differs: event digest \w+, expected \w+\nfirst divergent checkpoint: \d+/,
       ),
     })
+    expect(resultsIn(join(cwd, 'other.json'))).toMatchObject({ exitCode: 3, cases: [{ name: 'determinism' }, {}] })
     expect(elsewhere).toMatchObject({
       code: 1,
       stdout: expect.stringMatching(/^other build: event digests are not comparable; the history is the same\n/),
