@@ -245,7 +245,23 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'subjects/process',
     'service/workload',
   ],
+  // Subjects use the rest of `replay` for their reports. This part starts the subjects.
+  'replay/run': [
+    ...BASE,
+    'checkers',
+    'workloads',
+    'reports',
+    'plan',
+    'trial',
+    'replay',
+    'run-store',
+    'subjects/process',
+    'subjects/client',
+    'campaign/core',
+    'campaign',
+  ],
   vitest: [
+    'replay/run',
     'subjects',
     'campaign/core',
     ...BASE,
@@ -261,6 +277,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'campaign',
   ],
   cli: [
+    'replay/run',
     'subjects',
     'campaign/core',
     ...BASE,

@@ -158,8 +158,8 @@ describe('a failure', LONG, () => {
       0,
       readFileSync(join(cwd, run, 'junit.xml'), 'utf8'),
     ])
-    // Only a monitor sees this defect, so the history of the clients is valid.
-    expect(checked!.code).toBe(0)
+    // Only a monitor sees this defect, so the history of the shrunk plan has too little evidence for a verdict.
+    expect(checked!.code).toBe(2)
     expect(added).toMatchObject({ code: 0, stdout: expect.stringMatching(new RegExp(`invalid \\(.*${anomaly}`)) })
     expect(corpus).toMatchObject({ code: 0, stdout: expect.stringMatching(/^ok {3}produce-consume-\w+: invalid/) })
     const [file] = filesIn(join(cwd, 'corpus'))

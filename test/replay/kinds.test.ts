@@ -13,6 +13,7 @@ import { replayToken } from '../../src/vitest/index.ts'
 import { emptyFolder, removeFolders, trial } from '../cli/run-cli.ts'
 import { LONG } from '../long.ts'
 import tokens from '../released/ccbae3c2/tokens.json' with { type: 'json' }
+import olderTokens from '../released/f946f5e9/tokens.json' with { type: 'json' }
 import { releasedProject } from '../released/project.ts'
 
 afterAll(removeFolders)
@@ -23,21 +24,19 @@ const cwd = releasedProject('ccbae3c2')
 const [config, out] = [join(cwd, 'trial.config.ts'), join(cwd, 'runs')]
 const client = { producer: `node '${join(cwd, 'producer.cjs')}'` }
 const read = (path: string): string => readFileSync(join(cwd, path), 'utf8')
-const released = (prefix: string): string => tokens.runs.find(({ run }) => run.startsWith(prefix))!.run
 const copier = { workload: 'copier', anomaly: 'never-handled', instances: 1 }
-const killed = experimentToken({ ...copier, experiments: [[{ fault: 'kill', point: 'before Produce invoices' }]] })
 
 describe('the command line and a test find the same anomaly', LONG, () => {
   it.each([
     ['a t3 token', 'reign-restarted', 't3-D4489610440FR4GSMQKD5BARVMG000000A1R1T6N-BM1'],
-    ['a t5 token', 'never-handled', released('t5')],
+    ['a t5 token', 'unseen', olderTokens.find(({ what }) => what.startsWith('kip-101'))!.run],
     ['a seed', 'unseen', JSON.parse(read('runs/unseen/plan.json')).seed as string],
     ['a plan file', 'unseen', join(out, 'unseen/repro.trial.json')],
     ['the id of a run', 'unseen', 'unseen'],
     ['the recording of a service', 'never-handled', join(out, 'copier')],
     ['the recording of a library', 'lost-write', join(out, 'client')],
-    ['an r1 token', 'never-handled', killed],
-    ['an r2 token', 'never-handled', released('r2-')],
+    // The test of cluster bugs below has an r1 token.
+    ['an r2 token', 'never-handled', tokens.runs.find(({ run }) => run.startsWith('r2-'))!.run],
     ['a c1 token', 'lost-write', tokens.client],
   ])('in %s', async (_, anomaly, name) => {
     const flags = ['--out', out, '--no-report', '--reporter', 'json', '--producer', client.producer]
@@ -67,8 +66,9 @@ it('a reporter does not replace the plan file of the replayed folder', async () 
 
 it('the corpus has a test case for each plan, and its JSON is a list', LONG, async () => {
   const file = JSON.parse(read('runs/unseen/repro.trial.json')) as object
-  writeFileSync(join(cwd, 'corpus/wrong.trial.json'), JSON.stringify({ ...file, expect: { verdict: 'valid' } }))
-  const { code, stdout } = await trial(cwd, 'corpus', 'run', '--json', '--reporter', 'junit=corpus.xml')
+  writeFileSync(join(cwd, 'wrong.trial.json'), JSON.stringify({ ...file, expect: { verdict: 'valid' } }))
+  const plans = ['runs/unseen/repro.trial.json', 'wrong.trial.json']
+  const { code, stdout } = await trial(cwd, 'corpus', 'run', ...plans, '--json', '--reporter', 'junit=corpus.xml')
   expect([code, JSON.parse(stdout)]).toMatchObject([1, [{ ok: true }, { name: 'wrong', ok: false }]])
   expect(read('corpus.xml')).toMatch(/tests="2" failures="1"/)
 })
@@ -78,9 +78,10 @@ function reportClusterBug(): void {
   const { results } = Invariants.prototype
   vi.spyOn(Invariants.prototype, 'results').mockImplementation(function (this: Invariants) {
     const [first, ...others] = results.call(this)
+    if (first === undefined) return []
     const texts = { title: 'A leader began its epoch twice.', contradiction: '', guarantee: null, steps: [] }
-    const bug: Finding = { ...texts, anomaly: 'reign-restarted', checker: first!.checker, status: 'bad', evidence: {} }
-    return [{ ...first!, verdict: 'invalid', findings: [bug] }, ...others]
+    const bug: Finding = { ...texts, anomaly: 'reign-restarted', checker: first.checker, status: 'bad', evidence: {} }
+    return [{ ...first, verdict: 'invalid', findings: [bug] }, ...others]
   })
 }
 

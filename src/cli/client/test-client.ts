@@ -25,6 +25,7 @@ export async function testClient(request: LibraryRequest, reporters: Reporters, 
   const { name, verdict, reason, sweep, warnings, failures, atFault, clusterBug } = await tested
   if (sweep.tried.length > 0) for (const line of sweepLines(tableOf(name, sweep, failures))) output.line(line)
   if (clusterBug !== undefined) print(clusterBug)
+  for (const warning of warnings) output.line(`note: ${warning}`)
   const injected = sweep.tried.filter(({ isInjected }) => isInjected).length
   const message = {
     valid: `${name} kept its guarantees ${injected === 0 ? 'without faults' : `in ${count(injected, 'experiment')}`}`,

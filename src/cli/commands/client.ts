@@ -5,12 +5,17 @@ import { trialCommand } from '../../replay/shell-command.ts'
 import { DEFAULT_OUT } from '../../run-store/write-artifacts.ts'
 import { FAULT_NAMES } from '../../plan/sweep/fault-catalogue.ts'
 import { type LibraryFlags, libraryRequestOf } from '../../subjects/client/library-request.ts'
+import { withProgramFlags } from '../client/program-flags.ts'
 import { testClient } from '../client/test-client.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
+import { checkFlags, NO_CONFIG } from '../given-flags.ts'
 import { metadataOption, metadataSetting } from '../metadata-option.ts'
+import { showReplay } from '../replay/show-replay.ts'
 import { openReporters, type ReporterFlags, withReporters } from '../reporters/reporter-option.ts'
 
 type ClientFlags = CommonFlags & ReporterFlags & LibraryFlags
+
+const CHOSEN_BY_TOKEN = { flags: ['--faults', '--random', '--seed', '--metadata'], why: 'is decided by the token' }
 
 const DETAILS = `
 The programs get the flags of Kafka's VerifiableProducer and VerifiableConsumer, and print their JSON lines.
@@ -23,14 +28,10 @@ Examples:
 
 export function defineClient(command: Command): void {
   command.registeredArguments[0]!.description = 'the token of a failure: runs only its experiment'
-  command
-    .option('--producer <COMMAND>', 'starts a verifiable producer; default: a simulated producer')
-    .option('--consumer <COMMAND>', 'starts a verifiable consumer, of which two run; default: none')
+  withProgramFlags(command)
     .option('--faults <LIST>', `faults of the sweep: ${FAULT_NAMES.join(',')}, all or none`, 'all')
     .option('--random <N>', 'series of random faults after the sweep, of 16 s each; default: 2, and 0 with --faults')
     .option('--seed <SEED>', 'seed of the random faults and the pairs of faults; default: random')
-    .option('--outage <TIME>', 'how long a lasting fault goes on at most; choose more than the timeouts', '5s')
-    .option('--recovery <TIME>', 'how long the clients may take to start, and to work again after a fault', '60s')
     .option('--time <TIME>', 'begin no experiment after this time, such as 2m')
     .option('-x, --max-failures <N>', 'stop after this many different failures; 0: never', '0')
     .addOption(metadataOption())
@@ -39,8 +40,13 @@ export function defineClient(command: Command): void {
     .addHelpText('after', DETAILS)
     .action((token: string | undefined, flags: ClientFlags) =>
       runAction(flags, async output => {
+        checkFlags(command, output, [NO_CONFIG, token !== undefined && CHOSEN_BY_TOKEN])
+        if (token !== undefined) {
+          const noConfig = { file: undefined, config: {}, workloads: [] }
+          return showReplay({ kind: 'library', token }, noConfig, { ...flags, failOnClusterBug: false }, output)
+        }
         const { seed = randomBytes(6).toString('hex') } = flags
-        const request = libraryRequestOf(token, { ...flags, seed, metadata: metadataSetting(flags.metadata) })
+        const request = libraryRequestOf(undefined, { ...flags, seed, metadata: metadataSetting(flags.metadata) })
         return testClient(request, openReporters(flags, output), output)
       }),
     )

@@ -24,7 +24,7 @@ export interface ReplaySettings extends Pick<ReplayRequest, 'fixes' | 'isExact' 
   /** A service that the command line defines, and the words that define it. */
   readonly ownService?: { readonly workload: Workload; readonly words: readonly string[] } | undefined
   /** The flags of `trial client`. No command is ever taken from a token or a stored run. */
-  readonly programs?: Partial<Record<'producer' | 'consumer' | 'outage' | 'recovery', string>>
+  readonly programs?: Partial<Record<'producer' | 'consumer' | 'outage' | 'recovery', string | undefined>>
 }
 
 type ReplayedFailure = Pick<ReportedFailure, 'anomaly' | 'title' | 'text' | 'token' | 'command' | 'report'>

@@ -46,7 +46,6 @@ export async function testLibrary(
       : ['the producer is not idempotent, so duplicates and the order of its records were not checked']),
     ...(acks === -1 ? [] : [`the producer sends acks=${acks} despite --acks -1, so a lost record is no failure`]),
   ]
-  for (const warning of warnings) output.line(`note: ${warning}`)
   if (verdict === 'unknown') for (const line of lastRun?.output ?? []) output.note(`  | ${line}`)
   return {
     name: lastRun?.software.join(' and ') || subject.name,
