@@ -47,7 +47,7 @@ describe('a pinned fault', () => {
   it('is named if it is injected nowhere', () => {
     const pinned = new PinnedExperiments({ experiments: [kill('before Produce gone')] }, points)
     expect(pinned.first().map(experimentText)).toEqual(everywhere)
-    const tried = (isInjected: boolean) => everywhere.map(round => ({ round, isInjected }))
+    const tried = (isInjected: boolean) => points.map(({ name }) => ({ experiment: kill(name), isInjected }))
     expect(pinned.unfired(tried(false))).toEqual([expect.stringContaining('kill before Produce gone')])
     expect(pinned.unfired(tried(true))).toEqual([])
   })
