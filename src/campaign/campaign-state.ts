@@ -10,7 +10,7 @@ import { isSystemError, reasonOf } from '../run-store/write-file.ts'
 import { buildId } from '../trial/build-id.ts'
 import type { MarkCounts } from '../trial/coverage/coverage.ts'
 import type { FoldedTrials } from './folded-trials.ts'
-import type { Recipe } from './search/knowledge.ts'
+import type { Recipe } from '../subjects/simulation/search/knowledge.ts'
 import { type CampaignName, readRecord, type TrialRecord, valueOf } from './trial-record.ts'
 
 const NAME = /^campaign-[0-9a-f]{12}\.jsonl$/

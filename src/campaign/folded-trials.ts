@@ -3,7 +3,7 @@ import { addCounts, type MarkCounts } from '../trial/coverage/coverage.ts'
 import { mergeNotes } from '../trial/users/notes.ts'
 import { addPlaceCounts } from '../trial/users/place-counts.ts'
 import { addToTotals, type CampaignTotals, emptyTotals } from '../subjects/totals.ts'
-import type { Recipe } from './search/knowledge.ts'
+import type { Recipe } from '../subjects/simulation/search/knowledge.ts'
 import type { TrialRecord } from './trial-record.ts'
 
 export interface Sums {

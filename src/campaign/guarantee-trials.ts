@@ -1,10 +1,10 @@
 /** Runs the trials of one row of `trial guarantees`, and keeps what they have shown. */
 import { DEFAULT_GENERATE_OPTIONS, type GenerateOptions } from '../plan/generate-options.ts'
 import type { ShrunkFailure } from '../trial/shrink-failure.ts'
-import { runCampaign } from './simulated-subject.ts'
+import { runCampaign } from '../subjects/simulation/simulated-subject.ts'
 import { addToTotals, type CampaignTotals, emptyTotals } from '../subjects/totals.ts'
 import type { TrialSummary } from '../subjects/trial-summary.ts'
-import type { WorkerPool } from './executors/worker-pool.ts'
+import type { WorkerPool } from '../subjects/simulation/executors/worker-pool.ts'
 import type { GuaranteeRow } from './guarantee-row.ts'
 
 /** A known issue of Kafka that broke a guarantee in trials of a row. */

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest'
 import { ExitCode } from '../../src/base/exit-code.ts'
 import { CampaignRecord } from '../../src/campaign/campaign-record.ts'
-import { lostTrial } from '../../src/campaign/executors/thread-executor.ts'
+import { lostTrial } from '../../src/subjects/simulation/executors/thread-executor.ts'
 import { TestOutput } from '../../src/vitest/test-output.ts'
 import { testRequestOf } from '../../src/vitest/test-request.ts'
 

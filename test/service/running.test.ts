@@ -1,7 +1,7 @@
 /** Tests a service in operation: committed offsets, new groups, late work, unchecked feeds, and a failed start. */
 import { describe, expect, it } from 'vitest'
-import type { CampaignOptions } from '../../src/campaign/campaign.ts'
-import { runCampaign } from '../../src/campaign/simulated-subject.ts'
+import type { CampaignOptions } from '../../src/subjects/simulation/options.ts'
+import { runCampaign } from '../../src/subjects/simulation/simulated-subject.ts'
 import { provesNothing } from '../../src/subjects/totals.ts'
 import type { Deployment } from '../../src/config/workload.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'

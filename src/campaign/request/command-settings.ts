@@ -2,7 +2,7 @@
 import { TrialError } from '../../base/trial-error.ts'
 import { supports } from '../../config/service-runtimes.ts'
 import type { GenerateOptions } from '../../plan/generate-options.ts'
-import type { Search } from '../search/blocks.ts'
+import type { Search } from '../../subjects/simulation/search/blocks.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 
 export const one => supports(one, 'deterministic') = ({ command }: Workload): boolean => command === undefined

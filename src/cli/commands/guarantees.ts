@@ -14,7 +14,7 @@ import { isFailing, type Outcome, type OutcomeCase } from '../../base/outcome.ts
 import { TrialError } from '../../base/trial-error.ts'
 import type { UnusedOptions } from '../../base/unused-options.ts'
 import { count, timeSpan } from '../../base/words.ts'
-import { defaultJobs } from '../../campaign/campaign.ts'
+import { defaultJobs } from '../../subjects/simulation/options.ts'
 import { INTERRUPTED } from '../../campaign/core/subject.ts'
 import { type GuaranteeRow, inTableOrder } from '../../campaign/guarantee-row.ts'
 import {

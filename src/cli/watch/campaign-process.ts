@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
 import type { Readable } from 'node:stream'
-import { FILE_USES_FD, type FileUse } from '../../campaign/executors/file-uses.ts'
+import { FILE_USES_FD, type FileUse } from '../../subjects/simulation/executors/file-uses.ts'
 import type { FromWatched, ToWatched } from './watched-run.ts'
 
 export class CampaignProcess {

@@ -5,10 +5,15 @@ import { setEnvironmentData } from 'node:worker_threads'
 import type { Workload } from '../../../workloads/contract.ts'
 import { isReloadable, reload } from '../../base/reload.ts'
 import type { CampaignRequest } from '../../campaign/campaign-request.ts'
-import type { CampaignHost, Executor } from '../../campaign/executors/executor.ts'
-import { reportFileUses, reportRead, reportWritten, WATCHED_THREADS } from '../../campaign/executors/file-uses.ts'
-import { threadExecutor } from '../../campaign/executors/thread-executor.ts'
-import { WorkerPool } from '../../campaign/executors/worker-pool.ts'
+import type { CampaignHost, Executor } from '../../subjects/simulation/executors/executor.ts'
+import {
+  reportFileUses,
+  reportRead,
+  reportWritten,
+  WATCHED_THREADS,
+} from '../../subjects/simulation/executors/file-uses.ts'
+import { threadExecutor } from '../../subjects/simulation/executors/thread-executor.ts'
+import { WorkerPool } from '../../subjects/simulation/executors/worker-pool.ts'
 import { isShortCampaign, optimiseLess } from '../run/short-campaign.ts'
 import { commandFiles } from './command-files.ts'
 import { commandOf } from '../../service/workload/command-workload.ts'

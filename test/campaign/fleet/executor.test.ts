@@ -1,7 +1,7 @@
 /** The executor of a fleet gives the answers of one thread, whatever its queue does with jobs and results. */
 import { describe, expect, it } from 'vitest'
-import type { CampaignOptions } from '../../../src/campaign/campaign.ts'
-import { runCampaign } from '../../../src/campaign/simulated-subject.ts'
+import type { CampaignOptions } from '../../../src/subjects/simulation/options.ts'
+import { runCampaign } from '../../../src/subjects/simulation/simulated-subject.ts'
 import type { CampaignJob, TrialSummary } from '../../../src/subjects/trial-summary.ts'
 import { fleetExecutor, type JobListener, type JobQueue } from '../../../src/campaign/fleet/fleet-executor.ts'
 import { type TrialBatch, readBatch } from '../../../src/campaign/fleet/messages.ts'

@@ -1,7 +1,7 @@
 /** Runs the failures on clusters whose answers follow from Kafka's design. */
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { FAILURE_KINDS, type FailureKind } from '../../../src/subjects/cluster-config/failures.ts'
-import type { WorkerPool } from '../../../src/campaign/executors/worker-pool.ts'
+import type { WorkerPool } from '../../../src/subjects/simulation/executors/worker-pool.ts'
 import type { DescribedCluster } from '../../../src/config/described-cluster.ts'
 import { LONG, NIGHTLY, oneIn } from '../../long.ts'
 import {

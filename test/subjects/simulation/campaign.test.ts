@@ -4,15 +4,15 @@
  */
 import { getEventListeners } from 'node:events'
 import { afterAll, describe, expect, it } from 'vitest'
-import type { CampaignOptions } from '../../src/campaign/campaign.ts'
-import type { runCampaign as RunCampaign } from '../../src/campaign/simulated-subject.ts'
-import { type CampaignTotals, addToTotals, emptyTotals } from '../../src/subjects/totals.ts'
-import type { TrialSummary } from '../../src/subjects/trial-summary.ts'
-import type { WorkerPool as Pool } from '../../src/campaign/executors/worker-pool.ts'
-import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
-import { LONG } from '../long.ts'
+import type { CampaignOptions } from '../../../src/subjects/simulation/options.ts'
+import type { runCampaign as RunCampaign } from '../../../src/subjects/simulation/simulated-subject.ts'
+import { type CampaignTotals, addToTotals, emptyTotals } from '../../../src/subjects/totals.ts'
+import type { TrialSummary } from '../../../src/subjects/trial-summary.ts'
+import type { WorkerPool as Pool } from '../../../src/subjects/simulation/executors/worker-pool.ts'
+import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
+import { LONG } from '../../long.ts'
 
-const { runCampaign, WorkerPool } = (await import('../../dist/bench/for-scripts.js' as string)) as {
+const { runCampaign, WorkerPool } = (await import('../../../dist/bench/for-scripts.js' as string)) as {
   runCampaign: typeof RunCampaign
   WorkerPool: new () => Pool
 }

@@ -1,5 +1,5 @@
 /** Runs the trials of a campaign in this thread, one at a time. */
-import type { Workload } from '../../../workloads/contract.ts'
+import type { Workload } from '../../../../workloads/contract.ts'
 import type { Executor } from './executor.ts'
 
 export function inProcessExecutor(ownWorkloads?: readonly Workload[]): Executor {

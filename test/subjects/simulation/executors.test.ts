@@ -1,15 +1,15 @@
 /** Tests what all executors guarantee to a campaign, with the compiled code. */
 import { setTimeout } from 'node:timers/promises'
 import { describe, expect, it } from 'vitest'
-import type { WorkerOptions } from '../../src/campaign/campaign.ts'
-import type { CampaignJob, TrialSummary } from '../../src/subjects/trial-summary.ts'
-import type { CampaignHost } from '../../src/campaign/executors/executor.ts'
-import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
-import { LONG } from '../long.ts'
+import type { WorkerOptions } from '../../../src/subjects/simulation/options.ts'
+import type { CampaignJob, TrialSummary } from '../../../src/subjects/trial-summary.ts'
+import type { CampaignHost } from '../../../src/subjects/simulation/executors/executor.ts'
+import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
+import { LONG } from '../../long.ts'
 
 const { inProcessExecutor, threadExecutor } = (await import(
-  '../../dist/bench/for-scripts.js' as string
-)) as typeof import('../../bench/for-scripts.ts')
+  '../../../dist/bench/for-scripts.js' as string
+)) as typeof import('../../../bench/for-scripts.ts')
 
 /** With acks=0 and crashes, this job loses a record. */
 const JOB: CampaignJob = { index: 0, seed: '1u1ttcqkvq', workload: 'produce-consume' }

@@ -9,10 +9,10 @@
  *
  * The first rounds have nothing to learn from: their trials are plain, or plans of the corpus.
  */
-import { draw32, unit } from '../../base/random.ts'
-import { isCloseUpSeed } from '../../plan/swarm.ts'
-import { rootOf, trialSeed } from '../../plan/seed-random.ts'
-import type { Variation } from '../../plan/vary-plan.ts'
+import { draw32, unit } from '../../../base/random.ts'
+import { isCloseUpSeed } from '../../../plan/swarm.ts'
+import { rootOf, trialSeed } from '../../../plan/seed-random.ts'
+import type { Variation } from '../../../plan/vary-plan.ts'
 import { BLOCK_TRIALS } from './blocks.ts'
 import { Knowledge, type KnownPlan, type SearchFeedback, type Recipe, type SearchTurn } from './knowledge.ts'
 

@@ -1,6 +1,6 @@
 /** An executor decides where the trials of a campaign run. Only plain data passes between it and its campaign. */
-import type { WorkerOptions } from '../campaign.ts'
-import type { CampaignJob, TrialSummary } from '../../subjects/trial-summary.ts'
+import type { WorkerOptions } from '../options.ts'
+import type { CampaignJob, TrialSummary } from '../../trial-summary.ts'
 
 /** Runs the jobs of `host` until there are none. Rejects when it cannot be set up. `signal` also stops shrinking. */
 export type Executor = (options: WorkerOptions, host: CampaignHost, signal?: AbortSignal) => Promise<void>

@@ -1,10 +1,10 @@
 /** The worker thread of campaigns: receives the options of the campaign first, then its jobs, one at a time. */
 import { getEnvironmentData, parentPort } from 'node:worker_threads'
-import { reload } from '../../base/reload.ts'
-import { SERVER_WAITS } from '../../base/server-waits.ts'
-import type { Plan } from '../../plan/plan.ts'
-import type { WorkerOptions } from '../campaign.ts'
-import type { CampaignJob, TrialSummary } from '../../subjects/trial-summary.ts'
+import { reload } from '../../../base/reload.ts'
+import { SERVER_WAITS } from '../../../base/server-waits.ts'
+import type { Plan } from '../../../plan/plan.ts'
+import type { WorkerOptions } from '../options.ts'
+import type { CampaignJob, TrialSummary } from '../../trial-summary.ts'
 import { createTrialRunner } from '../campaign-trial.ts'
 import type { TrialHost } from '../simulated-trial.ts'
 import { reportFileUses, WATCHED_THREADS } from './file-uses.ts'
@@ -47,7 +47,7 @@ async function handle(message: ToWorker): Promise<void> {
   if (message === 'reload') return reload()
   if ('mayShrink' in message) return decide?.(message.mayShrink)
   if ('probe' in message) {
-    const { runProbe } = await import('../../subjects/cluster-config/run-probe.ts')
+    const { runProbe } = await import('../../cluster-config/run-probe.ts')
     const result = Promise.resolve(message.probe).then(runProbe)
     return parentPort?.postMessage(await result.catch(() => null))
   }

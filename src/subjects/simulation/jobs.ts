@@ -1,15 +1,15 @@
 /** From the index of a trial to its job, and from the job to its plan. */
-import type { GenerateOptions } from '../plan/generate-options.ts'
-import { generatePlan } from '../plan/generate-plan.ts'
-import type { Plan } from '../plan/plan.ts'
-import type { WorkloadGenerator } from '../plan/plan-basis.ts'
-import { trialSeed } from '../plan/seed-random.ts'
-import { variedPlan } from '../plan/vary-plan.ts'
+import type { GenerateOptions } from '../../plan/generate-options.ts'
+import { generatePlan } from '../../plan/generate-plan.ts'
+import type { Plan } from '../../plan/plan.ts'
+import type { WorkloadGenerator } from '../../plan/plan-basis.ts'
+import { trialSeed } from '../../plan/seed-random.ts'
+import { variedPlan } from '../../plan/vary-plan.ts'
 import type { SearchOptions } from './search/block-search.ts'
 import { type Search, blockOf } from './search/blocks.ts'
-import { indexInCampaign, type CampaignShard, WHOLE } from './core/shards.ts'
+import { indexInCampaign, type CampaignShard, WHOLE } from '../../campaign/core/shards.ts'
 import { LearningSearch } from './search/learning-search.ts'
-import type { CampaignJob } from '../subjects/trial-summary.ts'
+import type { CampaignJob } from '../trial-summary.ts'
 
 /**
  * @param learning undefined in a random search

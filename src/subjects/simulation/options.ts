@@ -1,17 +1,17 @@
 /** The options of simulated trials: what their subject needs, and the part that its workers get. */
 import { availableParallelism } from 'node:os'
-import type { Workload } from '../../workloads/contract.ts'
-import type { ReportOptions } from '../run-store/report-failure.ts'
-import type { GenerateOptions } from '../plan/generate-options.ts'
-import type { Means } from '../plan/leave-out.ts'
-import type { Pace } from '../trial/follow/follow-pace.ts'
+import type { Workload } from '../../../workloads/contract.ts'
+import type { ReportOptions } from '../../run-store/report-failure.ts'
+import type { GenerateOptions } from '../../plan/generate-options.ts'
+import type { Means } from '../../plan/leave-out.ts'
+import type { Pace } from '../../trial/follow/follow-pace.ts'
 import type { Search } from './search/blocks.ts'
 import type { Recipe } from './search/knowledge.ts'
 import type { Executor } from './executors/executor.ts'
-import type { CampaignJob, TrialSummary } from '../subjects/trial-summary.ts'
+import type { CampaignJob, TrialSummary } from '../trial-summary.ts'
 import type { WorkerPool } from './executors/worker-pool.ts'
-import type { CampaignTotals } from '../subjects/totals.ts'
-import type { CampaignLimits } from './core/scheduler.ts'
+import type { CampaignTotals } from '../totals.ts'
+import type { CampaignLimits } from '../../campaign/core/scheduler.ts'
 
 /** Options that a worker gets once, before its first job. Plain data. */
 export interface WorkerOptions {

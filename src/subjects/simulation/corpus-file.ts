@@ -3,13 +3,13 @@
  * draws the plans again with its own options and its own version of the workloads.
  */
 import { existsSync } from 'node:fs'
-import { LimitError, withinDepth } from '../base/input-limits.ts'
-import { readWithin } from '../base/read-file.ts'
-import { reasonOf, writeWhole } from '../run-store/write-file.ts'
-import { decodeFile } from '../base/file-text.ts'
-import { TrialError } from '../base/trial-error.ts'
-import { isListOf, isOneOf, isShaped, isText } from '../base/value-checks.ts'
-import { isVariation } from '../plan/vary-plan.ts'
+import { LimitError, withinDepth } from '../../base/input-limits.ts'
+import { readWithin } from '../../base/read-file.ts'
+import { reasonOf, writeWhole } from '../../run-store/write-file.ts'
+import { decodeFile } from '../../base/file-text.ts'
+import { TrialError } from '../../base/trial-error.ts'
+import { isListOf, isOneOf, isShaped, isText } from '../../base/value-checks.ts'
+import { isVariation } from '../../plan/vary-plan.ts'
 import type { Recipe } from './search/knowledge.ts'
 
 const FORMAT = 1

@@ -3,8 +3,8 @@
  * workloads and which sizes of plans reach rare situations at little cost. Cost is counted in events, because time
  * differs from machine to machine.
  */
-import type { Descent } from '../../plan/vary-plan.ts'
-import { isPair, type Reached, type CoveredSituation, situationsOf } from '../../trial/coverage/situations.ts'
+import type { Descent } from '../../../plan/vary-plan.ts'
+import { isPair, type Reached, type CoveredSituation, situationsOf } from '../../../trial/coverage/situations.ts'
 
 /** A plan, as far as the search needs it to draw it again. */
 export interface Recipe extends Descent {

@@ -2,11 +2,11 @@
  * Makes the report of a service's failure in the worker that found it. A report needs further runs, and the main thread
  * would first have to load the service and start a database of its own.
  */
-import type { Workload } from '../../workloads/contract.ts'
-import { reportFailure, type ReportedFailure } from '../run-store/report-failure.ts'
-import { homeOf } from '../replay/reproduce-lines.ts'
-import type { ShrunkFailure } from '../trial/shrink-failure.ts'
-import type { WorkerOptions } from './campaign.ts'
+import type { Workload } from '../../../workloads/contract.ts'
+import { reportFailure, type ReportedFailure } from '../../run-store/report-failure.ts'
+import { homeOf } from '../../replay/reproduce-lines.ts'
+import type { ShrunkFailure } from '../../trial/shrink-failure.ts'
+import type { WorkerOptions } from './options.ts'
 
 const PROGRESS_EVERY_MS = 1_000
 

@@ -1,15 +1,15 @@
 /** Tests which simulated trials a campaign counts and shrinks. An executor makes their results up. */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { expect, it } from 'vitest'
-import type { Finding } from '../../checkers/contract.ts'
-import type { CampaignOptions, EarlierTrial } from '../../src/campaign/campaign.ts'
-import type { CampaignHost } from '../../src/campaign/executors/executor.ts'
-import { lostTrial } from '../../src/campaign/executors/thread-executor.ts'
-import { runCampaign } from '../../src/campaign/simulated-subject.ts'
-import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
-import type { TrialSummary } from '../../src/subjects/trial-summary.ts'
-import { reasonOf } from '../../src/trial/same-failure.ts'
-import type { ShrunkFailure } from '../../src/trial/shrink-failure.ts'
+import type { Finding } from '../../../checkers/contract.ts'
+import type { CampaignOptions, EarlierTrial } from '../../../src/subjects/simulation/options.ts'
+import type { CampaignHost } from '../../../src/subjects/simulation/executors/executor.ts'
+import { lostTrial } from '../../../src/subjects/simulation/executors/thread-executor.ts'
+import { runCampaign } from '../../../src/subjects/simulation/simulated-subject.ts'
+import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
+import type { TrialSummary } from '../../../src/subjects/trial-summary.ts'
+import { reasonOf } from '../../../src/trial/same-failure.ts'
+import type { ShrunkFailure } from '../../../src/trial/shrink-failure.ts'
 
 const FINDING = { anomaly: 'lost-write', checker: 'kafka-log', status: 'bad', guarantee: 'no-loss' } as Finding
 const failing = (change: object = {}): Partial<TrialSummary> => ({

@@ -4,12 +4,12 @@
  */
 import { once } from 'node:events'
 import { SHARE_ENV, Worker } from 'node:worker_threads'
-import { programFile } from '../../base/package-folder.ts'
-import type { Plan } from '../../plan/plan.ts'
-import type { ProbeResult } from '../../subjects/cluster-config/run-probe.ts'
+import { programFile } from '../../../base/package-folder.ts'
+import type { Plan } from '../../../plan/plan.ts'
+import type { ProbeResult } from '../../cluster-config/run-probe.ts'
 import type { ToWorker } from './campaign-worker.ts'
 
-const SCRIPT = programFile('src/campaign/executors/campaign-worker.js')
+const SCRIPT = programFile('src/subjects/simulation/executors/campaign-worker.js')
 
 /** Most objects of a trial die with it. With more room than the default of 48 MB, fewer are copied before that. */
 const resourceLimits = { maxYoungGenerationSizeMb: 96 }

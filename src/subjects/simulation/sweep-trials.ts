@@ -1,13 +1,13 @@
 /** Decides which trials of a simulated service are the experiments of its sweep, and sums up their results. */
-import type { Workload } from '../../workloads/contract.ts'
-import type { Sweep, TriedExperiment } from '../sweep/sweep.ts'
-import { experimentText } from '../plan/sweep/experiment.ts'
-import { planSweep } from '../plan/sweep/plan-sweep.ts'
-import { hasRandomTrials, positionAt, sweptFaults, turnsFor } from '../plan/sweep/sweep-turns.ts'
-import type { RunOptions } from '../trial/run-plan.ts'
-import { recordPointNames, surveyPoints } from '../trial/users/scenario-trial.ts'
-import type { WorkerOptions } from './campaign.ts'
-import type { CampaignJob, TrialExperiment, TrialSummary } from '../subjects/trial-summary.ts'
+import type { Workload } from '../../../workloads/contract.ts'
+import type { Sweep, TriedExperiment } from '../../sweep/sweep.ts'
+import { experimentText } from '../../plan/sweep/experiment.ts'
+import { planSweep } from '../../plan/sweep/plan-sweep.ts'
+import { hasRandomTrials, positionAt, sweptFaults, turnsFor } from '../../plan/sweep/sweep-turns.ts'
+import type { RunOptions } from '../../trial/run-plan.ts'
+import { recordPointNames, surveyPoints } from '../../trial/users/scenario-trial.ts'
+import type { WorkerOptions } from './options.ts'
+import type { CampaignJob, TrialExperiment, TrialSummary } from '../trial-summary.ts'
 
 export interface SweepTurn {
   /** Undefined: the trial is a random combination of faults. */

@@ -1,19 +1,25 @@
 /** Plans, runs, shrinks and reports one trial of a campaign on the simulated cluster. */
-import type { Finding } from '../../checkers/contract.ts'
-import type { Workload } from '../../workloads/contract.ts'
-import { causeCodeOf, type SeededFailure } from '../run-store/report-failure.ts'
-import { originOf } from '../replay/seed-origin.ts'
-import type { Plan } from '../plan/plan.ts'
-import { hasRandomTrials } from '../plan/sweep/sweep-turns.ts'
-import { besideClusterBugs } from '../trial/attribution/cluster-bugs.ts'
-import { isDuplicate } from '../trial/duplicates.ts'
-import { type Judged, judgePlan, type JudgeOptions } from '../trial/judge-trial.ts'
-import { runTrial } from '../trial/run-plan.ts'
-import type { ShrunkFailure } from '../trial/shrink-failure.ts'
-import { firstBad, type TrialResult } from '../trial/trial-result.ts'
-import { planOfSeed, recordPointNames, surveyPoints, unfiredText, wasInjected } from '../trial/users/scenario-trial.ts'
-import type { WorkerOptions } from './campaign.ts'
-import { type CampaignJob, type TrialSummary, summaryOf } from '../subjects/trial-summary.ts'
+import type { Finding } from '../../../checkers/contract.ts'
+import type { Workload } from '../../../workloads/contract.ts'
+import { causeCodeOf, type SeededFailure } from '../../run-store/report-failure.ts'
+import { originOf } from '../../replay/seed-origin.ts'
+import type { Plan } from '../../plan/plan.ts'
+import { hasRandomTrials } from '../../plan/sweep/sweep-turns.ts'
+import { besideClusterBugs } from '../../trial/attribution/cluster-bugs.ts'
+import { isDuplicate } from '../../trial/duplicates.ts'
+import { type Judged, judgePlan, type JudgeOptions } from '../../trial/judge-trial.ts'
+import { runTrial } from '../../trial/run-plan.ts'
+import type { ShrunkFailure } from '../../trial/shrink-failure.ts'
+import { firstBad, type TrialResult } from '../../trial/trial-result.ts'
+import {
+  planOfSeed,
+  recordPointNames,
+  surveyPoints,
+  unfiredText,
+  wasInjected,
+} from '../../trial/users/scenario-trial.ts'
+import type { WorkerOptions } from './options.ts'
+import { type CampaignJob, type TrialSummary, summaryOf } from '../trial-summary.ts'
 import { planOfJob } from './jobs.ts'
 import { type SweepTurn, sweepTurnOf } from './sweep-trials.ts'
 import { reportInWorker } from './worker-report.ts'

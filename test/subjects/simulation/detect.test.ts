@@ -1,9 +1,9 @@
 /** Tests that a search for a defect counts only findings caused by the defect. */
 import { expect, it } from 'vitest'
-import type { Plan } from '../../src/plan/plan.ts'
-import { detect, isFaultOfDefects } from '../../src/campaign/detect.ts'
-import { readPlanFile } from '../../src/trial/input/plan-file.ts'
-import { LONG } from '../long.ts'
+import type { Plan } from '../../../src/plan/plan.ts'
+import { detect, isFaultOfDefects } from '../../../src/subjects/simulation/detect.ts'
+import { readPlanFile } from '../../../src/trial/input/plan-file.ts'
+import { LONG } from '../../long.ts'
 
 const CLIENTS = { checkers: ['black-box'], jobs: 1, timeMs: 0 } as const
 
