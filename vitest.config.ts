@@ -27,6 +27,7 @@ const CHECKERS = testsIn('checkers', 'history')
 const SERVICE = testsIn('service', 'init', 'user')
 const CLI = [
   ...testsIn('cli', 'campaign', 'artifacts', 'reports', 'trace', 'released', 'vitest', 'scripts', 'bench'),
+  ...testsIn('subjects/simulation'),
   'test/*.test.ts',
 ]
 

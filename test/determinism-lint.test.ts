@@ -22,6 +22,7 @@ const REAL = [
   'backend/kafka',
   'backend/processes',
   'subjects/process',
+  'subjects/simulation',
 ].map(name => `src/${name}/`)
 
 it.each(['export const now = Date.now()', "export { setTimeout } from 'node:timers/promises'"])(
