@@ -5,8 +5,6 @@ import type { GenerateOptions } from '../../plan/generate-options.ts'
 import type { Search } from '../../subjects/simulation/search/blocks.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 
-export const one => supports(one, 'deterministic') = ({ command }: Workload): boolean => command === undefined
-
 export const hasOnlySweeps = (workloads: readonly Workload[]): boolean =>
   workloads.length > 0 && !workloads.some(one => supports(one, 'random-trials'))
 
