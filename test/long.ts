@@ -31,6 +31,14 @@ export function oneIn(n: number): Sweep {
   return { each: eachOf(it), describe: { each: eachOf(describe) } } as Sweep
 }
 
+/** `variants.each` is `it.each` for slow variants of one behaviour. The first is long, and the others are nightly. */
+export const variants = {
+  each: (cases: readonly unknown[]) => (name: string, body: () => void) => {
+    it.each(cases.slice(0, 1))(name, LONG, body)
+    it.each(cases.slice(1))(name, NIGHTLY, body)
+  },
+} as Pick<typeof it, 'each'>
+
 /** A test that generates `count` cases and judges them together. `npm test` runs it with a tenth of that count. */
 export function itScaled(name: string, count: number, body: (count: number) => unknown): void {
   const tenth = Math.ceil(count / 10)

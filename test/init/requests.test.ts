@@ -7,11 +7,12 @@ import { findResponders } from '../../src/init/requests/responders.ts'
 import { Routers } from '../../src/init/requests/routers.ts'
 import { findServices } from '../../src/init/survey.ts'
 import { noRequestedTopics } from '../../src/service/traffic/requested-topics.ts'
-import { removeFolders, trial } from '../cli/run-cli.ts'
+import { removeFolders, sharedProcess } from '../cli/run-cli.ts'
 import { LONG } from '../long.ts'
 import { configIn, installed, observed } from './projects.ts'
 
 afterAll(removeFolders)
+const trial = sharedProcess()
 
 it('learns the route, port and body of a plain server, and tells the story of its lost request', LONG, async () => {
   const source = readFileSync(new URL('../service/programs/tickets.cjs', import.meta.url), 'utf8')
@@ -22,7 +23,19 @@ it('learns the route, port and body of a plain server, and tells the story of it
   expect((await trial(cwd, 'init')).code).toBe(0)
   expect(configIn(cwd)).toMatch(/requests: \[ ?{ path: '\/tickets', port: 8080, body: id => \({ ticketId: .*, seat: /)
   expect(configIn(cwd)).not.toContain('feeds:')
-  const { code, stdout } = await trial(cwd, 'run', '--seed', 'a', '--seeds', '8', '--jobs', '1', '--no-shrink')
+  const { code, stdout } = await trial(
+    cwd,
+    'run',
+    '--seed',
+    'a',
+    '--seeds',
+    '8',
+    '--jobs',
+    '1',
+    '--no-shrink',
+    '-x',
+    '1',
+  )
   const line = main.split('\n').findIndex(text => text.includes('writeHead(202)')) + 1
   expect(stdout).toMatch(new RegExp(`gets request (\\d+)[^]*request \\1 with 202.*main.js:${line}[^]*after the 202`))
   expect(code).toBe(1)

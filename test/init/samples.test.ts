@@ -19,11 +19,12 @@ import { parseSamples } from '../../src/service/feeds/samples/read-samples.ts'
 import { withId } from '../../src/service/feeds/samples/sample-fields.ts'
 import { withSamples } from '../../src/service/feeds/samples/sampled-input.ts'
 import { noRequestedTopics } from '../../src/service/traffic/requested-topics.ts'
-import { emptyFolder, removeFolders, trial } from '../cli/run-cli.ts'
-import { LONG } from '../long.ts'
+import { emptyFolder, removeFolders, sharedProcess } from '../cli/run-cli.ts'
+import { LONG, variants } from '../long.ts'
 import { configIn, CONSUMER, installed, observed, program, serviceOf } from './projects.ts'
 
 afterAll(removeFolders)
+const trial = sharedProcess()
 
 const ID = 1_000_042
 const kcat = (key: string | null, value: object | null, topic = 'parcels'): string => {
@@ -239,13 +240,13 @@ const replying = (accepts: string) =>
     }),
   })
 
-it.each([
+variants.each([
   ['always', 'false'],
   [
     'after the first record that finds its row',
     'rowCount > 0 && (globalThis.found = (globalThis.found ?? 0) + 1) === 1',
   ],
-])('does not accept a sample that gets an error reply %s', LONG, async (_, accepts) => {
+])('does not accept a sample that gets an error reply %s', async (_, accepts) => {
   const cwd = replying(accepts)
   const { code, stdout } = await trial(cwd, 'init', '--record', 'a.json')
   expect([code, configIn(cwd).includes('seed:')], stdout).toEqual([2, accepts !== 'false'])

@@ -6,7 +6,7 @@ import { feedOf } from '../../src/init/records/record-plan.ts'
 import { withServiceSeed } from '../../src/init/records/service-seed.ts'
 import { changed, constant, type Field, pathOf, text } from '../../src/init/records/shape.ts'
 import { removeFolders, trial } from '../cli/run-cli.ts'
-import { LONG } from '../long.ts'
+import { NIGHTLY, variants } from '../long.ts'
 import { configIn, installed, program } from './projects.ts'
 
 afterAll(removeFolders)
@@ -14,13 +14,13 @@ afterAll(removeFolders)
 const INSERT =
   "await pool.query('INSERT INTO parcels VALUES ($1, $2) ON CONFLICT DO NOTHING', [record.id, record.depot])"
 
-it.each([
+variants.each([
   [
     'a lookup',
     `if ((await pool.query('SELECT 1 FROM depots WHERE code = $1', [record.depot])).rowCount > 0) ${INSERT}`,
   ],
   ['a foreign key', `${INSERT}.catch(() => {})`],
-])('seeds the row that %s has missed', LONG, async (_, handler) => {
+])('seeds the row that %s has missed', async (_, handler) => {
   const cwd = installed({
     'a.json': '{"id":1,"depot":"north"}',
     'application-prod.yml': 'vault:\n  pin: QWERTY',
@@ -62,10 +62,10 @@ const LOST_UPDATE = `
   await pool.query('UPDATE cards SET balance = $1 WHERE code = $2', [rows[0].balance - amount, code])
   await pool.query("UPDATE redemptions SET status = 'approved' WHERE id = $1", [redemptionId])`
 
-it.each([
+variants.each([
   ['with samples', ['--record', 'parcels=a.json'], /shared: \['value.code'\]/],
   ['without samples', [], /code: [^,]*9000000 \+ \(id % 3\)/],
-])('lets records share the seeded rows that they update, %s', LONG, async (_, options, shared) => {
+])('lets records share the seeded rows that they update, %s', async (_, options, shared) => {
   const cwd = giftCards(LOST_UPDATE)
   const { stdout, stderr } = await trial(cwd, 'init', ...options)
   const config = configIn(cwd)
@@ -181,7 +181,7 @@ it('joins the rows of two feeds if a third feed has the keys of both', () => {
   expect(seed.cards).toEqual([0, 1, 2].map(n => ({ code: `GIFT-900000${n}`, serial: `S-900000${n}` })))
 })
 
-it('seeds the row that an UPDATE of a real process has missed, although the record has a result', LONG, async () => {
+it('seeds the row that an UPDATE of a real process has missed, although the record has a result', NIGHTLY, async () => {
   const cwd = giftCards(`
     const debit = 'UPDATE cards SET balance = balance - $1 WHERE code = $2 AND balance >= $1'
     const state = (await pool.query(debit, [amount, code])).rowCount > 0 ? 'approved' : 'declined'
@@ -196,7 +196,7 @@ const FEE = `
   if (house.rows.length === 0) return
   ${LOST_UPDATE}`
 
-it('keeps a constant row beside the shared rows of the same table', LONG, async () => {
+it('keeps a constant row beside the shared rows of the same table', NIGHTLY, async () => {
   const cwd = giftCards(FEE)
   const { stdout, stderr } = await trial(cwd, 'init', '--record', 'parcels=a.json')
   const config = configIn(cwd).replace(/\s+/g, ' ')

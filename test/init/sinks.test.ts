@@ -7,11 +7,12 @@ import { finalDraft, surmiseService } from '../../src/init/learn-service.ts'
 import { withRepeatsAllowed } from '../../src/init/propose-sinks.ts'
 import { Sinks } from '../../src/service/definition/sinks.ts'
 import { noRequestedTopics } from '../../src/service/traffic/requested-topics.ts'
-import { removeFolders, trial } from '../cli/run-cli.ts'
-import { LONG } from '../long.ts'
+import { removeFolders, sharedProcess } from '../cli/run-cli.ts'
+import { LONG, variants } from '../long.ts'
 import { configIn, CONSUMER, type Files, installed, observed, program, serviceOf } from './projects.ts'
 
 afterAll(removeFolders)
+const trial = sharedProcess()
 
 function proposed(seen: Partial<Observed>, draft: Partial<Draft> = {}, files: Files = {}, hasSideEffects = true) {
   const first = surmiseService(serviceOf({ 'index.js': CONSUMER, ...files }))
@@ -124,10 +125,10 @@ it('allows duplicates by entries that match the sink in every trial, and that ho
   expect([...places, ...others].filter(place => sinks.of(place).allowed.length > 0)).toEqual(places)
 })
 
-it.each([
+variants.each([
   ['a simulated service', []],
   ['a real process', ['--', 'node', 'main.js']],
-])('allows duplicates only in the sink that has them without faults, for %s', LONG, async (_, command) => {
+])('allows duplicates only in the sink that has them without faults, for %s', async (_, command) => {
   const cwd = installed({
     'a.json': '{"id":1}',
     'package.json': JSON.stringify({ scripts: { start: 'node main.js' }, dependencies: { kafkajs: '2', pg: '8' } }),

@@ -32,7 +32,7 @@ it('learns topics from settings and patterns, unusual ports, and which topic has
 
 it(
   'finds a database at an unusual port, the NODE_ENV that creates one table and the file with the other',
-  LONG,
+  NIGHTLY,
   async () => {
     const cwd = installed({
       'docker/init.sql': 'CREATE DATABASE post;\n\\c post\nCREATE TABLE routes (id text);',
@@ -65,7 +65,7 @@ it.each([
 
 it(
   'runs a service with a native client as a real process, also where this package is not installed',
-  LONG,
+  NIGHTLY,
   async () => {
     const cwd = installed({
       'node_modules/node-rdkafka/index.js': "module.exports = require('kafkajs')",
@@ -75,7 +75,10 @@ it(
       ),
     })
     rmSync(join(cwd, 'node_modules/kafka-trial'))
-    expect(await trial(cwd, 'init')).toMatchObject({ code: 0, stdout: expect.stringContaining('node-rdkafka') })
+    expect(await trial(cwd, 'init')).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining('node-rdkafka'),
+    })
     for (const part of ["command: ['node', 'main.js']", "BROKER_LIST: '{kafka}'", "name: 'parcels'", 'parcelId: `'])
       expect(configIn(cwd)).toContain(part)
     expect(await trial(cwd, 'list', 'workloads')).toMatchObject({ code: 0, stdout: expect.stringContaining('parcels') })

@@ -3,11 +3,12 @@ import { symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, expect, it } from 'vitest'
-import { removeFolders, trial } from '../../cli/run-cli.ts'
+import { removeFolders, sharedProcess } from '../../cli/run-cli.ts'
 import { LONG, NIGHTLY } from '../../long.ts'
 import { configIn, installed, program } from '../projects.ts'
 
 afterAll(removeFolders)
+const trial = sharedProcess()
 
 const POST = "fetch('http://post.test/labels', { method: 'POST', body: JSON.stringify(data) })"
 
@@ -39,7 +40,7 @@ it('learns types from PostgreSQL, and seeds the rows that are looked for or refe
   expect(code).toBe(0)
 })
 
-it('seeds numbers and flags by what the service does with them, whatever their names are', LONG, async () => {
+it('seeds numbers and flags by what the service does with them, whatever their names are', NIGHTLY, async () => {
   const cwd = installed({
     'schema.sql': `CREATE TABLE wards (id text PRIMARY KEY, beds int NOT NULL DEFAULT 0, taken int NOT NULL,
         admits boolean DEFAULT false, shut boolean DEFAULT false);
