@@ -36,11 +36,7 @@ describe('a service without a check', () => {
     expect(await outcome('')).toBe('valid')
   })
 
-  it('is told which record it has never handled', LONG, async () => {
-    expect(await outcome('drops')).toMatch(/never-handled +Record 100000\d .*orders/)
-  })
-
-  it('has not handled a record that it has only reported to Sentry', NIGHTLY, async () => {
+  it('has not handled a record that it has only reported to Sentry', LONG, async () => {
     const text = await outcome('drops reports')
     expect(text).toMatch(/never-handled +Record 100000\d .*orders/)
     expect(text).not.toContain('envelope')
@@ -88,7 +84,7 @@ describe('a service with TLS and SASL', () => {
 })
 
 describe('what counts as handled', () => {
-  it('is not owed from before the group began, which is the default of kafkajs', LONG, async () => {
+  it('is not owed from before the group began, which is the default of kafkajs', NIGHTLY, async () => {
     expect(await outcome('begins-at-the-end', { records: [60, 60] })).toBe('valid')
   })
 

@@ -206,7 +206,7 @@ it('a real process runs on a cluster with too few brokers for transactions', LON
     feeds: [{ name: 'orders' }],
     cluster: clusterOf({ a: broker(0, 'offsets.topic.replication.factor=2') }, { brokers: 2 }),
   })
-  await expect(runTrials({ workload, faults: 'none' })).resolves.toBeDefined()
+  await expect(runTrials({ workload, seed: 'a', faults: 'none' })).resolves.toBeDefined()
 })
 
 it('shrinking keeps all servers, and the partitions that the files declare', LONG, async () => {

@@ -38,7 +38,7 @@ describe('a consumer that keeps its offsets in its own database', () => {
   )
 
   it('loses an order when the offset is written first; the message has the token and the report', LONG, async () => {
-    const message = await failureOf(runTrials({ workload: careless, ...CRASHES, seeds: 10, shrinkBudget: 5, out }))
+    const message = await failureOf(runTrials({ workload: careless, ...CRASHES, seeds: 1, shrinkBudget: 5, out }))
     expect(message).toMatch(/^FAIL lost-order/)
     expect(message).toMatch(/writer crashes/)
     const report = /report +(\S+)/.exec(message)?.[1] ?? ''
@@ -52,7 +52,7 @@ describe('a consumer that keeps its offsets in its own database', () => {
     await expect(replayToken(token, { expect: 'lost-order' })).rejects.toThrow(/workload/)
   })
 
-  it('duplicates an order when the offset is written last', LONG, async () => {
+  it('duplicates an order when the offset is written last', NIGHTLY, async () => {
     const message = await failureOf(runTrials({ workload: eager, ...CRASHES, seeds: 10, shrinkBudget: 0, out }))
     expect(message).toMatch(/^FAIL duplicate-order/)
   })

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
 import { defineService, type ServiceDefinition } from '../../../src/index.ts'
 import { runTrials } from '../../../src/vitest/index.ts'
-import { LONG } from '../../long.ts'
+import { LONG, NIGHTLY } from '../../long.ts'
 
 const out = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
 afterAll(() => rmSync(out, { recursive: true, force: true }))
@@ -14,7 +14,7 @@ const entry = '../programs/booker.cjs'
 const file = 'data/books.db'
 
 /** @returns `valid`, or what was found */
-async function outcome(given: Partial<ServiceDefinition>, seeds = 1): Promise<string> {
+async function outcome(given: Partial<ServiceDefinition>, { seeds = 1, report = true } = {}): Promise<string> {
   try {
     const workload = defineService({
       name: 'booker',
@@ -25,7 +25,7 @@ async function outcome(given: Partial<ServiceDefinition>, seeds = 1): Promise<st
       sqlite: { file, migrations: ['CREATE TABLE books (id INTEGER PRIMARY KEY)', { entry, args: ['migrate'] }] },
       ...given,
     })
-    const totals = await runTrials({ workload, seed: 'x', seeds, shrinkBudget: 0, families: [], out })
+    const totals = await runTrials({ workload, seed: 'x', seeds, shrinkBudget: 0, families: [], report, out })
     return totals.valid === seeds ? 'valid' : JSON.stringify(totals)
   } catch (error) {
     return (error as Error).message
@@ -38,7 +38,7 @@ it('begins each trial with the migrated file, which a check can query', LONG, as
     seen.push(sql('SELECT count(note) AS count FROM books WHERE id > ?', [0]), sqlite[0]!.file)
     return []
   }
-  expect(await outcome({ check }, 2)).toBe('valid')
+  expect(await outcome({ check }, { seeds: 2 })).toBe('valid')
   expect(seen).toEqual([[{ count: 4 }], file, [{ count: 4 }], file])
 })
 
@@ -51,7 +51,7 @@ it('tells of a row that was rolled back, with its line', LONG, async () => {
 
 it(
   'finds rows in an attached file, in a table that needs a function of the service, and ids in blobs',
-  LONG,
+  NIGHTLY,
   async () => {
     const BEFORE = `ATTACH 'data/more.db' AS more;
     CREATE TABLE IF NOT EXISTS more.kept (value BLOB, size AS (doubled(length(value))))`
@@ -62,7 +62,7 @@ it(
 )
 
 it('finds work that two machines have both done', LONG, async () => {
-  expect(await outcome({ instances: 2 })).toContain('table books in data/books.db has it twice')
+  expect(await outcome({ instances: 2 }, { report: false })).toContain('table books in data/books.db has it twice')
 })
 
 it('names a migration that fails, and a definition without a file', LONG, async () => {

@@ -21,7 +21,7 @@ async function run(fields: string, ...flags: readonly string[]) {
     const common = { name: 'bookings', command: ${JSON.stringify(COMMAND)}, instances: 1, sinks: {} }
     export default { workloads: [defineService({ ...common, ${fields} })] }`,
   )
-  const { code, stdout, stderr } = await trial(folder, 'run', ...CONFIG, '--reporter', 'json', ...flags)
+  const { code, stdout, stderr } = await trial(folder, 'run', ...CONFIG, '--seed', 'a', '--reporter', 'json', ...flags)
   expect(stdout, stderr).not.toBe('')
   return { code, stderr, folder, ...(JSON.parse(stdout) as { passes: [Sweep]; failures: { report: string }[] }) }
 }
@@ -29,7 +29,7 @@ async function run(fields: string, ...flags: readonly string[]) {
 describe.skipIf(process.platform !== 'linux')('a real process that takes requests', () => {
   it('fails if it responds before its write, and its recording replays without its cookies', LONG, async () => {
     const fields = `env: { EARLY: '1' }, requests: [{ path: '/bookings' }]`
-    const { code, failures, folder } = await run(fields, '--faults', 'kill')
+    const { code, failures, folder } = await run(fields, '--scenario', 'kill before Produce booked', '--no-shrink')
     expect(code).toBe(1)
     expect(failures).toMatchObject([{ anomaly: 'never-handled', causes: [{ code: 'response-before-write' }] }])
     const stored = dirname(failures[0]!.report)

@@ -15,7 +15,7 @@ import { runTrial } from '../../../src/trial/run-plan.ts'
 import { planOfSeed, recordPointNames, surveyPoints, wasInjected } from '../../../src/trial/users/scenario-trial.ts'
 import { runTrials } from '../../../src/vitest/index.ts'
 import type { Workload } from '../../../workloads/contract.ts'
-import { emptyFolder, ENTRY, removeFolders, trial } from '../../cli/run-cli.ts'
+import { emptyFolder, ENTRY, removeFolders, sharedProcess } from '../../cli/run-cli.ts'
 import { LONG } from '../../long.ts'
 import { reportOf } from '../../reports/planted-mistakes.ts'
 
@@ -29,6 +29,7 @@ const fieldsOf = (MISTAKE: string, MAIL_URL = 'http://mail.example.com') => ({
 const mailer = defineService(fieldsOf(''))
 
 afterAll(removeFolders)
+const trial = sharedProcess()
 
 const planOf = (workload: Workload, steps: string | readonly ScenarioStep[]) =>
   planOfSeed('a', { ...DEFAULT_GENERATE_OPTIONS, workload: workload.name, scenario: scenarioOf(steps) }, workload)
@@ -99,7 +100,7 @@ describe('a scenario', () => {
 
   it('that never fires fails its test, also if unknown trials are accepted', LONG, async () => {
     const scenario = [{ before: 'Produce bills', fault: 'kill' }] as const
-    const options = { workload: mailer, seeds: 1, unknown: 'ignore', out: emptyFolder() } as const
+    const options = { workload: mailer, seed: 'a', seeds: 1, unknown: 'ignore', out: emptyFolder() } as const
     await expect(runTrials({ ...options, scenario })).rejects.toThrow('before Produce bills')
     expect(await runTrials({ ...options, scenario: 'cut before POST /send' })).toMatchObject({ valid: 1 })
   })
@@ -189,7 +190,7 @@ describe('trial run', LONG, () => {
 
   it('goes on after a duplicate, reports the loss first, and prints a command for its seed', async () => {
     const folder = projectWith(fieldsOf('repeats gives-up'))
-    const flags = ['--faults', 'kill,refuse', '--max-failures', '1', '--reporter', 'json']
+    const flags = ['--faults', 'kill,refuse', '--max-failures', '1', '--reporter', 'json', '--report', 'never']
     const { code, stdout } = await trial(folder, 'run', ...FLAGS, ...flags)
     const { failures, passes } = JSON.parse(stdout) as Outcome
     expect({ code, anomalies: failures.map(one => one.anomaly) }).toEqual({

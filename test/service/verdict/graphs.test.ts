@@ -1,7 +1,7 @@
 /** Generates services as graphs of topics and tables, and tests that no loss in a required sink is valid. */
 import fc from 'fast-check'
-import { expect } from 'vitest'
-import { itScaled } from '../../long.ts'
+import { describe, expect, it } from 'vitest'
+import { NIGHTLY } from '../../long.ts'
 import { idOf, type Model, outcomeOf, upTo } from './model-service.ts'
 
 const STEPS = upTo(4)
@@ -62,7 +62,7 @@ function modelOf(graph: Graph): Model {
   }
 }
 
-itScaled('a run is valid, but never after a step has lost its side effect in one sink', 1_000, async numRuns => {
+async function checkGraphs(numRuns: number): Promise<void> {
   let lossesOnCycles = 0
   const property = fc.asyncProperty(graphs, async graph => {
     const [model, lost] = [modelOf(graph), graph.loss.node % graph.nodes.length]
@@ -76,4 +76,9 @@ itScaled('a run is valid, but never after a step has lost its side effect in one
   })
   await fc.assert(property, { seed: 1, numRuns })
   expect(lossesOnCycles).toBeGreaterThan(numRuns / 5)
+}
+
+describe('a run is valid, but never after a step has lost its side effect in one sink', () => {
+  it('in 100 graphs', () => checkGraphs(100))
+  it('in 1 000 graphs', NIGHTLY, () => checkGraphs(1_000))
 })

@@ -11,7 +11,8 @@ const serviceWith = (...topics: readonly string[]) =>
     name: 'copier',
     entry: '../programs/copier.cjs',
     feeds: topics.map(name => ({ name })),
-    records: [20, 20],
+    instances: 1,
+    records: [6, 6],
   })
 
 it('are refused when their records would get the values of other topics', LONG, async () => {

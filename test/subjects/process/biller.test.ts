@@ -41,13 +41,14 @@ function project(variant: string, more: string): string {
 }
 
 async function run(variant: string, more: string, ...flags: readonly string[]) {
-  const { code, stdout, stderr } = await trial(project(variant, more), 'run', ...CONFIG, '--reporter', 'json', ...flags)
+  const usual = [...CONFIG, '--seed', 'a', '--reporter', 'json']
+  const { code, stdout, stderr } = await trial(project(variant, more), 'run', ...usual, ...flags)
   expect(stdout, stderr).not.toBe('')
   return { code, stderr, ...(JSON.parse(stdout) as { passes: readonly Sweep[]; failures: readonly object[] }) }
 }
 
 describe.skipIf(process.platform === 'win32')('a real process with PostgreSQL', LONG, () => {
-  it('gets no verdict if it only writes dead letters', async () => {
+  it('gets no verdict if it only writes dead letters', NIGHTLY, async () => {
     const { code, stderr } = await run('logs-errors', `sinks: { 'table bills': { role: 'dead-letter' } }`)
     expect(code, stderr).toBe(2)
     expect(stderr).toContain('table bills')

@@ -6,7 +6,7 @@ import { afterAll, describe, expect, it } from 'vitest'
 import type { Repetition, Sweep } from '../../../src/sweep/sweep.ts'
 import { defineService } from '../../../src/index.ts'
 import { readExperimentToken } from '../../../src/subjects/process/experiment-token.ts'
-import { emptyFolder, ENTRY, removeFolders, trial } from '../../cli/run-cli.ts'
+import { emptyFolder, ENTRY, removeFolders, sharedProcess } from '../../cli/run-cli.ts'
 import { LONG, NIGHTLY } from '../../long.ts'
 
 const MAILER = fileURLToPath(new URL('../../service/programs/real-mailer.cjs', import.meta.url))
@@ -25,6 +25,7 @@ interface Outcome {
 }
 
 afterAll(removeFolders)
+const trial = sharedProcess()
 
 async function run(env: object, more: object, ...flags: readonly string[]) {
   const folder = emptyFolder()
@@ -40,8 +41,8 @@ async function run(env: object, more: object, ...flags: readonly string[]) {
     `import { defineService } from ${JSON.stringify(ENTRY)}
     export default { workloads: [defineService(${JSON.stringify(fields)})] }`,
   )
-  const reporters = ['--reporter', 'json', '--reporter', 'html=page.html']
-  const { code, stdout, stderr } = await trial(folder, 'run', '--config', 'trial.config.mjs', ...reporters, ...flags)
+  const usual = ['--seed', 'a', '--jobs', '1', '--reporter', 'json', '--reporter', 'html=page.html']
+  const { code, stdout, stderr } = await trial(folder, 'run', '--config', 'trial.config.mjs', ...usual, ...flags)
   expect(stdout, stderr).not.toBe('')
   return { code, stderr, folder, ...(JSON.parse(stdout) as Outcome) }
 }
@@ -84,17 +85,12 @@ describe.skipIf(process.platform === 'win32')('a real process whose host keeps f
     for (const { report } of failures) expect(table).toContain(`href="${report}"`)
   })
 
-  it('fails with no-progress if it has not recovered within the time of its definition', async () => {
-    const { code, failures } = await run({ ON_ERROR: 'hangs' }, { recoveryMs: 3_000 }, '--faults', 'refuse')
+  it('fails with no-progress after `recoveryMs`, and its token keeps ZooKeeper mode', async () => {
+    const flags = ['--scenario', REFUSAL, '--metadata', 'zookeeper', '--report', 'never']
+    const { code, failures } = await run({ ON_ERROR: 'hangs' }, { recoveryMs: 3_000 }, ...flags)
     expect(code).toBe(1)
     expect(failures).toMatchObject([{ anomaly: 'no-progress', repetition: { round: REFUSAL, failed: 1, runs: 1 } }])
-  })
-
-  it('runs a scenario in ZooKeeper mode, which its token keeps', async () => {
-    const flags = ['--scenario', REFUSAL, '--metadata', 'zookeeper']
-    const { code, failures } = await run({ ON_ERROR: 'gives-up' }, {}, ...flags)
-    expect(code).toBe(1)
-    expect(readExperimentToken(failures[0]!.token)).toMatchObject({ metadata: 'zookeeper', anomaly: 'never-handled' })
+    expect(readExperimentToken(failures[0]!.token)).toMatchObject({ metadata: 'zookeeper', anomaly: 'no-progress' })
   })
 
   it('gets no verdict without that time, since it may be backing off, but a token and a report', NIGHTLY, async () => {

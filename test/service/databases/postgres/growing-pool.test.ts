@@ -3,7 +3,7 @@ import { beforeAll, describe, expect, it } from 'vitest'
 import { PostgresDatabase } from '../../../../src/service/databases/postgres/database.ts'
 import { loadPglite } from '../../../../src/service/databases/postgres/pglite-package.ts'
 import { FIRST_PROCESSES, MAX_PROCESSES } from '../../../../src/service/databases/postgres/process-pool.ts'
-import { LONG } from '../../../long.ts'
+import { LONG, NIGHTLY } from '../../../long.ts'
 import { runWithDatabase, type WorldOptions } from './world.ts'
 
 const SCHEMA = `create extension citext; create extension pgcrypto;
@@ -111,7 +111,7 @@ describe('the pool of processes', LONG, () => {
   it.each([
     [MAX_PROCESSES, { lines: ['open'], wasExhausted: false }],
     [MAX_PROCESSES + 1, { lines: [], wasExhausted: true }],
-  ])('says whether %i transactions are beyond its limit', async (count, outcome) => {
+  ])('says whether %i transactions are beyond its limit', NIGHTLY, async (count, outcome) => {
     expect(await run(`await open(${count}, 'begin'); print('open')`)).toMatchObject(outcome)
   })
 })

@@ -184,7 +184,7 @@ describe.skipIf(process.platform !== 'linux')('a real process with `server`', LO
         .then(() => db.query('DO $$ BEGIN LOOP END LOOP; END $$'))`
     const seen = join(emptyFolder(), 'seen')
     const cwd = project({ command: [process.execPath, '-e', asks], cwd: PROGRAMS, env: { SEEN: seen } })
-    const harness = spawn(process.execPath, [MAIN, 'run', ...CONFIG], { cwd, stdio: 'ignore' })
+    const harness = spawn(process.execPath, [MAIN, 'run', '--seed', 'a', ...CONFIG], { cwd, stdio: 'ignore' })
     const read = (): { pid: number; path: string } => JSON.parse(readFileSync(seen, 'utf8'))
     const { pid, path } = await vi.waitFor(read, { timeout: 120_000, interval: 500 }).finally(() => harness.kill(9))
     await once(harness, 'close')
@@ -196,7 +196,7 @@ describe.skipIf(process.platform !== 'linux')('a real process with `server`', LO
   it('is needed for a replication connection, which PGlite refuses', async () => {
     const connects = "new (require('pg').Client)({ replication: 'database' }).on('error', () => {}).connect()"
     const cwd = project({ command: [process.execPath, '-e', connects], cwd: PROGRAMS, postgres: { migrations } })
-    const { code, stderr } = await trial(cwd, 'run', ...CONFIG)
+    const { code, stderr } = await trial(cwd, 'run', '--seed', 'a', ...CONFIG)
     expect(code, stderr).toBe(64)
     expect(stderr).toContain("server: 'postgres'")
   })

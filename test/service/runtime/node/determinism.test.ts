@@ -6,9 +6,7 @@ import { LONG } from '../../../long.ts'
 
 /** Compiles the same files in another process. */
 const OTHER = `
-const { createJiti } = require('jiti')
-createJiti(process.cwd() + '/').import('./test/service/runtime/node/repeated-trial.ts')
-.then(async ({ repeatedTrial }) => {
+import('./test/service/runtime/node/repeated-trial.ts').then(async ({ repeatedTrial }) => {
   process.stdout.write(JSON.stringify(await repeatedTrial()))
 })`
 
@@ -16,6 +14,11 @@ it('gives the same digest twice, and in another process', LONG, async () => {
   const first = await repeatedTrial()
   expect(first.lines.length).toBeGreaterThan(20)
   expect(await repeatedTrial()).toEqual(first)
-  const { stdout } = await promisify(execFile)(process.execPath, ['-e', OTHER])
+  const { stdout } = await promisify(execFile)(process.execPath, [
+    '--import',
+    './scripts/run-typescript.mjs',
+    '-e',
+    OTHER,
+  ])
   expect(JSON.parse(stdout)).toEqual(first)
 })

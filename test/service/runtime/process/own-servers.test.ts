@@ -31,7 +31,7 @@ function project(cache: string, brokers = 'process.env.KAFKA_BROKERS'): string {
 
 async function run(machine: Machine, cwd: string, ...flags: readonly string[]) {
   const usual =
-    '--feed orders --instances 1 --faults none --add-reporter json=result --env HOOK={http} REDIS_HOST=cache'
+    '--seed a --feed orders --instances 1 --faults none --add-reporter json=result --env HOOK={http} REDIS_HOST=cache'
   const outcome = await trialOn(machine, cwd, 'run', ...usual.split(' '), ...flags, '--', ...COMMAND)
   const passes: readonly Sweep[] = outcome.code > 2 ? [] : JSON.parse(readFileSync(join(cwd, 'result'), 'utf8')).passes
   return { ...outcome, network: passes[0]?.network, hasStarted: existsSync(join(cwd, 'started')) }

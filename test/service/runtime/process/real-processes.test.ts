@@ -1,4 +1,5 @@
 /** Real processes on their own ports: what they reach, what pauses and kills do, and how soon they time out. */
+import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -17,6 +18,10 @@ const node = (code: string): string[] => [process.execPath, '-e', code]
 const lineOf = ({ lines }: Session, pattern: RegExp): Promise<string> =>
   vi.waitUntil(() => lines.find(line => pattern.test(line)), WAIT)
 const marks = ({ observed }: Session): string[] => observed.map(one => (one.kind === 'mark' ? one.name : one.kind))
+
+/** Waits until the cluster has run for so long, to show that something does not happen in that time. */
+const simulated = ({ act, trial }: Session, ms: number): Promise<void> =>
+  new Promise(resolve => act(() => trial.simulation.schedule(ms * 1_000, () => resolve())))
 
 /** Tells its brokers and stays: the test speaks in its place. */
 const IDLE = ['sh', '-c', 'echo "$KAFKA_BOOTSTRAP_SERVERS"; exec sleep 600']
@@ -58,7 +63,8 @@ describe.skipIf(process.platform === 'win32')('real processes', LONG, () => {
       session.act(() => session.trial.world.machine(host).crashProcess())
       session.expire(host)
       expect((await enter()).errorCode).toBe(0)
-      await sleep(150)
+      await vi.waitUntil(() => marks(session).includes(mark), WAIT)
+      await simulated(session, 150)
       expect(marks(session).filter(one => one === mark)).toHaveLength(1)
     }),
   )
@@ -84,7 +90,7 @@ describe.skipIf(process.platform === 'win32')('real processes', LONG, () => {
       await vi.waitUntil(() => timeouts().length > 0, WAIT)
       session.act(() => machine.resume())
       await begin()
-      await sleep(150)
+      await simulated(session, 150)
       expect(timeouts()).toMatchObject([{ transactionalId: 'a', isForced: true }])
     }))
 
@@ -98,25 +104,32 @@ describe.skipIf(process.platform === 'win32')('real processes', LONG, () => {
       const fetched = await new TcpClient(ports[leader - 1]!).request<any>(ApiKey.Fetch, 4, fetch)
       expect(fetched.responses[0].partitions[0].errorCode).toBe(0)
       session.act(() => session.trial.world.machine('broker-1').crashProcess())
-      await sleep(50)
-      await expect(globalThis.fetch(`http://127.0.0.1:${ports[0]}`)).rejects.toMatchObject({
-        cause: { code: 'ECONNREFUSED' },
-      })
+      const refused = { cause: { code: 'ECONNREFUSED' } }
+      await vi.waitFor(
+        () => expect(globalThis.fetch(`http://127.0.0.1:${ports[0]}`)).rejects.toMatchObject(refused),
+        WAIT,
+      )
     }))
 
   it('a pause stops the process until it is resumed', () =>
-    withSession({ command: node('setInterval(() => console.log("tick"), 5)'), instances: 1 }, async session => {
-      const machine = session.trial.world.machine(session.hosts[0]!)
-      session.start(machine.host)
-      await lineOf(session, /tick/)
-      session.act(() => machine.pause())
-      await sleep(200)
-      const { length } = session.lines
-      await sleep(200)
-      expect(session.lines).toHaveLength(length)
-      session.act(() => machine.resume())
-      await vi.waitUntil(() => session.lines.length > length, WAIT)
-    }))
+    withSession(
+      { command: node('setInterval(() => console.log("%s", process.pid), 5)'), instances: 1 },
+      async session => {
+        const machine = session.trial.world.machine(session.hosts[0]!)
+        session.start(machine.host)
+        const pid = await lineOf(session, /^\d+$/)
+        session.act(() => machine.pause())
+        const state = (): string => execFileSync('ps', ['-o', 'state=', '-p', pid], { encoding: 'utf8' })
+        await vi.waitUntil(() => state().startsWith('T'), WAIT)
+        // Lines that the process wrote before it stopped may still be in the pipe.
+        await simulated(session, 200)
+        const { length } = session.lines
+        await simulated(session, 200)
+        expect(session.lines).toHaveLength(length)
+        session.act(() => machine.resume())
+        await vi.waitUntil(() => session.lines.length > length, WAIT)
+      },
+    ))
 
   it('calls to all hosts reach the trial, also with TLS, and an exit comes after them', () => {
     const command = node(`(async () => {

@@ -107,7 +107,7 @@ async function expectNoSecrets(cwd: string, ...args: readonly string[]) {
 }
 
 const REPORTERS = ['pretty', ...REPORTER_NAMES.map(name => `${name}=out/${name}.txt`)].join()
-const RUN = ['run', '--faults', 'kill', '--reporter', REPORTERS]
+const RUN = ['run', '--seed', 'a', '--faults', 'kill', '--reporter', REPORTERS]
 
 describe.skipIf(process.platform === 'win32')('planted secrets', LONG, () => {
   it('are not in what init writes, nor in the results of its config', async () => {
