@@ -51,6 +51,8 @@ function trial(...args) {
 const serve = (out, flags, command) =>
   trial(
     'serve',
+    '--seed',
+    'clients',
     '--port',
     port,
     '--out',

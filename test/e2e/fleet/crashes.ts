@@ -5,7 +5,6 @@
 import assert from 'node:assert/strict'
 import { readdirSync, statSync, truncateSync } from 'node:fs'
 import { join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { LocalFleet, until } from '../../../bench/fleet/local-fleet.ts'
 import {
   activeJobs,
@@ -19,6 +18,8 @@ import {
 } from './answers.ts'
 
 const EVERY_SECOND = ['--appendonly', 'yes', '--appendfsync', 'everysec']
+/** About what Redis appends in half a second of the campaign. */
+const MIN_LOST_BYTES = 20_000
 
 /** The file to which Redis appends, in Redis 7 and before. */
 function appendOnlyFile(fleet: LocalFleet): string {
@@ -29,11 +30,11 @@ function appendOnlyFile(fleet: LocalFleet): string {
   )
 }
 
-/** The kernel keeps what a killed process has written, so the last second is cut off here, as by a power failure. */
+/** The kernel keeps what a killed process has written, so its last writes are cut off, as by a power failure. */
 async function crashRedis(fleet: LocalFleet): Promise<number> {
   const file = appendOnlyFile(fleet)
   const { size } = statSync(file)
-  await sleep(1_000)
+  await until('writes of Redis', async () => statSync(file).size >= size + MIN_LOST_BYTES)
   await fleet.server.stop('SIGKILL')
   const lost = statSync(file).size - size
   truncateSync(file, size)
