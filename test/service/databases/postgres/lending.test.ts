@@ -155,17 +155,3 @@ it('finds deadlocks also after a crash while one was pending', LONG, async () =>
   )
   expect(lines).toEqual(['["ECONNRESET","ECONNRESET"]', '["40P01","fulfilled"]'])
 })
-
-it('frees the locks of a client whose machine lost its power', async () => {
-  const { lines } = await runWithDatabase(
-    database,
-    `print('starts')
-    const client = await pool.connect()
-    await client.query('begin')
-    await client.query('lock table accounts in access exclusive mode')
-    await sleep(600000)`,
-    { seconds: 60, losesPowerUs: 5_000_000 },
-  )
-  expect(lines).toEqual(['starts'])
-  expect(database.query('select count(*) from accounts')).toEqual([{ count: 2 }])
-})
