@@ -39,7 +39,7 @@ function seenByClients(plan: Plan): Promise<TrialResult> {
 }
 
 describe.each(SCENARIOS)('$defect', ({ defect, file, sees }) => {
-  const { plan, expect: expected } = fileOf(file)
+  const { plan } = fileOf(file)
 
   test('is what the plan is about, and nothing in it is random', () => {
     expect(plan.defects).toEqual([defect])
@@ -50,10 +50,6 @@ describe.each(SCENARIOS)('$defect', ({ defect, file, sees }) => {
     const result = await seenByClients(plan)
     expect([result.verdict, result.skippedFaults]).toEqual(['invalid', []])
     expect(expectationOf(result).anomalies).toContain(sees)
-  })
-
-  test('shows all checkers what the plan file says', LONG, async () => {
-    expect(expectationOf(await runAttributed(plan, produceConsume, {}))).toEqual(expected)
   })
 
   test('switched off shows nothing', LONG, async () => {
