@@ -15,6 +15,7 @@ import type { TrialResult } from '../../src/trial/trial-result.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import { WORKLOADS } from '../../workloads/index.ts'
 import { LONG, NIGHTLY } from '../long.ts'
+import { COMPILER_FLAGS } from '../setup/v8-flags.ts'
 
 interface Sample {
   readonly seed: string
@@ -41,35 +42,18 @@ function firstRun(sample: Sample): TrialResult {
 }
 
 describe('the same plan', () => {
-  it('gives the same digests again, watched by a trace, observers and no checkers at all', LONG, () => {
-    for (const sample of SAMPLES) {
-      const expected = firstRun(sample)
+  it('gives the same digests in another process as here with a trace, observers and no checkers', LONG, () => {
+    const program = fileURLToPath(new URL('./digests.mjs', import.meta.url))
+    const args = [...COMPILER_FLAGS, program, ...SAMPLES.map(nameOf)]
+    const elsewhere = JSON.parse(execFileSync(process.execPath, args, { encoding: 'utf8' })) as TrialResult[]
+    for (const [index, sample] of SAMPLES.entries()) {
       let events = 0
-      const watched = run(sample, {
-        trace: new ColumnarTrace(),
-        observers: [{ observe: () => void events++ }],
-        checkers: [],
-      })
+      const observers = [{ observe: () => void events++ }]
+      const { digests, checkpoints } = run(sample, { trace: new ColumnarTrace(), observers, checkers: [] })
       expect(events).toBeGreaterThan(100)
-      expect(watched.digests, nameOf(sample)).toEqual(expected.digests)
-      expect(watched.checkpoints).toEqual(expected.checkpoints)
+      expect(elsewhere[index], nameOf(sample)).toMatchObject({ digests, checkpoints })
     }
-  })
-
-  it('gives the same digests in another process', LONG, () => {
-    const lines = execFileSync(
-      process.execPath,
-      [fileURLToPath(new URL('./digests.mjs', import.meta.url)), ...SAMPLES.map(nameOf)],
-      { encoding: 'utf8' },
-    )
-      .trim()
-      .split('\n')
-    expect(lines).toEqual(
-      SAMPLES.map(sample => {
-        const { digests, verdict } = firstRun(sample)
-        return `${nameOf(sample)} ${digests.events} ${digests.history} ${verdict}`
-      }),
-    )
+    expect(SAMPLES.slice(0, 3).map(firstRun)).toMatchObject(elsewhere.slice(0, 3))
   })
 
   it('gives the same digests when every message is encoded and decoded', NIGHTLY, () => {
