@@ -3,12 +3,12 @@
  * of the committed log prefix, and clients that retry reach the same result as without the crash. Tests a crash at
  * every operation, not at random operations.
  */
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { loadState } from '../../../../src/kafka/coordinator/load-state.ts'
 import { GroupState } from '../../../../src/kafka/coordinator/group/group-state.ts'
 import { GROUP_TOPIC } from '../../../../src/kafka/coordinator/internal-topics.ts'
 import { Coordinator, form, joinNew, settled } from './group-fixture.ts'
-import { LONG } from '../../../long.ts'
+import { LONG, NIGHTLY } from '../../../long.ts'
 
 type Step = (coordinator: Coordinator) => void
 
@@ -117,46 +117,52 @@ test(
   },
 )
 
-test.each(['before append', 'before commit', 'before answer'] as const)(
-  'killed %s of each of two hundred operations: the next one has the committed prefix, and who asks again sees the ' +
-    'same offsets in the end',
-  LONG,
-  boundary => {
-    let unchanged = 0
-    /**
-     * Final offsets that clients fetch when the coordinator crashes during operation `kill` and the client repeats it.
-     */
-    const final = (kill: number): (number | string)[] => {
-      const coordinator = new Coordinator({ server: { groupConsumerAssignmentIntervalMs: 0 } })
-      coordinator.topic('orders', 2)
-      scenario().forEach((step, i) => {
-        if (i === kill) {
-          coordinator.logs.commitsAtOnce = boundary === 'before answer'
-          if (boundary !== 'before append') step(coordinator)
-          coordinator.logs.commitsAtOnce = true
-          const committed = replayed(coordinator, true).digest
-          const end = coordinator.logs.log(0).highWatermark
-          coordinator.failOver()
-          // The new coordinator may append records at once, because it completes rebalances without members.
-          const untouched = coordinator.logs.log(0).end === end
-          if (untouched) unchanged++
-          expect(coordinator.state.digest, `operation ${i}`).toBe(
-            untouched ? committed : replayed(coordinator, false).digest,
-          )
-        }
-        step(coordinator)
-      })
-      return ['simple-0', 'simple-1', 'simple-2'].flatMap(groupId => [
-        coordinator.fetch({ groupId }),
-        coordinator.fetch({ groupId, requireStable: true }),
-      ])
-    }
-    const undisturbed = final(-1)
-    expect(undisturbed).toEqual([18, 'UNSTABLE_OFFSET_COMMIT', 19, 'UNSTABLE_OFFSET_COMMIT', 17, 17])
-    for (let kill = 0; kill < 200; kill++) expect(final(kill), `operation ${kill}`).toEqual(undisturbed)
-    expect(unchanged).toBeGreaterThan(150)
-  },
-)
+const BOUNDARIES = ['before append', 'before commit', 'before answer'] as const
+
+/** The next coordinator must have the committed prefix, and a client that retries must get the same final offsets. */
+function expectRecovery(boundary: (typeof BOUNDARIES)[number], isKilled: (operation: number) => boolean): void {
+  const kills = [...scenario().keys()].filter(isKilled)
+  let unchanged = 0
+  /**
+   * Final offsets that clients fetch when the coordinator crashes during operation `kill` and the client repeats it.
+   */
+  const final = (kill: number): (number | string)[] => {
+    const coordinator = new Coordinator({ server: { groupConsumerAssignmentIntervalMs: 0 } })
+    coordinator.topic('orders', 2)
+    scenario().forEach((step, i) => {
+      if (i === kill) {
+        coordinator.logs.commitsAtOnce = boundary === 'before answer'
+        if (boundary !== 'before append') step(coordinator)
+        coordinator.logs.commitsAtOnce = true
+        const committed = replayed(coordinator, true).digest
+        const end = coordinator.logs.log(0).highWatermark
+        coordinator.failOver()
+        // The new coordinator may append records at once, because it completes rebalances without members.
+        const untouched = coordinator.logs.log(0).end === end
+        if (untouched) unchanged++
+        expect(coordinator.state.digest, `operation ${i}`).toBe(
+          untouched ? committed : replayed(coordinator, false).digest,
+        )
+      }
+      step(coordinator)
+    })
+    return ['simple-0', 'simple-1', 'simple-2'].flatMap(groupId => [
+      coordinator.fetch({ groupId }),
+      coordinator.fetch({ groupId, requireStable: true }),
+    ])
+  }
+  const undisturbed = final(-1)
+  expect(undisturbed).toEqual([18, 'UNSTABLE_OFFSET_COMMIT', 19, 'UNSTABLE_OFFSET_COMMIT', 17, 17])
+  for (const kill of kills) expect(final(kill), `operation ${kill}`).toEqual(undisturbed)
+  expect(unchanged).toBeGreaterThan(0.75 * kills.length)
+}
+
+// A round has ten operations, so every third one covers all their kinds.
+describe.each(BOUNDARIES)('a coordinator that is killed %s', boundary => {
+  const third = BOUNDARIES.indexOf(boundary)
+  test('recovers at every third operation', LONG, () => expectRecovery(boundary, i => i % 3 === third))
+  test('recovers at the other operations', NIGHTLY, () => expectRecovery(boundary, i => i % 3 !== third))
+})
 
 test('a group that was forming is formed again, however often its coordinator dies', () => {
   const coordinator = new Coordinator()
