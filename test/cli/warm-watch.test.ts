@@ -8,6 +8,7 @@ import { afterAll, expect, it, onTestFinished } from 'vitest'
 import { type Aspect, stateOf } from '../../src/subjects/simulation/executors/file-uses.ts'
 import { WatchedFiles } from '../../src/cli/watch/watched-files.ts'
 import { LONG } from '../long.ts'
+import { COMPILER_FLAGS } from '../setup/v8-flags.ts'
 import { folderWith, type ProjectFiles } from './project-folder.ts'
 import { MAIN, removeFolders } from './run-cli.ts'
 
@@ -52,7 +53,10 @@ it('sees every edit, and restarts only for those that a warm process cannot take
   const cwd = folderWith(PROJECT)
   const flags =
     '--watch --progress none --seeds 1 --faults none --nodes 1 --sim-time 1s --reporter jsonl=out.jsonl'.split(' ')
-  const child = spawn(process.execPath, [MAIN, 'run', ...flags], { cwd, stdio: ['ignore', 'pipe', 'inherit'] })
+  const child = spawn(process.execPath, [...COMPILER_FLAGS, MAIN, 'run', '--seed', '1', ...flags], {
+    cwd,
+    stdio: ['ignore', 'pipe', 'inherit'],
+  })
   onTestFinished(() => void child.kill())
   const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]()
   let pid = 0

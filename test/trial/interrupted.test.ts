@@ -1,10 +1,10 @@
 /** Tests that an interrupted campaign ends soon, even when a trial never ends. */
 import { spawn } from 'node:child_process'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { afterAll, expect, it } from 'vitest'
+import { afterAll, expect, it, vi } from 'vitest'
 import { shrink } from '../../src/plan/shrink/shrink.ts'
 import { SMALL } from '../plan/fixture.ts'
 import { LONG } from '../long.ts'
@@ -19,27 +19,24 @@ it('SIGTERM gives up a trial whose client hangs', LONG, async () => {
     join(folder, 'trial.config.ts'),
     `
 import { defineWorkload } from '${index}'
-export default { workloads: [defineWorkload({ name: 'hangs', clients: { async hangs() { for (;;); } } })] }
+import { writeFileSync } from 'node:fs'
+const clients = { async hangs() { writeFileSync('hangs', ''); for (;;); } }
+export default { workloads: [defineWorkload({ name: 'hangs', clients })] }
 `,
   )
   const child = spawn(
     process.execPath,
-    [MAIN, 'run', 'hangs', '--seeds', '3', '--jobs', '1', '--progress', 'none', '--faults', 'none'],
+    [MAIN, 'run', 'hangs', '--seed', '1', '--seeds', '3', '--jobs', '1', '--progress', 'none', '--faults', 'none'],
     { cwd: folder },
   )
   const output = { text: '' }
-  let isSignalled = false
-  for (const stream of [child.stdout, child.stderr]) {
-    stream.setEncoding('utf8').on('data', (text: string) => {
-      output.text += text
-      if (isSignalled || !output.text.includes('1 worker')) return
-      isSignalled = true
-      // Output of a blocked thread never arrives, so allow some time for the trial to begin.
-      setTimeout(() => child.kill('SIGTERM'), 3_000)
-    })
-  }
-  const code = await new Promise(resolve => void child.on('close', resolve))
-  expect(code).toBe(143)
+  for (const stream of [child.stdout, child.stderr])
+    stream.setEncoding('utf8').on('data', (text: string) => (output.text += text))
+  const code = new Promise(resolve => void child.on('close', resolve))
+  // Output of a blocked thread never arrives, so the client writes a file.
+  await vi.waitUntil(() => child.exitCode !== null || existsSync(join(folder, 'hangs')), 600_000)
+  child.kill('SIGTERM')
+  expect(await code).toBe(143)
   expect(output.text).toMatch(/interrupted: finishing the trials that run/)
   // A trial that is given up because it hangs would count as unknown.
   expect(output.text).toMatch(/^0 trials: /m)

@@ -28,6 +28,15 @@ it.skipIf(process.platform !== 'linux').for([
     join(cwd, 'trial.config.ts'),
     `import { defineService } from 'kafka-trial'\nexport default { workloads: [defineService(${definition})] }`,
   )
-  const { status, stderr } = run(process.execPath, join(PACKAGE, 'bin/trial.js'), 'run', 'a', '--jobs', '1')
+  const { status, stderr } = run(
+    process.execPath,
+    join(PACKAGE, 'bin/trial.js'),
+    'run',
+    'a',
+    '--seed',
+    '1',
+    '--jobs',
+    '1',
+  )
   expect({ status, stderr }).toEqual({ status: 74, stderr: expect.stringContaining(TMPDIR) })
 })
