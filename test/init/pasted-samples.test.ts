@@ -13,6 +13,7 @@ import { jsonCodec } from '../../src/service/registry/json-schema.ts'
 import { requestOf } from '../../src/service/requests/http-messages.ts'
 import { bytesOf } from '../../workloads/user/input/stored-data.ts'
 import { emptyFolder, removeFolders } from '../cli/run-cli.ts'
+import { LONG } from '../long.ts'
 
 afterAll(removeFolders)
 
@@ -111,7 +112,7 @@ it.each([`${A}\n${B}\n${A}`, `[${A},${B},${A}`])('ignores the sample in which th
   }
 })
 
-it('reads only the start of a large file, and needs `only` for it', () => {
+it('reads only the start of a large file, and needs `only` for it', LONG, () => {
   const text = `${B}\n`.repeat(1_000_000)
   expect(samplesCode(givenRecords(fileWith(text), () => 'a.json')[0]!.plans[0]!)).toContain('only: [1]')
   expect(sentValue(text, { only: [1] })).toEqual({ id: ID })

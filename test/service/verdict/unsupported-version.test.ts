@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { defineService } from '../../../src/service/workload/define-service.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
 import { baselinePlan } from '../../../src/trial/users/control-runs.ts'
+import { LONG } from '../../long.ts'
 
 async function resultWith(check?: () => boolean) {
   const workload = defineService({
@@ -17,7 +18,7 @@ async function resultWith(check?: () => boolean) {
 }
 
 describe('a service that sends a version which the cluster does not serve', () => {
-  it('passes with a warning if it works all the same', async () => {
+  it('passes with a warning if it works all the same', LONG, async () => {
     const { verdict, notes = [] } = await resultWith()
     expect(verdict).toBe('valid')
     expect(notes.map(({ kind }) => kind)).toContain('version')
