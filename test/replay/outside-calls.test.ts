@@ -9,7 +9,7 @@ import { runTrial } from '../../src/trial/run-plan.ts'
 import { defineWorkload } from '../../workloads/user/define-workload.ts'
 
 const names = (calls: readonly string[]): string[] =>
-  calls.map(call => call.replace(/ at test\/artifacts\/outside-calls\.test\.ts:\d+:\d+$/, ''))
+  calls.map(call => call.replace(/ at test\/replay\/outside-calls\.test\.ts:\d+:\d+$/, ''))
 
 it('names clocks, randomness and timers, each place once', async () => {
   const before = [Math.random, Date, Date.now, setTimeout, globalThis.crypto.randomUUID]

@@ -13,6 +13,6 @@ it('names the settings when the cluster does not start', async () => {
   await expect(runServed(plan, served, serve)).rejects.toMatchObject({
     code: 'usage',
     message: expect.stringMatching(/start.* 60 s/),
-    hint: expect.stringContaining('--server'),
+    hint: expect.stringContaining('--set'),
   })
 }, 60_000)
