@@ -19,9 +19,9 @@ function compiledWith(path: string, found = new Set<string>()): ReadonlySet<stri
   return found
 }
 
-/** Our files and the packages that load together with an entry. */
-function loadedWith(entry: string): string[] {
-  const found = new Set([resolve(ROOT, entry)])
+/** Our files and the packages that load together with the entries. */
+function loadedWith(...entries: string[]): string[] {
+  const found = new Set(entries.map(entry => resolve(ROOT, entry)))
   for (const path of found) {
     if (!path.endsWith('.ts')) continue
     for (const [, name] of readFileSync(path, 'utf8').matchAll(STATIC_IMPORT))
@@ -57,10 +57,13 @@ describe('the entry of the command line', () => {
   })
 
   it('loads the parsers of source code and builds only for init', () => {
-    const parsersOf = (entry: string) => loadedWith(entry).filter(name => /^(?:@lezer|@rgrove|smol-toml)/.test(name))
+    const parsersOf = (...entries: string[]) =>
+      loadedWith(...entries).filter(name => /^(?:@lezer|@rgrove|smol-toml)/.test(name))
     const commands = readdirSync(join(ROOT, 'src/cli/commands')).map(name => `src/cli/commands/${name}`)
     const entries = [...commands, 'src/index.ts', 'src/vitest/index.ts']
-    expect(entries.filter(entry => parsersOf(entry).length > 0)).toEqual(['src/cli/commands/init.ts'])
+    const init = 'src/cli/commands/init.ts'
+    expect(parsersOf(...entries.filter(entry => entry !== init))).toEqual([])
+    expect(parsersOf(init)).not.toEqual([])
   })
 
   it('loads the rest with a command', () => {

@@ -25,10 +25,16 @@ const BOUNDS: FaultBounds = {
   runs: { shortest: 2, longest: 4, share: 4, mostGroups: 9 },
 }
 
+const generated = new Map<string, (readonly Fault[])[]>()
+
 function schedules(bounds: Partial<FaultBounds> = {}, count = 150): (readonly Fault[])[] {
+  const key = JSON.stringify([bounds, count])
+  if (generated.has(key)) return generated.get(key)!
   const { random } = rootOf('schedules')
   const arbitrary = faultSchedule({ ...BOUNDS, ...bounds })
-  return Array.from({ length: count }, () => drawOne(arbitrary, random))
+  const drawn = Array.from({ length: count }, () => drawOne(arbitrary, random))
+  generated.set(key, drawn)
+  return drawn
 }
 
 const all = (bounds: Partial<FaultBounds> = {}): Fault[] => schedules(bounds).flat()

@@ -19,11 +19,16 @@ export function drawn(index: number, options: Partial<GenerateOptions> = {}): Pl
   return generatePlan(trialSeed('plan-tests', index), all, findWorkload(all.workload)!)
 }
 
-/** `count` plans that cycle through all workloads. */
+const plansByOptions = new Map<string, Plan[]>()
+
+/** `count` plans that cycle through all workloads. The tests of a worker share them, and must not change them. */
 export function drawnPlans(count: number, options: Partial<GenerateOptions> = {}): Plan[] {
-  return Array.from({ length: count }, (_, index) =>
-    drawn(index, { workload: WORKLOAD_NAMES[index % WORKLOAD_NAMES.length]!, ...options }),
-  )
+  const key = JSON.stringify(options)
+  const plans = plansByOptions.get(key) ?? []
+  plansByOptions.set(key, plans)
+  for (let index = plans.length; index < count; index++)
+    plans.push(drawn(index, { workload: WORKLOAD_NAMES[index % WORKLOAD_NAMES.length]!, ...options }))
+  return plans.slice(0, count)
 }
 
 export const SMALL: Plan = {

@@ -185,7 +185,7 @@ it('notes a call without a timeout, and fails it beyond `limits`; one that gives
 
 describe('a service without progress', LONG, () => {
   it('is told the call that never returned', async () => {
-    expect((await run(['waits', 'right', 'right'], [firstCall('no-response')])).causes).toMatchObject([
+    expect((await run(['waits', 'right', 'right'], [firstCall('no-response')], ...hurried())).causes).toMatchObject([
       { code: 'never-returns', evidence: { offset: 0, operation: 'call', text: 'POST http://crm.test/orders' } },
     ])
   })

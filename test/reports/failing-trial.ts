@@ -34,8 +34,11 @@ const workload = findWorkload(OPTIONS.workload)!
 const firstBeyondRules = ({ findings }: TrialResult): Finding | undefined =>
   findings.find(({ status, checker }) => status === 'bad' && !RULE_BOOKS.some(({ name }) => name === checker))
 
+/** The search goes on from this trial if a change of the generator makes it pass. */
+const FIRST_FAILING = 24
+
 async function find(): Promise<FailingTrial> {
-  for (let index = 0; index < 60; index++) {
+  for (let index = FIRST_FAILING; index < FIRST_FAILING + 60; index++) {
     const drawn = generatePlan(trialSeed('d', index), OPTIONS, workload)
     const { failure } = await judgePlan(drawn, workload, { shrinkBudget: 60, select: firstBeyondRules })
     if (failure === undefined || failure.after.operations === failure.before.operations) continue

@@ -61,7 +61,7 @@ function processed(groupProtocol: 'classic' | 'consumer', defects: readonly Defe
   cluster.run(150)
   kill()
   start('worker-2')
-  cluster.run(15_000)
+  cluster.simulation.run(cluster.simulation.now + 15_000_000, () => done.at(-1) === COUNT - 1)
   return [...new Set(done)].sort((a, b) => a - b)
 }
 
