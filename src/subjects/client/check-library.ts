@@ -1,5 +1,6 @@
 /** Compares what libraries have told their callers with the log. */
 import type { CheckContext, CheckResult, Finding } from '../../../checkers/contract.ts'
+import { evidenceOf } from '../../../checkers/evidence/evidence.ts'
 import { FindingCollector } from '../../../checkers/finding-collector.ts'
 import { guaranteesFor } from '../../../checkers/guarantees.ts'
 import { kafkaLogChecker } from '../../../checkers/kafka-log/kafka-log-checker.ts'
@@ -40,7 +41,7 @@ export function checkLibrary(history: History, context: CheckContext, reported: 
 }
 
 const withRole = (finding: Finding, role: ClientRole | undefined): Finding =>
-  role === undefined ? finding : { ...finding, evidence: { ...Object(finding.evidence), role } }
+  role === undefined ? finding : { ...finding, evidence: { ...evidenceOf(finding), role } }
 
 /** The topic is not compacted, so a consumer passes an offset only after a Fetch response has shown what it holds. */
 function findUndelivered({ delivered, confirmed, isHidden }: LibraryReports, found: FindingCollector): void {

@@ -3,6 +3,7 @@
  * the same fault at the same injection point, so the report says how often that failed.
  */
 import type { Finding } from '../../../checkers/contract.ts'
+import { serviceEvidence } from '../../../checkers/evidence/evidence.ts'
 import { KEPT_INSTANCES } from '../../../checkers/finding-collector.ts'
 import { hasStoredInput, type WorkloadInput } from '../../config/input.ts'
 import { sendsOf } from './batches.ts'
@@ -144,7 +145,7 @@ class Confirmation {
 function countFailedExperiments(run: ProcessRun, anomaly: string): number | undefined {
   const ids = failuresOf(run)
     .filter(finding => finding.anomaly === anomaly)
-    .map(finding => (isSharedRow(finding) ? undefined : (finding.evidence as { readonly id?: number } | null)?.id))
+    .map(finding => (isSharedRow(finding) ? undefined : serviceEvidence(finding).id))
   const failed = new Set(ids.map(id => experimentWith(run, id ?? -1)).filter(at => at >= 0)).size
   return failed === run.finished.length || (listsAll(run, anomaly) && !ids.includes(undefined)) ? failed : undefined
 }

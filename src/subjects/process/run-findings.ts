@@ -1,6 +1,7 @@
 /** The findings of one run of real processes, and the experiments to which they belong. */
 import type { Finding } from '../../../checkers/contract.ts'
-import type { RowWriter, StateEvidence } from '../../../checkers/sinks.ts'
+import { builtInEvidence } from '../../../checkers/evidence/evidence.ts'
+import type { RowWriter } from '../../../checkers/sinks.ts'
 import { isDuplicate } from '../../trial/duplicates.ts'
 import { idsIn } from '../../service/traces.ts'
 import { EXPERIMENT_STATE } from '../../service/workload/experiment-state.ts'
@@ -8,11 +9,8 @@ import { type Experiment, isSameExperiment } from '../../plan/sweep/experiment.t
 import type { ProcessRun } from './run-processes.ts'
 import { type ExperimentResult, failuresOf } from './sweep-results.ts'
 
-const stateEvidenceOf = ({ evidence, isBuiltIn }: Finding): Partial<StateEvidence> =>
-  isBuiltIn === true ? (Object(evidence) as Partial<StateEvidence>) : {}
-
 /** Undefined: the finding is not one of the state comparison. */
-export const writersOf = (finding: Finding): readonly RowWriter[] | undefined => stateEvidenceOf(finding).writers
+export const writersOf = (finding: Finding): readonly RowWriter[] | undefined => builtInEvidence(finding).writers
 
 /** A total has the records of many experiments, and a row that a timer writes has none. */
 export const isSharedRow = (finding: Finding): boolean => (writersOf(finding)?.length ?? 1) !== 1

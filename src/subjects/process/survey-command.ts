@@ -1,4 +1,5 @@
 /** Runs a service with a `command` without faults, and tells `trial init` what it did. */
+import { serviceEvidence } from '../../../checkers/evidence/evidence.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { runSubjects } from '../../campaign/core/run-subjects.ts'
 import { placeCountsOf } from '../../trial/users/place-counts.ts'
@@ -68,7 +69,7 @@ export async function surveyCommand(
     verdict: verdict === 'valid' && rejection !== undefined ? 'unknown' : verdict,
     reason: reason ?? failure?.title ?? rejection,
     anomaly: failure?.anomaly,
-    failedSink: (Object(failure?.evidence) as { readonly place?: string }).place,
+    failedSink: serviceEvidence(failure ?? {}).place,
     idle,
     reads: run === undefined ? [] : guessedFeeds(run.topics),
     writes: [...writes].filter(name => !reads.has(name) && !isOwnTopic(name)),

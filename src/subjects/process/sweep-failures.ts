@@ -1,5 +1,6 @@
 /** The failures of a sweep of real processes: which findings are new, and which of them come back. */
 import type { Finding } from '../../../checkers/contract.ts'
+import { serviceEvidence } from '../../../checkers/evidence/evidence.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { groupBy } from '../../base/group-by.ts'
 import type { Scheduler } from '../../campaign/core/scheduler.ts'
@@ -104,4 +105,4 @@ const takesOtherPath = ({ input, experiments, finding }: Confirmed): boolean =>
   hasStoredInput(sendsOf(input ?? [])) &&
   experiments.flat().length === 0 &&
   finding.anomaly === 'never-handled' &&
-  'missed' in Object(finding.evidence)
+  'missed' in serviceEvidence(finding)
