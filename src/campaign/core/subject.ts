@@ -3,7 +3,7 @@ import type { Verdict } from '../../../checkers/contract.ts'
 import type { Scheduler } from './scheduler.ts'
 
 /** `deterministic`: a case always has the same result, whatever else the machine is doing. */
-export type SubjectCapability = 'deterministic'
+type SubjectCapability = 'deterministic'
 
 /** Simulated trials, the processes of a service, a client library, or a cluster configuration. */
 export interface Subject<Case = unknown> {

@@ -9,7 +9,7 @@ export const EXPERIMENT_FAULTS = [...BASIC_FAULTS, 'refuse', 'delay', 'stall-rep
 export type ExperimentFault = (typeof EXPERIMENT_FAULTS)[number]
 
 /** The unambiguous name of the fault `crash`, which is also the name of a family. */
-export const BROKER_CRASH = 'broker-crash'
+const BROKER_CRASH = 'broker-crash'
 export type FaultName = Exclude<ExperimentFault, 'crash'> | typeof BROKER_CRASH
 export const FAULT_NAMES = EXPERIMENT_FAULTS.map((fault): FaultName => (fault === 'crash' ? BROKER_CRASH : fault))
 export const faultNamed = (name: FaultName | ExperimentFault): ExperimentFault =>
