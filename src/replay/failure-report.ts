@@ -27,6 +27,7 @@ import type { Timeline } from '../trace/timeline/timeline.ts'
 import { buildId } from '../trial/build-id.ts'
 import { runAttributed } from '../trial/attribution/attribute-findings.ts'
 import type { RunOptions } from '../trial/run-plan.ts'
+import { sizeOf } from '../trial/shrink-failure.ts'
 import { type TrialResult, whyUnknown } from '../trial/trial-result.ts'
 import { whereToLook } from './compare-run.ts'
 import { asInjected } from './element-text.ts'
@@ -41,7 +42,7 @@ export interface ReportRequest {
   readonly plan: Plan
   readonly token: string | undefined
   /** The finding that the report describes. Absent: `choose` selects it, or it is the first bad finding of the run. */
-  readonly finding?: Finding
+  readonly finding?: Finding | undefined
   /** Selects the finding from those of the run, when it is not known in advance. */
   readonly choose?: (findings: readonly Finding[]) => Finding | undefined
   /** What the report of a run without a failure is about. */
@@ -50,22 +51,22 @@ export interface ReportRequest {
   readonly followed?: Finding
   /** Digests that the run must give. */
   readonly expected?: { readonly events: string; readonly history: string }
-  /** Size of the plan before and after shrinking. */
-  readonly before: ReportSize
-  readonly after: ReportSize
+  /** Size of the plan before and after shrinking. Absent: the plan was not shrunk. */
+  readonly before?: ReportSize
+  readonly after?: ReportSize
   /** Number of runs that shrinking needed. */
-  readonly executions: number
+  readonly executions?: number
   /** True: shrinking ended at its budget, so the plan may not be minimal. */
-  readonly cutShort: boolean
+  readonly cutShort?: boolean
   /** Elements of the shrunk plan (faults, operations, ...), and how the trial ends without each. */
-  readonly remaining: readonly RemainingElement[]
+  readonly remaining?: readonly RemainingElement[]
   /** Faults that shrinking removed, in words; absent: none. */
   readonly removed?: readonly string[]
-  readonly checkers?: readonly string[]
+  readonly checkers?: readonly string[] | undefined
   /**
    * Where the workload is defined. Absent: a workload of this package, or a workload that only a test defines.
    */
-  readonly home?: Home
+  readonly home?: Home | undefined
   /** Plan file or run folder from which the plan was read. */
   readonly file?: string
   /** How the trial was generated from its seed. */
@@ -171,6 +172,8 @@ export function describeRun(
     history: result.history,
     isShipped: isShipped(workload),
   })
+  const size = sizeOf(plan, result.virtualUs)
+  const { before = size, after = size, executions = 0, cutShort = false, remaining = [] } = request
   const report = buildReport({
     plan,
     finding: subject,
@@ -194,12 +197,11 @@ export function describeRun(
     build: buildId(),
     // Expected digests come from an earlier run of the same plan.
     reproduced: expected === undefined ? 1 : 2,
-    // A replay knows its virtual time only now.
-    before: { ...request.before, virtualUs: request.before.virtualUs || result.virtualUs },
-    after: { ...request.after, virtualUs: result.virtualUs },
-    executions: request.executions,
-    cutShort: request.cutShort,
-    remaining: asInjected(request.remaining, plan, result.faults),
+    before: { ...before, virtualUs: before.virtualUs || result.virtualUs },
+    after: { ...after, virtualUs: result.virtualUs },
+    executions,
+    cutShort,
+    remaining: asInjected(remaining, plan, result.faults),
     ...(request.removed === undefined ? {} : { removed: request.removed }),
     ...(request.followed === undefined ? {} : { followed: request.followed }),
     reproduce: {

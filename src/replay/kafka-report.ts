@@ -3,7 +3,6 @@ import type { Finding } from '../../checkers/contract.ts'
 import { NONE_TESTED } from '../../reports/fault-sentence.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import type { KafkaRun } from '../trial/confirm/run-on-kafka.ts'
-import { sizeOf } from '../trial/shrink-failure.ts'
 import { describeRun, type TracedRun } from './failure-report.ts'
 import type { Home } from './reproduce-lines.ts'
 
@@ -22,14 +21,7 @@ export interface KafkaReportOptions {
 export function describeKafkaRun(run: KafkaRun, workload: Workload, options: KafkaReportOptions): TracedRun {
   const { plan, result, trace, version, logs, startedAt } = run
   const { finding, home, name, howFound } = options
-  const size = sizeOf(plan, result.virtualUs)
-  const unshrunk = { before: size, after: size, executions: 0, cutShort: false, remaining: [] }
-  const traced = describeRun(
-    { plan, token: undefined, home, ...unshrunk, ...(finding && { finding }) },
-    workload,
-    result,
-    trace,
-  )
+  const traced = describeRun({ plan, token: undefined, home, finding }, workload, result, trace)
   const { verdict } = traced.model
   const shown = Object.entries(logs).map(([host, lines]) => ({
     host,

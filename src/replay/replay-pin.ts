@@ -11,7 +11,7 @@ import { checkPin, type Pin, type PinCheck, requiredFaults } from '../trial/pins
 import { InjectionPoints } from '../trial/pins/injection-points.ts'
 import { passes } from '../trial/pins/search-points.ts'
 import { isOfFirstVersion } from '../trial/released/releases.ts'
-import { sizeOf, unshrunk } from '../trial/shrink-failure.ts'
+import { unshrunk } from '../trial/shrink-failure.ts'
 import type { TrialResult } from '../trial/trial-result.ts'
 import { unfiredText, wasInjected } from '../trial/users/scenario-trial.ts'
 import { compareRun, type Likeness } from './compare-run.ts'
@@ -69,7 +69,7 @@ export async function replayPin(reproduction: Reproduction, request: ReplayReque
     expected: failed.result.digests,
     remaining: remainingOf(failed.plan),
     home,
-    ...(checkers && { checkers }),
+    checkers,
   }
   return { run: await traceRun(moved, workload), likeness, pin }
 }
@@ -102,17 +102,11 @@ function asUnknown(result: TrialResult, reason: string): TrialResult {
 function reportRequestOf(reproduction: Reproduction, { home, fixes = [], anomaly }: ReplayRequest): ReportRequest {
   const { token, name, isWitness, origin, checkers, isGenerated } = reproduction
   const plan = fixes.length === 0 ? reproduction.plan : { ...reproduction.plan, mends: fixes }
-  // The run is not shrunk, so `before` and `after` are equal; 0: no virtual time is known yet.
-  const size = sizeOf(plan, 0)
   return {
     plan,
-    before: size,
-    after: size,
-    executions: 0,
-    cutShort: false,
     remaining: remainingOf(plan),
     home,
-    ...(checkers && { checkers }),
+    checkers,
     // With fixes the plan is a different one, which neither token, file nor seed names.
     ...(fixes.length > 0 ? { token: undefined } : { token, origin, ...(isGenerated !== true && { file: name }) }),
     // Some tokens were made to show an allowed anomaly (a witness). The report is then about this anomaly.

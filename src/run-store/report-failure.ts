@@ -1,6 +1,7 @@
 /** Turns a judged failure into its output for people and machines: digest, command, token, and the report on disk. */
 import type { Cause } from '../../checkers/catalogue/mistakes.ts'
 import { clusterNoteOf, NOT_YOUR_CODE } from '../../reports/cluster-bug-words.ts'
+import type { ReportModel } from '../../reports/report-model.ts'
 import { acceptingEntry } from '../../reports/story/finding-fields.ts'
 import { acceptLines, causeLines } from '../../reports/text/cause-lines.ts'
 import { terminalDigest } from '../../reports/text/terminal-digest.ts'
@@ -10,7 +11,7 @@ import type { Needs } from '../config/needs.ts'
 import { needsOf } from '../plan/needs.ts'
 import type { ShrunkFailure } from '../trial/shrink-failure.ts'
 import { type ReportRequest, traceRun } from '../replay/failure-report.ts'
-import { homeOf, type Home, reproduceLines } from '../replay/reproduce-lines.ts'
+import { homeOf, reproduceLines } from '../replay/reproduce-lines.ts'
 import type { SeedOrigin } from '../replay/seed-origin.ts'
 import { runWhatIf } from '../replay/what-if.ts'
 import { prepareReport } from './write-artifacts.ts'
@@ -59,16 +60,12 @@ export interface ReportedFailure {
   readonly repetition?: Repetition
 }
 
-export interface ReportOptions extends Pick<ReportRequest, 'repeated'> {
+export interface ReportOptions extends Pick<ReportRequest, 'checkers' | 'home' | 'repeated'> {
   readonly out: string
   /** True: write the report to disk. False: only return its text. */
   readonly write: boolean
   /** True: the report on disk includes the trace of the run. */
   readonly trace: boolean
-  /** Names of the checkers that judge the run; absent: all. */
-  readonly checkers?: readonly string[]
-  /** As in `ReportRequest`. */
-  readonly home?: Home
 }
 
 /** The failure, ready to be printed, and a function that then writes its report. */
@@ -84,40 +81,15 @@ export async function reportFailure(
   workload: Workload,
   options: ReportOptions,
 ): Promise<FailureReport> {
-  const { out, write, trace, checkers, home, repeated } = options
-  const { token, finding, plan, before, after, executions, cutShort, remaining, removed } = failure
-  const traced = await traceRun(
-    {
-      plan,
-      token,
-      origin: failure.origin,
-      finding,
-      expected: failure.result.digests,
-      before,
-      after,
-      executions,
-      cutShort,
-      remaining,
-      removed,
-      ...(failure.followed === undefined ? {} : { followed: failure.followed }),
-      ...(checkers === undefined ? {} : { checkers }),
-      ...(home === undefined ? {} : { home }),
-      ...(repeated && { repeated }),
-    },
-    workload,
-  )
+  const { out, write, trace, ...request } = options
+  const traced = await traceRun({ ...failure, ...request, expected: failure.result.digests }, workload)
   const prepared = prepareReport(traced, out, { trace })
   const whatIf = write && !prepared.isKept ? await runWhatIf(traced, workload) : undefined
   const [model, report] = write ? [prepared.model, prepared.report] : [traced.model, null]
   return {
     failure: {
       ...summaryOf(failure),
-      report,
-      command: model.reproduce.command,
-      text: terminalDigest(model, report ?? '(not written)'),
-      story: model.verdict.whatHappened.map(({ text }) => text),
-      why: model.verdict.whyImpossible,
-      faults: model.verdict.whichFaults,
+      ...textsOf(model, report),
       ...(model.verdict.program && { program: model.verdict.program.name }),
       ...(model.verdict.causes === undefined ? {} : { causes: model.verdict.causes }),
     },
@@ -125,13 +97,23 @@ export async function reportFailure(
   }
 }
 
+/** The fields of a failure that come from its report. `report` is the path of the page, if it is written. */
+export const textsOf = (model: ReportModel, report: string | null) => ({
+  report,
+  command: model.reproduce.command,
+  text: terminalDigest(model, report ?? '(not written)'),
+  story: model.verdict.whatHappened.map(({ text }) => text),
+  why: model.verdict.whyImpossible,
+  faults: model.verdict.whichFaults,
+})
+
 /** Runs the plan once more with the trace on. @returns undefined if no cause is known */
 export async function causeCodeOf(
-  { result: _, ...failure }: ShrunkFailure,
+  failure: ShrunkFailure,
   workload: Workload,
   { checkers }: Pick<ReportOptions, 'checkers'>,
 ): Promise<string | undefined> {
-  const { model } = await traceRun({ ...failure, ...(checkers && { checkers }) }, workload)
+  const { model } = await traceRun({ ...failure, checkers }, workload)
   return model.verdict.causes?.[0]?.code
 }
 

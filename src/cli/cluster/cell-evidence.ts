@@ -9,7 +9,6 @@ import { partitionName } from '../../base/partition-name.ts'
 import { type FailurePlan, onlyTopic } from '../../subjects/cluster-config/failure-plan.ts'
 import { findingOfHarm } from '../../subjects/cluster-config/topic-answers.ts'
 import type { Plan } from '../../plan/plan.ts'
-import { sizeOf } from '../../trial/shrink-failure.ts'
 import { ColumnarTrace } from '../../trace/columnar-trace.ts'
 import { runAttributed } from '../../trial/attribution/attribute-findings.ts'
 import { tokenOf } from '../../trial/input/resolve-token.ts'
@@ -48,14 +47,7 @@ export class CellReports {
       if (finding === undefined && plan !== whole) continue
       const token = wholeToken(plan, result.digests, finding)
       if (this.out === undefined) return { token, report: null, example }
-      const size = sizeOf(plan, result.virtualUs)
-      const request = { plan, token, before: size, after: size, executions: 0, cutShort: false, remaining: [] }
-      const run = describeRun(
-        { ...request, ...(finding && { finding }), checkers: ['black-box'] },
-        probe,
-        result,
-        trace,
-      )
+      const run = describeRun({ plan, token, finding, checkers: ['black-box'] }, probe, result, trace)
       const { report, write } = prepareReport(run, this.out, { trace: false })
       return { token, report: this.output.attempt(write) ? report : null, example }
     }

@@ -8,7 +8,6 @@ import type { GuaranteeRow } from '../../campaign/guarantee-row.ts'
 import type { KnownIssueOfRow } from '../../campaign/guarantee-trials.ts'
 import type { RowOutcome } from '../../campaign/guarantees.ts'
 import { generatePlan } from '../../plan/generate-plan.ts'
-import { sizeOf } from '../../trial/shrink-failure.ts'
 import type { CliOutput } from '../output.ts'
 
 const keyOf = (row: GuaranteeRow, issue = ''): string => `${row.id} ${issue}`
@@ -38,13 +37,12 @@ export class RowReports {
 
   /** Writes the reports that the row does not have yet. `checkers`: those that judged its trials; absent: all. */
   async add({ row, witness, knownIssues }: RowOutcome, checkers?: readonly string[]): Promise<void> {
-    const judged = checkers === undefined ? {} : { checkers }
     for (const issue of knownIssues) {
       const isShared = knownIssues.find(({ first }) => first.seed === issue.first.seed) !== issue
-      await this.write(keyOf(row, issue.id), () => ({ ...requestOf(issue, isShared), ...judged }))
+      await this.write(keyOf(row, issue.id), () => ({ ...requestOf(issue, isShared), checkers }))
     }
     if (witness !== undefined)
-      await this.write(keyOf(row), () => ({ ...witness, expected: witness.result.digests, ...judged }))
+      await this.write(keyOf(row), () => ({ ...witness, expected: witness.result.digests, checkers }))
   }
 
   private async write(key: string, request: () => ReportRequest): Promise<void> {
@@ -52,10 +50,10 @@ export class RowReports {
     const asked = request()
     const workload = findWorkload(asked.plan.workload)!
     const run = await traceRun(asked, workload)
-    const isShrunk = asked.executions > 0
+    const isShrunk = (asked.executions ?? 0) > 0
     const { report, isKept, write } = prepareReport(run, this.out, { trace: isShrunk })
     // The page compares the runs without each fault. `trial replay --what-if` adds those without an operation.
-    const runs = isShrunk ? Math.min(asked.after.faults, WHAT_IF_BUDGET.runs) : 0
+    const runs = isShrunk ? Math.min(asked.after!.faults, WHAT_IF_BUDGET.runs) : 0
     const whatIf = isKept ? undefined : await runWhatIf(run, workload, { ...WHAT_IF_BUDGET, runs })
     this.pages.set(key, this.output.attempt(() => void write(whatIf)) ? report : undefined)
   }
@@ -68,15 +66,9 @@ export class RowReports {
 function requestOf({ id, first: { seed, generate } }: KnownIssueOfRow, isShared: boolean): ReportRequest {
   const workload = findWorkload(generate.workload)!
   const plan = generatePlan(seed, generate, workload)
-  const size = sizeOf(plan, 0)
   return {
     plan: isShared ? { ...plan, seed: `${seed}-${id}` } : plan,
     token: undefined,
     choose: findings => findings.find(({ known }) => known?.mend === id),
-    before: size,
-    after: size,
-    executions: 0,
-    cutShort: false,
-    remaining: [],
   }
 }

@@ -8,7 +8,6 @@ import { trialCommand } from '../../replay/shell-command.ts'
 import { prepareReport } from '../../run-store/write-artifacts.ts'
 import type { Plan } from '../../plan/plan.ts'
 import type { LimitedTrace } from '../../trace/limited-trace.ts'
-import { sizeOf } from '../../trial/shrink-failure.ts'
 import { type TrialResult, whyUnknown } from '../../trial/trial-result.ts'
 import { decidingVerdict } from '../cluster-bug-option.ts'
 import type { Outcome, OutcomeCase } from '../../base/outcome.ts'
@@ -37,27 +36,12 @@ export function reportSession(
   { out, isStrict, failsOnClusterBug }: ServeRequest,
   output: CliOutput,
 ): Reported {
-  const size = sizeOf(plan, result.virtualUs)
-  const run = describeRun(
-    {
-      plan,
-      token: undefined,
-      before: size,
-      after: size,
-      executions: 0,
-      cutShort: false,
-      remaining: [],
-      home: 'package',
-      // What the configuration allows is a failure only if the user says so.
-      choose: findings =>
-        findings.find(({ status, isClusterBug }) =>
-          status === 'bad' ? isClusterBug !== true : isStrict && status === 'allowed',
-        ),
-    },
-    served,
-    result,
-    trace.kept,
-  )
+  // What the configuration allows is a failure only if the user says so.
+  const choose = (findings: readonly Finding[]): Finding | undefined =>
+    findings.find(({ status, isClusterBug }) =>
+      status === 'bad' ? isClusterBug !== true : isStrict && status === 'allowed',
+    )
+  const run = describeRun({ plan, token: undefined, home: 'package', choose }, served, result, trace.kept)
   // The trace of a session in which nothing broke is not worth its place: `trial trace` runs the session again.
   const prepared = prepareReport(run, out, { trace: run.finding !== undefined && !trace.isFull })
   const { verdict, findings, history } = result

@@ -1,8 +1,7 @@
 /** One trial of a campaign on real brokers. It is neither shrunk nor attributed, and writes its own report. */
-import { terminalDigest } from '../../../reports/text/terminal-digest.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { describeKafkaRun } from '../../replay/kafka-report.ts'
-import { type ReportedFailure, withoutReport } from '../../run-store/report-failure.ts'
+import { textsOf, withoutReport } from '../../run-store/report-failure.ts'
 import { homeOf } from '../../replay/reproduce-lines.ts'
 import { prepareReport, seedInName } from '../../run-store/write-artifacts.ts'
 import { openKafka } from '../../backend/kafka/jvm/open-kafka.ts'
@@ -65,17 +64,7 @@ async function report(
   if (finding === undefined) return page === null ? {} : { reason: `${whyUnknown(result)}; see ${page}` }
   const failure: ShrunkFailure = { ...unshrunk({ plan, workload, result, finding }), token: undefined }
   const model = page === null ? traced.model : prepared!.model
-  const { whatHappened, whyImpossible, whichFaults } = model.verdict
-  const reported: ReportedFailure = {
-    ...withoutReport(failure, workload, home),
-    report: page,
-    command: model.reproduce.command,
-    text: terminalDigest(model, page ?? '(not written)'),
-    story: whatHappened.map(({ text }) => text),
-    why: whyImpossible,
-    faults: whichFaults,
-  }
-  return { failure, reported }
+  return { failure, reported: { ...withoutReport(failure, workload, home), ...textsOf(model, page) } }
 }
 
 /** A full disk must not cost the finding, which no second run may bring back. */

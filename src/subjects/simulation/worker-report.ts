@@ -23,11 +23,8 @@ export async function reportInWorker(
   process.argv[1] = startedAs
   const alive = setInterval(onProgress, PROGRESS_EVERY_MS)
   try {
-    const { failure, write } = await reportFailure(failed, workload, {
-      ...options,
-      home: homeOf(workload, configFile),
-      ...(checkers === undefined ? {} : { checkers }),
-    })
+    const home = homeOf(workload, configFile)
+    const { failure, write } = await reportFailure(failed, workload, { ...options, home, checkers })
     write()
     return failure
   } catch {
