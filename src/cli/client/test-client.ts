@@ -22,14 +22,14 @@ export async function testClient(request: LibraryRequest, reporters: Reporters, 
   if (request.faultWarning !== undefined) output.warn(`warning: ${request.faultWarning}`)
   output.note(`seed ${request.seed}`)
   const tested = testLibrary({ ...request, signal: interrupt.signal }, output, print).finally(() => interrupt.done())
-  const { name, verdict, reason, sweep, warnings, failures, atFault, clusterBug } = await tested
+  const { name, verdict, reason, sweep, warnings, failures, blame, clusterBug } = await tested
   if (sweep.tried.length > 0) for (const line of sweepLines(tableOf(name, sweep, failures))) output.line(line)
   if (clusterBug !== undefined) print(clusterBug)
   for (const warning of warnings) output.line(`note: ${warning}`)
   const injected = sweep.tried.filter(({ isInjected }) => isInjected).length
   const message = {
     valid: `${name} kept its guarantees ${injected === 0 ? 'without faults' : `in ${count(injected, 'experiment')}`}`,
-    invalid: `${atFault.join(' and ')} ${atFault.length > 1 ? 'are' : 'is'} at fault`,
+    invalid: blame,
     unknown: reason,
   }[verdict]
   const summary = `${verdict}: ${message}`

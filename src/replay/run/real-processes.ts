@@ -3,12 +3,12 @@ import { TrialError } from '../../base/trial-error.ts'
 import type { CampaignOutput } from '../../campaign/core/output.ts'
 import { isSwitchedOn } from '../../campaign/request/switches.ts'
 import { experimentText } from '../../plan/sweep/experiment.ts'
-import { reportFailure } from '../../run-store/report-failure.ts'
 import { prepareOut } from '../../run-store/write-artifacts.ts'
 import { libraryRequestOf } from '../../subjects/client/library-request.ts'
 import { readLibraryToken } from '../../subjects/client/live/library-token.ts'
 import { testLibrary } from '../../subjects/client/test-library.ts'
 import { runCommand } from '../../subjects/process/campaign/run-command.ts'
+import { writeReport } from '../../subjects/process/campaign/sweep-reports.ts'
 import { readExperimentToken } from '../../subjects/process/experiment-token.ts'
 import { correctionNotes } from '../../trial/released/corrections.ts'
 import type { TrialResult } from '../../trial/trial-result.ts'
@@ -51,11 +51,7 @@ export async function replayService(
   const failures = reported === undefined ? [] : [reported]
   // A sweep reports only the failures of the service, and leaves a cluster bug to its caller.
   const bug = reported === undefined ? (summary.failure ?? clusterBug) : undefined
-  if (bug !== undefined) {
-    const options = { out: run.out, write: run.writesReports, trace: run.keepsTraces, home }
-    const { failure, write } = await reportFailure(bug, workload, options)
-    failures.push(output.attempt(write) ? failure : { ...failure, report: null })
-  }
+  if (bug !== undefined) failures.push(await writeReport(bug, workload, { ...run, home }, output))
   if (verdict !== 'invalid' && sideEffects !== undefined) for (const line of placeLines(sideEffects)) output.note(line)
   const tried = summary.pass?.tried.flatMap(one => (one.isInjected ? one.round : [])).join('; ') || experimentText([])
   return {
@@ -89,18 +85,12 @@ export async function replayLibrary(
     { ...libraryRequestOf(token, { ...programs, out }), ...prepareRun(settings) },
     output,
   )
-  const { clusterBug, atFault } = tested
+  const { clusterBug } = tested
   const verdict = clusterBug !== undefined && failsOnClusterBug ? 'invalid' : tested.verdict
-  const reasons = {
-    valid: `${anomaly} did not occur in this run`,
-    invalid:
-      atFault.length === 0 ? undefined : `${atFault.join(' and ')} ${atFault.length > 1 ? 'are' : 'is'} at fault`,
-    unknown: tested.reason,
-  }
   return {
     workload: tested.name,
     verdict,
-    reason: reasons[verdict],
+    reason: { valid: `${anomaly} did not occur in this run`, invalid: tested.blame, unknown: tested.reason }[verdict],
     result: tested.result,
     failures: tested.failures.concat(clusterBug ?? []),
     excusesClusterBug: clusterBug !== undefined && verdict !== 'invalid',

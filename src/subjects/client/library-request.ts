@@ -6,7 +6,7 @@ import { shellWords } from '../../formats/shell-words.ts'
 import { chosenFaults } from '../../plan/sweep/chosen-faults.ts'
 import { programsOf } from './live/library-plan.ts'
 import type { LibraryOptions } from './live/library-subject.ts'
-import { type LibraryToken, readLibraryToken } from './live/library-token.ts'
+import { readLibraryToken } from './live/library-token.ts'
 import { type ClientRole, ROLES } from './verifiable-protocol.ts'
 
 type Flag = ClientRole | 'faults' | 'random' | 'seed' | 'outage' | 'recovery' | 'time' | 'maxFailures'
@@ -22,9 +22,8 @@ export interface LibraryRequest extends Omit<LibraryOptions, 'onExperiment' | 'o
   readonly maxFailures: number
   readonly faultWarning?: string
   readonly out: string
-  readonly writesReports?: boolean | undefined
-  readonly keepsTraces?: boolean | undefined
-  readonly token: LibraryToken | undefined
+  readonly writesReports: boolean
+  readonly keepsTraces: boolean
   /** The flags that a token needs beside it. */
   readonly words: readonly string[]
 }
@@ -57,7 +56,8 @@ export function libraryRequestOf(given: string | undefined, flags: LibraryFlags)
     maxFailures: wholeNumber('--max-failures', maxFailures, 0, 1_000),
     only: token?.experiments,
     out: flags.out,
-    token,
+    writesReports: true,
+    keepsTraces: true,
     words: [...roles, ...limits].flatMap(name => [`--${name}`, flags[name]!]),
   }
 }

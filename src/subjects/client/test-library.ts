@@ -4,10 +4,10 @@ import { count } from '../../base/words.ts'
 import type { CampaignOutput } from '../../campaign/core/output.ts'
 import { runSubjects } from '../../campaign/core/run-subjects.ts'
 import { trialCommand } from '../../replay/shell-command.ts'
-import { reportFailure, type ReportedFailure } from '../../run-store/report-failure.ts'
+import type { ReportedFailure } from '../../run-store/report-failure.ts'
 import { prepareOut } from '../../run-store/write-artifacts.ts'
 import { masked } from '../../secrets/secrets.ts'
-import { recorded } from '../process/campaign/sweep-reports.ts'
+import { recorded, writeReport } from '../process/campaign/sweep-reports.ts'
 import type { LibraryRequest } from './library-request.ts'
 import { libraryWorkload } from './library-workload.ts'
 import { libraryExperimentText } from './live/library-experiment.ts'
@@ -20,7 +20,7 @@ export async function testLibrary(
   output: CampaignOutput,
   onFailure?: (failure: ReportedFailure) => void,
 ) {
-  if (request.writesReports !== false) prepareOut(request.out)
+  if (request.writesReports) prepareOut(request.out)
   const found: LibraryFailure[] = []
   const failures: ReportedFailure[] = []
   const onProgress = (line: string): void => output.progress(line, true)
@@ -29,11 +29,11 @@ export async function testLibrary(
     onExperiment: onProgress,
     async onFailure(failure) {
       found.push(failure)
-      failures.push(await writeReport(failure, request, output))
+      failures.push(await reportOf(failure, request, output))
       onFailure?.(failures.at(-1)!)
     },
     async onUnconfirmed(failure) {
-      const { report } = await writeReport(failure, request, output)
+      const { report } = await reportOf(failure, request, output)
       if (report !== null) output.line(`note: ${failure.finding.anomaly} did not come back. Its report is ${report}`)
     },
   })
@@ -47,6 +47,7 @@ export async function testLibrary(
     ...(acks === -1 ? [] : [`the producer sends acks=${acks} despite --acks -1, so a lost record is no failure`]),
   ]
   if (verdict === 'unknown') for (const line of lastRun?.output ?? []) output.note(`  | ${line}`)
+  const atFault = librariesAtFault(found.map(({ finding }) => finding))
   return {
     name: lastRun?.software.join(' and ') || subject.name,
     verdict,
@@ -54,13 +55,13 @@ export async function testLibrary(
     sweep,
     warnings,
     failures,
-    atFault: librariesAtFault(found.map(({ finding }) => finding)),
-    clusterBug: clusterBug && (await writeReport(clusterBug, request, output)),
+    blame: atFault.length === 0 ? undefined : `${atFault.join(' and ')} ${atFault.length > 1 ? 'are' : 'is'} at fault`,
+    clusterBug: clusterBug && (await reportOf(clusterBug, request, output)),
     result: (found[0]?.run ?? lastRun)?.result,
   }
 }
 
-async function writeReport(
+async function reportOf(
   failure: LibraryFailure,
   request: LibraryRequest,
   output: CampaignOutput,
@@ -77,18 +78,12 @@ async function writeReport(
     faults: experiments.length === 0 ? 'None: it happens without any fault.' : `${round}.`,
     howFound: `${howOften} The token repeats that experiment; the folder of the report replays this run exactly.`,
   }
-  const { out, writesReports = true, keepsTraces = true } = request
-  const options = { out, write: writesReports, trace: keepsTraces, home: 'package' } as const
-  const { failure: reported, write } = await reportFailure(
-    recorded({ plan, result, finding, workload: libraryWorkload }),
-    libraryWorkload,
-    finding.isClusterBug === true ? options : { ...options, repeated },
-  )
-  const report = output.attempt(write) ? reported.report : null
+  const isOfClient = finding.isClusterBug !== true
+  const recording = recorded({ plan, result, finding, workload: libraryWorkload })
+  const settings = { ...request, home: 'package', ...(isOfClient && { repeated }) } as const
   return {
-    ...reported,
-    ...(finding.isClusterBug !== true && { token }),
-    report,
+    ...(await writeReport(recording, libraryWorkload, settings, output)),
+    ...(isOfClient && { token }),
     repetition: { round, faults: experiments.length, failed, runs },
   }
 }

@@ -39,6 +39,19 @@ export const recorded = (failed: Parameters<typeof unshrunk>[0]): ShrunkFailure 
 const textOf = ({ experiments }: Candidate): string =>
   experiments.flat().length === 0 ? experimentText([]) : experiments.map(experimentText).join('; ')
 
+/** If the report cannot be written, the error is printed and the failure is returned without one. */
+export async function writeReport(
+  failed: ShrunkFailure,
+  workload: Workload,
+  settings: Pick<SweepReports, 'out' | 'writesReports' | 'keepsTraces'> & Pick<ReportRequest, 'home' | 'repeated'>,
+  output: CampaignOutput,
+): Promise<ReportedFailure> {
+  const { out, writesReports, keepsTraces, home, repeated } = settings
+  const options = { out, write: writesReports, trace: keepsTraces, home, ...(repeated && { repeated }) }
+  const { failure, write } = await reportFailure(failed, workload, options)
+  return output.attempt(write) ? failure : { ...failure, report: null }
+}
+
 export async function reportConfirmed(
   confirmed: Confirmed,
   workload: Workload,
@@ -53,16 +66,10 @@ export async function reportConfirmed(
       : `With ${processes}, it failed again in ${failed} of ${count(runs, 'run')}.`
   const repeated = repetitionOf(confirmed, finding.anomaly, howOften, workload, options)
   const failure = recorded({ plan: run.plan, result: run.result, finding, workload })
-  const { failure: reported, write } = await reportFailure(failure, workload, {
-    out: options.out,
-    write: options.writesReports,
-    trace: options.keepsTraces,
-    home: homeOf(workload, options.configFile),
-    repeated,
-  })
-  const isWritten = output.attempt(write)
+  const home = homeOf(workload, options.configFile)
+  const reported = await writeReport(failure, workload, { ...options, home, repeated }, output)
   const repetition = { round: textOf(confirmed), faults: experiments.flat().length, failed, runs }
-  return { failure, reported: { ...reported, token: repeated.token, repetition, ...(!isWritten && { report: null }) } }
+  return { failure, reported: { ...reported, token: repeated.token, repetition } }
 }
 
 /** For a run whose last experiment has ended with a stall that is no failure. */
