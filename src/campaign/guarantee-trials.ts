@@ -56,10 +56,7 @@ export class RowTrials {
     return [...this.issues.values()].filter(({ id }) => id !== this.row.knownIssue)
   }
 
-  async run(
-    lane: Lane,
-    { name, maxTrials, enough, shrinkBudget, witnesses, checkers, ...batch }: GuaranteeBatch,
-  ): Promise<void> {
+  async run(lane: Lane, { name, maxTrials, enough, ...batch }: GuaranteeBatch): Promise<void> {
     const { row } = this
     const generate: GenerateOptions = {
       ...DEFAULT_GENERATE_OPTIONS,
@@ -73,6 +70,7 @@ export class RowTrials {
       ...batch.generate,
     }
     await runCampaign({
+      ...batch,
       generate,
       baseSeed: `${lane.baseSeed} ${row.id}${name === undefined ? '' : ` ${name}`}`,
       trials: maxTrials,
@@ -81,11 +79,8 @@ export class RowTrials {
       // The time is over at once, so `enough` alone decides.
       ...(enough === undefined ? { timeMs: 0 } : { timeMs: 1, enough }),
       maxFailures: 1,
-      shrinkBudget,
       verifyEvery: 0,
-      ...(lane.signal === undefined ? {} : { signal: lane.signal }),
-      ...(witnesses === undefined ? {} : { witnesses }),
-      ...(checkers === undefined ? {} : { checkers }),
+      signal: lane.signal,
       onResult: summary => {
         this.add(summary, generate)
         lane.onTrial(row)

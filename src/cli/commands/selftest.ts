@@ -89,9 +89,7 @@ async function selftest(command: Command, flags: SelftestFlags, output: CliOutpu
     baseSeed: flags.seed,
     trials: clean,
     jobs,
-    // 0: no limit of time or failures, no shrinking, and no trial runs twice.
-    timeMs: 0,
-    maxFailures: 0,
+    // 0: no shrinking, and no trial runs twice.
     shrinkBudget: 0,
     verifyEvery: 0,
     onResult: (_, sums) => output.progress(`faithful build: ${sums.trials}/${count(clean, 'trial')}`),

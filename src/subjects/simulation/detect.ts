@@ -114,6 +114,7 @@ interface Stage {
 function campaignOf(defect: DefectId, options: DetectOptions, { end, pace }: Stage): Omit<CampaignOptions, 'onResult'> {
   const metadata = options.metadata ?? metadataOf({ defects: [defect] })
   return {
+    ...options,
     generate: {
       ...DEFAULT_GENERATE_OPTIONS,
       faultRate: options.faultRate ?? DEFAULT_GENERATE_OPTIONS.faultRate,
@@ -121,18 +122,12 @@ function campaignOf(defect: DefectId, options: DetectOptions, { end, pace }: Sta
       metadata,
     },
     workloads: turnsIn(metadata),
-    baseSeed: options.baseSeed,
     search: options.search ?? 'learning',
     trials: Math.min(options.trials, end),
-    jobs: options.jobs,
-    timeMs: options.timeMs,
     maxFailures: 1,
-    checkers: options.checkers,
     shrinkBudget: options.shrinkBudget ?? 0,
     verifyEvery: 0,
     ...(pace === undefined ? {} : { follows: true, pace }),
-    ...(options.pool === undefined ? {} : { pool: options.pool }),
-    ...(options.without === undefined ? {} : { without: options.without }),
   }
 }
 

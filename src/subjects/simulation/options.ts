@@ -18,13 +18,13 @@ export interface WorkerOptions {
   readonly generate: GenerateOptions
   /** Absent: `random`. */
   readonly search?: Search
-  readonly checkers?: readonly string[]
+  readonly checkers?: readonly string[] | undefined
   /** Limit of executions for shrinking one failure. */
   readonly shrinkBudget: number
   /** Run every k-th trial twice and compare digests; 0: never. */
   readonly verifyEvery: number
   /** Module that registers more workloads (a user's config file). */
-  readonly configFile?: string
+  readonly configFile?: string | undefined
   /** Allowed anomalies that count as failures, and known issues whose anomalies among them do (`trial guarantees`). */
   readonly witnesses?: readonly string[]
   /** A search technique that all plans do without, to measure its value (leave-out.ts). */
@@ -86,7 +86,7 @@ export interface SimulatedOptions extends WorkerOptions {
   /** False: the totals get no marks, because the caller adds them up itself. */
   readonly sumsMarks?: boolean
   /** Stops handing out seeds when aborted. */
-  readonly signal?: AbortSignal
+  readonly signal?: AbortSignal | undefined
 }
 
 export interface EarlierTrial extends Pick<
