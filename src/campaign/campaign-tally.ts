@@ -199,15 +199,10 @@ function distinct(
   folded: Sums,
   commandOf: (found: FoundFailure) => string | undefined,
 ): DistinctFailure[] {
-  const groups = new Map<string, FoundFailure[]>()
   const reported = [...new Set(found.flatMap(({ isRepeated, reason }) => (isRepeated ? [] : reason)))]
-  for (const failure of found) {
-    const { reason } = failure
-    const key = reported.includes(reason) ? reason : (reported.find(one => includesReason(one, reason)) ?? reason)
-    const group = groups.get(key)
-    if (group === undefined) groups.set(key, [failure])
-    else group.push(failure)
-  }
+  const groups = groupBy(found, ({ reason }) =>
+    reported.includes(reason) ? reason : (reported.find(one => includesReason(one, reason)) ?? reason),
+  )
   return [...groups.values()].map(group => {
     const shown =
       group.find(({ isRepeated, report }) => !isRepeated && report !== null) ??

@@ -8,6 +8,7 @@ import { originOf, type SeedOrigin } from '../replay/seed-origin.ts'
 import { TrialError } from '../base/trial-error.ts'
 import type { UnusedOptions } from '../base/unused-options.ts'
 import { type GenerateFlags, generateOptionsOf } from '../campaign/request/generate-settings.ts'
+import { supports } from '../config/service-runtimes.ts'
 import { checkFamilies } from '../plan/generate-options.ts'
 import { checkMetadata } from '../plan/metadata-mode.ts'
 import { withGenerateFlags } from './generate-flags.ts'
@@ -40,7 +41,7 @@ export const withoutWorkload = (command: Command): UnusedOptions => ({
 /** @throws TrialError('usage' | 'config') */
 export function originOfFlags(seed: string, flags: SeedFlags, workloads: readonly Workload[]): SeedOrigin {
   const workload = workloadNamed(flags.workload!, workloads)
-  if (workload.command !== undefined)
+  if (!supports(workload, 'deterministic'))
     throw new TrialError(
       'usage',
       `no seed decides a run of the real processes of '${workload.name}'`,

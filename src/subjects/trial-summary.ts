@@ -95,6 +95,12 @@ export interface TrialSummary extends CampaignJob {
   }
 }
 
+/** The summary of a trial that has ended before it had a result. */
+export function withoutResult(job: CampaignJob, wallMs: number): TrialSummary {
+  const nothingFound = { marks: {}, anomalies: {}, known: [], owed: [] }
+  return { ...job, ...nothingFound, verdict: 'unknown', virtualUs: 0, wallMs, events: 0, digest: '' }
+}
+
 export function summaryOf(result: TrialResult, wallMs: number): Omit<TrialSummary, keyof CampaignJob> {
   const anomalies: { [name: string]: number } = {}
   const allowedOfUsers: { [name: string]: number } = {}

@@ -9,7 +9,7 @@ import { sourceStack } from '../../base/source-stack.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { metadataOf } from '../../plan/metadata-mode.ts'
 import type { WorkerOptions } from './options.ts'
-import { type CampaignJob, type TrialSummary, summaryOf } from '../trial-summary.ts'
+import { type CampaignJob, type TrialSummary, summaryOf, withoutResult } from '../trial-summary.ts'
 import { planOfJob } from './jobs.ts'
 import { boundsOf } from '../../trial/follow/follow-violation.ts'
 import type { JudgeOptions } from '../../trial/judge-trial.ts'
@@ -85,25 +85,12 @@ async function runJob(
     if (options.kafka === undefined) return await new SimulatedTrial(job, options, workload, running).run()
     const plan = planOfJob(job, options.generate, workload)
     const trial = await (await import('./kafka-trial.ts')).runKafkaTrial(plan, workload, options, running.host)
-    if (trial === undefined) return { ...withoutResult(job, started), isAbandoned: true }
+    if (trial === undefined) return { ...withoutResult(job, performance.now() - started), isAbandoned: true }
     return { ...job, ...summaryOf(trial.run.result, performance.now() - started), ...trial.more }
   } catch (error) {
-    return { ...withoutResult(job, started), ...reasonOf(error) }
+    return { ...withoutResult(job, performance.now() - started), ...reasonOf(error) }
   }
 }
-
-const withoutResult = (job: CampaignJob, started: number): TrialSummary => ({
-  ...job,
-  marks: {},
-  anomalies: {},
-  known: [],
-  owed: [],
-  verdict: 'unknown',
-  virtualUs: 0,
-  wallMs: performance.now() - started,
-  events: 0,
-  digest: '',
-})
 
 /** Why a trial has no result: a mistake of the user, or an error of the harness. */
 function reasonOf(error: unknown): Pick<TrialSummary, 'reason' | 'mistake' | 'crash'> {

@@ -7,7 +7,7 @@ import type { Worker } from 'node:worker_threads'
 import { isInspected } from '../../../base/debugging.ts'
 import { sourceStack } from '../../../base/source-stack.ts'
 import type { WorkerOptions } from '../options.ts'
-import type { CampaignJob, TrialSummary } from '../../trial-summary.ts'
+import { type CampaignJob, type TrialSummary, withoutResult } from '../../trial-summary.ts'
 import type { FromWorker, ToWorker } from './campaign-worker.ts'
 import type { CampaignHost, Executor } from './executor.ts'
 import { WorkerPool } from './worker-pool.ts'
@@ -207,18 +207,5 @@ class WorkerLoop {
 }
 
 export function lostTrial(job: CampaignJob, reason: string, crash?: string): TrialSummary {
-  return {
-    ...job,
-    verdict: 'unknown',
-    virtualUs: 0,
-    wallMs: 0,
-    events: 0,
-    digest: '',
-    marks: {},
-    anomalies: {},
-    known: [],
-    owed: [],
-    reason,
-    ...(crash === undefined ? {} : { crash }),
-  }
+  return { ...withoutResult(job, 0), reason, ...(crash === undefined ? {} : { crash }) }
 }
