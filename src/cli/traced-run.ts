@@ -9,6 +9,8 @@ import type { CliOutput } from './output.ts'
 export interface NamedTrace {
   readonly trace: ColumnarTrace
   readonly result: TrialResult
+  /** The plan file and the config file, if the run has them. */
+  readonly files: readonly (string | undefined)[]
 }
 
 /** @param names of runs, as users type them. @throws TrialError for a run that cannot be found or read */
@@ -19,11 +21,11 @@ export async function traceRuns(
 ): Promise<NamedTrace[]> {
   const runs: NamedTrace[] = []
   for (const name of names) {
-    const { reproduction } = await openRun(name, flags, output)
+    const { reproduction, file } = await openRun(name, flags, output)
     const { plan, workload } = reproduction
     noteSimulated(reproduction, output)
     const trace = new ColumnarTrace()
-    runs.push({ trace, result: await runTrial(plan, workload, { trace }) })
+    runs.push({ trace, result: await runTrial(plan, workload, { trace }), files: [reproduction.file, file] })
   }
   return runs
 }

@@ -263,7 +263,7 @@ const CASES: Readonly<Record<string, Case>> = {
   'a page in place of the history': {
     args: ['check', 'h.jsonl', '--report', './h.jsonl'],
     files: { 'h.jsonl': INVOKE },
-    says: /would replace the input '\.\/h\.jsonl'/,
+    says: /would replace '\.\/h\.jsonl'/,
     hint: /another file/,
   },
   "a reporter's file that is a folder": {

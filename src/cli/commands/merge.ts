@@ -53,7 +53,7 @@ export function defineMerge(command: Command): void {
 async function merge(files: readonly string[], flags: MergeFlags, output: CliOutput): Promise<ExitCode> {
   const unknown = oneOf('meaning of unknown', flags.unknown, UNKNOWN_MEANINGS)
   const thresholds = flags.requireMarks === undefined ? {} : readThresholds(flags.requireMarks)
-  const reporters = openReporters(flags, output, [...files, flags.requireMarks], CAMPAIGN_REPORTERS)
+  const reporters = openReporters(flags, output, [flags.requireMarks], { ...CAMPAIGN_REPORTERS, merged: files })
   const tally = new CampaignTally(unknown === 'fail')
   const failsOnClusterBug = isSwitchedOn('failOnClusterBug', flags.failOnClusterBug)
   const merged = new MergedFiles()

@@ -25,7 +25,7 @@ import type { CliOutput } from '../output.ts'
 import { isToken } from '../../base/token-form.ts'
 import { oneOf } from '../suggest.ts'
 import { reporterOption } from '../reporters/reporter-option.ts'
-import { reporterSpecs } from '../reporters/reporter-spec.ts'
+import { protectFiles, reporterSpecs } from '../reporters/reporter-spec.ts'
 import { checkFlags } from '../given-flags.ts'
 
 interface ReportFlags extends CommonFlags {
@@ -49,8 +49,13 @@ export function defineReport(command: Command): void {
       runAction(flags, async output => {
         const formats = chosenFormats(flags)
         checkFlags(command, output, [flags.open === true && { flags: ['--reporter'], why: 'is not used with --open' }])
-        const { model: stored, folder } = readReport(await findReport(run ?? LATEST, flags, output))
+        const { model: stored, folder, file } = readReport(await findReport(run ?? LATEST, flags, output))
         if (flags.open === true) return showPage(join(folder, PAGE_FILE), output)
+        // The JSON format is that of the stored report.
+        protectFiles(
+          formats.filter(({ name }) => name !== 'json'),
+          [file],
+        )
         const model = renewed(stored, folder, flags.config)
         for (const { name, path } of formats) {
           const text = render(model, name, join(folder, PAGE_FILE))
@@ -100,7 +105,7 @@ async function findReport(
 }
 
 /** @throws TrialError('input') */
-function readReport(run: string): { model: ReportModel; folder: string } {
+function readReport(run: string): { model: ReportModel; folder: string; file: string } {
   try {
     const isFolder = statSync(run).isDirectory()
     const folder = isFolder ? run : join(run, '..')
@@ -114,7 +119,7 @@ function readReport(run: string): { model: ReportModel; folder: string } {
         `'${file}' has report schema ${model.schema}, this version reads ${REPORT_SCHEMA}`,
         `create it again with \`trial replay\``,
       )
-    return { model: model as ReportModel, folder }
+    return { model: model as ReportModel, folder, file }
   } catch (error) {
     if (error instanceof TrialError) throw error
     throw new TrialError(

@@ -20,7 +20,7 @@ import { amongNames, ValueOption } from '../value-option.ts'
 import { count } from '../../base/words.ts'
 import { addAlias } from '../aliases.ts'
 import { reporterOption } from '../reporters/reporter-option.ts'
-import { reporterSpecs } from '../reporters/reporter-spec.ts'
+import { protectFiles, reporterSpecs } from '../reporters/reporter-spec.ts'
 import { writeWhole } from '../../run-store/write-file.ts'
 
 interface TraceFlags extends CommonFlags {
@@ -73,7 +73,8 @@ async function printTrace(input: string, flags: TraceFlags, output: CliOutput): 
   const wanted = wantedBy(flags)
   const formats = reporterSpecs(flags.reporter, FORMATS)
   const [run] = await traceRuns([input], flags, output)
-  const { trace, result } = run!
+  const { trace, result, files } = run!
+  protectFiles(formats, files)
   const names = namesOf(trace, result.faults)
   const selection = selectEvents(trace, names, wanted)
   for (const { name, path } of formats) {

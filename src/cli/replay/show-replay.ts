@@ -63,8 +63,8 @@ async function showPlan(
   output: CliOutput,
 ): Promise<ExitCode> {
   const until = flags.until === undefined ? undefined : virtualTime('--until', flags.until)
-  const reporters = openReporters(isLook(flags) ? {} : flags, output, [reproduction.file, settings.configFile])
   const file = flags.write
+  const reporters = openReporters(isLook(flags) ? {} : flags, output, [reproduction.file, settings.configFile, file])
   if (file !== undefined) checkWritable(file)
   if (writesReport(settings)) prepareOut(flags.out)
   noteSimulated(reproduction, output)

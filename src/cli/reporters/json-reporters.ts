@@ -1,7 +1,7 @@
 /** Reporters for programs: one JSON object for the campaign, or one line of JSON for each trial. */
 import { existsSync, lstatSync, renameSync } from 'node:fs'
 import { isClientBug } from '../../../checkers/known-source.ts'
-import { LineFile } from '../../run-store/write-file.ts'
+import { LineFile, writeWhole } from '../../run-store/write-file.ts'
 import { allProblems, type CampaignOutcome, type DistinctFailure } from '../../campaign/campaign-outcome.ts'
 import { warningLines } from '../../campaign/campaign-warnings.ts'
 import { type EndRecord, valueOf } from '../../campaign/trial-record.ts'
@@ -73,14 +73,16 @@ function failureJson(failure: DistinctFailure): object {
  * Writes one line for each trial as it ends, and a last one when the campaign ends before all of its trials have run.
  * After a write error the file keeps its earlier lines and gets no more.
  */
-function jsonLines({ output, path }: ReporterDestination): Reporter<CampaignOutcome> {
+function jsonLines({ output, path, isInput = false }: ReporterDestination): Reporter<CampaignOutcome> {
   let file: LineFile | undefined
+  const held: string[] = []
   let isGivenUp = false
   const attempt = (use: (file: LineFile) => void): void => {
     if (path !== undefined && !isGivenUp) isGivenUp = !output.attempt(() => use((file ??= new LineFile(path))))
   }
   const write = (line: string): void => {
     if (path === undefined) output.data(line)
+    else if (isInput) held.push(`${line}\n`)
     else attempt(open => open.write(line))
   }
   return {
@@ -91,7 +93,8 @@ function jsonLines({ output, path }: ReporterDestination): Reporter<CampaignOutc
       const end: EndRecord = { ended, trials, planned, campaign }
       // An empty file would look like that of a shard that was killed.
       if (ended !== 'complete' || (planned === 0 && campaign.search === 'learning')) write(JSON.stringify(end))
-      attempt(open => open.close())
+      if (isInput) output.attempt(() => writeWhole(path!, held))
+      else attempt(open => open.close())
     },
   }
 }

@@ -1,5 +1,5 @@
 /** `--reporter NAME[=PATH]`: adds the option to a command, checks its values, and delivers the command's outcome. */
-import { existsSync } from 'node:fs'
+import { existsSync, lstatSync, readFileSync } from 'node:fs'
 import { type Command, Option } from 'commander'
 import type { ExitCode } from '../../base/exit-code.ts'
 import { exitCodeOfOutcome, type Outcome } from '../../base/outcome.ts'
@@ -10,7 +10,7 @@ import { type CliOutput, withWriteFailure } from '../output.ts'
 import { ValueOption } from '../value-option.ts'
 import { FORMATS } from './formats.ts'
 import type { ReporterDefinition } from './reporter.ts'
-import { reporterSpec } from './reporter-spec.ts'
+import { protectFiles, reporterSpec } from './reporter-spec.ts'
 
 export interface ReporterFlags {
   readonly reporter?: readonly string[]
@@ -24,6 +24,8 @@ export interface ReporterChoice<O> {
   readonly definitions: readonly ReporterDefinition<O>[]
   /** Further values of `--reporter` that come from an alias. A comma in them belongs to the path. */
   readonly aliases?: readonly string[]
+  /** Inputs that `jsonl` may replace, because it writes all their trials again. */
+  readonly merged?: readonly string[]
   /** True if two reporters with one destination only get a warning, because a release has accepted them. */
   readonly mayShareDestination?: boolean
 }
@@ -58,12 +60,20 @@ export function withReporters(
     .addOption(new Option(jsonAlias, `--reporter json${jsonAlias === '--json' ? '' : '[=FILE]'}`).hideHelp())
 }
 
+/** In `guarantees --json compose.yaml`, the option takes the file that the user has meant as the input. */
+function checkJsonFile(path: string): void {
+  const isFile = lstatSync(path, { throwIfNoEntry: false })?.isFile() === true
+  if (!isFile || !/^\s*[^\s{]/.test(readFileSync(path, 'utf8'))) return
+  const hint = `put it before --json to read it, or write --reporter json=${path} to replace it`
+  throw new TrialError('usage', `--json would replace '${path}', which is no JSON`, hint)
+}
+
 /** Call it before the work begins. `inputs` are the files that the command reads. @throws TrialError('usage') */
 export function openReporters<O extends Outcome = Outcome>(
   flags: ReporterFlags,
   output: CliOutput,
   inputs: readonly (string | undefined)[] = [],
-  { definitions, aliases = [], mayShareDestination = false }: ReporterChoice<O> = { definitions: FORMATS },
+  { definitions, aliases = [], merged = [], mayShareDestination = false }: ReporterChoice<O> = { definitions: FORMATS },
 ): Reporters<O> {
   const { reporter = [], json = false } = flags
   const ofJson = json === false ? [] : [json === true ? 'json' : `json=${json}`]
@@ -72,9 +82,12 @@ export function openReporters<O extends Outcome = Outcome>(
     .map(word => reporterSpec(word, known))
     .map(({ name, path }) => ({ ...definitions[known.indexOf(name)]!, path }))
   const paths = chosen.flatMap(({ path }) => path ?? [])
-  const replaced = paths.find(path => [...inputs, flags.config].some(input => input && isSameFile(input, path)))
-  if (replaced !== undefined)
-    throw new TrialError('usage', `a reporter would replace the input '${replaced}'`, 'name another file')
+  protectFiles(chosen, [...inputs, flags.config])
+  protectFiles(
+    chosen.filter(({ name }) => name !== 'jsonl'),
+    merged,
+  )
+  if (typeof json === 'string') checkJsonFile(json)
   const data = chosen.filter(({ isData, path = '/dev/stdout' }) => isData === true && path === '/dev/stdout')
   const shared = paths.find((path, index) => paths.slice(0, index).some(other => isSameFile(other, path)))
   if (data.length > 1 || shared !== undefined) {
@@ -84,7 +97,10 @@ export function openReporters<O extends Outcome = Outcome>(
     output.warn(`warning: several reporters write to ${where}; ${hint}`)
   }
   if (data.length > 0) output.keepForData()
-  const listeners = chosen.map(({ create, path }) => ({ ...create({ output, path }), isFile: path !== undefined }))
+  const listeners = chosen.map(({ create, path }) => {
+    const isInput = path !== undefined && merged.some(file => isSameFile(file, path))
+    return { ...create({ output, path, isInput }), isFile: path !== undefined }
+  })
   return {
     hasData: data.length > 0,
     names: chosen.map(({ name }) => name),

@@ -1,5 +1,5 @@
 /** One value of `--reporter`: `name`, or `name=path`. */
-import { checkWritable } from '../../run-store/write-file.ts'
+import { checkWritable, isSameFile } from '../../run-store/write-file.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { oneOf } from '../suggest.ts'
 
@@ -16,6 +16,15 @@ export function reporterSpec<Name extends string>(spec: string, names: readonly 
     )
   if (path !== undefined) checkWritable(path)
   return { name, path }
+}
+
+type Path = string | undefined
+
+/** @param needed the other files that the command reads or writes. @throws TrialError('usage') */
+export function protectFiles(reporters: readonly { readonly path: Path }[], needed: readonly Path[]): void {
+  for (const { path } of reporters)
+    if (path !== undefined && needed.some(file => file && isSameFile(file, path)))
+      throw new TrialError('usage', `a reporter would replace '${path}', which this command uses`, 'name another file')
 }
 
 /** Reads lists such as `pretty,json=out.json`. @throws TrialError('usage') */

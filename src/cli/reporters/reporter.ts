@@ -16,6 +16,8 @@ export interface ReporterDestination {
   readonly output: CliOutput
   /** The file to write; undefined: standard output. */
   readonly path: string | undefined
+  /** True if the command has read this file, so a write that fails must leave it as it was. */
+  readonly isInput?: boolean
 }
 
 export interface Reporter<O> extends TrialListener {
