@@ -195,7 +195,8 @@ export class CampaignRecord {
     if (this.hopeless !== undefined) return 'unknown'
     if (subjects.some(({ ended }) => ended === 'time')) return 'time'
     const hasAllTrials = planned !== null && totals.trials >= planned && subjects.every(({ hasRun }) => hasRun)
-    return hasAllTrials || subjects.every(({ ended }) => ended !== 'failures') ? 'complete' : 'failures'
+    if (hasAllTrials || subjects.every(({ ended }) => ended === 'complete')) return 'complete'
+    return subjects.at(-1)?.ended === 'failures' ? 'failures' : 'unknown'
   }
 
   /** Stores a newly finished trial for `--resume`, then counts it. */

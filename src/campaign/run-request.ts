@@ -73,6 +73,9 @@ export async function runRequest(
     signal,
     onProgress: line => output.progress(line, true),
   })
+  for (const { name, ended } of subjects.length > 1 ? results.slice(0, swept.length) : [])
+    if (ended === 'time')
+      output.warn(`warning: ${name}: its sweep is incomplete, because it shares --time with the other workloads`)
   const outcome = await record.finish(signal?.aborted === true, results)
   // An interrupted campaign writes none: it may have begun with the same file, and needs it unchanged to go on.
   if (saveCorpus !== undefined && outcome.ended !== 'interrupted') output.attempt(() => writeCorpus(saveCorpus, corpus))

@@ -21,3 +21,12 @@ it.each([
   expect(outcome).toMatchObject({ ended, problems: [expect.stringContaining('orders')] })
   expect(record.exitCode()).toBe(code)
 })
+
+it('does not call a campaign complete that gave up before its last trial', async () => {
+  const output = new TestOutput()
+  const request = await testRequestOf({ workload: 'produce-consume', seeds: 5, report: false }, output)
+  const record = new CampaignRecord(request, [], output, false)
+  record.add(lostTrial({ index: 0, seed: 's', workload: 'produce-consume' }, ''))
+  const subject = { name: 'produce-consume', hasRun: true, ended: 'unknown', verdict: 'unknown', reason: '' } as const
+  expect(await record.finish(false, [subject])).toMatchObject({ ended: 'unknown' })
+})

@@ -76,6 +76,9 @@ async function mergedRequest(
       : chooseWorkloads(names, merged.workload, loaded).workloads
   if (hasOnlySweeps(chosen)) {
     const { faults = 'all', ...others } = merged
+    // Releases ran the whole sweep despite this setting.
+    if (merged.shard !== undefined && !typed.includes('shard'))
+      output.warn(`warning: the setting shard=${merged.shard} also divides sweeps; --shard 1/1 runs all experiments`)
     const flags = typed.includes('faults') ? { ...others, faults } : others
     return withBackend(requestOf(flags, names, loaded, true), false)
   }

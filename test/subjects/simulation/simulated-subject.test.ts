@@ -103,3 +103,18 @@ it.each<[number[], Partial<CampaignOptions>, number[]]>([
 ])('runs the trials %j first, with %j', async (first, options, expected) => {
   expect((await campaign({ 4: LOST }, { ...options, first })).counted).toEqual(expected)
 })
+
+it.each<[string, number, Partial<TrialSummary>, number[]]>([
+  ['stops after ten trials that are unknown for one reason', 30, {}, [10, 1]],
+  ['does not report a stop after its last trial', 10, {}, [10, 0]],
+  ['goes on after a verdict among its first trials', 30, { verdict: 'valid' }, [30, 0]],
+  ['stops at a trial after which none can have a verdict', 30, { isHopeless: true }, [2, 0]],
+  ['stops at an error in the workload', 30, { mistake: { message: '' } }, [2, 0]],
+])('%s', async (_, trials, second, expected) => {
+  const results = Array.from({ length: trials }, (_trial, at): Partial<TrialSummary> => {
+    return { verdict: 'unknown', reason: `none of ${at} records was processed`, ...(at === 1 && second) }
+  })
+  let stops = 0
+  const { counted } = await campaign(results, { trials, jobs: 2, onHopeless: () => void stops++ })
+  expect([counted.length, stops]).toEqual(expected)
+})
