@@ -32,8 +32,6 @@ function folderWithNode(): string {
 it('refuses options that do not fit, before it writes anything', async () => {
   const cwd = folderWithNode()
   const lines = [
-    ['--require', 'broker'],
-    ['server.properties', '--row', 'acks-1'],
     ['server.properties', '--require', 'brokr'],
     ['server.properties', '--set', SECRET],
     ['server.properties', '--reporter', 'json,junit'],

@@ -60,22 +60,12 @@ it('asks for what is missing, by name', () => {
   expect(() => findKafka()).toThrow(asks('Maven'))
 })
 
-it('refuses what real brokers cannot do, and answers unknown for what they cannot show', LONG, async () => {
+it('refuses bad input, and answers unknown for what real brokers cannot show', LONG, async () => {
   const cwd = emptyFolder()
-  const refused = [
-    ['--defect', 'KIP-101'],
-    ['--fix', 'KAFKA-17754'],
-    ['--metadata', 'zookeeper'],
-    ['--verify-determinism'],
-    ['--search', 'learning'],
-    ['--checkers', 'invariants'],
-  ].map(flags => ['run', '--backend', 'kafka', '--print-config', ...flags])
   const lines = [
     ['run', '--backend', 'kafka', '--print-config'],
     ['confirm', corpus('known-last-replica-standing'), '--json'],
-    ...refused,
     ['run', '--backend', 'kafak'],
-    ['run', '--kafka-home', cwd],
     ['confirm', corpus('drain-fetch-wait')],
     ['confirm', corpus('kip-101-truncation-to-high-watermark'), '--tries', '0'],
   ]

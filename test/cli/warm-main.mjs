@@ -44,7 +44,8 @@ process.on('message', async message => {
   // Node's own exit code for a program that ends while it awaits something.
   const unsettled = () => (process.exitCode ??= 13)
   process.on('exit', unsettled)
-  await import(`${main}?command=${endMarker}`)
+  // The query appears in printed stacks, so it must differ from the marker.
+  await import(`${main}?command=${endMarker.slice(1)}`)
   process.off('exit', unsettled)
   await writeToAll('')
   await setImmediate()

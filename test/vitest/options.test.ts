@@ -64,6 +64,17 @@ it('get a warning with the nearest name if they are unknown', async () => {
   ])
 })
 
+it.each<[object, string[]]>([
+  [{ workload: command, seeds: 5 }, ['seeds', 'rounds']],
+  [{ workload: command, seeds: 0, shrinkBudget: 0, jobs: 1 }, []],
+  [{ jobs: 2, isolate: false }, ['jobs']],
+  [{ report: false, trace: 'off' }, ['trace']],
+])('get a warning if they cannot act (%#)', async (options, named) => {
+  const warn = vi.spyOn(console, 'warn').mockImplementation(() => {})
+  await requestOf(options)
+  expect(warn.mock.calls.flatMap(([text]) => text.match(/(?<=`)\w+(?=`)/g))).toEqual(named)
+})
+
 it('take the seed from the option, TRIAL_SEED or the name', async () => {
   expect((await requestOf({})).baseSeed).toBe('a')
   process.env['TRIAL_SEED'] = 'night'

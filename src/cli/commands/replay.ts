@@ -29,6 +29,7 @@ import {
   wordsBehindDashes,
 } from '../service-flags.ts'
 import { addShortHelp, type ShortHelp } from '../short-help.ts'
+import { supports } from '../../config/service-runtimes.ts'
 
 type Flags = ReplayFlags & ServiceFlags & SeedFlags
 
@@ -111,7 +112,7 @@ function conflicts(flags: Flags): (UnusedOptions | false)[] {
 
 function unusedBy(target: ReplayTarget): (UnusedOptions | false)[] {
   const { kind } = target
-  const hasCommand = kind === 'plan' ? target.reproduction.workload.command !== undefined : kind === 'service'
+  const hasCommand = kind === 'plan' ? supports(target.reproduction.workload, 'real-processes') : kind === 'service'
   return [
     hasCommand && {
       flags: ['--inspect-brk'],
@@ -127,6 +128,7 @@ function unusedBy(target: ReplayTarget): (UnusedOptions | false)[] {
     },
     !hasCommand && { flags: SERVICE_FLAGS, why: 'is for a service with a `command`' },
     kind === 'plan' && { flags: ISOLATION_FLAGS, why: 'is for real processes, and a recording starts none' },
+    kind === 'plan' && !target.reproduction.workload.isService && { flags: ['--exotic'], why: 'is for services' },
     kind !== 'library' && { flags: PROGRAM_FLAGS, why: 'is for a token of `trial client`' },
   ]
 }

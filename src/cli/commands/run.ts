@@ -99,7 +99,7 @@ export function defineRun(command: Command): void {
     'what to run, or all; default: the workloads of the config file, or else those that ship'
   withServiceFlags(withGenerateFlags(command))
     .option('--rounds <N>', 'experiments for a command; default: each fault at each injection point, and a few pairs')
-    .option('--seeds <N>', 'number of trials', '100')
+    .option('--seeds <N>', 'number of simulated trials', '100')
     .option('--seed <SEED>', 'base seed: any text, or @git for the commit of this folder; default: random, and printed')
     .option('--time <TIME>', 'start no more trials after this time, such as 10m')
     .option('--until-failure', 'run until the first failure, or until --seeds or --time are spent')

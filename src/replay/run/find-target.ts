@@ -6,6 +6,7 @@ import { TrialError } from '../../base/trial-error.ts'
 import { findSeed, type FoundSeed, reproductionOfSeed } from '../../run-store/find-seed.ts'
 import { storedRun, tokenIn } from '../../run-store/stored-runs.ts'
 import { findReproduction, type Reproduction } from '../reproduction.ts'
+import { supports } from '../../config/service-runtimes.ts'
 
 export interface RunSource {
   /** A token or a path, or the trial of a seed. */
@@ -56,7 +57,7 @@ export async function findTarget(run: RunSource, warn: Warn, prefers?: 'code' | 
   }
   const reproduction = await reproductionOf(run, warn)
   const { workload, experiment, name } = reproduction
-  if (prefers === 'code' && (workload.command !== undefined || workload.testsLibrary === true)) {
+  if (prefers === 'code' && (supports(workload, 'real-processes') || workload.testsLibrary === true)) {
     const pinned = processesOf(experiment)
     if (pinned !== undefined) return pinned
     warn(`'${name}' is only a recording, and does not run your code: pin the token of the failure`)

@@ -1,0 +1,61 @@
+/** Tests that each option of each command acts, warns or is refused. A new option needs an entry in each form. */
+import { Command } from 'commander'
+import { afterAll, expect, it } from 'vitest'
+import { withCommonFlags } from '../../../src/cli/command-context.ts'
+import { COMMANDS } from '../../../src/cli/commands/index.ts'
+import { LONG } from '../../long.ts'
+import { removeFolders, trial } from '../run-cli.ts'
+import { flagsOf, nameOf, unmetExpectations } from './form.ts'
+import { CHECK_FORMS, CLUSTER_FORMS, OUTPUT_FORM, TOOL_FORMS } from './other-forms.ts'
+import { newProject } from './project.ts'
+import { REPLAY_FORMS } from './replay-forms.ts'
+import { RUN_FORMS } from './run-forms.ts'
+
+afterAll(removeFolders)
+
+const GROUPS = {
+  run: RUN_FORMS,
+  'replay and client': REPLAY_FORMS,
+  check: CHECK_FORMS,
+  'serve, guarantees and selftest': CLUSTER_FORMS,
+  'the other commands': [...TOOL_FORMS, OUTPUT_FORM],
+}
+
+async function definedCommands(): Promise<Map<string, Command>> {
+  const commands = new Map<string, Command>()
+  for (const { usage, isGroup, load } of COMMANDS) {
+    const command = withCommonFlags(new Command().command(usage))
+    ;(await load())(command)
+    if (!isGroup) commands.set(command.name(), command)
+    for (const inner of command.commands) commands.set(`${command.name()} ${inner.name()}`, inner)
+  }
+  return commands
+}
+
+it('every form of every command has an entry for each option', async () => {
+  for (const [name, { options }] of await definedCommands()) {
+    const defined = options.filter(({ hidden }) => !hidden).map(({ long }) => long!)
+    const forms = Object.values(GROUPS)
+      .flat()
+      .filter(({ command }) => command === name)
+    expect(forms, name).not.toEqual([])
+    for (const form of forms)
+      expect.soft([form, OUTPUT_FORM].flatMap(flagsOf).toSorted(), nameOf(form)).toEqual(defined.toSorted())
+    for (const alias of options.filter(({ hidden }) => hidden))
+      expect(defined, `${name} ${alias.long}`).toContain(alias.description.split(' ')[0])
+  }
+})
+
+for (const [name, forms] of Object.entries(GROUPS))
+  it(`the options of ${name} act, warn or are refused`, LONG, async () => {
+    expect(await unmetExpectations(forms)).toEqual([])
+  })
+
+it('a profile causes no warning, and a flag that another one overrides does', LONG, async () => {
+  const warned = async (line: string) =>
+    (await trial(newProject(), 'run', '--print-config', ...line.split(' '))).stderr.match(/(?<=^\w+: )\S+/gm)
+  expect(await warned('copier --profile nightly')).toBeNull()
+  const line =
+    'own -x 2 --until-failure --faults none --fault-rate low --no-shrink --shrink-budget 1 --no-report --trace off'
+  expect(await warned(line)).toEqual(['--max-failures', '--fault-rate', '--shrink-budget', '--trace'])
+})

@@ -1,0 +1,282 @@
+/** The options of the commands other than `run`, `replay` and `client`. */
+import { resolve } from 'node:path'
+import { type Comparison, each, type Form } from './form.ts'
+import { CONFIG_ACTS, OUT_ACTS, REPORTER_ACTS } from './project.ts'
+
+const RUN = 'in/runs/unseen'
+const CONFIG = '--config other.mjs'
+const GUARANTEES = '--acks 1 --unclean --no-idempotence --lossy-crashes 3'
+const OF_KAFKA = `${GUARANTEES} --replication-factor 1 --min-insync-replicas 1 --no-retries --max-in-flight 1
+  --isolation read_committed --equal-values --log-start x-0=1 --drained`
+const OF_OTHER_CHECKERS = `--consistency-model serializable --version-orders wfr-keys --linearizable --duplicates
+  --semantics at-most-once --total 1 --accounts a --negative-balances`
+
+/** Without `--out`, there is no latest run. */
+const findsRun = (line: string): Comparison => [line, { ...CONFIG_ACTS, '--out in/runs': /^exit 64/ }]
+
+const READING: readonly Comparison[] = [
+  ...each('check in/backwards --model register', '--any-times'),
+  ...each('check in/stale --model register --input-format edn', '--input-format jsonl'),
+]
+
+export const CHECK_FORMS: readonly Form[] = [
+  {
+    command: 'check',
+    of: 'a history of Kafka',
+    acts: [
+      ...each('check in/unread --checkers kafka', `${GUARANTEES} --drained --reporter json`),
+      ...each('check in/set', '--checkers set'),
+      ...each('check in/unread --lossy-crashes 1', '--replication-factor 1 --min-insync-replicas 1'),
+      ...each('check in/unread --no-idempotence', '--no-retries --max-in-flight 1'),
+      ...each('check in/unread --drained', '--no-drained --log-start x-0=2'),
+      ...each('check in/equal', '--equal-values'),
+      ...each('check in/aborted', '--isolation read_committed'),
+      ...READING,
+    ],
+    warns: `${CONFIG} ${OF_OTHER_CHECKERS} --follower-reads --model register --initial 0 --engine search --explain
+      --independent`,
+    unobserved: { 'a long history': '--time --budget', 'a second line, because it negates a flag': '--no-independent' },
+  },
+  {
+    command: 'check',
+    of: 'other histories',
+    acts: [
+      ...each('check in/written --model register', '--explain --reporter json'),
+      ...each('check in/queue --model register', '--model fifo-queue'),
+      ...each('check in/stale --model register --engine search', '--budget 1'),
+      ...each('check in/stale --model register --budget 1', '--engine search'),
+      ...each('check in/unwritten --model register', '--initial 5'),
+      ...each('check in/keyed --model register', '--no-independent'),
+      ...each('check in/keyed --model register --no-independent', '--independent'),
+      ...each('check in/registers --checkers rw-register', '--consistency-model serializable'),
+      ...each(
+        'check in/registers --checkers rw-register --consistency-model serializable',
+        '--version-orders sequential-keys',
+      ),
+      ...each('check in/set --checkers set-full', '--linearizable --checkers set'),
+      ...each('check in/queue --checkers total-queue', '--duplicates'),
+      ...each('check in/pipeline --checkers exactly-once', '--semantics at-most-once --no-drained'),
+      ...each('check in/bank --checkers bank', '--total 1 --accounts a --negative-balances'),
+      ...READING,
+    ],
+    warns: `${CONFIG} ${OF_KAFKA} ${OF_OTHER_CHECKERS} --follower-reads`,
+    unobserved: { 'a long history': '--time' },
+  },
+]
+
+export const TOOL_FORMS: readonly Form[] = [
+  {
+    command: 'report',
+    acts: [findsRun('report'), [`report ${RUN}`, REPORTER_ACTS]],
+    unobserved: { 'a browser': '--open' },
+  },
+  { command: 'why', acts: [findsRun('why latest'), ...each(`why ${RUN}`, '--event 2.9206s')] },
+  {
+    command: 'trace',
+    acts: [
+      findsRun('trace latest'),
+      ...each(
+        `trace ${RUN} --from 1s --to 3s`,
+        '--host broker-1 --from 2s --to 2s --about orders-0 --kind fault --messages --all --reporter jsonl=events',
+      ),
+    ],
+  },
+  {
+    command: 'shrink',
+    acts: [
+      [
+        `shrink ${RUN} --shrink-budget 1`,
+        {
+          ...CONFIG_ACTS,
+          ...OUT_ACTS,
+          '--write w.json': /^file w.json/m,
+          '--shrink-budget 3': /\b3 executions/,
+          '--anomaly leader-completeness': /^FAIL leader-completeness/m,
+        },
+      ],
+    ],
+    unobserved: { 'a search for a failure that clients see': '--follow' },
+  },
+  {
+    command: 'diff',
+    acts: [findsRun('diff latest latest'), ...each(`diff ${RUN} in/fixed.trial.json`, '--context 1')],
+  },
+  {
+    command: 'confirm',
+    // Real brokers cannot run this plan, so none is started.
+    acts: [
+      [
+        `confirm '${resolve('test/corpus/known-last-replica-standing.trial.json')}'`,
+        { ...CONFIG_ACTS, ...REPORTER_ACTS },
+      ],
+    ],
+    unobserved: { 'real brokers': '--kafka-home --tries --out --no-report' },
+  },
+  { command: 'explain', of: 'a run', acts: [findsRun('explain latest')] },
+  { command: 'explain', of: 'a name', acts: [], line: 'explain unseen', warns: `${CONFIG} --out out` },
+  { command: 'list', of: 'runs', acts: each('list runs', '--out in/runs --reporter json'), warns: CONFIG },
+  {
+    command: 'list',
+    of: 'workloads',
+    acts: each('list workloads', `${CONFIG} --reporter json=list`),
+    warns: '--out out',
+  },
+  { command: 'list', of: 'faults', acts: each('list faults', '--reporter markdown'), warns: `${CONFIG} --out out` },
+  {
+    command: 'merge',
+    acts: [
+      [
+        'merge in/shard.jsonl',
+        {
+          ...REPORTER_ACTS,
+          '--marks': /^.{0,20}raft-leader-change/m,
+          '--require-marks in/marks.json': /isr-shrink.*\b999\b/,
+        },
+      ],
+      ['merge in/shard.jsonl', OUT_ACTS],
+      ['merge in/shard.jsonl --out seeds', { [CONFIG]: /other\.mjs/ }],
+      ['merge in/unknown.jsonl', { '--unknown warn': /^exit 2/ }],
+      ['merge in/bug.jsonl', { '--fail-on-cluster-bug': /^exit 1/ }],
+    ],
+  },
+  {
+    command: 'corpus add',
+    acts: [
+      findsRun('corpus add latest'),
+      [
+        `corpus add ${RUN}`,
+        { '--dir plans': /^file plans\//m, '--name mine': /^file \S+mine/m, '--note mauve': /"mauve"/ },
+      ],
+    ],
+  },
+  {
+    command: 'corpus run',
+    acts: [
+      ['corpus run', { '--dir in/plans': /kip-101/ }],
+      ['corpus run --dir in/plans', { ...CONFIG_ACTS, ...REPORTER_ACTS }],
+    ],
+  },
+  {
+    command: 'corpus prune',
+    acts: [...each('corpus prune', '--dir .'), ['corpus prune --dir in/plans', CONFIG_ACTS]],
+  },
+  {
+    command: 'convert',
+    acts: [
+      ...each('convert in/stale converted', '--output-format edn'),
+      ...each('convert in/stale converted --input-format edn', '--input-format jsonl'),
+      ...each('convert in/backwards converted', '--any-times'),
+    ],
+    warns: CONFIG,
+  },
+  {
+    command: 'init',
+    acts: [
+      [
+        'init --no-try --config new.mjs',
+        {
+          '--config mine.mjs': /^file mine.mjs/m,
+          '--workflow': /^file .github/m,
+          '--record in/order.json': /^file .*order\.json/m,
+        },
+      ],
+    ],
+    warns: '--allow-real-servers',
+    unobserved: { 'projects that are tried, as in test/init': '--no-try --request --program --service' },
+  },
+  { command: 'worker', acts: [], line: 'worker', unobserved: { Redis: '--redis --jobs --config' } },
+]
+
+const OF_TABLE = '--time 1s --row acks-1 --without-mechanism'
+const OF_FILES = `--require broker --brokers 1 --controllers 1 --zones 1 --rack 1=north --release 4.0 --set acks=1
+  --no-advice`
+const SERVE = 'serve --port 0 --brokers 1 --seed a -- node -e 0'
+
+export const CLUSTER_FORMS: readonly Form[] = [
+  {
+    command: 'serve',
+    acts: [
+      [
+        SERVE,
+        {
+          ...CONFIG_ACTS,
+          ...OUT_ACTS,
+          ...REPORTER_ACTS,
+          '--port 23400': /127.0.0.1:234\d\d/,
+          '--control-port 23500': /127.0.0.1:235\d\d/,
+          '--brokers 2': /"host":"broker-2"/,
+          '--metadata zookeeper': /"zookeeper/,
+          '--topic mauve:1': /"name":"mauve"/,
+          '--set num.partitions=17': /artitions":17/,
+          '--faults clock': /faults are generated/,
+          '--seed b': /"seed":"b"/,
+          '--beyond-budget': /"beyondBudget":true/,
+        },
+      ],
+    ],
+    warns: '--fault-rate high',
+    unobserved: { 'real clients': '--user --strict', 'a cluster bug': '--fail-on-cluster-bug' },
+  },
+  {
+    command: 'guarantees',
+    of: 'the table',
+    acts: [
+      [
+        'guarantees --jobs 1 --row acks-0',
+        {
+          ...OUT_ACTS,
+          ...REPORTER_ACTS,
+          '--row acks-1': /acks-1/,
+          '--metadata zookeeper': /"zookeeper/,
+          '--seed mauve': /mauve/,
+        },
+      ],
+    ],
+    warns: CONFIG,
+    refuses: OF_FILES,
+    unobserved: { 'a campaign for a row that holds': '--time --without-mechanism --jobs' },
+  },
+  {
+    command: 'guarantees',
+    of: 'the files of a cluster',
+    acts: [
+      [
+        'guarantees in/node.properties --jobs 1 --no-advice',
+        {
+          ...OUT_ACTS,
+          '--reporter json=answers': /^file answers/m,
+          '--require restart': /^exit 1/,
+          '--rack 1=north': /north/,
+          '--release 4.0': /Kafka 4\.0/,
+          '--set acks=1': /^ +settings .*acks=1/m,
+          '--seed mauve': /mauve/,
+        },
+      ],
+    ],
+    warns: CONFIG,
+    refuses: OF_TABLE,
+    unobserved: { 'a larger cluster': '--brokers --controllers --zones --metadata --no-advice --jobs' },
+  },
+  {
+    command: 'selftest',
+    acts: [
+      [
+        'selftest --jobs 1 --clean 1 --time 1ms --defect KIP-101',
+        { ...REPORTER_ACTS, '--clean 2': /build: 2 trials/, '--defect KIP-279': /KIP-279/ },
+      ],
+    ],
+    warns: `${CONFIG} --all`,
+    unobserved: { 'a search for defects': '--time --seed --jobs --metadata' },
+  },
+]
+
+/** These options set up the output of every command in the same way, so one command shows each of them. */
+export const OUTPUT_FORM: Form = {
+  command: 'every command',
+  acts: [
+    ...each('convert in/stale converted', '--quiet'),
+    ...each('check in/stale --model register', '--color always'),
+    [`shrink ${RUN} --shrink-budget 1`, { '--progress none': /shrinking \d+\// }],
+    ['list nothing', { '--verbose': /^exit 64[^]*\n +at / }],
+  ],
+}

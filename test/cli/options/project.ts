@@ -1,0 +1,98 @@
+/** The project in which the test of options runs a command line, and what can be observed afterwards. */
+import { cpSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { basename, join, resolve } from 'node:path'
+import { emptyFolder, ENTRY, type Outcome } from '../run-cli.ts'
+import { HISTORIES } from './histories.ts'
+
+const RELEASED = resolve('test/released/ccbae3c2/project')
+
+const CONFIG = `import { defineService, defineWorkload } from ${JSON.stringify(ENTRY)}
+const check = () => [{ anomaly: 'always', title: 'This check always fails.' }]
+const shop = { instances: 1, feeds: [{ name: 'orders', partitions: 1 }], writes: [{ name: 'invoices' }] }
+export default {
+  profiles: { short: { time: '7s' } },
+  workloads: [
+    defineWorkload({ name: 'own', topics: [{ name: 'orders', partitions: 1 }], clients: { async idle() {} }, check }),
+    defineService({ ...shop, name: 'simulated', entry: 'service.cjs', check }),
+    defineService({ ...shop, name: 'copier', command: ['node', 'service.cjs'] }),
+  ],
+}`
+
+const SERVICE = readFileSync(join(RELEASED, 'service.cjs'), 'utf8')
+const NOTE = "const note = text => require('node:fs').appendFileSync('noted.txt', text + ' ')\n"
+const plan = JSON.parse(readFileSync(join(RELEASED, 'runs/unseen/plan.json'), 'utf8')) as object
+const [shard] = readFileSync(join(RELEASED, 'shard.jsonl'), 'utf8').split('\n')
+const { failure, ...trial } = JSON.parse(shard!) as { failure: object }
+
+const FILES: Readonly<Record<string, string>> = {
+  'trial.config.mjs': CONFIG,
+  'other.mjs': `console.error('other config')\n${CONFIG}`,
+  'service.cjs': SERVICE,
+  'broken.trial.json': '{',
+  'package.json': JSON.stringify({ main: 'service.cjs', dependencies: { kafkajs: '2' } }),
+}
+
+/** The commands only read these, so all projects share them as the folder `in`. */
+const INPUTS: Readonly<Record<string, string>> = {
+  ...HISTORIES,
+  'fixed.trial.json': JSON.stringify({ format: 1, plan: { ...plan, defects: [] } }),
+  'runs/latest': 'unseen',
+  'marks.json': '{"isr-shrink":999}',
+  'order.json': '{"orderId":7,"colour":"mauve"}',
+  'unknown.jsonl': JSON.stringify({ ...trial, verdict: 'unknown', reason: 'no reason' }),
+  'bug.jsonl': JSON.stringify({ ...trial, verdict: 'valid', clusterBug: { ...failure, isClusterBug: true } }),
+  'node.properties': [
+    'process.roles=broker,controller',
+    'node.id=1',
+    'controller.quorum.voters=1@localhost:9093',
+    'offsets.topic.replication.factor=1',
+  ].join('\n'),
+  'brief.mjs': CONFIG.replace("'node', 'service.cjs'", "'node', '-e', '0'"),
+  'note.cjs': `${NOTE}note(process.argv[2])`,
+  'noting-service.cjs':
+    `${NOTE}note('started-' + process.env.MODE)\n` +
+    SERVICE.replace('value } }) {', "value, headers } }) {\nnote(value + ' ' + headers.origin)"),
+}
+
+let inputs: string | undefined
+
+function write(folder: string, files: Readonly<Record<string, string>>): string {
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text)
+  symlinkSync(resolve('node_modules'), join(folder, 'node_modules'))
+  return folder
+}
+
+export function newProject(): string {
+  if (inputs === undefined) {
+    cpSync(RELEASED, (inputs = emptyFolder()), { recursive: true })
+    mkdirSync(join(inputs, 'plans'))
+    cpSync('test/corpus/kip-101-truncation-to-high-watermark.trial.json', join(inputs, 'plans/kip-101.trial.json'))
+    cpSync(join(RELEASED, '../../06176e3/project/search-corpus.json'), join(inputs, 'search.json'))
+    write(inputs, INPUTS)
+  }
+  const folder = write(emptyFolder(), FILES)
+  symlinkSync(inputs, join(folder, 'in'))
+  return folder
+}
+
+/** Unlike a recursive `readdirSync`, this follows no links. */
+const filesBelow = (root: string, folder = ''): string[] =>
+  readdirSync(join(root, folder), { withFileTypes: true }).flatMap(entry => {
+    const path = join(folder, entry.name)
+    return entry.isDirectory() ? filesBelow(root, path) : entry.isFile() ? [path] : []
+  })
+
+/** The exit code, the output and the new files as one text. Of the contents of a run folder it has only the plan. */
+export function observe(cwd: string, { code, stdout, stderr }: Outcome): string {
+  const files = filesBelow(cwd)
+    .filter(path => !(path in FILES))
+    .map(path => {
+      const isShown = basename(path) === 'plan.json' || !/^(?:reports|out)\//.test(path)
+      return `file ${path} ${isShown ? readFileSync(join(cwd, path), 'utf8').replace(/\s+/g, '') : ''}`
+    })
+  return [`exit ${code}`, stderr, stdout, ...files].join('\n').replaceAll(cwd, '.')
+}
+
+export const CONFIG_ACTS = { '--config other.mjs': /other config/ }
+export const REPORTER_ACTS = { '--reporter junit=results.xml': /^file results.xml .*<testsuite/m }
+export const OUT_ACTS = { '--out out': /^file out\//m }

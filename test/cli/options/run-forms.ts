@@ -1,0 +1,153 @@
+/**
+ * The options of `trial run`, for each kind of subject. Real runs show what reaches plans, processes and files.
+ * `--print-config` shows the limits that the campaign receives, and the campaign's own tests show that it keeps them.
+ */
+import { type Comparison, each, type Form } from './form.ts'
+import { CONFIG_ACTS, OUT_ACTS, REPORTER_ACTS } from './project.ts'
+
+export const SERVICE = `--feed orders --writes invoices --value {id} --header a=b --env A=b --instances 1 --postgres
+  --allow handled-twice --check-state`
+export const ISOLATION = '--isolate --allow-real-servers'
+export const SCENARIO = "--scenario 'kill before OffsetCommit'"
+const PLAN = '--brokers 4 --fault-rate high --sim-time 1s --ops 7 --configuration safe --beyond-budget'
+const SIMULATOR = '--defect KIP-101 --fix KAFKA-14359'
+export const GENERATING = `${PLAN} --defect KIP-101 --wire bytes --exotic --checkers black-box`
+/** Nothing connects to this address, because no campaign starts. */
+const REPEATABLE = `--redis redis://127.0.0.1:1 --verify-determinism --search learning --corpus in/search.json
+  --save-corpus saved.json`
+const LIMITS = `--time 5s --until-failure --max-failures 3 --seed b --shard 2/2 --unknown warn --profile short
+  --require-marks in/marks.json --out out --no-report --trace off --faults network`
+const SIMULATED = `--seeds 3 --jobs 77 --checkers black-box --config other.mjs ${PLAN}`
+const SIMULATION = `${SIMULATOR} --wire bytes --metadata zookeeper --no-shrink --shrink-budget 9`
+
+/** `--faults none` and `--brokers 1` keep the run without options short. */
+export const SMALL = '--faults none --brokers 1 --sim-time 200ms --ops 3'
+export const PLAN_EFFECTS = {
+  '--brokers 3': /"host":"broker-3"/,
+  '--faults network': /"faults":\[\{/,
+  '--sim-time 900ms': /"chaosUs":900000/,
+  '--defect KIP-101': /"defects":\["KIP-101"/,
+  '--fix KAFKA-14359': /"mends":\["KAFKA-14359"/,
+  '--wire bytes': /"wire":"bytes"/,
+  '--beyond-budget': /"beyondBudget":true/,
+  '--trace off': /^file \S+\/trace\./m,
+}
+/** The report of a service runs it again for each fault. */
+const { '--faults network': _, '--beyond-budget': __, ...WITHOUT_FAULTS } = PLAN_EFFECTS
+const REPORTING = {
+  ...REPORTER_ACTS,
+  '--add-reporter markdown=summary.md': /^file summary.md /m,
+  '--marks': /^.{0,20}raft-leader-change/m,
+  '--require-marks in/marks.json': /isr-shrink.*\b999\b/,
+}
+const WATCH = { 'a process that keeps running': '--watch' }
+const REPORTERS = '--reporter --add-reporter --marks'
+
+function received(subject: string, options: string): Comparison[] {
+  return each(`run --seed a --print-config ${subject}`, `${LIMITS} ${options}`)
+}
+
+function simulated(name: string, options: string): Comparison[] {
+  return [
+    ...received(name, `${SIMULATED} ${SIMULATION} ${REPEATABLE} --backend kafka ${options}`),
+    ...each(`run ${name} --seed a --seeds 4 --list`, '--ops 7 --fault-rate high --configuration acks-1 --shard 2/2'),
+    [`run ${name} --seeds 0`, { '--print-config': /"baseSeed"/ }],
+    [`run ${name} --seeds 0`, { '--list': /base seed/ }],
+    [`run ${name} --seeds 0`, { '--resume': /no such campaign/ }],
+  ]
+}
+
+const oneTrial = (name: string, effects: Comparison[1]): Comparison => [
+  `run ${name} --seed a --seeds 1 --jobs 1 --no-shrink ${SMALL}`,
+  { ...REPORTING, ...effects },
+]
+
+const OF_PROCESSES = `${ISOLATION} ${SCENARIO} --rounds 2 --no-shrink --metadata zookeeper --fail-on-cluster-bug`
+const NOT_FOR_PROCESSES = `${REPEATABLE} --list --backend kafka --kafka-home in`
+const NOT_FOR_SIMULATIONS = `${SERVICE} --rounds 2 --kafka-home in`
+const TYPED = '-- node in/noting-service.cjs'
+
+export const RUN_FORMS: readonly Form[] = [
+  {
+    command: 'run',
+    of: 'a simulated workload',
+    acts: [...simulated('own', '--fail-on-cluster-bug'), oneTrial('own', { ...PLAN_EFFECTS, ...OUT_ACTS })],
+    warns: `${ISOLATION} --exotic`,
+    refuses: `${NOT_FOR_SIMULATIONS} ${SCENARIO}`,
+    unobserved: WATCH,
+  },
+  {
+    command: 'run',
+    of: 'a simulated service',
+    acts: [
+      ...simulated('simulated', `--fail-on-cluster-bug --exotic ${SCENARIO}`),
+      oneTrial('simulated', { ...WITHOUT_FAULTS, ...OUT_ACTS }),
+    ],
+    warns: ISOLATION,
+    refuses: NOT_FOR_SIMULATIONS,
+    unobserved: WATCH,
+  },
+  {
+    command: 'run',
+    of: 'a command',
+    acts: [
+      ...received('copier', `${OF_PROCESSES} --jobs 77`),
+      [
+        'run copier --seed a --jobs 1 --faults none',
+        { ...REPORTING, ...CONFIG_ACTS, '--faults deploy': /: deploy\b/, '--rounds 1': /\b1 of 1\b/ },
+      ],
+      ['run copier --seed a --jobs 1 --faults none', { '--print-config': /"baseSeed"/ }],
+    ],
+    warns: '--seeds 1 --shrink-budget 9 --resume',
+    refuses: `${NOT_FOR_PROCESSES} ${GENERATING} ${SIMULATOR} ${SERVICE}`,
+    unobserved: WATCH,
+  },
+  {
+    command: 'run',
+    of: 'a command after --',
+    acts: [
+      ...each(
+        `run --seed a --print-config ${TYPED}`,
+        `${LIMITS.replace('--profile short', '--profile nightly')} ${OF_PROCESSES}`,
+      ),
+      [
+        `run --seed a --faults none ${TYPED}`,
+        {
+          ...REPORTING,
+          // A value is only possible with its feed.
+          '--feed orders': /^file noted.*order-\d/m,
+          '--value order-{id}': /^file noted.*order-\d/m,
+          '--header origin=web': /^file noted.*web/m,
+          '--env MODE=test': /^file noted.*started-test/m,
+          // Each instance starts for the reference run and for the baseline.
+          '--instances 1': /^file noted(?:.*?started){4}/m,
+        },
+      ],
+      [`run --seed a --faults none ${TYPED}`, { '--print-config': /"baseSeed"/ }],
+    ],
+    warns: '--seeds 1 --shrink-budget 9 --jobs 2 --config other.mjs',
+    refuses: `${NOT_FOR_PROCESSES} ${GENERATING} ${SIMULATOR} --resume`,
+    unobserved: { ...WATCH, PostgreSQL: '--postgres', 'a sweep that fails': '--writes --allow --check-state' },
+  },
+  {
+    command: 'run',
+    of: 'a simulated service and a command',
+    acts: [
+      ...received('simulated copier', `${SIMULATED} ${SIMULATION} ${OF_PROCESSES} --exotic`),
+      ['run --seed a --print-config simulated copier', { '--faults kill': /"faults": \[\s*"kill"\s*\]/ }],
+    ],
+    refuses: `${NOT_FOR_PROCESSES} ${SERVICE}`,
+    unobserved: { ...WATCH, 'the runs of both subjects again': `${REPORTERS} --print-config --resume` },
+  },
+  {
+    command: 'run',
+    of: 'real brokers',
+    acts: [
+      ...received('bank --backend kafka', `${SIMULATED} --kafka-home in --backend simulated`),
+      ['run bank --backend kafka --seeds 1 --list', { '--print-config': /"baseSeed"/ }],
+    ],
+    warns: `${ISOLATION} --exotic --fail-on-cluster-bug --wire bytes --no-shrink --shrink-budget 9`,
+    refuses: `${SERVICE} ${SIMULATOR} ${REPEATABLE} ${SCENARIO} --rounds 2 --metadata zookeeper --checkers invariants`,
+    unobserved: { ...WATCH, 'real brokers': `${REPORTERS} --resume --list` },
+  },
+]
