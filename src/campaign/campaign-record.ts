@@ -267,7 +267,7 @@ export class CampaignRecord {
       write: writesReports,
       trace: keepsTraces,
       home: homeOf(workload, configFile),
-      ...(checkers === undefined ? {} : { checkers }),
+      checkers,
     }).catch((reason: unknown) => {
       this.output.error(reason, this.isVerbose)
       error = exitCodeOf(reason)

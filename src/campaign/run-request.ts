@@ -108,8 +108,7 @@ function simulatedSubject(
   record: CampaignRecord,
   { stopsAtOnce = false, ...more }: Execution,
 ): Subject {
-  const { generate, shrinkBudget, verifyEvery, baseSeed, trials, jobs } = request
-  const { workloads, checkers, configFile, stored, search, corpus } = request
+  const { workloads, stored } = request
   const reports = {
     out: request.out,
     write: request.writesReports,
@@ -117,17 +116,9 @@ function simulatedSubject(
     startedAs: process.argv[1] ?? '',
   }
   return new SimulatedSubject({
-    generate,
-    shrinkBudget,
-    verifyEvery,
-    baseSeed,
-    trials,
-    jobs,
+    ...request,
     mergesFailures: true,
     follows: true,
-    failOnClusterBug: request.failOnClusterBug,
-    search,
-    corpus,
     earlier: (stored?.trials ?? []).map(({ failure, reason: _whyUndecided, ...trial }) => {
       const found = failure ?? trial.clusterBug
       return {
@@ -140,10 +131,8 @@ function simulatedSubject(
     ...(request.kafka === undefined && { sweepsEvery: workloads.length }),
     ...more,
     ...(stored?.folded === undefined ? {} : { folded: stored.folded }),
-    ...(request.kafka === undefined ? {} : { kafka: request.kafka }),
-    ...(checkers === undefined ? {} : { checkers }),
     // A workload that is given as an object runs in this thread, also if the config file has one of the same name.
-    ...(more.ownWorkloads === undefined && { reports, ...(configFile !== undefined && { configFile }) }),
+    ...(more.ownWorkloads === undefined ? { reports } : { configFile: undefined }),
     onShrinking: (job, executions) => {
       more.onShrinking?.(job, executions)
       record.shrinks(job, executions)
