@@ -12,7 +12,6 @@ import { supports } from '../config/service-runtimes.ts'
 import { checkFamilies } from '../plan/generate-options.ts'
 import { checkMetadata } from '../plan/metadata-mode.ts'
 import { withGenerateFlags } from './generate-flags.ts'
-import { supports } from '../config/service-runtimes.ts'
 
 export interface SeedFlags extends GenerateFlags {
   readonly workload?: string
