@@ -54,6 +54,9 @@ console.log = line => (line.includes('record_data') && JSON.parse(line).offset =
     const { run, verdict, reproduce } = modelIn(folder)
     expect(verdict).toMatchObject({ anomaly: 'poll-skip', causes: [{ code: 'client-library' }] })
     expect((await trial(folder, 'replay', run, '--no-report')).code).toBe(1)
-    expect((await trial(folder, 'client', /c1-[\w-]+/.exec(reproduce.command)![0], ...consumer)).code).toBe(1)
+    const token = /c1-[\w-]+/.exec(reproduce.command)![0]
+    expect((await trial(folder, 'client', token, ...consumer)).code).toBe(1)
+    // Without the consumer, the replay would pass whether or not the bug is fixed.
+    expect((await trial(folder, 'replay', token, '--producer', 'node main.mjs producer')).code).toBe(64)
   })
 })

@@ -41,6 +41,13 @@ export function libraryRequestOf(given: string | undefined, flags: LibraryFlags)
       'there is no program to test',
       "add --producer 'COMMAND', --consumer 'COMMAND' or both",
     )
+  const missing = token?.roles?.find(role => !roles.includes(role))
+  if (missing !== undefined)
+    throw new TrialError(
+      'usage',
+      `this failure was found with a ${missing}, so a replay without one would prove nothing`,
+      `add --${missing} 'COMMAND', or give replayToken the option client.${missing}`,
+    )
   const limits = (['outage', 'recovery'] as const).filter(name => (flags[name] ?? DEFAULTS[name]) !== DEFAULTS[name])
   const { faults = 'all', outage = DEFAULTS.outage, recovery = DEFAULTS.recovery, maxFailures = '0' } = flags
   const series = faults === 'all' ? DEFAULT_SERIES : 0

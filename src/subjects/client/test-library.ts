@@ -1,5 +1,6 @@
 /** Runs the campaign of a client library, and writes the reports of its failures. */
 import { librariesAtFault } from '../../../checkers/clients/client-causes.ts'
+import { evidenceOf } from '../../../checkers/evidence/evidence.ts'
 import { count } from '../../base/words.ts'
 import type { CampaignOutput } from '../../campaign/core/output.ts'
 import { runSubjects } from '../../campaign/core/run-subjects.ts'
@@ -13,6 +14,7 @@ import { libraryWorkload } from './library-workload.ts'
 import { libraryExperimentText } from './live/library-experiment.ts'
 import { type LibraryFailure, LibrarySubject } from './live/library-subject.ts'
 import { libraryToken } from './live/library-token.ts'
+import { ROLES } from './verifiable-protocol.ts'
 
 /** @param onFailure gets each failure as soon as its report is written */
 export async function testLibrary(
@@ -69,7 +71,10 @@ async function reportOf(
   const { run, finding, experiments, failed, runs } = failure
   const { plan, result } = run
   const metadata = plan.cluster.metadata ?? 'kraft'
-  const token = libraryToken({ anomaly: finding.anomaly, seed: plan.seed, metadata, experiments })
+  const started = ROLES.filter(role => request.programs.some(({ name }) => name === role))
+  const atFault = started.filter(role => role === evidenceOf(finding).role)
+  const roles = atFault.length > 0 ? atFault : started
+  const token = libraryToken({ anomaly: finding.anomaly, seed: plan.seed, metadata, experiments, roles })
   const round = experiments.map(libraryExperimentText).join('; ')
   const howOften = runs === 0 ? 'It was seen once.' : `It failed again in ${failed} of ${count(runs, 'run')}.`
   const repeated = {

@@ -5,6 +5,7 @@ import { TrialError } from '../../../base/trial-error.ts'
 import { findWrongValue, isCount, isListOf, isOneOf, isShaped, isText } from '../../../base/value-checks.ts'
 import { METADATA_MODES, type MetadataMode } from '../../../config/cluster.ts'
 import { EXPERIMENT_FAULTS } from '../../../plan/sweep/fault-catalogue.ts'
+import { type ClientRole, ROLES } from '../verifiable-protocol.ts'
 import { LEADER_MOVES, type LibraryExperiment } from './library-experiment.ts'
 
 export interface LibraryToken {
@@ -13,7 +14,11 @@ export interface LibraryToken {
   readonly seed: string
   readonly metadata: MetadataMode
   readonly experiments: readonly LibraryExperiment[]
+  /** The programs without which a replay proves nothing. Earlier releases neither write nor read this field. */
+  readonly roles?: readonly ClientRole[] | undefined
 }
+
+type Fields = [unknown, unknown, MetadataMode, [], ...unknown[]]
 
 const PREFIX = 'c1-'
 const MAX_BYTES = 100_000
@@ -22,17 +27,18 @@ const isAimed = isListOf(isShaped({ fault: isOneOf(...EXPERIMENT_FAULTS), point:
 const isExperiment = (value: unknown): boolean =>
   value === LEADER_MOVES || isCount(value) || findWrongValue(value, isAimed) === undefined
 
-export const libraryToken = ({ anomaly, seed, metadata, experiments }: LibraryToken): string =>
-  PREFIX + deflateRawSync(JSON.stringify([anomaly, seed, metadata, experiments])).toString('base64url')
+export const libraryToken = ({ anomaly, seed, metadata, experiments, roles = [] }: LibraryToken): string =>
+  PREFIX + deflateRawSync(JSON.stringify([anomaly, seed, metadata, experiments, ...roles])).toString('base64url')
 
 /** @throws TrialError('token') */
 export function readLibraryToken(token: string): LibraryToken {
   try {
     const bytes = inflateRawSync(Buffer.from(token.slice(PREFIX.length), 'base64url'), { maxOutputLength: MAX_BYTES })
-    const [anomaly, seed, metadata, experiments] = JSON.parse(bytes.toString()) as [unknown, unknown, MetadataMode, []]
+    const [anomaly, seed, metadata, experiments, ...rest] = JSON.parse(bytes.toString()) as Fields
+    const roles = rest.length === 0 ? undefined : ROLES.filter(role => rest.includes(role))
     const hasFields = isText(anomaly) && isText(seed) && METADATA_MODES.includes(metadata)
     if (isLibraryToken(token) && hasFields && experiments.every(isExperiment))
-      return { anomaly, seed, metadata, experiments }
+      return { anomaly, seed, metadata, experiments, roles }
   } catch {
     // The error below says all that a user can act on.
   }
