@@ -162,8 +162,12 @@ export class CampaignRecord {
     const { result } = tally
     const ended = isInterrupted ? 'interrupted' : this.ending(planned, subjects)
     const passes = result.passes?.map(one => (one.cutShort === 'seeds' ? { ...one, cutShort: CUT_SHORT[ended] } : one))
+    // Any other end has a message of its own, and another shard may have the trials of a workload.
+    const seemsWhole = ['complete', 'time'].includes(ended) && !request.shard && subjects.every(({ hasRun }) => hasRun)
+    const own = request.workloads.map(({ name }) => name).filter(name => findWorkload(name) === undefined)
     return {
       ...result,
+      withoutTrial: seemsWhole ? own.filter(name => !Object.hasOwn(result.workloads, name)) : [],
       ...(passes && { passes }),
       campaign,
       planned,

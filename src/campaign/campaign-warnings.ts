@@ -5,8 +5,12 @@ import type { CampaignTotals } from '../subjects/totals.ts'
 import type { CampaignOutcome } from './campaign-outcome.ts'
 
 /** The warnings that limit the verdict on a service. Every reporter shows them. */
-export const warningLines = ({ workloads }: CampaignOutcome): readonly string[] =>
-  Object.entries(workloads).flatMap(([name, { notes }]) => warningsOn(name, notes))
+export const warningLines = ({ workloads, withoutTrial = [], ended }: CampaignOutcome): readonly string[] => [
+  ...withoutTrial.map(
+    name => `warning: ${name} got no trial, so it was not tested: raise ${ended === 'time' ? '--time' : '--seeds'}`,
+  ),
+  ...Object.entries(workloads).flatMap(([name, { notes }]) => warningsOn(name, notes)),
+]
 
 export function campaignWarnings({ marks }: CampaignTotals): readonly string[] {
   if ((marks[DELIVERY_TIMEOUT_RAISED] ?? 0) === 0) return []

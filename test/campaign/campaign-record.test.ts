@@ -2,6 +2,7 @@
 import { expect, it } from 'vitest'
 import { ExitCode } from '../../src/base/exit-code.ts'
 import { CampaignRecord } from '../../src/campaign/campaign-record.ts'
+import { warningLines } from '../../src/campaign/campaign-warnings.ts'
 import { lostTrial } from '../../src/subjects/simulation/executors/thread-executor.ts'
 import { TestOutput } from '../../src/vitest/test-output.ts'
 import { testRequestOf } from '../../src/vitest/test-request.ts'
@@ -29,4 +30,14 @@ it('does not call a campaign complete that gave up before its last trial', async
   record.add(lostTrial({ index: 0, seed: 's', workload: 'produce-consume' }, ''))
   const subject = { name: 'produce-consume', hasRun: true, ended: 'unknown', verdict: 'unknown', reason: '' } as const
   expect(await record.finish(false, [subject])).toMatchObject({ ended: 'unknown' })
+})
+
+it.each(['complete', 'time'] as const)('warns of an own workload without a trial at the end %s', async ended => {
+  const output = new TestOutput()
+  const request = await testRequestOf({ workload: 'produce-consume', seeds: 1, report: false }, output)
+  const workloads = ['orders', 'refunds'].map(name => ({ ...request.workloads[0]!, name }))
+  const record = new CampaignRecord({ ...request, workloads }, [], output, false)
+  record.add({ ...lostTrial({ index: 0, seed: 's', workload: 'orders' }, ''), verdict: 'valid' })
+  const subject = { name: 'orders, refunds', hasRun: true, ended, verdict: 'valid', reason: undefined } as const
+  expect(warningLines(await record.finish(false, [subject]))).toEqual([expect.stringContaining('refunds')])
 })
