@@ -87,6 +87,15 @@ it.each(['state', 'dead-letter', 'sink'] as const)('every reporter shows a warni
   expect(files['github']).toMatch(/^::warning .*the advice/m)
 })
 
+it('Markdown has the exit code in its heading, and a sweep as a table', () => {
+  const tried = [{ round: 'cut before a|b', faults: 1, isInjected: true, verdict: 'valid', seconds: 1 }] as const
+  const lines = written({ pass: { moments: ['before a|b'], planned: 1, tried, isComplete: true } })['markdown']!.split(
+    '\n',
+  )
+  expect.soft(lines[0]).toContain('130')
+  expect(lines).toEqual(expect.arrayContaining(['|---|---|', '| before a\\|b | ok |']))
+})
+
 describe('every reporter', () => {
   const files = written()
 

@@ -13,6 +13,9 @@ import { warningLines } from '../../campaign/campaign-warnings.ts'
 import { lossLines, noteLines, sideEffectLines } from './campaign-summary.ts'
 import { anomalyOf } from './campaign-cases.ts'
 import { count, timeSpan } from '../../base/words.ts'
+import { ExitCode } from '../../base/exit-code.ts'
+import type { SweepTable } from '../../sweep/sweep-table.ts'
+import { sweepTablesOf, sweepTexts } from './sweep-lines.ts'
 
 function markdownTable(failures: readonly DistinctFailure[]): string[] {
   const rows = failures.map(failure => {
@@ -23,21 +26,30 @@ function markdownTable(failures: readonly DistinctFailure[]): string[] {
   return rows.length === 0 ? [] : ['| anomaly | what broke | reproduce |', '|---|---|---|', ...rows, '']
 }
 
+function markdownSweep(sweep: SweepTable): string[] {
+  const { rows, below } = sweepTexts(sweep)
+  const header = ['injection point', ...sweep.faults]
+  const lines = [header, ...rows].map(cells => `| ${cells.map(markdownText).join(' | ')} |`)
+  const table = lines.toSpliced(1, 0, `|${'---|'.repeat(header.length)}`).join('\n')
+  return [markdownText(sweep.title), table, ...below.map(markdownText)].flatMap(block => [block, ''])
+}
+
 const replayedBy = (command: string | undefined): string => (command === undefined ? '' : `; ${markdownCode(command)}`)
 
-export function campaignMarkdown(outcome: CampaignOutcome): string {
+export function campaignMarkdown(outcome: CampaignOutcome, code: ExitCode): string {
   const { totals, failures, undecided, known } = outcome
   return [
     `## Kafka Trial: ${count(totals.trials, 'trial')}, ${totals.invalid} invalid, ${totals.unknown} unknown, ` +
-      `${totals.known} known`,
+      `${totals.known} known${code === ExitCode.Valid ? '' : ` (exit code ${code})`}`,
     '',
     ...warningLines(outcome).flatMap(warning => [`**${markdownText(warning)}**`, '']),
     `${timeSpan(totals.virtualUs / 1000)} of virtual time.`,
     '',
-    ...[...sideEffectLines(outcome), ...noteLines(outcome)].flatMap(line => [
+    ...[...sideEffectLines(outcome, () => []), ...noteLines(outcome)].flatMap(line => [
       `${/^ */.exec(line)![0].replace(/ {2}$/, '- ')}${markdownText(line.trim())}`,
       '',
     ]),
+    ...[...sweepTablesOf(outcome).values()].flatMap(markdownSweep),
     ...[...lossLines(totals), ...allProblems(outcome)].flatMap(problem => [`**${markdownText(problem)}**`, '']),
     ...markdownTable(failures),
     ...clusterBugLines(outcome).flatMap(line => [markdownText(line), '']),

@@ -25,7 +25,7 @@ export const outcomeOfCampaign = (campaign: CampaignOutcome, exitCode: ExitCode)
   warnings: warningLines(campaign),
   exitCode,
   json: () => campaignJson(campaign),
-  markdown: () => campaignMarkdown(campaign),
+  markdown: () => campaignMarkdown(campaign, exitCode),
 })
 
 export function printOutcome(

@@ -26,7 +26,8 @@ export function sweepTablesOf({ passes = [], failures }: CampaignOutcome): Reado
   )
 }
 
-export function sweepLines({ title, faults, rows, notes }: SweepTable): readonly string[] {
+/** The text of each cell, and the lines below the table. */
+export function sweepTexts({ rows, notes }: SweepTable) {
   const cells = rows.flatMap(row => row.cells).filter(cell => cell !== undefined)
   const footnoteOf = ({ anomaly, report }: SweepCell): string => [anomaly, report].filter(Boolean).join(': ')
   const footnotes = [...new Set(cells.map(footnoteOf).filter(Boolean))]
@@ -37,17 +38,18 @@ export function sweepLines({ title, faults, rows, notes }: SweepTable): readonly
   const legend = [...new Set(cells.map(({ outcome }) => outcome))].flatMap(outcome =>
     LEGEND[outcome] === undefined ? [] : `${WORDS[outcome]}: ${LEGEND[outcome]}`,
   )
-  const body = table(
-    ['', ...faults],
-    rows.map(row => [row.point, ...row.cells.map(textOf)]),
-  )
-  return [
-    title,
-    ...[
-      ...(faults.length === 0 ? body.slice(1) : body),
+  return {
+    rows: rows.map(row => [row.point, ...row.cells.map(textOf)]),
+    below: [
       ...(legend.length === 0 ? [] : [legend.join('; ')]),
       ...footnotes.map((text, at) => `[${at + 1}] ${text}`),
       ...notes,
-    ].map(line => `  ${line}`),
-  ]
+    ],
+  }
+}
+
+export function sweepLines(sweep: SweepTable): readonly string[] {
+  const { rows, below } = sweepTexts(sweep)
+  const body = table(['', ...sweep.faults], rows).slice(sweep.faults.length === 0 ? 1 : 0)
+  return [sweep.title, ...[...body, ...below].map(line => `  ${line}`)]
 }
