@@ -37,6 +37,11 @@ function expectToShow(code: number, { json, junit, github, markdown }: Reports):
 }
 
 describe('the reporters', () => {
+  it('give each JUnit case a name of its own', () => {
+    const { junit } = deliver({ cases: casesOf('invalid', 'invalid', 'skipped') }).reports
+    expect(new Set(junit.match(/<testcase [^>]*>/g)).size).toBe(3)
+  })
+
   it.each<[string, number, Partial<Outcome>, ExitCode?]>([
     ['warnings and skipped cases', 0, { cases: casesOf('valid', 'warning', 'skipped'), warnings: ['w'] }],
     ['a violation beside an unknown case', 1, { cases: casesOf('unknown', 'invalid') }],
@@ -120,6 +125,11 @@ describe('the outcome of', () => {
     expect([code, JSON.parse(stdout).cases]).toMatchObject([9, [{ status: 'unknown' }, { status: 'invalid' }]])
     expect(stderr).toMatch(/^hello$/m)
     expectToShow(9, reportsIn(cwd))
+  })
+
+  it('serve has no verdict on a command that was interrupted', LONG, async () => {
+    const line = `trial serve --port 0 --reporter json -- sh -c 'trap "" INT; kill -INT $PPID; sleep 1; exit 9'`
+    expect(JSON.parse((await inShell(emptyFolder(), line)).stdout)).toMatchObject({ verdict: 'unknown', exitCode: 9 })
   })
 
   it('confirm is unknown for a plan that real brokers cannot run', LONG, async () => {

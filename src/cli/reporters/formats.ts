@@ -64,7 +64,22 @@ function junitOf(outcome: Outcome): string {
   const { cases, warnings } = contentOf(outcome)
   // JUnit has no warnings. Viewers list a skipped case with its message, and it fails no build.
   const skipped = warnings.map((warning, index) => ({ name: `warning ${index + 1}`, skipped: warning }))
-  return junitXml('kafka-trial', cases.map(junitCase).toSpliced(1, 0, ...skipped))
+  return junitXml(
+    'kafka-trial',
+    withUniqueNames(cases)
+      .map(junitCase)
+      .toSpliced(1, 0, ...skipped),
+  )
+}
+
+/** Viewers identify a test case by its name, and may show only one of several that have the same name. */
+function withUniqueNames(cases: readonly OutcomeCase[]): OutcomeCase[] {
+  const uses = new Map<string, number>()
+  return cases.map(one => {
+    const use = (uses.get(one.name) ?? 0) + 1
+    uses.set(one.name, use)
+    return use === 1 ? one : { ...one, name: `${one.name} (${use})` }
+  })
 }
 
 function junitCase(one: OutcomeCase): JunitCase {

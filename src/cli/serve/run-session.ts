@@ -17,7 +17,6 @@ import { LimitedTrace } from '../../trace/limited-trace.ts'
 import { attributeRun } from '../../trial/attribution/attribute-findings.ts'
 import { runServed } from '../../trial/run-plan.ts'
 import type { RunningTrial } from '../../trial/running-trial.ts'
-import { ExitCode } from '../../base/exit-code.ts'
 import type { Outcome, OutcomeCase } from '../../base/outcome.ts'
 import { onInterrupt, SAME_KEY_MS } from '../interrupt.ts'
 import type { CliOutput } from '../output.ts'
@@ -43,7 +42,7 @@ export async function runSession(request: ServeSettings, plan: Plan, output: Cli
   const recorder = recordSession(request.out, plan)
   const mechanisms = new MechanismRecorder()
   const trace = new LimitedTrace(MAX_TRACE)
-  let code: number = ExitCode.Valid
+  let ended: CommandEnd | undefined
   let isServed = false
   const tellKept = (): void => output.warn(`the recording is kept: ${trialCommand('replay', recorder.folder)}`)
   try {
@@ -51,7 +50,7 @@ export async function runSession(request: ServeSettings, plan: Plan, output: Cli
       plan,
       served,
       async trial => {
-        code = await serveClients(trial, request, recorder, output)
+        ended = await serveClients(trial, request, recorder, output)
         isServed = true
         recorder.close()
       },
@@ -63,7 +62,7 @@ export async function runSession(request: ServeSettings, plan: Plan, output: Cli
     // Without a report, the record is the only copy of the session.
     if (isWritten) recorder.remove()
     else tellKept()
-    return request.words.length === 0 ? outcome : withCommand(outcome, code)
+    return ended === undefined ? outcome : withCommand(outcome, ended)
   } catch (error) {
     recorder.close()
     // A command that could not start leaves nothing to look at.
@@ -76,20 +75,26 @@ export async function runSession(request: ServeSettings, plan: Plan, output: Cli
   }
 }
 
+interface CommandEnd {
+  readonly code: number
+  readonly isInterrupted: boolean
+}
+
 /** The case does not quote the command, because its arguments may hold a password. */
-function withCommand(outcome: Outcome, code: number): Outcome {
+function withCommand(outcome: Outcome, { code, isInterrupted }: CommandEnd): Outcome {
   const message = `the command ended with exit code ${code}`
-  const command: OutcomeCase = { name: 'command', status: code === 0 ? 'valid' : 'invalid', message }
+  const status = code === 0 ? 'valid' : isInterrupted ? 'unknown' : 'invalid'
+  const command: OutcomeCase = { name: 'command', status, message }
   return { ...outcome, cases: [...outcome.cases, command], ...(code !== 0 && { summary: message, exitCode: code }) }
 }
 
-/** Serves until the command has ended, or until Ctrl-C. Returns the exit code of the command. */
+/** Serves until the command has ended, or until Ctrl-C. Returns undefined if there is no command. */
 async function serveClients(
   trial: RunningTrial,
   { words, port, users, faults, controlPort, hasData }: ServeSettings,
   recorder: SessionRecorder,
   output: CliOutput,
-): Promise<number> {
+): Promise<CommandEnd | undefined> {
   let onError: (error: unknown) => void = () => {}
   const failure = new Promise<never>((_, reject) => {
     onError = reject
@@ -111,14 +116,14 @@ async function serveClients(
     if (faults !== undefined) output.note(`faults are generated from seed ${faults.seed}`)
     if (words.length === 0) output.note('Ctrl-C ends the run and checks it')
     const environment = { KAFKA_BOOTSTRAP_SERVERS: servers, KAFKA_TRIAL_CONTROL: address }
-    const isStopped = new Promise<number>(resolve => {
-      interrupt.signal.addEventListener('abort', () => resolve(ExitCode.Valid))
+    const isStopped = new Promise<undefined>(resolve => {
+      interrupt.signal.addEventListener('abort', () => resolve(undefined))
     })
     if (words.length === 0) return await Promise.race([isStopped, failure])
     const ended = runCommand(words, environment, hasData ? 'stderr' : 'stdout')
     const { code, signal } = await Promise.race([ended, failure])
     if (signal !== undefined) output.warn(`${signal} ended '${words.join(' ')}'`)
-    return code
+    return { code, isInterrupted: interrupt.signal.aborted }
   } finally {
     control.close()
     cluster.stop()
