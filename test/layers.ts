@@ -269,6 +269,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   // Subjects use the rest of `replay` for their reports. This part starts the subjects.
   'replay/run': [
     ...BASE,
+    'config',
     'checkers',
     'workloads',
     'reports',
