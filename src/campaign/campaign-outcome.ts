@@ -8,7 +8,7 @@ import { count } from '../base/words.ts'
 export interface CampaignOutcome {
   readonly totals: CampaignTotals
   readonly workloads: { readonly [workload: string]: CampaignTotals }
-  /** The user's own workloads that `--seeds` or `--time` has left without a trial. */
+  /** The user's own workloads that `--seeds` has left without a trial. */
   readonly withoutTrial?: readonly string[]
   /** Each failure once, whatever number of trials showed it. */
   readonly failures: readonly DistinctFailure[]

@@ -165,9 +165,12 @@ export class CampaignRecord {
     // Any other end has a message of its own, and another shard may have the trials of a workload.
     const seemsWhole = ['complete', 'time'].includes(ended) && !request.shard && subjects.every(({ hasRun }) => hasRun)
     const own = request.workloads.map(({ name }) => name).filter(name => findWorkload(name) === undefined)
+    const untried = seemsWhole ? own.filter(name => !Object.hasOwn(result.workloads, name)) : []
+    // A user who gives fewer seeds than workloads has chosen that, so only a lack of time fails the campaign.
+    if (ended === 'time') tally.addNotRun(untried.map(name => `${name} was not tested: --time was used up`))
     return {
       ...result,
-      withoutTrial: seemsWhole ? own.filter(name => !Object.hasOwn(result.workloads, name)) : [],
+      withoutTrial: ended === 'time' ? [] : untried,
       ...(passes && { passes }),
       campaign,
       planned,

@@ -5,10 +5,8 @@ import type { CampaignTotals } from '../subjects/totals.ts'
 import type { CampaignOutcome } from './campaign-outcome.ts'
 
 /** The warnings that limit the verdict on a service. Every reporter shows them. */
-export const warningLines = ({ workloads, withoutTrial = [], ended }: CampaignOutcome): readonly string[] => [
-  ...withoutTrial.map(
-    name => `warning: ${name} got no trial, so it was not tested: raise ${ended === 'time' ? '--time' : '--seeds'}`,
-  ),
+export const warningLines = ({ workloads, withoutTrial = [] }: CampaignOutcome): readonly string[] => [
+  ...withoutTrial.map(name => `warning: ${name} got no trial, so it was not tested: raise --seeds`),
   ...Object.entries(workloads).flatMap(([name, { notes }]) => warningsOn(name, notes)),
 ]
 

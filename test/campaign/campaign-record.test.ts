@@ -32,12 +32,17 @@ it('does not call a campaign complete that gave up before its last trial', async
   expect(await record.finish(false, [subject])).toMatchObject({ ended: 'unknown' })
 })
 
-it.each(['complete', 'time'] as const)('warns of an own workload without a trial at the end %s', async ended => {
+it.each([
+  ['complete', ExitCode.Valid],
+  ['time', ExitCode.NothingRun],
+] as const)('names an own workload without a trial at the end %s', async (ended, code) => {
   const output = new TestOutput()
   const request = await testRequestOf({ workload: 'produce-consume', seeds: 1, report: false }, output)
   const workloads = ['orders', 'refunds'].map(name => ({ ...request.workloads[0]!, name }))
   const record = new CampaignRecord({ ...request, workloads }, [], output, false)
   record.add({ ...lostTrial({ index: 0, seed: 's', workload: 'orders' }, ''), verdict: 'valid' })
   const subject = { name: 'orders, refunds', hasRun: true, ended, verdict: 'valid', reason: undefined } as const
-  expect(warningLines(await record.finish(false, [subject]))).toEqual([expect.stringContaining('refunds')])
+  const outcome = await record.finish(false, [subject])
+  expect([...warningLines(outcome), ...outcome.problems]).toEqual([expect.stringContaining('refunds')])
+  expect(record.exitCode()).toBe(code)
 })
