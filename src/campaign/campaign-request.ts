@@ -1,6 +1,7 @@
 /** What a user has asked of a campaign, checked, and what follows from it. */
 import { createHash } from 'node:crypto'
 import type { Workload } from '../../workloads/contract.ts'
+import { findWorkload } from '../../workloads/index.ts'
 import type { GenerateOptions } from '../plan/generate-options.ts'
 import { supports } from '../config/service-runtimes.ts'
 import type { ChosenFaults } from '../plan/sweep/chosen-faults.ts'
@@ -87,6 +88,7 @@ export function campaignNameOf(request: CampaignRequest): CampaignName {
   const isLearning = search === 'learning'
   const names = workloads.map(({ name }) => name)
   const swept = sweepsOf(request)
+  const ownWorkloads = names.filter(name => findWorkload(name) === undefined)
   const settings = JSON.stringify([
     names,
     generate,
@@ -103,5 +105,6 @@ export function campaignNameOf(request: CampaignRequest): CampaignName {
     build: buildId(),
     ...(isLearning ? { search } : {}),
     ...(swept.sweeps.length > 0 && swept),
+    ...(names.length > 1 && ownWorkloads.length > 0 && { ownWorkloads }),
   }
 }

@@ -18,6 +18,8 @@ interface Shard {
   readonly campaign: CampaignName
   /** Indices of the trials that its files contain. */
   readonly finished: Set<number>
+  /** The workloads of these trials. */
+  readonly workloads: Set<string>
   /** The sweeps among these trials, by workload. */
   readonly sweeps: Map<string, Sweep>
   /**
@@ -94,8 +96,8 @@ export class MergedFiles {
   private shardOf(campaign: CampaignName): Shard {
     const name = nameOf(campaign)
     let shard = this.shards.get(name)
-    if (shard === undefined)
-      this.shards.set(name, (shard = { campaign, finished: new Set(), sweeps: new Map(), end: undefined }))
+    shard ??= { campaign, finished: new Set(), workloads: new Set(), sweeps: new Map(), end: undefined }
+    this.shards.set(name, shard)
     return shard
   }
 
@@ -106,6 +108,7 @@ export class MergedFiles {
     if (isKnown) this.repeated++
     else if (campaign === undefined) this.unnamed.add(name)
     else this.shardOf(campaign).finished.add(index)
+    if (campaign) this.shardOf(campaign).workloads.add(workload)
     if (!isKnown && campaign && trial.pass) this.shardOf(campaign).sweeps.set(workload, trial.pass)
     return !isKnown
   }
@@ -122,9 +125,9 @@ const absentShards = (group: readonly Shard[]): readonly string[] =>
     .filter(({ shard }) => !group.some(({ campaign }) => campaign.shard === shard || campaign.shard === null))
     .map(campaign => `${titleOf(campaign)} is missing: give its file, too`)
 
-/** What a campaign with sweeps has left out, even if each of its shards has ended by itself. */
+/** What a campaign has left out, even if each of its shards has ended by itself. */
 function untested(group: readonly Shard[]): readonly string[] {
-  const { sweeps: names = [], hasOnlySweeps = false, trials } = group[0]!.campaign
+  const { sweeps: names = [], hasOnlySweeps = false, ownWorkloads = [], trials } = group[0]!.campaign
   const needsTrials = names.length > 0 && !hasOnlySweeps && trials !== 0
   const lacksTrials = needsTrials && group.every(({ finished, sweeps }) => finished.size === sweeps.size)
   const ofSweeps = names.flatMap(name => {
@@ -135,7 +138,11 @@ function untested(group: readonly Shard[]): readonly string[] {
     if (uncovered.length === 0 || parts.some(({ cutShort }) => cutShort === 'failures')) return []
     return `no shard has tried ${count(uncovered.length, 'fault')} of the sweep of ${name}, such as '${uncovered[0]}'`
   })
-  return [...ofSweeps, ...(lacksTrials ? ['no simulated trial ran'] : [])]
+  const isTimeUp = group.some(({ end }) => end?.ended === 'time')
+  const ofTrials = ownWorkloads
+    .filter(name => isTimeUp && !names.includes(name) && !group.some(({ workloads }) => workloads.has(name)))
+    .map(name => `${name} was not tested: --time was used up`)
+  return [...ofSweeps, ...(lacksTrials ? ['no simulated trial ran'] : ofTrials)]
 }
 
 const nameOf = ({ baseSeed, settings, trials, shard }: CampaignName): string =>

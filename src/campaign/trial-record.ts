@@ -45,6 +45,8 @@ export interface CampaignName {
   readonly sweeps?: readonly string[]
   /** True: `trials` counts these sweeps, and no simulated trials. */
   readonly hasOnlySweeps?: boolean
+  /** The user's workloads, each of which needs a trial. Absent if the campaign has only one workload. */
+  readonly ownWorkloads?: readonly string[]
 }
 
 /**

@@ -22,8 +22,9 @@ export function whyIncomplete({ faults, rounds, only, scenario }: SweepOptions, 
   const { waiting, shard } = ended.scheduler
   const { allTried: tried = [], own = [], plan } = planned ?? {}
   const hasWrites = points.some(({ kind }) => kind === 'write')
-  // A shard may get no single fault. `trial merge` checks that the other shards have tried them.
-  const isLeftToOthers = own.length < (plan?.experiments.length ?? 0) && own.every(one => one.length > 1)
+  // A shard may get no fault that must fire. `trial merge` checks that the other shards have tried them.
+  const mayMiss = (one: Experiment): boolean => one.length > 1 || aimsAt(one, optionalPoints(points))
+  const isLeftToOthers = own.length < (plan?.experiments.length ?? 0) && own.every(mayMiss)
   const wantsFaults = !isLeftToOthers && ((faults.length > 0 && rounds !== 0) || own.flat().length > 0)
   const required = pinned ?? (scenario && new PinnedExperiments({ experiments: [scenario] }, points))
   return [

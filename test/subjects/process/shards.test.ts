@@ -8,6 +8,7 @@ import type { InjectionPoint } from '../../../src/config/injection-point.ts'
 import type { Experiment } from '../../../src/plan/sweep/experiment.ts'
 import { EXPERIMENT_FAULTS } from '../../../src/plan/sweep/fault-catalogue.ts'
 import { planSweep } from '../../../src/plan/sweep/plan-sweep.ts'
+import { whyIncomplete } from '../../../src/subjects/process/incomplete-sweep.ts'
 import { PlannedSweep } from '../../../src/subjects/process/planned-sweep.ts'
 import { joinShards } from '../../../src/sweep/join-shards.ts'
 import type { Sweep } from '../../../src/sweep/sweep.ts'
@@ -69,6 +70,19 @@ it.each([
 it.each([
   ['another service', { sweeps: ['a', 'b'] }],
   ['the simulated trials', { hasOnlySweeps: false }],
+  ["a user's simulated workload", { ownWorkloads: ['a', 'b'] }],
 ])('a merge notices that %s never ran', (_, changes) => {
   expect(missingIn([shardOf(0, POINTS), shardOf(1, POINTS)], changes)).toHaveLength(1)
+})
+
+it('a shard that gets only points that need not come again has a verdict without them', () => {
+  const points = [...write('c', true), ...POINTS]
+  const options = { faults: ['kill'], seed: 'a' } as const
+  const shard = { index: 0, of: 1_000 }
+  const scheduler = new Scheduler<Experiment>({ name: 'a', capabilities: [], async run() {} }, { shard })
+  const planned = new PlannedSweep(scheduler, points, planSweep(points, options))
+  while (scheduler.waiting.length > 0)
+    planned.tried.push({ experiment: planned.take()!, isInjected: false, verdict: 'valid', seconds: 1 })
+  expect(planned.tried.length).toBeGreaterThan(0)
+  expect(whyIncomplete(options, { scheduler, planned, points, pinned: undefined, isTimeOver: false })).toEqual([])
 })
