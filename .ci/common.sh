@@ -106,6 +106,16 @@ need() {
   command -v "$program" > /dev/null || give_up "the program $program is missing; Debian has it in: $*"
 }
 
+# The long and the nightly tests share their files, so they get the same tools.
+need_test_tools() {
+  need_java
+  need_python
+  need_mongodb
+  need_postgres
+  need redis-server redis-server
+  need mariadbd mariadb-server-core
+}
+
 need_java() {
   need javac default-jdk-headless
   need mvn maven
