@@ -3,8 +3,8 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { did, jsonl, type Line } from './histories.ts'
-import { emptyFolder, interruptedTrial, removeFolders, trial, trials } from './run-cli.ts'
-import { LONG } from '../long.ts'
+import { emptyFolder, removeFolders, trial, trialAfter, trials } from './run-cli.ts'
+import { LONG, NIGHTLY } from '../long.ts'
 
 afterAll(removeFolders)
 
@@ -41,25 +41,19 @@ describe('trial check', () => {
 
   it('writes what is known when it is interrupted', LONG, async () => {
     const cwd = emptyFolder()
-    const hard = jsonl(...did(0, 'write', 0, 0), ...open, ...reads).replace('\n', '\n'.repeat(2 << 20))
-    const { code, stdout } = await interruptedTrial(
-      cwd,
-      hard,
-      'check',
-      '-',
-      '--model',
-      'cas-register',
-      '--budget',
-      '9000000000',
-      '--json',
-    )
+    writeFileSync(join(cwd, 'hard.jsonl'), jsonl(...did(0, 'write', 0, 0), ...open, ...reads))
+    const interruptsChecker = `process.on('worker', worker => worker.on('message', ({ progress }) => {
+      if (progress?.doing.startsWith('linearizable')) process.kill(process.pid, 'SIGINT')
+    }))`
+    const flags = ['--model', 'cas-register', '--budget', '9000000000', '--json']
+    const { code, stdout } = await trialAfter(interruptsChecker, cwd, 'check', 'hard.jsonl', ...flags)
     expect(code).toBe(130)
     const told = JSON.parse(stdout)
     expect(told).toMatchObject({ verdict: 'unknown', operations: 185, interrupted: { why: 'interrupt' } })
     expect(told.interrupted.doing).toMatch(/linearizable: checking 185 operations|explained/)
   })
 
-  it('takes a million processes, in little memory', LONG, async () => {
+  it('takes a million processes, in little memory', NIGHTLY, async () => {
     const cwd = emptyFolder()
     const lines: string[] = []
     for (let process = 0; process < 1_000_000; process++)

@@ -26,14 +26,6 @@ export function emptyFolder(): string {
   return folder
 }
 
-interface RunOptions {
-  /** Default: the current version of Node. */
-  readonly program?: string
-  readonly input?: string
-  /** Sends SIGINT, as Ctrl-C does, a second after the process has read the input. */
-  readonly interrupt?: boolean
-}
-
 function environment(): NodeJS.ProcessEnv {
   // VITEST_WORKER_ID changes with each file, which would replace the warm process.
   const omitted = ['TRIAL_PROFILE', 'FORCE_COLOR', 'GITHUB_STEP_SUMMARY', 'VITEST_WORKER_ID', 'VITEST_POOL_ID']
@@ -41,11 +33,7 @@ function environment(): NodeJS.ProcessEnv {
   return { ...Object.fromEntries(kept), NO_COLOR: '1' }
 }
 
-function run(
-  cwd: string,
-  args: readonly string[],
-  { program = process.execPath, input = '', interrupt = false }: RunOptions = {},
-): Promise<Outcome> {
+function run(cwd: string, args: readonly string[], program = process.execPath): Promise<Outcome> {
   const child = spawn(program, args, {
     cwd,
     env: environment(),
@@ -59,9 +47,7 @@ function run(
   child.stderr.setEncoding('utf8').on('data', text => {
     stderr += text
   })
-  // A shell may exit before it has read its input.
-  child.stdin.on('error', () => {}).end(input)
-  if (interrupt) child.stdin.on('finish', () => setTimeout(() => child.kill('SIGINT'), 1_000))
+  child.stdin.on('error', () => {}).end()
   return new Promise((resolve, reject) => {
     child.on('error', reject)
     child.on('close', code => resolve({ code, stdout, stderr }))
@@ -87,22 +73,19 @@ export function trialInNewProcess(cwd: string, ...args: readonly string[]): Prom
   return run(cwd, [...flagsFor(args), MAIN, ...args])
 }
 
-/**
- * Runs a command line and interrupts it a second after it has read all of its input. The input must be larger than the
- * buffer of a pipe.
- */
-export function interruptedTrial(cwd: string, input: string, ...args: readonly string[]): Promise<Outcome> {
-  return run(cwd, [MAIN, ...args], { input, interrupt: true })
+/** Runs a command line in a new process that first runs `source`, which can send it a signal at an exact event. */
+export function trialAfter(source: string, cwd: string, ...args: readonly string[]): Promise<Outcome> {
+  return run(cwd, ['--import', `data:text/javascript,${encodeURIComponent(source)}`, MAIN, ...args])
 }
 
 /** Runs a line of shell in which `trial` is the command line. */
 export function inShell(cwd: string, line: string): Promise<Outcome> {
-  return run(cwd, ['-c', `trial() { '${process.execPath}' '${MAIN}' "$@"; }\n${line}`], { program: 'sh' })
+  return run(cwd, ['-c', `trial() { '${process.execPath}' '${MAIN}' "$@"; }\n${line}`], 'sh')
 }
 
 /** Runs a printed line as if a user had pasted it into a shell. */
 export function paste(cwd: string, line: string): Promise<Outcome> {
-  return run(cwd, ['-c', line], { program: 'sh' })
+  return run(cwd, ['-c', line], 'sh')
 }
 
 /** Runs command lines in the warm process. Unlike calls of `trial`, they share loaded configs and known secrets. */

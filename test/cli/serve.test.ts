@@ -1,12 +1,11 @@
 /** `trial serve` as a developer and a CI job use it. */
-import { spawn } from 'node:child_process'
 import { createServer } from 'node:net'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
 import { ApiKey } from '../../src/kafka/protocol/api-keys.ts'
 import { encodeFrame } from '../../src/kafka/protocol/frame-bytes.ts'
-import { emptyFolder, inShell, MAIN, removeFolders, trial } from './run-cli.ts'
+import { emptyFolder, inShell, removeFolders, trial, trialAfter } from './run-cli.ts'
 import { LONG } from '../long.ts'
 
 afterAll(removeFolders)
@@ -83,31 +82,20 @@ it('ends with one sentence when something is wrong', LONG, async () => {
 
 it('runs until Ctrl-C, and a second one leaves a session that can be judged later', LONG, async () => {
   const folder = emptyFolder()
-  const serve = async (interrupts: number): Promise<number | null> => {
-    const child = spawn(process.execPath, [MAIN, 'serve', '--port', '0'], {
-      cwd: folder,
-      stdio: ['ignore', 'pipe', 'ignore'],
-    })
-    let text = ''
-    child.stdout.setEncoding('utf8').on('data', (part: string) => {
-      const before = text
-      text += part
-      if (text.includes('Ctrl-C ends') && !before.includes('Ctrl-C ends')) child.kill('SIGINT')
-      if (interrupts === 2 && text.includes('once more') && !before.includes('once more'))
-        // Later than the copies of one key press, earlier than the end of the judgement.
-        setTimeout(() => child.kill('SIGINT'), 520)
-    })
-    return new Promise(resolve => child.on('close', (code, signal) => resolve(signal === null ? code : -1)))
-  }
+  const first = `const write = process.stdout.write.bind(process.stdout)
+    process.stdout.write = (text, ...rest) => {
+      if (text.includes('Ctrl-C ends')) process.kill(process.pid, 'SIGINT')
+      return write(text, ...rest)
+    }`
+  // The command removes its handler just before it checks the run.
+  const second = "process.on('removeListener', event => event === 'SIGINT' && process.kill(process.pid, 'SIGINT'))"
+  const serve = async (...interrupts: string[]) =>
+    (await trialAfter(interrupts.join('\n'), folder, 'serve', '--port', '0')).code
   // No client has connected.
-  expect(await serve(1)).toBe(2)
+  expect(await serve(first)).toBe(2)
   expect(runsIn(folder).filter(name => name.startsWith('session-'))).toEqual([])
-  let left: string | undefined
-  // On a busy machine the second signal may come too late.
-  for (let attempt = 0; attempt < 5 && left === undefined; attempt++) {
-    await serve(2)
-    left = runsIn(folder).find(name => name.startsWith('session-'))
-  }
+  expect(await serve(first, second)).toBeNull()
+  const left = runsIn(folder).find(name => name.startsWith('session-'))
   expect((await trial(folder, 'replay', `reports/runs/${left}`)).code).toBe(2)
 })
 

@@ -1,7 +1,6 @@
 /** What a served cluster refuses: other hosts and wrong requests at the control port, and clients that do not read. */
 import { request } from 'node:http'
 import { connect } from 'node:net'
-import { setTimeout } from 'node:timers/promises'
 import { expect, it, vi } from 'vitest'
 import { served } from '../../../workloads/served.ts'
 import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
@@ -14,10 +13,12 @@ import { runServed } from '../../../src/trial/run-plan.ts'
 import type { TrialResult } from '../../../src/trial/trial-result.ts'
 import { FrameSplitter } from '../../../src/kafka/wire/frame-splitter.ts'
 import { batchOf } from '../../kafka/wire/clients.ts'
+import { elapse } from './cluster-time.ts'
 import { TcpClient } from './tcp-client.ts'
 import { LONG } from '../../long.ts'
 
 interface Session {
+  readonly simulation: { readonly now: number }
   readonly brokerPort: number
   readonly controlPort: number
   /** Number of requests that have reached the cluster. */
@@ -41,7 +42,7 @@ async function serve(use: (session: Session) => Promise<void>): Promise<TrialRes
     })
     const control = new ControlPort(cluster)
     await Promise.all([cluster.opened(), control.open(controlPort)])
-    await use({ brokerPort, controlPort, requests: () => requests }).finally(() => {
+    await use({ simulation: trial.simulation, brokerPort, controlPort, requests: () => requests }).finally(() => {
       control.close()
       cluster.stop()
     })
@@ -98,13 +99,13 @@ it('takes no more requests of a client that does not read, and answers all in or
     maxBytes: 1 << 20,
     topics: [{ topic: 'orders', partitions }],
   }
-  await serve(async ({ brokerPort, requests }) => {
+  await serve(async ({ simulation, brokerPort, requests }) => {
     await new TcpClient(brokerPort).request(ApiKey.Produce, 9, produce('x'.repeat(400_000), -1))
     const socket = connect({ host: '127.0.0.1', port: brokerPort }).on('error', () => {})
     const ids = Array.from({ length: FETCHES }, (_, id) => id)
     socket.write(Buffer.concat(ids.map(id => frameOf(ApiKey.Fetch, 4, id, fetch))))
     await vi.waitUntil(() => requests() > 1, 20_000)
-    for (let before = 0; before < requests(); await setTimeout(300)) before = requests()
+    for (let before = 0; before < requests(); await elapse(simulation, 300)) before = requests()
     // The buffers of the operating system take some megabytes.
     expect(requests()).toBeLessThan(FETCHES / 2)
 

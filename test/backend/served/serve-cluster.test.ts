@@ -1,5 +1,5 @@
 /** A served cluster in this process, with clients over TCP: time, faults and the replay of the session. */
-import { afterAll, describe, expect, it } from 'vitest'
+import { afterAll, describe, expect, it, vi } from 'vitest'
 import { served } from '../../../workloads/served.ts'
 import type { Plan } from '../../../src/plan/plan.ts'
 import type { SessionInput } from '../../../src/plan/served-session.ts'
@@ -18,6 +18,7 @@ import { type ClusterRequest, servedPlan } from '../../../src/backend/served/ser
 import { runPlan, runServed } from '../../../src/trial/run-plan.ts'
 import type { TrialResult } from '../../../src/trial/trial-result.ts'
 import { batchOf } from '../../kafka/wire/clients.ts'
+import { elapse } from './cluster-time.ts'
 import { TcpClient } from './tcp-client.ts'
 import { LONG } from '../../long.ts'
 
@@ -25,6 +26,7 @@ const clients: TcpClient[] = []
 afterAll(() => clients.forEach(client => client.close()))
 
 interface Session {
+  readonly simulation: { readonly now: number }
   readonly cluster: ServedCluster
   readonly plan: Plan
   readonly connect: (nodeId: number, clientId?: string) => TcpClient
@@ -54,6 +56,7 @@ async function serve(
     const control = new ControlPort(cluster)
     await Promise.all([cluster.opened(), control.open(ports[3]!)])
     await use({
+      simulation: trial.simulation,
       cluster,
       plan,
       connect: (nodeId, clientId) => {
@@ -107,7 +110,7 @@ describe('a served cluster', () => {
         body: { refused: 'already down' },
       })
       expect((await ask('GET', '/healthy?within=0')).status).toBe(504)
-      while ((await leaderOf(session)) === leader) await new Promise(resolve => setTimeout(resolve, 20))
+      await vi.waitUntil(async () => (await leaderOf(session)) !== leader, 60_000)
       expect(await produce(connect(Number((await leaderOf(session)).at(-1))), 'after')).toBe(0)
 
       await ask('POST', `/start/${leader}`)
@@ -124,7 +127,7 @@ describe('a served cluster', () => {
 
   it('does not expire a session of 1 s while this process is blocked for 3 s', LONG, async () => {
     const server = { groupMinSessionTimeoutMs: 1 }
-    await serve({ server }, async ({ connect, cluster }) => {
+    await serve({ server }, async ({ connect, cluster, simulation }) => {
       const find = { keyType: 0, coordinatorKeys: ['g'] }
       let nodeId = -1
       while (nodeId < 0) {
@@ -152,8 +155,7 @@ describe('a served cluster', () => {
       expect(await heartbeat()).toBe(0)
       expect(cluster.slippedUs - before).toBeGreaterThan(2_500_000)
       // UNKNOWN_MEMBER_ID: without a block the same silence does end the session.
-      await new Promise(resolve => setTimeout(resolve, 1_500))
-      while ((await heartbeat()) === 0) await new Promise(resolve => setTimeout(resolve, 1_500))
+      await elapse(simulation, 1_500)
       expect(await heartbeat()).toBe(25)
     })
   })
