@@ -9,11 +9,15 @@ export const LONG: TestOptions = { tags: ['long'] }
 /** Options of a test that takes too long for every commit, also within a long `describe`. */
 export const NIGHTLY: TestOptions = { tags: ['nightly'] }
 
-/** @returns the first of every `n` cases for `npm test`, then the others as long ones, each with its options */
-export function shares<T>(cases: readonly T[], n: number): readonly (readonly [readonly T[], TestOptions])[] {
+/** @returns the first of every `n` cases for `npm test`, then the others, each with its options */
+export function shares<T>(
+  cases: readonly T[],
+  n: number,
+  others = LONG,
+): readonly (readonly [readonly T[], TestOptions])[] {
   return [
     [cases.filter((_, index) => index % n === 0), {}],
-    [cases.filter((_, index) => index % n !== 0), LONG],
+    [cases.filter((_, index) => index % n !== 0), others],
   ]
 }
 
@@ -23,10 +27,11 @@ interface Sweep extends Pick<typeof it, 'each'> {
 
 /**
  * `oneIn(4).each` is `it.each`, and `oneIn(4).describe.each` is `describe.each`, of which `npm test` runs a quarter.
+ * @param others the options of the remaining cases
  */
-export function oneIn(n: number): Sweep {
+export function oneIn(n: number, others = LONG): Sweep {
   const eachOf = (kind: Pick<typeof it, 'each'>) => (cases: readonly unknown[]) => (name: string, body: () => void) => {
-    for (const [share, options] of shares(cases, n)) kind.each(share)(name, options, body)
+    for (const [share, options] of shares(cases, n, others)) kind.each(share)(name, options, body)
   }
   return { each: eachOf(it), describe: { each: eachOf(describe) } } as Sweep
 }
@@ -39,9 +44,9 @@ export const variants = {
   },
 } as Pick<typeof it, 'each'>
 
-/** A test that generates `count` cases and judges them together. `npm test` runs it with a tenth of that count. */
+/** A nightly test that generates `count` cases and checks them together. `npm test` runs it with a tenth of them. */
 export function itScaled(name: string, count: number, body: (count: number) => unknown): void {
   const tenth = Math.ceil(count / 10)
   it(`${name} (${tenth} cases)`, () => body(tenth))
-  it(`${name} (${count} cases)`, LONG, () => body(count))
+  it(`${name} (${count} cases)`, NIGHTLY, () => body(count))
 }

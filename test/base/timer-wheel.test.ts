@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { below, draw32 } from '../../src/base/random.ts'
 import { END_OF_TIME, TimerWheel, WheelEntry } from '../../src/base/timer-wheel.ts'
+import { LONG } from '../long.ts'
 
 class Entry extends WheelEntry {
   readonly id: number
@@ -17,7 +18,7 @@ class Entry extends WheelEntry {
 const HORIZONS = [4, 3_000, 2_000_000, 2 ** 28, 2 ** 33]
 
 describe('TimerWheel', () => {
-  it('agrees with a sorted list under random inserts, removals and bounded pops', () => {
+  it('agrees with a sorted list under random inserts, removals and bounded pops', LONG, () => {
     for (const horizon of HORIZONS) {
       const wheel = new TimerWheel<Entry>()
       let model: { time: number; entry: Entry }[] = []

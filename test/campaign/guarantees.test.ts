@@ -14,7 +14,7 @@ import { ZOOKEEPER_ROWS } from '../../src/campaign/zookeeper-rows.ts'
 import { losesData } from '../../src/nemesis/fault.ts'
 import { PROFILES } from '../../src/plan/generate-options.ts'
 import { ANOMALIES } from '../../checkers/anomalies.ts'
-import { LONG } from '../long.ts'
+import { LONG, NIGHTLY } from '../long.ts'
 
 const { measureGuarantees } = (await import('../../dist/bench/for-scripts.js' as string)) as {
   measureGuarantees: typeof MeasureGuarantees
@@ -54,7 +54,7 @@ describe('the table', () => {
 })
 
 describe('a row', () => {
-  it('is witnessed by a small counterexample with a token', LONG, async () => {
+  it('is witnessed by a small counterexample with a token', NIGHTLY, async () => {
     const { verdict, witness, totals } = await outcomeOf(row('acks-0'))
     expect(verdict).toBe('witnessed')
     expect(witness!.token).toMatch(/^t5/)
@@ -111,7 +111,7 @@ describe('in ZooKeeper mode', () => {
     })
   })
 
-  it('one power failure loses an acknowledged record, which the same faults do not with KRaft', LONG, async () => {
+  it('one power failure loses an acknowledged record, which the same faults do not with KRaft', NIGHTLY, async () => {
     const asked = zookeeperRow('last-replica-standing')
     const { verdict, witness } = await outcomeOf(asked)
     expect(verdict).toBe('witnessed')

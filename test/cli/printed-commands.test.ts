@@ -81,7 +81,7 @@ describe('in a project', LONG, () => {
     )
   })
 
-  it('so is a shrunk plan file, and a report tells its command from another folder', async () => {
+  it('so is a shrunk plan file, and a report tells its command from another folder', NIGHTLY, async () => {
     const plan = `${folderOf(found)}/repro.trial.json`
     const shrunk = await paste(
       cwd,
@@ -154,7 +154,7 @@ test('the speaker is right', () => runTrials({ workload: speaker, seeds: 1, fami
 })
 
 describe('in a clone', () => {
-  it('a plan of the corpus is run again by its command, whatever its seed and its path', LONG, async () => {
+  it('a plan of the corpus is run again by its command, whatever its seed and its path', NIGHTLY, async () => {
     const cwd = join(emptyFolder(), 'a folder')
     mkdirSync(cwd)
     copyFileSync(join(ROOT, 'test/corpus/kafka-20031-producer-id-twice.trial.json'), join(cwd, "it's lost.trial.json"))

@@ -15,7 +15,7 @@ import { CLUSTER_FAMILIES } from '../../src/nemesis/fault.ts'
 import { DEFAULT_GENERATE_OPTIONS, type GenerateOptions } from '../../src/plan/generate-options.ts'
 import { serviceIn } from '../../src/service/workload/define-service.ts'
 import { findWorkload } from '../../workloads/index.ts'
-import { LONG } from '../long.ts'
+import { LONG, NIGHTLY } from '../long.ts'
 import { emptyFolder, ENTRY, filesIn, type Outcome, paste, removeFolders, trials } from './run-cli.ts'
 
 afterAll(removeFolders)
@@ -107,7 +107,7 @@ describe('printed seeds and commands', LONG, () => {
     for (const outcome of outcomes.slice(2)) expect(known).toContainEqual(ending(outcome))
   })
 
-  it('of a trial that the search has derived replay, and wrong uses get a hint', async () => {
+  it('of a trial that the search has derived replay, and wrong uses get a hint', NIGHTLY, async () => {
     const [cwd, copy] = [project(), project()]
     const plans = [{ workload: 'idle', seed: 'parent', variations: [{ kind: 'redraw', dice: 7 }] }]
     writeFileSync(join(cwd, 'corpus.json'), JSON.stringify({ corpusFormat: 1, plans }))
@@ -126,7 +126,7 @@ describe('printed seeds and commands', LONG, () => {
     expect(wrong.map(({ code }) => code)).toEqual([64, 64, 64])
   })
 
-  it('of runTrials replay', async () => {
+  it('of runTrials replay', NIGHTLY, async () => {
     const [cwd, copy] = [project(), project()]
     const suite = `import { runTrials } from ${JSON.stringify(ENTRY.replace('index.js', 'vitest/index.js'))}
       const options = { seeds: 1, brokers: 1, operations: 1, chaosMs: 150, shrinkBudget: 0, families: ['crash', 'network'] }

@@ -7,7 +7,7 @@ import { createInterface } from 'node:readline'
 import { afterAll, expect, it, onTestFinished } from 'vitest'
 import { type Aspect, stateOf } from '../../src/subjects/simulation/executors/file-uses.ts'
 import { WatchedFiles } from '../../src/cli/watch/watched-files.ts'
-import { LONG } from '../long.ts'
+import { variants } from '../long.ts'
 import { COMPILER_FLAGS } from '../setup/v8-flags.ts'
 import { folderWith, type ProjectFiles } from './project-folder.ts'
 import { MAIN, removeFolders } from './run-cli.ts'
@@ -49,44 +49,54 @@ const PROJECT = {
     throw new Error('<' + [aliased, installed, Kind.A, lib, v, process.env.GIVEN].join(' ') + '>')`,
 }
 
-it('sees every edit, and restarts only for those that a warm process cannot take in', LONG, async () => {
-  const cwd = folderWith(PROJECT)
-  const flags =
-    '--watch --progress none --seeds 1 --faults none --nodes 1 --sim-time 1s --reporter jsonl=out.jsonl'.split(' ')
-  const child = spawn(process.execPath, [...COMPILER_FLAGS, MAIN, 'run', '--seed', '1', ...flags], {
-    cwd,
-    stdio: ['ignore', 'pipe', 'inherit'],
-  })
-  onTestFinished(() => void child.kill())
-  const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]()
-  let pid = 0
-  const after = async (files: ProjectFiles) => {
-    const before = pid
-    folderWith(files, cwd)
-    for (let line = ''; !line.startsWith('waiting for'); line = (await lines.next()).value as string)
-      pid = Number(/^pid \D*(\d+)/.exec(line)?.[1] ?? pid)
-    const { reason } = JSON.parse(readFileSync(join(cwd, 'out.jsonl'), 'utf8').split('\n')[0]!) as { reason: string }
-    return [pid === before ? 'warm' : 'cold', /<(.*?)>/.exec(reason)?.[1] ?? reason]
-  }
-  expect(await after({})).toEqual(['cold', 'p1 i1 k1 l1 m1 s1 e1'])
-  expect(await after({ 'src/kind.ts': "export const enum Kind { A = 'k2' }" })).toEqual([
-    'warm',
-    'p1 i1 k2 l1 m1 s1 e1',
-  ])
-  expect(await after({ 'src/lib.ts': "export default 'l2'" })).toEqual(['warm', 'p1 i1 k2 l2 m1 s1 e1'])
-  rmSync(join(cwd, 'src/lib.ts'))
-  expect(await after({})).toEqual(['warm', 'p1 i1 k2 l1 m1 s1 e1'])
-  expect(await after({ 'migrate.cjs': migration('m2') })).toEqual(['warm', 'p1 i1 k2 l1 m2 s1 e1'])
-  expect(await after({ 'sql/2.sql': "update t set v = 'm3'" })).toEqual(['cold', 'p1 i1 k2 l1 m3 s1 e1'])
-  expect(await after({ 'src/shared.js': "export const shared = 's2'" })).toEqual(['cold', 'p1 i1 k2 l1 m3 s2 e1'])
-  expect(await after({ '.env': 'LEVEL=e2' })).toEqual(['cold', 'p1 i1 k2 l1 m3 s2 e2'])
-  expect(await after({ 'tsconfig.json': tsconfig('./src/p2.ts') })).toEqual(['cold', 'p2 i1 k2 l1 m3 s2 e2'])
-  const upgrade = { 'node_modules/installed/index.js': "module.exports = 'i2'", 'src/main.ts': PROJECT['src/main.ts'] }
-  expect(await after(upgrade)).toEqual(['cold', 'p2 i2 k2 l1 m3 s2 e2'])
-  child.kill('SIGINT')
-  expect(await once(child, 'exit')).toEqual([130, null])
-  expect(() => process.kill(pid, 0)).toThrow('ESRCH')
-})
+/** Each of these edits starts a new process. The text is what the service has seen afterwards. */
+const COLD_EDITS: readonly (readonly [ProjectFiles, string])[] = [
+  [{ 'src/shared.js': "export const shared = 's2'" }, 'p1 i1 k2 l1 m2 s2 e1'],
+  [{ 'sql/2.sql': "update t set v = 'm3'" }, 'p1 i1 k2 l1 m3 s2 e1'],
+  [{ '.env': 'LEVEL=e2' }, 'p1 i1 k2 l1 m3 s2 e2'],
+  [{ 'tsconfig.json': tsconfig('./src/p2.ts') }, 'p2 i1 k2 l1 m3 s2 e2'],
+  [
+    { 'node_modules/installed/index.js': "module.exports = 'i2'", 'src/main.ts': PROJECT['src/main.ts'] },
+    'p2 i2 k2 l1 m3 s2 e2',
+  ],
+]
+
+variants.each([1, COLD_EDITS.length])(
+  'sees every edit, and restarts only where it must (restarts: %i)',
+  async count => {
+    const cwd = folderWith(PROJECT)
+    const flags =
+      '--watch --progress none --seeds 1 --faults none --nodes 1 --sim-time 1s --reporter jsonl=out.jsonl'.split(' ')
+    const child = spawn(process.execPath, [...COMPILER_FLAGS, MAIN, 'run', '--seed', '1', ...flags], {
+      cwd,
+      stdio: ['ignore', 'pipe', 'inherit'],
+    })
+    onTestFinished(() => void child.kill())
+    const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]()
+    let pid = 0
+    const after = async (files: ProjectFiles) => {
+      const before = pid
+      folderWith(files, cwd)
+      for (let line = ''; !line.startsWith('waiting for'); line = (await lines.next()).value as string)
+        pid = Number(/^pid \D*(\d+)/.exec(line)?.[1] ?? pid)
+      const { reason } = JSON.parse(readFileSync(join(cwd, 'out.jsonl'), 'utf8').split('\n')[0]!) as { reason: string }
+      return [pid === before ? 'warm' : 'cold', /<(.*?)>/.exec(reason)?.[1] ?? reason]
+    }
+    expect(await after({})).toEqual(['cold', 'p1 i1 k1 l1 m1 s1 e1'])
+    expect(await after({ 'src/kind.ts': "export const enum Kind { A = 'k2' }" })).toEqual([
+      'warm',
+      'p1 i1 k2 l1 m1 s1 e1',
+    ])
+    expect(await after({ 'src/lib.ts': "export default 'l2'" })).toEqual(['warm', 'p1 i1 k2 l2 m1 s1 e1'])
+    rmSync(join(cwd, 'src/lib.ts'))
+    expect(await after({})).toEqual(['warm', 'p1 i1 k2 l1 m1 s1 e1'])
+    expect(await after({ 'migrate.cjs': migration('m2') })).toEqual(['warm', 'p1 i1 k2 l1 m2 s1 e1'])
+    for (const [files, seen] of COLD_EDITS.slice(0, count)) expect(await after(files)).toEqual(['cold', seen])
+    child.kill('SIGINT')
+    expect(await once(child, 'exit')).toEqual([130, null])
+    expect(() => process.kill(pid, 0)).toThrow('ESRCH')
+  },
+)
 
 it('ignores the output of a run, swap files, and sources that a build step has written again', () => {
   const folder = folderWith({ 'corpus.json': '1', 'generated.py': 'same', 'app.py': 'old' })

@@ -20,7 +20,7 @@ import { withId } from '../../src/service/feeds/samples/sample-fields.ts'
 import { withSamples } from '../../src/service/feeds/samples/sampled-input.ts'
 import { noRequestedTopics } from '../../src/service/traffic/requested-topics.ts'
 import { emptyFolder, removeFolders, sharedProcess } from '../cli/run-cli.ts'
-import { LONG, variants } from '../long.ts'
+import { LONG, NIGHTLY, variants } from '../long.ts'
 import { configIn, CONSUMER, installed, observed, program, serviceOf } from './projects.ts'
 
 afterAll(removeFolders)
@@ -252,7 +252,7 @@ variants.each([
   expect([code, configIn(cwd).includes('seed:')], stdout).toEqual([2, accepts !== 'false'])
 })
 
-it('seeds the row without which a sample only gets an error reply', LONG, async () => {
+it('seeds the row without which a sample only gets an error reply', NIGHTLY, async () => {
   const cwd = replying('rowCount > 0')
   const { code, stdout } = await trial(cwd, 'init', '--record', 'a.json')
   expect([code, configIn(cwd)], stdout).toEqual([0, expect.stringMatching(/seed: [^}]*depots: \{ id/)])

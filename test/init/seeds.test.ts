@@ -6,7 +6,7 @@ import { feedOf } from '../../src/init/records/record-plan.ts'
 import { withServiceSeed } from '../../src/init/records/service-seed.ts'
 import { changed, constant, type Field, pathOf, text } from '../../src/init/records/shape.ts'
 import { removeFolders, trial } from '../cli/run-cli.ts'
-import { NIGHTLY, variants } from '../long.ts'
+import { NIGHTLY } from '../long.ts'
 import { configIn, installed, program } from './projects.ts'
 
 afterAll(removeFolders)
@@ -14,13 +14,13 @@ afterAll(removeFolders)
 const INSERT =
   "await pool.query('INSERT INTO parcels VALUES ($1, $2) ON CONFLICT DO NOTHING', [record.id, record.depot])"
 
-variants.each([
+it.each([
   [
     'a lookup',
     `if ((await pool.query('SELECT 1 FROM depots WHERE code = $1', [record.depot])).rowCount > 0) ${INSERT}`,
   ],
   ['a foreign key', `${INSERT}.catch(() => {})`],
-])('seeds the row that %s has missed', async (_, handler) => {
+])('seeds the row that %s has missed', NIGHTLY, async (_, handler) => {
   const cwd = installed({
     'a.json': '{"id":1,"depot":"north"}',
     'application-prod.yml': 'vault:\n  pin: QWERTY',
@@ -62,10 +62,10 @@ const LOST_UPDATE = `
   await pool.query('UPDATE cards SET balance = $1 WHERE code = $2', [rows[0].balance - amount, code])
   await pool.query("UPDATE redemptions SET status = 'approved' WHERE id = $1", [redemptionId])`
 
-variants.each([
+it.each([
   ['with samples', ['--record', 'parcels=a.json'], /shared: \['value.code'\]/],
   ['without samples', [], /code: [^,]*9000000 \+ \(id % 3\)/],
-])('lets records share the seeded rows that they update, %s', async (_, options, shared) => {
+])('lets records share the seeded rows that they update, %s', NIGHTLY, async (_, options, shared) => {
   const cwd = giftCards(LOST_UPDATE)
   const { stdout, stderr } = await trial(cwd, 'init', ...options)
   const config = configIn(cwd)

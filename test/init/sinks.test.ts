@@ -8,7 +8,7 @@ import { withRepeatsAllowed } from '../../src/init/propose-sinks.ts'
 import { Sinks } from '../../src/service/definition/sinks.ts'
 import { noRequestedTopics } from '../../src/service/traffic/requested-topics.ts'
 import { removeFolders, sharedProcess } from '../cli/run-cli.ts'
-import { LONG, variants } from '../long.ts'
+import { LONG, NIGHTLY, variants } from '../long.ts'
 import { configIn, CONSUMER, type Files, installed, observed, program, serviceOf } from './projects.ts'
 
 afterAll(removeFolders)
@@ -90,7 +90,7 @@ const withTables = (schema: string, handler: string): string =>
     'main.js': program({ before: "const pool = new (require('pg').Pool)({ host: 'db', user: 'me' })", handler }),
   })
 
-it('writes a working config for a service that keeps no ids', LONG, async () => {
+it('writes a working config for a service that keeps no ids', NIGHTLY, async () => {
   const cwd = withTables(
     'CREATE TABLE visits (hash text PRIMARY KEY); CREATE TABLE t (id text); ALTER TABLE t RENAME TO failed_visits',
     "await pool.query('INSERT INTO visits VALUES ($1) ON CONFLICT DO NOTHING', [btoa(record.visitId)])",

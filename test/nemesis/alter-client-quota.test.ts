@@ -12,7 +12,7 @@ import { runPlan } from '../../src/trial/run-plan.ts'
 import { WORKLOADS } from '../../workloads/index.ts'
 import { produceConsume } from '../../workloads/produce-consume.ts'
 import { fault, SmallWorld } from './small-world.ts'
-import { LONG } from '../long.ts'
+import { NIGHTLY, variants } from '../long.ts'
 
 const MS = 1_000
 const REBALANCE = WORKLOADS.find(({ name }) => name === 'rebalance')!
@@ -60,7 +60,7 @@ describe('a plan in which clients are limited', () => {
     expect(quotas.length).toBeLessThan(60)
   })
 
-  it('limits members of groups, and all is well when it is lifted', LONG, () => {
+  it('limits members of groups, and all is well when it is lifted', NIGHTLY, () => {
     const groups = Array.from({ length: 120 }, (_, index) =>
       generatePlan(`quotas-${index}`, { ...DEFAULT_GENERATE_OPTIONS, workload: 'rebalance' }, REBALANCE),
     )
@@ -79,11 +79,11 @@ describe('a plan in which clients are limited', () => {
     }
   })
 
-  it.each([
+  variants.each([
     ['producer_byte_rate', 'produce-throttled'],
     ['consumer_byte_rate', 'fetch-throttled'],
     ['request_percentage', 'request-throttled'],
-  ] as const)('%s: they feel it, and all is well when it is lifted', LONG, (name, mark) => {
+  ] as const)('%s: they feel it, and all is well when it is lifted', (name, mark) => {
     const marks = drawn
       .filter(plan => quotasOf(plan).some(quota => quota.name === name))
       .slice(0, 4)

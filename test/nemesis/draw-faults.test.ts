@@ -5,7 +5,7 @@ import { type FaultBounds, faultSchedule } from '../../src/nemesis/draw-faults.t
 import { CLUSTER_KINDS, type Fault, type FaultKind, type Role, targetsOf } from '../../src/nemesis/fault.ts'
 import { COMMON_SHAPES } from '../../src/nemesis/partition-shapes.ts'
 import { drawOne, rootOf } from '../../src/plan/seed-random.ts'
-import { oneIn } from '../long.ts'
+import { LONG, NIGHTLY, oneIn } from '../long.ts'
 
 const BOUNDS: FaultBounds = {
   kinds: CLUSTER_KINDS,
@@ -55,7 +55,7 @@ describe('a schedule', () => {
     expect(schedules({ maxFaults: 0 }, 20).flat()).toEqual([])
   })
 
-  oneIn(4).each(CLUSTER_KINDS)('of the kind %s holds nothing else', kind => {
+  oneIn(4, NIGHTLY).each(CLUSTER_KINDS)('of the kind %s holds nothing else', kind => {
     expect(new Set(all({ kinds: [kind] }).map(({ action }) => action.kind))).toEqual(new Set([kind]))
   })
 
@@ -94,7 +94,7 @@ describe('a schedule', () => {
     expect(new Set(named)).toEqual(new Set(['a-0', 'a-1', 'a-2', 'b-0']))
   })
 
-  it('keeps outages within bounds, and by time starts them while chaos lasts', () => {
+  it('keeps outages within bounds, and by time starts them while chaos lasts', LONG, () => {
     for (const { when, action } of all()) {
       if ('durationUs' in action)
         expect(action.durationUs).toSatisfy(us => us >= 5_000 && us <= BOUNDS.maxOutageUs * 1.5)
@@ -129,7 +129,7 @@ describe('a schedule', () => {
     expect(runs.length).toBeGreaterThan(20)
   })
 
-  it('stops the processes under test a few times more, by what may be drawn', () => {
+  it('stops the processes under test a few times more, by what may be drawn', LONG, () => {
     const own = (kinds: readonly FaultKind[]): readonly Fault[] =>
       schedules({ kinds, underTest: ['client-1', 'client-2'] }).flatMap(faults =>
         faults.filter(fault =>
@@ -144,7 +144,7 @@ describe('a schedule', () => {
     expect(all.filter(({ action }) => action.kind === 'crash' && action.machine)).toEqual([])
   })
 
-  it('ends with one host that stays down, if some are expendable', () => {
+  it('ends with one host that stays down, if some are expendable', LONG, () => {
     for (const faults of schedules({ expendable: ['broker-1', 'broker-3'] }, 40)) {
       expect(faults.filter(({ permanent }) => permanent === true)).toHaveLength(1)
       const last = faults.at(-1)!

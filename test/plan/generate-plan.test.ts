@@ -14,7 +14,7 @@ import { trialSeed } from '../../src/plan/seed-random.ts'
 import { lossyBudget } from '../../src/backend/plan-guarantees.ts'
 import { findWorkload } from '../../workloads/index.ts'
 import { SMALL, WORKLOAD_NAMES, drawn, drawnPlans, problemsOf } from './fixture.ts'
-import { LONG } from '../long.ts'
+import { LONG, oneIn } from '../long.ts'
 
 /** Only the sweep of a service has the first three. The last has no cause in Kafka's source, and stays for stored plans. */
 const NEVER_DRAWN: readonly FaultKind[] = ['stall-replication', 'delay-message', 'drop-message', 'index-write-error']
@@ -132,7 +132,7 @@ describe('what the user fixes', () => {
     }
   })
 
-  it('is drawn otherwise', () => {
+  it('is drawn otherwise', LONG, () => {
     const plans = drawnPlans(40)
     expect([...new Set(plans.map(brokersIn))].sort()).toEqual([3, 4, 5])
     expect(new Set(plans.map(({ timing }) => timing.chaosUs)).size).toBeGreaterThan(30)
@@ -193,7 +193,7 @@ describe('what the user fixes', () => {
     expect([most('low'), most('normal'), most('high')]).toEqual([3, 9, 18])
   })
 
-  it.each(PROFILE_NAMES)('the configuration %s', profile => {
+  oneIn(4).each(PROFILE_NAMES)('the configuration %s', profile => {
     for (const plan of drawnPlans(16, { profile })) {
       const [topic] = plan.topics
       const producers = producersIn(plan)

@@ -4,8 +4,9 @@ import { expect, it } from 'vitest'
 import { traceRun } from '../../src/replay/failure-report.ts'
 import type { PlanFile } from '../../src/trial/input/plan-file.ts'
 import { findWorkload } from '../../workloads/index.ts'
+import { LONG } from '../long.ts'
 
-it('explains the known issue, and calls the run valid', async () => {
+it('explains the known issue, and calls the run valid', LONG, async () => {
   const file = new URL('../corpus/known-deleted-value-lives-on.trial.json', import.meta.url)
   const { plan } = JSON.parse(readFileSync(file, 'utf8')) as PlanFile
   const size = { operations: 0, faults: 0, servers: 0, partitions: 0, virtualUs: 0 }

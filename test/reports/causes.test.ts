@@ -8,7 +8,7 @@ import { LATE_WORK_MS } from '../../src/service/traffic/late-work.ts'
 import { faultsAtWorkIn } from '../../src/trial/coverage/faults-at-work.ts'
 import type { TrialResult } from '../../src/trial/trial-result.ts'
 import { baselinePlan } from '../../src/trial/users/control-runs.ts'
-import { LONG, NIGHTLY } from '../long.ts'
+import { LONG, NIGHTLY, variants } from '../long.ts'
 import { KILL, run, sent, SERVICE, service } from './planted-mistakes.ts'
 
 const judged = async (...given: Parameters<typeof run>) => (await run(...given)).result
@@ -105,19 +105,17 @@ describe('a repeated record', LONG, () => {
     expect(story).toContain('bills-0 at offset 3')
   })
 
-  it.each([{ allowed: ['handled-twice'] }, { sinks: { 'topic bills': { allowed: ['handled-twice'] } } }] as const)(
-    "fails in spite of %j if the service commits the record's own offset",
-    async options => {
-      const { anomaly, causes, model } = await run('off-by-one', [afterAll], service(options))
-      expect({ anomaly, causes }).toMatchObject({
-        anomaly: 'commit-off-by-one',
-        causes: [
-          { code: 'commit-off-by-one', source: inCode, evidence: { offset: 2, committed: 2, group: 'billing' } },
-        ],
-      })
-      expect(terminalDigest(model, '')).not.toContain('allowed')
-    },
-  )
+  variants.each([
+    { allowed: ['handled-twice'] },
+    { sinks: { 'topic bills': { allowed: ['handled-twice'] } } },
+  ] as const)("fails in spite of %j if the service commits the record's own offset", async options => {
+    const { anomaly, causes, model } = await run('off-by-one', [afterAll], service(options))
+    expect({ anomaly, causes }).toMatchObject({
+      anomaly: 'commit-off-by-one',
+      causes: [{ code: 'commit-off-by-one', source: inCode, evidence: { offset: 2, committed: 2, group: 'billing' } }],
+    })
+    expect(terminalDigest(model, '')).not.toContain('allowed')
+  })
 
   it('is not off by one if the service only left its last record uncommitted', NIGHTLY, async () => {
     const { anomaly, causes, result } = await run(['right', 'right', 'never-commits'], [afterAll])
@@ -197,7 +195,7 @@ describe('a service without progress', LONG, () => {
     ])
   })
 
-  it.each([
+  variants.each([
     ['seeks-back', 3],
     ['seeks-back-uncommitted', null],
   ])('is stopped early if it %s without end', async (key, committed) => {

@@ -7,6 +7,7 @@ import type { Task } from '../../src/base/task.ts'
 import type { LogDirDescription } from '../../src/kafka/client/cluster-calls.ts'
 import type { KnownIssueId } from '../../src/config/known-issues/known-issues.ts'
 import { type Clients, SmallCluster } from './small-cluster.ts'
+import { LONG } from '../long.ts'
 
 function* directoriesOf(clients: Clients, broker: number): Task<readonly LogDirDescription[]> {
   const [described] = yield* clients.admin.describeLogDirs([broker])
@@ -167,7 +168,7 @@ function stoppedInBetween(
   return { acknowledged, left, cluster }
 }
 
-describe('a broker that stops between the consent of the controller and the change', () => {
+describe('a broker that stops between the consent of the controller and the change', LONG, () => {
   test('begins with the copy, and what that had not got yet is gone (known issue)', () => {
     const { acknowledged, left, cluster } = stoppedInBetween(1, [])
     expect(left).toBeLessThan(acknowledged)
@@ -250,7 +251,7 @@ function movedWithoutEpochs(fixes: readonly KnownIssueId[]): {
   return { cluster, ...seen }
 }
 
-describe('a leader that moves an empty log', () => {
+describe('a leader that moves an empty log', LONG, () => {
   test('forgets its epochs, and keeps followers out until the next record (known issue)', () => {
     const { cluster, later, afterRecord } = movedWithoutEpochs([])
     expect([later, afterRecord]).toEqual([1, 2])

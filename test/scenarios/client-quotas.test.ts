@@ -161,7 +161,7 @@ describe('a quota', () => {
   })
 })
 
-describe('a quota of partitions that are created and deleted', () => {
+describe('a quota of partitions that are created and deleted', LONG, () => {
   /** A bucket of four tokens, refilled with two tokens a second. */
   const bucket = { controllerQuotaWindowNum: 2, controllerQuotaWindowSizeSeconds: 1 }
 

@@ -9,7 +9,7 @@ import type { Task } from '../../src/base/task.ts'
 import type { ConsumerConfig } from '../../src/config/client.ts'
 import type { DefectId } from '../../src/config/defects.ts'
 import { Clients, SmallCluster } from './small-cluster.ts'
-import { LONG, oneIn } from '../long.ts'
+import { LONG, NIGHTLY, oneIn } from '../long.ts'
 
 const PARTITIONS = 4
 const INSTANCES = ['client-2', 'client-3', 'client-4']
@@ -172,7 +172,7 @@ class CopyStorm {
 
 const SEEDS = (process.env['STORM_SEEDS'] ?? '3').split(',').map(Number)
 
-oneIn(3).describe.each([
+oneIn(3, NIGHTLY).describe.each([
   { name: 'classic', config: {}, version: 2 },
   { name: 'classic, cooperative, TV1', config: { partitionAssignmentStrategy: ['cooperative-sticky'] }, version: 1 },
   { name: 'KIP-848', config: { groupProtocol: 'consumer' }, version: 2 },

@@ -11,7 +11,7 @@ import { runPlan } from '../../src/trial/run-plan.ts'
 import type { TrialResult } from '../../src/trial/trial-result.ts'
 import { produceConsume } from '../../workloads/produce-consume.ts'
 import { SKIPPED } from '../nemesis/skip-reasons.ts'
-import { LONG, oneIn } from '../long.ts'
+import { LONG, NIGHTLY, oneIn } from '../long.ts'
 
 const MS = 1_000
 const CONSUMER = 'corrupt-batch-refused-by-consumer'
@@ -92,7 +92,7 @@ describe('beyond the cover of the CRC', () => {
     expect(run([[1_500, flip(false, 2)]], { beyondBudget: true }).verdict).toBe('invalid')
   })
 
-  it('a batch in the wrong place is served at its own offsets', LONG, () => {
+  it('a batch in the wrong place is served at its own offsets', NIGHTLY, () => {
     const verdicts = [0, 2, 6, 8].map(pick => run([[1_500, misdirect(pick)]], { beyondBudget: true }).verdict)
     expect(verdicts).toEqual(['invalid', 'invalid', 'invalid', 'invalid'])
   })

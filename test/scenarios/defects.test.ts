@@ -3,7 +3,7 @@
  * invariants. The plan must be invalid with the defect and valid without it. It is stored completely, so changes to the
  * generation of plans do not affect it.
  */
-import { describe, expect, test } from 'vitest'
+import { expect, test } from 'vitest'
 import { type DefectId, historicalDefects } from '../../src/config/defects.ts'
 import type { Plan } from '../../src/plan/plan.ts'
 import { expectationOf } from '../../src/cli/commands/corpus.ts'
@@ -12,7 +12,7 @@ import { sizeOf } from '../../src/trial/shrink-failure.ts'
 import { readPlanFile } from '../../src/trial/input/plan-file.ts'
 import type { TrialResult } from '../../src/trial/trial-result.ts'
 import { produceConsume } from '../../workloads/produce-consume.ts'
-import { LONG } from '../long.ts'
+import { LONG, oneIn } from '../long.ts'
 
 const SCENARIOS = [
   { defect: 'KAFKA-7128', file: 'kafka-7128-isr-below-epoch-start', sees: 'unseen' },
@@ -38,7 +38,7 @@ function seenByClients(plan: Plan): Promise<TrialResult> {
   return runAttributed(plan, produceConsume, { checkers: ['black-box'] })
 }
 
-describe.each(SCENARIOS)('$defect', ({ defect, file, sees }) => {
+oneIn(4).describe.each(SCENARIOS)('$defect', ({ defect, file, sees }) => {
   const { plan } = fileOf(file)
 
   test('is what the plan is about, and nothing in it is random', () => {

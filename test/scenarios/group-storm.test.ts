@@ -8,7 +8,7 @@ import type { Task } from '../../src/base/task.ts'
 import type { ConsumerConfig } from '../../src/config/client.ts'
 import { draw32, below } from '../../src/base/random.ts'
 import { Clients, SmallCluster } from './small-cluster.ts'
-import { LONG, oneIn } from '../long.ts'
+import { LONG, NIGHTLY, oneIn } from '../long.ts'
 
 const SERVER = {
   offsetsTopicNumPartitions: 2,
@@ -144,7 +144,7 @@ class Storm {
 
 const SEEDS = (process.env['STORM_SEEDS'] ?? '3,18').split(',').map(Number)
 
-oneIn(5).describe.each([
+oneIn(5, NIGHTLY).describe.each([
   { name: 'classic, range', config: { partitionAssignmentStrategy: ['range'] }, isStatic: false },
   { name: 'classic, cooperative', config: { partitionAssignmentStrategy: ['cooperative-sticky'] }, isStatic: false },
   { name: 'classic, static members', config: { partitionAssignmentStrategy: ['range'] }, isStatic: true },

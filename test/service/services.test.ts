@@ -100,7 +100,7 @@ describe('what counts as handled', () => {
 })
 
 describe('the end of a trial', () => {
-  it('waits for a handler that sleeps', LONG, async () => {
+  it('waits for a handler that sleeps', NIGHTLY, async () => {
     expect(await outcome('sleeps')).toBe('valid')
   })
 
@@ -108,7 +108,7 @@ describe('the end of a trial', () => {
     expect(await outcome('ignores-sigterm')).toBe('valid')
   })
 
-  it('waits until a service that has exited is started again', LONG, async () => {
+  it('waits until a service that has exited is started again', NIGHTLY, async () => {
     expect(await outcome('exits', { allowed: ['handled-twice'] })).toBe('valid')
     expect(await outcome('exits', { restart: 'on-failure', allowed: ['handled-twice'] })).toBe('valid')
   })

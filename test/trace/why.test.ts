@@ -16,7 +16,7 @@ import { chainTo } from '../../src/trace/timeline/chain.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import { findWorkload } from '../../workloads/index.ts'
 import { tracedPlan } from './traced-plan.ts'
-import { LONG } from '../long.ts'
+import { LONG, NIGHTLY } from '../long.ts'
 
 /** The chain in lines, and the ids of its faults. */
 function chainOf({ timeline, trace, finding, result, story }: TracedRun): { lines: string[]; faults: number[] } {
@@ -134,7 +134,7 @@ describe('the chain to what broke', () => {
     }
   })
 
-  it("a row that a user's consumer did not write begins at the crash of that consumer", LONG, async () => {
+  it("a row that a user's consumer did not write begins at the crash of that consumer", NIGHTLY, async () => {
     const options = {
       ...DEFAULT_GENERATE_OPTIONS,
       workload: careless.name,

@@ -2,13 +2,13 @@
 import { describe, expect } from 'vitest'
 import { runTrials } from '../../src/vitest/index.ts'
 import { WORKLOADS } from '../../workloads/index.ts'
-import { oneIn } from '../long.ts'
+import { variants } from '../long.ts'
 
 describe('the faithful build', () => {
   // Clients of `offsets` produce no records and do not retry on their own.
   const marksOf = (name: string): Record<string, number> =>
     name === 'offsets' ? { 'offset-commit-after-failover': 1 } : { 'client-retry': 5 }
-  oneIn(16).each(WORKLOADS.map(({ name }) => name))('is valid under %s, and things did happen', async name => {
+  variants.each(WORKLOADS.map(({ name }) => name))('is valid under %s, and things did happen', async name => {
     // No ISR shrinks in the first four trials of `idempotent`.
     const seeds = name === 'idempotent' ? 12 : 4
     const totals = await runTrials({

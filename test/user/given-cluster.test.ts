@@ -22,7 +22,7 @@ import { baselinePlan } from '../../src/trial/users/control-runs.ts'
 import { runTrials } from '../../src/vitest/index.ts'
 import { type Files, folderWith } from '../subjects/cluster-config/files/cluster-files.ts'
 import { broker, combined, described } from '../subjects/cluster-config/files/server-files.ts'
-import { itScaled, LONG } from '../long.ts'
+import { itScaled, LONG, NIGHTLY } from '../long.ts'
 import { trialError } from '../trial-error.ts'
 
 const entry = '../released/f946f5e9/project/service.cjs'
@@ -198,7 +198,7 @@ it.for<[string, Files, object]>([
   }
 })
 
-it('a real process runs on a cluster with too few brokers for transactions', LONG, async () => {
+it('a real process runs on a cluster with too few brokers for transactions', NIGHTLY, async () => {
   const workload = defineService({
     name: 'copier',
     command: [process.execPath, '../service/programs/real-copier.cjs'],

@@ -81,7 +81,7 @@ describe("a finding of a user's check", () => {
     expect(await outcome(finding([0, 99]), [LOSS])).toEqual(['unknown'])
   })
 
-  it('leaves the verdict valid if the workload accepts it anyway', async () => {
+  it('leaves the verdict valid if the workload accepts it anyway', LONG, async () => {
     expect(await outcome(finding(), [LOSS], ['never-billed'])).toEqual(['valid', 'allowed null'])
   })
 })

@@ -12,7 +12,7 @@ import { loadConfig } from '../../src/trial/input/load-config.ts'
 import { runTrial } from '../../src/trial/run-plan.ts'
 import { inShell, trial, trialInNewProcess } from '../cli/run-cli.ts'
 import { trialError } from '../trial-error.ts'
-import { LONG } from '../long.ts'
+import { LONG, oneIn } from '../long.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
@@ -197,7 +197,7 @@ describe("an error in the user's code", () => {
     expect(summary.crash).toBeUndefined()
   })
 
-  it.each<[string, () => unknown, RegExp]>([
+  oneIn(4).each<[string, () => unknown, RegExp]>([
     ['a number', () => 5, /^the check of workload 'mine' returned 5, which is not a list of findings$/],
     ['a single finding', () => ({ anomaly: 'a' }), /returned \{"anomaly":"a"\}, which is not a list/],
     ['a promise of a number', async () => 5, /^the check of workload 'mine' returned 5/],
@@ -231,7 +231,7 @@ describe("an error in the user's code", () => {
     expect([mistake?.message, crash]).toEqual([expect.stringContaining('no such row'), undefined])
   })
 
-  it('does no harm when code changes what it was given', async () => {
+  it('does no harm when code changes what it was given', LONG, async () => {
     const { history, verdict } = await run({
       clients: {
         async reader(context) {
@@ -288,14 +288,14 @@ describe("an error in the user's code", () => {
     )
   })
 
-  it('is a mistake and no finding when no client of Kafka would start so', async () => {
+  it('is a mistake and no finding when no client of Kafka would start so', LONG, async () => {
     const billing = async (context: ScriptContext): Promise<void> => void context.consumer({ maxPollRecords: 0 })
     await expect(run({ clients: { billing } })).rejects.toThrow(
       trialError('config', 'client-3 (billing)', 'consumer', 'maxPollRecords is 0', 'at least 1'),
     )
   })
 
-  it('is found out when a loop waits for nothing, and time is paused', async () => {
+  it('is found out when a loop waits for nothing, and time is paused', LONG, async () => {
     const { findings } = await run({
       clients: {
         async billing(context) {

@@ -11,7 +11,7 @@ import { afterAll, describe, expect, it } from 'vitest'
 import { defineWorkload, type FinishedTrial, type ScriptContext, type UserFinding } from '../../src/index.ts'
 import { loadConfig } from '../../src/trial/input/load-config.ts'
 import { runTrials } from '../../src/vitest/index.ts'
-import { LONG } from '../long.ts'
+import { LONG, NIGHTLY } from '../long.ts'
 
 const out = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
 afterAll(() => rmSync(out, { recursive: true, force: true }))
@@ -66,7 +66,7 @@ describe('a right consumer', () => {
     ).toMatchObject({ valid: 1 })
   })
 
-  it('may loop until it is to stop, and has read the tail by then, also when processes die', LONG, async () => {
+  it('may loop until it is to stop, and has read the tail by then, also when processes die', NIGHTLY, async () => {
     const billing: Client = async context => {
       const step = write(context)
       while (!context.isStopping) await step()

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { defineWorkload, type ScriptContext } from '../../src/index.ts'
 import { runTrials } from '../../src/vitest/index.ts'
-import { LONG } from '../long.ts'
+import { LONG, NIGHTLY } from '../long.ts'
 
 const out = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
 afterAll(() => rmSync(out, { recursive: true, force: true }))
@@ -24,7 +24,7 @@ const queue = (worker: Client, topic = 'jobs') =>
   })
 
 describe('a share consumer', () => {
-  it('ends by itself when all jobs are done, also those of a member that died', LONG, async () => {
+  it('ends by itself when all jobs are done, also those of a member that died', NIGHTLY, async () => {
     const worker: Client = async context => {
       const consumer = context.shareConsumer({ groupId: 'workers' })
       consumer.subscribe(['jobs'])

@@ -11,7 +11,7 @@ import { type Experiment, experimentText } from '../../src/plan/sweep/experiment
 import { runTrials } from '../../src/vitest/index.ts'
 import { TestOutput } from '../../src/vitest/test-output.ts'
 import { emptyFolder, removeFolders } from '../cli/run-cli.ts'
-import { LONG } from '../long.ts'
+import { LONG, variants } from '../long.ts'
 
 const COPIER = fileURLToPath(new URL('../service/programs/real-copier.cjs', import.meta.url))
 const kill = (point: string): Experiment => [{ fault: 'kill', point }]
@@ -69,7 +69,7 @@ describe.skipIf(process.platform === 'win32')('real processes', LONG, () => {
     expect(() => process.kill(pid, 0)).toThrow(expect.objectContaining({ code: 'ESRCH' }))
   })
 
-  it.each([
+  variants.each([
     ['commits-first', 'invalid'],
     ['none', 'valid'],
   ])('with the mistake %s are %s for a pin whose point is gone', async (MISTAKE, verdict) => {

@@ -7,6 +7,7 @@ import type { Plan } from '../../src/plan/plan.ts'
 import { trialSeed } from '../../src/plan/seed-random.ts'
 import { runPlan } from '../../src/trial/run-plan.ts'
 import { idempotent } from '../../workloads/idempotent.ts'
+import { LONG } from '../long.ts'
 
 const planOf = (index: number, defects: Plan['defects'] = []): Plan =>
   generatePlan(
@@ -35,17 +36,14 @@ describe('drawing', () => {
   })
 })
 
-describe('trials', () => {
+describe('trials', LONG, () => {
   const some = plans
     .filter(plan => expires(plan) && plan.timing.chaosUs > plan.cluster.server.producerIdExpirationMs * 1_000)
     .slice(0, 4)
-  const results = some.map(plan => runPlan(plan, idempotent))
 
-  it('are valid', () => {
+  it('are valid, and make brokers forget producers', () => {
+    const results = some.map(plan => runPlan(plan, idempotent))
     expect(results.flatMap(({ findings }) => findings.filter(({ status }) => status === 'bad'))).toEqual([])
-  })
-
-  it('make brokers forget producers', () => {
     expect(results.some(({ marks }) => (marks['producer-expired'] ?? 0) > 0)).toBe(true)
   })
 })

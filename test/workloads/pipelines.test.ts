@@ -15,7 +15,7 @@ import { guaranteeConfigOf } from '../../src/backend/plan-guarantees.ts'
 import { runPlan } from '../../src/trial/run-plan.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import { copyExactlyOnce, outboxWorkloads, rebalance } from '../../workloads/pipeline-workload.ts'
-import { LONG, oneIn } from '../long.ts'
+import { LONG, NIGHTLY, oneIn } from '../long.ts'
 
 const ALL = [copyExactlyOnce, ...outboxWorkloads, rebalance]
 const planOf = (workload: Workload, index: number, families = DEFAULT_GENERATE_OPTIONS.families): Plan =>
@@ -26,7 +26,7 @@ const planOf = (workload: Workload, index: number, families = DEFAULT_GENERATE_O
   )
 
 describe('drawing', () => {
-  it('reaches both group protocols, every assignor, static members, late comers and members that go', () => {
+  it('reaches both group protocols, every assignor, static members, late comers and members that go', LONG, () => {
     const plans = Array.from({ length: 60 }, (_, index) => planOf(rebalance, index))
     const consumers = plans.flatMap(({ clients }) =>
       clients.flatMap(client => (client.kind === 'app' ? [client.consumer] : [])),
@@ -71,7 +71,7 @@ describe('drawing', () => {
     },
   )
 
-  it('lets the work of some transactional applications fail, and of no others', () => {
+  it('lets the work of some transactional applications fail, and of no others', LONG, () => {
     const fails = (workload: Workload): number =>
       Array.from({ length: 40 }, (_, index) => planOf(workload, index)).filter(({ operations }) =>
         operations.some(operation => operation.f === 'run' && operation.failsEach !== undefined),
@@ -148,7 +148,7 @@ oneIn(5).describe.each(ALL.map(workload => [workload.name, workload] as const))(
     )
   })
 
-  oneIn(2).each([11, 12])('trial %s under faults is valid', async index => {
+  oneIn(2, NIGHTLY).each([11, 12])('trial %s under faults is valid', async index => {
     const { findings } = await runAttributed(planOf(workload, index), workload, {})
     expect(findings.filter(({ status }) => status === 'bad')).toEqual([])
   })

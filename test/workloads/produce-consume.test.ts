@@ -15,13 +15,14 @@ import { trialSeed } from '../../src/plan/seed-random.ts'
 import { guaranteeConfigOf } from '../../src/backend/plan-guarantees.ts'
 import { runPlan } from '../../src/trial/run-plan.ts'
 import { produceConsume } from '../../workloads/produce-consume.ts'
+import { LONG } from '../long.ts'
 
 const planOf = (index: number, options: Partial<GenerateOptions> = {}): Plan =>
   generatePlan(trialSeed('produce-consume', index), { ...DEFAULT_GENERATE_OPTIONS, ...options }, produceConsume)
 const plans = Array.from({ length: 120 }, (_, index) => planOf(index))
 
 describe('drawing', () => {
-  it('names only clients and topics of the plan, or topics that nobody writes to', () => {
+  it('names only clients and topics of the plan, or topics that nobody writes to', LONG, () => {
     for (const plan of plans) {
       const hosts = plan.clients.map(({ host }) => host)
       const topics = [...plan.topics.map(({ name }) => name), 'spare-1', 'spare-2']

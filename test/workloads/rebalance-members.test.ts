@@ -6,7 +6,7 @@ import type { Plan } from '../../src/plan/plan.ts'
 import { trialSeed } from '../../src/plan/seed-random.ts'
 import { runAttributed } from '../../src/trial/attribution/attribute-findings.ts'
 import { rebalance } from '../../workloads/pipeline-workload.ts'
-import { oneIn } from '../long.ts'
+import { NIGHTLY, oneIn } from '../long.ts'
 
 const OPTIONS = { ...DEFAULT_GENERATE_OPTIONS, workload: rebalance.name, families: [] }
 const MAX_TRIALS = 8
@@ -21,7 +21,7 @@ function* plansWith(word: string, protocol: string): Generator<Plan> {
   }
 }
 
-oneIn(3).each([
+oneIn(3, NIGHTLY).each([
   ['changing subscription', 'classic', 'subscription-drops-assigned-topic'],
   ['busy members', 'consumer', 'two-assignments-between-polls'],
   ['topic created again', 'consumer', 'assigned-topic-replaced'],

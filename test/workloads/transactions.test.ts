@@ -12,7 +12,7 @@ import { runAttributed } from '../../src/trial/attribution/attribute-findings.ts
 import { guaranteeConfigOf } from '../../src/backend/plan-guarantees.ts'
 import { runPlan } from '../../src/trial/run-plan.ts'
 import { transactions } from '../../workloads/transactions.ts'
-import { LONG } from '../long.ts'
+import { LONG, variants } from '../long.ts'
 
 const planOf = (index: number, families: Plan['swarm'] | undefined = undefined): Plan =>
   generatePlan(
@@ -20,10 +20,10 @@ const planOf = (index: number, families: Plan['swarm'] | undefined = undefined):
     { ...DEFAULT_GENERATE_OPTIONS, workload: 'transactions', ...(families === undefined ? {} : { families: [] }) },
     transactions,
   )
-const plans = Array.from({ length: 80 }, (_, index) => planOf(index))
 
 describe('drawing', () => {
-  it('reaches both protocols, shared ids, both isolation levels, both ends and timeouts', () => {
+  it('reaches both protocols, shared ids, both isolation levels, both ends and timeouts', LONG, () => {
+    const plans = Array.from({ length: 80 }, (_, index) => planOf(index))
     expect(new Set(plans.map(({ cluster }) => cluster.server.transactionVersion))).toEqual(new Set([1, 2]))
     const ids = plans.map(({ clients }) =>
       clients.flatMap(client => (client.kind === 'app' ? [client.producer.transactionalId] : [])),
@@ -96,7 +96,7 @@ describe('a trial without faults', () => {
   })
 })
 
-it.each([0, 1, 2, 3])('trial %s under faults is valid', LONG, async index => {
+variants.each([0, 1, 2, 3])('trial %s under faults is valid', async index => {
   const result = await runAttributed(planOf(100 + index), transactions, {})
   expect(result.findings.filter(({ status }) => status === 'bad')).toEqual([])
 })

@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { DEFAULT_SERVER_CONFIG } from '../../../src/config/cluster.ts'
 import { isFault } from '../../../src/nemesis/fault.ts'
 import { type DrawnFaults, drawFaults, partUs, USUAL_FAMILIES } from '../../../src/backend/served/drawn-faults.ts'
+import { LONG } from '../../long.ts'
 
 const SITUATION = { server: DEFAULT_SERVER_CONFIG, voters: 3, topics: [{ name: 'orders', partitions: 2 }] }
 const usual: DrawnFaults = { families: USUAL_FAMILIES, rate: 'normal', seed: '7' }
@@ -27,7 +28,7 @@ describe('drawFaults', () => {
     expect(new Set(kinds)).toEqual(new Set(['crash', 'pause', 'restart', 'outage']))
   })
 
-  it('stops no clients and steps no clocks', () => {
+  it('stops no clients and steps no clocks', LONG, () => {
     const drawn = parts({ ...usual, rate: 'high' }, 100).flat()
     expect(drawn.filter(({ action }) => action.kind.startsWith('clock'))).toEqual([])
     const stops = drawn.filter(({ action }) => action.kind === 'crash' || action.kind === 'pause')

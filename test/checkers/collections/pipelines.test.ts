@@ -9,6 +9,7 @@ import { shareGroupChecker } from '../../../checkers/groups/share-group-checker.
 import { transactionalIdsChecker } from '../../../checkers/collections/transactional-ids-checker.ts'
 import type { Checker } from '../../../checkers/contract.ts'
 import { type CollectionCase, h, judgeWith } from './recorded-history.ts'
+import { LONG } from '../../long.ts'
 
 const A = '["in-0",5]'
 const B = '["in-0",6]'
@@ -565,7 +566,7 @@ it('names an input by its partition and offset, and any other value as it is', (
 })
 
 describe('one violation among many', () => {
-  it('is found, and nothing without it', () => {
+  it('is found, and nothing without it', LONG, () => {
     const inputs = Array.from({ length: 3_000 }, (_, at) => JSON.stringify([`in-${at % 8}`, at >> 3]))
     const pipeline = (outputs: readonly string[]): ReturnType<typeof h> =>
       h(

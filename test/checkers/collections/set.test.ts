@@ -9,6 +9,7 @@ import { setChecker } from '../../../checkers/collections/set-checker.ts'
 import { setFullChecker } from '../../../checkers/collections/set-full-checker.ts'
 import type { Operation } from '../../../src/history/operation.ts'
 import { type CollectionCase, h, judgeWith } from './recorded-history.ts'
+import { LONG } from '../../long.ts'
 
 /** Cases from Jepsen: set-test in checker_test.clj, and the definitions of set-full. */
 const SET: readonly CollectionCase[] = [
@@ -229,7 +230,7 @@ describe('set-full', () => {
     ])
   })
 
-  it('agrees with its definition', () => {
+  it('agrees with its definition', LONG, () => {
     // Each process adds an element or reads. Completions come in any order, and reads return anything.
     const event = fc.record({
       process: fc.integer({ min: 0, max: 2 }),

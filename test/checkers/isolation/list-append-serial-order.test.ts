@@ -77,7 +77,7 @@ describe('a serial order', () => {
     }
   })
 
-  it('is found in linear time where many read what many then appended to, and nobody read that', () => {
+  it('is found in linear time where many read what many then appended to, and nobody read that', LONG, () => {
     const each = 50_000
     const answered = (process: number, invoked: Json, answer: Json): Operation[] =>
       [invoked, answer].map((value, i) => ({

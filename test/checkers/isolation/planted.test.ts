@@ -60,7 +60,7 @@ describe('a stale read of what was written long ago', () => {
   const stale = PLANTS.filter(({ anomaly }) => anomaly === 'G-single-realtime')
   const others = PLANTS.filter(({ anomaly }) => anomaly !== 'G-single-realtime')
 
-  it('is a cycle of two, whatever lies between', () => {
+  it('is a cycle of two, whatever lies between', LONG, () => {
     const { counts, findings } = check(plantCycles(base(20_000), stale, { spread: 12_000 }))
     expect(counts).toEqual({ 'G-single-realtime': 1 })
     expect(findings[0]!.steps.map(({ text }) => text)).toEqual([

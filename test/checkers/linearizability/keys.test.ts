@@ -10,7 +10,7 @@ import { casRegister } from '../../../checkers/linearizability/models/cas-regist
 import { register } from '../../../checkers/linearizability/models/register.ts'
 import { FAMILIES, smallHistory } from './small-histories.ts'
 import { alone, historyOf, type Step } from './steps.ts'
-import { LONG } from '../../long.ts'
+import { itScaled, LONG } from '../../long.ts'
 
 const KEYS = 12
 const HISTORIES = 30
@@ -49,9 +49,9 @@ describe('keys are judged apart', () => {
   })
 
   for (const family of FAMILIES) {
-    it(family.name, () => {
+    itScaled(family.name, HISTORIES, count => {
       const { model } = family
-      for (let seed = 0; seed < HISTORIES; seed++) {
+      for (let seed = 0; seed < count; seed++) {
         const history = interleaved(
           Array.from({ length: KEYS }, (_, key) => smallHistory(family, seed * KEYS + key, MAX)),
         )

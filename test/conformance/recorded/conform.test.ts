@@ -25,7 +25,7 @@ import type {
   DescribeTransactionsResponse,
   InitProducerIdResponse,
 } from '../../../src/kafka/protocol/generated/types.ts'
-import { LONG, oneIn } from '../../long.ts'
+import { LONG, NIGHTLY, oneIn } from '../../long.ts'
 
 const recorded = (file: string) => [...readRecording(fileURLToPath(new URL(file, import.meta.url)))]
 const RECORDED = recorded('kafka-4.3.1.json.gz')
@@ -40,11 +40,20 @@ async function differencesIn(recording: readonly (readonly [string, Transcript])
   return differences
 }
 
-it.each(THEMES.map(({ name }) => name))('answers conversations about %s as Kafka did', LONG, async theme => {
-  const own = RECORDED.filter(([seed]) => conversationOf(seed).theme === theme)
-  expect(own.length).toBeGreaterThan(40)
-  expect(await differencesIn(own)).toEqual([])
-})
+/** Each commit compares the first conversations of every theme, and the nightly tests compare the others. */
+function itRespondsAs(version: string, themes: readonly { name: string }[], all: typeof RECORDED, least: number): void {
+  describe.each(themes.map(({ name }) => name))(`responds about %s as ${version} did`, theme => {
+    const own = () => all.filter(([seed]) => conversationOf(seed).theme === theme)
+    it('in the first conversations', LONG, async () => {
+      const conversations = own()
+      expect(conversations.length).toBeGreaterThan(least)
+      expect(await differencesIn(conversations.slice(0, least / 4))).toEqual([])
+    })
+    it('in the others', NIGHTLY, async () => expect(await differencesIn(own().slice(least / 4))).toEqual([]))
+  })
+}
+
+itRespondsAs('Kafka', THEMES, RECORDED, 40)
 
 it('has recorded responses of every API', () => {
   const coverage = new Coverage()
@@ -52,19 +61,18 @@ it('has recorded responses of every API', () => {
   expect(coverage.lines('kraft').filter(line => line.startsWith('not compared'))).toEqual([])
 })
 
-it.each(recorded('once-different.json.gz'))('answers %s, which once differed, as Kafka did', async (seed, kafka) => {
-  expect(compare(kafka, await simulate(conversationOf(seed))).difference).toBeUndefined()
-})
+oneIn(4).each(recorded('once-different.json.gz'))(
+  'answers %s, which once differed, as Kafka did',
+  async (seed, kafka) => {
+    expect(compare(kafka, await simulate(conversationOf(seed))).difference).toBeUndefined()
+  },
+)
 
 describe('ZooKeeper mode', () => {
   const OF_3_9 = recorded('kafka-3.9.1.json.gz')
   const exchanges = OF_3_9.flatMap(([, transcript]) => transcript)
 
-  it.each(THEMES_OF.zookeeper.map(({ name }) => name))('responds about %s as Kafka 3.9 did', LONG, async theme => {
-    const own = OF_3_9.filter(([seed]) => conversationOf(seed).theme === theme)
-    expect(own.length).toBeGreaterThan(20)
-    expect(await differencesIn(own)).toEqual([])
-  })
+  itRespondsAs('Kafka 3.9', THEMES_OF.zookeeper, OF_3_9, 20)
 
   oneIn(3).each(recorded('once-different-3.9.json.gz'))('responds to %s, which once differed', async (seed, kafka) => {
     expect(await differencesIn([[seed, kafka]])).toEqual([])

@@ -54,7 +54,7 @@ function arbitraryMessage(table: MessageTable, version: number): Arbitrary<objec
 }
 
 describe('message codec', () => {
-  it('decodes what it encoded, for every message and version, and measures it exactly', () => {
+  it('decodes what it encoded, for every message and version, and measures it exactly', LONG, () => {
     let checked = 0
     for (const table of MESSAGE_TABLES) {
       for (let version = table.versions[0]!; version <= table.versions[1]!; version++) {

@@ -45,7 +45,7 @@ it('a takeover is slow only where an id is shared', LONG, () => {
   }
 })
 
-it('none of this happens without partitions, or without transactions', () => {
+it('none of this happens without partitions, or without transactions', LONG, () => {
   for (const plan of [
     ...drawnPlans(40, { workload: 'transactions', families: ['crash'] }),
     ...drawnPlans(40, { workload: 'produce-consume' }),

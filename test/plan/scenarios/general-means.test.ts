@@ -14,11 +14,12 @@ import { drawOne, rootOf } from '../../../src/plan/seed-random.ts'
 import { findWorkload } from '../../../workloads/index.ts'
 import { produceConsume } from '../../../workloads/produce-consume.ts'
 import { drawnPlans } from '../fixture.ts'
+import { LONG } from '../../long.ts'
 
 const plans = drawnPlans(130)
 const withWord = (word: string) => plans.filter(({ swarm }) => swarm.includes(word))
 
-it('coincidences stall at every pause point, and the next fault mostly aims at the stalled node', () => {
+it('coincidences stall at every pause point, and the next fault mostly aims at the stalled node', LONG, () => {
   const { schedule } = drawPlan('any', DEFAULT_GENERATE_OPTIONS, produceConsume)
   const coincidence = drawCoincidence(
     {

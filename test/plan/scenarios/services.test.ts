@@ -117,7 +117,7 @@ describe('faults aimed at services', () => {
     for (const { swarm } of plansWith(SERVICES, 60, { families: ['clock', 'disk'] })) expect(swarm).not.toContain(WORDS)
   })
 
-  it('leave plans without services as they are', () => {
+  it('leave plans without services as they are', LONG, () => {
     for (const [index, plan] of plansWith([], 30).entries()) {
       const { name: _, ...workload } = PLAIN
       const own = generatePlan(`services-${index}`, DEFAULT_GENERATE_OPTIONS, {

@@ -9,6 +9,7 @@ import type { Plan } from '../../../src/plan/plan.ts'
 import { describeElement } from '../../../src/plan/shrink/describe-element.ts'
 import { type Shrunk, shrink } from '../../../src/plan/shrink/shrink.ts'
 import { SMALL, drawn } from '../fixture.ts'
+import { LONG } from '../../long.ts'
 
 const BIG: Plan = {
   ...drawn(0, { operations: 120, faultRate: 'high', brokers: 4 }),
@@ -212,7 +213,7 @@ describe('shrinking', () => {
     expect(smaller.filter(each => each !== undefined).length).toBeGreaterThan(3)
   })
 
-  it('leaves a local minimum: two faults go for one that had gone before', async () => {
+  it('leaves a local minimum: two faults go for one that had gone before', LONG, async () => {
     // Shrinking removes the last faults first. Without exchanges it would stop at faults 0 to 4, each of which is then
     // needed.
     const enough = [

@@ -88,7 +88,7 @@ describe('a token', () => {
     expect(decodeToken(encodeToken({ plan: unusual, ...digests })).plan).toEqual(asData(unusual))
   })
 
-  it('is a few hundred characters long for a small plan', () => {
+  it('is a few hundred characters long for a small plan', LONG, () => {
     const lengths = WORKLOADS.flatMap(workload =>
       ['a', 'b', 'c'].map(seed => encodeToken({ plan: small(seed, workload), ...digests }).length),
     ).sort((a, b) => a - b)

@@ -5,7 +5,7 @@ import { ColumnarTrace } from '../../../src/trace/columnar-trace.ts'
 import { buildTimeline } from '../../../src/trace/timeline/build-timeline.ts'
 import { observeSqlite } from '../../../src/service/databases/observed-sqlite.ts'
 import { trial } from '../../service/runtime/node/programs.ts'
-import { LONG } from '../../long.ts'
+import { NIGHTLY } from '../../long.ts'
 
 const IDS = [1_000_001, 1_000_002, 1_000_003, 1_000_004, 1_000_005, 1_000_006]
 
@@ -20,7 +20,7 @@ const WRITER = `const db = new (require('node:sqlite').DatabaseSync)('/data/a.db
   }
   setInterval(() => {}, 1000)`
 
-it('tells which rows are lost, wherever the log is cut', LONG, async () => {
+it('tells which rows are lost, wherever the log is cut', NIGHTLY, async () => {
   const counts = new Set<number>()
   for (let rootKey = 0; rootKey < 8; rootKey++) {
     const trace = new ColumnarTrace()

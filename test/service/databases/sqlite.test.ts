@@ -61,7 +61,7 @@ it(
   },
 )
 
-it('finds work that two machines have both done', LONG, async () => {
+it('finds work that two machines have both done', NIGHTLY, async () => {
   expect(await outcome({ instances: 2 }, { report: false })).toContain('table books in data/books.db has it twice')
 })
 

@@ -12,7 +12,7 @@ import type { TrialResult } from '../../../src/trial/trial-result.ts'
 import { baselinePlan } from '../../../src/trial/users/control-runs.ts'
 import { notesOf } from '../../../src/trial/users/notes.ts'
 import { placeCountsOf } from '../../../src/trial/users/place-counts.ts'
-import { LONG } from '../../long.ts'
+import { LONG, variants } from '../../long.ts'
 
 const STEPS = { name: 'steps', partitions: 1 }
 
@@ -61,10 +61,10 @@ describe('ordered', () => {
   })
 
   const TABLE = 'CREATE TABLE parcels (parcel TEXT PRIMARY KEY, step INTEGER)'
-  it.each<[string, Partial<ServiceDefinition>]>([
+  variants.each<[string, Partial<ServiceDefinition>]>([
     ['sqlite', { sqlite: true }],
     ['postgres', { postgres: { migrations: TABLE } }],
-  ])('lets the last value of an upsert win in %s', LONG, async (STORE, database) => {
+  ])('lets the last value of an upsert win in %s', async (STORE, database) => {
     const given = { ...database, ordered: true, env: { STORE } }
     const right = await run('', given)
     expect(found(right)).toEqual(['valid'])

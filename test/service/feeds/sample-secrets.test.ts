@@ -8,6 +8,7 @@ import { givenRecords, givenRoutes } from '../../../src/init/given/given-input.t
 import { withSamples } from '../../../src/service/feeds/samples/sampled-input.ts'
 import { findSecrets } from '../../../src/service/runtime/process/secrets/project-secrets.ts'
 import { emptyFolder, removeFolders } from '../../cli/run-cli.ts'
+import { LONG } from '../../long.ts'
 
 afterEach(forgetSecrets)
 afterAll(removeFolders)
@@ -64,7 +65,7 @@ it.each([[[]], [['key']]])('headers that the console consumer prints without a k
   expect(warnings).toHaveLength(1)
 })
 
-it('hundreds of different tokens are all masked', () => {
+it('hundreds of different tokens are all masked', LONG, () => {
   const tokens = Array.from({ length: 600 }, (_, at) => createHash('md5').update(`${at}`).digest('base64url'))
   const { shown } = load({ tokens })
   expect(tokens.filter(token => shown.some(text => text.includes(token)))).toEqual([])

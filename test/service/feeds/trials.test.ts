@@ -9,7 +9,7 @@ import { buildTimeline } from '../../../src/trace/timeline/build-timeline.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
 import { baselinePlan } from '../../../src/trial/users/control-runs.ts'
 import { placeCountsOf } from '../../../src/trial/users/place-counts.ts'
-import { LONG } from '../../long.ts'
+import { LONG, NIGHTLY } from '../../long.ts'
 
 type Case = Partial<ServiceDefinition> & { readonly feed: Partial<FedTopicDefinition> }
 
@@ -162,7 +162,7 @@ describe('a seeded row', LONG, () => {
     await expect(run()).rejects.toMatchObject({ code: 'config', message: expect.stringContaining('foreign key') })
   })
 
-  it('may be in SQLite', async () => {
+  it('may be in SQLite', NIGHTLY, async () => {
     const rest = { sqlite: { file: 'fares.db', migrations: TABLES }, env: { WORK: 'sqlite' } }
     await expectFinding('never-handled', seeded(ENDS.replace('$1', '?'), rest), { COMMITS_FIRST: '1' })
   })

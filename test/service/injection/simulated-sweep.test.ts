@@ -16,7 +16,7 @@ import { planOfSeed, recordPointNames, surveyPoints, wasInjected } from '../../.
 import { runTrials } from '../../../src/vitest/index.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { emptyFolder, ENTRY, removeFolders, sharedProcess } from '../../cli/run-cli.ts'
-import { LONG } from '../../long.ts'
+import { LONG, NIGHTLY } from '../../long.ts'
 import { reportOf } from '../../reports/planted-mistakes.ts'
 
 const fieldsOf = (MISTAKE: string, MAIL_URL = 'http://mail.example.com') => ({
@@ -117,7 +117,7 @@ describe('a scenario', () => {
   })
 })
 
-it('a coordinator that stays unavailable stalls a service that ignores the crash of its consumer', LONG, async () => {
+it('an unavailable coordinator stalls a service that ignores the crash of its consumer', NIGHTLY, async () => {
   const serviceThat = (mistake: string) => defineService({ ...fieldsOf(mistake), instances: 1, outageMs: 120_000 })
   const scenario = 'refuse before FindCoordinator'
   const stalling = serviceThat('ignores-crash')
@@ -188,7 +188,7 @@ describe('trial run', LONG, () => {
 
   const FLAGS = ['--config', 'trial.config.mjs', '--seed', 'a', '--jobs', '1', '--no-shrink']
 
-  it('goes on after a duplicate, reports the loss first, and prints a command for its seed', async () => {
+  it('goes on after a duplicate, reports the loss first, and prints a command for its seed', NIGHTLY, async () => {
     const folder = projectWith(fieldsOf('repeats gives-up'))
     const flags = ['--faults', 'kill,refuse', '--max-failures', '1', '--reporter', 'json', '--report', 'never']
     const { code, stdout } = await trial(folder, 'run', ...FLAGS, ...flags)
@@ -216,7 +216,7 @@ describe('trial run', LONG, () => {
     expect((await trial(projectWith(fieldsOf('')), 'run', ...FLAGS, ...flags)).code).toBe(2)
   })
 
-  it('divides the sweep among shards, and trial merge joins their tables', async () => {
+  it('divides the sweep among shards, and trial merge joins their tables', NIGHTLY, async () => {
     const folder = projectWith(fieldsOf(''))
     const flags = [...FLAGS, '--faults', 'cut,move-leader', '--seeds', '4']
     for (const shard of [1, 2])

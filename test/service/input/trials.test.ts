@@ -31,7 +31,7 @@ async function runWithoutFaults(options: Partial<ServiceOptions>) {
 const TICKETS = { entry: '../programs/tickets.cjs', env: { MODE: 'awaited' }, writes: [{ name: 'tickets' }], feeds: [] }
 const ticket = (id: number) => fc.record({ ticketId: fc.constant(id), seat: fc.integer({ min: 1, max: 99 }) })
 
-it('sends the stored key, value and headers', async () => {
+it('sends the stored key, value and headers', LONG, async () => {
   const headers = fc.record({ zone: fc.constantFrom('a', 'b') })
   const feeds = [{ name: 'events', partitions: 1, value: event, key: fc.uuid(), headers }]
   const { plan, result, trial } = await runWithoutFaults({ feeds, defaultCheck: true })

@@ -8,6 +8,7 @@ import { OperationLog } from '../../../src/service/operation-log.ts'
 import { idsIn } from '../../../src/service/traces.ts'
 import { defineService } from '../../../src/service/workload/define-service.ts'
 import { type Delivery, type Handler, idOf, type Model, outcomeOf, requestOf, verdictOf } from './model-service.ts'
+import { LONG } from '../../long.ts'
 
 const bills: Handler = ({ id }, world) => world.put('bills', { id, copy: id, ttl: 1_800_000 })
 const FAULT: readonly Delivery[] = [0, 1, [2, 'down'], 3]
@@ -175,7 +176,7 @@ describe('with `sinks`', () => {
     maxLength: 4,
   })
 
-  it('no name changes a verdict', async () => {
+  it('no name changes a verdict', LONG, async () => {
     const seen = new Set<string>()
     const property = fc.asyncProperty(
       fc.tuple(sink, sink, sink),

@@ -54,7 +54,7 @@ describe('a single node', () => {
     expect(await answersTo('broker-power', withSettings(ONE_NODE, server))).toEqual(all(LOSES_AND_STOPS))
   })
 
-  it('loses an ephemeral disk in a restart', async () => {
+  it('loses an ephemeral disk in a restart', LONG, async () => {
     const servers = ephemeral(ONE_NODE.servers)
     expect(await answersTo('rolling-restart', { ...ONE_NODE, servers })).toEqual(all(LOSES_AND_STOPS))
   })

@@ -9,7 +9,7 @@ import { isExperimentToken } from '../../../src/base/token-form.ts'
 import { readExperimentToken, experimentToken } from '../../../src/subjects/process/experiment-token.ts'
 import { RecordTracker } from '../../../src/subjects/process/record-tracker.ts'
 import { emptyFolder, ENTRY, removeFolders, trial } from '../../cli/run-cli.ts'
-import { LONG } from '../../long.ts'
+import { LONG, NIGHTLY } from '../../long.ts'
 
 const COPIER = [process.execPath, fileURLToPath(new URL('../../service/programs/real-copier.cjs', import.meta.url))]
 interface Outcome {
@@ -103,7 +103,7 @@ describe.skipIf(process.platform === 'win32')('real processes', LONG, () => {
     expect((await trial(fixed, 'replay', token)).code).toBe(0)
   })
 
-  it('that commit by a timer while their write is held get that cause', async () => {
+  it('that commit by a timer while their write is held get that cause', NIGHTLY, async () => {
     const experiments = [[{ fault: 'kill', point: 'before Produce copies' } as const]]
     const token = experimentToken({ workload: 'node', anomaly: 'never-handled', instances: 1, experiments })
     const { code, stdout, stderr } = await trial(emptyFolder(), 'replay', token, ...service('commits-by-timer'))

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 import type { Plan } from '../../../src/plan/plan.ts'
 import { detect, isFaultOfDefects } from '../../../src/subjects/simulation/detect.ts'
 import { readPlanFile } from '../../../src/trial/input/plan-file.ts'
-import { LONG } from '../../long.ts'
+import { LONG, NIGHTLY } from '../../long.ts'
 
 const CLIENTS = { checkers: ['black-box'], jobs: 1, timeMs: 0 } as const
 
@@ -14,7 +14,7 @@ it('finds a shallow defect soon, and the same trial again', LONG, async () => {
   expect(second.trials).toBe(first.trials)
 })
 
-it('counts the follow-ups by which monitors lead to a failure for clients', LONG, async () => {
+it('counts the follow-ups by which monitors lead to a failure for clients', NIGHTLY, async () => {
   const options = { ...CLIENTS, baseSeed: 'detect-1', trials: 60 }
   let drawn = 0
   const found = await detect('KIP-841', { ...options, onTrial: () => drawn++ })

@@ -14,7 +14,7 @@ import { guaranteeConfigOf } from '../../../src/backend/plan-guarantees.ts'
 import { runPlan } from '../../../src/trial/run-plan.ts'
 import { produceConsume } from '../../../workloads/produce-consume.ts'
 import { UNHARMED } from './unharmed-plan.ts'
-import { LONG } from '../../long.ts'
+import { LONG, oneIn } from '../../long.ts'
 
 const BOUNDS = boundsOf(DEFAULT_GENERATE_OPTIONS)
 const FOLLOW = { shrinkBudget: 0, followWithin: BOUNDS }
@@ -43,7 +43,7 @@ describe('a trial that fails only by a monitor', () => {
     expect([failure?.finding.checker, failure?.followed, followUps]).toEqual(['candidate-completeness', undefined, 0])
   })
 
-  it('stays the failure if no follow-up harms clients', async () => {
+  it('stays the failure if no follow-up harms clients', LONG, async () => {
     const followWithin = { ...BOUNDS, families: [] }
     const { failure, followUps } = await judgePlan(UNHARMED, produceConsume, { ...FOLLOW, followWithin })
     expect([failure?.plan, failure?.followed, followUps]).toEqual([UNHARMED, undefined, 1])
@@ -79,7 +79,7 @@ describe('a follow-up', () => {
   // The others need a third broker, or three controllers.
   const fitting = all.filter(one => !one.startsWith('keep-away') && one !== 'change-controller')
 
-  it.each(fitting)('%s repeats the violation and owes the same', consequence => {
+  oneIn(4).each(fitting)('%s repeats the violation and owes the same', consequence => {
     const plan = followUpPlan(past, lead, consequence, BOUNDS)
     expect(guaranteeConfigOf(plan!)).toEqual(guaranteeConfigOf(UNHARMED))
     expect(runPlan(plan!, produceConsume).findings).toContainEqual(violation)

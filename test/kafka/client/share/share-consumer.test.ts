@@ -8,6 +8,7 @@ import { Admin } from '../../../../src/kafka/client/admin.ts'
 import type { AcknowledgeOutcome } from '../../../../src/kafka/client/share/share-record.ts'
 import { DEFAULT_ADMIN_CONFIG } from '../../../../src/config/client.ts'
 import { pollFor, ShareCluster, TOPIC } from './share-cluster.ts'
+import { LONG } from '../../../long.ts'
 
 const offsets = (records: readonly { readonly offset: number; readonly deliveryCount: number }[]) =>
   records.map(({ offset, deliveryCount }) => `${offset}x${deliveryCount}`)
@@ -112,7 +113,7 @@ it('acquires from one broker at a time with record_limit', () => {
 it.each([
   [[], ['1x1']],
   [['KAFKA-20742'], ['0x1', '1x1']],
-] as const)('begins an added partition at its end, unless %j', (fixes, expected) => {
+] as const)('begins an added partition at its end, unless %j', LONG, (fixes, expected) => {
   const cluster = new ShareCluster({ fixes, share: { shareAutoOffsetReset: 'latest' } })
   const read = (ms: number) =>
     cluster.begin(function* (env) {

@@ -18,7 +18,7 @@ import { metadataRecord } from '../../../../src/kafka/protocol/metadata-records.
 import { uuidFromDraws } from '../../../../src/kafka/protocol/uuid.ts'
 import { FakeEnv } from '../../client/fake-env.ts'
 import { MemoryStateLogs } from '../memory-state-logs.ts'
-import { LONG } from '../../../long.ts'
+import { LONG, variants } from '../../../long.ts'
 
 const TOPIC_ID = uuidFromDraws(1, 1, 1, 1)
 const PARTITIONS = [0, 1, 2]
@@ -146,7 +146,7 @@ function scenario(): Step[] {
   return steps
 }
 
-test('after each of two hundred operations a replay of the log gives the state, and one of its committed prefix what is committed', () => {
+test('replays of the log and of its committed prefix give their states after each of 200 operations', LONG, () => {
   const bench = new Bench()
   const steps = scenario()
   expect(steps.length).toBe(200)
@@ -170,10 +170,9 @@ test('after each of two hundred operations a replay of the log gives the state, 
   expect(bench.state.partitions.size).toBeGreaterThan(3)
 })
 
-test.each(['before append', 'before commit', 'before answer'] as const)(
+variants.each(['before append', 'before commit', 'before answer'] as const)(
   'killed %s of each of two hundred operations: the next one has the committed prefix, and who asks again finds the ' +
     'same states in the end',
-  LONG,
   boundary => {
     let lost = 0
     /** Final state that leaders read when the coordinator crashes during operation `kill` and the leader repeats it. */

@@ -40,7 +40,7 @@ describe('plans with expiry', () => {
     expect(failing.filter(plan => Object.keys(expiryOf(plan)).length > 0)).toEqual([])
   })
 
-  oneIn(2).each(['kafka-9144-marker-is-no-activity', 'kafka-5829-no-snapshot-left'])('show clients %s', async name => {
+  it.each(['kafka-9144-marker-is-no-activity', 'kafka-5829-no-snapshot-left'])('show clients %s', LONG, async name => {
     const { plan } = readPlanFile(`test/corpus/${name}.trial.json`)
     const { findings } = await run(plan)
     expect(findings.find(({ status }) => status === 'bad')?.anomaly).toBe('forgotten-producer')

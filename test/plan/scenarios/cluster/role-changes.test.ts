@@ -5,7 +5,7 @@ import type { Plan } from '../../../../src/plan/plan.ts'
 import { runPlan } from '../../../../src/trial/run-plan.ts'
 import { findWorkload } from '../../../../workloads/index.ts'
 import { drawn } from '../../fixture.ts'
-import { LONG, oneIn } from '../../../long.ts'
+import { NIGHTLY, oneIn, variants } from '../../../long.ts'
 
 const endOf = ({ faults }: Plan) => faults.find(({ isMoment }) => isMoment === true)
 
@@ -49,16 +49,16 @@ describe('a prelude', () => {
     expect(new Set(preludes({ chaosMs: 2_000 }).map(({ timing }) => timing.chaosUs))).toEqual(new Set([2_000_000]))
   })
 
-  it.each([
+  variants.each([
     ['leader', 'produce-consume'],
     ['coordinator', 'transactions'],
     ['controller', 'produce-consume'],
-  ])('delivers an answer after a %s has returned', LONG, (role, workload) => {
+  ])('delivers an answer after a %s has returned', (role, workload) => {
     const plans = plansWith(`a late response of a ${role}`, 12, workload)
     expect(some(plans, plan => `late-answer-after-${role}-returned` in run(plan).marks)).toBe(true)
   })
 
-  oneIn(5).each([
+  oneIn(5, NIGHTLY).each([
     ['a late request to shut down', 'KIP-380'],
     ['a quick succession of leaders', 'KIP-320'],
     ['a quick succession of controllers', 'KAFKA-12619'],

@@ -2,15 +2,15 @@
  * Tests the permanent loss of a controller: only some plans have it, and only when the remaining controllers suffice.
  */
 import { describe, expect, it } from 'vitest'
+import type { Fault } from '../../../../src/nemesis/fault.ts'
 import { drawnPlans } from '../../fixture.ts'
+import { LONG } from '../../../long.ts'
 
-const plans = drawnPlans(400)
-const isLasting = ({ permanent, action }: (typeof plans)[number]['faults'][number]): boolean =>
-  permanent === true && action.kind === 'partition'
+const isLasting = ({ permanent, action }: Fault): boolean => permanent === true && action.kind === 'partition'
 
 describe('a controller lost permanently', () => {
-  it('is one of three or more that do nothing else, in plans that neither change voters nor lose brokers', () => {
-    const losing = plans.filter(({ faults }) => faults.some(isLasting))
+  it('is one of three or more that do nothing else, in plans that neither change voters nor lose brokers', LONG, () => {
+    const losing = drawnPlans(400).filter(({ faults }) => faults.some(isLasting))
     expect(losing.length).toBeGreaterThan(5)
     expect(losing.length).toBeLessThan(60)
     for (const { cluster, faults, swarm } of losing) {

@@ -2,12 +2,13 @@
 import { describe, expect, it } from 'vitest'
 import { FAULT_FAMILIES } from '../../../../src/nemesis/fault.ts'
 import { drawnPlans } from '../../fixture.ts'
+import { LONG } from '../../../long.ts'
 
-const plans = drawnPlans(240)
 const isOfLogDir = (kind: string): boolean => kind.includes('log-dir')
 
 describe('the log directories of a plan', () => {
-  it('are several in a share of plans, most of which hit single ones', () => {
+  it('are several in a share of plans, most of which hit single ones', LONG, () => {
+    const plans = drawnPlans(240)
     const several = plans.filter(({ cluster }) => (cluster.server.logDirs ?? 1) > 1)
     expect(several.length).toBeGreaterThan(36)
     expect(several.length).toBeLessThan(120)

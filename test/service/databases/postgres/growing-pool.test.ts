@@ -3,7 +3,7 @@ import { beforeAll, describe, expect, it } from 'vitest'
 import { PostgresDatabase } from '../../../../src/service/databases/postgres/database.ts'
 import { loadPglite } from '../../../../src/service/databases/postgres/pglite-package.ts'
 import { FIRST_PROCESSES, MAX_PROCESSES } from '../../../../src/service/databases/postgres/process-pool.ts'
-import { LONG, NIGHTLY } from '../../../long.ts'
+import { LONG, NIGHTLY, variants } from '../../../long.ts'
 import { runWithDatabase, type WorldOptions } from './world.ts'
 
 const SCHEMA = `create extension citext; create extension pgcrypto;
@@ -36,7 +36,7 @@ describe('the pool of processes', LONG, () => {
     expect([await run(source(3)), await run(source(10))]).toEqual(before)
   })
 
-  it.each([
+  variants.each([
     [
       'runs a second transaction for each of six open ones',
       `await open(6, 'begin')

@@ -7,7 +7,7 @@ import { DEFAULT_GENERATE_OPTIONS } from '../../../../src/plan/generate-options.
 import { generatePlan } from '../../../../src/plan/generate-plan.ts'
 import { STORE_TRIALS } from '../../../../src/service/databases/store-host.ts'
 import { runControl, runTrial } from '../../../../src/trial/run-plan.ts'
-import { LONG } from '../../../long.ts'
+import { LONG, NIGHTLY } from '../../../long.ts'
 
 const FEED = { name: 'orders', partitions: 1, value: (id: number) => ({ id }) }
 
@@ -71,7 +71,7 @@ describe('a service with Redis', LONG, () => {
     expect((await runTrial(plan, workload)).verdict).toBe('valid')
   })
 
-  it('is given the time for a job that waits for its next attempt', async () => {
+  it('is given the time for a job that waits for its next attempt', NIGHTLY, async () => {
     const { workload, plan } = claimer('queues')
     expect((await runTrial(plan, workload)).verdict).toBe('valid')
   })

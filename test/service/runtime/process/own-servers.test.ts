@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { PACKAGE } from '../../../../src/base/package-folder.ts'
 import type { Sweep } from '../../../../src/sweep/sweep.ts'
 import { emptyFolder, ENTRY, removeFolders } from '../../../cli/run-cli.ts'
-import { LONG } from '../../../long.ts'
+import { LONG, variants } from '../../../long.ts'
 import { requireNamespaces, type Machine, trialOn } from './decoys.ts'
 
 afterAll(removeFolders)
@@ -91,7 +91,7 @@ describe.skipIf(process.platform !== 'linux')("beside the user's servers", LONG,
     expect(outcome, outcome.output).toMatchObject({ code: 0, reached: [], network })
   })
 
-  it.each([
+  variants.each([
     [HOST_ONLY, []],
     ["6379, 'localhost'", ['localhost:6379']],
   ])('a definition without `isolate` runs after a warning, and connect(%s) reaches %j', async (cache, reached) => {

@@ -60,7 +60,7 @@ describe('after a failure', () => {
     },
   )
 
-  it('a write-ahead log of better-sqlite3 may lose commits with the power, but stays whole', async () => {
+  it('a write-ahead log of better-sqlite3 may lose commits with the power, but stays whole', LONG, async () => {
     const found = await afterPowerFailures('PRAGMA journal_mode = WAL')
     expect(found).toContain('0 ok')
     expect(found.filter(line => !/^[0-3] ok$/.test(line))).toEqual([])
