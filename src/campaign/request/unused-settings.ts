@@ -1,7 +1,11 @@
 /** Finds the options of `trial run` and `runTrials` that cannot act on the workloads of a campaign. */
 import { isShipped } from '../../../workloads/index.ts'
+import { KAFKA_CAPABILITIES } from '../../backend/kafka/fit-plan.ts'
 import type { UnusedOptions } from '../../base/unused-options.ts'
 import { flagOf, RUNTIME_CAPABILITIES, supports } from '../../config/service-runtimes.ts'
+import { definitionOf, FAULT_FAMILIES } from '../../nemesis/fault.ts'
+import type { GenerateOptions } from '../../plan/generate-options.ts'
+import type { CommandService } from '../../service/workload/command-workload.ts'
 import type { CampaignRequest } from '../campaign-request.ts'
 import type { CampaignSettings } from './campaign-settings.ts'
 
@@ -10,11 +14,13 @@ type Rules = (UnusedOptions | false)[]
 export function unusedSettings(request: CampaignRequest, settings: Partial<CampaignSettings>): Rules {
   const { workloads, generate, kafka, configFile } = request
   const hasTrials = workloads.some(workload => supports(workload, 'random-trials'))
-  const hasNoFaults = generate.families.length === 0 && (generate.experiments ?? generate.scenario) === undefined
   return [
     ...ofCapabilities(request),
     !hasTrials && { flags: ['--seeds'], why: 'counts simulated trials', hint: 'limit the experiments with --rounds' },
-    !hasTrials && { flags: ['--shrink-budget'], why: 'is for simulated trials' },
+    request.commands.words !== undefined && {
+      flags: ['--shrink-budget'],
+      why: 'is for simulated trials and generated input',
+    },
     !hasTrials &&
       configFile === undefined &&
       request.jobs > 1 && { flags: ['--jobs'], why: 'needs a config file from which other threads load the service' },
@@ -22,6 +28,7 @@ export function unusedSettings(request: CampaignRequest, settings: Partial<Campa
       flags: ['--isolate', '--allow-real-servers'],
       why: 'is for a service with a `command`',
     },
+    ...withoutIsolation(workloads, request.commands.isolate),
     !workloads.some(({ isService }) => isService === true) && { flags: ['--exotic'], why: 'is for services' },
     workloads.every(isShipped) && {
       flags: ['--fail-on-cluster-bug'],
@@ -29,12 +36,44 @@ export function unusedSettings(request: CampaignRequest, settings: Partial<Campa
     },
     kafka === undefined
       ? { flags: ['--kafka-home'], why: 'is for real brokers', hint: 'add --backend kafka', isRefused: true }
-      : { flags: ['--wire', '--shrink-budget', '--no-shrink'], why: 'is for the simulated cluster' },
-    hasNoFaults && { flags: ['--fault-rate', '--beyond-budget'], why: 'is for trials with faults' },
+      : {
+          flags: ['--wire', '--shrink-budget', '--no-shrink', '--fail-on-cluster-bug'],
+          why: 'is for the simulated cluster',
+        },
+    kafka !== undefined &&
+      needsSimulation(generate) && { flags: ['--faults'], why: 'names only faults that real brokers cannot get' },
+    ...unusedByFaults(generate),
+    !hasTrials &&
+      generate.scenario !== undefined &&
+      request.jobs > 1 && { flags: ['--jobs'], why: 'divides a sweep, and a scenario is one experiment' },
     settings.shrink === false && { flags: ['--shrink-budget'], why: 'limits shrinking, which is switched off' },
     !request.writesReports && { flags: ['--trace'], why: 'is for reports, which are switched off' },
     settings.untilFailure === true && { flags: ['--max-failures'], why: 'is overridden by --until-failure' },
   ]
+}
+
+/** A replay that generates the trial of a seed has these flags too. */
+export function unusedByFaults({ families, experiments, scenario, exotic }: GenerateOptions): Rules {
+  if (scenario === undefined)
+    return [
+      families.length === 0 &&
+        experiments === undefined && { flags: ['--fault-rate', '--beyond-budget'], why: 'is for trials with faults' },
+    ]
+  // `--faults all` also chooses the exotic clusters, which a scenario keeps.
+  return [{ flags: ['--fault-rate', '--rounds', ...(exotic ? [] : ['--faults'])], why: 'is overridden by --scenario' }]
+}
+
+export function withoutIsolation(workloads: CampaignRequest['workloads'], isolate = false): Rules {
+  const isAsked =
+    isolate || workloads.some(({ command }) => (command as CommandService | undefined)?.definition.isolate)
+  return [!isAsked && { flags: ['--allow-real-servers'], why: 'is for a service that asks for isolation' }]
+}
+
+function needsSimulation({ families }: GenerateOptions): boolean {
+  const kinds = families.flatMap(family => FAULT_FAMILIES[family])
+  return (
+    kinds.length > 0 && kinds.every(kind => definitionOf(kind).needs.some(one => !KAFKA_CAPABILITIES.includes(one)))
+  )
 }
 
 function ofCapabilities({ workloads }: CampaignRequest): Rules {

@@ -25,6 +25,7 @@ import { takesRuns } from '../arrange-words.ts'
 import { confirmAnswers } from '../cluster/confirm-answers.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
 import { confirmOutcome } from '../confirm-outcome.ts'
+import { checkFlags } from '../given-flags.ts'
 import { type Interrupt, onInterrupt } from '../interrupt.ts'
 import { openRun } from '../named-run.ts'
 import type { CliOutput } from '../output.ts'
@@ -56,7 +57,7 @@ export function defineConfirm(command: Command): void {
         const reporters = openReporters(flags, output, [name, join(name, PLAN_FILE), findConfigFile('.')])
         const interrupt = onInterrupt(output, 'interrupted: ending the servers')
         try {
-          return reporters.deliver(await new Confirming(flags, output, interrupt).run(name))
+          return reporters.deliver(await new Confirming(flags, output, interrupt).run(command, name))
         } catch (error) {
           if (interrupt.code === undefined) throw error
           const result = { answer: 'unknown', reason: 'interrupted' } as const
@@ -89,12 +90,14 @@ class Confirming {
     this.tries = wholeNumber('--tries', flags.tries, 1, 100)
   }
 
-  async run(name: string): Promise<Outcome> {
+  async run(command: Command, name: string): Promise<Outcome> {
     const { flags, output } = this
     const { reproduction, file, config } = await openRun(name, flags, output)
     const given = flags.kafkaHome ?? process.env['TRIAL_KAFKA_HOME'] ?? config.run?.['kafkaHome']
     const install = { home: given ? String(given) : undefined, note: (text: string) => output.note(text) }
     if (reproduction.workload === probe) {
+      const unused = { flags: ['--no-report'], why: 'is for failures of trials, and this comparison has no report' }
+      checkFlags(command, output, [unused])
       const options = { install, tries: this.tries, signal: this.interrupt.signal }
       return confirmAnswers(reproduction.plan, options, output)
     }

@@ -1,8 +1,14 @@
 /** `trial replay TOKEN|SEED|FILE|RUN`: its flags, and which of them act on which kind of run. */
 import type { Command } from 'commander'
+import { isShipped } from '../../../workloads/index.ts'
 import { isExperimentToken, isLibraryToken, isToken } from '../../base/token-form.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import type { UnusedOptions } from '../../base/unused-options.ts'
+import { generateOptionsOf } from '../../campaign/request/generate-settings.ts'
+import { isSwitchedOn } from '../../campaign/request/switches.ts'
+import { unusedByFaults, withoutIsolation } from '../../campaign/request/unused-settings.ts'
+import { isPin } from '../../replay/replay-pin.ts'
+import type { Reproduction } from '../../replay/reproduction.ts'
 import { findTarget, type ReplayTarget } from '../../replay/run/find-target.ts'
 import { findOrigin } from '../../run-store/find-seed.ts'
 import { LATEST } from '../../run-store/stored-runs.ts'
@@ -82,7 +88,7 @@ export function defineReplay(command: Command): void {
       checkFlags(command, output, [!isGenerated && withoutWorkload(command), ...conflicts(flags)])
       const named = await (isGenerated ? findGenerated : findRun)(input, flags, output)
       const target = await findTarget(named, text => output.warn(text))
-      checkFlags(command, output, unusedBy(target))
+      checkFlags(command, output, unusedBy(target, named, flags))
       // A generated plan already has its fixes.
       return showReplay(target, named, isGenerated ? { ...flags, mend: [] } : flags, output)
     }),
@@ -110,8 +116,9 @@ function conflicts(flags: Flags): (UnusedOptions | false)[] {
   ]
 }
 
-function unusedBy(target: ReplayTarget): (UnusedOptions | false)[] {
+function unusedBy(target: ReplayTarget, { workloads, config }: NamedRun, flags: Flags): (UnusedOptions | false)[] {
   const { kind } = target
+  const services = flags.ownService === undefined ? workloads : [flags.ownService.workload]
   const hasCommand = kind === 'plan' ? supports(target.reproduction.workload, 'real-processes') : kind === 'service'
   return [
     hasCommand && {
@@ -127,8 +134,21 @@ function unusedBy(target: ReplayTarget): (UnusedOptions | false)[] {
       isRefused: true,
     },
     !hasCommand && { flags: SERVICE_FLAGS, why: 'is for a service with a `command`' },
-    kind === 'plan' && { flags: ISOLATION_FLAGS, why: 'is for real processes, and a recording starts none' },
-    kind === 'plan' && !target.reproduction.workload.isService && { flags: ['--exotic'], why: 'is for services' },
+    ...(kind === 'plan'
+      ? unusedByPlan(target.reproduction, flags)
+      : withoutIsolation(services, target.isolate || isSwitchedOn('isolate', flags.isolate, config))),
     kind !== 'library' && { flags: PROGRAM_FLAGS, why: 'is for a token of `trial client`' },
+  ]
+}
+
+function unusedByPlan(reproduction: Reproduction, flags: Flags): (UnusedOptions | false)[] {
+  const { workload, plan } = reproduction
+  return [
+    { flags: ISOLATION_FLAGS, why: 'is for real processes, and a recording starts none' },
+    !workload.isService && { flags: ['--exotic'], why: 'is for services' },
+    !isPin(reproduction) && { flags: ['--exact'], why: 'is for a stored plan that runs your own code' },
+    isShipped(workload) &&
+      plan.served === undefined && { flags: ['--fail-on-cluster-bug'], why: 'is for your own workloads' },
+    ...unusedByFaults(generateOptionsOf(flags, workload.name, workload.isService)),
   ]
 }

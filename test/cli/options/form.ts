@@ -1,6 +1,8 @@
 /** Describes what each option does in one form of a command, and compares that with what the command line does. */
+import { inspect } from 'node:util'
 import { shellWords } from '../../../src/formats/shell-words.ts'
 import { trials } from '../run-cli.ts'
+import { type Conditions, INTERRUPTED, observeProcess } from './own-process.ts'
 import { newProject, observe } from './project.ts'
 
 /** Any difference between the two observations. Only for commands whose output is the same in every run. */
@@ -12,6 +14,8 @@ export const DIFFERS = 'differs'
  */
 export type Comparison = readonly [line: string, effects: Readonly<Record<string, RegExp | typeof DIFFERS>>]
 
+export type NightlyComparison = readonly [...Comparison, conditions?: Conditions]
+
 export interface Form {
   readonly command: string
   /** The kind of subject or run, if the command has several. */
@@ -21,9 +25,11 @@ export interface Form {
   readonly line?: string
   /** Options with their values, as on a command line. */
   readonly warns?: string
+  /** Options that warn on other lines. */
+  readonly alsoWarns?: readonly (readonly [line: string, options: string])[]
   readonly refuses?: string
-  /** Flags whose effect this test does not observe, by what that would need. */
-  readonly unobserved?: Readonly<Record<string, string>>
+  /** As `acts`, for lines that take seconds or need a process of their own. */
+  readonly nightly?: readonly NightlyComparison[]
 }
 
 /** One comparison for each option. */
@@ -37,9 +43,9 @@ const withOptions = (line: string, options: readonly string[]): string =>
 
 export const nameOf = ({ command, of }: Form): string => (of === undefined ? command : `${command}, ${of}`)
 
-export function flagsOf({ acts, warns, refuses, unobserved = {} }: Form): string[] {
-  const others = [warns, refuses, ...Object.values(unobserved)].flatMap(split)
-  return [...new Set([...acts.flatMap(([, effects]) => Object.keys(effects)), ...others].map(flagOf))]
+export function flagsOf({ acts, warns, refuses, alsoWarns = [], nightly = [] }: Form): string[] {
+  const others = [warns, refuses, ...alsoWarns.map(([, options]) => options)].flatMap(split)
+  return [...new Set([...[...acts, ...nightly].flatMap(([, effects]) => Object.keys(effects)), ...others].map(flagOf))]
 }
 
 interface Expectation {
@@ -53,7 +59,13 @@ interface Expectation {
 const isAbout = (option: string, observation: string): boolean =>
   new RegExp(`^error: (?:a |--)(?:${flagOf(option).slice(2)}|backend kafka) (?!takes)`, 'm').test(observation)
 
-function expectationsOf({ acts, line = acts[0]![0], warns, refuses }: Form): Expectation[] {
+function expectationsOf({
+  acts,
+  line = acts[0]![0],
+  warns,
+  alsoWarns = [],
+  refuses,
+}: Omit<Form, 'command'>): Expectation[] {
   const warning = (option: string): string => `warning: ${flagOf(option)} has no effect`
   const exitOf = (observation: string): number => Number(/^exit (\d+)/.exec(observation)?.[1])
   return [
@@ -63,7 +75,7 @@ function expectationsOf({ acts, line = acts[0]![0], warns, refuses }: Form): Exp
         // The blank makes the line run again, which shows that a difference is due to the option.
         lines: [base, withOptions(base, Object.keys(effects)), effect === DIFFERS ? `${base} ` : base],
         holds: (before, after, again) =>
-          (exitOf(after) < 64 || (effect !== DIFFERS && exitOf(after) === exitOf(before))) &&
+          (exitOf(after) < 64 || (effect !== DIFFERS && [exitOf(before), INTERRUPTED].includes(exitOf(after)))) &&
           !after.includes(warning(option)) &&
           (effect === DIFFERS ? before === again && before !== after : effect.test(before) !== effect.test(after)),
       })),
@@ -74,6 +86,7 @@ function expectationsOf({ acts, line = acts[0]![0], warns, refuses }: Form): Exp
       holds: (before, after) =>
         exitOf(after) === exitOf(before) && after.includes(warning(option)) && !before.includes(warning(option)),
     })),
+    ...alsoWarns.flatMap(([other, options]) => expectationsOf({ acts: [], line: other, warns: options })),
     ...split(refuses).map((option): Expectation => ({
       text: `${option} is refused`,
       lines: [line, withOptions(line, [option])],
@@ -94,6 +107,25 @@ export async function unmetExpectations(forms: readonly Form[]): Promise<string[
   }))
   const outcomes = await trials(calls)
   const seen = new Map(lines.map((line, at) => [line, observe(calls[at]!.cwd, outcomes[at]!)]))
+  return unmetAmong(expectations, seen)
+}
+
+/** Several comparisons may have the same line without options. */
+const observations = new Map<string, Promise<string>>()
+
+export async function unmetNightly([base, effects, conditions = {}]: NightlyComparison): Promise<string[]> {
+  const expectations = expectationsOf({ acts: [[base, effects]] })
+  const seen = expectations
+    .flatMap(one => one.lines)
+    .map(async line => {
+      const key = line + inspect(conditions)
+      if (!observations.has(key)) observations.set(key, observeProcess(line, conditions))
+      return [line, await observations.get(key)!] as const
+    })
+  return unmetAmong(expectations, new Map(await Promise.all(seen)))
+}
+
+function unmetAmong(expectations: readonly Expectation[], seen: ReadonlyMap<string, string>): string[] {
   return expectations
     .filter(one => !one.holds(...one.lines.map(line => seen.get(line)!)))
     .map(({ text, lines: [, line] }) => `${text}: trial ${line}\n${seen.get(line!)!.slice(0, 300)}`)

@@ -6,6 +6,16 @@ const send = (offset: number, value: number) =>
 const poll = (...values: number[]) => did(1, 'poll', [['poll']], [['poll', { 'x-0': [...values.entries()] }]])
 const txn = (process: number, f: string, value: number) =>
   did(process, 'txn', [[f, 'x', f === 'r' ? null : value]], [[f, 'x', value]])
+const exchange = (process: number, to: string, from: string) =>
+  did(
+    process,
+    'txn',
+    [['send', to, 1], ['poll']],
+    [
+      ['send', to, [0, 1]],
+      ['poll', { [from]: [[0, 1]] }],
+    ],
+  )
 const aborted = [['send', 'x-0', 1]]
 
 export const HISTORIES = {
@@ -17,6 +27,7 @@ export const HISTORIES = {
   unread: jsonl(...send(0, 1), ...send(1, 2), ...poll(1)),
   equal: jsonl(...send(0, 1), ...send(1, 1), ...poll(1, 1)),
   aborted: jsonl([0, 'invoke', 'txn', aborted], [0, 'fail', 'txn', aborted], ...poll(1)),
+  cycle: jsonl(...exchange(0, 'x-0', 'y-0'), ...exchange(1, 'y-0', 'x-0')),
   registers: jsonl(...txn(0, 'w', 1), ...txn(0, 'w', 2), ...txn(1, 'r', 2), ...txn(1, 'r', 1)),
   set: jsonl(...did(0, 'add', 1, 1), ...did(1, 'read', null, []), ...did(1, 'read', null, [1])),
   queue: jsonl(...did(0, 'enqueue', 1, 1), ...did(1, 'dequeue', null, 1), ...did(1, 'dequeue', null, 1)),

@@ -3,9 +3,9 @@ import { Command } from 'commander'
 import { afterAll, expect, it } from 'vitest'
 import { withCommonFlags } from '../../../src/cli/command-context.ts'
 import { COMMANDS } from '../../../src/cli/commands/index.ts'
-import { LONG } from '../../long.ts'
+import { LONG, NIGHTLY } from '../../long.ts'
 import { removeFolders, trial } from '../run-cli.ts'
-import { flagsOf, nameOf, unmetExpectations } from './form.ts'
+import { flagsOf, nameOf, unmetExpectations, unmetNightly } from './form.ts'
 import { CHECK_FORMS, CLUSTER_FORMS, OUTPUT_FORM, TOOL_FORMS } from './other-forms.ts'
 import { newProject } from './project.ts'
 import { REPLAY_FORMS } from './replay-forms.ts'
@@ -50,6 +50,12 @@ for (const [name, forms] of Object.entries(GROUPS))
   it(`the options of ${name} act, warn or are refused`, LONG, async () => {
     expect(await unmetExpectations(forms)).toEqual([])
   })
+
+for (const form of Object.values(GROUPS).flat())
+  for (const comparison of form.nightly ?? [])
+    it(`${nameOf(form)}: ${Object.keys(comparison[1]).join(' ')} acts`, NIGHTLY, async () => {
+      expect(await unmetNightly(comparison)).toEqual([])
+    })
 
 it('a profile causes no warning, and a flag that another one overrides does', LONG, async () => {
   const warned = async (line: string) =>

@@ -1,7 +1,9 @@
 /** The options of the commands other than `run`, `replay` and `client`. */
 import { resolve } from 'node:path'
-import { type Comparison, each, type Form } from './form.ts'
-import { CONFIG_ACTS, OUT_ACTS, REPORTER_ACTS } from './project.ts'
+import tokens from '../../released/ccbae3c2/tokens.json' with { type: 'json' }
+import { type Comparison, DIFFERS, each, type Form } from './form.ts'
+import { CLUSTER_BUG_ACTS, CONFIG_ACTS, NO_REPORT_ACTS, OUT_ACTS, REPORTER_ACTS } from './project.ts'
+import { SMALL } from './run-forms.ts'
 
 const RUN = 'in/runs/unseen'
 const CONFIG = '--config other.mjs'
@@ -13,6 +15,10 @@ const OF_OTHER_CHECKERS = `--consistency-model serializable --version-orders wfr
 
 /** Without `--out`, there is no latest run. */
 const findsRun = (line: string): Comparison => [line, { ...CONFIG_ACTS, '--out in/runs': /^exit 64/ }]
+
+const TIME_ACTS = { '--time 1ms': /the time was up/ }
+const OWN_FAILURE = { first: `replay abc --workload own ${SMALL} --no-report --write own.json` }
+const WAITING = /waiting for campaigns on redis:/
 
 const READING: readonly Comparison[] = [
   ...each('check in/backwards --model register', '--any-times'),
@@ -35,7 +41,11 @@ export const CHECK_FORMS: readonly Form[] = [
     ],
     warns: `${CONFIG} ${OF_OTHER_CHECKERS} --follower-reads --model register --initial 0 --engine search --explain
       --independent`,
-    unobserved: { 'a long history': '--time --budget', 'a second line, because it negates a flag': '--no-independent' },
+    alsoWarns: [['check in/unread', '--no-independent']],
+    nightly: [
+      ['check in/unread', TIME_ACTS],
+      ['check in/cycle', { '--budget 1': /limit of 1 step/ }],
+    ],
   },
   {
     command: 'check',
@@ -60,7 +70,7 @@ export const CHECK_FORMS: readonly Form[] = [
       ...READING,
     ],
     warns: `${CONFIG} ${OF_KAFKA} ${OF_OTHER_CHECKERS} --follower-reads`,
-    unobserved: { 'a long history': '--time' },
+    nightly: [['check in/written --model register', TIME_ACTS]],
   },
 ]
 
@@ -68,7 +78,13 @@ export const TOOL_FORMS: readonly Form[] = [
   {
     command: 'report',
     acts: [findsRun('report'), [`report ${RUN}`, REPORTER_ACTS]],
-    unobserved: { 'a browser': '--open' },
+    nightly: [
+      [
+        'report',
+        { '--open': /^file noted.*report\.html/m },
+        { first: `replay abc --workload own ${SMALL}`, env: { BROWSER: 'node in/note.cjs' } },
+      ],
+    ],
   },
   { command: 'why', acts: [findsRun('why latest'), ...each(`why ${RUN}`, '--event 2.9206s')] },
   {
@@ -95,7 +111,7 @@ export const TOOL_FORMS: readonly Form[] = [
         },
       ],
     ],
-    unobserved: { 'a search for a failure that clients see': '--follow' },
+    nightly: [['shrink in/unharmed.trial.json --shrink-budget 2', { '--follow': /^FAIL candidate-completeness/m }]],
   },
   {
     command: 'diff',
@@ -110,7 +126,19 @@ export const TOOL_FORMS: readonly Form[] = [
         { ...CONFIG_ACTS, ...REPORTER_ACTS },
       ],
     ],
-    unobserved: { 'real brokers': '--kafka-home --tries --out --no-report' },
+    alsoWarns: [[`confirm ${tokens.clusters['broker-disk']} --kafka-home missing`, '--no-report']],
+    nightly: [
+      ['confirm own.json', { ...OUT_ACTS, '--tries 2': /^try 1 of 2:/m }, OWN_FAILURE],
+      ['confirm own.json', NO_REPORT_ACTS, OWN_FAILURE],
+      [
+        'confirm own.json --kafka-home in/old',
+        { '--kafka-home in/new': /^file noted.*new\/kafka_/m },
+        {
+          ...OWN_FAILURE,
+          env: { JAVA_HOME: '{project}/in/jdk', NOTED: '{project}/noted.txt', XDG_CACHE_HOME: '{project}/reports' },
+        },
+      ],
+    ],
   },
   { command: 'explain', of: 'a run', acts: [findsRun('explain latest')] },
   { command: 'explain', of: 'a name', acts: [], line: 'explain unseen', warns: `${CONFIG} --out out` },
@@ -182,14 +210,38 @@ export const TOOL_FORMS: readonly Form[] = [
       ],
     ],
     warns: '--allow-real-servers',
-    unobserved: { 'projects that are tried, as in test/init': '--no-try --request --program --service' },
+    nightly: [
+      ['init --config new.mjs -- node in/note.cjs tried', { '--no-try': /^file noted/m }],
+      ['init --no-try --config new.mjs', { '--service in/commits-last.cjs': /^file new.mjs .*commits-last/m }],
+      [
+        'init --no-try --config new.mjs',
+        {
+          "--request 'POST /mauve=in/order.json'": /^file new.mjs .*\/mauve/m,
+          "--program 'orders=ruby orders.rb' 'stock=ruby stock.rb'": /^file new.mjs .*'ruby','stock.rb'/m,
+        },
+      ],
+    ],
   },
-  { command: 'worker', acts: [], line: 'worker', unobserved: { Redis: '--redis --jobs --config' } },
+  {
+    command: 'worker',
+    acts: [],
+    line: 'worker',
+    nightly: [
+      ['worker', { '--redis {redis}': WAITING }, { until: WAITING }],
+      ['worker --redis {redis} --jobs 1', { ...CONFIG_ACTS, '--jobs 3': /with 3 threads/ }, { until: WAITING }],
+    ],
+  },
 ]
 
 const OF_TABLE = '--time 1s --row acks-1 --without-mechanism'
 const OF_FILES = `--require broker --brokers 1 --controllers 1 --zones 1 --rack 1=north --release 4.0 --set acks=1
   --no-advice`
+const THREADS = { preload: 'threads.cjs' }
+const HOLDING_ROW = 'guarantees --jobs 1 --row idempotent'
+const TIME_LEFT = /\d+ trials?, .* left/
+const PARTIAL = 'guarantees in/partial.properties --jobs 1 --brokers 1 --controllers 1'
+const SELFTEST = 'selftest --jobs 1 --clean 1 --time 1ms --defect reads-beyond-high-watermark --progress none'
+const POWER_FAILURE = 'serve --port 0 --brokers 1 --seed a --topic orders:1 -- node in/power-failure.cjs'
 const SERVE = 'serve --port 0 --brokers 1 --seed a -- node -e 0'
 
 export const CLUSTER_FORMS: readonly Form[] = [
@@ -215,7 +267,15 @@ export const CLUSTER_FORMS: readonly Form[] = [
       ],
     ],
     warns: '--fault-rate high',
-    unobserved: { 'real clients': '--user --strict', 'a cluster bug': '--fail-on-cluster-bug' },
+    nightly: [
+      [POWER_FAILURE, { '--user alice:other-password': /^file noted.*SASL/m }],
+      [POWER_FAILURE, { '--strict': /^exit 1$/m }],
+      [
+        'serve --port 0 --seed a --topic orders:3 -- node in/follower-crash.cjs',
+        CLUSTER_BUG_ACTS,
+        { preload: 'defect.cjs' },
+      ],
+    ],
   },
   {
     command: 'guarantees',
@@ -234,7 +294,10 @@ export const CLUSTER_FORMS: readonly Form[] = [
     ],
     warns: CONFIG,
     refuses: OF_FILES,
-    unobserved: { 'a campaign for a row that holds': '--time --without-mechanism --jobs' },
+    nightly: [
+      [HOLDING_ROW, { '--time 1m': TIME_LEFT, '--jobs 2': /^thread 1/m }, { ...THREADS, until: TIME_LEFT }],
+      [HOLDING_ROW, { '--without-mechanism': /records are out of order/ }, { ...THREADS, until: TIME_LEFT }],
+    ],
   },
   {
     command: 'guarantees',
@@ -255,7 +318,20 @@ export const CLUSTER_FORMS: readonly Form[] = [
     ],
     warns: CONFIG,
     refuses: OF_TABLE,
-    unobserved: { 'a larger cluster': '--brokers --controllers --zones --metadata --no-advice --jobs' },
+    nightly: [
+      [
+        `${PARTIAL} --no-advice`,
+        {
+          '--jobs 3': /^thread 2/m,
+          '--brokers 2': /"host":"broker-2"/,
+          '--controllers 2': /"host":"zookeeper-\d*2"/,
+          '--zones 2': /"rack":"/,
+          '--metadata zookeeper': /"host":"zookeeper/,
+        },
+        THREADS,
+      ],
+      [PARTIAL, { '--no-advice': /^trying changes|^Advice|changes that were tried/m }, THREADS],
+    ],
   },
   {
     command: 'selftest',
@@ -266,7 +342,15 @@ export const CLUSTER_FORMS: readonly Form[] = [
       ],
     ],
     warns: `${CONFIG} --all`,
-    unobserved: { 'a search for defects': '--time --seed --jobs --metadata' },
+    nightly: [
+      [SELFTEST, { '--time 10m': /^ok +reads-beyond/m }],
+      [`${SELFTEST} --time 10m`, { '--seed b': DIFFERS }],
+      [
+        'selftest --jobs 1 --clean 2 --time 1ms',
+        { '--jobs 3': /^thread 3/m, '--metadata zookeeper': /KAFKA-9839/ },
+        THREADS,
+      ],
+    ],
   },
 ]
 

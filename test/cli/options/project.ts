@@ -1,10 +1,10 @@
 /** The project in which the test of options runs a command line, and what can be observed afterwards. */
 import { cpSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
-import { basename, join, resolve } from 'node:path'
+import { basename, dirname, join, resolve } from 'node:path'
+import { UNHARMED } from '../../trial/follow/unharmed-plan.ts'
 import { emptyFolder, ENTRY, type Outcome } from '../run-cli.ts'
 import { HISTORIES } from './histories.ts'
-
-const RELEASED = resolve('test/released/ccbae3c2/project')
+import { PROGRAM_FILES, RELEASED, SERVICE } from './programs.ts'
 
 const CONFIG = `import { defineService, defineWorkload } from ${JSON.stringify(ENTRY)}
 const check = () => [{ anomaly: 'always', title: 'This check always fails.' }]
@@ -18,15 +18,19 @@ export default {
   ],
 }`
 
-const SERVICE = readFileSync(join(RELEASED, 'service.cjs'), 'utf8')
-const NOTE = "const note = text => require('node:fs').appendFileSync('noted.txt', text + ' ')\n"
 const plan = JSON.parse(readFileSync(join(RELEASED, 'runs/unseen/plan.json'), 'utf8')) as object
+const pin = JSON.parse(readFileSync(join(RELEASED, 'corpus/generated.trial.json'), 'utf8')) as { plan: object }
+const UNFIRED = { id: 0, when: { at: 0 }, action: { kind: 'pause', target: { host: 'broker-9' }, durationUs: 1 } }
 const [shard] = readFileSync(join(RELEASED, 'shard.jsonl'), 'utf8').split('\n')
 const { failure, ...trial } = JSON.parse(shard!) as { failure: object }
 
 const FILES: Readonly<Record<string, string>> = {
   'trial.config.mjs': CONFIG,
   'other.mjs': `console.error('other config')\n${CONFIG}`,
+  'namespace.mjs': CONFIG.replace(
+    "['node', 'service.cjs']",
+    "[process.execPath, 'in/namespace.cjs'], env: { CACHE: process.env.CACHE ?? '' }",
+  ),
   'service.cjs': SERVICE,
   'broken.trial.json': '{',
   'package.json': JSON.stringify({ main: 'service.cjs', dependencies: { kafkajs: '2' } }),
@@ -35,7 +39,13 @@ const FILES: Readonly<Record<string, string>> = {
 /** The commands only read these, so all projects share them as the folder `in`. */
 const INPUTS: Readonly<Record<string, string>> = {
   ...HISTORIES,
+  ...PROGRAM_FILES,
+  'unharmed.trial.json': JSON.stringify({ format: 1, plan: UNHARMED }),
+  'old/kafka_2.13-4.0.0.jar': '',
+  'new/kafka_2.13-4.1.0.jar': '',
+  'partial.properties': 'offsets.topic.replication.factor=1',
   'fixed.trial.json': JSON.stringify({ format: 1, plan: { ...plan, defects: [] } }),
+  'unfired.trial.json': JSON.stringify({ format: 1, plan: { ...pin.plan, faults: [UNFIRED] } }),
   'runs/latest': 'unseen',
   'marks.json': '{"isr-shrink":999}',
   'order.json': '{"orderId":7,"colour":"mauve"}',
@@ -48,16 +58,21 @@ const INPUTS: Readonly<Record<string, string>> = {
     'offsets.topic.replication.factor=1',
   ].join('\n'),
   'brief.mjs': CONFIG.replace("'node', 'service.cjs'", "'node', '-e', '0'"),
-  'note.cjs': `${NOTE}note(process.argv[2])`,
-  'noting-service.cjs':
-    `${NOTE}note('started-' + process.env.MODE)\n` +
-    SERVICE.replace('value } }) {', "value, headers } }) {\nnote(value + ' ' + headers.origin)"),
+  'generated.mjs':
+    "import fc from 'fast-check'\n" +
+    CONFIG.replace('partitions: 1', '$&, value: id => fc.record({ id: fc.constant(id), cents: fc.nat() })'),
+  'changed.mjs': CONFIG.replace("'simulated'", "'generated'")
+    .replace(/const check = .*/, 'const check = () => []')
+    .replace('service.cjs', 'commits-last.cjs'),
 }
 
 let inputs: string | undefined
 
 function write(folder: string, files: Readonly<Record<string, string>>): string {
-  for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text)
+  for (const [name, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(folder, name)), { recursive: true })
+    writeFileSync(join(folder, name), text, { mode: text.startsWith('#!') ? 0o755 : 0o644 })
+  }
   symlinkSync(resolve('node_modules'), join(folder, 'node_modules'))
   return folder
 }
@@ -82,17 +97,25 @@ const filesBelow = (root: string, folder = ''): string[] =>
     return entry.isDirectory() ? filesBelow(root, path) : entry.isFile() ? [path] : []
   })
 
-/** The exit code, the output and the new files as one text. Of the contents of a run folder it has only the plan. */
+/**
+ * The exit code, the output and the new files as one text.
+ * Of a run folder it has only the plan, and the number of runs that the report compares.
+ */
 export function observe(cwd: string, { code, stdout, stderr }: Outcome): string {
   const files = filesBelow(cwd)
     .filter(path => !(path in FILES))
     .map(path => {
+      const text = (): string => readFileSync(join(cwd, path), 'utf8')
+      if (basename(path) === 'report.json')
+        return `file ${path} ${JSON.parse(text()).whatIf?.variants.length ?? 0} runs`
       const isShown = basename(path) === 'plan.json' || !/^(?:reports|out)\//.test(path)
-      return `file ${path} ${isShown ? readFileSync(join(cwd, path), 'utf8').replace(/\s+/g, '') : ''}`
+      return `file ${path} ${isShown ? text().replace(/\s+/g, '') : ''}`
     })
   return [`exit ${code}`, stderr, stdout, ...files].join('\n').replaceAll(cwd, '.')
 }
 
 export const CONFIG_ACTS = { '--config other.mjs': /other config/ }
 export const REPORTER_ACTS = { '--reporter junit=results.xml': /^file results.xml .*<testsuite/m }
+export const NO_REPORT_ACTS = { '--no-report': /^file reports.*html/m }
+export const CLUSTER_BUG_ACTS = { '--fail-on-cluster-bug': /^exit 1$/m }
 export const OUT_ACTS = { '--out out': /^file out\//m }

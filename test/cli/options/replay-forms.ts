@@ -1,7 +1,11 @@
 /** The options of `trial replay` for each kind of run, and of `trial client`, which has tokens of its own. */
+import { deflateRawSync } from 'node:zlib'
+import type { ExperimentFault } from '../../../src/plan/sweep/fault-catalogue.ts'
+import { libraryToken } from '../../../src/subjects/client/live/library-token.ts'
+import { experimentToken } from '../../../src/subjects/process/experiment-token.ts'
 import tokens from '../../released/ccbae3c2/tokens.json' with { type: 'json' }
-import type { Form } from './form.ts'
-import { CONFIG_ACTS, OUT_ACTS, REPORTER_ACTS } from './project.ts'
+import type { Form, NightlyComparison } from './form.ts'
+import { CLUSTER_BUG_ACTS, CONFIG_ACTS, NO_REPORT_ACTS, OUT_ACTS, REPORTER_ACTS } from './project.ts'
 import { GENERATING, ISOLATION, PLAN_EFFECTS, SCENARIO, SERVICE, SMALL } from './run-forms.ts'
 
 const OF_SEEDS = `${GENERATING} ${SCENARIO} --faults crash --metadata zookeeper --derived d1 --workload own`
@@ -15,9 +19,57 @@ const PROGRAMS_ACT = {
 }
 const FAILING = { ...REPORTER_ACTS, ...OUT_ACTS, "--producer 'node in/producer.cjs'": /FAIL lost-write/ }
 const CONSUMER_ACTS = { "--consumer 'node in/note.cjs consumer'": /^file noted.*consumer/m }
-const SLOW_CLIENTS = { 'waits in real time': '--outage --recovery' }
+const LOSING = "--producer 'node in/producer.cjs'"
 
-function ofPlan(of: string, line: string, effects: Form['acts'][number][1], refuses: string, more = {}): Form {
+const processToken = (fault: ExperimentFault): string =>
+  experimentToken({
+    workload: 'copier',
+    anomaly: 'never-handled',
+    instances: 1,
+    experiments: [[{ fault, point: 'before Produce invoices' }]],
+  })
+const clientToken = (fault: ExperimentFault, ...points: string[]): string =>
+  libraryToken({
+    anomaly: 'lost-write',
+    seed: 'a',
+    metadata: 'kraft',
+    experiments: points.map(point => [{ fault, point }]),
+  })
+
+const DELAY = clientToken('delay', 'after Produce')
+const IN_NAMESPACE = `replay ${processToken('kill')} --config namespace.mjs`
+const DERIVED = `d1${deflateRawSync('{"options":{"chaosMs":700}}').toString('base64url')}`
+/** With this config every check passes, and the service commits last. */
+const CHANGED = '--config in/changed.mjs --no-report'
+const CLUSTER_BUG = `replay abc --workload own --defect KAFKA-13790 --faults crash --brokers 3 ${CHANGED}`
+
+const comparesRuns = (line: string): NightlyComparison => [
+  `${line} --what-if 0`,
+  { '--what-if 2': /^file \S+report.json 2 runs/m },
+]
+const reports = (line: string): NightlyComparison[] => [
+  [line, { ...CONFIG_ACTS, ...OUT_ACTS, '--trace off': PLAN_EFFECTS['--trace off'] }],
+  [line, NO_REPORT_ACTS],
+]
+const waits = (line: string): NightlyComparison[] => [
+  [`${line} --producer 'node in/timing-producer.cjs' --outage 100ms`, { '--outage 6s': /^file noted.*waited/m }],
+  [`${line} --producer 'node in/idle.cjs' --recovery 100ms`, { '--recovery 1s': /within 1(?:\.0)? s/ }],
+]
+const limits = (line: string): NightlyComparison[] =>
+  ['--time 1s', '--max-failures 1'].map(option => [
+    `${line} ${LOSING}`,
+    { [option]: /^2 of \d+:/m },
+    { until: /^2 of/m },
+  ])
+
+function ofPlan(
+  of: string,
+  line: string,
+  effects: Form['acts'][number][1],
+  refuses: string,
+  nightly: readonly NightlyComparison[],
+): Form {
+  const unused = line.includes('--workload') ? '--exotic --fault-rate high' : '--fail-on-cluster-bug'
   const reported = `${line} --what-if 0`
   return {
     command: 'replay',
@@ -25,45 +77,64 @@ function ofPlan(of: string, line: string, effects: Form['acts'][number][1], refu
     acts: [
       [`${line} --no-report`, { '--until 100ms': /^exit 0/ }],
       [reported, { ...CONFIG_ACTS, ...REPORTER_ACTS, ...OUT_ACTS, ...effects, '--write w.json': /^file w.json/m }],
-      [line, { '--no-report': /^file reports.*html/m }],
+      [line, NO_REPORT_ACTS],
     ],
-    warns: `${ISOLATION} ${PROGRAMS}${line.includes('--workload') ? ' --exotic' : ''}`,
+    warns: `${ISOLATION} ${PROGRAMS} --exact ${unused}`,
     refuses: `${SERVICE} ${refuses}`,
-    unobserved: {
-      'standard input': '--step',
-      'a debugger': '--inspect-brk',
-      'a service whose code has changed': '--exact',
-      'a cluster bug': '--fail-on-cluster-bug',
-      'the runs in an HTML report': '--what-if',
-      ...more,
-    },
+    nightly: [
+      [`${line} --no-report`, { '--step': /^exit 0[^]*\d\.\d{6}s/ }, { input: 'n\nq\n' }],
+      [`${line} --no-report`, { '--inspect-brk 0': /^Debugger listening/m }, { until: /waiting for a debugger/ }],
+      ...nightly,
+    ],
   }
 }
 
 const { '--fix KAFKA-14359': fixed, '--trace off': traced } = PLAN_EFFECTS
-const processToken = tokens.runs.find(({ run }) => run.startsWith('r2-'))!.run
+const releasedToken = tokens.runs.find(({ run }) => run.startsWith('r2-'))!.run
 
 export const REPLAY_FORMS: readonly Form[] = [
-  ofPlan('a plan', 'replay in/runs/unseen', { '--fix KAFKA-14359': fixed, '--trace off': traced }, OF_SEEDS),
+  ofPlan('a plan', 'replay in/runs/unseen', { '--fix KAFKA-14359': fixed, '--trace off': traced }, OF_SEEDS, [
+    [`replay bug.json ${CHANGED}`, CLUSTER_BUG_ACTS, { first: `${CLUSTER_BUG} --write bug.json` }],
+    [`replay in/unfired.trial.json ${CHANGED}`, { '--exact': /^exit 0/ }],
+    comparesRuns('replay in/runs/unseen'),
+  ]),
   ofPlan(
     'a seed',
     `replay abc --workload own ${SMALL}`,
     { ...PLAN_EFFECTS, '--configuration acks-0': /"acks":0/, '--ops 30': /"operations":.*"id":15\b.*"faults"/ },
     SCENARIO,
-    {
-      'a replay for each': '--workload --metadata --fault-rate --checkers --derived',
-    },
+    [
+      comparesRuns('replay abc --workload own --faults crash --brokers 3'),
+      [CLUSTER_BUG, CLUSTER_BUG_ACTS],
+      [
+        `replay abc --workload own ${SMALL} --what-if 0`,
+        {
+          '--workload produce-consume': /"workload":"produce-consume"/,
+          '--metadata zookeeper': /"host":"zookeeper/,
+          [`--derived ${DERIVED}`]: /"chaosUs":700000/,
+        },
+      ],
+      [`${CLUSTER_BUG} --write w.json`, { '--checkers black-box': /^NOT YOUR CODE/m }],
+      [`${CLUSTER_BUG} --write w.json`, { '--fault-rate high': /(?:"action":.*?){15}/ }],
+    ],
   ),
   {
     command: 'replay',
     of: 'a token of real processes',
-    acts: [[`replay ${processToken} --config in/brief.mjs`, REPORTER_ACTS]],
-    warns: PROGRAMS,
+    acts: [[`replay ${releasedToken} --config in/brief.mjs`, REPORTER_ACTS]],
+    warns: `${PROGRAMS} --allow-real-servers`,
     refuses: `${OF_SEEDS} ${OF_PLANS} ${SERVICE}`,
-    unobserved: {
-      'a sweep that fails': '--config --out --no-report --trace --fail-on-cluster-bug',
-      namespaces: ISOLATION,
-    },
+    nightly: [
+      ...reports(`replay ${processToken('kill')}`),
+      [`replay ${processToken('crash')} --no-report`, CLUSTER_BUG_ACTS, { preload: 'defect.cjs' }],
+      [IN_NAMESPACE, { '--isolate': /are not isolated/ }],
+      // Without programs on the PATH, isolation is not available.
+      [
+        `${IN_NAMESPACE} --isolate`,
+        { '--allow-real-servers': /^file noted/m },
+        { env: { PATH: '{project}', CACHE: '{redis}' } },
+      ],
+    ],
   },
   {
     command: 'replay',
@@ -74,7 +145,15 @@ export const REPLAY_FORMS: readonly Form[] = [
     ],
     warns: ISOLATION,
     refuses: `${OF_SEEDS} ${OF_PLANS} ${SERVICE}`,
-    unobserved: { ...SLOW_CLIENTS, 'a sweep that fails': '--config --out --no-report --trace --fail-on-cluster-bug' },
+    nightly: [
+      ...waits(`replay ${DELAY}`),
+      ...reports(`replay ${tokens.client} ${LOSING}`),
+      [
+        `replay ${clientToken('crash', 'before Produce')} --producer 'node in/honest-producer.cjs' --no-report`,
+        CLUSTER_BUG_ACTS,
+        { preload: 'defect.cjs' },
+      ],
+    ],
   },
   {
     command: 'client',
@@ -92,7 +171,11 @@ export const REPLAY_FORMS: readonly Form[] = [
       ['client', CONSUMER_ACTS],
     ],
     warns: '--config other.mjs',
-    unobserved: { ...SLOW_CLIENTS, 'a whole sweep': '--random --time --max-failures' },
+    nightly: [
+      ...waits('client --seed a --faults delay'),
+      ...limits('client --seed a --faults cut'),
+      [`client --seed a --faults none ${LOSING}`, { '--random 3': /^1 of 3: random/m }, { until: /^1 of/m }],
+    ],
   },
   {
     command: 'client',
@@ -102,6 +185,9 @@ export const REPLAY_FORMS: readonly Form[] = [
       [`client ${tokens.client}`, CONSUMER_ACTS],
     ],
     warns: '--config other.mjs --faults cut --random 1 --seed b --metadata zookeeper',
-    unobserved: { ...SLOW_CLIENTS, 'a whole sweep': '--time --max-failures' },
+    nightly: [
+      ...waits(`client ${DELAY}`),
+      ...limits(`client ${clientToken('cut', 'before Produce', 'after Produce')}`),
+    ],
   },
 ]

@@ -2,7 +2,7 @@
  * The options of `trial run`, for each kind of subject. Real runs show what reaches plans, processes and files.
  * `--print-config` shows the limits that the campaign receives, and the campaign's own tests show that it keeps them.
  */
-import { type Comparison, each, type Form } from './form.ts'
+import { type Comparison, each, type Form, type NightlyComparison } from './form.ts'
 import { CONFIG_ACTS, OUT_ACTS, REPORTER_ACTS } from './project.ts'
 
 export const SERVICE = `--feed orders --writes invoices --value {id} --header a=b --env A=b --instances 1 --postgres
@@ -40,8 +40,13 @@ const REPORTING = {
   '--marks': /^.{0,20}raft-leader-change/m,
   '--require-marks in/marks.json': /isr-shrink.*\b999\b/,
 }
-const WATCH = { 'a process that keeps running': '--watch' }
-const REPORTERS = '--reporter --add-reporter --marks'
+const RESUME_ACTS = { '--resume': /no such campaign/ }
+
+const watched = (subject: string): NightlyComparison => [
+  `run --seed a --jobs 1 --time 1ms ${subject}`,
+  { '--watch': /^waiting for changes/m },
+  { until: /^waiting for changes/m },
+]
 
 function received(subject: string, options: string): Comparison[] {
   return each(`run --seed a --print-config ${subject}`, `${LIMITS} ${options}`)
@@ -53,7 +58,7 @@ function simulated(name: string, options: string): Comparison[] {
     ...each(`run ${name} --seed a --seeds 4 --list`, '--ops 7 --fault-rate high --configuration acks-1 --shard 2/2'),
     [`run ${name} --seeds 0`, { '--print-config': /"baseSeed"/ }],
     [`run ${name} --seeds 0`, { '--list': /base seed/ }],
-    [`run ${name} --seeds 0`, { '--resume': /no such campaign/ }],
+    [`run ${name} --seeds 0`, RESUME_ACTS],
   ]
 }
 
@@ -62,9 +67,16 @@ const oneTrial = (name: string, effects: Comparison[1]): Comparison => [
   { ...REPORTING, ...effects },
 ]
 
-const OF_PROCESSES = `${ISOLATION} ${SCENARIO} --rounds 2 --no-shrink --metadata zookeeper --fail-on-cluster-bug`
+const OF_PROCESSES = `--isolate ${SCENARIO} --rounds 2 --no-shrink --metadata zookeeper --fail-on-cluster-bug`
+const isolated = (subject: string): Comparison[] =>
+  each(`run --seed a --print-config --isolate ${subject}`, '--allow-real-servers')
+const withScenario = (subject: string, options: string) =>
+  [`run --print-config ${SCENARIO} ${subject}`, `--faults kill ${options}`] as const
 const NOT_FOR_PROCESSES = `${REPEATABLE} --list --backend kafka --kafka-home in`
 const NOT_FOR_SIMULATIONS = `${SERVICE} --rounds 2 --kafka-home in`
+const ONE_INSTANCE = 'run --seed a --feed orders --instances 1'
+const BOTH = 'run simulated copier --seed a --seeds 1 --jobs 1 --faults none --no-shrink --no-report'
+const ON_KAFKA = `run own --backend kafka --seed a --seeds 1 ${SMALL}`
 const TYPED = '-- node in/noting-service.cjs'
 
 export const RUN_FORMS: readonly Form[] = [
@@ -74,7 +86,7 @@ export const RUN_FORMS: readonly Form[] = [
     acts: [...simulated('own', '--fail-on-cluster-bug'), oneTrial('own', { ...PLAN_EFFECTS, ...OUT_ACTS })],
     warns: `${ISOLATION} --exotic`,
     refuses: `${NOT_FOR_SIMULATIONS} ${SCENARIO}`,
-    unobserved: WATCH,
+    nightly: [watched('own --seeds 0')],
   },
   {
     command: 'run',
@@ -84,23 +96,33 @@ export const RUN_FORMS: readonly Form[] = [
       oneTrial('simulated', { ...WITHOUT_FAULTS, ...OUT_ACTS }),
     ],
     warns: ISOLATION,
+    alsoWarns: [withScenario('simulated', '--fault-rate high')],
     refuses: NOT_FOR_SIMULATIONS,
-    unobserved: WATCH,
+    nightly: [watched('simulated --seeds 0')],
   },
   {
     command: 'run',
     of: 'a command',
     acts: [
       ...received('copier', `${OF_PROCESSES} --jobs 77`),
+      ...isolated('copier'),
       [
         'run copier --seed a --jobs 1 --faults none',
         { ...REPORTING, ...CONFIG_ACTS, '--faults deploy': /: deploy\b/, '--rounds 1': /\b1 of 1\b/ },
       ],
       ['run copier --seed a --jobs 1 --faults none', { '--print-config': /"baseSeed"/ }],
     ],
-    warns: '--seeds 1 --shrink-budget 9 --resume',
+    warns: '--seeds 1 --resume --allow-real-servers',
+    alsoWarns: [withScenario('copier', '--rounds 2 --jobs 2')],
     refuses: `${NOT_FOR_PROCESSES} ${GENERATING} ${SIMULATOR} ${SERVICE}`,
-    unobserved: WATCH,
+    nightly: [
+      watched('copier --config in/brief.mjs'),
+      [
+        "run copier --config in/generated.mjs --seed a --scenario 'kill before Produce invoices' " +
+          '--no-report --shrink-budget 0',
+        { '--shrink-budget 3': /(?:copier: again:[^]*?){9}/ },
+      ],
+    ],
   },
   {
     command: 'run',
@@ -110,6 +132,7 @@ export const RUN_FORMS: readonly Form[] = [
         `run --seed a --print-config ${TYPED}`,
         `${LIMITS.replace('--profile short', '--profile nightly')} ${OF_PROCESSES}`,
       ),
+      ...isolated(TYPED),
       [
         `run --seed a --faults none ${TYPED}`,
         {
@@ -125,19 +148,35 @@ export const RUN_FORMS: readonly Form[] = [
       ],
       [`run --seed a --faults none ${TYPED}`, { '--print-config': /"baseSeed"/ }],
     ],
-    warns: '--seeds 1 --shrink-budget 9 --jobs 2 --config other.mjs',
+    warns: '--seeds 1 --shrink-budget 9 --jobs 2 --config other.mjs --allow-real-servers',
     refuses: `${NOT_FOR_PROCESSES} ${GENERATING} ${SIMULATOR} --resume`,
-    unobserved: { ...WATCH, PostgreSQL: '--postgres', 'a sweep that fails': '--writes --allow --check-state' },
+    nightly: [
+      watched('-- node -e 0'),
+      [
+        `${ONE_INSTANCE} --faults none -- node in/surroundings.cjs`,
+        { '--writes mauve': /^file noted.*mauve/m, '--postgres': /^file noted.*postgres\w*:\/\//m },
+      ],
+      [
+        `${ONE_INSTANCE} --scenario 'kill before Produce invoices' --no-shrink --no-report -- node service.cjs`,
+        { '--allow never-handled': /^FAIL never-handled/m },
+      ],
+      [`${ONE_INSTANCE} --faults none -- node in/dead-letters.cjs`, { '--check-state': /^exit 0/ }],
+    ],
   },
   {
     command: 'run',
     of: 'a simulated service and a command',
     acts: [
       ...received('simulated copier', `${SIMULATED} ${SIMULATION} ${OF_PROCESSES} --exotic`),
+      ...isolated('simulated copier'),
       ['run --seed a --print-config simulated copier', { '--faults kill': /"faults": \[\s*"kill"\s*\]/ }],
     ],
     refuses: `${NOT_FOR_PROCESSES} ${SERVICE}`,
-    unobserved: { ...WATCH, 'the runs of both subjects again': `${REPORTERS} --print-config --resume` },
+    nightly: [
+      watched('simulated copier --seeds 0 --config in/brief.mjs'),
+      [BOTH, { ...REPORTING, ...RESUME_ACTS }],
+      [BOTH, { '--print-config': /"baseSeed"/ }],
+    ],
   },
   {
     command: 'run',
@@ -147,7 +186,12 @@ export const RUN_FORMS: readonly Form[] = [
       ['run bank --backend kafka --seeds 1 --list', { '--print-config': /"baseSeed"/ }],
     ],
     warns: `${ISOLATION} --exotic --fail-on-cluster-bug --wire bytes --no-shrink --shrink-budget 9`,
+    alsoWarns: [['run own --backend kafka --print-config', '--fail-on-cluster-bug --faults clock']],
     refuses: `${SERVICE} ${SIMULATOR} ${REPEATABLE} ${SCENARIO} --rounds 2 --metadata zookeeper --checkers invariants`,
-    unobserved: { ...WATCH, 'real brokers': `${REPORTERS} --resume --list` },
+    nightly: [
+      watched('bank --backend kafka --seeds 1 --list'),
+      [ON_KAFKA, { ...REPORTING, ...RESUME_ACTS }],
+      [ON_KAFKA, { '--list': /^\w+ own: \d+ operations/m }],
+    ],
   },
 ]
