@@ -260,7 +260,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'run-store',
     'reports',
     'trial/confirm',
-    'backend/kafka/jvm',
+    ...REAL_KAFKA,
     'subjects/process',
     'service/workload',
     'subjects/process/campaign',
