@@ -1,5 +1,5 @@
 /**
- * Varies a drawn plan, for the search that learns (src/subjects/simulation/search). A variation changes only the general schedule
+ * Varies a drawn plan, for the learning search. A variation changes only the general schedule
  * of faults and the latencies, and draws from the same bounds as the plan itself: so a varied plan keeps to the options
  * of its campaign.
  */

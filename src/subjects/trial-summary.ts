@@ -68,7 +68,7 @@ export interface TrialSummary extends CampaignJob {
   /** Why the verdict is `unknown`. */
   readonly reason?: string
   readonly failure?: ShrunkFailure
-  /** In the place of `failure`: only the simulated servers broke a rule. `verdict` is that of the user's code. */
+  /** Replaces `failure` if only the simulated servers broke a rule. `verdict` is then about the user's code. */
   readonly clusterBug?: ShrunkFailure
   /** The failure as the worker has reported it; absent: the campaign makes the report. */
   readonly reported?: ReportedFailure

@@ -85,7 +85,7 @@ let lastOwner: symbol | undefined
 let queue: Promise<unknown> = Promise.resolve()
 
 /**
- * Runs the lines after those of earlier calls. The lines of one call share a process even if they leave state, and so
+ * Runs the lines when earlier calls are done. The lines of one call share a process even if they leave state, and so
  * do consecutive calls with the same `owner`.
  */
 export function runWarm(lines: readonly CommandLine[], env: NodeJS.ProcessEnv, owner?: symbol): Promise<Outcome[]> {

@@ -51,7 +51,7 @@ export function defineReport(command: Command): void {
         checkFlags(command, output, [flags.open === true && { flags: ['--reporter'], why: 'is not used with --open' }])
         const { model: stored, folder, file } = readReport(await findReport(run ?? LATEST, flags, output))
         if (flags.open === true) return showPage(join(folder, PAGE_FILE), output)
-        // The JSON format is that of the stored report.
+        // The stored report has the same JSON format.
         protectFiles(
           formats.filter(({ name }) => name !== 'json'),
           [file],

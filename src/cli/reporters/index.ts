@@ -1,4 +1,4 @@
-/** The reporters of `trial run` and `trial merge`: those of every command, and some that need a campaign's trials. */
+/** The reporters of `trial run` and `trial merge`: the common reporters, and some that need a campaign's trials. */
 import type { Outcome } from '../../base/outcome.ts'
 import type { CampaignOutcome } from '../../campaign/campaign-outcome.ts'
 import { AGENT } from './agent-reporter.ts'

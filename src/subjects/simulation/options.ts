@@ -35,7 +35,7 @@ export interface WorkerOptions {
   readonly failOnClusterBug?: boolean
   /** With `follows`: monitors that are not among the checkers run as guides, and are followed at this pace. */
   readonly pace?: Pace
-  /** The trials run on real brokers: those of `home`, or else of the release that the simulation follows. */
+  /** The trials run on real brokers, installed in `home`, or else from the release that the simulation follows. */
   readonly kafka?: { readonly home?: string }
   /** The number of workloads that take turns. Absent: services get only random trials, and no sweep. */
   readonly sweepsEvery?: number
