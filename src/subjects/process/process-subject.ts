@@ -262,7 +262,8 @@ export class ProcessSubject implements Subject<Experiment> {
     const suspicion = finished.at(-1)?.suspicion
     if (suspicion !== undefined) this.vain[suspicion]++
     this.planned?.add(this.pinned?.after(finished) ?? [])
-    if (this.options.only === undefined && this.options.rounds === undefined) this.planned?.retryMissed(finished)
+    const { only, rounds, scenario } = this.options
+    if (only === undefined && (rounds === undefined || scenario !== undefined)) this.planned?.retryMissed(finished)
   }
 
   /** A topic that was only learned is no feed if the service fills it itself. */
