@@ -35,14 +35,12 @@ describe('the entry of the command line', () => {
     const loaded = loadedWith('src/cli/main.ts')
     expect(loaded.filter(path => !path.endsWith('.ts'))).toEqual(['commander'])
     expect(loaded).toContain('src/cli/output.ts')
-    expect(
-      loaded.filter(
-        path =>
-          !/^(?:src\/(?:cli|replay|run-store|base|secrets)\/|workloads\/user\/scripts\/(?:thrown-at|user-place)\.ts)/.test(
-            path,
-          ) && path !== 'commander',
-      ),
-    ).toEqual([])
+    const allowed = [
+      ...['cli', 'replay', 'run-store', 'base', 'secrets'].map(folder => `src/${folder}/`),
+      ...['thrown-at', 'user-place'].map(name => `workloads/user/scripts/${name}.ts`),
+      'commander',
+    ]
+    expect(loaded.filter(path => !allowed.some(start => path.startsWith(start)))).toEqual([])
     expect(loaded.length).toBeLessThan(25)
   })
 

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { wrapped } from '../../src/cli/wrap.ts'
-import { LONG, NIGHTLY } from '../long.ts'
+import { LONG } from '../long.ts'
 import { emptyFolder, MAIN, type Outcome, paste, removeFolders, trial } from './run-cli.ts'
 import { QUICK, speakerConfig } from './speaker.ts'
 
@@ -31,7 +31,7 @@ describe('a failure', LONG, () => {
     expect(await trial(cwd, 'replay', id)).toMatchObject({ code: 64, stderr: expect.stringContaining('no stored run') })
   })
 
-  it('keeps its token in CI, and where no run is stored', NIGHTLY, async () => {
+  it('keeps its token in CI, and where no run is stored', async () => {
     expect((await atTerminal('true', 'replay', 'kept/latest', '--out', 'kept')).stdout).toMatch(TOKEN)
     expect((await atTerminal('', 'replay', 'kept/latest', '--no-report')).stdout).toMatch(TOKEN)
   })

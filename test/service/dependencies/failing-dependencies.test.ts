@@ -44,7 +44,7 @@ async function run(faults: readonly Fault[], env: Record<string, string>, more: 
   return { verdict, findings, failures, anomalies: findings.map(({ anomaly }) => anomaly) }
 }
 
-oneIn(4, NIGHTLY).each([
+oneIn(4).each([
   ['fetch', call('503')],
   ['http', call('reset-before')],
   ['send', fault('broker-error', 'produce', 'MESSAGE_TOO_LARGE')],

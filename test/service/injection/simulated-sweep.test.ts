@@ -188,7 +188,7 @@ describe('trial run', LONG, () => {
 
   const FLAGS = ['--config', 'trial.config.mjs', '--seed', 'a', '--jobs', '1', '--no-shrink']
 
-  it('goes on after a duplicate, reports the loss first, and prints a command for its seed', NIGHTLY, async () => {
+  it('goes on after a duplicate, reports the loss first, and prints a command for its seed', async () => {
     const folder = projectWith(fieldsOf('repeats gives-up'))
     const flags = ['--faults', 'kill,refuse', '--max-failures', '1', '--reporter', 'json', '--report', 'never']
     const { code, stdout } = await trial(folder, 'run', ...FLAGS, ...flags)
