@@ -1,5 +1,5 @@
 /**
- * The page of `trial check`: one offline file, like that of a trial (`reports/page/render-page.ts`), with the
+ * The HTML report of `trial check`: one offline file, as for a trial (`reports/page/render-page.ts`), with the
  * same script. Without JavaScript it has every finding with its story and its picture.
  */
 import type { Finding } from '../../checkers/contract.ts'
