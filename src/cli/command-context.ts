@@ -7,14 +7,10 @@ import { join } from 'node:path'
 import { type Command, Option } from 'commander'
 import { PACKAGE } from '../base/package-folder.ts'
 import { type ExitCode, exitCodeOf } from '../base/exit-code.ts'
-import { CliOutput } from './output.ts'
+import { CliOutput, type OutputFlags } from './output.ts'
 import type { TypedService } from './service-flags.ts'
 
-export interface CommonFlags {
-  readonly quiet?: boolean
-  readonly verbose?: boolean
-  readonly color?: string
-  readonly progress?: string
+export interface CommonFlags extends OutputFlags {
   readonly config?: string
   /** No flag: the service that the command line defines. */
   readonly ownService?: TypedService | undefined
@@ -25,7 +21,7 @@ export function withCommonFlags(command: Command): Command {
   return command
     .option('--config <FILE>', 'config file; default: trial.config.ts in this folder, if it exists')
     .option('-q, --quiet', 'print results only')
-    .option('--verbose', 'print stack traces of errors')
+    .option('--verbose', 'print details, and the stack traces of errors')
     .addOption(
       new Option('--color <WHEN>', 'auto, always or never (NO_COLOR and FORCE_COLOR also work)')
         .default('auto')

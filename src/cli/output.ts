@@ -55,7 +55,16 @@ export function finalExitCode(code: ExitCode): ExitCode {
   return final
 }
 
+export interface OutputFlags {
+  readonly quiet?: boolean
+  readonly verbose?: boolean
+  readonly color?: string
+  readonly progress?: string
+}
+
 export class CliOutput {
+  /** Whether details follow the answer. */
+  readonly verbose: boolean
   /** The width of the terminal at which a person reads the output; undefined for pipes, files and CI. */
   readonly columns: number | undefined
   private readonly colour: boolean
@@ -68,11 +77,12 @@ export class CliOutput {
   private progressShown = false
   private hasData = false
 
-  constructor(options: { readonly quiet?: boolean; readonly color?: string; readonly progress?: string } = {}) {
+  constructor(options: OutputFlags = {}) {
     const wanted = options.color ?? 'auto'
     const isCi = !['', '0', 'false'].includes(process.env['CI'] ?? '')
     this.columns = process.stdout.isTTY === true && !isCi ? process.stdout.columns || 80 : undefined
     this.quiet = options.quiet === true
+    this.verbose = options.verbose === true
     this.showsProgress = !this.quiet && options.progress !== 'none'
     this.replacesProgress = process.stderr.isTTY === true && options.progress !== 'counter'
     this.colour =
