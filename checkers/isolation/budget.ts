@@ -35,6 +35,6 @@ export class Budget {
     if (this.spent > this.steps) throw new Exhausted(`the limit of ${this.steps} steps was reached`)
     if (this.spent < this.nextQuestion) return
     this.nextQuestion = this.spent + ASK_EVERY
-    if (this.expired?.() === true) throw new Exhausted(`the time limit was reached after ${this.spent} steps`)
+    if (this.expired?.() === true) throw new Exhausted(`the search was stopped after ${this.spent} steps`)
   }
 }

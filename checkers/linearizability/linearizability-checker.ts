@@ -80,7 +80,7 @@ function reasonOf({ exhausted, explored }: LinearizabilityResult): string {
   const { steps, configurations, partitions, decidedPartitions, stoppedAt } = explored
   const what =
     exhausted === 'time'
-      ? 'The time limit was reached'
+      ? 'The search was stopped'
       : exhausted === 'budget'
         ? 'The limit of steps was reached'
         : 'No fast method can decide this history'

@@ -48,9 +48,9 @@ describe('trial check', () => {
     const flags = ['--model', 'cas-register', '--budget', '9000000000', '--json']
     const { code, stdout } = await trialAfter(interruptsChecker, cwd, 'check', 'hard.jsonl', ...flags)
     expect(code).toBe(130)
-    const told = JSON.parse(stdout)
-    expect(told).toMatchObject({ verdict: 'unknown', operations: 185, interrupted: { why: 'interrupt' } })
-    expect(told.interrupted.doing).toMatch(/linearizable: checking 185 operations|explained/)
+    // How far the checker has come depends on when the signal arrives.
+    const interrupted = { why: 'interrupt', doing: expect.stringMatching(/\d/) }
+    expect(JSON.parse(stdout)).toMatchObject({ verdict: 'unknown', operations: 185, interrupted })
   })
 
   it('takes a million processes, in little memory', NIGHTLY, async () => {

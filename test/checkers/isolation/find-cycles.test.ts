@@ -216,7 +216,7 @@ describe('a search', () => {
   it('ends when the time is up', () => {
     let asked = 0
     const { unfinished } = findCycles(ring(300_000), new Budget({ expired: () => ++asked > 1 }))
-    expect(unfinished).toMatch(/the time limit was reached after \d+ steps/)
+    expect(unfinished).toMatch(/the search was stopped after \d+ steps/)
     expect(asked).toBe(2)
   })
 })
