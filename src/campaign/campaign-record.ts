@@ -15,17 +15,11 @@ import { reasonOf } from '../trial/same-failure.ts'
 import type { ShrunkFailure } from '../trial/shrink-failure.ts'
 import { type ExitCode, exitCodeOf } from '../base/exit-code.ts'
 import type { CampaignOutcome } from './campaign-outcome.ts'
-import {
-  campaignNameOf,
-  type CampaignRequest,
-  earlierTrials,
-  isShardWithoutBlock,
-  plannedTrials,
-} from './campaign-request.ts'
+import { campaignNameOf, type CampaignRequest, isShardWithoutBlock, plannedTrials } from './campaign-request.ts'
 import { CampaignState } from './campaign-state.ts'
 import { CampaignTally } from './campaign-tally.ts'
 import { seedLogger, withOrigin } from './printed-seeds.ts'
-import { progressLine } from './progress-line.ts'
+import { CampaignProgress } from './campaign-progress.ts'
 import type { CampaignName, Ending, FoundFailure, TrialRecord } from './trial-record.ts'
 import { without } from '../base/without.ts'
 import { count } from '../base/words.ts'
@@ -67,12 +61,9 @@ export class CampaignRecord {
   private readonly campaign: CampaignName
   private readonly state: TrialKeeper | undefined
   private readonly pendingReports: Promise<void>[] = []
-  /** Executions so far of each failure that is being shrunk, by the index of its trial. */
-  private readonly shrinking = new Map<number, number>()
+  private readonly progress: CampaignProgress
   /** Why the campaign has given up after its first trials. */
   private hopeless: string | undefined
-  private readonly earlier: number
-  private workers: string | undefined
   /** The highest index of a finished trial. */
   private reached = 0
   private untold: { readonly failure: ReportedFailure; readonly countsFrom: number }[] = []
@@ -100,7 +91,8 @@ export class CampaignRecord {
       request.shard !== undefined,
     )
     this.campaign = campaignNameOf(request)
-    this.earlier = earlierTrials(request)
+    const timeMs = Math.max(0, request.timeMs - (stored?.elapsedMs ?? 0))
+    this.progress = new CampaignProgress({ ...request, planned: plannedTrials(request), timeMs })
     if (stored?.folded !== undefined && stored.folded.count > 0) {
       this.tally.addFolded(stored.folded)
       for (const reporter of reporters) reporter.onFolded?.()
@@ -117,7 +109,6 @@ export class CampaignRecord {
     const { seed, workload, nondeterminism, failure, clusterBug, isRepeated = false, reported, isHopeless } = summary
     if (isHopeless === true)
       this.hopeless ??= `stopped: ${workload} does not work even without faults, so further trials would show nothing`
-    this.shrinking.delete(summary.index)
     const record = without(summary, ['failure', 'clusterBug', 'isRepeated', 'reported', 'isHopeless'])
     if (summary.verdict === 'unknown') this.printUnknown(withOrigin(record, this.request))
     if (nondeterminism !== undefined) this.output.line(describeDifference(workload, seed, nondeterminism))
@@ -127,16 +118,15 @@ export class CampaignRecord {
     else this.pendingReports.push(this.keepFailing(record, 'clusterBug', clusterBug, isRepeated))
     this.reached = Math.max(this.reached, summary.index)
     this.tellUntil(this.reached)
-    this.printProgress()
   }
 
   shrinks({ index }: CampaignJob, executions: number): void {
-    this.shrinking.set(index, executions)
+    this.progress.onShrinking(index, executions)
     this.printProgress()
   }
 
   showWorkers(text: string): void {
-    this.workers = text
+    this.progress.workers = text
     this.printProgress()
   }
 
@@ -210,6 +200,10 @@ export class CampaignRecord {
   private keep(trial: TrialRecord): void {
     this.state?.add(trial, this.campaign)
     this.pass(trial)
+    // A sweep of real processes has a negative index, and shows its own progress.
+    if (trial.index < 0) return
+    this.progress.onTrialEnd(trial.index)
+    if (trial.failure === undefined) this.printProgress()
   }
 
   /** Counts a trial and passes it to the reporters; also used for the stored trials of a resumed campaign. */
@@ -296,20 +290,8 @@ export class CampaignRecord {
     if (command !== undefined) this.output.line(`  seed    ${command}`)
   }
 
-  private printProgress(): void {
-    const { stored, timeMs, shrinkBudget } = this.request
-    this.output.progress(() =>
-      progressLine({
-        totals: this.tally.counts,
-        earlier: this.earlier,
-        workers: this.workers,
-        planned: plannedTrials(this.request) ?? Number.POSITIVE_INFINITY,
-        elapsedMs: Date.now() - this.startedAt,
-        timeMs: Math.max(0, timeMs - (stored?.elapsedMs ?? 0)),
-        shrinking: [...this.shrinking.values()],
-        shrinkBudget,
-      }),
-    )
+  printProgress(): void {
+    this.output.progress(() => this.progress.line(this.tally.counts))
   }
 }
 

@@ -65,6 +65,7 @@ export async function runRequest(
   const hasTrials = planned.length > 0 && trialsOfShard(request.trials, request.search, shard ?? WHOLE) > 0
   if (hasTrials || swept.length === 0)
     subjects.push(simulatedSubject({ ...request, workloads: planned }, record, { onCorpus, ...execution }))
+  if (swept.length === 0) record.printProgress()
   const results = await runSubjects(subjects, {
     // A resumed campaign has only the rest of its time.
     timeMs: timeMs === 0 ? 0 : Math.max(1, timeMs - (stored?.elapsedMs ?? 0)),

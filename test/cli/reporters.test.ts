@@ -10,7 +10,6 @@ import { CliOutput } from '../../src/cli/output.ts'
 import { CAMPAIGN_REPORTERS, REPORTER_NAMES } from '../../src/cli/reporters/index.ts'
 import { openReporters } from '../../src/cli/reporters/reporter-option.ts'
 import { outcomeOfCampaign } from '../../src/cli/run/print-outcome.ts'
-import { progressLine } from '../../src/campaign/progress-line.ts'
 import { CampaignTally } from '../../src/campaign/campaign-tally.ts'
 import type { CampaignName, FoundFailure, TrialRecord } from '../../src/campaign/trial-record.ts'
 import { problemsOfMarkup } from '../reports/well-formed.ts'
@@ -148,24 +147,5 @@ describe('every reporter', () => {
   it('leaves nothing green in JUnit that has another exit code than 0', () => {
     expect(files['junit']).toContain('failures="1" errors="2" skipped="0"')
     expect(files['junit']).toContain('<error message="unknown: no budget"/>')
-  })
-})
-
-describe('the progress line', () => {
-  const totals = { ...new CampaignTally(true).totals, trials: 50, invalid: 1 }
-  const progress = { totals, earlier: 0, planned: 200, elapsedMs: 10_000, timeMs: 0, shrinking: [], shrinkBudget: 400 }
-
-  it('has the remaining time, by speed or by the limit of time', () => {
-    expect(progressLine(progress)).toBe('50/200 trials, about 30 s left, 1 failing, 0 unknown, 5.0/s')
-    expect(progressLine({ ...progress, earlier: 40 })).toContain('about 3 min left')
-    expect(progressLine({ ...progress, planned: Number.POSITIVE_INFINITY, timeMs: 25_000 })).toMatch(
-      /^50 trials, about 15 s left/,
-    )
-    expect(progressLine({ ...progress, planned: Number.POSITIVE_INFINITY })).not.toContain('left')
-  })
-
-  it('tells how far shrinking has come', () => {
-    expect(progressLine({ ...progress, shrinking: [41] })).toContain('left, shrinking 41/400, 1 failing')
-    expect(progressLine({ ...progress, shrinking: [41, 401] })).toContain('shrinking 41/400 and 400/400')
   })
 })

@@ -60,7 +60,7 @@ describe('a healthy campaign', () => {
       expect(first).toMatchObject({ code: 64, stderr: expect.stringContaining("unknown option '--workload'") })
       return trial(cwd, 'run', 'produce-consume', '--seeds', '2', ...SMALL, '--reporter', 'json=results.json')
     })
-    expect({ code, stderr: stderr.replace(/^\d+\/2 trials.*\n/gm, '') }).toEqual({ code: 0, stderr: '' })
+    expect({ code, stderr: stderr.replace(/^\w+: \d+\/2 trials.*\n/gm, '') }).toEqual({ code: 0, stderr: '' })
     expect(resultsIn(join(cwd, 'results.json'))).toMatchObject({
       trials: 2,
       valid: 2,
