@@ -7,7 +7,7 @@ import { cpSync, mkdirSync, rmSync, symlinkSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { ExitCode } from '../src/base/exit-code.ts'
-import { wrappedLine } from '../src/cli/wrap-failure.ts'
+import { wrappedLine } from '../src/cli/wrap.ts'
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url))
 const COPY = '.example/billing'
@@ -17,7 +17,11 @@ const COMMAND = join(ROOT, COPY, 'node_modules/.bin/trial')
 const NOT_COPIED = ['node_modules', 'reports', 'trial.config.ts']
 
 /** `trial` wraps lines only on a terminal. The README is compared with a pipe, and must show whole sentences too. */
-const asOnTerminal = (output: string): string => output.split('\n').flatMap(wrappedLine).join('\n')
+const asOnTerminal = (output: string): string =>
+  output
+    .split('\n')
+    .flatMap(line => wrappedLine(line))
+    .join('\n')
 
 /** @returns the exit code, which is one of those expected */
 function trial(folder: string, args: readonly string[], expected: readonly number[] = [ExitCode.Valid]): number {

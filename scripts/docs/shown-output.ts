@@ -2,7 +2,7 @@
  * Compares the output that a page shows with what its command printed, and brings it up to date. A line `…` stands
  * for any lines, and `…` at the end of a line for the rest of it. A long line may be wrapped as on a terminal.
  */
-import { MAX_COLUMNS, wrappedLine } from '../../src/cli/wrap-failure.ts'
+import { MAX_COLUMNS, wrappedLine } from '../../src/cli/wrap.ts'
 
 const GAP = '…'
 
@@ -73,7 +73,7 @@ export function updated(shownText: string, realText: string): string {
   if (shown.length === 0) result.push(...real.map(withShortToken))
   else if (next < real.length) result.push(GAP)
   const isWrapped = shown.length < rowsOf(shownText).length
-  return (isWrapped ? result.flatMap(wrappedLine) : result).map(line => `${line}\n`).join('')
+  return (isWrapped ? result.flatMap(line => wrappedLine(line)) : result).map(line => `${line}\n`).join('')
 }
 
 /** A line stays whole, unless the page has cut the line that it replaces. */

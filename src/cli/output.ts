@@ -13,6 +13,7 @@ import { plainText } from '../base/plain-text.ts'
 import { TrialError } from '../base/trial-error.ts'
 import { EXIT_CODE_MEANINGS, ExitCode, strongest } from '../base/exit-code.ts'
 import { withoutCredentials } from './redis-credentials.ts'
+import { wrappedLine } from './wrap.ts'
 
 export type Style = 'bold' | 'dim' | 'red' | 'green' | 'yellow' | 'cyan'
 
@@ -74,6 +75,7 @@ export class CliOutput {
   readonly replacesProgress: boolean
   /** When the last progress line was printed, in ms. */
   private lastLine = 0
+  private heldBack: NodeJS.Timeout | undefined
   private progressShown = false
   private hasData = false
 
@@ -85,6 +87,8 @@ export class CliOutput {
     this.verbose = options.verbose === true
     this.showsProgress = !this.quiet && options.progress !== 'none'
     this.replacesProgress = process.stderr.isTTY === true && options.progress !== 'counter'
+    // The log of a command that ends within seconds needs no progress.
+    if (!this.replacesProgress && options.progress !== 'counter') this.lastLine = Date.now()
     this.colour =
       wanted === 'always' ||
       (wanted !== 'never' &&
@@ -96,8 +100,16 @@ export class CliOutput {
     return this.colour ? styleText(style, text, { validateStream: false }).replaceAll('\u001b', ESCAPE) : text
   }
 
-  /** Prints text that may come from users: control characters and commands to CI services become visible text. */
+  /**
+   * Prints sentences, which a terminal gets wrapped at words. They may come from users: control characters and commands
+   * to CI services become visible text.
+   */
   line(text = ''): void {
+    this.escaped(this.fitted(text, this.hasData ? process.stderr : process.stdout))
+  }
+
+  /** Prints a row of a table, or text that is meant to be copied. It is never wrapped. */
+  row(text: string): void {
     this.text(`${text}\n`)
   }
 
@@ -137,8 +149,13 @@ export class CliOutput {
     if (!this.showsProgress) return
     const text = (): string => (typeof line === 'string' ? line : line())
     const now = Date.now()
+    clearTimeout(this.heldBack)
     if (this.replacesProgress) {
-      if (!force && now - this.lastLine < 100) return
+      if (!force && now - this.lastLine < 100) {
+        // The line may begin a long phase, during which the previous line must not stay.
+        this.heldBack = setTimeout(() => this.progress(line, true), 100).unref()
+        return
+      }
       this.lastLine = now
       process.stderr.write(`\r\u001b[2K${text().slice(0, (process.stderr.columns || 80) - 1)}`)
       this.progressShown = true
@@ -149,6 +166,7 @@ export class CliOutput {
   }
 
   clearProgress(): void {
+    clearTimeout(this.heldBack)
     if (!this.progressShown) return
     process.stderr.write('\r\u001b[2K')
     this.progressShown = false
@@ -157,7 +175,7 @@ export class CliOutput {
   /** Prints a warning to standard error, even with --quiet. */
   warn(sentence: string): void {
     this.clearProgress()
-    process.stderr.write(`${displayed(sentence)}\n`)
+    process.stderr.write(this.fitted(sentence, process.stderr))
   }
 
   /**
@@ -178,7 +196,7 @@ export class CliOutput {
 
   error(error: unknown, verbose: boolean): void {
     this.clearProgress()
-    const tell = (text: string): boolean => process.stderr.write(`${displayed(withoutCredentials(text))}\n`)
+    const tell = (text: string): boolean => process.stderr.write(this.fitted(withoutCredentials(text), process.stderr))
     if (error instanceof TrialError) {
       tell(`${this.style('red', 'error')}: ${withCommandName(error.message)}`)
       if (error.hint !== undefined) tell(`hint: ${withCommandName(error.hint)}`)
@@ -188,5 +206,11 @@ export class CliOutput {
     tell(`${this.style('red', 'internal error')}: ${error instanceof Error ? error.message : String(error)}`)
     if (verbose && error instanceof Error) tell(sourceStack(error, readFileSync))
     else tell('hint: this is a bug of kafka-trial; run again with --verbose for the stack')
+  }
+
+  private fitted(text: string, { isTTY }: NodeJS.WriteStream): string {
+    const { columns } = this
+    const lines = displayed(`${text}\n`).split('\n')
+    return (isTTY && columns !== undefined ? lines.flatMap(line => wrappedLine(line, columns)) : lines).join('\n')
   }
 }

@@ -9,19 +9,17 @@ import type { ReportedFailure } from '../run-store/report-failure.ts'
 import { commandName, pathHere, trialCommand } from '../replay/shell-command.ts'
 import { DEFAULT_OUT } from '../run-store/write-artifacts.ts'
 import type { CliOutput, Style } from './output.ts'
-import { labelOf, MAX_COLUMNS, wrappedDetail, wrappedHeadline } from './wrap-failure.ts'
+import { labelOf } from './wrap.ts'
 
 export type PrintedFailure = Pick<ReportedFailure, 'text' | 'token' | 'report'>
 
 export function printFailure(failure: PrintedFailure, output: CliOutput): void {
   const { columns } = output
   const [headline = '', ...details] = (columns === undefined ? failure.text : withRunId(failure)).split('\n')
-  const width = columns === undefined ? Number.POSITIVE_INFINITY : Math.min(columns, MAX_COLUMNS)
-  for (const line of wrappedHeadline(headline, width)) output.line(output.style(colourOf(headline), line))
+  output.line(output.style(colourOf(headline), headline))
   for (const detail of details) {
     const label = labelOf(detail)
-    const text = wrappedDetail(detail, width).join('\n')
-    output.line(label === '' ? text : output.style('dim', label) + text.slice(label.length))
+    output.line(label === '' ? detail : output.style('dim', label) + detail.slice(label.length))
   }
 }
 

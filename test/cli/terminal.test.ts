@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
-import { wrapped } from '../../src/cli/wrap.ts'
+import { wrapped, wrappedLine } from '../../src/cli/wrap.ts'
 import { LONG } from '../long.ts'
 import { emptyFolder, MAIN, type Outcome, paste, removeFolders, trial } from './run-cli.ts'
 import { QUICK, speakerConfig } from './speaker.ts'
@@ -40,6 +40,18 @@ describe('a failure', LONG, () => {
 it('wraps at spaces, and keeps long words whole', () => {
   expect(wrapped('  1. one two three four', 13, 5)).toEqual(['  1. one two', '     three', '     four'])
   expect(wrapped('  1. unbreakable word', 10, 5)).toEqual(['  1. unbreakable', '     word'])
+})
+
+it.each([
+  ['  not checked  one two three', ['  not checked  one two', '               three']],
+  ['\u001b[2m  fix  \u001b[22mone two three four', ['\u001b[2m  fix  \u001b[22mone two three', '       four']],
+  ['hint: please add `a: [1, 2]`.', ['hint: please add', '  `a: [1, 2]`.']],
+  ['  replay  npx trial replay t5 --out x', ['  replay  npx trial replay t5 --out x']],
+  ['\u001b[2m  replay  \u001b[22mtrial replay t5 -x 1', ['\u001b[2m  replay  \u001b[22mtrial replay t5 -x 1']],
+  ['to go on: node a/main.js run --resume', ['to go on:', '  node a/main.js run --resume']],
+  ['the trial has found a failure', ['the trial has found a', '  failure']],
+])('wraps %j below its label, and keeps code and commands whole', (line, expected) => {
+  expect(wrappedLine(line, 22)).toEqual(expected)
 })
 
 it('lists only the common options of `run` outside of a group', async () => {

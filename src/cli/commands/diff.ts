@@ -52,7 +52,7 @@ async function diff(a: string, b: string, flags: DiffFlags, output: CliOutput): 
     return left.result.digests.events === right.result.digests.events ? ExitCode.Valid : ExitCode.Determinism
   }
   output.line(`first different event: ${row}`)
-  for (const line of differentLines(left.trace, right.trace, { row, context })) output.line(line)
+  for (const line of differentLines(left.trace, right.trace, { row, context })) output.row(line)
   const index = firstDifferentOperation(left.result, right.result)
   if (index === undefined) output.line('clients saw the same')
   else {

@@ -46,7 +46,7 @@ async function why(name: string, flags: WhyFlags, output: CliOutput): Promise<Ex
     output.note('--event TIME explains an event; `trial replay RUN --step` shows them')
     return ExitCode.Unknown
   }
-  for (const line of chainLines(run.timeline, ends, labels)) output.line(line)
+  for (const line of chainLines(run.timeline, ends, labels)) output.row(line)
   return ExitCode.Valid
 }
 

@@ -50,7 +50,7 @@ export function printConfig(request: RunRequest, output: CliOutput): ExitCode {
     out: request.out,
     configFile: request.configFile ?? null,
   }
-  output.line(JSON.stringify(settings, null, 2))
+  output.row(JSON.stringify(settings, null, 2))
   return ExitCode.Valid
 }
 

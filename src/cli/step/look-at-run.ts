@@ -12,10 +12,10 @@ const EVENTS_BEFORE = 10
 export function showUntil(timeline: Timeline, until: number, output: CliOutput): void {
   const { end } = timeline
   const time = Math.min(until, end)
-  for (const event of lastEvents(timeline, time, EVENTS_BEFORE)) output.line(eventLine(event))
+  for (const event of lastEvents(timeline, time, EVENTS_BEFORE)) output.row(eventLine(event))
   output.line()
   output.line(until > end ? `the run ended at ${formatTime(end)}; the state then:` : `${formatTime(time)}:`)
-  for (const line of describeState(timeline, time)!) output.line(line)
+  for (const line of describeState(timeline, time)!) output.row(line)
 }
 
 /** Reads commands until `q` or the end of the input. */
@@ -35,7 +35,7 @@ export async function stepThrough(timeline: Timeline, from: number | undefined, 
   for await (const line of lines) {
     const answer = stepper.answer(line)
     if (answer === undefined) break
-    for (const each of answer) output.line(each)
+    for (const each of answer) output.row(each)
     if (isTerminal) lines.prompt()
   }
   lines.close()

@@ -360,7 +360,7 @@ export const OUTPUT_FORM: Form = {
   acts: [
     ...each('convert in/stale converted', '--quiet'),
     ...each('check in/stale --model register', '--color always'),
-    [`shrink ${RUN} --shrink-budget 1`, { '--progress none': /shrinking \d+\// }],
+    [`shrink ${RUN} --shrink-budget 1 --progress counter`, { '--progress none': /shrinking \d+\// }],
     ['list nothing', { '--verbose': /^exit 64[^]*\n +at / }],
   ],
 }
