@@ -1,0 +1,42 @@
+/**
+ * Chooses the replay command to print. A person at a terminal gets a short id in place of the token. Pipes and CI get
+ * the command that works anywhere, because their reader may be on another machine.
+ */
+import { basename, dirname, resolve } from 'node:path'
+import { isToken } from '../base/token-form.ts'
+import { commandName, pathHere, trialCommand } from '../replay/shell-command.ts'
+import { rememberToken } from '../run-store/short-ids.ts'
+import { DEFAULT_OUT } from '../run-store/write-artifacts.ts'
+import type { CliOutput } from './output.ts'
+
+interface Replayable {
+  /** The command that works anywhere. By default it has only the token. */
+  readonly command?: string | undefined
+  readonly token: string | null | undefined
+  /** The path of the HTML report, if there is one. */
+  readonly report: string | null | undefined
+}
+
+type Reader = Pick<CliOutput, 'columns'>
+
+export function replayCommand(run: Replayable, output: Reader): string {
+  const { command, token, report } = run
+  const names = token ? [token] : report ? runArguments(report) : []
+  return withReplayCommand(command ?? trialCommand('replay', ...names), run, output)
+}
+
+/** Shortens the replay command within a text. The flags after its token, such as `--config`, stay. */
+export function withReplayCommand(text: string, { token, report }: Replayable, { columns }: Reader): string {
+  if (columns === undefined || !token) return text
+  const whole = ['replay', 'client'].map(name => `${commandName()} ${name} ${token}`).find(one => text.includes(one))
+  if (whole === undefined) return text
+  const [runId, ...outFlags] = report ? runArguments(report) : []
+  const id = rememberToken(token, report ? dirname(report) : undefined) ?? (isToken(token) ? runId : undefined)
+  return id === undefined ? text : text.replaceAll(whole, () => trialCommand('replay', id, ...outFlags))
+}
+
+/** The arguments by which commands find the stored run of this page. */
+export function runArguments(report: string): string[] {
+  const out = dirname(dirname(report))
+  return [basename(dirname(report)), ...(resolve(out) === resolve(DEFAULT_OUT) ? [] : ['--out', pathHere(out)])]
+}
