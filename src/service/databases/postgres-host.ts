@@ -81,6 +81,7 @@ export class PostgresHost {
     if (migratedAtMs !== this.migratedAtMs) this.database = undefined
     this.migratedAtMs = migratedAtMs
     this.loaded = await (this.database ??= this.create(runtime))
+    await this.loaded.addEngines()
   }
 
   /** The database's part of a plan. */

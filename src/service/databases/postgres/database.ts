@@ -118,6 +118,11 @@ export class PostgresDatabase implements PostgresContent {
     this.migrated = processes.take()
   }
 
+  /** Makes later trials faster if earlier ones have kept many processes busy. Call it only between trials. */
+  addEngines(): Promise<void> {
+    return this.processes.addEngines(this.migrated)
+  }
+
   /** Goes back to the content after the migrations. */
   reset(): void {
     this.nowMs = this.migratedAtMs

@@ -1,6 +1,6 @@
 /**
- * Starts further processes in the middle of a trial. Loading an engine is asynchronous and a trial cannot wait for it,
- * so these processes take turns in one engine. That works because a process keeps no call stack between statements.
+ * Processes that take turns in one engine, which works because a process keeps no call stack between statements. They
+ * start much faster than an engine loads, and also in the middle of a trial, which cannot wait for asynchronous work.
  */
 import { InvariantError } from '../../../base/assert.ts'
 import type { Engine, Outside } from './engine.ts'
@@ -17,14 +17,26 @@ export interface Joining {
   join(process: PostgresProcess): void
 }
 
+/** So many turns copy memory for about as long as it takes to load an engine. */
+const TURNS_PER_ENGINE = 250
+
+interface Guest {
+  readonly copy: MemoryCopy
+  /** What the next turn of the process begins with. */
+  saved?: OwnState
+  turns: number
+  ownEngine?: Engine
+}
+
 export class FurtherProcesses {
   private readonly engine: Engine
   private readonly main: () => void
   private readonly shared: readonly Range[]
   /** Stands for whichever process is in the engine. */
   private readonly present = new PostgresProcess(() => this.engine)
-  private readonly saved = new WeakMap<PostgresProcess, OwnState<MemoryCopy>>()
-  private resident: PostgresProcess | undefined = undefined
+  private readonly guests = new WeakMap<PostgresProcess, Guest>()
+  private readonly firstMemorySize: number
+  private resident: Guest | undefined = undefined
   /** Each start begins with this state, so that none depends on an earlier trial. */
   private unstarted: OwnState | undefined = undefined
   /** An engine loads a library only once, at one address. So all processes continue from this state. */
@@ -35,12 +47,15 @@ export class FurtherProcesses {
     this.engine = engine
     this.main = main
     this.shared = shared
+    this.firstMemorySize = engine.memory.buffer.byteLength
   }
 
   start({ outside, readings, libraries, join }: Joining): PostgresProcess {
     const { engine, present } = this
-    const process: PostgresProcess = new PostgresProcess(() => this.enter(process))
-    this.enter(process)
+    const guest: Guest = { copy: new MemoryCopy(), turns: 0 }
+    const process = new PostgresProcess(() => guest.ownEngine ?? this.enter(guest))
+    this.guests.set(process, guest)
+    this.enter(guest)
     placeOwn(present, (this.unstarted ??= takeOwn(present, new MemoryCopy(), [])))
     let seen = 0
     engine.outside = outside
@@ -63,6 +78,26 @@ export class FurtherProcesses {
     return process
   }
 
+  /** Restores any process. One that takes turns gets its memory with its next turn, which may never come. */
+  restore(process: PostgresProcess, state: OwnState): void {
+    const guest = this.guests.get(process)
+    if (guest === undefined || guest.ownEngine !== undefined) return placeOwn(process, state)
+    if (this.resident === guest) this.resident = undefined
+    guest.saved = state
+  }
+
+  needsEngine(process: PostgresProcess): boolean {
+    const { turns = 0, ownEngine } = this.guests.get(process) ?? {}
+    // Copies of a memory that has grown may not fit into a new engine.
+    const fits = this.engine.memory.buffer.byteLength === this.firstMemorySize
+    return ownEngine === undefined && turns >= TURNS_PER_ENGINE && fits
+  }
+
+  /** The process must be restored before it runs in that engine. */
+  move(process: PostgresProcess, engine: Engine): void {
+    this.guests.get(process)!.ownEngine = engine
+  }
+
   private loadLibraries(libraries: readonly string[]): void {
     const { present } = this
     if (this.withLibraries === undefined) for (const library of libraries) present.preload(library)
@@ -74,14 +109,15 @@ export class FurtherProcesses {
     new Uint8Array(this.engine.memory.buffer)[this.present.addressOf('IsBinaryUpgrade') - 1] = Number(value)
   }
 
-  private enter(process: PostgresProcess): Engine {
-    const { resident, present, saved } = this
-    if (resident === process) return this.engine
-    if (resident !== undefined)
-      saved.set(resident, takeOwn(present, saved.get(resident)?.memory ?? new MemoryCopy(), this.shared))
-    const state = saved.get(process)
-    if (state !== undefined) placeOwn(present, state)
-    this.resident = process
+  private enter(guest: Guest): Engine {
+    const { resident, present } = this
+    if (resident === guest) return this.engine
+    if (resident !== undefined) {
+      resident.saved = takeOwn(present, resident.copy, this.shared)
+      guest.turns++
+    }
+    if (guest.saved !== undefined) placeOwn(present, guest.saved)
+    this.resident = guest
     return this.engine
   }
 }

@@ -11,7 +11,7 @@ import { type FileImage, FileImages } from './file-images.ts'
 import { FurtherProcesses } from './further-processes.ts'
 import { Health } from './health.ts'
 import { carry, type Copy, LastingCopy, MemoryCopy, type Pages } from './memory-copies.ts'
-import { type OwnState, placeOwn, takeOwn } from './own-state.ts'
+import { type OwnState, takeOwn } from './own-state.ts'
 import type { PglitePackage } from './pglite-package.ts'
 import { queryMessage } from './protocol.ts'
 import { type Outside, PostgresProcess } from './process.ts'
@@ -33,6 +33,9 @@ const SETTINGS = [
 
 /** For functions in PL/pgSQL, and for text search. */
 const LIBRARIES = ['plpgsql', 'dict_snowball']
+
+/** Many services use no more processes than these. Only they and the last process begin with engines of their own. */
+const FIRST_ENGINES = 2
 
 /** A number that memory holds for no other reason, so that its copies can be found. */
 const FIRST_ID = 0x3a5c_7100
@@ -70,6 +73,7 @@ export class Processes {
   private readonly signalHandlers: number
   /** How often a process reads the clock before it registers in shared memory. */
   private readings = 0
+  private options!: BootOptions
   private further!: FurtherProcesses
   /** The files before any migration. */
   private firstFiles!: FileImage
@@ -98,23 +102,47 @@ export class Processes {
     processes.shared = new SharedMemory(first)
     processes.files = new FileImages(first.files, DATA_DIRECTORY)
     first.handle(queryMessage(SIGNAL_FUNCTIONS))
-    const options = { ...common, prepareFiles: (own: FileSystem) => processes.shareFiles(own) }
-    while (processes.all.length < count) await processes.startNext(options)
-    for (const process of processes.all) processes.findAddresses(process)
-    const engine = processes.newEngine()
-    processes.further = new FurtherProcesses(engine, await engine.load(options), processes.shared.all)
+    processes.findAddresses(first)
+    processes.options = { ...common, prepareFiles: own => processes.shareFiles(own) }
+    while (processes.all.length < FIRST_ENGINES) await processes.startNext()
+    processes.further = await processes.loadFurther(processes.newEngine())
     processes.firstFiles = processes.files.take()
+    while (processes.all.length < count - 1) processes.grow()
+    // Which process makes the checkpoint decides how often it later reads the clock, and so the digests of trials.
+    processes.use(processes.all[FIRST_ENGINES - 1]!)
+    await processes.startNext()
     return processes
   }
 
+  /**
+   * Gives an engine of its own to each process that has often taken turns, and in that case restores `state`. The
+   * process keeps its memory byte for byte, so a trial cannot tell in which engine it runs.
+   */
+  async addEngines(state: ProcessesState): Promise<void> {
+    for (const process of state.own.keys()) {
+      if (!this.further.needsEngine(process)) continue
+      const engine = this.newEngine()
+      const further = await this.loadFurther(engine)
+      this.restore(state)
+      // A start loads the libraries, at the same addresses as in the engine that the process leaves.
+      this.grow(further)
+      this.further.move(process, engine)
+      this.restore(state)
+    }
+  }
+
+  private async loadFurther(engine: Engine): Promise<FurtherProcesses> {
+    return new FurtherProcesses(engine, await engine.load(this.options), this.shared.all)
+  }
+
   /** Adds a process while the others may have open transactions. `restore` removes it again. */
-  grow(): PostgresProcess {
+  grow(further = this.further): PostgresProcess {
     const { readings, libraries } = this
     const present = this.takeShared(new MemoryCopy(), this.shared.all)
     // Until it joins, the process takes itself for a new server and removes files that the others need.
     this.files.restore(this.firstFiles)
     const process = this.health.guard(() =>
-      this.further.start({
+      further.start({
         outside: standingStill(),
         readings,
         libraries,
@@ -133,15 +161,16 @@ export class Processes {
    * Starts a process in an engine of its own. It creates shared memory, which is exchanged for the present one before
    * the process registers there: between the two it reads the clock for the last time.
    */
-  private async startNext(options: BootOptions): Promise<void> {
+  private async startNext(): Promise<void> {
     const { current, shared } = this
     current.handle(queryMessage('checkpoint'))
     let seen = 0
-    await this.boot(options, process => {
+    const next = await this.boot(this.options, process => {
       if (++seen !== this.readings) return
       this.giveId(process)
       carry(current.memory, process.memory, shared.all)
     })
+    this.findAddresses(next)
   }
 
   /** `onClock` is called whenever the process reads the clock before it has registered in shared memory. */
@@ -202,7 +231,7 @@ export class Processes {
   restore({ current, shared, own }: ProcessesState): void {
     this.health.failure = undefined
     this.all = [...own.keys()]
-    for (const [process, state] of own) placeOwn(process, state)
+    for (const [process, state] of own) this.further.restore(process, state)
     this.placeShared(current, shared)
   }
 
@@ -236,7 +265,10 @@ export class Processes {
 
   /** Makes the present shared memory that of this process, which runs next. */
   use(process: PostgresProcess): void {
-    if (this.current !== process) carry(this.current.memory, process.memory, this.shared.used(this.current))
+    if (this.current === process) return
+    // Reading the current process after the next one would cost two more turns if they share an engine.
+    const used = this.shared.used(this.current)
+    carry(this.current.memory, process.memory, used)
     this.current = process
   }
 }
