@@ -116,7 +116,7 @@ const howFound = ({ checker, title }: Finding): string =>
 
 function verdictSection(input: ReportInput): VerdictSection {
   const { finding, whyUnknown, counterexample, program, causes = [] } = input
-  const accept = finding && acceptingEntry(finding)
+  const accept = finding && acceptingEntry(finding, causes)
   const settings = finding && decidingSettings(needsOf(input.plan, finding.anomaly), causes)
   // The headline of such a run is its known finding, which does not say why there is no verdict.
   const isUnexplained = input.isValid === true && finding !== undefined && whyUnknown !== undefined
@@ -149,7 +149,7 @@ function verdictSection(input: ReportInput): VerdictSection {
     ...(input.warnings?.length ? { warnings: input.warnings } : {}),
     howSure: howSure(input),
     seenButAllowed: seenButAllowed(input),
-    evidence: finding?.evidence ?? null,
+    evidence: accept === '' ? { ...(finding!.evidence as object), accept } : (finding?.evidence ?? null),
   }
 }
 

@@ -24,7 +24,7 @@ it('has an entry for each cause', () => {
 it('is named by each form of a report, with the entry of the cause', () => {
   const causes = [{ code: 'call-without-timeout', text: 'CAUSE', evidence: {} }] as const
   const failure = { ...model(), verdict: { ...model().verdict, causes } }
-  for (const report of [terminalDigest(failure, ''), summaryMarkdown(failure), verdictHtml(failure)])
+  for (const report of [terminalDigest(failure, '', true), summaryMarkdown(failure), verdictHtml(failure)])
     expect(report).toContain('docs/guides/common-mistakes.md#never-returns')
 })
 

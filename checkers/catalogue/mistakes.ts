@@ -6,6 +6,8 @@
 import type { Json } from '../../src/history/operation.ts'
 
 export interface Mistake {
+  /** `loss`: work is lost, so a report does not offer to accept the wrong state that results. */
+  readonly harm?: 'loss'
   /** What the run must show. */
   readonly evidence: string
   /** The usual fix, if there is one. The settings of particular clients belong in `client-settings.ts`. */
@@ -14,47 +16,56 @@ export interface Mistake {
 
 export const MISTAKES = {
   'commit-before-work': {
+    harm: 'loss',
     evidence: "The offset was committed before the record's write began, and the process ended or the write failed.",
     fix:
       'Commit the offset after the work has succeeded. If the client commits by itself, await the work in the ' +
       'handler, or switch automatic commits off.',
   },
   'write-not-awaited': {
+    harm: 'loss',
     evidence: 'The offset was committed while a send, statement or call for the record had no response yet.',
     fix:
       'Await the write before the handler returns or commits. If the client commits records as soon as it delivers ' +
       'them, switch that off.',
   },
   'commit-past-work': {
+    harm: 'loss',
     evidence:
       'A process with several records in work committed the offset of a later one, and ended before an earlier one was done.',
     fix: 'A commit covers all earlier records of its partition. Commit only up to the first record that is not done, or await all records of a batch before its commit.',
   },
   'begins-at-end': {
+    harm: 'loss',
     evidence:
       'The service started after the record, because its group had no committed offset or it did not ask for one.',
     fix: 'Begin at the committed offset, and at the earliest offset if the group has none.',
   },
   'dropped-at-sigterm': {
+    harm: 'loss',
     evidence: 'After SIGTERM the process ended with the work of a committed record or an accepted request pending.',
     fix:
       'On SIGTERM, stop taking work, finish or store what is pending, and only then exit. To survive a kill too, ' +
       'commit or respond after the work.',
   },
   'response-before-write': {
+    harm: 'loss',
     evidence: 'A request got its 2xx before its send, statement or call had a response, and that write was then lost.',
     fix: 'Await the write before the response, or use an outbox. To await an observable, make it a promise first.',
   },
   'dual-write': {
+    harm: 'loss',
     evidence: 'A request has one of its results, and the process ended or failed before it had the other.',
     fix: 'Write the record to an outbox table in the transaction of the row, and let a relay send it.',
   },
   'swallowed-error': {
+    harm: 'loss',
     evidence:
       'A send, statement or call for the record failed, and the process committed its offset, or sent a 2xx, all the same.',
     fix: 'Throw the error, so that the record comes again or the request fails, or store it in a dead-letter topic.',
   },
   'marked-done-before-work': {
+    harm: 'loss',
     evidence: 'One delivery wrote a row and not the result. The next one found that row, and skipped the record.',
     fix: 'Write the row in one transaction with the result, or after it. For a send or a call, use an outbox.',
   },
@@ -91,6 +102,7 @@ export const MISTAKES = {
       'has added a row.',
   },
   'lost-update': {
+    harm: 'loss',
     evidence: 'Two handlers read the same value without a lock, and the write of one overwrote the write of the other.',
     fix:
       'Change the value in one statement, such as `SET total = total + $1`, `$inc` or `INCRBY`. Or read it with ' +
@@ -170,26 +182,32 @@ export const MISTAKES = {
     fix: 'Give each running member an id of its own.',
   },
   'acknowledged-unreplicated': {
+    harm: 'loss',
     evidence: 'A record was lost, and a producer has `acks=0` or `acks=1`.',
     fix: 'Set `acks=all`, with `min.insync.replicas=2` and three replicas.',
   },
   'unclean-election': {
+    harm: 'loss',
     evidence: 'A record was lost, and a replica outside the ISR was elected.',
     fix: 'Set `unclean.leader.election.enable=false`. The partition then waits for a replica that has all records.',
   },
   'too-few-copies': {
+    harm: 'loss',
     evidence: 'A record was lost, and more brokers lost unsynced writes than the replication settings allow for.',
     fix: 'Set `min.insync.replicas=2` with three replicas, and keep the replicas in different racks.',
   },
   'replicas-fail-together': {
+    harm: 'loss',
     evidence: 'Writes to your cluster were lost when all replicas of a partition lost power at the same moment.',
     fix: 'Keep replicas on independent power, or set `flush.messages=1` and accept the lower throughput.',
   },
   'last-replica-emptied': {
+    harm: 'loss',
     evidence: 'Writes were lost with `acks=all` and clean elections, after a replica had lost its disk.',
     fix: 'Keep three replicas with `min.insync.replicas=2`, and enable eligible leader replicas (Kafka 4.0).',
   },
   'metadata-lost': {
+    harm: 'loss',
     evidence: 'Writes were lost after all controllers or ZooKeeper servers, or the only one, had lost their disks.',
     fix: 'Run three controllers or ZooKeeper servers, each with a persistent disk.',
   },
@@ -269,6 +287,8 @@ export interface Cause {
   /** The facts of `text`, for programs. */
   readonly evidence: { readonly [field: string]: Json }
 }
+
+export const losesWork = ({ code }: Cause): boolean => (MISTAKES[code] as Mistake).harm === 'loss'
 
 export function causeOf(code: CauseCode, text: string, evidence: Cause['evidence'], source?: string | null): Cause {
   const { fix }: Mistake = MISTAKES[code]

@@ -6,14 +6,17 @@ export const FAILURE_STYLE = `
 .badge.warn { background: var(--warn); }
 .verdict { padding-top: 12px; }
 .verdict h1 { margin-bottom: 2px; text-wrap: wrap; }
-.answers { display: grid; grid-template-columns: minmax(0, 5fr) minmax(0, 3fr) minmax(0, 4fr); gap: 10px; }
+.answers { display: flex; flex-wrap: wrap; gap: 10px; }
+.answers > div { flex: 4 1 0; min-width: 0; }
+#settings { flex-grow: 2.7; }
+#diff { flex-grow: 3.3; }
 .answers > div { background: var(--card); border: 1px solid var(--line); border-radius: 8px; padding: 7px 12px; }
 .answers h2 { margin: 0 0 2px; }
 .answers p { margin: 0 0 3px; }
 .answers [data-docs] { font-size: 12px; overflow-wrap: anywhere; }
 #diff pre { max-height: 130px; overflow: auto; margin: 0; padding: 0; border: 0; }
-#program { grid-column: 1 / -1; }
-#cause { box-shadow: inset 3px 0 var(--bad); }
+#program { flex-basis: 100%; }
+#cause { flex-grow: 5; box-shadow: inset 3px 0 var(--bad); }
 #fix:not(:has([data-unknown])) { box-shadow: inset 3px 0 var(--ok); }
 #source { display: flex; flex-wrap: wrap; gap: 2px 8px; align-items: baseline; overflow-wrap: anywhere; }
 #source .frame { padding: 0; border: 0; }
@@ -38,7 +41,6 @@ aside > h2:first-child { margin-top: 0; }
 .lines .about { background: var(--warn-bg); }
 .lines .wrong { color: var(--bad); }
 @media screen and (min-width: 1021px) {
-  .answers:has(#diff) { grid-template-columns: minmax(0, 3fr) minmax(0, 4.5fr) minmax(0, 2fr) minmax(0, 3.5fr); }
   .scripted a.step:not(.here) .frame { display: none; }
   .fitted .screen { grid-template-columns: clamp(360px, 29%, 520px) minmax(0, 1fr); gap: 14px; padding-top: 12px; }
 }
@@ -51,7 +53,7 @@ aside > h2:first-child { margin-top: 0; }
   .scripted .fitted .panel { flex: 1; min-height: 0; max-height: none; }
 }
 @media (max-width: 1020px) {
-  .answers { grid-template-columns: minmax(0, 1fr); }
+  .answers > div { flex-basis: 100%; }
 }
 @media (max-width: 700px) {
   .lines li { flex-wrap: wrap; }

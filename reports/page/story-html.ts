@@ -36,7 +36,7 @@ const counterexampleHtml = ({ counterexample }: VerdictSection): string =>
     .join('')
 
 const acceptHtml = ({ accept }: VerdictSection): string =>
-  accept === undefined ? '' : `<p class="faults">${sentence(ONLY_IF_INTENDED)}</p>\n<pre>${escapeHtml(accept)}</pre>\n`
+  !accept ? '' : `<p class="faults">${sentence(ONLY_IF_INTENDED)}</p>\n<pre>${escapeHtml(accept)}</pre>\n`
 
 /** A plan that was not shrunk may have dozens. */
 const MAX_FAULTS = 6

@@ -26,10 +26,11 @@ function answersHtml(model: ReportModel): string {
     ),
   )
   const { settings } = model.verdict
-  const needed = settings === undefined ? '<p class="dim">Not tested.</p>' : `<p>${sentence(settings.text)}</p>`
+  const needed =
+    settings === undefined ? '' : `<div id="settings"><h2>Deciding settings</h2><p>${sentence(settings.text)}</p></div>`
   return `<div class="answers">${diffHtml(model.verdict)}${programHtml(model.verdict)}
 <div id="cause"><h2>Cause</h2>${causes.length === 0 ? noCauseHtml(model) : causesHtml(causes)}${sourceHtml(model)}</div>
-<div id="settings"><h2>Deciding settings</h2>${needed}</div>
+${needed}
 <div id="fix"><h2>Fix</h2>${fixesHtml(causes, model.verdict)}${docsHtml(causes)}</div>
 </div>`
 }

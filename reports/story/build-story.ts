@@ -2,6 +2,7 @@
  * Builds the story of a failure. The steps of the checker are the story. Where it gives none, or leaves gaps, events of
  * the run are added while there is room.
  */
+import type { Cause } from '../../checkers/catalogue/mistakes.ts'
 import type { Finding } from '../../checkers/contract.ts'
 import { stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
 import type { Operation } from '../../src/history/operation.ts'
@@ -40,6 +41,8 @@ export interface StoryInput {
   readonly isShipped?: boolean
   /** The evidence of the causes that the report names. */
   readonly ofCauses?: readonly StoryStep[]
+  /** The first of these causes. */
+  readonly cause?: Cause | undefined
   /** What the trial has sent to a user's code. */
   readonly inputs?: readonly SentInput[]
 }
@@ -51,12 +54,12 @@ const OF_CONTEXT: ReadonlySet<StoryStep['code']> = new Set(['sent', 'appended', 
 const BEFORE_US = 1_500_000
 
 export function buildStory(input: StoryInput): StoryStep[] {
-  const { plan, finding, timeline, history } = input
+  const { plan, finding } = input
   if (finding === undefined) return [...(input.ofCauses ?? [])]
   const steps = withCauses(input)
   const isOfUser = isUsersFinding(finding, input)
   const sent = isOfUser ? namedInputSteps(steps, { ...input, finding, nameOf: namesOf(plan) }) : []
-  return withDecisiveStep(sent.length === 0 ? steps : inOrder([...sent, ...steps]), { timeline, history, isOfUser })
+  return withDecisiveStep(sent.length === 0 ? steps : inOrder([...sent, ...steps]), { ...input, isOfUser })
 }
 
 /** A user's own check has the name of its workload. */

@@ -1,4 +1,5 @@
-/** Marks the step of a story at which the harm becomes final. Later steps only show it. */
+/** Marks the step of a story that its cause names, or else the step at which the harm becomes final. */
+import type { Cause } from '../../checkers/catalogue/mistakes.ts'
 import type { Operation } from '../../src/history/operation.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import type { StoryStep } from './story.ts'
@@ -24,9 +25,22 @@ interface Run {
   readonly timeline: Timeline
   readonly history: readonly Operation[]
   readonly isOfUser: boolean
+  readonly cause?: Cause | undefined
 }
 
-export function withDecisiveStep(steps: readonly StoryStep[], { timeline, history, isOfUser }: Run): StoryStep[] {
+/** The step at the line of the cause. Real processes and automatic commits have no line, but a commit has its offset. */
+function stepOfCause({ source, evidence }: Cause, steps: readonly StoryStep[]): StoryStep | undefined {
+  const isCommit = ({ code }: StoryStep): boolean => code === 'committed' || code === 'commit-requested'
+  return (
+    steps.findLast(step => step.source === source && (isHarm(step) || isCommit(step))) ??
+    steps.find(step => step.code === 'committed' && step.offset === evidence['committed'])
+  )
+}
+
+export function withDecisiveStep(
+  steps: readonly StoryStep[],
+  { timeline, history, isOfUser, cause }: Run,
+): StoryStep[] {
   if (steps.some(({ isDecisive }) => isDecisive)) return [...steps]
   const readFrom = history.find(operation => operation['drain'] === true)?.time ?? Infinity
   // The last step of a checker may only sum up what the logs hold at the end.
@@ -38,6 +52,7 @@ export function withDecisiveStep(steps: readonly StoryStep[], { timeline, histor
   const timed = steps.filter(({ time }) => time !== null)
   const earlier = timed.filter(step => !isFinalRead(step))
   const decisive =
+    (cause && stepOfCause(cause, earlier)) ??
     (isOfUser ? earlier.findLast(isHarm) : undefined) ??
     earlier.findLast(({ code }) => code !== 'event' && code !== 'fault' && code !== 'sent') ??
     timed.at(-1)

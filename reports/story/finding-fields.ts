@@ -2,17 +2,23 @@
  * What a finding is about. The findings of this package say it in fields, so their sentences can be reworded freely.
  * A user's `check` need not give more than a title, so only text that the user wrote is searched.
  */
+import { type Cause, losesWork } from '../../checkers/catalogue/mistakes.ts'
 import type { Finding } from '../../checkers/contract.ts'
-import { builtInEvidence, evidenceOf } from '../../checkers/evidence/evidence.ts'
+import { builtInEvidence, evidenceOf, stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
 import type { Json } from '../../src/history/operation.ts'
 import { hasName } from '../../src/trace/timeline/causes.ts'
 import type { Attempt } from './attempts.ts'
 import { isInSink } from './row-match.ts'
 
-/** The entry of `sinks` that would accept a failure. */
-export const acceptingEntry = (finding: Finding): string | undefined =>
-  finding.status === 'bad' ? builtInEvidence(finding).accept : undefined
+/**
+ * The entry of `sinks` that would accept a failure, or an empty text if it would hide a loss. A status that a lost
+ * write has left unchanged looks like any column that differs, so only the cause tells the two apart.
+ */
+export function acceptingEntry(finding: Finding, causes: readonly Cause[] = []): string | undefined {
+  const entry = finding.status === 'bad' ? builtInEvidence(finding).accept : undefined
+  return entry && stateEvidenceOf(finding) !== undefined && causes.some(losesWork) ? '' : entry
+}
 
 /** Whether the service also gets this error without faults. An error begins with its code, or is an HTTP status. */
 export function isBaselineError(finding: Finding, { place, error }: Pick<Attempt, 'place' | 'error'>): boolean {

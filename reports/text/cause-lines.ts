@@ -1,4 +1,4 @@
-/** The causes of a failure as lines of text. */
+/** The labelled lines of a failure: its causes, their fixes, its report and its replay command. */
 import { entryOf } from '../../checkers/catalogue/cause-entries.ts'
 import type { Cause } from '../../checkers/catalogue/mistakes.ts'
 
@@ -14,8 +14,18 @@ export interface ToldCause {
 /** Stands before the entry that would accept a failure. Most failures need a fix instead. */
 export const ONLY_IF_INTENDED = 'Only if this behaviour is intended, add to `sinks`:'
 
+/** One line for each text that is not empty. */
+export const field = (label: string, ...texts: readonly (string | null | undefined)[]): string[] =>
+  texts.flatMap(text => (text ? `  ${label.padEnd(8)}${text}` : []))
+
 export const acceptLines = (entry: string | undefined): string[] =>
-  entry === undefined ? [] : [`  accept  ${ONLY_IF_INTENDED} ${entry}`]
+  field('accept', entry && `${ONLY_IF_INTENDED} \`${entry}\``)
+
+/** @param report the path of the page; null: none is written */
+export const closingLines = (report: string | null, command: string): string[] => [
+  ...field('report', report),
+  ...field('replay', command),
+]
 
 /** A topic may have dozens of partitions. The JSON has all. */
 const MAX_TEXTS = 6
@@ -31,9 +41,9 @@ export function toldCauses(causes: readonly Cause[] = []): ToldCause[] {
   })
 }
 
-export const causeLines = (causes: readonly Cause[] | undefined): string[] =>
+export const causeLines = (causes: readonly Cause[] | undefined, namesDocs = true): string[] =>
   toldCauses(causes).flatMap(({ code, texts, fix, docs }) => [
-    ...(fix === undefined ? [texts.join(' ')] : texts).map(text => `  cause   ${code}: ${text}`),
-    ...(fix === undefined ? [] : [`  fix     ${fix}`]),
-    `  docs    ${docs}`,
+    ...field('cause', ...(fix === undefined ? [texts.join(' ')] : texts).map(text => `${code}: ${text}`)),
+    ...field('fix', fix),
+    ...(namesDocs || fix === undefined ? field('docs', docs) : []),
   ])

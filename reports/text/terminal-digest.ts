@@ -1,38 +1,57 @@
 /** A failure in short: as text for the terminal and the error message of a test, and as Markdown for CI services. */
 import { plainText } from '../../src/base/plain-text.ts'
+import { count } from '../../src/base/words.ts'
 import { NOT_YOUR_CODE } from '../cluster-bug-words.ts'
+import { faultList } from '../fault-sentence.ts'
 import { withLabels } from '../host-labels.ts'
 import type { ReportModel, ReportStep } from '../report-model.ts'
-import { acceptLines, causeLines, ONLY_IF_INTENDED, toldCauses } from './cause-lines.ts'
+import { acceptLines, causeLines, closingLines, field, ONLY_IF_INTENDED, toldCauses } from './cause-lines.ts'
 import { markdownCode, markdownText } from './markdown.ts'
 import { counterexampleParts } from '../counterexample.ts'
 
 /** The HTML page has all steps. */
 const MAX_STEPS = 14
 
-export function terminalDigest(model: ReportModel, reportPath: string): string {
+/**
+ * @param report the path of the page; null: none is written
+ * @param isVerbose adds the details that are otherwise left to the page
+ */
+export function terminalDigest(model: ReportModel, report: string | null, isVerbose = report === null): string {
   const { verdict, reproduce } = withLabels(model)
+  const steps = verdict.whatHappened.slice(0, isVerbose ? undefined : MAX_STEPS)
+  const omitted = verdict.whatHappened.length - steps.length
+  const word = wordOf(verdict)
+  const faults = faultList(model).length
+  const tellsFaults = faults > 0 && steps.filter(({ text }) => text.startsWith('Fault: ')).length >= faults
+  // The reason that a user's check gives is in no cause. Without a fault, the reason may point at the definition.
+  const isExplained = faults > 0 && model.isOwnAnomaly !== true && verdict.causes?.some(({ fix }) => fix) === true
   const lines = [
-    `${wordOf(verdict)} ${verdict.anomaly}  ` + `${verdict.whatBroke}   workload ${model.workload}`,
+    `${word} ${verdict.anomaly}  ${verdict.whatBroke}   workload ${model.workload}`,
     ...counterexampleParts(verdict.counterexample).flatMap(part =>
       part.lines.map((line, index) => `  ${(index === 0 ? part.label : '').padEnd(8)}${line}`),
     ),
-    ...verdict.whatHappened.slice(0, MAX_STEPS).map((step, index) => `  ${index + 1}. ${withLine(step)}`),
-    ...(verdict.whyImpossible === '' ? [] : [`  why     ${verdict.whyImpossible}`]),
-    ...(verdict.program === undefined ? [] : [`  program ${verdict.program.text}`]),
-    ...causeLines(verdict.causes),
-    ...(verdict.settings === undefined ? [] : [`  config  It ${verdict.settings.text}.`]),
+    ...steps.map((step, index) => `  ${index + 1}. ${withLine(step)}`),
+    ...(omitted === 0 ? [] : [`  … and ${count(omitted, 'more step')} in the report`]),
+    ...(isVerbose || !isExplained ? field('why', verdict.whyImpossible) : []),
+    ...field('program', verdict.program?.text),
+    ...causeLines(verdict.causes, isVerbose),
+    ...field('config', verdict.settings && `It ${verdict.settings.text}.`),
     ...acceptLines(verdict.accept),
-    `  faults  ${verdict.whichFaults}`,
-    ...(verdict.howFound === undefined ? [] : [`  found   ${verdict.howFound}`]),
-    ...(verdict.clusterNote === undefined ? [] : [`  note    ${verdict.clusterNote}`]),
-    ...(verdict.notes ?? []).map(text => `  note    ${text}`),
-    ...(verdict.warnings ?? []).map(text => `  warning ${text}`),
-    `  repro   ${reproduce.command}`,
-    `  report  ${reportPath}`,
+    ...(isVerbose || !tellsFaults ? field('faults', verdict.whichFaults) : []),
+    ...field('found', verdict.howFound),
+    ...field('note', verdict.clusterNote),
+    ...(isVerbose || word !== 'FAIL' ? field('note', ...(verdict.notes ?? [])) : []),
+    ...field('warning', ...(verdict.warnings ?? [])),
+    ...closingLines(report, reproduce.command),
   ]
   return plainText(lines.join('\n'))
 }
+
+/** Both forms of the text, for a failure that another thread or process may print. */
+export const digestTexts = (model: ReportModel, report: string | null) => ({
+  text: terminalDigest(model, report),
+  verboseText: terminalDigest(model, report, true),
+})
 
 function wordOf({ excuse, badge, isClusterBug }: ReportModel['verdict']): string {
   if (isClusterBug === true) return NOT_YOUR_CODE
@@ -74,7 +93,7 @@ export function summaryMarkdown(model: ReportModel): string {
       '',
     ]),
     ...(verdict.settings === undefined ? [] : [`**Settings:** It ${markdownText(verdict.settings.text)}.`, '']),
-    ...(verdict.accept === undefined ? [] : [`${ONLY_IF_INTENDED} ${markdownCode(verdict.accept)}`, '']),
+    ...(!verdict.accept ? [] : [`${ONLY_IF_INTENDED} ${markdownCode(verdict.accept)}`, '']),
     `Which faults mattered: ${markdownText(verdict.whichFaults)}`,
     '',
     ...(verdict.howFound === undefined ? [] : [markdownText(verdict.howFound), '']),

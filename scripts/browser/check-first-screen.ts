@@ -44,7 +44,8 @@ async function checkFirstScreen({ page, axe, file, recipe, picture }: Subject): 
   if (picture !== undefined) await page.screenshot({ path: picture })
   const { verdict } = JSON.parse(readFileSync(join(dirname(file), 'report.json'), 'utf8')) as ReportModel
   const { whatHappened: steps, causes = [] } = verdict
-  const wanted = ['h1', '#cluster', '#cause', '#settings', '#fix', '.step.decisive[aria-current]']
+  const wanted = ['h1', '#cluster', '#cause', '#fix', '.step.decisive[aria-current]']
+  if (verdict.settings !== undefined) wanted.push('#settings')
   if (causes.some(({ source }) => source !== undefined)) wanted.push('#source')
   assert.deepEqual(await page.evaluate(outOfSight(wanted)), [], 'these are visible without scrolling')
   assert.equal(await page.evaluate(`document.querySelector('.badge.good')`), null, 'a failure is not green')

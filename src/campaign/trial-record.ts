@@ -120,7 +120,7 @@ function wholeFailure(failure: Partial<FoundFailure>, { workload, seed, digest }
     seed,
     command,
     report: null,
-    text: `FAIL ${anomaly}  ${title}   workload ${workload}\n  repro   ${command}`,
+    text: `FAIL ${anomaly}  ${title}   workload ${workload}\n  replay  ${command}`,
     reason: `${workload} ${anomaly}`,
     isRepeated: false,
     ...failure,

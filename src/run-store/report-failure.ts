@@ -3,8 +3,8 @@ import type { Cause } from '../../checkers/catalogue/mistakes.ts'
 import { clusterNoteOf, NOT_YOUR_CODE } from '../../reports/cluster-bug-words.ts'
 import type { ReportModel } from '../../reports/report-model.ts'
 import { acceptingEntry } from '../../reports/story/finding-fields.ts'
-import { acceptLines, causeLines } from '../../reports/text/cause-lines.ts'
-import { terminalDigest } from '../../reports/text/terminal-digest.ts'
+import { acceptLines, causeLines, closingLines, field } from '../../reports/text/cause-lines.ts'
+import { digestTexts } from '../../reports/text/terminal-digest.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import type { Repetition } from '../sweep/sweep.ts'
 import type { Needs } from '../config/needs.ts'
@@ -40,6 +40,8 @@ export interface ReportedFailure {
   readonly report: string | null
   /** Text for the terminal. */
   readonly text: string
+  /** The text for `--verbose`; absent: it is the same. */
+  readonly verboseText?: string
   /**
    * The steps that explain the failure best. `story`, `why` and `faults` are absent if no report was made, or if an
    * older version of the program found the failure.
@@ -52,7 +54,7 @@ export interface ReportedFailure {
   readonly program?: string
   /** Why the user's code has failed; absent: no cause is known. */
   readonly causes?: readonly Cause[]
-  /** The entry of `sinks` that would accept the failure. */
+  /** The entry of `sinks` that would accept the failure. Empty: none is offered, because it would hide a loss. */
   readonly accept?: string
   /** Absent: shrinking has not tested the settings. */
   readonly needs?: Needs
@@ -101,7 +103,8 @@ export async function reportFailure(
 export const textsOf = (model: ReportModel, report: string | null) => ({
   report,
   command: model.reproduce.command,
-  text: terminalDigest(model, report ?? '(not written)'),
+  ...digestTexts(model, report),
+  ...(model.verdict.accept !== undefined && { accept: model.verdict.accept }),
   story: model.verdict.whatHappened.map(({ text }) => text),
   why: model.verdict.whyImpossible,
   faults: model.verdict.whichFaults,
@@ -128,12 +131,11 @@ export function withoutReport(
   const summary = summaryOf(failure)
   const text = [
     `${wordFor(summary)} ${finding.anomaly}  ${finding.title}   workload ${plan.workload}`,
-    `  why     ${finding.contradiction}`,
+    ...field('why', finding.contradiction),
     ...causeLines(finding.causes),
     ...acceptLines(summary.accept),
-    ...(summary.clusterNote === undefined ? [] : [`  note    ${summary.clusterNote}`]),
-    `  repro   ${command}`,
-    '  report  (not written)',
+    ...field('note', summary.clusterNote),
+    ...closingLines(null, command),
   ].join('\n')
   return { ...summary, report: null, command, text }
 }

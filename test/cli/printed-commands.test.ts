@@ -42,7 +42,7 @@ function project(): string {
 }
 
 const command = ({ stdout, stderr }: Outcome): string =>
-  /^ +repro +(.*)$/m.exec(stdout)?.[1] ?? `no command in ${stdout}${stderr}`
+  /^ +replay +(.*)$/m.exec(stdout)?.[1] ?? `no command in ${stdout}${stderr}`
 const folderOf = ({ stdout }: Outcome): string => /^ +report +(.*)\/report.html$/m.exec(stdout)?.[1] ?? stdout
 const vitest = (cwd: string, ...args: readonly string[]): Promise<Outcome> =>
   paste(cwd, `node node_modules/vitest/vitest.mjs run ${args.join(' ')}`)

@@ -37,6 +37,9 @@ it('names a commit before the work, in the terminal and on the page, and counts 
   })
   expect(terminalDigest(model, '')).toContain(`  fix     ${causes[0]!.fix}`)
   expect(verdictHtml(model)).toContain('data-cause="commit-before-work"')
+  expect(verdictHtml(model)).not.toContain('id="settings"')
+  expect(model.verdict.accept).toBe('')
+  expect(model.verdict.whatHappened.find(({ isDecisive }) => isDecisive)!.source).toBe(causes[0]!.source)
   expect(faultsAtWorkIn(result.marks)).toMatchObject({ kill: 1, pause: 0, deploy: 0 })
 })
 
@@ -62,9 +65,8 @@ describe('a lost record', LONG, () => {
   it('is blamed on a status that the service has ignored', async () => {
     const { causes, model } = await run(['calls', 'right', 'right'], [firstCall('503')])
     expect(causes).toMatchObject([{ code: 'swallowed-error', evidence: { offset: 0, error: 'status 503' } }])
-    // Until the commit, the record could have come again.
     const [call, commit] = model.verdict.whatHappened.slice(-2)
-    expect([call!.isDecisive, commit!.isDecisive]).toEqual([undefined, true])
+    expect([call!.isDecisive, commit!.isDecisive]).toEqual([true, undefined])
   })
 
   it('is blamed on the commit of a later record, if the process still retried it', NIGHTLY, async () => {

@@ -20,5 +20,5 @@ it('names the program that has lost a record without an id, and not the writer o
     shortTopics: [{ place: 'topic payments', expected: 3, actual: 2 }],
   })
   expect(model.verdict.program).toMatchObject({ name: 'payments' })
-  expect(model.verdict.accept).toBeUndefined()
+  expect(model.verdict.accept).toBe('')
 })

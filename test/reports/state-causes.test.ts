@@ -1,5 +1,6 @@
 /** Tests the causes and stories of wrong values. Each cause has twins without its evidence, which must not get it. */
 import { describe, expect, it } from 'vitest'
+import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import type { Finding } from '../../checkers/contract.ts'
 import type { StateEvidence } from '../../checkers/sinks.ts'
 import { findCauses } from '../../reports/causes/find-causes.ts'
@@ -94,6 +95,12 @@ it('shows the diff, the writers, the accepting entry and the warnings in every f
   const report = { ...model(), verdict }
   for (const text of [terminalDigest(report, ''), summaryMarkdown(report), verdictHtml(report) + storyHtml(report)])
     for (const part of [...diff, '1000000', '1000001', 'the entry', 'the warning']) expect(text).toContain(part)
+})
+
+it('offers to ignore a column unless the cause is lost work', () => {
+  const { finding } = explain({ ...balance(150), accept: 'the entry' }, [])
+  expect(acceptingEntry(finding, [causeOf('applied-twice', '', {})])).toBe('the entry')
+  expect(acceptingEntry(finding, [causeOf('commit-before-work', '', {})])).toBe('')
 })
 
 describe('a lost update', () => {

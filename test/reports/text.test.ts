@@ -1,6 +1,7 @@
 /** Tests the other formats of a report: terminal text, Markdown, and JUnit XML that any parser accepts. */
 import { describe, expect, it } from 'vitest'
 import { junitXml } from '../../reports/ci/junit.ts'
+import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { markdownCode, markdownText } from '../../reports/text/markdown.ts'
 import { summaryMarkdown, terminalDigest } from '../../reports/text/terminal-digest.ts'
 import { failingTrial } from './failing-trial.ts'
@@ -17,9 +18,37 @@ describe('the terminal digest', () => {
       '  2. broker-1 dies',
       '  why     It was acknowledged; however, it is gone.',
       '  faults  One fault: crash of broker-1.',
-      '  repro   trial replay t3-ABC-12',
       '  report  reports/runs/x/report.html',
+      '  replay  trial replay t3-ABC-12',
     ])
+  })
+
+  describe('of a failure whose story has its fault, and whose cause is known', () => {
+    const verdict = {
+      ...model().verdict,
+      whatHappened: [{ text: 'Fault: a crash.' }],
+      causes: [causeOf('commit-before-work', 'cause', {})],
+      accept: '',
+      notes: ['note'],
+      warnings: ['warning'],
+    }
+    const failure = { ...model(), verdict, story: { ...model().story, remaining: [] }, firedFaults: ['a crash'] }
+    const labels = (...given: Parameters<typeof terminalDigest>) =>
+      terminalDigest(...given)
+        .match(/(?<=^ {2})[a-z]+/gm)!
+        .join(' ')
+
+    it('leaves details to the report and to --verbose', () => {
+      expect(labels(failure, 'r')).toBe('cause fix warning report replay')
+      expect(labels(failure, 'r', true)).toBe('why cause fix docs faults note warning report replay')
+      expect(labels(failure, null)).toBe('why cause fix docs faults note warning replay')
+    })
+
+    it('keeps what neither the story nor the cause says', () => {
+      expect(labels({ ...failure, isOwnAnomaly: true }, 'r')).toContain('why')
+      expect(labels({ ...failure, firedFaults: ['a crash', 'a pause'] }, 'r')).toContain('faults')
+      expect(labels({ ...failure, firedFaults: [] }, 'r')).toMatch(/why.*faults/)
+    })
   })
 
   it('names the last reader as the page does, and calls a run without a verdict unknown', () => {
@@ -59,7 +88,7 @@ describe('the terminal digest', () => {
     const { failure, run } = await failingTrial()
     const lines = terminalDigest(run.model, 'r').split('\n')
     expect(lines[0]).toContain(`FAIL ${failure.finding.anomaly}  ${failure.finding.title}`)
-    expect(lines).toContain(`  repro   ${commandName()} replay ${run.token}`)
+    expect(lines).toContain(`  replay  ${commandName()} replay ${run.token}`)
     expect(lines.length).toBeLessThanOrEqual(15)
   })
 })

@@ -166,6 +166,7 @@ const isFound = isShaped({
   command: isString,
   report: isNullOr(isString),
   text: isString,
+  verboseText: isOptional(isString),
   story: isOptional(isTexts),
   why: isOptional(isString),
   accept: isOptional(isString),

@@ -149,7 +149,7 @@ function renewed(model: ReportModel, folder: string, given: string | undefined):
 function render(model: ReportModel, format: (typeof FORMATS)[number], path: string): string {
   switch (format) {
     case 'pretty':
-      return terminalDigest(model, path)
+      return terminalDigest(model, path, true)
     case 'html':
       return storedPage(model, path)
     case 'markdown':

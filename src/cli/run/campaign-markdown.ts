@@ -20,7 +20,7 @@ import { sweepTablesOf, sweepTexts } from './sweep-lines.ts'
 function markdownTable(failures: readonly DistinctFailure[]): string[] {
   const rows = failures.map(failure => {
     const broke = [failure.title, failure.clusterNote, othersOf(failure)].flatMap(part => part ?? []).map(markdownText)
-    if (failure.accept !== undefined) broke.push(`${ONLY_IF_INTENDED} ${markdownCode(failure.accept, true)}`)
+    if (failure.accept) broke.push(`${ONLY_IF_INTENDED} ${markdownCode(failure.accept, true)}`)
     return `| ${markdownText(anomalyOf(failure))} | ${broke.join('<br>')} | ${markdownCode(failure.command, true)} |`
   })
   return rows.length === 0 ? [] : ['| anomaly | what broke | reproduce |', '|---|---|---|', ...rows, '']

@@ -69,7 +69,7 @@ export function reportSession(
     status: status === 'valid' && run.finding !== undefined ? 'warning' : status,
     anomaly: run.finding?.anomaly,
     message,
-    details: run.finding && terminalDigest(prepared.model, isWritten ? prepared.report : '(not written)'),
+    details: run.finding && terminalDigest(prepared.model, isWritten ? prepared.report : null),
     ...(isWritten && { command: trialCommand('replay', prepared.folder), report: prepared.report }),
   }
   return { outcome: { summary: `${status}: ${message}`, cases: [cluster], warnings }, isWritten }

@@ -27,7 +27,10 @@ export interface ReplaySettings extends Pick<ReplayRequest, 'fixes' | 'isExact' 
   readonly programs?: Partial<Record<'producer' | 'consumer' | 'outage' | 'recovery', string | undefined>>
 }
 
-type ReplayedFailure = Pick<ReportedFailure, 'anomaly' | 'title' | 'text' | 'token' | 'command' | 'report'>
+type ReplayedFailure = Pick<
+  ReportedFailure,
+  'anomaly' | 'title' | 'text' | 'verboseText' | 'token' | 'command' | 'report'
+>
 
 /** Only a plan has the fields of `ReplayedPin`. */
 export interface Replayed extends Partial<ReplayedPin> {

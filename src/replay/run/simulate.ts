@@ -1,5 +1,5 @@
 /** Replays a plan or a recording in the simulation, compares it with the recorded run, and prepares its report. */
-import { terminalDigest } from '../../../reports/text/terminal-digest.ts'
+import { digestTexts } from '../../../reports/text/terminal-digest.ts'
 import type { CampaignOutput } from '../../campaign/core/output.ts'
 import { prepareOut, prepareReport } from '../../run-store/write-artifacts.ts'
 import { runAttributed } from '../../trial/attribution/attribute-findings.ts'
@@ -77,6 +77,5 @@ async function divergenceOf(likeness: Likeness, expected: Reproduction, { digest
 function failuresOf({ finding, model }: TracedRun, report: string | null): Replayed['failures'] {
   if (finding === undefined) return []
   const { token, command } = model.reproduce
-  const text = terminalDigest(model, report ?? '(not written)')
-  return [{ anomaly: finding.anomaly, title: finding.title, text, token, command, report }]
+  return [{ anomaly: finding.anomaly, title: finding.title, ...digestTexts(model, report), token, command, report }]
 }

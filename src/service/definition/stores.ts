@@ -1,4 +1,5 @@
 /** The stores that a trial runs as real servers, and how a service finds them. The name of each is also its host. */
+import { DATABASE_TITLES } from '../../base/database-titles.ts'
 
 export interface StoreFacts {
   readonly title: string
@@ -14,21 +15,21 @@ export interface StoreFacts {
 /** In the order in which they take seeds that name no store. */
 export const STORES = {
   mysql: {
-    title: 'MySQL',
+    title: DATABASE_TITLES.mysql,
     port: 3306,
     usualPorts: /^(?:[1-3]?330[6-9]|3306[1-9])$/,
     url: 'mysql://root:root@mysql:3306/app',
     variable: 'MYSQL_URL',
   },
   mongodb: {
-    title: 'MongoDB',
+    title: DATABASE_TITLES.mongodb,
     port: 27017,
     usualPorts: /^[23]701[7-9]$/,
     url: 'mongodb://mongodb:27017/app',
     variable: 'MONGODB_URI',
   },
   redis: {
-    title: 'Redis',
+    title: DATABASE_TITLES.redis,
     port: 6379,
     usualPorts: /^(?:[13]?6379|638\d|6378|6379\d)$/,
     url: 'redis://redis:6379',

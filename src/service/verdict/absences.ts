@@ -56,14 +56,14 @@ function isNotExpected(
   )
 }
 
-export function whyUnaccounted(absences: readonly Absence[]): string | undefined {
+export function whyUnaccounted(absences: readonly Absence[], isFaultFree = false): string | undefined {
   const unexplained = absences.filter(({ reason }) => reason === 'unexplained')
   const [first] = unexplained
   if (first === undefined) return undefined
   const { length } = unexplained.filter(({ sink }) => sink === first.sink)
   return (
     `${withoutCredentials(first.sink)} has every record in the baseline, but lacks ${count(length, 'record')} of ` +
-    `this trial, such as ${first.id}, and nothing explains that. ` +
-    "If it need not have every record, give it the role 'bookkeeping' in `sinks`"
+    `this trial, such as ${first.id}, and nothing explains that` +
+    (isFaultFree ? ". If it need not have every record, give it the role 'bookkeeping' in `sinks`" : '')
   )
 }

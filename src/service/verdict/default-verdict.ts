@@ -31,16 +31,16 @@ export interface DefaultVerdict {
   readonly warnings: readonly Note[]
 }
 
-/** @param waitsForLateWork false in plans of the first releases */
+/** `waitsForLateWork` is false in plans of the first releases. */
 export function defaultVerdict(
   definition: ServiceDefinition,
   run: RunObservation,
   comparison: ServiceComparison,
-  waitsForLateWork = true,
+  { waitsForLateWork = true, isFaultFree = false } = {},
 ): DefaultVerdict {
   const { baseline, state, shortfalls = [] } = comparison
   const sinks = new Sinks(definition, baseline)
-  const checked = { definition, run, steps: checkIds(run, comparison, sinks), baseline, sinks }
+  const checked = { definition, run, steps: checkIds(run, comparison, sinks), baseline, sinks, isFaultFree }
   const isDefault = usesDefaultCheck(definition)
   const skipped = allSkipped(checked)
   const found = isDefault
@@ -59,7 +59,7 @@ export function defaultVerdict(
     whyRoleIsNeeded(checked) ??
     whyIncomplete(checked, state) ??
     whyTopicIsShort(shortfalls, sinks) ??
-    (isDefault ? whyUnaccounted(absences) : undefined)
+    (isDefault ? whyUnaccounted(absences, isFaultFree) : undefined)
   const uncheckedFeeds = definition.feeds.flatMap(feed => (feed.checked === false ? feed.name : []))
   const isStuck = state?.unknown?.code === 'reference-failed'
   const hasValues = sinks.areDeclared && state?.hasComparedValues === true

@@ -17,6 +17,8 @@ export interface CheckedRun {
   readonly steps: readonly CheckedStep[]
   readonly baseline: ServiceBaseline
   readonly sinks: Sinks
+  /** The run had no fault, so the service may drop records on purpose. Only then is the user told how to accept it. */
+  readonly isFaultFree?: boolean
 }
 
 /** Configurations with which Kafka removes records by itself. */
@@ -27,7 +29,7 @@ export function idFindings(checked: CheckedRun): readonly UserFinding[] {
   const handled = handledText(steps)
   const losses = steps.flatMap(step => {
     if (step.outcome !== 'lost') return []
-    const finding = step.request === undefined ? lostRecord(step, checked.run, handled) : lostRequest(step, checked)
+    const finding = step.request === undefined ? lostRecord(step, checked, handled) : lostRequest(step, checked)
     if (finding === undefined) return []
     return finding.anomaly === NEW_GROUP ? finding : accepting(finding, lineForLoss(step, checked))
   })
@@ -57,8 +59,10 @@ export function renamed(finding: UserFinding, anomaly: string, because: string):
   return { ...finding, anomaly, because, evidence }
 }
 
-const accepting = (finding: UserFinding, accept: string): UserFinding =>
-  accept === '' ? finding : { ...finding, evidence: { ...serviceEvidence(finding), accept } }
+const accepting = (finding: UserFinding, accept: string): UserFinding => ({
+  ...finding,
+  evidence: { ...serviceEvidence(finding), accept },
+})
 
 /** The reader of a retry topic works on the record again. The reader of a dead-letter topic may only log it. */
 function hasEndedIn(topic: string, id: number, { writes, errors }: RunObservation): boolean {
@@ -67,7 +71,8 @@ function hasEndedIn(topic: string, id: number, { writes, errors }: RunObservatio
 }
 
 /** A sink that has the record only after a fault may be a dead-letter sink. The user decides that. */
-function lineForLoss({ id, results, intermediate, missed }: CheckedStep, { run, baseline, sinks }: CheckedRun): string {
+function lineForLoss({ id, results, intermediate, missed }: CheckedStep, checked: CheckedRun): string {
+  const { run, baseline, sinks, isFaultFree } = checked
   const used = new Set(baseline.used.map(sink => sinks.endpointOf(sink)))
   const unread = run.undeclared.filter(sink => isTopic(sink) && !run.intermediate.has(sink))
   const other = [
@@ -76,6 +81,7 @@ function lineForLoss({ id, results, intermediate, missed }: CheckedStep, { run, 
     ...[...intermediate.keys()].filter(topic => hasEndedIn(topic, id, run)),
   ].find(sink => !used.has(sink))
   if (other !== undefined) return sinks.line(other, { role: 'dead-letter' })
+  if (isFaultFree !== true) return ''
   const lacking = new Set(missed.map(sink => sinks.endpointOf(settingsName(sink, baseline))))
   // Any other entry would make an intermediate topic a result, in which repeats fail.
   return [...lacking]

@@ -51,20 +51,20 @@ function checkService(
   const { name, requires = ['read-stays'] } = definition
   const [traffic, activity] = [TRAFFIC.in(outside), SERVICE_ACTIVITY.in(outside)]
   const unfinished = REAL_TIME_END.in(outside)?.unknownReason
-  const unknown = (reason: string): CheckResult => {
-    return {
-      checker: name,
-      verdict: 'unknown',
-      findings: [],
-      counts: {},
-      reason: activity.refusal ?? unfinished ?? reason,
-    }
-  }
+  const unknown = (reason: string): CheckResult => ({
+    checker: name,
+    verdict: 'unknown',
+    findings: [],
+    counts: {},
+    reason: activity.refusal ?? unfinished ?? reason,
+  })
   if (!context.drained) return unknown('the final read did not reach the end, so the log is not known')
   if (traffic === undefined) return unknown(`no service ever got a record: ${activity.lastOutput}`)
   const run = observeRun(definition, { history, outside, isDrained: true })
   const comparison = COMPARISON.in(outside) ?? ownComparison(definition, run)
-  const verdict = defaultVerdict(definition, run, comparison, traffic.deployment !== undefined)
+  const isFaultFree = context.faultFreeUntil === Infinity
+  const waitsForLateWork = traffic.deployment !== undefined
+  const verdict = defaultVerdict(definition, run, comparison, { waitsForLateWork, isFaultFree })
   const order = checkKeyOrder(definition, outside)
   const { baseline } = comparison
   const limits = withoutFaults({ history, outside }, context.faultFreeUntil ?? 0, definition.limits, baseline.notes)
@@ -73,7 +73,7 @@ function checkService(
     sideEffects: { ...verdict.counts, ...(definition.ordered && { orderedPairs: order.pairs }) },
     ...(notes.length > 0 && { notes }),
   }
-  const refused = whyNoneAccepted(definition, outside) ?? whyStepsRefused(outside, context.faultFreeUntil !== Infinity)
+  const refused = whyNoneAccepted(definition, outside) ?? whyStepsRefused(outside, !isFaultFree)
   const hasRecords = definition.feeds.some(feed => hasSingleRecords(definition, feed))
   const notRun = whyNotRun(run, baseline, { traffic, activity }, hasRecords ? undefined : refused)
   const unchecked = whyUnchecked(verdict, notRun, activity)

@@ -19,20 +19,21 @@ function about<More extends object>({ id, record }: ObservedStep, more: More) {
   return { evidence: { id, record: nameOf(record!), ...record!, ...more }, records: [positionOf(record!)] }
 }
 
-/** Such as `2 of 3 records had a side effect (table bills), but this one had none`. */
+/** Such as `2 of 3 records had a side effect (table bills), but this one had none.` Empty if no record has one. */
 export function handledText(steps: readonly CheckedStep[]): string {
   const records = steps.filter(({ record }) => record !== undefined)
   const handled = records.filter(({ results }) => results.size > 0)
   const where = [...new Set(handled.flatMap(({ results }) => [...results.keys()]))]
   const sinks = where.length === 0 ? '' : ` (${listed(where)})`
-  if (handled.length === 0) return 'No record of this trial had a side effect'
-  return `${handled.length} of ${records.length} records had a side effect${sinks}, but this one had none`
+  // The baseline has side effects, so a run without any only shows that shrinking has removed the other records.
+  if (handled.length === 0) return ''
+  return `${handled.length} of ${records.length} records had a side effect${sinks}, but this one had none.`
 }
 
 /** @param handled from `handledText` */
 export function lostRecord(
   step: CheckedStep,
-  run: RunObservation,
+  { run, isFaultFree }: { readonly run: RunObservation; readonly isFaultFree?: boolean },
   handled: string,
 ): ServiceFinding<'never-handled' | 'skipped-by-new-group'> {
   const { id, source, record, hasResult, intermediate } = step
@@ -45,7 +46,14 @@ export function lostRecord(
       (intermediate.size > 0
         ? `it only got as far as ${listed([...intermediate.keys()])}.`
         : 'no row, output record or successful HTTP call contains its id.'),
-    because: `Kafka acknowledged it, in ${nameOf(record!)}. ${handled}. ` + `${undeclaredNote(run)}${ON_PURPOSE}`,
+    because: [
+      `Kafka acknowledged it, in ${nameOf(record!)}.`,
+      handled,
+      undeclaredNote(run).trim(),
+      isFaultFree && ON_PURPOSE,
+    ]
+      .filter(Boolean)
+      .join(' '),
     ...about(step, {}),
   }
 }

@@ -53,6 +53,7 @@ function notHandled(
   const where = reached.length === 0 ? '' : `in ${reached.join(', ')}, but `
   const working = others.filter(one => one.reached.length > 0)
   const usual = [...new Set(working.flatMap(one => one.reached))].slice(0, 4).join(', ')
+  const compared = `${working.length} of ${others.length} other accepted requests had a side effect (${usual}). `
   // The trial need not read the topics between programs.
   const isHandedOn = definition.services !== undefined && run.writes.some(one => isTopic(one.sink) && one.ids.has(id))
   const advice =
@@ -70,9 +71,7 @@ function notHandled(
       : reached.length === 0
         ? `${start} was never handled: no row, output record or successful HTTP call contains its id.`
         : `${start} was never handled: it only got as far as ${reached.join(', ')}.`,
-    because:
-      `Its caller will not send it again. ${working.length} of ${others.length} other accepted requests had a side ` +
-      `effect${usual === '' ? '' : ` (${usual})`}. ${advice}${unread}`,
+    because: `Its caller will not send it again. ${working.length === 0 ? '' : compared}${advice}${unread}`,
     evidence: { ...evidenceOf(step.request!), reached, ...(isPartial && { missed }) },
   }
 }
@@ -105,9 +104,7 @@ function skippedByNewGroup(request: SentRequest): ServiceFinding<'skipped-by-new
   return {
     anomaly: NEW_GROUP,
     title: `The record of request ${request.id} was skipped: the group had no committed offset and started after it.`,
-    because:
-      'Begin at the earliest offset (`trial explain begins-at-end`). If the group of your service has long had ' +
-      "offsets, accept this with `allowed: ['skipped-by-new-group']`.",
+    because: 'Begin at the earliest offset (`trial explain begins-at-end`).',
     evidence: evidenceOf(request),
   }
 }

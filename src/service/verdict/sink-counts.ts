@@ -82,9 +82,10 @@ function withoutSinks({ steps, baseline: { problem }, sinks }: CheckedRun, state
     return { kind: 'dead-letter', sink, amount: length, text }
   })
   for (const [sink, differences] of groupBy(state?.differences ?? [], ({ place }) => place)) {
+    const entry = acceptingLine(sink, state!, sinks)
     const text =
-      `${differenceText(differences[0]!)}. Add \`sinks: {}\` to fail on this, or ` +
-      `\`sinks: { ${acceptingLine(sink, state!, sinks)} }\` if it is intended.`
+      `${differenceText(differences[0]!)}. Add \`sinks: {}\` to fail on this` +
+      (entry === '' ? '.' : `, or \`sinks: { ${entry} }\` if it is intended.`)
     notes.push({ kind: 'state', sink, amount: differences.length, text })
   }
   if (state?.unknown !== undefined)

@@ -28,10 +28,12 @@ export function differenceText({ place, difference, row, values }: StateEvidence
   return `${subject}${of} is ${shown(actual)}, expected ${shown(expected)}`
 }
 
-/** One entry for all differences of the sink. */
+/** One entry for all differences of the sink. Empty if one of them shows less work than the reference run. */
 export function acceptingLine(sink: string, { differences, unused }: StateResult, sinks: Sinks): string {
   if (unused.includes(sink)) return sinks.line(sink, { role: 'bookkeeping' })
   const own = differences.filter(({ place }) => place === sink)
+  if (own.some(({ difference, drift, shortTopics }) => difference === 'missing' || drift === 'deficit' || shortTopics))
+    return ''
   const allowed = own.flatMap(({ difference, drift }): NonNullable<SinkDefinition['allowed']> => {
     if (difference === 'unexpected') return [drift === 'surplus' ? 'handled-twice' : WRONG_STATE]
     return difference === 'changed' ? [] : [ANOMALY_OF[difference]]
@@ -49,8 +51,7 @@ export function stateFindings(
       anomaly: ANOMALY_OF[evidence.difference],
       title: `${isSum ? `The sum of ${differenceText({ ...evidence, row: {} })}` : differenceText(evidence)}.`,
       because: 'The service reaches another state when it gets the same input without faults, one step at a time.',
-      // To ignore a column would hide the loss of the record that should have changed it.
-      evidence: evidence.shortTopics ? evidence : { ...evidence, accept: acceptingLine(evidence.place, state, sinks) },
+      evidence: { ...evidence, accept: acceptingLine(evidence.place, state, sinks) },
       records: evidence.writers.flatMap(({ topic, partition, offset }) =>
         topic === undefined ? [] : { topic, partition: partition!, offset: offset! },
       ),

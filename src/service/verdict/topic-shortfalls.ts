@@ -49,8 +49,7 @@ function counterOf(run: RunObservation, sinks: Sinks): (id: number, topic: strin
 const textOf = ({ id, topic, wasRefused }: TopicShortfall, sinks: Sinks): string =>
   `${topic} has fewer records with the id ${id} than without faults` +
   `${wasRefused ? ', and the service gave up a send that Kafka had refused' : ''}. To check that topic, add ` +
-  `${sinks.line(topic, { allowed: ['handled-twice'] })} to \`sinks\`. If it may lose records, give it the role ` +
-  "'bookkeeping'"
+  `${sinks.line(topic, { allowed: ['handled-twice'] })} to \`sinks\``
 
 export function whyTopicIsShort(shortfalls: readonly TopicShortfall[], sinks: Sinks): string | undefined {
   const refused = shortfalls.find(({ wasRefused }) => wasRefused)

@@ -1,4 +1,5 @@
 /** The messages of a run, in columns. */
+import { databaseOn } from '../../base/database-titles.ts'
 import { apiName } from '../../kafka/protocol/api-keys.ts'
 import type { TraceEvent } from '../columnar-trace.ts'
 import { Column } from './column.ts'
@@ -64,7 +65,9 @@ export class MessageColumns {
     this.to.push(this.hosts.number(to))
     this.sentAt.push(time)
     this.arrivedAt.push(-1)
-    this.api.push(this.apis.number(apiName(frame.apiKey)) * 2 + (frame.isResponse ? 1 : 0))
+    const responder = databaseOn(from)
+    const api = this.apis.number(responder ?? databaseOn(to) ?? apiName(frame.apiKey))
+    this.api.push(api * 2 + (frame.isResponse || responder !== undefined ? 1 : 0))
     this.fate.push(0)
     this.row.push(row)
     const exchange = connection * 2 ** 31 + frame.correlationId

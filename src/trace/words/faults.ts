@@ -3,6 +3,8 @@ import { duration } from '../../base/words.ts'
 import { STALL_POINTS, type StallPoint } from '../../sim-api/pause-points.ts'
 import type { Observation } from '../../sim-api/observation.ts'
 import type { SimulationObservation } from '../../sim-api/observations/simulation.ts'
+import { databaseOn } from '../../base/database-titles.ts'
+import { CHUNK } from '../../sim-api/network.ts'
 import { apiName } from '../../kafka/protocol/api-keys.ts'
 import { type ListedMark, MARK_WORDS } from './marks.ts'
 import { count, label, unlisted, type WordsFor } from './phrases.ts'
@@ -73,13 +75,13 @@ export const FAULT_WORDS: WordsFor<SimulationObservation | Extract<Observation, 
   'message-held': ({ to, ...message }) => ({
     kind: 'note',
     weight: 1,
-    text: `sends to ${to} the ${messageName(message)} that is held up`,
+    text: `sends to ${to} the ${messageName(message, to)} that is held up`,
     label: 'message is held up',
   }),
   'held-message-delivered': ({ from, heldUs, ...message }) => ({
     kind: 'note',
     weight: 2,
-    text: `gets the ${messageName(message)} that ${from} sent ${duration(heldUs)} ago`,
+    text: `gets the ${messageName(message, from)} that ${from} sent ${duration(heldUs)} ago`,
     label: 'gets a late message',
   }),
   mark: ({ name }) => {
@@ -90,8 +92,13 @@ export const FAULT_WORDS: WordsFor<SimulationObservation | Extract<Observation, 
   },
 }
 
-const messageName = ({ apiKey, isResponse }: { readonly apiKey: number; readonly isResponse: boolean }): string =>
-  `${apiName(apiKey)} ${isResponse ? 'response' : 'request'}`
+const messageName = (
+  { apiKey, isResponse }: { readonly apiKey: number; readonly isResponse: boolean },
+  peer: string,
+): string =>
+  apiKey === CHUNK
+    ? `${databaseOn(peer) ?? 'TCP'} message`
+    : `${apiName(apiKey)} ${isResponse ? 'response' : 'request'}`
 
 const STOPPED: Readonly<Record<Of<'process-stopped'>['how'], string>> = {
   crash: 'crashes: its process is killed',

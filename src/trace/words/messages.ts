@@ -1,5 +1,6 @@
 /** Requests and responses in words, each with what it carries. */
 import { CHUNK, type Chunk, type Frame } from '../../sim-api/network.ts'
+import { databaseOn } from '../../base/database-titles.ts'
 import { ApiKey, apiName } from '../../kafka/protocol/api-keys.ts'
 import { errorName } from '../../kafka/protocol/errors.ts'
 import type {
@@ -100,7 +101,8 @@ function memberEpoch({ memberEpoch: epoch }: { readonly memberEpoch: number }): 
 
 export function describeFrame(event: FrameEvent, names: Names): EventWords {
   const { frame } = event
-  const api = apiName(frame.apiKey)
+  const database = databaseOn(event.from) ?? databaseOn(event.to)
+  const api = database === undefined ? apiName(frame.apiKey) : `${database} message`
   const zk = isZkKey(frame.apiKey) ? (frame as ZkFrame) : undefined
   const content = contentOf(zk === undefined ? frame : { ...frame, body: {} }, names)
   const errors = zk === undefined ? errorsOf(content) : zkFrameErrors(zk)

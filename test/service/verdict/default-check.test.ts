@@ -39,12 +39,19 @@ describe.each([true, false])('the ids, with `sinks`: %s,', hasSinks => {
     expect(await outcome({ handle: twice }, [1, 2])).toBe('handled-twice')
   })
 
+  it.each([true, false])('say how to accept a loss only in a run without faults: %s', async isFaultFree => {
+    const handle: Handler = (one, world) => one.fault === undefined && bills(one, world)
+    const { findings } = await verdictOf({ handle, isFaultFree }, FAULT, hasSinks)
+    expect(findings).toMatchObject([{ evidence: { accept: isFaultFree ? expect.stringContaining('allowed') : '' } }])
+    expect(findings[0]!.because!.includes('checked: false')).toBe(isFaultFree)
+  })
+
   it('show a result that is lost behind a marker, and account for it', async () => {
     expect(await verdictOf({ handle: charges(() => {}) }, FAULT, hasSinks)).toMatchObject({
       evidence: {
         id: idOf(2),
         missed: ['POST http://pay.test/charges'],
-        accept: "'POST http://pay.test/charges': { allowed: ['never-handled'] }",
+        accept: '',
       },
       counts: { records: 4, places: [{ place: 'host pay.test', reached: 3, absent: { lost: 1 } }, { reached: 4 }] },
     })

@@ -20,7 +20,7 @@ describe.each([true, false])('a topic that the service reads, with `sinks`: %s,'
 
   it('is required, unless the printed entry is added', async () => {
     expect(await verdictOf(votes(), FAULT, hasSinks)).toMatchObject({
-      evidence: { id: idOf(2), missed: ['topic votes'], accept: "'topic votes': { role: 'bookkeeping' }" },
+      evidence: { id: idOf(2), missed: ['topic votes'], accept: '' },
       counts: { places: [{}, { place: 'topic votes', isRequired: true, absent: { lost: 1 } }, { isRequired: false }] },
     })
     expect(await outcome({ ...votes(), sinks: { 'topic votes': { role: 'bookkeeping' } } })).toBe('valid')

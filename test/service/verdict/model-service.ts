@@ -129,6 +129,7 @@ class World {
 
 export interface Model extends Partial<ServiceDefinition> {
   readonly handle: Handler
+  readonly isFaultFree?: boolean
   /** Runs at each start. The fault `restart` is one. */
   readonly start?: (world: World) => void
   /** Runs after the wait for late work. */
@@ -262,7 +263,7 @@ export async function verdictOf(model: Model, deliveries: readonly Delivery[], h
   const comparison = JSON.parse(
     JSON.stringify(await compareRun(definition, trial, runs, model.stateCheck)),
   ) as ServiceComparison
-  const verdict = defaultVerdict(definition, trial, comparison)
+  const verdict = defaultVerdict(definition, trial, comparison, model)
   const findings = verdict.findings.filter(({ anomaly }) => !definition.allowed?.includes(anomaly))
   const outcome = verdict.unchecked ? 'unknown' : (findings[0]?.anomaly ?? (verdict.incomplete ? 'unknown' : 'valid'))
   return { ...verdict, ...comparison, findings, outcome, evidence: findings[0]?.evidence, paces }

@@ -104,7 +104,10 @@ describe('a row without an id', () => {
       evidence: { id: idOf(3) },
     })
     const lost = await verdictOf({ handle: hashed, allowed: ['handled-twice'] }, [...withFault(2, 'drop'), 3])
-    expect(lost).toMatchObject({ outcome: 'never-handled', evidence: { id: idOf(2), difference: 'missing' } })
+    expect(lost).toMatchObject({
+      outcome: 'never-handled',
+      evidence: { id: idOf(2), difference: 'missing', accept: '' },
+    })
   })
 
   it('is lost, and not batched, if the service drops it from each batch', async () => {

@@ -91,7 +91,7 @@ export async function reportStall(
   }
   return {
     fields: { round: experimentText(experiment), token: repeated.token, report },
-    lines: [`  repro   ${repeated.command}`, `  report  ${report ?? '(not written)'}`],
+    lines: [...(report === null ? [] : [`  report  ${report}`]), `  replay  ${repeated.command}`],
   }
 }
 
@@ -122,6 +122,6 @@ function repetitionOf(
       faults === 0
         ? 'None: it happens without any fault.'
         : `${faults === 1 ? 'One fault' : `${faults} faults`}: ${textOf(candidate)}${restart}.`,
-    howFound: `${howOften} The token repeats that experiment; the folder of the report replays this run exactly.`,
+    howFound: howOften,
   }
 }
