@@ -8,10 +8,15 @@ import { PAGE_STYLE } from '../page/page-style.ts'
 import { sentence } from '../page/page-text.ts'
 import { clusterNoteHtml } from '../page/verdict-html.ts'
 import { escapeHtml, link } from './escape.ts'
+import { sweepHtml } from './sweep-html.ts'
+import type { SweepTable } from '../../src/sweep/sweep-table.ts'
 import { count, timeSpan } from '../../src/base/words.ts'
 
 export interface CampaignPage {
   readonly totals: ResultCounts & { readonly events: number }
+  /** The result in one line. */
+  readonly summary?: string
+  readonly settings?: readonly string[]
   readonly failures: readonly CampaignFailure[]
   /** Findings about the simulated servers alone that do not fail the campaign. */
   readonly clusterBugs?: readonly CampaignFailure[]
@@ -107,15 +112,21 @@ export function campaignHtml(page: CampaignPage): string {
 <nav aria-label="Sections"><a href="#results">Results</a><a href="#coverage">Coverage</a></nav>
 </header>
 <main>
-<h1>${title}</h1>
+<h1>${title}</h1>${page.summary === undefined ? '' : `<p>${escapeHtml(page.summary)}</p>`}
 ${problems.map(problem => `<p role="note"><strong>${escapeHtml(problem)}</strong></p>`).join('\n')}
 ${(page.warnings ?? []).map(text => `<p role="note" class="warning">${escapeHtml(text)}</p>`).join('\n')}
 ${(page.notes ?? []).map(note => `<p role="note">${escapeHtml(note)}</p>`).join('\n')}
 ${[...failures, ...(page.clusterBugs ?? [])].map(failureHtml).join('\n')}
-${(page.sweeps ?? []).join('\n')}${resultsHtml(page)}${sideEffectsHtml(page)}
-${coverageHtml(page)}
+${(page.sweeps ?? []).join('\n')}${resultsHtml(page)}${linesHtml('What was checked', page.sideEffects)}
+${coverageHtml(page)}${linesHtml('Settings', page.settings)}
 </main>`,
   })
+}
+
+/** The page of a campaign that is only a sweep, as for a client library. */
+export function sweepPage(table: SweepTable, linkTo: (report: string) => string): string {
+  const body = `<main><h1>Kafka Trial</h1>${sweepHtml(table, linkTo)}</main>`
+  return framePage({ title: table.title, description: '', style: `${PAGE_STYLE}${STYLE}`, script: '', body })
 }
 
 function titleOf({ trials, unknown }: ResultCounts, failures: number): string {
@@ -159,9 +170,9 @@ ${known.length === 0 ? '' : `<h3>Known issues</h3><ul>${known.map(({ seed, workl
 </section>`
 }
 
-function sideEffectsHtml({ sideEffects = [] }: CampaignPage): string {
-  if (sideEffects.length === 0) return ''
-  return `\n<section class="block"><h2>What was checked</h2><pre>${escapeHtml(sideEffects.join('\n'))}</pre></section>`
+function linesHtml(heading: string, lines: readonly string[] = []): string {
+  if (lines.length === 0) return ''
+  return `\n<section class="block"><h2>${heading}</h2><pre>${escapeHtml(lines.join('\n'))}</pre></section>`
 }
 
 function coverageHtml({ coverage: { faults, marks } }: CampaignPage): string {

@@ -10,6 +10,10 @@ export interface CampaignOutcome {
   readonly workloads: { readonly [workload: string]: CampaignTotals }
   /** The user's own workloads that `--seeds` has left without a trial. */
   readonly withoutTrial?: readonly string[]
+  /** The simulated services that have passed their trials, of which none was an experiment of their sweep. */
+  readonly withoutExperiment?: readonly string[]
+  /** The settings in words; absent for merged shards. */
+  readonly settings?: readonly string[]
   /** Each failure once, whatever number of trials showed it. */
   readonly failures: readonly DistinctFailure[]
   /** Findings about the simulated servers alone that do not fail the campaign, each once. */

@@ -23,7 +23,9 @@ import { CampaignProgress } from './campaign-progress.ts'
 import type { CampaignName, Ending, FoundFailure, TrialRecord } from './trial-record.ts'
 import { without } from '../base/without.ts'
 import { count } from '../base/words.ts'
-import type { CampaignOutput } from './core/output.ts'
+import { type CampaignOutput, printStep } from './core/output.ts'
+import { unknownPrinter } from './print-unknown.ts'
+import { hasSweep } from '../subjects/simulation/sweep-trials.ts'
 import { supports } from '../config/service-runtimes.ts'
 import type { SubjectResult } from './core/subject.ts'
 
@@ -55,6 +57,7 @@ export class CampaignRecord {
   private request: CampaignRequest
   private readonly reporters: readonly TrialListener[]
   private readonly output: CampaignOutput
+  private readonly printUnknown: ReturnType<typeof unknownPrinter>
   private readonly isVerbose: boolean
   private readonly startedAt = Date.now()
   private readonly tally: CampaignTally
@@ -84,6 +87,7 @@ export class CampaignRecord {
       ? [seedLogger(request, reporters, text => output.warn(text)), ...reporters]
       : reporters
     this.output = output
+    this.printUnknown = unknownPrinter(output)
     this.isVerbose = isVerbose
     this.tally = new CampaignTally(
       request.unknown === 'fail',
@@ -110,7 +114,7 @@ export class CampaignRecord {
     if (isHopeless === true)
       this.hopeless ??= `stopped: ${workload} does not work even without faults, so further trials would show nothing`
     const record = without(summary, ['failure', 'clusterBug', 'isRepeated', 'reported', 'isHopeless'])
-    if (summary.verdict === 'unknown') this.printUnknown(withOrigin(record, this.request))
+    if (summary.verdict === 'unknown') this.tellUnknown(withOrigin(record, this.request))
     if (nondeterminism !== undefined) this.output.line(describeDifference(workload, seed, nondeterminism))
     if (failure !== undefined)
       this.pendingReports.push(this.keepFailing(record, 'failure', failure, isRepeated, reported))
@@ -161,6 +165,10 @@ export class CampaignRecord {
     return {
       ...result,
       withoutTrial: ended === 'time' ? [] : untried,
+      withoutExperiment: request.workloads
+        .filter(one => request.kafka === undefined && hasSweep(request, one))
+        .map(({ name }) => name)
+        .filter(name => result.workloads[name]?.invalid === 0 && !passes?.some(({ workload }) => workload === name)),
       ...(passes && { passes }),
       campaign,
       planned,
@@ -232,7 +240,10 @@ export class CampaignRecord {
   private tell(failure: ReportedFailure, { countsFrom = 0, workload }: TrialRecord): void {
     this.untold.push({ failure, countsFrom })
     if (countsFrom > this.reached)
-      this.output.note(`${workload}: ${failure.anomaly} was seen; the sweep goes on, since it may still find a loss`)
+      printStep(
+        `${workload}: ${failure.anomaly} was seen; the sweep goes on, since it may still find a loss`,
+        this.output,
+      )
     this.tellUntil(this.reached)
   }
 
@@ -279,15 +290,10 @@ export class CampaignRecord {
     return { ...failure, ...(isWritten ? {} : { report: null }), ...(error === undefined ? {} : { error }) }
   }
 
-  private printUnknown({ seed, workload, reason = '', crash, mistake, command }: TrialRecord): void {
+  private tellUnknown({ reason = '', crash, mistake, ...trial }: TrialRecord): void {
     if (crash !== undefined)
-      this.output.line(
-        `the harness failed on seed ${seed} of ${workload}: ${this.isVerbose ? crash : crash.split('\n')[0]}`,
-      )
-    else if (this.request.unknown !== 'ignore' && mistake === undefined)
-      this.output.line(`unknown: seed ${seed} of ${workload}: ${reason}`)
-    else return
-    if (command !== undefined) this.output.line(`  seed    ${command}`)
+      this.printUnknown({ ...trial, reason: this.isVerbose ? crash : crash.split('\n')[0]! }, 'the harness failed on')
+    else if (this.request.unknown !== 'ignore' && mistake === undefined) this.printUnknown({ ...trial, reason })
   }
 
   printProgress(): void {

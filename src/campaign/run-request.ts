@@ -5,7 +5,6 @@ import { homeOf } from '../replay/reproduce-lines.ts'
 import { checkWritable } from '../run-store/write-file.ts'
 import { settingWarnings } from '../config/given-settings.ts'
 import { generatePlan } from '../plan/generate-plan.ts'
-import { faultList } from '../plan/sweep/chosen-faults.ts'
 import { trialSeed } from '../plan/seed-random.ts'
 import type { SimulatedOptions } from '../subjects/simulation/options.ts'
 import { SimulatedSubject } from '../subjects/simulation/simulated-subject.ts'
@@ -89,11 +88,8 @@ async function processSubjects(
   output: CampaignOutput,
   { signal, ownWorkloads }: Execution,
 ): Promise<Subject[]> {
-  const { workloads, baseSeed: seed, commands, shard, failOnClusterBug } = request
+  const { workloads, baseSeed: seed, commands, failOnClusterBug } = request
   if (workloads.length === 0) return []
-  const faults = commands.scenario === undefined ? `; faults ${faultList(commands.faults)}` : ''
-  const part = shard === undefined ? '' : `; shard ${shard.index + 1} of ${shard.of}`
-  output.note(`base seed ${seed}; real processes of ${workloads.map(one => one.name).join(', ')}${faults}${part}`)
   if (commands.faultWarning !== undefined) output.warn(`warning: ${commands.faultWarning}`)
   const { processSubject } = await import('../subjects/process/campaign/run-command.ts')
   const { metadata } = request.generate

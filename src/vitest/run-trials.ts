@@ -82,8 +82,11 @@ function withoutTrials({ thresholds }: CampaignRequest, hasRegressions: boolean,
 /** Test runners show the first line in their summary, so the worst finding comes first. */
 function errorText(outcome: CampaignOutcome, output: TestOutput): string {
   const { failures, problems, campaign } = outcome
-  const found = failures.toSorted((a, b) => Number(isMinor(a.anomaly)) - Number(isMinor(b.anomaly))).map(failureText)
-  const lines = found.length > 0 ? found : [...unknownLines(outcome), ...problems, ...output.lines]
+  const found = failures.toSorted((a, b) => Number(isMinor(a.anomaly)) - Number(isMinor(b.anomaly)))
+  const unknown = unknownLines(outcome)
+  const [first] = outcome.undecided
+  const further = output.lines.filter(line => !unknown.includes(line) && !(first && line.endsWith(`: ${first.reason}`)))
+  const lines = found.length > 0 ? found.map(({ text }) => text) : [...unknown, ...problems, ...further]
   return [...lines, ...output.errors, `  base seed ${campaign.baseSeed}`].join('\n')
 }
 
@@ -91,6 +94,6 @@ function unknownLines({ undecided: [first], totals }: CampaignOutcome): string[]
   if (first === undefined) return []
   return [
     `${totals.unknown} of ${totals.trials} trials are unknown; the first: seed ${first.seed}: ${first.reason}`,
-    ...(first.command === undefined ? [] : [`  seed    ${first.command}`]),
+    ...(first.command === undefined ? [] : [`  replay  ${first.command}`]),
   ]
 }

@@ -70,17 +70,15 @@ describe('a campaign that is killed', LONG, () => {
       `<error message="the campaign with base seed d was killed or is still running: its file has ${finished.length} of 6 trials"/>`,
     )
     // The summary leaves standard output to the XML.
-    expect(merged.stderr).toMatch(/^\d trials?: /)
+    expect(merged.stderr).toMatch(/^\d trials?: /m)
   }, 60_000)
 
   it('goes on with the trials that have no result yet, and ends as if nothing had happened', async () => {
     const { code, stdout } = await trial(cwd, 'run', '--resume', '--progress', 'none')
     expect(code).toBe(1)
     expect(stdout).toContain(`going on after ${count(finished.length, 'finished trial')}`)
-    expect(stdout).toMatch(
-      /\nFAIL doom {2}It had to be\.[^]*\nfound doom in .*\n {2}seed .*\n {2}2 more trials fail alike: seeds \w+, \w+\n$/,
-    )
-    expect(stdout).toContain('\n6 trials: 3 valid, 3 invalid, ')
+    expect(stdout).toMatch(/\nFAIL doom {2}It had to be\.[^]*\ndoom: 2 more trials fail alike: seeds \w+, \w+\n/)
+    expect(stdout).toContain('\n6 trials: 3 valid, 3 invalid in ')
     expect(stdout).not.toMatch(/isr-shrink|marks:/)
     const all = linesIn(lines)
     expect(all.map(({ index }) => index).sort()).toEqual([0, 1, 2, 3, 4, 5])
@@ -126,14 +124,14 @@ describe('shards', LONG, () => {
     await Promise.all([shard(1), shard(2)])
     expect(await trial(cwd, 'merge', '1.jsonl', '2.jsonl')).toMatchObject({
       code: 0,
-      stdout: expect.stringMatching(/^2 trials: 2 valid, .*\n$/),
+      stdout: expect.stringMatching(/^2 trials: 2 valid\n$/),
     })
     // What PowerShell's `>` makes of a file.
     writeFileSync(join(cwd, '2-utf16.jsonl'), `\ufeff${readFileSync(join(cwd, '2.jsonl'), 'utf8')}`, 'utf16le')
     expect(await trial(cwd, 'merge', '1.jsonl', '2-utf16.jsonl')).toMatchObject({ code: 0 })
     expect(await trial(cwd, 'merge', '1.jsonl')).toMatchObject({
       code: 4,
-      stdout: expect.stringContaining('\nshard 2/2 of the campaign with base seed d is missing: give its file, too\n'),
+      stdout: expect.stringContaining('shard 2/2 of the campaign with base seed d is missing: give its file, too\n'),
     })
   }, 120_000)
 })

@@ -37,9 +37,7 @@ describe('a run that is kept with --out', LONG, () => {
   it('is the only one of a campaign with workloads of its own', () => {
     expect(outcomes.get('run')).toMatchObject({
       code: 1,
-      stdout: expect.stringMatching(
-        /1 trial of speaker; .*\nonly the workloads of trial\.config\.ts; `.* run all` adds/,
-      ),
+      stdout: expect.stringMatching(/1 trial of speaker, seed /),
     })
   })
 

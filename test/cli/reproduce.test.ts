@@ -70,8 +70,8 @@ describe('a healthy campaign', () => {
       undecided: [],
       baseSeed: 'd',
     })
-    expect(stdout).toContain('base seed d; 2 trials of produce-consume; 1 worker')
-    expect(stdout).toMatch(/\n2 trials: 2 valid, 0 invalid, 0 unknown, 0 known; \d.* of virtual time in \d.*\n$/)
+    expect(stdout).toContain('2 trials of produce-consume, seed d')
+    expect(stdout).toMatch(/\n2 trials: 2 valid in \d.*\n$/)
     expect(filesIn(cwd)).toEqual(['results.json'])
   })
 })

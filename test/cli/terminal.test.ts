@@ -24,7 +24,7 @@ describe('a failure', LONG, () => {
     const command = (label: string): string => new RegExp(`^ {2}${label} +(.*)`, 'm').exec(stdout)![1]!
     expect(code).toBe(1)
     expect(stdout).not.toMatch(TOKEN)
-    expect(stdout).toMatch(/^FAIL wrong-word[^]*^1 trial: [^]*^found wrong-word/m)
+    expect(stdout).toMatch(/^FAIL wrong-word[^]*^1 trial: /m)
     expect(command('repro')).toContain(` replay ${id} --out kept`)
     expect(await paste(cwd, command('repro'))).toMatchObject({ code: 1, stdout: expect.stringMatching(TOKEN) })
     expect((await paste(cwd, command('token'))).stdout).toMatch(TOKEN)

@@ -1,18 +1,23 @@
-/** Tests a client library, and prints its failures as they come, its table and its verdict. */
+/** Tests a client library, and prints its failures as they come, the faults that were tried, and its verdict. */
+import { sweepPage } from '../../../reports/html/campaign-html.ts'
 import type { ExitCode } from '../../base/exit-code.ts'
 import type { OutcomeCase } from '../../base/outcome.ts'
 import { count } from '../../base/words.ts'
+import { keepCampaignPage, linkFrom } from '../../run-store/campaign-page.ts'
 import type { ReportedFailure } from '../../run-store/report-failure.ts'
 import type { LibraryRequest } from '../../subjects/client/library-request.ts'
 import { testLibrary } from '../../subjects/client/test-library.ts'
 import { type SweepTable, sweepTable } from '../../sweep/sweep-table.ts'
 import type { Sweep } from '../../sweep/sweep.ts'
+import { packageVersion } from '../command-context.ts'
 import { onInterrupt } from '../interrupt.ts'
 import type { CliOutput } from '../output.ts'
 import { printFailure } from '../print-failure.ts'
 import type { Reporters } from '../reporters/reporter-option.ts'
 import { failureCase } from '../run/campaign-cases.ts'
+import { printFaults, printField } from '../run/service-summary.ts'
 import { sweepLines } from '../run/sweep-lines.ts'
+import { incompleteSweep } from '../run/totals-line.ts'
 
 const COLORS = { valid: 'green', invalid: 'red', unknown: 'yellow' } as const
 
@@ -20,11 +25,21 @@ export async function testClient(request: LibraryRequest, reporters: Reporters, 
   const print = ({ text, report }: ReportedFailure): void => printFailure({ text, token: null, report }, output)
   const interrupt = onInterrupt(output, 'interrupted: stopping the processes')
   if (request.faultWarning !== undefined) output.warn(`warning: ${request.faultWarning}`)
-  output.note(`seed ${request.seed}`)
+  output.note(
+    `kafka-trial ${packageVersion()}: ${request.programs.map(({ name }) => name).join(' and ')} of a client library, seed ${request.seed}`,
+  )
   const tested = testLibrary({ ...request, signal: interrupt.signal }, output, print).finally(() => interrupt.done())
   const { name, verdict, reason, sweep, warnings, failures, blame, clusterBug } = await tested
-  if (sweep.tried.length > 0) for (const line of sweepLines(tableOf(name, sweep, failures))) output.line(line)
+  const table = tableOf(name, sweep, failures)
   if (clusterBug !== undefined) print(clusterBug)
+  if (sweep.tried.length > 0) {
+    if (output.verbose) for (const line of sweepLines(table)) output.row(line)
+    const page = request.writesReports
+      ? keepCampaignPage(request.out, sweepPage(table, linkFrom(request.out)), sentence => output.warn(sentence))
+      : undefined
+    if (verdict !== 'invalid') printFaults(table, undefined, output)
+    if (page !== undefined && (verdict !== 'invalid' || output.verbose)) printField('report', [page], output)
+  }
   for (const warning of warnings) output.line(`note: ${warning}`)
   const injected = sweep.tried.filter(({ isInjected }) => isInjected).length
   const message = {
@@ -33,7 +48,7 @@ export async function testClient(request: LibraryRequest, reporters: Reporters, 
     unknown: reason,
   }[verdict]
   const summary = `${verdict}: ${message}`
-  output.line(output.style(COLORS[verdict], summary))
+  output.line(output.style(COLORS[verdict], [summary, ...incompleteSweep(sweep)].join('; ')))
   const cases: OutcomeCase[] = [
     ...(verdict === 'invalid' ? failures.map(one => failureCase(one)) : [{ name, status: verdict, message }]),
     ...(clusterBug === undefined ? [] : [{ ...failureCase(clusterBug), status: 'warning' } as const]),

@@ -14,6 +14,7 @@ import type { CampaignOutcome } from '../../campaign/campaign-outcome.ts'
 import { readThresholds, UNKNOWN_MEANINGS } from '../../campaign/request/campaign-settings.ts'
 import { CampaignTally } from '../../campaign/campaign-tally.ts'
 import { MergedFiles } from '../../campaign/merge-files.ts'
+import { unknownPrinter } from '../../campaign/print-unknown.ts'
 import { outcomeOfCampaign, printOutcome } from '../run/print-outcome.ts'
 import { type CampaignName, failingOnClusterBug } from '../../campaign/trial-record.ts'
 import { isSwitchedOn } from '../../campaign/request/switches.ts'
@@ -77,8 +78,10 @@ async function merge(files: readonly string[], flags: MergeFlags, output: CliOut
     wallSeconds: null,
     problems: [...missed, ...tally.problems],
   }
+  const printUnknown = unknownPrinter(output)
+  if (unknown !== 'ignore') for (const trial of outcome.undecided) printUnknown(trial)
   const code = tally.exitCode(missed.length > 0)
-  return printOutcome(outcomeOfCampaign(outcome, code), flags.marks === true, reporters, output)
+  return printOutcome(outcomeOfCampaign(outcome, code), { showsMarks: flags.marks === true }, reporters, output)
 }
 
 /** The name of all campaigns together: their base seeds and builds, each once. The rest is from the first campaign. */

@@ -2,6 +2,8 @@
 import { availableParallelism } from 'node:os'
 import { type Command, Option } from 'commander'
 import { CHECKER_GROUPS, CHECKERS } from '../../../checkers/index.ts'
+import { keepCampaignPage } from '../../run-store/campaign-page.ts'
+import { campaignPage } from '../reporters/html-reporter.ts'
 import { pruneRuns } from '../../run-store/prune-runs.ts'
 import { trialCommand } from '../../replay/shell-command.ts'
 import { DEFAULT_OUT, prepareOut } from '../../run-store/write-artifacts.ts'
@@ -18,7 +20,7 @@ import { type RunRequest, runRequestOf, type RunFlags } from '../run/run-request
 import { pruneCampaigns } from '../../campaign/campaign-state.ts'
 import { KAFKA_HOME_HELP, prepareKafka } from '../run/kafka-request.ts'
 import { type CampaignReporters, outcomeOfCampaign, printOutcome } from '../run/print-outcome.ts'
-import { listTrials, printConfig, printHeader } from '../run/print-request.ts'
+import { listTrials, printConfig, printHeader, settingTexts } from '../run/print-request.ts'
 import { isShortCampaign, optimiseLess } from '../run/short-campaign.ts'
 import { watchRuns } from '../watch/watch-runs.ts'
 import { repeatIfWatched, seedOfWatch, watchedExecutor } from '../watch/watched-run.ts'
@@ -173,7 +175,7 @@ async function run(command: Command, words: readonly string[], typed: RunFlags, 
   const request = await runRequestOf(command, names, given, output)
   // The environment and the config file may also set `watch`.
   if (request.flags.watch === true && !isWatched) return watchRuns(given.config, output)
-  const { flags, workloads, writesReports } = request
+  const { flags, writesReports } = request
   // The folder must exist before the reporters are created, because they may write files beside the reports.
   if (writesReports && flags.printConfig !== true && flags.list !== true) prepareOut(flags.out)
   const reporter = [...flags.reporter, ...(flags.addReporter ?? [])]
@@ -184,8 +186,7 @@ async function run(command: Command, words: readonly string[], typed: RunFlags, 
   // These two print to standard output, whichever reporter has taken it.
   if (flags.printConfig === true) return printConfig(request, new CliOutput(typed))
   if (flags.list === true) return listTrials(request, new CliOutput(typed))
-  const withTrials = workloads.filter(one => supports(one, 'deterministic'))
-  if (withTrials.length > 0) printHeader({ ...request, workloads: withTrials }, output)
+  printHeader(request, output)
   if (request.kafka !== undefined) await prepareKafka(request, output)
   return runAndReport(request, reporters, output).finally(() => request.starter?.close())
 }
@@ -218,7 +219,12 @@ async function runAndReport(request: RunRequest, reporters: CampaignReporters, o
     output.note(`to go on: ${trialCommand('run', ...place, '--resume')}`)
   }
   const code = interrupt.code ?? record.exitCode()
-  printOutcome(outcomeOfCampaign(outcome, code), flags.marks === true, reporters, output)
+  const described = outcomeOfCampaign({ ...outcome, settings: settingTexts(request, true) }, code)
+  const page =
+    writesReports && request.workloads.some(({ isService }) => isService === true)
+      ? keepCampaignPage(flags.out, campaignPage(described, flags.out), sentence => output.warn(sentence))
+      : undefined
+  printOutcome(described, { showsMarks: flags.marks === true, page }, reporters, output)
   await fleet?.end(outcome.ended !== 'interrupted')
   record.printMistake()
   return code

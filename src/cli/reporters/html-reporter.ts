@@ -1,8 +1,9 @@
 /** Reporter that makes an HTML page of the campaign, with links to the reports of its failures. */
-import { dirname, relative, sep } from 'node:path'
+import { dirname } from 'node:path'
 import { type CampaignFailure, campaignHtml } from '../../../reports/html/campaign-html.ts'
 import { sweepHtml } from '../../../reports/html/sweep-html.ts'
 import { FAULT_KINDS } from '../../nemesis/fault.ts'
+import { linkFrom } from '../../run-store/campaign-page.ts'
 import { firedMark } from '../../trial/coverage/fault-coverage.ts'
 import {
   allProblems,
@@ -14,13 +15,14 @@ import {
 import { warningLines } from '../../campaign/campaign-warnings.ts'
 import { noteLines, reachedMarks, sideEffectLines } from '../run/campaign-summary.ts'
 import { sweepTablesOf } from '../run/sweep-lines.ts'
+import { totalsOf } from '../run/totals-line.ts'
 import { textReporter } from './reporter.ts'
 
 export const HTML = textReporter<CampaignOutcome>('html', (outcome, path) => campaignPage(outcome, dirname(path ?? '')))
 
 /** Links lead from the folder of the page to the reports. */
-function campaignPage(outcome: CampaignOutcome, folder: string): string {
-  const linkTo = (report: string): string => relative(folder, report).split(sep).map(encodeURIComponent).join('/')
+export function campaignPage(outcome: CampaignOutcome, folder: string): string {
+  const linkTo = linkFrom(folder)
   const shown = (failure: DistinctFailure): CampaignFailure => ({
     story: [],
     why: '',
@@ -33,6 +35,7 @@ function campaignPage(outcome: CampaignOutcome, folder: string): string {
   const { marks } = outcome.totals
   return campaignHtml({
     ...outcome,
+    summary: totalsOf(outcome),
     baseSeed: outcome.campaign.baseSeed,
     build: outcome.campaign.build,
     problems: allProblems(outcome),

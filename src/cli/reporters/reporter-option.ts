@@ -111,7 +111,6 @@ export function openReporters<O extends Outcome = Outcome>(
       const current = (): O => ({ ...outcome, exitCode: withWriteFailure(code) })
       for (const { isFile, onEnd } of listeners) if (!isFile) onEnd?.(current())
       printSummary?.()
-      for (const { afterSummary } of listeners) afterSummary?.(current())
       // Files come last, so that the findings are on the screen even if a write blocks.
       for (const { isFile, onEnd } of listeners) if (isFile) onEnd?.(current())
       return code

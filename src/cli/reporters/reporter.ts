@@ -22,8 +22,6 @@ export interface ReporterDestination {
 
 export interface Reporter<O> extends TrialListener {
   readonly onEnd?: (outcome: O) => void
-  /** Called after the summary is printed, for output that must be last on the screen. */
-  readonly afterSummary?: (outcome: O) => void
 }
 
 type TextOf<O> = (outcome: O, path: string | undefined) => string

@@ -13,12 +13,12 @@ import {
   seedLines,
 } from '../../campaign/campaign-outcome.ts'
 import { warningLines } from '../../campaign/campaign-warnings.ts'
-import { lossLines, noteLines, sideEffectLines, totalsOf } from '../run/campaign-summary.ts'
+import { lossLines, noteLines, sideEffectLines } from '../run/campaign-summary.ts'
 import { fileReporter, type Reporter, type ReporterDefinition } from './reporter.ts'
 import { printFailure } from '../print-failure.ts'
-import { wrapped } from '../wrap.ts'
+import { totalsOf } from '../run/totals-line.ts'
 
-/** Prints the story of each failure when it is found, and a line for each below the summary. */
+/** Prints the story of each failure when it is found. */
 export const PRETTY: ReporterDefinition<CampaignOutcome> = {
   name: 'pretty',
   create: ({ output, path }) =>
@@ -33,35 +33,29 @@ export const PRETTY: ReporterDefinition<CampaignOutcome> = {
 }
 
 function prettyPrinter(output: CliOutput): Reporter<CampaignOutcome> {
-  const printed = new Set<string>()
+  const printed = new Map<string, ReportedFailure>()
   const print = (failure: ReportedFailure): void => {
-    printed.add(failure.seed)
-    output.line()
+    if (printed.size === 0) output.line()
+    printed.set(failure.seed, failure)
     printFailure(failure, output)
+    output.line()
   }
   return {
-    onFailure: failure => {
-      print(failure)
-      output.line()
-    },
-    afterSummary: ({ failures, clusterBugs }) => {
+    onFailure: print,
+    onEnd: ({ failures, clusterBugs }) => {
       const all = [...clusterBugs, ...failures]
       // Failures of an earlier process or of another shard were not printed yet, and their folders may be elsewhere.
-      const others = all.filter(({ seed }) => !printed.has(seed))
-      for (const one of others) print(one.report !== null && existsSync(one.report) ? one : { ...one, report: null })
-      if (others.length > 0) output.line()
+      for (const one of all.filter(({ seed }) => !printed.has(seed)))
+        print(one.report !== null && existsSync(one.report) ? one : { ...one, report: null })
       for (const failure of all) {
-        const { anomaly, workload, seed, token, command, report, isClusterBug } = failure
-        const found = isClusterBug === true ? `found ${anomaly} (not your code)` : `found ${anomaly}`
-        // If the report could not be written, the run id in the story names nothing.
-        const where = report ?? (token === null ? 'no report was written' : command)
-        output.line(
-          `${output.style(isClusterBug === true ? 'yellow' : 'red', found)} in ${workload}, seed ${seed}: ${where}`,
-        )
-        for (const line of seedLines(failure)) output.line(line)
+        const { anomaly, workload, seed, command, report } = failure
+        // The story was printed before the write failed, so its run id names nothing.
+        if (report === null && printed.get(seed)!.report !== null)
+          output.line(`${anomaly} has no report; to replay it: ${command}`)
+        if (output.verbose)
+          for (const line of [`found ${anomaly} in ${workload}, seed ${seed}`, ...seedLines(failure)]) output.line(line)
         const alike = othersOf(failure)
-        if (alike !== undefined)
-          for (const line of wrapped(`  ${alike}`, output.columns ?? Infinity, 4)) output.line(line)
+        if (alike !== undefined) output.line(`${anomaly}: ${alike}`)
       }
     },
   }
@@ -77,7 +71,7 @@ export const LINE: ReporterDefinition<CampaignOutcome> = {
         printed.add(failure.seed)
         output.line(lineOf(failure))
       },
-      afterSummary: outcome => {
+      onEnd: outcome => {
         for (const failure of allFound(outcome)) {
           const others = othersOf(failure)
           // Failures of an earlier process or of another shard were not printed yet.
@@ -96,8 +90,8 @@ export const DOT: ReporterDefinition<CampaignOutcome> = {
     return {
       ...(path === undefined
         ? {
-            onEnd: () => output.line(),
-            afterSummary: outcome => {
+            onEnd: outcome => {
+              output.line()
               for (const line of linesOf(outcome)) output.line(line)
             },
           }

@@ -2,7 +2,7 @@
  * Prints the end of a campaign: what the configuration permits or Kafka is known for, the totals, and what keeps the
  * campaign from being passed; with `--marks` also each mark, a count of how often something rare happened.
  */
-import { sourceOf } from '../../../checkers/known-source.ts'
+import { isClientBug, sourceOf } from '../../../checkers/known-source.ts'
 import { FAULT_KINDS } from '../../nemesis/fault.ts'
 import { coreMarksOf, type MarkCounts } from '../../trial/coverage/coverage.ts'
 import { FAULT_EVENTS, firedMark, isFaultMark, underMark } from '../../trial/coverage/fault-coverage.ts'
@@ -11,28 +11,47 @@ import { placeLines } from '../../trial/users/place-counts.ts'
 import type { CliOutput } from '../output.ts'
 import { type CampaignOutcome, clusterBugLines } from '../../campaign/campaign-outcome.ts'
 import { sweepLines, sweepTablesOf } from './sweep-lines.ts'
+import { printField, printServices } from './service-summary.ts'
+import { processSweeps, totalsOf } from './totals-line.ts'
+import { groupBy } from '../../base/group-by.ts'
 import { table } from '../table.ts'
 import { count, timeSpan } from '../../base/words.ts'
 import { campaignWarnings, warningLines } from '../../campaign/campaign-warnings.ts'
 
-export function summarise(outcome: CampaignOutcome, showsMarks: boolean, output: CliOutput): void {
-  const { totals, known, unlistedKnown = {}, problems } = outcome
-  if (showsMarks) for (const line of marksOf(totals.marks)) output.line(line)
+export interface SummaryOptions {
+  readonly showsMarks: boolean
+  /** The path of the HTML page that has the details. */
+  readonly page?: string | undefined
+}
+
+export function summarise(outcome: CampaignOutcome, { showsMarks, page }: SummaryOptions, output: CliOutput): void {
+  const { totals, problems } = outcome
+  if (showsMarks) for (const line of marksOf(totals.marks)) output.row(line)
+  if (output.verbose) {
+    for (const line of sideEffectLines(outcome)) output.row(line)
+    for (const line of noteLines(outcome)) output.line(line)
+    output.line(`${timeSpan(totals.virtualUs / 1000)} of virtual time`)
+  }
+  const hasServices = printServices(outcome, output)
+  if (page !== undefined && (hasServices || output.verbose)) printField('report', [page], output)
   for (const sentence of campaignWarnings(totals)) output.warn(sentence)
   for (const line of allowedLines(totals)) output.note(line)
-  const issues = new Map(known.map(({ mend, link }) => [mend, link]))
-  for (const [mend, link] of issues)
-    output.line(
-      `known: ${count(known.filter(one => one.mend === mend).length + (unlistedKnown[mend] ?? 0), 'finding')} by ${mend} ` +
-        `(${sourceOf({ mend })}), ${link}`,
-    )
-  for (const line of clusterBugLines(outcome)) output.line(line)
-  for (const line of sideEffectLines(outcome)) output.line(line)
-  for (const line of noteLines(outcome)) output.line(line)
-  for (const line of lossLines(totals)) output.line(line)
+  for (const line of [...lossLines(totals), ...knownLines(outcome, output.verbose), ...clusterBugLines(outcome)])
+    output.line(line)
   for (const line of warningLines(outcome)) output.line(output.style('yellow', line))
-  output.line(totalsOf(outcome))
   for (const problem of problems) output.line(problem)
+  output.line(totalsOf(outcome))
+}
+
+/** `trial explain` has the link of a Kafka issue, but not that of a client's bug. */
+function knownLines({ known, unlistedKnown = {} }: CampaignOutcome, isVerbose: boolean): readonly string[] {
+  return [...groupBy(known, sourceOf)].map(([source, findings]) => {
+    const issues = [...groupBy(findings, ({ mend }) => mend)].map(([mend, same]) => {
+      const link = isVerbose || isClientBug({ mend }) ? `, ${same[0]!.link}` : ''
+      return `${mend} (${count(same.length + (unlistedKnown[mend] ?? 0), 'finding')}${link})`
+    })
+    return `${source}: ${issues.join(', ')}`
+  })
 }
 
 /** Tells apart what the user has accepted, what Kafka did to the user's records, and what it did to others. */
@@ -70,13 +89,13 @@ export function lossLines({ anomalies }: CampaignOutcome['totals']): readonly st
 export function sideEffectLines(outcome: CampaignOutcome, linesOf = sweepLines): readonly string[] {
   const sweeps = sweepTablesOf(outcome)
   const commands = processSweeps(outcome).map(({ workload }) => workload)
-  return Object.entries(outcome.workloads).flatMap(([name, { sideEffects, faultsAtWork }]) => [
+  return Object.entries(outcome.workloads).flatMap(([name, { sideEffects, faultsAtWork, invalid }]) => [
     ...(sideEffects === undefined || sideEffects.places.length + (sideEffects.state?.length ?? 0) === 0
       ? []
       : [`side effects of ${name}:`, ...placeLines(sideEffects).map(line => `  ${line}`)]),
     ...(sweeps.has(name) ? linesOf(sweeps.get(name)!) : []),
-    // Each fault of real processes is in the table.
-    ...(faultsAtWork && !commands.includes(name) ? triedLines(name, faultsAtWork) : []),
+    // Each fault of real processes is in the table. The counts omit invalid trials, and so the fault of a failure.
+    ...(faultsAtWork && invalid === 0 && !commands.includes(name) ? triedLines(name, faultsAtWork) : []),
   ])
 }
 
@@ -93,28 +112,6 @@ function triedLines(name: string, faultsAtWork: MarkCounts): string[] {
 
 export const noteLines = ({ workloads }: CampaignOutcome): readonly string[] =>
   Object.entries(workloads).flatMap(([name, { notes }]) => noteTexts(notes).map(text => `note on ${name}: ${text}`))
-
-const processSweeps = ({ passes = [] }: CampaignOutcome) => passes.filter(({ network }) => network !== undefined)
-
-/** A sweep of real processes has one verdict, so the totals count it as one trial. */
-function whatRan(outcome: CampaignOutcome): string {
-  const swept = processSweeps(outcome)
-  const names = [...new Set(swept.map(({ workload }) => workload))]
-  const sweeps = names.reduce((sum, name) => sum + outcome.workloads[name]!.trials, 0)
-  const trials = outcome.totals.trials - sweeps
-  if (sweeps === 0) return count(trials, 'trial')
-  const ofSweeps = `${count(sweeps, 'sweep')} with ${count(swept.flatMap(({ tried }) => tried).length, 'experiment')}`
-  return trials === 0 ? ofSweeps : `${count(trials, 'trial')} and ${ofSweeps}`
-}
-
-export function totalsOf(outcome: CampaignOutcome): string {
-  const { totals, wallSeconds } = outcome
-  const { valid, invalid, unknown, known, virtualUs } = totals
-  return (
-    `${whatRan(outcome)}: ${valid} valid, ${invalid} invalid, ${unknown} unknown, ${known} known; ` +
-    `${timeSpan(virtualUs / 1000)} of virtual time${wallSeconds === null ? '' : ` in ${timeSpan(wallSeconds * 1000)}`}`
-  )
-}
 
 /**
  * How often each mark was reached, without the marks of faults. Those of `coreMarksOf` are always listed, with 0 if they were

@@ -11,7 +11,8 @@ import { campaignJson } from '../reporters/json-reporters.ts'
 import type { Reporters } from '../reporters/reporter-option.ts'
 import { campaignCases } from './campaign-cases.ts'
 import { campaignMarkdown } from './campaign-markdown.ts'
-import { summarise, totalsOf } from './campaign-summary.ts'
+import { summarise, type SummaryOptions } from './campaign-summary.ts'
+import { totalsOf } from './totals-line.ts'
 
 export type CampaignReporters = Reporters<Outcome & CampaignOutcome>
 
@@ -30,13 +31,13 @@ export const outcomeOfCampaign = (campaign: CampaignOutcome, exitCode: ExitCode)
 
 export function printOutcome(
   outcome: Outcome & CampaignOutcome,
-  showsMarks: boolean,
+  options: SummaryOptions,
   reporters: CampaignReporters,
   output: CliOutput,
 ): ExitCode {
   const path = process.env['GITHUB_STEP_SUMMARY'] ?? ''
   const before = sizeOf(path)
-  const code = reporters.deliver(outcome, undefined, () => summarise(outcome, showsMarks, output))
+  const code = reporters.deliver(outcome, undefined, () => summarise(outcome, options, output))
   // If the size has changed, a reporter or standard output has already written a summary into this file.
   if (path !== '' && sizeOf(path) === before)
     addStepSummary(path, { ...outcome, exitCode: withWriteFailure(code) }, output)

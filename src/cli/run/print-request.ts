@@ -17,8 +17,12 @@ import { earlierTrials, isShardWithoutBlock } from '../../campaign/campaign-requ
 import type { RunRequest } from './run-request.ts'
 import { count, timeSpan } from '../../base/words.ts'
 import { supports } from '../../config/service-runtimes.ts'
+import { faultList } from '../../plan/sweep/chosen-faults.ts'
+import type { Workload } from '../../../workloads/contract.ts'
 
 const MAX_LISTED = 1_000
+/** The header only counts the workloads if there are more. */
+const MAX_NAMED = 5
 
 /** `--print-config`. */
 export function printConfig(request: RunRequest, output: CliOutput): ExitCode {
@@ -85,61 +89,85 @@ function replacementOf(index: number, { generate, workloads, search, kafka }: Ru
   return position === undefined ? '' : `; experiment ${position + 1} of the sweep replaces these faults, if it exists`
 }
 
+const hasTrials = (workload: Workload): boolean => supports(workload, 'deterministic')
+const namesOf = (workloads: readonly Workload[]): string => workloads.map(({ name }) => name).join(', ')
+
+type Setting = readonly [text: string, isDefault: boolean]
+
+function trialSettings(request: RunRequest): readonly Setting[] {
+  const { generate, search, corpus, flags } = request
+  const { families, faultRate, profile, defects, mends, wire, beyondBudget, experiments = [], scenario } = generate
+  const workloads = request.workloads.filter(hasTrials)
+  if (workloads.length === 0) return []
+  const services = workloads.filter(({ isService }) => isService === true)
+  const typical = allowsTypical(generate) ? services : []
+  const areAllTypical = typical.length === workloads.length
+  const hasAll = services.length > 0 ? families.length === ALL_FAMILIES.length : hasClusterFamilies(families)
+  const withCluster = workloads.filter(({ given }) => given?.cluster !== undefined)
+  const chosen = [...families, ...FAULT_NAMES.filter(name => experiments.includes(faultNamed(name)))]
+  const all = areAllTypical ? 'typical' : 'all'
+  const start =
+    flags.corpus === undefined ? '' : `, beginning with ${count(corpus.length, 'plan')} of '${flags.corpus}'`
+  const settings: readonly (Setting | false)[] = [
+    metadataOf(generate) === 'zookeeper' && ['ZooKeeper mode', false],
+    withCluster.length > 0 && [`the cluster of its files for ${namesOf(withCluster)}`, false],
+    typical.some(one => !withCluster.includes(one)) && ['typical cluster for services (more with --exotic)', true],
+    scenario === undefined
+      ? [`faults ${hasAll ? all : chosen.join(', ') || 'none'}`, hasAll && typical.length === services.length]
+      : [`scenario ${experimentText(scenario)}`, false],
+    scenario === undefined && [`${faultRate} fault rate`, faultRate === 'normal'],
+    withCluster.length < workloads.length && [`configuration ${areAllTypical ? 'safe' : profile}`, profile === 'any'],
+    [`defects ${defects.join(', ') || 'none'}`, defects.length === 0],
+    [`fixes ${mends.join(', ') || 'none'}`, mends.length === 0],
+    [`wire ${wire}`, wire === 'objects'],
+    beyondBudget && ['beyond the survivability budget', false],
+    search === 'learning' && [`the search learns in blocks of ${BLOCK_TRIALS} trials${start}`, start === ''],
+  ]
+  return settings.filter(setting => setting !== false)
+}
+
+function processSettings({ workloads, commands: { scenario, faults } }: RunRequest): readonly Setting[] {
+  if (workloads.every(hasTrials)) return []
+  if (scenario !== undefined) return [[`scenario ${experimentText(scenario)}`, false]]
+  const whose = workloads.some(hasTrials) ? ' for real processes' : ''
+  return [[`faults ${faultList(faults)}${whose}`, faultList(faults) === 'all']]
+}
+
+/** @param withDefaults false: only the settings that differ from the defaults */
+export function settingTexts(request: RunRequest, withDefaults: boolean): readonly string[] {
+  const { shard, starter, jobs, isOwn, configFile } = request
+  const settings: readonly (Setting | false)[] = [
+    shard !== undefined && [`shard ${shard.index + 1} of ${shard.of}`, false],
+    starter === undefined ? [count(jobs, 'worker'), true] : [`the workers of ${starter.shown}`, false],
+    ...trialSettings(request),
+    ...processSettings(request),
+    [`build ${buildId()}, Node ${process.versions.node}`, true],
+    isOwn &&
+      configFile !== undefined && [
+        withCommandName(`only the workloads of ${pathHere(configFile)}; \`trial run all\` adds those that ship`),
+        true,
+      ],
+  ]
+  return [...new Set(settings.flatMap(one => (one !== false && (withDefaults || !one[1]) ? one[0] : [])))]
+}
+
 /** The lines above a campaign: what is needed to run the same one again. */
 export function printHeader(request: RunRequest, output: CliOutput): void {
-  const { baseSeed, trials, workloads, isOwn, jobs, shard, generate, configFile, flags, stored } = request
-  const planned = Number.isFinite(trials) ? count(trials, 'trial') : 'trials'
-  const names = workloads.map(({ name }) => name).join(', ')
-  const until = Number.isFinite(trials)
-    ? ''
-    : request.timeMs > 0
-      ? ` for ${timeSpan(request.timeMs)}`
-      : ' until stopped'
-  const part = shard === undefined ? '' : `; shard ${shard.index + 1} of ${shard.of}`
-  const {
-    families,
-    faultRate,
-    profile,
-    defects,
-    mends: fixes,
-    wire,
-    beyondBudget,
-    experiments = [],
-    scenario,
-  } = generate
-  output.note(`kafka-trial ${packageVersion()}, build ${buildId()}, Node ${process.versions.node}`)
-  const workers = request.starter === undefined ? count(jobs, 'worker') : `the workers of ${request.starter.shown}`
-  output.note(`base seed ${baseSeed}; ${planned} of ${names}${until}; ${workers}${part}`)
-  if (isOwn)
-    output.note(
-      withCommandName(`only the workloads of ${pathHere(configFile!)}; \`trial run all\` adds those that ship`),
-    )
-  const typical = allowsTypical(generate) ? workloads.filter(({ isService }) => isService === true) : []
-  const areAllTypical = typical.length === workloads.length
-  const hasServices = workloads.some(({ isService }) => isService === true)
-  const hasAll = hasServices ? families.length === ALL_FAMILIES.length : hasClusterFamilies(families)
-  const withCluster = workloads.filter(({ given }) => given?.cluster !== undefined).map(({ name }) => name)
-  const usual = areAllTypical ? 'safe' : profile
-  const isAllGiven = withCluster.length === workloads.length
-  const all = areAllTypical ? 'typical' : 'all'
-  output.note(
-    [
-      ...(metadataOf(generate) === 'zookeeper' ? ['ZooKeeper mode'] : []),
-      ...(withCluster.length === 0 ? [] : [`the cluster of its files for ${withCluster.join(', ')}`]),
-      ...(typical.every(({ name }) => withCluster.includes(name))
-        ? []
-        : ['typical cluster for services (more with --exotic)']),
-      scenario === undefined
-        ? `faults ${hasAll ? all : [...families, ...FAULT_NAMES.filter(name => experiments.includes(faultNamed(name)))].join(',') || 'none'} at ${faultRate} rate`
-        : `scenario ${experimentText(scenario)}`,
-      ...(isAllGiven ? [] : [`configuration ${usual}`]),
-      `defects ${defects.join(',') || 'none'}`,
-      `fixes ${fixes.join(',') || 'none'}`,
-      `wire ${wire}`,
-      ...(beyondBudget ? ['beyond the survivability budget'] : []),
-    ].join('; '),
-  )
-  if (request.search === 'learning') printSearch(request, output)
+  const { baseSeed, trials, timeMs, workloads, flags, stored } = request
+  const [simulated, real] = [workloads.filter(hasTrials), workloads.filter(one => !hasTrials(one))]
+  const names = simulated.length > MAX_NAMED && !output.verbose ? `${simulated.length} workloads` : namesOf(simulated)
+  const planned = Number.isFinite(trials)
+    ? `${count(trials, 'trial')} of ${names}`
+    : `trials of ${names} ${timeMs > 0 ? `for ${timeSpan(timeMs)}` : 'until stopped'}`
+  const subjects = [
+    ...(real.length === 0 ? [] : [`real processes of ${namesOf(real)}`]),
+    ...(simulated.length === 0 ? [] : [planned]),
+  ]
+  const title = `kafka-trial ${packageVersion()}: ${subjects.join(' and ')}, seed ${baseSeed}`
+  output.note([title, ...settingTexts(request, output.verbose)].join('; '))
+  if (simulated.length === 0) return
+  if (request.search === 'learning' && isShardWithoutBlock(request))
+    output.warn('this shard has no block to run; take fewer shards, more trials, or --search random')
   if (stored !== undefined) output.note(`going on after ${count(earlierTrials(request), 'finished trial')}`)
   else if (flags.resume === true)
     output.note(
@@ -150,13 +178,4 @@ export function printHeader(request: RunRequest, output: CliOutput): void {
     output.warn(
       `release ${release} began this campaign, and its verdicts are kept; without --resume all trials run again`,
     )
-}
-
-function printSearch(request: RunRequest, output: CliOutput): void {
-  const { corpus, flags } = request
-  const start =
-    flags.corpus === undefined ? '' : `, beginning with ${count(corpus.length, 'plan')} of '${flags.corpus}'`
-  output.note(`the search learns in blocks of ${BLOCK_TRIALS} trials${start}`)
-  if (isShardWithoutBlock(request))
-    output.warn('this shard has no block to run; take fewer shards, more trials, or --search random')
 }

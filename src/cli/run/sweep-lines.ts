@@ -48,8 +48,12 @@ export function sweepTexts({ rows, notes }: SweepTable) {
   }
 }
 
+/** Injection points without any result share one line, so that a sweep that ended early has a short table. */
 export function sweepLines(sweep: SweepTable): readonly string[] {
-  const { rows, below } = sweepTexts(sweep)
-  const body = table(['', ...sweep.faults], rows).slice(sweep.faults.length === 0 ? 1 : 0)
-  return [sweep.title, ...[...body, ...below].map(line => `  ${line}`)]
+  const used = sweep.rows.filter(({ cells }) => cells.some(cell => cell !== undefined && cell.outcome !== 'not tried'))
+  const unused = sweep.rows.filter(row => !used.includes(row)).map(({ point }) => point)
+  const { rows, below } = sweepTexts({ ...sweep, rows: used })
+  const body = used.length === 0 ? [] : table(['', ...sweep.faults], rows)
+  const rest = unused.length === 0 ? [] : [`no experiment ran at: ${unused.join(', ')}`]
+  return [sweep.title, ...[...body, ...below, ...rest].map(line => `  ${line}`)]
 }

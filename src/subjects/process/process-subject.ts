@@ -162,10 +162,11 @@ export class ProcessSubject implements Subject<Experiment> {
   private async learnFeeds(): Promise<void> {
     const run = await this.start({ instances: 1, maxExperiments: 0, next: () => undefined })
     const { topics } = run
-    const { isSurvey, note } = this.options
+    const { isSurvey, note, warn } = this.options
     const names = isSurvey === true ? guessedFeeds(topics) : learnedFeeds(topics, this.service.definition)
     const unfed = inputTopics(topics).filter(name => !names.includes(name))
-    if (unfed.length > 0) note?.(`no records are fed to ${unfed.join(', ')}; \`feeds\` or --feed changes that`)
+    if (unfed.length > 0 && !isSurvey)
+      warn?.(`no records are fed to ${unfed.join(', ')}; \`feeds\` or --feed changes that`)
     this.feeds = names.map(name => ({ name }))
     if (names.length > 0) return note?.(`the service reads ${names.join(', ')}`)
     this.runs.push(run)

@@ -91,11 +91,11 @@ export class SimulatedSubject implements Subject<number> {
     return this.options.enough?.(this.totals) === false
   }
 
-  finish({ unknownReason }: Scheduler<number>, ended: SubjectEnding): void {
+  finish(_scheduler: Scheduler<number>, ended: SubjectEnding): void {
     const { onCorpus, onHopeless } = this.options
     if (this.learning !== undefined) onCorpus?.(this.learning.corpus())
     if (ended === 'unknown' && this.countsUnknown)
-      onHopeless?.(`stopped: the first ${MAX_UNKNOWN_AT_START} trials are all unknown for one reason: ${unknownReason}`)
+      onHopeless?.(`stopped: the first ${MAX_UNKNOWN_AT_START} trials are all unknown for one reason`)
   }
 
   /** Plans the trials, and counts those that ran before the campaign was resumed. */

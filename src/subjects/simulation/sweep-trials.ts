@@ -16,18 +16,26 @@ export interface SweepTurn {
   readonly firstTierEnd: number
 }
 
+export const hasSweep = (
+  { generate, search }: Pick<WorkerOptions, 'generate' | 'search'>,
+  workload: Workload,
+): boolean =>
+  workload.injectionPoints !== undefined &&
+  sweptFaults(generate).length > 0 &&
+  search !== 'learning' &&
+  generate.scenario === undefined
+
 /** @returns undefined if the workload has no sweep in this campaign */
 export async function sweepTurnOf(
   { index, seed }: CampaignJob,
-  { generate, sweepsEvery, search }: WorkerOptions,
+  options: WorkerOptions,
   workload: Workload,
   progress: Pick<RunOptions, 'progress'>,
 ): Promise<SweepTurn | undefined> {
-  const faults = sweptFaults(generate)
-  if (sweepsEvery === undefined || workload.injectionPoints === undefined || faults.length === 0) return undefined
-  if (search === 'learning' || generate.scenario !== undefined) return undefined
+  const { generate, sweepsEvery } = options
+  if (sweepsEvery === undefined || !hasSweep(options, workload)) return undefined
   const survey = await surveyPoints(workload, progress)
-  const { singles, firstTier } = planSweep(survey.points, { faults, seed })
+  const { singles, firstTier } = planSweep(survey.points, { faults: sweptFaults(generate), seed })
   const position = positionAt(Math.floor(index / sweepsEvery), generate)
   const chosen =
     position === undefined ? undefined : singles[hasRandomTrials(generate) ? position : position % singles.length]

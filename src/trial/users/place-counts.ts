@@ -3,7 +3,7 @@ import type { CheckResult, PlaceCounts } from '../../../checkers/contract.ts'
 import type { AbsenceReason, SinkCoverage } from '../../../checkers/sinks.ts'
 import { groupBy } from '../../base/group-by.ts'
 import { count } from '../../base/words.ts'
-import { coverageLines, mergeCoverage, shortList } from './sink-coverage.ts'
+import { coverageLines, mergeCoverage, shortList, uncomparedParts } from './sink-coverage.ts'
 
 type Place = PlaceCounts['places'][number]
 
@@ -105,6 +105,49 @@ function furtherLines(state: readonly SinkCoverage[]): string[] {
   if (rest.length === 0) return lines
   const covered = rest.filter(({ isCovered }) => isCovered).length
   return [...lines, `and ${count(rest.length, 'more sink')}, ${covered} compared; --reporter json lists all`]
+}
+
+/** Of more sinks than this, a summary has only the names. */
+const MAX_COUNTED_SINKS = 3
+
+/** The summary of `placeLines`, whose length hardly depends on the number of sinks. */
+export function checkedParts(counts: PlaceCounts): { checked: string[]; notChecked: string[] } {
+  const { places, unchecked = [], orderedPairs, state = [], uncomparedRecords, records } = counts
+  const compared = state.filter(one => one.role === 'result' && isCompared(one))
+  const results = places.filter(({ role = 'result', isRequired }) => isRequired || role === 'result')
+  const counted = results.filter(({ isRequired, reached }) => isRequired || reached > 0)
+  const sinks = [...new Set([...counted.map(({ place }) => place), ...compared.map(({ sink }) => sink)])]
+  const columns = sinks.length === 1 ? shortList(compared.flatMap(one => one.compared)) : ''
+  const isFull = ({ isRequired, reached }: Place): boolean => isRequired && reached === records
+  const full = counted.filter(isFull).map(({ place }) => place)
+  const partial = counted.filter(place => !isFull(place))
+  const further = partial.splice(MAX_COUNTED_SINKS).map(({ place }) => place)
+  const empty = results.map(({ place }) => place).filter(place => !sinks.includes(place))
+  const bookkeeping = [...places.map(({ place, role }) => ({ sink: place, role })), ...state]
+    .filter(({ sink, role }) => role === 'bookkeeping' && !sinks.includes(sink))
+    .map(({ sink }) => sink)
+  const part = (before: string, names: readonly string[], after = ''): string[] =>
+    names.length === 0 ? [] : [before + shortList(names, MAX_COUNTED_SINKS) + after]
+  return {
+    checked: [
+      ...part('', full, `: all ${inputsOf(counts)}`),
+      ...partial.map(place => {
+        const why = place.isRequired ? absenceText(place, records).slice('; '.length) : 'not required'
+        return `${place.place}: ${place.reached} of ${inputsOf(counts)} (${why})`
+      }),
+      ...part('', further, ': some of them'),
+      ...part('values of ', columns === '' ? compared.map(({ sink }) => sink) : [columns]),
+      ...(orderedPairs ? [`order of keys in ${count(orderedPairs, 'pair')}`] : []),
+    ],
+    notChecked: [
+      ...part('', empty, ' (reached by no record)'),
+      ...part('feed ', unchecked),
+      ...uncomparedParts(state),
+      ...(uncomparedRecords === undefined ? [] : [`values for ${uncomparedRecords} of ${inputsOf(counts)}`]),
+      ...part('', bookkeeping, ' (bookkeeping)'),
+      ...(orderedPairs === 0 ? ['order of keys (no pair to compare)'] : []),
+    ],
+  }
 }
 
 /** A line for each sink, `table bills: 20 of 30 records, required; 10 late`, and indented lines about its values. */

@@ -44,10 +44,35 @@ export function mergeCoverage(all: readonly SinkCoverage[]): SinkCoverage[] {
   }))
 }
 
-export function shortList(all: readonly string[]): string {
+export function shortList(all: readonly string[], most = MAX_NAMES): string {
   const names = [...new Set(all)]
-  if (names.length <= MAX_NAMES) return names.join(', ')
-  return `${names.slice(0, MAX_NAMES - 1).join(', ')} and ${names.length - MAX_NAMES + 1} more`
+  if (names.length <= most) return names.join(', ')
+  return `${names.slice(0, most - 1).join(', ')} and ${names.length - most + 1} more`
+}
+
+/** What was left out in all sinks together, with one text for each reason. */
+export function uncomparedParts(state: readonly SinkCoverage[]): string[] {
+  const results = state.filter(({ role }) => role === 'result')
+  const hasSeveral = new Set(results.map(({ sink }) => sink)).size > 1
+  const gaps = results.flatMap(({ sink, method, reason, uncompared }) => {
+    const same = results.filter(other => other.sink === sink)
+    const sometimes = (isSo: boolean): string => (isSo ? ' in some trials' : '')
+    const ofSink = {
+      what: `${method === undefined ? '' : 'some '}values of ${sink}${sometimes(same.length > 1)}`,
+      why: method === undefined ? reason && UNCOMPARED_REASONS[reason] : COMPARISON_METHODS[method],
+    }
+    const columns = uncompared.map(one => ({
+      what:
+        (hasSeveral ? `${one.column} of ${sink}` : one.column) +
+        sometimes(same.some(({ compared }) => compared.includes(one.column))),
+      why: UNCOMPARED_REASONS[one.reason],
+    }))
+    return [...(method === 'rows' ? [] : [ofSink]), ...(method === undefined ? [] : columns)]
+  })
+  return [...groupBy(gaps, ({ why = 'not compared' }) => why)].map(([why, same]) => {
+    const names = same.map(({ what }) => what)
+    return `${shortList(names, hasSeveral ? 2 : MAX_NAMES)} (${why})`
+  })
 }
 
 /** What was compared in one sink, and what was not. `entries` are all entries of that sink. */

@@ -57,7 +57,7 @@ function simulated(name: string, options: string): Comparison[] {
     ...received(name, `${SIMULATED} ${SIMULATION} ${REPEATABLE} --backend kafka ${options}`),
     ...each(`run ${name} --seed a --seeds 4 --list`, '--ops 7 --fault-rate high --configuration acks-1 --shard 2/2'),
     [`run ${name} --seeds 0`, { '--print-config': /"baseSeed"/ }],
-    [`run ${name} --seeds 0`, { '--list': /base seed/ }],
+    [`run ${name} --seeds 0`, { '--list': /^kafka-trial .*, seed /m }],
     [`run ${name} --seeds 0`, RESUME_ACTS],
   ]
 }
@@ -108,7 +108,7 @@ export const RUN_FORMS: readonly Form[] = [
       ...isolated('copier'),
       [
         'run copier --seed a --jobs 1 --faults none',
-        { ...REPORTING, ...CONFIG_ACTS, '--faults deploy': /: deploy\b/, '--rounds 1': /\b1 of 1\b/ },
+        { ...REPORTING, ...CONFIG_ACTS, '--faults deploy': /^ +faults +deploy\b/m, '--rounds 1': /^1 experiment: /m },
       ],
       ['run copier --seed a --jobs 1 --faults none', { '--print-config': /"baseSeed"/ }],
     ],

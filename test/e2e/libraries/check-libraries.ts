@@ -129,7 +129,7 @@ async function sweep({ command, anomalies }: ReleasedBug, cwd: string) {
     }, LOOK_EVERY_MS)
   }
   const programs = ['producer', 'consumer'].flatMap(role => [`--${role}`, `${command} ${role}`])
-  const words = ['client', ...programs, '--seed', 'a', '--progress', 'none']
+  const words = ['client', ...programs, '--seed', 'a', '--progress', 'none', '--verbose']
   const { code, stdout, stderr } = await trial(cwd, words, interruptWhenFound)
   clearInterval(timer)
   if (!isInterrupted && code !== 0 && code !== 1) throw new Error(`trial client ended with ${code}\n${stdout}${stderr}`)

@@ -8,6 +8,7 @@ import { sweepTable } from '../../../src/sweep/sweep-table.ts'
 import { isExperimentToken } from '../../../src/base/token-form.ts'
 import { readExperimentToken, experimentToken } from '../../../src/subjects/process/experiment-token.ts'
 import { RecordTracker } from '../../../src/subjects/process/record-tracker.ts'
+import { wrappedLine } from '../../../src/cli/wrap.ts'
 import { emptyFolder, ENTRY, removeFolders, trial } from '../../cli/run-cli.ts'
 import { LONG, NIGHTLY } from '../../long.ts'
 
@@ -126,6 +127,14 @@ describe.skipIf(process.platform === 'win32')('real processes', LONG, () => {
   it('share --time, so the second service does not start once the first has used it up', async () => {
     const outcome = await run(projectWith(['commits-first', 'commits-first']), '--time', '100ms')
     expect(outcome).toMatchObject({ code: 2, ended: 'time', passes: [{ workload: 'a', tried: [], cutShort: 'time' }] })
+  })
+
+  it('that pass print at most 12 lines, which count the experiments', NIGHTLY, async () => {
+    const flags = 'run --seed a --jobs 1 --rounds 1 --progress none'.split(' ')
+    const { code, stdout, stderr } = await trial(projectWith(['none']), ...flags)
+    const lines = `${stderr}${stdout}`.trimEnd().split('\n')
+    expect([code, lines.at(-1)]).toEqual([0, expect.stringMatching(/^\d experiments?: 1 valid.*incomplete.*--rounds/)])
+    expect(lines.flatMap(line => wrappedLine(line)).length, stdout).toBeLessThanOrEqual(12)
   })
 
   it('run in shards, which are valid only together', async () => {

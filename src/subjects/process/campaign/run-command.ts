@@ -18,7 +18,7 @@ import type { ShrunkFailure } from '../../../trial/shrink-failure.ts'
 import { mergeTrialNotes, NOTE_LEVELS } from '../../../trial/users/notes.ts'
 import { addPlaceCounts } from '../../../trial/users/place-counts.ts'
 import { type TrialSummary, summaryOf } from '../../trial-summary.ts'
-import type { CampaignOutput } from '../../../campaign/core/output.ts'
+import { type CampaignOutput, printStep } from '../../../campaign/core/output.ts'
 import { recorded, reportConfirmed, reportStall, type SweepReports } from './sweep-reports.ts'
 import { SweepThreads } from './sweep-threads.ts'
 
@@ -51,7 +51,7 @@ export function processSubject(
     helpers: threads.runners,
     causeOf: ({ plan, result }, finding) => causeCodeOf(recorded({ plan, result, finding, workload }), workload, {}),
     warn: warner(name, output),
-    note: sentence => output.note(`${name}: ${masked(sentence)}`),
+    note: sentence => printStep(`${name}: ${masked(sentence)}`, output),
     onExperiment: text => output.progress(`${name}: ${text}`, true),
   })
   return Object.assign(subject, {

@@ -1,0 +1,16 @@
+/** Prints why trials have no verdict. */
+import { shapeOf } from '../trial/same-failure.ts'
+import type { UnknownTrial } from './campaign-outcome.ts'
+import type { CampaignOutput } from './core/output.ts'
+
+/** Only `--verbose` repeats a reason for further trials of a workload. The summary counts them all. */
+export function unknownPrinter(output: CampaignOutput) {
+  const printed = new Set<string>()
+  return ({ seed, workload, reason, command }: Omit<UnknownTrial, 'isFailing'>, heading = 'unknown:'): void => {
+    const key = `${workload} ${shapeOf(reason)}`
+    if (printed.has(key) && output.verbose !== true) return
+    printed.add(key)
+    output.line(`${heading} seed ${seed} of ${workload}: ${reason}`)
+    if (command !== undefined) output.line(`  replay  ${command}`)
+  }
+}

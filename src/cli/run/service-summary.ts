@@ -1,0 +1,73 @@
+/** Prints in a few lines what the verdict on a service without failures covers, and what it does not. */
+import { count } from '../../base/words.ts'
+import { allProblems, type CampaignOutcome } from '../../campaign/campaign-outcome.ts'
+import type { SweepCell, SweepTable } from '../../sweep/sweep-table.ts'
+import type { MarkCounts } from '../../trial/coverage/coverage.ts'
+import { noteTexts } from '../../trial/users/notes.ts'
+import { checkedParts } from '../../trial/users/place-counts.ts'
+import { shortList } from '../../trial/users/sink-coverage.ts'
+import type { CliOutput } from '../output.ts'
+import { sweepTablesOf } from './sweep-lines.ts'
+import { processSweeps } from './totals-line.ts'
+
+const LABEL_WIDTH = 'not checked'.length
+const NO_RACE = 'lost updates (no two inputs wrote the same row or key)'
+
+/** Prints nothing if there are no parts. */
+export function printField(label: string, parts: readonly string[], output: CliOutput): void {
+  if (parts.length > 0) output.line(`  ${output.style('dim', label.padEnd(LABEL_WIDTH))}  ${parts.join('; ')}`)
+}
+
+/** @returns whether it has printed a service */
+export function printServices(outcome: CampaignOutcome, output: CliOutput): boolean {
+  const tables = sweepTablesOf(outcome)
+  const services = Object.entries(outcome.workloads).filter(
+    ([name, { invalid, sideEffects, faultsAtWork, notes }]) =>
+      invalid === 0 && (sideEffects ?? faultsAtWork ?? notes ?? tables.get(name)) !== undefined,
+  )
+  for (const [name, { sideEffects, faultsAtWork, notes = [] }] of services) {
+    const word = verdictWord(name, outcome)
+    output.line(output.style(word === 'PASS' ? 'green' : 'yellow', `${word} ${name}`))
+    const { checked = [], notChecked = [] } = sideEffects === undefined ? {} : checkedParts(sideEffects)
+    const others = notes.filter(({ kind }) => kind !== 'race')
+    printField('checked', checked, output)
+    printField('not checked', others.length < notes.length ? [...notChecked, NO_RACE] : notChecked, output)
+    const isReal = processSweeps(outcome).some(({ workload }) => workload === name)
+    if (isReal || tables.has(name) || faultsAtWork !== undefined)
+      printFaults(tables.get(name), isReal ? undefined : faultsAtWork, output)
+    if (!output.verbose) for (const text of noteTexts(others)) printField('note', [text], output)
+  }
+  return services.length > 0
+}
+
+function verdictWord(name: string, outcome: CampaignOutcome): string {
+  const { trials, unknown } = outcome.workloads[name]!
+  if (unknown === trials || outcome.undecided.some(one => one.workload === name && one.isFailing)) return 'UNKNOWN'
+  return allProblems(outcome).length === 0 ? 'PASS' : 'INCOMPLETE'
+}
+
+/** @param atWork the faults of a simulated service, which has random trials beside its sweep */
+export function printFaults(table: SweepTable | undefined, atWork: MarkCounts | undefined, output: CliOutput): void {
+  const { faults = [], rows = [] } = table ?? {}
+  const hasFired = (cell?: SweepCell): boolean => cell !== undefined && !['missed', 'not tried'].includes(cell.outcome)
+  const fired = faults.filter((_, at) => rows.some(({ cells }) => hasFired(cells[at])))
+  const points = rows.filter(({ cells }) => cells.some(hasFired)).length
+  const missed = rows.flatMap(({ point, cells }) =>
+    faults.flatMap((fault, at) => (cells[at]?.outcome === 'missed' ? `${fault} ${point}` : [])),
+  )
+  const kinds = Object.keys(atWork ?? {}).sort()
+  const never = kinds.filter(kind => atWork![kind] === 0)
+  const hits = Object.values(atWork ?? {}).reduce((sum, times) => sum + times, 0)
+  const unfired = faults.filter(fault => !fired.includes(fault))
+  const tried = [
+    ...(points === 0 ? [] : [`${fired.join(', ')} at ${count(points, 'injection point')}`]),
+    ...(atWork === undefined ? [] : [`${count(hits, 'fault')} during its work`]),
+  ]
+  const untried = [
+    ...(unfired.length === 0 ? [] : [`in the sweep: ${unfired.join(', ')}`]),
+    ...(never.length === 0 ? [] : [`during its work: ${never.join(', ')}`]),
+    ...(missed.length === 0 ? [] : [`did not fire: ${shortList(missed, 2)}`]),
+  ]
+  printField('faults', tried.length === 0 ? ['none in a sweep'] : tried, output)
+  printField('not tried', untried, output)
+}

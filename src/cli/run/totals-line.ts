@@ -1,0 +1,80 @@
+/** The last line of a campaign: how many trials and experiments had each verdict, and which sweeps are incomplete. */
+import { count, timeSpan } from '../../base/words.ts'
+import type { CampaignOutcome } from '../../campaign/campaign-outcome.ts'
+import type { Sweep, TriedExperiment } from '../../sweep/sweep.ts'
+
+const LIMITS: Readonly<Record<NonNullable<Sweep['cutShort']>, string>> = {
+  time: 'raise --time',
+  rounds: 'raise --rounds',
+  seeds: 'raise --seeds',
+  shard: '--shard',
+  failures: 'stopped after a failure',
+  interrupt: 'interrupted',
+  unknown: 'stopped without a verdict',
+}
+
+export const processSweeps = ({ passes = [] }: CampaignOutcome) => passes.filter(({ network }) => network !== undefined)
+
+/** The number of valid results is shown even if it is 0. */
+function counted(noun: string, counts: readonly (readonly [result: string, times: number])[]): string {
+  const all = counts.reduce((sum, [, times]) => sum + times, 0)
+  const shown = counts.filter(([result, times]) => times > 0 || result === 'valid')
+  return `${count(all, noun)}: ${shown.map(([result, times]) => `${times} ${result}`).join(', ')}`
+}
+
+function experimentTotals(tried: readonly TriedExperiment[]): string {
+  if (tried.length === 0) return 'no experiment ran'
+  const results = tried.map(one =>
+    one.verdict === 'valid' && one.faults > 0 && !one.isInjected ? 'missed' : one.verdict,
+  )
+  return counted(
+    'experiment',
+    ['valid', 'invalid', 'unknown', 'missed'].map(result => [result, results.filter(one => one === result).length]),
+  )
+}
+
+/** Empty for a complete sweep. */
+export function incompleteSweep(
+  { isComplete, cutShort, planned, tried, untried = [] }: Sweep,
+  name = 'the sweep',
+): string[] {
+  if (isComplete && cutShort === undefined) return []
+  const left = Math.max(untried.length, planned - tried.length)
+  const rest = left === 0 ? '' : `: ${count(left, 'experiment')} did not run`
+  return [`${name} is incomplete${rest}${cutShort === undefined ? '' : ` (${LIMITS[cutShort]})`}`]
+}
+
+function sweepRemarks(outcome: CampaignOutcome): string[] {
+  const { workloads, passes = [], withoutExperiment = [], campaign } = outcome
+  const nameOf = (workload: string): string => `the sweep${Object.keys(workloads).length > 1 ? ` of ${workload}` : ''}`
+  return [
+    // The verdict on real processes may come from their baseline, or from the sweep as a whole.
+    ...processSweeps(outcome).flatMap(({ workload, tried }) =>
+      (['invalid', 'unknown'] as const)
+        .filter(verdict => workloads[workload]![verdict] > 0 && !tried.some(one => one.verdict === verdict))
+        .map(verdict => `${workload} is ${verdict}`),
+    ),
+    ...passes.flatMap(({ workload, ...sweep }) => {
+      if (sweep.cutShort === 'failures' && workloads[workload]!.invalid > 0) return []
+      const isShared = sweep.cutShort === 'seeds' && campaign.shard !== null
+      return incompleteSweep(isShared ? { ...sweep, cutShort: 'shard' } : sweep, nameOf(workload))
+    }),
+    ...withoutExperiment.map(workload => `${nameOf(workload)} is incomplete: no experiment ran`),
+  ]
+}
+
+export function totalsOf(outcome: CampaignOutcome): string {
+  const { totals, workloads, wallSeconds } = outcome
+  const swept = processSweeps(outcome)
+  // As in released JSON, `totals` counts each sweep of real processes as one trial.
+  const ofSweeps = [...new Set(swept.map(({ workload }) => workloads[workload]!))]
+  const trials = (['valid', 'invalid', 'unknown', 'known'] as const).map(
+    result => [result, ofSweeps.reduce((left, own) => left - own[result], totals[result])] as const,
+  )
+  const ran = [
+    ...(swept.length === 0 || trials.some(([, times]) => times > 0) ? [counted('trial', trials)] : []),
+    ...(swept.length === 0 ? [] : [experimentTotals(swept.flatMap(({ tried }) => tried))]),
+  ]
+  const took = wallSeconds === null ? '' : ` in ${timeSpan(wallSeconds * 1000)}`
+  return [ran.join('; ') + took, ...sweepRemarks(outcome)].join('; ')
+}

@@ -1,0 +1,136 @@
+/** Tests that the summary of a campaign is short, and still has everything that limits its verdict. */
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { afterAll, describe, expect, it } from 'vitest'
+import type { PlaceCounts } from '../../checkers/contract.ts'
+import type { SinkCoverage } from '../../checkers/sinks.ts'
+import type { TrialRecord } from '../../src/campaign/trial-record.ts'
+import { wrappedLine } from '../../src/cli/wrap.ts'
+import { keepCampaignPage } from '../../src/run-store/campaign-page.ts'
+import type { Sweep } from '../../src/sweep/sweep.ts'
+import { LONG } from '../long.ts'
+import { emptyFolder, ENTRY, type Outcome, removeFolders, trial } from './run-cli.ts'
+
+afterAll(removeFolders)
+
+const screenOf = ({ stdout, stderr }: Outcome): string[] =>
+  `${stderr}${stdout}`
+    .trimEnd()
+    .split('\n')
+    .flatMap(line => wrappedLine(line))
+
+/** Prints the summary of these trials without running any. */
+function merged(trials: readonly Partial<TrialRecord>[], ...flags: string[]): Promise<Outcome> {
+  const cwd = emptyFolder()
+  const usual = { workload: 'shop', verdict: 'valid', virtualUs: 1, wallMs: 1, events: 1, digest: 'd' }
+  const empty = { marks: {}, anomalies: {}, known: [], owed: [] }
+  const lines = trials.map(
+    (one, index) => `${JSON.stringify({ ...usual, ...empty, index, seed: `s${index}`, ...one })}\n`,
+  )
+  writeFileSync(join(cwd, 'trials.jsonl'), lines.join(''))
+  return trial(cwd, 'merge', 'trials.jsonl', ...flags)
+}
+
+const KILL = { round: 'kill before A', faults: 1, isInjected: true, verdict: 'valid', seconds: 1 } as const
+const CUT = { ...KILL, round: 'cut before B' }
+const SWEEP: Sweep = {
+  moments: ['before A', 'before B'],
+  planned: 2,
+  tried: [KILL, CUT],
+  isComplete: true,
+  network: { kind: 'open', refused: [], unusedDatabases: [] },
+}
+const BILLS = { place: 'table bills', reached: 9, isRequired: true }
+const ROWS: SinkCoverage = { sink: BILLS.place, role: 'result', method: 'rows', compared: ['cents'], uncompared: [] }
+const VARYING: SinkCoverage = { ...ROWS, uncompared: [{ column: 'billed_at', reason: 'varies' }] }
+const COUNTS: PlaceCounts = { records: 9, places: [BILLS], state: [ROWS] }
+
+it.each<[RegExp, Partial<Sweep>, Partial<TrialRecord>?]>([
+  [/^2 experiments: 2 valid$/, {}],
+  [/^2 experiments: 1 valid, 1 missed$/, { tried: [KILL, { ...CUT, isInjected: false }] }],
+  [
+    /^1 experiment: 1 valid.*incomplete: 6 .*--time/,
+    { planned: 7, tried: [KILL], isComplete: false, cutShort: 'time' },
+  ],
+  [/^no experiment(?!.*valid).*--shard/, { planned: 0, tried: [], untried: [KILL.round], cutShort: 'shard' }],
+  [/2 valid.*unknown/, {}, { verdict: 'unknown' }],
+])('the last line of a sweep of real processes matches %s', async (expected, sweep, more) => {
+  expect(screenOf(await merged([{ pass: { ...SWEEP, ...sweep }, ...more }])).at(-1)).toMatch(expected)
+})
+
+it.each<[string, Partial<PlaceCounts>]>([
+  ['billed_at', { state: [VARYING] }],
+  ['sums', { state: [{ ...ROWS, method: 'sums' }] }],
+  ['topic ticks', { state: [{ sink: 'topic ticks', role: 'result', reason: 'idle', compared: [], uncompared: [] }] }],
+  ['table seen', { state: [{ ...ROWS, sink: 'table seen', role: 'bookkeeping' }] }],
+  ['topic mail', { places: [BILLS, { place: 'topic mail', reached: 0, isRequired: false }] }],
+  ['refunds', { unchecked: ['refunds'] }],
+  ['order', { orderedPairs: 0 }],
+  ['4 of 9', { uncomparedRecords: 4 }],
+])('a pass says what was not checked: %s', async (what, counts) => {
+  const { stdout } = await merged([{ sideEffects: { ...COUNTS, ...counts } }])
+  expect(stdout).toMatch(new RegExp(`^PASS shop\n +checked .*table bills.*\n +not checked .*${what}`, 'm'))
+})
+
+it('a pass with 30 sinks leaves two of its 12 lines for the header and the report', async () => {
+  const places = Array.from({ length: 30 }, (_, at) => ({ ...BILLS, place: `table invoices_${at}` }))
+  const state = places.map(({ place }) => ({ ...VARYING, sink: place }))
+  const screen = screenOf(await merged([{ sideEffects: { records: 9, places, state }, pass: SWEEP }]))
+  expect(screen).toContain('PASS shop')
+  expect(screen.length).toBeLessThanOrEqual(10)
+})
+
+it('a service does not pass beside an unknown trial, and only --verbose repeats a reason', async () => {
+  const unknown = ['no luck 1', 'no luck 2', 'no time'].map(reason => ({ verdict: 'unknown', reason }) as const)
+  const trials = [{ sideEffects: COUNTS }, ...unknown]
+  const words = /luck|no time|PASS|UNKNOWN/g
+  expect((await merged(trials)).stdout.match(words)).toEqual(['luck', 'no time', 'UNKNOWN'])
+  expect((await merged(trials, '--verbose')).stdout.match(/luck/g)).toHaveLength(2)
+})
+
+it('calls a fault untried only if no trial has failed, since a failing trial may have had it', async () => {
+  const valid = { marks: { 'at-work kill': 0 } }
+  expect((await merged([valid])).stdout).toMatch(/not tried .*kill/)
+  const { stdout } = await merged([valid, { verdict: 'invalid' }], '--verbose')
+  expect(stdout.match(/kill|1 invalid/g)).toEqual(['1 invalid'])
+})
+
+it('the page of a campaign replaces an earlier one, but no file of the user', () => {
+  const [out, warnings] = [emptyFolder(), [] as string[]]
+  const keep = (html: string) => keepCampaignPage(out, html, sentence => warnings.push(sentence))
+  const path = keep('first')!
+  expect(readFileSync(keep('second')!, 'utf8')).toMatch(/^second/)
+  writeFileSync(path, 'mine')
+  expect([keep('third'), readFileSync(path, 'utf8'), warnings.length]).toEqual([undefined, 'mine', 1])
+})
+
+describe('a simulated service', LONG, () => {
+  function run(cwd: string, more: string): Promise<Outcome> {
+    const entry = JSON.stringify(resolve('test/service/programs/copier.cjs'))
+    writeFileSync(
+      join(cwd, 'trial.config.mjs'),
+      `import { defineService } from ${JSON.stringify(ENTRY)}
+      const service = { name: 'shop', entry: ${entry}, instances: 1, feeds: [{ name: 'orders' }], ${more} }
+      export default { workloads: [defineService({ ...service, records: [4, 4], writes: [{ name: 'bills' }] })] }`,
+    )
+    return trial(cwd, ...'run --seed a --seeds 1 --faults kill --jobs 1 --no-shrink --progress none'.split(' '))
+  }
+
+  it('passes in 12 lines, and its page has the table and the settings', async () => {
+    const cwd = emptyFolder()
+    const outcome = await run(cwd, "allowed: ['handled-twice']")
+    const screen = screenOf(outcome)
+    expect([outcome.code, screen.at(-1)]).toEqual([0, expect.stringMatching(/1 valid.*incomplete.*--seeds/)])
+    expect(screen.length, outcome.stdout).toBeLessThanOrEqual(12)
+    const page = readFileSync(join(cwd, /report +(.*)/.exec(outcome.stdout)![1]!), 'utf8')
+    expect(page).toMatch(/before Produce bills[^]*wire objects/)
+  })
+
+  it('fails with at most 5 lines around the failure, none of which repeats its report or command', async () => {
+    const outcome = await run(emptyFolder(), "env: { MOODS: 'drops' }")
+    const around = screenOf({ ...outcome, stdout: outcome.stdout.replace(/^FAIL .*\n(?: .*\n)+/m, '') })
+    expect(outcome.code).toBe(1)
+    expect(around.length, outcome.stdout).toBeLessThanOrEqual(5)
+    expect(around.join()).not.toMatch(/\.html|replay/)
+  })
+})
