@@ -172,9 +172,10 @@ export interface SerialRunOptions {
 
 /**
  * How far the state of a service is compared. Confirming a difference takes several runs, which the candidates of
- * shrinking can do without: `unconfirmed` reports each difference from the first reference run.
+ * shrinking can do without: `unconfirmed` reports each difference from the first reference run. `none` checks only
+ * ids, and `unconfirmed-ids` also omits the runs that tell a loss from a filter or from late work.
  */
-export type StateCheck = 'full' | 'unconfirmed' | 'none'
+export type StateCheck = 'full' | 'unconfirmed' | 'none' | 'unconfirmed-ids'
 
 /** Further runs of a workload, which get no verdict and no trace. */
 export interface ControlRuns {

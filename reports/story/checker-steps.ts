@@ -18,12 +18,14 @@ export function checkerSteps(finding: Finding | undefined, run: FindingRun): Sto
   const { timeline, history } = run
   if (finding === undefined) return []
   const names = namesInFinding(finding)
-  return finding.steps.map(step => {
+  return finding.steps.flatMap(step => {
     const { text, operation, about } = step
     const done = operation === undefined ? undefined : operationOf(step, history)
     const time = step.time ?? done?.time ?? null
     const host = step.event?.host ?? done?.node
     const event = time === null ? null : eventOf(step, { time, host, names: about ?? names }, run)
+    // The history also has the holds that aim faults, which the timeline does not count as faults.
+    if (step.fact?.code === 'fault' && event !== null && timeline.events[event]!.kind !== 'fault') return []
     const source = done?.['source'] ?? (event === null ? null : timeline.events[event]!.source)
     return {
       ...(step.fact ?? { code: 'checker' }),

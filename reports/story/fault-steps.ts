@@ -23,7 +23,9 @@ export function faultSteps(finding: Finding, run: BrokenRun, since: number): Sto
         // Or a step tells how this fault stopped the process of a client, or sent it SIGTERM.
         (step.time === fault.time && step.event !== null && isEnd(events[step.event]!, fault.host)),
     )
-  const all = events.flatMap((event, index) => (faultBegunIn(event) === undefined ? [] : [{ index, text: event.text }]))
+  const all = events.flatMap((event, index) =>
+    event.code === 'fault' && event.kind === 'fault' ? [{ index, text: event.text }] : [],
+  )
   const chain = all.length <= FEW_FAULTS ? [] : chainTo(run.timeline, whatBroke(finding, run))
   const needed = all.length <= FEW_FAULTS ? all : all.filter(({ index }) => chain.some(({ event }) => event === index))
   return needed

@@ -9,12 +9,21 @@ import {
   type FaultAction,
   FAULT_KINDS,
   type FaultKind,
+  retarget,
   targetsOf,
   UNTIL_HEALED,
 } from './fault.ts'
+import { type AimingHold, holdOf } from './holds.ts'
 import { type TriggerParties, describeTarget, type Target } from './target.ts'
 import type { TriggerEvent } from './trigger.ts'
-import { deedOf, describeEnd, describeOccurrence, describeTimeout, describeTrigger } from './trigger-words.ts'
+import {
+  deedOf,
+  describeEnd,
+  describeMessage,
+  describeOccurrence,
+  describeTimeout,
+  describeTrigger,
+} from './trigger-words.ts'
 import { duration } from '../base/words.ts'
 
 /** Summary of each kind, for lists. */
@@ -49,12 +58,35 @@ export function describeAction(action: FaultAction, { affected, isPermanent = fa
   })
 }
 
-/** A planned fault: the event that it waits for, and its effect. */
-export function describeFault(fault: Fault): string {
+/**
+ * A planned fault: the event that it waits for, and its effect.
+ * @param faults all faults of its plan, if the hold that aims it is to be told as a part of it
+ */
+export function describeFault(fault: Fault, faults: readonly Fault[] = []): string {
   const { when, until, permanent = false } = fault
+  const hold = holdOf(fault, faults)
+  if (hold !== undefined) {
+    const action = retarget(actionOf(fault), target =>
+      'role' in target && target.role === 'struck' ? targetsOf(hold.action)[0]! : target,
+    )
+    return describeAimed(fault, hold, describeAction(action, { isPermanent: permanent, event: hold.when.on.kind })).text
+  }
   const event = 'at' in when ? undefined : when.on.kind
   const end = until === undefined ? '' : `, or until ${describeEnd(until)}`
   return `${describeTrigger(when)}, ${describeAction(actionOf(fault), { isPermanent: permanent, event })}${end}`
+}
+
+/** A fault together with the hold that aims it, as in `FiredFault`. */
+export function describeAimed({ when }: Fault, hold: AimingHold, effect: string): { text: string; effect: string } {
+  const { name = '' } = hold.when.on
+  // A late HTTP call has reached its host, and only its response is held.
+  const isLateCall = hold.action.kind === 'http-error' && hold.action.error === 'late'
+  const message = describeMessage(isLateCall ? name.replace(/^before/, 'after') : name)
+  const trigger = describeTrigger({ ...hold.when, after: 'after' in when ? when.after : 0 })
+  return {
+    text: `${trigger}, before ${isLateCall ? 'its response' : 'it'} arrives, ${effect}`,
+    effect: `before ${message} arrives, ${effect}`,
+  }
 }
 
 /** A fault that has fired. If it fired at a planned time, the sentence omits the time, which reports show anyway. */

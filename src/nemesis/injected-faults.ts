@@ -4,8 +4,9 @@
  * fault has lasted in this run.
  */
 import type { Micros } from '../base/time.ts'
-import { describeAction, describeInjected } from './describe-fault.ts'
+import { describeAction, describeAimed, describeInjected } from './describe-fault.ts'
 import type { Fault, FaultAction, FaultKind } from './fault.ts'
+import { holdOf } from './holds.ts'
 import type { TriggerParties } from './target.ts'
 
 export interface FiredFault {
@@ -19,6 +20,8 @@ export interface FiredFault {
   readonly setting?: { readonly name: string; readonly of: string }
   /** Further hosts that it concerns, such as all that a network partition cuts off. */
   readonly involved?: readonly string[]
+  /** It has only aimed another fault, whose sentences tell of both (holds.ts). */
+  readonly isHold?: true
 }
 
 export interface Injection {
@@ -86,14 +89,20 @@ export class InjectedFaults {
   }
 
   list(): FiredFault[] {
-    return this.all.map(injected => {
+    const faults = this.all.map(({ fault }) => fault)
+    const holds = faults.map(fault => holdOf(fault, faults))
+    return this.all.map((injected, index) => {
       const { fault, cause, name, hosts, involved } = injected
       const happened = { ...fault, action: asHappened(injected) }
       const isPermanent = isGone(injected)
+      const effect = describeAction(happened.action, { affected: name, isPermanent })
+      const hold = holds[index]
       return {
         id: fault.id,
-        text: describeInjected(happened, cause, { name, isPermanent }),
-        effect: describeAction(happened.action, { affected: name, isPermanent }),
+        ...(hold === undefined
+          ? { text: describeInjected(happened, cause, { name, isPermanent }), effect }
+          : describeAimed(fault, hold, effect)),
+        ...(holds.some(one => one === fault) && { isHold: true as const }),
         hosts,
         ...(involved && { involved }),
         ...settingOf(fault.action),

@@ -151,6 +151,9 @@ function wordsOf(on: TriggerEvent): EventWords {
   return EVENTS[on.kind]?.({ ...on, of }) ?? words(`event ${on.kind}${of}`, `reported ${on.kind}${of}`)
 }
 
+/** The request or response at an injection point. */
+export const describeMessage = (point: string): string => `the ${injectionPoint(point).event}`
+
 /** `become the leader of accounts-1`: follows `which had just`. */
 export function deedOf({ on }: Occurrence): string {
   return wordsOf(on).deed

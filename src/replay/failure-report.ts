@@ -164,6 +164,7 @@ export function describeRun(
   const inputs = sentInputs(plan, workload, result.history)
   const story = buildStory({
     inputs,
+    cause: causes[0]?.cause,
     ofCauses: causes.flatMap(({ steps }) => steps ?? []),
     plan,
     finding: told,
@@ -192,7 +193,7 @@ export function describeRun(
     history: result.history,
     marks: result.marks,
     digests: result.digests,
-    firedFaults: result.faults,
+    firedFaults: result.faults.filter(({ isHold }) => isHold !== true),
     token,
     build: buildId(),
     // Expected digests come from an earlier run of the same plan.

@@ -79,7 +79,7 @@ export class SameFailure {
   /** Results of `failsCalmly`, by plan. */
   private readonly calm = new Map<string, boolean>()
   /** The original plan does not fail without faults, so smaller plans must not either. */
-  private needsFaults = false
+  needsFaults = false
 
   constructor(finding: Finding, first: TrialResult, run: Run) {
     this.finding = finding
@@ -103,6 +103,11 @@ export class SameFailure {
       !this.first.findings.some(known => known.anomaly === other.anomaly && known.isClusterBug === other.isClusterBug)
     if (result.findings.some(isNew)) return false
     return (isDeferred && hasFaults(plan)) || this.stillNeedsFaults(plan)
+  }
+
+  /** True if the plan need not run, because it has lost all faults of a failure that needs some. */
+  lacksFaults(plan: Plan): boolean {
+    return this.needsFaults && !hasFaults(plan)
   }
 
   async stillNeedsFaults(plan: Plan): Promise<boolean> {

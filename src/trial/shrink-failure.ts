@@ -6,6 +6,8 @@ import type { Finding } from '../../checkers/contract.ts'
 import { stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import { backendOf, canVaryPlans } from '../backend/backend.ts'
+import { describeFault } from '../nemesis/describe-fault.ts'
+import { withoutHolds } from '../nemesis/holds.ts'
 import type { Element } from '../plan/shrink/elements.ts'
 import { withExplicitChoices } from '../plan/explicit-choices.ts'
 import { withoutNeeds } from '../plan/needs.ts'
@@ -16,8 +18,9 @@ import { runAttributed } from './attribution/attribute-findings.ts'
 import { tokenOf } from './input/resolve-token.ts'
 import { unfiredFaults } from './pins/unfired-faults.ts'
 import { type RunOptions, runTrial } from './run-plan.ts'
-import { SameFailure, sameReason } from './same-failure.ts'
-import type { TrialResult } from './trial-result.ts'
+import { SameFailure, sameReason, withoutFaults } from './same-failure.ts'
+import { startingPlans } from './starting-plans.ts'
+import { firstBad, type TrialResult } from './trial-result.ts'
 import { brokersOf } from '../config/cluster.ts'
 import { brokersNeeded } from '../config/given-settings.ts'
 import { hasStoredInput } from '../config/input.ts'
@@ -82,7 +85,7 @@ export function sizeOf(plan: Plan, virtualUs: number): PlanSize {
     operations: plan.operations.length,
     // A fault with `isMoment` was removed. Only its time remains, because other faults count from it.
     faults:
-      plan.faults.filter(({ isMoment }) => isMoment !== true).length +
+      withoutHolds(plan.faults).filter(({ isMoment }) => isMoment !== true).length +
       (plan.choices.mode === 'explicit' ? plan.choices.fired.length : 0),
     servers: plan.cluster.servers.length,
     partitions: plan.topics.reduce((sum, topic) => sum + topic.partitions, 0),
@@ -91,6 +94,9 @@ export function sizeOf(plan: Plan, virtualUs: number): PlanSize {
 }
 
 type Run = (plan: Plan, workload: Workload, options: RunOptions) => Promise<TrialResult>
+
+const runUnconfirmed: Run = (plan, workload, given) =>
+  runTrial(plan, workload, { ...given, stateCheck: 'unconfirmed-ids' })
 
 /** The failure with its whole plan. `executions`: the number of runs after which shrinking found no smaller plan. */
 export function unshrunk(
@@ -116,7 +122,7 @@ export function unshrunk(
 }
 
 function sizeBefore({ plan, result }: Pick<FailedTrial, 'plan' | 'result'>): PlanSize {
-  return { ...sizeOf(plan, result.virtualUs), faults: plan.faults.length + result.choicesFired.length }
+  return { ...sizeOf(plan, result.virtualUs), faults: withoutHolds(plan.faults).length + result.choicesFired.length }
 }
 
 export async function shrinkFailure(failed: FailedTrial, options: ShrinkFailureOptions): Promise<ShrunkFailure> {
@@ -129,7 +135,7 @@ export async function shrinkFailure(failed: FailedTrial, options: ShrinkFailureO
   // A bad finding must stay bad, but a smaller plan may show the same anomaly by a known issue of Kafka. This is
   // rare, and `runAttributed`, which finds it by further runs, is slow. The first attempt therefore uses it only for
   // the final plan; if that fails, the second attempt uses it for every plan.
-  // The same holds for the runs that confirm a wrong state.
+  // The same holds for the runs that confirm a wrong state or a missing id.
   const stateCheck = stateEvidenceOf(finding) !== undefined ? 'unconfirmed' : 'none'
   const runCheaply: Run = (plan, workload, given) => runTrial(plan, workload, { ...given, stateCheck })
   for (const runCandidate of finding.status === 'bad' ? [runCheaply, runAttributed] : [runSmallest]) {
@@ -152,7 +158,7 @@ export async function shrinkFailure(failed: FailedTrial, options: ShrinkFailureO
 /** Shrinking keeps the partitions of workloads with users' code, because scripts may name any of them. */
 const isNeededByScripts = ({ kind }: Element): boolean => kind === 'partition'
 
-/** A service fails by a kill, at most behind a held request. A third fault mostly only shifts the moment of another. */
+/** A service fails by a kill, at most behind a delay of the network. A third fault mostly shifts another's time. */
 const FEW_FAULTS_OF_SERVICE = 2
 
 /** So many executions of a budget are kept for the settings, and at most a quarter of it. */
@@ -162,6 +168,8 @@ const SETTINGS_BUDGET_OF_USERS = 20
 const LEAST_BUDGET = 80
 /** For the settings that are left in the end. */
 const LAST_TESTS = 8
+/** A run without faults, one starting plan, and the two runs that confirm the result. */
+const LEAST_FOR_START = 4
 
 class ShrinkAttempt {
   executions = 0
@@ -171,6 +179,8 @@ class ShrinkAttempt {
   private readonly runSmallest: Run
   /** Judges the smaller plans of a workload with users' code; undefined for other workloads. */
   private readonly sameFailure: SameFailure | undefined
+  /** Shrinking has started from the records of the finding. */
+  private isFocused = false
 
   /** `runCandidate` runs every smaller plan, `runSmallest` the final one. */
   constructor(failed: FailedTrial, options: ShrinkFailureOptions, runCandidate: Run, runSmallest: Run) {
@@ -185,19 +195,19 @@ class ShrinkAttempt {
   }
 
   /**
-   * Values shrink in many small steps, and a run without faults for each would double their cost. An attempt that
-   * another one can follow makes that run only for its result.
+   * A run without faults for each candidate would double the cost. It seldom matters for the records of the finding or
+   * for a smaller value, so an attempt that another one can follow makes that run only for its result.
    */
   private get isDeferred(): boolean {
-    return this.runCandidate !== this.runSmallest && hasStoredInput(this.failed.plan.operations)
+    return this.runCandidate !== this.runSmallest && (this.isFocused || hasStoredInput(this.failed.plan.operations))
   }
 
   /** @returns undefined when the smallest plan does not show the same failure */
   async shrink(budget: number): Promise<Omit<ShrunkFailure, 'before' | 'executions'> | undefined> {
     if (budget <= 0) return undefined
-    const explicit = await this.explicitPlan()
+    const explicit = (await this.focusedPlan(budget)) ?? (await this.explicitPlan())
     if (explicit === undefined) return undefined
-    await this.sameFailure?.begin(explicit)
+    if (!this.isFocused) await this.sameFailure?.begin(explicit)
     const reserved = this.reservedOf(budget)
     const smallest = await this.removeElements(withoutNeeds(explicit), budget - reserved)
     if (this.isDeferred && (await this.sameFailure?.stillNeedsFaults(smallest.plan)) === false) return undefined
@@ -205,16 +215,37 @@ class ShrinkAttempt {
     const result = await this.run(shrunk.plan, this.runSmallest)
     const finding = result === undefined ? undefined : this.sameFindingIn(result)
     if (result === undefined || finding === undefined) return undefined
+    if (this.isFocused && !(await this.showsFailure(shrunk.plan, result, true))) return undefined
+    const { faults } = this.failed.plan
+    const omitted = withoutHolds(faults).filter(
+      one => !one.isMoment && !explicit.faults.some(({ id, isMoment }) => id === one.id && !isMoment),
+    )
     return {
       token: tokenOf(shrunk.plan, result.digests, finding, unfiredFaults(shrunk.plan, result)),
       finding,
       plan: shrunk.plan,
       result,
       remaining: shrunk.remaining,
-      removed: shrunk.removed,
+      removed: [...omitted.map(fault => describeFault(fault, faults)), ...shrunk.removed],
       after: sizeOf(shrunk.plan, result.virtualUs),
       cutShort: shrunk.cutShort,
     }
+  }
+
+  /** The first of the starting plans that shows the failure. */
+  private async focusedPlan(budget: number): Promise<Plan | undefined> {
+    const { plan, result } = this.failed
+    const whole = plan.choices.mode === 'explicit' ? plan : withExplicitChoices(plan, result.choicesFired, 'constant')
+    for (const start of startingPlans(whole, this.failed)) {
+      if (this.executions + LEAST_FOR_START > budget || this.options.isInterrupted?.() === true) break
+      // The whole plan decides whether faults are needed: one record may fail for another reason than all together.
+      await this.sameFailure?.begin(whole)
+      const candidate = this.sameFailure?.needsFaults === true ? start : withoutFaults(start)
+      this.isFocused = true
+      if (await this.failsAlike(candidate)) return candidate
+    }
+    this.isFocused = false
+    return undefined
   }
 
   /**
@@ -249,7 +280,7 @@ class ShrinkAttempt {
         (element.kind === 'partition' && given?.cluster?.topics.some(({ name }) => name === element.topic) === true) ||
         (element.kind === 'server' &&
           (this.options.keepsServers === true || needed.some(({ host }) => host === element.host))),
-      // `shrink` counts one execution for each `fails`; SameFailure may have added runs without faults.
+      // `shrink` counts one execution for each `fails`; SameFailure may have added or saved a run.
       extraExecutions: () => {
         const extra = this.executions - counted - 1
         counted = this.executions
@@ -328,8 +359,21 @@ class ShrinkAttempt {
   }
 
   private async failsAlike(candidate: Plan): Promise<boolean> {
+    if (this.sameFailure?.lacksFaults(candidate) === true) return false
+    if (this.trustsIds) {
+      const quick = await this.run(candidate, runUnconfirmed)
+      if (quick === undefined || firstBad(quick) === undefined) return false
+      if (await this.showsFailure(candidate, quick, true)) return true
+      // Reference runs may explain the other findings.
+    }
     const result = await this.run(candidate, this.runCandidate)
     return result !== undefined && this.showsFailure(candidate, result, this.isDeferred)
+  }
+
+  /** The trial has shown that no filter drops the record of the finding, but one may drop a smaller value. */
+  private get trustsIds(): boolean {
+    const { plan, finding } = this.failed
+    return this.isDeferred && !hasStoredInput(plan.operations) && stateEvidenceOf(finding) === undefined
   }
 
   private async showsFailure(candidate: Plan, result: TrialResult, isDeferred: boolean): Promise<boolean> {

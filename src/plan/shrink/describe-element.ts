@@ -20,7 +20,7 @@ export function describeElement(plan: Plan, element: Element): string {
       const fault = plan.faults.find(({ id }) => id === element.id)
       return fault === undefined
         ? `fault ${element.id}`
-        : describeFault(element.isHalf === true ? { ...fault, isHalved: true } : fault)
+        : describeFault(element.isHalf === true ? { ...fault, isHalved: true } : fault, plan.faults)
     }
     case 'moment':
       // Shrinking removed the effect of this fault, but left its time, because the times of other faults count from it.

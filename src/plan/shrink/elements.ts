@@ -5,6 +5,7 @@
  *
  * The moment of a fault is the time at which it is due, from which other faults count. Its half is the same fault with
  * half the duration. Both can be kept without the whole fault. Beside the whole fault they have no effect.
+ * A hold that aims a fault (src/nemesis/holds.ts) is part of that fault's element.
  */
 import type { BuggifySite } from '../../config/buggify.ts'
 import type { ServerConfig, ServerSpec } from '../../config/cluster.ts'
@@ -12,6 +13,7 @@ import type { ShareSettings } from '../../config/share.ts'
 import { groupOfSetting, keepUnusual } from '../../config/unusual-settings.ts'
 import type { ClientSpec, PlanOperation, TopicSpec } from '../../config/workload.ts'
 import type { Fault } from '../../nemesis/fault.ts'
+import { holdOf, withoutHolds } from '../../nemesis/holds.ts'
 import type { Plan } from '../plan.ts'
 import { sparesOf } from '../service/deploy-chains.ts'
 import { inputGroups } from '../../config/input.ts'
@@ -37,7 +39,8 @@ export function elementsOf(plan: Plan): readonly Element[] {
   const firstSteps = firstStepsOf(plan)
   for (const operation of plan.operations)
     if (operation.f !== 'run' && !firstSteps.has(operation.id)) elements.push({ kind: 'operation', id: operation.id })
-  for (const { id, isMoment, isHalved } of plan.faults)
+  const faults = withoutHolds(plan.faults)
+  for (const { id, isMoment, isHalved } of faults)
     if (isMoment !== true && isHalved !== true) elements.push({ kind: 'fault', id })
   if (plan.choices.mode === 'explicit')
     for (const choice of plan.choices.fired) elements.push({ kind: 'choice', key: choice.key })
@@ -51,8 +54,8 @@ export function elementsOf(plan: Plan): readonly Element[] {
   const awaited = new Set(
     plan.faults.flatMap(({ when, until }) => ['at' in when ? undefined : when.since, until?.since]),
   )
-  for (const { id } of plan.faults) if (awaited.has(id)) elements.push({ kind: 'moment', id })
-  for (const { id, action, isMoment } of plan.faults)
+  for (const { id } of faults) if (awaited.has(id)) elements.push({ kind: 'moment', id })
+  for (const { id, action, isMoment } of faults)
     if (isMoment !== true && 'durationUs' in action) elements.push({ kind: 'fault', id, isHalf: true })
   return elements
 }
@@ -184,10 +187,12 @@ function keepClients(
 }
 
 function keepFaults(plan: Plan, { faults, halves, moments }: KeptElements): Fault[] {
-  return plan.faults.flatMap((fault): Fault[] => {
-    if (faults.has(fault.id)) return [fault]
-    if (halves.has(fault.id)) return [{ ...fault, isHalved: true }]
-    return moments.has(fault.id) ? [{ ...fault, isMoment: true }] : []
+  return withoutHolds(plan.faults).flatMap((fault): Fault[] => {
+    const hold = holdOf(fault, plan.faults)
+    const holds = hold === undefined ? [] : [hold]
+    if (faults.has(fault.id)) return [...holds, fault]
+    if (halves.has(fault.id)) return [...holds, { ...fault, isHalved: true }]
+    return moments.has(fault.id) ? [...holds, fault].map(one => ({ ...one, isMoment: true })) : []
   })
 }
 

@@ -8,6 +8,7 @@
 import { inputGroups, type WorkloadInput } from '../../config/input.ts'
 import type { PlanOperation } from '../../config/workload.ts'
 import type { Fault } from '../../nemesis/fault.ts'
+import { withoutHolds } from '../../nemesis/holds.ts'
 import type { Plan } from '../plan.ts'
 import { singleFaults } from '../service/single-faults.ts'
 import { DISTURBANCES, shrink, type Shrunk } from './shrink.ts'
@@ -88,7 +89,7 @@ class FailingPlan implements FailingInput {
   /** Several faults often only hit a window that a single fault can hit when little input is left. */
   async trySingleFault(): Promise<boolean> {
     const { plan } = this
-    if (plan.faults.length < 2) return false
+    if (withoutHolds(plan.faults).length < 2) return false
     for (const fault of singleFaults(plan)) if (await this.tryPlan({ ...plan, faults: [fault] })) return true
     return false
   }

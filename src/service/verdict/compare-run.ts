@@ -65,13 +65,14 @@ async function compare(
   const hasUpdates = !sinks.areDeclared && trial.realTime === undefined && trial.increments.length > 0
   const byIds: ServiceComparison = {
     baseline,
-    exceptions: await findExceptions(references, baseline, sinks),
+    exceptions: stateCheck === 'unconfirmed-ids' ? {} : await findExceptions(references, baseline, sinks),
     ...(hasUpdates && { repeatedUpdates: repeatedUpdates(trial, await references.quick()) }),
   }
+  if (stateCheck === 'none' || stateCheck === 'unconfirmed-ids') return byIds
   const checked = checkIds(trial, byIds, sinks)
   const found = idFindings({ definition, run: trial, steps: checked, baseline, sinks })
   const hasFailed = found.some(({ anomaly }) => anomaly !== NEW_GROUP && !allowed.includes(anomaly))
-  if (stateCheck === 'none' || hasFailed || trial.isStuck || trial.realTime?.unknownReason !== undefined) return byIds
+  if (hasFailed || trial.isStuck || trial.realTime?.unknownReason !== undefined) return byIds
   const state = await compareState(references, sinks, allowed, stateCheck === 'full')
   const isSettled = allowed.includes('never-handled') || (sinks.areDeclared && state.differences.length > 0)
   const shortfalls = isSettled || stateCheck !== 'full' ? [] : await findShortfalls(checked, references, sinks)

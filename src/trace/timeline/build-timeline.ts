@@ -75,8 +75,7 @@ class TimelineBuilder {
       this.names,
       this.handled.length,
     )
-    if (words !== undefined)
-      this.events.push(fault === null ? words : { ...words, involved: this.faults.involvedIn(fault) })
+    if (words !== undefined) this.events.push(fault === null ? words : this.faults.complete(fault, words))
   }
 
   finish(): Timeline {

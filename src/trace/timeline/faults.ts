@@ -2,7 +2,7 @@
 import type { ObservationOf } from '../../sim-api/observation.ts'
 import type { InjectedFault } from '../words/known-names.ts'
 import { hasName } from './causes.ts'
-import type { FaultSpan } from './timeline.ts'
+import type { FaultSpan, TimelineEvent } from './timeline.ts'
 
 export class Faults {
   readonly spans: { -readonly [K in keyof FaultSpan]: FaultSpan[K] }[] = []
@@ -17,10 +17,11 @@ export class Faults {
     return this.injected.get(id)?.hosts[0] ?? ''
   }
 
-  /** All hosts that a fault concerns, once it has begun. */
-  involvedIn(id: number): readonly string[] {
+  /** The start or end of a fault with all hosts that it concerns. A hold is only a detail of the fault that it aims. */
+  complete(id: number, event: TimelineEvent): TimelineEvent {
     const { hosts = [], involved = [] } = this.spans.findLast(span => span.id === id) ?? {}
-    return [...hosts, ...involved]
+    const { isHold } = this.injected.get(id) ?? {}
+    return { ...event, involved: [...hosts, ...involved], ...(isHold && { kind: 'note', weight: 0 }) }
   }
 
   observe({ phase, id, fault: kind, text }: ObservationOf<'fault'>, time: number, known: ReadonlySet<string>): void {

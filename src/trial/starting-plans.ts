@@ -1,0 +1,32 @@
+/** Where shrinking starts for the failure of a service: at the records that its finding names. */
+import type { Finding } from '../../checkers/contract.ts'
+import { builtInEvidence, serviceEvidence } from '../../checkers/evidence/evidence.ts'
+import type { Workload } from '../../workloads/contract.ts'
+import type { Plan } from '../plan/plan.ts'
+import { focusedPlans } from '../plan/shrink/focused-plans.ts'
+import type { TrialResult } from './trial-result.ts'
+
+interface Failure {
+  readonly workload: Workload
+  readonly result: TrialResult
+  readonly finding: Finding
+}
+
+/** Plans with the record of the finding, and then with all records that have written its row. */
+export function startingPlans(plan: Plan, { workload, result, finding }: Failure): Plan[] {
+  // The scripts of other workloads may wait for any record.
+  if (workload.isService !== true || workload.userCode === undefined) return []
+  const { firstId } = workload.userCode
+  const { later, writers = [] } = builtInEvidence(finding)
+  const named = [serviceEvidence(finding).id, later?.id].filter(id => typeof id === 'number')
+  const others = idsOf(writers).filter(id => !named.includes(id))
+  return (others.length === 0 ? [named] : [named, [...named, ...others]]).flatMap(ids =>
+    focusedPlans(plan, {
+      operations: ids.map(id => id - firstId),
+      firedFaults: idsOf(result.faults),
+      skippedFaults: idsOf(result.skippedFaults),
+    }),
+  )
+}
+
+const idsOf = (all: readonly { readonly id: number }[]): number[] => all.map(({ id }) => id)
