@@ -28,7 +28,7 @@ interface Run {
   readonly cause?: Cause | undefined
 }
 
-/** The step at the line of the cause. Real processes and automatic commits have no line, but a commit has its offset. */
+/** The step at the line of the cause. Real processes and automatic commits have no line, so the offset decides. */
 function stepOfCause({ source, evidence }: Cause, steps: readonly StoryStep[]): StoryStep | undefined {
   const isCommit = ({ code }: StoryStep): boolean => code === 'committed' || code === 'commit-requested'
   return (

@@ -1,13 +1,29 @@
 /** Tests stories whose last event is not the one that has done the harm, or whose finding proves no harm. */
 import { expect, it } from 'vitest'
+import { type Cause, causeOf } from '../../../checkers/catalogue/mistakes.ts'
+import { withDecisiveStep } from '../../../reports/story/decisive-step.ts'
 import { withOutputs } from '../../../reports/story/output-steps.ts'
 import { requestStory } from '../../../reports/story/request-steps.ts'
 import { sentRecordSteps } from '../../../reports/story/sent-record.ts'
-import { untimed } from '../../../reports/story/story.ts'
+import { type StoryStep, untimed } from '../../../reports/story/story.ts'
 import type { Operation } from '../../../src/history/operation.ts'
 import { buildTimeline } from '../../../src/trace/timeline/build-timeline.ts'
 import { ServiceTrace } from './service-trace.ts'
 import { FINDING } from './story-parts.ts'
+
+it('marks the step that the cause names by its line or its offset', () => {
+  const step = { text: '', event: null, operation: null, isAdded: true }
+  const steps: StoryStep[] = [
+    { ...step, code: 'committed', client: 'client-1', partition: 'orders-0', offset: 1, time: 1, source: 'a.ts:1' },
+    { ...step, code: 'query-failed', time: 2, source: 'a.ts:2' },
+  ]
+  const timeline = buildTimeline(new ServiceTrace().trace, { servers: [], faults: [] })
+  const decisiveFor = (cause?: Cause) =>
+    withDecisiveStep(steps, { timeline, history: [], isOfUser: true, cause }).find(one => one.isDecisive)!.code
+  expect(decisiveFor()).toBe('query-failed')
+  expect(decisiveFor(causeOf('commit-before-work', '', {}, 'a.ts:1'))).toBe('committed')
+  expect(decisiveFor(causeOf('commit-before-work', '', { committed: 1 }))).toBe('committed')
+})
 
 it.each([
   [['ok', 'ok', 'info'], 3],
