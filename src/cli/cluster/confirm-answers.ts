@@ -42,7 +42,8 @@ export async function confirmAnswers(plan: Plan, options: ConfirmOptions, output
       ? await tryOnKafka(plan, options, output)
       : { answer: 'unknown', agrees: null, reason, topics: [], kafka: null, tries: 0 }
   const [lines, message] = [comparisonLines(attempt), `${attempt.answer}: ${attempt.reason}`]
-  for (const line of [...lines, output.style(attempt.answer === 'seen' ? 'red' : 'yellow', message)]) output.line(line)
+  output.line(output.style(attempt.answer === 'seen' ? 'red' : 'yellow', message))
+  for (const line of lines) output.row(line)
   return confirmOutcome(attempt, { name: 'real brokers', message, details: lines.join('\n') })
 }
 

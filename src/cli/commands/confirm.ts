@@ -182,12 +182,12 @@ class Confirming {
     const where = run === undefined ? 'real Kafka' : `Apache Kafka ${run.version}`
     const when = answer === 'seen' ? `, in try ${tries} of ${this.tries}` : ''
     const sentence = `${answer}: ${nameOf(finding ?? wanted)}, on ${where}${when}; ${reason}`
+    output.line(output.style(answer === 'seen' ? 'red' : 'yellow', sentence))
     const report = this.writeReport(
       subject,
       confirmation,
       `By trial confirm on ${where}. Its result is '${answer}'${when}: ${reason}.`,
     )
-    output.line(output.style(answer === 'seen' ? 'red' : 'yellow', sentence))
     const { anomaly, guarantee, key = null } = wanted
     const seen = { kafka: run?.version ?? null, tries, seenAs: finding?.anomaly ?? null, report }
     const result = { answer, reason, anomaly, guarantee, key, ...seen }

@@ -47,8 +47,8 @@ export function defineConvert(command: Command): void {
           writeWhole(to, formatHistory(reader, format === 'edn' ? asEdn : formatOperation))
           return { lines: reader.count, operations: reader.operations, notes: reader.notes }
         })
-        for (const note of notes) output.note(`note: ${note}`)
         output.note(`${count(operations, 'operation')} (${count(lines, 'line')}) written to ${to} as ${format}`)
+        for (const note of notes) output.note(`note: ${note}`)
         return ExitCode.Valid
       }),
     )

@@ -1,6 +1,6 @@
 /**
- * `trial diff A B`: runs two plans, prints their verdicts and digests (hashes of their events and histories), and then
- * the first event and the first client operation that differ.
+ * `trial diff A B`: runs two plans, says whether they differ, and prints the first event and the first client operation
+ * that do.
  */
 import type { Command } from 'commander'
 import { DEFAULT_OUT } from '../../run-store/write-artifacts.ts'
@@ -34,22 +34,15 @@ export function defineDiff(command: Command): void {
 async function diff(a: string, b: string, flags: DiffFlags, output: CliOutput): Promise<ExitCode> {
   const context = wholeNumber('--context', flags.context, 0, 1_000)
   const [left, right] = (await traceRuns([a, b], flags, output)) as [NamedTrace, NamedTrace]
-  output.line(
-    `a: ${left.result.verdict}, event digest ${left.result.digests.events}, history digest ` +
-      `${left.result.digests.history}, ${count(left.trace.length, 'event')}`,
-  )
-  output.line(
-    `b: ${right.result.verdict}, event digest ${right.result.digests.events}, history digest ` +
-      `${right.result.digests.history}, ${count(right.trace.length, 'event')}`,
-  )
   const row = firstDifferentEvent(left.trace, right.trace)
+  const isSame = row === undefined && left.result.digests.events === right.result.digests.events
+  const verdicts = `a is ${left.result.verdict}, b is ${right.result.verdict}`
+  output.line(isSame ? 'the runs are the same' : `the runs differ: ${verdicts}`)
+  if (output.verbose) output.line(`a: ${digestsOf(left)}\nb: ${digestsOf(right)}`)
+  if (isSame) return ExitCode.Valid
   if (row === undefined) {
-    output.line(
-      left.result.digests.events === right.result.digests.events
-        ? 'the runs are the same'
-        : 'the traces are the same, but the digests differ in a detail that the trace does not contain',
-    )
-    return left.result.digests.events === right.result.digests.events ? ExitCode.Valid : ExitCode.Determinism
+    output.line('the traces are the same, but the digests differ in a detail that the trace does not contain')
+    return ExitCode.Determinism
   }
   output.line(`first different event: ${row}`)
   for (const line of differentLines(left.trace, right.trace, { row, context })) output.row(line)
@@ -61,10 +54,13 @@ async function diff(a: string, b: string, flags: DiffFlags, output: CliOutput): 
       ['a', left.result],
       ['b', right.result],
     ] as const)
-      output.line(`  ${name} ${history[index] === undefined ? '(ended)' : formatOperation(history[index])}`)
+      output.row(`  ${name} ${history[index] === undefined ? '(ended)' : formatOperation(history[index])}`)
   }
   return ExitCode.Determinism
 }
+
+const digestsOf = ({ result: { verdict, digests }, trace }: NamedTrace): string =>
+  `${verdict}, event digest ${digests.events}, history digest ${digests.history}, ${count(trace.length, 'event')}`
 
 /** The events before the first difference, and then the first different event of each run. */
 function differentLines(

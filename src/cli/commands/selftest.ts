@@ -108,7 +108,7 @@ async function selftest(command: Command, flags: SelftestFlags, output: CliOutpu
       timeMs,
       trials: Number.POSITIVE_INFINITY,
       jobs,
-      onTrial: trials => output.progress(`${defect}: ${count(trials, 'trial')}`),
+      onTrial: trials => output.progress(`searching for ${defect}: ${count(trials, 'trial')}`),
     })
     const isFound = found.trials !== undefined
     const message = isFound ? `trial ${found.trials}, ${found.anomaly}` : `not seen in ${count(found.tried, 'trial')}`
@@ -116,5 +116,6 @@ async function selftest(command: Command, flags: SelftestFlags, output: CliOutpu
   }
   await pool.close()
   const summary = `${cases.filter(isFailing).length} of ${count(cases.length, 'self-test')} failed`
+  output.line(summary)
   return reporters.deliver({ summary, cases })
 }
