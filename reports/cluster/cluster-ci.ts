@@ -2,9 +2,10 @@
 import type { Outcome, OutcomeCase } from '../../src/base/outcome.ts'
 import { markdownCode, markdownText } from '../text/markdown.ts'
 import type { ClusterCell, ClusterReport } from './cluster-report.ts'
+import { verdictOf } from './cluster-verdict.ts'
 import {
-  ADVICE_HEADING,
   adviceFacts,
+  adviceTitle,
   className,
   classTraits,
   CLUSTER_TITLE,
@@ -61,13 +62,21 @@ function clusterMarkdown(report: ClusterReport): string {
   return [
     `## ${CLUSTER_TITLE}`,
     '',
-    `${markdownText(clusterSentence(report))}.`,
-    '',
+    ...verdictOf(report).flatMap(({ title, lines }) => [
+      `**${title}**`,
+      '',
+      ...lines.map(({ word, detail }) => `- ${word}: ${markdownText(detail)}`),
+      '',
+    ]),
     ...required.flatMap(({ requirement, verdict, reasons }) => [
       `- ${markdownCode(`--require ${requirement}`)}: ${results[verdict]}`,
       ...reasons.map(reason => `  - ${markdownText(reason)}`),
     ]),
     ...warnings.map(warning => `- **${markdownText(warning)}**`),
+    '',
+    ...adviceMarkdown(report),
+    `${markdownText(clusterSentence(report))}.`,
+    '',
     ...reading.assumed.map(({ text }) => `- Assumed: ${markdownText(text)}`),
     '',
     line(['failure: records, writes', ...classes.map(one => `${markdownText(className(one))}<br>${classTraits(one)}`)]),
@@ -76,7 +85,6 @@ function clusterMarkdown(report: ClusterReport): string {
     '',
     methodSentences(report),
     '',
-    ...adviceMarkdown(report),
   ].join('\n')
 }
 
@@ -84,11 +92,11 @@ function adviceMarkdown(report: ClusterReport): string[] {
   if (report.advice === null) return []
   const advised = report.advice.filter(({ isAdvised }) => isAdvised)
   const items = advised.flatMap((one, index) => [
-    `${index + 1}. **${markdownText(one.title)}**`,
+    `${index + 1}. **${markdownText(adviceTitle(one, index))}**`,
     ...one.edits.map(
       ({ where, lines }) => `   - ${markdownText(where)}: ${lines.map(text => markdownCode(text)).join(', ')}`,
     ),
     ...adviceFacts(one, report).map(([label, text]) => `   - ${label}: ${markdownText(text)}`),
   ])
-  return advised.length === 0 ? [NO_ADVICE, ''] : [`${ADVICE_HEADING}:`, '', ...items, '']
+  return advised.length === 0 ? [NO_ADVICE, ''] : [...items, '']
 }

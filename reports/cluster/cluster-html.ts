@@ -1,4 +1,4 @@
-/** The page of `trial guarantees FILE...`: the topology, a table of failures by class of topics, and the advice. */
+/** The page of `trial guarantees FILE...`: the verdict, the advice, the topology, and a table of all answers. */
 import { groupBy } from '../../src/base/group-by.ts'
 import { count } from '../../src/base/words.ts'
 import type { DescribedServer } from '../../src/config/described-cluster.ts'
@@ -7,9 +7,10 @@ import { PILL_STYLE } from '../html/guarantees-html.ts'
 import { framePage } from '../page/page-frame.ts'
 import { PAGE_STYLE } from '../page/page-style.ts'
 import type { ClusterAdvice, ClusterCell, ClusterReport, ClusterRow, ReportedClass } from './cluster-report.ts'
+import { furtherReasons, verdictOf } from './cluster-verdict.ts'
 import {
-  ADVICE_HEADING,
   adviceFacts,
+  adviceTitle,
   type AnswerWords,
   className,
   classTraits,
@@ -19,6 +20,7 @@ import {
   NO_ADVICE,
   readLines,
   recordWords,
+  REQUIREMENT_WORDS,
   writeWords,
 } from './cluster-words.ts'
 
@@ -38,6 +40,7 @@ main { max-width: 1320px; }
 .answers p, .answers details { margin: 2px 0 0; font-size: 12px; font-weight: 400; }
 .answers pre { max-height: 9em; overflow: auto; }
 .change { margin: 0 0 14px; }
+main > p { margin-top: 14px; }
 `.replace(/\n\s*/g, '\n')
 
 const pill = ({ word, tone }: AnswerWords): string => `<span class="pill ${tone}">${word.toLowerCase()}</span>`
@@ -47,12 +50,7 @@ const terms = (entries: readonly (readonly [string, string])[]): string =>
   `<dl class="terms">${entries.map(([term, html]) => `<dt class="dim">${escapeHtml(term)}</dt><dd>${html}</dd>`).join('\n')}</dl>`
 
 export function clusterHtml(report: ClusterReport): string {
-  const { classes, rows, warnings, required, seed, build } = report
-  const results = { valid: ['met', 'good'], invalid: ['not met', 'bad'], unknown: ['unknown', 'neutral'] } as const
-  const gates = required.map(({ requirement, verdict }) => {
-    const [word, tone] = results[verdict]
-    return `<code>--require ${requirement}</code> ${pill({ word, tone })}`
-  })
+  const { classes, rows, seed, build } = report
   return framePage({
     title: `Kafka Trial: ${CLUSTER_TITLE}`,
     description: clusterSentence(report),
@@ -60,12 +58,13 @@ export function clusterHtml(report: ClusterReport): string {
     script: '',
     body: `<header class="top"><strong>Kafka Trial</strong>
 <span class="dim wide">seed ${escapeHtml(seed)}, build ${escapeHtml(build)}</span>
-<nav aria-label="Sections"><a href="#answers">Answers</a>${report.advice === null ? '' : '<a href="#advice">Advice</a>'}<a href="#files">Files</a></nav>
+<nav aria-label="Sections">${report.advice === null ? '' : '<a href="#advice">Advice</a>'}
+<a href="#answers">Answers</a><a href="#files">Files</a></nav>
 </header>
 <main>
-<h1>${CLUSTER_TITLE}</h1>
-<p>${escapeHtml(clusterSentence(report))}. ${gates.join(' ')}</p>
-${warnings.map(warning => `<p class="warning">${escapeHtml(warning)}</p>`).join('\n')}
+${verdictHtml(report)}
+${adviceHtml(report)}
+<p>${escapeHtml(clusterSentence(report))}.</p>
 ${topologyHtml(report.servers)}
 <section id="answers" class="block answers" aria-label="Answers" tabindex="0">
 <p class="dim">Each cell says whether acknowledged records are kept, and how long writes wait.</p>
@@ -75,10 +74,22 @@ ${rows.map(rowHtml).join('\n')}
 </tbody></table>
 ${dim(methodSentences(report))}
 </section>
-${adviceHtml(report)}
 ${readingHtml(report)}
 </main>`,
   })
+}
+
+function verdictHtml(report: ClusterReport): string {
+  const parts = verdictOf(report).map(({ title, lines }, index) => {
+    const entries = lines.map(line => `<dt>${pill(line)}</dt><dd>${escapeHtml(line.detail)}</dd>`)
+    return `${index === 0 ? `<h1>${title}</h1>` : `<p>${title}</p>`}<dl class="terms">${entries.join('\n')}</dl>`
+  })
+  const warnings = report.warnings.map(warning => `<p class="warning">${escapeHtml(warning)}</p>`)
+  const gates = report.required.map(one => {
+    const result = `<p><code>--require ${one.requirement}</code> ${pill(REQUIREMENT_WORDS[one.verdict])}</p>`
+    return result + furtherReasons(one, report).map(dim).join('')
+  })
+  return [...parts, ...warnings, ...gates].join('\n')
 }
 
 function topologyHtml(servers: readonly DescribedServer[]): string {
@@ -127,10 +138,10 @@ function adviceHtml(report: ClusterReport): string {
       ({ where, lines }) => ['change', `${escapeHtml(where)}<pre>${escapeHtml(lines.join('\n'))}</pre>`] as const,
     )
     const facts = adviceFacts(one, report).map(([label, text]) => [label, escapeHtml(text)] as const)
-    const title = `${one.isAdvised ? `${index + 1}.` : 'Not advised on its own:'} ${escapeHtml(one.title)}`
+    const title = escapeHtml(adviceTitle(one, index))
     return `<div class="change"><h3>${title}</h3>${terms([...(one.isAdvised ? edits : []), ...facts])}</div>`
   }
-  const heading = advice.some(({ isAdvised }) => isAdvised) ? ADVICE_HEADING : NO_ADVICE
+  const heading = advice.some(({ isAdvised }) => isAdvised) ? 'Advice' : NO_ADVICE
   return `<section id="advice" class="block"><h2>${heading}</h2>${advice.map(changeHtml).join('\n')}</section>`
 }
 

@@ -5,7 +5,7 @@ import { isInternalTopic, OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../src/co
 import type { ChangedAnswer, ClusterAdvice, ClusterReport, ReportedClass, TopicAnswer } from './cluster-report.ts'
 
 /** What is known before any change is tried. */
-export type AnsweredCluster = Omit<ClusterReport, 'advice' | 'required' | 'page'>
+export type AnsweredCluster = Omit<ClusterReport, 'advice' | 'page'>
 
 export interface AnswerWords {
   readonly word: string
@@ -91,12 +91,15 @@ export function clusterSentence({ servers, metadata, release, hasElr, acks }: An
   ].join(', ')
 }
 
-export function methodSentences({ metadata, failureMs, classes, reduced, servers }: AnsweredCluster): string {
+export const simulatedKafka = ({ metadata }: AnsweredCluster): string => `Kafka ${metadata === 'kraft' ? '4.3' : '3.9'}`
+
+export function methodSentences(report: AnsweredCluster): string {
+  const { failureMs, classes, reduced, servers } = report
   const sum = (amount: (one: ReportedClass) => number): number => classes.reduce((all, one) => all + amount(one), 0)
   const brokers = servers.filter(({ roles }) => roles.includes('broker')).length
   const fewer = reduced.brokers < brokers ? `, on at most ${reduced.brokers} of the ${brokers} brokers` : ''
   return (
-    `The cluster is simulated, with its own timeouts and the behaviour of Kafka ${metadata === 'kraft' ? '4.3' : '3.9'}. ` +
+    `The cluster is simulated, with its own timeouts and the behaviour of ${simulatedKafka(report)}. ` +
     `A failure lasts up to ${timeSpan(failureMs)}, and STOP means until it ends. ` +
     `${count(
       sum(({ topics }) => topics.length),
@@ -110,12 +113,19 @@ export function methodSentences({ metadata, failureMs, classes, reduced, servers
   )
 }
 
-function changedWords(answers: readonly ChangedAnswer[], { classes }: AnsweredCluster): string[] {
+/** Lists the classes with these names. Undefined: the cluster has no other class. */
+export function classNames(names: readonly string[], { classes }: Pick<ClusterReport, 'classes'>): string | undefined {
+  const own = classes.filter(({ name }) => names.includes(name))
+  if (own.length === classes.length) return undefined
+  const namesIn = (one: ReportedClass): readonly string[] =>
+    one.topics.length > 3 ? [`${one.topics.length} topics like ${one.name}`] : one.topics
+  return listed(own.flatMap(one => (isInternalTopic(one.name) ? className(one) : namesIn(one))))
+}
+
+function changedWords(answers: readonly ChangedAnswer[], report: AnsweredCluster): string[] {
   const whose = (topics: readonly string[]): string => {
-    const names = classes
-      .filter(({ name }) => topics.includes(name))
-      .map(one => (one.topics.length > 1 ? `topics like ${one.name}` : className(one)))
-    return classes.every(({ name }) => topics.includes(name)) ? '' : ` (${listed(names)})`
+    const names = classNames(topics, report)
+    return names === undefined ? '' : ` (${names})`
   }
   return [...groupBy(answers, ({ harm }) => harm)].map(([harm, own]) => {
     const byTopics = [...groupBy(own, ({ topics }) => whose(topics))]
@@ -132,13 +142,21 @@ export function adviceFacts(
   const [prevented, caused] = [changedWords(fixes, report), changedWords(costs, report)]
   return [
     ...(prevented.length > 0 ? prevented : ['nothing']).map((text): [string, string] => ['prevents', text]),
-    ...(caused.length > 0 || !isAdvised ? caused : ['no availability in these failures']).map(
+    ...(caused.length > 0 || !isAdvised ? caused : ['no new loss or stop in any of the failures']).map(
       (text): [string, string] => ['costs', text],
     ),
     ...(caveat === null || !isAdvised ? [] : [['note', caveat] as [string, string]]),
   ]
 }
 
-export const ADVICE_HEADING =
-  'Advice, the most urgent first. Each change was tried against all failures, on top of those before it'
-export const NO_ADVICE = 'None of the changes that were tried prevents more than it costs.'
+/** The most urgent change comes first, and each later one was tried on top of the advised changes before it. */
+export const adviceTitle = ({ title, isAdvised }: ClusterAdvice, index: number): string =>
+  `${isAdvised ? (index === 0 ? 'Best change' : 'After that') : 'Not advised on its own'}: ${title}`
+
+export const NO_ADVICE = 'No change is advised.'
+
+export const REQUIREMENT_WORDS = {
+  valid: { word: 'met', tone: 'good' },
+  invalid: { word: 'NOT MET', tone: 'bad' },
+  unknown: { word: 'unknown', tone: 'warning' },
+} as const

@@ -10,6 +10,9 @@ export const isInternalTopic = (name: string): boolean => name === OFFSETS_TOPIC
 export const FAILURE_GROUPS = ['restart', 'broker', 'rack', 'link', 'maintenance', 'lag', 'power'] as const
 export type FailureGroup = (typeof FAILURE_GROUPS)[number]
 
+/** Whether only one thing goes wrong in the failures of a group. */
+export const isSingleFailure = (group: FailureGroup): boolean => ['restart', 'broker', 'rack', 'link'].includes(group)
+
 /** `host` is `broker-ID`, `controller-ID` or `zookeeper-ID`, as in every plan. Node ids are unique across all roles. */
 export interface DescribedServer extends ServerSpec {
   /** What the user calls it, such as the name of a service or a pod. */

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { clusterOutcome } from '../../reports/cluster/cluster-ci.ts'
 import type { ClusterReport } from '../../reports/cluster/cluster-report.ts'
+import { verdictOf } from '../../reports/cluster/cluster-verdict.ts'
 import type { ReportModel } from '../../reports/report-model.ts'
 import { exitCodeOfOutcome } from '../../src/base/outcome.ts'
 import { LONG } from '../long.ts'
@@ -69,6 +70,16 @@ describe('on one node', LONG, () => {
     expect(outcomes.map(({ code }) => code)).toEqual([1, 0])
     expect(read('r.xml')).toContain('failures="2" errors="1"')
     expect(read('met.xml')).not.toMatch(/<failure|<error/)
+  })
+
+  it('begins with the verdict on the terminal, on the page and in Markdown, and prints no table', () => {
+    const report = reportIn('r.json')
+    const { title, tone } = verdictOf(report)[0]!
+    const lines = outcomes[0]!.stdout.split('\n')
+    expect([tone, lines[0]]).toEqual(['bad', title])
+    expect(lines.length).toBeLessThan(25)
+    expect(read(report.page!)).toContain(`<h1>${title}</h1>`)
+    expect(read('r.md').split('\n')[2]).toContain(title)
   })
 
   it('has the same answers and tokens with one thread and with two', () => {

@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import { clusterHtml } from '../../../reports/cluster/cluster-html.ts'
 import { clusterOutcome } from '../../../reports/cluster/cluster-ci.ts'
-import type { ClusterCell, ClusterReport, ClusterRow, TopicAnswer } from '../../../reports/cluster/cluster-report.ts'
+import type { ClusterCell, ClusterReport, ClusterRow } from '../../../reports/cluster/cluster-report.ts'
 import { writeWhole } from '../../run-store/write-file.ts'
 import type { Outcome } from '../../base/outcome.ts'
 import { IS_COMPILED } from '../../base/package-folder.ts'
@@ -38,17 +38,21 @@ export async function answerCluster(files: readonly string[], context: Guarantee
   try {
     const trials = new ClusterTrials(cluster, { ...limits, seed: flags.seed, threads })
     const tried = await trials.of(FAILURE_KINDS)
-    const rows = []
-    for (const one of tried) rows.push(await rowOf(one, new CellReports(out, output), limits))
-    const answered = { ...summaryOf(trials, tried), build: buildId(), seed: flags.seed, rows }
-    const printer = hasData ? undefined : new ClusterPrinter(output, flags.verbose === true)
-    printer?.answers(answered)
-    const advice = flags.advice ? await adviceFor(trials) : null
+    const answers = tried.map(rowOf)
     const required = []
     for (const one of requirements)
-      required.push(await checkAlternatives(one, checkRequirement(one, rows, trials), trials))
+      required.push(await checkAlternatives(one, checkRequirement(one, answers, trials), trials))
+    const answered = { ...summaryOf(trials, tried), build: buildId(), seed: flags.seed, rows: answers, required }
+    const printer = hasData ? undefined : new ClusterPrinter(output)
+    // The advice and the reports take most of the time, and cannot change the verdict.
+    printer?.verdict(answered)
+    const groups = requirements.map(({ group }) => group)
+    const advice = flags.advice ? await adviceFor(trials, groups) : null
+    const rows = []
+    for (const [at, row] of answers.entries())
+      rows.push(await withEvidence(row, tried[at]!, new CellReports(out, output), limits))
     const page = out === undefined ? null : join(out, PAGE_FILE)
-    const planned: ClusterReport = { ...answered, advice, required, page }
+    const planned: ClusterReport = { ...answered, rows, advice, page }
     const isWritten = page !== null && output.attempt(() => writeWhole(page, clusterHtml(planned)))
     const report = isWritten ? planned : { ...planned, page: null }
     printer?.end(report)
@@ -58,22 +62,28 @@ export async function answerCluster(files: readonly string[], context: Guarantee
   }
 }
 
-async function rowOf(
-  { failure: { kind, label, failing }, answers, run }: TriedFailure,
-  reports: CellReports,
-  limits: CampaignLimits,
-): Promise<ClusterRow> {
-  const cellOf = async ([topic, answer]: [string, TopicAnswer]): Promise<ClusterCell> => {
-    const evidence = run && (await reports.of(run, topic, answer))
-    return { topic, ...answer, ...(evidence && { evidence }) }
-  }
-  const describe = (): string => `writing reports: ${label}`
+function rowOf({ failure: { kind, label, failing }, answers, run }: TriedFailure): ClusterRow {
   return {
     kind,
     group: FAILURES[kind].group,
     label,
     servers: (kind === 'link-cut' ? failing.slice(0, 1) : failing).flat().map(({ name }) => name),
     token: run === undefined ? null : wholeToken(run.plan, run.digests),
-    cells: await runAllCases({ name: label, cases: [...answers], workers: [cellOf], describe }, limits),
+    cells: [...answers].map(([topic, answer]) => ({ topic, ...answer })),
   }
+}
+
+async function withEvidence(
+  row: ClusterRow,
+  { run }: TriedFailure,
+  reports: CellReports,
+  limits: CampaignLimits,
+): Promise<ClusterRow> {
+  const cellOf = async (cell: ClusterCell): Promise<ClusterCell> => {
+    const evidence = run && (await reports.of(run, cell.topic, cell))
+    return { ...cell, ...(evidence && { evidence }) }
+  }
+  const describe = (): string => `writing reports: ${row.label}`
+  const cells = await runAllCases({ name: row.label, cases: row.cells, workers: [cellOf], describe }, limits)
+  return { ...row, cells }
 }

@@ -1,131 +1,124 @@
-/** Prints what `trial guarantees FILE...` has read, its answers, its advice and the result of `--require`. */
-import type { ClusterCell, ClusterReport, ReportedClass } from '../../../reports/cluster/cluster-report.ts'
+/** Prints the verdict of `trial guarantees FILE...`, the best change, and what the answers depend on. */
+import type { ClusterAdvice, ClusterReport, ReportedClass } from '../../../reports/cluster/cluster-report.ts'
+import { furtherReasons, verdictOf } from '../../../reports/cluster/cluster-verdict.ts'
 import {
-  ADVICE_HEADING,
   adviceFacts,
+  adviceTitle,
   type AnsweredCluster,
   type AnswerWords,
   className,
   classTraits,
-  CLUSTER_TITLE,
   clusterSentence,
   methodSentences,
   NO_ADVICE,
   readLines,
   recordWords,
+  REQUIREMENT_WORDS,
+  simulatedKafka,
   writeWords,
 } from '../../../reports/cluster/cluster-words.ts'
-import { pathHere, trialCommand } from '../../replay/shell-command.ts'
-import { count } from '../../base/words.ts'
-import { isInternalTopic } from '../../config/described-cluster.ts'
-import { STYLES, widthOf } from '../guarantees/print-matrix.ts'
-import type { CliOutput } from '../output.ts'
-import { runArguments } from '../print-failure.ts'
-import { wrapped } from '../wrap.ts'
+import { pathHere } from '../../replay/shell-command.ts'
+import { isSingleFailure } from '../../config/described-cluster.ts'
+import { STYLES } from '../guarantees/print-matrix.ts'
+import type { CliOutput, Style } from '../output.ts'
+import { replayCommand } from '../replay-command.ts'
 
 /** Without `--verbose`, a list shows so many entries. */
 const SHOWN = 8
-const RECORDS_COLUMNS = 'not tried'.length
-const LABEL_COLUMNS = 10
+const WORD_COLUMNS = 'not tried'.length
 
 export class ClusterPrinter {
   private readonly output: CliOutput
-  private readonly isVerbose: boolean
 
-  constructor(output: CliOutput, isVerbose: boolean) {
+  constructor(output: CliOutput) {
     this.output = output
-    this.isVerbose = isVerbose
   }
 
-  answers(report: AnsweredCluster): void {
+  verdict(report: AnsweredCluster): void {
     const { output } = this
-    const { settings, assumed, ignored } = report.reading
-    output.line(output.style('bold', CLUSTER_TITLE))
-    for (const line of readLines(report.reading)) this.labelled('read', line)
-    this.labelled('cluster', clusterSentence(report))
-    if (settings.length > 0) this.labelled('settings', settings.map(({ name, value }) => `${name}=${value}`).join(', '))
-    for (const { text } of assumed) this.labelled('assumed', text)
-    if (ignored.length > 0) this.labelled('ignored', this.some(ignored).join(', '))
-    for (const warning of report.warnings) this.labelled('warning', warning)
-    for (const one of report.classes) this.table(one, report)
-    output.line()
-    for (const line of wrapped(methodSentences(report), widthOf(output))) output.line(output.style('dim', line))
+    for (const [index, { title, tone, lines }] of verdictOf(report).entries()) {
+      output.line(index === 0 ? output.style('bold', output.style(STYLES[tone], title)) : title)
+      for (const line of lines) output.line(this.labelled(line.word, line.detail, STYLES[line.tone]))
+      if (index === 0) for (const warning of report.warnings) output.line(this.labelled('warning', warning, 'yellow'))
+    }
+    for (const one of report.required) {
+      output.line(`--require ${one.requirement}: ${this.styled(REQUIREMENT_WORDS[one.verdict])}`)
+      for (const reason of output.verbose ? one.reasons : furtherReasons(one, report)) output.line(`  ${reason}`)
+    }
   }
 
   end(report: ClusterReport): void {
     const { output } = this
-    const { advice, required, page, rows } = report
-    if (advice !== null) this.advice(advice, report)
-    if (required.length > 0) output.line()
-    for (const { requirement, verdict, reasons } of required) {
-      const [word, style] = (
-        { valid: ['met', 'green'], invalid: ['NOT MET', 'red'], unknown: ['unknown', 'yellow'] } as const
-      )[verdict]
-      output.line(`--require ${requirement}: ${output.style(style, word)}`)
-      for (const reason of this.some(reasons)) this.labelled('', reason, 0)
-    }
-    const cells = rows.flatMap(({ label, cells }) => cells.map(cell => ({ label, ...cell })))
-    const worst = cells.find(({ records }) => records.outcome === 'lost') ?? cells.find(({ evidence }) => evidence)
-    output.note()
-    if (page !== null) output.note(`  report    ${pathHere(page)}`)
-    if (worst?.evidence?.report)
-      output.note(`  replay    ${trialCommand('replay', ...runArguments(worst.evidence.report))}  # ${worst.label}`)
-  }
-
-  private some(names: readonly string[]): readonly string[] {
-    if (this.isVerbose || names.length <= SHOWN + 1) return names
-    return [...names.slice(0, SHOWN), `and ${names.length - SHOWN} more (--verbose)`]
-  }
-
-  private labelled(label: string, text: string, columns = LABEL_COLUMNS, indent = 2): void {
-    const [first, ...rest] = wrapped(text, widthOf(this.output) - indent - columns)
-    this.output.line(' '.repeat(indent) + this.output.style('dim', label.padEnd(columns)) + first)
-    for (const line of rest) this.output.line(' '.repeat(indent + columns) + line)
-  }
-
-  /** For an internal topic, only the rows whose outcomes differ from those of the first class are printed. */
-  private table(own: ReportedClass, { rows, classes, warnings }: AnsweredCluster): void {
-    const { output } = this
-    const cellIn = ({ cells }: { cells: readonly ClusterCell[] }): ClusterCell =>
-      cells.find(({ topic }) => topic === own.name)!
-    const outcomes = ({ records, writes }: ClusterCell): string => `${records.outcome} ${writes.outcome}`
-    const isBrief = isInternalTopic(own.name) && !this.isVerbose
-    const shown = rows.filter(row => !isBrief || outcomes(cellIn(row)) !== outcomes(row.cells[0]!))
-    const columns = 2 + Math.max(...rows.map(({ label }) => label.length))
-    const title = `${className(own)}: ${classTraits(own)}`
-    const head = output.style('dim', `  ${'records'.padEnd(RECORDS_COLUMNS)}  writes`)
-    const styled = ({ word, tone }: AnswerWords, width = 0): string => output.style(STYLES[tone], word.padEnd(width))
+    if (report.advice !== null) this.advice(report.advice, report)
+    if (output.verbose) for (const one of report.classes) this.table(one, report)
     output.line()
-    if (shown.length === 0 || title.length > columns) output.line(output.style('bold', title))
-    if (shown.length > 0)
-      output.line(output.style('bold', (title.length > columns ? '' : title).padEnd(columns)) + head)
-    for (const row of shown) {
-      const [records, writes] = [recordWords(cellIn(row).records), writeWords(cellIn(row).writes)]
-      const detail = [writes.detail, records.detail].find(text => text !== undefined && !warnings.includes(text))
-      const reason = detail === undefined ? '' : output.style('dim', `: ${detail}`)
-      output.line(
-        `${`  ${row.label}`.padEnd(columns)}  ${styled(records, RECORDS_COLUMNS)}  ${styled(writes)}${reason}`,
-      )
-    }
-    const equal = rows.filter(row => !shown.includes(row)).map(row => cellIn(row).writes)
-    const waits = equal.flatMap(writes => (writes.outcome === 'continue' ? writes.waitMs : []))
-    const longest = waits.length === 0 ? '' : `, and waits of up to ${Math.ceil(Math.max(...waits) / 1_000)} s`
-    const which = shown.length === 0 ? 'all failures' : `the other ${count(equal.length, 'failure')}`
-    if (equal.length > 0) output.line(`  ${which}: the same outcomes as for ${classes[0]!.name}${longest}`)
+    this.reading(report)
+    if (report.page !== null) output.note(this.labelled('report', pathHere(report.page)))
+    const harmed = report.rows.flatMap(row => row.cells.flatMap(cell => (cell.evidence ? { ...row, ...cell } : [])))
+    const single = harmed.filter(({ group }) => isSingleFailure(group))
+    const candidates = single.length > 0 ? single : harmed
+    const worst = candidates.find(({ records }) => records.outcome === 'lost') ?? candidates[0]
+    if (worst) output.note(this.labelled('replay', `${replayCommand(worst.evidence!, output)}  # ${worst.label}`))
   }
 
-  private advice(advice: NonNullable<ClusterReport['advice']>, report: ClusterReport): void {
+  private labelled(label: string, text: string, style: Style = 'dim'): string {
+    return `  ${this.output.style(style, label.padEnd(WORD_COLUMNS))}  ${text}`
+  }
+
+  private styled({ word, tone }: AnswerWords, width = 0): string {
+    return this.output.style(STYLES[tone], word.padEnd(width))
+  }
+
+  private advice(advice: readonly ClusterAdvice[], report: ClusterReport): void {
     const { output } = this
     const advised = advice.filter(({ isAdvised }) => isAdvised)
     output.line()
-    output.line(advised.length === 0 ? NO_ADVICE : output.style('bold', `${ADVICE_HEADING}:`))
-    for (const [index, one] of advice.entries()) {
-      output.line(one.isAdvised ? `  ${index + 1}. ${one.title}` : `  Not advised on its own: ${one.title}`)
-      for (const { where, lines } of one.isAdvised ? one.edits : []) {
-        output.line(`     ${output.style('dim', `${where}:`)}`)
-        for (const line of lines) output.line(`       ${output.style('cyan', line)}`)
+    if (advised.length === 0) output.line(NO_ADVICE)
+    for (const [index, one] of (output.verbose ? advice : advised).entries()) {
+      const isWhole = index === 0 || output.verbose
+      output.line(isWhole ? output.style('bold', adviceTitle(one, index)) : `${adviceTitle(one, index)} (--verbose)`)
+      for (const { where, lines } of isWhole && one.isAdvised ? one.edits : []) {
+        output.line(this.labelled('change', `${where}:`))
+        for (const line of lines) output.row(this.labelled('', output.style('cyan', line)))
       }
-      for (const [label, text] of adviceFacts(one, report)) this.labelled(label, text, LABEL_COLUMNS, 5)
+      // A change is never named without the harm that it causes.
+      for (const [label, text] of adviceFacts(one, report))
+        if (isWhole || (label === 'costs' && one.costs.length > 0)) output.line(this.labelled(label, text))
     }
+  }
+
+  private table(own: ReportedClass, { rows, warnings }: AnsweredCluster): void {
+    const { output } = this
+    const columns = Math.max(...rows.map(({ label }) => label.length))
+    output.line()
+    output.line(output.style('bold', `${className(own)}: ${classTraits(own)}`))
+    output.row(output.style('dim', `  ${'failure'.padEnd(columns)}  ${'records'.padEnd(WORD_COLUMNS)}  writes`))
+    for (const { label, cells } of rows) {
+      const cell = cells.find(({ topic }) => topic === own.name)!
+      const [records, writes] = [recordWords(cell.records), writeWords(cell.writes)]
+      const detail = [writes.detail, records.detail].find(text => text !== undefined && !warnings.includes(text))
+      const reason = detail === undefined ? '' : output.style('dim', `: ${detail}`)
+      output.row(`  ${label.padEnd(columns)}  ${this.styled(records, WORD_COLUMNS)}  ${this.styled(writes)}${reason}`)
+    }
+  }
+
+  private reading(report: AnsweredCluster): void {
+    const { verbose } = this.output
+    const { settings, assumed, ignored } = report.reading
+    const print = (label: string, texts: readonly string[]): void => {
+      if (texts.length > 0) this.output.line(this.labelled(label, texts.join(', ')))
+    }
+    print('cluster', [clusterSentence(report), ...(verbose ? [] : [`simulated as ${simulatedKafka(report)}`])])
+    if (verbose) {
+      print('method', [methodSentences(report)])
+      for (const line of readLines(report.reading)) print('read', [line])
+      print(
+        'settings',
+        settings.map(({ name, value }) => `${name}=${value}`),
+      )
+    }
+    for (const { text } of assumed) print('assumed', [text])
+    const more = ignored.length - SHOWN
+    print('ignored', verbose || more <= 1 ? ignored : [...ignored.slice(0, SHOWN), `and ${more} more (--verbose)`])
   }
 }

@@ -1,6 +1,6 @@
 /** Tries each change on top of those that were advised before it, and advises it if it prevents more than it costs. */
 import type { ChangedAnswer, ClusterAdvice, TopicAnswer } from '../../../reports/cluster/cluster-report.ts'
-import type { FailureGroup } from '../../config/described-cluster.ts'
+import { type FailureGroup, isSingleFailure } from '../../config/described-cluster.ts'
 import { CHANGES, type ClusterChange, type ProposedChange } from './changes.ts'
 import { edited, editLines } from './cluster-edit.ts'
 import { FAILURE_KINDS, type FailureKind, FAILURES, generalLabel } from './failures.ts'
@@ -9,12 +9,9 @@ import type { ClusterTrials } from './try-failures.ts'
 type Harm = ChangedAnswer['harm']
 const HARMS: readonly Harm[] = ['loss', 'stop']
 
-/** These need only one thing to go wrong. */
-const SINGLE: readonly FailureGroup[] = ['restart', 'broker', 'rack', 'link']
-
 /** When several things go wrong at once, stopping is the best that most clusters can do. That has gravity 1. */
 const gravityOf = (kind: FailureKind, harm: Harm): number =>
-  (SINGLE.includes(FAILURES[kind].group) ? 2 : 0) + (harm === 'loss' ? 2 : 1)
+  (isSingleFailure(FAILURES[kind].group) ? 2 : 0) + (harm === 'loss' ? 2 : 1)
 
 const GRAVITIES = [4, 3, 2]
 
@@ -28,13 +25,19 @@ interface Attempt {
 }
 
 /** The gravest harm is dealt with first, by the smallest change that prevents some of it. */
-export async function adviceFor(original: ClusterTrials): Promise<ClusterAdvice[]> {
+export async function adviceFor(
+  original: ClusterTrials,
+  required: readonly FailureGroup[] = [],
+): Promise<ClusterAdvice[]> {
+  const changes = CHANGES.map(change =>
+    change.isCostly ? { ...change, against: change.against.filter(group => required.includes(group)) } : change,
+  )
   const advised: ClusterAdvice[] = []
   const rejected = new Map<ClusterChange, ClusterAdvice>()
   let current = original
   for (const gravity of GRAVITIES) {
     const failed: ClusterChange[] = []
-    const waiting = [...CHANGES]
+    const waiting = [...changes]
     for (let change = waiting.shift(); change !== undefined; change = waiting.shift()) {
       const alone = await attempt([change], current, gravity)
       if (alone === undefined) continue
@@ -93,12 +96,13 @@ async function attempt(
   const isAim = (kind: FailureKind): boolean => changes.some(({ against }) => against.includes(FAILURES[kind].group))
   const aims = (await harmfulKinds(before, gravity, topics)).filter(isAim)
   if (aims.length === 0) return undefined
-  const after = before.on(cluster, 'trying changes')
+  const id = changes.map(change => change.id).join('+')
+  const after = before.on(cluster, `trying the change ${id}`)
   // What a change costs in a rolling restart is worth knowing even if it does not help.
   const first = await compare(before, after, [...new Set(['rolling-restart' as const, ...aims])])
   const { fixes, costs } = gravest(first.fixes) >= gravity ? await compare(before, after, FAILURE_KINDS) : first
   const advice: ClusterAdvice = {
-    id: changes.map(({ id }) => id).join('+'),
+    id,
     title: proposals.map(({ title }) => title).join('. '),
     edits: proposals.flatMap(({ edit }) => editLines(before.cluster, edit)),
     isAdvised: gravest(fixes) >= gravity && gravest(fixes) > gravest(costs),

@@ -16,6 +16,8 @@ export interface ClusterChange {
   readonly id: string
   /** The failures against which it can help. It is tried against the others only if it does. */
   readonly against: readonly FailureGroup[]
+  /** Few operators accept its cost, so it is tried only against the failures that `--require` names. */
+  readonly isCostly?: true
   /** Undefined: the cluster is like this already. */
   readonly of: (cluster: DescribedCluster) => ProposedChange | undefined
 }
@@ -37,7 +39,7 @@ export const CHANGES: readonly ClusterChange[] = [
   { id: 'more-replicas', against: FAILURE_GROUPS.filter(group => group !== 'power'), of: moreReplicas },
   { id: 'voters', against: ['broker', 'rack', 'link'], of: saferQuorum },
   { id: 'elr', against: ['lag', 'maintenance'], of: eligibleLeaders },
-  { id: 'flush', against: ['broker', 'rack', 'power'], of: flushEachWrite },
+  { id: 'flush', against: ['broker', 'rack', 'power'], isCostly: true, of: flushEachWrite },
 ]
 
 const MIN_ISR = 'min.insync.replicas'

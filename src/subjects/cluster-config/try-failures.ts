@@ -3,6 +3,7 @@ import type { TopicAnswer } from '../../../reports/cluster/cluster-report.ts'
 import { count } from '../../base/words.ts'
 import { runAllCases } from '../../campaign/core/parallel-cases.ts'
 import type { CampaignLimits } from '../../campaign/core/scheduler.ts'
+import type { CaseProgress } from '../../campaign/core/subject.ts'
 import { type ClusterDoubt, type DescribedCluster } from '../../config/described-cluster.ts'
 import type { Plan } from '../../plan/plan.ts'
 import type { Digests } from '../../trial/trial-result.ts'
@@ -66,11 +67,12 @@ export class ClusterTrials {
 
   /** Runs one campaign with the kinds that have not run yet. @throws INTERRUPTED */
   async of(kinds: readonly FailureKind[]): Promise<readonly TriedFailure[]> {
-    const { threads = [], activity = 'trying', signal, onProgress } = this.options
+    const { threads = [], activity = 'trying failures', signal, onProgress } = this.options
     const ofKind = (kind: FailureKind) => this.tried.filter(({ failure }) => failure.kind === kind)
     const cases = kinds.filter(kind => ofKind(kind).length === 0).flatMap(kind => this.list.of(kind))
     const workers = [undefined, ...threads].map(thread => (failure: ClusterFailure) => this.run(failure, thread))
-    const describe = ({ label }: ClusterFailure): string => `${activity}: ${label}`
+    const describe = ({ label }: ClusterFailure, { number, total }: CaseProgress): string =>
+      `${activity}, ${number} of ${total}: ${label}`
     this.tried.push(...(await runAllCases({ name: 'the cluster', cases, workers, describe }, { signal, onProgress })))
     return kinds.flatMap(ofKind)
   }

@@ -311,7 +311,7 @@ export const CLUSTER_FORMS: readonly Form[] = [
           '--require restart': /^exit 1/,
           '--rack 1=north': /north/,
           '--release 4.0': /Kafka 4\.0/,
-          '--set acks=1': /^ +settings .*acks=1/m,
+          '--set acks=1': /^ +cluster .*acks=1/m,
           '--seed mauve': /mauve/,
         },
       ],
@@ -330,7 +330,7 @@ export const CLUSTER_FORMS: readonly Form[] = [
         },
         THREADS,
       ],
-      [PARTIAL, { '--no-advice': /^trying changes|^Advice|changes that were tried/m }, THREADS],
+      [PARTIAL, { '--no-advice': /^Best change|^No change is advised/m }, THREADS],
     ],
   },
   {

@@ -77,8 +77,14 @@ describe('advice', () => {
     expect(advice.find(({ id }) => id === 'min-isr')).toMatchObject({ isAdvised: false, fixes: [], costs })
   })
 
+  it('has a flush for each write only if a requirement needs it', LONG, async () => {
+    const trials = trialsOf(THREE_ZONES)
+    expect(await adviceFor(trials, ['broker'])).toEqual([])
+    expect(await adviceFor(trials, ['power'])).toMatchObject([{ id: 'flush', isAdvised: true }])
+  })
+
   it('moves a voter of two sites to a third', NIGHTLY, async () => {
-    expect(await advised(TWO_SITES)).toEqual(['more-replicas', 'voters', 'elr', 'flush'])
+    expect(await advised(TWO_SITES)).toEqual(['more-replicas', 'voters', 'elr'])
   })
 
   it('joins two changes of which neither helps alone', NIGHTLY, async () => {

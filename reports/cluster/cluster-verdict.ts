@@ -1,0 +1,114 @@
+/** Sums up the answers about a user's cluster: which topics a single failure harms, and which several failures do. */
+import { groupBy } from '../../src/base/group-by.ts'
+import { listed } from '../../src/base/words.ts'
+import { isSingleFailure } from '../../src/config/described-cluster.ts'
+import type { ClusterRow, RequiredResult, TopicAnswer } from './cluster-report.ts'
+import { type AnsweredCluster, type AnswerWords, classNames } from './cluster-words.ts'
+
+type Answered = Pick<AnsweredCluster, 'rows' | 'classes' | 'warnings' | 'required' | 'reading'>
+type Outcome = TopicAnswer[keyof TopicAnswer]['outcome']
+
+interface Answer {
+  readonly row: ClusterRow
+  readonly topic: string
+  readonly about: keyof TopicAnswer
+  readonly outcome: Outcome
+  readonly reason?: string
+  readonly waitMs?: number
+}
+
+export interface VerdictLine extends Required<AnswerWords> {
+  /** The names of the classes that the line is about. */
+  readonly topics: readonly string[]
+}
+
+export interface VerdictPart {
+  readonly title: string
+  readonly tone: AnswerWords['tone']
+  readonly lines: readonly VerdictLine[]
+}
+
+const PROBLEMS = [
+  { outcome: 'lost', word: 'loss', tone: 'bad' },
+  { outcome: 'stop', word: 'stop', tone: 'warning' },
+  { outcome: 'unknown', word: 'unknown', tone: 'warning' },
+  { outcome: 'not-tried', word: 'not tried', tone: 'neutral' },
+] as const
+
+const distinct = <T>(values: readonly T[]): T[] => [...new Set(values)]
+
+/** The first part is about single failures. A second part lists the problems of several failures at once, if any. */
+export function verdictOf(report: Answered): VerdictPart[] {
+  const answers = report.rows.flatMap(row =>
+    row.cells.flatMap(cell =>
+      (['records', 'writes'] as const).map((about): Answer => ({ row, topic: cell.topic, about, ...cell[about] })),
+    ),
+  )
+  const single = answers.filter(({ row }) => isSingleFailure(row.group))
+  // Every cluster stops in some combinations of failures, so these stops count only if the user asks about them.
+  const counts = ({ row, about }: Answer): boolean =>
+    about === 'records' || report.required.some(({ requirement }) => requirement === row.group)
+  const several = answers.filter(one => !isSingleFailure(one.row.group) && counts(one))
+  const parts: VerdictPart[] = [
+    { ...headline(single, report), lines: [...problemLines(single, report), ...unharmedLines(single, report)] },
+    { title: 'With several failures at once:', tone: 'neutral', lines: problemLines(several, report) },
+  ]
+  return parts.filter(({ lines }) => lines.length > 0)
+}
+
+/** The reasons for the result of a requirement that neither the verdict nor a warning gives. */
+export const furtherReasons = ({ reasons }: RequiredResult, { rows, warnings }: Answered): string[] =>
+  reasons.filter(
+    reason =>
+      !rows.some(({ label }) => reason.startsWith(`${label}: `)) && !warnings.some(one => one.startsWith(reason)),
+  )
+
+function headline(answers: readonly Answer[], { reading, warnings }: Answered): Omit<VerdictPart, 'lines'> {
+  const harmsWith = (...outcomes: Outcome[]): string[] =>
+    Object.entries({ records: 'lose acknowledged records', writes: 'stop writes' })
+      .filter(([about]) => answers.some(one => one.about === about && outcomes.includes(one.outcome)))
+      .map(([, harm]) => harm)
+  const shown = harmsWith('lost', 'stop')
+  const open = harmsWith('unknown').filter(harm => !shown.includes(harm))
+  const absent = harmsWith('kept', 'continue').filter(harm => ![...shown, ...open].includes(harm))
+  const isClean = shown.length + open.length === 0
+  const condition = isClean && reading.assumed.length > 0 ? ', under the assumptions below' : ''
+  const sentences = [
+    shown.length > 0 && `A single failure can ${listed(shown)}.`,
+    open.length > 0 && `It is unknown whether a single failure can ${listed(open, 'or')}.`,
+    absent.length > 0 && `${isClean ? 'No single failure' : 'None'} was found to ${listed(absent, 'or')}${condition}.`,
+  ]
+  const tone = harmsWith('lost').length > 0 ? 'bad' : isClean && warnings.length === 0 ? 'good' : 'warning'
+  return { title: sentences.filter(Boolean).join(' '), tone }
+}
+
+/** Classes share a line if the same failures give them the same outcome. */
+function problemLines(answers: readonly Answer[], report: Answered): VerdictLine[] {
+  const labelsOf = (some: readonly Answer[]): string[] => distinct(some.map(({ row }) => row.label))
+  const tried = labelsOf(answers.filter(({ outcome }) => outcome !== 'not-tried')).join('; ')
+  return PROBLEMS.flatMap(({ outcome, word, tone }) => {
+    const having = answers.filter(one => one.outcome === outcome)
+    const byClass = [...groupBy(having, ({ topic }) => topic).values()]
+    return [...groupBy(byClass, own => labelsOf(own).join('; '))].map(([failures, equal]) => {
+      const topics = equal.map(own => own[0]!.topic)
+      const reasons = distinct(equal.flat().flatMap(({ reason }) => reason ?? []))
+      const unsaid = reasons.filter(reason => !report.warnings.includes(reason))
+      // If stops have different reasons, only the table can say which belongs to which.
+      const why = unsaid.length === 0 || (outcome === 'stop' && unsaid.length > 1) ? '' : ` (${unsaid.join('; ')})`
+      const whose = outcome === 'not-tried' ? '' : `${classNames(topics, report) ?? 'all topics'}: `
+      return { word, tone, topics, detail: `${whose}${failures === tried ? 'all tried failures' : failures}${why}` }
+    })
+  })
+}
+
+function unharmedLines(answers: readonly Answer[], report: Answered): VerdictLine[] {
+  const tried = answers.filter(({ outcome }) => outcome !== 'not-tried')
+  const unharmed = [...groupBy(tried, ({ topic }) => topic)].filter(([, own]) =>
+    own.every(({ outcome }) => outcome === 'kept' || outcome === 'continue'),
+  )
+  if (unharmed.length === 0) return []
+  const topics = unharmed.map(([topic]) => topic)
+  const seconds = Math.ceil(Math.max(...unharmed.flatMap(([, own]) => own.map(({ waitMs = 0 }) => waitMs))) / 1_000)
+  const detail = `${classNames(topics, report) ?? 'all topics'}: writes wait up to ${seconds} s`
+  return [{ word: 'unharmed', tone: 'good', topics, detail }]
+}
