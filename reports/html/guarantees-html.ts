@@ -9,7 +9,7 @@ import { escapeHtml } from './escape.ts'
 
 export interface GuaranteesPage {
   readonly title: string
-  /** What kind of cluster the trials had. */
+  /** What the outcomes rest on. */
   readonly about: string
   /** Each row had the expected result. */
   readonly isMet: boolean
@@ -20,7 +20,7 @@ export interface GuaranteesPage {
   readonly rows: readonly MatrixRow[]
   /** The verdicts that occur. */
   readonly legend: readonly MatrixVerdict[]
-  readonly commands: readonly { readonly name: string; readonly line: string; readonly what: string }[]
+  readonly commands: readonly { readonly line: string; readonly what: string }[]
 }
 
 export interface MatrixVerdict {
@@ -38,6 +38,8 @@ export interface MatrixRow {
   /** In a few words. */
   readonly seen: string
   readonly trials: number
+  /** Further trials, which met a known issue. */
+  readonly trialsApart: number
   readonly notes: readonly string[]
   readonly witness: MatrixWitness | undefined
   /** The known issues that can break its claim. */
@@ -62,6 +64,8 @@ interface MetIssue extends MatrixIssue {
   readonly breaksClaim: boolean
   /** As in `MatrixWitness`. */
   readonly href: string | undefined
+  /** Writes the report if there is none. */
+  readonly command: string
 }
 
 /** Outcomes, and lists of terms. */
@@ -90,8 +94,8 @@ main { max-width: 1180px; }
 .matrix tr { scroll-margin-top: 50px; }
 .matrix th b { margin-right: 6px; }
 .matrix th code { color: var(--dim); font-size: 11px; white-space: nowrap; }
-.matrix .issue { margin-top: 6px; padding-left: 9px; border-left: 3px solid var(--line); font-size: 13px; }
-.matrix .issue.harm { border-color: var(--warn); }
+.issue { margin-top: 10px; padding-left: 9px; border-left: 3px solid var(--line); overflow-wrap: anywhere; }
+.issue.harm { border-color: var(--warn); }
 .legend { display: flex; flex-wrap: wrap; gap: 6px 26px; margin: 14px 0 0; padding: 0; list-style: none; }
 .unit { display: none; }
 @media (max-width: 700px) {
@@ -137,6 +141,7 @@ ${legend.map(verdict => `<li>${pill(verdict)} ${escapeHtml(verdict.meaning)}</li
 ${groups.join('\n')}
 </table>
 </section>
+${metSection(rows)}
 ${footnotesHtml(footnotes)}
 <section id="next" class="block"><h2>Next steps</h2>
 <dl class="terms">
@@ -153,8 +158,8 @@ const linked = (href: string | undefined, html: string): string =>
   href === undefined ? html : `<a href="${escapeHtml(href)}">${html}</a>`
 
 function rowHtml(row: MatrixRow, footnote: number | undefined): string {
-  const { id, label, claim, verdict, seen, trials, notes, witness, met, footnotes } = row
-  const size = witness && `Shrunk to ${count(witness.faults, 'fault')} and ${count(witness.operations, 'operation')}`
+  const { id, label, claim, verdict, seen, trials, notes, witness, footnotes } = row
+  const size = witness && `Its plan has ${count(witness.faults, 'fault')} and ${count(witness.operations, 'operation')}`
   const details = [
     ...(size === undefined ? [] : [`${size}${witness?.needs ? `. It ${witness.needs}` : ''}.`]),
     ...notes,
@@ -164,18 +169,30 @@ function rowHtml(row: MatrixRow, footnote: number | undefined): string {
 <th scope="row"><b>${escapeHtml(label)}</b> <code>${escapeHtml(id)}</code><p class="dim">${escapeHtml(claim)}</p></th>
 <td>${pill(verdict)}</td>
 <td>${linked(witness?.href, escapeHtml(seen))}${footnote === undefined ? '' : `<p>${link}</p>`}
-${details.map(text => `<p class="dim">${sentence(text)}</p>`).join('')}${met.map(metHtml).join('')}</td>
+${details.map(text => `<p class="dim">${sentence(text)}</p>`).join('')}</td>
 <td class="number">${trials}<span class="unit"> ${trials === 1 ? 'trial' : 'trials'}</span></td>
 </tr>`
 }
 
-function metHtml({ id, anomalies, trials, breaksClaim, href, ...issue }: MetIssue): string {
-  const elsewhere = issue.harms.length === 0 ? '' : ` In other trials it can, by ${harmsText({ ...issue, id })}.`
-  const concern = breaksClaim ? '' : ` That does not break the claim of this row.${elsewhere}`
-  return `<div class="issue${breaksClaim ? ' harm' : ''}"><details>
-<summary>${count(trials, 'trial')} met the known issue ${escapeHtml(id)}</summary>
-<p>It caused ${escapeHtml(anomalies.join(', '))}.${concern} ${linked(href, 'Report')}</p>
-<p>${issueHtml({ ...issue, id })}</p></details></div>`
+function metSection(rows: readonly MatrixRow[]): string {
+  const issues = rows.flatMap(row => row.met.map(issue => metHtml(row, issue)))
+  return issues.length === 0
+    ? ''
+    : `<section id="met" class="block"><h2>Trials that met a known issue of Kafka</h2>
+<p class="dim">The table does not count these trials.</p>
+${issues.join('\n')}
+</section>`
+}
+
+function metHtml(row: MatrixRow, issue: MetIssue): string {
+  const { id, anomalies, trials, breaksClaim, href, command } = issue
+  const elsewhere = issue.harms.length === 0 ? '' : ` In other trials it can, by ${harmsText(issue)}.`
+  const concern = breaksClaim ? 'breaks the claim of the row.' : `does not break the claim of the row.${elsewhere}`
+  const report = href === undefined ? `For its report, run <code>${escapeHtml(command)}</code>` : linked(href, 'Report')
+  return `<div class="issue${breaksClaim ? ' harm' : ''}" data-row="${escapeHtml(row.id)}">
+<p>In ${count(trials, 'trial')} of ${linked(`#${row.id}`, escapeHtml(row.label))}, ${escapeHtml(id)} caused
+${escapeHtml(anomalies.join(', '))}. That ${concern} ${report}</p>
+<p>${issueHtml(issue)}</p></div>`
 }
 
 const issueHtml = (issue: MatrixIssue): string =>

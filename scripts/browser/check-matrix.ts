@@ -47,8 +47,9 @@ interface Results {
   readonly rows: readonly {
     readonly id: string
     readonly trials: number
+    readonly trialsWithKnownIssues: number
     readonly witness: { readonly anomaly: string; readonly report: string } | null
-    readonly knownIssues: readonly { readonly id: string; readonly report: string }[]
+    readonly knownIssues: readonly { readonly id: string; readonly report: string | null }[]
   }[]
 }
 
@@ -69,18 +70,19 @@ async function checkLinks(browser: Browser, { page: file, rows }: Results): Prom
     [...document.querySelectorAll('tbody tr[id]')].map(row => ({
       id: row.id,
       trials: parseInt(row.querySelector('.number').textContent),
-      links: [...row.querySelectorAll('a')].map(link => link.href).filter(href => href.endsWith('/report.html')),
+      links: [...document.querySelectorAll('#' + row.id + ' a, [data-row=' + row.id + '] a')]
+        .map(link => link.href).filter(href => href.endsWith('/report.html')),
     }))`)
   await page.close()
   const reportsOf = ({ witness, knownIssues }: Results['rows'][number]): { names: string; report: string }[] => [
     ...(witness === null ? [] : [{ names: witness.anomaly, report: resolve(witness.report) }]),
-    ...knownIssues.map(({ id, report }) => ({ names: id, report: resolve(report) })),
+    ...knownIssues.flatMap(({ id, report }) => (report === null ? [] : { names: id, report: resolve(report) })),
   ]
   const addressesOf = (row: Results['rows'][number]): string[] =>
     reportsOf(row).map(({ report }) => pathToFileURL(report).href)
   assert.deepEqual(
     new Set(shown),
-    new Set(rows.map(row => ({ id: row.id, trials: row.trials, links: addressesOf(row) }))),
+    new Set(rows.map(row => ({ id: row.id, trials: row.trials - row.trialsWithKnownIssues, links: addressesOf(row) }))),
   )
   assert.ok(rows.some(({ witness }) => witness !== null))
   for (const { names, report } of rows.flatMap(reportsOf)) {

@@ -37,8 +37,10 @@ export interface GuaranteeRow {
   readonly witnesses: readonly string[]
   /** The witness must be attributed to this known issue. Absent: the configuration itself must allow it. */
   readonly knownIssue?: KnownIssueId
-  /** The small plans in which the witness is searched for. Absent for a row that holds. */
-  readonly search?: { readonly small: SmallPlan; readonly operations: number }
+  /** The small plans in which the witness, or the control of a row that holds, is searched for. */
+  readonly search: { readonly small: SmallPlan; readonly operations: number }
+  /** For a row that holds: the unsafe rows whose stored plans it must pass with its own configuration. */
+  readonly faces?: readonly string[]
   /** Of a row that holds: the harms that its claim is about. */
   readonly rulesOut?: readonly RecordHarm[]
   /** Of a row that holds: the parts of Kafka on which it relies, beside producers and replicated logs. */
@@ -55,7 +57,7 @@ export interface GuaranteeRow {
    * the configuration survives. These have no lossy crash, and must lose nothing.
    */
   readonly onlyByLossyCrash?: boolean
-  /** For a row with slow trials: the number that suffices to say that it holds, instead of `LEAST_TRIALS`. */
+  /** For a row with slow trials: the number of random trials in a new search, instead of `LEAST_TRIALS`. */
   readonly leastTrials?: number
   /**
    * True: the checkers report the witness as a violation, because the workload needs more than this configuration
@@ -69,6 +71,8 @@ export interface GuaranteeRow {
     readonly workload?: string
     readonly defects?: readonly DefectId[]
     readonly witnesses: readonly string[]
+    /** Marks that the control must reach, because another failure would not be about this row. */
+    readonly marks?: readonly string[]
   }
 }
 

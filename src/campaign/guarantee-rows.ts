@@ -1,11 +1,14 @@
 /**
  * The rows of `trial guarantees`: each has a configuration, a claim about it, and the expected result. A row `holds`
  * (no violation may appear) or is `witnessed` (the anomaly must be found, and is shown with a token).
+ * After adding or changing a row, run `npm run plans -- ID`.
  */
 import type { GuaranteeRow } from './guarantee-row.ts'
 
 /** Anomalies by which clients observe the loss of a committed record. */
 const LOSS = ['lost-write', 'unseen', 'vanished-read', 'inconsistent-offsets']
+const LOSING_ROWS = ['acks-0', 'acks-1', 'acks-all-min-1', 'unclean']
+const COPYING_ROWS = ['idempotence-alone', 'zombie-without-group-metadata']
 
 export const GUARANTEE_ROWS: readonly GuaranteeRow[] = [
   {
@@ -62,6 +65,8 @@ export const GUARANTEE_ROWS: readonly GuaranteeRow[] = [
       'Replication with acks=all keeps every acknowledged record through the failure of a broker; a new leader ' +
       'comes from the ISR.',
     witnesses: [],
+    faces: LOSING_ROWS,
+    search: { small: 'two-leaders-crash', operations: 3 },
     holds: 'nothing lost or reordered',
     marks: ['isr-shrink', 'client-retry'],
     expected: 'no loss, no reorder, no offset reuse',
@@ -122,6 +127,8 @@ export const GUARANTEE_ROWS: readonly GuaranteeRow[] = [
       'An idempotent producer (producer id and sequence numbers) writes each record once and in order, with up to 5 ' +
       'requests in flight.',
     witnesses: [],
+    faces: ['retries-duplicates', 'retries-reorder'],
+    search: { small: 'lost-response', operations: 2 },
     holds: 'nothing duplicated or reordered',
     marks: ['retry-after-append', 'client-retry'],
     expected: 'no duplicate, no reorder',
@@ -143,6 +150,8 @@ export const GUARANTEE_ROWS: readonly GuaranteeRow[] = [
       "Consumers may read from a follower: what they see may be stale, but it is a prefix of the leader's log and " +
       'never goes backwards.',
     witnesses: [],
+    faces: ['acks-1', 'unclean'],
+    search: { small: 'lagging-replica-is-elected', operations: 12 },
     holds: 'every read is a prefix of the log',
     marks: ['isr-shrink', 'consumer-sent-to-follower'],
     expected: 'stale but a monotone prefix',
@@ -150,6 +159,7 @@ export const GUARANTEE_ROWS: readonly GuaranteeRow[] = [
       what: 'replicas serve what is not committed yet',
       defects: ['reads-beyond-high-watermark'],
       witnesses: ['vanished-read', 'inconsistent-offsets', 'nonmonotonic-poll', 'poll-skip'],
+      marks: ['consumer-sent-to-follower'],
     },
   },
   {
@@ -163,6 +173,8 @@ export const GUARANTEE_ROWS: readonly GuaranteeRow[] = [
     families: ['clock', 'crash', 'partition'],
     claim: 'None of the delivery guarantees depends on clocks: skew changes timestamps and retention only.',
     witnesses: [],
+    faces: LOSING_ROWS,
+    search: { small: 'two-leaders-crash', operations: 3 },
     holds: 'nothing lost or reordered',
     marks: ['client-retry', 'timestamp-minutes-off'],
     expected: 'still holds',
@@ -170,6 +182,7 @@ export const GUARANTEE_ROWS: readonly GuaranteeRow[] = [
       what: 'followers truncate to their own high watermark, not by leader epochs (KIP-101)',
       defects: ['KIP-101'],
       witnesses: LOSS,
+      marks: ['timestamp-minutes-off'],
     },
   },
   {
@@ -233,6 +246,8 @@ export const GUARANTEE_ROWS: readonly GuaranteeRow[] = [
     beyondBudget: false,
     claim: 'Exactly once from topic to topic: outputs and consumed offsets are committed in one transaction.',
     witnesses: [],
+    faces: COPYING_ROWS,
+    search: { small: 'member-dies-in-work', operations: 2 },
     holds: 'one output for every input',
     marks: ['transaction-commit'],
     expected: 'one committed output for every input',
@@ -256,6 +271,8 @@ export const GUARANTEE_ROWS: readonly GuaranteeRow[] = [
     beyondBudget: false,
     claim: 'The same with the protocol of Kafka 4: every transaction has an epoch of its own.',
     witnesses: [],
+    faces: COPYING_ROWS,
+    search: { small: 'member-stalls-in-work', operations: 2 },
     holds: 'one output for every input',
     marks: ['transaction-commit'],
     expected: 'one committed output for every input',
@@ -310,6 +327,8 @@ export const GUARANTEE_ROWS: readonly GuaranteeRow[] = [
     claim:
       'Exactly once into an external database: the offset is stored in the same database transaction as the result.',
     witnesses: [],
+    faces: ['outbox-commit-after', 'outbox-commit-before'],
+    search: { small: 'member-dies-in-work', operations: 2 },
     holds: 'one row for every input',
     marks: [],
     expected: 'one row for every input',

@@ -125,6 +125,8 @@ export type SmallPlan =
   | 'lone-leader-loses-power'
   | 'last-replica-loses-power'
   | 'stale-replica-survives'
+  | 'two-leaders-crash'
+  | 'lagging-replica-is-elected'
   | 'member-dies-in-work'
   | 'member-dies-after-work'
   | 'member-stalls-in-work'

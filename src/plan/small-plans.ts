@@ -91,6 +91,14 @@ const OUTLINES: Readonly<Record<SmallPlan, Scenario['draw']>> = {
       cut('survivor', 'struck', throughout),
     ],
   ]),
+  'two-leaders-crash': outline(({ on, focus, crash, long }) => [
+    [on({ kind: 'high-watermark', ...focus, asLeader: true }, 2), crash('leader', long)],
+    [on({ kind: 'leader-elected', ...focus }, 3, { since: 0 }), crash('leader', long)],
+  ]),
+  'lagging-replica-is-elected': outline(({ early, on, focus, cut, throughout }) => [
+    [early, cut('brokers-only', 'isr-follower', throughout)],
+    [on({ kind: 'log-append', ...focus, asLeader: true }, 300, { since: 0 }), cut('survivor', 'struck', throughout)],
+  ]),
   'member-dies-in-work': outline(({ on, crash, short }) => [
     [on({ kind: 'mark', name: 'member-begins-work' }, WORK_MS), crash('subject', short)],
   ]),

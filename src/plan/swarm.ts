@@ -63,7 +63,6 @@ const drawsCloseUp = (workload: string): Arbitrary<boolean> => often(savingsOf(w
 const SMALL = {
   combined: false,
   controllers: 1,
-  racks: false,
   kinds: [],
   jitter: false,
   delays: false,
@@ -79,7 +78,8 @@ const SMALL = {
 } satisfies Partial<Swarm>
 
 export function swarm(workload: string, options: GenerateOptions, pinned: PinnedConfig): Arbitrary<Swarm> {
-  if (options.small !== undefined) return closeUpSwarm(options, pinned).map(drawn => ({ ...drawn, ...SMALL }))
+  if (options.small !== undefined)
+    return closeUpSwarm(options, pinned).map(drawn => ({ ...drawn, ...SMALL, racks: pinned.followerReads === true }))
   return drawsCloseUp(workload).chain(closeUp => (closeUp ? closeUpSwarm(options, pinned) : wideSwarm(options, pinned)))
 }
 

@@ -5,30 +5,37 @@
 import { describe, expect, it } from 'vitest'
 import type { GuaranteeRow } from '../../src/campaign/guarantee-row.ts'
 import { GUARANTEE_ROWS } from '../../src/campaign/guarantee-rows.ts'
-import type {
-  GuaranteesOptions,
-  measureGuarantees as MeasureGuarantees,
-  RowOutcome,
-} from '../../src/campaign/guarantees.ts'
+import { type GuaranteesOptions, measureGuarantees, rowsToRun } from '../../src/campaign/guarantees.ts'
+import type { RowOutcome } from '../../src/campaign/measure-row.ts'
+import { storedPlans, withMechanism, withoutMechanism } from '../../src/campaign/stored-plans.ts'
 import { ZOOKEEPER_ROWS } from '../../src/campaign/zookeeper-rows.ts'
 import { losesData } from '../../src/nemesis/fault.ts'
 import { PROFILES } from '../../src/plan/generate-options.ts'
 import { ANOMALIES } from '../../checkers/anomalies.ts'
-import { LONG, NIGHTLY } from '../long.ts'
+import type { Plan } from '../../src/plan/plan.ts'
+import { unfiredFaults } from '../../src/trial/pins/unfired-faults.ts'
+import { runTrial } from '../../src/trial/run-plan.ts'
+import { findWorkload } from '../../workloads/index.ts'
+import { LONG, NIGHTLY, oneIn } from '../long.ts'
 
-const { measureGuarantees } = (await import('../../dist/bench/for-scripts.js' as string)) as {
-  measureGuarantees: typeof MeasureGuarantees
-}
 const row = (id: string): GuaranteeRow => GUARANTEE_ROWS.find(one => one.id === id)!
+/** A safe row with its control and one random trial. */
+const quick: GuaranteeRow = { ...row('idempotent'), marks: [], faces: [], leastTrials: 1 }
 
-async function outcomeOf(asked: GuaranteeRow, options: Partial<GuaranteesOptions> = {}): Promise<RowOutcome> {
-  const [outcome] = await measureGuarantees({
+async function outcomeOf(
+  asked: GuaranteeRow,
+  options: Partial<GuaranteesOptions> = {},
+  measure = measureGuarantees,
+): Promise<RowOutcome> {
+  const [outcome] = await measure({
     baseSeed: 'rows',
     rows: [asked],
     jobs: 1,
     timeMs: 0,
     withoutMechanism: false,
-    onTrial: () => undefined,
+    isFresh: false,
+    plans: storedPlans(asked.metadata ?? 'kraft'),
+    onRun: () => undefined,
     onRow: () => undefined,
     ...options,
   })
@@ -53,9 +60,61 @@ describe('the table', () => {
   })
 })
 
+const run = (plan: Plan) => runTrial(plan, findWorkload(plan.workload)!)
+
+describe.each(['kraft', 'zookeeper'] as const)('the stored plans of %s', mode => {
+  const plans = storedPlans(mode)
+  const rows = rowsToRun([], false, mode).filter(({ lacks }) => lacks === undefined)
+  const safe = rows.filter(({ without }) => without !== undefined)
+  const unsafe = rows.filter(one => !safe.includes(one))
+  const some = oneIn(rows.length, mode === 'kraft' ? LONG : NIGHTLY)
+
+  it('are one for each row, and each safe row faces those of unsafe rows', () => {
+    expect(new Set(plans.keys())).toEqual(new Set(rows.map(({ id }) => id)))
+    for (const { faces } of safe) expect(unsafe.map(({ id }) => id)).toEqual(expect.arrayContaining([...faces!]))
+  })
+
+  some.each(unsafe)('show the anomaly of $id without a search', async asked => {
+    const outcome = await outcomeOf({ ...asked, onlyByLossyCrash: false }, { maxSearchTrials: 0 })
+    expect(outcome).toMatchObject({ verdict: 'witnessed', source: 'stored', totals: { trials: 1 } })
+  })
+
+  some.each(safe)('pass with the mechanism of $id, and fail without it', async asked => {
+    const plan = plans.get(asked.id)!
+    expect(withMechanism(plan, asked)).toEqual(plan)
+    expect(withoutMechanism(plan, asked)).toMatchObject({ faults: plan.faults, operations: plan.operations })
+    const passed = await run(plan)
+    expect([passed.verdict, unfiredFaults(plan, passed)]).toEqual(['valid', []])
+    expect(passed.findings.filter(({ anomaly }) => asked.without!.witnesses.includes(anomaly))).toEqual([])
+    const { source, witness } = await outcomeOf(asked, { withoutMechanism: true, maxSearchTrials: 0 })
+    expect(source).toBe('stored')
+    expect(asked.without!.witnesses).toContain(witness!.finding.anomaly)
+  })
+
+  it.each(safe)('let $id hold against the faults of its neighbours', NIGHTLY, async asked => {
+    const outcome = await outcomeOf(asked, { baseSeed: '1' })
+    expect(outcome).toMatchObject({ verdict: 'holds', source: 'stored', faced: asked.faces })
+  })
+})
+
+describe('a row whose stored plan does not fail', LONG, () => {
+  const withoutFaults = (id: string) => new Map([[id, { ...storedPlans('kraft').get(id)!, faults: [] }]])
+
+  it('searches for a counterexample', async () => {
+    const outcome = await outcomeOf(row('retries-duplicates'), { plans: withoutFaults('retries-duplicates') })
+    expect(outcome).toMatchObject({ verdict: 'witnessed', source: 'searched', witness: { after: { faults: 1 } } })
+  })
+
+  it('searches for a control, and is unproven without one', async () => {
+    const options = { plans: withoutFaults('idempotent'), isFresh: true }
+    expect(await outcomeOf(quick, options)).toMatchObject({ verdict: 'holds', source: 'searched' })
+    expect(await outcomeOf(quick, { ...options, maxSearchTrials: 0 })).toMatchObject({ verdict: 'unproven' })
+  })
+})
+
 describe('a row', () => {
   it('is witnessed by a small counterexample with a token', NIGHTLY, async () => {
-    const { verdict, witness, totals } = await outcomeOf(row('acks-0'))
+    const { verdict, witness, totals } = await outcomeOf(row('acks-0'), { isFresh: true })
     expect(verdict).toBe('witnessed')
     expect(witness!.token).toMatch(/^t5/)
     expect(witness!.finding).toMatchObject({ anomaly: 'unconfirmed-loss', status: 'allowed' })
@@ -68,31 +127,39 @@ describe('a row', () => {
   it('misses its witness when there is none', LONG, async () => {
     const { verdict, witness } = await outcomeOf(
       { ...row('retries-duplicates'), profile: 'idempotent' },
-      { maxSearchTrials: 3 },
+      { isFresh: true, maxSearchTrials: 3 },
     )
     expect(witness).toBeUndefined()
     expect(verdict).toBe('missing')
   })
 
+  it("that claims too much is broken by its neighbour's plan", async () => {
+    const outcome = await outcomeOf({ ...row('idempotent'), profile: 'retries-pipelined' })
+    expect(outcome).toMatchObject({ verdict: 'broken', faced: ['retries-duplicates'], totals: { trials: 1 } })
+  })
+
   it('that holds is unproven when it never reached what it must', LONG, async () => {
-    const { verdict, missedMarks } = await outcomeOf({ ...row('idempotent'), marks: ['no-such-mark'], leastTrials: 1 })
+    const { verdict, missedMarks } = await outcomeOf({ ...quick, marks: ['no-such-mark'] }, { isFresh: true })
     expect(missedMarks).toContain('no-such-mark')
     expect(verdict).toBe('unproven')
   })
 
   it('that holds is unproven when it is interrupted before its least number of trials', LONG, async () => {
     const interrupt = new AbortController()
-    const options = { signal: interrupt.signal, onTrial: () => interrupt.abort() }
+    const options = { signal: interrupt.signal, onRun: () => interrupt.abort() }
     const { verdict, totals } = await outcomeOf({ ...row('idempotent'), marks: [] }, options)
     expect([verdict, totals.trials]).toEqual(['unproven', 1])
   })
 
   it('that holds gets more trials while there is time', LONG, async () => {
     const interrupt = new AbortController()
-    let trials = 0
-    const onTrial = (): void => (++trials === 3 ? interrupt.abort() : undefined)
-    const short = { ...row('idempotent'), marks: [], leastTrials: 1 }
-    const { verdict, totals } = await outcomeOf(short, { timeMs: 3_600_000, signal: interrupt.signal, onTrial })
+    let first: RowOutcome | undefined
+    const onRow = (outcome: RowOutcome): void => void (first = outcome)
+    const onRun = (): void => (first?.totals.trials === 3 ? interrupt.abort() : undefined)
+    const options = { isFresh: true, timeMs: 3_600_000, signal: interrupt.signal, onRow, onRun }
+    // Only the built program has worker threads.
+    const built = await import('../../dist/bench/for-scripts.js' as string)
+    const { verdict, totals } = await outcomeOf(quick, options, built.measureGuarantees)
     expect([verdict, totals.trials]).toEqual(['holds', 3])
   })
 })
@@ -117,7 +184,7 @@ describe('in ZooKeeper mode', () => {
     expect(verdict).toBe('witnessed')
     expect(witness!.finding).toMatchObject({ status: 'known', known: { mend: 'last-replica-standing' } })
     expect(witness!.plan.faults.filter(({ action }) => losesData(action))).toHaveLength(1)
-    const withKraft = await outcomeOf({ ...asked, metadata: 'kraft' }, { maxSearchTrials: 20 })
+    const withKraft = await outcomeOf({ ...asked, metadata: 'kraft' }, { isFresh: true, maxSearchTrials: 20 })
     expect(withKraft).toMatchObject({ verdict: 'missing', missedMarks: [] })
   })
 })

@@ -10,24 +10,27 @@ import { GUARANTEE_ROWS } from '../../src/campaign/guarantee-rows.ts'
 import { matrixRow, rowCase, VERDICTS } from '../../src/cli/guarantees/matrix-rows.ts'
 import { MatrixTable } from '../../src/cli/guarantees/print-matrix.ts'
 import { RowProgress } from '../../src/cli/guarantees/row-progress.ts'
-import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
-import { LONG } from '../long.ts'
+import { issuesNote } from '../../src/cli/guarantees/table-notes.ts'
+import { storedPlans } from '../../src/campaign/stored-plans.ts'
+import { LONG, NIGHTLY } from '../long.ts'
 import { emptyFolder, paste, removeFolders, trial } from './run-cli.ts'
 
 afterAll(removeFolders)
 
+const PLANS = storedPlans('kraft')
 const PIPE = { columns: undefined, style: (_: string, text: string) => text }
 
 const rowOf = (id: string) => GUARANTEE_ROWS.find(row => row.id === id)!
 
 /** A row that holds. `issues`: the anomaly of each known issue. */
 function holding(issues: Readonly<Record<string, string>>, row = rowOf('idempotent')): MatrixRow {
-  const first = { seed: 's', generate: DEFAULT_GENERATE_OPTIONS }
+  const first = PLANS.get(row.id)!
   const knownIssues = Object.entries(issues).map(([id, one]) => ({ id, link: 'l', anomalies: [one], trials: 1, first }))
-  const totals = { ...emptyTotals(), trials: 20 }
+  const totals = { ...emptyTotals(), trials: 20, known: knownIssues.length }
   return matrixRow(
     { row, verdict: 'holds', totals, witness: undefined, knownIssues, missedMarks: [], notes: [] },
     { hrefOf: (_, issue) => `${issue}/report.html` },
+    '1',
   )
 }
 
@@ -39,7 +42,8 @@ describe('a row that holds', () => {
     expect([plain.verdict, met.verdict]).toEqual([VERDICTS.holds, VERDICTS.holds])
     expect(ids(met)).toEqual(ids(plain))
     expect(plain.footnotes[0]).toMatchObject({ kind: 'defaults', wasSeen: true })
-    expect(met.seen).toContain('KAFKA-5494-snapshot')
+    expect(met).toMatchObject({ seen: plain.seen, trials: 19, trialsApart: 1 })
+    expect(issuesNote([met])).toMatch(/\b1 trial\b/)
   })
 
   it('is judged by its own claim', () => {
@@ -60,7 +64,6 @@ describe('a row that holds', () => {
   it('names a harm beside its claim, and the other harm by which the same issue can break it', () => {
     const id = 'follower-offsets-outlive-epoch'
     const row = holding({ [id]: 'lost-write' })
-    expect(row.seen).toContain(id)
     expect(row.met).toMatchObject([{ breaksClaim: false }])
     expect(row.footnotes.find(issue => issue.id === id)).toMatchObject({ harms: ['duplicate'] })
   })
@@ -76,6 +79,9 @@ describe('a row that holds', () => {
       '&lt;b&gt;',
     ])
       expect(html).toContain(part)
+    const unreported = rows.map(row => ({ ...row, met: row.met.map(issue => ({ ...issue, href: undefined })) }))
+    const page = { ...texts, isMet: true, rows: unreported, legend: [], commands: [] }
+    expect(guaranteesHtml(page)).toContain('guarantees --row idempotent --seed 1')
   })
 })
 
@@ -100,22 +106,37 @@ it.each([
   expect(exitCodeOfOutcome({ cases: [rowCase(row, { pageOf: () => undefined })] })).toBe(code)
 })
 
-it('prints the table within 120 columns', () => {
-  const table = new MatrixTable(GUARANTEE_ROWS, PIPE)
-  const rows = inTableOrder(GUARANTEE_ROWS).map(row => holding({}, { ...row, holds: 'nothing lost' }))
-  const lines = [...rows.flatMap(row => table.linesOf(row)), ...table.footnoteLines()]
-  expect(lines.filter(line => line.includes(VERDICTS.holds.word))).toHaveLength(rows.length)
-  expect(Math.max(...lines.map(({ length }) => length))).toBeLessThanOrEqual(120)
+it.each([80, 120])('prints each row on one line of %i columns', columns => {
+  const table = new MatrixTable(GUARANTEE_ROWS, { ...PIPE, columns })
+  const rows = inTableOrder(GUARANTEE_ROWS).map(row => holding({}, { holds: 'nothing lost', ...row }))
+  const lines = rows.flatMap(row => table.linesOf(row))
+  expect(lines.filter(line => line.startsWith(' '))).toHaveLength(rows.length)
+  expect(Math.max(...lines.map(({ length }) => length))).toBeLessThanOrEqual(columns)
+  // `npm start` has 45 lines, of which npm takes 4, and the title, notes and summary 11.
+  expect(lines.length).toBeLessThanOrEqual(30)
 })
 
-it('writes three lines of progress to a log', () => {
+it('shows each new phase at once, and time left only when the rows are done', () => {
   const lines: string[] = []
-  const progress = new RowProgress(20, 0, { replacesProgress: false, progress: text => void lines.push(text) })
-  for (const row of GUARANTEE_ROWS) {
-    for (let trials = 0; trials < 10; trials++) progress.addTrial(row)
-    progress.addRow()
-  }
-  expect(lines.map(line => Number.parseInt(line))).toEqual([5, 10, 15])
+  const screen = { replacesProgress: true, progress: (text: string, force = false) => void (force && lines.push(text)) }
+  const progress = new RowProgress(1, 3_600_000, screen)
+  for (const phase of ['searching', 'searching', 'shrinking'] as const) progress.show(rowOf('acks-1'), phase)
+  progress.addRow()
+  progress.show(rowOf('acks-1'), 'random trials')
+  expect(lines.map(line => [line.split(': ')[1], line.includes('left')])).toEqual([
+    ['searching', false],
+    ['shrinking', false],
+    ['random trials', true],
+  ])
+})
+
+it.each(['--seed=1', '--time=1s'])('searches and makes what-if runs with %s', NIGHTLY, async flag => {
+  const cwd = emptyFolder()
+  const [{ plan, witness }] = JSON.parse(
+    (await trial(cwd, 'guarantees', '--row', 'acks-1', flag, '--json')).stdout,
+  ).rows
+  expect([plan, witness.executions > 0]).toEqual(['searched', true])
+  expect(JSON.parse(readFileSync(join(cwd, dirname(witness.report), 'report.json'), 'utf8'))).toHaveProperty('whatIf')
 })
 
 it('writes a page that links to the witness, and prints a command that replays it', LONG, async () => {
@@ -123,9 +144,14 @@ it('writes a page that links to the witness, and prints a command that replays i
   const { code, stdout } = await trial(cwd, 'guarantees', '--row', 'acks-1', '--json', 'results.json')
   const { page, met, rows } = JSON.parse(readFileSync(join(cwd, 'results.json'), 'utf8'))
   expect([code, met]).toEqual([0, 1])
-  expect(rows).toMatchObject([{ verdict: 'witnessed', witness: { cutShort: false, size: { faults: 1, servers: 4 } } }])
+  expect(rows).toMatchObject([
+    { verdict: 'witnessed', plan: 'stored', witness: { cutShort: false, size: { faults: 1, servers: 4 } } },
+  ])
   expect(rows[0].witness.needs).toEqual([{ name: 'acks', value: '1', standard: 'all' }])
-  const { verdict } = JSON.parse(readFileSync(join(cwd, dirname(rows[0].witness.report), 'report.json'), 'utf8'))
+  const { verdict, whatIf } = JSON.parse(
+    readFileSync(join(cwd, dirname(rows[0].witness.report), 'report.json'), 'utf8'),
+  )
+  expect(whatIf).toBeUndefined()
   expect(verdict).toMatchObject({
     causes: [{ code: 'acknowledged-unreplicated' }],
     settings: { needed: [{ name: 'acks' }] },

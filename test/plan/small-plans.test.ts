@@ -5,7 +5,7 @@ import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'
 import { findWorkload } from '../../workloads/index.ts'
 
-it.each(GUARANTEE_ROWS.filter(({ witnesses }) => witnesses.length > 0))('$id has small plans', row => {
+it.each(GUARANTEE_ROWS)('$id has small plans', row => {
   const { workload = DEFAULT_GENERATE_OPTIONS.workload, profile, search } = row
   const options = { ...DEFAULT_GENERATE_OPTIONS, workload, profile, ...search }
   const plans = ['a', 'b', 'c', 'd'].map(seed => generatePlan(seed, options, findWorkload(workload)!))

@@ -2,10 +2,10 @@
  * `trial guarantees`: shows what each configuration guarantees, measured in trials. Witnesses are runs that show what a
  * configuration does not guarantee.
  */
-import { dirname, join } from 'node:path'
+import { join } from 'node:path'
 import { type Command, Option } from 'commander'
 import { type GuaranteesPage, guaranteesHtml } from '../../../reports/html/guarantees-html.ts'
-import { PLAN_FILE } from '../../replay/failure-report.ts'
+import { WHAT_IF_BUDGET } from '../../replay/what-if.ts'
 import { pathHere, trialCommand } from '../../replay/shell-command.ts'
 import { DEFAULT_OUT } from '../../run-store/write-artifacts.ts'
 import { writeWhole } from '../../run-store/write-file.ts'
@@ -17,63 +17,61 @@ import { count, timeSpan } from '../../base/words.ts'
 import { defaultJobs } from '../../subjects/simulation/options.ts'
 import { INTERRUPTED } from '../../campaign/core/subject.ts'
 import { type GuaranteeRow, inTableOrder } from '../../campaign/guarantee-row.ts'
-import {
-  BREAKING_CHECKERS,
-  measureGuarantees,
-  type RowOutcome,
-  ROWS_BY_MODE,
-  rowsToRun,
-} from '../../campaign/guarantees.ts'
-import { issuesOfRow } from '../../campaign/row-issues.ts'
+import { measureGuarantees, ROWS_BY_MODE, rowsToRun } from '../../campaign/guarantees.ts'
+import { BREAKING_CHECKERS, type RowOutcome } from '../../campaign/measure-row.ts'
+import { storedPlans } from '../../campaign/stored-plans.ts'
 import type { MetadataMode } from '../../config/cluster.ts'
-import { needsOf } from '../../plan/needs.ts'
 import { buildId } from '../../trial/build-id.ts'
 import { type ClusterFlags, clusterOptions, type GuaranteesContext } from '../cluster/cluster-flags.ts'
 import { packageVersion, runAction } from '../command-context.ts'
 import { checkFlags, NO_CONFIG } from '../given-flags.ts'
 import { matrixRow, rowCase, VERDICTS } from '../guarantees/matrix-rows.ts'
-import { detailLines, MatrixTable, widthOf } from '../guarantees/print-matrix.ts'
+import { detailLines, MatrixTable } from '../guarantees/print-matrix.ts'
+import { issuesNote, plansNote, safeNote } from '../guarantees/table-notes.ts'
 import { usableOut } from '../guarantees/usable-out.ts'
+import { rowJson } from '../guarantees/row-json.ts'
 import { RowProgress } from '../guarantees/row-progress.ts'
 import { RowReports } from '../guarantees/row-reports.ts'
 import { onInterrupt } from '../interrupt.ts'
 import { metadataOption, metadataSetting } from '../metadata-option.ts'
 import type { CliOutput } from '../output.ts'
-import { runArguments } from '../print-failure.ts'
+import { replayCommand, runArguments } from '../replay-command.ts'
 import { openReporters, type ReporterFlags, withReporters } from '../reporters/reporter-option.ts'
 import { isShortCampaign, optimiseLess } from '../run/short-campaign.ts'
 import { duration, oneOf, wholeNumber } from '../suggest.ts'
-import { wrapped } from '../wrap.ts'
 
 interface GuaranteesFlags extends ClusterFlags, ReporterFlags {
   readonly time?: string
   readonly row?: string[]
   readonly jobs?: string
   readonly withoutMechanism?: boolean
+  /** The user has given `--seed` or `--time`. */
+  readonly isFresh?: boolean
 }
 
 /** ZooKeeper mode lists every row, also those that it cannot have. */
 const ROW_IDS = ROWS_BY_MODE.zookeeper.map(({ id }) => id)
 const KAFKAS: Readonly<Record<MetadataMode, string>> = { kraft: 'Kafka 4.3', zookeeper: 'Kafka 3.9 with ZooKeeper' }
-const ABOUT =
-  'The cluster is simulated. Each counterexample ran just now, and its report names the settings that it needs. ' +
-  "The other rows ran random faults with shorter timeouts, in the proportions of Kafka's; they are no proof."
-const ABOUT_MECHANISMS = 'The cluster is simulated. Each row ran without the mechanism on which its guarantee rests.'
+const TIMEOUTS = "Random trials have shorter timeouts, in the proportions of Kafka's."
 /** Each worker compiles the cluster for itself. Without `--time`, more of them cost more than they save. */
 const MAX_DEFAULT_JOBS = 4
 
 export function defineGuarantees(command: Command): void {
   command
-    .option('--seed <SEED>', 'base seed of all trials', '1')
+    .option('--seed <SEED>', 'base seed of all trials; without files, giving it searches for new counterexamples', '1')
     .addOption(metadataOption())
     .option(
       '--jobs <N>',
-      `threads; default: all processors, half with files; without --time at most ${MAX_DEFAULT_JOBS}`,
+      `threads; default: all processors, half with files, 1 for stored plans; ` +
+        `without --time at most ${MAX_DEFAULT_JOBS}`,
     )
     .option('--out <DIR>', 'where the HTML table and its reports go', DEFAULT_OUT)
   withReporters(command, '--json [FILE]')
   const ofTable = addGroup(command, "Only without files, for the table of Kafka's guarantees:", [
-    new Option('--time <TIME>', 'give the rows that hold more trials until this much time has passed, such as 10m'),
+    new Option(
+      '--time <TIME>',
+      'search for new counterexamples, and give the rows that hold more trials until this time, such as 10m',
+    ),
     new Option('--row <ID...>', `run only these rows: ${ROW_IDS.join(', ')}`),
     new Option(
       '--without-mechanism',
@@ -101,7 +99,8 @@ export function defineGuarantees(command: Command): void {
             : { flags: ofTable, why: 'is only for the table without files', hint: 'leave it out' }
         checkFlags(command, output, [{ ...ofOtherForm, isRefused: true }])
         checkFlags(command, output, [NO_CONFIG, ...unusedByRows(flags)])
-        return guarantees(files, flags, output)
+        const isFresh = command.getOptionValueSource('seed') !== 'default' || flags.time !== undefined
+        return guarantees(files, { ...flags, isFresh }, output)
       }),
     )
 }
@@ -115,7 +114,9 @@ function addGroup(command: Command, heading: string, options: readonly Option[])
 async function guarantees(files: readonly string[], flags: GuaranteesFlags, output: CliOutput): Promise<ExitCode> {
   // The runs of a user's cluster are so few that the compiler of each thread needs a processor of its own.
   const processors = files.length === 0 ? defaultJobs() : Math.ceil(defaultJobs() / 2)
-  const usualJobs = timeOf(flags) > 0 ? processors : Math.min(processors, MAX_DEFAULT_JOBS)
+  // Stored plans run in this thread, which leaves too little for a worker.
+  const mostJobs = files.length === 0 && flags.isFresh !== true ? 1 : MAX_DEFAULT_JOBS
+  const usualJobs = timeOf(flags) > 0 ? processors : Math.min(processors, mostJobs)
   const jobs = flags.jobs === undefined ? usualJobs : wholeNumber('--jobs', flags.jobs, 1, 1_024)
   const reporters = openReporters(flags, output, files)
   const interrupt = onInterrupt(output)
@@ -137,44 +138,41 @@ const timeOf = ({ time }: GuaranteesFlags): number => (time === undefined ? 0 : 
 async function measureTable(context: GuaranteesContext<GuaranteesFlags>): Promise<Outcome> {
   const { flags, jobs, signal, output, hasData } = context
   const timeMs = timeOf(flags)
-  const withoutMechanism = flags.withoutMechanism === true
+  const { withoutMechanism = false, isFresh = false } = flags
   const mode = metadataSetting(flags.metadata) ?? 'kraft'
   const ids = rowIdsOf(flags, mode)
   const rows = rowsToRun(ids, withoutMechanism, mode)
   const out = usableOut(flags.out, output)
-  const title = withoutMechanism
-    ? `The guarantees of ${KAFKAS[mode]} without their mechanisms, in a simulated cluster`
-    : `What ${KAFKAS[mode]} guarantees under faults, in a simulated cluster`
-  output.note(
-    `${output.style('bold', title)} (kafka-trial ${packageVersion()}, build ${buildId()}, seed ${flags.seed})`,
-  )
+  const title = printTitle(flags, mode, output)
 
-  if (timeMs === 0 && isShortCampaign({ trials: rows.length, jobs }, defaultJobs(), process.versions.node))
-    optimiseLess()
+  // The stored plans end before better code would pay off, even if the compiler has a spare processor.
+  const processors = isFresh ? defaultJobs() : jobs
+  if (timeMs === 0 && isShortCampaign({ trials: rows.length, jobs }, processors, process.versions.node)) optimiseLess()
   const started = Date.now()
-  const reports = new RowReports(out, output)
+  const reports = new RowReports(out, output, isFresh)
   const checkers = withoutMechanism ? BREAKING_CHECKERS : undefined
   const table = new MatrixTable(rows, output)
-  const print = (lines: readonly string[]): void => lines.forEach(line => output.line(line))
+  const print = (lines: readonly string[]): void => lines.forEach(line => output.row(line))
   // More time may change an outcome, and the details come before the table.
   const printsAtOnce = timeMs === 0 && !hasData && flags.verbose !== true
-  const progress = new RowProgress(rows.length, withoutMechanism ? 0 : timeMs, output, !printsAtOnce)
+  // In a log, rows that are printed at once are progress enough.
+  const hasProgress = output.replacesProgress || !printsAtOnce
+  const progress = hasProgress ? new RowProgress(rows.length, withoutMechanism ? 0 : timeMs, output) : undefined
+  const addReports = (outcome: RowOutcome): Promise<void> =>
+    reports.add(outcome, checkers, () => progress?.show(outcome.row, 'writing reports'))
+  const asked = { baseSeed: flags.seed, rows, jobs, timeMs, withoutMechanism, isFresh, signal }
   const outcomes = await measureGuarantees({
-    baseSeed: flags.seed,
-    rows,
-    jobs,
-    timeMs,
-    withoutMechanism,
-    signal,
-    onTrial: row => progress.addTrial(row),
+    ...asked,
+    plans: storedPlans(mode),
+    onRun: (row, phase) => progress?.show(row, phase),
     onRow: async outcome => {
-      await reports.add(outcome, checkers)
-      progress.addRow()
+      await addReports(outcome)
+      progress?.addRow()
     },
-    onNextRow: outcome => printsAtOnce && print(table.linesOf(matrixRow(outcome, reports))),
+    onNextRow: outcome => printsAtOnce && print(table.linesOf(matrixRow(outcome, reports, flags.seed))),
   })
   // The trials that `--time` has added may have found more.
-  for (const outcome of outcomes) await reports.add(outcome, checkers)
+  for (const outcome of outcomes) await addReports(outcome)
 
   const met = outcomes.filter(({ verdict }) => verdict === 'holds' || verdict === 'witnessed').length
   const page = pageOf(outcomes, reports, { title, flags, mode, summary: summaryOf(outcomes, met, rows, started) })
@@ -183,10 +181,11 @@ async function measureTable(context: GuaranteesContext<GuaranteesFlags>): Promis
   const written = path !== undefined && output.attempt(() => writeWhole(path, guaranteesHtml(page))) ? path : undefined
   const results = outcomes.map(outcome => rowJson(outcome, reports))
   if (!hasData) {
-    if (flags.verbose === true) printDetails(outcomes, reports, withoutMechanism, output)
+    if (flags.verbose === true) printDetails(outcomes, reports, flags, output)
     if (!printsAtOnce) print(page.rows.flatMap(row => table.linesOf(row)))
-    print(table.footnoteLines())
-    printPage(page, written, output)
+    const notes = { plans: plansNote(outcomes, isFresh), safe: safeNote(outcomes), issues: issuesNote(page.rows) }
+    printFields(output, { ...notes, report: written && pathHere(written), ...nextSteps(outcomes, reports, output) })
+    output.line(page.summary)
   }
   const skipped = ids.filter(id => !rows.some(row => row.id === id))
   return {
@@ -199,14 +198,24 @@ async function measureTable(context: GuaranteesContext<GuaranteesFlags>): Promis
   }
 }
 
+function printTitle(
+  { withoutMechanism, isFresh, seed }: GuaranteesFlags,
+  mode: MetadataMode,
+  output: CliOutput,
+): string {
+  const title = withoutMechanism
+    ? `The guarantees of ${KAFKAS[mode]} without their mechanisms, in a simulated cluster`
+    : `What ${KAFKAS[mode]} guarantees under faults, in a simulated cluster`
+  const about = [`kafka-trial ${packageVersion()}`, output.verbose && `build ${buildId()}`, isFresh && `seed ${seed}`]
+  output.note(`${output.style('bold', title)} (${about.filter(Boolean).join(', ')})`)
+  return title
+}
+
 function unusedByRows(flags: GuaranteesFlags): (UnusedOptions | false)[] {
   const mode = metadataSetting(flags.metadata) ?? 'kraft'
   const mayHold = rowsToRun(rowIdsOf(flags, mode), true, mode).length > 0
   const why = 'is for rows that hold, and this run has none'
-  return [
-    !mayHold && { flags: ['--time', '--without-mechanism'], why },
-    flags.withoutMechanism === true && { flags: ['--time'], why },
-  ]
+  return [!mayHold && { flags: ['--without-mechanism'], why }]
 }
 
 /** @throws TrialError('usage') */
@@ -247,20 +256,17 @@ function pageOf(
     matrixRow(
       outcomes.find(outcome => outcome.row === row)!,
       reports,
+      flags.seed,
     ),
   )
-  const stored = outcomes.filter(({ row }) => reports.pageOf(row) !== undefined)
-  // A broken guarantee matters more than any witness, and that of a known issue more than the others.
-  const { row } =
-    stored.find(({ verdict }) => verdict === 'broken') ??
-    stored.find(one => one.row.knownIssue !== undefined) ??
-    stored[0] ??
-    {}
-  const replay = row && trialCommand('replay', ...runArguments(reports.pageOf(row)!))
-  const more = trialCommand('guarantees', ...(mode === 'kraft' ? [] : ['--metadata', mode]), '--time', '10m')
+  const run = runToReplay(outcomes, reports)
+  const replay = (...more: string[]): string => trialCommand('replay', ...runArguments(run!.report), ...more)
+  const table = (...more: string[]): string =>
+    trialCommand('guarantees', ...(mode === 'kraft' ? [] : ['--metadata', mode]), ...more)
+  const safe = safeNote(outcomes)
   return {
     title,
-    about: flags.withoutMechanism === true ? ABOUT_MECHANISMS : ABOUT,
+    about: [plansNote(outcomes, flags.isFresh === true), safe, safe && TIMEOUTS].filter(Boolean).join(' '),
     isMet: !outcomes.some(outcome => isFailing(rowCase(outcome, reports))),
     summary,
     baseSeed: flags.seed,
@@ -268,17 +274,40 @@ function pageOf(
     rows,
     legend: Object.values(VERDICTS).filter(one => rows.some(({ verdict }) => verdict === one)),
     commands: [
-      ...(row === undefined ? [] : [{ name: 'replay', line: replay!, what: `the trial of ${row.label}` }]),
-      { name: 'more', line: more, what: 'more trials for the rows that hold' },
-      { name: 'next', line: trialCommand('init'), what: 'test your own service, in its folder' },
+      ...(run === undefined
+        ? []
+        : [
+            { line: replay(), what: `replay the trial of ${run.label}` },
+            { line: replay('--what-if', String(WHAT_IF_BUDGET.runs)), what: 'run it without each fault and operation' },
+          ]),
+      { line: table('--without-mechanism'), what: 'see each safe row fail without its mechanism' },
+      { line: table('--seed', flags.seed), what: 'search, with what-if runs and reports of known issues' },
+      { line: table('--time', '10m'), what: 'run more trials for the safe rows' },
+      { line: trialCommand('init'), what: 'test your own service, in its folder' },
     ],
   }
+}
+
+function runToReplay(
+  outcomes: readonly RowOutcome[],
+  reports: RowReports,
+): { label: string; report: string; token: string | undefined } | undefined {
+  const stored = outcomes.filter(({ row }) => reports.pageOf(row) !== undefined)
+  // A broken guarantee matters more than any witness, and the witness of a known issue more than the others.
+  const { row, verdict, witness } =
+    stored.find(({ verdict }) => verdict === 'broken') ??
+    stored.find(one => one.row.knownIssue !== undefined) ??
+    stored[0] ??
+    {}
+  // A log needs the token of a violation. An expected counterexample is the same on every machine.
+  const token = verdict === 'broken' ? witness?.token : undefined
+  return row && { label: row.label, report: reports.pageOf(row)!, token }
 }
 
 function printDetails(
   outcomes: readonly RowOutcome[],
   reports: RowReports,
-  withoutMechanism: boolean,
+  { withoutMechanism = false, seed }: GuaranteesFlags,
   output: CliOutput,
 ): void {
   for (const outcome of outcomes) {
@@ -287,57 +316,31 @@ function printDetails(
     const token = outcome.witness?.token
     const replay = output.columns === undefined ? (token ?? id) : (id ?? token)
     output.line()
-    for (const line of detailLines(outcome, matrixRow(outcome, reports), { replay, withoutMechanism }, output))
-      output.line(line)
+    for (const line of detailLines(outcome, matrixRow(outcome, reports, seed), { replay, withoutMechanism }, output))
+      output.row(line)
   }
 }
 
-function printPage({ about, summary, commands }: GuaranteesPage, path: string | undefined, output: CliOutput): void {
-  output.line()
-  for (const line of wrapped(about, widthOf(output))) output.note(output.style('dim', line))
-  output.line(summary)
-  output.note()
-  const label = (name: string): string => output.style('dim', `  ${name.padEnd(8)}`)
-  const width = Math.max(...commands.map(({ line }) => line.length))
-  if (path !== undefined) output.note(label('report') + pathHere(path))
-  for (const { name, line, what } of commands)
-    output.note(label(name) + line.padEnd(width) + output.style('dim', `  # ${what}`))
-}
+/** The lines below the table, by their labels. */
+type Fields = Readonly<Record<string, string | undefined>>
 
-function rowJson(outcome: RowOutcome, reports: RowReports): object {
-  const { row, verdict, totals, witness, knownIssues, missedMarks, notes } = outcome
-  const report = reports.pageOf(row) ?? null
+function nextSteps(outcomes: readonly RowOutcome[], reports: RowReports, output: CliOutput): Fields {
+  const run = runToReplay(outcomes, reports)
+  const comment = (text: string): string => output.style('dim', `  # ${text}`)
   return {
-    id: row.id,
-    configuration: row.configuration,
-    claim: row.claim,
-    expected: row.expected,
-    verdict,
-    trials: totals.trials,
-    virtualHours: totals.virtualUs / 3.6e9,
-    seen: totals.anomalies,
-    knownIssues: knownIssues.map(({ first, ...issue }) => ({
-      ...issue,
-      seed: first.seed,
-      report: reports.pageOf(row, issue.id) ?? null,
-    })),
-    footnotes: row.lacks === undefined ? issuesOfRow(row).map(({ id }) => id) : [],
-    missedMarks,
-    notes,
-    witness:
-      witness === undefined
-        ? null
-        : {
-            token: witness.token ?? null,
-            file: witness.token === undefined && report !== null ? join(dirname(report), PLAN_FILE) : null,
-            report,
-            anomaly: witness.finding.anomaly,
-            title: witness.finding.title,
-            knownIssue: witness.finding.known?.mend ?? null,
-            size: witness.after,
-            executions: witness.executions,
-            cutShort: witness.cutShort,
-            needs: needsOf(witness.plan, witness.finding.anomaly)?.settings ?? null,
-          },
+    replay: run && replayCommand(run, output) + comment(run.label),
+    next: trialCommand('init') + comment('in the folder of your service'),
   }
+}
+
+function printFields(output: CliOutput, fields: Fields): void {
+  output.line()
+  for (const [label, text] of Object.entries(fields)) {
+    if (text === undefined) continue
+    const line = `  ${output.style('dim', label.padEnd(6))}  ${text}`
+    // Known issues limit what the table means, so --quiet keeps them.
+    if (label === 'issues') output.line(line)
+    else output.note(line)
+  }
+  output.note()
 }

@@ -5,7 +5,7 @@ import { ExitCode } from '../../base/exit-code.ts'
 import type { OutcomeCase } from '../../base/outcome.ts'
 import { count, listed } from '../../base/words.ts'
 import { type GuaranteeRow, QUESTIONS } from '../../campaign/guarantee-row.ts'
-import type { RowOutcome } from '../../campaign/guarantees.ts'
+import type { RowOutcome } from '../../campaign/measure-row.ts'
 import { anomalyWords, type RecordHarm, harmOf } from '../../campaign/harms.ts'
 import { breaksClaim, harmsToClaim, issuesOfRow } from '../../campaign/row-issues.ts'
 import { ISSUE_NEEDS } from '../../config/known-issues/generated/needs.ts'
@@ -38,20 +38,40 @@ const STATUSES = {
 } as const
 
 export function rowCase(outcome: RowOutcome, reports: Pick<RowReports, 'pageOf'>): OutcomeCase {
-  const { row, verdict, totals, witness } = outcome
+  const { row, verdict, totals, witness, knownIssues } = outcome
+  const apart = trialsApart(outcome)
+  const met = `; ${count(apart, 'other trial')} met the known ${listed(knownIssues.map(({ id }) => id))}`
   const crashed = `the harness failed in ${count(totals.crashes, 'trial')}`
   return {
     name: row.id,
     status: STATUSES[verdict],
     anomaly: witness?.finding.anomaly,
-    message: `${row.label}: ${seenIn(outcome)}`,
+    message: `${row.label}: ${seenIn(outcome)}${apart > 0 && knownIssues.length > 0 ? met : ''}`,
     command: witness?.token && trialCommand('replay', witness.token),
     report: reports.pageOf(row),
     ...(totals.crashes > 0 && { status: 'unknown', message: crashed, exitCode: ExitCode.Internal }),
   }
 }
 
-export function matrixRow(outcome: RowOutcome, reports: Pick<RowReports, 'hrefOf'>): MatrixRow {
+/** A trial that met a known issue of Kafka says nothing about the configuration, unless it is the witness. */
+export function trialsApart({ totals, witness }: RowOutcome): number {
+  const isWitnessKnown = witness?.result.verdict === 'valid' && witness.result.findings.some(({ known }) => known)
+  return Math.max(0, totals.known - (isWitnessKnown ? 1 : 0))
+}
+
+/** The command that runs this row alone. */
+const rowCommand = ({ id, metadata }: GuaranteeRow, ...flags: string[]): string =>
+  trialCommand('guarantees', ...(metadata === undefined ? [] : ['--metadata', metadata]), '--row', id, ...flags)
+
+function controlNotes({ row, verdict, control, faced = [] }: RowOutcome): string[] {
+  if (verdict !== 'holds' || control === undefined) return []
+  return [
+    ...(faced.length === 0 ? [] : [`it faced the faults that break ${listed(faced)}`]),
+    `control: a plan that passes here fails with ${control.finding.anomaly} after one change: ${row.without!.what}`,
+  ]
+}
+
+export function matrixRow(outcome: RowOutcome, reports: Pick<RowReports, 'hrefOf'>, baseSeed: string): MatrixRow {
   const { row, verdict, totals, witness, knownIssues, notes } = outcome
   const needs = witness && needsOf(witness.plan, witness.finding.anomaly)
   const footnotes = row.lacks === undefined ? issuesOfRow(row).map(issue => matrixIssue(issue, row)) : []
@@ -62,8 +82,9 @@ export function matrixRow(outcome: RowOutcome, reports: Pick<RowReports, 'hrefOf
     claim: row.claim,
     verdict: VERDICTS[verdict === 'witnessed' ? (harmOf(witness!.finding.anomaly) ?? 'broken') : verdict],
     seen: seenIn(outcome),
-    trials: totals.trials,
-    notes: notes.map(note => `${note[0]!.toUpperCase()}${note.slice(1)}.`),
+    trials: totals.trials - trialsApart(outcome),
+    trialsApart: trialsApart(outcome),
+    notes: [...controlNotes(outcome), ...notes].map(note => `${note[0]!.toUpperCase()}${note.slice(1)}.`),
     witness: witness && {
       faults: witness.after.faults,
       operations: witness.after.operations,
@@ -80,6 +101,8 @@ export function matrixRow(outcome: RowOutcome, reports: Pick<RowReports, 'hrefOf
       trials,
       breaksClaim: breaksClaim(row, anomalies),
       href: reports.hrefOf(row, id),
+      // With an explicit seed the row begins with the same trials, and writes their reports.
+      command: rowCommand(row, '--seed', baseSeed),
     })),
   }
 }
@@ -94,22 +117,15 @@ const matrixIssue = ({ id, symptom, link }: KnownIssue, row: GuaranteeRow): Matr
   wasSeen: wasSeenOnKafka(id),
 })
 
-function seenIn({ row, verdict, totals, witness, missedMarks, knownIssues }: RowOutcome): string {
-  if (verdict === 'holds') {
-    const breaking = knownIssues.filter(({ anomalies }) => breaksClaim(row, anomalies)).map(({ id }) => id)
-    const except = breaking.length === 0 ? '' : `, except by the known ${listed(breaking)}`
-    const beside = knownIssues.flatMap(({ id, anomalies, trials }) => {
-      const harmful = breaking.includes(id) ? undefined : anomalies.find(anomaly => harmOf(anomaly) !== undefined)
-      return harmful === undefined ? [] : `; in ${count(trials, 'trial')} ${anomalyWords(harmful)}, by the known ${id}`
-    })
-    return `${row.holds ?? row.expected}${except}${beside.join('')}`
-  }
+function seenIn({ row, verdict, totals, witness, missedMarks, control }: RowOutcome): string {
+  if (verdict === 'holds') return row.holds ?? row.expected
   if (verdict === 'missing') return 'nothing was found'
   if (row.lacks !== undefined) return row.lacks
   if (verdict !== 'unproven' && witness !== undefined) {
     const { anomaly, known } = witness.finding
     return `${anomalyWords(anomaly)}${known === undefined ? '' : `, caused by ${known.mend}`}`
   }
+  if (row.without !== undefined && control === undefined) return 'no plan failed without its mechanism'
   if (missedMarks.length > 0) return `never reached ${listed(missedMarks)}`
   return totals.unknown > 0 ? `${count(totals.unknown, 'trial')} without a verdict` : 'too few trials'
 }

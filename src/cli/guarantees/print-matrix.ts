@@ -1,15 +1,17 @@
 /** The lines of `trial guarantees` on the terminal: one table, and with `--verbose` a paragraph for each row. */
-import { evidenceText, Footnotes, footnoteSummary, type MatrixIssue } from '../../../reports/footnotes.ts'
+import { evidenceText, type MatrixIssue } from '../../../reports/footnotes.ts'
 import type { MatrixRow, MatrixVerdict } from '../../../reports/html/guarantees-html.ts'
 import { count, timeSpan } from '../../base/words.ts'
-import type { RowOutcome } from '../../campaign/guarantees.ts'
+import { type GuaranteeRow, QUESTIONS } from '../../campaign/guarantee-row.ts'
+import type { RowOutcome } from '../../campaign/measure-row.ts'
 import type { CliOutput, Style } from '../output.ts'
-import { wrapped } from '../wrap.ts'
+import { MAX_COLUMNS, wrapped } from '../wrap.ts'
 import { VERDICTS } from './matrix-rows.ts'
 
-const MAX_COLUMNS = 120
 /** In a narrower terminal the last column would be too narrow to read. */
 const MIN_SEEN_COLUMNS = 20
+/** Without the last column, only these outcomes have its text below their row. The others speak for themselves. */
+const NEED_A_REASON: readonly MatrixVerdict[] = [VERDICTS.broken, VERDICTS.unproven]
 const GAP = '  '
 const INDENT = '  '
 const TRIALS = 'trials'
@@ -25,49 +27,39 @@ type Screen = Pick<CliOutput, 'style' | 'columns'>
 
 export const widthOf = ({ columns = MAX_COLUMNS }: Screen): number => Math.min(columns, MAX_COLUMNS)
 
-/** A footnote names this many of its issues. */
-const NAMED_ISSUES = 2
-
 /** Gives the lines of each row as it comes, so the columns are as wide as any outcome needs. */
 export class MatrixTable {
   private readonly screen: Screen
   private readonly labels: number
   private readonly words = Math.max(...Object.values(VERDICTS).map(({ word }) => word.length))
-  private readonly footnotes = new Footnotes()
   private question: string | undefined
 
-  constructor(rows: readonly { readonly label: string }[], screen: Screen) {
+  constructor(rows: readonly GuaranteeRow[], screen: Screen) {
     this.screen = screen
-    this.labels = INDENT.length + Math.max(...rows.map(({ label }) => label.length))
+    this.labels = Math.max(
+      ...rows.flatMap(({ label, question }) => [INDENT.length + label.length, QUESTIONS[question].length]),
+    )
   }
 
-  linesOf({ question, label, verdict, trials, seen, footnotes }: MatrixRow): string[] {
+  linesOf({ question, label, verdict, trials, seen }: MatrixRow): string[] {
     const { screen, labels, words } = this
     const columns = `${'outcome'.padEnd(words)}${GAP}${TRIALS}`
-    const heading = screen.style('bold', question.padEnd(labels))
-    const head = this.question === undefined ? `${heading}${GAP}${screen.style('dim', columns)}` : heading.trimEnd()
-    const before = question === this.question ? [] : ['', head]
+    const heading =
+      this.question === undefined
+        ? ['', `${screen.style('bold', question.padEnd(labels))}${GAP}${screen.style('dim', columns)}`]
+        : [screen.style('bold', question)]
+    const before = question === this.question ? [] : heading
     this.question = question
-    const indent = labels + columns.length + 2 * GAP.length
-    const number = this.footnotes.numberOf(footnotes)
-    const room = Math.max(MIN_SEEN_COLUMNS, widthOf(screen) - indent)
-    const [first, ...rest] = wrapped(number === undefined ? seen : `${seen} [${number}]`, room)
     const word = screen.style(STYLES[verdict.tone], verdict.word.padEnd(words))
-    return [
-      ...before,
-      [(INDENT + label).padEnd(labels), word, String(trials).padStart(TRIALS.length), first].join(GAP),
-      ...rest.map(line => ' '.repeat(indent) + line),
-    ]
-  }
-
-  footnoteLines(): string[] {
-    const lines = this.footnotes.all.flatMap((issues, index) => {
-      const summary = `[${index + 1}] ${footnoteSummary(issues)}${issues.length > NAMED_ISSUES ? '. Among them' : ''}:`
-      return [summary, ...issues.slice(0, NAMED_ISSUES).map(issue => `    ${issueText(issue)}`)].flatMap(line =>
-        wrapped(line, widthOf(this.screen), 6),
-      )
-    })
-    return lines.length === 0 ? [] : ['', ...lines]
+    const cells = [(INDENT + label).padEnd(labels), word, String(trials).padStart(TRIALS.length)].join(GAP)
+    const indent = labels + columns.length + 2 * GAP.length
+    const room = widthOf(screen) - indent
+    if (room < MIN_SEEN_COLUMNS) {
+      const below = wrapped(INDENT + INDENT + seen, widthOf(screen), 2 * INDENT.length)
+      return [...before, cells, ...(NEED_A_REASON.includes(verdict) ? below : [])]
+    }
+    const [first, ...rest] = wrapped(seen, room)
+    return [...before, cells + GAP + first, ...rest.map(line => ' '.repeat(indent) + line)]
   }
 }
 
@@ -75,8 +67,8 @@ const issueText = (issue: MatrixIssue): string => `${issue.id} ${issue.needs}; $
 
 /** @param replay what names the witness to `trial replay` */
 export function detailLines(
-  { row, totals, witness, knownIssues, missedMarks, notes }: RowOutcome,
-  { verdict, footnotes, witness: shown }: MatrixRow,
+  { row, totals, witness, knownIssues, missedMarks, source }: RowOutcome,
+  { verdict, footnotes, notes, witness: shown }: MatrixRow,
   { replay, withoutMechanism }: { readonly replay: string | undefined; readonly withoutMechanism: boolean },
   screen: Screen,
 ): string[] {
@@ -102,11 +94,13 @@ export function detailLines(
   if (witness === undefined) return lines
   const { finding, after, executions, cutShort } = witness
   const size = [count(after.operations, 'operation'), count(after.faults, 'fault'), count(after.servers, 'server')]
+  const origin =
+    source === 'stored' && executions === 0 ? 'in the stored plan' : `after ${count(executions, 'execution')}`
   return [
     ...lines,
     `  witness   ${replay ?? '(not written)'}`,
     ...field('', `${finding.anomaly}: ${finding.title}`),
-    ...field('', `${size.join(', ')} after ${count(executions, 'execution')}${cutShort ? ', cut short' : ''}`),
+    ...field('', `${size.join(', ')} ${origin}${cutShort ? ', cut short' : ''}`),
     ...(shown?.needs === undefined ? [] : field('', shown.needs)),
   ]
 }

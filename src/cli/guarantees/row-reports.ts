@@ -6,8 +6,7 @@ import { runWhatIf, WHAT_IF_BUDGET } from '../../replay/what-if.ts'
 import { PAGE_FILE, prepareReport } from '../../run-store/write-artifacts.ts'
 import type { GuaranteeRow } from '../../campaign/guarantee-row.ts'
 import type { KnownIssueOfRow } from '../../campaign/guarantee-trials.ts'
-import type { RowOutcome } from '../../campaign/guarantees.ts'
-import { generatePlan } from '../../plan/generate-plan.ts'
+import type { RowOutcome } from '../../campaign/measure-row.ts'
 import type { CliOutput } from '../output.ts'
 
 const keyOf = (row: GuaranteeRow, issue = ''): string => `${row.id} ${issue}`
@@ -16,10 +15,13 @@ export class RowReports {
   /** Undefined: nothing is written. */
   private readonly out: string | undefined
   private readonly output: CliOutput
+  /** False: no what-if runs and no reports of known issues, which take longer than the stored plans of all rows. */
+  private readonly isThorough: boolean
   /** Paths of the pages; undefined for one that could not be written. */
   private readonly pages = new Map<string, string | undefined>()
 
-  constructor(out: string | undefined, output: CliOutput) {
+  constructor(out: string | undefined, output: CliOutput, isThorough: boolean) {
+    this.isThorough = isThorough
     this.out = out
     this.output = output
   }
@@ -35,26 +37,30 @@ export class RowReports {
     return page && `${encodeURIComponent(basename(dirname(page)))}/${PAGE_FILE}`
   }
 
-  /** Writes the reports that the row does not have yet. `checkers`: those that judged its trials; absent: all. */
-  async add({ row, witness, knownIssues }: RowOutcome, checkers?: readonly string[]): Promise<void> {
-    for (const issue of knownIssues) {
+  /** Writes the reports that the row does not have yet. `checkers`: the checkers of its trials; undefined: all. */
+  async add(
+    { row, witness, knownIssues }: RowOutcome,
+    checkers: readonly string[] | undefined,
+    onWrite: () => void,
+  ): Promise<void> {
+    for (const issue of this.isThorough ? knownIssues : []) {
       const isShared = knownIssues.find(({ first }) => first.seed === issue.first.seed) !== issue
-      await this.write(keyOf(row, issue.id), () => ({ ...requestOf(issue, isShared), checkers }))
+      await this.write(keyOf(row, issue.id), { ...requestOf(issue, isShared), checkers }, onWrite)
     }
     if (witness !== undefined)
-      await this.write(keyOf(row), () => ({ ...witness, expected: witness.result.digests, checkers }))
+      await this.write(keyOf(row), { ...witness, expected: witness.result.digests, checkers }, onWrite)
   }
 
-  private async write(key: string, request: () => ReportRequest): Promise<void> {
+  private async write(key: string, asked: ReportRequest, onWrite: () => void): Promise<void> {
     if (this.out === undefined || this.pages.has(key)) return
-    const asked = request()
+    onWrite()
     const workload = findWorkload(asked.plan.workload)!
     const run = await traceRun(asked, workload)
-    const isShrunk = (asked.executions ?? 0) > 0
+    const isShrunk = (asked.remaining?.length ?? 0) > 0
     const { report, isKept, write } = prepareReport(run, this.out, { trace: isShrunk })
     // The page compares the runs without each fault. `trial replay --what-if` adds those without an operation.
     const runs = isShrunk ? Math.min(asked.after!.faults, WHAT_IF_BUDGET.runs) : 0
-    const whatIf = isKept ? undefined : await runWhatIf(run, workload, { ...WHAT_IF_BUDGET, runs })
+    const whatIf = isKept || !this.isThorough ? undefined : await runWhatIf(run, workload, { ...WHAT_IF_BUDGET, runs })
     this.pages.set(key, this.output.attempt(() => void write(whatIf)) ? report : undefined)
   }
 }
@@ -63,11 +69,9 @@ export class RowReports {
  * The trial as it was: each smaller plan would need further runs to show that the issue is still the cause.
  * @param isShared the trial has a report of another issue, so this one needs another name for its folder
  */
-function requestOf({ id, first: { seed, generate } }: KnownIssueOfRow, isShared: boolean): ReportRequest {
-  const workload = findWorkload(generate.workload)!
-  const plan = generatePlan(seed, generate, workload)
+function requestOf({ id, first: plan }: KnownIssueOfRow, isShared: boolean): ReportRequest {
   return {
-    plan: isShared ? { ...plan, seed: `${seed}-${id}` } : plan,
+    plan: isShared ? { ...plan, seed: `${plan.seed}-${id}` } : plan,
     token: undefined,
     choose: findings => findings.find(({ known }) => known?.mend === id),
   }

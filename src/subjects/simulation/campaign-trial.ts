@@ -3,6 +3,7 @@
  * Trial runs from source, or if the workload is an object, because its functions cannot be sent to a worker.
  */
 import { readFileSync } from 'node:fs'
+import type { Finding } from '../../../checkers/contract.ts'
 import { WORKLOADS } from '../../../workloads/index.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { sourceStack } from '../../base/source-stack.ts'
@@ -56,16 +57,7 @@ export async function createTrialRunner(
     ...(options.without === undefined ? {} : { without: options.without }),
     ...(options.follows === true ? { followWithin: boundsOf(options.generate) } : {}),
     ...(options.pace === undefined ? {} : { pace: options.pace }),
-    ...(witnesses === undefined
-      ? {}
-      : {
-          select: (result: TrialResult) =>
-            firstBad(result) ??
-            // A known issue of Kafka shows nothing about the configuration, so it counts only if it is asked for.
-            result.findings.find(({ anomaly, known }) =>
-              [anomaly, known?.mend ?? anomaly].every(id => witnesses.includes(id)),
-            ),
-        }),
+    ...(witnesses === undefined ? {} : { select: (result: TrialResult) => firstWitness(result, witnesses) }),
   }
   return job =>
     runJob(job, { ...options, generate: { ...options.generate, workload: job.workload } }, findWorkload(job.workload), {
@@ -73,6 +65,12 @@ export async function createTrialRunner(
       host,
     })
 }
+
+/** The first violation, or else the first finding among `witnesses`, as `WorkerOptions` has them. */
+export const firstWitness = (result: TrialResult, witnesses: readonly string[]): Finding | undefined =>
+  firstBad(result) ??
+  // A known issue of Kafka shows nothing about the configuration, so it counts only if it is asked for.
+  result.findings.find(({ anomaly, known }) => [anomaly, known?.mend ?? anomaly].every(id => witnesses.includes(id)))
 
 async function runJob(
   job: CampaignJob,

@@ -5,8 +5,10 @@
  */
 import { Command } from 'commander'
 import { check, counts } from '../../../scripts/check-report.ts'
-import { measureGuarantees, type RowOutcome, rowsToRun } from '../../../src/campaign/guarantees.ts'
+import { measureGuarantees, rowsToRun } from '../../../src/campaign/guarantees.ts'
 import { harmOf } from '../../../src/campaign/harms.ts'
+import type { RowOutcome } from '../../../src/campaign/measure-row.ts'
+import { storedPlans } from '../../../src/campaign/stored-plans.ts'
 import { changedSettingsOf } from '../../../src/config/plan-settings.ts'
 import { withDefaults } from '../../../src/plan/shrink/shrink-settings.ts'
 import { redrawn } from '../../../src/plan/shrink/slower-plans.ts'
@@ -16,7 +18,13 @@ import { findWorkload } from '../../../workloads/index.ts'
 
 const options = new Command('check-counterexamples')
   .description('do the counterexamples of the table need the settings that they name, and no others?')
-  .option('--seed <SEED...>', 'base seeds of the table', ['1', '2', '3', '4', '5'])
+  .option('--seed <SEED...>', 'base seeds of the table; `stored` takes the stored plans', [
+    'stored',
+    '2',
+    '3',
+    '4',
+    '5',
+  ])
   .option('--row <ID...>', 'only these rows', [] as string[])
   .option('--reruns <N>', 'runs with other latencies for each setting', '20')
   .parse()
@@ -51,7 +59,9 @@ for (const baseSeed of options.seed)
     jobs: 1,
     timeMs: 0,
     withoutMechanism: false,
-    onTrial: () => undefined,
+    plans: storedPlans('kraft'),
+    isFresh: baseSeed !== 'stored',
+    onRun: () => undefined,
     onRow: async outcome =>
       void (await check(`seed ${baseSeed}, ${outcome.row.id}`, async () => {
         const { row, verdict, witness } = outcome
