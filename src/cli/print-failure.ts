@@ -6,8 +6,6 @@ import type { CliOutput, Style } from './output.ts'
 import { withReplayCommand } from './replay-command.ts'
 import { labelOf } from './wrap.ts'
 
-export { runArguments } from './replay-command.ts'
-
 export type PrintedFailure = Pick<ReportedFailure, 'text' | 'verboseText' | 'token' | 'report'>
 
 export function printFailure(failure: PrintedFailure, output: CliOutput): void {

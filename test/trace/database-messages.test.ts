@@ -15,5 +15,5 @@ it.each([
   trace.frame('sent', 1, { ...packet, id: 1, from: 'client-1', to: host })
   trace.frame('sent', 2, { ...packet, id: 2, from: host, to: 'client-1' })
   const { apis, api } = buildTimeline(trace, { servers: [], faults: [] }).messages
-  expect({ apis, api: [...api] }).toEqual({ apis: [name], api: [0, 1] })
+  expect({ apis, api: Array.from(api) }).toEqual({ apis: [name], api: [0, 1] })
 })
