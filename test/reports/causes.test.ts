@@ -65,8 +65,9 @@ describe('a lost record', LONG, () => {
   it('is blamed on a status that the service has ignored', async () => {
     const { causes, model } = await run(['calls', 'right', 'right'], [firstCall('503')])
     expect(causes).toMatchObject([{ code: 'swallowed-error', evidence: { offset: 0, error: 'status 503' } }])
+    // Until the commit, the record could have come again.
     const [call, commit] = model.verdict.whatHappened.slice(-2)
-    expect([call!.isDecisive, commit!.isDecisive]).toEqual([true, undefined])
+    expect([call!.isDecisive, commit!.isDecisive]).toEqual([undefined, true])
   })
 
   it('is blamed on the commit of a later record, if the process still retried it', NIGHTLY, async () => {
