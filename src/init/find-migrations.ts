@@ -74,7 +74,7 @@ export function findMigrations(service: FoundService): readonly FoundMigrations[
     ? [...commands, ...programs, ...sqlFolders(project)]
     : [...sqlFolders(project), ...commands, ...programs]
   const found = [...all, ...prismaSchemas(project), ...fromEntities(service)]
-  return [...found.sort((a, b) => distance(a) - distance(b)), ...quotedTables(project, service.files)]
+  return found.sort((a, b) => distance(a) - distance(b))
 }
 
 /** The statements that create tables and types in the strings of a source file, a script or a Markdown file. */
@@ -90,7 +90,10 @@ export function definitionsOf(project: Project, file: string): readonly string[]
   )
 }
 
-/** Tables that another service creates in a shared database, or that the README tells its reader to create. */
+/**
+ * Tables that another service creates in a shared database, or that the README tells its reader to create. This reads
+ * the whole repository, so call it only when tables are missing.
+ */
 export function quotedTables(
   project: Project,
   files: readonly string[],

@@ -16,7 +16,7 @@ import type { Database } from './setting-values.ts'
 import { startWords } from './start-words.ts'
 import { subscribedTopics } from './subscribed-topics.ts'
 import { type FixedAddress, isLoopback, type Surroundings, surroundingsOf } from './surroundings.ts'
-import { type TableSource, tableSourcesOf } from './table-sources.ts'
+import { migrationToolsOf, NO_TABLE_SOURCES, type TableSource, tableSourcesOf } from './table-sources.ts'
 
 const MAX_FEEDS = 4
 /** Each costs a start of a process that may end for another reason. */
@@ -38,7 +38,7 @@ export class CommandStart implements Learner {
   private readonly machine: Machine
   /** The SQL database that gets the tables. */
   private sql: Database | undefined
-  private sources: readonly TableSource[] = []
+  private sources = NO_TABLE_SOURCES
   private untried: TableSource | undefined
   private source = 0
   private tableGuesses = 0
@@ -62,10 +62,11 @@ export class CommandStart implements Learner {
 
   private findTables(databases: readonly Database[]): void {
     this.sql = databases.find(one => one === 'postgres' || one === 'mysql')
-    const tables = this.sql === undefined ? [] : tableSourcesOf(this.found, this.surroundings.properties, this.sql)
+    if (this.sql === undefined) return
     // A migration tool has settings of its own, which may name the user's database.
-    this.sources = tables.filter(({ before }) => this.machine.canIsolate || before === undefined)
-    this.untried = tables.find(one => !this.sources.includes(one))
+    const isUsable = ({ before }: TableSource): boolean => this.machine.canIsolate || before === undefined
+    this.sources = tableSourcesOf(this.found, this.surroundings.properties, this.sql, isUsable)
+    this.untried = migrationToolsOf(this.found).find(one => !isUsable(one))
   }
 
   /** A command that seems to create its tables, and that must not be tried without isolation. */
@@ -88,7 +89,7 @@ export class CommandStart implements Learner {
   }
 
   get tables(): TableSource | undefined {
-    return this.sources[this.source]
+    return this.source === 0 ? this.sources.first : this.sources.others()[this.source - 1]
   }
 
   /** An address in its code for which a trial cannot stand in. */
@@ -151,15 +152,15 @@ export class CommandStart implements Learner {
     const ofTopics = this.topics(draft, observed)
     if (ofTopics !== undefined) return ofTopics
     // A service that works may log an error about a table that it can do without.
-    const mayLackTables = survey.verdict !== 'valid' && this.source + 1 < this.sources.length
-    if (mayLackTables && missesTable(observed)) return this.withNextTables(draft)
+    const mayLackTables = (): boolean => survey.verdict !== 'valid' && this.source < this.sources.others().length
+    if (missesTable(observed) && mayLackTables()) return this.withNextTables(draft)
     if (observed.refusal !== undefined)
-      return mayLackTables ? this.afterRefusal(draft, observed.refusal.message) : undefined
+      return mayLackTables() ? this.afterRefusal(draft, observed.refusal.message) : undefined
     const opened = this.portsFor(draft, survey)
     if (Object.keys(opened).length > 0) return withPorts(draft, opened)
     const hasStarted = observed.topics.reads.size > 0 || workingTopics(observed).length > 0
     if (hasStarted) return undefined
-    return this.starting(draft, words) ?? (mayLackTables ? this.guessedTables(draft, observed) : undefined)
+    return this.starting(draft, words) ?? (survey.verdict !== 'valid' ? this.guessedTables(draft, observed) : undefined)
   }
 
   private withNextTables(draft: Draft, source = this.source + 1): Proposal {
@@ -187,8 +188,8 @@ export class CommandStart implements Learner {
   private guessedTables(draft: Draft, observed: Observed): Proposal | undefined {
     const hasConnected = observed.process!.unusedDatabases?.includes(this.sql!) === false
     const [before, next] = [this.source, this.source + this.tableGuesses + 1]
-    if (!hasConnected || !hasCrashed(observed) || this.tableGuesses >= MAX_TABLE_GUESSES || next >= this.sources.length)
-      return undefined
+    if (!hasConnected || !hasCrashed(observed) || this.tableGuesses >= MAX_TABLE_GUESSES) return undefined
+    if (next > this.sources.others().length) return undefined
     const isKept = (now: Observed): boolean => {
       const hasHelped = now.refusal === undefined && (!hasCrashed(now) || progressOf(now) > progressOf(observed))
       if (!hasHelped) [this.source, this.tableGuesses] = [before, this.tableGuesses + 1]

@@ -16,14 +16,25 @@ export interface TableSource {
   readonly before?: readonly string[]
 }
 
+/** The most likely come first. */
+export interface TableSources {
+  readonly first: TableSource | undefined
+  /** Reads the whole repository. */
+  others(): readonly TableSource[]
+}
+
+export const NO_TABLE_SOURCES: TableSources = { first: undefined, others: () => [] }
+
 const OWN: TableSource = { from: 'the service itself', migrations: [] }
 
-/** @returns the most likely first */
+/** @param takesQuoted whether SQL in other programs and documents counts as a source */
 export function tableSourcesOf(
   found: FoundCommand,
   properties: readonly Property[],
   database: string,
-): readonly TableSource[] {
+  isUsable: (source: TableSource) => boolean,
+  takesQuoted = true,
+): TableSources {
   const { project, folder, files, manifest, name } = found
   const isOfSpring = /spring-boot|springframework/.test(manifest)
   // Two instances would run them side by side, and at each restart.
@@ -53,17 +64,20 @@ export function tableSourcesOf(
     migratesAtStart(project, files) ||
     /liquibase/.test(manifest) ||
     (/create|update/.test(mode) && !/flyway/.test(manifest))
-  const quoted = quotedTables(project, files, /\.(?:md|sh|py|go|java|kt)$/).map(({ migrations }) => ({
-    from: 'SQL in other files',
-    migrations: migrations as readonly string[],
-  }))
+  const quoted = () =>
+    quotedTables(project, files, /\.(?:md|sh|py|go|java|kt)$/).map(({ migrations }) => ({
+      from: 'SQL in other files',
+      migrations: migrations as readonly string[],
+    }))
   const [near, far] = [ofFiles.filter(one => one.isNear), ofFiles.filter(one => !one.isNear)]
-  const all = [...(isOwn ? [own] : []), ...tools, ...near, ...(hibernate ? [own] : []), ...far, ...quoted, own]
-  return [...new Set(all)]
+  const likely = [...(isOwn ? [own] : []), ...tools, ...near, ...(hibernate ? [own] : []), ...far]
+  let known: readonly TableSource[] | undefined
+  const all = () => (known ??= [...new Set([...likely, ...(takesQuoted ? quoted() : []), own])].filter(isUsable))
+  return { first: likely.find(isUsable) ?? all()[0], others: () => all().slice(1) }
 }
 
 /** The tools run with the interpreter of the program, in the folder in which it starts. */
-function migrationToolsOf(found: FoundCommand): readonly TableSource[] {
+export function migrationToolsOf(found: FoundCommand): readonly TableSource[] {
   const { project, folder, command, language, main, typedIn = folder } = found
   if (language !== 'python') return []
   const isPython = posix.basename(command[0]!).startsWith('python')

@@ -2,7 +2,7 @@
 import { EXTENSIONS } from '../../service/definition/definition.ts'
 import type { Draft, DraftMigration, DraftPostgres, Learner, Observed, Proposal, Run } from '../draft.ts'
 import { extensionsOf } from '../find-database.ts'
-import { createsItsTables, type FoundMigrations, synchronizes } from '../find-migrations.ts'
+import { createsItsTables, type FoundMigrations, quotedTables, synchronizes } from '../find-migrations.ts'
 import { isSourceFile, ProgramCode } from '../parsers/code/program-code.ts'
 import { tokensOf } from '../parsers/code/tokens.ts'
 import { definedNamesIn } from '../parsers/sql.ts'
@@ -54,6 +54,7 @@ export const missingNames = ({ failedStatements }: Observed): readonly string[] 
 export class TablesLearner implements Learner {
   private readonly service: FoundService
   private readonly candidates: readonly FoundMigrations[]
+  private quoted: readonly FoundMigrations[] | undefined
   private readonly tried = new Set<string>()
   /** The latest migrations that the database has taken. */
   private accepted: readonly DraftMigration[] = []
@@ -73,6 +74,11 @@ export class TablesLearner implements Learner {
     const isNear = first?.files.some(file => isBelow(service.folder, file)) === true || isOnly
     // To synchronize, the service must be able to start.
     return isNear && !synchronizes(first?.migrations[0]) && !createsItsTables(service) ? first : undefined
+  }
+
+  private get allCandidates(): readonly FoundMigrations[] {
+    this.quoted ??= quotedTables(this.service.sources.project, this.service.files)
+    return [...this.candidates, ...this.quoted]
   }
 
   first(): DraftPostgres {
@@ -117,7 +123,7 @@ export class TablesLearner implements Learner {
       const before = this.creating(missed === undefined ? [] : [missed]).filter(
         one => !one.some(part => migrations.includes(part)),
       )
-      const others = this.candidates
+      const others = this.allCandidates
         .slice(0, 2)
         .flatMap(one => (synchronizes(one.migrations[0]) ? [] : [one.migrations]))
       const choices = [...before.slice(0, 1).map(one => [...one, ...migrations]), ...others]
@@ -175,7 +181,7 @@ export class TablesLearner implements Learner {
         name => wanted.has(name),
       )
     const commands = this.candidates.filter(one => typeof one.migrations[0] !== 'string' && !has(one))
-    return [...this.candidates.filter(has), ...commands].slice(0, MAX_CANDIDATES).map(({ migrations }) => migrations)
+    return [...this.allCandidates.filter(has), ...commands].slice(0, MAX_CANDIDATES).map(({ migrations }) => migrations)
   }
 }
 

@@ -117,11 +117,11 @@ export function guess(path: Path, hints: Hints): Field {
   const words = wordsOf(name)
   if (!/^(?:value|responses)/.test(path)) return /retr|attempt|version/.test(words) ? constant('1') : string(name)
   if (path.endsWith('\t0')) return /(?:id|tag|mail|name|code|sku|role|url)$/.test(words) ? string(name) : OBJECT
-  const { type } = hints(name)
-  if (ENVELOPE.test(name) && type !== 'array') return OBJECT
+  if (ENVELOPE.test(name) && hints(name).type !== 'array') return OBJECT
   // A string is right more often, and PostgreSQL says when it wants a number.
   if (IDENTITY.test(words)) return string(name)
   if (NUMBER.test(words) || /version|attempt|retr/.test(words)) return number(name)
+  const { type } = hints(name)
   if (type !== undefined && !(type === 'number' && TIME.test(words))) return ofType(type, name)!
   if (/^(?:is|has|can|should)-|enabled|active|success/.test(words)) return constant(true)
   return /(?:items|lines|ids|tags|products|list)$/.test(words) ? { is: 'list' } : string(name)

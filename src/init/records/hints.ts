@@ -2,16 +2,17 @@
  * What a project says about a field of some name, in its types, producers, tests, samples and README. A hint only
  * decides what is tried first.
  */
+import { nearestFolder } from '../packages.ts'
 import { sourceOf } from '../parsers/code/program-code.ts'
 import { calleeOf, type Expression, stringValue, type TypeUse } from '../parsers/code/syntax.ts'
 import { type CodeToken, tokensOf } from '../parsers/code/tokens.ts'
 import { inEmbeddedCode } from '../parsers/embedded-code.ts'
-import type { Project } from '../project.ts'
+import { isBelow, type Project } from '../project.ts'
 import { withoutUser } from '../written-values.ts'
 import { quantitiesOf, type Quantity } from './quantities.ts'
 
 interface Hint {
-  /** The most frequent one, as JSON Schema names it. */
+  /** The most frequent one in the service's package, or else in the repository, as JSON Schema names it. */
   readonly type: string | undefined
   /** Strings that stand there, the most frequent first. */
   readonly samples: readonly string[]
@@ -45,17 +46,30 @@ type Found = readonly [type: string | undefined, ...samples: string[]]
 export function hintsOf(project: Project, code: readonly string[] = []): Hints {
   const quantities = quantitiesOf(project, code)
   const files = project.files.filter(one => FILES.test(one) && !SKIPPED.test(one))
-  const known = new Map<string, Hint>()
+  const home = nearestFolder(new Set(project.files), code[0] ?? '', 'package.json') ?? ''
+  const near = files.filter(file => isBelow(home, file) || code.includes(file))
+  const [foundNear, foundAnywhere] = [finder(project, near), finder(project, files)]
+  const typeIn = (found: readonly Found[]) => byFrequency(found.flatMap(([type]) => type ?? []))[0]
+  return name => ({
+    get type() {
+      return typeIn(foundNear(name)) ?? typeIn(foundAnywhere(name))
+    },
+    get samples() {
+      const samples = SECRET.test(name) ? [] : foundAnywhere(name).flatMap(([, ...texts]) => texts)
+      return byFrequency(samples).filter(sample => SAMPLE.test(sample) && sample !== 'string' && !hasLogin(sample))
+    },
+    quantity: others => quantities(name, others),
+  })
+}
+
+/** Reads the files when it is first asked for a name. */
+function finder(project: Project, files: readonly string[]): (name: string) => readonly Found[] {
+  const known = new Map<string, readonly Found[]>()
   return name => {
-    if (known.has(name)) return known.get(name)!
-    const found = files.flatMap(file => (project.text(file)?.includes(name) ? foundIn(project, file, name) : []))
-    const samples = SECRET.test(name) ? [] : found.flatMap(([, ...texts]) => texts)
-    known.set(name, {
-      type: byFrequency(found.flatMap(([type]) => type ?? []))[0],
-      samples: byFrequency(samples).filter(sample => SAMPLE.test(sample) && sample !== 'string' && !hasLogin(sample)),
-      quantity: others => quantities(name, others),
-    })
-    return known.get(name)!
+    const found =
+      known.get(name) ?? files.flatMap(file => (project.text(file)?.includes(name) ? foundIn(project, file, name) : []))
+    known.set(name, found)
+    return found
   }
 }
 

@@ -3,7 +3,7 @@ import { posix } from 'node:path'
 import type { Database } from '../command/setting-values.ts'
 import { type Property, resolved } from '../command/settings.ts'
 import type { Surroundings } from '../command/surroundings.ts'
-import { type TableSource, tableSourcesOf } from '../command/table-sources.ts'
+import { NO_TABLE_SOURCES, type TableSource, tableSourcesOf } from '../command/table-sources.ts'
 import { isBelow } from '../project.ts'
 import { Variables } from '../variables.ts'
 import { addressIn } from './addresses.ts'
@@ -23,7 +23,7 @@ export interface UsedDatabase {
   readonly serverScripts: readonly string[]
   readonly tables: TableSource | undefined
   /** The less likely ways to get them. */
-  readonly otherTables: readonly TableSource[]
+  otherTables(): readonly TableSource[]
 }
 
 /** The official images run the files in this folder at their first start, in the database that this variable names. */
@@ -60,13 +60,22 @@ export function usedDatabase(
   const server = target?.name ?? (address && `${address.host}:${address.port}`)
   const scripts = target === undefined ? [] : scriptsOf(target, member)
   const isFirst = name === (first ?? 'postgres') || name === ''
-  const sources = store === 'mongodb' ? [] : tableSourcesOf(found, surroundings.properties, store)
   // Files near another program are that one's, and those that a container runs are its own.
   const mounted = containers.flatMap(one => scriptsOf(one, member))
   const isUsable = (file: string): boolean =>
     !mounted.some(script => isBelow(file, script)) &&
     (isBelow(found.folder, file) || (scripts.length === 0 && !members.some(one => isBelow(one.found.folder, file))))
-  const [tables, ...otherTables] = sources.filter(({ migrations }) => migrations.every(isUsable))
+  const takesQuoted = scripts.length === 0 || found.folder === ''
+  const { first: tables, others: otherTables } =
+    store === 'mongodb'
+      ? NO_TABLE_SOURCES
+      : tableSourcesOf(
+          found,
+          surroundings.properties,
+          store,
+          ({ migrations }) => migrations.every(isUsable),
+          takesQuoted,
+        )
   return {
     store,
     identity: `${store} ${server === undefined ? found.folder : `${server}/${name}`}`,

@@ -133,9 +133,9 @@ export class SystemStart extends CommandStart {
     const missing = observed.process?.verdict === 'valid' ? [] : missingNames(observed).map(one => one.toLowerCase())
     for (const program of missing.length === 0 ? [] : this.programs) {
       const { database, found, name } = program
-      const tables = database?.otherTables.find(one => sqlWordsOf(one, found).some(word => missing.includes(word)))
+      const tables = database?.otherTables().find(one => sqlWordsOf(one, found).some(word => missing.includes(word)))
       if (database === undefined || tables === undefined) continue
-      const otherTables = database.otherTables.filter(one => one !== tables)
+      const otherTables = () => database.otherTables().filter(one => one !== tables)
       const changed = { ...program, database: { ...database, tables, otherTables } }
       this.programs = this.programs.map(one => (one === program ? changed : one))
       return {
