@@ -17,6 +17,11 @@ jobs:
           node-version: 22
           cache: npm
       - run: npm ci
+      - name: Cache the result of PostgreSQL's initdb
+        uses: actions/cache@v5
+        with:
+          path: ~/.cache/kafka-trial/postgres-*
+          key: kafka-trial-pglite@0.6.3
       - run: npx trial run --time 10m --reporter pretty,github,junit=reports/results.xml,html=reports/index.html
         env:
           # Pull requests and pushes run the same trials each time. Each night takes a new seed.

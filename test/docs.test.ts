@@ -163,6 +163,7 @@ describe('the README and the manual', () => {
 
   it('have workflows without actions for Node 20, whose nightly run has a seed of its own', () => {
     const first: Readonly<Record<string, number>> = {
+      cache: 5,
       checkout: 5,
       'setup-node': 5,
       'upload-artifact': 6,

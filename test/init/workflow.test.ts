@@ -35,7 +35,7 @@ const managedBy = (packageManager: string): Files => ({ 'package.json': JSON.str
 
 it('is the example of the manual for npm', () => {
   const example = readFileSync(join(PACKAGE, 'examples/kafka-trial.yml'), 'utf8')
-  expect(workflowIn({ 'package-lock.json': '{}' }).text).toBe(example)
+  expect(workflowIn({ 'package-lock.json': '{}' }, { pglite: '@electric-sql/pglite@0.6.3' }).text).toBe(example)
 })
 
 it.each<[string, Files, readonly string[]]>([
@@ -90,7 +90,7 @@ it('follows the config file that exists', LONG, async () => {
   const root = folderWith({ ...SCRIPT, 'trial.config.ts': config })
   expect(await trial(root, 'init', '--workflow')).toMatchObject({ code: 0 })
   const steps = stepsOf(readFileSync(join(root, '.github/workflows/kafka-trial.yml'), 'utf8'))
-  expect(steps.map(({ run, uses }) => run ?? uses).join('\n')).toMatch(/pglite@\d[^]*setup-python/)
+  expect(steps.map(({ run, uses }) => run ?? uses).join('\n')).toMatch(/pglite@\d[^]*setup-python[^]*actions\/cache/)
 })
 
 it('installs no package under a placeholder, and builds an entry that a build writes', () => {

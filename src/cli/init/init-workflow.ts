@@ -40,6 +40,11 @@ export async function initWorkflow(file: string, isNamed: boolean) {
       ? []
       : way(root, folder)
   })
+  const pglite = tested('@electric-sql/pglite')
+  const usesPglite = [
+    ...services.map(({ definition }) => definition.postgres),
+    ...(config?.workloads ?? []).map(one => (one.serviceDefinition as ServiceDefinition | undefined)?.postgres),
+  ].some(postgres => postgres === true || (postgres && postgres.server === undefined))
   const { text, missing } = workflowOf(
     { root, project: openProject(root, here) },
     {
@@ -48,7 +53,8 @@ export async function initWorkflow(file: string, isNamed: boolean) {
       commands,
       built,
       hasPackage: hasOwnPackage(file),
-      packages: services.some(({ definition }) => definition.postgres) ? [tested('@electric-sql/pglite')] : [],
+      packages: services.some(({ definition }) => definition.postgres) ? [pglite] : [],
+      pglite: usesPglite ? pglite : undefined,
     },
   )
   for (const store of new Set(services.flatMap(({ definition }) => storesOf(definition))))

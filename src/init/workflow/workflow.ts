@@ -30,6 +30,8 @@ export interface WorkflowRequest {
   readonly hasPackage: boolean
   /** What a global installation of Kafka Trial needs beside it. */
   readonly packages: readonly string[]
+  /** PGlite's package and version, if a service runs on it. */
+  readonly pglite?: string | undefined
 }
 
 const REPORTERS = 'pretty,github,junit=reports/results.xml,html=reports/index.html'
@@ -38,6 +40,12 @@ const NAMESPACES: WorkflowStep = {
   name: 'Allow the network namespaces that isolate the service',
   run: 'sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0',
 }
+
+const initdbCache = (pglite: string): WorkflowStep => ({
+  name: "Cache the result of PostgreSQL's initdb",
+  uses: 'actions/cache@v5',
+  with: { path: '~/.cache/kafka-trial/postgres-*', key: `kafka-trial-${posix.basename(pglite)}` },
+})
 
 /** @returns the text of the file, and a sentence for each thing that the user must add */
 export function workflowOf(checkout: Checkout, request: WorkflowRequest): { text: string; missing: string[] } {
@@ -67,6 +75,7 @@ export function workflowOf(checkout: Checkout, request: WorkflowRequest): { text
     // Several services may come from one build.
     ...new Map(builds.map(step => [JSON.stringify(step), step])).values(),
     ...(commands.length === 0 ? [] : [NAMESPACES]),
+    ...(request.pglite === undefined ? [] : [initdbCache(request.pglite)]),
     { ...runIn(here, `${node.trial} run ${flags}`), env: { TRIAL_SEED: SEED } },
     {
       uses: 'actions/upload-artifact@v6',
