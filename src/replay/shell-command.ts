@@ -41,8 +41,9 @@ export function commandName(): string {
   const installed = [...NAMES.filter(one => one === name), ...NAMES].find(isInstalledHere)
   if (installed !== undefined) return `npx ${installed}`
   if (!isOurs(called)) return `node ${quote(pathHere(MAIN))}`
-  // `npm start` in a clone starts the file itself.
-  if (process.env['npm_lifecycle_event'] === 'start' && isWithin(process.cwd(), PACKAGE)) return 'npx trial'
+  // The scripts of a clone, such as `npm start`, start the file itself.
+  const script = process.env['npm_lifecycle_event']
+  if ((script === 'start' || script === 'example') && isWithin(process.cwd(), PACKAGE)) return 'npx trial'
   // In a clone, npx runs the clone's own command through a link in npm's cache.
   if (dirname(called).endsWith(BIN) && isWithin(process.cwd(), PACKAGE)) return `npx ${name}`
   return NAMES.includes(name) && isOnPath(dirname(called)) ? name : `node ${quote(pathHere(called))}`

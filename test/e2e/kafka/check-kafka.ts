@@ -94,7 +94,7 @@ async function billing(): Promise<string> {
   const out = join(folder, 'billing')
   execFileSync('npm', ['run', '--silent', 'example', '--', '--out', out], { cwd: ROOT, stdio: 'pipe' })
   const run = readFileSync(join(out, 'latest'), 'utf8').trim()
-  const answer = await confirm(ROOT, run, '--out', out, '--config', '.example/billing/trial.config.ts')
+  const answer = await confirm(ROOT, run, '--out', out, '--config', 'examples/lost-order.config.ts')
   if (answer.answer !== 'seen') throw new Error(textOf(answer))
   return textOf(answer)
 }
