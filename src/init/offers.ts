@@ -38,7 +38,7 @@ function ofFeeds({ feeds }: Draft): readonly Offer[] {
 }
 
 /** One for each field that the draft has not set. */
-function offersOf(draft: Draft): readonly Offer[] {
+export function offersOf(draft: Draft): readonly Offer[] {
   const all = OFFERINGS.flatMap(offering => offering(draft)).filter(
     ({ field }) => draft.command === undefined || OF_COMMANDS.includes(field),
   )
@@ -49,11 +49,3 @@ function offersOf(draft: Draft): readonly Offer[] {
 
 export const offerComments = (draft: Draft): readonly string[] =>
   offersOf(draft).map(({ field, code, does }) => `// ${field}: ${code}, // ${does}`)
-
-/** For the terminal. @param file the config */
-export function offerLines(draft: Draft, file: string): readonly string[] {
-  const offers = offersOf(draft)
-  const width = Math.max(...offers.map(({ field }) => field.length))
-  const lines = offers.map(({ field, does }) => `  ${field.padEnd(width)}  ${does}`)
-  return lines.length === 0 ? [] : [`to ask for more, uncomment a line in ${file}:`, ...lines]
-}

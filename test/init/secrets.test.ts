@@ -37,7 +37,8 @@ it('keeps the name of a local host', () => {
 it('masks the values in a line to write, but not the names of its fields', () => {
   initWith({ FOLDER: 'migrations' })
   const lines: string[] = []
-  const output = { line: (text: string) => void lines.push(text) } as CliOutput
+  const print = (text: string): void => void lines.push(text)
+  const output = { line: print, row: print } as CliOutput
   tellLacks(output, ["  postgres: { migrations: './migrations' },", 'no migrations'])
   expect(lines).toEqual(["  postgres: { migrations: './[FOLDER]' },", 'no [FOLDER]'])
 })

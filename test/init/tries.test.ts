@@ -2,6 +2,7 @@
 import { existsSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
+import { wrappedLine } from '../../src/cli/wrap.ts'
 import { removeFolders, trial } from '../cli/run-cli.ts'
 import { LONG, NIGHTLY } from '../long.ts'
 import { configIn, installed, program } from './projects.ts'
@@ -20,13 +21,15 @@ it('learns topics from settings and patterns, unusual ports, and which topic has
       handler: `if (topic === 'parcels') ${CALL}`,
     }),
   })
-  const { code, stdout } = await trial(cwd, 'init')
+  const { code, stdout, stderr } = await trial(cwd, 'init', '--progress', 'none')
   const config = configIn(cwd)
   expect(config).toContain('run: { maxFailures: 1 }')
   expect(config).toContain("ports: { 4000: 'http', 9097: 'kafka' }")
   expect(config).toMatch(/name: 'parcels', value: id => \({ parcelId: /)
   expect(config).toMatch(/name: 'ping-trial',[^\]]* checked: false/)
-  expect(stdout).toMatch(/\n +unchecked ping-trial\b[^]*\nnext: \S.* run\n$/)
+  expect(stdout).toMatch(/\n +unchecked +ping-trial\b[^]*\nnext: \S.* run\n$/)
+  const lines = (stderr + stdout).trimEnd().split('\n')
+  expect(lines.flatMap(line => wrappedLine(line)).length, stdout).toBeLessThanOrEqual(15)
   expect(code).toBe(0)
 })
 
@@ -91,6 +94,7 @@ it('says what to write for a service that subscribes to nothing, without the val
     'main.js': "require('kafkajs'); console.log('settings:', require('node:fs').readFileSync('.env', 'utf8'))",
   })
   const { code, stdout, stderr } = await trial(cwd, 'init')
+  expect(stdout).toMatch(/failed +parcels, try 1/)
   expect(stdout).toContain('settings: API_TOKEN=')
   expect(stdout).toContain("feeds: [{ name: 'YOUR_TOPIC'")
   expect(stdout + stderr + configIn(cwd)).not.toMatch(/hunter2|next:/)
@@ -99,7 +103,7 @@ it('says what to write for a service that subscribes to nothing, without the val
 
 it('tells the failure of the program that the project starts, even if another gets further', NIGHTLY, async () => {
   const cwd = installed({ 'main.js': program({ before: 'process.exit(1)' }), 'src/worker.js': program({}) })
-  const { code, stdout, stderr } = await trial(cwd, 'init')
+  const { code, stdout, stderr } = await trial(cwd, 'init', '--verbose')
   expect(stdout + stderr).toContain('with topic parcels')
   expect(configIn(cwd)).toContain("entry: './main.js'")
   expect(code).toBe(2)
@@ -115,7 +119,7 @@ it('lists the consumers of a workspace, and takes the one that --service names',
     stderr: expect.stringContaining('bills, mails'),
   })
   const { code, stdout } = await trial(cwd, 'init', '--no-try', '--service', 'mails')
-  expect(stdout).toMatch(/\n +bills +apps\/bills\/src\/main.js\n/)
+  expect(stdout).toMatch(/not run +bills \(apps\/bills\/src\/main.js\)/)
   expect(configIn(cwd)).toMatch(/entry: '.\/apps\/mails\/src\/main.js'.* feeds: \[{ name: 'letters' }\]/)
   expect(code).toBe(0)
 })

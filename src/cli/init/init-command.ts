@@ -18,9 +18,9 @@ import { STORES } from '../../service/definition/stores.ts'
 import { networkAbilities } from '../../subjects/process/survey-command.ts'
 import { lastLinesOf } from '../../trial/service-log.ts'
 import type { CliOutput } from '../output.ts'
-import { conclude, refuse, writeDraft } from './conclude.ts'
+import { conclude, refuse, UNTRIED, writeDraft } from './conclude.ts'
 import { learningFor, type PlacedRequest } from './service-request.ts'
-import { factLine, logLines, tell } from './tell-service.ts'
+import { factLine, logLines } from './tell-service.ts'
 
 /** Programs that are tried until one works. */
 const MAX_PROGRAMS = 2
@@ -70,20 +70,23 @@ export function tellCommand(
   const hasInput = inputFieldsOf(draft).length > 0
   const isReady = survey ? hasSideEffects && survey.verdict === 'valid' : hasInput && foreignAddress === undefined
   writeDraft(draft, isReady || hasSideEffects, request)
-  const heading = survey !== undefined && refusal === undefined ? 'it has learned:' : 'it assumes, without a try:'
-  tell(output, [heading, ...factsOf(start, learned).map(line => `  ${line}`)])
-  request.tellOthers(found.main)
-  if (survey !== undefined && isReady)
-    tell(output, [`tried it once, without faults: each record reached ${survey.places.join(', ')}`])
-  else if (refusal !== undefined) tell(output, [`could not try it: ${refusal.message}: ${refusal.hint}`])
-  else if (survey !== undefined)
-    tell(output, [
-      `tried it without faults, and it does not work yet: ${survey.reason ?? 'records only reach a dead-letter sink'}`,
-      ...logLines(lastLinesOf(masked([...survey.output]))),
-    ])
-  for (const sentence of survey?.warnings ?? []) output.warn(`warning: ${found.name}: ${sentence}`)
+  const reason = survey?.reason ?? 'records only reach a dead-letter sink'
+  const [answer, ...evidence] =
+    survey !== undefined && isReady
+      ? [`tried it once, without faults: each record reached ${survey.places.join(', ')}`]
+      : refusal !== undefined
+        ? [`could not try it: ${refusal.message}: ${refusal.hint}`]
+        : survey === undefined
+          ? [UNTRIED]
+          : [
+              `tried it without faults, and it does not work yet: ${reason}`,
+              ...logLines(lastLinesOf(masked([...survey.output]))),
+            ]
+  const facts = masked([...factsOf(start, learned)])
+  const warnings = survey?.warnings?.map(sentence => `${found.name}: ${sentence}`)
   const lacks = isReady ? [] : [...lacksOf(start, learned), ...learned.lacks]
-  return conclude({ ...learned, lacks }, isReady, request, output)
+  const conclusion = { isReady, answer, main: found.main, facts, evidence, warnings }
+  return conclude({ ...learned, lacks }, conclusion, request, output)
 }
 
 /** What no config can make up for. */
@@ -115,7 +118,7 @@ function factsOf({ tables, untriedMigration }: CommandStart, { draft, observed, 
     ...Object.keys(draft.stores ?? {}).map(store => STORES[store as keyof typeof STORES].title),
   ]
   return [
-    ...factLine('command', [draft.written.words(draft.command!).join(' ')]),
+    ...factLine('command', draft.programs === undefined ? [draft.written.words(draft.command!).join(' ')] : []),
     ...factLine(
       'replaced',
       replaced.length === 0 ? [] : [`${replaced.join(', ')}: the values may be secret. Put back what is not`],

@@ -16,18 +16,19 @@ import { composeWarnings } from '../../init/parsers/compose.ts'
 import { progressOf } from '../../init/progress.ts'
 import { openProject } from '../../init/project.ts'
 import { repositoryOf } from '../../service/project-files.ts'
+import { masked } from '../../secrets/secrets.ts'
 import { takesRequests, withRequests, withResponders } from '../../init/requests/complete-service.ts'
 import { findServices, type FoundService, NATIVE_CLIENT, serviceOfFile } from '../../init/survey.ts'
 import { tryDraft } from '../../init/try-draft.ts'
 import { type TriedService, tryService } from '../../init/try-service.ts'
-import { placeLines } from '../../trial/users/place-counts.ts'
+import { checkedParts, placeLines } from '../../trial/users/place-counts.ts'
 import type { CliOutput } from '../output.ts'
 import { initCommand } from './init-command.ts'
 import { initSystem } from './init-system.ts'
-import { conclude, refuse, writeDraft } from './conclude.ts'
+import { conclude, refuse, UNTRIED, writeDraft } from './conclude.ts'
 import { writeConfig } from './draft-file.ts'
-import { learningFor, type PlacedRequest, type ServiceRequest } from './service-request.ts'
-import { assumptionsOf, evidenceOf, listOf, logLines, tell } from './tell-service.ts'
+import { learningFor, type PlacedRequest, type ServiceRequest, tellTry } from './service-request.ts'
+import { assumptionsOf, evidenceOf, factLine, logLines, tell } from './tell-service.ts'
 
 /** Programs that are tried until one works. */
 const MAX_PROGRAMS = 3
@@ -52,12 +53,8 @@ export async function initService(request: ServiceRequest, output: CliOutput): P
       .map(({ name, entry }) => ({ name, main: entry.file })),
     ...commands.filter(({ isConsumer }) => isConsumer),
   ]
-  const tellOthers = (main: string): void => {
-    const others = programs.filter(one => one.main !== main)
-    if (others.length === 0) return
-    output.line(['other programs, to choose with --service NAME:', ...listOf(others)].join('\n'))
-    output.line('to test them as one system, give a sample of its input with --request or --record')
-  }
+  const otherPrograms = (main: string) =>
+    programs.flatMap(one => (one.main === main ? [] : `${one.name} (${one.main})`))
   const here = way(repository, dirname(resolve(file)))
   const root = posix.join(way(dirname(file), repository) || '.', '/')
   const place = { file, root, here: here.startsWith('..') ? '' : here }
@@ -67,7 +64,7 @@ export async function initService(request: ServiceRequest, output: CliOutput): P
     records: request.records.flatMap(word => givenRecords(word, inProject, note)),
     routes: request.requests.flatMap(word => givenRoutes(word, inProject, note)),
   }
-  const placed = { ...request, place, given, tellOthers }
+  const placed = { ...request, place, given, otherPrograms, failedTries: [] }
   const ofSystem = await initSystem(checkout, below, placed, output)
   if (ofSystem !== undefined) return ofSystem
   const asProcess = (found: readonly FoundCommand[]) => initCommand(found, placed, output)
@@ -126,31 +123,34 @@ async function initEntry(
 }
 
 async function writeAndTell(first: LearnedService, request: PlacedRequest, output: CliOutput): Promise<ExitCode> {
-  const { isTried, tellOthers } = request
+  const { isTried } = request
   const mayWork = isTried && first.hasSideEffects && !first.lacksTables
   const [learned, tried] = mayWork ? await wholeTrial(first, request, output) : [first]
   const draft = finalDraft(learned)
   writeDraft(draft, isTried ? learned.hasSideEffects : learned.lacks.length === 0, request)
-  for (const line of [
-    isTried ? 'it has learned:' : 'it assumes, without a try:',
-    ...assumptionsOf({ ...learned, draft }),
-  ])
-    output.line(line)
-  tellOthers(learned.service.entry.file)
   const inputs = !('requests' in draft.fields)
     ? 'records'
     : draft.feeds.length > 0
       ? 'records and requests'
       : 'requests'
-  const isReady = isTried ? tried !== undefined && confirmed(tried, inputs, output) : learned.lacks.length === 0
-  if (isTried && !learned.hasSideEffects) tell(output, evidenceOf(learned))
-  return conclude({ ...learned, draft }, isReady, request, output)
+  const outcome = tried === undefined ? withoutTrial(learned, isTried) : confirmed(tried, inputs, output)
+  const facts = [...assumptionsOf({ ...learned, draft }), ...outcome.facts]
+  return conclude({ ...learned, draft }, { ...outcome, main: learned.service.entry.file, facts }, request, output)
+}
+
+function withoutTrial(learned: LearnedService, isTried: boolean) {
+  return {
+    isReady: !isTried && learned.lacks.length === 0,
+    answer: isTried ? 'tried it without faults, and it does not work yet' : UNTRIED,
+    facts: [],
+    evidence: learned.hasSideEffects ? [] : evidenceOf(learned),
+  }
 }
 
 /** One whole trial without faults. If varied records leave it without a verdict, the plain ones are taken. */
 async function wholeTrial(learned: LearnedService, { place }: PlacedRequest, output: CliOutput) {
   const trial = async (one: LearnedService): Promise<readonly [LearnedService, TriedService]> => {
-    output.progress('a whole trial without faults', true)
+    tellTry(output, `${learned.service.name}: a whole trial without faults`)
     const text = configText(finalDraft(one), place.root, place.here)
     writeConfig(place.file, text, false)
     return [one, await tryService(text, place.file)]
@@ -211,8 +211,8 @@ function isWorthMore(one: LearnedService, other: LearnedService): boolean {
   return progressOf(one.observed!) > progressOf(other.observed!)
 }
 
-/** Says how the whole trial went. @returns whether the config works */
-function confirmed(tried: TriedService, inputs: string, output: CliOutput): boolean {
+/** Says how the whole trial went. */
+function confirmed(tried: TriedService, inputs: string, output: CliOutput) {
   const { verdict, records, sideEffects, finding, reason, isReferenceStuck, log } = tried
   const start = 'tried it once, without faults'
   // The config is right, and a run has something to find.
@@ -228,17 +228,24 @@ function confirmed(tried: TriedService, inputs: string, output: CliOutput): bool
     : isRace(finding)
       ? 'works, but ends in a wrong state'
       : 'works, but does its work twice'
-  tell(output, [
+  const answer =
     verdict === 'valid'
       ? `${start}: all ${records} ${inputs} were processed`
       : stalls
         ? `${start}: it works, but stalls as a single instance. A run with \`instances: 1\` shows why`
         : works
           ? `${start}: it ${problem}. ${finding!.title} A run with \`--faults none\` shows why`
-          : `${start}, and it does not work yet: ${reason ?? finding?.title ?? verdict}`,
-    ...(sideEffects === undefined ? [] : placeLines(sideEffects).map(line => `  ${line}`)),
+          : `${start}, and it does not work yet: ${reason ?? finding?.title ?? verdict}`
+  const hasDetails = output.verbose || !works
+  const { checked = [], notChecked = [] } = sideEffects === undefined || hasDetails ? {} : checkedParts(sideEffects)
+  const facts = masked([
+    ...factLine('checked', [checked.join('; ')]),
+    ...factLine('unchecked', [notChecked.join('; ')]),
+  ])
+  const evidence = [
+    ...(sideEffects !== undefined && hasDetails ? placeLines(sideEffects).map(line => `  ${line}`) : []),
     ...(works ? [] : logLines(log)),
     ...(topic === undefined ? [] : [`If that is no loss, write in the feed ${topic}:`, '  checked: false,']),
-  ])
-  return works
+  ]
+  return { isReady: works, answer, facts, evidence }
 }

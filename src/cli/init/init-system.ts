@@ -16,7 +16,7 @@ import type { CliOutput } from '../output.ts'
 import { refuse } from './conclude.ts'
 import { processTries, tellCommand } from './init-command.ts'
 import { learningFor, type PlacedRequest } from './service-request.ts'
-import { factLine, tell } from './tell-service.ts'
+import { factLine } from './tell-service.ts'
 
 const namesOf = (programs: readonly SystemProgram[]): string => programs.map(({ name }) => name).join(', ')
 
@@ -51,16 +51,16 @@ export async function initSystem(
     return undefined
   }
   const machine = { ...(await networkAbilities()), postgres: installedPostgres() }
-  tell(output, [`found a system${system.file === undefined ? '' : ` in ${system.file}`}:`, ...factsOf(system, found)])
   for (const sentence of [...warningsOf(system), ...(machine.canIsolate ? [] : notMigrated(programs))])
     output.warn(`warning: ${sentence}`)
-  const placed = { ...request, tellOthers() {} }
+  const placed = { ...request, otherPrograms: () => [] }
   const obstacle = obstacleOf(programs, machine.postgres !== undefined)
   if (obstacle !== undefined) return refuse('the system', namesOf(programs), obstacle, placed, output)
   const start = new SystemStart(programs, machine, given)
   const learning = learningFor(placed, processTries(programs[0]!.name, placed, output), output)('the system')
   const learned = isTried ? await learnCommand(start, learning) : surmiseCommand(start, given)
-  return tellCommand(start, { ...learned, assumes: [...replacedIn(learned.draft), ...learned.assumes] }, placed, output)
+  const assumes = [...factsOf(system, found), ...replacedIn(learned.draft), ...learned.assumes]
+  return tellCommand(start, { ...learned, assumes }, placed, output)
 }
 
 function factsOf(system: FoundSystem, all: FoundSystem): readonly string[] {
@@ -70,10 +70,14 @@ function factsOf(system: FoundSystem, all: FoundSystem): readonly string[] {
     const own = names.get(database?.identity ?? '')
     const folder = (found.typedIn ?? found.folder) || '.'
     const command = `\`${surroundings.written.words(found.command).join(' ')}\` in ${folder}`
-    return factLine('program', [`${name}: ${command}`, ...(own === undefined ? [] : [`database ${own}`])])
+    return factLine('starts', [`${name}: ${command}`, ...(own === undefined ? [] : [`database ${own}`])])
   })
   const left = all.programs.flatMap(one => (programs.includes(one) || one.container ? [] : one.name))
-  return [...ofPrograms, ...factLine('not run', [...notStarted(system), ...left])].map(line => `  ${line}`)
+  return [
+    ...factLine('programs', [namesOf(programs), ...(system.file === undefined ? [] : [`from ${system.file}`])]),
+    ...ofPrograms,
+    ...factLine('not run', [...notStarted(system), ...left]),
+  ]
 }
 
 function warningsOf(system: FoundSystem): readonly string[] {

@@ -33,8 +33,15 @@ export interface ServiceRequest {
 export interface PlacedRequest extends ServiceRequest {
   readonly place: ConfigPlace
   readonly given: GivenInput
-  /** Lists the programs of the project beside this one. */
-  tellOthers(main: string): void
+  /** The programs of the project beside the one with this main file. */
+  otherPrograms(main: string): readonly string[]
+  /** Collects the failed tries that were not printed, for the case that no config works. */
+  readonly failedTries: string[]
+}
+
+export function tellTry(output: CliOutput, text: string): void {
+  if (output.verbose) output.note(text)
+  else output.progress(text, output.replacesProgress)
 }
 
 /** @returns for the name of a program, what the learner needs. Tries are counted over all programs. */
@@ -46,13 +53,15 @@ export function learningFor(request: PlacedRequest, run: Run, output: CliOutput)
       ? draft
       : { ...draft, feeds: [{ topic: 'YOUR_TOPIC', fields: {} }] }
   let count = 0
+  let latest = ''
   return name => ({
     run,
     given: request.given,
-    tries: because => output.progress(`${name}, try ${++count}: ${masked(because)}`, true),
-    // A terminal shows only the latest line of progress.
-    fails: why =>
-      output.replacesProgress ? output.note(`try ${count}: ${masked(why)}`) : output.progress(`  ${masked(why)}`, true),
+    tries: because => tellTry(output, (latest = `${name}, try ${++count}: ${masked(because)}`)),
+    fails(why) {
+      if (output.verbose) output.note(`  ${masked(why)}`)
+      else request.failedTries.push(`${latest}; ${masked(why)}`)
+    },
     keeps: draft => void writeConfig(file, configText(loadable(draft), root, here), false),
   })
 }

@@ -1,5 +1,6 @@
 /** Says in plain lines what `trial init` has learned of a service, and what it has not. */
 import { STORES, storesOf } from '../../service/definition/stores.ts'
+import { groupBy } from '../../base/group-by.ts'
 import { masked } from '../../secrets/secrets.ts'
 import type { LearnedService } from '../../init/learn-service.ts'
 import { migrationText } from '../../init/learners/tables-learner.ts'
@@ -10,6 +11,8 @@ import { lastLinesOf } from '../../trial/service-log.ts'
 import type { CliOutput } from '../output.ts'
 
 const WIDTH = 10
+/** The labels of facts that neither identify the service nor limit a verdict. */
+const DETAILS = ['client', 'group', 'ports', 'varies', 'starts']
 /** Of a printed error: its first line says enough. */
 const FIELD = /^\s+\w+: (?:undefined|'?[\w.]*'?),?$|^\s*[}\]],?$/
 const LINE_TO_WRITE = /^ {2}(?:\w+|\{ name): .*,$/
@@ -21,7 +24,19 @@ export function tell(output: CliOutput, lines: readonly string[]): void {
 
 /** The names of fields in a line to write are our words, even if a `.env` has one of them as a value. */
 export function tellLacks(output: CliOutput, lines: readonly string[]): void {
-  for (const line of lines) output.line(LINE_TO_WRITE.test(line) ? line.replace(/(['`]).*?\1/g, masked) : masked(line))
+  for (const line of lines) {
+    if (LINE_TO_WRITE.test(line)) output.row(line.replace(/(['`]).*?\1/g, masked))
+    else output.line(masked(line))
+  }
+}
+
+/** Prints one line for each label. A fact begins with its label, padded to `WIDTH`. */
+export function tellFacts(output: CliOutput, facts: readonly string[], hasDetails: boolean): void {
+  for (const [label, same] of groupBy(facts, fact => fact.slice(0, WIDTH))) {
+    const texts = same.map(fact => fact.slice(WIDTH))
+    if (hasDetails) for (const text of texts) output.line(`  ${label} ${text}`)
+    else if (!DETAILS.includes(label.trim())) output.line(`  ${label} ${texts.join('; ')}`)
+  }
 }
 
 export const factLine = (what: string, texts: readonly string[]): readonly string[] =>
@@ -63,7 +78,7 @@ export function assumptionsOf({
       return factLine('database', [STORES[store].title, ...(own ? [`tables from ${own}`] : [])])
     }),
     ...masked([...assumes, ...sinkAssumptions(draft)]),
-  ].map(text => `  ${text}`)
+  ]
 }
 
 /** What the service has said in its last try. */
@@ -81,8 +96,3 @@ export function evidenceOf({ observed }: LearnedService): readonly string[] {
 
 export const logLines = (log: readonly string[]): readonly string[] =>
   log.length === 0 ? ['the service printed nothing'] : ['the service printed at last:', ...log.map(line => `  ${line}`)]
-
-export function listOf(services: readonly { readonly name: string; readonly main: string }[]): readonly string[] {
-  const width = Math.max(...services.map(({ name }) => name.length))
-  return services.map(({ name, main }) => `  ${name.padEnd(width)}  ${main}`)
-}
