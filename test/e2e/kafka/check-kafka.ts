@@ -24,7 +24,7 @@ const options = new Command('check-kafka')
   .description('are failures of the simulation confirmed on real Kafka, and nothing else?')
   .addOption(new Option('--parts <NAME...>', 'what to check').choices(PARTS).default(PARTS))
   .option('--row <IDS>', 'only the witnesses of these rows of `trial guarantees`, with commas')
-  .option('--seed <SEED>', 'base seed of witnesses and campaign', '1')
+  .option('--seed <SEED>', 'base seed of witnesses and campaign; 1 takes the stored witnesses', '1')
   .option('--seeds <N>', 'trials of the campaign', '20')
   .option('--jobs <N>', 'clusters at a time', '1')
   .option('--folder <DIR>', 'keep the reports here')
@@ -65,7 +65,8 @@ const textOf = ({ answer, tries, reason }: Answer): string => `${answer} after $
 
 async function witnesses(): Promise<string> {
   const rows = options.row === undefined ? [] : ['--row', options.row]
-  await trial(folder, ['guarantees', '--seed', options.seed, '--json', 'rows.json', ...rows])
+  const seed = options.seed === '1' ? [] : ['--seed', options.seed]
+  await trial(folder, ['guarantees', ...seed, '--json', 'rows.json', ...rows])
   type Row = { readonly id: string; readonly verdict: string; readonly witness?: { readonly token: string } }
   const all = (JSON.parse(readFileSync(join(folder, 'rows.json'), 'utf8')) as { rows: Row[] }).rows
   const waiting = all.filter(({ verdict }) => verdict === 'witnessed')
