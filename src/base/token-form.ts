@@ -8,6 +8,9 @@ const LONG_WORD = /^t\d[\da-zA-Z]{24}/
 export const isDashedToken = (name: string): boolean => DASHED.test(name)
 export const isToken = (name: string): boolean => isDashedToken(name) || LONG_WORD.test(name)
 
+/** The short name of a token. For a simulated failure it also names the run folder, which may have a suffix. */
+export const isShortId = (name: string): boolean => /^[trc]\d[\da-zA-Z]{10}(?:-[\w-]+)?$/.test(name)
+
 /** It holds no plan, but the experiments that a service with a `command` is to run again. */
 export const isExperimentToken = (name: string): boolean => /^r[12]-[\w-]+$/.test(name)
 

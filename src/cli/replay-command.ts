@@ -26,13 +26,27 @@ export function replayCommand(run: Replayable, output: Reader): string {
 }
 
 /** Shortens the replay command within a text. The flags after its token, such as `--config`, stay. */
-export function withReplayCommand(text: string, { token, report }: Replayable, { columns }: Reader): string {
-  if (columns === undefined || !token) return text
-  const whole = ['replay', 'client'].map(name => `${commandName()} ${name} ${token}`).find(one => text.includes(one))
-  if (whole === undefined) return text
+export function withReplayCommand(text: string, run: Replayable, output: Reader): string {
+  const whole = ['replay', 'client']
+    .map(name => `${commandName()} ${name} ${run.token}`)
+    .find(one => text.includes(one))
+  const short = whole === undefined ? undefined : shortArguments(run, output)
+  return whole && short ? text.replaceAll(whole, () => trialCommand('replay', ...short)) : text
+}
+
+/** Tells a reader who sees only the short id how to get the token. */
+export function printTokenHint(run: Replayable, output: CliOutput): void {
+  const short = shortArguments(run, output)
+  if (short !== undefined)
+    output.note(`${output.style('dim', '  token   ')}${trialCommand('report', ...short, '--token')}`)
+}
+
+/** The arguments that stand for the token; undefined if the reader gets the token itself. */
+function shortArguments({ token, report }: Replayable, { columns }: Reader): string[] | undefined {
+  if (columns === undefined || !token) return undefined
   const [runId, ...outFlags] = report ? runArguments(report) : []
   const id = rememberToken(token, report ? dirname(report) : undefined) ?? (isToken(token) ? runId : undefined)
-  return id === undefined ? text : text.replaceAll(whole, () => trialCommand('replay', id, ...outFlags))
+  return id === undefined ? undefined : [id, ...outFlags]
 }
 
 /** The arguments by which commands find the stored run of this page. */

@@ -86,6 +86,8 @@ type PassedOn = Pick<ReportRequest, 'file' | 'origin' | 'checkers' | 'repeated'>
 export interface TracedRun extends PassedOn {
   readonly plan: Plan
   readonly token: string | undefined
+  /** A replay has made the token. The run folder is named by the seed, which scripts know in advance. */
+  readonly isTokenNew?: boolean
   readonly home: Home
   readonly result: TrialResult
   readonly finding: Finding | undefined
@@ -207,7 +209,7 @@ export function describeRun(
     ...(request.followed === undefined ? {} : { followed: request.followed }),
     reproduce: {
       expect,
-      ...reproduceLines({ home, origin, target: token ?? file, anomaly: finding?.anomaly ?? 'valid', expect }),
+      ...reproduceLines({ home, origin, file, target: token ?? file, anomaly: finding?.anomaly ?? 'valid', expect }),
     },
   })
   const run = { plan, token, home, result, finding, subject, inputs, trace, timeline, story, userCode }
@@ -286,6 +288,7 @@ export function reportIn(folder: string, { model, token, home, file, origin, rep
     home,
     origin,
     target: token ?? file ?? join(folder, PLAN_FILE),
+    file: join(folder, PLAN_FILE),
     anomaly,
     expect: reproduce.expect ?? anomaly,
   })

@@ -2,14 +2,17 @@
  * Replays a token, a plan file or a seed, for both `trial replay` and `replayToken`. The plan first runs as written.
  * If it passes with a user's changed code, src/trial/pins makes sure that its faults have tested that code.
  */
+import type { Workload } from '../../workloads/contract.ts'
 import { isShipped } from '../../workloads/index.ts'
 import type { Plan } from '../plan/plan.ts'
 import { describeElement } from '../plan/shrink/describe-element.ts'
 import { elementsOf, isByItself } from '../plan/shrink/elements.ts'
 import type { RemainingElement } from '../plan/shrink/shrink.ts'
+import { tokenOf } from '../trial/input/resolve-token.ts'
 import { checkPin, type Pin, type PinCheck, requiredFaults } from '../trial/pins/check-pin.ts'
 import { InjectionPoints } from '../trial/pins/injection-points.ts'
 import { passes } from '../trial/pins/search-points.ts'
+import { unfiredFaults } from '../trial/pins/unfired-faults.ts'
 import { isOfFirstVersion } from '../trial/released/releases.ts'
 import { unshrunk } from '../trial/shrink-failure.ts'
 import type { TrialResult } from '../trial/trial-result.ts'
@@ -49,7 +52,7 @@ export async function replayPin(reproduction: Reproduction, request: ReplayReque
   signal?.throwIfAborted()
   const asked = reportRequestOf(reproduction, request)
   const points = isExact || fixes.length > 0 || !isPin(reproduction) ? undefined : new InjectionPoints(plan)
-  const run = await traceRun(asked, workload, points && [points])
+  const run = withToken(await traceRun(asked, workload, points && [points]), asked, workload)
   const { result } = run
   const likeness = fixes.length > 0 ? 'same' : await compareRun(reproduction, result)
   const scenario = reproduction.isGenerated && reproduction.origin?.options.scenario
@@ -72,6 +75,15 @@ export async function replayPin(reproduction: Reproduction, request: ReplayReque
     checkers,
   }
   return { run: await traceRun(moved, workload), likeness, pin }
+}
+
+/** A failure from a plan file or a seed gets a token too, so that its report is of use without the file. */
+function withToken(run: TracedRun, request: ReportRequest, workload: Workload): TracedRun {
+  const { plan, result, finding, trace } = run
+  if (run.token !== undefined || finding === undefined) return run
+  const token = tokenOf(plan, result.digests, finding, unfiredFaults(plan, result))
+  if (token === undefined) return run
+  return { ...describeRun({ ...request, token }, workload, result, trace), isTokenNew: true }
 }
 
 const pinOf = (reproduction: Reproduction): Pin => ({

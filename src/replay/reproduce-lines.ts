@@ -14,6 +14,10 @@ import { seedArguments } from './seed-arguments.ts'
 import type { SeedOrigin } from './seed-origin.ts'
 import { pathHere, trialCommand } from './shell-command.ts'
 
+/** Windows allows 8 191 characters in a command line, and Linux 131 071 in an argument. */
+const FITS_ANYWHERE = 8_000
+const FITS_HERE = process.platform === 'win32' ? FITS_ANYWHERE : 100_000
+
 /** Where the workload of a run is defined: in this package, in a config file, or only in the test that ran it. */
 export type Home = 'package' | 'test' | { readonly config: string }
 
@@ -21,6 +25,8 @@ export interface Reproducible {
   readonly home: Home
   /** A token, or the path of a plan file or of a run folder. Undefined: the run has neither. */
   readonly target: string | undefined
+  /** The plan file, for a token that does not fit on a command line. */
+  readonly file?: string | undefined
   readonly origin?: SeedOrigin | undefined
   /** The anomaly that the run shows, or `valid`. */
   readonly anomaly: string
@@ -55,9 +61,10 @@ export function pinned(finding: Finding | undefined, plan: Plan, home: Home): st
 }
 
 export function reproduceLines(run: Reproducible): Pick<ReproduceSection, 'command' | 'vitest'> {
-  const { home, target, origin } = run
+  const { home, target, origin, file } = run
+  const isPortable = target !== undefined && isToken(target) && target.length <= FITS_ANYWHERE
   // Unlike a path, the seed also works on another machine. On this one it leads to the plan file.
-  const bySeed = origin === undefined || isToken(target ?? '') ? undefined : seedCommand(origin, home)
+  const bySeed = origin === undefined || isPortable ? undefined : seedCommand(origin, home)
   if (target === undefined)
     return { command: bySeed ?? 'repeat this run with a report, whose folder gets the plan as a file', vitest: '' }
   const name = isToken(target) || isExperimentToken(target) ? target : pathHere(target)
@@ -68,7 +75,8 @@ export function reproduceLines(run: Reproducible): Pick<ReproduceSection, 'comma
       vitest: `// Among the options of the runTrials that found it:\n${option},`,
     }
   }
-  return { command: bySeed ?? trialCommand('replay', name, ...configFlags(home)), vitest: testOf(run, name) }
+  const argument = name.length > FITS_HERE && file !== undefined ? pathHere(file) : name
+  return { command: bySeed ?? trialCommand('replay', argument, ...configFlags(home)), vitest: testOf(run, name) }
 }
 
 /** The command that replays a seed on any machine; undefined if only a test defines the workload. */

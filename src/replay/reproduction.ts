@@ -11,7 +11,7 @@ import { PLAN_FILE } from './failure-report.ts'
 import { TrialError } from '../base/trial-error.ts'
 import type { Plan } from '../plan/plan.ts'
 import { witnessBitsOf } from '../plan/token/token.ts'
-import { isExperimentToken, isLibraryToken, isToken } from '../base/token-form.ts'
+import { isExperimentToken, isLibraryToken, isShortId, isToken } from '../base/token-form.ts'
 import { buildId } from '../trial/build-id.ts'
 import { type PlanFile, readPlanFile } from '../trial/input/plan-file.ts'
 import { type Release, releaseOfBuild } from '../trial/released/releases.ts'
@@ -60,9 +60,6 @@ export interface Reproduction {
 export const reportedViolation = ({ isReported }: Reproduction, findings: readonly Finding[]): Finding | undefined =>
   findings.find(({ anomaly, status }) => status === 'bad' && isReported?.(anomaly) === true)
 
-/** The name of a run folder: the beginning of a token. */
-const RUN_ID = /^t\d[\da-zA-Z]{10}(?:-[\w-]+)?$/
-
 /** @throws TrialError('config') */
 export function workloadNamed(name: string, workloads: readonly Workload[]): Workload {
   const workload = workloads.find(one => one.name === name)
@@ -91,12 +88,12 @@ export async function findReproduction(input: string, workloads: readonly Worklo
       'the folder of its report has the recording',
     )
   const path = existsSync(input) && statSync(input).isDirectory() ? join(input, PLAN_FILE) : input
-  if (!existsSync(path) && RUN_ID.test(input))
+  if (!existsSync(path) && isShortId(input))
     throw new TrialError(
       'input',
       `there is no stored run '${input}' here`,
       'a run id works where its report is kept (see `trial list runs`, or give --out); elsewhere use the token, ' +
-        'which `trial report` prints there',
+        'which `trial report RUN --token` prints there',
     )
   if (!existsSync(path))
     throw new TrialError(

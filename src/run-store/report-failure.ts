@@ -120,15 +120,20 @@ export async function causeCodeOf(
   return model.verdict.causes?.[0]?.code
 }
 
+/** A campaign may store thousands of unshrunk repeats of a failure, and their seeds replay the same plans. */
+const LONGEST_UNSHRUNK_TOKEN = 800
+
 /** The output for a failure without a report. */
 export function withoutReport(
   failure: SeededFailure,
   workload: Workload,
   home = homeOf(workload, undefined),
 ): ReportedFailure {
-  const { token, finding, plan, origin } = failure
+  const { finding, plan, origin, executions, followed } = failure
+  const isNamedBySeed = origin !== undefined && executions === 0 && followed === undefined
+  const token = isNamedBySeed && (failure.token?.length ?? 0) > LONGEST_UNSHRUNK_TOKEN ? undefined : failure.token
   const { command } = reproduceLines({ home, origin, target: token, anomaly: finding.anomaly, expect: finding.anomaly })
-  const summary = summaryOf(failure)
+  const summary = summaryOf({ ...failure, token })
   const text = [
     `${wordFor(summary)} ${finding.anomaly}  ${finding.title}   workload ${plan.workload}`,
     ...field('why', finding.contradiction),

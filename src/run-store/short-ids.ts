@@ -6,13 +6,11 @@ import { createHash } from 'node:crypto'
 import { readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
 import { cacheFolder } from '../base/cache-folder.ts'
-import { isToken } from '../base/token-form.ts'
+import { isShortId, isToken } from '../base/token-form.ts'
 import { isOptional, isShaped, isText } from '../base/value-checks.ts'
 import { orNone } from './seed-log.ts'
 import { folderOfToken, prepareOut } from './write-artifacts.ts'
 
-/** The id of a simulated failure is the name of its run folder, which may have a suffix. */
-const SHORT_ID = /^[trc]\d[\da-zA-Z]{10}(?:-[\w-]+)?$/
 const KEEP_IDS = 500
 
 interface Remembered {
@@ -25,8 +23,8 @@ const isRemembered = isShaped({ token: isText, folder: isOptional(isText) })
 
 const pathOf = (id = ''): string => join(cacheFolder(), 'tokens', id)
 
-function idOf(token: string, folder: string | undefined): string {
-  if (isToken(token)) return folder === undefined ? folderOfToken(token) : basename(folder)
+function idOf(token: string, folder = ''): string {
+  if (isToken(token)) return isShortId(basename(folder)) ? basename(folder) : folderOfToken(token)
   // The tokens of one service all begin alike, and their run folders stand for recordings.
   return token.slice(0, 2) + createHash('sha256').update(token).digest('hex').slice(0, 10)
 }
@@ -34,7 +32,7 @@ function idOf(token: string, folder: string | undefined): string {
 /** @returns the id of the token, or undefined if it cannot be kept */
 export function rememberToken(token: string, folder: string | undefined): string | undefined {
   const id = idOf(token, folder)
-  if (!SHORT_ID.test(id)) return undefined
+  if (!isShortId(id)) return undefined
   try {
     prepareOut(pathOf())
     removeOldest()
@@ -46,13 +44,13 @@ export function rememberToken(token: string, folder: string | undefined): string
 }
 
 export function recallToken(id: string): Remembered | undefined {
-  if (!SHORT_ID.test(id)) return undefined
+  if (!isShortId(id)) return undefined
   return orNone(() => [JSON.parse(readFileSync(pathOf(id), 'utf8')) as Remembered]).find(one => isRemembered(one))
 }
 
 function removeOldest(): void {
   const newestFirst = readdirSync(pathOf())
-    .filter(id => SHORT_ID.test(id))
+    .filter(isShortId)
     .flatMap(id => orNone(() => [{ id, writtenAt: statSync(pathOf(id)).mtimeMs }]))
     .sort((a, b) => b.writtenAt - a.writtenAt)
   for (const { id } of newestFirst.slice(KEEP_IDS - 1)) rmSync(pathOf(id), { force: true })

@@ -40,7 +40,7 @@ export interface FailedTrial {
 
 /** A failing trial with its smallest plan. Plain data, because worker threads send it to the main thread. */
 export interface ShrunkFailure {
-  /** Undefined when it would be too long to copy. */
+  /** Undefined for the few plans that `tokenOf` excludes. */
   readonly token: string | undefined
   readonly finding: Finding
   /** As in `FailedTrial`. */

@@ -11,6 +11,8 @@ import type { TrialResult } from '../trial/trial-result.ts'
 import { withRealTimers } from './real-timers.ts'
 import { configForProcesses } from './test-config.ts'
 import { TestOutput } from './test-output.ts'
+import { isToken } from '../base/token-form.ts'
+import { shortened } from '../plan/token/token.ts'
 
 /** What `replayToken` expects, and where it finds the workload. */
 export interface ReplayOptions {
@@ -96,7 +98,8 @@ async function replayInTest(name: string, options: ReplayOptions): Promise<Trial
     programs: options.client ?? {},
   }
   const replayed = await replay(target, settings, output)
-  if (target.kind === 'plan') return check(target.reproduction.name, replayed, expect, output)
+  if (target.kind === 'plan')
+    return check(isToken(name) ? shortened(name) : target.reproduction.name, replayed, expect, output)
   if (replayed.failures.length === 0) signal?.throwIfAborted()
   return check(target.token, replayed, expect, output)
 }

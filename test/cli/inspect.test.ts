@@ -124,7 +124,7 @@ describe('a replay of a service', LONG, () => {
     const options = { ...DEFAULT_GENERATE_OPTIONS, workload: 'app', families: [] }
     const plan = generatePlan('debug', options, serviceIn(cwd, SERVICE))
     folderWith({ 'plan.json': JSON.stringify({ format: plan.format, plan }) }, cwd)
-    plain = await trial(cwd, ...REPLAY)
+    plain = await trial(cwd, ...REPLAY, '--verbose')
   }, 300_000)
 
   it('prints its console output to standard error, with virtual times and without secrets', () => {
@@ -139,7 +139,7 @@ describe('a replay of a service', LONG, () => {
   })
 
   it('stops on the lines of the TypeScript sources, and has the same digests after a wait', async () => {
-    const child = spawn(process.execPath, [MAIN, ...REPLAY, '--inspect-brk=0', '--color', 'never'], { cwd })
+    const child = spawn(process.execPath, [MAIN, ...REPLAY, '--inspect-brk=0', '--verbose', '--color=never'], { cwd })
     onTestFinished(() => void child.kill('SIGKILL'))
     const [stdout, exited] = [text(child.stdout), once(child, 'exit')]
     const [first] = await once(createInterface({ input: child.stderr }), 'line')

@@ -44,7 +44,7 @@ describe('a run that is kept with --out', LONG, () => {
   it('is replayed and explained', () => {
     expect(outcomes.get('replay')).toMatchObject({
       code: 1,
-      stdout: expect.stringMatching(/speaker, seed \w+: invalid/),
+      stdout: expect.stringMatching(/^FAIL wrong-word/),
     })
     expect(outcomes.get('explain')).toMatchObject({ code: 0, stdout: expect.stringMatching(/^workload speaker, /) })
     expect(outcomes.get('path')?.stdout).toBe(outcomes.get('explain')?.stdout)

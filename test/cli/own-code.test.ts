@@ -35,14 +35,14 @@ describe('a plan that a wrong client failed', LONG, () => {
   it('fails with the same client', () => {
     expect(outcomes[0]).toMatchObject({
       code: 1,
-      stdout: expect.stringMatching(/^speaker, seed \w+: invalid;[\s\S]*FAIL wrong-word/),
+      stdout: expect.stringMatching(/^FAIL wrong-word/),
     })
   })
 
   it('is valid with the fixed one, with exit code 0', () => {
     expect(outcomes[1]).toMatchObject({
       code: 0,
-      stdout: expect.stringMatching(/^your code has changed since[^\n]*\nspeaker, seed \w+: valid;/),
+      stdout: expect.stringMatching(/^PASS speaker\n[^]*your code has changed/),
     })
   })
 
@@ -59,7 +59,7 @@ describe('a plan that a wrong client failed', LONG, () => {
     expect(outcomes[4]).toMatchObject({
       code: 1,
       stdout: expect.stringMatching(
-        /^FAIL speaker-\w+: valid, expected invalid \(wrong-word\) \(your code has changed\)\n$/,
+        /^FAIL speaker-\w+: valid, expected invalid \(wrong-word\) \(your code has changed\)\n +replay .*\n1 plan, 1 failed\n$/,
       ),
     })
     expect(outcomes[5]).toMatchObject({

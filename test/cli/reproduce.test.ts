@@ -93,7 +93,7 @@ describe('a failure', LONG, () => {
     expect(results.invalid).toBe(1)
     const [{ token, anomaly, report }] = results.failures as [Results['failures'][number]]
     expect(outcome.stdout).toContain(`FAIL ${anomaly}  `)
-    expect(outcome.stdout).toMatch(new RegExp(`\\n  repro   node \\S+ replay ${token}\\n  report  ${report}\\n`))
+    expect(outcome.stdout).toMatch(new RegExp(`\\n  report  ${report}\\n  replay  node \\S+ replay ${token}\\n`))
     expect(filesIn(cwd).map(path => path.replace(/(?<=\.seeds\/).*/, 'LOG'))).toEqual(
       [
         'out/latest',
@@ -120,6 +120,7 @@ describe('a failure', LONG, () => {
       ` ${token.slice(0, 20)}\n  ${token.slice(20)}`,
       '--out',
       'again',
+      '--verbose',
     )
     expect(code).toBe(1)
     expect(stdout).toContain(`event digest ${digest},`)
@@ -152,7 +153,7 @@ describe('a failure', LONG, () => {
     })
     expect(text).toMatchObject({
       code: 0,
-      stdout: expect.stringMatching(new RegExp(`^FAIL ${anomaly}  [\\s\\S]*repro   node \\S+ replay ${token}\n`)),
+      stdout: expect.stringMatching(new RegExp(`^FAIL ${anomaly}  [\\s\\S]*replay  node \\S+ replay ${token}\n`)),
     })
     expect([junit!.code, readFileSync(join(cwd, 'again.xml'), 'utf8')]).toEqual([
       0,
@@ -161,7 +162,7 @@ describe('a failure', LONG, () => {
     // Only a monitor sees this defect, so the history of the shrunk plan has too little evidence for a verdict.
     expect(checked!.code).toBe(2)
     expect(added).toMatchObject({ code: 0, stdout: expect.stringMatching(new RegExp(`invalid \\(.*${anomaly}`)) })
-    expect(corpus).toMatchObject({ code: 0, stdout: expect.stringMatching(/^ok {3}produce-consume-\w+: invalid/) })
+    expect(corpus).toMatchObject({ code: 0, stdout: expect.stringMatching(/^1 plan, 0 failed/) })
     const [file] = filesIn(join(cwd, 'corpus'))
     expect(JSON.parse(readFileSync(join(cwd, 'corpus', file!), 'utf8'))).toMatchObject({
       note: 'why',
@@ -198,7 +199,7 @@ describe('a failure', LONG, () => {
     expect(resultsIn(join(cwd, 'other.json'))).toMatchObject({ exitCode: 3, cases: [{ name: 'determinism' }, {}] })
     expect(elsewhere).toMatchObject({
       code: 1,
-      stdout: expect.stringMatching(/^other build: event digests are not comparable; the history is the same\n/),
+      stdout: expect.stringMatching(/^another build .* the history is the same$/m),
     })
     expect(same!.code).toBe(1)
   })

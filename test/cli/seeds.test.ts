@@ -64,7 +64,8 @@ function project(): string {
 
 const SMALL = '--config own.config.mjs --seed s --jobs 1 --nodes 1 --sim-time 200ms --faults none'
 const line = (cwd: string, text: string) => ({ cwd, args: text.split(' ') })
-const replays = (cwd: string, all: readonly string[]) => all.map(words => line(cwd, `replay ${words} --no-report`))
+const replays = (cwd: string, all: readonly string[]) =>
+  all.map(words => line(cwd, `replay ${words} --no-report --verbose`))
 const recordsIn = (cwd: string, file: string): TrialRecord[] =>
   readFileSync(join(cwd, file), 'utf8')
     .trim()

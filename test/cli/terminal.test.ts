@@ -1,41 +1,9 @@
-/** Tests what a person at a terminal sees of a failure, and what pipes and CI get instead. */
-import { readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
-import { afterAll, describe, expect, it } from 'vitest'
+/** Tests how sentences and help are laid out for a terminal. */
+import { afterAll, expect, it } from 'vitest'
 import { wrapped, wrappedLine } from '../../src/cli/wrap.ts'
-import { LONG } from '../long.ts'
-import { emptyFolder, MAIN, type Outcome, paste, removeFolders, trial } from './run-cli.ts'
-import { QUICK, speakerConfig } from './speaker.ts'
+import { emptyFolder, removeFolders, trial } from './run-cli.ts'
 
 afterAll(removeFolders)
-
-const TOKEN = /t5\w{100}/
-
-describe('a failure', LONG, () => {
-  const cwd = emptyFolder()
-  writeFileSync(join(cwd, 'trial.config.ts'), speakerConfig("'wrong'"))
-  writeFileSync(join(cwd, 'terminal.cjs'), 'Object.assign(process.stdout, { isTTY: true, columns: 60 })')
-  const atTerminal = (ci: string, ...args: readonly string[]): Promise<Outcome> =>
-    paste(cwd, `CI=${ci} '${process.execPath}' -r ./terminal.cjs '${MAIN}' ${args.join(' ')}`)
-
-  it('is told before the summary, with a run id that replays it and leads to its token', async () => {
-    const { code, stdout } = await atTerminal('', 'run', ...QUICK, '--no-shrink', '--out', 'kept')
-    const id = readFileSync(join(cwd, 'kept/latest'), 'utf8').trim()
-    const command = (label: string): string => new RegExp(`^ {2}${label} +(.*)`, 'm').exec(stdout)![1]!
-    expect(code).toBe(1)
-    expect(stdout).not.toMatch(TOKEN)
-    expect(stdout).toMatch(/^FAIL wrong-word[^]*^1 trial: /m)
-    expect(command('repro')).toContain(` replay ${id} --out kept`)
-    expect(await paste(cwd, command('repro'))).toMatchObject({ code: 1, stdout: expect.stringMatching(TOKEN) })
-    expect((await paste(cwd, command('token'))).stdout).toMatch(TOKEN)
-    expect(await trial(cwd, 'replay', id)).toMatchObject({ code: 64, stderr: expect.stringContaining('no stored run') })
-  })
-
-  it('keeps its token in CI, and where no run is stored', async () => {
-    expect((await atTerminal('true', 'replay', 'kept/latest', '--out', 'kept')).stdout).toMatch(TOKEN)
-    expect((await atTerminal('', 'replay', 'kept/latest', '--no-report')).stdout).toMatch(TOKEN)
-  })
-})
 
 it('wraps at spaces, and keeps long words whole', () => {
   expect(wrapped('  1. one two three four', 13, 5)).toEqual(['  1. one two', '     three', '     four'])

@@ -39,7 +39,7 @@ describe('the command line and a test find the same anomaly', LONG, () => {
     ['an r2 token', 'never-handled', tokens.runs.find(({ run }) => run.startsWith('r2-'))!.run],
     ['a c1 token', 'lost-write', tokens.client],
   ])('in %s', async (_, anomaly, name) => {
-    const flags = ['--out', out, '--no-report', '--reporter', 'json', '--producer', client.producer]
+    const flags = ['--out', out, '--no-report', '--verbose', '--reporter', 'json', '--producer', client.producer]
     const { code, stdout, stderr } = await trial(cwd, 'replay', name, ...flags)
     expect(code, stderr).toBe(1)
     expect(JSON.parse(stdout)).toMatchObject({ exitCode: 1, cases: [{ status: 'invalid', anomaly }] })

@@ -15,9 +15,8 @@ import { tokenOf } from '../../trial/input/resolve-token.ts'
 import type { Digests } from '../../trial/trial-result.ts'
 import type { CliOutput } from '../output.ts'
 
-/** These tokens are copied from a page or from JSON, so their length does not matter. */
-export const wholeToken = (plan: Plan, digests: Digests, finding?: Finding): string =>
-  tokenOf(plan, digests, finding, [], Number.POSITIVE_INFINITY)!
+/** The plan of a probe has neither a recording nor input of the user, so it always has a token. */
+export const wholeToken = (plan: Plan, digests: Digests, finding?: Finding): string => tokenOf(plan, digests, finding)!
 
 export class CellReports {
   /** Undefined: nothing is written. */

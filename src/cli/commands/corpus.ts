@@ -78,7 +78,7 @@ async function add(input: string, flags: CorpusFlags, output: CliOutput): Promis
       checkpoints: undefined,
     }),
   )
-  output.line(`${path}: ${describe(expectationOf(result))}`)
+  output.line(`added ${path}: ${describe(expectationOf(result))}`)
   return ExitCode.Valid
 }
 
@@ -96,6 +96,7 @@ async function runAll(names: readonly string[], flags: CorpusFlags, output: CliO
   const cases: OutcomeCase[] = []
   const json: object[] = []
   for (const path of paths) {
+    output.progress(`replaying plan ${cases.length + 1} of ${paths.length}`)
     const expected = expectationIn(path)
     const target = await findTarget({ source: path, workloads }, text => output.warn(text))
     const { result, likeness = 'same', divergence, corrections } = await replay(target, settings, output)
@@ -106,14 +107,16 @@ async function runAll(names: readonly string[], flags: CorpusFlags, output: CliO
     const message = isExpected
       ? describe(seen) + comparison
       : [`${describe(seen)}, expected ${describe(expected)}${comparison}`, ...(await corrections())].join('; ')
-    if (!reporters.hasData) output.line(`${ok ? 'ok  ' : 'FAIL'} ${name}: ${message}`)
     const command = trialCommand('replay', path, ...(flags.config === undefined ? [] : ['--config', flags.config]))
+    if (!reporters.hasData && (!ok || output.verbose)) output.line(`${ok ? 'ok  ' : 'FAIL'} ${name}: ${message}`)
+    if (!reporters.hasData && !ok) output.row(`  replay  ${command}`)
     if (ok) cases.push({ name, status: 'valid', message })
     else if (isExpected) cases.push({ name, status: 'unknown', message, command, exitCode: ExitCode.Determinism })
     else cases.push({ name, status: 'invalid', message, command })
     json.push({ name, ok, ...seen, digests: result!.digests })
   }
   const summary = `${count(cases.length, 'plan')}, ${cases.filter(isFailing).length} failed`
+  if (!reporters.hasData && paths.length > 0) output.line(summary)
   return reporters.deliver({ summary, cases, json: () => json })
 }
 

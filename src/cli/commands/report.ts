@@ -16,6 +16,11 @@ import { findSeed } from '../../run-store/find-seed.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { REPLAYED_WORKLOADS, WORKLOADS } from '../../../workloads/index.ts'
 import { findConfigFile, loadConfig } from '../../trial/input/load-config.ts'
+import { readPlanFile } from '../../trial/input/plan-file.ts'
+import { recallToken } from '../../run-store/short-ids.ts'
+import { pathHere } from '../../replay/shell-command.ts'
+import { printVerdict } from '../print-failure.ts'
+import { printTokenHint } from '../replay-command.ts'
 import { takesRuns } from '../arrange-words.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
 import { ExitCode } from '../../base/exit-code.ts'
@@ -34,9 +39,11 @@ interface ReportFlags extends CommonFlags {
   readonly write?: string
   readonly out: string
   readonly open?: boolean
+  readonly token?: boolean
 }
 
 const FORMATS = ['pretty', 'html', 'markdown', 'json', 'junit'] as const
+const NOT_WITH_TOKEN = ['open', 'reporter', 'format', 'write']
 
 export function defineReport(command: Command): void {
   takesRuns(command)
@@ -44,9 +51,11 @@ export function defineReport(command: Command): void {
     .addOption(new Option('--format <NAME>', '--reporter NAME').hideHelp().conflicts('reporter'))
     .addOption(new Option('--write <FILE>', '--reporter NAME=FILE').hideHelp().conflicts('reporter'))
     .option('--open', 'show the HTML report in the browser')
+    .addOption(new Option('--token', 'print only the token, to share or pin the failure').conflicts(NOT_WITH_TOKEN))
     .option('--out <DIR>', 'where reports are kept', DEFAULT_OUT)
     .action((run: string | undefined, flags: ReportFlags) =>
       runAction(flags, async output => {
+        if (flags.token === true) return printToken(run ?? LATEST, flags, output)
         const formats = chosenFormats(flags)
         checkFlags(command, output, [flags.open === true && { flags: ['--reporter'], why: 'is not used with --open' }])
         const { model: stored, folder, file } = readReport(await findReport(run ?? LATEST, flags, output))
@@ -60,7 +69,7 @@ export function defineReport(command: Command): void {
         for (const { name, path } of formats) {
           const text = render(model, name, join(folder, PAGE_FILE))
           if (path !== undefined) writeWhole(path, text)
-          else if (name === 'pretty') output.line(text)
+          else if (name === 'pretty') printReport(model, join(folder, PAGE_FILE), output)
           else output.data(text.trimEnd())
         }
         return ExitCode.Valid
@@ -68,11 +77,31 @@ export function defineReport(command: Command): void {
     )
 }
 
+function printReport(model: ReportModel, report: string, output: CliOutput): void {
+  printVerdict(model, report, output)
+  printTokenHint({ token: model.reproduce.token, report }, output)
+}
+
 function chosenFormats({ reporter, format, write }: ReportFlags) {
   if ((format ?? write) === undefined) return reporterSpecs(reporter, FORMATS)
   return [
     { name: oneOf('format', format === undefined || format === 'text' ? 'pretty' : format, FORMATS), path: write },
   ]
+}
+
+/** @throws TrialError('input') */
+async function printToken(name: string, flags: ReportFlags, output: CliOutput): Promise<ExitCode> {
+  const token = recallToken(name)?.token ?? tokenOfReport(await findReport(name, flags, output))
+  if (token === undefined)
+    throw new TrialError('input', `the run '${name}' has no token`, `share its folder, or pin its ${PLAN_FILE}`)
+  output.row(token)
+  return ExitCode.Valid
+}
+
+/** The plan file of a recording has the token that starts the real processes again. */
+function tokenOfReport(run: string): string | undefined {
+  const { model, folder } = readReport(run)
+  return model.reproduce.token ?? readPlanFile(join(folder, PLAN_FILE)).experiment
 }
 
 /** Without a browser it prints the path of the page. @throws TrialError('input') */
@@ -96,7 +125,10 @@ async function findReport(
   const folders = foldersOfRuns(out, config)
   const found = storedRun(isToken(name) ? folderOfToken(name) : name, folders)
   if (found !== undefined) return found
-  if (!isToken(name)) return existsSync(name) ? name : (findSeed(name, folders, text => output.warn(text))?.run ?? name)
+  const recalled = recallToken(name)
+  if (recalled?.folder !== undefined && existsSync(recalled.folder)) return pathHere(recalled.folder)
+  if (!isToken(name) && recalled === undefined)
+    return existsSync(name) ? name : (findSeed(name, folders, text => output.warn(text))?.run ?? name)
   throw new TrialError(
     'input',
     `no report of this token is kept in '${folders.join("' or '")}'`,

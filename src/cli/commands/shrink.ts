@@ -14,7 +14,7 @@ import { TrialError } from '../../base/trial-error.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../plan/generate-options.ts'
 import { runAttributed } from '../../trial/attribution/attribute-findings.ts'
 import { boundsOf, followViolations, violationsOf } from '../../trial/follow/follow-violation.ts'
-import { type FailedTrial, shrinkFailure } from '../../trial/shrink-failure.ts'
+import { type FailedTrial, shrinkFailure, type ShrunkFailure } from '../../trial/shrink-failure.ts'
 import { firstBad } from '../../trial/trial-result.ts'
 import { takesRuns } from '../arrange-words.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
@@ -59,6 +59,14 @@ async function followed(trial: FailedTrial, output: CliOutput): Promise<FailedTr
   return failed ?? trial
 }
 
+function summaryOf({ before, after, executions, cutShort }: ShrunkFailure): string {
+  const changes = (['operations', 'faults', 'servers', 'partitions'] as const)
+    .filter(part => after[part] !== before[part])
+    .map(part => `${part} from ${before[part]} to ${after[part]}`)
+  const outcome = changes.length === 0 ? 'the plan has kept its size' : `reduced ${changes.join(', ')}`
+  return `${count(executions, 'execution')}: ${outcome}${cutShort ? '; cut short, so try a larger --shrink-budget' : ''}`
+}
+
 async function shrinkPlan(input: string, flags: ShrinkFlags, output: CliOutput): Promise<ExitCode> {
   const shrinkBudget = wholeNumber('--shrink-budget', flags.shrinkBudget, 1, 1_000_000)
   const { reproduction, file: configFile } = await openRun(input, flags, output)
@@ -101,18 +109,13 @@ async function shrinkPlan(input: string, flags: ShrinkFlags, output: CliOutput):
   )
   const { report, model, isKept, write } = prepareReport(run, flags.out, { trace: true })
   printVerdict(model, report, output)
-  const { before, after } = failure
-  output.note(
-    `  operations ${before.operations} > ${after.operations}, faults ${before.faults} > ${after.faults}, servers ` +
-      `${before.servers} > ${after.servers}, partitions ${before.partitions} > ${after.partitions}; ` +
-      `${count(failure.executions, 'execution')}${failure.cutShort ? ', cut short' : ''}`,
-  )
   // `without`: the result of the trial without this element. If it passes, the failure needs the element.
-  for (const { text, without } of labelled(failure.remaining, model.hostLabels))
+  for (const { text, without } of output.verbose ? labelled(failure.remaining, model.hostLabels) : [])
     output.note(`  ${without === 'passes' ? 'needed' : without}: ${text}`)
+  output.note()
+  output.note(summaryOf(failure))
   if (file !== undefined) output.attempt(() => writeWhole(file, toJson(planFileOf(run))))
   const whatIf = isKept ? undefined : await runWhatIf(run, workload)
-  // A terminal has shown only the id of the run, which names nothing without its folder.
-  if (!output.attempt(() => write(whatIf)) && output.columns !== undefined) output.line(model.reproduce.command)
+  output.attempt(() => write(whatIf))
   return finding.status === 'bad' ? ExitCode.Invalid : ExitCode.Valid
 }

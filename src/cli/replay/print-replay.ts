@@ -12,45 +12,77 @@ import { masked } from '../../secrets/secrets.ts'
 import { CHECKPOINT_EVERY } from '../../sim/digest.ts'
 import type { PinCheck } from '../../trial/pins/check-pin.ts'
 import { notesOf, noteTexts } from '../../trial/users/notes.ts'
-import { placeCountsOf, placeLines } from '../../trial/users/place-counts.ts'
+import { checkedParts, placeCountsOf, placeLines } from '../../trial/users/place-counts.ts'
 import type { CliOutput } from '../output.ts'
 import { printFailure } from '../print-failure.ts'
+import { printTokenHint } from '../replay-command.ts'
 
+const MAX_HARMLESS = 8
+
+/** Prints the answer, and then what limits its meaning. */
 export async function printReplay(replayed: Replayed, output: CliOutput): Promise<void> {
   const { run, pin, verdict, reason, failures, pendingReport } = replayed
-  if (pin !== undefined) printPin(pin, output)
-  if (run !== undefined) printRun(run, reason, output)
-  // The text of a failure includes the warnings.
-  if (failures.length === 0) for (const line of replayed.warnings) output.line(output.style('yellow', line))
-  const harmless = run?.result.findings.filter(({ status }) => status !== 'bad') ?? []
-  for (const { status, anomaly, title, known } of harmless.slice(0, 8))
-    output.note(`  ${status}: ${anomaly}: ${title}${known === undefined ? '' : ` (${known.link})`}`)
-  for (const failure of failures) printFailure(failure, output)
+  for (const failure of failures) {
+    printFailure(failure, output)
+    printTokenHint(failure, output)
+  }
+  if (failures.length === 0) printHeadline(replayed, output)
   for (const line of await replayed.corrections()) output.line(line)
-  if (failures.length === 0 && pendingReport !== undefined) output.note(`report ${pendingReport.path}`)
-  if (replayed.isWitnessed === true && run?.finding?.status === 'allowed')
-    output.note('  The configuration allows this anomaly: the token shows what it does not guarantee.')
+  if (failures.length === 0 || output.verbose) printChecked(replayed, output)
+  if (run !== undefined) printRun(run, output)
+  if (pin !== undefined) printPin(pin, output)
+  if (failures.length === 0 && pendingReport !== undefined) output.note(`  report       ${pendingReport.path}`)
   if (replayed.excusesClusterBug)
     output.line(masked(`${verdict}: ${reason ?? 'nothing else was found'}; ${NOT_FAILING}`))
-  else if (run === undefined && reason !== undefined) output.line(masked(`${verdict}: ${reason}`))
+  else if (failures.length > 0 && reason !== undefined) output.line(masked(`${verdict}: ${reason}`))
+}
+
+/** A run with an anomaly that does not count is valid, but the anomaly is what its reader has come to see. */
+function printHeadline({ workload, verdict, reason, run, warnings }: Replayed, output: CliOutput): void {
+  const statuses = run?.result.findings.map(({ status }) => status) ?? []
+  const ifValid = statuses.includes('known') ? 'KNOWN' : statuses.includes('allowed') ? 'SEEN' : 'PASS'
+  const word = { valid: ifValid, invalid: 'FAIL', unknown: 'UNKNOWN' }[verdict]
+  const why = reason ?? (word === 'PASS' ? undefined : 'The run has anomalies that do not fail it.')
+  const headline = output.style(word === 'PASS' ? 'green' : 'yellow', `${word} ${workload}`)
+  output.line(why === undefined ? headline : `${headline}  ${masked(why)}`)
+  for (const line of warnings) output.line(output.style('yellow', line))
+}
+
+function printChecked({ sideEffects, run }: Replayed, output: CliOutput): void {
+  const counts = sideEffects ?? (run && placeCountsOf(run.result.results))
+  if (counts === undefined) return
+  const { checked, notChecked } = checkedParts(counts)
+  if (output.verbose) for (const line of placeLines(counts)) output.note(`  ${line}`)
+  else if (checked.length > 0) output.note(`  checked      ${checked.join('; ')}`)
+  if (!output.verbose && notChecked.length > 0) output.note(`  not checked  ${notChecked.join('; ')}`)
 }
 
 function printPin({ warnings, runs, failed, unknownReason }: PinCheck, output: CliOutput): void {
   for (const sentence of warnings) output.warn(`pin: ${sentence}`)
   if (runs > 0 && failed === undefined && unknownReason === undefined)
-    output.note(`pin: ${count(runs, 'run')} with its faults at other points did not show the failure either`)
+    output.note(`  pin          ${count(runs, 'run')} with its faults at other points did not show the failure either`)
 }
 
-function printRun({ plan, result, finding }: TracedRun, reason: string | undefined, output: CliOutput): void {
+function printRun({ plan, result, finding }: TracedRun, output: CliOutput): void {
+  const harmless = result.findings.filter(({ status }) => status !== 'bad')
+  if (finding === undefined || output.verbose) {
+    for (const { status, anomaly, title, known } of harmless.slice(0, MAX_HARMLESS))
+      output.note(`  ${status}: ${anomaly}: ${title}${known === undefined ? '' : ` (${known.link})`}`)
+  } else {
+    for (const status of new Set(harmless.map(one => one.status))) {
+      const anomalies = new Set([finding, ...harmless].filter(one => one.status === status).map(one => one.anomaly))
+      const why = status === 'allowed' ? ', which the configuration does not rule out' : ''
+      output.note(`${status}: ${[...anomalies].join(', ')}${why}`)
+    }
+  }
+  if (finding === undefined)
+    for (const text of noteTexts(notesOf(result.results))) output.note(`  note         ${text}`)
+  if (!output.verbose) return
   output.note(
     `${plan.workload}, seed ${plan.seed}: ${result.verdict}; event digest ${result.digests.events}, history digest ` +
       `${result.digests.history}, ${count(result.digests.eventCount, 'event')}, ` +
       `${timeSpan(result.virtualUs / 1000)} of virtual time`,
   )
-  if (result.verdict === 'unknown' && reason !== undefined) output.note(`  ${reason}`)
-  const sideEffects = placeCountsOf(result.results)
-  if (sideEffects !== undefined) for (const line of placeLines(sideEffects)) output.note(`  ${line}`)
-  if (finding === undefined) for (const text of noteTexts(notesOf(result.results))) output.note(`  note: ${text}`)
 }
 
 /** Prints how the run of a plan compares with the recorded run. */
@@ -59,11 +91,8 @@ export function printComparison(expected: Reproduction, replayed: Replayed, outp
   const { digests, checkpoints } = replayed.result!
   for (const difference of expected.workload.differences?.(expected.plan.operations) ?? []) output.line(difference)
   const history = expected.matchesHistory(digests) ? 'is the same' : 'differs'
-  if (likeness === 'other-build') output.line(`other build: event digests are not comparable; the history ${history}`)
-  if (likeness === 'other-code')
-    output.note(
-      'your code has changed since this was recorded, so digests are not comparable; two runs of it were the same',
-    )
+  if (likeness === 'other-build') output.line(`another build recorded this run; the history ${history}`)
+  if (likeness === 'other-code') output.note('your code has changed since this run was recorded')
   if (divergence !== undefined) output.line(divergenceText(replayed))
   if (likeness !== 'diverged' || expected.checkpoints === undefined) return
   const index = firstDifference(expected.checkpoints, checkpoints)

@@ -68,20 +68,23 @@ async function showPlan(
   if (file !== undefined) checkWritable(file)
   if (writesReport(settings)) prepareOut(flags.out)
   noteSimulated(reproduction, output)
-  if (reproduction.isGenerated === true)
-    output.note('the trial is generated from its seed and not shrunk; it is the same only with the same version')
-  for (const { index, host } of lostTargets(reproduction.plan))
-    output.note(`plan.faults[${index}] aims at ${host}, which this plan does not have, so it does nothing`)
   const replayed = await inspecting(flags, reproduction.workload, output, () =>
     replay({ kind: 'plan', reproduction }, settings, output),
   )
   const run = replayed.run!
   if (flags.quiet !== true && flags.step !== true) for (const line of serviceOutput(run, until)) output.warn(line)
+  // If the run differs from the recorded run, that matters more than its verdict.
+  const hasDiverged = replayed.divergence !== undefined
+  if (!isLook(flags) && !hasDiverged) await printReplay(replayed, output)
   if (settings.fixes?.length === 0) printComparison(reproduction, replayed, output)
+  if (reproduction.isGenerated === true)
+    output.note('the trial is generated from its seed and not shrunk; it is the same only with the same version')
+  for (const { index, host } of lostTargets(reproduction.plan))
+    output.note(`plan.faults[${index}] aims at ${host}, which this plan does not have, so it does nothing`)
   if (until !== undefined) showUntil(run.timeline, until, output)
   if (flags.step === true) await stepThrough(run.timeline, until, output)
-  if (isLook(flags)) return replayed.divergence === undefined ? ExitCode.Valid : ExitCode.Determinism
-  await printReplay(replayed, output)
+  if (isLook(flags)) return hasDiverged ? ExitCode.Determinism : ExitCode.Valid
+  if (hasDiverged) await printReplay(replayed, output)
   if (file !== undefined) output.attempt(() => writeWhole(file, toJson(planFileOf(run))))
   await replayed.pendingReport?.write()
   return reporters.deliver(outcomeOfReplay(replayed))

@@ -18,6 +18,9 @@ const load = createRequire(import.meta.url)
 let loaded: typeof Pako | undefined
 const pako = (): typeof Pako => (loaded ??= load('pako') as typeof Pako)
 
+/** Deflated data can be a thousand times shorter than its content. */
+export const MAX_UNPACKED_BYTES = 40_000_000
+
 /** The numbers of these fields go into the list. */
 const LISTED: ReadonlySet<string> = new Set(
   (
@@ -163,11 +166,24 @@ export function unpackPlan(bytes: Uint8Array): Plan {
   const [scale, length, isPacked] = numbersOf(bytes.subarray(0, headEnd)) as [number, number, number]
   const textEnd = headEnd + length
   const dictionary = encodeUtf8(PLAN_DICTIONARY)
-  const text = pako().inflateRaw(bytes.subarray(headEnd, textEnd), { dictionary }) as Uint8Array
+  const text = inflated(bytes.subarray(headEnd, textEnd), { dictionary })
   const rest = bytes.subarray(textEnd)
-  const unmarker = new Unmarker(numbersOf(isPacked === 1 ? (pako().inflateRaw(rest) as Uint8Array) : rest), scale)
+  const unmarker = new Unmarker(numbersOf(isPacked === 1 ? inflated(rest) : rest), scale)
   const plan = unmarker.restore(expand(JSON.parse(decodeUtf8(text))), '') as Mutable
   return { format: PLAN_FORMAT, ...plan, swarm: [] } as unknown as Plan
+}
+
+function inflated(bytes: Uint8Array, options: { readonly dictionary?: Uint8Array } = {}): Uint8Array {
+  const inflater = new (pako().Inflate)({ ...options, raw: true })
+  const chunks: Uint8Array[] = []
+  let length = 0
+  inflater.onData = (chunk: Uint8Array) => {
+    length += chunk.length
+    if (length > MAX_UNPACKED_BYTES) throw new RangeError('the plan is too large')
+    chunks.push(chunk)
+  }
+  if (!inflater.push(bytes, true) || inflater.err) throw new Error(inflater.msg)
+  return Buffer.concat(chunks)
 }
 
 /** Index of the byte that ends the nth number. */

@@ -4,7 +4,7 @@
  */
 import { mix, mixString } from '../../base/random.ts'
 import { TrialError } from '../../base/trial-error.ts'
-import { packPlan, unpackPlan } from './pack-plan.ts'
+import { MAX_UNPACKED_BYTES, packPlan, unpackPlan } from './pack-plan.ts'
 import type { Plan } from '../plan.ts'
 
 const PREFIX = 't5'
@@ -13,8 +13,10 @@ const BASE = BigInt(LETTERS.length)
 const CHECK_LETTERS = 4
 /** Four bytes of digests, two of the build, two of the anomaly. */
 const HEAD_BYTES = 8
-/** Far more than any printed token has. A plan is up to a thousand times as long as its token. */
-const MAX_LETTERS = 50_000
+/** Limits the time for reading a token. Only a plan with about 750 kB of incompressible input is longer. */
+const MAX_LETTERS = 1_000_000
+/** Longer numbers are converted in halves, because converting letter by letter takes quadratic time. */
+const LETTERS_AT_ONCE = 64
 
 export interface TokenContent {
   readonly plan: Plan
@@ -37,14 +39,23 @@ export function witnessBitsOf(anomaly: string): number {
 
 export const encodeToken = (content: TokenContent): string => tokenOfBytes(packContent(content))
 
-/** @returns undefined if the token would have more than `longest` characters */
-export function encodeTokenWithin(content: TokenContent, longest: number): string | undefined {
+/** @returns undefined if the plan is larger than `decodeToken` accepts */
+export function encodeTokenWithinLimits(content: TokenContent): string | undefined {
+  // Marks can make the packed text longer than the JSON.
+  if (Buffer.byteLength(JSON.stringify(content.plan)) > MAX_UNPACKED_BYTES / 2) return undefined
   const bytes = packContent(content)
-  // A byte needs more than one letter. The time to write the letters grows with the square of their number, and the
-  // plan of a real process contains its whole recording.
-  if (bytes.length > longest) return undefined
-  const token = tokenOfBytes(bytes)
-  return token.length > longest ? undefined : token
+  return letterCountOf(bytes) > MAX_LETTERS ? undefined : tokenOfBytes(bytes)
+}
+
+const letterCountOf = ({ length }: Uint8Array): number => Math.ceil((8 * length + 1) / Math.log2(LETTERS.length))
+
+function tokenOfBytes(bytes: Uint8Array): string {
+  // The bytes become one number. A first byte 1 keeps their leading zeros.
+  const payload = lettersOf(BigInt(`0x01${Buffer.from(bytes).toString('hex')}`), letterCountOf(bytes)).replace(
+    /^0+/,
+    '',
+  )
+  return PREFIX + payload + checkOf(payload)
 }
 
 function packContent({ plan, eventBits, historyBits, buildBits, witnessBits }: TokenContent): Uint8Array {
@@ -56,11 +67,6 @@ function packContent({ plan, eventBits, historyBits, buildBits, witnessBits }: T
   head.setUint16(4, buildBits)
   head.setUint16(6, witnessBits)
   return Buffer.concat([new Uint8Array(head.buffer), packPlan(plan)])
-}
-
-function tokenOfBytes(bytes: Uint8Array): string {
-  const payload = lettersOf(bytes)
-  return PREFIX + payload + checkOf(payload)
 }
 
 /**
@@ -106,7 +112,7 @@ function contentOf(bytes: Uint8Array): TokenContent {
 }
 
 /** A token as messages print it. */
-const shortened = (token: string): string => (token.length <= 40 ? token : `${token.slice(0, 24)}...`)
+export const shortened = (token: string): string => (token.length <= 40 ? token : `${token.slice(0, 24)}...`)
 
 function checkOf(payload: string): string {
   let rest = BigInt(mixString(5, payload) >>> 0)
@@ -115,18 +121,28 @@ function checkOf(payload: string): string {
   return letters
 }
 
-/** The bytes as one number in base 62. A first byte 1 keeps leading zeros. */
-function lettersOf(bytes: Uint8Array): string {
-  let rest = BigInt(`0x01${Buffer.from(bytes).toString('hex')}`)
+/** Writes a number in base 62, with leading zeros up to `length`. */
+function lettersOf(value: bigint, length: number): string {
+  if (length > LETTERS_AT_ONCE) {
+    const half = length >> 1
+    const unit = BASE ** BigInt(half)
+    return lettersOf(value / unit, length - half) + lettersOf(value % unit, half)
+  }
   let letters = ''
-  for (; rest > 0n; rest /= BASE) letters = LETTERS[Number(rest % BASE)]! + letters
+  for (let rest = value; letters.length < length; rest /= BASE) letters = LETTERS[Number(rest % BASE)]! + letters
   return letters
 }
 
-function bytesOf(letters: string): Uint8Array {
+function numberOf(letters: string): bigint {
+  if (letters.length > LETTERS_AT_ONCE) {
+    const half = letters.length >> 1
+    return numberOf(letters.slice(0, -half)) * BASE ** BigInt(half) + numberOf(letters.slice(-half))
+  }
   let value = 0n
   for (const letter of letters) value = value * BASE + BigInt(LETTERS.indexOf(letter))
-  const hex = value.toString(16)
-  // Without the leading 1 that `lettersOf` adds.
-  return Uint8Array.from(Buffer.from(hex.slice(1), 'hex'))
+  return value
 }
+
+/** Drops the leading 1 that `tokenOfBytes` adds. */
+const bytesOf = (letters: string): Uint8Array =>
+  Uint8Array.from(Buffer.from(numberOf(letters).toString(16).slice(1), 'hex'))

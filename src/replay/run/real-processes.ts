@@ -13,7 +13,6 @@ import { readExperimentToken } from '../../subjects/process/experiment-token.ts'
 import { correctionNotes } from '../../trial/released/corrections.ts'
 import type { TrialResult } from '../../trial/trial-result.ts'
 import { warningsOn } from '../../trial/users/notes.ts'
-import { placeLines } from '../../trial/users/place-counts.ts'
 import { homeOf, homeOutsideTests } from '../reproduce-lines.ts'
 import { type Replayed, type ReplaySettings, writesReport } from './replayed.ts'
 
@@ -52,13 +51,13 @@ export async function replayService(
   // A sweep reports only the failures of the service, and leaves a cluster bug to its caller.
   const bug = reported === undefined ? (summary.failure ?? clusterBug) : undefined
   if (bug !== undefined) failures.push(await writeReport(bug, workload, { ...run, home }, output))
-  if (verdict !== 'invalid' && sideEffects !== undefined) for (const line of placeLines(sideEffects)) output.note(line)
   const tried = summary.pass?.tried.flatMap(one => (one.isInjected ? one.round : [])).join('; ') || experimentText([])
   return {
     workload: workload.name,
     verdict,
     reason: verdict === 'valid' ? `'${tried}' did not lead to ${only.anomaly} in this run` : summary.reason,
     result,
+    sideEffects,
     failures,
     excusesClusterBug: clusterBug !== undefined,
     warnings: warningsOn(only.workload, summary.notes),

@@ -1,5 +1,5 @@
 /** The settings and the result of a replay, which are the same for every kind of run. */
-import type { Verdict } from '../../../checkers/contract.ts'
+import type { PlaceCounts, Verdict } from '../../../checkers/contract.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import type { ReportedFailure } from '../../run-store/report-failure.ts'
 import type { TrialConfig } from '../../trial/input/load-config.ts'
@@ -41,6 +41,8 @@ export interface Replayed extends Partial<ReplayedPin> {
   readonly reason: string | undefined
   /** The result of the run that has decided. Undefined if real processes have not finished any run. */
   readonly result: TrialResult | undefined
+  /** What was checked in the runs of real processes. A plan has this in its result. */
+  readonly sideEffects?: PlaceCounts | undefined
   /** Includes cluster bugs, and the allowed anomaly that a token was made to show. */
   readonly failures: readonly ReplayedFailure[]
   /** True if the failures are cluster bugs that do not count. */

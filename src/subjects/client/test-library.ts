@@ -8,7 +8,8 @@ import { trialCommand } from '../../replay/shell-command.ts'
 import type { ReportedFailure } from '../../run-store/report-failure.ts'
 import { prepareOut } from '../../run-store/write-artifacts.ts'
 import { masked } from '../../secrets/secrets.ts'
-import { recorded, writeReport } from '../process/campaign/sweep-reports.ts'
+import { unshrunk } from '../../trial/shrink-failure.ts'
+import { writeReport } from '../process/campaign/sweep-reports.ts'
 import type { LibraryRequest } from './library-request.ts'
 import { libraryWorkload } from './library-workload.ts'
 import { libraryExperimentText } from './live/library-experiment.ts'
@@ -84,7 +85,7 @@ async function reportOf(
     howFound: `${howOften} The token repeats that experiment; the folder of the report replays this run exactly.`,
   }
   const isOfClient = finding.isClusterBug !== true
-  const recording = recorded({ plan, result, finding, workload: libraryWorkload })
+  const recording = unshrunk({ plan, result, finding, workload: libraryWorkload })
   const settings = { ...request, home: 'package', ...(isOfClient && { repeated }) } as const
   return {
     ...(await writeReport(recording, libraryWorkload, settings, output)),

@@ -1,4 +1,4 @@
-/** `.trial.json` files: a whole plan with the digests (hashes) of its run, for plans that do not fit into a token. */
+/** `.trial.json` files: a whole plan with the digests (hashes) of its run, in a form that can be edited. */
 import { basename, dirname, join } from 'node:path'
 import { LimitError } from '../../base/input-limits.ts'
 import { readWithin } from '../../base/read-file.ts'

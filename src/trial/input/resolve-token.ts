@@ -3,7 +3,8 @@ import type { Finding } from '../../../checkers/contract.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import type { Plan } from '../../plan/plan.ts'
-import { decodeToken, encodeTokenWithin, VIOLATION_BIT, witnessBitsOf } from '../../plan/token/token.ts'
+import { decodeToken, encodeTokenWithinLimits, VIOLATION_BIT, witnessBitsOf } from '../../plan/token/token.ts'
+import { masked } from '../../secrets/secrets.ts'
 import { buildId } from '../build-id.ts'
 import { planProblem } from './plan-problems.ts'
 import { withFittingTiming } from '../released/fitting-timing.ts'
@@ -11,23 +12,23 @@ import { isReleasedToken, resolveReleasedToken } from '../released/released-engi
 import { buildBitsOf, type Release, releaseOfBuildBits } from '../released/releases.ts'
 import type { Digests } from '../trial-result.ts'
 
-/** Longest token that is still easy to copy. Plans with longer tokens are saved as plan files instead. */
-const LONGEST_TOKEN = 800
-
 const eventBitsOf = ({ events }: Digests): number => Number.parseInt(events.slice(-5), 16)
 const historyBitsOf = ({ history }: Digests): number => Number.parseInt(history.slice(-3), 16)
 
 /** The plan in a token has one more field, which is as in `PlanFile`. */
 type PinnedPlan = Plan & { readonly unfired?: readonly number[] }
 
-/** The token of a plan that shows `finding` when run, or undefined when it would be too long. */
+/**
+ * The token of a plan that shows `finding` when run. Tokens are shared, and nobody sees what they contain. So there is
+ * none for a recording, or for generated input that contains a secret. A plan of many megabytes has none either.
+ */
 export function tokenOf(
   plan: Plan,
   digests: Digests,
   finding: Finding | undefined,
   unfired: readonly number[] = [],
-  longest = LONGEST_TOKEN,
 ): string | undefined {
+  if (plan.served !== undefined || masked(plan.operations) !== plan.operations) return undefined
   const pinned: PinnedPlan = unfired.length === 0 ? plan : { ...plan, unfired }
   const content = {
     plan: pinned,
@@ -37,7 +38,7 @@ export function tokenOf(
     historyBits: historyBitsOf(digests),
     buildBits: buildBitsOf(buildId()),
   }
-  return encodeTokenWithin(content, longest)
+  return encodeTokenWithinLimits(content)
 }
 
 export interface ResolvedToken {

@@ -77,7 +77,7 @@ export const CHECK_FORMS: readonly Form[] = [
 export const TOOL_FORMS: readonly Form[] = [
   {
     command: 'report',
-    acts: [findsRun('report'), [`report ${RUN}`, REPORTER_ACTS]],
+    acts: [findsRun('report'), [`report ${RUN}`, REPORTER_ACTS], [`report ${RUN}`, { '--token': /^t5\w+$/m }]],
     nightly: [
       [
         'report',
@@ -180,7 +180,7 @@ export const TOOL_FORMS: readonly Form[] = [
   {
     command: 'corpus run',
     acts: [
-      ['corpus run', { '--dir in/plans': /kip-101/ }],
+      ['corpus run', { '--dir in/plans': /^1 plan, /m }],
       ['corpus run --dir in/plans', { ...CONFIG_ACTS, ...REPORTER_ACTS }],
     ],
   },

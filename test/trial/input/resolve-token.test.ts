@@ -1,12 +1,17 @@
 /** Tests that a token gives back the plan of a run, and that tokens of the released build still do. */
 import { createHash } from 'node:crypto'
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished } from 'vitest'
 import { TrialError } from '../../../src/base/trial-error.ts'
 import { elementsOf, keepElements } from '../../../src/plan/shrink/elements.ts'
 import { withExplicitChoices } from '../../../src/plan/explicit-choices.ts'
+import { MAX_UNPACKED_BYTES } from '../../../src/plan/token/pack-plan.ts'
+import { encodeToken } from '../../../src/plan/token/token.ts'
+import { reproduceLines } from '../../../src/replay/reproduce-lines.ts'
+import { addSecret, forgetSecrets } from '../../../src/secrets/secrets.ts'
 import { resolveToken, tokenOf } from '../../../src/trial/input/resolve-token.ts'
 import { runPlan } from '../../../src/trial/run-plan.ts'
 import { produceConsume } from '../../../workloads/produce-consume.ts'
+import { LONG } from '../../long.ts'
 import { drawn } from '../../plan/fixture.ts'
 
 const BAD = { status: 'bad', anomaly: 'unseen' } as never
@@ -32,16 +37,34 @@ it('a token gives back the plan, which runs with the same digests', async () => 
   expect(resolved.matchesEvents(runPlan({ ...smaller, redraw: 0 }, produceConsume).digests)).toBe(false)
 })
 
-it('a plan that would need too long a token has none', () => {
-  const plan = drawn(1, { operations: 200 })
-  expect(tokenOf(plan, { events: 'f'.repeat(16), history: 'f'.repeat(16), eventCount: 1 }, BAD)).toBeUndefined()
+const DIGESTS = { events: 'f'.repeat(16), history: 'f'.repeat(16), eventCount: 1 }
+const incompressible = (outputLength: number): string =>
+  createHash('shake256', { outputLength }).update('a').digest('base64')
+
+it('a long plan has a token, which a command line gets only if it fits', async () => {
+  const plan = { ...drawn(1, { operations: 200 }), swarm: [], seed: incompressible(100_000) }
+  const token = tokenOf(plan, DIGESTS, BAD)!
+  expect(token.length).toBeGreaterThan(131_072)
+  expect((await resolveToken(token, [])).plan).toEqual(plan)
+  const lines = reproduceLines({ home: 'package', target: token, file: 'a.json', anomaly: 'unseen', expect: 'unseen' })
+  expect([lines.command.endsWith(' replay a.json'), lines.vitest.includes(token)]).toEqual([true, true])
 })
 
-// Writing the letters of this plan would take many minutes, so the test would not end within its timeout.
-it('a plan of the size of a long recording has no token', () => {
-  const incompressible = createHash('shake256', { outputLength: 500_000 }).update('a').digest('base64')
-  const plan = { ...drawn(1), seed: incompressible }
-  expect(tokenOf(plan, { events: 'f'.repeat(16), history: 'f'.repeat(16), eventCount: 1 }, BAD)).toBeUndefined()
+it('no token is made that could not be read', LONG, async () => {
+  const inflating = { ...drawn(1), seed: 'a'.repeat(MAX_UNPACKED_BYTES) }
+  for (const plan of [inflating, { ...drawn(1), seed: incompressible(760_000) }])
+    expect(tokenOf(plan, DIGESTS, BAD) === undefined).toBe(true)
+  const token = encodeToken({ plan: inflating, eventBits: 0, historyBits: 0, buildBits: 0, witnessBits: 0 })
+  await expect(resolveToken(token, []).then(() => 'read')).rejects.toMatchObject({ code: 'token' })
+})
+
+it('a plan whose input contains a secret has no token', () => {
+  onTestFinished(forgetSecrets)
+  const plan = drawn(1)
+  const operations = plan.operations.map(one => ({ ...one, key: 'sk_9fQ2xLw7Zp' }))
+  addSecret('API_KEY', 'sk_9fQ2xLw7Zp')
+  expect(tokenOf(plan, DIGESTS, BAD)).toBeDefined()
+  expect(tokenOf({ ...plan, operations } as typeof plan, DIGESTS, BAD)).toBeUndefined()
 })
 
 it('a token names the allowed anomaly that it was made to show', async () => {

@@ -19,7 +19,8 @@ import { mergeTrialNotes, NOTE_LEVELS } from '../../../trial/users/notes.ts'
 import { addPlaceCounts } from '../../../trial/users/place-counts.ts'
 import { type TrialSummary, summaryOf } from '../../trial-summary.ts'
 import { type CampaignOutput, printStep } from '../../../campaign/core/output.ts'
-import { recorded, reportConfirmed, reportStall, type SweepReports } from './sweep-reports.ts'
+import { unshrunk } from '../../../trial/shrink-failure.ts'
+import { reportConfirmed, reportStall, type SweepReports } from './sweep-reports.ts'
 import { SweepThreads } from './sweep-threads.ts'
 
 export interface CommandRun
@@ -49,7 +50,7 @@ export function processSubject(
   const subject = new ProcessSubject(workload, {
     ...run,
     helpers: threads.runners,
-    causeOf: ({ plan, result }, finding) => causeCodeOf(recorded({ plan, result, finding, workload }), workload, {}),
+    causeOf: ({ plan, result }, finding) => causeCodeOf(unshrunk({ plan, result, finding, workload }), workload, {}),
     warn: warner(name, output),
     note: sentence => printStep(`${name}: ${masked(sentence)}`, output),
     onExperiment: text => output.progress(`${name}: ${text}`, true),
@@ -149,7 +150,7 @@ function sumOf({ runs, helpers }: ProcessSubject) {
 function firstClusterBug(runs: readonly ProcessRun[], workload: Workload): ShrunkFailure | undefined {
   for (const { plan, result } of runs) {
     const finding = clusterBugOf({ result })
-    if (finding !== undefined) return recorded({ plan, result, finding, workload })
+    if (finding !== undefined) return unshrunk({ plan, result, finding, workload })
   }
   return undefined
 }

@@ -30,12 +30,6 @@ export interface SweepReports {
   readonly words?: readonly string[] | undefined
 }
 
-/** A recording is too long for a token. */
-export const recorded = (failed: Parameters<typeof unshrunk>[0]): ShrunkFailure => ({
-  ...unshrunk(failed),
-  token: undefined,
-})
-
 const textOf = ({ experiments }: Candidate): string =>
   experiments.flat().length === 0 ? experimentText([]) : experiments.map(experimentText).join('; ')
 
@@ -65,7 +59,7 @@ export async function reportConfirmed(
       ? `With ${processes}, it failed once, and an interrupt came before that was confirmed.`
       : `With ${processes}, it failed again in ${failed} of ${count(runs, 'run')}.`
   const repeated = repetitionOf(confirmed, finding.anomaly, howOften, workload, options)
-  const failure = recorded({ plan: run.plan, result: run.result, finding, workload })
+  const failure = unshrunk({ plan: run.plan, result: run.result, finding, workload })
   const home = homeOf(workload, options.configFile)
   const reported = await writeReport(failure, workload, { ...options, home, repeated }, output)
   const repetition = { round: textOf(confirmed), faults: experiments.flat().length, failed, runs }
@@ -83,7 +77,7 @@ export async function reportStall(
   const repeated = repetitionOf({ ...candidate, run }, subject.anomaly, 'It was seen once.', workload, options)
   let report: string | null = null
   if (options.writesReports) {
-    const { finding: _, ...request } = recorded({ plan: run.plan, result: run.result, finding: subject, workload })
+    const { finding: _, ...request } = unshrunk({ plan: run.plan, result: run.result, finding: subject, workload })
     const home = homeOf(workload, options.configFile)
     const traced = await traceRun({ ...request, subject, home, repeated }, workload)
     const prepared = prepareReport(traced, options.out, { trace: options.keepsTraces })

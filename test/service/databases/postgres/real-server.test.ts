@@ -172,7 +172,7 @@ describe.skipIf(process.platform !== 'linux')('a real process with `server`', LO
     const { finding, digests } = JSON.parse(readFileSync(join(folder, stored), 'utf8'))
     expect(finding).toMatchObject({ anomaly: 'wrong-state', evidence: { place: 'table totals', drift: 'surplus' } })
     const bare = project({ command: ['false'], postgres: { server: './missing', migrations } })
-    const replayed = await trial(bare, 'replay', join(folder, dirname(stored)), ...CONFIG, '--no-report')
+    const replayed = await trial(bare, 'replay', join(folder, dirname(stored)), ...CONFIG, '--no-report', '--verbose')
     expect(replayed.code, replayed.stderr).toBe(1)
     expect(replayed.stdout).toContain(digests.events)
   })
