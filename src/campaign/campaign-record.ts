@@ -69,6 +69,7 @@ export class CampaignRecord {
   private hopeless: string | undefined
   /** The highest index of a finished trial. */
   private reached = 0
+  private readonly toldEarly: ReportedFailure[] = []
   private untold: { readonly failure: ReportedFailure; readonly countsFrom: number }[] = []
 
   /** `fleet`: keeps the trials of a campaign on a fleet, in place of a file. */
@@ -122,6 +123,12 @@ export class CampaignRecord {
     else this.pendingReports.push(this.keepFailing(record, 'clusterBug', clusterBug, isRepeated))
     this.reached = Math.max(this.reached, summary.index)
     this.tellUntil(this.reached)
+  }
+
+  /** Prints a failure of a sweep that is still running. `add` gets the same failure later, and only counts it. */
+  tellEarly(failure: ReportedFailure): void {
+    this.toldEarly.push(failure)
+    for (const reporter of this.reporters) reporter.onFailure?.(failure)
   }
 
   shrinks({ index }: CampaignJob, executions: number): void {
@@ -238,6 +245,7 @@ export class CampaignRecord {
 
   /** A duplicate is held back until the first tier is over, so that a loss is printed before it. */
   private tell(failure: ReportedFailure, { countsFrom = 0, workload }: TrialRecord): void {
+    if (this.toldEarly.some(({ digest, anomaly }) => digest === failure.digest && anomaly === failure.anomaly)) return
     this.untold.push({ failure, countsFrom })
     if (countsFrom > this.reached)
       printStep(

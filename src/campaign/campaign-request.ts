@@ -35,6 +35,8 @@ export interface CampaignRequest {
   /** The plans of `--corpus` that belong to the workloads of this campaign. */
   readonly corpus: readonly Recipe[]
   readonly jobs: number
+  /** True: the user has not chosen `jobs`, so a sweep of real processes measures how many runs fit. */
+  readonly hasDefaultJobs?: boolean
   /** Undefined: all. */
   readonly checkers: readonly string[] | undefined
   /** Required counts of marks (`--require-marks`). */

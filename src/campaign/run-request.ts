@@ -94,8 +94,9 @@ async function processSubjects(
   const { processSubject } = await import('../subjects/process/campaign/run-command.ts')
   const { metadata } = request.generate
   // Another thread would run the config file's workload of that name, and not the object that the caller has given.
-  const jobs = ownWorkloads === undefined ? request.jobs : 1
-  const run = { ...request, ...commands, jobs, seed, signal, metadata, failsOnClusterBug: failOnClusterBug }
+  const jobs = ownWorkloads !== undefined ? 1 : request.hasDefaultJobs === true ? undefined : request.jobs
+  const onFailure = record.tellEarly.bind(record)
+  const run = { ...request, ...commands, jobs, seed, signal, metadata, onFailure, failsOnClusterBug: failOnClusterBug }
   // In released JSON, a sweep is a trial with a negative index.
   return workloads.map((one, at) => processSubject(one, run, output, sweep => record.add({ ...sweep, index: -1 - at })))
 }

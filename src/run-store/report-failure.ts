@@ -68,6 +68,8 @@ export interface ReportOptions extends Pick<ReportRequest, 'checkers' | 'home' |
   readonly write: boolean
   /** True: the report on disk includes the trace of the run. */
   readonly trace: boolean
+  /** True: it replaces the report that this campaign has written of the same run. */
+  readonly isRenewed?: boolean
 }
 
 /** The failure, ready to be printed, and a function that then writes its report. */
@@ -83,9 +85,9 @@ export async function reportFailure(
   workload: Workload,
   options: ReportOptions,
 ): Promise<FailureReport> {
-  const { out, write, trace, ...request } = options
+  const { out, write, trace, isRenewed = false, ...request } = options
   const traced = await traceRun({ ...failure, ...request, expected: failure.result.digests }, workload)
-  const prepared = prepareReport(traced, out, { trace })
+  const prepared = prepareReport(traced, out, { trace, isRenewed })
   const whatIf = write && !prepared.isKept ? await runWhatIf(traced, workload) : undefined
   const [model, report] = write ? [prepared.model, prepared.report] : [traced.model, null]
   return {

@@ -134,7 +134,7 @@ export function prepareReport(run: TracedRun, out: string, options: ArtifactOpti
   const place = placeFor(out, { name: runName(run), run: sum, isReplay, isRenewed, tested: ownTests, files })
   const report = join(place.folder, PAGE_FILE)
   const own = reportIn(place.folder, run)
-  const model = place.isSame === true ? withTests(own, place.folder) : own
+  const model = place.isSame === true && (isReplay || !isRenewed) ? withTests(own, place.folder) : own
   const tested = Math.max(ownTests, place.old?.tested ?? 0)
   return {
     folder: place.folder,

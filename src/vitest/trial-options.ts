@@ -93,7 +93,7 @@ export interface RunTrialsOptions extends Partial<
   readonly maxFailures?: number
   /**
    * Worker threads for a workload that is given by its name.
-   * @default one for each processor
+   * @default one for each processor, or as many runs of real processes as fit on the machine
    */
   readonly jobs?: number | `${number}%`
   /** The part of the campaign to run, such as `'1/4'`. */

@@ -2,6 +2,8 @@
 import { execFileSync } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
 
+const MS_PER_TICK = 10
+
 interface Row {
   readonly pid: number
   readonly parent: number
@@ -31,6 +33,24 @@ export const usersOf = (groups: ReadonlySet<number>): ReadonlySet<number> =>
       }
     }),
   )
+
+/** What this process and its descendants use, with the processor time of those that have ended. Only Linux tells it. */
+export function ownUse(): { readonly processorMs: number; readonly bytes: number } | undefined {
+  const rows = process.platform === 'linux' ? livingProcesses() : undefined
+  if (rows === undefined) return undefined
+  const pids = new Set([process.pid])
+  for (const pid of pids) for (const row of rows) if (row.parent === pid) pids.add(row.pid)
+  const use = { processorMs: 0, bytes: 0 }
+  for (const pid of pids)
+    try {
+      // These fields are utime, stime, cutime and cstime.
+      for (const ticks of statOf(pid).split(' ').slice(12, 16)) use.processorMs += Number(ticks) * MS_PER_TICK
+      use.bytes += 1024 * Number(/^VmRSS:\s*(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'latin1'))?.[1] ?? 0)
+    } catch {
+      // It has just ended.
+    }
+  return use
+}
 
 function descendants(rows: readonly Row[], groups: ReadonlySet<number>): readonly Row[] {
   const [found, pids] = [new Set<number>(), new Set<number>()]
@@ -71,13 +91,18 @@ const linesOfPs = (): readonly string[] =>
     encoding: 'utf8',
   }).split('\n')
 
+/** The line lacks the name of the program, which may contain spaces. */
+function statOf(pid: number): string {
+  const stat = readFileSync(`/proc/${pid}/stat`, 'latin1')
+  return `${pid}${stat.slice(stat.lastIndexOf(')') + 1)}`
+}
+
 /** Small images have no `ps`. */
 function linesOfProc(): readonly string[] {
   return readdirSync('/proc').flatMap(pid => {
     if (!/^\d+$/.test(pid)) return []
     try {
-      const stat = readFileSync(`/proc/${pid}/stat`, 'latin1')
-      return `${pid}${stat.slice(stat.lastIndexOf(')') + 1)}`
+      return statOf(Number(pid))
     } catch {
       // It has just ended.
       return []

@@ -1,5 +1,6 @@
 /** Chooses the ports of a served cluster before it starts, so that a port in use is told at once. */
 import { createServer } from 'node:net'
+import { threadId } from 'node:worker_threads'
 import { TrialError } from '../../base/trial-error.ts'
 import { LOOPBACK } from './broker-port.ts'
 
@@ -9,6 +10,7 @@ import { LOOPBACK } from './broker-port.ts'
  */
 const FIRST = 20_000
 const LAST = 32_000
+const PORTS_PER_THREAD = 1_100
 
 /**
  * A block of ports. `first` 0: the first block that is free and has none of the ports in `taken`.
@@ -33,7 +35,7 @@ export async function portsFrom(
     return block(first)
   }
   // Clusters that start at the same time begin to look at different ports.
-  const start = (process.pid * count) % (LAST - FIRST)
+  const start = (process.pid * count + threadId * PORTS_PER_THREAD) % (LAST - FIRST)
   for (let tried = 0; tried < LAST - FIRST; tried += count) {
     const ports = block(FIRST + ((start + tried) % (LAST - FIRST)))
     if (ports.some(port => taken.includes(port))) continue

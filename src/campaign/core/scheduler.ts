@@ -41,7 +41,7 @@ export class Scheduler<Case> {
   private readonly subject: Subject<Case>
   private readonly limits: CampaignLimits
   private readonly now: () => number
-  private plannedAt: number | undefined
+  private isPlanned = false
   private queue: Case[] = []
   /** Cases after `queue`, which are made only when they are taken. */
   private series: { next: number; readonly end: number; readonly at: (nth: number) => Case } | undefined
@@ -78,7 +78,7 @@ export class Scheduler<Case> {
     this.queue = [...own]
     this.firstTier = new Set(firstTier)
     this.taken = 0
-    this.plannedAt = this.now()
+    this.isPlanned = true
     return own
   }
 
@@ -114,9 +114,9 @@ export class Scheduler<Case> {
     return cases
   }
 
-  /** Returns cases that were taken, but have not run. They come next. */
-  putBack(cases: readonly Case[]): void {
-    this.queue = [...cases, ...this.queue]
+  /** Returns cases that were taken, but have not run. They come next, unless `before` places them as in `add`. */
+  putBack(cases: readonly Case[], before: (waiting: Case) => boolean = () => true): void {
+    this.add(cases, before)
     this.taken -= cases.length
     for (const one of cases) this.open.delete(one)
   }
@@ -135,11 +135,7 @@ export class Scheduler<Case> {
     const next = queue.splice(at, 1)[0]!
     const number = ++this.taken
     if (this.isDeterministic) this.open.set(next, undefined)
-    const line = subject.describe?.(next, {
-      number,
-      total: number + this.left,
-      elapsedMs: this.now() - this.plannedAt!,
-    })
+    const line = subject.describe?.(next, { number, total: number + this.left })
     if (line !== undefined) this.limits.onProgress?.(line)
     return next
   }
@@ -204,7 +200,7 @@ export class Scheduler<Case> {
   /** Why no further case begins; undefined while one may. */
   get ended(): SubjectEnding | undefined {
     if (this.hasDropped) return this.limit ?? 'unknown'
-    return this.plannedAt !== undefined && this.left === 0 ? 'complete' : this.limit
+    return this.isPlanned && this.left === 0 ? 'complete' : this.limit
   }
 
   /** The limit that has been reached, whether or not cases are left. */

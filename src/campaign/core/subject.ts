@@ -32,8 +32,6 @@ export interface CaseProgress {
   /** From 1. */
   readonly number: number
   readonly total: number
-  /** Since the cases were planned. */
-  readonly elapsedMs: number
 }
 
 /** `unknown`: the campaign has given up, because further cases would have no verdict. */

@@ -88,6 +88,7 @@ export function campaignRequestOf(flags: CampaignSettings, subject: Subject): Ca
     search,
     corpus: corpus.filter(recipe => workloads.some(({ name }) => name === recipe.workload)),
     jobs: jobsOf(flags.jobs),
+    hasDefaultJobs: flags.jobs === undefined,
     checkers: checkersOf(flags.checkers),
     thresholds: flags.requireMarks === undefined ? {} : readThresholds(flags.requireMarks),
     unknown: oneOf('meaning of unknown', flags.unknown, UNKNOWN_MEANINGS),

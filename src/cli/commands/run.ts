@@ -109,7 +109,10 @@ export function defineRun(command: Command): void {
       '-x, --max-failures <N>',
       'stop after N failing trials; a sweep looks for losses before it stops for a duplicate',
     )
-    .option('--jobs <N>', 'worker threads, a number or a percentage of the processors; default: all')
+    .option(
+      '--jobs <N>',
+      'worker threads, a number or a percentage of the processors; default: all, or as many real runs as fit',
+    )
     .option('--backend <KIND>', 'simulated, or kafka: real brokers, with 10 trials and one job by default')
     .option('--kafka-home <DIR>', KAFKA_HOME_HELP)
     .option('--redis <URL>', 'run the trials on the workers of this Redis or Valkey (see `trial worker`)')

@@ -6,6 +6,8 @@ import type { Finding } from '../../../checkers/contract.ts'
 import { serviceEvidence } from '../../../checkers/evidence/evidence.ts'
 import { KEPT_INSTANCES } from '../../../checkers/finding-collector.ts'
 import { hasStoredInput, type WorkloadInput } from '../../config/input.ts'
+import { TrialError } from '../../base/trial-error.ts'
+import type { ServiceComparison } from '../../service/verdict/comparison.ts'
 import { sendsOf } from './batches.ts'
 import { type Candidate, candidatesOf, halvesOf } from './candidates.ts'
 import type { Experiment } from '../../plan/sweep/experiment.ts'
@@ -36,7 +38,10 @@ export interface Confirming {
   readonly input?: WorkloadInput | undefined
   /** After this time of the wall clock, a failure that has come back gets no further run. */
   readonly deadline?: number
-  run(candidate: Candidate): Promise<ProcessRun>
+  /** @param comparison takes the place of reference runs */
+  run(candidate: Candidate, comparison?: ServiceComparison): Promise<ProcessRun>
+  /** Gets the smallest failure once it has come back, if further runs follow. These change only its counts. */
+  onConfirmed?(failure: Confirmed): Promise<void>
 }
 
 /** After an interrupt, the result is the smallest failure so far. */
@@ -47,6 +52,8 @@ export async function confirm(found: ProcessRun, finding: Finding, how: Confirmi
     await confirmation.repeat()
     return confirmation.smallest
   } catch (error) {
+    // A user who has read the failure may already be rebuilding the program.
+    if (error instanceof TrialError && error.code === 'config' && confirmation.isTold) return confirmation.smallest
     if (error !== INTERRUPTED) throw error
     return { ...confirmation.smallest, isInterrupted: true }
   }
@@ -54,6 +61,8 @@ export async function confirm(found: ProcessRun, finding: Finding, how: Confirmi
 
 class Confirmation {
   smallest: Confirmed
+  isTold = false
+  private readonly found: ProcessRun
   private readonly candidates: readonly Candidate[]
   private readonly how: Confirming
   /** Each repetition of a stall takes more than a minute, so one is enough. */
@@ -61,6 +70,7 @@ class Confirmation {
 
   constructor(run: ProcessRun, finding: Finding, how: Confirming) {
     this.how = how
+    this.found = run
     this.candidates = candidatesOf(run, finding, how.shrinks)
     this.smallest = { ...this.candidates.at(-1)!, run, finding, failed: 0, runs: 0 }
     this.isStall = finding.anomaly === 'no-progress' && hasStalled(run)
@@ -81,7 +91,7 @@ class Confirmation {
     const namesRecords = this.how.isDefaultCheck && !isSharedRow(finding) && !this.isStall
     if (namesRecords && experiments.length === 1 && input === undefined) await this.repeatInSharedRuns(experiments[0]!)
     while (this.smallest.runs < RUNS && !this.isEnough)
-      this.count(Number(this.sameFailureIn(await this.how.run(this.smallest)) !== undefined), 1)
+      this.count(Number(this.sameFailureIn(await this.runAgain(experiments)) !== undefined), 1)
   }
 
   /** A result lists only its first findings, so a run gets no more repetitions than that list has room for. */
@@ -91,12 +101,23 @@ class Confirmation {
     const room = Math.floor(KEPT_INSTANCES / findings)
     while (room > 1 && this.smallest.runs < RUNS && !this.isEnough) {
       const experiments = Array<Experiment>(Math.min(room, RUNS - this.smallest.runs)).fill(experiment)
-      const run = await this.how.run({ ...this.smallest, experiments })
+      const run = await this.runAgain(experiments)
       const failed = countFailedExperiments(run, anomaly)
       if (failed === undefined) return
       this.count(failed, run.finished.length)
       if (run.finished.length < experiments.length) return
     }
+  }
+
+  private async runAgain(experiments: readonly Experiment[]): Promise<ProcessRun> {
+    const { smallest, how } = this
+    if (smallest.failed > 0 && !this.isTold) {
+      await how.onConfirmed?.(smallest)
+      this.isTold = true
+    }
+    // A run that may still decide the verdict gets its own reference runs.
+    const needsNoReferences = smallest.failed > 0 && [this.found, smallest.run].every(failsByIdsAlone)
+    return how.run({ ...smallest, experiments }, needsNoReferences ? smallest.run.comparison : undefined)
   }
 
   private get isEnough(): boolean {
@@ -139,6 +160,14 @@ class Confirmation {
     this.smallest = { ...smallest, input, run, finding }
     return true
   }
+}
+
+/** The ids have shown the failure, and reference runs have excused no record, as they would for a filter. */
+function failsByIdsAlone({ comparison }: ProcessRun): boolean {
+  if (comparison === undefined || comparison.state !== undefined) return false
+  const { notExpected = {}, uncertain = {}, ...others } = comparison.exceptions
+  const excused = [...Object.values(notExpected), ...Object.values(uncertain), ...Object.values(others)]
+  return excused.every(one => Object.keys(one).length === 0)
 }
 
 /** Undefined if the findings do not tell: a loop names no record, and a result lists only the first findings. */

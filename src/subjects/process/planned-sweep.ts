@@ -1,5 +1,6 @@
 /** The experiments that the baseline of a service has led to, and what the finished ones have covered. */
 import { below, draw32 } from '../../base/random.ts'
+import type { Millis } from '../../base/time.ts'
 import { timeSpan } from '../../base/words.ts'
 import type { Scheduler } from '../../campaign/core/scheduler.ts'
 import type { CaseProgress } from '../../campaign/core/subject.ts'
@@ -9,8 +10,20 @@ import { aimsAt, type Experiment, experimentText, isSameExperiment } from '../..
 import { FAULT_CATALOGUE } from '../../plan/sweep/fault-catalogue.ts'
 import type { SweepPlan } from '../../plan/sweep/plan-sweep.ts'
 import type { Sweep } from '../../sweep/sweep.ts'
+import { divideExperiments } from './divide-experiments.ts'
+import type { ShareResult } from './run-share.ts'
 import type { FinishedExperiment } from './running-experiment.ts'
 import { asReported, type ExperimentResult } from './sweep-results.ts'
+import { OUTAGE_MS } from './wait-limits.ts'
+
+/** Fewer brief experiments are not worth the start of further processes. */
+const MIN_SHARE = 5
+/** `--rounds` may plan far more experiments than all threads take at once. */
+const MAX_DIVIDED = 400
+/** A few experiments that ended at once say little about those that restart a process. */
+const MIN_EXPERIMENT_MS = 500
+/** The progress line gives no estimate before so many experiments have ended. */
+const MIN_FOR_ESTIMATE = 6
 
 /** The points that may never come again, such as a write that only the first records cause beside other writes. */
 export function optionalPoints(points: readonly InjectionPoint[]): readonly InjectionPoint[] {
@@ -23,15 +36,28 @@ export class PlannedSweep {
   /** The planned experiments of this shard. */
   readonly own: readonly Experiment[]
   readonly plan: SweepPlan
+  /** The number of experiments that other threads have at present. */
+  lent = 0
   private readonly scheduler: Scheduler<Experiment>
   private readonly points: readonly InjectionPoint[]
   private planned: number
-  /** The experiments that this thread has begun. */
-  private readonly begun: Experiment[] = []
+  private readonly outageMs: Millis
+  /** How long each experiment of this thread has taken, apart from its lasting faults. */
+  private readonly durations: Millis[] = []
+  /** The experiments that another thread has not passed. They are not lent again. */
+  private readonly returned = new Set<Experiment>()
+  /** The experiment that has last seemed to fail in another thread. */
+  private suspect: Experiment | undefined = undefined
   /** The results of other threads. `tried` keeps the positions of the sweep's own runs. */
   private readonly triedElsewhere: ExperimentResult[] = []
 
-  constructor(scheduler: Scheduler<Experiment>, points: readonly InjectionPoint[], plan: SweepPlan) {
+  constructor(
+    scheduler: Scheduler<Experiment>,
+    points: readonly InjectionPoint[],
+    plan: SweepPlan,
+    outageMs = OUTAGE_MS,
+  ) {
+    this.outageMs = outageMs
     this.scheduler = scheduler
     this.points = points
     this.plan = plan
@@ -45,22 +71,47 @@ export class PlannedSweep {
   }
 
   take(ofStart = this.isAtStartPoint): Experiment | undefined {
-    const next = this.scheduler.take(one => this.aimsAtStart(one) === ofStart)
-    if (next !== undefined) this.begun.push(next)
-    return next
+    return this.scheduler.take(one => this.aimsAtStart(one) === ofStart)
   }
 
-  /** Takes one of every `threads` experiments, among those that need as many instances as the next one. */
-  lend(threads: number, least: number, most: number): readonly Experiment[] {
-    const alike = this.scheduler.waiting.filter(one => this.aimsAtStart(one) === this.isAtStartPoint)
-    const share = alike.filter((_, at) => at % threads === threads - 1).slice(0, most)
-    return share.length < least ? [] : this.scheduler.takeAll(share)
+  addDuration({ experiment, seconds }: Pick<FinishedExperiment, 'experiment' | 'seconds'>): void {
+    this.durations.push(Math.max(MIN_EXPERIMENT_MS, 1000 * seconds - this.lastingMs(experiment)))
   }
 
-  /** @param tried the first experiments of the share. Those that missed their point get their second try here. */
-  takeBack(share: readonly Experiment[], tried: readonly ExperimentResult[]): void {
-    this.scheduler.putBack(share.filter((_, at) => tried[at]?.isInjected !== true))
-    this.triedElsewhere.push(...tried.filter(({ isInjected }) => isInjected))
+  /** Takes a share for each of at most `threads` other threads. @param leastMs no share is expected to take less */
+  lend(threads: number, leastMs: Millis): readonly (readonly Experiment[])[] {
+    if (threads <= 0) return []
+    const { scheduler, briefMs } = this
+    const waiting = scheduler.waiting
+      .filter(one => !this.returned.has(one))
+      .slice(0, MAX_DIVIDED)
+      .map(experiment => ({
+        experiment,
+        ms: briefMs + this.lastingMs(experiment),
+        isLasting: this.lastingMs(experiment) > 0,
+        isFirstTier: this.plan.firstTier.includes(experiment),
+        isOfStart: this.aimsAtStart(experiment),
+      }))
+    const shares = divideExperiments(waiting, threads, Math.max(leastMs, MIN_SHARE * briefMs))
+    this.lent += shares.flat().length
+    return shares.map(share => scheduler.takeAll(share.map(({ experiment }) => experiment)))
+  }
+
+  /** Experiments that have not passed, or need a second try, return to their places. A suspect comes next. */
+  takeBack(share: readonly Experiment[], { tried, suspect }: ShareResult): void {
+    const { own, scheduler } = this
+    this.lent -= share.length
+    for (const [at, one] of share.entries()) {
+      const result = tried[at]
+      if (result !== undefined && !this.needsSecondTry(result)) this.triedElsewhere.push(result)
+      else {
+        const place = own.indexOf(one)
+        const isLater = (other: Experiment): boolean => other !== this.suspect && own.indexOf(other) > place
+        if (at === suspect) this.suspect = one
+        this.returned.add(one)
+        scheduler.putBack([one], other => at === suspect || isLater(other))
+      }
+    }
   }
 
   /** Counts a run that tries harder input. */
@@ -81,21 +132,20 @@ export class PlannedSweep {
   /** Batches and threads differ from run to run, so an injection point that did not come gets a second try. */
   retryMissed(finished: readonly FinishedExperiment[]): void {
     const missed = finished
-      .filter(({ experiment, isInjected }) => !isInjected && experiment.length === 1 && !this.aimsAtStart(experiment))
+      .filter(one => this.needsSecondTry(one))
       .map(({ experiment }) => [...experiment])
       .filter(one => this.tried.filter(({ experiment }) => isSameExperiment(experiment, one)).length === 1)
     this.scheduler.add(missed, one => this.aimsAtStart(one))
   }
 
   /** The progress line for the experiment that is being taken. */
-  progress(experiment: Experiment, { number, total, elapsedMs }: CaseProgress, outageMs: number): string {
-    const lasting = (all: readonly Experiment[]): number =>
-      all.flat().filter(({ fault }) => FAULT_CATALOGUE[fault].isLasting === true).length * outageMs
-    const left = [experiment, ...this.scheduler.waiting]
-    // What the faults themselves take is known. The rest is estimated from the experiments so far.
-    const eachMs = Math.max(0, elapsedMs - lasting(this.begun)) / this.begun.length
-    const estimate = this.begun.length < 2 ? '' : `, about ${timeSpan(left.length * eachMs + lasting(left))} left`
-    return `experiment ${number} of ${total}${estimate}: ${experimentText(experiment)}`
+  progress(experiment: Experiment, { number, total }: CaseProgress): string {
+    const { lent, briefMs } = this
+    const leftMs = [experiment, ...this.scheduler.waiting].reduce((sum, one) => sum + briefMs + this.lastingMs(one), 0)
+    // Other threads tell nothing before their end, so their time is not known.
+    const estimate = this.durations.length < MIN_FOR_ESTIMATE ? '' : `, about ${timeSpan(leftMs)} left`
+    const rest = lent > 0 ? `, and ${lent} in other runs` : estimate
+    return `experiment ${number - lent} of ${total}${rest}: ${experimentText(experiment)}`
   }
 
   coverage(): Sweep {
@@ -122,7 +172,19 @@ export class PlannedSweep {
     return below(draw32(rootOf(experimentText(experiment)).rootKey, 'shard'), of)
   }
 
-  private aimsAtStart(experiment: Experiment): boolean {
+  private get briefMs(): Millis {
+    return Math.round(this.durations.reduce((sum, ms) => sum + ms, 0) / this.durations.length) || MIN_EXPERIMENT_MS
+  }
+
+  private lastingMs(experiment: Experiment): Millis {
+    return experiment.filter(({ fault }) => FAULT_CATALOGUE[fault].isLasting === true).length * this.outageMs
+  }
+
+  private needsSecondTry({ experiment, isInjected }: Pick<ExperimentResult, 'experiment' | 'isInjected'>): boolean {
+    return !isInjected && experiment.length === 1 && !this.aimsAtStart(experiment)
+  }
+
+  aimsAtStart(experiment: Experiment): boolean {
     return aimsAt(experiment, this.points.filter(isOfStart))
   }
 }

@@ -36,10 +36,11 @@ import { type RunRequest, type Suspect, SweepFailures } from './sweep-failures.t
 import { SweepHelpers } from './sweep-helpers.ts'
 import type { SweepOptions } from './sweep-options.ts'
 import { cutShortBy, verdictOf } from './sweep-results.ts'
-import { OUTAGE_MS } from './wait-limits.ts'
 
 /** The first runs are short, since most failures show early. */
 const EXPERIMENTS_PER_RUN = [6, 16, 40]
+/** A thread that joins the others later must gain more time than its start and its reference runs take. */
+const MIN_LATER_SHARE_MS = 20_000
 /** After so many runs that a suspicion has ended in vain, it ends no further one. */
 const MAX_VAIN = { lacking: 3, repeated: 1 }
 /** A duplicate that does not come back gets a second try in another run that has shown one. */
@@ -83,7 +84,7 @@ export class ProcessSubject implements Subject<Experiment> {
     this.options = options
     this.references = new ProcessReferences(workload)
     this.failures = new SweepFailures(workload, options)
-    this.helpers = new SweepHelpers(options.helpers ?? [], options.signal)
+    this.helpers = new SweepHelpers(options)
     this.feeds = this.service.definition.feeds
     this.instances = options.only?.instances ?? Math.max(...this.service.programs.map(({ hosts }) => hosts.length))
   }
@@ -96,7 +97,10 @@ export class ProcessSubject implements Subject<Experiment> {
     if (this.planned === undefined) scheduler.plan([])
     else if (!canGoOn && scheduler.limit === undefined) scheduler.giveUp()
     // Other threads may still return experiments. After the time limit, theirs have begun in time.
-    if (scheduler.ended !== undefined) await (scheduler.isStopped ? this.helpers.stop() : this.helpers.finish())
+    while (scheduler.ended !== undefined && this.helpers.isBusy) {
+      this.options.note?.(`waiting for ${count(this.planned!.lent, 'experiment')} in other runs`)
+      await (scheduler.isStopped ? this.helpers.stop() : this.helpers.nextResult())
+    }
   }
 
   async finish(scheduler: Scheduler<Experiment>, ended: SubjectEnding): Promise<void> {
@@ -127,14 +131,14 @@ export class ProcessSubject implements Subject<Experiment> {
   }
 
   describe(experiment: Experiment, progress: CaseProgress): string {
-    const { outageMs = OUTAGE_MS } = this.service.definition
-    return `${this.name}: ${this.planned!.progress(experiment, progress, outageMs)}`
+    return `${this.name}: ${this.planned!.progress(experiment, progress)}`
   }
 
   /** Makes the first run, and the runs without faults before and after it. @returns whether another can follow */
   private async begin(): Promise<boolean> {
     const { service, options } = this
     this.began = performance.now()
+    this.helpers.beginMeasuring()
     this.network = await chooseNetwork(service, options, sentence => options.warn?.(sentence))
     const { requests = [], entities = [] } = service.definition
     if (this.feeds.length + requests.length + entities.length === 0) {
@@ -154,7 +158,7 @@ export class ProcessSubject implements Subject<Experiment> {
     if (signal?.aborted === true) throw INTERRUPTED
     const { feeds, instances, baseline, network, references } = this
     const common = { seed, signal, note, isSurvey, metadata, feeds, instances, baseline, network, references }
-    const run = await runProcesses(this.workload, { ...common, ...own })
+    const run = await runProcesses(this.workload, { ...common, onPhase: note, ...own })
     this.connections.push(run.connections)
     return run
   }
@@ -179,7 +183,9 @@ export class ProcessSubject implements Subject<Experiment> {
   }
 
   /** Two clusters can run side by side if two instances can, and if they share no port and no server. */
-  private lendExperiments(planned: PlannedSweep): void {
+  private lendExperiments(leastMs = 0): void {
+    const { planned } = this
+    if (planned === undefined || this.scheduler.limit !== undefined) return
     const { seed, only, metadata, isolate, allowRealServers } = this.options
     const { failures, unknownReason, deadline } = this.scheduler
     const { definition } = this.service
@@ -191,8 +197,29 @@ export class ProcessSubject implements Subject<Experiment> {
     if (failures > 0 || unknownReason !== undefined) return
     const feeds = this.feeds.map(({ name }) => name)
     const common = { seed, metadata, isolate, allowRealServers, deadline, feeds, baseline: this.baseline! }
-    const instances = this.nextInstances
-    this.helpers.lend(planned, (experiments, number) => ({ ...common, experiments, instances, inputSeed: -1 - number }))
+    this.helpers.lend(planned, this.network, leastMs, (experiments, number) => {
+      const instances = planned.aimsAtStart(experiments[0]!) ? 1 : this.instances
+      return { ...common, experiments, instances, inputSeed: -1 - number }
+    })
+  }
+
+  /** The experiments of the first run have the machine to themselves. Other threads start while that run is checked. */
+  private lendingWithinRun(): Pick<RunRequest, 'onPhase' | 'onFinished'> {
+    const isFirst = this.runs.length === 0
+    // After a first run with learned feeds, the sweep may start over.
+    const hasOwnFeeds = this.feeds === this.service.definition.feeds
+    let seemsFine = false
+    return {
+      onFinished: finished => {
+        this.planned?.addDuration(finished)
+        seemsFine = finished.suspicion !== 'lacking' && finished.stall === undefined
+        if (seemsFine && !isFirst) this.lendExperiments(MIN_LATER_SHARE_MS)
+      },
+      onPhase: phase => {
+        this.options.note?.(phase)
+        if (phase === 'checking' && seemsFine && isFirst && hasOwnFeeds) this.lendExperiments()
+      },
+    }
   }
 
   private async tryInputOptions(): Promise<void> {
@@ -215,7 +242,7 @@ export class ProcessSubject implements Subject<Experiment> {
   /** Makes one run. @returns whether another can follow */
   private async search(): Promise<boolean> {
     const { only, note } = this.options
-    if (this.planned !== undefined) this.lendExperiments(this.planned)
+    this.lendExperiments(this.helpers.isBusy ? MIN_LATER_SHARE_MS : 0)
     const { runs, nextInstances: instances } = this
     const isFirstOfPin = only !== undefined && runs.length === 0
     const run = await this.start({
@@ -224,6 +251,7 @@ export class ProcessSubject implements Subject<Experiment> {
       input: only?.input,
       inputSeed: runs.length,
       next: (baseline, finished) => this.next(baseline, finished, instances),
+      ...this.lendingWithinRun(),
     })
     if (run.whyAlone !== undefined && this.instances > 1) {
       note?.(`${run.whyAlone}, so only one runs`)
@@ -256,6 +284,8 @@ export class ProcessSubject implements Subject<Experiment> {
     const duplicate = this.options.only === undefined ? found.find(isDuplicate) : undefined
     const isFirst = duplicate !== undefined && this.duplicates.push({ run, finding: duplicate, firstTried }) === 1
     if (isFirst) this.withdrawDuplicate = scheduler.fail({ isDuplicate: true })
+    // The other threads would show the duplicate too, and so could pass nothing.
+    if (isFirst) await this.helpers.stop()
     if (urgent !== undefined) return this.confirm({ run, finding: urgent, firstTried })
     if (isFirst && !scheduler.isStopped)
       this.options.note?.(`${duplicate.anomaly} was seen; the sweep goes on, since it may still find a loss`)
@@ -287,13 +317,15 @@ export class ProcessSubject implements Subject<Experiment> {
     const { faults, seed, only, scenario, rounds: length, note, warn } = this.options
     const { scheduler } = this
     const { points } = baseline
+    const { outageMs } = this.service.definition
     this.baseline = baseline
     this.pinned = only && new PinnedExperiments({ ...only, experiments: this.resolved(only.experiments) }, points, warn)
     const experiments = this.pinned?.first() ?? (scenario && [scenario])
     if (experiments !== undefined)
-      return (this.planned = new PlannedSweep(scheduler, points, { experiments, firstTier: [], singles: [] }))
+      return (this.planned = new PlannedSweep(scheduler, points, { experiments, firstTier: [], singles: [] }, outageMs))
     const hasGeneratedInput = hasStoredInput(sendsOf(generateBatches(this.service, seed, 0)))
-    this.planned = new PlannedSweep(scheduler, points, planSweep(points, { faults, seed, hasGeneratedInput, length }))
+    const plan = planSweep(points, { faults, seed, hasGeneratedInput, length })
+    this.planned = new PlannedSweep(scheduler, points, plan, outageMs)
     const { planned, moments } = this.planned.coverage()
     if (planned > 0)
       note?.(`${count(planned, 'experiment')}; a record has these injection points: ${moments.join(', ')}`)

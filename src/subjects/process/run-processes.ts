@@ -8,6 +8,7 @@ import type { TrialResult } from '../../trial/trial-result.ts'
 import { runMasked } from '../../trial/users/masked-run.ts'
 import type { Connections } from '../../service/runtime/process/contract.ts'
 import type { RequestedTopics } from '../../service/traffic/requested-topics.ts'
+import type { ServiceComparison } from '../../service/verdict/comparison.ts'
 import { commandOf, LEARNED } from '../../service/workload/command-workload.ts'
 import type { ExperimentRunner } from './experiment-runner.ts'
 import type { FinishedExperiment } from './running-experiment.ts'
@@ -38,6 +39,10 @@ export interface ProcessRunOptions extends LiveOptions {
   next(baseline: ProcessBaseline, finished: readonly FinishedExperiment[]): Experiment | undefined
   /** True: `next` does not look at suspicions. */
   readonly isBlind?: boolean
+  /** The comparison of an earlier run, which takes the place of reference runs. */
+  readonly comparison?: ServiceComparison | undefined
+  readonly onPhase?: ((phase: 'starting' | 'baseline' | 'checking') => void) | undefined
+  readonly onFinished?: (experiment: FinishedExperiment) => void
 }
 
 export interface ProcessRun {
@@ -48,6 +53,7 @@ export interface ProcessRun {
   readonly instances: number
   readonly baseline: ProcessBaseline | undefined
   readonly finished: readonly FinishedExperiment[]
+  readonly comparison?: ServiceComparison | undefined
   /** Undefined: all experiments get records of the same form, so a token need not hold them. */
   readonly input: readonly Batch[] | undefined
   readonly topics: RequestedTopics
@@ -63,6 +69,7 @@ export interface ProcessRun {
 }
 
 export async function runProcesses(workload: Workload, options: ProcessRunOptions): Promise<ProcessRun> {
+  options.onPhase?.('starting')
   const service = commandOf(workload)!
   const planned = processPlan(service, { ...options, experiments: BASELINE_BATCHES + options.maxExperiments })
   const { plan: empty, batches } = planned
@@ -71,12 +78,19 @@ export async function runProcesses(workload: Workload, options: ProcessRunOption
   const plan = { ...empty, served: { ...empty.served!, inputs: cluster.inputs } }
   const mechanisms = new MechanismRecorder()
   const state: Progress = { baseline: options.baseline, finished: [] }
-  const serve = (trial: RunningTrial) => live.serve(trial, () => runAll(runner, batches, options, state))
+  const serve = (trial: RunningTrial) =>
+    live.serve(trial, async () => {
+      options.onPhase?.('baseline')
+      await runAll(runner, batches, options, state)
+      options.onPhase?.('checking')
+    })
   const beforeVerdict = async (run: FinishedRun): Promise<void> => {
     if (!run.isDrained || !needsReferences(live, options, state)) return
     const definition = LEARNED.in(run.outside)!
     const source = { ...options, baseline: state.baseline, batches }
-    const comparison = await options.references.compare(definition, observeRun(definition, run), source)
+    const comparison =
+      options.comparison ?? (await options.references.compare(definition, observeRun(definition, run), source))
+    state.comparison = comparison
     if (comparison !== undefined) cluster.append({ comparison })
   }
   const result = await runMasked(plan, workload, {}, async () => {
@@ -125,6 +139,7 @@ function needsReferences(
 
 interface Progress {
   baseline: ProcessBaseline | undefined
+  comparison?: ServiceComparison | undefined
   readonly finished: FinishedExperiment[]
 }
 
@@ -143,5 +158,6 @@ async function runAll(
     const finished = await runner.runExperiment({ experiment, batch, baseline, waitsLate: options.isBlind !== true })
     const earlier = state.finished.at(-1)?.uncommitted ?? []
     state.finished.push({ ...finished, ids: [...earlier, ...finished.ids] })
+    options.onFinished?.(finished)
   }
 }

@@ -8,7 +8,7 @@ import { chooseNetwork, type IsolationOptions } from '../../service/runtime/proc
 import { commandOf } from '../../service/workload/command-workload.ts'
 import type { ProcessBaseline } from './process-baseline.ts'
 import { ProcessReferences } from './process-references.ts'
-import { triedIn } from './run-findings.ts'
+import { experimentOf, triedIn } from './run-findings.ts'
 import { runProcesses } from './run-processes.ts'
 import { type ExperimentResult, failuresOf, verdictOf } from './sweep-results.ts'
 
@@ -32,6 +32,8 @@ export interface ShareResult {
   readonly connections?: Connections
   /** What was wrong with its run. It keeps the sweep from being valid, even if it does not come again. */
   readonly unknownReason?: string
+  /** The position of the experiment that seems to have failed. */
+  readonly suspect?: number
 }
 
 export type ShareRunner = (share: Share, signal: AbortSignal) => Promise<ShareResult>
@@ -60,6 +62,8 @@ export function shareRunner(workload: Workload): ShareRunner {
       ? `showed ${failure.anomaly}, unconfirmed: ${failure.title}`
       : `had no verdict: ${whyUnknown(result)}`
     const last = experimentText(finished.at(-1)!.experiment)
-    return { tried: [], connections, unknownReason: `a run in another thread, which ended with '${last}', ${what}` }
+    const unknownReason = `a run in another thread, which ended with '${last}', ${what}`
+    const suspect = (failure && experimentOf(run, failure)) ?? finished.length - 1
+    return { tried: [], connections, unknownReason, suspect }
   }
 }

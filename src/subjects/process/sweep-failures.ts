@@ -55,19 +55,36 @@ export class SweepFailures {
     start: (request: RunRequest) => Promise<ProcessRun>,
     scheduler: Scheduler<unknown>,
   ): Promise<void> {
-    const { shrinks = true, shrinkBudget, note, onExperiment, signal, causeOf } = this.options
-    if (signal?.aborted !== true) note?.(`${finding.anomaly} was seen; its experiment runs again to confirm it`)
+    const { shrinks = true, shrinkBudget, note, onExperiment, onConfirmed, causeOf } = this.options
+    let phase = `confirming ${finding.anomaly}`
+    let cause: Promise<string | undefined> | undefined
+    const causeIn = (one: Confirmed) =>
+      (cause ??= scheduler.maxFailures > 1 ? causeOf?.(one.run, one.finding) : undefined)
     const confirmed = await confirm(run, finding, {
       isDefaultCheck: commandOf(this.workload)!.definition.check === undefined,
       shrinks,
       input: this.workload.input,
       shrinkBudget,
       deadline: scheduler.deadline,
-      run: ({ experiments, instances, input }) => {
+      onConfirmed: async smallest => {
+        phase = `repeating ${finding.anomaly}`
+        if (!takesOtherPath(smallest) && scheduler.isNew(reasonFor(smallest, await causeIn(smallest))))
+          await onConfirmed?.(smallest)
+      },
+      run: ({ experiments, instances, input }, comparison) => {
         const others = experiments.length > 1 ? `, and ${count(experiments.length - 1, 'more experiment')}` : ''
-        onExperiment?.(`again: ${experimentText(experiments[0] ?? [])}${others}`)
+        onExperiment?.(`${phase}: ${experimentText(experiments[0] ?? [])}${others}`)
         const next: ProcessRunOptions['next'] = (_, { length }) => experiments[length]
-        return start({ instances, maxExperiments: experiments.length, input, isBlind: true, next })
+        const progress = { onPhase: undefined, note: (sentence: string) => note?.(`${phase}: ${sentence}`) }
+        return start({
+          ...progress,
+          instances,
+          maxExperiments: experiments.length,
+          input,
+          comparison,
+          isBlind: true,
+          next,
+        })
       },
     })
     const { failed, runs, isInterrupted = false } = confirmed
@@ -84,21 +101,19 @@ export class SweepFailures {
       )
     if (failed === 0 && !isInterrupted)
       return scheduler.unknown(`${finding.anomaly} was seen once, but in none of ${runs} more runs: ${finding.title}`)
-    this.add(
-      confirmed,
-      scheduler,
-      scheduler.maxFailures > 1 ? await causeOf?.(confirmed.run, confirmed.finding) : undefined,
-    )
+    this.add(confirmed, scheduler, await causeIn(confirmed))
   }
 
-  add(confirmed: Confirmed, scheduler: Scheduler<unknown>, cause = 'an unknown cause'): void {
-    const reason = `${kindOf(confirmed.finding)} by ${cause}`
+  add(confirmed: Confirmed, scheduler: Scheduler<unknown>, cause?: string): void {
+    const reason = reasonFor(confirmed, cause)
     // The smaller run may show a cause that is known already.
     if (!scheduler.isNew(reason)) return
     this.confirmed.push(confirmed)
     scheduler.fail({ reason })
   }
 }
+
+const reasonFor = ({ finding }: Confirmed, cause = 'an unknown cause'): string => `${kindOf(finding)} by ${cause}`
 
 /** The few records of the baseline cannot show every path that generated records take through the service. */
 const takesOtherPath = ({ input, experiments, finding }: Confirmed): boolean =>

@@ -2,52 +2,94 @@
  * Lends experiments to other threads, because an experiment mostly waits. A thread can only pass them: after any other
  * outcome they return to the queue, so the sweep itself finds and confirms each failure.
  */
+import { availableParallelism } from 'node:os'
+import type { Millis } from '../../base/time.ts'
 import type { Experiment } from '../../plan/sweep/experiment.ts'
+import type { NetworkChoice } from '../../service/runtime/process/network/choose-network.ts'
+import { MachineUse, type MeasuredUse, runsThatFit } from './machine-use.ts'
 import type { Share, ShareResult, ShareRunner } from './run-share.ts'
 import type { PlannedSweep } from './planned-sweep.ts'
+import type { SweepOptions } from './sweep-options.ts'
 
-/** Fewer are not worth the start of further processes. */
-const MIN_SHARE = 5
-const MAX_SHARE = 40
+/** A sweep has too few experiments for more runs at a time. */
+export const MAX_RUNS = 8
+/** `--jobs` is often chosen for simulated trials, which need far less than real processes. */
+const MAX_UNMEASURED_RUNS = 4
+
+/** How many runs may go on at a time. @param jobs undefined: the user has not chosen a number */
+export function concurrentRuns(
+  jobs: number | undefined,
+  { kind, reachesServers }: Pick<NetworkChoice, 'kind' | 'reachesServers'>,
+  use: MeasuredUse | undefined,
+): number {
+  const unmeasured = Math.min(jobs ?? availableParallelism(), MAX_UNMEASURED_RUNS)
+  if (jobs !== undefined) return unmeasured
+  // All runs feed the same ids, so they would disturb each other in a server of the user.
+  if (reachesServers === true) return 1
+  return use === undefined ? unmeasured : Math.min(runsThatFit(use), kind === 'isolated' ? MAX_RUNS : unmeasured)
+}
 
 export class SweepHelpers {
   readonly results: ShareResult[] = []
   private readonly idle: ShareRunner[]
-  private readonly running = new Set<Promise<void>>()
+  /** The time at which each running share began. */
+  private readonly running = new Map<Promise<void>, Millis>()
+  private finishedMs: Millis = 0
   private readonly stopped = new AbortController()
   private readonly signal: AbortSignal
+  private readonly jobs: number | undefined
+  private use: MachineUse | undefined = undefined
 
-  constructor(runners: readonly ShareRunner[], interrupt: AbortSignal | undefined) {
-    this.signal = AbortSignal.any([this.stopped.signal, interrupt ?? []].flat())
-    this.idle = [...runners]
+  constructor({ helpers = [], signal, jobs }: Pick<SweepOptions, 'helpers' | 'signal' | 'jobs'>) {
+    this.signal = AbortSignal.any([this.stopped.signal, signal ?? []].flat())
+    this.idle = [...helpers]
+    this.jobs = jobs
   }
 
-  lend(planned: PlannedSweep, shareOf: (experiments: readonly Experiment[], number: number) => Share): void {
-    while (this.idle.length > 0 && !this.signal.aborted) {
-      const experiments = planned.lend(this.idle.length + 1, MIN_SHARE, MAX_SHARE)
-      if (experiments.length === 0) return
+  get isBusy(): boolean {
+    return this.running.size > 0
+  }
+
+  beginMeasuring(): void {
+    if (this.jobs === undefined && this.idle.length > 0) this.use = new MachineUse()
+  }
+
+  /** @param leastMs as in `PlannedSweep#lend` */
+  lend(
+    planned: PlannedSweep,
+    network: NetworkChoice,
+    leastMs: Millis,
+    shareOf: (experiments: readonly Experiment[], number: number) => Share,
+  ): void {
+    // The reason for which one thread has passed nothing may be the load, or would hold for the next thread too.
+    if (this.signal.aborted || this.results.some(({ tried }) => tried.length === 0)) return
+    const furtherMs = [...this.running.values()].reduce((sum, at) => sum + performance.now() - at, this.finishedMs)
+    const room = concurrentRuns(this.jobs, network, this.use?.measure(furtherMs)) - 1 - this.running.size
+    for (const experiments of planned.lend(Math.min(room, this.idle.length), leastMs)) {
       const runner = this.idle.pop()!
       const share = shareOf(experiments, this.results.length + this.running.size)
       // The sweep meets the same error itself, unless it came from running beside the sweep.
       const done: Promise<void> = runner(share, this.signal)
         .catch((): ShareResult => ({ tried: [] }))
         .then(result => {
+          this.finishedMs += performance.now() - this.running.get(done)!
           this.running.delete(done)
           this.results.push(result)
-          planned.takeBack(experiments, result.tried)
-          if (result.tried.length > 0) this.idle.push(runner)
+          planned.takeBack(experiments, result)
+          this.idle.push(runner)
         })
-      this.running.add(done)
+      this.running.set(done, performance.now())
     }
   }
 
-  async finish(): Promise<void> {
-    await Promise.all(this.running)
+  /** Waits for the end of one of the running shares. */
+  async nextResult(): Promise<void> {
+    await Promise.race(this.running.keys())
   }
 
   /** A failure is confirmed without the load of other runs. */
-  stop(): Promise<void> {
+  async stop(): Promise<void> {
     this.stopped.abort()
-    return this.finish()
+    await Promise.all(this.running.keys())
   }
 }

@@ -5,6 +5,7 @@ import type { Experiment } from '../../plan/sweep/experiment.ts'
 import type { ExperimentFault } from '../../plan/sweep/fault-catalogue.ts'
 import type { IsolationOptions } from '../../service/runtime/process/network/choose-network.ts'
 import type { Candidate } from './candidates.ts'
+import type { Confirmed } from './confirm.ts'
 import type { ProcessRun } from './run-processes.ts'
 import type { ShareRunner } from './run-share.ts'
 
@@ -18,6 +19,8 @@ export interface SweepOptions extends IsolationOptions {
   readonly metadata?: MetadataMode | undefined
   /** Other threads that can run experiments. */
   readonly helpers?: readonly ShareRunner[]
+  /** The number of runs at a time, at most. Absent: as many as fit on the machine. */
+  readonly jobs?: number | undefined
   /** The code of the cause of a finding. Absent: failures differ only by their anomaly. */
   readonly causeOf?: ((run: ProcessRun, finding: Finding) => Promise<string | undefined>) | undefined
   /** For `trial init`, which only asks what the service does without faults. */
@@ -31,5 +34,7 @@ export interface SweepOptions extends IsolationOptions {
   readonly note?: (sentence: string) => void
   /** Gets what the user must see also in a quiet run, before any process starts. */
   readonly warn?: (sentence: string) => void
+  /** Gets a new failure once it has come back and is shrunk. Further repetitions change only its counts. */
+  readonly onConfirmed?: ((failure: Confirmed) => Promise<void>) | undefined
   readonly onExperiment?: (text: string) => void
 }

@@ -120,7 +120,7 @@ export const RUN_FORMS: readonly Form[] = [
       [
         "run copier --config in/generated.mjs --seed a --scenario 'kill before Produce invoices' " +
           '--no-report --shrink-budget 0',
-        { '--shrink-budget 3': /(?:copier: again:[^]*?){9}/ },
+        { '--shrink-budget 3': /(?:copier: (?:confirming|repeating) \S+: (?:kill|no )[^]*?){9}/ },
       ],
     ],
   },

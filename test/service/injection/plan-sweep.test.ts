@@ -125,6 +125,16 @@ describe('a sweep that is cut short', () => {
   })
 })
 
+it('runs the experiments that other threads have not passed in their order, after the suspect', () => {
+  const scheduler = new Scheduler<Experiment>({ name: 'copier', capabilities: [], async run() {} }, {})
+  const sweep = new PlannedSweep(scheduler, POINTS, plan())
+  const [failed, ...stopped] = sweep.lend(3, 0)
+  sweep.takeBack(failed!, { tried: [], suspect: 1 })
+  for (const share of stopped) sweep.takeBack(share, { tried: [] })
+  expect(stopped).toHaveLength(2)
+  expect(scheduler.waiting).toEqual([failed![1], ...sweep.own.filter(one => one !== failed![1])])
+})
+
 it('shows a failure at the experiment that its confirmation has found', () => {
   const [kill, cut] = [[{ fault: 'kill', point: 'a' }], [{ fault: 'cut', point: 'a' }]] as const
   const common = { isInjected: true, seconds: 1 }

@@ -39,6 +39,38 @@ describe('the confirmation of a loss', () => {
     expect(confirmed).toMatchObject({ failed, runs: 5 })
   })
 
+  it('tells the failure once, before its further repetitions', async () => {
+    const found = runLosing([5])
+    const events: string[] = []
+    const confirmed = await confirm(found, failuresOf(found)[0]!, {
+      isDefaultCheck: true,
+      shrinks: false,
+      onConfirmed: async () => void events.push('told'),
+      run: async () => runLosing([events.push('run') === 2 ? 5 : 0]),
+    })
+    expect(events).toEqual(['run', 'run', 'told', 'run', 'run', 'run'])
+    expect(confirmed).toMatchObject({ failed: 1, runs: 5 })
+  })
+
+  it.each([
+    [{ exceptions: { notExpected: { 1: [] }, withoutId: [] } }, false],
+    [{ exceptions: { notExpected: { 1: ['table a'] } } }, true],
+    [{ exceptions: { late: { 1: [] } } }, true],
+    [{ exceptions: {}, state: {} }, true],
+  ])('with the comparison %j makes reference runs for its repetitions: %s', async (comparison, isNeeded) => {
+    const losing = (length: number) => Object.assign(runLosing(Array<number>(length).fill(1)), { comparison })
+    const needs: boolean[] = []
+    await confirm(losing(1), failuresOf(losing(1))[0]!, {
+      isDefaultCheck: true,
+      shrinks: false,
+      async run({ experiments }, given) {
+        needs.push(given === undefined)
+        return losing(experiments.length)
+      },
+    })
+    expect(needs).toEqual([true, isNeeded])
+  })
+
   it('takes one run after the time limit', async () => {
     const found = runLosing([1])
     const how = { isDefaultCheck: true, shrinks: false, deadline: 0, run: async () => runLosing([1]) }

@@ -89,7 +89,10 @@ describe.skipIf(process.platform === 'win32')('real processes', LONG, () => {
 
   it('that commit first end a campaign with -x 1 and only kills; the token and the folder replay that', async () => {
     const folder = projectWith(['commits-first', 'commits-first'], { name: 'simulated', entry: COPIER[1], feeds })
-    const { code, failures, sideEffects, passes } = await run(folder, '-x', '1', '--faults', 'kill')
+    const flags = '-x 1 --faults kill --add-reporter line'.split(' ')
+    const { code, stderr, failures, sideEffects, passes } = await run(folder, ...flags)
+    expect(stderr.match(/^FAIL/gm)).toHaveLength(1)
+    expect(stderr).toMatch(/^FAIL[^]*^a: repeating/m)
     expect({ passes, failures }).toMatchObject({ passes: [{ workload: 'a' }], failures: [{ workload: 'a' }] })
     expect(sweepTable('a', passes[0]!, []).faults).toEqual(['kill'])
     const { token, report, anomaly, repetition } = failures[0]!
@@ -97,6 +100,8 @@ describe.skipIf(process.platform === 'win32')('real processes', LONG, () => {
     expect(repetition).toEqual({ round: 'kill before Produce copies', faults: 1, failed: 5, runs: 5 })
     expect(sideEffects[0]!.places).toMatchObject([{ place: 'topic copies', isRequired: true }])
     expect(readFileSync(join(folder, report), 'utf8')).toContain(token)
+    expect(readFileSync(join(folder, report), 'utf8')).toContain('5 of 5 runs')
+    expect(report).toContain(join('seed-a', 'report.html'))
     // With the mistake fixed, the recording still fails, and the experiment passes.
     const fixed = projectWith(['none'])
     const replayed = await trial(fixed, 'replay', join(folder, dirname(report)), '--no-report')

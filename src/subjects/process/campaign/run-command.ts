@@ -1,7 +1,9 @@
 /** Adds threads, output and reports to the sweep of a service that has a `command`, and sums it up as one trial. */
+import type { Finding } from '../../../../checkers/contract.ts'
 import type { Workload } from '../../../../workloads/contract.ts'
-import { causeCodeOf } from '../../../run-store/report-failure.ts'
+import { causeCodeOf, type ReportedFailure } from '../../../run-store/report-failure.ts'
 import { trialCommand } from '../../../replay/shell-command.ts'
+import { count } from '../../../base/words.ts'
 import { masked } from '../../../secrets/secrets.ts'
 import { limitsMet, secretsInData } from '../recording-warnings.ts'
 import type { ProcessRun } from '../run-processes.ts'
@@ -24,10 +26,10 @@ import { reportConfirmed, reportStall, type SweepReports } from './sweep-reports
 import { SweepThreads } from './sweep-threads.ts'
 
 export interface CommandRun
-  extends Omit<SweepOptions, 'note' | 'warn' | 'onExperiment' | 'helpers' | 'causeOf'>, SweepReports {
+  extends Omit<SweepOptions, 'note' | 'warn' | 'onExperiment' | 'onConfirmed' | 'helpers' | 'causeOf'>, SweepReports {
   readonly failsOnClusterBug: boolean
-  /** The number of runs at a time, at most. Absent: one. */
-  readonly jobs?: number
+  /** Gets a failure before its further repetitions. The summary has it again, with the final counts. */
+  readonly onFailure?: (failure: ReportedFailure) => void
   /** Gets the result of the failing run, or else of the last run. */
   readonly onResult?: (result: ProcessRun['result']) => void
 }
@@ -46,17 +48,23 @@ export function processSubject(
   onSummary?: (summary: SweepSummary) => void,
 ): ProcessSubject {
   const { name } = workload
-  const threads = new SweepThreads(name, run.configFile, run.jobs ?? 1)
+  const threads = new SweepThreads(name, run.configFile)
+  const told = new Set<Finding>()
   const subject = new ProcessSubject(workload, {
     ...run,
     helpers: threads.runners,
     causeOf: ({ plan, result }, finding) => causeCodeOf(unshrunk({ plan, result, finding, workload }), workload, {}),
+    onConfirmed: async failure => {
+      if (run.onFailure === undefined) return
+      run.onFailure((await reportConfirmed(failure, workload, run, output, 'early')).reported)
+      told.add(failure.finding)
+    },
     warn: warner(name, output),
     note: sentence => printStep(`${name}: ${masked(sentence)}`, output),
     onExperiment: text => output.progress(`${name}: ${text}`, true),
   })
   return Object.assign(subject, {
-    report: async (result: SubjectResult) => onSummary?.(await summarise(subject, result, run, output)),
+    report: async (result: SubjectResult) => onSummary?.(await summarise(subject, result, run, output, told)),
     // The threads must end their processes first.
     close: () => subject.helpers.stop().then(() => threads.close()),
   })
@@ -69,11 +77,13 @@ export async function runCommand(workload: Workload, run: CommandRun, output: Ca
   return summarise(subject, result!, run, output)
 }
 
+/** @param told the findings that were reported before their further repetitions */
 async function summarise(
   swept: ProcessSubject,
   { verdict, reason }: SubjectResult,
   run: CommandRun,
   output: CampaignOutput,
+  told: ReadonlySet<Finding> = new Set(),
 ): Promise<SweepSummary> {
   const { name, workload, sweep, runs, began } = swept
   const failures = swept.failures.confirmed
@@ -84,7 +94,14 @@ async function summarise(
   swept.warnings.forEach(warn)
   const bug = failures.length === 0 ? firstClusterBug(runs, workload) : undefined
   const reports = []
-  for (const failure of failures) reports.push(await reportConfirmed(failure, workload, run, output))
+  for (const failure of failures) {
+    const { finding, failed, runs: repetitions } = failure
+    const isTold = told.has(finding)
+    reports.push(await reportConfirmed(failure, workload, run, output, isTold ? 'renewed' : 'final'))
+    // One replay that passes proves no fix for a failure that does not always come.
+    if (isTold && (failed < repetitions || output.verbose === true))
+      output.note(`${name}: ${finding.anomaly} came back in ${failed} of ${count(repetitions, 'run')}`)
+  }
   const stalled = failures.some(one => one.finding.anomaly === 'no-progress') ? undefined : runs.find(hasStalled)
   const stall = stalled && (await reportStall(stalled, workload, run, output))
   const stored = run.writesReports ? [...failures.map(one => one.run), stalled, bug] : []

@@ -2,7 +2,7 @@
 import { resolve } from 'node:path'
 import type { Workload } from '../../../../workloads/contract.ts'
 import { type ReportRequest, traceRun } from '../../../replay/failure-report.ts'
-import { reportFailure, type ReportedFailure } from '../../../run-store/report-failure.ts'
+import { reportFailure, type ReportedFailure, type ReportOptions } from '../../../run-store/report-failure.ts'
 import { homeOf, reproduceLines } from '../../../replay/reproduce-lines.ts'
 import { pathHere, trialCommand } from '../../../replay/shell-command.ts'
 import { prepareReport } from '../../../run-store/write-artifacts.ts'
@@ -37,31 +37,36 @@ const textOf = ({ experiments }: Candidate): string =>
 export async function writeReport(
   failed: ShrunkFailure,
   workload: Workload,
-  settings: Pick<SweepReports, 'out' | 'writesReports' | 'keepsTraces'> & Pick<ReportRequest, 'home' | 'repeated'>,
+  settings: Pick<SweepReports, 'out' | 'writesReports' | 'keepsTraces'> &
+    Pick<ReportOptions, 'home' | 'repeated' | 'isRenewed'>,
   output: CampaignOutput,
 ): Promise<ReportedFailure> {
-  const { out, writesReports, keepsTraces, home, repeated } = settings
-  const options = { out, write: writesReports, trace: keepsTraces, home, ...(repeated && { repeated }) }
+  const { out, writesReports, keepsTraces, home, repeated, isRenewed = false } = settings
+  const options = { out, write: writesReports, trace: keepsTraces, home, isRenewed, ...(repeated && { repeated }) }
   const { failure, write } = await reportFailure(failed, workload, options)
-  return output.attempt(write) ? failure : { ...failure, report: null }
+  // The user needs no warning that a campaign has replaced its own report.
+  return output.attempt(isRenewed ? () => void write() : write) ? failure : { ...failure, report: null }
 }
 
+/** @param stage `early`: further repetitions follow; `renewed`: they have followed an early report */
 export async function reportConfirmed(
   confirmed: Confirmed,
   workload: Workload,
   options: SweepReports,
   output: CampaignOutput,
+  stage: 'early' | 'renewed' | 'final',
 ): Promise<{ readonly failure: ShrunkFailure; readonly reported: ReportedFailure }> {
   const { run, finding, experiments, instances, failed, runs } = confirmed
   const processes = count(instances, 'real process', 'real processes')
   const howOften =
     failed === 0
       ? `With ${processes}, it failed once, and an interrupt came before that was confirmed.`
-      : `With ${processes}, it failed again in ${failed} of ${count(runs, 'run')}.`
+      : `With ${processes}, it failed again${stage === 'early' ? '' : ` in ${failed} of ${count(runs, 'run')}`}.`
   const repeated = repetitionOf(confirmed, finding.anomaly, howOften, workload, options)
   const failure = unshrunk({ plan: run.plan, result: run.result, finding, workload })
   const home = homeOf(workload, options.configFile)
-  const reported = await writeReport(failure, workload, { ...options, home, repeated }, output)
+  const isRenewed = stage === 'renewed'
+  const reported = await writeReport(failure, workload, { ...options, home, repeated, isRenewed }, output)
   const repetition = { round: textOf(confirmed), faults: experiments.flat().length, failed, runs }
   return { failure, reported: { ...reported, token: repeated.token, repetition } }
 }

@@ -2,19 +2,18 @@
 import { SHARE_ENV, Worker } from 'node:worker_threads'
 import { IS_COMPILED, programFile } from '../../../base/package-folder.ts'
 import type { ShareResult, ShareRunner } from '../run-share.ts'
+import { MAX_RUNS } from '../sweep-helpers.ts'
 import type { SweepWorkerData } from './sweep-worker.ts'
 
 const SCRIPT = programFile('src/subjects/process/campaign/sweep-worker.js')
-/** A sweep has too few experiments for more. */
-const MAX_THREADS = 4
 
 export class SweepThreads {
   readonly runners: readonly ShareRunner[]
   private readonly workers: Worker[] = []
 
   /** @param configFile undefined: no other thread can load the workload */
-  constructor(workload: string, configFile: string | undefined, jobs: number) {
-    const length = configFile === undefined || !IS_COMPILED ? 0 : Math.min(jobs, MAX_THREADS) - 1
+  constructor(workload: string, configFile: string | undefined) {
+    const length = configFile === undefined || !IS_COMPILED ? 0 : MAX_RUNS - 1
     this.runners = Array.from({ length }, () => this.runner({ workload, configFile: configFile! }))
   }
 

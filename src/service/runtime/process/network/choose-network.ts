@@ -24,6 +24,8 @@ export interface IsolationOptions {
 
 export interface NetworkChoice {
   readonly kind: NetworkKind
+  /** An open network has brokers or databases of the user on this machine. */
+  readonly reachesServers?: boolean
   /** Default ports on which the trial listens, so that no real server can. */
   readonly heldPorts: readonly number[]
   /** By the name of the program. */
@@ -90,7 +92,8 @@ export async function chooseNetwork(
       `a host without its port would lead to a server of yours, so the trial sets ${withheld.join(', ')} to ` +
         `${NO_HOST}. If the service needs one, give the port in \`env\`, and read it in each file that reads the host`,
     )
-  if (support === undefined) return { kind: 'open', heldPorts: [], bareHosts }
+  if (support === undefined)
+    return { kind: 'open', reachesServers: local.length + sockets.length > 0, heldPorts: [], bareHosts }
   const isFree = (port: number): boolean => !isAllowed('localhost', port) && !local.some(one => one.port === port)
   return { kind: 'fallback', heldPorts: [...DEFAULT_PORTS.keys()].filter(isFree), bareHosts }
 }
