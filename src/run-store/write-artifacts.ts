@@ -184,9 +184,9 @@ function withSortedFields(value: unknown): unknown {
 /** Letters of a token that name its folder; they include digests of the run. */
 const NAME_LETTERS = 12
 
-function runName({ token, plan, realKafka }: TracedRun): string {
+function runName({ token, isTokenNew, plan, realKafka }: TracedRun): string {
   if (realKafka !== undefined) return realKafka.name
-  return token === undefined ? `seed-${seedInName(plan)}` : folderOfToken(token)
+  return token === undefined || isTokenNew === true ? `seed-${seedInName(plan)}` : folderOfToken(token)
 }
 
 /**
