@@ -11,7 +11,7 @@ import {
   CLUSTER_TITLE,
   clusterSentence,
   methodSentences,
-  NO_ADVICE,
+  noAdvice,
   recordWords,
   withDetail,
   writeWords,
@@ -98,5 +98,5 @@ function adviceMarkdown(report: ClusterReport): string[] {
     ),
     ...adviceFacts(one, report).map(([label, text]) => `   - ${label}: ${markdownText(text)}`),
   ])
-  return advised.length === 0 ? [NO_ADVICE, ''] : [...items, '']
+  return advised.length === 0 ? [noAdvice(report), ''] : [...items, '']
 }

@@ -17,7 +17,7 @@ import {
   CLUSTER_TITLE,
   clusterSentence,
   methodSentences,
-  NO_ADVICE,
+  noAdvice,
   readLines,
   recordWords,
   REQUIREMENT_WORDS,
@@ -141,7 +141,7 @@ function adviceHtml(report: ClusterReport): string {
     const title = escapeHtml(adviceTitle(one, index))
     return `<div class="change"><h3>${title}</h3>${terms([...(one.isAdvised ? edits : []), ...facts])}</div>`
   }
-  const heading = advice.some(({ isAdvised }) => isAdvised) ? 'Advice' : NO_ADVICE
+  const heading = advice.some(({ isAdvised }) => isAdvised) ? 'Advice' : noAdvice(report)
   return `<section id="advice" class="block"><h2>${heading}</h2>${advice.map(changeHtml).join('\n')}</section>`
 }
 

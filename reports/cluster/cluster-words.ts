@@ -153,7 +153,11 @@ export function adviceFacts(
 export const adviceTitle = ({ title, isAdvised }: ClusterAdvice, index: number): string =>
   `${isAdvised ? (index === 0 ? 'Best change' : 'After that') : 'Not advised on its own'}: ${title}`
 
-export const NO_ADVICE = 'No change is advised.'
+/** A change is advised only if its answers are known, so the lack of advice must not read as an approval. */
+export const noAdvice = ({ rows }: AnsweredCluster): string =>
+  rows.some(({ cells }) => cells.some(({ records, writes }) => [records.outcome, writes.outcome].includes('unknown')))
+    ? 'No change is advised while answers are unknown.'
+    : 'No change is advised: none was found to prevent more than it costs.'
 
 export const REQUIREMENT_WORDS = {
   valid: { word: 'met', tone: 'good' },

@@ -10,7 +10,7 @@ import {
   classTraits,
   clusterSentence,
   methodSentences,
-  NO_ADVICE,
+  noAdvice,
   readLines,
   recordWords,
   REQUIREMENT_WORDS,
@@ -73,7 +73,7 @@ export class ClusterPrinter {
     const { output } = this
     const advised = advice.filter(({ isAdvised }) => isAdvised)
     output.line()
-    if (advised.length === 0) output.line(NO_ADVICE)
+    if (advised.length === 0) output.line(noAdvice(report))
     for (const [index, one] of (output.verbose ? advice : advised).entries()) {
       const isWhole = index === 0 || output.verbose
       output.line(isWhole ? output.style('bold', adviceTitle(one, index)) : `${adviceTitle(one, index)} (--verbose)`)

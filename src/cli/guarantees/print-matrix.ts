@@ -25,7 +25,7 @@ export const STYLES: Readonly<Record<MatrixVerdict['tone'], Style>> = {
 
 type Screen = Pick<CliOutput, 'style' | 'columns'>
 
-export const widthOf = ({ columns = MAX_COLUMNS }: Screen): number => Math.min(columns, MAX_COLUMNS)
+const widthOf = ({ columns = MAX_COLUMNS }: Screen): number => Math.min(columns, MAX_COLUMNS)
 
 /** Gives the lines of each row as it comes, so the columns are as wide as any outcome needs. */
 export class MatrixTable {

@@ -238,7 +238,7 @@ const OF_FILES = `--require broker --brokers 1 --controllers 1 --zones 1 --rack 
   --no-advice`
 const THREADS = { preload: 'threads.cjs' }
 const HOLDING_ROW = 'guarantees --jobs 1 --row idempotent'
-const TIME_LEFT = /\d+ trials?, .* left/
+const TIME_LEFT = /\d+ rows?, .* left/
 const PARTIAL = 'guarantees in/partial.properties --jobs 1 --brokers 1 --controllers 1'
 const SELFTEST = 'selftest --jobs 1 --clean 1 --time 1ms --defect reads-beyond-high-watermark --progress none'
 const POWER_FAILURE = 'serve --port 0 --brokers 1 --seed a --topic orders:1 -- node in/power-failure.cjs'
@@ -296,7 +296,7 @@ export const CLUSTER_FORMS: readonly Form[] = [
     refuses: OF_FILES,
     nightly: [
       [HOLDING_ROW, { '--time 1m': TIME_LEFT, '--jobs 2': /^thread 1/m }, { ...THREADS, until: TIME_LEFT }],
-      [HOLDING_ROW, { '--without-mechanism': /records are out of order/ }, { ...THREADS, until: TIME_LEFT }],
+      [HOLDING_ROW, { '--without-mechanism': /a record is written twice/ }, { ...THREADS, until: TIME_LEFT }],
     ],
   },
   {
