@@ -37,9 +37,9 @@ export async function printReplay(replayed: Replayed, output: CliOutput): Promis
   else if (failures.length > 0 && reason !== undefined) output.line(masked(`${verdict}: ${reason}`))
 }
 
-/** A run with an anomaly that does not count is valid, but the anomaly is what its reader has come to see. */
+/** The reader of a built-in workload looks for its anomalies, even if they leave the run valid. */
 function printHeadline({ workload, verdict, reason, run, warnings }: Replayed, output: CliOutput): void {
-  const statuses = run?.result.findings.map(({ status }) => status) ?? []
+  const statuses = run?.home === 'package' ? run.result.findings.map(({ status }) => status) : []
   const ifValid = statuses.includes('known') ? 'KNOWN' : statuses.includes('allowed') ? 'SEEN' : 'PASS'
   const word = { valid: ifValid, invalid: 'FAIL', unknown: 'UNKNOWN' }[verdict]
   const why = reason ?? (word === 'PASS' ? undefined : 'The run has anomalies that do not fail it.')
