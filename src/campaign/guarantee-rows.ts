@@ -7,7 +7,7 @@ import type { GuaranteeRow } from './guarantee-row.ts'
 
 /** Anomalies by which clients observe the loss of a committed record. */
 const LOSS = ['lost-write', 'unseen', 'vanished-read', 'inconsistent-offsets']
-const LOSING_ROWS = ['acks-0', 'acks-1', 'acks-all-min-1', 'unclean']
+export const LOSING_ROWS = ['acks-0', 'acks-1', 'acks-all-min-1', 'unclean']
 const COPYING_ROWS = ['idempotence-alone', 'zombie-without-group-metadata']
 
 export const GUARANTEE_ROWS: readonly GuaranteeRow[] = [

@@ -1,6 +1,6 @@
 /** The rows of `trial guarantees --metadata zookeeper`: those of KRaft, as far as Kafka 3.9 has them, and one more. */
 import type { GuaranteeRow } from './guarantee-row.ts'
-import { GUARANTEE_ROWS } from './guarantee-rows.ts'
+import { GUARANTEE_ROWS, LOSING_ROWS } from './guarantee-rows.ts'
 
 /** By id of a row. */
 const DIFFERENCES: Readonly<Record<string, Partial<GuaranteeRow>>> = {
@@ -8,6 +8,7 @@ const DIFFERENCES: Readonly<Record<string, Partial<GuaranteeRow>>> = {
     claim:
       'Replication with acks=all keeps every acknowledged record through process crashes, pauses, partitions and ' +
       'expired sessions. With a power failure or a replaced disk, known issues of Kafka 3.9 can lose one.',
+    faces: [...LOSING_ROWS, 'last-replica-standing'],
   },
   'share-group': { lacks: 'Kafka 3.9 has no share groups' },
   'exactly-once-tv2': { lacks: 'Kafka 3.9 has only TV1' },

@@ -19,7 +19,7 @@ export function plansNote(outcomes: readonly RowOutcome[], isFresh: boolean): st
 
 export function safeNote(outcomes: readonly RowOutcome[]): string | undefined {
   return outcomes.some(({ verdict }) => verdict === 'holds')
-    ? 'Each row with no violation passed the faults that break its neighbours, a plan that fails without its ' +
+    ? 'Each row with no violation faced the faults that break its neighbours, a plan that fails without its ' +
         'mechanism, and random faults. That is evidence, not proof.'
     : undefined
 }
