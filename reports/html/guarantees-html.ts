@@ -158,18 +158,19 @@ const linked = (href: string | undefined, html: string): string =>
   href === undefined ? html : `<a href="${escapeHtml(href)}">${html}</a>`
 
 function rowHtml(row: MatrixRow, footnote: number | undefined): string {
-  const { id, label, claim, verdict, seen, trials, notes, witness, footnotes } = row
+  const { id, label, claim, verdict, seen, trials, notes, witness, footnotes, trialsApart } = row
   const size = witness && `Its plan has ${count(witness.faults, 'fault')} and ${count(witness.operations, 'operation')}`
   const details = [
     ...(size === undefined ? [] : [`${size}${witness?.needs ? `. It ${witness.needs}` : ''}.`]),
     ...notes,
   ]
   const link = `<a href="#note-${footnote}">[${footnote}] ${count(footnotes.length, 'known issue')} can break this</a>`
+  const apart = `<p><a href="#met">Not counted: ${count(trialsApart, 'trial')} that met a known issue</a></p>`
   return `<tr id="${escapeHtml(id)}">
 <th scope="row"><b>${escapeHtml(label)}</b> <code>${escapeHtml(id)}</code><p class="dim">${escapeHtml(claim)}</p></th>
 <td>${pill(verdict)}</td>
 <td>${linked(witness?.href, escapeHtml(seen))}${footnote === undefined ? '' : `<p>${link}</p>`}
-${details.map(text => `<p class="dim">${sentence(text)}</p>`).join('')}</td>
+${details.map(text => `<p class="dim">${sentence(text)}</p>`).join('')}${trialsApart === 0 ? '' : apart}</td>
 <td class="number">${trials}<span class="unit"> ${trials === 1 ? 'trial' : 'trials'}</span></td>
 </tr>`
 }
