@@ -8,7 +8,8 @@ import type { TrialRecord } from '../../src/campaign/trial-record.ts'
 import { wrappedLine } from '../../src/cli/wrap.ts'
 import { keepCampaignPage } from '../../src/run-store/campaign-page.ts'
 import type { Sweep } from '../../src/sweep/sweep.ts'
-import { LONG } from '../long.ts'
+import { LONG, NIGHTLY } from '../long.ts'
+import { RELEASED } from './options/programs.ts'
 import { emptyFolder, ENTRY, type Outcome, removeFolders, trial } from './run-cli.ts'
 
 afterAll(removeFolders)
@@ -104,7 +105,7 @@ it('the page of a campaign replaces an earlier one, but no file of the user', ()
   expect([keep('third'), readFileSync(path, 'utf8'), warnings.length]).toEqual([undefined, 'mine', 1])
 })
 
-describe('a simulated service', LONG, () => {
+describe('a simulated service', () => {
   function run(cwd: string, more: string): Promise<Outcome> {
     const entry = JSON.stringify(resolve('test/service/programs/copier.cjs'))
     writeFileSync(
@@ -116,7 +117,7 @@ describe('a simulated service', LONG, () => {
     return trial(cwd, ...'run --seed a --seeds 1 --faults kill --jobs 1 --no-shrink --progress none'.split(' '))
   }
 
-  it('passes in 12 lines, and its page has the table and the settings', async () => {
+  it('passes in 12 lines, and its page has the table and the settings', LONG, async () => {
     const cwd = emptyFolder()
     const outcome = await run(cwd, "allowed: ['handled-twice']")
     const screen = screenOf(outcome)
@@ -126,11 +127,19 @@ describe('a simulated service', LONG, () => {
     expect(page).toMatch(/before Produce bills[^]*wire objects/)
   })
 
-  it('fails with at most 5 lines around the failure, none of which repeats its report or command', async () => {
-    const outcome = await run(emptyFolder(), "env: { MOODS: 'drops' }")
-    const around = screenOf({ ...outcome, stdout: outcome.stdout.replace(/^FAIL .*\n(?: .*\n)+/m, '') })
-    expect(outcome.code).toBe(1)
-    expect(around.length, outcome.stdout).toBeLessThanOrEqual(5)
-    expect(around.join()).not.toMatch(/\.html|replay/)
+  it('fails with at most 5 further lines', NIGHTLY, async () => {
+    expectBriefFailure(await run(emptyFolder(), "env: { MOODS: 'drops' }"))
   })
 })
+
+it('a merged failure has at most 5 further lines', async () => {
+  expectBriefFailure(await trial(emptyFolder(), 'merge', join(RELEASED, 'shard.jsonl')))
+})
+
+/** The lines around the failure repeat neither its report nor its command. */
+function expectBriefFailure(outcome: Outcome): void {
+  const around = screenOf({ ...outcome, stdout: outcome.stdout.replace(/^FAIL .*\n(?: .*\n)+/m, '') })
+  expect(outcome.code).toBe(1)
+  expect(around.length, outcome.stdout).toBeLessThanOrEqual(5)
+  expect(around.join()).not.toMatch(/\.html|replay/)
+}

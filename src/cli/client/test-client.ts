@@ -15,7 +15,7 @@ import type { CliOutput } from '../output.ts'
 import { printFailure } from '../print-failure.ts'
 import type { Reporters } from '../reporters/reporter-option.ts'
 import { failureCase } from '../run/campaign-cases.ts'
-import { printFaults, printField } from '../run/service-summary.ts'
+import { printDetails, printFaults, printField } from '../run/service-summary.ts'
 import { sweepLines } from '../run/sweep-lines.ts'
 import { incompleteSweep } from '../run/totals-line.ts'
 
@@ -33,7 +33,7 @@ export async function testClient(request: LibraryRequest, reporters: Reporters, 
   const table = tableOf(name, sweep, failures)
   if (clusterBug !== undefined) print(clusterBug)
   if (sweep.tried.length > 0) {
-    if (output.verbose) for (const line of sweepLines(table)) output.row(line)
+    if (output.verbose) printDetails(sweepLines(table), output)
     const page = request.writesReports
       ? keepCampaignPage(request.out, sweepPage(table, linkFrom(request.out)), sentence => output.warn(sentence))
       : undefined

@@ -11,7 +11,7 @@ import { placeLines } from '../../trial/users/place-counts.ts'
 import type { CliOutput } from '../output.ts'
 import { type CampaignOutcome, clusterBugLines } from '../../campaign/campaign-outcome.ts'
 import { sweepLines, sweepTablesOf } from './sweep-lines.ts'
-import { printField, printServices } from './service-summary.ts'
+import { printDetails, printField, printServices } from './service-summary.ts'
 import { processSweeps, totalsOf } from './totals-line.ts'
 import { groupBy } from '../../base/group-by.ts'
 import { table } from '../table.ts'
@@ -28,8 +28,7 @@ export function summarise(outcome: CampaignOutcome, { showsMarks, page }: Summar
   const { totals, problems } = outcome
   if (showsMarks) for (const line of marksOf(totals.marks)) output.row(line)
   if (output.verbose) {
-    for (const line of sideEffectLines(outcome)) output.row(line)
-    for (const line of noteLines(outcome)) output.line(line)
+    printDetails([...sideEffectLines(outcome), ...noteLines(outcome)], output)
     output.line(`${timeSpan(totals.virtualUs / 1000)} of virtual time`)
   }
   const hasServices = printServices(outcome, output)

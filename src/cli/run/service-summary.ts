@@ -18,6 +18,11 @@ export function printField(label: string, parts: readonly string[], output: CliO
   if (parts.length > 0) output.line(`  ${output.style('dim', label.padEnd(LABEL_WIDTH))}  ${parts.join('; ')}`)
 }
 
+/** Wraps the sentences among these lines, but not the rows of tables, which have several spaces between cells. */
+export function printDetails(lines: readonly string[], output: CliOutput): void {
+  for (const line of lines) output[/\S {2}/.test(line) ? 'row' : 'line'](line)
+}
+
 /** @returns whether it has printed a service */
 export function printServices(outcome: CampaignOutcome, output: CliOutput): boolean {
   const tables = sweepTablesOf(outcome)
