@@ -25,9 +25,8 @@ export async function testClient(request: LibraryRequest, reporters: Reporters, 
   const print = ({ text, report }: ReportedFailure): void => printFailure({ text, token: null, report }, output)
   const interrupt = onInterrupt(output, 'interrupted: stopping the processes')
   if (request.faultWarning !== undefined) output.warn(`warning: ${request.faultWarning}`)
-  output.note(
-    `kafka-trial ${packageVersion()}: ${request.programs.map(({ name }) => name).join(' and ')} of a client library, seed ${request.seed}`,
-  )
+  const roles = request.programs.map(({ name }) => name).join(' and ')
+  output.note(`kafka-trial ${packageVersion()}: ${roles} of a client library, seed ${request.seed}`)
   const tested = testLibrary({ ...request, signal: interrupt.signal }, output, print).finally(() => interrupt.done())
   const { name, verdict, reason, sweep, warnings, failures, blame, clusterBug } = await tested
   const table = tableOf(name, sweep, failures)

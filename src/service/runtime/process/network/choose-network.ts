@@ -72,7 +72,7 @@ export async function chooseNetwork(
   const { named, local, bareHosts, withheld, isAllowed, redirectedHosts, sockets } = await inspect(service)
   if (support === undefined) {
     const servers = [...local.map(localServerText), ...sockets]
-    const reached = servers.length === 0 ? 'any server that this machine can' : `your servers at ${listed(servers)}`
+    const reached = servers.length === 0 ? 'any server' : `your servers at ${listed(servers)}`
     warn(`its processes are not isolated, and can reach ${reached}. Use \`isolate: true\` or --isolate`)
   } else {
     warn(`its processes are not isolated, because ${support.reason}. To enable isolation, ${support.remedy}`)
