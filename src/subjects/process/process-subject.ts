@@ -203,7 +203,7 @@ export class ProcessSubject implements Subject<Experiment> {
     })
   }
 
-  /** The experiments of the first run have the machine to themselves. Other threads start while that run is checked. */
+  /** Other threads start only after the experiments of the first run, and never while a suspicion is checked. */
   private lendingWithinRun(): Pick<RunRequest, 'onPhase' | 'onFinished'> {
     const isFirst = this.runs.length === 0
     // After a first run with learned feeds, the sweep may start over.
@@ -212,7 +212,7 @@ export class ProcessSubject implements Subject<Experiment> {
     return {
       onFinished: finished => {
         this.planned?.addDuration(finished)
-        seemsFine = finished.suspicion !== 'lacking' && finished.stall === undefined
+        seemsFine = finished.suspicion === undefined && finished.stall === undefined
         if (seemsFine && !isFirst) this.lendExperiments(MIN_LATER_SHARE_MS)
       },
       onPhase: phase => {
