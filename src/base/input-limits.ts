@@ -74,6 +74,8 @@ const warnings = new Set<string>()
  */
 export function warnOfSkipped({ message, hint }: LimitError, consequence = 'nothing in it is used'): void {
   const sentence = `warning: ${message}, so ${consequence}. If that matters, ${hint}`
-  if (!warnings.has(sentence)) process.stderr.write(`${plainText(sentence)}\n`)
+  // A terminal may show a line of progress, which the warning replaces.
+  const start = process.stderr.isTTY ? '\r\u001b[2K' : ''
+  if (!warnings.has(sentence)) process.stderr.write(`${start}${plainText(sentence)}\n`)
   warnings.add(sentence)
 }

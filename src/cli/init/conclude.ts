@@ -4,6 +4,7 @@ import { configText } from '../../init/config-text.ts'
 import type { Draft } from '../../init/draft.ts'
 import type { Learned } from '../../init/learn.ts'
 import { offersOf } from '../../init/offers.ts'
+import { masked } from '../../secrets/secrets.ts'
 import { shortList } from '../../trial/users/sink-coverage.ts'
 import type { CliOutput } from '../output.ts'
 import { flagLines, topicsWithoutRecords } from './ask-samples.ts'
@@ -47,7 +48,8 @@ export function conclude(
     : failedTries.slice(-SHOWN_TRIES).flatMap(text => factLine('failed', [text]))
   tell(output, [answer])
   tellFacts(output, [...facts, ...othersOf(main, request, output), ...last], output.verbose || !isReady)
-  tell(output, evidence)
+  // Indented lines quote the service or the config, and are not wrapped.
+  for (const line of evidence) output[line.startsWith(' ') ? 'row' : 'line'](masked(line))
   for (const sentence of warnings) output.warn(`warning: ${sentence}`)
   tellLacks(output, learned.lacks)
   if (!isReady) tell(output, flagLines(learned, request.given))

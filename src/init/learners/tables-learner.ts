@@ -164,7 +164,7 @@ export class TablesLearner implements Learner {
       : `${dump} > schema.sql`
     return {
       lacks: [
-        `${title} lacks ${names.join(', ')}. Write the tables to a file (${command}), and name it:`,
+        `${title} lacks ${names.join(', ')}. Write the tables to a file (\`${command}\`), and name it:`,
         `  ${field}: { migrations: './schema.sql' },`,
         ...this.failures.slice(0, 1).map(failure => `  (${failure})`),
       ],
