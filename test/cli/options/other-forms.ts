@@ -77,7 +77,11 @@ export const CHECK_FORMS: readonly Form[] = [
 export const TOOL_FORMS: readonly Form[] = [
   {
     command: 'report',
-    acts: [findsRun('report'), [`report ${RUN}`, REPORTER_ACTS], [`report ${RUN}`, { '--token': /^t5\w+$/m }]],
+    acts: [
+      findsRun('report'),
+      [`report ${RUN}`, REPORTER_ACTS],
+      ['report in/runs/copier', { '--token': /^r2-[\w-]+$/m }],
+    ],
     nightly: [
       [
         'report',
