@@ -49,8 +49,7 @@ describe('a long line of output', () => {
   const real = (id: number, end = 'end'): string => `FAIL ${id}${words(30)} ${end}\n  why    ${words(30)}\n`
   const forms = {
     whole: real,
-    wrapped: (id: number) =>
-      `FAIL ${id}${words(22)}\n    ${words(8)} end\n  why    ${words(22)}\n         ${words(8)}\n`,
+    wrapped: (id: number) => `FAIL ${id}${words(22)}\n ${words(8)} end\n  why    ${words(22)}\n         ${words(8)}\n`,
     cut: (id: number) => `FAIL ${id}${words(22)} …\n  why     word …\n`,
   }
 

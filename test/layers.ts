@@ -105,6 +105,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   'service/injection': [...SERVICE_GROUND, ...SERVICE_PARTS, 'service/baseline'],
   subjects: [...BASE, 'config', 'checkers', 'plan', 'trial', 'run-store'],
   'subjects/process': [
+    'backend/processes',
     'campaign/core',
     'service/injection',
     ...SERVICE_GROUND,
@@ -235,6 +236,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   // Reports the results of a sweep. The rest of `subjects/process` writes no reports.
   'subjects/process/campaign': [
     ...BASE,
+    'checkers',
     'campaign/core',
     'config',
     'plan',

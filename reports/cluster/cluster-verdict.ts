@@ -17,7 +17,7 @@ interface Answer {
   readonly waitMs?: number
 }
 
-export interface VerdictLine extends Required<AnswerWords> {
+interface VerdictLine extends Required<AnswerWords> {
   /** The names of the classes that the line is about. */
   readonly topics: readonly string[]
 }

@@ -73,6 +73,7 @@ export class CliOutput {
   private readonly showsProgress: boolean
   /** Each progress line replaces the previous line. With `--progress counter`, all lines remain, as in a log file. */
   readonly replacesProgress: boolean
+  private readonly logsEachStep: boolean
   /** When the last progress line was printed, in ms. */
   private lastLine = 0
   private heldBack: NodeJS.Timeout | undefined
@@ -87,8 +88,9 @@ export class CliOutput {
     this.verbose = options.verbose === true
     this.showsProgress = !this.quiet && options.progress !== 'none'
     this.replacesProgress = process.stderr.isTTY === true && options.progress !== 'counter'
+    this.logsEachStep = this.verbose || options.progress === 'counter'
     // The log of a command that ends within seconds needs no progress.
-    if (!this.replacesProgress && options.progress !== 'counter') this.lastLine = Date.now()
+    if (!this.replacesProgress && !this.logsEachStep) this.lastLine = Date.now()
     this.colour =
       wanted === 'always' ||
       (wanted !== 'never' &&
@@ -143,7 +145,7 @@ export class CliOutput {
 
   /**
    * Prints a progress line: on a terminal it replaces the previous line, elsewhere a new line appears every 10 seconds.
-   * `force`: prints it in any case.
+   * `force`: the line begins a step, which a terminal, `--verbose` and `--progress counter` show at once.
    */
   progress(line: string | (() => string), force = false): void {
     if (!this.showsProgress) return
@@ -159,7 +161,7 @@ export class CliOutput {
       this.lastLine = now
       process.stderr.write(`\r\u001b[2K${text().slice(0, (process.stderr.columns || 80) - 1)}`)
       this.progressShown = true
-    } else if (force || now - this.lastLine >= 10_000) {
+    } else if ((force && this.logsEachStep) || now - this.lastLine >= 10_000) {
       this.lastLine = now
       process.stderr.write(`${text()}\n`)
     }

@@ -41,7 +41,7 @@ export interface PlacedRequest extends ServiceRequest {
 
 export function tellTry(output: CliOutput, text: string): void {
   if (output.verbose) output.note(text)
-  else output.progress(text, output.replacesProgress)
+  else output.progress(text, true)
 }
 
 /** @returns for the name of a program, what the learner needs. Tries are counted over all programs. */

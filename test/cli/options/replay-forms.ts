@@ -57,7 +57,7 @@ const waits = (line: string): NightlyComparison[] => [
 ]
 const limits = (line: string): NightlyComparison[] =>
   ['--time 1s', '--max-failures 1'].map(option => [
-    `${line} ${LOSING}`,
+    `${line} ${LOSING} --progress counter`,
     { [option]: /^2 of \d+:/m },
     { until: /^2 of/m },
   ])
@@ -160,7 +160,7 @@ export const REPLAY_FORMS: readonly Form[] = [
     of: 'a sweep',
     acts: [
       [
-        `client ${BRIEF} -x 1`,
+        `client ${BRIEF} -x 1 --progress counter`,
         {
           ...FAILING,
           '--faults cut': /^1 of \d+: cut/m,
@@ -174,7 +174,11 @@ export const REPLAY_FORMS: readonly Form[] = [
     nightly: [
       ...waits('client --seed a --faults delay'),
       ...limits('client --seed a --faults cut'),
-      [`client --seed a --faults none ${LOSING}`, { '--random 3': /^1 of 3: random/m }, { until: /^1 of/m }],
+      [
+        `client --seed a --faults none ${LOSING} --progress counter`,
+        { '--random 3': /^1 of 3: random/m },
+        { until: /^1 of/m },
+      ],
     ],
   },
   {

@@ -119,7 +119,7 @@ export const RUN_FORMS: readonly Form[] = [
       watched('copier --config in/brief.mjs'),
       [
         "run copier --config in/generated.mjs --seed a --scenario 'kill before Produce invoices' " +
-          '--no-report --shrink-budget 0',
+          '--no-report --shrink-budget 0 --progress counter',
         { '--shrink-budget 3': /(?:copier: (?:confirming|repeating) \S+: (?:kill|no )[^]*?){9}/ },
       ],
     ],

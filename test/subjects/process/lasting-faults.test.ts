@@ -122,7 +122,7 @@ describe.skipIf(process.platform === 'win32')('a real process with harder input'
 
 describe.skipIf(process.platform === 'win32')('a sweep in two threads', NIGHTLY, () => {
   it('tries each experiment once', async () => {
-    const { code, stderr, passes } = await run({}, { instances: 2 }, '--rounds', '20', '--jobs', '2')
+    const { code, stderr, passes } = await run({}, { instances: 2 }, '--rounds', '20', '--jobs', '2', '--verbose')
     expect(code, stderr).toBe(0)
     expect(new Set(passes[0].tried.map(({ round }) => round)).size).toBe(20)
     // The progress line names only the experiments of the first thread.
