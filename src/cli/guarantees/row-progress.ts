@@ -4,7 +4,7 @@ import type { GuaranteeRow } from '../../campaign/guarantee-row.ts'
 import type { RowPhase } from '../../campaign/guarantee-trials.ts'
 import type { CliOutput } from '../output.ts'
 
-type Screen = Pick<CliOutput, 'replacesProgress'> & { progress(text: string, force?: boolean): void }
+type Screen = Pick<CliOutput, 'progress'>
 
 export class RowProgress {
   private readonly rows: number
@@ -13,7 +13,6 @@ export class RowProgress {
   private readonly started = Date.now()
   private rowsDone = 0
   private doing = ''
-  private wasAdding = false
 
   /** `timeMs`: as in `GuaranteesOptions`. */
   constructor(rows: number, timeMs: number, output: Screen) {
@@ -34,9 +33,7 @@ export class RowProgress {
     const time = isAdding ? `${timeSpan(timeMs - elapsedMs)} left` : timeSpan(elapsedMs)
     const doing = `${id}: ${phase}`
     // A run in this thread delays timers, so a terminal must get a new phase at once.
-    const isNew = output.replacesProgress ? doing !== this.doing : isAdding && !this.wasAdding
-    output.progress(`${rowsDone}/${count(rows, 'row')}, ${time}; ${doing}`, isNew)
+    output.progress(`${rowsDone}/${count(rows, 'row')}, ${time}; ${doing}`, doing !== this.doing)
     this.doing = doing
-    this.wasAdding = isAdding
   }
 }

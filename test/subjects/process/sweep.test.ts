@@ -89,7 +89,7 @@ describe.skipIf(process.platform === 'win32')('real processes', LONG, () => {
 
   it('that commit first end a campaign with -x 1 and only kills; the token and the folder replay that', async () => {
     const folder = projectWith(['commits-first', 'commits-first'], { name: 'simulated', entry: COPIER[1], feeds })
-    const flags = '-x 1 --faults kill --add-reporter line'.split(' ')
+    const flags = '-x 1 --faults kill --add-reporter line --progress counter'.split(' ')
     const { code, stderr, failures, sideEffects, passes } = await run(folder, ...flags)
     expect(stderr.match(/^FAIL/gm)).toHaveLength(1)
     expect(stderr).toMatch(/^FAIL[^]*^a: repeating/m)
