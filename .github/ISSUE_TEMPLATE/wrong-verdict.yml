@@ -6,7 +6,7 @@ body:
     attributes:
       label: Replay token
       description: >-
-        Paste the `repro` line of the failure. If there is none, paste your command with its base seed.
+        Paste the token of the failure, which `npx trial report --token` prints. If there is none, paste your command with its base seed.
         A token that begins with r1- and was made by version 0.1.0 may contain the secret path of a URL.
       render: shell
     validations:

@@ -1,17 +1,15 @@
 /**
- * Chooses the replay command to print. A person at a terminal gets a short id in place of the token. Pipes and CI get
- * the command that works anywhere, because their reader may be on another machine.
+ * Chooses the replay command to print. A person at a terminal gets the short id of a stored run in place of its token.
+ * Pipes and CI get the command that works anywhere, because their reader may be on another machine.
  */
 import { basename, dirname, resolve } from 'node:path'
 import { isToken } from '../base/token-form.ts'
 import { commandName, pathHere, trialCommand } from '../replay/shell-command.ts'
-import { rememberToken } from '../run-store/short-ids.ts'
+import { shortIdOf } from '../run-store/short-ids.ts'
 import { DEFAULT_OUT } from '../run-store/write-artifacts.ts'
 import type { CliOutput } from './output.ts'
 
 interface Replayable {
-  /** The command that works anywhere. By default it has only the token. */
-  readonly command?: string | undefined
   readonly token: string | null | undefined
   /** The path of the HTML report, if there is one. */
   readonly report: string | null | undefined
@@ -20,9 +18,9 @@ interface Replayable {
 type Reader = Pick<CliOutput, 'columns'>
 
 export function replayCommand(run: Replayable, output: Reader): string {
-  const { command, token, report } = run
+  const { token, report } = run
   const names = token ? [token] : report ? runArguments(report) : []
-  return withReplayCommand(command ?? trialCommand('replay', ...names), run, output)
+  return withReplayCommand(trialCommand('replay', ...names), run, output)
 }
 
 /** Shortens the replay command within a text. The flags after its token, such as `--config`, stay. */
@@ -43,10 +41,8 @@ export function printTokenHint(run: Replayable, output: CliOutput): void {
 
 /** The arguments that stand for the token; undefined if the reader gets the token itself. */
 function shortArguments({ token, report }: Replayable, { columns }: Reader): string[] | undefined {
-  if (columns === undefined || !token) return undefined
-  const [runId, ...outFlags] = report ? runArguments(report) : []
-  const id = rememberToken(token, report ? dirname(report) : undefined) ?? (isToken(token) ? runId : undefined)
-  return id === undefined ? undefined : [id, ...outFlags]
+  if (columns === undefined || !token || !report) return undefined
+  return isToken(token) ? runArguments(report) : runArguments(report).with(0, shortIdOf(token))
 }
 
 /** The arguments by which commands find the stored run of this page. */

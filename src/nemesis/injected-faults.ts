@@ -20,7 +20,7 @@ export interface FiredFault {
   readonly setting?: { readonly name: string; readonly of: string }
   /** Further hosts that it concerns, such as all that a network partition cuts off. */
   readonly involved?: readonly string[]
-  /** It has only aimed another fault, whose sentences tell of both (holds.ts). */
+  /** The fault is a hold that aims another fault, whose sentences describe both (holds.ts). */
   readonly isHold?: true
 }
 

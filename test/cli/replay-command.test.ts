@@ -1,8 +1,8 @@
 /** Tests the short replay command of a terminal, and the token that works everywhere else. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
-import { afterAll, afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { replayCommand } from '../../src/cli/replay-command.ts'
+import { afterAll, expect, it } from 'vitest'
+import { withReplayCommand } from '../../src/cli/replay-command.ts'
 import { findSource } from '../../src/replay/run/find-target.ts'
 import { trialCommand } from '../../src/replay/shell-command.ts'
 import { LONG, NIGHTLY } from '../long.ts'
@@ -10,33 +10,31 @@ import tokens from '../released/ccbae3c2/tokens.json' with { type: 'json' }
 import { emptyFolder, MAIN, paste, removeFolders, trial } from './run-cli.ts'
 import { QUICK, speakerConfig } from './speaker.ts'
 
-beforeEach(() => void vi.stubEnv('XDG_CACHE_HOME', emptyFolder()))
-afterEach(() => void vi.unstubAllEnvs())
 afterAll(removeFolders)
 
 const TERMINAL = { columns: 120 }
-const released = (prefix: string): string => tokens.runs.find(({ run }) => run.startsWith(prefix))!.run
+const OUT = 'test/released/ccbae3c2/project/runs'
 const field = (label: string, text: string): string => new RegExp(`^ {2}${label} +(.*)`, 'm').exec(text)![1]!
 
 it.each([
-  ['a simulation', 'replay', released('t5'), ['--config', 'a b.ts']],
-  ['real processes', 'replay', released('r2-'), ['--', 'python', 'main.py']],
-  ['a client', 'client', tokens.client, ['--producer', 'node a.js']],
-])('the id of %s stands for its token, although no report exists', (_, name, token, flags) => {
+  ['a simulation', 'test/released/f946f5e9/project/runs/unseen', 'replay', ['--config', 'a b.ts']],
+  ['real processes', `${OUT}/copier`, 'replay', ['--', 'python', 'main.py']],
+  ['a client', `${OUT}/client`, 'client', ['--producer', 'node a.js']],
+])('only a terminal gets an id for the token of %s, and only if the run is stored', async (_, folder, name, flags) => {
+  const [out, report] = [dirname(folder), join(folder, 'report.html')]
+  const token = / ([trc]\d[\w-]{40,})/.exec(readFileSync(join(folder, 'summary.md'), 'utf8'))![1]!
   const command = trialCommand(name, token, ...flags)
-  for (const report of [null, `unwritten/${token.slice(0, 12)}/report.html`]) {
-    const short = replayCommand({ command, token, report }, TERMINAL)
-    const id = / replay (\w{12}) /.exec(short)![1]!
-    expect(short).toBe(trialCommand('replay', id, ...(report === null ? [] : ['--out', 'unwritten']), ...flags))
-    expect(findSource(id, [], expect.fail)).toBe(token)
-    expect(replayCommand({ command, token, report }, { columns: undefined })).toBe(command)
-  }
+  const short = withReplayCommand(command, { token, report }, TERMINAL)
+  const id = / replay (\w{1,12}) /.exec(short)![1]!
+  expect(short).toBe(trialCommand('replay', id, '--out', out, ...flags))
+  expect([findSource(id, [out], expect.fail), findSource(id, [], expect.fail)]).toEqual([token, id])
+  expect((await trial(emptyFolder(), 'report', id, '--out', resolve(out), '--token')).stdout).toBe(`${token}\n`)
+  expect(withReplayCommand(command, { token, report: null }, TERMINAL)).toBe(command)
+  expect(withReplayCommand(command, { token, report }, { columns: undefined })).toBe(command)
 })
 
-it('a terminal gets the token if it can be kept nowhere', () => {
-  vi.stubEnv('XDG_CACHE_HOME', MAIN)
-  const token = released('t5')
-  expect(replayCommand({ token, report: null }, TERMINAL)).toBe(trialCommand('replay', token))
+it.each(['copier', 'client'])('the name of the folder %s stands for its recording', name => {
+  expect(findSource(name, [OUT], expect.fail)).toBe(join(OUT, name))
 })
 
 it('the command at a terminal replays the failure and leads to the token that CI gets', LONG, async () => {
@@ -47,7 +45,7 @@ it('the command at a terminal replays the failure and leads to the token that CI
   const found = await atTerminal(`node '${MAIN}' run ${QUICK.join(' ')} --no-shrink --out kept --config own.ts`)
   const command = field('replay', found.stdout)
   expect(command).toMatch(/ replay t5\w{10} --out kept --config own\.ts$/)
-  const replayed = await atTerminal(`${command} --no-report`)
+  const replayed = await atTerminal(command)
   expect(replayed).toMatchObject({ code: 1, stdout: expect.stringMatching(/^FAIL wrong-word/) })
   const token = (await paste(cwd, field('token', replayed.stdout))).stdout.trim()
   expect(token).toMatch(/^t5\w{100,}$/)

@@ -22,7 +22,7 @@ import { incompleteSweep } from '../run/totals-line.ts'
 const COLORS = { valid: 'green', invalid: 'red', unknown: 'yellow' } as const
 
 export async function testClient(request: LibraryRequest, reporters: Reporters, output: CliOutput): Promise<ExitCode> {
-  const print = ({ text, report }: ReportedFailure): void => printFailure({ text, token: null, report }, output)
+  const print = (failure: ReportedFailure): void => printFailure(failure, output)
   const interrupt = onInterrupt(output, 'interrupted: stopping the processes')
   if (request.faultWarning !== undefined) output.warn(`warning: ${request.faultWarning}`)
   const roles = request.programs.map(({ name }) => name).join(' and ')

@@ -17,8 +17,7 @@ import { TrialError } from '../../base/trial-error.ts'
 import { REPLAYED_WORKLOADS, WORKLOADS } from '../../../workloads/index.ts'
 import { findConfigFile, loadConfig } from '../../trial/input/load-config.ts'
 import { readPlanFile } from '../../trial/input/plan-file.ts'
-import { recallToken } from '../../run-store/short-ids.ts'
-import { pathHere } from '../../replay/shell-command.ts'
+import { findShortId } from '../../run-store/short-ids.ts'
 import { printVerdict } from '../print-failure.ts'
 import { printTokenHint } from '../replay-command.ts'
 import { takesRuns } from '../arrange-words.ts'
@@ -91,17 +90,13 @@ function chosenFormats({ reporter, format, write }: ReportFlags) {
 
 /** @throws TrialError('input') */
 async function printToken(name: string, flags: ReportFlags, output: CliOutput): Promise<ExitCode> {
-  const token = recallToken(name)?.token ?? tokenOfReport(await findReport(name, flags, output))
+  const { model, folder } = readReport(await findReport(name, flags, output))
+  // The plan file of a recording has the token that starts the real processes again.
+  const token = model.reproduce.token ?? readPlanFile(join(folder, PLAN_FILE)).experiment
   if (token === undefined)
     throw new TrialError('input', `the run '${name}' has no token`, `share its folder, or pin its ${PLAN_FILE}`)
   output.row(token)
   return ExitCode.Valid
-}
-
-/** The plan file of a recording has the token that starts the real processes again. */
-function tokenOfReport(run: string): string | undefined {
-  const { model, folder } = readReport(run)
-  return model.reproduce.token ?? readPlanFile(join(folder, PLAN_FILE)).experiment
 }
 
 /** Without a browser it prints the path of the page. @throws TrialError('input') */
@@ -123,12 +118,9 @@ async function findReport(
   // A stored report can be printed even if the config file has a mistake.
   const config = file === undefined ? {} : await loadConfig(file).catch(() => ({}))
   const folders = foldersOfRuns(out, config)
-  const found = storedRun(isToken(name) ? folderOfToken(name) : name, folders)
+  const found = storedRun(isToken(name) ? folderOfToken(name) : name, folders) ?? findShortId(name, folders)?.folder
   if (found !== undefined) return found
-  const recalled = recallToken(name)
-  if (recalled?.folder !== undefined && existsSync(recalled.folder)) return pathHere(recalled.folder)
-  if (!isToken(name) && recalled === undefined)
-    return existsSync(name) ? name : (findSeed(name, folders, text => output.warn(text))?.run ?? name)
+  if (!isToken(name)) return existsSync(name) ? name : (findSeed(name, folders, text => output.warn(text))?.run ?? name)
   throw new TrialError(
     'input',
     `no report of this token is kept in '${folders.join("' or '")}'`,

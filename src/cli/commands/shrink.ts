@@ -64,7 +64,8 @@ function summaryOf({ before, after, executions, cutShort }: ShrunkFailure): stri
     .filter(part => after[part] !== before[part])
     .map(part => `${part} from ${before[part]} to ${after[part]}`)
   const outcome = changes.length === 0 ? 'the plan has kept its size' : `reduced ${changes.join(', ')}`
-  return `${count(executions, 'execution')}: ${outcome}${cutShort ? '; cut short, so try a larger --shrink-budget' : ''}`
+  const advice = cutShort ? '; cut short, so try a larger --shrink-budget' : ''
+  return `${count(executions, 'execution')}: ${outcome}${advice}`
 }
 
 async function shrinkPlan(input: string, flags: ShrinkFlags, output: CliOutput): Promise<ExitCode> {
@@ -116,6 +117,7 @@ async function shrinkPlan(input: string, flags: ShrinkFlags, output: CliOutput):
   output.note(summaryOf(failure))
   if (file !== undefined) output.attempt(() => writeWhole(file, toJson(planFileOf(run))))
   const whatIf = isKept ? undefined : await runWhatIf(run, workload)
-  output.attempt(() => write(whatIf))
+  // A terminal has shown only the id of the run, which names nothing without its folder.
+  if (!output.attempt(() => write(whatIf)) && output.columns !== undefined) output.row(model.reproduce.command)
   return finding.status === 'bad' ? ExitCode.Invalid : ExitCode.Valid
 }

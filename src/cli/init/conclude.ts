@@ -23,7 +23,7 @@ export interface Conclusion {
   readonly answer: string
   /** The main file of the program. */
   readonly main: string
-  /** Their secrets are masked already. */
+  /** The caller has masked the secrets in these facts. */
   readonly facts: readonly string[]
   readonly evidence: readonly string[]
   readonly warnings?: readonly string[] | undefined

@@ -42,7 +42,7 @@ export function summarise(outcome: CampaignOutcome, { showsMarks, page }: Summar
   output.line(totalsOf(outcome))
 }
 
-/** `trial explain` has the link of a Kafka issue, but not that of a client's bug. */
+/** `trial explain` has the link of a Kafka issue, but no link for a client's bug. */
 function knownLines({ known, unlistedKnown = {} }: CampaignOutcome, isVerbose: boolean): readonly string[] {
   return [...groupBy(known, sourceOf)].map(([source, findings]) => {
     const issues = [...groupBy(findings, ({ mend }) => mend)].map(([mend, same]) => {

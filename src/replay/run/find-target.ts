@@ -4,7 +4,7 @@ import type { Workload } from '../../../workloads/contract.ts'
 import { isExperimentToken, isLibraryToken, isToken } from '../../base/token-form.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { findSeed, type FoundSeed, reproductionOfSeed } from '../../run-store/find-seed.ts'
-import { recallToken } from '../../run-store/short-ids.ts'
+import { findShortId } from '../../run-store/short-ids.ts'
 import { storedRun, tokenIn } from '../../run-store/stored-runs.ts'
 import { findReproduction, type Reproduction } from '../reproduction.ts'
 import { supports } from '../../config/service-runtimes.ts'
@@ -31,7 +31,7 @@ export function findSource(name: string, outs: readonly string[], warn: Warn): R
   if (isToken(name) || isExperimentToken(name) || isLibraryToken(name)) return name
   const folder = storedRun(name, outs)
   if (folder !== undefined) return tokenIn(folder) ?? folder
-  return existsSync(name) ? name : (recallToken(name)?.token ?? findSeed(name, outs, warn) ?? name)
+  return existsSync(name) ? name : (findShortId(name, outs)?.token ?? findSeed(name, outs, warn) ?? name)
 }
 
 /** @throws TrialError if the source has no plan that can be read */

@@ -9,7 +9,7 @@ export interface WaitingExperiment {
   readonly ms: Millis
   readonly isLasting: boolean
   readonly isFirstTier: boolean
-  /** It aims at the start of a process, so its run has a single instance. */
+  /** The experiment aims at the start of a process, so its run has a single instance. */
   readonly isOfStart: boolean
 }
 

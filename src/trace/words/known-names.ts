@@ -23,7 +23,7 @@ export interface InjectedFault {
   readonly setting?: { readonly name: string; readonly of: string }
   /** Further hosts that it concerns, such as all that a network partition cuts off. */
   readonly involved?: readonly string[]
-  /** It has only held a message at which another fault was aimed. */
+  /** The fault has only held a message at which another fault was aimed. */
   readonly isHold?: true
 }
 

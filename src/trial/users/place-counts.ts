@@ -107,7 +107,7 @@ function furtherLines(state: readonly SinkCoverage[]): string[] {
   return [...lines, `and ${count(rest.length, 'more sink')}, ${covered} compared; --reporter json lists all`]
 }
 
-/** Of more sinks than this, a summary has only the names. */
+/** With more sinks than this, a summary only names them. */
 const MAX_COUNTED_SINKS = 3
 
 /** The summary of `placeLines`, whose length hardly depends on the number of sinks. */
