@@ -160,8 +160,8 @@ describe('in a clone', () => {
     copyFileSync(join(ROOT, 'test/corpus/kafka-20031-producer-id-twice.trial.json'), join(cwd, "it's lost.trial.json"))
     const first = await trial(cwd, 'replay', "it's lost.trial.json", '--out', '../runs')
     expect(first).toMatchObject({ code: 1, stdout: expect.stringContaining('FAIL lost-write') })
-    expect(command(first)).toMatch(/^node \S+\.js replay 'it'\\''s lost\.trial\.json'$/)
-    expect(await paste(cwd, command(first))).toMatchObject({
+    expect(command(first)).toMatch(/^node \S+\.js replay t5\w{40,}$/)
+    expect(await paste(emptyFolder(), command(first))).toMatchObject({
       code: 1,
       stdout: expect.stringContaining('FAIL lost-write'),
     })

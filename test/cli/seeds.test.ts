@@ -134,9 +134,8 @@ describe('printed seeds and commands', LONG, () => {
       await runTrials({ ...options, workload: 'doomed', config: 'own.config.mjs' }).catch(({ message }) => console.log(message))`
     writeFileSync(join(cwd, 'suite.mjs'), suite)
     const commands = commandsIn((await paste(cwd, `'${process.execPath}' suite.mjs`)).stdout)
-    const seed = commands.at(-1)!.split(' ')[0]!
-    const [first, ...others] = (await trials([...replays(cwd, [seed]), ...replays(copy, commands)])).map(ending)
-    expect(first).toMatchObject({ code: 1, seed })
-    expect(others).toEqual(commands.map(() => first))
+    const endings = (await trials(replays(copy, commands))).map(ending)
+    expect(endings).toMatchObject([{ code: 1 }])
+    expect((await trials(replays(cwd, [endings[0]!.seed!]))).map(ending)).toEqual(endings)
   })
 })

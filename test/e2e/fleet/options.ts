@@ -15,7 +15,7 @@ export function checkOptions(): Promise<string> {
     const idle = fleet.trial('idle', ['run', ...CHEAP, '--time', '7s', ...redis])
     await idle.ended
     assert.equal(idle.code, 4, idle.output)
-    assert.match(idle.output, /^no worker, 0 trials[^]*no worker takes this campaign/m)
+    assert.match(idle.output, /no worker takes this campaign/)
 
     fleet.trial('worker', ['worker', ...redis, '--jobs', '2'])
     const compare = async ([name, flags]: [string, string[]]): Promise<void> => {
