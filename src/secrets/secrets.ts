@@ -4,6 +4,7 @@
  * trace.
  */
 import { unescape } from 'node:querystring'
+import { isSecretName } from './env-file.ts'
 import { formsOf, isRandom, MIN_LENGTH, type SecretForm } from './secret-forms.ts'
 import { followsWord, isInWord, type Spelled, SpellingSearch } from './spellings.ts'
 
@@ -53,12 +54,20 @@ export function masked<T>(value: T): T {
   return masker.mask(value, '') as T
 }
 
+/** Unlike `masked`, it passes over plain words and paths, such as a database's name that a route has too. */
+export function hasCredential(value: unknown): boolean {
+  return masked(value) !== value && new Masker(mayBeCredential).mask(value, '') !== value
+}
+
+const mayBeCredential = ({ name, text }: Secret): boolean =>
+  isSecretName(name) || text.split(/[/._-]/).some(word => isRandom(word) || !/^[a-z]*\d{0,2}$/i.test(word))
+
 class Masker {
   private readonly search: SpellingSearch<Secret>
   /** A message stands in several rows of a trace, and readers know it again by its identity. */
   private readonly copies = new WeakMap<object, unknown>()
 
-  constructor() {
+  constructor(isWanted: (secret: Secret) => boolean = () => true) {
     const shown = [...visible]
     const all = [...names]
       // The state comparison decodes queries and forms, into which a service may have put the value unescaped.
@@ -67,6 +76,7 @@ class Masker {
       )
       .flatMap(([value, name]) => formsOf(value).map(form => ({ ...form, name })))
       .filter(({ text }) => text.length >= MIN_LENGTH && !shown.some(name => name.includes(text)))
+      .filter(isWanted)
     this.search = new SpellingSearch(all.sort((a, b) => b.text.length - a.text.length))
   }
 

@@ -4,7 +4,7 @@ import type { Workload } from '../../../workloads/contract.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { decodeToken, encodeTokenWithinLimits, VIOLATION_BIT, witnessBitsOf } from '../../plan/token/token.ts'
-import { masked } from '../../secrets/secrets.ts'
+import { hasCredential } from '../../secrets/secrets.ts'
 import { buildId } from '../build-id.ts'
 import { planProblem } from './plan-problems.ts'
 import { withFittingTiming } from '../released/fitting-timing.ts'
@@ -28,7 +28,7 @@ export function tokenOf(
   finding: Finding | undefined,
   unfired: readonly number[] = [],
 ): string | undefined {
-  if (plan.served !== undefined || masked(plan.operations) !== plan.operations) return undefined
+  if (plan.served !== undefined || hasCredential(plan.operations)) return undefined
   const pinned: PinnedPlan = unfired.length === 0 ? plan : { ...plan, unfired }
   const content = {
     plan: pinned,

@@ -67,6 +67,19 @@ it('a plan whose input contains a secret has no token', () => {
   expect(tokenOf({ ...plan, operations } as typeof plan, DIGESTS, BAD)).toBeUndefined()
 })
 
+it.each([
+  ['DB_NAME', 'members', 'POST /members', true],
+  ['ACCOUNTS_URL', 'http://accounts:80/api/v1/new-members', 'POST /api/v1/new-members', true],
+  ['DB_PASSWORD', 'swordfish', 'POST /login/swordfish', false],
+  ['HOOK_PATH', '/hooks/9fQ2xLw7Zp', 'POST /hooks/9fQ2xLw7Zp', false],
+  ['ACCOUNT', '4711081542', 'POST /accounts/4711081542', false],
+])('with %s=%s, a plan with %s has a token: %s', (name, value, route, hasToken) => {
+  onTestFinished(forgetSecrets)
+  addSecret(name, value)
+  const operations = [{ id: 0, at: 0, client: 'caller', f: 'request', route }] as const
+  expect(tokenOf({ ...drawn(1), operations }, DIGESTS, BAD) !== undefined).toBe(hasToken)
+})
+
 it('a token names the allowed anomaly that it was made to show', async () => {
   const digests = { events: '0'.repeat(16), history: '0'.repeat(16), eventCount: 1 }
   const plan = { ...drawn(0), operations: [], faults: [] }
