@@ -34,6 +34,8 @@ export type StateEvidence = Partial<RowWriter> & {
   readonly values: readonly ChangedValue[]
   /** Whether a number shows more work than expected, or less. Absent if that is not known. */
   readonly drift?: 'surplus' | 'deficit'
+  /** A lost write would explain the difference. */
+  readonly mayBeStale?: true
   readonly writers: readonly RowWriter[]
   /** The row, with `- ` before each expected value and `+ ` before each actual one. */
   readonly diff: readonly string[]

@@ -6,7 +6,7 @@ import type { SinkChanges } from '../observation/row-history.ts'
 import { changedValues, type RowDifference } from './row-differences.ts'
 
 /** `either`: a total that records move up and down, so that a loss and a repeat look alike. */
-export type Drift = NonNullable<StateEvidence['drift']> | 'either'
+type Drift = NonNullable<StateEvidence['drift']> | 'either'
 
 export interface SinkBehaviour {
   /** What the baseline did to the rows. Undefined for a topic or an endpoint. */

@@ -10,7 +10,7 @@ import { isSumColumn } from '../baseline/summed-fields.ts'
 import type { Sinks } from '../definition/sinks.ts'
 import type { RunObservation } from '../observation/observation.ts'
 import { isStored } from '../traces.ts'
-import { driftOf, isAllowed, type SinkBehaviour } from './allowed-differences.ts'
+import { isAllowed, type SinkBehaviour } from './allowed-differences.ts'
 import { type BatchSuspicion, explainBatches } from './batches.ts'
 import type { StateResult } from './comparison.ts'
 import { hasNoId, type RowDifference, rowsOf, signatureOf } from './row-differences.ts'
@@ -228,7 +228,7 @@ class StateComparison {
         differences: (one, other) => comparer.differences(sink, one, other),
       })
       for (const difference of found.slice(0, MAX_REPORTED)) {
-        const evidence = evidenceOf(sink, difference, driftOf(difference, this.behaviourOf(sink)), { trial, reference })
+        const evidence = evidenceOf(sink, difference, this.behaviourOf(sink), { trial, reference })
         const code = uncertain(difference) ?? (this.batched.get(sink)?.(difference) ? 'batch-unknown' : undefined)
         if (code === undefined) differences.push({ ...evidence, ...this.shortTopics() })
         else unknown ??= { code, text: unknownText(code, evidence, this.sinks) }

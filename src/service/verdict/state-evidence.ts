@@ -1,9 +1,10 @@
 /** Describes a difference of the state: the row, its values, and the steps that wrote it in the reference run. */
 import type { RowWriter, StateEvidence } from '../../../checkers/sinks.ts'
+import { isSameSink } from '../../base/sink-name.ts'
 import { ANY_VALUE, columnsOf } from '../baseline/sink-model.ts'
 import type { RunObservation } from '../observation/observation.ts'
 import type { Trace } from '../traces.ts'
-import type { Drift } from './allowed-differences.ts'
+import { driftOf, type SinkBehaviour } from './allowed-differences.ts'
 import { changedValues, type RowDifference } from './row-differences.ts'
 
 const MAX_COLUMNS = 12
@@ -27,10 +28,16 @@ function stepAt({ position, time }: Trace, { writes, intervals }: RunObservation
   return intervals.flatMap(({ id, from, until }) => (from <= at && at <= until ? id : []))
 }
 
+/** Counts the writes to the sink that may belong to these steps. */
+const countWrites = ({ writes }: RunObservation, place: string, steps: ReadonlySet<number>): number =>
+  writes
+    .filter(({ sink, hasChanged }) => hasChanged && isSameSink(sink, place))
+    .filter(({ ids }) => ids.size === 0 || steps.size === 0 || [...ids].some(id => steps.has(id))).length
+
 export function evidenceOf(
   place: string,
   difference: RowDifference,
-  drift: Drift | undefined,
+  behaviour: SinkBehaviour,
   { trial, reference }: { readonly trial: RunObservation; readonly reference: RunObservation },
 ): StateEvidence {
   const { kind, expected, actual, key } = difference
@@ -43,6 +50,13 @@ export function evidenceOf(
     })
     .sort((a, b) => b.deliveries - a.deliveries || a.id - b.id)
   const values = changedValues(difference)
+  const drift = driftOf(difference, behaviour)
+  const mayBeStale =
+    kind !== 'repeated' &&
+    drift !== 'surplus' &&
+    (values.some(value => value.actual === null || behaviour.changes?.updates.has(value.column)) ||
+      // The history of a row misses an update within the step that has inserted it.
+      countWrites(trial, place, ids) < countWrites(reference, place, ids))
   const { cells } = (actual ?? expected)!
   const equal = columnsOf([(actual ?? expected)!]).filter(
     column => cells.get(column) !== ANY_VALUE && !values.some(value => value.column === column),
@@ -56,6 +70,7 @@ export function evidenceOf(
     row: Object.fromEntries(naming.map(column => [column, cells.get(column) ?? null])),
     values,
     ...(drift !== undefined && drift !== 'either' && { drift }),
+    ...(mayBeStale && { mayBeStale }),
     writers,
     diff: [
       ...equal.slice(0, MAX_COLUMNS).map(column => `${sign} ${column}: ${cells.get(column)}`),

@@ -28,11 +28,11 @@ export function differenceText({ place, difference, row, values }: StateEvidence
   return `${subject}${of} is ${shown(actual)}, expected ${shown(expected)}`
 }
 
-/** One entry for all differences of the sink. Empty if one of them shows less work than the reference run. */
+/** One entry for all differences of the sink. Empty if one of them may show less work than the reference run. */
 export function acceptingLine(sink: string, { differences, unused }: StateResult, sinks: Sinks): string {
   if (unused.includes(sink)) return sinks.line(sink, { role: 'bookkeeping' })
   const own = differences.filter(({ place }) => place === sink)
-  if (own.some(({ difference, drift, shortTopics }) => difference === 'missing' || drift === 'deficit' || shortTopics))
+  if (own.some(one => one.difference === 'missing' || one.drift === 'deficit' || one.mayBeStale || one.shortTopics))
     return ''
   const allowed = own.flatMap(({ difference, drift }): NonNullable<SinkDefinition['allowed']> => {
     if (difference === 'unexpected') return [drift === 'surplus' ? 'handled-twice' : WRONG_STATE]

@@ -87,6 +87,32 @@ describe('a wrong value', () => {
     ])
   })
 
+  it.each<[string, boolean, Handler]>([
+    [
+      'a total that rises and falls',
+      false,
+      ({ n, fault }, world) => world.add('stock', n % 3, fault ? 0 : n % 2 ? 7 : -3),
+    ],
+    ['a missing value', false, ({ id, fault }, world) => world.put('jobs', { key: id, city: fault ? null : 'Rome' })],
+    [
+      'a lost second write',
+      false,
+      ({ id, fault }, world) => {
+        for (const status of fault ? ['new'] : ['new', 'paid']) world.put('jobs', { key: id, status })
+      },
+    ],
+    [
+      'columns that record faults',
+      true,
+      ({ id, fault }, world) => world.put('jobs', { key: id, retries: fault ? 1 : 0, error: fault ?? null }),
+    ],
+  ])('from %s comes with an entry that ignores it: %s', async (_, isOffered, handle) => {
+    expect(await verdictOf({ handle }, withFault(4, 'crash'))).toMatchObject({
+      outcome: 'wrong-state',
+      evidence: { accept: isOffered ? expect.stringContaining('ignore') : '' },
+    })
+  })
+
   it('is found in the second copy of a record that may repeat', async () => {
     const handle: Handler = ({ id, fault }, world) => world.send('bills', { id, tax: fault ? 0 : 19 })
     expect(await outcomeOf({ handle, allowed: ['handled-twice'] }, [...SIX, 2])).toBe('valid')
