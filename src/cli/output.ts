@@ -66,6 +66,7 @@ export interface OutputFlags {
 export class CliOutput {
   /** Whether details follow the answer. */
   readonly verbose: boolean
+  readonly isCi = !['', '0', 'false'].includes(process.env['CI'] ?? '')
   /** The width of the terminal at which a person reads the output; undefined for pipes, files and CI. */
   readonly columns: number | undefined
   private readonly colour: boolean
@@ -82,8 +83,7 @@ export class CliOutput {
 
   constructor(options: OutputFlags = {}) {
     const wanted = options.color ?? 'auto'
-    const isCi = !['', '0', 'false'].includes(process.env['CI'] ?? '')
-    this.columns = process.stdout.isTTY === true && !isCi ? process.stdout.columns || 80 : undefined
+    this.columns = process.stdout.isTTY === true && !this.isCi ? process.stdout.columns || 80 : undefined
     this.quiet = options.quiet === true
     this.verbose = options.verbose === true
     this.showsProgress = !this.quiet && options.progress !== 'none'

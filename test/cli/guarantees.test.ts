@@ -13,7 +13,7 @@ import { RowProgress } from '../../src/cli/guarantees/row-progress.ts'
 import { issuesNote } from '../../src/cli/guarantees/table-notes.ts'
 import { storedPlans } from '../../src/campaign/stored-plans.ts'
 import { LONG, NIGHTLY } from '../long.ts'
-import { emptyFolder, paste, removeFolders, trial } from './run-cli.ts'
+import { emptyFolder, MAIN, paste, removeFolders, trial } from './run-cli.ts'
 
 afterAll(removeFolders)
 
@@ -141,7 +141,7 @@ it.each(['--seed=1', '--time=1s'])('searches and makes what-if runs with %s', NI
 
 it('writes a page that links to the witness, and prints a command that replays it', LONG, async () => {
   const cwd = emptyFolder()
-  const { code, stdout } = await trial(cwd, 'guarantees', '--row', 'acks-1', '--json', 'results.json')
+  const { code, stdout } = await paste(cwd, `CI= node '${MAIN}' guarantees --row acks-1 --json results.json`)
   const { page, met, rows } = JSON.parse(readFileSync(join(cwd, 'results.json'), 'utf8'))
   expect([code, met]).toEqual([0, 1])
   expect(rows).toMatchObject([
@@ -163,4 +163,10 @@ it('writes a page that links to the witness, and prints a command that replays i
     code: 1,
     stdout: expect.stringContaining(rows[0].witness.token),
   })
+})
+
+it('prints a command in CI that works on another machine', NIGHTLY, async () => {
+  const { stdout } = await paste(emptyFolder(), `CI=true node '${MAIN}' guarantees --row acks-1`)
+  const command = /^ {2}replay +(.*)/m.exec(stdout)![1]!
+  expect(await paste(emptyFolder(), `XDG_CACHE_HOME='${emptyFolder()}' ${command}`)).toMatchObject({ code: 1 })
 })

@@ -291,6 +291,7 @@ function pageOf(
 function runToReplay(
   outcomes: readonly RowOutcome[],
   reports: RowReports,
+  isCi = false,
 ): { label: string; report: string; token: string | undefined } | undefined {
   const stored = outcomes.filter(({ row }) => reports.pageOf(row) !== undefined)
   // A broken guarantee matters more than any witness, and the witness of a known issue more than the others.
@@ -299,8 +300,8 @@ function runToReplay(
     stored.find(one => one.row.knownIssue !== undefined) ??
     stored[0] ??
     {}
-  // A log needs the token of a violation. An expected counterexample is the same on every machine.
-  const token = verdict === 'broken' ? witness?.token : undefined
+  // A token takes several lines, so an expected counterexample gets it only where the reader lacks the run folder.
+  const token = verdict === 'broken' || isCi ? witness?.token : undefined
   return row && { label: row.label, report: reports.pageOf(row)!, token }
 }
 
@@ -325,7 +326,7 @@ function printDetails(
 type Fields = Readonly<Record<string, string | undefined>>
 
 function nextSteps(outcomes: readonly RowOutcome[], reports: RowReports, output: CliOutput): Fields {
-  const run = runToReplay(outcomes, reports)
+  const run = runToReplay(outcomes, reports, output.isCi)
   const comment = (text: string): string => output.style('dim', `  # ${text}`)
   return {
     replay: run && replayCommand(run, output) + comment(run.label),
