@@ -3,7 +3,7 @@ import { readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { LONG } from '../long.ts'
-import { emptyFolder, removeFolders, trial, trials } from './run-cli.ts'
+import { emptyFolder, MAIN, paste, removeFolders, trial, trials } from './run-cli.ts'
 
 afterAll(removeFolders)
 
@@ -49,7 +49,11 @@ describe('trial client', () => {
 console.log = line => (line.includes('record_data') && JSON.parse(line).offset === 3) || log(line)\n`
     const folder = project(dropsOne + ADAPTER)
     const consumer = ['--consumer', 'node main.mjs consumer']
-    const { code, stdout } = await trial(folder, 'client', ...consumer, '--faults', 'none', '--reporter', 'json')
+    writeFileSync(join(folder, 'terminal.cjs'), 'process.stdout.isTTY = true')
+    const atTerminal = `CI= XDG_CACHE_HOME='${emptyFolder()}' node -r ./terminal.cjs '${MAIN}' client`
+    const flags = `--consumer '${consumer[1]}' --faults none --reporter json`
+    const { code, stdout, stderr } = await paste(folder, `${atTerminal} ${flags}`)
+    expect(stderr).toMatch(/ replay c1\w{10} --consumer /)
     expect({ code, ...JSON.parse(stdout) }).toMatchObject({ code: 1, cases: [{ anomaly: 'poll-skip' }] })
     const { run, verdict, reproduce } = modelIn(folder)
     expect(verdict).toMatchObject({ anomaly: 'poll-skip', causes: [{ code: 'client-library' }] })
