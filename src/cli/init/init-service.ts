@@ -16,6 +16,7 @@ import { composeWarnings } from '../../init/parsers/compose.ts'
 import { progressOf } from '../../init/progress.ts'
 import { openProject } from '../../init/project.ts'
 import { repositoryOf } from '../../service/project-files.ts'
+import { ON_PURPOSE } from '../../service/verdict/record-findings.ts'
 import { masked } from '../../secrets/secrets.ts'
 import { takesRequests, withRequests, withResponders } from '../../init/requests/complete-service.ts'
 import { findServices, type FoundService, NATIVE_CLIENT, serviceOfFile } from '../../init/survey.ts'
@@ -245,7 +246,7 @@ function confirmed(tried: TriedService, inputs: string, output: CliOutput) {
   const evidence = [
     ...(sideEffects !== undefined && hasDetails ? placeLines(sideEffects).map(line => `  ${line}`) : []),
     ...(works ? [] : logLines(log)),
-    ...(topic === undefined ? [] : [`If that is no loss, write in the feed ${topic}:`, '  checked: false,']),
+    ...(topic === undefined ? [] : [ON_PURPOSE]),
   ]
   return { isReady: works, answer, facts, evidence }
 }

@@ -17,7 +17,7 @@ export interface CheckedRun {
   readonly steps: readonly CheckedStep[]
   readonly baseline: ServiceBaseline
   readonly sinks: Sinks
-  /** The run had no fault, so the service may drop records on purpose. Only then is the user told how to accept it. */
+  /** The run had no fault, so the service may drop records on purpose. Only then is the user told what to do then. */
   readonly isFaultFree?: boolean
 }
 
@@ -71,7 +71,7 @@ function hasEndedIn(topic: string, id: number, { writes, errors }: RunObservatio
 }
 
 /** A sink that has the record only after a fault may be a dead-letter sink. The user decides that. */
-function lineForLoss({ id, results, intermediate, missed }: CheckedStep, checked: CheckedRun): string {
+function lineForLoss({ id, results, intermediate, missed, hasResult }: CheckedStep, checked: CheckedRun): string {
   const { run, baseline, sinks, isFaultFree } = checked
   const used = new Set(baseline.used.map(sink => sinks.endpointOf(sink)))
   const unread = run.undeclared.filter(sink => isTopic(sink) && !run.intermediate.has(sink))
@@ -81,7 +81,8 @@ function lineForLoss({ id, results, intermediate, missed }: CheckedStep, checked
     ...[...intermediate.keys()].filter(topic => hasEndedIn(topic, id, run)),
   ].find(sink => !used.has(sink))
   if (other !== undefined) return sinks.line(other, { role: 'dead-letter' })
-  if (isFaultFree !== true) return ''
+  // An entry for records that a filter drops would also accept every record that a fault loses.
+  if (isFaultFree !== true || !hasResult) return ''
   const lacking = new Set(missed.map(sink => sinks.endpointOf(settingsName(sink, baseline))))
   // Any other entry would make an intermediate topic a result, in which repeats fail.
   return [...lacking]

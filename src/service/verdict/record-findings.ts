@@ -6,7 +6,9 @@ import { isTopic } from '../observation/locate-steps.ts'
 import type { LoggedInput, ObservedStep, RunObservation } from '../observation/observation.ts'
 import type { CheckedStep, RepeatedEffect } from './check-ids.ts'
 
-const ON_PURPOSE = 'If the service drops such records on purpose, set `checked: false` for their feed and add `sinks`.'
+/** With `checked: false` the sweep would aim no fault at the feed, and `allowed` would accept real losses too. */
+export const ON_PURPOSE =
+  "If the service drops such records on purpose, leave them out of the feed's `value` or `samples`."
 const MAX_NAMED = 4
 export const NEW_GROUP = 'skipped-by-new-group'
 

@@ -39,11 +39,11 @@ describe.each([true, false])('the ids, with `sinks`: %s,', hasSinks => {
     expect(await outcome({ handle: twice }, [1, 2])).toBe('handled-twice')
   })
 
-  it.each([true, false])('say how to accept a loss only in a run without faults: %s', async isFaultFree => {
+  it.each([true, false])('offer no entry that accepts a dropped record, without faults: %s', async isFaultFree => {
     const handle: Handler = (one, world) => one.fault === undefined && bills(one, world)
     const { findings } = await verdictOf({ handle, isFaultFree }, FAULT, hasSinks)
-    expect(findings).toMatchObject([{ evidence: { accept: isFaultFree ? expect.stringContaining('allowed') : '' } }])
-    expect(findings[0]!.because!.includes('checked: false')).toBe(isFaultFree)
+    expect(findings).toMatchObject([{ evidence: { accept: '' } }])
+    expect(findings[0]!.because!.includes('`samples`')).toBe(isFaultFree)
   })
 
   it('show a result that is lost behind a marker, and account for it', async () => {
