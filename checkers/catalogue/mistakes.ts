@@ -87,13 +87,11 @@ export const MISTAKES = {
     evidence: 'The work was done, its offset was not committed yet, and the next delivery did it again.',
     fix:
       'Kafka delivers at least once. Make the work idempotent (a unique key, an idempotency key), or use a ' +
-      "transaction. Only if a repetition does no harm, accept it with `allowed: ['handled-twice']`.",
+      'transaction.',
   },
   'retried-write': {
     evidence: 'A write took effect without a successful response, and the process repeated it within one delivery.',
-    fix:
-      'Make the retry idempotent (an idempotent producer, a unique key, an idempotency key). Only if a ' +
-      "repetition does no harm, accept it with `allowed: ['handled-twice']`.",
+    fix: 'Make the retry idempotent (an idempotent producer, a unique key, an idempotency key).',
   },
   'applied-twice': {
     evidence: 'A value shows too much work, and the write for one record was repeated by a redelivery or a retry.',

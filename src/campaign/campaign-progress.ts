@@ -70,7 +70,8 @@ export class CampaignProgress {
 
   line({ trials, invalid, unknown }: Counts): string {
     const { planned, maxFailures } = this.limits
-    const left = this.remainingMs(trials)
+    // After enough failures a campaign only goes on for a while to look for worse ones.
+    const left = maxFailures > 0 && invalid >= maxFailures ? undefined : this.remainingMs(trials)
     const runs = [...this.shrinking.values()].reduce((sum, executions) => sum + executions, 0)
     const parts = [
       this.workers,

@@ -49,13 +49,15 @@ export function reasonOf(workload: string, finding: Finding, cause?: string): st
   const { anomaly, guarantee, status } = finding
   // A total that is too high has another cause than one that is too low.
   const { drift } = builtInEvidence(finding)
+  // Numbers do not tell failures apart, but titles write this one as a word.
+  const title = finding.title.replace(/\b\d+ times\b/g, 'twice')
   return [
     workload,
     anomaly,
     guarantee ?? '-',
     status,
     ...(finding.isClusterBug === true ? ['cluster'] : []),
-    ...(isOfUser(workload, finding) ? [ownReason(finding)] : []),
+    ...(isOfUser(workload, finding) ? [ownReason({ ...finding, title })] : []),
     ...(drift === undefined ? [] : [drift]),
     ...(cause === undefined ? [] : ['by', cause]),
   ].join(' ')

@@ -31,6 +31,15 @@ it('gives no estimate while a failure is shrunk, and leaves that time out afterw
   expect(finish(1, 60_000)).toEqual(['running', 7_700])
 })
 
+it('gives no estimate for all trials when the failures will end the campaign sooner', () => {
+  const { progress, finish } = campaign({ maxFailures: 2 })
+  finish(20, 100)
+  expect([1, 2].map(invalid => progress.line({ trials: 20, invalid, unknown: 0 }).includes('8 s'))).toEqual([
+    true,
+    false,
+  ])
+})
+
 it('follows trials that become faster', () => {
   const { finish } = campaign()
   finish(20, 500)

@@ -99,11 +99,13 @@ describe('a lost record', LONG, () => {
 describe('a repeated record', LONG, () => {
   const afterAll = { when: { at: 6_000_000 }, action: KILL }
 
-  it('may be allowed if a kill came between the write and its commit; the story finds an id in a header', async () => {
+  it('needs idempotence if a kill came between the write and its commit; its id may be in a header', async () => {
     const { anomaly, causes, story } = await run('in-header', [{ when: sent(ApiKey.Produce, 3, 100), action: KILL }])
     expect({ anomaly, causes }).toMatchObject({
       anomaly: 'handled-twice',
-      causes: [{ code: 'not-idempotent', fix: expect.stringContaining('allowed'), evidence: { place: 'topic bills' } }],
+      causes: [
+        { code: 'not-idempotent', fix: expect.stringContaining('idempotent'), evidence: { place: 'topic bills' } },
+      ],
     })
     expect(story).toContain('bills-0 at offset 3')
   })

@@ -10,7 +10,7 @@ import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'
 import { runAttributed } from '../../src/trial/attribution/attribute-findings.ts'
 import { type ShrunkFailure, shrinkFailure } from '../../src/trial/shrink-failure.ts'
-import { sameReason, shapeOf } from '../../src/trial/same-failure.ts'
+import { reasonOf, sameReason, shapeOf } from '../../src/trial/same-failure.ts'
 import { firstBad } from '../../src/trial/trial-result.ts'
 import { LONG } from '../long.ts'
 
@@ -116,6 +116,13 @@ describe('two findings have the same reason', () => {
     expect(same({}, { title: 'Order 17 was refused: NOT_COORDINATOR.' })).toBe(false)
     expect(same({}, { anomaly: 'twice' })).toBe(false)
     expect(shapeOf('saw 3 of 10: 1 2 3, id 0f9c2d1e-aaaa')).toBe(shapeOf('saw 1 of 4: 7, id 11112222-bbbb'))
+  })
+
+  it('in a campaign, however often a record is repeated in one sink', () => {
+    const reason = (times: string, place: string): string =>
+      reasonOf('mine', finding({ title: `Record 4 was handled ${times}: it is there ${times}.`, evidence: { place } }))
+    expect(reason('3 times', 'topic a')).toBe(reason('twice', 'topic a'))
+    expect(reason('3 times', 'topic b')).not.toBe(reason('twice', 'topic a'))
   })
 
   it('when a check names records by their default values, with a key or without', () => {

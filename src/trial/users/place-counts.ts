@@ -130,7 +130,7 @@ export function checkedParts(counts: PlaceCounts): { checked: string[]; notCheck
     names.length === 0 ? [] : [before + shortList(names, MAX_COUNTED_SINKS) + after]
   return {
     checked: [
-      ...part('', full, `: all ${inputsOf(counts)}`),
+      ...part('', full, `: ${records === 1 ? '' : 'all '}${inputsOf(counts)}`),
       ...partial.map(place => {
         const why = place.isRequired ? absenceText(place, records).slice('; '.length) : 'not required'
         return `${place.place}: ${place.reached} of ${inputsOf(counts)} (${why})`
