@@ -17,10 +17,10 @@ interface Replayable {
 
 type Reader = Pick<CliOutput, 'columns'>
 
+/** The run must have a token or a report. */
 export function replayCommand(run: Replayable, output: Reader): string {
   const { token, report } = run
-  const names = token ? [token] : report ? runArguments(report) : []
-  return withReplayCommand(trialCommand('replay', ...names), run, output)
+  return trialCommand('replay', ...(shortArguments(run, output) ?? (token ? [token] : runArguments(report!))))
 }
 
 /** Shortens the replay command within a text. The flags after its token, such as `--config`, stay. */

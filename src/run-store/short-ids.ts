@@ -5,11 +5,10 @@
 import { createHash } from 'node:crypto'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { isShortId } from '../base/token-form.ts'
 import { PLAN_FILE } from '../replay/failure-report.ts'
 import type { PlanFile } from '../trial/input/plan-file.ts'
 import { orNone } from './seed-log.ts'
-
-const SHORT_ID = /^[rc]\d[\da-f]{10}$/
 
 /** The id is a hash, because the tokens of one service all begin alike. */
 export const shortIdOf = (token: string): string =>
@@ -17,7 +16,7 @@ export const shortIdOf = (token: string): string =>
 
 /** @param outs the folders in which runs are kept */
 export function findShortId(id: string, outs: readonly string[]): { folder: string; token: string } | undefined {
-  if (!SHORT_ID.test(id)) return undefined
+  if (!isShortId(id)) return undefined
   for (const folder of outs.flatMap(out => orNone(() => readdirSync(out)).map(name => join(out, name)))) {
     const [token] = orNone(() => [(JSON.parse(readFileSync(join(folder, PLAN_FILE), 'utf8')) as PlanFile).experiment])
     if (typeof token === 'string' && shortIdOf(token) === id) return { folder, token }

@@ -158,7 +158,7 @@ export async function shrinkFailure(failed: FailedTrial, options: ShrinkFailureO
 /** Shrinking keeps the partitions of workloads with users' code, because scripts may name any of them. */
 const isNeededByScripts = ({ kind }: Element): boolean => kind === 'partition'
 
-/** A service fails by a kill, at most behind a delay of the network. A third fault mostly shifts another's time. */
+/** A service fails by a kill, possibly after a network delay. A third fault mostly changes only the timing. */
 const FEW_FAULTS_OF_SERVICE = 2
 
 /** So many executions of a budget are kept for the settings, and at most a quarter of it. */

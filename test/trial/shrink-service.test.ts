@@ -74,6 +74,6 @@ it('does not take a record that a filter drops for the lost one', NIGHTLY, async
   const { plan, original, executions } = await shrunk({ fault: 'kill', before: 'POST /archive', nth: 3 })
   expect(kindsOf(plan)).toEqual(['http-error', 'crash'])
   expect(executions).toBeLessThanOrEqual(8)
-  const calm = await runTrial({ ...original, faults: [] }, workload, { stateCheck: 'unconfirmed-ids' })
-  expect(firstBad(calm)?.anomaly).toBe('never-handled')
+  const faultless = await runTrial({ ...original, faults: [] }, workload, { stateCheck: 'unconfirmed-ids' })
+  expect(firstBad(faultless)?.anomaly).toBe('never-handled')
 })

@@ -34,7 +34,7 @@ export const usersOf = (groups: ReadonlySet<number>): ReadonlySet<number> =>
     }),
   )
 
-/** What this process and its descendants use, with the processor time of those that have ended. Only Linux tells it. */
+/** On Linux, what this process and its descendants use. The processor time includes descendants that have ended. */
 export function ownUse(): { readonly processorMs: number; readonly bytes: number } | undefined {
   const rows = process.platform === 'linux' ? livingProcesses() : undefined
   if (rows === undefined) return undefined

@@ -10,7 +10,7 @@ import { VERDICTS } from './matrix-rows.ts'
 
 /** In a narrower terminal the last column would be too narrow to read. */
 const MIN_SEEN_COLUMNS = 20
-/** Without the last column, only these outcomes have its text below their row. The others speak for themselves. */
+/** Without the last column, these outcomes get their reason on a line below the row. */
 const NEED_A_REASON: readonly MatrixVerdict[] = [VERDICTS.broken, VERDICTS.unproven]
 const GAP = '  '
 const INDENT = '  '
@@ -72,24 +72,24 @@ export function detailLines(
   { replay, withoutMechanism }: { readonly replay: string | undefined; readonly withoutMechanism: boolean },
   screen: Screen,
 ): string[] {
-  const field = (label: string, text: string): string[] => wrapped(`  ${label.padEnd(10)}${text}`, widthOf(screen), 12)
+  const field = (label: string, text: string): string => `  ${label.padEnd(10)}${text}`
   const anomalies = Object.entries(totals.anomalies).map(([name, times]) => `${times} ${name.replace(':', ' ')}`)
   const unknown = totals.unknown === 0 ? '' : `; ${count(totals.unknown, 'trial')} unknown`
   const heading = [
     `${screen.style(STYLES[verdict.tone], verdict.word)}: ${screen.style('bold', row.configuration)}`,
-    ...field('row', row.id),
-    ...field('claim', row.claim),
+    field('row', row.id),
+    field('claim', row.claim),
   ]
-  if (row.lacks !== undefined) return [...heading, ...field('not run', row.lacks)]
+  if (row.lacks !== undefined) return [...heading, field('not run', row.lacks)]
   const lines = [
     ...heading,
-    ...field('expected', withoutMechanism ? `breaks without its mechanism: ${row.without?.what}` : row.expected),
-    ...field('run', `${count(totals.trials, 'trial')}, ${timeSpan(totals.virtualUs / 1000)} of virtual time`),
-    ...field('seen', `${anomalies.join(', ') || 'nothing amiss'}${unknown}`),
-    ...(withoutMechanism ? [] : notes).flatMap(note => field('measured', note)),
-    ...missedMarks.flatMap(mark => field('missing', `${mark} was never reached`)),
-    ...knownIssues.flatMap(({ id, trials, link }) => field('known', `${id} in ${count(trials, 'trial')}: ${link}`)),
-    ...footnotes.flatMap(issue => field('issue', issueText(issue))),
+    field('expected', withoutMechanism ? `breaks without its mechanism: ${row.without?.what}` : row.expected),
+    field('run', `${count(totals.trials, 'trial')}, ${timeSpan(totals.virtualUs / 1000)} of virtual time`),
+    field('seen', `${anomalies.join(', ') || 'nothing amiss'}${unknown}`),
+    ...(withoutMechanism ? [] : notes).map(note => field('measured', note)),
+    ...missedMarks.map(mark => field('missing', `${mark} was never reached`)),
+    ...knownIssues.map(({ id, trials, link }) => field('known', `${id} in ${count(trials, 'trial')}: ${link}`)),
+    ...footnotes.map(issue => field('issue', issueText(issue))),
   ]
   if (witness === undefined) return lines
   const { finding, after, executions, cutShort } = witness
@@ -98,9 +98,9 @@ export function detailLines(
     source === 'stored' && executions === 0 ? 'in the stored plan' : `after ${count(executions, 'execution')}`
   return [
     ...lines,
-    `  witness   ${replay ?? '(not written)'}`,
-    ...field('', `${finding.anomaly}: ${finding.title}`),
-    ...field('', `${size.join(', ')} ${origin}${cutShort ? ', cut short' : ''}`),
-    ...(shown?.needs === undefined ? [] : field('', shown.needs)),
+    field('witness', replay ?? '(not written)'),
+    field('', `${finding.anomaly}: ${finding.title}`),
+    field('', `${size.join(', ')} ${origin}${cutShort ? ', cut short' : ''}`),
+    ...(shown?.needs === undefined ? [] : [field('', shown.needs)]),
   ]
 }

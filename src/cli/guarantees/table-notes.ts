@@ -12,7 +12,7 @@ export function plansNote(outcomes: readonly RowOutcome[], isFresh: boolean): st
       (isFresh
         ? 'Safe rows also ran plans that come with kafka-trial.'
         : 'Stored plans that come with kafka-trial ran just now. --seed N searches for new counterexamples.'),
-    stale.length > 0 && `The stored plan did not serve for ${listed(stale)}, so this run searched.`,
+    stale.length > 0 && `This run searched for new plans of ${listed(stale)}: the stored ones are outdated.`,
   ]
   return sentences.filter(Boolean).join(' ') || undefined
 }

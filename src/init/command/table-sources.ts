@@ -16,7 +16,7 @@ export interface TableSource {
   readonly before?: readonly string[]
 }
 
-/** The most likely come first. */
+/** The ways in which a service may get its tables, the most likely first. */
 export interface TableSources {
   readonly first: TableSource | undefined
   /** Reads the whole repository. */

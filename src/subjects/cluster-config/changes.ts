@@ -16,7 +16,7 @@ export interface ClusterChange {
   readonly id: string
   /** The failures against which it can help. It is tried against the others only if it does. */
   readonly against: readonly FailureGroup[]
-  /** Few operators accept its cost, so it is tried only against the failures that `--require` names. */
+  /** Few operators accept the cost of this change, so it is tried only against failures that `--require` names. */
   readonly isCostly?: true
   /** Undefined: the cluster is like this already. */
   readonly of: (cluster: DescribedCluster) => ProposedChange | undefined

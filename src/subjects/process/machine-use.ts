@@ -36,7 +36,7 @@ export class MachineUse {
   /**
    * The use since this object was made.
    * @param furtherMs how long the runs of other threads have lasted, in sum
-   * @returns undefined if the system does not tell it
+   * @returns undefined if the system does not report it
    */
   measure(furtherMs: Millis): MeasuredUse | undefined {
     const { first } = this

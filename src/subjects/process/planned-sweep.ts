@@ -142,7 +142,7 @@ export class PlannedSweep {
   progress(experiment: Experiment, { number, total }: CaseProgress): string {
     const { lent, briefMs } = this
     const leftMs = [experiment, ...this.scheduler.waiting].reduce((sum, one) => sum + briefMs + this.lastingMs(one), 0)
-    // Other threads tell nothing before their end, so their time is not known.
+    // Other threads report only when they end, so their time is not known.
     const estimate = this.durations.length < MIN_FOR_ESTIMATE ? '' : `, about ${timeSpan(leftMs)} left`
     const rest = lent > 0 ? `, and ${lent} in other runs` : estimate
     return `experiment ${number - lent} of ${total}${rest}: ${experimentText(experiment)}`

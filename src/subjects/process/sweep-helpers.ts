@@ -61,7 +61,7 @@ export class SweepHelpers {
     leastMs: Millis,
     shareOf: (experiments: readonly Experiment[], number: number) => Share,
   ): void {
-    // The reason for which one thread has passed nothing may be the load, or would hold for the next thread too.
+    // If one thread has passed no experiment, further threads would only add load or fail in the same way.
     if (this.signal.aborted || this.results.some(({ tried }) => tried.length === 0)) return
     const furtherMs = [...this.running.values()].reduce((sum, at) => sum + performance.now() - at, this.finishedMs)
     const room = concurrentRuns(this.jobs, network, this.use?.measure(furtherMs)) - 1 - this.running.size

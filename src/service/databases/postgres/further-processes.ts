@@ -17,7 +17,7 @@ export interface Joining {
   join(process: PostgresProcess): void
 }
 
-/** So many turns copy memory for about as long as it takes to load an engine. */
+/** Copying memory for this many turns takes about as long as loading an engine. */
 const TURNS_PER_ENGINE = 250
 
 interface Guest {
