@@ -1,7 +1,7 @@
 /**
  * Measures one row of `trial guarantees`. An unsafe row must show its anomaly. A safe row must show no violation, and
  * must have reached its marks: rare events, such as a retry, without which it proves nothing. Its control must fail
- * without the mechanism of the row. A row searches only if its stored plan does not serve, or if the user asks for it.
+ * without the mechanism of the row. A row searches only if its stored plan is outdated, or if the user asks for it.
  */
 import { count } from '../base/words.ts'
 import { losesData } from '../nemesis/fault.ts'

@@ -69,7 +69,7 @@ describe.each(['kraft', 'zookeeper'] as const)('the stored plans of %s', mode =>
   const unsafe = rows.filter(one => !safe.includes(one))
   const some = oneIn(rows.length, mode === 'kraft' ? LONG : NIGHTLY)
 
-  it('are one for each row, and each safe row faces those of unsafe rows', () => {
+  it('are one for each row, and each safe row faces the plans of unsafe rows', () => {
     expect(new Set(plans.keys())).toEqual(new Set(rows.map(({ id }) => id)))
     for (const { faces } of safe) expect(unsafe.map(({ id }) => id)).toEqual(expect.arrayContaining([...faces!]))
   })

@@ -112,6 +112,7 @@ it.each([80, 120])('prints each row on one line of %i columns', columns => {
   const lines = rows.flatMap(row => table.linesOf(row))
   expect(lines.filter(line => line.startsWith(' '))).toHaveLength(rows.length)
   expect(Math.max(...lines.map(({ length }) => length))).toBeLessThanOrEqual(columns)
+  expect(lines.at(-1)!.endsWith(rows.at(-1)!.seen)).toBe(columns === 120)
   // `npm start` has 45 lines, of which npm takes 4, and the title, notes and summary 11.
   expect(lines.length).toBeLessThanOrEqual(30)
 })

@@ -318,7 +318,7 @@ function printDetails(
     const replay = output.columns === undefined ? (token ?? id) : (id ?? token)
     output.line()
     for (const line of detailLines(outcome, matrixRow(outcome, reports, seed), { replay, withoutMechanism }, output))
-      output.row(line)
+      output.line(line)
   }
 }
 
