@@ -180,6 +180,8 @@ export interface Note {
 export interface PlaceCounts {
   /** Feeds whose records were sent, but of which no side effect was demanded; absent: none. */
   readonly unchecked?: readonly string[]
+  /** The anomalies that each entry of `sinks` accepts; absent: none. */
+  readonly allowed?: Readonly<Record<string, readonly string[]>>
   /** A `check` of the user has judged side effects, which need not carry ids. */
   readonly hasOthers?: true
   /** Only with `ordered`: how often a side effect followed that of another record of its key. */

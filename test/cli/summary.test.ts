@@ -65,6 +65,7 @@ it.each<[string, Partial<PlaceCounts>]>([
   ['topic ticks', { state: [{ sink: 'topic ticks', role: 'result', reason: 'idle', compared: [], uncompared: [] }] }],
   ['table seen', { state: [{ ...ROWS, sink: 'table seen', role: 'bookkeeping' }] }],
   ['topic mail', { places: [BILLS, { place: 'topic mail', reached: 0, isRequired: false }] }],
+  ['handled-twice in topic mail', { allowed: { 'topic mail': ['handled-twice'] } }],
   ['refunds', { unchecked: ['refunds'] }],
   ['order', { orderedPairs: 0 }],
   ['4 of 9', { uncomparedRecords: 4 }],

@@ -37,7 +37,15 @@ export function countSinks(
   })
   const hasRequests = (definition.requests ?? []).length > 0 || steps.some(({ request }) => request)
   const requests = required.filter(({ request }) => request).length
-  return { records: required.length, places, ...(hasRequests && { requests }) }
+  const allowed = Object.entries(definition.sinks ?? {}).flatMap(([name, entry]) =>
+    entry.allowed?.length ? [[name, entry.allowed]] : [],
+  )
+  return {
+    records: required.length,
+    places,
+    ...(hasRequests && { requests }),
+    ...(allowed.length > 0 && { allowed: Object.fromEntries(allowed) }),
+  }
 }
 
 export function sinkWarnings(checked: CheckedRun, state: StateResult | undefined): readonly Note[] {

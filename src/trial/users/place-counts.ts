@@ -32,6 +32,7 @@ export function addPlaceCounts(sum: PlaceCounts | undefined, more: PlaceCounts):
   const uncomparedRecords = (sum === undefined ? 0 : uncomparedIn(sum)) + uncomparedIn(more)
   return {
     ...(unchecked.length === 0 ? {} : { unchecked }),
+    ...((sum?.allowed ?? more.allowed) && { allowed: { ...sum?.allowed, ...more.allowed } }),
     ...((sum?.hasOthers ?? more.hasOthers) === true ? { hasOthers: true } : {}),
     ...((sum?.orderedPairs ?? more.orderedPairs) === undefined
       ? {}
@@ -126,6 +127,7 @@ export function checkedParts(counts: PlaceCounts): { checked: string[]; notCheck
   const bookkeeping = [...places.map(({ place, role }) => ({ sink: place, role })), ...state]
     .filter(({ sink, role }) => role === 'bookkeeping' && !sinks.includes(sink))
     .map(({ sink }) => sink)
+  const allowed = Object.entries(counts.allowed ?? {}).map(([sink, names]) => `${names.join(' and ')} in ${sink}`)
   const part = (before: string, names: readonly string[], after = ''): string[] =>
     names.length === 0 ? [] : [before + shortList(names, MAX_COUNTED_SINKS) + after]
   return {
@@ -141,6 +143,7 @@ export function checkedParts(counts: PlaceCounts): { checked: string[]; notCheck
     ],
     notChecked: [
       ...part('', empty, ' (reached by no record)'),
+      ...part('', allowed, ' (allowed)'),
       ...part('feed ', unchecked),
       ...uncomparedParts(state),
       ...(uncomparedRecords === undefined ? [] : [`values for ${uncomparedRecords} of ${inputsOf(counts)}`]),

@@ -8,6 +8,8 @@ import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { Command, Option } from 'commander'
 import { check, counts } from '../../../scripts/check-report.ts'
+import { withoutHolds } from '../../../src/nemesis/holds.ts'
+import type { Plan } from '../../../src/plan/plan.ts'
 import type { StoreCase, StoreCases } from './cases.ts'
 import { campaign, expectValid, install, type Outcome, project, trial } from './projects.ts'
 import { STORES } from './stores.ts'
@@ -60,8 +62,8 @@ async function findsMistake(path: string, { mistake }: StoreCase): Promise<strin
   writeFileSync(join(path, file), pieces.join(to))
   const { trials, failures } = await convicts(path, anomaly, flags)
   const shrunk = readFileSync(resolve(path, dirname(failures[0]!.report!), 'repro.trial.json'), 'utf8')
-  const { plan } = JSON.parse(shrunk) as { plan: { faults: { action: { kind: string } }[] } }
-  const kinds = plan.faults.map(({ action }) => action.kind)
+  const { plan } = JSON.parse(shrunk) as { plan: Plan }
+  const kinds = withoutHolds(plan.faults).map(({ action }) => action.kind)
   const text = `${anomaly} found in trial ${trials}, shrunk to ${kinds.join(', ') || 'no fault'}`
   const lacksFault = fault === undefined ? kinds.length === 0 && !isRace : !kinds.includes(fault)
   if (lacksFault || kinds.length > MAX_FAULTS) throw new Error(text)

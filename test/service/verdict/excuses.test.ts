@@ -213,7 +213,8 @@ describe('fields that are named after windows of the clock', () => {
 
   it('may have a sum that is too large, if the sink allows repeats', async () => {
     const model = { handle, sinks: { 'table usage': { allowed: ['handled-twice'] } } } as const
-    expect(await outcomeOf(model, [...SIX, 2])).toBe('valid')
+    const counts = { allowed: { 'table usage': ['handled-twice'] } }
+    expect(await verdictOf(model, [...SIX, 2])).toMatchObject({ outcome: 'valid', counts })
   })
 })
 
