@@ -63,7 +63,7 @@ async function findsMistake(path: string, { mistake }: StoreCase): Promise<strin
   const { trials, failures } = await convicts(path, anomaly, flags)
   const shrunk = readFileSync(resolve(path, dirname(failures[0]!.report!), 'repro.trial.json'), 'utf8')
   const { plan } = JSON.parse(shrunk) as { plan: Plan }
-  const kinds = withoutHolds(plan.faults).map(({ action }) => action.kind)
+  const kinds: string[] = withoutHolds(plan.faults).map(({ action }) => action.kind)
   const text = `${anomaly} found in trial ${trials}, shrunk to ${kinds.join(', ') || 'no fault'}`
   const lacksFault = fault === undefined ? kinds.length === 0 && !isRace : !kinds.includes(fault)
   if (lacksFault || kinds.length > MAX_FAULTS) throw new Error(text)
