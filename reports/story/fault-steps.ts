@@ -1,6 +1,7 @@
 /** The faults that a failure needs, as steps of its story. */
 import { faultBegunIn } from '../../src/trace/timeline/event-codes.ts'
 import type { Finding } from '../../checkers/contract.ts'
+import { HELD_WRITE } from '../../src/sim-api/observations/service.ts'
 import { chainTo } from '../../src/trace/timeline/chain.ts'
 import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
 import { isBefore } from './events-at.ts'
@@ -33,7 +34,8 @@ export function faultSteps(finding: Finding, run: BrokenRun, since: number): Sto
     .slice(-FEW_FAULTS)
     .map(({ index, text }) => {
       const { time, source } = events[index]!
-      return { code: 'event', text: `Fault: ${text}.`, time, event: index, operation: null, source, isAdded: true }
+      const said = isHeldWrite(events[index]!, run.timeline) ? `At this point ${text}.` : `Fault: ${text}.`
+      return { code: 'event', text: said, time, event: index, operation: null, source, isAdded: true }
     })
 }
 
@@ -50,6 +52,10 @@ export function choiceSteps(hosts: readonly string[], from: number, to: number, 
     .slice(0, FEW_FAULTS)
     .map(({ event, index }) => stepAt({ code: 'event' }, `Fault: ${event.text}.`, index, event))
 }
+
+/** The write of a real process is held only to aim a kill. Unlike a fault of a plan, the hold hits no host. */
+const isHeldWrite = (event: TimelineEvent, { faults }: Timeline): boolean =>
+  faults.some(({ id, kind, hosts }) => id === faultBegunIn(event) && kind === HELD_WRITE && hosts.length === 0)
 
 const isEnd = ({ kind, host, code, fields }: TimelineEvent, affected: string): boolean =>
   (kind === 'stopped' || (code === 'service-signalled' && fields.signal === 'SIGTERM')) && host === affected

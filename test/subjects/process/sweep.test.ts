@@ -115,6 +115,8 @@ describe.skipIf(process.platform === 'win32')('real processes', LONG, () => {
     const { code, stdout, stderr } = await trial(emptyFolder(), 'replay', token, ...service('commits-by-timer'))
     expect(code, stderr).toBe(1)
     expect(stdout).toContain('write-not-awaited')
+    // The hold only aims the kill.
+    expect(stdout.match(/(?<=Fault: |One fault: ).*/g)).toEqual(['kill before Produce copies.'])
   })
 
   it('that reject every record get no verdict', async () => {
