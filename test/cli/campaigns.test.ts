@@ -116,6 +116,11 @@ it('reports only the first failure with -x 1, on one worker and on two workers',
   expect(await reported('2')).toEqual(one)
 })
 
+it('names the limit of failures in the header of a campaign without another limit', LONG, async () => {
+  const { stdout } = await trial(folder(), 'run', 'doomed', ...FLAGS, '--until-failure', '--no-report')
+  expect(stdout.split('\n')[0]).toContain('until 1 failure')
+})
+
 describe('shards', LONG, () => {
   it('give one summary and one exit code; a missing one is named', async () => {
     const cwd = folder()

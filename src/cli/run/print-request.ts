@@ -153,12 +153,13 @@ export function settingTexts(request: RunRequest, withDefaults: boolean): readon
 
 /** The lines above a campaign: what is needed to run the same one again. */
 export function printHeader(request: RunRequest, output: CliOutput): void {
-  const { baseSeed, trials, timeMs, workloads, flags, stored } = request
+  const { baseSeed, trials, timeMs, maxFailures, workloads, flags, stored } = request
   const [simulated, real] = [workloads.filter(hasTrials), workloads.filter(one => !hasTrials(one))]
   const names = simulated.length > MAX_NAMED && !output.verbose ? `${simulated.length} workloads` : namesOf(simulated)
+  const until = maxFailures > 0 ? `until ${count(maxFailures, 'failure')}` : 'until stopped'
   const planned = Number.isFinite(trials)
     ? `${count(trials, 'trial')} of ${names}`
-    : `trials of ${names} ${timeMs > 0 ? `for ${timeSpan(timeMs)}` : 'until stopped'}`
+    : `trials of ${names} ${timeMs > 0 ? `for ${timeSpan(timeMs)}` : until}`
   const subjects = [
     ...(real.length === 0 ? [] : [`real processes of ${namesOf(real)}`]),
     ...(simulated.length === 0 ? [] : [planned]),
