@@ -14,7 +14,8 @@ process.stdout.write(example.stdout ?? '')
 if (example.status !== 0) throw new Error(`npm run example has ended with exit code ${example.status}`)
 
 // The check of the README's output ignores numbers, so only this comparison keeps text and picture to one run.
-const [story] = /^FAIL [^…]+/m.exec(readFileSync(join(root, 'README.md'), 'utf8'))
+// It ends before the path of the report, which differs between builds.
+const [story] = /^FAIL .+?^ {2}report /ms.exec(readFileSync(join(root, 'README.md'), 'utf8'))
 if (!example.stdout.includes(story)) throw new Error('the README shows another run: copy the failure above into it')
 
 const run = readFileSync(join(runs, 'latest'), 'utf8').trim()
