@@ -6,11 +6,17 @@ import { emptyTotals } from '../../src/subjects/totals.ts'
 it("counts what the configuration permits, what the user accepts, and Kafka's losses on a line each", () => {
   const lines = allowedLines({
     ...emptyTotals(),
-    anomalies: { 'lost-write:allowed': 4, 'handled-twice:allowed': 3, 'never-handled:allowed': 2, 'mine:bad': 1 },
+    anomalies: {
+      'reorder:allowed': 5,
+      'lost-write:allowed': 4,
+      'handled-twice:allowed': 3,
+      'never-handled:allowed': 2,
+      'mine:bad': 1,
+    },
     allowedOfUsers: { 'handled-twice:accepted': 3, 'never-handled:by-kafka': 2 },
   })
   expect(lines).toEqual([
-    expect.stringMatching(/^permitted .*: 4 lost-write$/),
+    expect.stringMatching(/^permitted .*: 5 reorder$/),
     expect.stringMatching(/`allowed`: 3 handled-twice$/),
     expect.stringMatching(/Kafka.*: 2 never-handled$/),
   ])

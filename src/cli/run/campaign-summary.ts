@@ -58,12 +58,15 @@ export function allowedLines({ anomalies, allowedOfUsers = {} }: CampaignOutcome
   const names = Object.keys(anomalies).flatMap(name => /^(.*):allowed$/s.exec(name)?.[1] ?? [])
   const accepted = (name: string): number => allowedOfUsers[`${name}:accepted`] ?? 0
   const byKafka = (name: string): number => allowedOfUsers[`${name}:by-kafka`] ?? 0
+  // Lost writes have a line of their own.
+  const permitted = (name: string): number =>
+    LOST_WRITES.includes(name) ? 0 : anomalies[`${name}:allowed`]! - accepted(name) - byKafka(name)
   const line = (heading: string, countOf: (name: string) => number): readonly string[] => {
     const counted = names.filter(name => countOf(name) > 0).map(name => `${countOf(name)} ${name}`)
     return counted.length === 0 ? [] : [`${heading}: ${counted.join(', ')}`]
   }
   return [
-    ...line('permitted by this configuration', name => anomalies[`${name}:allowed`]! - accepted(name) - byKafka(name)),
+    ...line('permitted by this configuration', permitted),
     ...line('accepted by your `allowed`', accepted),
     ...line('caused by Kafka, in trials whose settings let it lose or repeat these records', byKafka),
   ]

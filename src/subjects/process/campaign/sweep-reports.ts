@@ -61,7 +61,7 @@ export async function reportConfirmed(
   const howOften =
     failed === 0
       ? `With ${processes}, it failed once, and an interrupt came before that was confirmed.`
-      : `With ${processes}, it failed again${stage === 'early' ? '' : ` in ${failed} of ${count(runs, 'run')}`}.`
+      : `With ${processes}, it failed again${stage === 'early' ? ' when the experiment was repeated' : ` in ${failed} of ${count(runs, 'run')}`}.`
   const repeated = repetitionOf(confirmed, finding.anomaly, howOften, workload, options)
   const failure = unshrunk({ plan: run.plan, result: run.result, finding, workload })
   const home = homeOf(workload, options.configFile)
