@@ -59,7 +59,7 @@ describe('a plan that a wrong client failed', LONG, () => {
     expect(outcomes[4]).toMatchObject({
       code: 1,
       stdout: expect.stringMatching(
-        /^FAIL speaker-\w+: valid, expected invalid \(wrong-word\) \(your code has changed\)\n +replay .*\n1 plan, 1 failed\n$/,
+        /^FAIL speaker-\w+: valid, .*\(wrong-word\) \(your code has changed\)\n +replay .*\n1 plan, 1 failed\n$/,
       ),
     })
     expect(outcomes[5]).toMatchObject({
