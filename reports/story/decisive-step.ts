@@ -30,10 +30,11 @@ interface Run {
 
 /** The step at the line of the cause. Real processes and automatic commits have no line, so the offset decides. */
 function stepOfCause({ source, evidence }: Cause, steps: readonly StoryStep[]): StoryStep | undefined {
+  const { partition, committed } = evidence
   const isCommit = ({ code }: StoryStep): boolean => code === 'committed' || code === 'commit-requested'
   return (
-    steps.findLast(step => step.source === source && (isHarm(step) || isCommit(step))) ??
-    steps.find(step => step.code === 'committed' && step.offset === evidence['committed'])
+    steps.findLast(step => source !== undefined && step.source === source && (isHarm(step) || isCommit(step))) ??
+    steps.find(step => step.code === 'committed' && step.partition === partition && step.offset === committed)
   )
 }
 

@@ -49,7 +49,7 @@ describe('trial check', () => {
     const { code, stdout } = await trialAfter(interruptsChecker, cwd, 'check', 'hard.jsonl', ...flags)
     expect(code).toBe(130)
     // How far the checker has come depends on when the signal arrives.
-    const interrupted = { why: 'interrupt', doing: expect.stringMatching(/\d/) }
+    const interrupted = { why: 'interrupt', doing: expect.stringMatching(/\b185 operations|\d+ steps/) }
     expect(JSON.parse(stdout)).toMatchObject({ verdict: 'unknown', operations: 185, interrupted })
   })
 

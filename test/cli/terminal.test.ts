@@ -22,6 +22,11 @@ it.each([
   expect(wrappedLine(line, 22)).toEqual(expected)
 })
 
+it('prints a stored report with its details', async () => {
+  const run = `${import.meta.dirname}/../released/ccbae3c2/project/runs/copier`
+  expect((await trial(emptyFolder(), 'report', run)).stdout).toMatch(/^ {2}docs /m)
+})
+
 it('lists only the common options of `run` outside of a group', async () => {
   const { stdout } = await trial(emptyFolder(), 'run', '--help')
   const rest = /^Options:\n([^]*?)\n\n/m.exec(stdout)![1]!

@@ -18,7 +18,7 @@ import { REPLAYED_WORKLOADS, WORKLOADS } from '../../../workloads/index.ts'
 import { findConfigFile, loadConfig } from '../../trial/input/load-config.ts'
 import { readPlanFile } from '../../trial/input/plan-file.ts'
 import { findShortId } from '../../run-store/short-ids.ts'
-import { printVerdict } from '../print-failure.ts'
+import { printFailure } from '../print-failure.ts'
 import { printTokenHint } from '../replay-command.ts'
 import { takesRuns } from '../arrange-words.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
@@ -77,8 +77,9 @@ export function defineReport(command: Command): void {
 }
 
 function printReport(model: ReportModel, report: string, output: CliOutput): void {
-  printVerdict(model, report, output)
-  printTokenHint({ token: model.reproduce.token, report }, output)
+  const failure = { text: terminalDigest(model, report, true), token: model.reproduce.token, report }
+  printFailure(failure, output)
+  printTokenHint(failure, output)
 }
 
 function chosenFormats({ reporter, format, write }: ReportFlags) {

@@ -15,14 +15,15 @@ it('marks the step that the cause names by its line or its offset', () => {
   const step = { text: '', event: null, operation: null, isAdded: true }
   const steps: StoryStep[] = [
     { ...step, code: 'committed', client: 'client-1', partition: 'orders-0', offset: 1, time: 1, source: 'a.ts:1' },
-    { ...step, code: 'query-failed', time: 2, source: 'a.ts:2' },
+    { ...step, code: 'query-failed', time: 2 },
   ]
   const timeline = buildTimeline(new ServiceTrace().trace, { servers: [], faults: [] })
   const decisiveFor = (cause?: Cause) =>
     withDecisiveStep(steps, { timeline, history: [], isOfUser: true, cause }).find(one => one.isDecisive)!.code
   expect(decisiveFor()).toBe('query-failed')
   expect(decisiveFor(causeOf('commit-before-work', '', {}, 'a.ts:1'))).toBe('committed')
-  expect(decisiveFor(causeOf('commit-before-work', '', { committed: 1 }))).toBe('committed')
+  const ofCommitIn = (partition: string) => decisiveFor(causeOf('commit-before-work', '', { partition, committed: 1 }))
+  expect(['orders-0', 'orders-1'].map(ofCommitIn)).toEqual(['committed', 'query-failed'])
 })
 
 it.each([

@@ -18,7 +18,7 @@ const votes = (instead?: Handler): Model => ({
 describe.each([true, false])('a topic that the service reads, with `sinks`: %s,', hasSinks => {
   const outcome = (model: Model, deliveries = FAULT) => outcomeOf(model, deliveries, hasSinks)
 
-  it('is required, unless the printed entry is added', async () => {
+  it('is required, unless its role is bookkeeping', async () => {
     expect(await verdictOf(votes(), FAULT, hasSinks)).toMatchObject({
       evidence: { id: idOf(2), missed: ['topic votes'], accept: '' },
       counts: { places: [{}, { place: 'topic votes', isRequired: true, absent: { lost: 1 } }, { isRequired: false }] },
