@@ -42,7 +42,7 @@ async function checkNames(page: Page): Promise<void> {
 async function checkCursor(page: Page): Promise<void> {
   assert.match(await textOf(page, '#source .marked'), /commitOffsets/, 'the cause has its line')
   await page.click('#tab-code')
-  assert.match(await textOf(page, '.code .marked'), /^await consumer\.commitOffsets/, 'it crashed after its commit')
+  assert.match(await textOf(page, '.code .marked'), /^await consumer\.commitOffsets/m, 'an instance is at its commit')
   assert.match(await textOf(page, '.code .marked + span'), /writeBill/, 'the frame has the line that never ran')
   const logged = await textOf(page, '#tab-console')
   await page.click('#tab-database')

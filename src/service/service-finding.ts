@@ -7,3 +7,7 @@ export interface ServiceFinding<A extends keyof ServiceEvidence | 'no-progress'>
   readonly anomaly: A
   readonly evidence: EvidenceByAnomaly[A]
 }
+
+/** With `checked: false` the sweep would aim no fault at the feed, and `allowed` would accept real losses too. */
+export const ON_PURPOSE =
+  "If the service drops such records on purpose, leave them out of the feed's `value` or `samples`."

@@ -1,14 +1,11 @@
 /** Words the findings about records that were lost or repeated. */
-import type { ServiceFinding } from '../service-finding.ts'
+import { ON_PURPOSE, type ServiceFinding } from '../service-finding.ts'
 import { partitionName } from '../../base/partition-name.ts'
 import { parseSink } from '../../base/sink-name.ts'
 import { isTopic } from '../observation/locate-steps.ts'
 import type { LoggedInput, ObservedStep, RunObservation } from '../observation/observation.ts'
 import type { CheckedStep, RepeatedEffect } from './check-ids.ts'
 
-/** With `checked: false` the sweep would aim no fault at the feed, and `allowed` would accept real losses too. */
-export const ON_PURPOSE =
-  "If the service drops such records on purpose, leave them out of the feed's `value` or `samples`."
 const MAX_NAMED = 4
 export const NEW_GROUP = 'skipped-by-new-group'
 

@@ -11,7 +11,13 @@ import type { TrialSummary } from '../../../src/subjects/trial-summary.ts'
 import { reasonOf } from '../../../src/trial/same-failure.ts'
 import type { ShrunkFailure } from '../../../src/trial/shrink-failure.ts'
 
-const FINDING = { anomaly: 'lost-write', checker: 'kafka-log', status: 'bad', guarantee: 'no-loss' } as Finding
+const FINDING = {
+  anomaly: 'lost-write',
+  title: '',
+  checker: 'kafka-log',
+  status: 'bad',
+  guarantee: 'no-loss',
+} as Finding
 const failing = (change: object = {}): Partial<TrialSummary> => ({
   verdict: 'invalid',
   failure: { finding: { ...FINDING, ...change } } as ShrunkFailure,
