@@ -33,7 +33,7 @@ function stepOfCause({ source, evidence }: Cause, steps: readonly StoryStep[]): 
   const { partition, committed } = evidence
   const isCommit = ({ code }: StoryStep): boolean => code === 'committed' || code === 'commit-requested'
   return (
-    steps.findLast(step => source !== undefined && step.source === source && (isHarm(step) || isCommit(step))) ??
+    steps.findLast(step => step.source === source && (isHarm(step) || isCommit(step))) ??
     steps.find(step => step.code === 'committed' && step.partition === partition && step.offset === committed)
   )
 }

@@ -108,12 +108,7 @@ export const RUN_FORMS: readonly Form[] = [
       ...isolated('copier'),
       [
         'run copier --seed a --jobs 1 --faults none',
-        {
-          ...REPORTING,
-          ...CONFIG_ACTS,
-          '--faults deploy': /^ +faults +deploy\b/m,
-          '--rounds 1': /^[12] experiments?: .*--rounds/m,
-        },
+        { ...REPORTING, ...CONFIG_ACTS, '--faults deploy': /^ +faults +deploy\b/m, '--rounds 1': /^1 experiment: /m },
       ],
       ['run copier --seed a --jobs 1 --faults none', { '--print-config': /"baseSeed"/ }],
     ],

@@ -15,7 +15,7 @@ it('marks the step that the cause names by its line or its offset', () => {
   const step = { text: '', event: null, operation: null, isAdded: true }
   const steps: StoryStep[] = [
     { ...step, code: 'committed', client: 'client-1', partition: 'orders-0', offset: 1, time: 1, source: 'a.ts:1' },
-    { ...step, code: 'query-failed', time: 2 },
+    { ...step, code: 'query-failed', time: 2, source: null },
   ]
   const timeline = buildTimeline(new ServiceTrace().trace, { servers: [], faults: [] })
   const decisiveFor = (cause?: Cause) =>
