@@ -58,10 +58,11 @@ export async function reportConfirmed(
 ): Promise<{ readonly failure: ShrunkFailure; readonly reported: ReportedFailure }> {
   const { run, finding, experiments, instances, failed, runs } = confirmed
   const processes = count(instances, 'real process', 'real processes')
+  const when = stage === 'early' ? 'when the experiment was repeated' : `in ${failed} of ${count(runs, 'run')}`
   const howOften =
     failed === 0
       ? `With ${processes}, it failed once, and an interrupt came before that was confirmed.`
-      : `With ${processes}, it failed again${stage === 'early' ? ' when the experiment was repeated' : ` in ${failed} of ${count(runs, 'run')}`}.`
+      : `With ${processes}, it failed again ${when}.`
   const repeated = repetitionOf(confirmed, finding.anomaly, howOften, workload, options)
   const failure = unshrunk({ plan: run.plan, result: run.result, finding, workload })
   const home = homeOf(workload, options.configFile)
