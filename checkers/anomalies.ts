@@ -9,6 +9,7 @@ import { BLACK_BOX_ANOMALIES } from './catalogue/black-box.ts'
 import { CLIENT_ANOMALIES } from './catalogue/clients.ts'
 import { COMPACTION_ANOMALIES } from './catalogue/compaction.ts'
 import { COLLECTION_ANOMALIES } from './catalogue/collections.ts'
+import { CONSISTENCY_ANOMALIES } from './catalogue/consistency.ts'
 import { EXPIRY_ANOMALIES } from './catalogue/expiry.ts'
 import { ISOLATION_ANOMALIES } from './catalogue/isolation.ts'
 import { LINEARIZABILITY_ANOMALIES } from './catalogue/linearizability.ts'
@@ -38,6 +39,7 @@ export const ANOMALIES: readonly Anomaly[] = [
   ...ZOOKEEPER_ANOMALIES,
   ...RULE_ANOMALIES,
   ...CLIENT_ANOMALIES,
+  ...CONSISTENCY_ANOMALIES,
 ]
 
 /**

@@ -185,7 +185,22 @@ export interface Note {
   readonly isOfBaseline?: true
 }
 
+/** What the callers of a service's API have done. */
+export interface ApiCounts {
+  readonly consistency: readonly string[]
+  /** With the final reads. */
+  readonly calls: number
+  /** By operation. */
+  readonly succeeded: Readonly<Record<string, number>>
+  /**
+   * Only for registers and sets with unique values. A read is stale if it lacks a write that was acknowledged before it
+   * began, and as stale as the oldest such write.
+   */
+  readonly staleness?: { readonly reads: number; readonly staleReads: number; readonly maxStaleUs: number }
+}
+
 export interface PlaceCounts {
+  readonly api?: ApiCounts
   /** Feeds whose records were sent, but of which no side effect was demanded; absent: none. */
   readonly unchecked?: readonly string[]
   /** The anomalies that each entry of `sinks` accepts; absent: none. */

@@ -16,6 +16,7 @@ import { clusterNoteOf } from './cluster-bug-words.ts'
 import { failureConditions } from './condition-sentence.ts'
 import { faultSentence } from './fault-sentence.ts'
 import { decidingSettings, lossInKafka } from './harm-by-kafka.ts'
+import { operationsPicture } from './operations-picture.ts'
 import { partitionSections } from './partition-sections.ts'
 import {
   type OperationRow,
@@ -87,6 +88,7 @@ const MAX_OPERATIONS = 400
 
 export function buildReport(input: ReportInput): ReportModel {
   const { plan, digests } = input
+  const picture = operationsPicture(input.finding, input)
   return {
     schema: REPORT_SCHEMA,
     workload: plan.workload,
@@ -102,6 +104,7 @@ export function buildReport(input: ReportInput): ReportModel {
     story: storySection(input),
     ...keyEvents(input.timeline, input.story),
     firedFaults: input.firedFaults.map(({ text }) => text),
+    ...(picture && { picture }),
     diagram: buildDiagram(input.timeline, input.finding),
     partitions: partitionSections(input.timeline, input.trace),
     ...operationsOf(input.history),

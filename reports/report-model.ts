@@ -9,6 +9,7 @@ import type { Json } from '../src/history/operation.ts'
 import type { HostLabels } from './host-labels.ts'
 import type { CodeExcerpts } from './page/code-frame.ts'
 import type { WhatIf } from './page/page-data.ts'
+import type { OperationsPicture } from './operations-picture.ts'
 
 export const REPORT_SCHEMA = 1
 
@@ -263,6 +264,8 @@ export interface ReportModel {
   readonly firedFaults?: readonly string[]
   /** Absent: the servers were simulated. */
   readonly realKafka?: RealKafkaSection
+  /** Only if no order of the operations explains a result. */
+  readonly picture?: OperationsPicture
   readonly diagram: DiagramSection
   readonly partitions: readonly PartitionSection[]
   readonly operations: readonly OperationRow[]

@@ -33,6 +33,8 @@ export type {
   WrittenTopicDefinition,
 } from './service/feeds/definition.ts'
 export type { RequestDefinition, RequestHeaders } from './service/requests/definition.ts'
+export type { ApiDefinition, ApiInvocation, ApiOperation, ApiRequest, ApiResponse } from './service/api/definition.ts'
+export type { Consistency } from '../checkers/consistency/check-calls.ts'
 export type { SentRequest } from '../workloads/user/scripts/sent-request.ts'
 export type { ConditionOptions } from './config/conditions.ts'
 export type { BrokenKind, LateTopic, ServiceLimits } from './service/feeds/options.ts'

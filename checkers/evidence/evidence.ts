@@ -6,7 +6,7 @@ import type { Finding } from '../contract.ts'
 import type { StateEvidence } from '../sinks.ts'
 import type { HistoryEvidence } from './of-histories.ts'
 import type { LivenessEvidence, MonitorEvidence } from './of-monitors.ts'
-import type { ServiceEvidence, StalledServiceEvidence } from './of-services.ts'
+import type { CallEvidence, ServiceEvidence, StalledServiceEvidence } from './of-services.ts'
 
 export type EvidenceByAnomaly = HistoryEvidence &
   MonitorEvidence &
@@ -36,6 +36,10 @@ export const builtInEvidence = (finding: Finding): ServiceFields => (finding.isB
 /** Undefined unless the state comparison has made the finding. */
 export const stateEvidenceOf = (finding: Finding): StateEvidence | undefined =>
   'difference' in builtInEvidence(finding) ? (finding.evidence as StateEvidence) : undefined
+
+/** Undefined unless the finding is about the calls of a service's API. */
+export const callEvidenceOf = (finding: Finding): CallEvidence | undefined =>
+  'impossible' in builtInEvidence(finding) ? (finding.evidence as CallEvidence) : undefined
 
 /** Undefined if the finding has another anomaly, or if a user's `check` has only chosen the same name. */
 export function evidenceFor<A extends keyof EvidenceByAnomaly>(

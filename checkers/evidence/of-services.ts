@@ -1,6 +1,7 @@
 /** The evidence of the anomalies that the built-in checks find in a user's service. `place` is a sink. */
 import type { BaselineEvidence, StateEvidence } from '../sinks.ts'
 import type { Stall } from '../stall.ts'
+import type { Json } from '../../src/history/operation.ts'
 
 type Position = { topic: string; partition: number; offset: number }
 /** `record` is the position in words; null if Kafka has not stored the record. */
@@ -31,7 +32,23 @@ export type ReorderedWrites = {
   isOverwrite?: true
 }
 
-export type ServiceEvidence = Record<'handled-twice' | 'commit-off-by-one' | 'never-commits', Repeated> & {
+/** `index` is that of its invocation. The final reads have the caller 0. */
+type NamedCall = { id: number; index: number; caller: number; f: string; value: Json; output?: Json; host: string | null }
+
+/** Of a violation in the calls of an API. The request `id` has the result that contradicts the others. */
+export type CallEvidence = {
+  id: number
+  key: string
+  impossible: NamedCall
+  against: NamedCall[]
+  /** As in the evidence of `nonlinearizable` histories. */
+  prefix?: { length: number; end: number[] } | null
+}
+
+type WeakAnomaly = 'own-write-not-read' | 'nonmonotonic-read' | 'not-converged' | 'unwritten-value'
+
+export type ServiceEvidence = Record<'handled-twice' | 'commit-off-by-one' | 'never-commits', Repeated> &
+  Record<WeakAnomaly, CallEvidence> & {
   'never-handled': Lost | State
   'wrong-state': State
   'skipped-by-new-group': Input & { beganAt?: number }

@@ -2,7 +2,7 @@
  * Names the causes of a finding about a user's code. Each detector looks for the evidence of some entries of the
  * catalogue of mistakes (checkers/catalogue/mistakes.ts). To name a further mistake, add its entry and its detector.
  */
-import { stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
+import { callEvidenceOf, stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
 import { isOfClientRule } from '../../checkers/clients/client-causes.ts'
 import { findSubject, holds } from '../story/find-subject.ts'
 import { recordCase, type ServiceRun } from '../story/service-steps.ts'
@@ -21,6 +21,7 @@ import { repeatedByKafka } from './repeated-by-kafka.ts'
 import { repeatedWork } from './repeated-work.ts'
 import type { Detector, FoundCause, Scene } from './scene.ts'
 import { slowHandler } from './slow-handler.ts'
+import { staleView } from './stale-view.ts'
 import { stalledProcess } from './stalled-process.ts'
 import { stuckPartitions } from './stuck-partitions.ts'
 import { beganAtEnd, callWithoutTimeout, endlessLoop, oldTimestamp, repeatedInput } from './told-by-finding.ts'
@@ -54,6 +55,8 @@ export function findCauses(run: ServiceRun, textOf: Scene['textOf']): readonly F
   const given = (finding.causes ?? []).map(cause => ({ cause }))
   // What a bug of Kafka or of a client library has caused is no mistake of the user.
   if (finding.isUsers !== true || finding.known !== undefined || finding.guarantee !== null) return given
+  const ofCalls = callEvidenceOf(finding)
+  if (ofCalls !== undefined) return [...staleView(ofCalls, run), ...given]
   const reads = factsOf('client-polled', 'polled', timeline, trace).filter(
     ({ data, event }) => data.isFetched === true && !isHarness(event.host),
   )

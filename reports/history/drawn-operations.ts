@@ -9,8 +9,15 @@ const MAX_DRAWN = 24
 /** If fewer operations than this are chosen, the picture also has some that ended shortly before them. */
 const FEW = 8
 
-/** In order of their invocations, each with its part in this finding; empty when the finding names none. */
-export function drawnOperations(operations: readonly PageOperation[], finding: Finding): readonly PageOperation[] {
+/**
+ * In order of their invocations, each with its part in this finding; empty when the finding names none.
+ * @param isKeyed the operations may be on other keys than that of the finding, and then explain nothing
+ */
+export function drawnOperations(
+  operations: readonly PageOperation[],
+  finding: Finding,
+  isKeyed = (evidenceOf(finding).key ?? null) !== null,
+): readonly PageOperation[] {
   const { evidence, impossible, order } = partsIn([finding])
   const isNamed = ({ index, to }: PageOperation): boolean => evidence.has(index) || (to !== null && evidence.has(to))
   const all = operations.map((one): PageOperation => {
@@ -24,9 +31,6 @@ export function drawnOperations(operations: readonly PageOperation[], finding: F
       .sort((a, b) => endOf(a) - endOf(b))
       .at(-1)
   if (last === undefined) return []
-  // If the finding is about one of several independent keys, operations beside it may be on others, and explain
-  // nothing.
-  const isKeyed = (evidenceOf(finding).key ?? null) !== null
   // An operation of unknown outcome may take effect at any later time. This matters only if the finding says that no
   // order explains all operations (`impossible`): otherwise the operation ends when it returned.
   const end = (one: PageOperation): number => (last.part === 'impossible' ? endOf(one) : (one.to ?? Infinity))

@@ -6,7 +6,7 @@ import type { PageOperation } from '../page/page-data.ts'
 import { type ReportedCycle, cycleOf } from './cycle.ts'
 import { cycleSvg } from './cycle-svg.ts'
 import { drawnOperations } from './drawn-operations.ts'
-import { operationsSvg } from './operations-svg.ts'
+import { type Bar, operationsSvg } from './operations-svg.ts'
 
 export function storyHtml({ steps, contradiction }: Finding): string {
   const items = steps.map((step, place) => `<li>${stepHtml(step, place + 1)}</li>`)
@@ -35,12 +35,15 @@ export function definitionHtml({ anomaly, status }: Finding): string {
 export function pictureHtml(finding: Finding, operations: readonly PageOperation[], total: number): string {
   const cycle = cycleOf(finding)
   if (cycle !== null) return cycleHtml(cycle)
-  const drawn = drawnOperations(operations, finding)
+  return barsHtml(drawnOperations(operations, finding), total)
+}
+
+export function barsHtml(drawn: readonly Bar[], total: number): string {
   if (drawn.length === 0) return ''
   const has = (test: (one: PageOperation) => boolean, text: string): string =>
     drawn.some(test) ? `<span>${text}</span>` : ''
   return `<div class="picture" tabindex="0" role="region" aria-label="Operations">${operationsSvg(drawn)}</div>
-<p class="legend">${has(one => one.order !== null, '① an order that explains the responses before')}${has(({ part }) => part === 'impossible', '✗ no order explains it')}${has(({ part }) => part === 'evidence', '! the finding names it')}${has(({ outcome }) => outcome === 'info', 'dashed: outcome unknown, it may take effect at any later time')}<span>${drawn.length} of ${total} operations are drawn</span></p>`
+<p class="legend">${has(one => one.order !== null, '① an order that explains the responses before')}${has(({ part }) => part === 'impossible', '✗ no order explains it')}${has(({ part }) => part === 'evidence', '! the finding names it')}${has(({ outcome }) => outcome === 'info', 'dashed: outcome unknown, it may take effect at any later time')}<span>${drawn.filter(({ isFault }) => !isFault).length} of ${total} operations are drawn</span></p>`
 }
 
 function cycleHtml(cycle: ReportedCycle): string {

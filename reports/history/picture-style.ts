@@ -16,6 +16,8 @@ svg .bar.evidence rect { stroke: var(--warn); stroke-width: 2.5; }
 svg .bar.impossible rect { stroke: var(--bad); stroke-width: 2.5; }
 svg .bar.impossible rect.wrong { fill: url(#wrong); }
 svg .bar.impossible text { fill: var(--bad); font-weight: 700; }
+svg .bar.fault rect { fill: var(--warn-bg); stroke: var(--warn); }
+svg g.bar text.note { fill: var(--dim); font-weight: 400; }
 svg .hatch { stroke: var(--bad); stroke-width: 1.5; stroke-opacity: .5; }
 svg .point circle { fill: var(--card); stroke: var(--accent); stroke-width: 1.5; }
 svg .point text { font-size: 10px; }

@@ -20,6 +20,8 @@ export const FAILURE_STYLE = `
 #fix:not(:has([data-unknown])) { box-shadow: inset 3px 0 var(--ok); }
 #source { display: flex; flex-wrap: wrap; gap: 2px 8px; align-items: baseline; overflow-wrap: anywhere; }
 #source .frame { padding: 0; border: 0; }
+#picture { margin-top: 10px; }
+#picture .legend { margin-bottom: 0; }
 aside > h2:first-child { margin-top: 0; }
 .step .n { width: 20px; height: 20px; border-radius: 50%; font-size: 11px; line-height: 20px; background: var(--ink);
   color: var(--card); }
@@ -46,6 +48,8 @@ aside > h2:first-child { margin-top: 0; }
 }
 @media screen and (min-width: 1021px) and (min-height: 700px) {
   .scripted .fitted { display: flex; flex-direction: column; height: calc(100vh - 44px); padding-bottom: 10px; }
+  .scripted .fitted:has(#picture) { height: auto; }
+  .scripted .fitted #picture + .screen { flex: none; height: calc(100vh - 64px); }
   .scripted .fitted .screen { flex: 1; min-height: 380px; grid-template-rows: minmax(0, 1fr); align-items: stretch; }
   .scripted .fitted aside { position: relative; top: 0; max-height: none; }
   .scripted .fitted #app { display: flex; flex-direction: column; overflow: auto; scrollbar-gutter: stable; }

@@ -10,6 +10,8 @@
  * - `[data-copy]` is a button that copies the text of the element with that id. `#theme` changes light and dark.
  * - `.js` and `.js-only` are shown when the root element has the class `scripted`.
  */
+import { barsHtml } from '../history/finding-html.ts'
+import { PICTURE_STYLE } from '../history/picture-style.ts'
 import { labelled } from '../host-labels.ts'
 import type { ReportModel } from '../report-model.ts'
 import type { ClientScript } from './client-script.ts'
@@ -44,16 +46,17 @@ export function renderPage({ model: withIds, run, script, style }: PageParts): s
   return framePage({
     title: whatBroke,
     description: [...whatHappened.map(({ text }) => text), whyImpossible, whichFaults].join(' ').trim(),
-    style: `${PAGE_STYLE}${FAILURE_STYLE}${style}`,
+    style: `${PAGE_STYLE}${FAILURE_STYLE}${model.picture === undefined ? '' : PICTURE_STYLE}${style}`,
     body: bodyHtml(model, run),
     script,
   })
 }
 
 function bodyHtml(model: ReportModel, run: PackedRun | null): string {
+  const { picture } = model
   return `${headerHtml(model)}
 <main class="fitted">
-${verdictHtml(model)}
+${verdictHtml(model)}${picture === undefined ? '' : `\n<section id="picture">${barsHtml(picture.bars, picture.total)}</section>`}
 <div class="screen">
 <aside aria-label="The story">
 ${storyHtml(model)}

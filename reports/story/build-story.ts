@@ -10,6 +10,7 @@ import type { Plan } from '../../src/plan/plan.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import { hasName } from '../../src/trace/timeline/causes.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
+import { callSteps } from './call-steps.ts'
 import { checkerSteps, namesInSteps } from './checker-steps.ts'
 import { coordinatorSteps } from './coordinator-steps.ts'
 import { withDecisiveStep } from './decisive-step.ts'
@@ -56,6 +57,8 @@ const BEFORE_US = 1_500_000
 export function buildStory(input: StoryInput): StoryStep[] {
   const { plan, finding } = input
   if (finding === undefined) return [...(input.ofCauses ?? [])]
+  const calls = callSteps(finding, input)
+  if (calls !== undefined) return inOrder([...calls, ...faultSteps(finding, { ...input, story: calls }, 0)])
   const steps = withCauses(input)
   const isOfUser = isUsersFinding(finding, input)
   const sent = isOfUser ? namedInputSteps(steps, { ...input, finding, nameOf: namesOf(plan) }) : []

@@ -151,3 +151,14 @@ export class Signal {
     yield* this.round.wait()
   }
 }
+
+/** Runs a task beside the caller's. @returns completes when that task has ended */
+export function spawned(env: { spawn(name: string, task: Task<void>): void }, name: string, task: Task<void>) {
+  const done = new Future<void>()
+  function* run(): Task<void> {
+    yield* task
+    done.complete()
+  }
+  env.spawn(name, run())
+  return done
+}

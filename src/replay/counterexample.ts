@@ -1,6 +1,6 @@
 /** What a failure shows beside its story: the input that is left after shrinking, and a diff. */
 import { CHECK_FAILED, type Finding } from '../../checkers/contract.ts'
-import { evidenceOf, stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
+import { callEvidenceOf, evidenceOf, stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
 import type { RowWriter, StateEvidence } from '../../checkers/sinks.ts'
 import { idsByOffset } from '../../reports/page/record-ids.ts'
 import type { SentInput } from '../../reports/story/input-steps.ts'
@@ -76,6 +76,10 @@ function inputLines(
     .flat()
   const tested = all.filter(one => one.isBaseline !== true)
   const shown = tested.length > 0 ? tested : all
+  const calls = callEvidenceOf(finding)
+  const told = calls === undefined ? [] : [calls.impossible, ...calls.against].map(({ id }) => id - firstId)
+  // The story tells the calls of an API that the finding names.
+  if (calls !== undefined && (shown.length > MAX_LINES || shown.every(({ id }) => told.includes(id)))) return []
   const isWanted =
     hasStoredInput(shown) || (finding.isUsers === true && finding.records === undefined && shown.length <= MAX_LINES)
   const lines = shown.slice(0, isWanted ? MAX_LINES : 0).map(operation => input.describe(operation))

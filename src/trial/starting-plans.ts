@@ -17,8 +17,8 @@ export function startingPlans(plan: Plan, { workload, result, finding }: Failure
   // The scripts of other workloads may wait for any record.
   if (workload.isService !== true || workload.userCode === undefined) return []
   const { firstId } = workload.userCode
-  const { later, writers = [] } = builtInEvidence(finding)
-  const named = [serviceEvidence(finding).id, later?.id].filter(id => typeof id === 'number')
+  const { later, writers = [], against = [] } = builtInEvidence(finding)
+  const named = [serviceEvidence(finding).id, later?.id, ...idsOf(against)].filter(id => typeof id === 'number')
   const others = idsOf(writers).filter(id => !named.includes(id))
   return (others.length === 0 ? [named] : [named, [...named, ...others]]).flatMap(ids =>
     focusedPlans(plan, {

@@ -41,7 +41,12 @@ const isSinkCoverage = isShaped({
   uncompared: isListOf(isShaped({ column: isString, reason: isUncomparedReason })),
 })
 
+const isStaleness = isShaped({ reads: isCount, staleReads: isCount, maxStaleUs: isNumber })
+
 const isPlaceCounts = isShaped({
+  api: isOptional(
+    isShaped({ consistency: isTexts, calls: isCount, succeeded: isCounts, staleness: isOptional(isStaleness) }),
+  ),
   unchecked: isOptional(isTexts),
   records: isCount,
   requests: isOptional(isCount),

@@ -30,6 +30,7 @@ import { checkEntities } from '../input/entity-problems.ts'
 import { checkOwnDatabases, withOwnDatabase } from './own-databases.ts'
 import { checkSinks } from './sink-problems.ts'
 import { parseSink } from '../../base/sink-name.ts'
+import { checkApi } from '../api/problems.ts'
 
 const PROGRAM_FIELDS = [
   'entry',
@@ -57,6 +58,7 @@ const FIELDS = [
   'feeds',
   'requests',
   'entities',
+  'api',
   'writes',
   'sinks',
   'records',
@@ -103,11 +105,12 @@ export function checkServiceDefinition(definition: ServiceDefinition, folder: st
   for (const [host, program] of Object.entries(services)) checkOther(host, program, { name, folder, refuse })
   checkCommands(definition, refuse)
   checkRequests(definition, refuse)
+  checkApi(definition, refuse)
   // The topics of a command are learned from a run without faults.
   const needsTopics = definition.command === undefined
   if (
     !Array.isArray(feeds) ||
-    (needsTopics && ![feeds, definition.requests, definition.entities].some(one => one?.length))
+    (needsTopics && definition.api === undefined && ![feeds, definition.requests, definition.entities].some(one => one?.length))
   )
     refuse(
       'has no feeds and no requests',
@@ -156,7 +159,7 @@ function checkVerdictOptions(definition: ServiceDefinition, refuse: Refuse): voi
   if (!Array.isArray(allowed) || !allowed.every(one => typeof one === 'string'))
     refuse(`has allowed: ${shown(allowed)}`, "a list of anomalies, such as ['handled-twice']")
   if (typeof defaultCheck !== 'boolean') refuse(`has defaultCheck: ${shown(defaultCheck)}`, 'true or false')
-  if (!defaultCheck && check === undefined)
+  if (!defaultCheck && (check ?? definition.api) === undefined)
     refuse('has `defaultCheck: false` and no `check`', 'write a `check`, or nothing would be checked')
 }
 

@@ -13,6 +13,7 @@ import type { RequestDefinition } from '../requests/definition.ts'
 import type { FeedOptions } from '../feeds/options.ts'
 import type { EntityDefinition } from '../input/definition.ts'
 import type { SinkRole } from '../../../checkers/sinks.ts'
+import type { ApiDefinition } from '../api/definition.ts'
 
 export type { FedTopicDefinition }
 
@@ -246,7 +247,7 @@ export interface ServiceDefinition extends ProgramDefinition, FeedOptions {
    * @default a stall fails only with evidence, such as an error that keeps coming, and is otherwise unknown
    */
   readonly recoveryMs?: number
-  /** Topics that the services read, and that the trial fills. May be left out beside `requests`. */
+  /** Topics that the services read, and that the trial fills. May be left out beside `requests` or `api`. */
   readonly feeds: readonly FedTopicDefinition[]
   /**
    * HTTP requests that the services take, and that the trial sends.
@@ -254,6 +255,8 @@ export interface ServiceDefinition extends ProgramDefinition, FeedOptions {
    * @example [{ path: '/orders', body: id => ({ orderId: id }) }]
    */
   readonly requests?: readonly RequestDefinition[]
+  /** A model-based test of the service's HTTP API: concurrent callers, and the consistency that they may rely on. */
+  readonly api?: ApiDefinition
   /**
    * Entities whose steps the trial sends in order, under one key. A feed without a `value` then gets only their steps.
    * @default []
@@ -271,8 +274,8 @@ export interface ServiceDefinition extends ProgramDefinition, FeedOptions {
    */
   readonly sinks?: Readonly<Record<string, SinkDefinition>>
   /**
-   * Smallest and largest number of records that the trial sends, and likewise of requests and of steps.
-   * @default [20, 60]
+   * Smallest and largest number of records that the trial sends, and likewise of requests, steps and calls.
+   * @default [20, 60], and [60, 120] for the calls of an `api`
    */
   readonly records?: readonly [number, number]
   /** A PostgreSQL database at host `postgres`; needs the package `@electric-sql/pglite`, or a `server`. */

@@ -3,7 +3,7 @@ import { isInputOperation } from '../../config/input.ts'
 import type { PlanOperation } from '../../config/workload.ts'
 import type { ServiceDefinition } from '../definition/definition.ts'
 import { FIRST_ID } from '../traces.ts'
-import { isChecked, sourceOf } from './input-steps.ts'
+import { isTarget, sourceOf } from './input-steps.ts'
 import type { RecordOffsets } from './kafka-steps.ts'
 
 export class InputRecords implements RecordOffsets {
@@ -12,7 +12,7 @@ export class InputRecords implements RecordOffsets {
   private readonly uncommitted = new Map<string, Map<number, number>>()
 
   constructor(definition: ServiceDefinition, operations: readonly PlanOperation[]) {
-    const steps = operations.filter(isInputOperation).filter(step => isChecked(definition, step))
+    const steps = operations.filter(isInputOperation).filter(step => isTarget(definition, step))
     this.feeds = new Map(steps.map(step => [FIRST_ID + step.id, sourceOf(step)]))
   }
 

@@ -14,6 +14,8 @@ import { generateEntity, type InputDefinition } from './generate-entity.ts'
 import { checkIds, refuseCredentials } from './value-rules.ts'
 import type { RecordData } from '../feeds/definition.ts'
 import { hasOldDates, withOldDates } from '../feeds/old-dates.ts'
+import { generateCall, storedCall } from '../api/draw-calls.ts'
+import { isCall } from '../api/service-api.ts'
 
 export function serviceInput(service: InputDefinition): WorkloadInput {
   const single = singleInput(`service '${service.definition.name}'`, (operation, seed) =>
@@ -23,6 +25,9 @@ export function serviceInput(service: InputDefinition): WorkloadInput {
     generate: single.generate,
     regenerate(group) {
       const { entity, seed } = group[0]!.input!
+      const [first] = group as [InputOperation]
+      if (first.f === 'request' && isCall(service.definition, first))
+        return map(generateCall(service, first, seed), call => [call])
       return entity === undefined ? single.regenerate(group) : generateEntity(service, entity, seed)
     },
     describe: operation => describe(service, operation),
@@ -89,6 +94,10 @@ function describe(service: InputDefinition, operation: InputOperation): string {
     const { key, value } = wholeRecord(service, operation, stored)
     const broken = operation.broken === undefined ? '' : ` (broken: ${operation.broken})`
     return describeRecord(operation.topic, { ...stored, key, value: aged(value) }) + broken + age
+  }
+  if (isCall(service.definition, operation)) {
+    const { caller, key, value } = storedCall(operation)
+    return `caller ${caller}, key ${key}: ${operation.route}${value === null ? '' : ` ${showData(value)}`}`
   }
   const entity = operation.input?.entity
   if (entity !== undefined)

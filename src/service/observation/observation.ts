@@ -12,6 +12,7 @@ import type { RowHistory } from './row-history.ts'
 import type { Increment } from '../feeds/seeded-rows.ts'
 import type { ExpiredSegment } from '../../../workloads/user/expired-records.ts'
 import type { Repeater } from '../../../checkers/evidence/of-services.ts'
+import type { ApiCall } from '../../../checkers/consistency/calls.ts'
 
 /** A record of the input, as the final drain found it. */
 export interface LoggedInput {
@@ -71,6 +72,8 @@ export interface RealTimeEnd {
 }
 
 export interface RunObservation {
+  /** Only for a definition with `api`. */
+  readonly calls?: readonly ApiCall[]
   readonly steps: readonly ObservedStep[]
   /** The side effects in which ids are looked for. A seeded row is none, but each change of it is. */
   readonly effects: readonly Trace[]

@@ -15,6 +15,7 @@ import { FINAL_STATE, REAL_TIME_END, ROW_HISTORY, type RunObservation, STEP_INTE
 import { observeSteps, type ReadPositions } from './observe-steps.ts'
 import { INCREMENTS } from '../feeds/seeded-rows.ts'
 import { EXPIRED_SEGMENTS } from '../../../workloads/user/expired-records.ts'
+import { callsIn } from '../../../checkers/consistency/calls.ts'
 
 interface EndedRun {
   readonly history: History
@@ -32,6 +33,7 @@ export function observeRun(definition: ServiceDefinition, run: EndedRun): RunObs
   const intermediate = intermediateTopics(definition, readTopics)
   return {
     steps: traffic && isDrained ? observeSteps(definition, history, outside, positionsOf(traffic, isStuck)) : [],
+    ...(definition.api && { calls: callsIn(history) }),
     effects: TRACES.in(outside),
     increments: INCREMENTS.in(outside),
     ...FINAL_STATE.in(outside),

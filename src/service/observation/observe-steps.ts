@@ -13,6 +13,7 @@ import { FIRST_ID, idsIn } from '../traces.ts'
 import type { LoggedInput, ObservedStep } from './observation.ts'
 import { EXPIRED_INPUT } from '../../../workloads/user/expired-records.ts'
 import { REPEATED_EVENTS } from '../../../workloads/clients/repeated-events.ts'
+import { FIRST_FINAL_ID } from '../api/service-api.ts'
 
 /** By `topic-partition`. */
 type Offsets = ReadonlyMap<string, number>
@@ -113,7 +114,7 @@ function recordSteps(
 
 /** @param resets by the ids in records that the services wrote for each other */
 function requestSteps(
-  { requests = [] }: ServiceDefinition,
+  { requests = [], api }: ServiceDefinition,
   history: History,
   outside: ReadonlyOutside,
   resets: ReadonlyMap<number, number>,
@@ -121,7 +122,8 @@ function requestSteps(
   const routes = routeNames(requests)
   const invoked = history.filter(({ type, f }) => type === 'invoke' && f === 'request')
   const sentAt = new Map(invoked.map(({ value, time }) => [(value as readonly [string, number])[1], time]))
-  return [...SENT_REQUESTS.in(outside).values()].map(request => {
+  const planned = [...SENT_REQUESTS.in(outside).values()].filter(({ id }) => id < FIRST_FINAL_ID)
+  return planned.map(request => {
     const { id, route, key, response } = request
     const { checked = true, times = {} } = (key === undefined && requests[routes.indexOf(route)]) || {}
     return {
@@ -129,7 +131,7 @@ function requestSteps(
       source: route,
       request,
       isAcknowledged: isAccepted(response?.status),
-      checks: checked ? 'all' : 'none',
+      checks: checked && api?.operations[route] === undefined ? 'all' : 'none',
       times,
       deliveries: [sentAt.get(id) ?? 0],
       resetTo: resets.get(id),

@@ -10,8 +10,10 @@ import type { Listener } from './load-balancer.ts'
 export const RESPONSE_TIMEOUT_MS = 30_000
 const HEALTH_CHECK_MS = 1_000
 
+const timedOut = (ms: number): string => `timeout after ${ms / 1_000} s`
+
 /** The outcomes of a request whose caller has waited in vain. */
-export const TIMED_OUT = `timeout after ${RESPONSE_TIMEOUT_MS / 1_000} s`
+export const TIMED_OUT = timedOut(RESPONSE_TIMEOUT_MS)
 export const NO_LISTENER = 'no instance listens'
 
 /** A response, or why there was none. */
@@ -22,7 +24,7 @@ export interface Exchange {
   readonly outcome: Future<Outcome>
 }
 
-export function exchange(env: Env, to: Listener, request: RequestMessage): Exchange {
+export function exchange(env: Env, to: Listener, request: RequestMessage, timeoutMs = RESPONSE_TIMEOUT_MS): Exchange {
   const outcome = new Future<Outcome>()
   const connection = env.network.connect(to.env.node, to.port)
   const pieces: Uint8Array[] = []
@@ -41,7 +43,7 @@ export function exchange(env: Env, to: Listener, request: RequestMessage): Excha
   const check = (waitedMs: number, wasDown: boolean): void => {
     if (outcome.isSettled) return
     if (wasDown) return end('the instance went down')
-    if (waitedMs >= RESPONSE_TIMEOUT_MS) return end(TIMED_OUT)
+    if (waitedMs >= timeoutMs) return end(timedOut(waitedMs))
     const isDown = !to.env.isAlive
     env.timer(msToUs(HEALTH_CHECK_MS), () => check(waitedMs + HEALTH_CHECK_MS, isDown))
   }

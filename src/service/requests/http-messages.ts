@@ -29,6 +29,10 @@ const INTERIM = /^(?:HTTP\/1\.[01] 1\d\d[^]*?\r\n\r\n)+/
 
 export const isAccepted = (status: number | undefined): boolean => status !== undefined && status >= 200 && status < 300
 
+/** A fault has cut the body off. A body without a length ends with its connection, so there this cannot be told. */
+export const isCutOff = ({ isComplete, headers }: Omit<ResponseMessage, 'status' | 'body'>): boolean =>
+  !isComplete && ('content-length' in headers || 'transfer-encoding' in headers)
+
 /** @param stored the body that the plan has for this request */
 export function requestOf(definition: RequestDefinition, id: number, stored?: RecordData): RequestMessage {
   const { path, headers = {} } = definition

@@ -10,6 +10,9 @@ export interface Listener {
   readonly port: number
 }
 
+/** All operations of an API have one port, so the load balancer knows them by one route. */
+export const API_ROUTE = 'api'
+
 export const LOAD_BALANCER = new OutsideKey('service-load-balancer', () => new LoadBalancer())
 
 class LoadBalancer {
@@ -28,10 +31,18 @@ class LoadBalancer {
     return () => void this.listeners.delete(listener)
   }
 
-  /** @returns undefined while no instance is up */
-  next(program: string, route: string, port = this.portOf(program, route)): Listener | undefined {
-    const up = [...this.listeners].filter(one => one.program === program && one.port === port && one.env.isAlive)
+  up(program: string, route: string, port = this.portOf(program, route)): readonly Listener[] {
+    return [...this.listeners].filter(one => one.program === program && one.port === port && one.env.isAlive)
+  }
+
+  /**
+   * @param instance chooses among the instances, which otherwise take turns
+   * @returns undefined while no instance is up
+   */
+  next(program: string, route: string, port?: number, instance?: number): Listener | undefined {
+    const up = this.up(program, route, port)
     if (up.length === 0) return undefined
+    if (instance !== undefined) return up.toSorted((a, b) => (a.env.node < b.env.node ? -1 : 1))[instance % up.length]
     const turn = this.turns.get(program) ?? 0
     this.turns.set(program, turn + 1)
     return up[turn % up.length]

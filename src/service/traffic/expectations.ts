@@ -13,4 +13,6 @@ export interface Expectations extends LateWorkOptions {
   readonly lateTopics?: readonly string[]
   /** The partitions that an operator adds, as `topic-partition`. */
   readonly addedPartitions?: readonly string[]
+  /** Only the responses of an API are checked, so late side effects need not be waited for. */
+  readonly checksOnlyCalls?: boolean
 }

@@ -84,6 +84,7 @@ export class ServiceTraffic {
    */
   private lateWorkUntil: Micros | undefined = undefined
   private readonly waitsLong: boolean
+  private readonly checksOnlyCalls: boolean
   /** Logs to which services have sent records. */
   private readonly written = new Set<string>()
   /** The services were told to stop, because they had nothing left to do. */
@@ -110,6 +111,7 @@ export class ServiceTraffic {
     const { deployment } = expected
     this.deployment = deployment
     this.waitsLong = expected.waitsLong
+    this.checksOnlyCalls = expected.checksOnlyCalls === true
     this.groups = deployment && new GroupOffsets(deployment, topics.nameOf, this.shapes.startOf, expected)
     // A plan without conditions must end when it did in the releases.
     const rows = Object.keys(CONDITIONS.in(outside)).length > 0 ? ROW_WRITES.of(outside) : undefined
@@ -211,6 +213,7 @@ export class ServiceTraffic {
       return true
     }
     this.hasFinished ||= !isRecovering && this.hasCaughtUp(topics)
+    if (this.hasFinished && this.checksOnlyCalls) return (this.isOver = true)
     if (this.hasFinished && this.lateWork !== undefined) {
       const hasStopped = this.lateWork.isOver(this.latestWork)
       this.wasCutShort = !hasStopped && this.now() >= this.deadline + this.settings.waitedUs + lateUs
@@ -222,7 +225,7 @@ export class ServiceTraffic {
   }
 
   hasCaughtUp(topics: ReadonlySet<string>): boolean {
-    return this.isQuiet && !this.isRebalancing && this.unread(topics, this.positions).length === 0
+    return (this.checksOnlyCalls || this.isQuiet) && !this.isRebalancing && this.unread(topics, this.positions).length === 0
   }
 
   /** An operator has reset the group to these offsets, by `topic-partition`, so their records are unread again. */

@@ -17,8 +17,8 @@ export function breachesById(
   return (found, breaches, log) => {
     const id = idOf(found)
     if (id === undefined || breaches.length === 0 || ofUser.includes(found)) return undefined
-    // Any of the records that wrote a row may explain its value.
-    if ('difference' in serviceEvidence(found)) return undefined
+    // Any of the records that wrote a row or a key may explain its value.
+    if ('difference' in serviceEvidence(found) || 'impossible' in serviceEvidence(found)) return undefined
     const isLack = found.anomaly === 'never-handled' || found.anomaly === NEW_GROUP
     return [isLack ? records.causeOfLack(id, breaches, log) : records.causeOfSurplus(id, breaches, log)]
   }

@@ -28,6 +28,8 @@ import { Sinks } from '../definition/sinks.ts'
 import { orderedFeedsOf } from '../feeds/options.ts'
 import { REJECTED_LARGE, REJECTS_LARGE } from './large-records.ts'
 import { neverStarted } from './never-started.ts'
+import { apiOf } from '../api/service-api.ts'
+import { apiVerdict } from './api-verdict.ts'
 
 /**
  * A request that the cluster cannot read may be the cause of any finding, so only a service that passes all the same
@@ -77,13 +79,19 @@ function checkService(
   const order = checkKeyOrder(definition, outside, isResultOf(run, new Sinks(definition, baseline)))
   const limits = withoutFaults({ history, outside }, context.faultFreeUntil ?? 0, definition.limits, baseline.notes)
   const notes = [...limits.notes, ...verdict.warnings]
+  // Shrinking may have removed all calls.
+  const api = run.calls?.length ? apiVerdict(apiOf(definition)!, run.calls, context, outside) : undefined
   const observed = {
-    sideEffects: { ...verdict.counts, ...(orderedFeedsOf(definition).length > 0 && { orderedPairs: order.pairs }) },
+    sideEffects: {
+      ...verdict.counts,
+      ...(orderedFeedsOf(definition).length > 0 && { orderedPairs: order.pairs }),
+      ...(api && { api: api.counts, hasOthers: true as const }),
+    },
     ...(notes.length > 0 && { notes }),
   }
   const refused = whyNoneAccepted(definition, outside) ?? whyStepsRefused(outside, !isFaultFree)
   const hasRecords = definition.feeds.some(feed => hasSingleRecords(definition, feed))
-  const notRun = whyNotRun(run, baseline, { traffic, activity }, hasRecords ? undefined : refused)
+  const notRun = whyNotRun(run, baseline, { traffic, activity }, hasRecords ? undefined : (refused ?? api?.unknown?.reason))
   const unchecked = neverStarted(run, baseline, outside) ? undefined : whyUnchecked(verdict, notRun, activity)
   if (unchecked !== undefined) return { ...unchecked, ...unknown(unchecked.reason), ...observed }
 
@@ -99,6 +107,7 @@ function checkService(
     ...findNeverCommits([...allowed, ...verdict.acceptedRepeats], traffic, definition),
     ...findOffByOne([...verdict.findings, ...verdict.acceptedRepeats], traffic.ownOffsets),
     ...verdict.findings,
+    ...(api?.findings ?? []),
   ]
   // What is there twice stays so, however long one waits. What a user's check misses may still have come.
   const ofUser = verdict.isAllSkipped || unfinished !== undefined ? [] : userJudgement(outside).findings
@@ -115,7 +124,7 @@ function checkService(
   }
   const result = { ...markBuiltIn(judgeFindings(judging, context, outside), builtIn), ...observed }
   const reason = unfinished ?? refused ?? (tooEarly && `${stalls[0]!.title} They may still recover: ${tooEarly}`)
-  return unlessIncomplete(result, reason === undefined ? verdict.incomplete : { reason }, judging.allowed)
+  return unlessIncomplete(result, reason === undefined ? (verdict.incomplete ?? api?.unknown) : { reason }, judging.allowed)
 }
 
 const isResultOf = (run: RunObservation, sinks: Sinks) => (sink: string) =>

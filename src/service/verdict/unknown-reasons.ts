@@ -55,6 +55,9 @@ const beganLate = ({ beginnings, shapes }: ServiceTraffic): string =>
 export function whyNothingChecked(checked: CheckedRun, state: StateResult | undefined, waitsForLateWork: boolean) {
   const { definition, run, steps, baseline, sinks } = checked
   const end = `At the end, ${run.lastOutput}`
+  // The calls of an API are checked by their responses. Shrinking may have removed all other input.
+  if (run.calls?.length && (!usesDefaultCheck(definition) || steps.every(({ checks }) => checks === 'none')))
+    return undefined
   if (!usesDefaultCheck(definition)) {
     const isEmpty = run.realTime !== undefined && run.effects.length === 0 && storesOf(definition).length === 0
     return isEmpty ? `the service had no side effect for \`check\` to look at. ${end}` : undefined

@@ -8,15 +8,31 @@ import type { ServiceDefinition } from '../definition/definition.ts'
 import type { RequestDefinition } from '../requests/definition.ts'
 import { exchange, NO_LISTENER, type Outcome } from '../requests/exchange.ts'
 import { isAccepted, type RequestMessage } from '../requests/http-messages.ts'
-import { type Listener, LOAD_BALANCER } from '../requests/load-balancer.ts'
+import { API_ROUTE, type Listener, LOAD_BALANCER } from '../requests/load-balancer.ts'
 import { REPEATED_REQUESTS, SENT_REQUESTS } from '../requests/sent-requests.ts'
 import { FIRST_ID } from '../traces.ts'
 import { TRAFFIC } from '../traffic/service-traffic.ts'
 import { CONDITIONS } from '../../../workloads/outside.ts'
+import type { Json } from '../../history/operation.ts'
 
 /** A service may join its group before it listens, and the group may wait 30 s for a member that was killed. */
 const MAX_WAIT_US = msToUs(75_000)
 const LOOK_EVERY_US = msToUs(50)
+
+/** What differs for a call of the service's API. */
+interface CallOptions {
+  readonly instance: number
+  readonly timeoutMs: number
+  /** Further fields in the history. */
+  extra(host: string | null): { readonly [field: string]: Json }
+  completionOf(outcome: Outcome): Completion
+}
+
+export type Completion = { readonly type: 'ok'; readonly result?: Json } | { readonly type: 'fail' | 'info' }
+
+const completionOf = (outcome: Outcome): Completion => ({
+  type: typeof outcome === 'string' || outcome.status >= 500 ? 'info' : isAccepted(outcome.status) ? 'ok' : 'fail',
+})
 
 export class Caller {
   private readonly context: ClientContext
@@ -31,26 +47,28 @@ export class Caller {
 
   /** Waits until an instance listens, and sends the request. @returns undefined if none listens in time */
   *send(
-    operation: Extract<PlanOperation, { f: 'request' }>,
+    operation: Pick<Extract<PlanOperation, { f: 'request' }>, 'id' | 'route' | 'input' | 'repeatsAfterUs'>,
     { service = this.definition.name, port, checked }: Pick<RequestDefinition, 'service' | 'port' | 'checked'>,
     makeMessage: () => RequestMessage,
+    call?: CallOptions,
   ): Task<Future<Outcome> | undefined> {
     const { env, outside, recorder, settleUs } = this.context
     const [balancer, sent] = [LOAD_BALANCER.of(outside), SENT_REQUESTS.of(outside)]
     const { route } = operation
-    const deadline = env.now() + (this.absent.has(route) ? 0 : Math.min(MAX_WAIT_US, settleUs / 2))
+    const balanced = call === undefined ? route : API_ROUTE
+    const deadline = env.now() + (this.absent.has(balanced) ? 0 : Math.min(MAX_WAIT_US, settleUs / 2))
     let to: Listener | undefined
-    while (!(to = balancer.next(service, route, port)) && env.now() < deadline) yield* env.sleep(LOOK_EVERY_US).wait()
+    while (!(to = balancer.next(service, balanced, port, call?.instance)) && env.now() < deadline) yield* env.sleep(LOOK_EVERY_US).wait()
     const id = FIRST_ID + operation.id
-    const invoked = recorder.invoke('request', [route, id])
+    const invoked = recorder.invoke('request', [route, id], call?.extra(to?.env.node ?? null))
     if (to === undefined) {
-      this.absent.add(route)
+      this.absent.add(balanced)
       invoked.fail(NO_LISTENER)
       return undefined
     }
     const listener = to
     const message = makeMessage()
-    const { connection, outcome: first } = exchange(env, to, message)
+    const { connection, outcome: first } = exchange(env, to, message, call?.timeoutMs)
     const key = operation.input?.entity?.key
     const request = { id, route, ...(key && { key }), ...message, body: decodeUtf8(message.body), host: to.env.node }
     sent.set(connection, { ...request, response: undefined, error: 'the caller ended' })
@@ -64,21 +82,26 @@ export class Caller {
     outcome.onSettled(() => {
       const result = outcome.result()
       if (typeof result === 'string' || !isAccepted(result.status)) traffic?.lateWork?.mayNeverLeave(id)
+      const completion = (call?.completionOf ?? completionOf)(result)
       if (typeof result === 'string') {
         sent.set(connection, { ...request, response: undefined, error: result })
-        return invoked.info(result)
+        return completion.type === 'fail' ? invoked.fail(result) : invoked.info(result)
       }
       const { status, headers, body } = result
       sent.set(connection, { ...request, response: { status, headers, body } })
-      balancer.responded(listener, route, status)
-      if (!isAccepted(status))
-        return status >= 500 ? invoked.info(`status ${status}`) : invoked.fail(`status ${status}`)
-      // Beside feeds, requests must not hide that no record was ever read.
-      if (this.definition.feeds.length === 0) traffic?.gotRecords()
-      else traffic?.works()
-      invoked.ok([route, id, status])
+      balancer.responded(listener, balanced, status)
+      if (completion.type !== 'ok') return invoked[completion.type](`status ${status}`)
+      // Beside records, requests must not hide that no record was ever read.
+      if (this.hasRecords(call)) traffic?.works()
+      else traffic?.gotRecords()
+      invoked.ok([route, id, status, ...(completion.result === undefined ? [] : [completion.result])])
     })
     return outcome
+  }
+
+  /** Shrinking may leave only calls of the API. */
+  private hasRecords(call: CallOptions | undefined): boolean {
+    return call === undefined ? this.definition.feeds.length > 0 : this.context.allOperations.some(({ f }) => f === 'send')
   }
 
   /** A service may refuse either attempt as a duplicate, so the request counts as accepted if one of them is. */

@@ -78,6 +78,9 @@ import { expireInput } from './expire-input.ts'
 import { withVariants } from './variant-workloads.ts'
 import { runOperator } from './run-operator.ts'
 import { partitionName } from '../../base/partition-name.ts'
+import { withCalls } from '../api/draw-calls.ts'
+import { BASELINE_CALLS } from '../verdict/api-verdict.ts'
+import { usesDefaultCheck } from '../definition/checks.ts'
 
 const FEEDERS = 2
 const SEEDED_LATE = 'a service got records before the tables of the seeded rows existed: create them in `migrations`'
@@ -179,6 +182,7 @@ function workloadOf(
 ): Workload {
   const { folder, schemas, programs, postgres, stores, databases, sqlite } = parts
   const { name } = definition
+  const service = { definition, schemas, folder }
   const entries = new Map(
     programs.flatMap(({ name: own, definition: { entry } }) => (entry ? [[own, resolve(folder, entry)]] : [])),
   )
@@ -189,9 +193,9 @@ function workloadOf(
     given: parts.settings,
     draw(shape) {
       const drafts = withRequests(draw(definition, programs, databases, shape), definition, shape)
-      return withEntities(drafts, { definition, schemas, folder }, shape).map(drawn => ({ ...drawn, codecs }))
+      return withCalls(withEntities(drafts, service, shape), service, shape).map(drawn => ({ ...drawn, codecs }))
     },
-    input: serviceInput({ definition, schemas, folder }),
+    input: serviceInput(service),
     async prepare(migratedAtMs, recorded) {
       for (const database of databases) await database.prepare(inProcessNode, migratedAtMs, recorded)
       await sqlite?.prepare(inProcessNode)
@@ -223,12 +227,13 @@ function workloadOf(
     runUserCheck: (history, outside) =>
       runUserCheck(definition, history, outside, { databases: databasesIn(outside), requests: sentRequests(outside) }),
     injectionPoints: runs => references.injectionPoints(runs, secretsHider(definition, folder), folder),
-    facts: factsOf({ definition, schemas, folder }, programs, databases, parts.settings.cluster),
+    facts: factsOf(service, programs, databases, parts.settings.cluster),
     expireInput,
     outageMs: definition.outageMs,
     async compare(trial, runs, stateCheck) {
       if (!trial.isDrained || TRAFFIC.in(trial.outside) === undefined) return
       const observed = observeRun(definition, trial)
+      if (definition.api !== undefined) BASELINE_CALLS.set(trial.outside, (await references.baseline(runs)).calls)
       REJECTS_LARGE.set(trial.outside, await rejectsLarge(observed, references.of(observed, runs)))
       COMPARISON.set(trial.outside, await compareRun(definition, observed, references.of(observed, runs), stateCheck))
     },
@@ -331,6 +336,7 @@ function runProgram(
       ),
       // What a user's check expects is not known.
       waitsLong: run.deployment !== undefined && (run.waitsLong === true || definition.check !== undefined),
+      checksOnlyCalls: !usesDefaultCheck(definition) && definition.check === undefined,
       expectsRecords: writtenTopics(definition).some(({ name }) => resultTopicsOf(definition).includes(name)),
     },
     reads: new Set(definition.feeds.map(topic => topic.name)),

@@ -1,5 +1,5 @@
 /** What the experiment runner tells the workload of a `command`. It does so by recorded inputs, so replays agree. */
-import { Future, type Task } from '../../base/task.ts'
+import { Future, Signal, type Task } from '../../base/task.ts'
 import type { Micros } from '../../base/time.ts'
 import { FIRST_ID } from '../traces.ts'
 import { OutsideKey } from '../../../workloads/outside.ts'
@@ -16,6 +16,8 @@ export type ExperimentEvent =
   /** The runner has reset a connection of the process on this host, or has injected another `fault` into one. */
   | { readonly cut: string; readonly text: string; readonly fault?: string }
   | { readonly createsLateTopics: true }
+  /** The callers of an API make their final reads. */
+  | { readonly finalReads: true }
   /** All processes get SIGTERM, and none starts again. */
   | { readonly stop: true }
   /**
@@ -45,9 +47,12 @@ export class ExperimentState {
   cuts = 0
   /** A cut is a fault, although the nemesis does not inject it. */
   firstCutAt: Micros = Infinity
+  /** For each time that final reads were asked for and have ended, whether they succeeded. */
+  readonly finalReads: boolean[] = []
+  private finalReadsAsked = 0
   private readonly asked = new Set<number>()
   private last = 0
-  private changed = new Future<void>()
+  private readonly changed = new Signal()
 
   feed(ids: readonly number[], isBaseline: boolean): void {
     for (const id of ids) {
@@ -56,9 +61,18 @@ export class ExperimentState {
     }
     // Also an empty list starts the sender of a reference run, which waits for the id before the first.
     this.last = Math.max(this.last, FIRST_ID, ...ids)
-    const { changed } = this
-    this.changed = new Future()
-    changed.complete()
+    this.changed.notifyAll()
+  }
+
+  askForFinalReads(): void {
+    this.finalReadsAsked++
+    this.changed.notifyAll()
+  }
+
+  *serveFinalReads(read: () => Task<boolean>): Task<void> {
+    while (!this.stop.isSettled)
+      if (this.finalReads.length < this.finalReadsAsked) this.finalReads.push(yield* read())
+      else yield* this.changed.wait()
   }
 
   finish(): void {

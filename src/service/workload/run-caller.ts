@@ -1,5 +1,5 @@
-/** The client that sends the single requests of a plan, and the steps of its entities. */
-import { all, Future, type Task } from '../../base/task.ts'
+/** The client that sends the single requests of a plan, the steps of its entities, and the calls of its API. */
+import { all, type Future, spawned, type Task } from '../../base/task.ts'
 import { inputGroups, type InputOperation, isEntityStep } from '../../config/input.ts'
 import { waitUntil } from '../../../workloads/clients/client-script.ts'
 import type { ClientContext } from '../../../workloads/contract.ts'
@@ -9,6 +9,7 @@ import type { TrialFeeds } from '../feeds/trial-feeds.ts'
 import type { Outcome } from '../requests/exchange.ts'
 import { sendSerially } from './send-serially.ts'
 import { StepSender } from './step-sender.ts'
+import { isCall } from '../api/service-api.ts'
 
 export function* runCaller(context: ClientContext, definition: ServiceDefinition, feeds: TrialFeeds): Task<void> {
   const { env, operations, outside, isAsked } = context
@@ -16,10 +17,11 @@ export function* runCaller(context: ClientContext, definition: ServiceDefinition
   if (serial !== undefined) return yield* sendSerially(context, definition, feeds, serial)
   const sender = new StepSender(context, definition, feeds)
   const entities = operations.some(isEntityStep) ? startEntities(context, sender) : undefined
+  const calls = sender.api && spawned(env, 'callers', sender.api.run())
   const open: Future<Outcome>[] = []
   const begin = env.now()
   for (const operation of operations) {
-    if (operation.f !== 'request' || isEntityStep(operation)) continue
+    if (operation.f !== 'request' || isEntityStep(operation) || isCall(definition, operation)) continue
     if (isAsked !== undefined && !(yield* isAsked(operation.id))) continue
     yield* waitUntil(env, begin, operation.at)
     const outcome = yield* sender.startRequest(operation)
@@ -27,6 +29,7 @@ export function* runCaller(context: ClientContext, definition: ServiceDefinition
   }
   yield* all(open)
   if (entities !== undefined) yield* entities.wait()
+  if (calls !== undefined) yield* calls.wait()
 }
 
 /**
@@ -52,14 +55,6 @@ function startEntities({ env, operations, allOperations, isAsked }: ClientContex
     yield* all(running)
     yield* sender.close()
   }
-  const start = (task: Task<void>): Future<void> => {
-    const done = new Future<void>()
-    function* run(): Task<void> {
-      yield* task
-      done.complete()
-    }
-    env.spawn('entity', run())
-    return done
-  }
+  const start = (task: Task<void>): Future<void> => spawned(env, 'entity', task)
   return start(closeAfter(entities.map(steps => start(sendAll(steps)))))
 }

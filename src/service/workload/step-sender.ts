@@ -12,7 +12,7 @@ import type { StoredStep } from '../input/definition.ts'
 import { referencesIn, resolveReferences, type StepResponse } from '../input/response-references.ts'
 import { recordOfStep, requestOfStep } from '../input/step-messages.ts'
 import { messageOf } from '../registry/codec.ts'
-import { findRequest, isAccepted, requestOf } from '../requests/http-messages.ts'
+import { findRequest, isAccepted, isCutOff, requestOf } from '../requests/http-messages.ts'
 import { STEP_OUTCOMES } from '../requests/sent-requests.ts'
 import { Caller } from './caller.ts'
 import { FIRST_ID, idsIn } from '../traces.ts'
@@ -20,6 +20,8 @@ import { usesDefaultCheck } from '../definition/checks.ts'
 import { textOfBytes } from '../feeds/encoded-ids.ts'
 import { toJson } from '../../../workloads/user/input/stored-data.ts'
 import type { Outcome } from '../requests/exchange.ts'
+import { isCall } from '../api/service-api.ts'
+import { ApiCallers } from './api-callers.ts'
 
 type RequestOperation = Extract<InputOperation, { f: 'request' }>
 
@@ -30,6 +32,7 @@ interface EntityProgress {
 }
 
 export class StepSender {
+  readonly api: ApiCallers | undefined
   private readonly context: ClientContext
   private readonly definition: ServiceDefinition
   private readonly feeds: TrialFeeds
@@ -45,11 +48,16 @@ export class StepSender {
     const hasRecords = context.operations.some(operation => operation.f === 'send' || isEntityStep(operation))
     this.producer = hasRecords ? new RecordedProducer(context, feeds.payload) : undefined
     this.caller = new Caller(context, definition)
+    this.api = definition.api && new ApiCallers(context, definition)
   }
 
   /** Waits for the acknowledgement or the response. @returns whether the next step of an entity may follow */
   *send(operation: InputOperation): Task<boolean> {
     const entity = operation.input?.entity
+    if (operation.f === 'request' && isCall(this.definition, operation)) {
+      yield* this.api!.call(operation)
+      return true
+    }
     if (entity === undefined) {
       if (operation.f === 'send') return yield* this.producer!.send(operation).wait()
       const outcome = yield* this.startRequest(operation)
@@ -113,9 +121,7 @@ export class StepSender {
     const outcome = pending === undefined ? 'no instance listens' : yield* pending.wait()
     STEP_OUTCOMES.of(this.context.outside).push({ route: operation.route, isChecked: checked, outcome })
     if (typeof outcome === 'string') return false
-    // A fault may have cut the body off.
-    const isCut = !outcome.isComplete && ('content-length' in outcome.headers || 'transfer-encoding' in outcome.headers)
-    if (isAccepted(outcome.status) && !isCut) responses.set(name, outcome)
+    if (isAccepted(outcome.status) && !isCutOff(outcome)) responses.set(name, outcome)
     else responses.delete(name)
     return isAccepted(outcome.status) || (!checked && outcome.status < 500)
   }

@@ -2,7 +2,7 @@
 import type { Random } from 'fast-check'
 import { feederHosts } from '../../../workloads/user/fed-topics.ts'
 import { rootOf } from '../../base/seeded-random.ts'
-import { msToUs } from '../../base/time.ts'
+import { type Micros, msToUs } from '../../base/time.ts'
 import type { InputOperation } from '../../config/input.ts'
 import { feedingOf, lateTopicsOf } from '../../service/feeds/options.ts'
 import { hasSingleRecords, type InputDefinition, newEntity } from '../../service/input/generate-entity.ts'
@@ -10,8 +10,9 @@ import { serviceInput } from '../../service/input/service-input.ts'
 import { routeNames } from '../../service/requests/http-messages.ts'
 import { CALLER_HOST } from '../../service/requests/sent-requests.ts'
 import { FIRST_ID } from '../../service/traces.ts'
-import { isChecked, sourceOf } from '../../service/injection/input-steps.ts'
+import { isTarget, sourceOf } from '../../service/injection/input-steps.ts'
 import type { Conditions } from '../../config/conditions.ts'
+import { CallGenerator } from '../../service/api/draw-calls.ts'
 
 /** The first batch warms the service up; the second shows what is usual. */
 export const BASELINE_BATCHES = 2
@@ -26,6 +27,8 @@ const MAX_SPREAD = 4
 const KEYS_OF_PARTITION = 2
 const DELETED_KEY = 'k-deleted'
 const ENTITIES = { baseline: 5, experiment: 3, trailers: 2 }
+/** The calls of an experiment go on while an instance that its fault has killed starts again. */
+const CALLS = { count: 30, baselineUs: msToUs(500), experimentUs: msToUs(3_000) }
 /** Time for the service to handle a step before the next one arrives on another topic. */
 const BETWEEN_TOPICS_US = msToUs(50)
 
@@ -90,6 +93,7 @@ class BatchGenerator {
   private readonly rootKey: number
   private readonly random: Random
   private readonly conditions: Conditions
+  private readonly callGenerator: CallGenerator
   private lastId = 0
   private entityCount = 0
 
@@ -99,6 +103,7 @@ class BatchGenerator {
     this.rootKey = rootKey
     this.random = random
     this.conditions = conditions
+    this.callGenerator = new CallGenerator(service, rootKey)
   }
 
   batch(index: number): Batch {
@@ -113,12 +118,15 @@ class BatchGenerator {
     )
     const singles = [...ofFeeds, ...this.requests(index === 0 ? MIN_FIRST_RECORDS : 1 + BEHIND)]
     const entities = this.entities(isBaseline ? ENTITIES.baseline : ENTITIES.experiment)
-    const records = [...singles, ...entities, ...(isBaseline ? [] : this.ofConditions(index))].flat()
+    const others = isBaseline ? [] : this.ofConditions(index)
+    const calls = this.calls(isBaseline ? CALLS.baselineUs : CALLS.experimentUs)
+    const records = [...singles, ...entities, ...others, calls].flat()
     const aimed = singles.map(sends => (full === undefined ? sends : sends.slice((sends.length - 1) >> 1)))
     const targets = [
       // Generated records may take different paths, so a fault hits the first one that reaches its injection point.
       ...aimed.flatMap(sends => (sends.some(({ input }) => input) ? sends : sends.slice(0, 1))),
       ...(isBaseline ? entities.flat() : this.laterSteps(entities)),
+      ...calls,
     ]
     const trailers =
       index === 0
@@ -131,7 +139,7 @@ class BatchGenerator {
     const probes = isBaseline ? [] : this.requests(PROBES).flat()
     return {
       records: isBaseline ? records.map(send => ({ ...send, isBaseline })) : records,
-      targets: targets.filter(send => isChecked(this.service.definition, send)).map(({ id }) => FIRST_ID + id),
+      targets: targets.filter(send => isTarget(this.service.definition, send)).map(({ id }) => FIRST_ID + id),
       trailers: trailers.flat(),
       ...(probes.length > 0 && { probes }),
     }
@@ -207,6 +215,13 @@ class BatchGenerator {
       const requests = Array.from({ length: ofEachRoute }, next)
       return serviceInput(this.service).generate(requests, this.rootKey) as readonly InputOperation[]
     })
+  }
+
+  private calls(withinUs: Micros): readonly InputOperation[] {
+    if (this.service.definition.api === undefined) return []
+    const calls = this.callGenerator.calls(CALLS.count, this.lastId + 1, withinUs)
+    this.lastId += calls.length
+    return calls
   }
 
   private entities(ofEachKind: number): readonly (readonly InputOperation[])[] {

@@ -82,7 +82,7 @@ class Confirmation {
     this.found = run
     this.candidates = candidatesOf(run, finding, how.shrinks)
     this.smallest = { ...this.candidates.at(-1)!, run, finding, failed: 0, runs: 0 }
-    this.isStall = finding.anomaly === 'no-progress' && hasStalled(run)
+    this.isStall = finding.anomaly === 'not-converged' || (finding.anomaly === 'no-progress' && hasStalled(run))
   }
 
   async shrink(): Promise<void> {

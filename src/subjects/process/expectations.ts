@@ -42,6 +42,7 @@ export class Expectations {
   }
 
   isLacking(id: number): boolean {
+    if (this.tracker.isCall(id)) return this.tracker.outcomeOf(id) === undefined
     const { done, lacking } = this.compare(id)
     // A request that has failed may have all of its writes or none.
     return done.length === 0 ? !this.tracker.hasFailed(id) : lacking.length > 0
@@ -96,6 +97,7 @@ export class Expectations {
   }
 
   private usualFor(id: number): readonly string[] {
+    if (this.tracker.isCall(id)) return []
     const [first = [], ...others] = this.modelsOf(id).map(confirmedIn)
     return first.filter(name => others.every(other => other.includes(name)))
   }
@@ -106,6 +108,7 @@ export class Expectations {
   }
 
   isRepeated(id: number): boolean {
+    if (this.tracker.isCall(id)) return false
     const models = this.modelsOf(id).map(passed => writesIn(passed))
     return [...writesIn(this.tracker.passed(id))].some(([name, count]) =>
       models.every(model => count > (model.get(name) ?? 1)),

@@ -11,7 +11,7 @@ import { isIdle } from '../../trial/cluster-health.ts'
 import { FIRST_ID } from '../../service/traces.ts'
 import { EXPERIMENT_STATE } from '../../service/workload/experiment-state.ts'
 import type { Batch } from './batches.ts'
-import { isChecked } from '../../service/injection/input-steps.ts'
+import { isTarget } from '../../service/injection/input-steps.ts'
 import { Expectations } from './expectations.ts'
 import { awaitStart, type InstanceProblem, sharingProblem } from './instances.ts'
 import type { LiveCluster } from './live-cluster.ts'
@@ -33,6 +33,7 @@ import {
   scaledTimeout,
   SETTLE_MS,
 } from './wait-limits.ts'
+import { apiOf, isCall } from '../../service/api/service-api.ts'
 
 export class ExperimentRunner {
   /** Why the service must run as a single instance. */
@@ -44,6 +45,7 @@ export class ExperimentRunner {
   private readonly expected: Expectations
   private readonly waits: RecordWaits
   private stall: Stall | undefined = undefined
+  private isReference = false
   private backlogIds: readonly number[] = []
 
   constructor(cluster: LiveCluster, definition: ServiceDefinition, note?: (sentence: string) => void) {
@@ -80,7 +82,7 @@ export class ExperimentRunner {
     const busy = new Set(this.baselineIds.filter(id => tracker.passed(id).some(isResult)).map(id => tracker.feedOf(id)))
     return (
       busy.size > 0 &&
-      (this.definition.check !== undefined || this.baselineIds.every(id => busy.has(tracker.feedOf(id))))
+      (this.definition.check !== undefined || this.baselineIds.every(id => tracker.isCall(id) || busy.has(tracker.feedOf(id))))
     )
   }
 
@@ -199,7 +201,23 @@ export class ExperimentRunner {
     ]
     const finished = await new RunningExperiment(this.waits, { ...input, feed }).run()
     this.stall = finished.stall
-    return finished
+    const final = await this.finalReads()
+    return { ...finished, ids: [...finished.ids, ...final.ids], suspicion: final.haveFailed ? 'lacking' : finished.suspicion }
+  }
+
+  /** Waits for the calls of the API that were fed, and for the final reads after them. */
+  private async finalReads(): Promise<{ readonly ids: readonly number[]; readonly haveFailed: boolean }> {
+    const { cluster, waits } = this
+    const { tracker, trial } = cluster
+    const api = apiOf(this.definition)
+    if (api === undefined || !this.canGoOn) return { ids: [], haveFailed: false }
+    const { finalReads, requestOutcomes } = EXPERIMENT_STATE.of(trial.outside)
+    const { length } = finalReads
+    const known = new Set(requestOutcomes.keys())
+    cluster.tell({ finalReads: true })
+    await waits.until('the final reads', () => finalReads.length > length, scaledTimeout(api.convergesWithinMs + MAX_WAIT_MS))
+    const ids = [...requestOutcomes.keys()].filter(id => !known.has(id) && !tracker.has(id))
+    return { ids, haveFailed: finalReads[length] !== true }
   }
 
   private async createLateTopics(): Promise<void> {
@@ -217,6 +235,7 @@ export class ExperimentRunner {
     const { cluster, expected } = this
     const { lateMs = 0, commitMs = 0, usualWrites = new Map() } = baseline ?? {}
     this.waits.knownLateMs = lateMs
+    this.isReference = true
     if (cluster.tracker.readers.size === 0) await cluster.sleep(scaledTimeout(LATE_MS))
     const ids = this.feed(records, true)
     this.baselineIds.push(...ids)
@@ -238,6 +257,7 @@ export class ExperimentRunner {
     const mayGoOn = this.definition.check !== undefined || ids.some(id => this.expected.mayWriteWithoutId(id))
     if (this.canGoOn && mayGoOn) await this.waits.forQuiet(this.waits.lateMs)
     cluster.enter(['heal'])
+    if (EXPERIMENT_STATE.in(trial.outside).finalReads.length === 0 && !this.isReference) await this.finalReads()
     // The drain reads all topics, also if the run has ended before it needed the late ones.
     if (trial.topics.some(({ createdAt }) => createdAt !== undefined) && !LATE_TOPICS_DUE.in(trial.outside).isSettled)
       await this.createLateTopics()
@@ -267,8 +287,8 @@ export class ExperimentRunner {
         const isRequest = step.f === 'request'
         const follows = at === 0 ? undefined : FIRST_ID + steps[at - 1]!.id
         // The route becomes a part of the names of injection points.
-        tracker.add(FIRST_ID + step.id, isRequest ? masks.hideInName(step.route) : step.topic, { isRequest, follows })
-        if (!isChecked(this.definition, step) || 'isAborted' in step) this.unchecked.add(FIRST_ID + step.id)
+        tracker.add(FIRST_ID + step.id, isRequest ? masks.hideInName(step.route) : step.topic, { isRequest, isCall: isCall(this.definition, step), follows })
+        if (!isTarget(this.definition, step) || 'isAborted' in step) this.unchecked.add(FIRST_ID + step.id)
       }
     const ids = records.map(({ id }) => FIRST_ID + id)
     this.cluster.tell({ feed: ids, isCalm: isBaseline })

@@ -125,8 +125,9 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
   observe(event: Observation, host: string): void {
     if (event.kind === 'became-leader') return void this.topicNames.set(event.topicId, event.topic)
     const { ends, program, isReading = false } = this.instances.get(host) ?? {}
-    if (event.kind === 'service-requested')
-      return void this.attribution.pass('after', { ...REQUEST, program, ids: [event.id] }, host)
+    if (event.kind === 'service-requested' && this.tracker.has(event.id))
+      this.attribution.pass('after', { ...REQUEST, program, ids: [event.id] }, host)
+    if (event.kind === 'service-requested') return
     if (ends === undefined) return
     const hasEnded = event.kind === 'process-stopped' && event.how === 'halt'
     const wasIdle = hasEnded && isReading && event.reason === CLEAN_EXIT

@@ -151,8 +151,8 @@ export class ProcessSubject implements Subject<Experiment> {
     this.began = performance.now()
     this.helpers.beginMeasuring()
     this.network = await chooseNetwork(service, options, sentence => options.warn?.(sentence))
-    const { requests = [], entities = [] } = service.definition
-    if (this.feeds.length + requests.length + entities.length === 0) {
+    const { requests = [], entities = [], api } = service.definition
+    if (this.feeds.length + requests.length + entities.length === 0 && api === undefined) {
       await this.learnFeeds()
       if (this.feeds.length === 0) return false
     }

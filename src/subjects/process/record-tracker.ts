@@ -25,6 +25,8 @@ export interface Passed extends Pick<Step, 'program' | 'isInternal'> {
 /** How a step of the input is sent, if it is no single record. */
 export interface StepOrigin {
   readonly isRequest?: boolean
+  /** It is a call of the API, which needs no write. */
+  readonly isCall?: boolean
   /** The id of the step of its entity that must succeed first. */
   readonly follows?: number | undefined
 }
@@ -70,7 +72,8 @@ export class RecordTracker implements Observer {
   observe(event: Observation): void {
     if (event.kind === 'service-responded') {
       this.progressAt = this.now()
-      this.records.get(event.id)!.respondedAt ??= this.now()
+      // Final reads are not followed.
+      if (this.has(event.id)) this.records.get(event.id)!.respondedAt ??= this.now()
     } else if (event.kind === 'group-state') {
       if (SETTLED_GROUP.test(event.to)) this.rebalancing.delete(event.groupId)
       else this.rebalancing.add(event.groupId)
@@ -185,6 +188,10 @@ export class RecordTracker implements Observer {
 
   isRequest(id: number): boolean {
     return this.records.get(id)!.isRequest === true
+  }
+
+  isCall(id: number): boolean {
+    return this.records.get(id)!.isCall === true
   }
 
   /** It is a request that was not accepted, or a later step of that entity, which is then not sent. */

@@ -25,6 +25,9 @@ export const experimentWith = ({ finished }: ProcessRun, id: number): number =>
 /** The first experiment with a record of the finding. Undefined: its records do not tell; -1: the baseline. */
 export function experimentOf(run: ProcessRun, finding: Finding): number | undefined {
   const { stored, faultFree } = EXPERIMENT_STATE.in(run.outside)
+  // A violation in the calls of an API shows at its last call, but may name a write of any earlier experiment.
+  const { impossible } = builtInEvidence(finding)
+  if (impossible !== undefined) return experimentWith(run, impossible.id)
   const ofWriters = writersOf(finding)?.map(({ id }) => experimentWith(run, id))
   if (ofWriters !== undefined) return new Set(ofWriters).size === 1 ? ofWriters[0] : undefined
   const named = [...stored].filter(([, { partition, offset }]) =>

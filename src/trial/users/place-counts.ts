@@ -4,6 +4,7 @@ import type { AbsenceReason, SinkCoverage } from '../../../checkers/sinks.ts'
 import { groupBy } from '../../base/group-by.ts'
 import { count } from '../../base/words.ts'
 import { coverageLines, mergeCoverage, shortList, uncomparedParts } from './sink-coverage.ts'
+import { addApiCounts, apiParts } from './api-counts.ts'
 
 type Place = PlaceCounts['places'][number]
 
@@ -28,6 +29,7 @@ export const placeCountsOf = (results: readonly CheckResult[]): PlaceCounts | un
 export function addPlaceCounts(sum: PlaceCounts | undefined, more: PlaceCounts): PlaceCounts {
   const all = [...(sum?.places ?? []), ...more.places]
   const unchecked = [...new Set([...(sum?.unchecked ?? []), ...(more.unchecked ?? [])])].sort()
+  const apis = [sum?.api ?? [], more.api ?? []].flat()
   const hasState = (sum?.state ?? more.state) !== undefined
   const uncomparedRecords = (sum === undefined ? 0 : uncomparedIn(sum)) + uncomparedIn(more)
   return {
@@ -37,6 +39,7 @@ export function addPlaceCounts(sum: PlaceCounts | undefined, more: PlaceCounts):
     ...((sum?.orderedPairs ?? more.orderedPairs) === undefined
       ? {}
       : { orderedPairs: (sum?.orderedPairs ?? 0) + (more.orderedPairs ?? 0) }),
+    ...(apis.length > 0 && { api: apis.reduce(addApiCounts) }),
     records: (sum?.records ?? 0) + more.records,
     ...((sum?.requests ?? more.requests) === undefined
       ? {}
@@ -123,7 +126,7 @@ export function checkedParts(counts: PlaceCounts): { checked: string[]; notCheck
   const full = counted.filter(isFull).map(({ place }) => place)
   const partial = counted.filter(place => !isFull(place))
   const further = partial.splice(MAX_COUNTED_SINKS).map(({ place }) => place)
-  const empty = results.map(({ place }) => place).filter(place => !sinks.includes(place))
+  const empty = counts.api && records === 0 ? [] : results.map(({ place }) => place).filter(place => !sinks.includes(place))
   const bookkeeping = [...places.map(({ place, role }) => ({ sink: place, role })), ...state]
     .filter(({ sink, role }) => role === 'bookkeeping' && !sinks.includes(sink))
     .map(({ sink }) => sink)
@@ -132,6 +135,7 @@ export function checkedParts(counts: PlaceCounts): { checked: string[]; notCheck
     names.length === 0 ? [] : [before + shortList(names, MAX_COUNTED_SINKS) + after]
   return {
     checked: [
+      ...apiParts(counts.api),
       ...part('', full, `: ${records === 1 ? '' : 'all '}${inputsOf(counts)}`),
       ...partial.map(place => {
         const why = place.isRequired ? absenceText(place, records).slice('; '.length) : 'not required'
@@ -156,7 +160,7 @@ export function checkedParts(counts: PlaceCounts): { checked: string[]; notCheck
 /** A line for each sink, `table bills: 20 of 30 records, required; 10 late`, and indented lines about its values. */
 export function placeLines(counts: PlaceCounts): readonly string[] {
   const { places, unchecked = [], orderedPairs, state = [], uncomparedRecords } = counts
-  const lines = places.flatMap(place => {
+  const lines = (counts.api && counts.records === 0 ? [] : places).flatMap(place => {
     const coverage = state.filter(({ sink }) => sink === place.place)
     return [
       `${place.place}: ${reachedText(place, counts, coverage)}`,
@@ -170,5 +174,5 @@ export function placeLines(counts: PlaceCounts): readonly string[] {
     lines.push(
       `order of keys: ${count(orderedPairs, 'pair')} compared${orderedPairs === 0 ? ', so it was not checked' : ''}`,
     )
-  return [...lines, ...unchecked.map(feed => `feed ${feed}: sent, but not checked`)]
+  return [...apiParts(counts.api), ...lines, ...unchecked.map(feed => `feed ${feed}: sent, but not checked`)]
 }

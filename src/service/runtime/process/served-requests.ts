@@ -1,7 +1,7 @@
 /** Carries the requests of a trial to the HTTP server of a real process, and records its responses. */
 import type { Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { decodeResponse, type ResponseMessage } from '../../requests/http-messages.ts'
+import { decodeResponse, isCutOff, type ResponseMessage } from '../../requests/http-messages.ts'
 import type { InstanceNetwork } from './network/network.ts'
 import type { Caller } from './relay.ts'
 import { maskedCall } from './secrets/masked-call.ts'
@@ -84,7 +84,7 @@ export class ServedRequests {
     const open = Object.fromEntries(
       OF_RESOURCE.flatMap(name => (name in kept ? [[name, masks.hide(kept[name]!)]] : [])),
     )
-    const isCut = !isComplete && ('content-length' in headers || 'transfer-encoding' in headers)
+    const isCut = isCutOff({ isComplete, headers })
     const lines = Object.entries({ ...masked, ...open, 'content-length': bytes.length + Number(isCut) })
     const head = `HTTP/1.1 ${status} \r\n${lines.map(([name, value]) => `${name}: ${value}\r\n`).join('')}\r\n`
     return Buffer.concat([Buffer.from(head, 'latin1'), bytes]).toString('base64')

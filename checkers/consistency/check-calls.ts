@@ -1,0 +1,150 @@
+/** Checks the calls of an API key by key against the consistency that it promises, and counts its stale reads. */
+import { groupBy } from '../../src/base/group-by.ts'
+import type { ApiCounts, CheckContext } from '../contract.ts'
+import { evidenceFor } from '../evidence/evidence.ts'
+import type { CallEvidence } from '../evidence/of-services.ts'
+import { linearizabilityChecker } from '../linearizability/linearizability-checker.ts'
+import { describeCall, type Model } from '../linearizability/model.ts'
+import { MODELS } from '../linearizability/models.ts'
+import { type ApiCall, historyOf, isOk } from './calls.ts'
+import { KeyReads, type Violation, type WeakConsistency } from './weak-consistency.ts'
+
+/** What the callers of an API may rely on. */
+export type Consistency = 'linearizable' | WeakConsistency
+
+export interface ApiPromise {
+  readonly model: Model
+  readonly functions: readonly string[]
+  readonly consistency: readonly Consistency[]
+}
+
+export interface CallFinding {
+  readonly anomaly: 'nonlinearizable' | Violation['anomaly']
+  readonly title: string
+  readonly because: string
+  readonly evidence: CallEvidence
+}
+
+/** Many writes with an unknown outcome make a search exponential, and a trial must end. */
+const SEARCH_STEPS = 5_000_000
+/** The search names no writes that contradict a result, so a finding names the last operations before it. */
+const LAST_EXPLAINED = 3
+
+const TEXTS: Readonly<Record<Violation['anomaly'], readonly [title: string, because: string]>> = {
+  'own-write-not-read': [
+    'A caller did not read its own write.',
+    'A read must reflect every write that was acknowledged to the same caller before it.',
+  ],
+  'nonmonotonic-read': [
+    'A caller read an older state than it had read before.',
+    'A read must reflect every write that an earlier read of the same caller has reflected.',
+  ],
+  'not-converged': [
+    'The instances did not converge on the acknowledged writes after the faults had ended.',
+    'Once writes and faults have ended, all instances must return the same state, with every acknowledged write.',
+  ],
+  'unwritten-value': [
+    'A read returned a value that was not written.',
+    'A read may return only values of writes that had begun and did not fail, and each element of a set only once.',
+  ],
+}
+
+/** Undefined unless the operations are those of a register or of a set that only grows. */
+export function dataTypeOf({ model, functions }: Omit<ApiPromise, 'consistency'>): 'register' | 'set' | undefined {
+  const has = (write: string): boolean => String(functions.toSorted()) === String(['read', write].sort())
+  if (model === MODELS['set']) return has('add') ? 'set' : undefined
+  return (model === MODELS['register'] || model === MODELS['cas-register']) && has('write') ? 'register' : undefined
+}
+
+const byKey = (calls: readonly ApiCall[]) => [...groupBy(calls, ({ key }) => key).values()]
+
+/** Empty unless the API is a register or a set. */
+export function readsByKey(calls: readonly ApiCall[], promise: ApiPromise): readonly KeyReads[] {
+  const type = dataTypeOf(promise)
+  return type === undefined ? [] : byKey(calls).map(own => new KeyReads(own, type))
+}
+
+export function checkCalls(calls: readonly ApiCall[], promise: ApiPromise, context: CheckContext) {
+  const { model, consistency } = promise
+  const weak = consistency.filter(one => one !== 'linearizable')
+  const searches = weak.length < consistency.length ? byKey(calls).map(own => search(own, model, context)) : []
+  const all = weak.length === 0 ? [] : readsByKey(calls, promise)
+  const checkable = all.filter(({ hasUniqueValues }) => hasUniqueValues)
+  const violations = checkable.flatMap(reads => findViolations(reads, weak).map(one => weakFinding(one, reads)))
+  const repeated = checkable.length < all.length ? `${weak.join(' and ')} needs unique values` : undefined
+  return {
+    findings: [...searches.flatMap(({ findings }) => findings), ...violations].sort(
+      (a, b) => a.evidence.impossible.index - b.evidence.impossible.index,
+    ),
+    reason: searches.find(({ reason }) => reason !== undefined)?.reason ?? repeated,
+  }
+}
+
+export function findViolations(reads: KeyReads, promised: readonly WeakConsistency[]): readonly Violation[] {
+  const unwritten = reads.findUnwritten()
+  if (unwritten !== undefined) return [unwritten]
+  return promised.flatMap(
+    one => (one === 'convergent' ? reads.findDivergence(round => round.isOverdue) : reads.findInSessions(one)) ?? [],
+  )
+}
+
+function weakFinding({ anomaly, read, against }: Violation, reads: KeyReads): CallFinding {
+  const [title, because] = TEXTS[anomaly]
+  const named = against.flatMap(call => [call, ...(reads.writesSeenBy(call).length === 1 ? reads.writesSeenBy(call) : [])])
+  return { anomaly, title, because, evidence: evidenceOn(read, named) }
+}
+
+function search(calls: readonly ApiCall[], model: Model, context: CheckContext) {
+  const checker = linearizabilityChecker(model, { budget: SEARCH_STEPS, independent: false })
+  const { findings, reason } = checker.check(historyOf(calls), context)
+  const callAt = (index: number | undefined) => calls.filter(({ invoked }) => invoked.index === index)
+  return {
+    reason,
+    findings: findings.map((finding): CallFinding => {
+      const { impossible, against, prefix, states } = evidenceFor('nonlinearizable', finding)!
+      const [call] = callAt(impossible.index) as [ApiCall]
+      const named = against.length > 0 ? against.map(({ index }) => index) : (prefix?.end.slice(-LAST_EXPLAINED) ?? [])
+      const state = states.length === 0 ? '' : ` Before it, the ${model.name} is ${states.slice(0, 3).join(' or ')}.`
+      return {
+        anomaly: 'nonlinearizable',
+        title: `No order of the operations explains the result of a ${call.f}.`,
+        because: `Nothing explains ${describeCall(model, call, call.result)} on key ${call.key}.${state}`,
+        evidence: { ...evidenceOn(call, named.flatMap(callAt)), prefix },
+      }
+    }),
+  }
+}
+
+function evidenceOn(call: ApiCall, against: readonly ApiCall[]): CallEvidence {
+  const jsonOf = ({ id, invoked: { index }, caller, f, value, result, host }: ApiCall) => {
+    return { id, index, caller, f, value, ...(result !== undefined && { output: result }), host }
+  }
+  return { id: call.id, key: call.key, impossible: jsonOf(call), against: [...new Set(against)].map(jsonOf) }
+}
+
+/** Undefined unless the API is a register or a set, and its values are unique. */
+export function stalenessOf(calls: readonly ApiCall[], promise: ApiPromise): ApiCounts['staleness'] {
+  const all = readsByKey(calls, promise)
+  if (all.length === 0 || !all.every(({ hasUniqueValues }) => hasUniqueValues)) return undefined
+  const ages = all.flatMap(key =>
+    key.reads.flatMap(read => {
+      const acknowledged = key.writesMissedBy(read).map(({ completed }) => completed.time)
+      return acknowledged.length === 0 ? [] : read.invoked.time - Math.min(...acknowledged)
+    }),
+  )
+  const reads = calls.filter(call => call.f === 'read' && isOk(call)).length
+  return { reads, staleReads: ages.length, maxStaleUs: Math.max(0, ...ages) }
+}
+
+/** Undefined if this round has read each key, and has found that all instances agree where that is promised. */
+export function whyFinalReadsFail(calls: readonly ApiCall[], promise: ApiPromise, round: number) {
+  const finals = calls.filter(({ final }) => final?.round === round)
+  const mustConverge = promise.consistency.includes('convergent')
+  // Where one instance owns a key, the others may refuse to read it.
+  const unread = byKey(finals).find(reads => (mustConverge ? !reads.every(isOk) : !reads.some(isOk)))
+  if (unread !== undefined)
+    return { text: `the final reads of key ${unread[0]!.key} kept failing`, calls: unread.filter(one => !isOk(one)) }
+  const keys = mustConverge ? readsByKey(calls, promise) : []
+  const [violation] = keys.flatMap(reads => reads.findDivergence(final => final.round === round) ?? [])
+  return violation && { text: 'the run ended before the instances had converged', calls: [violation.read] }
+}

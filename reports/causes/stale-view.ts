@@ -1,0 +1,23 @@
+/** Finds that an instance answered a call from a view which lagged behind the log. */
+import { causeOf } from '../../checkers/catalogue/mistakes.ts'
+import type { CallEvidence } from '../../checkers/evidence/of-services.ts'
+import { endAt, positionsAt, responseTo } from '../story/call-steps.ts'
+import type { ServiceRun } from '../story/service-steps.ts'
+import type { FoundCause } from './scene.ts'
+
+export function staleView({ impossible, against }: CallEvidence, run: ServiceRun): readonly FoundCause[] {
+  const response = responseTo(impossible.id, run)
+  const earlier = against.flatMap(({ id }) => responseTo(id, run) ?? []).filter(one => one.index < (response?.index ?? 0))
+  if (response === undefined || earlier.length === 0) return []
+  const time = Math.max(...earlier.map(({ event }) => event.time))
+  const lag = positionsAt(response, run).find(
+    ({ partition, position, goesOn }) => goesOn && position < endAt(partition, time, run.timeline),
+  )
+  if (lag === undefined) return []
+  const { partition, position } = lag
+  const text =
+    `${run.nameOf(response.event.host)} responded before it had fetched offset ${position} of ${partition}, which ` +
+    'was in the log when an earlier call returned.'
+  const evidence = { id: impossible.id, partition, offset: position }
+  return [{ cause: causeOf('stale-view', text, evidence, response.event.source) }]
+}

@@ -1,0 +1,62 @@
+/** Chooses the bars of a failure whose operations have no valid order: the operations near it, and the faults. */
+import { type ApiCall, callsIn, historyOf } from '../checkers/consistency/calls.ts'
+import type { Finding } from '../checkers/contract.ts'
+import { callEvidenceOf, evidenceFor, evidenceOf } from '../checkers/evidence/evidence.ts'
+import type { Operation } from '../src/history/operation.ts'
+import { masked } from '../src/secrets/secrets.ts'
+import { drawnOperations } from './history/drawn-operations.ts'
+import type { Bar } from './history/operations-svg.ts'
+import { OperationList, partsIn } from './page/page-operations.ts'
+import { callerName, positionText } from './story/call-steps.ts'
+import type { FindingRun } from './story/checker-steps.ts'
+
+export interface OperationsPicture {
+  readonly bars: readonly Bar[]
+  /** The number of operations from which they were chosen. */
+  readonly total: number
+}
+
+const MAX_FAULTS = 4
+
+export function operationsPicture(finding: Finding | undefined, run: FindingRun): OperationsPicture | undefined {
+  const ofApi = finding && callEvidenceOf(finding)
+  if (finding === undefined || (ofApi ?? evidenceFor('nonlinearizable', finding)) === undefined) return undefined
+  const calls = callsIn(run.history).filter(({ key }) => key === ofApi?.key)
+  const list = new OperationList(partsIn([finding]), { timeOf: ({ index }) => index })
+  for (const operation of ofApi === undefined ? ofSameKind(finding, run.history) : historyOf(calls))
+    list.add(masked(operation))
+  const operations = list.finish()
+  // All these calls have the key of the finding, so the concurrent ones matter too.
+  const drawn = drawnOperations(operations, finding, ofApi === undefined ? undefined : false)
+  const bars = drawn.map((one): Bar => {
+    const call = calls.find(({ invoked }) => invoked.index === one.index)
+    return call === undefined ? { ...one, lane: one.host, note: '' } : { ...one, ...served(call, run) }
+  })
+  return bars.length === 0 ? undefined : { bars: [...bars, ...faultBars(bars, run)], total: operations.length }
+}
+
+/** The history of a trial also has the sends and polls on which its data type is built. */
+function ofSameKind(finding: Finding, history: readonly Operation[]): readonly Operation[] {
+  const { impossible, against = [], prefix } = evidenceOf(finding)
+  const indices = [impossible?.index, ...against.map(({ index }) => index), ...(prefix?.end ?? [])]
+  const kinds = new Set(indices.map(index => history[index ?? -1]?.f))
+  return history.filter(({ f }) => kinds.has(f))
+}
+
+function served(call: ApiCall, run: FindingRun): Pick<Bar, 'lane' | 'note'> {
+  const position = positionText(call.id, run)
+  return { lane: callerName(call), note: `${call.host ?? 'no instance'}${position === undefined ? '' : `, ${position}`}` }
+}
+
+/** The axis counts the events of the history, so a fault lies between two of them. */
+function faultBars(bars: readonly Bar[], { history, timeline }: FindingRun): readonly Bar[] {
+  const last = Math.max(...bars.map(({ from, to }) => to ?? from))
+  const faults = timeline.faults.filter(({ from }) => from <= history[last]!.time).slice(-MAX_FAULTS)
+  return faults.map(({ text, from, to }, at): Bar => {
+    const placeOf = (time: number, side: number): number =>
+      history.findLastIndex(operation => operation.time <= time) + (2 * at + side) / (2 * MAX_FAULTS + 1)
+    const place = { index: -1, from: placeOf(from, 1), to: to === null ? null : placeOf(to, 2) }
+    const blank = { host: '', value: '', result: '', part: 'none', order: null, source: null } as const
+    return { ...place, ...blank, process: `fault ${at}`, lane: 'fault', note: '', f: text, outcome: 'fail', isFault: true }
+  })
+}

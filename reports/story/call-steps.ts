@@ -1,0 +1,100 @@
+/** Tells a violation in the calls of an API: who called what, which instance responded, and how far it had read. */
+import { type ApiCall, callsIn } from '../../checkers/consistency/calls.ts'
+import type { Finding } from '../../checkers/contract.ts'
+import { callEvidenceOf } from '../../checkers/evidence/evidence.ts'
+import { partitionName } from '../../src/base/partition-name.ts'
+import { masked } from '../../src/secrets/secrets.ts'
+import type { Json } from '../../src/history/operation.ts'
+import type { Timeline } from '../../src/trace/timeline/timeline.ts'
+import { valueAt } from '../../src/trace/timeline/track.ts'
+import { shownWithin } from '../../src/trace/words/phrases.ts'
+import type { FindingRun } from './checker-steps.ts'
+import type { StoryStep } from './story.ts'
+import { type Fact, factsOf, isSameProcess } from './user-facts.ts'
+
+type Run = Pick<FindingRun, 'timeline' | 'trace'>
+
+/** How far a process had fetched a partition when it responded. */
+export interface LogPosition {
+  readonly partition: string
+  /** The offset of the first record that it had not fetched. */
+  readonly position: number
+  /** The offset after the last record that a consumer could fetch. */
+  readonly end: number
+  /** The process fetches more of the partition later. */
+  readonly goesOn: boolean
+}
+
+const LONGEST = 120
+const MAX_POSITIONS = 2
+
+export const responseTo = (id: number, { timeline, trace }: Run): Fact<'service-responded'> | undefined =>
+  factsOf('service-responded', 'call', timeline, trace).find(({ data }) => data.id === id)
+
+/** The offset after the last record below the high watermark. Markers do not count, because nobody fetches them. */
+export function endAt(partition: string, time: number, { partitions }: Timeline): number {
+  const replicas = Object.values(partitions[partition]?.replicas ?? {})
+  const ends = replicas.flatMap(({ highWatermark, batches }) => {
+    const limit = valueAt(highWatermark, time) ?? 0
+    return (batches.findLast(({ marker, lastOffset }) => marker === null && lastOffset < limit)?.lastOffset ?? -1) + 1
+  })
+  return Math.max(0, ...ends)
+}
+
+/** For each partition from which this process fetches records at any time. */
+export function positionsAt(response: Fact<'service-responded'>, { timeline, trace }: Run): readonly LogPosition[] {
+  const positions = new Map<string, LogPosition>()
+  for (const poll of factsOf('client-polled', 'polled', timeline, trace).filter(one => isSameProcess(one, response)))
+    for (const { topic, partition: number, firstOffset, lastOffset } of poll.data.partitions) {
+      const [partition, goesOn] = [partitionName(topic, number), poll.index > response.index]
+      const position = goesOn ? (positions.get(partition)?.position ?? firstOffset) : lastOffset + 1
+      const end = Math.max(goesOn ? 0 : position, endAt(partition, response.event.time, timeline))
+      positions.set(partition, { partition, position, end, goesOn })
+    }
+  return [...positions.values()]
+}
+
+/** Such as `position 3 of 5 in settings-0`. Of many partitions it names those in which the process lags most. */
+export function positionText(id: number, run: Run): string | undefined {
+  const response = responseTo(id, run)
+  if (response === undefined) return undefined
+  const positions = positionsAt(response, run).toSorted((a, b) => b.end - b.position - (a.end - a.position))
+  const texts = positions.map(({ partition, position, end }) => `${position} of ${end} in ${partition}`)
+  return texts.length === 0 ? 'no record fetched' : `position ${texts.slice(0, MAX_POSITIONS).join(', ')}`
+}
+
+export const callerName = ({ caller }: ApiCall): string => (caller === 0 ? 'final-reader' : `caller ${caller}`)
+
+const shown = (value: Json): string => shownWithin(JSON.stringify(masked(value)), LONGEST)
+
+/** Undefined if the finding is about something else. */
+export function callSteps(finding: Finding, run: FindingRun): StoryStep[] | undefined {
+  const evidence = callEvidenceOf(finding)
+  if (evidence === undefined) return undefined
+  const ids = [...evidence.against, evidence.impossible].map(({ id }) => id)
+  const calls = callsIn(run.history).filter(({ id }) => ids.includes(id))
+  return calls
+    .sort((a, b) => a.completed.index - b.completed.index)
+    .map((call, at): StoryStep => {
+      const { id, f, key, value, result = null, host, invoked, completed } = call
+      const response = responseTo(id, run)
+      const overlaps = at > 0 && invoked.index < calls[at - 1]!.completed.index
+      const who = `${overlaps ? 'Meanwhile, ' : ''}${callerName(call)}`
+      const isResultShown = completed.type === 'ok' && (result !== null || id === evidence.id || value === null)
+      const how =
+        response === undefined || (completed.type === 'info' && !String(completed.error).startsWith('status'))
+          ? `gives no response (${completed.error})`
+          : `responds ${response.data.status}${isResultShown ? `: ${shown(result)}` : ''} (${positionText(id, run)})`
+      const unknown = completed.type === 'info' ? ', so the outcome is unknown' : ''
+      return {
+        code: 'request',
+        text: `${who} calls ${f}${value === null ? '' : ` ${shown(value)}`} on key ${key}. ${host} ${how}${unknown}.`,
+        time: response?.event.time ?? completed.time,
+        event: response?.index ?? null,
+        operation: invoked.index,
+        source: response?.event.source ?? null,
+        isAdded: false,
+        ...(id === evidence.id && { isDecisive: true }),
+      }
+    })
+}

@@ -1,0 +1,169 @@
+/** The API of a definition with its defaults, and the conversions between its calls and HTTP. */
+import { type ApiPromise, dataTypeOf } from '../../../checkers/consistency/check-calls.ts'
+import type { Model } from '../../../checkers/linearizability/model.ts'
+import { MODELS } from '../../../checkers/linearizability/models.ts'
+import { isObject, samplePart } from '../../../workloads/user/input/record-parts.ts'
+import { thrownAt } from '../../../workloads/user/scripts/thrown-at.ts'
+import { isPromise } from '../../base/kinds.ts'
+import { shownValue } from '../../base/shown-value.ts'
+import { TrialError } from '../../base/trial-error.ts'
+import type { PlanOperation } from '../../config/workload.ts'
+import type { Json } from '../../history/operation.ts'
+import type { ServiceDefinition } from '../definition/definition.ts'
+import type { Outcome } from '../requests/exchange.ts'
+import { isAccepted, isCutOff, type RequestMessage, requestOf } from '../requests/http-messages.ts'
+import { checkHeaders } from '../requests/problems.ts'
+import { checkFields } from '../definition/unknown-fields.ts'
+import { FIRST_ID } from '../traces.ts'
+import type { ApiDefinition, ApiInvocation, ApiResponse } from './definition.ts'
+
+/** A call as the plan stores it. The route of its request is the name of its operation. */
+export interface StoredCall {
+  readonly caller: number
+  readonly key: string
+  /** Chooses among the instances that are up, so that the removal of another call does not move this one. */
+  readonly instance: number
+  readonly value: Json
+}
+
+export type CallOperation = Extract<PlanOperation, { f: 'request' }>
+
+/** Other routes begin with a method and a blank, so no name of an operation is one of them. */
+export const isCall = ({ api }: Pick<ServiceDefinition, 'api'>, operation: PlanOperation): boolean =>
+  operation.f === 'request' && api !== undefined && Object.hasOwn(api.operations, operation.route)
+
+/** Plans have no final reads, so their ids lie beyond those of any plan. */
+export const FIRST_FINAL_ID = FIRST_ID + 700_000
+
+export const asJson = (value: unknown): Json => JSON.parse(JSON.stringify(value) ?? 'null') as Json
+
+const REQUEST_HINT = "return, without awaiting anything: { method: 'PUT', path: `/items/${key}`, body: value }"
+
+const apis = new WeakMap<ApiDefinition, ServiceApi>()
+
+export function apiOf({ name, api }: ServiceDefinition): ServiceApi | undefined {
+  if (api !== undefined && !apis.has(api)) apis.set(api, new ServiceApi(name, api))
+  return api && apis.get(api)
+}
+
+export class ServiceApi implements ApiPromise {
+  readonly definition: ApiDefinition
+  readonly model: Model
+  readonly functions: readonly string[]
+  readonly consistency: ApiPromise['consistency']
+  readonly keys: readonly string[]
+  readonly convergesWithinMs: number
+  private readonly name: string
+
+  /** @throws TrialError('config') if an operation makes no usable request */
+  constructor(name: string, definition: ApiDefinition) {
+    const { model, operations, consistency, convergesWithinMs = 120_000 } = definition
+    this.name = name
+    this.definition = definition
+    this.model = typeof model === 'string' ? MODELS[model]! : model
+    this.functions = Object.keys(operations)
+    this.consistency = [consistency].flat()
+    this.convergesWithinMs = convergesWithinMs
+    const samples = this.functions.map(f => [this.sample(f, 'a'), this.sample(f, 'b')])
+    // A call that is skipped at first depends on earlier responses, which may be kept by key.
+    const usesKeys = samples.some(([first, second]) => first === undefined || first !== second)
+    this.keys = definition.keys ?? (usesKeys ? ['a', 'b', 'c'] : ['a'])
+    if (!usesKeys && this.keys.length > 1)
+      this.refuse('has several `keys`, but no request that depends on the key', 'use `key` in `request`, or give one key')
+  }
+
+  /** The operations that change nothing and need no argument. */
+  get finalReads(): readonly string[] {
+    return this.functions.filter(f => this.definition.operations[f]!.argument === undefined && this.isRead(f))
+  }
+
+  get needsUniqueValues(): boolean {
+    return this.consistency.some(one => one !== 'linearizable')
+  }
+
+  isRead(f: string): boolean {
+    return this.ofUser('the model', () => this.model.changes?.({ f, value: this.sampleValue(f) }) === false)
+  }
+
+  sampleValue(f: string): Json {
+    return this.ofUser(`the \`argument\` of ${f}`, () =>
+      asJson(samplePart(this.definition.operations[f]!.argument, FIRST_ID, null)),
+    )
+  }
+
+  requestOf(f: string, call: ApiInvocation): RequestMessage | undefined {
+    const request = this.ofUser(`the \`request\` of ${f}`, () => this.definition.operations[f]!.request(call))
+    if (request === undefined) return undefined
+    // The headers may hold secrets, so the request is not shown.
+    if (!isObject(request as unknown) || typeof request.path !== 'string' || !request.path.startsWith('/'))
+      this.refuse(`has a \`request\` of ${f} that returned no \`path\` which begins with /`, REQUEST_HINT)
+    checkFields(request, ['method', 'path', 'headers', 'body'], ` in the request of ${f}`, this.refuse)
+    const { path, headers = {}, body = null, method = body === null ? 'GET' : 'POST' } = request
+    const message = this.ofUser(`the \`request\` of ${f}`, () => requestOf({ method, path, headers }, call.id, body))
+    checkHeaders(message.headers, ` in the request of ${f}`, this.refuse)
+    return message
+  }
+
+  /** How the history completes a call. */
+  completionOf(f: string, call: ApiInvocation, got: Outcome): { type: 'ok'; result: Json } | { type: 'fail' | 'info' } {
+    const { outcome: outcomeOf, result = defaultResult } = this.definition.operations[f]!
+    const response = typeof got === 'string' || isCutOff(got) ? undefined : { ...got, json: parsed(got.body) }
+    const given = this.ofUser(`the \`outcome\` of ${f}`, () => outcomeOf?.(response))
+    if (![undefined, 'fail', 'unknown', response && 'ok'].includes(given))
+      this.refuse(
+        `has an \`outcome\` of ${f} that returned ${shownValue(given)}${response ? '' : ' without a response'}`,
+        "return 'ok', 'fail', 'unknown' or undefined; only a response can be 'ok'",
+      )
+    if (given === undefined && response?.status === 404 && this.readsNull(f)) return { type: 'ok', result: null }
+    const outcome = given ?? defaultOutcome(response?.status ?? 0)
+    if (outcome !== 'ok') return { type: outcome === 'fail' ? 'fail' : 'info' }
+    const read = (): Json => {
+      const value = result(response!, call)
+      if (isPromise(value)) throw new Error('it returned a promise, but must return the result itself')
+      return asJson(value)
+    }
+    return { type: 'ok', result: this.ofUser(`the \`result\` of ${f}, for status ${response!.status},`, read) }
+  }
+
+  /** @throws TrialError('config') for any error of the user's function */
+  ofUser<T>(what: string, work: () => T): T {
+    try {
+      return work()
+    } catch (error) {
+      if (error instanceof TrialError && error.code === 'config') throw error
+      const at = thrownAt(error)
+      throw new TrialError(
+        'config',
+        `service '${this.name}': ${what} threw ${String(error)}${at === undefined ? '' : ` at ${at}`}`,
+        'docs/guides/consistency.md describes the operations of an API',
+      )
+    }
+  }
+
+  private readonly refuse = (what: string, hint: string): never => {
+    throw new TrialError('config', `service '${this.name}' ${what}`, hint)
+  }
+
+  /** In these models, null is the state of a key that was never written. */
+  private readsNull(f: string): boolean {
+    return f === 'read' && ['write', 'add'].some(write => dataTypeOf({ ...this, functions: [f, write] }) !== undefined)
+  }
+
+  private sample(f: string, key: string): string | undefined {
+    return JSON.stringify(this.requestOf(f, { key, value: this.sampleValue(f), id: FIRST_ID, caller: 1, session: {}, shared: {} }))
+  }
+}
+
+/** A server sends 408 when it has waited too long, and may have done a part of the work. */
+const defaultOutcome = (status: number) =>
+  isAccepted(status) ? 'ok' : status >= 400 && status < 500 && status !== 408 ? 'fail' : 'unknown'
+
+const defaultResult = ({ json, body }: ApiResponse): unknown => (json === undefined ? body || null : json)
+
+function parsed(text: string): unknown {
+  try {
+    return JSON.parse(text)
+  } catch {
+    return undefined
+  }
+}

@@ -1,0 +1,153 @@
+/** The callers of a service's API. They make the calls of the plan, and the final reads once the faults have ended. */
+import { callsIn, type RecordedCall } from '../../../checkers/consistency/calls.ts'
+import { whyFinalReadsFail } from '../../../checkers/consistency/check-calls.ts'
+import { waitUntil } from '../../../workloads/clients/client-script.ts'
+import type { ClientContext, ClientRecorder } from '../../../workloads/contract.ts'
+import { OutsideKey } from '../../../workloads/outside.ts'
+import { all, type Future, spawned, type Task } from '../../base/task.ts'
+import { msToUs } from '../../base/time.ts'
+import type { Json, Operation, OperationType } from '../../history/operation.ts'
+import type { ApiInvocation } from '../api/definition.ts'
+import { storedCall } from '../api/draw-calls.ts'
+import { apiOf, type CallOperation, FIRST_FINAL_ID, isCall, type ServiceApi } from '../api/service-api.ts'
+import type { ServiceDefinition } from '../definition/definition.ts'
+import { TRIAL_FEEDS } from '../feeds/trial-feeds.ts'
+import { API_ROUTE, LOAD_BALANCER } from '../requests/load-balancer.ts'
+import { FIRST_ID } from '../traces.ts'
+import { Caller } from './caller.ts'
+import { EXPERIMENT_STATE } from './experiment-state.ts'
+
+const DEFAULT_TIMEOUT_MS = 5_000
+const ROUND_PAUSE_US = { first: msToUs(100), last: msToUs(5_000) }
+
+/** What the callers remember. It outlives their machine, which a fault may crash. */
+const CALLERS = new OutsideKey('service-api-callers', () => ({
+  sessions: new Map<number, ApiInvocation['session']>(),
+  shared: {} as ApiInvocation['shared'],
+  /** Their part of the history, which a client cannot read. */
+  history: [] as Operation[],
+  rounds: 0,
+  finalReads: 0,
+}))
+
+type PlannedCall = Omit<RecordedCall, 'host'> & { readonly id: number; readonly instance: number }
+
+export class ApiCallers {
+  private readonly context: ClientContext
+  private readonly definition: ServiceDefinition
+  private readonly api: ServiceApi
+  private readonly caller: Caller
+  private readonly state: ReturnType<typeof CALLERS.of>
+
+  constructor(context: ClientContext, definition: ServiceDefinition) {
+    this.context = context
+    this.definition = definition
+    this.api = apiOf(definition)!
+    this.state = CALLERS.of(context.outside)
+    this.caller = new Caller({ ...context, recorder: withCopy(context.recorder, this.state.history) }, definition)
+  }
+
+  *run(): Task<void> {
+    const { env, outside, isAsked, stop } = this.context
+    // The runner of real processes asks for final reads after each experiment, before the next one can repair a key.
+    if (isAsked !== undefined) env.spawn('final reads', EXPERIMENT_STATE.of(outside).serveFinalReads(() => this.finalReads()))
+    yield* this.plannedCalls()
+    yield* stop.wait()
+    if (isAsked === undefined) yield* this.finalReads()
+  }
+
+  call(operation: CallOperation): Task<void> {
+    return this.send({ ...storedCall(operation), f: operation.route, id: FIRST_ID + operation.id })
+  }
+
+  private *plannedCalls(): Task<void> {
+    const { env, operations, isAsked, stop } = this.context
+    const startedAt = env.now()
+    let endsAt = Infinity
+    stop.onSettled(() => (endsAt = env.now() + msToUs(this.api.convergesWithinMs) / 2))
+    const lastCalls = new Map<number, Future<void>>()
+    for (const operation of operations) {
+      if (operation.f !== 'request' || !isCall(this.definition, operation)) continue
+      if (isAsked !== undefined && !(yield* isAsked(operation.id))) continue
+      // Beside real processes, the times of calls count from the start of their experiment.
+      const begin = isAsked === undefined ? startedAt : env.now()
+      const { caller } = storedCall(operation)
+      const previous = lastCalls.get(caller)
+      function* inTurn(this: ApiCallers, own: CallOperation): Task<void> {
+        if (previous !== undefined) yield* previous.wait()
+        yield* waitUntil(env, begin, operation.at)
+        // Timeouts may have delayed a caller by more than the trial has left.
+        if (env.now() < endsAt) yield* this.call(own)
+      }
+      lastCalls.set(caller, spawned(env, 'call', inTurn.call(this, operation)))
+    }
+    yield* all([...lastCalls.values()])
+  }
+
+  /** Reads every key at every instance, in rounds, until a round succeeds or is overdue. @returns whether one has */
+  private *finalReads(): Task<boolean> {
+    const { api, state, definition } = this
+    const { env, outside, allOperations, orchestrator } = this.context
+    if (api.finalReads.length === 0 || state.history.length === 0) return true
+    const { service = definition.name, port } = api.definition
+    const hosts = allOperations.flatMap(one => (one.f === 'run' && one.script === service ? one.client : []))
+    const dueAt = env.now() + msToUs(api.convergesWithinMs)
+    for (let pauseUs = ROUND_PAUSE_US.first; ; pauseUs = Math.min(2 * pauseUs, ROUND_PAUSE_US.last)) {
+      const up = LOAD_BALANCER.of(outside).up(service, API_ROUTE, port).map(listener => listener.env.node)
+      // An instance that is about to start may be the one that has lost its state.
+      const areAllUp = orchestrator.inDeploy.length === 0 && hosts.every(host => up.includes(host) || !orchestrator.isServing(host))
+      const isOverdue = env.now() >= dueAt
+      if (areAllUp || isOverdue) {
+        const final = { round: ++state.rounds, isOverdue }
+        const instances = Array.from({ length: Math.max(1, up.length) }, (_, instance) => instance)
+        const reads = instances.flatMap(instance =>
+          api.keys.flatMap(key => api.finalReads.map(f => ({ caller: 0, f, key, value: null, instance, final }))),
+        )
+        yield* all(reads.map(read => spawned(env, 'call', this.send({ ...read, id: FIRST_FINAL_ID + state.finalReads++ }))))
+        if (whyFinalReadsFail(callsIn(state.history), api, final.round) === undefined) return true
+      }
+      if (isOverdue) return false
+      yield* env.sleep(Math.min(pauseUs, Math.max(1, dueAt - env.now()))).wait()
+    }
+  }
+
+  private *send({ id, instance, ...recorded }: PlannedCall): Task<void> {
+    const { api, state } = this
+    const { caller, f, key, value } = recorded
+    if (caller === 0 || !state.sessions.has(caller)) state.sessions.set(caller, {})
+    const [session, { shared }] = [state.sessions.get(caller)!, state]
+    // The user's functions may change the value, and the history must keep it.
+    const call = { key, value: structuredClone(value), id, caller, session, shared }
+    const message = api.requestOf(f, call)
+    if (message === undefined) return
+    const { timeoutMs = DEFAULT_TIMEOUT_MS, ...target } = api.definition
+    const operation = { id: id - FIRST_ID, route: f }
+    const outcome = yield* this.caller.send(operation, { ...target, checked: false }, () => message, {
+      instance,
+      timeoutMs,
+      extra: host => ({ call: { ...recorded, host } }),
+      completionOf: got => {
+        let completion: ReturnType<ServiceApi['completionOf']> = { type: 'info' }
+        TRIAL_FEEDS.in(this.context.outside)!.guarded(() => (completion = api.completionOf(f, call, got)))
+        return completion
+      },
+    })
+    if (outcome !== undefined) yield* outcome.wait()
+  }
+}
+
+function withCopy(recorder: ClientRecorder, copy: Operation[]): ClientRecorder {
+  return {
+    invoke(f, value, extra) {
+      const open = recorder.invoke(f, value, extra)
+      const add = (type: OperationType, own: Json = value) =>
+        copy.push({ index: copy.length, time: 0, process: 0, type, f, value: own, ...extra })
+      add('invoke')
+      return {
+        ok: result => (add('ok', result), open.ok(result)),
+        fail: error => (add('fail'), open.fail(error)),
+        info: error => (add('info'), open.info(error)),
+      }
+    },
+  }
+}
