@@ -45,7 +45,10 @@ function ofSameKind(finding: Finding, history: readonly Operation[]): readonly O
 
 function served(call: ApiCall, run: FindingRun): Pick<Bar, 'lane' | 'note'> {
   const position = positionText(call.id, run)
-  return { lane: callerName(call), note: `${call.host ?? 'no instance'}${position === undefined ? '' : `, ${position}`}` }
+  return {
+    lane: callerName(call),
+    note: `${call.host ?? 'no instance'}${position === undefined ? '' : `, ${position}`}`,
+  }
 }
 
 /** The axis counts the events of the history, so a fault lies between two of them. */
@@ -57,6 +60,15 @@ function faultBars(bars: readonly Bar[], { history, timeline }: FindingRun): rea
       history.findLastIndex(operation => operation.time <= time) + (2 * at + side) / (2 * MAX_FAULTS + 1)
     const place = { index: -1, from: placeOf(from, 1), to: to === null ? null : placeOf(to, 2) }
     const blank = { host: '', value: '', result: '', part: 'none', order: null, source: null } as const
-    return { ...place, ...blank, process: `fault ${at}`, lane: 'fault', note: '', f: text, outcome: 'fail', isFault: true }
+    return {
+      ...place,
+      ...blank,
+      process: `fault ${at}`,
+      lane: 'fault',
+      note: '',
+      f: text,
+      outcome: 'fail',
+      isFault: true,
+    }
   })
 }

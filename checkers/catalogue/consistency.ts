@@ -40,7 +40,11 @@ export const CONSISTENCY_ANOMALIES = [
     forbiddenBy: [],
     promise: 'All instances eventually return the same state, with every acknowledged write.',
     link: 'https://en.wikipedia.org/wiki/Eventual_consistency',
-    example: ['caller 1: write 1            ok', 'final read at instance 1   ok, 1', 'final read at instance 2   ok, null'],
+    example: [
+      'caller 1: write 1            ok',
+      'final read at instance 1   ok, 1',
+      'final read at instance 2   ok, null',
+    ],
     falseAlarm: 'A service that refreshes its view less often than that: raise `convergesWithinMs`.',
   },
   {

@@ -47,7 +47,8 @@ export const MISTAKES = {
     fix: 'Keep the time of the event in the value, or set `message.timestamp.type=LogAppendTime` for the topic.',
   },
   'stale-view': {
-    evidence: 'An instance answered a call before it had fetched records that were in the log when an earlier call returned.',
+    evidence:
+      'An instance answered a call before it had fetched records that were in the log when an earlier call returned.',
     fix:
       'Before a read, wait until the view has reached the end of the log, or an offset that the caller sends. If ' +
       "stale reads are intended, promise only `consistency: 'convergent'`.",

@@ -27,8 +27,7 @@ export interface CallFinding {
 
 /** Many writes with an unknown outcome make a search exponential, and a trial must end. */
 const SEARCH_STEPS = 5_000_000
-/** The search names no writes that contradict a result, so a finding names the last operations before it. */
-const LAST_EXPLAINED = 3
+const LAST_WRITES = 3
 
 const TEXTS: Readonly<Record<Violation['anomaly'], readonly [title: string, because: string]>> = {
   'own-write-not-read': [
@@ -90,7 +89,10 @@ export function findViolations(reads: KeyReads, promised: readonly WeakConsisten
 
 function weakFinding({ anomaly, read, against }: Violation, reads: KeyReads): CallFinding {
   const [title, because] = TEXTS[anomaly]
-  const named = against.flatMap(call => [call, ...(reads.writesSeenBy(call).length === 1 ? reads.writesSeenBy(call) : [])])
+  const named = against.flatMap(call => [
+    call,
+    ...(reads.writesSeenBy(call).length === 1 ? reads.writesSeenBy(call) : []),
+  ])
   return { anomaly, title, because, evidence: evidenceOn(read, named) }
 }
 
@@ -103,13 +105,21 @@ function search(calls: readonly ApiCall[], model: Model, context: CheckContext) 
     findings: findings.map((finding): CallFinding => {
       const { impossible, against, prefix, states } = evidenceFor('nonlinearizable', finding)!
       const [call] = callAt(impossible.index) as [ApiCall]
-      const named = against.length > 0 ? against.map(({ index }) => index) : (prefix?.end.slice(-LAST_EXPLAINED) ?? [])
+      // The search names only reads, so the writes that they disagree about are added.
+      const named = against.flatMap(({ index }) => callAt(index))
+      const isWrite = (one: ApiCall): boolean => one !== call && model.changes?.(one) !== false
+      const writes = calls.filter(
+        one => isWrite(one) && one.completed.type !== 'fail' && one.invoked.index < call.completed.index,
+      )
       const state = states.length === 0 ? '' : ` Before it, the ${model.name} is ${states.slice(0, 3).join(' or ')}.`
       return {
         anomaly: 'nonlinearizable',
         title: `No order of the operations explains the result of a ${call.f}.`,
-        because: `Nothing explains ${describeCall(model, call, call.result)} on key ${call.key}.${state}`,
-        evidence: { ...evidenceOn(call, named.flatMap(callAt)), prefix },
+        because: `No order that respects real time allows "${describeCall(model, call, call.result)}".${state}`,
+        evidence: {
+          ...evidenceOn(call, named.some(isWrite) ? named : [...writes.slice(-LAST_WRITES), ...named]),
+          prefix,
+        },
       }
     }),
   }

@@ -98,7 +98,12 @@ export class KeyReads {
   /** The final reads of one round must agree, and reflect every acknowledged write. */
   findDivergence(isChecked: (round: NonNullable<ApiCall['final']>) => boolean): Violation | undefined {
     const finals = this.reads.filter(({ final }) => final !== undefined && isChecked(final))
-    const stateOf = (read: ApiCall): string => String(this.writesSeenBy(read).map(({ id }) => id).sort())
+    const stateOf = (read: ApiCall): string =>
+      String(
+        this.writesSeenBy(read)
+          .map(({ id }) => id)
+          .sort(),
+      )
     for (const round of groupBy(finals, ({ final }) => final!.round).values())
       for (const read of round) {
         const other = this.writesMissedBy(read).at(-1) ?? round.find(one => stateOf(one) !== stateOf(read))

@@ -33,7 +33,15 @@ export type ReorderedWrites = {
 }
 
 /** `index` is that of its invocation. The final reads have the caller 0. */
-type NamedCall = { id: number; index: number; caller: number; f: string; value: Json; output?: Json; host: string | null }
+type NamedCall = {
+  id: number
+  index: number
+  caller: number
+  f: string
+  value: Json
+  output?: Json
+  host: string | null
+}
 
 /** Of a violation in the calls of an API. The request `id` has the result that contradicts the others. */
 export type CallEvidence = {
@@ -49,17 +57,17 @@ type WeakAnomaly = 'own-write-not-read' | 'nonmonotonic-read' | 'not-converged' 
 
 export type ServiceEvidence = Record<'handled-twice' | 'commit-off-by-one' | 'never-commits', Repeated> &
   Record<WeakAnomaly, CallEvidence> & {
-  'never-handled': Lost | State
-  'wrong-state': State
-  'skipped-by-new-group': Input & { beganAt?: number }
-  'handled-uncommitted': { id: number; places: readonly string[] }
-  /** The record `later` has overtaken the record `id`. */
-  'out-of-order': Position & ReorderedWrites & { id: number; key: string; later: { id: number; offset: number } }
-  'waited-too-long': { id: number; waitedMs: number } & ((Position & { fromUs: number }) | { call: string })
-  'consumer-crashed': { crashes: readonly { program: string; what: string; reason: string }[] }
-  /** Here `place` is the source line of the assertion. */
-  'check-failed': { place: string | null; diff: readonly string[] }
-}
+    'never-handled': Lost | State
+    'wrong-state': State
+    'skipped-by-new-group': Input & { beganAt?: number }
+    'handled-uncommitted': { id: number; places: readonly string[] }
+    /** The record `later` has overtaken the record `id`. */
+    'out-of-order': Position & ReorderedWrites & { id: number; key: string; later: { id: number; offset: number } }
+    'waited-too-long': { id: number; waitedMs: number } & ((Position & { fromUs: number }) | { call: string })
+    'consumer-crashed': { crashes: readonly { program: string; what: string; reason: string }[] }
+    /** Here `place` is the source line of the assertion. */
+    'check-failed': { place: string | null; diff: readonly string[] }
+  }
 
 export type StalledServiceEvidence = {
   id?: number

@@ -7,7 +7,9 @@ import type { FoundCause } from './scene.ts'
 
 export function staleView({ impossible, against }: CallEvidence, run: ServiceRun): readonly FoundCause[] {
   const response = responseTo(impossible.id, run)
-  const earlier = against.flatMap(({ id }) => responseTo(id, run) ?? []).filter(one => one.index < (response?.index ?? 0))
+  const earlier = against
+    .flatMap(({ id }) => responseTo(id, run) ?? [])
+    .filter(one => one.index < (response?.index ?? 0))
   if (response === undefined || earlier.length === 0) return []
   const time = Math.max(...earlier.map(({ event }) => event.time))
   const lag = positionsAt(response, run).find(

@@ -63,10 +63,7 @@ export function operationsSvg(bars: readonly Bar[]): string {
   const x = columns(operations, processes)
   const lane = LANE + (operations.some(({ note }) => note) ? NOTE : 0)
   const width = Math.ceil(
-    Math.max(
-      ...[...x.values()].map(at => at + 40),
-      ...operations.map(one => x.get(one.from)! + widthOf(one) + 50),
-    ),
+    Math.max(...[...x.values()].map(at => at + 40), ...operations.map(one => x.get(one.from)! + widthOf(one) + 50)),
   )
   const height = TOP + processes.length * lane + 10
   const right = width - 16
@@ -99,7 +96,9 @@ function barOf(one: Bar, top: number, x: ReadonlyMap<number, number>, right: num
     ...(one.outcome === 'info' ? ['outcome unknown'] : []),
   ].join('; ')
   const hatched = one.part === 'impossible' ? `<rect class="wrong" ${box}/>` : ''
-  const note = one.note ? `<text class="note" x="${from + 6}" y="${top + BAR + NOTE - 1}">${escapeHtml(one.note)}</text>` : ''
+  const note = one.note
+    ? `<text class="note" x="${from + 6}" y="${top + BAR + NOTE - 1}">${escapeHtml(one.note)}</text>`
+    : ''
   return `<g class="bar ${one.isFault ? 'fault' : `${one.part} ${one.outcome}`}"><rect ${box}/>${hatched}${note}<text x="${from + 6}" y="${top - 5}">${escapeHtml(label(one))}</text><title>${escapeHtml(title)}</title></g>`
 }
 

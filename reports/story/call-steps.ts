@@ -21,12 +21,14 @@ export interface LogPosition {
   readonly position: number
   /** The offset after the last record that a consumer could fetch. */
   readonly end: number
-  /** The process fetches more of the partition later. */
+  /** The process fetches more of the partition later, or a fault ends it first. */
   readonly goesOn: boolean
 }
 
 const LONGEST = 120
 const MAX_POSITIONS = 2
+/** Of a key with more calls, the story has only those that the finding names. */
+const FEW_CALLS = 6
 
 export const responseTo = (id: number, { timeline, trace }: Run): Fact<'service-responded'> | undefined =>
   factsOf('service-responded', 'call', timeline, trace).find(({ data }) => data.id === id)
@@ -51,7 +53,9 @@ export function positionsAt(response: Fact<'service-responded'>, { timeline, tra
       const end = Math.max(goesOn ? 0 : position, endAt(partition, response.event.time, timeline))
       positions.set(partition, { partition, position, end, goesOn })
     }
-  return [...positions.values()]
+  const ends = factsOf('process-stopped', 'stopped', timeline, trace)
+  const isKilled = ends.some(end => isSameProcess(end, response) && end.data.how.endsWith('crash'))
+  return [...positions.values()].map(one => ({ ...one, goesOn: one.goesOn || isKilled }))
 }
 
 /** Such as `position 3 of 5 in settings-0`. Of many partitions it names those in which the process lags most. */
@@ -72,7 +76,12 @@ export function callSteps(finding: Finding, run: FindingRun): StoryStep[] | unde
   const evidence = callEvidenceOf(finding)
   if (evidence === undefined) return undefined
   const ids = [...evidence.against, evidence.impossible].map(({ id }) => id)
-  const calls = callsIn(run.history).filter(({ id }) => ids.includes(id))
+  const all = callsIn(run.history)
+  const last = all.find(({ id }) => id === evidence.id)!.completed.index
+  const earlier = all.filter(({ key, final, invoked, completed }) => {
+    return key === evidence.key && final === undefined && invoked.index < last && completed.type !== 'fail'
+  })
+  const calls = all.filter(call => ids.includes(call.id) || (earlier.length <= FEW_CALLS && earlier.includes(call)))
   return calls
     .sort((a, b) => a.completed.index - b.completed.index)
     .map((call, at): StoryStep => {

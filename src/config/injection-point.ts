@@ -21,6 +21,8 @@ export interface InjectionPoint {
   readonly timeoutMs?: Millis | undefined
   /** The topic as its Produce request names it, or the origin of a call. */
   readonly scope?: string | undefined
+  /** It is a fetch of a service with an API, whose reads may depend on these records. */
+  readonly buildsView?: true
   /** It is the COMMIT of a database. */
   readonly endsTransaction?: true | undefined
   /** Only some records of the baseline have reached it, so a fault waits for any record of its experiment. */
@@ -30,6 +32,9 @@ export interface InjectionPoint {
   /** Only for a write that no target has reached: most other records of the baseline have, and with their ids. */
   readonly isCommon?: true
 }
+
+export const withViews = <T extends InjectionPoint>(points: readonly T[]): readonly T[] =>
+  points.map(point => (point.kind === 'fetch' ? { ...point, buildsView: true } : point))
 
 export type OperandValue = number | string | boolean
 

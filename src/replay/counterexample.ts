@@ -29,7 +29,9 @@ export function counterexampleOf(
   if (finding === undefined || finding.isClusterBug === true) return undefined
   // A secret that is cut in two could not be masked.
   const short = (all: string[]) => (plan.conditions?.recordSize === undefined ? all : masked(all).map(withoutMiddle))
-  const lines = input === undefined ? [] : short(inputLines(plan, input, finding, history, firstId))
+  // The story of a violation in an API tells its calls.
+  const lines =
+    input === undefined || callEvidenceOf(finding) ? [] : short(inputLines(plan, input, finding, history, firstId))
   const state = stateEvidenceOf(finding)
   if (state !== undefined) {
     const diff = short([`${state.place} (- expected, + actual)`, ...state.diff])
@@ -76,10 +78,6 @@ function inputLines(
     .flat()
   const tested = all.filter(one => one.isBaseline !== true)
   const shown = tested.length > 0 ? tested : all
-  const calls = callEvidenceOf(finding)
-  const told = calls === undefined ? [] : [calls.impossible, ...calls.against].map(({ id }) => id - firstId)
-  // The story tells the calls of an API that the finding names.
-  if (calls !== undefined && (shown.length > MAX_LINES || shown.every(({ id }) => told.includes(id)))) return []
   const isWanted =
     hasStoredInput(shown) || (finding.isUsers === true && finding.records === undefined && shown.length <= MAX_LINES)
   const lines = shown.slice(0, isWanted ? MAX_LINES : 0).map(operation => input.describe(operation))

@@ -19,7 +19,7 @@ import { tokenOf } from './input/resolve-token.ts'
 import { unfiredFaults } from './pins/unfired-faults.ts'
 import { type RunOptions, runTrial } from './run-plan.ts'
 import { SameFailure, sameReason, withoutFaults } from './same-failure.ts'
-import { startingPlans } from './starting-plans.ts'
+import { plansWithLag, startingPlans } from './starting-plans.ts'
 import { firstBad, type TrialResult } from './trial-result.ts'
 import { brokersOf } from '../config/cluster.ts'
 import { brokersNeeded } from '../config/given-settings.ts'
@@ -236,11 +236,12 @@ class ShrinkAttempt {
   private async focusedPlan(budget: number): Promise<Plan | undefined> {
     const { plan, result } = this.failed
     const whole = plan.choices.mode === 'explicit' ? plan : withExplicitChoices(plan, result.choicesFired, 'constant')
-    for (const start of startingPlans(whole, this.failed)) {
+    const lagging = plansWithLag(whole, this.failed)
+    for (const start of [...lagging, ...startingPlans(whole, this.failed)]) {
       if (this.executions + LEAST_FOR_START > budget || this.options.isInterrupted?.() === true) break
       // The whole plan decides whether faults are needed: one record may fail for another reason than all together.
       await this.sameFailure?.begin(whole)
-      const candidate = this.sameFailure?.needsFaults === true ? start : withoutFaults(start)
+      const candidate = this.sameFailure?.needsFaults === true || lagging.includes(start) ? start : withoutFaults(start)
       this.isFocused = true
       if (await this.failsAlike(candidate)) return candidate
     }

@@ -1,9 +1,10 @@
 /** Where shrinking starts for the failure of a service: at the records that its finding names. */
 import type { Finding } from '../../checkers/contract.ts'
-import { builtInEvidence, serviceEvidence } from '../../checkers/evidence/evidence.ts'
+import { builtInEvidence, callEvidenceOf, serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import type { Plan } from '../plan/plan.ts'
 import { focusedPlans } from '../plan/shrink/focused-plans.ts'
+import { laggingPlans } from '../plan/shrink/lagging-plans.ts'
 import type { TrialResult } from './trial-result.ts'
 
 interface Failure {
@@ -30,3 +31,14 @@ export function startingPlans(plan: Plan, { workload, result, finding }: Failure
 }
 
 const idsOf = (all: readonly { readonly id: number }[]): number[] => all.map(({ id }) => id)
+
+/** Only for a violation in the calls of an API. Each has a fault, even if the failure needs none. */
+export function plansWithLag(plan: Plan, { workload, finding }: Failure): Plan[] {
+  const evidence = callEvidenceOf(finding)
+  if (evidence === undefined) return []
+  const calls = [...evidence.against, evidence.impossible].sort((a, b) => a.index - b.index)
+  return laggingPlans(
+    plan,
+    idsOf(calls).map(id => id - workload.userCode!.firstId),
+  )
+}

@@ -98,7 +98,8 @@ export function sideEffectLines(outcome: CampaignOutcome, linesOf = sweepLines):
   const sweeps = sweepTablesOf(outcome)
   const commands = processSweeps(outcome).map(({ workload }) => workload)
   return Object.entries(outcome.workloads).flatMap(([name, { sideEffects, code, invalid, ...totals }]) => [
-    ...(sideEffects === undefined || (sideEffects.places.length + (sideEffects.state?.length ?? 0) === 0 && !sideEffects.api)
+    ...(sideEffects === undefined ||
+    (sideEffects.places.length + (sideEffects.state?.length ?? 0) === 0 && !sideEffects.api)
       ? []
       : [`side effects of ${name}:`, ...placeLines(sideEffects).map(line => `  ${line}`)]),
     // A failure ends the campaign before it has tried all input.

@@ -81,8 +81,11 @@ export const FAULT_CATALOGUE: Readonly<Record<ExperimentFault, FaultEntry>> = {
     family: 'network',
     isLasting: true,
     // A late response of a database is a slow statement, and a pause shows what that does.
-    ofRecord: all =>
-      all.filter(one => isAfter(one) && isFirstOfItsKind(one) && (one.protocol === 'http' || isAtBroker(one))),
+    ofRecord: all => [
+      // The instance lags behind the log, and still answers reads.
+      ...all.filter(one => one.buildsView),
+      ...all.filter(one => isAfter(one) && isFirstOfItsKind(one) && (one.protocol === 'http' || isAtBroker(one))),
+    ],
     ofStart: point => isAt(point, 'after', [...ASSIGNMENT_APIS, 'OffsetFetch']),
   },
   'stall-replication': {

@@ -2,7 +2,12 @@
 import fc, { type Arbitrary } from 'fast-check'
 import { canonicalText } from '../../../checkers/linearizability/model.ts'
 import { consumerSpec, operationCount } from '../../../workloads/draft-parts.ts'
-import { containsArbitrary, evaluate, generatePart, NESTED_ARBITRARY } from '../../../workloads/user/input/record-parts.ts'
+import {
+  containsArbitrary,
+  evaluate,
+  generatePart,
+  NESTED_ARBITRARY,
+} from '../../../workloads/user/input/record-parts.ts'
 import { generateUsable, storedParts, UnusableValue } from '../../../workloads/user/input/store-input.ts'
 import { storeData } from '../../../workloads/user/input/stored-data.ts'
 import { rootOf } from '../../base/seeded-random.ts'
@@ -36,7 +41,9 @@ export function withCalls(drafts: Arbitrary<WorkloadDraft>, service: InputDefini
     const hosts = operations.flatMap(one => (one.f === 'run' && one.script === (api.service ?? name) ? one.client : []))
     return {
       ...draft,
-      clients: clients.some(({ host }) => host === CALLER_HOST) ? clients : [...clients, consumerSpec(shape, CALLER_HOST)],
+      clients: clients.some(({ host }) => host === CALLER_HOST)
+        ? clients
+        : [...clients, consumerSpec(shape, CALLER_HOST)],
       operations: [...operations, ...calls].sort((a, b) => a.at - b.at),
       called: [...new Set([...called, ...hosts])],
     }
@@ -82,15 +89,19 @@ export class CallGenerator {
   private withArgument(operation: CallOperation): CallOperation {
     const { service, written } = this
     const api = apiOf(service.definition)!
-    return generateUsable(`the argument of ${operation.route} for service '${service.definition.name}'`, this.seed, seed => {
-      const generated = generateCall(service, operation, seed).value
-      if (!api.needsUniqueValues || operation.route === 'read') return generated
-      const text = canonicalText(storedCall(generated).value)
-      if (written.has(text))
-        throw new UnusableValue(`${api.consistency.join(' and ')} needs a new value for each write, as of fc.uuid()`)
-      written.add(text)
-      return generated
-    })
+    return generateUsable(
+      `the argument of ${operation.route} for service '${service.definition.name}'`,
+      this.seed,
+      seed => {
+        const generated = generateCall(service, operation, seed).value
+        if (!api.needsUniqueValues || operation.route === 'read') return generated
+        const text = canonicalText(storedCall(generated).value)
+        if (written.has(text))
+          throw new UnusableValue(`${api.consistency.join(' and ')} needs a new value for each write, as of fc.uuid()`)
+        written.add(text)
+        return generated
+      },
+    )
   }
 }
 

@@ -30,7 +30,11 @@ export function checkApi(definition: ServiceDefinition, refuse: Refuse): void {
   const promised = [consistency].flat()
   if (promised.length === 0 || !promised.every(one => PROMISES.includes(one)))
     wrong('consistency', `say what the API promises, one or a list of: ${PROMISES.join(', ')}`)
-  if (!Array.isArray(keys) || keys.length === 0 || keys.some((key, at) => typeof key !== 'string' || keys.indexOf(key) < at))
+  if (
+    !Array.isArray(keys) ||
+    keys.length === 0 ||
+    keys.some((key, at) => typeof key !== 'string' || keys.indexOf(key) < at)
+  )
     wrong('keys', "a list of different texts, such as ['alice', 'bob']")
   if (typeof sticky !== 'boolean') wrong('sticky', 'true or false')
   for (const [field, most] of Object.entries(LIMITS) as [keyof typeof LIMITS, number][])
@@ -58,7 +62,11 @@ function checkOperations(api: ServiceApi, refuse: Refuse): void {
       "that needs a 'register' with write and read, or a 'set' with add and read; others can only be linearizable",
     )
   if (functions.every(f => api.isRead(f))) refuse('has an `api` that only reads', 'add an operation that writes')
-  if (model.functions.includes('read') && model !== MODELS['multi-register'] && !functions.some(f => api.isRead(f) || f === 'read'))
+  if (
+    model.functions.includes('read') &&
+    model !== MODELS['multi-register'] &&
+    !functions.some(f => api.isRead(f) || f === 'read')
+  )
     refuse('has an `api` that only writes', 'add the operation read')
   for (const f of functions) {
     const value = api.sampleValue(f)

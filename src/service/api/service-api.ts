@@ -69,7 +69,10 @@ export class ServiceApi implements ApiPromise {
     const usesKeys = samples.some(([first, second]) => first === undefined || first !== second)
     this.keys = definition.keys ?? (usesKeys ? ['a', 'b', 'c'] : ['a'])
     if (!usesKeys && this.keys.length > 1)
-      this.refuse('has several `keys`, but no request that depends on the key', 'use `key` in `request`, or give one key')
+      this.refuse(
+        'has several `keys`, but no request that depends on the key',
+        'use `key` in `request`, or give one key',
+      )
   }
 
   /** The operations that change nothing and need no argument. */
@@ -150,7 +153,9 @@ export class ServiceApi implements ApiPromise {
   }
 
   private sample(f: string, key: string): string | undefined {
-    return JSON.stringify(this.requestOf(f, { key, value: this.sampleValue(f), id: FIRST_ID, caller: 1, session: {}, shared: {} }))
+    return JSON.stringify(
+      this.requestOf(f, { key, value: this.sampleValue(f), id: FIRST_ID, caller: 1, session: {}, shared: {} }),
+    )
   }
 }
 

@@ -110,7 +110,9 @@ export function checkServiceDefinition(definition: ServiceDefinition, folder: st
   const needsTopics = definition.command === undefined
   if (
     !Array.isArray(feeds) ||
-    (needsTopics && definition.api === undefined && ![feeds, definition.requests, definition.entities].some(one => one?.length))
+    (needsTopics &&
+      definition.api === undefined &&
+      ![feeds, definition.requests, definition.entities].some(one => one?.length))
   )
     refuse(
       'has no feeds and no requests',

@@ -7,11 +7,13 @@ import { isTarget, sourceOf } from './input-steps.ts'
 import type { RecordOffsets } from './kafka-steps.ts'
 
 export class InputRecords implements RecordOffsets {
+  readonly hasApi: boolean
   private readonly feeds: ReadonlyMap<number, string>
   /** By `topic-partition`, the offset of each record that no commit has passed. */
   private readonly uncommitted = new Map<string, Map<number, number>>()
 
   constructor(definition: ServiceDefinition, operations: readonly PlanOperation[]) {
+    this.hasApi = definition.api !== undefined
     const steps = operations.filter(isInputOperation).filter(step => isTarget(definition, step))
     this.feeds = new Map(steps.map(step => [FIRST_ID + step.id, sourceOf(step)]))
   }

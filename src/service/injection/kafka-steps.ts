@@ -40,6 +40,8 @@ export interface KafkaSurroundings {
   readonly topics: RequestedTopics
   readonly activity?: { staysMember(group: string): void; fetches(): void }
   readonly follow?: FollowIds | undefined
+  /** The records for the calls of an API need not have ids, so any fetch with records is a step. */
+  readonly hasApi?: boolean
   topicOf(id: string): string | undefined
 }
 
@@ -116,8 +118,9 @@ export class KafkaSteps implements StepReader<Frame>, Subscriber {
     onResponse(({ fetched }) => {
       for (const { data, ...named } of fetched) {
         const ids = this.place(named, data.records, 0)
-        this.process.hasRecords ||= (data.records?.length ?? 0) > 0
-        if (!isChangelog(this.topic(named))) this.add('fetch', `Fetch ${this.topic(named)}`, ids)
+        const hasRecords = (data.records?.length ?? 0) > 0
+        this.process.hasRecords ||= hasRecords
+        if (hasRecords && !isChangelog(this.topic(named))) this.add('fetch', `Fetch ${this.topic(named)}`, ids)
       }
     })
   }
@@ -181,7 +184,8 @@ export class KafkaSteps implements StepReader<Frame>, Subscriber {
   }
 
   private add(kind: Step['kind'], name: string, ids: readonly number[], more: Partial<Step> = {}): void {
-    if (ids.length > 0 || kind === 'write') this.found.push({ kind, protocol: 'kafka', name, ids, ...more })
+    const needsNoId = kind === 'write' || (kind === 'fetch' && this.around.hasApi === true)
+    if (ids.length > 0 || needsNoId) this.found.push({ kind, protocol: 'kafka', name, ids, ...more })
   }
 
   /** Notes where the records lie. @returns their ids */

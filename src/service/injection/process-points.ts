@@ -78,7 +78,12 @@ export class ProcessPoints {
     const { records, context } = this
     if (port === BROKER_PORT && context.spec.config.bootstrapServers?.includes(peer) === true) {
       const topicOf = topicLookup(context.logEnds).nameOf
-      return new KafkaSteps(this.kafka, { tracker: records, topics: noRequestedTopics(), topicOf })
+      return new KafkaSteps(this.kafka, {
+        tracker: records,
+        topics: noRequestedTopics(),
+        topicOf,
+        hasApi: records.hasApi,
+      })
     }
     const protocol = DATABASES.find(name => name === peer)
     if (protocol === undefined) return undefined

@@ -225,7 +225,9 @@ export class ServiceTraffic {
   }
 
   hasCaughtUp(topics: ReadonlySet<string>): boolean {
-    return (this.checksOnlyCalls || this.isQuiet) && !this.isRebalancing && this.unread(topics, this.positions).length === 0
+    return (
+      (this.checksOnlyCalls || this.isQuiet) && !this.isRebalancing && this.unread(topics, this.positions).length === 0
+    )
   }
 
   /** An operator has reset the group to these offsets, by `topic-partition`, so their records are unread again. */

@@ -53,7 +53,9 @@ export function apiVerdict(
   })
   const [never] = failing.map(own => `no ${own[0]!.f} has succeeded; ${lastOf(own)}`)
   const lastRound = calls.findLast(({ final }) => final !== undefined)?.final?.round
-  const unsettled = calls.flatMap(({ final }) => (final?.isOverdue || final?.round === lastRound ? (final?.round ?? []) : []))
+  const unsettled = calls.flatMap(({ final }) =>
+    final?.isOverdue || final?.round === lastRound ? (final?.round ?? []) : [],
+  )
   const [ofFinalReads] = [...new Set(unsettled)].flatMap(round => {
     const failure = whyFinalReadsFail(calls, api, round)
     return failure === undefined ? [] : `after the faults, ${failure.text}; ${lastOf(failure.calls)}`
@@ -68,7 +70,10 @@ const hasSeenWrite = (api: ServiceApi, calls: readonly ApiCall[]): boolean =>
 /** A wrong path or `result` would otherwise look like a service that loses every write. */
 function whyMisread(api: ServiceApi, runs: readonly (readonly ApiCall[])[], outside: ReadonlyOutside) {
   const [calls = []] = runs
-  const [write, read] = [calls.findLast(one => one.f !== 'read' && isOk(one)), calls.findLast(one => one.f === 'read' && isOk(one))]
+  const [write, read] = [
+    calls.findLast(one => one.f !== 'read' && isOk(one)),
+    calls.findLast(one => one.f === 'read' && isOk(one)),
+  ]
   if (dataTypeOf(api) === undefined || !write || !read || runs.some(run => hasSeenWrite(api, run))) return undefined
   const own = calls.findLast(one => one.f === 'read' && isOk(one) && one.key === write.key) ?? read
   const [written, got] = [write, own].map(call => describeCall(api.model, call, call.f === 'read' ? call.result : null))

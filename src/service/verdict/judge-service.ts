@@ -91,7 +91,12 @@ function checkService(
   }
   const refused = whyNoneAccepted(definition, outside) ?? whyStepsRefused(outside, !isFaultFree)
   const hasRecords = definition.feeds.some(feed => hasSingleRecords(definition, feed))
-  const notRun = whyNotRun(run, baseline, { traffic, activity }, hasRecords ? undefined : (refused ?? api?.unknown?.reason))
+  const notRun = whyNotRun(
+    run,
+    baseline,
+    { traffic, activity },
+    hasRecords ? undefined : (refused ?? api?.unknown?.reason),
+  )
   const unchecked = neverStarted(run, baseline, outside) ? undefined : whyUnchecked(verdict, notRun, activity)
   if (unchecked !== undefined) return { ...unchecked, ...unknown(unchecked.reason), ...observed }
 
@@ -124,7 +129,11 @@ function checkService(
   }
   const result = { ...markBuiltIn(judgeFindings(judging, context, outside), builtIn), ...observed }
   const reason = unfinished ?? refused ?? (tooEarly && `${stalls[0]!.title} They may still recover: ${tooEarly}`)
-  return unlessIncomplete(result, reason === undefined ? (verdict.incomplete ?? api?.unknown) : { reason }, judging.allowed)
+  return unlessIncomplete(
+    result,
+    reason === undefined ? (verdict.incomplete ?? api?.unknown) : { reason },
+    judging.allowed,
+  )
 }
 
 const isResultOf = (run: RunObservation, sinks: Sinks) => (sink: string) =>

@@ -18,6 +18,8 @@ import { Caller } from './caller.ts'
 import { EXPERIMENT_STATE } from './experiment-state.ts'
 
 const DEFAULT_TIMEOUT_MS = 5_000
+/** Final reads that race with the end of a fault would replace the calls of a failure when it is shrunk. */
+const SETTLE_US = msToUs(1_000)
 const ROUND_PAUSE_US = { first: msToUs(100), last: msToUs(5_000) }
 
 /** What the callers remember. It outlives their machine, which a fault may crash. */
@@ -50,10 +52,16 @@ export class ApiCallers {
   *run(): Task<void> {
     const { env, outside, isAsked, stop } = this.context
     // The runner of real processes asks for final reads after each experiment, before the next one can repair a key.
-    if (isAsked !== undefined) env.spawn('final reads', EXPERIMENT_STATE.of(outside).serveFinalReads(() => this.finalReads()))
+    if (isAsked !== undefined)
+      env.spawn(
+        'final reads',
+        EXPERIMENT_STATE.of(outside).serveFinalReads(() => this.finalReads()),
+      )
     yield* this.plannedCalls()
     yield* stop.wait()
-    if (isAsked === undefined) yield* this.finalReads()
+    if (isAsked !== undefined) return
+    yield* env.sleep(SETTLE_US).wait()
+    yield* this.finalReads()
   }
 
   call(operation: CallOperation): Task<void> {
@@ -93,9 +101,12 @@ export class ApiCallers {
     const hosts = allOperations.flatMap(one => (one.f === 'run' && one.script === service ? one.client : []))
     const dueAt = env.now() + msToUs(api.convergesWithinMs)
     for (let pauseUs = ROUND_PAUSE_US.first; ; pauseUs = Math.min(2 * pauseUs, ROUND_PAUSE_US.last)) {
-      const up = LOAD_BALANCER.of(outside).up(service, API_ROUTE, port).map(listener => listener.env.node)
+      const up = LOAD_BALANCER.of(outside)
+        .up(service, API_ROUTE, port)
+        .map(listener => listener.env.node)
       // An instance that is about to start may be the one that has lost its state.
-      const areAllUp = orchestrator.inDeploy.length === 0 && hosts.every(host => up.includes(host) || !orchestrator.isServing(host))
+      const areAllUp =
+        orchestrator.inDeploy.length === 0 && hosts.every(host => up.includes(host) || !orchestrator.isServing(host))
       const isOverdue = env.now() >= dueAt
       if (areAllUp || isOverdue) {
         const final = { round: ++state.rounds, isOverdue }
@@ -103,7 +114,9 @@ export class ApiCallers {
         const reads = instances.flatMap(instance =>
           api.keys.flatMap(key => api.finalReads.map(f => ({ caller: 0, f, key, value: null, instance, final }))),
         )
-        yield* all(reads.map(read => spawned(env, 'call', this.send({ ...read, id: FIRST_FINAL_ID + state.finalReads++ }))))
+        yield* all(
+          reads.map(read => spawned(env, 'call', this.send({ ...read, id: FIRST_FINAL_ID + state.finalReads++ }))),
+        )
         if (whyFinalReadsFail(callsIn(state.history), api, final.round) === undefined) return true
       }
       if (isOverdue) return false

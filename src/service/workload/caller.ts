@@ -58,7 +58,8 @@ export class Caller {
     const balanced = call === undefined ? route : API_ROUTE
     const deadline = env.now() + (this.absent.has(balanced) ? 0 : Math.min(MAX_WAIT_US, settleUs / 2))
     let to: Listener | undefined
-    while (!(to = balancer.next(service, balanced, port, call?.instance)) && env.now() < deadline) yield* env.sleep(LOOK_EVERY_US).wait()
+    while (!(to = balancer.next(service, balanced, port, call?.instance)) && env.now() < deadline)
+      yield* env.sleep(LOOK_EVERY_US).wait()
     const id = FIRST_ID + operation.id
     const invoked = recorder.invoke('request', [route, id], call?.extra(to?.env.node ?? null))
     if (to === undefined) {
@@ -101,7 +102,9 @@ export class Caller {
 
   /** Shrinking may leave only calls of the API. */
   private hasRecords(call: CallOptions | undefined): boolean {
-    return call === undefined ? this.definition.feeds.length > 0 : this.context.allOperations.some(({ f }) => f === 'send')
+    return call === undefined
+      ? this.definition.feeds.length > 0
+      : this.context.allOperations.some(({ f }) => f === 'send')
   }
 
   /** A service may refuse either attempt as a duplicate, so the request counts as accepted if one of them is. */

@@ -15,7 +15,7 @@ import { observeRun } from '../observation/observe-run.ts'
 import { CALLER_HOST } from '../requests/sent-requests.ts'
 import { WAITS_LONG } from '../traffic/expectations.ts'
 import { IS_INPUT_SENT, type ReadonlyOutside } from '../../../workloads/outside.ts'
-import type { SurveyedPoints } from '../../config/injection-point.ts'
+import { type SurveyedPoints, withViews } from '../../config/injection-point.ts'
 import { type HideSecrets, POINT_SURVEY, PointSurvey } from '../injection/point-survey.ts'
 import { loadOf } from './baseline-load.ts'
 import { RUN_COVERAGE, RunCoverage } from '../coverage/run-coverage.ts'
@@ -59,7 +59,13 @@ export class SimulatedReferences {
   /** The baseline of the verdict also shows them, so they cost no run of their own. */
   async injectionPoints(runs: ControlRuns, hide: HideSecrets, folder: string): Promise<SurveyedPoints> {
     const load = loadOf(await this.baseline(runs))
-    return { ...this.survey!.result(hide), guards: closedGuards(this.coverage!, folder, hide), load }
+    const { points, commitsByTimer } = this.survey!.result(hide)
+    return {
+      points: this.definition.api ? withViews(points) : points,
+      commitsByTimer,
+      guards: closedGuards(this.coverage!, folder, hide),
+      load,
+    }
   }
 
   /** A trial that was not compared ignores the baseline, which only some workers would have. */

@@ -34,6 +34,7 @@ import {
   SETTLE_MS,
 } from './wait-limits.ts'
 import { apiOf, isCall } from '../../service/api/service-api.ts'
+import { withViews } from '../../config/injection-point.ts'
 
 export class ExperimentRunner {
   /** Why the service must run as a single instance. */
@@ -82,7 +83,8 @@ export class ExperimentRunner {
     const busy = new Set(this.baselineIds.filter(id => tracker.passed(id).some(isResult)).map(id => tracker.feedOf(id)))
     return (
       busy.size > 0 &&
-      (this.definition.check !== undefined || this.baselineIds.every(id => tracker.isCall(id) || busy.has(tracker.feedOf(id))))
+      (this.definition.check !== undefined ||
+        this.baselineIds.every(id => tracker.isCall(id) || busy.has(tracker.feedOf(id))))
     )
   }
 
@@ -148,7 +150,10 @@ export class ExperimentRunner {
     // A program that only waits for a reply now and then is in no group.
     for (const { program, isReading, isJoining } of cluster.instances.values())
       if (program !== undefined && isReading && isJoining === true) cluster.readers.add(program)
-    const points = [...baseline.points, ...cluster.startPoints.values()]
+    const points = [
+      ...(this.definition.api ? withViews(baseline.points) : baseline.points),
+      ...cluster.startPoints.values(),
+    ]
     const { readers, workers } = cluster
     return { ...baseline, points, ...(cluster.isSystem && { readers: [...readers], workers: [...workers], sharing }) }
   }
@@ -202,7 +207,11 @@ export class ExperimentRunner {
     const finished = await new RunningExperiment(this.waits, { ...input, feed }).run()
     this.stall = finished.stall
     const final = await this.finalReads()
-    return { ...finished, ids: [...finished.ids, ...final.ids], suspicion: final.haveFailed ? 'lacking' : finished.suspicion }
+    return {
+      ...finished,
+      ids: [...finished.ids, ...final.ids],
+      suspicion: final.haveFailed ? 'lacking' : finished.suspicion,
+    }
   }
 
   /** Waits for the calls of the API that were fed, and for the final reads after them. */
@@ -215,7 +224,11 @@ export class ExperimentRunner {
     const { length } = finalReads
     const known = new Set(requestOutcomes.keys())
     cluster.tell({ finalReads: true })
-    await waits.until('the final reads', () => finalReads.length > length, scaledTimeout(api.convergesWithinMs + MAX_WAIT_MS))
+    await waits.until(
+      'the final reads',
+      () => finalReads.length > length,
+      scaledTimeout(api.convergesWithinMs + MAX_WAIT_MS),
+    )
     const ids = [...requestOutcomes.keys()].filter(id => !known.has(id) && !tracker.has(id))
     return { ids, haveFailed: finalReads[length] !== true }
   }
@@ -287,7 +300,11 @@ export class ExperimentRunner {
         const isRequest = step.f === 'request'
         const follows = at === 0 ? undefined : FIRST_ID + steps[at - 1]!.id
         // The route becomes a part of the names of injection points.
-        tracker.add(FIRST_ID + step.id, isRequest ? masks.hideInName(step.route) : step.topic, { isRequest, isCall: isCall(this.definition, step), follows })
+        tracker.add(FIRST_ID + step.id, isRequest ? masks.hideInName(step.route) : step.topic, {
+          isRequest,
+          isCall: isCall(this.definition, step),
+          follows,
+        })
         if (!isTarget(this.definition, step) || 'isAborted' in step) this.unchecked.add(FIRST_ID + step.id)
       }
     const ids = records.map(({ id }) => FIRST_ID + id)

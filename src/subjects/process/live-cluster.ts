@@ -100,14 +100,16 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
   private hasInput = false
   private readonly topicNames = new Map<string, string>()
   readonly masks: Masks
+  private readonly hasApi: boolean
   private readonly readiness: ReadonlyMap<string, Readiness>
   /** By the machine of each first instance for which others wait. */
   private readonly startOrders = new Map<string, StartOrder>()
   /** Only for several programs, which often know a record by a UUID that the first one has made. */
   private readonly follow: FollowIds | undefined
 
-  constructor(readiness: ReadonlyMap<string, Readiness>, masks: Masks, rules?: AttributionRules) {
+  constructor(readiness: ReadonlyMap<string, Readiness>, masks: Masks, rules?: AttributionRules, hasApi = false) {
     super()
+    this.hasApi = hasApi
     this.attribution = new Attribution(this.tracker, () => this.now, rules)
     this.masks = masks
     this.readiness = readiness
@@ -208,7 +210,7 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
     const instance = this.instances.get(host)!
     const topicOf = (id: string): string | undefined => this.topicNames.get(id)
     const reader = isKafka
-      ? new KafkaFrames(new KafkaSteps(instance, { tracker, topics, activity, follow, topicOf }))
+      ? new KafkaFrames(new KafkaSteps(instance, { tracker, topics, activity, follow, topicOf, hasApi: this.hasApi }))
       : new StatementSteps({ ...wire, follow }, this.trial.outside, tracker.has, text => {
           activity.fails(text)
           if (this.failedStatements.size < MAX_FAILED_STATEMENTS) this.failedStatements.add(text)

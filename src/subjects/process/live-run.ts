@@ -59,6 +59,7 @@ export class LiveRun {
       new Map(readiness),
       projectSecrets(service.definition, service.folder).masks,
       baseline?.rules,
+      service.definition.api !== undefined,
     )
     const late = plan.topics.flatMap(({ name, createdAt }) => (createdAt === undefined ? [] : name))
     const patience = late.length > 0 && { recoveryMs: service.definition.recoveryMs ?? DISCOVERY_MS }

@@ -126,7 +126,8 @@ export function checkedParts(counts: PlaceCounts): { checked: string[]; notCheck
   const full = counted.filter(isFull).map(({ place }) => place)
   const partial = counted.filter(place => !isFull(place))
   const further = partial.splice(MAX_COUNTED_SINKS).map(({ place }) => place)
-  const empty = counts.api && records === 0 ? [] : results.map(({ place }) => place).filter(place => !sinks.includes(place))
+  const empty =
+    counts.api && records === 0 ? [] : results.map(({ place }) => place).filter(place => !sinks.includes(place))
   const bookkeeping = [...places.map(({ place, role }) => ({ sink: place, role })), ...state]
     .filter(({ sink, role }) => role === 'bookkeeping' && !sinks.includes(sink))
     .map(({ sink }) => sink)
