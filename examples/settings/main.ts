@@ -30,6 +30,8 @@ await consumer.subscribe({ topic: 'settings', fromBeginning: true })
 await consumer.run({
   autoCommit: false,
   async eachMessage({ message }) {
+    // After a rebalance, the consumer begins again.
+    if (Number(message.offset) <= applied) return
     table.set(String(message.key), String(message.value))
     applied = Number(message.offset)
     progress.emit('applied')

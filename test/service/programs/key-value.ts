@@ -15,7 +15,7 @@ import { Kafka, logLevel } from 'kafkajs'
 const { KAFKA_BROKERS = '', BARRIER, GROUP, COPY, PORT = '8080' } = process.env
 const kafka = new Kafka({ brokers: KAFKA_BROKERS.split(','), logLevel: logLevel.NOTHING })
 const producer = kafka.producer({ retry: { retries: 0 } })
-const consumer = kafka.consumer({ groupId: GROUP ? hostname() : randomUUID(), sessionTimeout: 6_000 })
+const consumer = kafka.consumer({ groupId: GROUP ? hostname() : randomUUID() })
 const values = new Map<string, string[]>()
 const progress = new EventEmitter().setMaxListeners(0)
 let applied = -1
@@ -36,6 +36,8 @@ await consumer.subscribe({ topic: 'changes', fromBeginning: true })
 await consumer.run({
   autoCommit: GROUP !== undefined,
   async eachMessage({ message: { key, value, offset } }) {
+    // After a rebalance, the consumer begins again.
+    if (Number(offset) <= applied) return
     values.set(String(key), [...(values.get(String(key)) ?? []), String(value)])
     applied = Number(offset)
     progress.emit('applied')
@@ -43,7 +45,7 @@ await consumer.run({
 })
 
 if (COPY) {
-  const orders = kafka.consumer({ groupId: 'bills', sessionTimeout: 6_000 })
+  const orders = kafka.consumer({ groupId: 'bills' })
   await orders.subscribe({ topic: 'orders', fromBeginning: true })
   await orders.run({
     async eachMessage({ message: { value } }) {

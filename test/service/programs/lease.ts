@@ -59,6 +59,8 @@ await consumer.subscribe({ topic: 'leases', fromBeginning: true })
 await consumer.run({
   autoCommit: false,
   async eachMessage({ message: { value, offset } }) {
+    // After a rebalance, the consumer begins again.
+    if (Number(offset) <= applied) return
     applied = Number(offset)
     apply(JSON.parse(String(value)) as Entry, applied)
     progress.emit('applied')
