@@ -4,6 +4,7 @@
  * `trial`, nothing that depends on the machine: the same run gives the same bytes.
  */
 import type { Conditions } from '../src/config/conditions.ts'
+import type { NeededClocks } from '../src/config/wrong-clocks.ts'
 import type { Cause } from '../checkers/catalogue/mistakes.ts'
 import type { Json } from '../src/history/operation.ts'
 import type { HostLabels } from './host-labels.ts'
@@ -81,6 +82,8 @@ export interface VerdictSection {
   readonly accept?: string
   readonly whichFaults: string
   readonly when?: FailureConditions
+  /** Absent: the failure needs no wrong clock, or shrinking has not tested that. */
+  readonly wrongClocks?: NeededClocks
   /** Which monitor has led to this plan; absent: none has. */
   readonly howFound?: string
   /** Only for failures of users' code. */

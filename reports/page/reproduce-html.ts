@@ -38,6 +38,7 @@ function summaryText({ verdict, reproduce }: ReportModel): string {
     `${anomaly}: ${whatBroke}`,
     ...(promise === null ? [] : [`Kafka guarantees: ${promise.text} (${promise.link})`]),
     ...causeLines(verdict.causes).map(line => line.trim()),
+    ...(verdict.wrongClocks === undefined ? [] : [verdict.wrongClocks.text]),
     ...(verdict.settings === undefined ? [] : [verdict.settings.text]),
     ...(steps.length === 0 ? [] : ['', ...steps, '']),
     ...(whyImpossible === '' ? [] : [whyImpossible]),

@@ -25,14 +25,16 @@ function answersHtml(model: ReportModel): string {
       source === undefined || source === sourceOfCause(model.verdict) ? cause : { ...cause, source },
     ),
   )
-  const { settings, when } = model.verdict
+  const { settings, when, wrongClocks } = model.verdict
+  const clocks =
+    wrongClocks === undefined ? '' : `<div id="clocks"><h2>Clocks</h2><p>${sentence(wrongClocks.text)}</p></div>`
   const conditions =
     when === undefined ? '' : `<div id="conditions"><h2>Conditions</h2><p>${sentence(when.text)}</p></div>`
   const needed =
     settings === undefined ? '' : `<div id="settings"><h2>Deciding settings</h2><p>${sentence(settings.text)}</p></div>`
   return `<div class="answers">${diffHtml(model.verdict)}${programHtml(model.verdict)}
 <div id="cause"><h2>Cause</h2>${causes.length === 0 ? noCauseHtml(model) : causesHtml(causes)}${sourceHtml(model)}</div>
-${conditions}${needed}
+${clocks}${conditions}${needed}
 <div id="fix"><h2>Fix</h2>${fixesHtml(causes, model.verdict)}${docsHtml(causes)}</div>
 </div>`
 }

@@ -1,4 +1,5 @@
 /** The risks that a campaign has found and the stated bounds that it has not reached, in words. */
+import { clocksText } from '../../reports/clock-sentence.ts'
 import { conditionEntries } from '../config/conditions.ts'
 import { conditionNamed } from '../plan/conditions/catalogue.ts'
 import { describeConditions } from '../plan/conditions/describe-conditions.ts'
@@ -20,9 +21,10 @@ export const risksOf = ({ workloads }: CampaignOutcome): readonly CampaignRisk[]
     (conditions?.risks ?? []).map(risk => ({ workload, ...risk, text: textOf(risk), require: boundsFor(risk) })),
   )
 
-function textOf({ anomaly, cause, conditions, variant, faults }: Risk): string {
+function textOf({ anomaly, cause, conditions, variant, faults, wrongClocks }: Risk): string {
   const when = describeConditions(conditions)
-  const parts = [anomaly, cause && `(${cause})`, when && `when ${when}`, variant && `in the input variant ${variant}`]
+  const clocks = wrongClocks && `(${clocksText(wrongClocks.clocks)}, the smallest skew found)`
+  const parts = [anomaly, cause && `(${cause})`, when && `when ${when}`, clocks, variant && `in the input variant ${variant}`]
   return parts.filter(Boolean).join(' ') + (faults === undefined ? '' : `, with ${faults}`)
 }
 

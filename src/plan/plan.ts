@@ -109,6 +109,13 @@ export interface Plan {
     /** Not all operations and faults were tested. */
     readonly mayBeSmaller?: true
   }
+  /** Shrinking has limited the condition `clockSkew` to these hosts. Absent: the condition chooses them. */
+  readonly skewedHosts?: readonly string[]
+  /**
+   * Shrinking has seen this anomaly in the run with this event digest, and has seen the plan pass with right clocks.
+   * It has no effect on a run.
+   */
+  readonly needsWrongClock?: { readonly anomaly: string; readonly digest: string }
   /** Do connections carry messages as objects, or as bytes in Kafka's wire format? */
   readonly wire: 'objects' | 'bytes'
   /** True: faults may take down more brokers than the configuration survives. */

@@ -9,6 +9,7 @@ import { buildReport, type ReportSize } from '../../reports/build-report.ts'
 import { findCauses } from '../../reports/causes/find-causes.ts'
 import { kafkaCauses } from '../../reports/causes/kafka-causes.ts'
 import { programAtFault } from '../../reports/causes/program-at-fault.ts'
+import { neededClocks } from '../../reports/clock-sentence.ts'
 import type { ReportModel } from '../../reports/report-model.ts'
 import { isOwnAnomaly } from '../../reports/story/finding-fields.ts'
 import type { SentInput } from '../../reports/story/input-steps.ts'
@@ -215,7 +216,8 @@ export function describeRun(
     },
   })
   const run = { plan, token, home, result, finding, subject, inputs, trace, timeline, story, userCode }
-  return { ...run, model: withUserCode(withRepetition(report, request), run), ...passedOn(request) }
+  const verdict = { ...report.verdict, ...(subject && neededClocks(plan, result, subject.anomaly)) }
+  return { ...run, model: withUserCode(withRepetition({ ...report, verdict }, request), run), ...passedOn(request) }
 }
 
 function withUserCode(model: ReportModel, run: Omit<TracedRun, 'model'>): ReportModel {

@@ -1,14 +1,17 @@
 /** Turns a judged failure into its output for people and machines: digest, command, token, and the report on disk. */
 import type { Cause } from '../../checkers/catalogue/mistakes.ts'
+import { neededClocks } from '../../reports/clock-sentence.ts'
 import { clusterNoteOf, NOT_YOUR_CODE } from '../../reports/cluster-bug-words.ts'
 import { failureConditions } from '../../reports/condition-sentence.ts'
-import type { FailureConditions, ReportModel } from '../../reports/report-model.ts'
+import { labelled, withLabels } from '../../reports/host-labels.ts'
+import type { FailureConditions, ReportModel, VerdictSection } from '../../reports/report-model.ts'
 import { acceptingEntry } from '../../reports/story/finding-fields.ts'
 import { acceptLines, causeLines, closingLines, field } from '../../reports/text/cause-lines.ts'
 import { digestTexts } from '../../reports/text/terminal-digest.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import type { Repetition } from '../sweep/sweep.ts'
 import type { Needs } from '../config/needs.ts'
+import type { NeededClocks } from '../config/wrong-clocks.ts'
 import { needsOf } from '../plan/needs.ts'
 import type { ShrunkFailure } from '../trial/shrink-failure.ts'
 import { type ReportRequest, traceRun } from '../replay/failure-report.ts'
@@ -60,6 +63,8 @@ export interface ReportedFailure {
   /** Absent: shrinking has not tested the settings. */
   readonly needs?: Needs
   readonly when?: FailureConditions
+  /** As in `VerdictSection`, but hosts have the user's labels. */
+  readonly wrongClocks?: NeededClocks
   /** Only of a service with a `command`. */
   readonly repetition?: Repetition
 }
@@ -109,20 +114,25 @@ export const textsOf = (model: ReportModel, report: string | null) => ({
   command: model.reproduce.command,
   ...digestTexts(model, report),
   ...(model.verdict.accept !== undefined && { accept: model.verdict.accept }),
+  ...(model.verdict.wrongClocks && { wrongClocks: withLabels(model).verdict.wrongClocks! }),
   story: model.verdict.whatHappened.map(({ text }) => text),
   why: model.verdict.whyImpossible,
   faults: model.verdict.whichFaults,
 })
 
-/** Runs the plan once more with the trace on. @returns undefined if no cause is known */
-export async function causeCodeOf(
+/** Runs the plan once more with the trace on. Hosts have the user's labels. */
+export async function explainFailure(
   failure: ShrunkFailure,
   workload: Workload,
   { checkers }: Pick<ReportOptions, 'checkers'>,
-): Promise<string | undefined> {
+): Promise<VerdictSection> {
   const { model } = await traceRun({ ...failure, checkers }, workload)
-  return model.verdict.causes?.[0]?.code
+  return withLabels(model).verdict
 }
+
+/** @returns undefined if no cause is known */
+export const causeCodeOf = async (...run: Parameters<typeof explainFailure>): Promise<string | undefined> =>
+  (await explainFailure(...run)).causes?.[0]?.code
 
 /** A campaign may store thousands of unshrunk repeats of a failure, and their seeds replay the same plans. */
 const LONGEST_UNSHRUNK_TOKEN = 800
@@ -138,16 +148,19 @@ export function withoutReport(
   const token = isNamedBySeed && (failure.token?.length ?? 0) > LONGEST_UNSHRUNK_TOKEN ? undefined : failure.token
   const { command } = reproduceLines({ home, origin, target: token, anomaly: finding.anomaly, expect: finding.anomaly })
   const summary = summaryOf({ ...failure, token })
+  const labels = workload.userCode && { hosts: workload.userCode.hosts, verbatim: [] }
+  const clocks = labelled(neededClocks(plan, failure.result, finding.anomaly), labels)
   const text = [
     `${wordFor(summary)} ${finding.anomaly}  ${finding.title}   workload ${plan.workload}`,
     ...field('why', finding.contradiction),
     ...causeLines(finding.causes),
+    ...field('clock', clocks.wrongClocks?.text),
     ...field('when', summary.when?.text),
     ...acceptLines(summary.accept),
     ...field('note', summary.clusterNote),
     ...closingLines(null, command),
   ].join('\n')
-  return { ...summary, report: null, command, text }
+  return { ...summary, ...clocks, report: null, command, text }
 }
 
 /** The first word of the text of a failure. */

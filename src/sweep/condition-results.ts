@@ -1,5 +1,6 @@
 /** What the trials of a service have shown about its conditions and input variants. */
 import type { ConditionName, Conditions, StatedConditions } from '../config/conditions.ts'
+import type { NeededClocks } from '../config/wrong-clocks.ts'
 
 export interface ConditionRun {
   /** Of a run that has failed: only the conditions that its violation needs. */
@@ -20,6 +21,8 @@ export interface Risk {
   readonly cause?: string
   /** The faults that it also needs, in a few words such as `kill before OffsetCommit`. */
   readonly faults?: string
+  /** With the user's labels of the hosts. Absent: no run has shown that it needs a wrong clock. */
+  readonly wrongClocks?: NeededClocks
   readonly token: string | null
   /** The shell command that reproduces it. */
   readonly command: string

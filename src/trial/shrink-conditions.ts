@@ -1,10 +1,17 @@
-/** Shrinks a failure together with its conditions and its input variant. What remains is part of its explanation. */
+/** Shrinks a failure together with its conditions, its input variant and its clocks. What remains explains it. */
+import type { Workload } from '../../workloads/contract.ts'
 import { inVariant } from '../../workloads/in-variant.ts'
 import { backendOf, canVaryPlans } from '../backend/backend.ts'
 import { neededParts, partsOf, smallestValues } from '../plan/conditions/needed-conditions.ts'
 import { type ConditionsAndVariant, withConditions } from '../plan/conditions/with-conditions.ts'
+import type { Plan } from '../plan/plan.ts'
+import type { RemainingElement } from '../plan/shrink/shrink.ts'
+import { wrongClocksOf } from '../plan/wrong-clocks.ts'
 import { runAttributed } from './attribution/attribute-findings.ts'
+import { tokenOf } from './input/resolve-token.ts'
+import { unfiredFaults } from './pins/unfired-faults.ts'
 import { sameReason } from './same-failure.ts'
+import { shrinkClocks } from './shrink-clocks.ts'
 import {
   type FailedTrial,
   shrinkFailure,
@@ -13,10 +20,55 @@ import {
   unshrunk,
 } from './shrink-failure.ts'
 
-/** Conditions go first, because each run is cheaper without them. */
+/** So many executions of a budget are kept for wrong clocks, and at most a quarter of it. */
+const CLOCKS_BUDGET = 10
+
 export async function shrinkWithConditions(failed: FailedTrial, options: ShrinkFailureOptions): Promise<ShrunkFailure> {
-  if (partsOf(failed.plan).length === 0 || !canVaryPlans(backendOf(failed.plan, options)))
-    return shrinkFailure(failed, options)
+  if (!canVaryPlans(backendOf(failed.plan, options))) return unshrunk(failed)
+  if (wrongClocksOf(failed.plan, failed.result.faults).length === 0) return shrinkPlan(failed, options)
+  const { shrinkBudget } = options
+  const reserved = Math.min(CLOCKS_BUDGET, Math.floor(shrinkBudget / 4))
+  const shrunk = await shrinkPlan(failed, { ...options, shrinkBudget: shrinkBudget - reserved })
+  return withSmallestSkew(shrunk, inVariant(failed.workload, shrunk.plan.variant), options)
+}
+
+async function withSmallestSkew(
+  shrunk: ShrunkFailure,
+  workload: Workload,
+  options: ShrinkFailureOptions,
+): Promise<ShrunkFailure> {
+  let { executions, cutShort } = shrunk
+  const { plan, result, finding } = await shrinkClocks({ ...shrunk, workload }, async candidate => {
+    if (executions >= options.shrinkBudget || options.isInterrupted?.() === true) {
+      cutShort ||= options.shrinkBudget > 0
+      return undefined
+    }
+    executions++
+    options.onExecution?.(executions)
+    return runAttributed(candidate, workload, options).catch(() => undefined)
+  })
+  if (plan === shrunk.plan) return { ...shrunk, executions, cutShort }
+  const removedIds = momentsOf(plan).filter(id => !momentsOf(shrunk.plan).includes(id))
+  const isRemoved = ({ element }: RemainingElement): boolean => element.kind === 'fault' && removedIds.includes(element.id)
+  return {
+    ...shrunk,
+    token: tokenOf(plan, result.digests, finding, unfiredFaults(plan, result)),
+    plan,
+    result,
+    finding,
+    remaining: shrunk.remaining.filter(one => !isRemoved(one)),
+    removed: [...shrunk.removed, ...shrunk.remaining.filter(isRemoved).map(({ text }) => text)],
+    after: { ...shrunk.after, faults: shrunk.after.faults - removedIds.length, virtualUs: result.virtualUs },
+    executions,
+    cutShort,
+  }
+}
+
+const momentsOf = ({ faults }: Plan): number[] => faults.flatMap(({ id, isMoment }) => (isMoment === true ? id : []))
+
+/** Conditions go first, because each run is cheaper without them. */
+async function shrinkPlan(failed: FailedTrial, options: ShrinkFailureOptions): Promise<ShrunkFailure> {
+  if (partsOf(failed.plan).length === 0) return shrinkFailure(failed, options)
   const { shrinkBudget, onExecution, isInterrupted } = options
   let smallest = failed
   let executions = 0

@@ -74,6 +74,7 @@ function failureJson(failure: DistinctFailure): object {
     accept,
     needs,
     when: failure.when,
+    wrongClocks: failure.wrongClocks,
     repetition,
     command,
     seedCommand,

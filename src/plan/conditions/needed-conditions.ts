@@ -8,8 +8,8 @@ type Fails = (candidate: ConditionsAndVariant) => Promise<boolean>
 
 const BISECTIONS = 3
 
-const DECADES = [1, 10, 100, 1_000, 10_000, 100_000, 1_000_000].flatMap(power => [power, 2 * power, 5 * power])
-const ROUND_VALUES: Readonly<Record<Unit, readonly number[]>> = {
+export const DECADES = [1, 10, 100, 1_000, 10_000, 100_000, 1_000_000].flatMap(power => [power, 2 * power, 5 * power])
+export const ROUND_VALUES: Readonly<Record<Unit, readonly number[]>> = {
   records: DECADES,
   bytes: DECADES,
   ms: [
@@ -58,13 +58,25 @@ export async function smallestValues(
   for (const [name, given] of conditionEntries(failing.conditions)) {
     const { scale } = conditionNamed(name)
     if (scale === undefined) continue
-    let open = ROUND_VALUES[scale.unit].filter(value => value >= scale.least && value > floorOf(name) && value < given)
-    for (let step = 0; step < BISECTIONS && open.length > 0; step++) {
-      const middle = Math.floor(open.length / 2)
-      const candidate = { ...smallest, conditions: { ...smallest.conditions, [name]: open[middle]! } }
-      if (await fails(candidate)) [smallest, open] = [candidate, open.slice(0, middle)]
-      else open = open.slice(middle + 1)
-    }
+    const open = ROUND_VALUES[scale.unit].filter(one => one >= scale.least && one > floorOf(name) && one < given)
+    const withValue = (value: number) => ({ ...smallest, conditions: { ...smallest.conditions, [name]: value } })
+    const found = await bisect(open, value => fails(withValue(value)), BISECTIONS)
+    if (found !== undefined) smallest = withValue(found)
+  }
+  return smallest
+}
+
+/** @returns the smallest of the rising values that was seen to fail */
+export async function bisect(
+  values: readonly number[],
+  fails: (value: number) => Promise<boolean>,
+  maxRuns = Infinity,
+): Promise<number | undefined> {
+  let smallest: number | undefined
+  for (let runs = 0, open = values; runs < maxRuns && open.length > 0; runs++) {
+    const middle = Math.floor(open.length / 2)
+    if (await fails(open[middle]!)) [smallest, open] = [open[middle], open.slice(0, middle)]
+    else open = open.slice(middle + 1)
   }
   return smallest
 }

@@ -3,15 +3,17 @@ import type { Finding } from '../../../checkers/contract.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { isError } from '../../base/kinds.ts'
 import { conditionsText } from '../../plan/conditions/named-conditions.ts'
+import type { Plan } from '../../plan/plan.ts'
 import { trialSeed } from '../../plan/seed-random.ts'
 import { experimentText } from '../../plan/sweep/experiment.ts'
 import { homeOf, seedCommand } from '../../replay/reproduce-lines.ts'
 import { originOf } from '../../replay/seed-origin.ts'
-import { causeCodeOf } from '../../run-store/report-failure.ts'
+import { explainFailure } from '../../run-store/report-failure.ts'
 import type { Risk } from '../../sweep/condition-results.ts'
 import { runAttributed } from '../../trial/attribution/attribute-findings.ts'
 import { isDuplicate } from '../../trial/duplicates.ts'
 import type { JudgeOptions } from '../../trial/judge-trial.ts'
+import { shrinkClocks } from '../../trial/shrink-clocks.ts'
 import { type FailedTrial, unshrunk } from '../../trial/shrink-failure.ts'
 import { firstBad, type TrialResult, whyUnknown } from '../../trial/trial-result.ts'
 import { planOfSeed } from '../../trial/users/scenario-trial.ts'
@@ -74,8 +76,11 @@ export class ProbeRuns {
     const { conditions = {}, variant, scenario = [] } = run.choice
     const trial = this.failed.get(JSON.stringify(run))!
     const finding = violationsIn(trial.result).find(one => one.anomaly === anomaly)!
-    const failure = unshrunk({ ...trial, finding })
-    const cause = await causeCodeOf(failure, this.workload, this.options)
+    // The search for risks has lowered the skew already, and its command names that value.
+    const tested = await shrinkClocks({ ...trial, finding }, plan => this.runAgain(plan), true)
+    const failure = unshrunk(tested)
+    const { causes, wrongClocks } = await explainFailure(failure, this.workload, this.options)
+    const cause = causes?.[0]?.code
     return {
       conditions,
       ...(variant !== undefined && { variant }),
@@ -83,10 +88,16 @@ export class ProbeRuns {
       title: finding.title,
       ...(cause !== undefined && { cause }),
       ...(scenario.length > 0 && { faults: experimentText(scenario) }),
+      ...(wrongClocks && { wrongClocks }),
       token: failure.token ?? null,
       command: this.commandOf(run),
       report: null,
     }
+  }
+
+  private async runAgain(plan: Plan): Promise<TrialResult | undefined> {
+    if (this.judge.isInterrupted?.() === true) return undefined
+    return runAttributed(plan, this.workload, { ...this.judge, coverage: false }).catch(() => undefined)
   }
 
   private commandOf(run: ProbeRun): string {

@@ -253,6 +253,8 @@ const PLAN = {
       isFragile: isTrueOrAbsent,
     }),
   ),
+  skewedHosts: isOptional(isListOf(isText)),
+  needsWrongClock: isOptional(isShaped({ anomaly: isText, digest: isText })),
   wire: isOneOf('objects', 'bytes'),
   served: isOptional(isSession),
   swarm: isListOf(isString),

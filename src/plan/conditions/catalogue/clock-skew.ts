@@ -58,7 +58,7 @@ function withHandover(plan: Plan): Plan {
 /** @param starts how often the client has started before. The successor of an instance runs on another node. */
 export function skewOf(plan: Plan, host: string, starts: number): Millis {
   const ms = plan.conditions?.clockSkew
-  if (ms === undefined) return 0
+  if (ms === undefined || plan.skewedHosts?.includes(host) === false) return 0
   const peers = hostsOfPrograms(plan).find(hosts => hosts.includes(host))
   if (peers !== undefined) return peers[0] === host && starts % 2 === 0 ? ms : 0
   const index = plan.clients.findIndex(client => client.host === host)

@@ -1,0 +1,93 @@
+/**
+ * Tests whether a failure needs a wrong clock, and then looks for the fewest hosts and the smallest skew. This is the
+ * last step of shrinking, because a failure at its smallest skew would not survive other changes of the plan.
+ */
+import { hasStoredInput } from '../config/input.ts'
+import { applyConditions } from '../plan/conditions/apply-conditions.ts'
+import { bisect, DECADES, ROUND_VALUES } from '../plan/conditions/needed-conditions.ts'
+import type { Plan } from '../plan/plan.ts'
+import {
+  amountOf,
+  type PlannedClock,
+  skewedHostsOf,
+  withoutClock,
+  withRightClocks,
+  withSkew,
+  wrongClocksOf,
+} from '../plan/wrong-clocks.ts'
+import { sameReason } from './same-failure.ts'
+import type { FailedTrial } from './shrink-failure.ts'
+import type { TrialResult } from './trial-result.ts'
+
+/** Undefined: the run has ended with an error, or no run is left. */
+export type RunCandidate = (plan: Plan) => Promise<TrialResult | undefined>
+
+/**
+ * @param keepsSkew true: only hosts are removed
+ * @returns a trial whose plan has `needsWrongClock`, or `failed` itself unless a run with right clocks has passed
+ */
+export async function shrinkClocks(failed: FailedTrial, run: RunCandidate, keepsSkew = false): Promise<FailedTrial> {
+  const search = new ClockSearch(failed, run)
+  if (search.clocks.length === 0 || !(await search.passesWithRightClocks())) return failed
+  const hasLostFault = await search.removeClocks()
+  if (hasLostFault && !(await search.passesWithRightClocks())) return failed
+  if (!keepsSkew) await search.lowerSkews()
+  const { plan, result, finding } = search.smallest
+  const needsWrongClock = { anomaly: finding.anomaly, digest: result.digests.events }
+  return { ...search.smallest, plan: { ...plan, needsWrongClock } }
+}
+
+class ClockSearch {
+  smallest: FailedTrial
+  private readonly run: RunCandidate
+
+  constructor(failed: FailedTrial, run: RunCandidate) {
+    const { plan, workload } = failed
+    // Listing the hosts does not change the run. Other conditions may add some.
+    const skewedHosts = plan.conditions?.clockSkew && skewedHostsOf(applyConditions(plan, workload.facts))
+    this.smallest = skewedHosts ? { ...failed, plan: { ...plan, skewedHosts } } : failed
+    this.run = run
+  }
+
+  get clocks(): readonly PlannedClock[] {
+    return wrongClocksOf(this.smallest.plan, this.smallest.result.faults)
+  }
+
+  /** A valid run may still show the anomaly, if the configuration allows it or a known issue explains it. */
+  async passesWithRightClocks(): Promise<boolean> {
+    const { plan, finding } = this.smallest
+    const result = await this.run(withRightClocks(plan))
+    if (result?.verdict !== 'valid' || !result.drained) return false
+    return result.findings.every(({ anomaly }) => anomaly !== finding.anomaly)
+  }
+
+  /** @returns true if a fault was removed */
+  async removeClocks(): Promise<boolean> {
+    let hasLostFault = false
+    for (const planned of this.clocks)
+      if (this.clocks.length > 1 && (await this.fails(withoutClock(this.smallest.plan, planned))))
+        hasLostFault ||= planned.fault !== undefined
+    return hasLostFault
+  }
+
+  async lowerSkews(): Promise<void> {
+    // The hosts of the condition share one skew.
+    for (const planned of new Map(this.clocks.map(one => [one.fault, one])).values()) {
+      const amount = amountOf(planned.clock)
+      const values = planned.clock.by === 'clock-drift' ? DECADES : ROUND_VALUES.ms
+      await bisect(
+        values.filter(value => value < Math.abs(amount)),
+        value => this.fails(withSkew(this.smallest.plan, planned, Math.sign(amount) * value)),
+      )
+    }
+  }
+
+  /** A plan that shows the same failure becomes the smallest. */
+  private async fails(plan: Plan): Promise<boolean> {
+    const result = await this.run(plan)
+    const hasValues = hasStoredInput(plan.operations)
+    const finding = result?.findings.find(other => sameReason(plan.workload, this.smallest.finding, other, hasValues))
+    if (finding !== undefined) this.smallest = { ...this.smallest, plan, result: result!, finding }
+    return finding !== undefined
+  }
+}
