@@ -24,7 +24,13 @@ export const risksOf = ({ workloads }: CampaignOutcome): readonly CampaignRisk[]
 function textOf({ anomaly, cause, conditions, variant, faults, wrongClocks }: Risk): string {
   const when = describeConditions(conditions)
   const clocks = wrongClocks && `(${clocksText(wrongClocks.clocks)}, the smallest skew found)`
-  const parts = [anomaly, cause && `(${cause})`, when && `when ${when}`, clocks, variant && `in the input variant ${variant}`]
+  const parts = [
+    anomaly,
+    cause && `(${cause})`,
+    when && `when ${when}`,
+    clocks,
+    variant && `in the input variant ${variant}`,
+  ]
   return parts.filter(Boolean).join(' ') + (faults === undefined ? '' : `, with ${faults}`)
 }
 

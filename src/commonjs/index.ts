@@ -17,6 +17,7 @@ export function libraryFor(realm: Realm): typeof library {
   }
   return {
     ...library,
+    checkHistory: (history, options) => copyInto(realm, library.checkHistory(history, options)),
     defineService: options => library.defineService(withCopies(options)),
     defineWorkload: definition => library.defineWorkload(withCopies(definition)),
   }

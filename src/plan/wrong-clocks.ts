@@ -19,11 +19,14 @@ export const skewedHostsOf = (plan: Plan): readonly string[] =>
 export function wrongClocksOf(plan: Plan, fired: readonly FiredFault[]): PlannedClock[] {
   const aheadMs = plan.conditions?.clockSkew
   const ofCondition =
-    aheadMs === undefined ? [] : skewedHostsOf(plan).map(host => ({ clock: { host, by: 'clockSkew', aheadMs } as const }))
+    aheadMs === undefined
+      ? []
+      : skewedHostsOf(plan).map(host => ({ clock: { host, by: 'clockSkew', aheadMs } as const }))
   const ofFaults = plan.faults.flatMap(({ id, action }): PlannedClock[] => {
     const host = fired.find(one => one.id === id)?.hosts[0]
     if (host === undefined) return []
-    if (action.kind === 'clock-drift') return [{ fault: id, clock: { host, by: action.kind, driftPpm: action.driftPpm } }]
+    if (action.kind === 'clock-drift')
+      return [{ fault: id, clock: { host, by: action.kind, driftPpm: action.driftPpm } }]
     if (action.kind !== 'clock-step' && action.kind !== 'clock-strobe') return []
     return [{ fault: id, clock: { host, by: action.kind, aheadMs: action.stepMs } }]
   })

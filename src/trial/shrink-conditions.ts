@@ -49,7 +49,8 @@ async function withSmallestSkew(
   })
   if (plan === shrunk.plan) return { ...shrunk, executions, cutShort }
   const removedIds = momentsOf(plan).filter(id => !momentsOf(shrunk.plan).includes(id))
-  const isRemoved = ({ element }: RemainingElement): boolean => element.kind === 'fault' && removedIds.includes(element.id)
+  const isRemoved = ({ element }: RemainingElement): boolean =>
+    element.kind === 'fault' && removedIds.includes(element.id)
   return {
     ...shrunk,
     token: tokenOf(plan, result.digests, finding, unfiredFaults(plan, result)),

@@ -8,9 +8,9 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { LINEARIZABLE } from '../../checkers/linearizability/linearizability-checker.ts'
 import { MODELS } from '../../checkers/linearizability/models.ts'
-import { checkHistory } from '../../src/cli/check/check-history.ts'
+import { checkFile } from '../../src/cli/check/check-file.ts'
 import type { CheckOutcome, CheckRequest } from '../../src/cli/check/check-request.ts'
-import { checkerNames } from '../../src/cli/check/select-checkers.ts'
+import { checkerNames } from '../../checkers/recorded/select-checkers.ts'
 import type { Json } from '../../src/history/operation.ts'
 import { STRICT } from '../checkers/history-fixture.ts'
 import { trialError } from '../trial-error.ts'
@@ -76,7 +76,7 @@ function check(name: string, operations: readonly Json[], asked: Partial<CheckRe
   const path = join(folder, 'history.jsonl')
   writeFileSync(path, operations.map(operation => `${JSON.stringify(operation)}\n`).join(''))
   const isModel = !checkerNames().includes(name) || asked.model !== undefined
-  return checkHistory(
+  return checkFile(
     {
       path,
       format: undefined,

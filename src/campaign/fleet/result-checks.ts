@@ -81,7 +81,12 @@ const isByCondition = (isValue: (value: unknown) => boolean) =>
 const isConditions = isByCondition(isCount)
 const INPUT = { conditions: isConditions, variant: isOptional(isText) }
 const RISK = { anomaly: isText, title: isString, token: isNullOr(isToken), command: isString }
-const isWrongClock = isShaped({ host: isText, by: isText, aheadMs: isOptional(isNumber), driftPpm: isOptional(isNumber) })
+const isWrongClock = isShaped({
+  host: isText,
+  by: isText,
+  aheadMs: isOptional(isNumber),
+  driftPpm: isOptional(isNumber),
+})
 const CLOCKS = { wrongClocks: isOptional(isShaped({ text: isString, clocks: isListOf(isWrongClock) })) }
 const CONDITIONS = {
   stated: isOptional(isByCondition(value => isCount(value) || isFlag(value))),

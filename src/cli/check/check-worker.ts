@@ -1,7 +1,7 @@
 /** Worker thread of `trial check`. Receives one request at its start; a shared flag requests it to stop early. */
 import { parentPort, workerData } from 'node:worker_threads'
 import { TrialError } from '../../base/trial-error.ts'
-import { checkHistory } from './check-history.ts'
+import { checkFile } from './check-file.ts'
 import type { CheckRequest, FromCheckWorker } from './check-request.ts'
 
 const { request, flag } = workerData as { readonly request: CheckRequest; readonly flag: Int32Array }
@@ -12,7 +12,7 @@ function send(message: FromCheckWorker): void {
 
 try {
   send({
-    outcome: checkHistory(
+    outcome: checkFile(
       request,
       () => Atomics.load(flag, 0) !== 0,
       progress => send({ progress }),

@@ -6,9 +6,10 @@
 import { totalmem } from 'node:os'
 import { Worker } from 'node:worker_threads'
 import { mergeVerdicts } from '../../../checkers/compose.ts'
+import type { CheckProgress } from '../../../checkers/recorded/recorded-check.ts'
 import { programFile } from '../../base/package-folder.ts'
 import { TrialError } from '../../base/trial-error.ts'
-import type { CheckOutcome, CheckProgress, CheckRequest, FromCheckWorker } from './check-request.ts'
+import type { CheckOutcome, CheckRequest, FromCheckWorker } from './check-request.ts'
 
 /** Time for a response after the request to stop. */
 const GRACE_MS = 600

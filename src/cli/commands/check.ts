@@ -1,10 +1,13 @@
 /** `trial check HISTORY`: runs checkers over a recorded history, from a trial or from a real cluster. */
 import { type Command, Option } from 'commander'
 import { DELIVERY_SEMANTICS, type DeliverySemantics } from '../../../checkers/collections/exactly-once-checker.ts'
-import { DEFAULT_MODEL, findModel } from '../../../checkers/isolation/consistency-models.ts'
+import { DEFAULT_MODEL } from '../../../checkers/isolation/consistency-models.ts'
 import { VERSION_ORDERS } from '../../../checkers/isolation/register-versions.ts'
-import { LINEARIZABLE } from '../../../checkers/linearizability/linearizability-checker.ts'
 import { MODELS } from '../../../checkers/linearizability/models.ts'
+import { ENGINES, OPTION_RANGES } from '../../../checkers/recorded/check-options.ts'
+import { CHECK_DEFAULTS, DEFAULT_CHECKER, settingsOf } from '../../../checkers/recorded/check-settings.ts'
+import { checkerNames, selectCheckers } from '../../../checkers/recorded/select-checkers.ts'
+import { overriddenFlags, unusedFlags } from '../../../checkers/recorded/unused-flags.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { historyPath } from '../../history/history-file.ts'
 import { READ_FORMATS, type ReadFormat } from '../../history/history-format.ts'
@@ -12,11 +15,10 @@ import { trialCommand } from '../../replay/shell-command.ts'
 import type { Outcome } from '../../base/outcome.ts'
 import type { CheckRequest } from '../check/check-request.ts'
 import { initialValue } from '../check/initial-value.ts'
-import { guaranteeConfig, type KafkaFlags, logStartOf, withKafkaFlags } from '../check/kafka-flags.ts'
+import { type KafkaFlags, kafkaOptions, withKafkaFlags } from '../check/kafka-flags.ts'
 import { pageOf } from '../check/page-of.ts'
 import { outcomeOfCheck, printCheck } from '../check/print-check.ts'
 import { runCheck } from '../check/run-check.ts'
-import { checkerNames, DEFAULT_CHECKER, selectCheckers } from '../check/select-checkers.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
 import type { ExitCode } from '../../base/exit-code.ts'
 import { onInterrupt } from '../interrupt.ts'
@@ -29,7 +31,6 @@ import { amongNames, ValueOption } from '../value-option.ts'
 import { duration, oneOf, wholeNumber } from '../suggest.ts'
 import { addAlias } from '../aliases.ts'
 import { checkFlags, NO_CONFIG } from '../given-flags.ts'
-import { GUARANTEE_FLAGS, unusedFlags } from '../check/unused-flags.ts'
 
 interface CheckFlags extends CommonFlags, KafkaFlags, ReporterFlags {
   readonly checkers?: string[]
@@ -125,7 +126,7 @@ export function defineCheck(command: Command): void {
       .option('--duplicates', 'total-queue: a message may come out more than once')
       .addOption(
         new Option('--semantics <NAME>', 'exactly-once: delivery semantics of the pipeline')
-          .default('exactly-once')
+          .default(CHECK_DEFAULTS.semantics)
           .choices(DELIVERY_SEMANTICS),
       )
       .option('--total <N>', 'bank: total of all balances; default: the total that most reads show')
@@ -153,10 +154,7 @@ async function check(command: Command, path: string, flags: CheckFlags, output: 
     // machine.
     const left = timeMs === undefined ? undefined : Math.max(timeMs / 2, timeMs - performance.now())
     const checked = await runCheck(request, { timeMs: left, interrupt: interrupt.signal })
-    if (checked.results.length === 1 && checked.results[0]!.owed !== undefined) {
-      const why = 'is overridden by the configuration that the history holds'
-      checkFlags(command, output, [{ flags: [...GUARANTEE_FLAGS, '--isolation', '--log-start'], why }])
-    }
+    checkFlags(command, output, [overriddenFlags(checked.results)])
     if (!reporters.hasData) printCheck(request, checked, output)
     const page = (): string => checked.page ?? pageOf(request, checked, [])
     return reporters.deliver({ ...outcomeOfCheck(request, checked), page }, interrupt.code)
@@ -173,33 +171,32 @@ function requestOf(path: string, flags: CheckFlags, { hasData, names }: Reporter
     throw new TrialError('usage', `--total takes a whole number, not '${total}'`, 'for example --total 100')
   if (flags.initial !== undefined && flags.model === undefined)
     throw new TrialError('usage', '--initial needs a model', 'for example --model register --initial 0')
-  return {
-    path,
-    initial: flags.initial === undefined ? undefined : initialValue(flags.initial),
-    isExplained: flags.explain === true,
-    explainedUpTo: hasData || flags.quiet === true ? 0 : SHORT_HISTORY,
-    format: flags.inputFormat as ReadFormat | undefined,
-    times: flags.anyTimes === true ? 'any' : 'rising',
-    checkers: named.length > 0 ? named : [flags.model === undefined ? DEFAULT_CHECKER : LINEARIZABLE],
+  const settings = settingsOf({
+    ...kafkaOptions(flags),
+    checkers: named,
     model: flags.model,
-    engine:
-      flags.engine === undefined ? undefined : oneOf('engine', flags.engine, ['auto', 'search', 'monitor'] as const),
-    steps: flags.budget === undefined ? undefined : wholeNumber('--budget', flags.budget, 1, Number.MAX_SAFE_INTEGER),
+    initial: flags.initial === undefined ? undefined : initialValue(flags.initial),
+    engine: flags.engine === undefined ? undefined : oneOf('engine', flags.engine, ENGINES),
+    explain: flags.explain,
+    budget: flags.budget === undefined ? undefined : wholeNumber('--budget', flags.budget, ...OPTION_RANGES.budget),
     independent: flags.independent,
-    guarantees: guaranteeConfig(flags),
-    consistencyModel: flags.consistencyModel === undefined ? undefined : findModel(flags.consistencyModel),
+    anyTimes: flags.anyTimes,
+    semantics: flags.semantics,
+    consistencyModel: flags.consistencyModel,
     versionOrders: flags.versionOrders
       ?.flatMap(text => text.split(','))
       .map(name => oneOf('version order', name, VERSION_ORDERS)),
-    drained: flags.drained,
-    hasEqualValues: flags.equalValues === true,
-    logStart: logStartOf(flags.logStart ?? []),
-    linearizableSets: flags.linearizable === true,
-    duplicates: flags.duplicates === true ? 'allowed' : 'forbidden',
-    semantics: flags.semantics,
-    total,
+    linearizable: flags.linearizable,
+    duplicates: flags.duplicates,
+    total: total === undefined ? undefined : BigInt(total),
     accounts: flags.accounts?.flatMap(text => text.split(',')),
-    negativeBalances: flags.negativeBalances === true,
+    negativeBalances: flags.negativeBalances,
+  })
+  return {
+    ...settings,
+    path,
+    format: flags.inputFormat as ReadFormat | undefined,
+    explainedUpTo: hasData || flags.quiet === true ? 0 : SHORT_HISTORY,
     page: names.includes('html'),
   }
 }

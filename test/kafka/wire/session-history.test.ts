@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest'
 import { groupsChecker } from '../../../checkers/groups/groups-checker.ts'
 import { guaranteesFor } from '../../../checkers/guarantees.ts'
-import { beginCheck } from '../../../src/cli/check/running-check.ts'
+import { beginCheck } from '../../../checkers/recorded/running-check.ts'
 import type { Json } from '../../../src/history/operation.ts'
 import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
 import type { FetchResponse } from '../../../src/kafka/protocol/generated/types.ts'

@@ -1,19 +1,17 @@
-/** Makes the checkers that a request names, with the options of the request. */
-import { amount } from '../../../checkers/amount.ts'
-import { bankChecker } from '../../../checkers/collections/bank-checker.ts'
-import { exactlyOnceChecker } from '../../../checkers/collections/exactly-once-checker.ts'
-import { queueChecker } from '../../../checkers/collections/queue-checker.ts'
-import { setFullChecker } from '../../../checkers/collections/set-full-checker.ts'
-import type { Checker } from '../../../checkers/contract.ts'
-import { findChecker, HISTORY_CHECKERS, RECORDED_CHECKERS } from '../../../checkers/index.ts'
-import { LINEARIZABLE, linearizabilityChecker } from '../../../checkers/linearizability/linearizability-checker.ts'
-import { MODELS } from '../../../checkers/linearizability/models.ts'
-import { TrialError } from '../../base/trial-error.ts'
-import type { Json, Operation } from '../../history/operation.ts'
-import { oneOf } from '../suggest.ts'
-import type { CheckRequest } from './check-request.ts'
-
-export const DEFAULT_CHECKER = 'kafka-log'
+/** Makes the checkers that the settings of a check name, with their options. */
+import { amount } from '../amount.ts'
+import { bankChecker } from '../collections/bank-checker.ts'
+import { exactlyOnceChecker } from '../collections/exactly-once-checker.ts'
+import { queueChecker } from '../collections/queue-checker.ts'
+import { setFullChecker } from '../collections/set-full-checker.ts'
+import type { Checker } from '../contract.ts'
+import { findChecker, HISTORY_CHECKERS, RECORDED_CHECKERS } from '../index.ts'
+import { LINEARIZABLE, linearizabilityChecker } from '../linearizability/linearizability-checker.ts'
+import { MODELS } from '../linearizability/models.ts'
+import { TrialError } from '../../src/base/trial-error.ts'
+import type { Json, Operation } from '../../src/history/operation.ts'
+import { oneOf } from '../../src/base/setting-values.ts'
+import type { CheckSettings } from './check-settings.ts'
 
 /**
  * What the checker does with `[key, value]` tuples. `own`: splits them itself. `apart`: runs once for each key. `none`:
@@ -30,11 +28,11 @@ export function checkerNames(): string[] {
 }
 
 /** @throws TrialError('usage') */
-export function selectCheckers(request: CheckRequest, expired: () => boolean = () => false): SelectedChecker[] {
-  return request.checkers.map((name): SelectedChecker => {
+export function selectCheckers(settings: CheckSettings, expired: () => boolean = () => false): SelectedChecker[] {
+  return settings.checkers.map((name): SelectedChecker => {
     switch (oneOf('checker of histories', name, checkerNames())) {
       case LINEARIZABLE:
-        return { keys: 'own', make: independent => linearizable(request, expired, independent) }
+        return { keys: 'own', make: independent => linearizable(settings, expired, independent) }
       case 'kafka':
       case 'kafka-log':
         return { keys: 'none', make: () => findChecker(name) }
@@ -43,17 +41,17 @@ export function selectCheckers(request: CheckRequest, expired: () => boolean = (
           keys: 'apart',
           make: () =>
             bankChecker({
-              negativeBalances: request.negativeBalances,
-              ...(request.total === undefined ? {} : { total: amount(BigInt(request.total)) }),
-              ...(request.accounts === undefined ? {} : { accounts: request.accounts }),
+              negativeBalances: settings.negativeBalances,
+              ...(settings.total === undefined ? {} : { total: amount(BigInt(settings.total)) }),
+              ...(settings.accounts === undefined ? {} : { accounts: settings.accounts }),
             }),
         }
       case 'set-full':
-        return { keys: 'apart', make: () => setFullChecker({ linearizable: request.linearizableSets }) }
+        return { keys: 'apart', make: () => setFullChecker({ linearizable: settings.linearizableSets }) }
       case 'exactly-once':
-        return { keys: 'none', make: () => exactlyOnceChecker(request.semantics) }
+        return { keys: 'none', make: () => exactlyOnceChecker(settings.semantics) }
       case 'total-queue':
-        return { keys: 'apart', make: () => queueChecker({ duplicates: request.duplicates }) }
+        return { keys: 'apart', make: () => queueChecker({ duplicates: settings.duplicates }) }
       default:
         return { keys: findChecker(name).judgesEachKey === true ? 'apart' : 'none', make: () => findChecker(name) }
     }
@@ -61,7 +59,7 @@ export function selectCheckers(request: CheckRequest, expired: () => boolean = (
 }
 
 function linearizable(
-  { model, engine, steps, initial }: CheckRequest,
+  { model, engine, steps, initial }: CheckSettings,
   deadline: () => boolean,
   independent: boolean,
 ): Checker {

@@ -4,12 +4,12 @@
  * key is judged separately. A checker for which this matters runs in both ways, until an operation shows that the
  * values are no such tuples.
  */
-import { TrialError } from '../../base/trial-error.ts'
-import type { Checker, CheckContext, CheckResult, HistoryCheck } from '../../../checkers/contract.ts'
-import { runCheckersOnTrial } from '../../../checkers/compose.ts'
-import { judgeEachKey, KeyedHistory } from '../../../checkers/independent.ts'
-import { OWED } from '../../../checkers/kafka-log/owed-by-topic.ts'
-import type { History, Operation } from '../../history/operation.ts'
+import { TrialError } from '../../src/base/trial-error.ts'
+import type { Checker, CheckContext, CheckResult, HistoryCheck } from '../contract.ts'
+import { runCheckersOnTrial } from '../compose.ts'
+import { judgeEachKey, KeyedHistory } from '../independent.ts'
+import { OWED } from '../kafka-log/owed-by-topic.ts'
+import type { History, Operation } from '../../src/history/operation.ts'
 import type { SelectedChecker } from './select-checkers.ts'
 
 export interface RunningCheck {

@@ -1,11 +1,12 @@
 /** Finds the flags of `trial check` that none of the chosen checkers reads. */
-import { findChecker, HISTORY_CHECKERS } from '../../../checkers/index.ts'
-import type { UnusedOptions } from '../../base/unused-options.ts'
-import type { CheckRequest } from './check-request.ts'
+import type { CheckResult } from '../contract.ts'
+import { findChecker, HISTORY_CHECKERS } from '../index.ts'
+import type { UnusedOptions } from '../../src/base/unused-options.ts'
+import type { CheckSettings } from './check-settings.ts'
 import { selectCheckers } from './select-checkers.ts'
 
 /** These flags decide which guarantees a history must keep. */
-export const GUARANTEE_FLAGS = [
+const GUARANTEE_FLAGS = [
   '--acks',
   '--replication-factor',
   '--min-insync-replicas',
@@ -33,8 +34,16 @@ const READERS: readonly (readonly [flags: string[], checkers: string[]])[] = [
   [['--drained', '--no-drained'], DRAINING],
 ]
 
-export function unusedFlags(request: CheckRequest): (UnusedOptions | false)[] {
-  const chosen = new Set(request.checkers.map(name => findChecker(name).name))
+/** The history of a served session holds its own configuration. */
+export const overriddenFlags = (results: readonly CheckResult[]): UnusedOptions | false =>
+  results.length === 1 &&
+  results[0]!.owed !== undefined && {
+    flags: [...GUARANTEE_FLAGS, '--isolation', '--log-start'],
+    why: 'is overridden by the configuration that the history holds',
+  }
+
+export function unusedFlags(settings: CheckSettings): (UnusedOptions | false)[] {
+  const chosen = new Set(settings.checkers.map(name => findChecker(name).name))
   const hasGuarantees = HISTORY_CHECKERS.some(({ name }) => chosen.has(name))
   return [
     ...READERS.map(
@@ -42,7 +51,7 @@ export function unusedFlags(request: CheckRequest): (UnusedOptions | false)[] {
         !names.some(name => chosen.has(name)) && { flags, why: `is for --checkers ${names.join(' or ')}` },
     ),
     !hasGuarantees && { flags: GUARANTEE_FLAGS, why: 'is for histories of Kafka' },
-    selectCheckers(request).every(({ keys }) => keys === 'none') && {
+    selectCheckers(settings).every(({ keys }) => keys === 'none') && {
       flags: ['--independent', '--no-independent'],
       why: 'is for checkers that can check each key separately',
     },

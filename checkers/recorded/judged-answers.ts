@@ -2,8 +2,8 @@
  * Detects histories that hold nothing for a checker to judge: no operation completed with ok, or the checker does not
  * know those that did. Such a history contradicts nothing, but the verdict must be `unknown`, not `valid`.
  */
-import type { CheckResult } from '../../../checkers/contract.ts'
-import type { Operation } from '../../history/operation.ts'
+import type { CheckResult } from '../contract.ts'
+import type { Operation } from '../../src/history/operation.ts'
 import type { RunningCheck } from './running-check.ts'
 
 /** Limit of operation names in the message. */

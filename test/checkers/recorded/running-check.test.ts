@@ -4,16 +4,16 @@
  * Histories are kept in memory only where necessary.
  */
 import { describe, expect, it } from 'vitest'
-import type { CheckContext } from '../../checkers/contract.ts'
-import { guaranteesFor } from '../../checkers/guarantees.ts'
-import { IndependenceTest } from '../../checkers/independent.ts'
-import { linearizabilityChecker } from '../../checkers/linearizability/linearizability-checker.ts'
-import { MODELS } from '../../checkers/linearizability/models.ts'
-import { findChecker } from '../../checkers/index.ts'
-import { beginCheck } from '../../src/cli/check/running-check.ts'
-import type { SelectedChecker } from '../../src/cli/check/select-checkers.ts'
-import type { Json, Operation } from '../../src/history/operation.ts'
-import { generateHistory } from '../checkers/kafka-log/generated-history.ts'
+import type { CheckContext } from '../../../checkers/contract.ts'
+import { guaranteesFor } from '../../../checkers/guarantees.ts'
+import { IndependenceTest } from '../../../checkers/independent.ts'
+import { linearizabilityChecker } from '../../../checkers/linearizability/linearizability-checker.ts'
+import { MODELS } from '../../../checkers/linearizability/models.ts'
+import { findChecker } from '../../../checkers/index.ts'
+import { beginCheck } from '../../../checkers/recorded/running-check.ts'
+import type { SelectedChecker } from '../../../checkers/recorded/select-checkers.ts'
+import type { Json, Operation } from '../../../src/history/operation.ts'
+import { generateHistory } from '../kafka-log/generated-history.ts'
 
 const CONTEXT: CheckContext = {
   guarantees: guaranteesFor({

@@ -1,0 +1,142 @@
+/**
+ * One check of a recorded history, for `trial check` and `checkHistory`: passes each operation to every checker, and
+ * merges their results. The history stays in memory only if a checker or the caller needs all of it at once.
+ */
+import { count } from '../../src/base/words.ts'
+import type { HistoryReader } from '../../src/history/history-reader.ts'
+import type { Operation } from '../../src/history/operation.ts'
+import { mergeVerdicts } from '../compose.ts'
+import type { CheckContext, CheckResult, Verdict } from '../contract.ts'
+import { guaranteesFor } from '../guarantees.ts'
+import { IndependenceTest } from '../independent.ts'
+import type { CheckSettings } from './check-settings.ts'
+import { JudgedAnswers } from './judged-answers.ts'
+import { beginCheck, type RunningCheck } from './running-check.ts'
+import { selectCheckers } from './select-checkers.ts'
+
+export interface CheckedHistory {
+  readonly verdict: Verdict
+  /** Number of operations of clients, each with its invocation and its completion. */
+  readonly operations: number
+  /** What is unusual about the history, in sentences. */
+  readonly notes?: readonly string[]
+  /** The values were `[key, value]` tuples, and each key was judged separately. */
+  readonly independent: boolean
+  readonly results: readonly CheckResult[]
+  /** Why the check ended early, and its progress by then. */
+  readonly cut?: { readonly why: 'time' | 'interrupt' | 'memory'; readonly doing: string }
+}
+
+/** Progress of a check, sent from time to time. */
+export interface CheckProgress {
+  readonly operations: number
+  readonly doing: string
+  /** Results of the checkers that have finished. */
+  readonly results: readonly CheckResult[]
+}
+
+const EVENTS_BETWEEN_REPORTS = 1 << 16
+
+export class RecordedCheck {
+  /** Empty unless `read` has kept the operations. */
+  readonly history: Operation[] = []
+  private readonly settings: CheckSettings
+  private readonly expired: () => boolean
+  private readonly report: (progress: CheckProgress) => void
+  private readonly checks: readonly RunningCheck[]
+  private readonly usesKeys: boolean
+  private readonly keys = new IndependenceTest()
+  /** Makes the verdict `unknown` if a checker found nothing in the history that it can judge. */
+  private readonly judged: JudgedAnswers
+  private hasClients = false
+  /** `isWhole`: false if the check had to stop before the end of the history. */
+  private seen = { operations: 0, notes: [] as readonly string[], isWhole: false }
+
+  /** `expired` returns true when the check must stop. @throws TrialError('usage') */
+  constructor(settings: CheckSettings, expired: () => boolean, report: (progress: CheckProgress) => void = () => {}) {
+    const selected = selectCheckers(settings, expired)
+    const context = contextOf(settings, expired)
+    this.settings = settings
+    this.expired = expired
+    this.report = report
+    this.checks = selected.map(one => beginCheck(one, context, settings.independent))
+    this.usesKeys = selected.some(({ keys }) => keys !== 'none')
+    this.judged = new JudgedAnswers(this.checks)
+  }
+
+  get needsHistory(): boolean {
+    return this.checks.some(({ needsHistory }) => needsHistory)
+  }
+
+  /** @throws TrialError('input') */
+  read(reader: HistoryReader, keepsHistory = this.needsHistory): void {
+    const { checks, keys, judged, history } = this
+    let operation = reader.next()
+    for (; operation !== undefined; operation = reader.next()) {
+      if (operation.process !== 'nemesis') this.hasClients = true
+      const keyed = keys.add(operation)
+      for (let i = 0; i < checks.length; i++) checks[i]!.add(operation, keyed)
+      judged.add(operation)
+      if (keepsHistory) history.push(operation)
+      if (reader.count % EVENTS_BETWEEN_REPORTS !== 0) continue
+      this.report({ operations: reader.operations, doing: 'reading the history', results: [] })
+      if (this.expired()) break
+    }
+    this.seen = { operations: reader.operations, notes: reader.notes, isWhole: operation === undefined }
+  }
+
+  /** @throws TrialError('input') */
+  finish(): CheckedHistory {
+    const { operations, notes, isWhole } = this.seen
+    const independent = isWhole && this.usesKeys && (this.settings.independent ?? this.keys.holds)
+    const results: CheckResult[] = []
+    const withVerdict = (...more: Verdict[]): CheckedHistory => {
+      const verdict = mergeVerdicts([...results.map(one => one.verdict), ...more])
+      return { verdict, operations, notes, independent, results }
+    }
+    const cutShort = (doing: string): CheckedHistory => ({ ...withVerdict('unknown'), cut: { why: 'time', doing } })
+    if (!isWhole) return cutShort(`reading the history: ${count(operations, 'operation')} so far`)
+    for (const check of this.checks) {
+      const doing = `${check.name}: checking ${count(operations, 'operation')}`
+      this.report({ operations, doing, results })
+      if (this.expired()) return cutShort(doing)
+      results.push(
+        this.hasClients
+          ? this.judged.resultOf(check, check.finish(independent, this.history))
+          : nothingToJudge(check.name),
+      )
+    }
+    return withVerdict()
+  }
+}
+
+function contextOf(settings: CheckSettings, expired: () => boolean): CheckContext {
+  return {
+    guarantees: guaranteesFor(settings.guarantees),
+    // The drain is a last round of polls that reads every partition to its end, so that it shows lost records. Without
+    // a flag the Kafka checker looks for polls marked `drain` in the history. `--drained` (`true`): the last polls of
+    // the history are the drain, without marks. `--no-drained` (`false`): there was none.
+    drained: settings.drained !== false,
+    logStart: settings.logStart,
+    isRecorded: true,
+    isReadToEnd: settings.drained === true,
+    hasEqualValues: settings.hasEqualValues === true,
+    isExplained: settings.isExplained === true,
+    explainedUpTo: settings.explainedUpTo ?? 0,
+    limits: { expired, ...(settings.steps === undefined ? {} : { steps: settings.steps }) },
+    ...(settings.versionOrders === undefined ? {} : { versionOrders: settings.versionOrders }),
+    ...(settings.consistencyModel === undefined ? {} : { consistencyModel: settings.consistencyModel }),
+  }
+}
+
+/** An empty file, or a recorder that recorded nothing, proves nothing: the verdict is `unknown`. */
+function nothingToJudge(checker: string): CheckResult {
+  return {
+    checker,
+    verdict: 'unknown',
+    findings: [],
+    counts: {},
+    bad: {},
+    reason: 'The history has no operations of clients.',
+  }
+}
