@@ -46,6 +46,14 @@ it.each(['markdown', 'html', 'junit', 'github', 'agent'])('%s and the terminal s
   for (const text of [stdout, file]) expect(text.match(/t5small|t5large/g)).toEqual(['t5small'])
 })
 
+it('a risk names the host whose clock is wrong', async () => {
+  const wrongClocks = { text: '', clocks: [{ host: 'billing-2', by: 'clockSkew', aheadMs: 200 }] } as const
+  const { runs, risks } = risky({ clockSkew: 200 }, 't5clock')
+  const { stdout, file } = await merged([{ runs, risks: [{ ...risks[0]!, wrongClocks }] }], 'json')
+  expect(stdout).toContain('billing-2')
+  expect(JSON.parse(file).risks).toMatchObject([{ wrongClocks }])
+})
+
 it('the page has both values of a condition, and escapes the title of a risk', async () => {
   const { file } = await merged(RESULTS, 'html')
   expect(file).toMatch(/>latency<.*pill ok">80 ms<.*pill bad">120 ms</)

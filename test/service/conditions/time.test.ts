@@ -3,9 +3,11 @@ import { expect, it } from 'vitest'
 import { EPOCH_MS } from '../../../src/base/time.ts'
 import type { Conditions } from '../../../src/config/conditions.ts'
 import { DAY, MINUTE, SECOND } from '../../../src/plan/conditions/units.ts'
+import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
 import type { ServiceOptions } from '../../../src/service/definition/definition.ts'
 import { withOldDates } from '../../../src/service/feeds/old-dates.ts'
 import { defineService } from '../../../src/service/workload/define-service.ts'
+import { ProbeRuns } from '../../../src/subjects/simulation/probe-runs.ts'
 import { LONG, NIGHTLY } from '../../long.ts'
 import { runUnder } from './run-under.ts'
 
@@ -59,6 +61,15 @@ for (const [conditions, mistake, anomaly, options, tier] of [
   it(`${JSON.stringify(conditions)} shows the mistake ${mistake}`, tier, async () => {
     expect((await findingsOf(conditions, mistake, options))[0]?.anomaly).toBe(anomaly)
   })
+
+it('a risk under clockSkew names the one instance whose clock must be ahead', NIGHTLY, async () => {
+  const options = { generate: { ...DEFAULT_GENERATE_OPTIONS, workload: 'meter' }, shrinkBudget: 0, verifyEvery: 0 }
+  const runs = new ProbeRuns('1', options, meter('clock', TABLE), { shrinkBudget: 0 })
+  const probe = { choice: { conditions: { clockSkew: MINUTE }, scenario: [] }, draw: 0 }
+  expect((await runs.run(probe)).anomalies).toEqual(['wrong-state'])
+  const { wrongClocks } = await runs.riskOf({ ...probe, anomaly: 'wrong-state' })
+  expect(wrongClocks?.clocks).toEqual([{ host: 'meter-1', by: 'clockSkew', aheadMs: MINUTE }])
+})
 
 it('names the timestamp and the retention of a result that has expired', LONG, async () => {
   const [first] = await findingsOf({ recordAge: 30 * DAY }, 'event-time')
