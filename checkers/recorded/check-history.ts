@@ -2,7 +2,7 @@
 import { TrialError } from '../../src/base/trial-error.ts'
 import { HistoryReader } from '../../src/history/history-reader.ts'
 import type { Json, OperationType, Process } from '../../src/history/operation.ts'
-import type { CheckResult, Finding } from '../contract.ts'
+import type { CheckResult } from '../contract.ts'
 import { type CheckHistoryOptions, refuseWrongOptions } from './check-options.ts'
 import { settingsOf } from './check-settings.ts'
 import { operationLines } from './operation-lines.ts'
@@ -28,10 +28,20 @@ export interface HistoryEvent {
 }
 
 /** An anomaly in a history, with the steps that lead to it. */
-export interface HistoryFinding extends Pick<
-  Finding,
-  'anomaly' | 'checker' | 'status' | 'title' | 'guarantee' | 'evidence' | 'steps' | 'contradiction'
-> {}
+export interface HistoryFinding {
+  /** Its name, such as `lost-write`. `trial explain` describes it. */
+  readonly anomaly: string
+  readonly checker: string
+  /** `bad` makes the history invalid. `allowed`: the options allow it, as `acks: 1` allows a loss. */
+  readonly status: 'bad' | 'allowed' | 'known'
+  readonly title: string
+  /** `operation` is the `index` of an event in the history. */
+  readonly steps: readonly { readonly text: string; readonly operation?: number }[]
+  /** Why the steps break the promise. */
+  readonly contradiction: string
+  /** The values, offsets or transactions concerned. Its fields depend on the anomaly. */
+  readonly evidence: Json
+}
 
 /** The verdict of `checkHistory`, with its evidence. */
 export interface HistoryVerdict {

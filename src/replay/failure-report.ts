@@ -216,9 +216,13 @@ export function describeRun(
     },
   })
   const run = { plan, token, home, result, finding, subject, inputs, trace, timeline, story, userCode }
-  const verdict = { ...report.verdict, ...(subject && neededClocks(plan, result, subject.anomaly)) }
-  return { ...run, model: withUserCode(withRepetition({ ...report, verdict }, request), run), ...passedOn(request) }
+  return { ...run, model: withUserCode(withRepetition(withClocks(report, run), request), run), ...passedOn(request) }
 }
+
+const withClocks = (model: ReportModel, { plan, result, subject }: Omit<TracedRun, 'model'>): ReportModel => ({
+  ...model,
+  verdict: { ...model.verdict, ...(subject && neededClocks(plan, result, subject.anomaly)) },
+})
 
 function withUserCode(model: ReportModel, run: Omit<TracedRun, 'model'>): ReportModel {
   const { subject, result, userCode } = run
