@@ -9,6 +9,7 @@ import { buildReport, type ReportSize } from '../../reports/build-report.ts'
 import { findCauses } from '../../reports/causes/find-causes.ts'
 import { kafkaCauses } from '../../reports/causes/kafka-causes.ts'
 import { programAtFault } from '../../reports/causes/program-at-fault.ts'
+import { neededClocks } from '../../reports/clock-sentence.ts'
 import type { ReportModel } from '../../reports/report-model.ts'
 import { isOwnAnomaly } from '../../reports/story/finding-fields.ts'
 import type { SentInput } from '../../reports/story/input-steps.ts'
@@ -215,8 +216,13 @@ export function describeRun(
     },
   })
   const run = { plan, token, home, result, finding, subject, inputs, trace, timeline, story, userCode }
-  return { ...run, model: withUserCode(withRepetition(report, request), run), ...passedOn(request) }
+  return { ...run, model: withUserCode(withRepetition(withClocks(report, run), request), run), ...passedOn(request) }
 }
+
+const withClocks = (model: ReportModel, { plan, result, subject }: Omit<TracedRun, 'model'>): ReportModel => ({
+  ...model,
+  verdict: { ...model.verdict, ...(subject && neededClocks(plan, result, subject.anomaly)) },
+})
 
 function withUserCode(model: ReportModel, run: Omit<TracedRun, 'model'>): ReportModel {
   const { subject, result, userCode } = run
