@@ -111,7 +111,7 @@ function search(calls: readonly ApiCall[], model: Model, context: CheckContext) 
       const writes = calls.filter(
         one => isWrite(one) && one.completed.type !== 'fail' && one.invoked.index < call.completed.index,
       )
-      const state = states.length === 0 ? '' : ` Before it, the ${model.name} is ${states.slice(0, 3).join(' or ')}.`
+      const state = states.length === 0 ? '' : ` The state before it: ${states.slice(0, 3).join(' or ')}.`
       return {
         anomaly: 'nonlinearizable',
         title: `No order of the operations explains the result of a ${call.f}.`,

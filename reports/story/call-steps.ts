@@ -77,6 +77,7 @@ export function callSteps(finding: Finding, run: FindingRun): StoryStep[] | unde
   if (evidence === undefined) return undefined
   const ids = [...evidence.against, evidence.impossible].map(({ id }) => id)
   const all = callsIn(run.history)
+  const hasKeys = all.some(({ key }) => key !== evidence.key)
   const last = all.find(({ id }) => id === evidence.id)!.completed.index
   const earlier = all.filter(({ key, final, invoked, completed }) => {
     return key === evidence.key && final === undefined && invoked.index < last && completed.type !== 'fail'
@@ -97,7 +98,7 @@ export function callSteps(finding: Finding, run: FindingRun): StoryStep[] | unde
       const unknown = completed.type === 'info' ? ', so the outcome is unknown' : ''
       return {
         code: 'request',
-        text: `${who} calls ${f}${value === null ? '' : ` ${shown(value)}`} on key ${key}. ${host} ${how}${unknown}.`,
+        text: `${who} calls ${f}${value === null ? '' : ` ${shown(value)}`}${hasKeys ? ` on key ${key}` : ''}. ${host} ${how}${unknown}.`,
         time: response?.event.time ?? completed.time,
         event: response?.index ?? null,
         operation: invoked.index,

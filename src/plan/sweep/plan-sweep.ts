@@ -19,7 +19,7 @@ export interface SweepRequest {
 
 export interface SweepPlan {
   readonly experiments: readonly Experiment[]
-  /** Those at writes and commits, which come first. */
+  /** Those at writes, commits and the fetches of a view, which come first. */
   readonly firstTier: readonly Experiment[]
   /** Each single fault of the whole sweep, whatever its length. */
   readonly singles: readonly Experiment[]
@@ -34,7 +34,8 @@ export function planSweep(points: readonly InjectionPoint[], request: SweepReque
       chosen.map(fault => among(fault).map(({ name }) => [{ fault, point: name }])),
       isSystem,
     )
-  const isFirstTier = ({ kind }: InjectionPoint): boolean => kind === 'write' || kind === 'commit'
+  const isFirstTier = ({ kind, buildsView }: InjectionPoint): boolean =>
+    kind === 'write' || kind === 'commit' || buildsView === true
   const firstTier = tier(fault => recordPointsFor(fault, points).filter(isFirstTier))
   const ofRecords = [...firstTier, ...tier(fault => recordPointsFor(fault, points).filter(one => !isFirstTier(one)))]
   // These experiments kill the service first, which a user who leaves out that fault does not want.

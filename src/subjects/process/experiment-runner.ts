@@ -33,7 +33,9 @@ import {
   scaledTimeout,
   SETTLE_MS,
 } from './wait-limits.ts'
-import { apiOf, isCall } from '../../service/api/service-api.ts'
+import { isCall } from '../../service/api/service-api.ts'
+import { API_ROUTE } from '../../service/requests/load-balancer.ts'
+import { finalReads } from './final-reads.ts'
 import { withViews } from '../../config/injection-point.ts'
 
 export class ExperimentRunner {
@@ -206,31 +208,12 @@ export class ExperimentRunner {
     ]
     const finished = await new RunningExperiment(this.waits, { ...input, feed }).run()
     this.stall = finished.stall
-    const final = await this.finalReads()
+    const final = await finalReads(this.waits)
     return {
       ...finished,
       ids: [...finished.ids, ...final.ids],
-      suspicion: final.haveFailed ? 'lacking' : finished.suspicion,
+      suspicion: final.isSuspect ? 'lacking' : finished.suspicion,
     }
-  }
-
-  /** Waits for the calls of the API that were fed, and for the final reads after them. */
-  private async finalReads(): Promise<{ readonly ids: readonly number[]; readonly haveFailed: boolean }> {
-    const { cluster, waits } = this
-    const { tracker, trial } = cluster
-    const api = apiOf(this.definition)
-    if (api === undefined || !this.canGoOn) return { ids: [], haveFailed: false }
-    const { finalReads, requestOutcomes } = EXPERIMENT_STATE.of(trial.outside)
-    const { length } = finalReads
-    const known = new Set(requestOutcomes.keys())
-    cluster.tell({ finalReads: true })
-    await waits.until(
-      'the final reads',
-      () => finalReads.length > length,
-      scaledTimeout(api.convergesWithinMs + MAX_WAIT_MS),
-    )
-    const ids = [...requestOutcomes.keys()].filter(id => !known.has(id) && !tracker.has(id))
-    return { ids, haveFailed: finalReads[length] !== true }
   }
 
   private async createLateTopics(): Promise<void> {
@@ -270,7 +253,7 @@ export class ExperimentRunner {
     const mayGoOn = this.definition.check !== undefined || ids.some(id => this.expected.mayWriteWithoutId(id))
     if (this.canGoOn && mayGoOn) await this.waits.forQuiet(this.waits.lateMs)
     cluster.enter(['heal'])
-    if (EXPERIMENT_STATE.in(trial.outside).finalReads.length === 0 && !this.isReference) await this.finalReads()
+    if (EXPERIMENT_STATE.in(trial.outside).finalReads.length === 0 && !this.isReference) await finalReads(this.waits)
     // The drain reads all topics, also if the run has ended before it needed the late ones.
     if (trial.topics.some(({ createdAt }) => createdAt !== undefined) && !LATE_TOPICS_DUE.in(trial.outside).isSettled)
       await this.createLateTopics()
@@ -299,12 +282,11 @@ export class ExperimentRunner {
       for (const [at, step] of steps.entries()) {
         const isRequest = step.f === 'request'
         const follows = at === 0 ? undefined : FIRST_ID + steps[at - 1]!.id
-        // The route becomes a part of the names of injection points.
-        tracker.add(FIRST_ID + step.id, isRequest ? masks.hideInName(step.route) : step.topic, {
-          isRequest,
-          isCall: isCall(this.definition, step),
-          follows,
-        })
+        const isOfApi = isCall(this.definition, step)
+        // The route becomes a part of the names of injection points. Concurrent calls need no id, so a message cannot
+        // be traced to one operation of the API.
+        const source = isOfApi ? API_ROUTE : isRequest ? masks.hideInName(step.route) : step.topic
+        tracker.add(FIRST_ID + step.id, source, { isRequest, isCall: isOfApi, follows })
         if (!isTarget(this.definition, step) || 'isAborted' in step) this.unchecked.add(FIRST_ID + step.id)
       }
     const ids = records.map(({ id }) => FIRST_ID + id)

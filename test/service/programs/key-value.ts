@@ -46,11 +46,11 @@ await consumer.run({
 
 if (COPY) {
   const orders = kafka.consumer({ groupId: 'bills' })
+  orders.on(orders.events.CRASH, () => process.exit(1))
   await orders.subscribe({ topic: 'orders', fromBeginning: true })
   await orders.run({
     async eachMessage({ message: { value } }) {
-      if (COPY !== 'loses' || JSON.parse(String(value)).id % 7 !== 0)
-        await producer.send({ topic: 'bills', messages: [{ value }] })
+      await producer.send({ topic: 'bills', messages: COPY === 'twice' ? [{ value }, { value }] : [{ value }] })
     },
   })
 }
