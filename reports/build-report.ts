@@ -30,6 +30,7 @@ import {
 import { keyEvents } from './story/key-events.ts'
 import { acceptingEntry, isOwnAnomaly } from './story/finding-fields.ts'
 import type { StoryStep } from './story/story.ts'
+import { callEvidenceOf } from '../checkers/evidence/evidence.ts'
 
 export interface ReportSize {
   readonly operations: number
@@ -173,7 +174,7 @@ function reportStep({ text, time, source, isAdded, isDecisive }: StoryStep): Rep
  * lacks. Null if Kafka documents no guarantee, as for the anomalies of a service.
  */
 function promiseOf(finding: Finding | undefined): VerdictSection['promise'] {
-  if (finding === undefined) return null
+  if (finding === undefined || callEvidenceOf(finding) !== undefined) return null
   const guarantee = GUARANTEES.find(({ id }) => id === finding.guarantee)
   const { promise, link } = (isOwnAnomaly(finding) ? undefined : findAnomaly(finding.anomaly)) ?? {}
   if (guarantee !== undefined && (promise === undefined || finding.status === 'allowed'))

@@ -14,7 +14,7 @@ export interface HostLabels {
 }
 
 /** An id as a word of a sentence. Between quotes, in a path or in an address it is the user's. */
-const HOST_ID = /(?<![^\s(])client-(?:\d+|drain)(?=$|[\s)]|[,.:;](?:\s|$)|'s\b)/g
+const HOST_ID = /(?<![^\s(])client-(?:\d+|drain|caller)(?=$|[\s)]|[,.:;](?:\s|$)|'s\b)/g
 const CONTEXT = 6
 /** Fields that hold nothing but texts of the user, or commands. */
 const NOT_SENTENCES: ReadonlySet<string> = new Set(

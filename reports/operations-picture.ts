@@ -57,7 +57,7 @@ function faultBars(bars: readonly Bar[], { history, timeline }: FindingRun): rea
   const faults = timeline.faults.filter(({ from }) => from <= history[last]!.time).slice(-MAX_FAULTS)
   return faults.map(({ text, from, to }, at): Bar => {
     const placeOf = (time: number, side: number): number =>
-      history.findLastIndex(operation => operation.time <= time) + (2 * at + side) / (2 * MAX_FAULTS + 1)
+      history.findLastIndex(operation => operation.time < time) + (2 * at + side) / (2 * MAX_FAULTS + 1)
     const place = { index: -1, from: placeOf(from, 1), to: to === null ? null : placeOf(to, 2) }
     const blank = { host: '', value: '', result: '', part: 'none', order: null, source: null } as const
     return {

@@ -18,7 +18,7 @@ export interface ApiPromise {
   readonly consistency: readonly Consistency[]
 }
 
-export interface CallFinding {
+interface CallFinding {
   readonly anomaly: 'nonlinearizable' | Violation['anomaly']
   readonly title: string
   readonly because: string

@@ -114,7 +114,7 @@ export function clusterNoteHtml({
   return `\n<p role="note">${isClusterBug === true ? '<b>Not your code.</b> ' : ''}${escapeHtml(clusterNote)}</p>`
 }
 
-function promiseHtml({ verdict, isOwnAnomaly }: ReportModel): string {
+function promiseHtml({ verdict, isOwnAnomaly, picture, hostLabels }: ReportModel): string {
   const { badge, anomaly, excuse, promise, isClientBug, knownIssue } = verdict
   if (badge === 'UNKNOWN') return 'The run could not be checked completely, so it does not count as valid.'
   if (isClientBug === true) return 'This is a known bug of your client library; the trial counts as valid.'
@@ -135,5 +135,6 @@ function promiseHtml({ verdict, isOwnAnomaly }: ReportModel): string {
   if (listed === undefined) return 'This is your own rule, not a guarantee of Kafka.'
   if (listed.checker === 'defineService' && listed.promise !== undefined)
     return `<b>Expected of your code:</b> ${escapeHtml(listed.promise)}`
+  if (picture !== undefined && hostLabels !== undefined) return '<b>Expected of your code:</b> Its API is linearizable.'
   return 'Kafka documents no guarantee about this.'
 }

@@ -18,7 +18,7 @@ export function settingsOf(
   return isSingleRequest ? (findRequest(definition, step.route) ?? {}) : storedParts<StoredStep>(step)
 }
 
-export const isChecked = (definition: ServiceDefinition, step: InputOperation): boolean =>
+const isChecked = (definition: ServiceDefinition, step: InputOperation): boolean =>
   (step.f !== 'send' || (definition.feeds[step.size]?.checked !== false && step.broken === undefined)) &&
   settingsOf(definition, step).checked !== false
 

@@ -1,7 +1,6 @@
 /** What the calls of a service's API have shown: violations of its promise, or why they prove nothing. */
 import { type ApiCall, isOk } from '../../../checkers/consistency/calls.ts'
 import {
-  type CallFinding,
   checkCalls,
   dataTypeOf,
   readsByKey,
@@ -14,54 +13,68 @@ import { optionalKey, type ReadonlyOutside } from '../../../workloads/outside.ts
 import { shortened } from '../../base/shortened.ts'
 import type { ServiceApi } from '../api/service-api.ts'
 import { sentRequests } from '../requests/sent-requests.ts'
-import type { UnknownVerdict } from './unknown-reasons.ts'
+import type { DefaultVerdict } from './default-verdict.ts'
 
 /** The calls of the baseline. Absent for real processes, whose runs begin with a baseline of their own. */
 export const BASELINE_CALLS = optionalKey<readonly ApiCall[]>('service-baseline-calls')
 
 const MAX_SHOWN = 300
 
-export interface ApiVerdict {
-  readonly findings: readonly CallFinding[]
-  /** The trial cannot be valid. */
-  readonly unknown: UnknownVerdict | undefined
-  readonly counts: ApiCounts
+/** @param calls none if shrinking has removed them */
+export function withApiVerdict(
+  verdict: DefaultVerdict,
+  api: ServiceApi | undefined,
+  calls: readonly ApiCall[] | undefined,
+  { context, outside }: { readonly context: CheckContext; readonly outside: ReadonlyOutside },
+): DefaultVerdict {
+  if (api === undefined || !calls?.length) return verdict
+  const baseline = BASELINE_CALLS.in(outside) ?? []
+  const misread = whyMisread(api, [calls, baseline], outside)
+  const { findings = [], reason = misread } = misread
+    ? {}
+    : api.ofUser('the model', () => checkCalls(calls, api, context))
+  const unknown =
+    reason ?? whyNeverOk(api, calls, baseline, outside) ?? whyOneSided(api, calls) ?? whyNotFinal(api, calls, outside)
+  return {
+    ...verdict,
+    findings: [...verdict.findings, ...findings],
+    incomplete: unknown === undefined ? verdict.incomplete : { reason: unknown },
+    counts: { ...verdict.counts, api: countsOf(api, calls), hasOthers: true },
+  }
 }
 
-export function apiVerdict(
-  api: ServiceApi,
-  calls: readonly ApiCall[],
-  context: CheckContext,
-  outside: ReadonlyOutside,
-): ApiVerdict {
-  const baseline = BASELINE_CALLS.in(outside) ?? []
+function countsOf(api: ServiceApi, calls: readonly ApiCall[]): ApiCounts {
   const succeeded = api.functions.map(f => [f, calls.filter(call => call.f === f && isOk(call)).length] as const)
   const staleness = stalenessOf(calls, api)
-  const counts = {
-    consistency: api.consistency,
-    calls: calls.length,
-    succeeded: Object.fromEntries(succeeded),
-    ...(staleness && { staleness }),
-  }
-  const lastOf = (own: readonly ApiCall[]): string => `the last one got ${responseText(own, outside)}`
-  const misread = whyMisread(api, [calls, baseline], outside)
-  if (misread !== undefined) return { findings: [], unknown: { reason: misread }, counts }
-  const { findings, reason } = api.ofUser('the model', () => checkCalls(calls, api, context))
-  const failing = api.functions.flatMap(f => {
+  const { consistency } = api
+  return { consistency, calls: calls.length, succeeded: Object.fromEntries(succeeded), ...(staleness && { staleness }) }
+}
+
+/** An operation that always fails restricts no order, so it would pass unchecked. */
+function whyNeverOk(
+  api: ServiceApi,
+  calls: readonly ApiCall[],
+  baseline: readonly ApiCall[],
+  outside: ReadonlyOutside,
+) {
+  for (const f of api.functions) {
     const own = calls.filter(call => call.f === f)
-    return own.length === 0 || [...own, ...baseline].some(call => call.f === f && isOk(call)) ? [] : [own]
-  })
-  const [never] = failing.map(own => `no ${own[0]!.f} has succeeded; ${lastOf(own)}`)
-  const lastRound = calls.findLast(({ final }) => final !== undefined)?.final?.round
-  const unsettled = calls.flatMap(({ final }) =>
-    final?.isOverdue || final?.round === lastRound ? (final?.round ?? []) : [],
-  )
-  const [ofFinalReads] = [...new Set(unsettled)].flatMap(round => {
+    if (own.length > 0 && ![...own, ...baseline].some(call => call.f === f && isOk(call)))
+      return `no ${f} has succeeded; the last one got ${responseText(own, outside)}`
+  }
+  return undefined
+}
+
+/** Only a round that was overdue, or the last one, has to succeed. */
+function whyNotFinal(api: ServiceApi, calls: readonly ApiCall[], outside: ReadonlyOutside): string | undefined {
+  const finals = calls.flatMap(({ final }) => final ?? [])
+  if (finals.length === 0 && api.consistency.includes('convergent'))
+    return 'no final read was made, so convergence is not known; `request` of read must work with an empty `session`'
+  for (const { round } of [...finals.filter(({ isOverdue }) => isOverdue), ...finals.slice(-1)]) {
     const failure = whyFinalReadsFail(calls, api, round)
-    return failure === undefined ? [] : `after the faults, ${failure.text}; ${lastOf(failure.calls)}`
-  })
-  const unknown = reason ?? never ?? whyOneSided(api, calls) ?? ofFinalReads ?? whyNoFinalReads(api, lastRound)
-  return { findings, unknown: unknown === undefined ? undefined : { reason: unknown }, counts }
+    if (failure) return `after the faults, ${failure.text}; the last one got ${responseText(failure.calls, outside)}`
+  }
+  return undefined
 }
 
 const hasSeenWrite = (api: ServiceApi, calls: readonly ApiCall[]): boolean =>
@@ -89,11 +102,6 @@ function whyOneSided(api: ServiceApi, calls: readonly ApiCall[]): string | undef
   if (!succeeds(false) && !hasSeenWrite(api, calls)) return 'no write has succeeded'
   return api.functions.some(f => api.isRead(f)) && !succeeds(true) ? 'no read has succeeded' : undefined
 }
-
-const whyNoFinalReads = ({ consistency }: ServiceApi, lastRound: number | undefined): string | undefined =>
-  consistency.includes('convergent') && lastRound === undefined
-    ? 'no final read was made, so convergence is not known; `request` of read must work with an empty `session`'
-    : undefined
 
 function responseText(calls: readonly ApiCall[], outside: ReadonlyOutside): string {
   const { id, completed } = calls.findLast(({ host }) => host !== null) ?? calls.at(-1)!

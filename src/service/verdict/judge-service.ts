@@ -29,7 +29,7 @@ import { orderedFeedsOf } from '../feeds/options.ts'
 import { REJECTED_LARGE, REJECTS_LARGE } from './large-records.ts'
 import { neverStarted } from './never-started.ts'
 import { apiOf } from '../api/service-api.ts'
-import { apiVerdict } from './api-verdict.ts'
+import { withApiVerdict } from './api-verdict.ts'
 
 /**
  * A request that the cluster cannot read may be the cause of any finding, so only a service that passes all the same
@@ -74,29 +74,18 @@ function checkService(
   const waitsForLateWork = traffic.deployment !== undefined
   // The user must not be advised to accept a loss that a condition may have caused.
   const isPlain = isFaultFree && run.hasConditions !== true
-  const verdict = defaultVerdict(definition, run, comparison, { waitsForLateWork, isFaultFree: isPlain })
+  const ofSinks = defaultVerdict(definition, run, comparison, { waitsForLateWork, isFaultFree: isPlain })
+  const verdict = withApiVerdict(ofSinks, apiOf(definition), run.calls, { context, outside })
   const { baseline } = comparison
   const order = checkKeyOrder(definition, outside, isResultOf(run, new Sinks(definition, baseline)))
   const limits = withoutFaults({ history, outside }, context.faultFreeUntil ?? 0, definition.limits, baseline.notes)
   const notes = [...limits.notes, ...verdict.warnings]
-  // Shrinking may have removed all calls.
-  const api = run.calls?.length ? apiVerdict(apiOf(definition)!, run.calls, context, outside) : undefined
   const observed = {
-    sideEffects: {
-      ...verdict.counts,
-      ...(orderedFeedsOf(definition).length > 0 && { orderedPairs: order.pairs }),
-      ...(api && { api: api.counts, hasOthers: true as const }),
-    },
+    sideEffects: { ...verdict.counts, ...(orderedFeedsOf(definition).length > 0 && { orderedPairs: order.pairs }) },
     ...(notes.length > 0 && { notes }),
   }
   const refused = whyNoneAccepted(definition, outside) ?? whyStepsRefused(outside, !isFaultFree)
-  const hasRecords = definition.feeds.some(feed => hasSingleRecords(definition, feed))
-  const notRun = whyNotRun(
-    run,
-    baseline,
-    { traffic, activity },
-    hasRecords ? undefined : (refused ?? api?.unknown?.reason),
-  )
+  const notRun = whyNotRun(run, baseline, { traffic, activity }, whyNoInput(definition, refused, verdict))
   const unchecked = neverStarted(run, baseline, outside) ? undefined : whyUnchecked(verdict, notRun, activity)
   if (unchecked !== undefined) return { ...unchecked, ...unknown(unchecked.reason), ...observed }
 
@@ -112,7 +101,6 @@ function checkService(
     ...findNeverCommits([...allowed, ...verdict.acceptedRepeats], traffic, definition),
     ...findOffByOne([...verdict.findings, ...verdict.acceptedRepeats], traffic.ownOffsets),
     ...verdict.findings,
-    ...(api?.findings ?? []),
   ]
   // What is there twice stays so, however long one waits. What a user's check misses may still have come.
   const ofUser = verdict.isAllSkipped || unfinished !== undefined ? [] : userJudgement(outside).findings
@@ -129,11 +117,13 @@ function checkService(
   }
   const result = { ...markBuiltIn(judgeFindings(judging, context, outside), builtIn), ...observed }
   const reason = unfinished ?? refused ?? (tooEarly && `${stalls[0]!.title} They may still recover: ${tooEarly}`)
-  return unlessIncomplete(
-    result,
-    reason === undefined ? (verdict.incomplete ?? api?.unknown) : { reason },
-    judging.allowed,
-  )
+  return unlessIncomplete(result, reason === undefined ? verdict.incomplete : { reason }, judging.allowed)
+}
+
+/** Only for a service without records: why none of its requests or calls was accepted. */
+function whyNoInput(definition: ServiceDefinition, refused: string | undefined, { incomplete }: DefaultVerdict) {
+  if (definition.feeds.some(feed => hasSingleRecords(definition, feed))) return undefined
+  return refused ?? (definition.api && incomplete?.reason)
 }
 
 const isResultOf = (run: RunObservation, sinks: Sinks) => (sink: string) =>

@@ -28,7 +28,7 @@ interface CallOptions {
   completionOf(outcome: Outcome): Completion
 }
 
-export type Completion = { readonly type: 'ok'; readonly result?: Json } | { readonly type: 'fail' | 'info' }
+type Completion = { readonly type: 'ok'; readonly result?: Json } | { readonly type: 'fail' | 'info' }
 
 const completionOf = (outcome: Outcome): Completion => ({
   type: typeof outcome === 'string' || outcome.status >= 500 ? 'info' : isAccepted(outcome.status) ? 'ok' : 'fail',

@@ -3,35 +3,19 @@
  * reads, and a check judges what it left behind.
  */
 import { resolve } from 'node:path'
-import fc, { type Arbitrary } from 'fast-check'
-import { OUTSIDE_CLIENT_SETTINGS } from '../../config/cluster.ts'
 import type { GivenSettings } from '../../config/given-settings.ts'
-import {
-  type OperationDraft,
-  SERVICE_OPERATOR_HOST,
-  type WorkloadDraft,
-  type WorkloadShape,
-} from '../../config/workload.ts'
+import { SERVICE_OPERATOR_HOST } from '../../config/workload.ts'
 import type { Task } from '../../base/task.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { runClient } from '../../../workloads/clients/client-script.ts'
 import type { ClientContext, UserCode, Workload } from '../../../workloads/contract.ts'
-import { consumerSpec, inTimeOrder } from '../../../workloads/draft-parts.ts'
-import {
-  drawSends,
-  feederHosts,
-  feederLabels,
-  feederSpec,
-  topicOnCluster,
-  type UserTopic,
-  userTopicSpec,
-} from '../../../workloads/user/fed-topics.ts'
+import { feederHosts, feederLabels, topicOnCluster } from '../../../workloads/user/fed-topics.ts'
 import { givenClusterOf } from '../../../workloads/user/given-cluster.ts'
 import { callingFolder } from '../../../workloads/user/scripts/user-place.ts'
 import { readableCodecs } from '../traffic/client-libraries.ts'
 import { checkServiceDefinition } from '../definition/definition-problems.ts'
-import type { FedTopicDefinition, ServiceDefinition, ServiceOptions } from '../definition/definition.ts'
-import { feedingOf, lateTopicsOf, withLateFeeds } from '../feeds/options.ts'
+import type { ServiceDefinition, ServiceOptions } from '../definition/definition.ts'
+import { lateTopicsOf, withLateFeeds } from '../feeds/options.ts'
 import { withSamples } from '../feeds/samples/sampled-input.ts'
 import { TrialFeeds } from '../feeds/trial-feeds.ts'
 import { mergeWrittenFeeds } from '../feeds/written-feeds.ts'
@@ -41,7 +25,6 @@ import { commandRuntime } from '../runtime/process/command-runtime.ts'
 import type { TopicSchemas } from '../registry/topic-schemas.ts'
 import { commandWorkload } from './command-workload.ts'
 import { runCaller } from './run-caller.ts'
-import { withRequests } from '../requests/draw-requests.ts'
 import { drainServices } from './drain-services.ts'
 import { allowedBy, judgeService } from '../verdict/judge-service.ts'
 import { POSTGRES_DATABASE, POSTGRES_HOST, POSTGRES_SEEDS, PostgresHost } from '../databases/postgres-host.ts'
@@ -52,7 +35,6 @@ import { runService } from './run-service.ts'
 import { SQLITE_DATABASES } from '../databases/sqlite-databases.ts'
 import { SqliteStart } from '../databases/sqlite-start.ts'
 import { FIRST_ID } from '../traces.ts'
-import { LATE_WORK_MS } from '../traffic/late-work.ts'
 import { restartsAfter } from './supervisor.ts'
 import type { ServiceRuntime } from '../runtime/runtime.ts'
 import { inProcessNode } from '../runtime/node/in-process-node.ts'
@@ -60,9 +42,7 @@ import type { ServiceDatabases } from '../../../workloads/user/scripts/finished-
 import type { Outside, ReadonlyOutside } from '../../../workloads/outside.ts'
 import type { SqlRow } from '../../../workloads/clients/sql-database.ts'
 import { reloadable } from '../../base/reload.ts'
-import { withEntities } from '../input/draw-entities.ts'
 import { serviceInput } from '../input/service-input.ts'
-import { hasSingleRecords } from '../input/generate-entity.ts'
 import { runUserCheck } from '../../../workloads/user/scripts/user-check.ts'
 import { resultTopicsOf, withDeclaredSinks } from '../definition/sinks.ts'
 import { observeRun } from '../observation/observe-run.ts'
@@ -78,11 +58,10 @@ import { expireInput } from './expire-input.ts'
 import { withVariants } from './variant-workloads.ts'
 import { runOperator } from './run-operator.ts'
 import { partitionName } from '../../base/partition-name.ts'
-import { withCalls } from '../api/draw-calls.ts'
 import { BASELINE_CALLS } from '../verdict/api-verdict.ts'
 import { usesDefaultCheck } from '../definition/checks.ts'
+import { drawService, FEEDERS, writtenTopics } from './draw-service.ts'
 
-const FEEDERS = 2
 const SEEDED_LATE = 'a service got records before the tables of the seeded rows existed: create them in `migrations`'
 const OTHER_VERSION = 'the plan was made with another version of the definition'
 
@@ -191,10 +170,7 @@ function workloadOf(
     name,
     describes: definition.describes ?? 'a service of your own',
     given: parts.settings,
-    draw(shape) {
-      const drafts = withRequests(draw(definition, programs, databases, shape), definition, shape)
-      return withCalls(withEntities(drafts, service, shape), service, shape).map(drawn => ({ ...drawn, codecs }))
-    },
+    draw: shape => drawService(service, programs, databases, shape).map(drawn => ({ ...drawn, codecs })),
     input: serviceInput(service),
     async prepare(migratedAtMs, recorded) {
       for (const database of databases) await database.prepare(inProcessNode, migratedAtMs, recorded)
@@ -341,63 +317,4 @@ function runProgram(
     },
     reads: new Set(definition.feeds.map(topic => topic.name)),
   })
-}
-
-/** Topics that only the services write. */
-function writtenTopics({ feeds, writes = [] }: ServiceDefinition): readonly UserTopic[] {
-  return writes.filter(({ name }) => !feeds.some(fed => fed.name === name))
-}
-
-/** Plans may have segments of a few hundred bytes. A leader would refuse a larger batch of a service for ever. */
-function withUsualSegments(topic: UserTopic): UserTopic {
-  return { ...topic, configs: { 'segment.bytes': '1048576', ...topic.configs } }
-}
-
-/** A trial in which only unchecked feeds get records would prove nothing, so every third send goes to a checked one. */
-function withCheckedFeed(
-  sends: readonly OperationDraft[],
-  feeds: readonly (FedTopicDefinition & { readonly size: number })[],
-): readonly OperationDraft[] {
-  const checked = feeds.flatMap(({ name, checked: isChecked, size }) =>
-    isChecked === false ? [] : [{ topic: name, size }],
-  )
-  if (checked.length === 0 || checked.length === feeds.length) return sends
-  return sends.map((send, index) => (index % 3 === 0 ? { ...send, ...checked[(index / 3) % checked.length] } : send))
-}
-
-function draw(
-  definition: ServiceDefinition,
-  programs: readonly Program[],
-  databases: readonly (PostgresHost | StoreHost)[],
-  shape: WorkloadShape,
-): Arbitrary<WorkloadDraft> {
-  const { feeds, records = [20, 60], redis } = definition
-  const fed = feeds.flatMap((feed, size) => (hasSingleRecords(definition, feed) ? [{ ...feed, size }] : []))
-  const feeders = fed.length === 0 ? [] : feederHosts(FEEDERS)
-  const starts = programs.flatMap(({ name, hosts }) =>
-    hosts.map((client): OperationDraft => ({ at: 0, client, f: 'run', script: name })),
-  )
-  const database = databases.map(one => one.draft(shape))
-  const drafts = drawSends(shape, feeders, fed, records).map(sends => ({
-    topics: [...feeds, ...writtenTopics(definition)].map(topic => userTopicSpec(shape, withUsualSegments(topic))),
-    clients: [
-      ...feeders.map(host => feederSpec(shape, host)),
-      ...starts.map(({ client }) => consumerSpec(shape, client)),
-      ...database.map(({ client }) => client),
-    ],
-    operations: inTimeOrder([...database.map(({ start }) => start), ...starts, ...withCheckedFeed(sends, fed)]),
-    server: OUTSIDE_CLIENT_SETTINGS,
-    services: starts.map(({ client }) => client),
-    programs: programs.map(({ hosts, spares }) => ({ hosts, spares })),
-    feeding: feedingOf(definition, records[1]),
-    written: (definition.writes ?? []).map(({ name }) => name),
-    ...(databases.length === 0 ? {} : { database: databases[0]!.name }),
-    ...(redis !== true && redis?.appendfsync === 'everysec' && { unsyncedStore: 'redis' }),
-    ...(definition.sqlite === undefined ? {} : { hasSqlite: true }),
-    // A rebalance may wait for one dead member to join, and then for another to assign the partitions.
-    settleMs: 200_000 + LATE_WORK_MS,
-  }))
-  if (databases.length < 2) return drafts
-  // The faults of one plan aim at one of them.
-  return fc.tuple(drafts, fc.constantFrom(...databases)).map(([draft, { name }]) => ({ ...draft, database: name }))
 }
