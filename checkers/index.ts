@@ -18,6 +18,7 @@ import type { Checker } from './contract.ts'
 import { expiryChecker } from './expiry/expiry-checker.ts'
 import { listAppendChecker } from './isolation/list-append-checker.ts'
 import { rwRegisterChecker } from './isolation/rw-register-checker.ts'
+import { casRegisterChecker } from './linearizability/cas-register-checker.ts'
 import { committedOffsetsChecker } from './linearizability/committed-offsets-checker.ts'
 import { linearizabilityChecker } from './linearizability/linearizability-checker.ts'
 import { MODELS } from './linearizability/models.ts'
@@ -49,6 +50,7 @@ export const HISTORY_CHECKERS: readonly Checker[] = [
   bankChecker({ negativeBalances: true }),
   expiryChecker,
   probeChecker,
+  casRegisterChecker,
 ]
 
 /** Checkers for histories that were recorded elsewhere, with their default options. */

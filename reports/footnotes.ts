@@ -2,7 +2,13 @@
 import { count, listed } from '../src/base/words.ts'
 import type { KindOfNeeds } from '../src/config/needs.ts'
 
-const HARMS = { loss: 'a loss', duplicate: 'a duplicate', reorder: 'a wrong order', aborted: 'an aborted read' }
+const HARMS = {
+  loss: 'a loss',
+  duplicate: 'a duplicate',
+  reorder: 'a wrong order',
+  aborted: 'an aborted read',
+  stale: 'a stale read',
+}
 
 export interface MatrixIssue {
   readonly id: string

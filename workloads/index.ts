@@ -7,11 +7,13 @@ import { copyExactlyOnce, copyIdempotent, outboxWorkloads, rebalance } from './p
 import { offsets } from './offsets.ts'
 import { probe } from './probe/probe.ts'
 import { produceConsume } from './produce-consume.ts'
+import { registerLocalReads, registerLogReads } from './register.ts'
 import { served } from './served.ts'
 import { shareQueue } from './share-queue.ts'
 import { transactions } from './transactions.ts'
 import { userActions } from './user-actions.ts'
 
+/** A plain `trial run` runs these in turn. */
 export const WORKLOADS: readonly Workload[] = [
   produceConsume,
   userActions,
@@ -27,14 +29,20 @@ export const WORKLOADS: readonly Workload[] = [
   idempotent,
 ]
 
+/** These run only when they are named. */
+export const OPTIONAL_WORKLOADS: readonly Workload[] = [registerLogReads, registerLocalReads]
+
+/** All workloads that a user can name. */
+export const BUILT_IN_WORKLOADS: readonly Workload[] = [...WORKLOADS, ...OPTIONAL_WORKLOADS]
+
 /** These generate no plans, so only their stored runs can be repeated. */
 export const REPLAYED_WORKLOADS: readonly Workload[] = [served, probe]
 
 export function findWorkload(name: string): Workload | undefined {
-  return WORKLOADS.find(workload => workload.name === name)
+  return BUILT_IN_WORKLOADS.find(workload => workload.name === name)
 }
 
 /** Does the workload belong to this package? */
 export function isShipped(workload: Workload): boolean {
-  return REPLAYED_WORKLOADS.includes(workload) || WORKLOADS.includes(workload)
+  return REPLAYED_WORKLOADS.includes(workload) || BUILT_IN_WORKLOADS.includes(workload)
 }

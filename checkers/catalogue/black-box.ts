@@ -64,6 +64,22 @@ export const BLACK_BOX_ANOMALIES = defineAnomalies([
       'Every occurrence, because acks=0 guarantees nothing. Topics whose log start has moved are not counted.',
   },
   {
+    id: 'expired-early',
+    title: 'Retention deleted a record early',
+    checker: CHECKER,
+    definition:
+      'An acknowledged record was deleted before any reader got it, in a trial in which clocks were off by more than ' +
+      'retention.ms. Kafka trusts the wall clocks, so this is counted, but never fails a trial.',
+    forbiddenBy: 'never',
+    example: [
+      'client 1: send 17                        ok, offset 0',
+      'the clock of the leader steps 8 days forward; retention.ms is 7 days',
+      'final:    poll orders-0 to its end       nothing, the log begins at offset 1',
+    ],
+    falseAlarm: 'A record that a client has deleted with DeleteRecords in the same trial.',
+    link: 'https://kafka.apache.org/documentation/#topicconfigs_retention.ms',
+  },
+  {
     id: 'vanished-read',
     title: 'A record that was read is gone',
     checker: CHECKER,

@@ -193,6 +193,15 @@ export const MISTAKES = {
     evidence: 'A record was lost, and a producer has `acks=0` or `acks=1`.',
     fix: 'Set `acks=all`, with `min.insync.replicas=2` and three replicas.',
   },
+  'retention-by-wrong-clock': {
+    harm: 'loss',
+    evidence: 'Retention deleted a record that no reader had got, and a clock was off by more than `retention.ms`.',
+    fix: 'Synchronize the clocks, and do not let them step. A topic with `retention.ms=-1` does not depend on them.',
+  },
+  'read-from-local-view': {
+    evidence: 'The built-in register with local reads was not linearizable.',
+    fix: 'Append a marker for each read, and respond when the view has applied it. Or accept stale reads.',
+  },
   'unclean-election': {
     harm: 'loss',
     evidence: 'A record was lost, and a replica outside the ISR was elected.',

@@ -16,6 +16,7 @@ type LogEvidence = Record<'nonmonotonic-poll' | 'int-nonmonotonic-poll' | 'offse
   Record<'skipped-record' | 'unconfirmed-commit', Delivered> & {
     'lost-write': SentRecord & { highestRead: number; foundInstead: Json }
     unseen: SentRecord & { highestRead: number }
+    'expired-early': SentRecord & { logStart: number }
     'vanished-read': SentRecord & { acknowledged: boolean; foundInstead: Json }
     'unconfirmed-loss': Producer & { value: Json }
     'inconsistent-offsets': Offsets & Partial<Producer> & { values: readonly Json[] }

@@ -4,11 +4,12 @@
  *   lost-write         acknowledged at an offset that readers passed without getting the record
  *   unseen             acknowledged at an offset beyond the end of the partition, or without an offset, and never read
  *   unconfirmed-loss   sent with acks=0 and never read
+ *   expired-early      acknowledged and never read, because a wrong clock made retention delete it
  *   vanished-read      returned by an earlier poll, but not by the drain
  *
  * The drain is the last phase of a trial, in which a fresh reader reads every partition to its end. After a drain every
- * partition is judged to its end. Without a drain only an offset that a reader passed over is judged. No record counts
- * as missing below the log start or in a compacted topic.
+ * partition is judged to its end. Without a drain only an offset that a reader passed over is judged. No other record
+ * counts as missing below the log start or in a compacted topic.
  */
 import type { CheckContext, ExplanationStep } from '../contract.ts'
 import type { FindingCollector } from '../finding-collector.ts'
@@ -65,11 +66,16 @@ class LossFinder {
     for (const partition of scan.partitions.values()) {
       if (!scan.isJudged(partition.key)) continue
       const start = logStartOf(context, partition.key)
+      const isExpiredEarly = context.expiredByClocks?.includes(topicOf(partition.key)) === true
       const { acknowledged } = partition
       for (let i = 0; i < acknowledged.length; i++) {
         const send = acknowledged.at(i)
         const offset = sends.offsets.at(send)
-        if ((sends.flags[send]! & READ) !== 0 || offset < start) continue
+        if ((sends.flags[send]! & READ) !== 0) continue
+        if (offset < start) {
+          if (isExpiredEarly) this.addExpired(partition, sends.record(send), start)
+          continue
+        }
         // Only the drain can tell whether a record is at an offset that consumers must pass over.
         if (!isRead && context.isHidden?.(partition.key, offset) === true) continue
         // In a history that was recorded outside a trial, offsets between the starting position of a reader and its
@@ -121,6 +127,10 @@ class LossFinder {
 
   private addUnseen(partition: PartitionReads | undefined, send: SendRecord): void {
     this.found.add('unseen', () => unseen(this.story, this.scan, partition, send))
+  }
+
+  private addExpired({ key }: PartitionReads, send: SendRecord, logStart: number): void {
+    this.found.add('expired-early', () => expiredEarly(this.story, this.scan, key, send, logStart))
   }
 
   private addLost(partition: PartitionReads, send: SendRecord, passedAt: number): void {
@@ -218,6 +228,25 @@ function unseen(story: Story, scan: Scan, partition: PartitionReads | undefined,
       `${end}${send.offset === -1 ? ', and no reader got that record' : ''}.`,
     key,
     ...(send.offset === -1 ? {} : { offset: send.offset }),
+  }
+}
+
+function expiredEarly(story: Story, scan: Scan, key: string, send: SendRecord, logStart: number) {
+  const value = show(send.value)
+  const last = scan.timeline.length - 1
+  return {
+    title: `Retention deleted acknowledged record ${value} on ${show(key)} early, before any reader got it.`,
+    evidence: { value: send.value, producer: send.producer, offsets: [send.offset], logStart },
+    steps: story.ordered(
+      ...story.sending(send),
+      ...story.faultsBetween(0, last, 3),
+      story.step(last, `The final read finds that ${show(key)} begins at offset ${logStart}.`, { code: 'final-read' }),
+    ),
+    contradiction:
+      `Record ${value} was younger than retention.ms; however, a broker computes the age of a record from its ` +
+      'timestamp and its own wall clock, and a clock was off by more than retention.ms.',
+    key,
+    offset: send.offset,
   }
 }
 

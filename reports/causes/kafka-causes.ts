@@ -28,6 +28,14 @@ export function kafkaCauses(run: FailedRun): Cause[] {
   if (finding.known !== undefined) return knownIssueCauses(finding.known.mend, needsOf(plan, finding.anomaly))
   if (finding.isUsers === true) return []
   if (finding.anomaly === 'writes-stopped') return [stopCause(plan, run.faults ?? [], finding)]
+  if (finding.anomaly === 'expired-early') {
+    const text = 'A clock was off by more than retention.ms, so retention took a new record for an old one.'
+    return [causeOf('retention-by-wrong-clock', text, {})]
+  }
+  if (finding.anomaly === 'nonlinearizable' && plan.workload === 'register-local-reads') {
+    const text = 'A client reads from its own view of the log, which does not have the latest write yet.'
+    return [causeOf('read-from-local-view', text, {})]
+  }
   if (finding.status === 'bad') return [...zombieCauses(run), ...defectCauses(plan)]
   const losses = lossCauses(run)
   if (plan.operations[0]?.f === 'probe') {

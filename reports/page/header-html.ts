@@ -3,7 +3,15 @@ import { escapeHtml } from '../html/escape.ts'
 import type { ReportModel } from '../report-model.ts'
 
 const HARMS: Readonly<Record<string, readonly string[]>> = {
-  'loses records': ['lost-write', 'unseen', 'unconfirmed-loss', 'vanished-read', 'missing-output', 'never-handled'],
+  'loses records': [
+    'lost-write',
+    'unseen',
+    'unconfirmed-loss',
+    'expired-early',
+    'vanished-read',
+    'missing-output',
+    'never-handled',
+  ],
   duplicates: ['duplicate', 'duplicate-output', 'handled-twice'],
   reorders: ['reorder', 'nonmonotonic-send', 'int-nonmonotonic-send', 'out-of-order'],
   'gets stuck': ['no-progress'],

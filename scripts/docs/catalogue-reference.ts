@@ -12,7 +12,7 @@ import { MODE_NAMES } from '../../src/config/metadata-modes.ts'
 import { flagOf, RUNTIME_CAPABILITIES } from '../../src/config/service-runtimes.ts'
 import { definitionOf, FAULT_KINDS } from '../../src/nemesis/fault.ts'
 import { API_CATALOGUE } from '../../src/trial/api-catalogue.ts'
-import { WORKLOADS } from '../../workloads/index.ts'
+import { BUILT_IN_WORKLOADS } from '../../workloads/index.ts'
 import { knownIssuesReference } from './known-issues-reference.ts'
 import { CATALOGUE } from '../../src/plan/conditions/catalogue.ts'
 
@@ -75,7 +75,7 @@ export const CATALOGUES: Readonly<Record<string, () => string>> = {
   workloads: () =>
     table(
       ['workload', 'what it does', 'checkers'],
-      WORKLOADS.map(({ name, describes, checkers }) => [code(name), describes, checkers.join(', ')]),
+      BUILT_IN_WORKLOADS.map(({ name, describes, checkers }) => [code(name), describes, checkers.join(', ')]),
     ),
   checkers: () =>
     table(

@@ -3,6 +3,7 @@ import type { Expiry } from '../../checkers/contract.ts'
 import type { GuaranteeConfig } from '../../checkers/guarantees.ts'
 import { DEFAULT_PRODUCER_CONFIG } from '../config/client.ts'
 import { partitionName } from '../base/partition-name.ts'
+import { usToMs } from '../base/time.ts'
 import { brokersOf, controllersOf } from '../config/cluster.ts'
 import { resolveTopicConfig } from '../config/topic.ts'
 import { losesData, uncleanStops } from '../nemesis/fault.ts'
@@ -97,7 +98,7 @@ function smallestMinIsr(plan: Plan, { name, configs }: Plan['topics'][number]): 
   return Math.min(...values)
 }
 
-/** Longer than any trial, clock steps included. */
+/** Longer than any trial, with the clock steps that `trial run` generates. */
 const NEVER_MS = 24 * 3_600_000
 /** A retention of -1 is unlimited. */
 const canExpire = (retentionMs: number): boolean => retentionMs >= 0 && retentionMs < NEVER_MS
@@ -111,6 +112,28 @@ export function expiryOf({ cluster: { server } }: Plan): Expiry {
   return Object.fromEntries(Object.entries(settings).filter(([, ms]) => ms < NEVER_MS))
 }
 
+/** Whether retention may delete records of the topic during a trial with right clocks. */
+const expires = (plan: Plan, { name, configs }: Plan['topics'][number]): boolean =>
+  canExpire(Number(configs['retention.ms'] ?? plan.cluster.server.logRetentionMs)) ||
+  Number(configs['retention.bytes'] ?? plan.cluster.server.logRetentionBytes) >= 0 ||
+  plan.operations.some(
+    operation => operation.f === 'alter-config' && operation.topic === name && operation.name.startsWith('retention.'),
+  ) ||
+  plan.faults.some(
+    ({ action }) => action.kind === 'alter-config' && action.topic === name && action.name.startsWith('retention.'),
+  )
+
+/** The other topics, if the steps of clocks together can make a record look older than their retention. */
+export function expiredByClocks(plan: Plan): string[] {
+  const stepsMs = plan.faults.reduce((sum, { action }) => sum + ('stepMs' in action ? Math.abs(action.stepMs) : 0), 0)
+  const oldestMs = stepsMs + usToMs(plan.timing.chaosUs + plan.timing.settleUs)
+  const isReached = ({ configs }: Plan['topics'][number]): boolean => {
+    const retentionMs = Number(configs['retention.ms'] ?? plan.cluster.server.logRetentionMs)
+    return stepsMs > 0 && retentionMs >= 0 && retentionMs < oldestMs
+  }
+  return plan.topics.filter(topic => isReached(topic) && !expires(plan, topic)).map(({ name }) => name)
+}
+
 /**
  * The log starts that the drain found when it read everything at the end, as far as the configuration and the
  * operations permit them. A topic without retention may lack only records that an operation has deleted. Other missing
@@ -120,17 +143,10 @@ export function permittedLogStart(
   plan: Plan,
   logStart: { readonly [key: string]: number },
 ): { readonly [key: string]: number } {
-  const expires = ({ name, configs }: Plan['topics'][number]): boolean =>
-    canExpire(Number(configs['retention.ms'] ?? plan.cluster.server.logRetentionMs)) ||
-    Number(configs['retention.bytes'] ?? plan.cluster.server.logRetentionBytes) >= 0 ||
-    plan.operations.some(
-      operation =>
-        operation.f === 'alter-config' && operation.topic === name && operation.name.startsWith('retention.'),
-    ) ||
-    plan.faults.some(
-      ({ action }) => action.kind === 'alter-config' && action.topic === name && action.name.startsWith('retention.'),
-    )
-  const keepsAll = new Set(plan.topics.filter(topic => !expires(topic)).map(({ name }) => name))
+  const early = expiredByClocks(plan)
+  const keepsAll = new Set(
+    plan.topics.filter(topic => !expires(plan, topic) && !early.includes(topic.name)).map(({ name }) => name),
+  )
   const deletable = new Map<string, number>()
   for (const operation of plan.operations) {
     if (operation.f !== 'delete-records') continue

@@ -11,6 +11,7 @@ export const QUESTIONS = {
   durable: 'Can a record that was sent be lost?',
   retries: 'Can retries duplicate or reorder records?',
   reads: 'What can a consumer read?',
+  linearizable: 'Does a read return the latest write?',
   processing: 'Is each record processed exactly once?',
   database: 'Does each record reach a database exactly once?',
 } as const

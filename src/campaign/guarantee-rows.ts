@@ -4,6 +4,7 @@
  * After adding or changing a row, run `npm run plans -- ID`.
  */
 import type { GuaranteeRow } from './guarantee-row.ts'
+import { REGISTER_ROWS } from './register-rows.ts'
 
 /** Anomalies by which clients observe the loss of a committed record. */
 const LOSS = ['lost-write', 'unseen', 'vanished-read', 'inconsistent-offsets']
@@ -185,6 +186,22 @@ export const GUARANTEE_ROWS: readonly GuaranteeRow[] = [
       marks: ['timestamp-minutes-off'],
     },
   },
+  {
+    id: 'clock-past-retention',
+    question: 'durable',
+    label: 'acks=all, a clock 8 days ahead',
+    configuration: "the leader's clock is ahead by more than retention.ms, acks=all, min.insync.replicas=2",
+    profile: 'safe',
+    beyondBudget: false,
+    claim:
+      'Retention trusts the wall clock: a leader whose clock is ahead by more than retention.ms deletes new records, ' +
+      'and its followers do the same.',
+    witnesses: ['expired-early'],
+    search: { small: 'leader-clock-days-ahead', operations: 2 },
+    marks: ['retention-at-skewed-clock'],
+    expected: 'deletion of a new, unread record witnessed',
+  },
+  ...REGISTER_ROWS,
   {
     id: 'at-least-once',
     question: 'processing',

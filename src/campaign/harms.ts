@@ -1,11 +1,12 @@
 /** What an anomaly means for the records of a user, in the words of `trial guarantees`. */
 
-export type RecordHarm = 'loss' | 'duplicate' | 'reorder' | 'aborted'
+export type RecordHarm = 'loss' | 'duplicate' | 'reorder' | 'aborted' | 'stale'
 
 const ENTRIES: Readonly<Record<string, readonly [RecordHarm, words: string]>> = {
   'unconfirmed-loss': ['loss', 'a record is lost without an error'],
   'lost-write': ['loss', 'an acknowledged record is lost'],
   unseen: ['loss', 'an acknowledged record is lost'],
+  'expired-early': ['loss', 'retention deletes a record early'],
   'vanished-read': ['loss', 'a record that was read disappears'],
   'inconsistent-offsets': ['loss', 'one offset holds two records'],
   'leader-completeness': ['loss', 'a leader lacks a committed record'],
@@ -23,6 +24,7 @@ const ENTRIES: Readonly<Record<string, readonly [RecordHarm, words: string]>> = 
   'aborted-read': ['aborted', 'an aborted record is read'],
   'torn-transaction': ['aborted', 'only a part of a transaction is read'],
   'two-outcomes': ['aborted', 'a transaction is both committed and aborted'],
+  nonlinearizable: ['stale', 'a read misses a completed write'],
 }
 
 /** Undefined: the anomaly does none of these harms, as a stall or a wrong state inside a broker. */

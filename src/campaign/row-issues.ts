@@ -15,6 +15,7 @@ const STAGES: Readonly<Record<GuaranteeRow['question'], readonly ReturnType<type
   retries: ['log'],
   durable: ['log', 'reader'],
   reads: ['log', 'reader'],
+  linearizable: ['log'],
   processing: ['log', 'reader', 'application'],
   database: ['log', 'reader', 'application'],
 }

@@ -1,6 +1,6 @@
 /** Loads the config file of a command, and the workloads that it may name. */
 import type { Workload } from '../../workloads/contract.ts'
-import { WORKLOADS } from '../../workloads/index.ts'
+import { BUILT_IN_WORKLOADS } from '../../workloads/index.ts'
 import { findConfigFile, loadConfig, type TrialConfig } from '../trial/input/load-config.ts'
 import type { CommonFlags } from './command-context.ts'
 
@@ -15,9 +15,9 @@ export interface LoadedConfig {
 export async function loadWorkloads(flags: CommonFlags): Promise<LoadedConfig> {
   if (flags.ownService !== undefined) {
     const { workload } = flags.ownService
-    return { file: undefined, config: { workloads: [workload] }, workloads: [...WORKLOADS, workload] }
+    return { file: undefined, config: { workloads: [workload] }, workloads: [...BUILT_IN_WORKLOADS, workload] }
   }
   const file = flags.config ?? findConfigFile(process.cwd())
   const config = file === undefined ? {} : await loadConfig(file)
-  return { file, config, workloads: [...WORKLOADS, ...(config.workloads ?? [])] }
+  return { file, config, workloads: [...BUILT_IN_WORKLOADS, ...(config.workloads ?? [])] }
 }

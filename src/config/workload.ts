@@ -152,6 +152,10 @@ export type PlanOperation = { readonly id: number; readonly at: Micros; readonly
       }
     /** Transfers money between two accounts in one transaction. Each account is a key of a topic. */
     | { readonly f: 'transfer'; readonly from: string; readonly to: string; readonly amount: number }
+    /** Operations on a register whose commands are the records of the topic's first partition. */
+    | { readonly f: 'read'; readonly topic: string }
+    | { readonly f: 'write'; readonly topic: string; readonly value: number }
+    | { readonly f: 'cas'; readonly topic: string; readonly expected: number | null; readonly value: number }
     | {
         readonly f: 'commit-offset'
         readonly group: string

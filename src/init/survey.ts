@@ -1,6 +1,6 @@
 /** Looks for programs with a Kafka client in a project. What the source tells are only hints: a try decides. */
 import { posix } from 'node:path'
-import { WORKLOADS } from '../../workloads/index.ts'
+import { BUILT_IN_WORKLOADS } from '../../workloads/index.ts'
 import type { Entry } from './find-entries.ts'
 import { findPrograms, type Program, readsTopics } from './find-programs.ts'
 import { isNamedLikeConsumer } from './kafka-clients.ts'
@@ -158,5 +158,5 @@ export function nameOf(name: string, file: string): string {
     .replace(/[^a-z\d]+/g, '-')
     .replace(/^[^a-z]+|-+$/g, '')
   const own = plain === '' ? 'service' : plain
-  return SERVERS.test(own) || WORKLOADS.some(workload => workload.name === own) ? `${own}-service` : own
+  return SERVERS.test(own) || BUILT_IN_WORKLOADS.some(workload => workload.name === own) ? `${own}-service` : own
 }

@@ -132,6 +132,7 @@ export type SmallPlan =
   | 'member-dies-after-work'
   | 'member-stalls-in-work'
   | 'worker-dies-with-leases'
+  | 'leader-clock-days-ahead'
 
 export interface GenerateOptions {
   readonly workload: string

@@ -17,6 +17,8 @@ import { drawOne } from './seed-random.ts'
 
 /** How long applications work on the records of a poll: a fault can fire in the work only if it takes time. */
 const WORK_MS = 40
+/** Eight days: one more than Kafka's default retention. */
+const PAST_RETENTION_MS = 8 * 24 * 3_600_000
 
 type Step = readonly [when: Arbitrary<Trigger>, action: Arbitrary<FaultAction>]
 
@@ -112,6 +114,17 @@ const OUTLINES: Readonly<Record<SmallPlan, Scenario['draw']>> = {
     ],
   ]),
   'member-stalls-in-work': (bounds, random) => drawStallInWork(bounds, random, 100),
+  'leader-clock-days-ahead': outline(({ on, focus, target, throughout }) => [
+    [
+      on({ kind: 'high-watermark', ...focus, asLeader: true }, 20),
+      fc.record({
+        kind: fc.constant('clock-step' as const),
+        target: target('leader'),
+        stepMs: fc.constant(PAST_RETENTION_MS),
+        durationUs: throughout,
+      }),
+    ],
+  ]),
 }
 
 /** These draw the protocols of transactions and groups. */

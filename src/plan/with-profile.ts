@@ -41,7 +41,8 @@ function clusterWith(cluster: ClusterConfig, pinned: PinnedConfig): ClusterConfi
 function clientWith(client: ClientSpec, pinned: PinnedConfig): ClientSpec {
   if (client.kind === 'app') {
     const { withoutGroupMetadata: _, ...app } = client
-    const { transactionalId = null, ...producer } = app.producer
+    const durability = defined({ acks: pinned.acks, enableIdempotence: pinned.idempotence })
+    const { transactionalId = null, ...producer } = { ...app.producer, ...durability }
     const { withoutGroupMetadata, transactionVersion } = pinned
     // Only the profiles of transactional applications fix one of these two settings.
     if (withoutGroupMetadata === undefined && transactionVersion === undefined) return { ...app, producer }

@@ -8,7 +8,7 @@ import type { CheckContext, CheckResult, Finding } from '../../checkers/contract
 import { kafkaLogChecker } from '../../checkers/kafka-log/kafka-log-checker.ts'
 import { checkLiveness, type LivePartition, neverCameUp } from '../../checkers/liveness/liveness.ts'
 import type { DrainResult } from '../../workloads/contract.ts'
-import { isShipped, WORKLOADS } from '../../workloads/index.ts'
+import { isShipped, BUILT_IN_WORKLOADS } from '../../workloads/index.ts'
 import { EXCEEDED_LIMIT } from '../../workloads/outside.ts'
 import { CLIENT_SETTINGS } from '../../workloads/user/scripts/client-settings.ts'
 import { thrownAt } from '../../workloads/user/scripts/thrown-at.ts'
@@ -21,7 +21,7 @@ import { brokenValueMarks } from './coverage/faults-at-work.ts'
 import { withClientHints } from './users/client-hints.ts'
 import { ownErrors } from './own-errors.ts'
 import { requestedChanges } from '../../workloads/clients/requested-changes.ts'
-import { expiryOf, permittedLogStart } from '../backend/plan-guarantees.ts'
+import { expiredByClocks, expiryOf, permittedLogStart } from '../backend/plan-guarantees.ts'
 import type { RunningTrial } from './running-trial.ts'
 import { seenBreaches } from './users/seen-breaches.ts'
 import type { TrialResult } from './trial-result.ts'
@@ -52,6 +52,7 @@ export function checkTrial(trial: RunningTrial, recovery: Recovery): CheckResult
     guarantees,
     drained: recovery.drain?.complete === true,
     logStart: permittedLogStart(withChanges, recovery.drain?.logStart ?? {}),
+    expiredByClocks: expiredByClocks(withChanges),
     expiry: expiryOf(plan),
   }
   const results = [...checkHistory(trial, context), ...invariants.results()]
@@ -181,7 +182,7 @@ export function resultOf(trial: RunningTrial, checked: readonly CheckResult[], d
 
 function marksOf({ plan, workload, coverage: { counts }, recorder: { history } }: RunningTrial): TrialResult['marks'] {
   if (workload.isService === true) return { ...counts, ...brokenValueMarks(plan, () => history.operations) }
-  return WORKLOADS.includes(workload) && !hasAcknowledgedWrite(history) ? { ...counts, [NO_WRITE]: 1 } : counts
+  return BUILT_IN_WORKLOADS.includes(workload) && !hasAcknowledgedWrite(history) ? { ...counts, [NO_WRITE]: 1 } : counts
 }
 
 /** What follow-ups need to know of the run (src/trial/follow). */

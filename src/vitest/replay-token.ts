@@ -1,6 +1,6 @@
 /** Replays one run inside a test, and throws when it does not show what the test expects. */
 import type { Workload } from '../../workloads/contract.ts'
-import { WORKLOADS } from '../../workloads/index.ts'
+import { BUILT_IN_WORKLOADS } from '../../workloads/index.ts'
 import { findSource, findTarget } from '../replay/run/find-target.ts'
 import { replay } from '../replay/run/replay.ts'
 import { type Replayed, type ReplaySettings, shows } from '../replay/run/replayed.ts'
@@ -128,7 +128,7 @@ async function check(name: string, replayed: Replayed, expect: string, output: T
  * file.
  */
 async function workloadsOf({ workloads = [], config }: ReplayOptions): Promise<readonly Workload[]> {
-  const given = [...WORKLOADS, ...workloads.filter(workload => !WORKLOADS.includes(workload))]
+  const given = [...BUILT_IN_WORKLOADS, ...workloads.filter(workload => !BUILT_IN_WORKLOADS.includes(workload))]
   const configured = config === undefined ? [] : await loadConfiguredWorkloads(config)
   return [...given, ...configured.filter(({ name }) => !given.some(other => other.name === name))]
 }

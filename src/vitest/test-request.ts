@@ -1,6 +1,6 @@
 /** Makes the request of a campaign from the options of `runTrials`. */
 import type { Workload } from '../../workloads/contract.ts'
-import { isShipped, WORKLOADS } from '../../workloads/index.ts'
+import { isShipped, BUILT_IN_WORKLOADS } from '../../workloads/index.ts'
 import { homeOutsideTests } from '../replay/reproduce-lines.ts'
 import { DEFAULT_OUT } from '../run-store/write-artifacts.ts'
 import { oneOf } from '../base/setting-values.ts'
@@ -93,7 +93,7 @@ function unusedOptions(
 
 function workloadOf(workload: Workload | string, config: TrialConfig): Workload {
   if (typeof workload !== 'string') return workload
-  const known = new Map([...WORKLOADS, ...(config.workloads ?? [])].map(one => [one.name, one]))
+  const known = new Map([...BUILT_IN_WORKLOADS, ...(config.workloads ?? [])].map(one => [one.name, one]))
   return known.get(oneOf('workload', workload, [...known.keys()]))!
 }
 

@@ -12,6 +12,7 @@ import { asSent, encodeRecord, type PayloadOf } from './records.ts'
 import { acknowledgedLogName } from './topic-incarnations.ts'
 import { UpstreamProducer } from './upstream-producer.ts'
 import type { ProducerRecord } from '../../src/kafka/client/producer.ts'
+import type { SendResult } from '../../src/kafka/client/send-result.ts'
 import { CONDITIONS, UNPLANNED_ABORT, USES_TRANSACTIONS } from '../outside.ts'
 import { REPEATED_EVENTS } from './repeated-events.ts'
 
@@ -35,6 +36,19 @@ export class RecordedProducer {
 
   /** The result says whether the send has succeeded. */
   send(operation: SendOperation): Future<boolean> {
+    const settled = new Future<boolean>()
+    this.sendThen(operation, ({ ok }) => settled.complete(ok))
+    return settled
+  }
+
+  /** As `send`, with the whole result. */
+  append(operation: SendOperation): Future<SendResult> {
+    const settled = new Future<SendResult>()
+    this.sendThen(operation, result => settled.complete(result))
+    return settled
+  }
+
+  private sendThen(operation: SendOperation, onResult: (result: SendResult) => void): void {
     const { context, payload, producer } = this
     const record = encodeRecord(operation, payload)
     const partition = this.partitionOf(operation)
@@ -44,7 +58,6 @@ export class RecordedProducer {
       sequence: this.sequence++,
       ...compactionFields(payload.envelope === undefined ? operation : asSent(operation, record), context.topics),
     })
-    const settled = new Future<boolean>()
     const message = {
       topic: operation.topic,
       ...partition,
@@ -63,9 +76,8 @@ export class RecordedProducer {
       else invoked.info(result.error)
       if (!result.ok && USES_TRANSACTIONS.in(context.outside)) UNPLANNED_ABORT.of(context.outside).isPossible = true
       if (result.ok) this.repeat(operation, { ...message, partition: result.partition }, result.offset)
-      settled.complete(result.ok)
+      onResult(result)
     })
-    return settled
   }
 
   *close(): Task<void> {

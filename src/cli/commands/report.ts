@@ -14,7 +14,7 @@ import { DEFAULT_OUT, folderOfToken, PAGE_FILE, toJson } from '../../run-store/w
 import { reasonOf, writeWhole } from '../../run-store/write-file.ts'
 import { findSeed } from '../../run-store/find-seed.ts'
 import { TrialError } from '../../base/trial-error.ts'
-import { REPLAYED_WORKLOADS, WORKLOADS } from '../../../workloads/index.ts'
+import { REPLAYED_WORKLOADS, BUILT_IN_WORKLOADS } from '../../../workloads/index.ts'
 import { findConfigFile, loadConfig } from '../../trial/input/load-config.ts'
 import { readPlanFile } from '../../trial/input/plan-file.ts'
 import { findShortId } from '../../run-store/short-ids.ts'
@@ -162,7 +162,7 @@ function readReport(run: string): { model: ReportModel; folder: string; file: st
 function renewed(model: ReportModel, folder: string, given: string | undefined): ReportModel {
   const { token, config: stored } = model.reproduce
   const config = given ?? (stored === undefined ? undefined : join(folder, stored))
-  const home = [...WORKLOADS, ...REPLAYED_WORKLOADS].some(({ name }) => name === model.workload)
+  const home = [...BUILT_IN_WORKLOADS, ...REPLAYED_WORKLOADS].some(({ name }) => name === model.workload)
     ? 'package'
     : config !== undefined && existsSync(config)
       ? { config }

@@ -21,6 +21,7 @@ export const VERDICTS = {
   duplicate: { word: 'duplicates', tone: 'warning', meaning: 'a trial shows a duplicate' },
   reorder: { word: 'reorders', tone: 'warning', meaning: 'a trial shows records out of order' },
   aborted: { word: 'reads aborted', tone: 'warning', meaning: 'a consumer got a record of an aborted transaction' },
+  stale: { word: 'stale reads', tone: 'warning', meaning: 'a trial shows a history that is not linearizable' },
   holds: { word: 'no violation found', tone: 'good', meaning: 'evidence from these trials, and no proof' },
   broken: { word: 'VIOLATION', tone: 'bad', meaning: 'a trial broke what Kafka guarantees' },
   missing: { word: 'NOT SHOWN', tone: 'neutral', meaning: 'no trial showed the expected anomaly' },

@@ -2,13 +2,14 @@
  * Chooses the workloads of a campaign: those that are named, or else those of the config file, or else those that ship.
  */
 import type { Workload } from '../../../workloads/contract.ts'
+import { OPTIONAL_WORKLOADS } from '../../../workloads/index.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { DEFECTS } from '../../config/defects.ts'
 import { KNOWN_ISSUES } from '../../config/known-issues/known-issues.ts'
 import type { LoadedConfig } from '../load-workloads.ts'
 import { closest, oneOf } from '../suggest.ts'
 
-/** The name for all workloads: those that ship and those of the config file. */
+/** The name for the workloads that ship, without the optional ones, and those of the config file. */
 const ALL = 'all'
 
 export interface ChosenWorkloads {
@@ -30,12 +31,13 @@ export function chooseWorkloads(
   { config, workloads: available }: LoadedConfig,
 ): ChosenWorkloads {
   const named = names.length > 0 ? names : (setting ?? '').split(/[\s,]+/).filter(name => name !== '')
+  const all = available.filter(workload => !OPTIONAL_WORKLOADS.includes(workload))
   if (named.length === 0) {
     const own = config.workloads ?? []
-    return { workloads: own.length > 0 ? own : available, isOwn: own.length > 0 }
+    return { workloads: own.length > 0 ? own : all, isOwn: own.length > 0 }
   }
   const known = available.map(({ name }) => name)
-  if (named.includes(ALL) && !known.includes(ALL)) return { workloads: available, isOwn: false }
+  if (named.includes(ALL) && !known.includes(ALL)) return { workloads: all, isOwn: false }
   return {
     workloads: named.map(name => available[known.indexOf(nameAmong(known, name))]!),
     isOwn: false,

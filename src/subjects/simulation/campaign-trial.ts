@@ -4,7 +4,7 @@
  */
 import { readFileSync } from 'node:fs'
 import type { Finding } from '../../../checkers/contract.ts'
-import { WORKLOADS } from '../../../workloads/index.ts'
+import { BUILT_IN_WORKLOADS } from '../../../workloads/index.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { sourceStack } from '../../base/source-stack.ts'
 import { TrialError } from '../../base/trial-error.ts'
@@ -30,7 +30,7 @@ export async function createTrialRunner(
 ): Promise<(job: CampaignJob) => Promise<TrialSummary>> {
   const extra: readonly Workload[] =
     options.configFile === undefined ? [] : await loadConfiguredWorkloads(options.configFile)
-  const workloads = [...WORKLOADS, ...extra, ...own]
+  const workloads = [...BUILT_IN_WORKLOADS, ...extra, ...own]
   const findWorkload = (name: string): Workload => {
     const workload = workloads.find(candidate => candidate.name === name)
     if (workload === undefined)

@@ -7,7 +7,7 @@ import { createRequire } from 'node:module'
 import { resolve } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import type { Workload } from '../../../workloads/contract.ts'
-import { WORKLOADS } from '../../../workloads/index.ts'
+import { BUILT_IN_WORKLOADS } from '../../../workloads/index.ts'
 import { thrownAt } from '../../../workloads/user/scripts/thrown-at.ts'
 import { isInspected } from '../../base/debugging.ts'
 import { IS_COMPILED, programFile } from '../../base/package-folder.ts'
@@ -188,7 +188,7 @@ const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
 
 function checkWorkloads(workloads: readonly unknown[], refuse: (what: string, hint: string) => never): void {
-  const names = new Set(WORKLOADS.map(({ name }) => name))
+  const names = new Set(BUILT_IN_WORKLOADS.map(({ name }) => name))
   workloads.forEach((workload, index) => {
     const isWhole =
       isObject(workload) &&

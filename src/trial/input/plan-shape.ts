@@ -144,6 +144,9 @@ const OPERATIONS: Readonly<Record<PlanOperation['f'], Readonly<Record<string, Va
     late: isOptional(isCount),
   },
   transfer: { from: isText, to: isText, amount: isCount },
+  read: { topic: isText },
+  write: { topic: isText, value: isCount },
+  cas: { topic: isText, expected: isNullOr(isCount), value: isCount },
   'commit-offset': {
     group: isText,
     topic: isText,
