@@ -140,8 +140,10 @@ const backsOff: Rule = {
         const known = entry(clients(client), api, () => ({ last: exchange, hasty: 0 }))
         const { last } = known
         known.last = exchange
+        // The producer and the consumer of one process send equal requests, each with its own backoff and connection.
         const isSoon =
           last.server === server &&
+          last.connection === exchange.connection &&
           sentAt >= last.deliveredAt &&
           sentAt - last.sentAt < LEAST_JITTER * watch.setting.retryBackoffMs(client) * US_PER_MS
         const errorCode = isSoon ? errorIn(last.response!, isRetriable) : undefined
