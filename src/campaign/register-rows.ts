@@ -14,7 +14,7 @@ export const REGISTER_ROWS: readonly GuaranteeRow[] = [
       'A view that a consumer builds from the log lags behind it: a read from the view can miss a write that has ' +
       'completed, so it is not linearizable.',
     witnesses: ['nonlinearizable'],
-    search: { small: 'no-faults', operations: 4 },
+    search: { small: 'client-is-cut-off', operations: 4 },
     marks: [],
     expected: 'a stale read witnessed',
     mayBreak: true,

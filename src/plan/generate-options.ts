@@ -132,6 +132,7 @@ export type SmallPlan =
   | 'member-dies-after-work'
   | 'member-stalls-in-work'
   | 'worker-dies-with-leases'
+  | 'client-is-cut-off'
   | 'leader-clock-days-ahead'
 
 export interface GenerateOptions {

@@ -114,6 +114,9 @@ const OUTLINES: Readonly<Record<SmallPlan, Scenario['draw']>> = {
     ],
   ]),
   'member-stalls-in-work': (bounds, random) => drawStallInWork(bounds, random, 100),
+  'client-is-cut-off': outline(({ early, firstClient: target, long }) => [
+    [early, long.map(durationUs => ({ kind: 'partition', shape: 'one', direction: 'both', target, durationUs }))],
+  ]),
   'leader-clock-days-ahead': outline(({ on, focus, target, throughout }) => [
     [
       on({ kind: 'high-watermark', ...focus, asLeader: true }, 20),
