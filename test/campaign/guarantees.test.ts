@@ -44,7 +44,7 @@ async function outcomeOf(
 
 describe('the table', () => {
   it('names configurations, anomalies and claims that exist', () => {
-    expect(GUARANTEE_ROWS).toHaveLength(20)
+    expect(GUARANTEE_ROWS).toHaveLength(23)
     for (const { id, profile, witnesses, claim, expected, without } of GUARANTEE_ROWS) {
       expect(Object.keys(PROFILES), id).toContain(profile)
       for (const anomaly of [...witnesses, ...(without?.witnesses ?? [])])

@@ -166,6 +166,7 @@ export interface Setting {
   /** Whether the final read reached the end; absent: yes. Has no effect on a history without a final read. */
   readonly drained?: boolean
   readonly logStart?: { readonly [key: string]: number }
+  readonly expiredByClocks?: readonly string[]
   readonly limits?: Limits
   /** As for `trial check`: recorded elsewhere, and possibly read to the end by polls without a mark. */
   readonly isRecorded?: boolean
@@ -177,12 +178,13 @@ export function judge(
   operations: readonly Operation[],
   { config, drained = true, logStart = {}, isRecorded = false, isReadToEnd = false, ...setting }: Setting = {},
 ): CheckResult {
-  const { limits = {}, hasEqualValues = false } = setting
+  const { limits = {}, hasEqualValues = false, expiredByClocks = [] } = setting
   validateHistory(operations)
   return kafkaLogChecker.check(operations, {
     guarantees: guaranteesFor({ ...STRICT, ...config }),
     drained,
     logStart,
+    expiredByClocks,
     limits,
     isRecorded,
     isReadToEnd,

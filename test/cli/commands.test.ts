@@ -40,6 +40,8 @@ describe('trial list', () => {
     expect(workloads.stdout.split('\n').map(line => line.split(' ')[0])).toEqual([
       'name',
       ...WORKLOADS.map(({ name }) => name),
+      'register-log-reads',
+      'register-local-reads',
       '',
     ])
     expect((JSON.parse(defects.stdout) as { id: string }[]).map(({ id }) => id)).toEqual(DEFECTS.map(({ id }) => id))
@@ -183,6 +185,7 @@ describe('the choice of trials', () => {
       [...list, '--seeds', '2', 'offsets', 'speaker'],
       [...list, '--seeds', String(WORKLOADS.length + 1), 'all'],
       [...list, '--seeds', '3', '--config', 'bank.config.ts'],
+      [...list, '--seeds', '1', 'register-log-reads'],
     )
     const names = named.map(({ stdout }) => [...stdout.matchAll(/^\w+ ([\w-]+):/gm)].map(([, name]) => name))
     expect(names).toEqual([
@@ -190,6 +193,7 @@ describe('the choice of trials', () => {
       ['offsets', 'speaker'],
       [...WORKLOADS.map(({ name }) => name), 'speaker'],
       ['bank', 'offsets', 'bank'],
+      ['register-log-reads'],
     ])
   })
 })

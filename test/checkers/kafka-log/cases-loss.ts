@@ -192,6 +192,41 @@ export const LOSS_CASES: Cases = {
       },
     ],
   },
+  'expired-early': {
+    shows: [
+      {
+        name: 'an unread record lies below the log start of a topic that wrong clocks can expire',
+        history: h => h.sends('a b').drain('1:b'),
+        logStart: { [KEY]: 1 },
+        expiredByClocks: ['orders'],
+        counts: { 'expired-early': 1 },
+        allowed: ['expired-early'],
+        says: ['"logStart":1'],
+      },
+    ],
+    passes: [
+      {
+        name: 'a reader got it before it was deleted',
+        history: h => h.sends('a b').poll(2, '0:a').drain('1:b'),
+        logStart: { [KEY]: 1 },
+        expiredByClocks: ['orders'],
+      },
+      {
+        name: 'a loss above the log start is still a violation',
+        history: h => h.sends('a b').drain('1:b'),
+        expiredByClocks: ['orders'],
+        counts: { 'lost-write': 1 },
+      },
+    ],
+    indeterminate: [
+      {
+        name: 'the send was not acknowledged',
+        history: h => h.send(1, 'a', 'info').send(1, 'b', 1).drain('1:b'),
+        logStart: { [KEY]: 1 },
+        expiredByClocks: ['orders'],
+      },
+    ],
+  },
   'unconfirmed-loss': {
     shows: [
       {

@@ -15,7 +15,7 @@ import { campaign, expectValid, trial } from '../stores/projects.ts'
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
 const PARTS = ['witnesses', 'defect', 'billing', 'campaign', 'signals'] as const
-/** Of all 13 witnesses; of fewer, each must be seen. */
+/** Of all 15 witnesses; of fewer, each must be seen. */
 const MIN_SEEN = 8
 const MUST_BE_SEEN = ['acks-1', 'acks-all-min-1']
 const DEFECT = 'test/corpus/kip-101-truncation-to-high-watermark.trial.json'

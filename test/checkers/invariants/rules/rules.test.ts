@@ -1,6 +1,7 @@
 /** Tests every rule with messages that break it and with a near miss, and which trials the rules watch. */
 import { describe, expect, it } from 'vitest'
 import { RULE_BOOKS } from '../../../../checkers/invariants/rules/rule-books.ts'
+import { ErrorCode } from '../../../../src/kafka/protocol/errors.ts'
 import { readPlanFile } from '../../../../src/trial/input/plan-file.ts'
 import { runPlan } from '../../../../src/trial/run-plan.ts'
 import { produceConsume } from '../../../../workloads/produce-consume.ts'
@@ -23,6 +24,15 @@ describe('the rules', () => {
   it.each(RULES)('%s fires, and not for a near miss', (rule, checker, anomaly) => {
     expect(findingsOf(rule, true)).toMatchObject([{ checker, anomaly, status: 'bad' }])
     expect(findingsOf(rule, false)).toEqual([])
+  })
+
+  it('do not take two clients of one process for one that does not back off', () => {
+    const wire = Object.assign(new Wire(), { client: 'client-1' })
+    for (let attempt = 0; attempt < 12; attempt++) {
+      wire.connection = attempt % 2
+      wire.wait(45).exchange('EndTxn', {}, { errorCode: ErrorCode.CONCURRENT_TRANSACTIONS })
+    }
+    expect(wire.findings.filter(({ evidence }) => (evidence as { rule: string }).rule === 'backs-off')).toEqual([])
   })
 
   it('leave the requests of the stray client alone', () => {

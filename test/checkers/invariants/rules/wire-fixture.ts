@@ -23,6 +23,7 @@ export type RuleCase = (wire: Wire, isBad: boolean) => unknown
 export class Wire {
   /** The node that reports observations and serves requests, and the node that sends them. */
   server = 'node-1'
+  connection = 1
   client = 'node-2'
   isUnderWay = false
   private time = 0
@@ -87,7 +88,7 @@ export class Wire {
       apiVersion: max,
       clientId: null,
       correlationId: 0,
-      connection: 1,
+      connection: this.connection,
       client: this.client,
       server: this.server,
       port: api === 'QuorumFetch' ? CONTROLLER_PORT : BROKER_PORT,
