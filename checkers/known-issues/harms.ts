@@ -43,6 +43,8 @@ export const LOSS_OF_COMMITTED = [
   'torn-transaction',
   'wrong-total',
   'negative-balance',
+  // A register whose commands are the records of the log lacks a write.
+  'nonlinearizable',
   'missing-output',
   // A pipeline names its input by offset, and has then read two records at one offset.
   'duplicate-output',

@@ -18,7 +18,7 @@ describe('the catalogue', () => {
     const names = [...CHECKERS.map(({ name }) => name), 'defineService', 'trial-client']
     for (const { id, checker } of ANOMALIES) expect(names, id).toContain(checker)
     // Variants of a checker share its anomalies.
-    const variants = new Set(['at-least-once', 'at-most-once', 'committed-offsets'])
+    const variants = new Set(['at-least-once', 'at-most-once', 'committed-offsets', 'cas-register'])
     for (const { name } of CHECKERS.filter(one => !variants.has(one.name)))
       expect(
         ANOMALIES.some(({ checker }) => checker === name),

@@ -2,7 +2,6 @@
 import { describe, expect, it } from 'vitest'
 import { guaranteesFor } from '../../checkers/guarantees.ts'
 import { casRegisterChecker } from '../../checkers/linearizability/cas-register-checker.ts'
-import { storedPlans } from '../../src/campaign/stored-plans.ts'
 import type { OperationDraft } from '../../src/config/workload.ts'
 import type { History, Json, OperationType } from '../../src/history/operation.ts'
 import type { Fault } from '../../src/nemesis/fault.ts'
@@ -152,15 +151,15 @@ it.each<[string, Call[]]>([
 })
 
 it('a write that a known issue of Kafka loses is no violation of the register', NIGHTLY, async () => {
-  const lossy = storedPlans('zookeeper').get('last-replica-standing')!
-  const { clients } = planOf('a', { small: 'no-faults', metadata: 'zookeeper' })
-  const sends = lossy.operations.filter(one => one.f === 'send')
-  const where = { ...ONE, topic: lossy.topics[0]!.name }
+  const lossy = planOf('7', { small: 'last-replica-loses-power', metadata: 'zookeeper' })
+  // A view keeps a write that the log has lost, so the reader is cut off until the loss is over.
+  const faults = [...lossy.faults, { ...cutOff(0, 4_000_000), id: lossy.faults.length }]
   const operations = inTimeOrder([
-    ...sends.map(({ at, id }): OperationDraft => ({ ...where, at, f: 'write', value: id })),
-    { ...where, ...{ client: TWO.client }, at: lossy.timing.chaosUs, f: 'read' },
+    { ...TWO, at: 100_000, f: 'write', value: 1 },
+    { ...TWO, at: 150_000, f: 'write', value: 2 },
+    { ...ONE, at: 4_500_000, f: 'read' },
   ])
-  const plan = { ...lossy, workload: registerLogReads.name, clients, operations }
+  const plan = { ...lossy, faults, operations, timing: { ...lossy.timing, chaosUs: 5_000_000 } }
   const { findings } = await runAttributed(plan, registerLogReads, {})
   expect(findings.filter(({ anomaly }) => anomaly === 'nonlinearizable')).toMatchObject([{ status: 'known' }])
 })

@@ -221,7 +221,7 @@ export const LOSS_CASES: Cases = {
     indeterminate: [
       {
         name: 'the send was not acknowledged',
-        history: h => h.send(1, 'a', 'info').send(1, 'b', 1).drain('1:b'),
+        history: h => h.send(1, 'a', 'info').send(2, 'b', 1).drain('1:b'),
         logStart: { [KEY]: 1 },
         expiredByClocks: ['orders'],
       },
