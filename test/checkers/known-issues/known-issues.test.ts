@@ -166,7 +166,7 @@ describe('marked as known', () => {
   it('explains only anomalies of the catalogue', () => {
     const all = new Recorded().wrote(4).see(accepted).see(shrunk).renumbered().see(forgotten)
     const attributed = ANOMALIES.filter(({ id }) => all.issues({ anomaly: id }).length > 0).map(({ id }) => id)
-    expect(attributed).toHaveLength(29)
+    expect(attributed).toHaveLength(30)
     expect(attributed).not.toContain('invented-value')
     expect(attributed).not.toContain('aborted-read')
     expect(attributed).not.toContain('no-progress')
