@@ -41,7 +41,9 @@ function clusterWith(cluster: ClusterConfig, pinned: PinnedConfig): ClusterConfi
 function clientWith(client: ClientSpec, pinned: PinnedConfig): ClientSpec {
   if (client.kind === 'app') {
     const { withoutGroupMetadata: _, ...app } = client
-    const durability = defined({ acks: pinned.acks, enableIdempotence: pinned.idempotence })
+    const { acks } = { ...DEFAULT_PRODUCER_CONFIG, ...app.producer }
+    const isSame = (pinned.acks ?? acks) === acks
+    const durability = isSame ? {} : defined({ acks: pinned.acks, enableIdempotence: pinned.idempotence })
     const { transactionalId = null, ...producer } = { ...app.producer, ...durability }
     const { withoutGroupMetadata, transactionVersion } = pinned
     // Only the profiles of transactional applications fix one of these two settings.

@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { guaranteesFor } from '../../checkers/guarantees.ts'
 import { casRegisterChecker } from '../../checkers/linearizability/cas-register-checker.ts'
+import { GUARANTEE_PLANS } from '../../src/campaign/generated/guarantee-plans.ts'
 import type { OperationDraft } from '../../src/config/workload.ts'
 import type { History, Json, OperationType } from '../../src/history/operation.ts'
 import type { Fault } from '../../src/nemesis/fault.ts'
@@ -11,6 +12,7 @@ import type { Plan } from '../../src/plan/plan.ts'
 import { withProfile } from '../../src/plan/with-profile.ts'
 import { runAttributed } from '../../src/trial/attribution/attribute-findings.ts'
 import { runPlan } from '../../src/trial/run-plan.ts'
+import { replayToken, runTrials } from '../../src/vitest/index.ts'
 import { inTimeOrder } from '../../workloads/draft-parts.ts'
 import { registerLocalReads, registerLogReads } from '../../workloads/register.ts'
 import { STRICT } from '../checkers/history-fixture.ts'
@@ -166,4 +168,10 @@ it('a write that a known issue of Kafka loses is no violation of the register', 
 
 it.each(['a', 'b', 'c', 'd'])('the register with reads through the log is valid for seed %s', NIGHTLY, async seed => {
   expect((await runAttributed(planOf(seed, {}), registerLogReads, {})).verdict).toBe('valid')
+})
+
+it('a suite can name a register workload, and replay its token', NIGHTLY, async () => {
+  const options = { seeds: 1, seed: '1', configuration: 'safe', jobs: 1 } as const
+  expect(await runTrials({ ...options, workload: registerLogReads.name })).toMatchObject({ valid: 1 })
+  await replayToken(GUARANTEE_PLANS.kraft[registerLocalReads.name]!, { expect: 'invalid' })
 })
