@@ -173,5 +173,5 @@ it.each(['a', 'b', 'c', 'd'])('the register with reads through the log is valid 
 it('a suite can name a register workload, and replay its token', NIGHTLY, async () => {
   const options = { seeds: 1, seed: '1', configuration: 'safe', jobs: 1 } as const
   expect(await runTrials({ ...options, workload: registerLogReads.name })).toMatchObject({ valid: 1 })
-  await replayToken(GUARANTEE_PLANS.kraft[registerLocalReads.name]!, { expect: 'invalid' })
+  await replayToken(GUARANTEE_PLANS.kraft[registerLocalReads.name]!, { expect: 'nonlinearizable' })
 })
