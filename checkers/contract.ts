@@ -270,8 +270,8 @@ export interface CheckContext {
   readonly isHidden?: (key: string, offset: number) => boolean
   /** By partition, the offset below which retention, DeleteRecords or compaction may have removed records. */
   readonly logStart: { readonly [key: string]: number }
-  /** Topics whose records are too young for their retention, unless the wrong clocks of the trial make them old. */
-  readonly expiredByClocks?: readonly string[]
+  /** By partition, the offset from which only the wrong clocks of the trial explain `logStart`. */
+  readonly expiredByClocks?: { readonly [key: string]: number }
   /**
    * The history was recorded outside a trial, so the history is the only evidence of what was tested. What it does not
    * show leaves the verdict unknown. Absent: the history is of a trial.

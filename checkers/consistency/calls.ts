@@ -10,8 +10,17 @@ export type RecordedCall = {
   readonly value: Json
   /** The instance that got the request. Null: no instance listened. */
   readonly host: string | null
-  /** Only final reads have it. A round reads every key at every instance, and is overdue after the time to converge. */
-  readonly final?: { readonly round: number; readonly isOverdue: boolean }
+  /** Only final reads have it. */
+  readonly final?: FinalRound
+}
+
+/** A round reads every key at every instance. */
+export type FinalRound = {
+  readonly round: number
+  /** The time to converge is over. */
+  readonly isOverdue: boolean
+  /** The instances that should serve, but do not listen. Absent: none. */
+  readonly absent?: readonly string[]
 }
 
 export interface ApiCall extends RecordedCall {

@@ -69,7 +69,9 @@ export function checkCalls(calls: readonly ApiCall[], promise: ApiPromise, conte
   const searches = weak.length < consistency.length ? byKey(calls).map(own => search(own, model, context)) : []
   const all = weak.length === 0 ? [] : readsByKey(calls, promise)
   const checkable = all.filter(({ hasUniqueValues }) => hasUniqueValues)
-  const violations = checkable.flatMap(reads => findViolations(reads, weak).map(one => weakFinding(one, reads)))
+  const violations = checkable.flatMap(reads =>
+    reads.findViolations(weak, ({ isOverdue }) => isOverdue).map(one => weakFinding(one, reads)),
+  )
   const repeated = checkable.length < all.length ? `${weak.join(' and ')} needs unique values` : undefined
   return {
     findings: [...searches.flatMap(({ findings }) => findings), ...violations].sort(
@@ -77,14 +79,6 @@ export function checkCalls(calls: readonly ApiCall[], promise: ApiPromise, conte
     ),
     reason: searches.find(({ reason }) => reason !== undefined)?.reason ?? repeated,
   }
-}
-
-export function findViolations(reads: KeyReads, promised: readonly WeakConsistency[]): readonly Violation[] {
-  const unwritten = reads.findUnwritten()
-  if (unwritten !== undefined) return [unwritten]
-  return promised.flatMap(
-    one => (one === 'convergent' ? reads.findDivergence(round => round.isOverdue) : reads.findInSessions(one)) ?? [],
-  )
 }
 
 function weakFinding({ anomaly, read, against }: Violation, reads: KeyReads): CallFinding {
@@ -154,7 +148,12 @@ export function whyFinalReadsFail(calls: readonly ApiCall[], promise: ApiPromise
   const unread = byKey(finals).find(reads => (mustConverge ? !reads.every(isOk) : !reads.some(isOk)))
   if (unread !== undefined)
     return { text: `the final reads of key ${unread[0]!.key} kept failing`, calls: unread.filter(one => !isOk(one)) }
-  const keys = mustConverge ? readsByKey(calls, promise) : []
-  const [violation] = keys.flatMap(reads => reads.findDivergence(final => final.round === round) ?? [])
+  if (!mustConverge) return undefined
+  const absent = finals[0]?.final!.absent
+  if (absent !== undefined) return { text: `${absent.join(' and ')} did not listen for the final reads`, calls: [] }
+  const weak = promise.consistency.filter(one => one !== 'linearizable')
+  const violation = readsByKey(calls, promise)
+    .flatMap(reads => reads.findViolations(weak, final => final.round === round))
+    .find(({ anomaly }) => anomaly === 'not-converged')
   return violation && { text: 'the run ended before the instances had converged', calls: [violation.read] }
 }

@@ -6,7 +6,7 @@
 import { groupBy } from '../../src/base/group-by.ts'
 import { canonicalText } from '../linearizability/model.ts'
 import type { Json } from '../../src/history/operation.ts'
-import { type ApiCall, isOk, precedes } from './calls.ts'
+import { type ApiCall, type FinalRound, isOk, precedes } from './calls.ts'
 
 export const WEAK_ANOMALIES = {
   'read-your-writes': 'own-write-not-read',
@@ -15,6 +15,8 @@ export const WEAK_ANOMALIES = {
 } as const
 
 export type WeakConsistency = keyof typeof WEAK_ANOMALIES
+
+type SessionPromise = Exclude<WeakConsistency, 'convergent'>
 
 export interface Violation {
   readonly anomaly: (typeof WEAK_ANOMALIES)[WeakConsistency] | 'unwritten-value'
@@ -37,8 +39,10 @@ export class KeyReads {
   private readonly isSet: boolean
   /** Without the ones that have failed. */
   private readonly writes: readonly ApiCall[]
-  /** A register has at most one for each read. Undefined: no write explains a value of the read. */
-  private readonly sources: ReadonlyMap<ApiCall, readonly ApiCall[] | undefined>
+  /** A register has at most one for each read. */
+  private readonly sources = new Map<ApiCall, readonly ApiCall[]>()
+  /** The first read that has returned a value which nobody had written by then, or an element twice. */
+  private unwritten: ApiCall | undefined = undefined
 
   constructor(calls: readonly ApiCall[], type: 'register' | 'set') {
     this.isSet = type === 'set'
@@ -46,15 +50,14 @@ export class KeyReads {
     this.writes = calls.filter(({ f, completed }) => f !== 'read' && completed.type !== 'fail')
     const byValue = new Map(this.writes.map(write => [canonicalText(write.value), write]))
     this.hasUniqueValues = byValue.size === this.writes.length && !byValue.has('null')
-    const sourcesOf = ({ result = null, completed }: ApiCall) => {
-      if (result === null) return []
-      if (this.isSet && !Array.isArray(result)) return undefined
-      const values = this.isSet ? (result as readonly Json[]) : [result]
+    for (const read of this.reads) {
+      const { result = null, completed } = read
+      const values = result === null ? [] : this.isSet && Array.isArray(result) ? (result as readonly Json[]) : [result]
       const found = values.flatMap(value => byValue.get(canonicalText(value)) ?? [])
       const earlier = new Set(found.filter(({ invoked }) => invoked.index < completed.index))
-      return earlier.size === values.length ? [...earlier] : undefined
+      this.sources.set(read, [...earlier])
+      if (earlier.size < values.length || (this.isSet && values[0] === result)) this.unwritten ??= read
     }
-    this.sources = new Map(this.reads.map(read => [read, sourcesOf(read)]))
   }
 
   /** The writes whose values this read has returned. */
@@ -70,33 +73,50 @@ export class KeyReads {
     return this.writes.filter(write => precedes(write, read) && isMissed(write))
   }
 
-  /** The first read that has returned a value which nobody had written by then, or an element twice. */
-  findUnwritten(): Violation | undefined {
-    const read = this.reads.find(one => this.sources.get(one) === undefined)
-    return read && { anomaly: 'unwritten-value', read, against: [] }
+  /**
+   * At most one violation for each promise. One order of the writes must satisfy all promises together.
+   * @param isChecked selects the rounds of final reads
+   */
+  findViolations(promised: readonly WeakConsistency[], isChecked: (round: FinalRound) => boolean): Violation[] {
+    const order: Successors = new Map()
+    const { unwritten: read } = this
+    return [
+      ...(read === undefined ? [] : [{ anomaly: 'unwritten-value', read, against: [] } as const]),
+      ...promised.flatMap(one => (one === 'convergent' ? [] : (this.findInSessions(one, order) ?? []))),
+      ...(promised.includes('convergent') ? [this.findDivergence(isChecked, order) ?? []].flat() : []),
+    ]
   }
 
-  /** Checks read-your-writes or monotonic reads. Final reads belong to no session. */
-  findInSessions(consistency: Exclude<WeakConsistency, 'convergent'>): Violation | undefined {
-    const order: Successors = new Map()
+  /** Whether the promise has asked anything of a read. */
+  hasTested(promise: SessionPromise): boolean {
+    return this.demandsOf(promise).length > 0
+  }
+
+  /** Final reads belong to no session. */
+  private demandsOf(promise: SessionPromise): readonly (readonly [read: ApiCall, Demand])[] {
     const lastReads = new Map<number, ApiCall>()
-    for (const read of this.reads.filter(({ final }) => final === undefined)) {
+    return this.reads.flatMap(read => {
+      if (read.final !== undefined) return []
       const last = lastReads.get(read.caller)
       lastReads.set(read.caller, read)
       const demands: readonly Demand[] =
-        consistency === 'read-your-writes'
+        promise === 'read-your-writes'
           ? this.writes.filter(write => write.caller === read.caller && precedes(write, read)).map(write => [write])
           : (last === undefined ? [] : this.writesSeenBy(last)).map(write => [write, last!])
-      for (const demand of demands.toReversed()) {
-        const against = this.contradiction(read, demand, order)
-        if (against !== undefined) return { anomaly: WEAK_ANOMALIES[consistency], read, against }
-      }
+      return demands.toReversed().map(demand => [read, demand] as const)
+    })
+  }
+
+  private findInSessions(promise: SessionPromise, order: Successors): Violation | undefined {
+    for (const [read, demand] of this.demandsOf(promise)) {
+      const against = this.contradiction(read, demand, order)
+      if (against !== undefined) return { anomaly: WEAK_ANOMALIES[promise], read, against }
     }
     return undefined
   }
 
   /** The final reads of one round must agree, and reflect every acknowledged write. */
-  findDivergence(isChecked: (round: NonNullable<ApiCall['final']>) => boolean): Violation | undefined {
+  private findDivergence(isChecked: (round: FinalRound) => boolean, order: Successors): Violation | undefined {
     const finals = this.reads.filter(({ final }) => final !== undefined && isChecked(final))
     const stateOf = (read: ApiCall): string =>
       String(
@@ -107,7 +127,9 @@ export class KeyReads {
     for (const round of groupBy(finals, ({ final }) => final!.round).values())
       for (const read of round) {
         const other = this.writesMissedBy(read).at(-1) ?? round.find(one => stateOf(one) !== stateOf(read))
-        if (other !== undefined) return { anomaly: 'not-converged', read, against: [other] }
+        let against = other && [other]
+        for (const write of this.writes) if (precedes(write, read)) against ??= this.contradiction(read, [write], order)
+        if (against !== undefined) return { anomaly: 'not-converged', read, against }
       }
     return undefined
   }

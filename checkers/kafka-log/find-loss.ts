@@ -66,14 +66,14 @@ class LossFinder {
     for (const partition of scan.partitions.values()) {
       if (!scan.isJudged(partition.key)) continue
       const start = logStartOf(context, partition.key)
-      const isExpiredEarly = context.expiredByClocks?.includes(topicOf(partition.key)) === true
+      const earlyFrom = context.expiredByClocks?.[partition.key] ?? Infinity
       const { acknowledged } = partition
       for (let i = 0; i < acknowledged.length; i++) {
         const send = acknowledged.at(i)
         const offset = sends.offsets.at(send)
         if ((sends.flags[send]! & READ) !== 0) continue
         if (offset < start) {
-          if (isExpiredEarly) this.addExpired(partition, sends.record(send), start)
+          if (offset >= earlyFrom) this.addExpired(partition, sends.record(send), start)
           continue
         }
         // Only the drain can tell whether a record is at an offset that consumers must pass over.
@@ -244,7 +244,7 @@ function expiredEarly(story: Story, scan: Scan, key: string, send: SendRecord, l
     ),
     contradiction:
       `Record ${value} was younger than retention.ms; however, a broker computes the age of a record from its ` +
-      'timestamp and its own wall clock, and a clock was off by more than retention.ms.',
+      'timestamp and its own wall clock, and the clocks differed by more than retention.ms.',
     key,
     offset: send.offset,
   }

@@ -17,6 +17,10 @@ const OF_REPLICAS = new Set(['quorum-superset', 'candidate-completeness', 'log-d
 /** What compaction does to a record depends on all records after it. */
 const OF_COMPACTION = new Set(['lost-latest', 'tombstone-missed', 'wrong-compaction'])
 
+/** Such a finding names a partition too, but the loss of its records does not change the offset of a group. */
+const isOfGroupOffset = (finding: Finding): boolean =>
+  finding.anomaly === 'nonlinearizable' && evidenceOf(finding).group !== undefined
+
 /**
  * The detector reports the harm itself, such as a lost write to a znode, and nothing repairs it. Not for a mechanism
  * that can be harmless.
@@ -46,7 +50,7 @@ export const onRecords: Dependence = (finding, { key, offsets }, seen) =>
 /** Committed records were lost while the mechanism put them at risk (record-losses.ts), and the finding needs one. */
 export const onLostRecords: Dependence = (finding, mechanism, seen) => {
   const risk = seen.risks.get(mechanism)
-  if (risk === undefined) return false
+  if (risk === undefined || isOfGroupOffset(finding)) return false
   const time = timeOf(finding)
   if (OF_REPLICAS.has(finding.anomaly) && time <= risk.endedAt && includes(risk.offsets, finding.offset ?? -1))
     return true
@@ -61,6 +65,7 @@ export const onUnsafeCommit: Dependence = (finding, mechanism, seen) => onLostRe
 
 /** Two leaders wrote different records at the offsets of the mechanism, and the finding is about these offsets. */
 export const onDivergence: Dependence = (finding, mechanism, seen) => {
+  if (isOfGroupOffset(finding)) return false
   const { key, offsets } = mechanism
   const diverged = seen.facts.rewritten.of(key).filter(range => offsets !== undefined && overlap(range, offsets))
   return diverged.some(range => isAbout(finding, key, range, seen)) || onLostRecords(finding, mechanism, seen)

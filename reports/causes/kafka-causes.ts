@@ -29,10 +29,10 @@ export function kafkaCauses(run: FailedRun): Cause[] {
   if (finding.isUsers === true) return []
   if (finding.anomaly === 'writes-stopped') return [stopCause(plan, run.faults ?? [], finding)]
   if (finding.anomaly === 'expired-early') {
-    const text = 'A clock was off by more than retention.ms, so retention took a new record for an old one.'
+    const text = 'The clocks differed by more than retention.ms, so retention took a new record for an old one.'
     return [causeOf('retention-by-wrong-clock', text, {})]
   }
-  if (finding.anomaly === 'nonlinearizable' && plan.workload === 'register-local-reads') {
+  if (isOfLocalView(run)) {
     const text = 'A client reads from its own view of the log, which does not have the latest write yet.'
     return [causeOf('read-from-local-view', text, {})]
   }
@@ -141,4 +141,12 @@ function applicationCauses({ anomaly, checker }: Finding): Cause[] {
     default:
       return []
   }
+}
+
+/** If the configuration has lost a write, a read through the log would have missed it too. */
+function isOfLocalView(run: FailedRun): boolean {
+  const { finding, plan } = run
+  return (
+    finding?.anomaly === 'nonlinearizable' && plan.workload === 'register-local-reads' && lossCauses(run).length === 0
+  )
 }

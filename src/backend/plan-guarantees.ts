@@ -3,7 +3,7 @@ import type { Expiry } from '../../checkers/contract.ts'
 import type { GuaranteeConfig } from '../../checkers/guarantees.ts'
 import { DEFAULT_PRODUCER_CONFIG } from '../config/client.ts'
 import { partitionName } from '../base/partition-name.ts'
-import { usToMs } from '../base/time.ts'
+import type { Millis } from '../base/time.ts'
 import { brokersOf, controllersOf } from '../config/cluster.ts'
 import { resolveTopicConfig } from '../config/topic.ts'
 import { losesData, uncleanStops } from '../nemesis/fault.ts'
@@ -123,15 +123,15 @@ const expires = (plan: Plan, { name, configs }: Plan['topics'][number]): boolean
     ({ action }) => action.kind === 'alter-config' && action.topic === name && action.name.startsWith('retention.'),
   )
 
-/** The other topics, if the steps of clocks together can make a record look older than their retention. */
-export function expiredByClocks(plan: Plan): string[] {
-  const stepsMs = plan.faults.reduce((sum, { action }) => sum + ('stepMs' in action ? Math.abs(action.stepMs) : 0), 0)
-  const oldestMs = stepsMs + usToMs(plan.timing.chaosUs + plan.timing.settleUs)
-  const isReached = ({ configs }: Plan['topics'][number]): boolean => {
-    const retentionMs = Number(configs['retention.ms'] ?? plan.cluster.server.logRetentionMs)
-    return stepsMs > 0 && retentionMs >= 0 && retentionMs < oldestMs
-  }
-  return plan.topics.filter(topic => isReached(topic) && !expires(plan, topic)).map(({ name }) => name)
+/**
+ * Whether the wall clocks of the run have differed by more than the retention of a topic that keeps its records
+ * otherwise.
+ */
+export function expiresByClocks(plan: Plan, partition: string, clockSpanMs: Millis): boolean {
+  const topic = plan.topics.find(({ name }) => name === partition.slice(0, partition.lastIndexOf('-')))
+  if (topic === undefined || expires(plan, topic)) return false
+  const retentionMs = Number(topic.configs['retention.ms'] ?? plan.cluster.server.logRetentionMs)
+  return retentionMs >= 0 && retentionMs < clockSpanMs
 }
 
 /**
@@ -143,10 +143,7 @@ export function permittedLogStart(
   plan: Plan,
   logStart: { readonly [key: string]: number },
 ): { readonly [key: string]: number } {
-  const early = expiredByClocks(plan)
-  const keepsAll = new Set(
-    plan.topics.filter(topic => !expires(plan, topic) && !early.includes(topic.name)).map(({ name }) => name),
-  )
+  const keepsAll = new Set(plan.topics.filter(topic => !expires(plan, topic)).map(({ name }) => name))
   const deletable = new Map<string, number>()
   for (const operation of plan.operations) {
     if (operation.f !== 'delete-records') continue

@@ -77,6 +77,13 @@ export class Simulation {
     return [...this.machines_.values()].map(({ clock }) => clock.range)
   }
 
+  /** From the earliest to the latest time that any wall clock has shown, without the steps that all took together. */
+  get clockSpanMs(): Millis {
+    const ranges = this.clockRanges
+    const span = Math.max(...ranges.map(({ until }) => until)) - Math.min(...ranges.map(({ from }) => from))
+    return span - Math.abs(this.clockStepMs)
+  }
+
   /** Steps the wall clocks of all machines, also of those that are added later. */
   stepClocks(ms: Millis): void {
     this.clockStepMs += ms

@@ -21,7 +21,7 @@ import { brokenValueMarks } from './coverage/faults-at-work.ts'
 import { withClientHints } from './users/client-hints.ts'
 import { ownErrors } from './own-errors.ts'
 import { requestedChanges } from '../../workloads/clients/requested-changes.ts'
-import { expiredByClocks, expiryOf, permittedLogStart } from '../backend/plan-guarantees.ts'
+import { expiresByClocks, expiryOf, permittedLogStart } from '../backend/plan-guarantees.ts'
 import type { RunningTrial } from './running-trial.ts'
 import { seenBreaches } from './users/seen-breaches.ts'
 import type { TrialResult } from './trial-result.ts'
@@ -47,12 +47,10 @@ export function checkFailedStart({ plan, checkers, invariants, simulation, guara
 
 export function checkTrial(trial: RunningTrial, recovery: Recovery): CheckResult[] {
   const { plan, workload, checkers, guarantees, invariants, recorder, outside, clientEvents } = trial
-  const withChanges = { ...plan, operations: [...plan.operations, ...requestedChanges(outside)] }
   const context: CheckContext = {
     guarantees,
     drained: recovery.drain?.complete === true,
-    logStart: permittedLogStart(withChanges, recovery.drain?.logStart ?? {}),
-    expiredByClocks: expiredByClocks(withChanges),
+    ...logStartsOf(trial, recovery),
     expiry: expiryOf(plan),
   }
   const results = [...checkHistory(trial, context), ...invariants.results()]
@@ -72,6 +70,16 @@ export function checkTrial(trial: RunningTrial, recovery: Recovery): CheckResult
   const reason = trial.driver.whyUnchecked
   if (reason !== undefined) liveness.push(unknown(workload.name, reason))
   return [...results, ...liveness]
+}
+
+function logStartsOf({ plan, outside, simulation }: RunningTrial, { drain }: Recovery) {
+  const withChanges = { ...plan, operations: [...plan.operations, ...requestedChanges(outside)] }
+  const permitted = permittedLogStart(withChanges, drain?.logStart ?? {})
+  const early = Object.keys(permitted).filter(key => expiresByClocks(withChanges, key, simulation.clockSpanMs))
+  return {
+    logStart: { ...permitted, ...Object.fromEntries(early.map(key => [key, drain!.logStart[key]!])) },
+    expiredByClocks: Object.fromEntries(early.map(key => [key, permitted[key]!])),
+  }
 }
 
 function unknown(checker: string, reason: string): CheckResult {

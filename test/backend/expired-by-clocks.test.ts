@@ -1,6 +1,6 @@
 /** Tests when a wrong clock excuses records that retention has deleted. */
 import { expect, it } from 'vitest'
-import { expiredByClocks, permittedLogStart } from '../../src/backend/plan-guarantees.ts'
+import { expiresByClocks } from '../../src/backend/plan-guarantees.ts'
 import { storedPlans } from '../../src/campaign/stored-plans.ts'
 import type { Plan } from '../../src/plan/plan.ts'
 import { runPlan } from '../../src/trial/run-plan.ts'
@@ -19,20 +19,13 @@ const planWith = (days: readonly number[], configs = {}): Plan => ({
 })
 
 it.each([
-  [[], {}, false],
-  [[6], {}, false],
-  [[8], {}, true],
-  [[4, -4], {}, true],
-  [[8], { 'retention.ms': '-1' }, false],
-  [[2], { 'retention.ms': String(DAY_MS) }, true],
-])('steps of %j days, with the settings %j, may expire records: %s', (days, configs, expires) => {
-  const plan = planWith(days, configs)
-  expect(expiredByClocks(plan)).toEqual(expires ? ['orders'] : [])
-  expect(permittedLogStart(plan, { 'orders-0': 3 })).toEqual({ 'orders-0': expires ? 3 : 0 })
-})
-
-it('records that a short retention deletes are not early', () => {
-  expect(expiredByClocks(planWith([8], { 'retention.ms': '1000' }))).toEqual([])
+  [6, {}, false],
+  [8, {}, true],
+  [8, { 'retention.ms': '-1' }, false],
+  [2, { 'retention.ms': String(DAY_MS) }, true],
+  [8, { 'retention.ms': '1000' }, false],
+])('clocks that differ by %j days, with the settings %j, expire records early: %s', (days, configs, expires) => {
+  expect(expiresByClocks(planWith([], configs), 'orders-0', days * DAY_MS)).toBe(expires)
 })
 
 it.each([

@@ -166,7 +166,7 @@ export interface Setting {
   /** Whether the final read reached the end; absent: yes. Has no effect on a history without a final read. */
   readonly drained?: boolean
   readonly logStart?: { readonly [key: string]: number }
-  readonly expiredByClocks?: readonly string[]
+  readonly expiredByClocks?: { readonly [key: string]: number }
   readonly limits?: Limits
   /** As for `trial check`: recorded elsewhere, and possibly read to the end by polls without a mark. */
   readonly isRecorded?: boolean
@@ -178,7 +178,7 @@ export function judge(
   operations: readonly Operation[],
   { config, drained = true, logStart = {}, isRecorded = false, isReadToEnd = false, ...setting }: Setting = {},
 ): CheckResult {
-  const { limits = {}, hasEqualValues = false, expiredByClocks = [] } = setting
+  const { limits = {}, hasEqualValues = false, expiredByClocks = {} } = setting
   validateHistory(operations)
   return kafkaLogChecker.check(operations, {
     guarantees: guaranteesFor({ ...STRICT, ...config }),

@@ -86,9 +86,9 @@ export function* runRegisterClient(context: ClientContext, reads: RegisterReads)
   const producer = new RecordedProducer({ ...context, spec: { host: spec.host, kind: 'producer', config } }, payload)
   const consumer = new Consumer(env, {
     ...DEFAULT_CONSUMER_CONFIG,
-    clientId: spec.host,
     ...spec.config,
     ...spec.consumer,
+    clientId: `${spec.host}-view`,
   })
   const view = new View()
   const nameOf: NameOf = record => valueOf(record, payload)

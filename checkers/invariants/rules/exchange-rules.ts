@@ -132,18 +132,17 @@ const backsOff: Rule = {
   id: 'backs-off',
   says: 'A client waits for retry.backoff.ms before it repeats a request that a broker has refused',
   watch(watch, broke) {
-    const clients = watch.perProcess(() => new Map<Api, { last: Exchange; hasty: number }>())
+    const clients = watch.perProcess(() => new Map<string, { last: Exchange; hasty: number }>())
     watch.each(
       'delivered',
       (exchange, api) => {
         const { client, server, sentAt, request } = exchange
-        const known = entry(clients(client), api, () => ({ last: exchange, hasty: 0 }))
+        // The producer and the consumer of one process may send equal requests, each with its own backoff.
+        const known = entry(clients(client), `${exchange.clientId} ${api}`, () => ({ last: exchange, hasty: 0 }))
         const { last } = known
         known.last = exchange
-        // The producer and the consumer of one process send equal requests, each with its own backoff and connection.
         const isSoon =
           last.server === server &&
-          last.connection === exchange.connection &&
           sentAt >= last.deliveredAt &&
           sentAt - last.sentAt < LEAST_JITTER * watch.setting.retryBackoffMs(client) * US_PER_MS
         const errorCode = isSoon ? errorIn(last.response!, isRetriable) : undefined

@@ -14,7 +14,7 @@ export interface ApiInvocation<Argument = any> {
   readonly id: number
   /** The number of the caller, from 1. The final reads have 0. */
   readonly caller: number
-  /** What this caller remembers between its calls, such as a cookie or an offset. It begins as `{}`. */
+  /** What this caller remembers between its calls, such as an offset. It begins as `{}`. */
   readonly session: Record<string, any>
   /** What all callers remember together, such as the ids that the service has generated. It begins as `{}`. */
   readonly shared: Record<string, any>
@@ -89,7 +89,7 @@ export interface ApiDefinition {
    */
   readonly callers?: number
   /**
-   * True: the load balancer sends the requests of a caller to one instance, until instances come or go.
+   * True: the load balancer sends the requests of a caller to one instance, for as long as that process listens.
    * @default false
    */
   readonly sticky?: boolean

@@ -12,6 +12,7 @@ import { checkFields } from '../definition/unknown-fields.ts'
 import { checkTarget } from '../requests/problems.ts'
 import type { ApiDefinition } from './definition.ts'
 import { apiOf, type ServiceApi } from './service-api.ts'
+import { hasOnlyCalls } from '../definition/checks.ts'
 
 const LIMITS = { callers: 20, timeoutMs: 60_000, convergesWithinMs: 400_000 } as const
 const FIELDS = ['model', 'consistency', 'operations', 'keys', 'sticky', 'service', 'port', ...Object.keys(LIMITS)]
@@ -22,6 +23,11 @@ export function checkApi(definition: ServiceDefinition, refuse: Refuse): void {
   if (api === undefined) return
   checkFields(api, FIELDS, ' in `api`', refuse)
   checkTarget(api, definition, ' in `api`', refuse)
+  if (hasOnlyCalls(definition) && (definition.defaultCheck === true || definition.sinks !== undefined))
+    refuse(
+      'asks for the default check, but has only the calls of `api`, which that check does not follow',
+      'add `feeds` or `requests`, or leave out `sinks` and `defaultCheck`',
+    )
   const wrong = (field: keyof ApiDefinition, hint: string) => refuse(`has api.${field}: ${shown(api[field])}`, hint)
   const { consistency, keys = ['a'], sticky = false, operations } = api
   const model = typeof api.model === 'string' ? MODELS[api.model] : api.model

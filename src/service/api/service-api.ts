@@ -16,6 +16,7 @@ import { checkHeaders } from '../requests/problems.ts'
 import { checkFields } from '../definition/unknown-fields.ts'
 import { FIRST_ID } from '../traces.ts'
 import type { ApiDefinition, ApiInvocation, ApiResponse } from './definition.ts'
+import { MASKED } from '../input/response-references.ts'
 
 /** A call as the plan stores it. The route of its request is the name of its operation. */
 export interface StoredCall {
@@ -104,6 +105,11 @@ export class ServiceApi implements ApiPromise {
     const { path, headers = {}, body = null, method = body === null ? 'GET' : 'POST' } = request
     const message = this.ofUser(`the \`request\` of ${f}`, () => requestOf({ method, path, headers }, call.id, body))
     checkHeaders(message.headers, ` in the request of ${f}`, this.refuse)
+    if (MASKED.test(JSON.stringify([path, headers, body])))
+      this.refuse(
+        `has a \`request\` of ${f} that sends back a header of a real process, which is masked as a possible credential`,
+        'take the value from a field of the body, or from the header `location` or `etag`',
+      )
     return message
   }
 

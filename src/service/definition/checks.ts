@@ -5,7 +5,7 @@ type Checks = Pick<ServiceDefinition, 'check' | 'defaultCheck' | 'sinks' | 'api'
   Partial<Pick<ServiceDefinition, 'feeds'>>
 
 /** The calls of an API need no side effect, so the default check needs other input. */
-const hasOnlyCalls = ({ api, feeds = [], requests = [], entities = [] }: Checks): boolean =>
+export const hasOnlyCalls = ({ api, feeds = [], requests = [], entities = [] }: Checks): boolean =>
   api !== undefined && entities.length === 0 && [...feeds, ...requests].every(({ checked }) => checked === false)
 
 export const usesDefaultCheck = (definition: Checks): boolean =>

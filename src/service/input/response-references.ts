@@ -41,7 +41,7 @@ export function fromResponse(step: string, field: string): string {
 export const referencesIn = (text: string): readonly string[] => [...text.matchAll(REFERENCES)].map(match => match[1]!)
 
 /** Stands for a header in the response of a real process. */
-const MASKED = /\[masked:[a-z]+/
+export const MASKED = /\[masked:[a-z]+/
 
 /** @throws TrialError('config') if a response lacks a field, or has it masked */
 export function resolveReferences<T>(data: T, responses: ReadonlyMap<string, StepResponse>): T {

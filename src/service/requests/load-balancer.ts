@@ -35,14 +35,10 @@ class LoadBalancer {
     return [...this.listeners].filter(one => one.program === program && one.port === port && one.env.isAlive)
   }
 
-  /**
-   * @param instance chooses among the instances, which otherwise take turns
-   * @returns undefined while no instance is up
-   */
-  next(program: string, route: string, port?: number, instance?: number): Listener | undefined {
+  /** Undefined while no instance is up. */
+  next(program: string, route: string, port?: number): Listener | undefined {
     const up = this.up(program, route, port)
     if (up.length === 0) return undefined
-    if (instance !== undefined) return up.toSorted((a, b) => (a.env.node < b.env.node ? -1 : 1))[instance % up.length]
     const turn = this.turns.get(program) ?? 0
     this.turns.set(program, turn + 1)
     return up[turn % up.length]

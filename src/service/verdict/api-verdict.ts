@@ -9,14 +9,18 @@ import {
 } from '../../../checkers/consistency/check-calls.ts'
 import type { ApiCounts, CheckContext } from '../../../checkers/contract.ts'
 import { describeCall } from '../../../checkers/linearizability/model.ts'
-import { optionalKey, type ReadonlyOutside } from '../../../workloads/outside.ts'
+import { optionalKey, OutsideKey, type ReadonlyOutside } from '../../../workloads/outside.ts'
 import { shortened } from '../../base/shortened.ts'
 import type { ServiceApi } from '../api/service-api.ts'
 import { sentRequests } from '../requests/sent-requests.ts'
 import type { DefaultVerdict } from './default-verdict.ts'
+import { shownBody } from '../shown-body.ts'
 
 /** The calls of the baseline. Absent for real processes, whose runs begin with a baseline of their own. */
 export const BASELINE_CALLS = optionalKey<readonly ApiCall[]>('service-baseline-calls')
+
+/** The operations whose `request` has skipped a call of the plan. */
+export const SKIPPED_CALLS = new OutsideKey('service-skipped-calls', () => new Set<string>())
 
 const MAX_SHOWN = 300
 
@@ -27,14 +31,21 @@ export function withApiVerdict(
   calls: readonly ApiCall[] | undefined,
   { context, outside }: { readonly context: CheckContext; readonly outside: ReadonlyOutside },
 ): DefaultVerdict {
-  if (api === undefined || !calls?.length) return verdict
+  if (api === undefined || calls === undefined) return verdict
   const baseline = BASELINE_CALLS.in(outside) ?? []
+  const skipped = whySkipped([...calls, ...baseline], outside)
+  if (calls.length === 0) return skipped === undefined ? verdict : { ...verdict, incomplete: { reason: skipped } }
   const misread = whyMisread(api, [calls, baseline], outside)
   const { findings = [], reason = misread } = misread
     ? {}
     : api.ofUser('the model', () => checkCalls(calls, api, context))
   const unknown =
-    reason ?? whyNeverOk(api, calls, baseline, outside) ?? whyOneSided(api, calls) ?? whyNotFinal(api, calls, outside)
+    reason ??
+    whyNeverOk(api, calls, baseline, outside) ??
+    whyOneSided(api, calls) ??
+    skipped ??
+    whyUntested(api, [calls, baseline], outside) ??
+    whyNotFinal(api, calls, outside)
   return {
     ...verdict,
     findings: [...verdict.findings, ...findings],
@@ -65,6 +76,24 @@ function whyNeverOk(
   return undefined
 }
 
+function whySkipped(calls: readonly ApiCall[], outside: ReadonlyOutside): string | undefined {
+  const f = [...SKIPPED_CALLS.in(outside)].find(one => !calls.some(call => call.f === one && !call.final))
+  return f && `no ${f} was sent, because its \`request\` has skipped every call`
+}
+
+/** The reads that a promise is about may be just the ones that fail, as when the service refuses the session's token. */
+function whyUntested(api: ServiceApi, runs: readonly (readonly ApiCall[])[], outside: ReadonlyOutside) {
+  const keys = runs.flatMap(calls => readsByKey(calls, api))
+  const promise = api.consistency.find(
+    one => one !== 'linearizable' && one !== 'convergent' && !keys.some(reads => reads.hasTested(one)),
+  )
+  const failed = runs[0]!.filter(call => call.f === 'read' && !isOk(call))
+  return promise && `no read that would test ${promise} has succeeded${lastResponse(failed, outside)}`
+}
+
+const lastResponse = (failed: readonly ApiCall[], outside: ReadonlyOutside): string =>
+  failed.length === 0 ? '' : `; the last one got ${responseText(failed, outside)}`
+
 /** Only a round that was overdue, or the last one, has to succeed. */
 function whyNotFinal(api: ServiceApi, calls: readonly ApiCall[], outside: ReadonlyOutside): string | undefined {
   const finals = calls.flatMap(({ final }) => final ?? [])
@@ -72,7 +101,7 @@ function whyNotFinal(api: ServiceApi, calls: readonly ApiCall[], outside: Readon
     return 'no final read was made, so convergence is not known; `request` of read must work with an empty `session`'
   for (const { round } of [...finals.filter(({ isOverdue }) => isOverdue), ...finals.slice(-1)]) {
     const failure = whyFinalReadsFail(calls, api, round)
-    if (failure) return `after the faults, ${failure.text}; the last one got ${responseText(failure.calls, outside)}`
+    if (failure) return `after the faults, ${failure.text}${lastResponse(failure.calls, outside)}`
   }
   return undefined
 }
@@ -107,5 +136,5 @@ function responseText(calls: readonly ApiCall[], outside: ReadonlyOutside): stri
   const { id, completed } = calls.findLast(({ host }) => host !== null) ?? calls.at(-1)!
   const response = sentRequests(outside).find(request => request.id === id)?.response
   if (response === undefined) return `no response (${completed.error})`
-  return shortened(`${response.status} ${response.body}`.replace(/\s+/g, ' ').trim(), MAX_SHOWN)
+  return shortened(`${response.status} ${shownBody(response)}`.replace(/\s+/g, ' ').trim(), MAX_SHOWN)
 }

@@ -12,10 +12,12 @@ import { storedCall } from '../api/draw-calls.ts'
 import { apiOf, type CallOperation, FIRST_FINAL_ID, isCall, type ServiceApi } from '../api/service-api.ts'
 import type { ServiceDefinition } from '../definition/definition.ts'
 import { TRIAL_FEEDS } from '../feeds/trial-feeds.ts'
-import { API_ROUTE, LOAD_BALANCER } from '../requests/load-balancer.ts'
+import { API_ROUTE, type Listener, LOAD_BALANCER } from '../requests/load-balancer.ts'
 import { FIRST_ID } from '../traces.ts'
 import { Caller } from './caller.ts'
 import { EXPERIMENT_STATE } from './experiment-state.ts'
+import { IssuedCredentials } from '../api/issued-credentials.ts'
+import { SKIPPED_CALLS } from '../verdict/api-verdict.ts'
 
 const DEFAULT_TIMEOUT_MS = 5_000
 /** Final reads that race with the end of a fault would replace the calls of a failure when it is shrunk. */
@@ -28,6 +30,8 @@ const CALLERS = new OutsideKey('service-api-callers', () => ({
   shared: {} as ApiInvocation['shared'],
   /** Their part of the history, which a client cannot read. */
   history: [] as Operation[],
+  lastListeners: new Map<number, Listener | undefined>(),
+  credentials: new IssuedCredentials(),
   rounds: 0,
   finalReads: 0,
 }))
@@ -105,11 +109,10 @@ export class ApiCallers {
         .up(service, API_ROUTE, port)
         .map(listener => listener.env.node)
       // An instance that is about to start may be the one that has lost its state.
-      const areAllUp =
-        orchestrator.inDeploy.length === 0 && hosts.every(host => up.includes(host) || !orchestrator.isServing(host))
+      const absent = hosts.filter(host => !up.includes(host) && orchestrator.isServing(host))
       const isOverdue = env.now() >= dueAt
-      if (areAllUp || isOverdue) {
-        const final = { round: ++state.rounds, isOverdue }
+      if ((orchestrator.inDeploy.length === 0 && absent.length === 0) || isOverdue) {
+        const final = { round: ++state.rounds, isOverdue, ...(absent.length > 0 && { absent }) }
         const instances = Array.from({ length: Math.max(1, up.length) }, (_, instance) => instance)
         const reads = instances.flatMap(instance =>
           api.keys.flatMap(key => api.finalReads.map(f => ({ caller: 0, f, key, value: null, instance, final }))),
@@ -127,25 +130,38 @@ export class ApiCallers {
   private *send({ id, instance, ...recorded }: PlannedCall): Task<void> {
     const { api, state } = this
     const { caller, f, key, value } = recorded
+    const { timeoutMs = DEFAULT_TIMEOUT_MS, service = this.definition.name, port } = api.definition
+    // A request that was made before this wait would use what the callers knew long before its invocation.
+    yield* this.caller.listeners(service, API_ROUTE, port)
     if (caller === 0 || !state.sessions.has(caller)) state.sessions.set(caller, {})
     const [session, { shared }] = [state.sessions.get(caller)!, state]
     // The user's functions may change the value, and the history must keep it.
     const call = { key, value: structuredClone(value), id, caller, session, shared }
     const message = api.requestOf(f, call)
-    if (message === undefined) return
-    const { timeoutMs = DEFAULT_TIMEOUT_MS, ...target } = api.definition
+    if (message === undefined) return void (caller > 0 && SKIPPED_CALLS.of(this.context.outside).add(f))
+    state.credentials.keep(value)
     const operation = { id: id - FIRST_ID, route: f }
-    const outcome = yield* this.caller.send(operation, { ...target, checked: false }, () => message, {
-      instance,
+    const outcome = yield* this.caller.send(operation, { ...api.definition, checked: false }, () => message, {
       timeoutMs,
+      choose: listeners => this.choose(listeners, caller, instance),
       extra: host => ({ call: { ...recorded, host } }),
       completionOf: got => {
-        let completion: ReturnType<ServiceApi['completionOf']> = { type: 'info' }
+        let completion = { type: 'info' } as ReturnType<ServiceApi['completionOf']>
         TRIAL_FEEDS.in(this.context.outside)!.guarded(() => (completion = api.completionOf(f, call, got)))
-        return completion
+        if (completion.type !== 'ok' || typeof got === 'string') return completion
+        return { ...completion, result: state.credentials.hide(completion.result, got.body) }
       },
     })
     if (outcome !== undefined) yield* outcome.wait()
+  }
+
+  private choose(listeners: readonly Listener[], caller: number, instance: number): Listener | undefined {
+    const { lastListeners } = this.state
+    const last = lastListeners.get(caller)
+    if (this.api.definition.sticky === true && caller > 0 && last && listeners.includes(last)) return last
+    const chosen = listeners.toSorted((a, b) => (a.env.node < b.env.node ? -1 : 1))[instance % listeners.length]
+    lastListeners.set(caller, chosen)
+    return chosen
   }
 }
 

@@ -21,8 +21,8 @@ const LOOK_EVERY_US = msToUs(50)
 
 /** What differs for a call of the service's API. */
 interface CallOptions {
-  readonly instance: number
   readonly timeoutMs: number
+  choose(listeners: readonly Listener[]): Listener | undefined
   /** Further fields in the history. */
   extra(host: string | null): { readonly [field: string]: Json }
   completionOf(outcome: Outcome): Completion
@@ -52,18 +52,15 @@ export class Caller {
     makeMessage: () => RequestMessage,
     call?: CallOptions,
   ): Task<Future<Outcome> | undefined> {
-    const { env, outside, recorder, settleUs } = this.context
+    const { env, outside, recorder } = this.context
     const [balancer, sent] = [LOAD_BALANCER.of(outside), SENT_REQUESTS.of(outside)]
     const { route } = operation
     const balanced = call === undefined ? route : API_ROUTE
-    const deadline = env.now() + (this.absent.has(balanced) ? 0 : Math.min(MAX_WAIT_US, settleUs / 2))
-    let to: Listener | undefined
-    while (!(to = balancer.next(service, balanced, port, call?.instance)) && env.now() < deadline)
-      yield* env.sleep(LOOK_EVERY_US).wait()
+    const listeners = yield* this.listeners(service, balanced, port)
+    const to = call === undefined ? balancer.next(service, route, port) : call.choose(listeners)
     const id = FIRST_ID + operation.id
     const invoked = recorder.invoke('request', [route, id], call?.extra(to?.env.node ?? null))
     if (to === undefined) {
-      this.absent.add(balanced)
       invoked.fail(NO_LISTENER)
       return undefined
     }
@@ -98,6 +95,16 @@ export class Caller {
       invoked.ok([route, id, status, ...(completion.result === undefined ? [] : [completion.result])])
     })
     return outcome
+  }
+
+  /** Waits until an instance listens. @returns none if that takes too long */
+  *listeners(service: string, route: string, port: number | undefined): Task<readonly Listener[]> {
+    const { env, outside, settleUs } = this.context
+    const up = () => LOAD_BALANCER.of(outside).up(service, route, port)
+    const deadline = env.now() + (this.absent.has(route) ? 0 : Math.min(MAX_WAIT_US, settleUs / 2))
+    while (up().length === 0 && env.now() < deadline) yield* env.sleep(LOOK_EVERY_US).wait()
+    if (up().length === 0) this.absent.add(route)
+    return up()
   }
 
   /** Shrinking may leave only calls of the API. */

@@ -2,13 +2,14 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { type ApiCall, callsIn, isOk, precedes } from '../../../checkers/consistency/calls.ts'
-import { findViolations, stalenessOf } from '../../../checkers/consistency/check-calls.ts'
+import { stalenessOf } from '../../../checkers/consistency/check-calls.ts'
 import { KeyReads, type WeakConsistency } from '../../../checkers/consistency/weak-consistency.ts'
 import { MODELS } from '../../../checkers/linearizability/models.ts'
 import type { Json, Operation, OperationType } from '../../../src/history/operation.ts'
 import { itScaled } from '../../long.ts'
 
 type DataType = 'register' | 'set'
+type Promises = readonly WeakConsistency[]
 type Event = readonly [caller: number, type: OperationType, f?: string, value?: Json]
 
 const FINAL = { round: 1, isOverdue: true }
@@ -62,7 +63,7 @@ function* permutations<T>(items: readonly T[]): Generator<readonly T[]> {
 }
 
 /** Each read shows some writes: the elements of a set, or all writes up to the value of a register. */
-function holdsByDefinition(calls: readonly ApiCall[], type: DataType, promise: WeakConsistency): boolean {
+function holdsByDefinition(calls: readonly ApiCall[], type: DataType, promised: Promises): boolean {
   const writes = calls.filter(({ f, completed }) => f !== 'read' && completed.type !== 'fail')
   const reads = calls.filter(call => call.f === 'read' && isOk(call))
   const valuesOf = ({ result }: ApiCall) => [result ?? []].flat() as Json[]
@@ -79,16 +80,18 @@ function holdsByDefinition(calls: readonly ApiCall[], type: DataType, promise: W
     const shows = (read: ApiCall, all: readonly ApiCall[]) => all.every(write => shownBy(read).includes(write))
     const before = (read: ApiCall, all: readonly ApiCall[]) =>
       all.filter(call => call.caller === read.caller && precedes(call, read))
-    if (promise === 'convergent')
-      return finals.every(read => shows(read, [...writes.filter(isOk), ...finals.flatMap(shownBy)]))
-    return ofSessions.every(read =>
-      shows(read, promise === 'read-your-writes' ? before(read, writes) : before(read, reads).flatMap(shownBy)),
+    return promised.every(promise =>
+      promise === 'convergent'
+        ? finals.every(read => shows(read, [...writes.filter(isOk), ...finals.flatMap(shownBy)]))
+        : ofSessions.every(read =>
+            shows(read, promise === 'read-your-writes' ? before(read, writes) : before(read, reads).flatMap(shownBy)),
+          ),
     )
   })
 }
 
-const violationsIn = (calls: readonly ApiCall[], type: DataType, promise: WeakConsistency) =>
-  findViolations(new KeyReads(calls, type), [promise])
+const violationsIn = (calls: readonly ApiCall[], type: DataType, ...promised: Promises) =>
+  new KeyReads(calls, type).findViolations(promised, () => true)
 
 describe.each(['register', 'set'] as const)('a %s', type => {
   describe.each([
@@ -101,12 +104,22 @@ describe.each(['register', 'set'] as const)('a %s', type => {
       const agrees = fc.property(histories(type), calls => {
         const [violation] = violationsIn(calls, type, promise)
         seen.push(violation?.anomaly ?? 'valid')
-        expect(violation === undefined).toBe(holdsByDefinition(calls, type, promise))
+        expect(violation === undefined).toBe(holdsByDefinition(calls, type, [promise]))
       })
       fc.assert(agrees, { numRuns })
       expect(new Set(seen)).toEqual(new Set(['valid', anomaly, 'unwritten-value']))
     }),
   )
+})
+
+itScaled('checks several promises against one order of the writes', 5_000, numRuns => {
+  const promises = fc.subarray<WeakConsistency>(['read-your-writes', 'monotonic-reads', 'convergent'], { minLength: 2 })
+  const agrees = fc.property(histories('register'), promises, (calls, promised) => {
+    expect(violationsIn(calls, 'register', ...promised).length === 0).toBe(
+      holdsByDefinition(calls, 'register', promised),
+    )
+  })
+  fc.assert(agrees, { numRuns })
 })
 
 const CONCURRENT_WRITES: readonly Event[] = [
@@ -128,6 +141,23 @@ it('lets concurrent writes take either order, but the same one for all callers',
   expect(readsOf(...reading(1, 2, 1))).toEqual([])
   expect(readsOf(...reading(1, 1, 2), ...reading(2, 2, 1))).toMatchObject([
     { anomaly: 'nonmonotonic-read', read: { caller: 2, result: 1 } },
+  ])
+})
+
+it('finds reads that keep each promise alone, but not two together', () => {
+  const calls = callsOf([...CONCURRENT_WRITES, ...reading(1, 2, 1), ...reading(100, 2)])
+  expect(violationsIn(calls, 'register', 'read-your-writes', 'convergent')).toEqual([])
+  expect(violationsIn(calls, 'register', 'read-your-writes', 'monotonic-reads')).toMatchObject([
+    { anomaly: 'nonmonotonic-read' },
+  ])
+  expect(violationsIn(calls, 'register', 'monotonic-reads', 'convergent')).toMatchObject([{ anomaly: 'not-converged' }])
+})
+
+it('checks the promises also after a value that nobody wrote', () => {
+  const calls = callsOf([[1, 'invoke', 'add', 1], [1, 'ok'], ...reading(1, [7])])
+  expect(violationsIn(calls, 'set', 'read-your-writes')).toMatchObject([
+    { anomaly: 'unwritten-value' },
+    { anomaly: 'own-write-not-read' },
   ])
 })
 

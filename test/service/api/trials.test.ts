@@ -7,7 +7,7 @@ import { renderPage } from '../../../reports/page/render-page.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
 import type { Experiment } from '../../../src/plan/sweep/experiment.ts'
 import { traceRun } from '../../../src/replay/failure-report.ts'
-import type { ApiDefinition } from '../../../src/service/api/definition.ts'
+import type { ApiDefinition, ApiOperation } from '../../../src/service/api/definition.ts'
 import { shrinkFailure } from '../../../src/trial/shrink-failure.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
 import { firstBad } from '../../../src/trial/trial-result.ts'
@@ -104,9 +104,51 @@ describe('a trial proves nothing', LONG, () => {
     expect(placeCountsOf(results)!.api!.succeeded).toMatchObject({ read: 0 })
   })
 
+  it('if an instance never listens', NIGHTLY, async () => {
+    const api = { ...REGISTER, consistency: 'convergent', convergesWithinMs: 2_000 } as const
+    const [host] = (await planOf(keyValue(api), [])).operations.filter(isInstance).map(({ client }) => client)
+    const { verdict, history } = await run(keyValue(api, { DEAF: host }, FEW))
+    expect([verdict, callsIn(history).at(-1)!.final]).toMatchObject(['unknown', { absent: [host] }])
+  })
+
+  it('if only the reads without a session token succeed', NIGHTLY, async () => {
+    const { operations } = withToken(REGISTER, 'write')
+    const outcome: ApiOperation['outcome'] = response => (response?.headers['x-offset'] === '-1' ? 'ok' : 'fail')
+    const read: ApiOperation = {
+      request: ({ key, session }) => ({ path: `/registers/${'offset' in session ? 'none' : key}` }),
+      outcome: response => (response?.status === 404 ? outcome(response) : undefined),
+      result: ({ json }) => json,
+    }
+    const api = { ...REGISTER, consistency: 'read-your-writes', operations: { ...operations, read } } as const
+    expect(await run(keyValue(api, {}, FEW))).toMatchObject({ verdict: 'unknown', findings: [] })
+  })
+
+  it('if every call of an operation is skipped', NIGHTLY, async () => {
+    const cas = { argument: fc.constant([1, 2]), request: () => undefined }
+    const api = { ...LINEARIZABLE, model: 'cas-register', operations: { ...REGISTER.operations, cas } }
+    expect(await run(keyValue(api, BARRIER, FEW))).toMatchObject({ verdict: 'unknown', findings: [] })
+  })
+
   it('if a function of the definition throws', NIGHTLY, async () => {
     await expect(run(withRead({ result: ({ json }) => json.a.b }))).rejects.toMatchObject({ code: 'config' })
   })
+})
+
+it('keeps a token that the service hands out from the history', NIGHTLY, async () => {
+  const { verdict, history } = await run(keyValue(LINEARIZABLE, { ...BARRIER, TOKEN: 'By1Wt7Rn4Lv9Pm2Kx8qZ' }, FEW))
+  expect(verdict).toBe('valid')
+  expect(callsIn(history).find(({ f }) => f === 'write')!.result).toEqual({ access_token: '[credential 1]' })
+})
+
+it('refuses a request that sends back a masked header', () => {
+  const read = { request: () => ({ path: '/', headers: { cookie: '[masked:abc]' } }) }
+  expect(() => keyValue({ ...LINEARIZABLE, operations: { ...REGISTER.operations, read } })).toThrow(
+    expect.objectContaining({ code: 'config' }),
+  )
+})
+
+it('refuses to compare the sinks of a service that has only calls', () => {
+  expect(() => keyValue(LINEARIZABLE, {}, { sinks: {} })).toThrow(expect.objectContaining({ code: 'config' }))
 })
 
 it('checks calls beside the default check', NIGHTLY, async () => {

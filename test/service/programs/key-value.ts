@@ -3,7 +3,8 @@
  * `x-after`, and every response has the offset of the view in `x-offset`.
  *
  * BARRIER: a read first appends a record, and waits for it. GROUP: the instances commit offsets, so a restarted one
- * lacks the older records. COPY: it also copies the records of `orders` to `bills`.
+ * lacks the older records. COPY: it also copies the records of `orders` to `bills`. DEAF: the instance on this host
+ * never listens. TOKEN: the response to a write has this token, reversed.
  */
 import { randomUUID } from 'node:crypto'
 import { EventEmitter, once } from 'node:events'
@@ -12,7 +13,7 @@ import { hostname } from 'node:os'
 import { text } from 'node:stream/consumers'
 import { Kafka, logLevel } from 'kafkajs'
 
-const { KAFKA_BROKERS = '', BARRIER, GROUP, COPY, PORT = '8080' } = process.env
+const { KAFKA_BROKERS = '', BARRIER, GROUP, COPY, DEAF, TOKEN, PORT = '8080' } = process.env
 const kafka = new Kafka({ brokers: KAFKA_BROKERS.split(','), logLevel: logLevel.NOTHING })
 const producer = kafka.producer({ retry: { retries: 0 } })
 const consumer = kafka.consumer({ groupId: GROUP ? hostname() : randomUUID() })
@@ -55,7 +56,7 @@ if (COPY) {
   })
 }
 
-createServer(async (request, response) => {
+const server = createServer(async (request, response) => {
   const [, type, key = ''] = request.url!.split('/')
   try {
     if (request.method !== 'GET') await append(key, await text(request))
@@ -65,8 +66,9 @@ createServer(async (request, response) => {
     const body = type === 'sets' ? `[${all.join()}]` : all.at(-1)
     response
       .writeHead(body === undefined ? 404 : 200, { 'x-offset': applied })
-      .end(request.method === 'GET' ? body : '')
+      .end(request.method === 'GET' ? body : TOKEN && JSON.stringify({ access_token: [...TOKEN].reverse().join('') }))
   } catch {
     response.writeHead(503).end()
   }
-}).listen(Number(PORT))
+})
+if (DEAF !== hostname()) server.listen(Number(PORT))

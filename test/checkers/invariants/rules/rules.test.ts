@@ -26,13 +26,17 @@ describe('the rules', () => {
     expect(findingsOf(rule, false)).toEqual([])
   })
 
-  it('do not take two clients of one process for one that does not back off', () => {
+  it.each([
+    [1, 1],
+    [2, 0],
+  ])('find in the retries of %i clients of one process %i that does not back off', (clients, expected) => {
     const wire = Object.assign(new Wire(), { client: 'client-1' })
     for (let attempt = 0; attempt < 12; attempt++) {
-      wire.connection = attempt % 2
+      wire.clientId = `client ${attempt % clients}`
       wire.wait(45).exchange('EndTxn', {}, { errorCode: ErrorCode.CONCURRENT_TRANSACTIONS })
     }
-    expect(wire.findings.filter(({ evidence }) => (evidence as { rule: string }).rule === 'backs-off')).toEqual([])
+    const rules = wire.findings.map(({ evidence }) => (evidence as { rule: string }).rule)
+    expect(rules.filter(rule => rule === 'backs-off')).toHaveLength(expected)
   })
 
   it('leave the requests of the stray client alone', () => {

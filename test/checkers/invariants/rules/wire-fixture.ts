@@ -23,8 +23,8 @@ export type RuleCase = (wire: Wire, isBad: boolean) => unknown
 export class Wire {
   /** The node that reports observations and serves requests, and the node that sends them. */
   server = 'node-1'
-  connection = 1
   client = 'node-2'
+  clientId: string | null = null
   isUnderWay = false
   private time = 0
   readonly invariants: Invariants
@@ -86,9 +86,9 @@ export class Wire {
     const exchange: Exchange = {
       apiKey,
       apiVersion: max,
-      clientId: null,
+      clientId: this.clientId,
       correlationId: 0,
-      connection: this.connection,
+      connection: 1,
       client: this.client,
       server: this.server,
       port: api === 'QuorumFetch' ? CONTROLLER_PORT : BROKER_PORT,

@@ -1,0 +1,24 @@
+/** Keeps the credentials that a service hands out, such as the token of a login, out of the history. */
+import type { Json } from '../../history/operation.ts'
+import { declaredCredentialsIn } from '../../secrets/credentials.ts'
+
+export class IssuedCredentials {
+  /** Each credential has its own mask, so that a model can still tell two results apart. */
+  private readonly masks = new Map<string, string>()
+  private written = ''
+
+  /** A generated value is no secret, and a read must return it as it was written. */
+  keep(argument: Json): void {
+    this.written += JSON.stringify(argument)
+  }
+
+  /** @param body the names of its fields show what is a credential */
+  hide(result: Json, body: string): Json {
+    for (const credential of declaredCredentialsIn('', body))
+      if (!this.written.includes(credential) && !this.masks.has(credential))
+        this.masks.set(credential, `[credential ${this.masks.size + 1}]`)
+    const hidden = (text: string): string =>
+      [...this.masks].reduce((shown, [credential, mask]) => shown.replaceAll(credential, mask), text)
+    return JSON.parse(JSON.stringify(result), (_, one) => (typeof one === 'string' ? hidden(one) : one)) as Json
+  }
+}
