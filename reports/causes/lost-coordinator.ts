@@ -1,8 +1,8 @@
 /** Finds a consumer that has asked for its coordinator in vain, and has then given up before it joined its group. */
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { untimed } from '../story/story.ts'
-import { factsOf } from '../story/user-facts.ts'
-import { type FoundCause, requestsOf, type Scene } from './scene.ts'
+import { factsOf, requestsOf } from '../story/user-facts.ts'
+import { type FoundCause, type Scene } from './scene.ts'
 
 /** No client backs off for so long. */
 const SILENCE_US = 30_000_000

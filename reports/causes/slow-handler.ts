@@ -6,8 +6,8 @@ import { duration } from '../../src/base/words.ts'
 import { valueAt } from '../../src/trace/timeline/track.ts'
 import { isOfDuplicate } from '../story/finding-fields.ts'
 import { stepAt } from '../story/story.ts'
-import { type Fact, factsOf, isSameProcess } from '../story/user-facts.ts'
-import { type Detector, type FoundCause, recordBefore, requestsOf, type Scene } from './scene.ts'
+import { type Fact, factsOf, isSameProcess, requestsOf } from '../story/user-facts.ts'
+import { type Detector, type FoundCause, recordBefore, type Scene } from './scene.ts'
 import { stuckPartitions } from './stuck-partitions.ts'
 
 /** Requests that renew a session. */

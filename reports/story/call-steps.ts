@@ -10,7 +10,7 @@ import { valueAt } from '../../src/trace/timeline/track.ts'
 import { shownWithin } from '../../src/trace/words/phrases.ts'
 import type { FindingRun } from './checker-steps.ts'
 import type { StoryStep } from './story.ts'
-import { type Fact, factsOf, isSameProcess } from './user-facts.ts'
+import { type Act, type Fact, factsOf, isSameProcess, requestsOf } from './user-facts.ts'
 
 type Run = Pick<FindingRun, 'timeline' | 'trace'>
 
@@ -43,12 +43,25 @@ export function endAt(partition: string, time: number, { partitions }: Timeline)
   return Math.max(0, ...ends)
 }
 
+/** The response to a real process is held after it was observed. A process that has got it fetches again. */
+function isHeld({ event: { host, time } }: Act, { event: response }: Act, timeline: Timeline): boolean {
+  const isBetween = (at: number): boolean => at >= time && at <= response.time
+  return (
+    timeline.faults.some(
+      ({ kind, involved, from }) => kind === 'hold-message' && involved?.includes(host) && isBetween(from),
+    ) && !requestsOf(host, /^Fetch$/, timeline).some(isBetween)
+  )
+}
+
 /** For each partition from which this process fetches records at any time. */
 export function positionsAt(response: Fact<'service-responded'>, { timeline, trace }: Run): readonly LogPosition[] {
   const positions = new Map<string, LogPosition>()
   for (const poll of factsOf('client-polled', 'polled', timeline, trace).filter(one => isSameProcess(one, response)))
     for (const { topic, partition: number, firstOffset, lastOffset } of poll.data.partitions) {
-      const [partition, goesOn] = [partitionName(topic, number), poll.index > response.index]
+      const [partition, goesOn] = [
+        partitionName(topic, number),
+        poll.index > response.index || isHeld(poll, response, timeline),
+      ]
       const position = goesOn ? (positions.get(partition)?.position ?? firstOffset) : lastOffset + 1
       const end = Math.max(goesOn ? 0 : position, endAt(partition, response.event.time, timeline))
       positions.set(partition, { partition, position, end, goesOn })

@@ -83,3 +83,13 @@ export function factsOf<K extends ObservationKind>(
   })
   return facts
 }
+
+/** When a host sent requests of these APIs to brokers. */
+export function requestsOf(host: string, apis: RegExp, { messages, hosts }: Timeline): number[] {
+  const sender = hosts.findIndex(({ name }) => name === host)
+  const times: number[] = []
+  for (let at = 0; at < messages.length; at++)
+    if (messages.from[at] === sender && apis.test(messages.apis[messages.api[at]! >> 1]!))
+      times.push(messages.sentAt[at]!)
+  return times
+}

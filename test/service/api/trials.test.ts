@@ -17,7 +17,6 @@ import type { Workload } from '../../../workloads/contract.ts'
 import { LONG, NIGHTLY } from '../../long.ts'
 import { runUnder } from '../conditions/run-under.ts'
 import { keyValue, lease, REGISTER, SET, withToken } from './services.ts'
-import type { Fault } from '../../../src/nemesis/fault.ts'
 import { isInstance } from '../../../src/plan/service/one-instance.ts'
 
 const LAG: Experiment = [{ fault: 'delay', point: 'after Fetch changes' }]
@@ -168,17 +167,9 @@ it('checks calls beside the default check', NIGHTLY, async () => {
 
 it('finds that a lease trusts the wall clock, and passes one with a fencing token', NIGHTLY, async () => {
   const outcomeOf = async (workload: Workload, isSkewed: boolean) => {
-    const plan = await planOf(workload, [])
-    const steps = plan.operations.filter(isInstance).map(({ client: host }, id): Fault => {
-      const action = {
-        kind: 'clock-step',
-        target: { host },
-        stepMs: (id + 1) * 60_000,
-        durationUs: 60_000_000,
-      } as const
-      return { id, when: { at: Math.floor(((id + 1) * plan.timing.chaosUs) / 3) }, action }
-    })
-    const result = await runTrial({ ...plan, faults: isSkewed ? steps : [] }, workload)
+    const options = { ...DEFAULT_GENERATE_OPTIONS, workload: workload.name, families: ['clock'] } as const
+    const plan = await planOfSeed('23ve3jni9m', options, workload)
+    const result = await runTrial(isSkewed ? plan : { ...plan, faults: [] }, workload)
     return firstBad(result)?.anomaly ?? result.verdict
   }
   expect(await outcomeOf(lease(), false)).toBe('valid')
