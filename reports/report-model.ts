@@ -244,6 +244,23 @@ interface RealKafkaSection {
   readonly logs: readonly { readonly host: string; readonly lines: readonly string[]; readonly omitted: number }[]
 }
 
+/** The work of one run for some records, in the order of time. */
+export interface RunColumns {
+  /** The title of each delivery. */
+  readonly columns: readonly string[]
+  readonly rows: readonly {
+    readonly column: number
+    readonly fields: { readonly statement: string; readonly result: string }
+    readonly source: string | null
+    readonly isDifferent: boolean
+  }[]
+}
+
+export interface SideBySide {
+  readonly failing: RunColumns
+  readonly reference: RunColumns
+}
+
 export interface ReportModel {
   readonly schema: typeof REPORT_SCHEMA
   readonly workload: string
@@ -269,6 +286,8 @@ export interface ReportModel {
   readonly realKafka?: RealKafkaSection
   /** Only if no order of the operations explains a result. */
   readonly picture?: OperationsPicture
+  /** Only if a service has written something else than in the reference run. */
+  readonly sideBySide?: SideBySide
   readonly diagram: DiagramSection
   readonly partitions: readonly PartitionSection[]
   readonly operations: readonly OperationRow[]

@@ -13,6 +13,7 @@ const OF_USER: ReadonlySet<ObservationKind> = new Set([
   'database-written',
   'dependency-failed',
   'process-stopped',
+  'service-awaits-call',
   'service-called',
   'service-queried',
   'service-query-ended',

@@ -256,6 +256,8 @@ export interface Workload extends InModes {
    * `outside`. Control runs reset what trials share, such as a database, so `check` must not read that.
    */
   compare?(trial: FinishedRun, runs: ControlRuns, stateCheck?: StateCheck): Promise<void>
+  /** Only of a simulated service. Makes two reference runs for the report of a trial, which differ in all that may. */
+  repeatSerially?(trial: FinishedRun, runs: ControlRuns): Promise<void>
   /** Only of a simulated service. They depend on the workload alone. */
   injectionPoints?(runs: ControlRuns): Promise<SurveyedPoints>
   /** Only of a service. */

@@ -130,6 +130,11 @@ export const MISTAKES = {
     evidence: 'One process began the write for a record before that for an earlier record of its key had ended.',
     fix: 'Process the records of one key one after the other. Run only different keys in parallel.',
   },
+  'first-difference': {
+    evidence:
+      'No other cause fits. For a record in question, the service made a write more or less than in the reference ' +
+      'run, or one with other values, or a DELETE removed the record.',
+  },
   'poison-record': {
     evidence:
       'After reading the record at which a partition stands, the process throws each time, or its consumer stops.',

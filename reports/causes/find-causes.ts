@@ -8,7 +8,8 @@ import { findSubject, holds } from '../story/find-subject.ts'
 import { recordCase, type ServiceRun } from '../story/service-steps.ts'
 import { isHarness } from '../story/telling-events.ts'
 import { factsOf } from '../story/user-facts.ts'
-import { attemptsIn } from '../story/attempts.ts'
+import { workLog } from '../story/work-log.ts'
+import { firstDifferenceCause, repeatedWrite } from './first-difference.ts'
 import { withClientAdvice } from './client-advice.ts'
 import { droppedByClient } from './dropped-by-client.ts'
 import { keyInParallel } from './key-order.ts'
@@ -50,7 +51,10 @@ const DETECTORS: readonly Detector[] = [
   repeatedWork,
 ]
 
-export function findCauses(run: ServiceRun, textOf: Scene['textOf']): readonly FoundCause[] {
+export function findCauses(
+  run: ServiceRun & Pick<Scene, 'difference'>,
+  textOf: Scene['textOf'],
+): readonly FoundCause[] {
   const { finding, timeline, trace } = run
   const given = (finding.causes ?? []).map(cause => ({ cause }))
   // What a bug of Kafka or of a client library has caused is no mistake of the user.
@@ -64,7 +68,7 @@ export function findCauses(run: ServiceRun, textOf: Scene['textOf']): readonly F
   const record = subject?.record ?? undefined
   const own = record === undefined ? [] : reads.filter(read => holds(read, record))
   const told = own.length === 0 ? undefined : recordCase(subject!, record!, own, run)
-  const scene: Scene = { ...run, told, reads, attempts: attemptsIn(timeline, trace), textOf }
+  const scene: Scene = { ...run, told, reads, attempts: workLog(run).works, textOf }
   // The wire has shown what the client did, and the other detectors would blame the application.
   if (given.some(({ cause }) => isOfClientRule(cause))) {
     // A consumer that is configured to begin at the end skips records too, and that is no bug of its library.
@@ -73,11 +77,12 @@ export function findCauses(run: ServiceRun, textOf: Scene['textOf']): readonly F
   }
   const state = stateEvidenceOf(finding)
   // The other detectors follow an id, and would take a write without it for a missing write.
-  if (state !== undefined) return [...stateCauses(state, scene), ...given]
-  for (const detect of DETECTORS) {
+  const named = state === undefined ? DETECTORS : [() => stateCauses(state, scene), repeatedWrite]
+  for (const detect of [...named, firstDifferenceCause]) {
     const found = detect(scene)
-    if (found.length > 0)
-      return [...found.map(one => ({ ...one, cause: withClientAdvice(one.cause, scene) })), ...given]
+    // Several partitions may have the same cause. Any other is a symptom of the first.
+    const same = found.filter(({ cause }) => cause.code === found[0]!.cause.code)
+    if (same.length > 0) return same.map(one => ({ ...one, cause: withClientAdvice(one.cause, scene) }))
   }
   return given
 }

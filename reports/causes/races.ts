@@ -4,7 +4,8 @@ import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import type { StateEvidence } from '../../checkers/sinks.ts'
 import { hasName } from '../../src/trace/timeline/causes.ts'
 import { isOfDuplicate } from '../story/finding-fields.ts'
-import { mayHaveChanged, type RowAccess, type RowCase, rowCase, writerOf } from '../story/row-case.ts'
+import { type RowCase, rowCase } from '../story/row-case.ts'
+import { mayHaveChanged, type Work, workLog, writerOf } from '../story/work-log.ts'
 import { hasValue } from '../story/row-match.ts'
 import { holdsLock, isInsert, valuesIn } from '../story/service-queries.ts'
 import { accessStep } from '../story/state-steps.ts'
@@ -12,15 +13,12 @@ import { isSameProcess } from '../story/user-facts.ts'
 import type { Detector, FoundCause, Scene } from './scene.ts'
 
 interface ReadThenWrite {
-  readonly read: RowAccess
-  readonly write: RowAccess
+  readonly read: Work
+  readonly write: Work
 }
 
 /** Gives each write the latest read of its process that no earlier write has taken. */
-function readsThenWrites(
-  accesses: readonly RowAccess[],
-  isPair: (read: RowAccess, write: RowAccess) => boolean,
-): ReadThenWrite[] {
+function readsThenWrites(accesses: readonly Work[], isPair: (read: Work, write: Work) => boolean): ReadThenWrite[] {
   const reads = accesses.filter(({ isWrite, effect }) => !isWrite && effect === 'done')
   return accesses.flatMap(write => {
     const at = write.isWrite ? reads.findLastIndex(read => mayLeadTo(read, write) && isPair(read, write)) : -1
@@ -28,12 +26,12 @@ function readsThenWrites(
   })
 }
 
-const mayLeadTo = (read: RowAccess, write: RowAccess): boolean =>
+const mayLeadTo = (read: Work, write: Work): boolean =>
   read.settled < write.index &&
   isSameProcess(read, write) &&
   (!read.query!.end!.data.isOpen || read.query!.data.connection === write.query?.data.connection)
 
-const resultOf = ({ query }: RowAccess): string => query!.end!.data.result
+const resultOf = ({ query }: Work): string => query!.end!.data.result
 
 /** Both got the same result, and each asked before the write of the other was known to be committed. */
 const overlap = (one: ReadThenWrite, other: ReadThenWrite): boolean =>
@@ -43,15 +41,15 @@ const overlap = (one: ReadThenWrite, other: ReadThenWrite): boolean =>
   one.read.index < other.write.settled &&
   other.read.index < one.write.settled
 
-function handlerOf(write: RowAccess, { nameOf }: Scene): string {
+function handlerOf(write: Work, { nameOf }: Scene): string {
   const writer = writerOf(write)
   return `${nameOf(write.event.host)}${writer === undefined ? '' : ` for ${writer.name}`}`
 }
 
-const idsOf = (...writes: RowAccess[]): number[] => writes.flatMap(one => writerOf(one)?.id ?? []).map(Number)
+const idsOf = (...writes: Work[]): number[] => writes.flatMap(one => writerOf(one)?.id ?? []).map(Number)
 
 /** The write has the wrong value itself, so the service has computed it. An increment has only its amount. */
-export const setsActualValue = ({ contents }: RowAccess, { values }: StateEvidence): boolean =>
+export const setsActualValue = ({ contents }: Work, { values }: StateEvidence): boolean =>
   values.some(({ actual }) => actual !== null && contents.some(text => hasValue(text, actual)))
 
 export function lostUpdate({ evidence, accesses }: RowCase, scene: Scene): FoundCause | undefined {
@@ -67,7 +65,7 @@ export function lostUpdate({ evidence, accesses }: RowCase, scene: Scene): Found
   for (const pair of pairs) {
     const { read, write } = pair
     // A second delivery of the same record computes the same value, and loses nothing.
-    const isOverwritten = (other: RowAccess): boolean =>
+    const isOverwritten = (other: Work): boolean =>
       other.settled < write.settled && (writerOf(other) === undefined || writerOf(other) !== writerOf(write))
     const other = pairs.find(one => overlap(one, pair) && isOverwritten(one.write))
     if (other === undefined || holdsLock(read.query!)) continue
@@ -110,7 +108,7 @@ export function checkThenInsert({ evidence, accesses, ofSink }: RowCase, scene: 
   return undefined
 }
 
-function looksFor(read: RowAccess, { query }: RowAccess): boolean {
+function looksFor(read: Work, { query }: Work): boolean {
   if (query === undefined || !isInsert(query.data)) return false
   // `SELECT 1`, `LIMIT 1` and `OFFSET 0` say nothing about the row.
   const wanted = valuesIn(read.query!.data).filter(value => value !== '0' && value !== '1')
@@ -119,11 +117,11 @@ function looksFor(read: RowAccess, { query }: RowAccess): boolean {
 
 /** Two deliveries of one record can race too. The check of ids reports that, with the id in place of a row. */
 export const racingDeliveries: Detector = scene => {
-  const { finding, attempts } = scene
+  const { finding } = scene
   const { id, place } = serviceEvidence(finding)
   if (finding.isBuiltIn !== true || !isOfDuplicate(finding) || id === undefined || place === undefined) return []
   const row = { '': String(id) }
   const evidence: StateEvidence = { place, difference: 'repeated', row, values: [], writers: [], diff: [] }
-  const found = checkThenInsert(rowCase(evidence, attempts, scene), scene)
+  const found = checkThenInsert(rowCase(evidence, workLog(scene)), scene)
   return found === undefined ? [] : [found]
 }

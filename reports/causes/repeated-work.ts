@@ -68,7 +68,7 @@ function deliveredAgain(
   told: RecordCase,
   first: ServiceWrite,
   second: ServiceWrite,
-  { timeline, trace, nameOf }: Scene,
+  { timeline, trace, nameOf, attempts }: Scene,
 ): FoundCause | undefined {
   const [read, again] = [readBefore(first, told), readBefore(second, told)]
   if (read === undefined || again === undefined || read === again) return undefined
@@ -83,7 +83,18 @@ function deliveredAgain(
   const text =
     `${nameOf(read.event.host)} wrote ${told.name} to ${first.place}, ${why}. Kafka delivered the record again, and ` +
     `${nameOf(again.event.host)} repeated the write.`
-  return { cause: causeOf('not-idempotent', text, { ...recordFields(told), place: first.place }, second.event.source) }
+  const headers = changedHeaders(first, second, attempts)
+  const differ = headers.length === 0 ? '' : ` The two calls have different values in ${headers.join(' and ')}.`
+  const evidence = { ...recordFields(told), place: first.place, ...(headers.length > 0 && { headers }) }
+  return { cause: causeOf('not-idempotent', text + differ, evidence, second.event.source) }
+}
+
+/** A receiver cannot recognise a repeated call by a key that is new each time. */
+function changedHeaders(first: ServiceWrite, second: ServiceWrite, attempts: readonly Attempt[]): string[] {
+  const [before = [], after = []] = [first, second].map(
+    write => attempts.find(one => one.index === write.index)?.headers,
+  )
+  return after.filter(line => !before.includes(line)).map(line => line.slice(0, line.indexOf(':')))
 }
 
 function retried(told: RecordCase, first: ServiceWrite, second: ServiceWrite, scene: Scene): FoundCause | undefined {

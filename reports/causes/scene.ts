@@ -5,6 +5,7 @@ import type { RecordCase, ServiceRun } from '../story/service-steps.ts'
 import type { StoryStep } from '../story/story.ts'
 import { type Fact, idsIn } from '../story/user-facts.ts'
 import type { Attempt } from '../story/attempts.ts'
+import type { FirstDifference } from '../story/first-difference.ts'
 
 export interface Scene extends ServiceRun {
   /** The record that the finding is about; undefined: it names none, or no service has read it. */
@@ -13,6 +14,8 @@ export interface Scene extends ServiceRun {
   readonly reads: readonly Fact<'client-polled'>[]
   /** Their sends, statements and calls. */
   readonly attempts: readonly Attempt[]
+  /** Undefined: there is no reference run, or the service has written the same in it. */
+  readonly difference?: FirstDifference | undefined
   /** The text of a file that a `source` names; undefined: it cannot be read. */
   readonly textOf: (file: string) => string | undefined
 }

@@ -4,16 +4,9 @@ import { type StateEvidence, WRONG_STATE } from '../../checkers/sinks.ts'
 import { type Attempt, attemptText, hasSucceeded } from '../story/attempts.ts'
 import { holds } from '../story/find-subject.ts'
 import { isBaselineError } from '../story/finding-fields.ts'
-import {
-  mayBeOf,
-  mayHaveChanged,
-  type RowAccess,
-  type RowCase,
-  rowCase,
-  type WritingStep,
-  type WriterDelivery,
-  writerOf,
-} from '../story/row-case.ts'
+import type { WriterDelivery, WritingStep } from '../story/deliveries.ts'
+import { type RowCase, rowCase } from '../story/row-case.ts'
+import { mayBeOf, mayHaveChanged, type Work, workLog, writerOf } from '../story/work-log.ts'
 import { isInSink } from '../story/row-match.ts'
 import { recordCase } from '../story/service-steps.ts'
 import { accessStep, commitOf, deliverySteps, failedStep, writerSteps } from '../story/state-steps.ts'
@@ -21,25 +14,27 @@ import { stepAt } from '../story/story.ts'
 import { isSameProcess } from '../story/user-facts.ts'
 import { lostWork } from './lost-work.ts'
 import { checkThenInsert, lostUpdate, setsActualValue } from './races.ts'
-import { type FoundCause, recordFields, type Scene } from './scene.ts'
+import type { FoundCause, Scene } from './scene.ts'
 
 type WriterDetector = (writer: WritingStep, row: RowCase, scene: Scene) => FoundCause | undefined
 
 export function stateCauses(evidence: StateEvidence, scene: Scene): readonly FoundCause[] {
-  const row = rowCase(evidence, scene.attempts, scene)
+  const row = rowCase(evidence, workLog(scene))
   let found = lostUpdate(row, scene) ?? checkThenInsert(row, scene)
   for (const detect of [usedFallback, appliedTwice, leftUnfinished, lostWrite])
     for (const writer of row.writers) found ??= detect(writer, row, scene)
   return found === undefined ? [] : [found]
 }
 
-const fieldsOf = ({ id, record }: WritingStep, { evidence: { place } }: RowCase): Cause['evidence'] => ({
-  ...(record === undefined ? { id: Number(id) } : recordFields({ id, record })),
-  place,
+const recordOf = (writer: WritingStep, { deliveries }: RowCase) => deliveries.find(one => one.writer === writer)?.record
+
+const fieldsOf = (writer: WritingStep, row: RowCase): Cause['evidence'] => ({
+  id: Number(writer.id),
+  ...recordOf(writer, row),
+  place: row.evidence.place,
 })
 
-const deliveryOf = ({ during }: RowAccess, writer: WritingStep): WriterDelivery =>
-  during.find(one => one.writer === writer)!
+const deliveryOf = ({ during }: Work, writer: WritingStep): WriterDelivery => during.find(one => one.writer === writer)!
 
 /** Failures for other records, and errors that the baseline has too, explain nothing. */
 const failuresIn = ({ writer, start, until }: WriterDelivery, { attempts, finding }: Scene): Attempt[] =>
@@ -78,17 +73,14 @@ const usedFallback: WriterDetector = (writer, row, scene) => {
       { ...fieldsOf(writer, row), error },
       failed.event.source ?? write.event.source,
     ),
-    steps: [...deliverySteps(delivery, row, scene), failedStep(failed, scene), accessStep(write, scene)],
+    steps: [...deliverySteps(delivery, scene), failedStep(failed, scene), accessStep(write, scene)],
   }
 }
 
 /** Pairs of writes that may be the same work for one writer. */
-function repetitions(
-  writer: WritingStep,
-  { evidence, accesses, writers }: RowCase,
-): (readonly [RowAccess, RowAccess])[] {
+function repetitions(writer: WritingStep, { evidence, accesses, writers }: RowCase): (readonly [Work, Work])[] {
   const changes = accesses.filter(mayHaveChanged)
-  const isRepeated = (first: RowAccess, second: RowAccess): boolean => {
+  const isRepeated = (first: Work, second: Work): boolean => {
     if (first.work !== second.work) return false
     const isEqual = first.contents.join() === second.contents.join()
     // Setting the same value again changes nothing.
@@ -102,7 +94,7 @@ function repetitions(
     own.slice(0, at).flatMap(first => (isRepeated(first, second) ? [[first, second] as const] : [])),
   )
   // A write without a response has had its effect only if the confirmed ones cannot explain the surplus.
-  const isExplained = ({ work }: RowAccess): boolean =>
+  const isExplained = ({ work }: Work): boolean =>
     changes.filter(one => one.work === work && one.effect === 'done').length > writers.length
   return pairs.filter(pair => pair.every(({ effect }) => effect === 'done') || !isExplained(pair[0]))
 }
@@ -114,7 +106,7 @@ const appliedTwice: WriterDetector = (writer, row, scene) => {
     const [delivery, again] = [deliveryOf(first, writer), deliveryOf(second, writer)]
     const isRetry = delivery === again
     // After a confirmed commit, something else has set the consumer back.
-    if (isRetry ? first.effect === 'done' : commitOf(delivery, row, scene)?.isConfirmed === true) continue
+    if (isRetry ? first.effect === 'done' : commitOf(delivery, scene)?.isConfirmed === true) continue
     const name =
       writerOf(first) === writer || writerOf(second) === writer ? writer.name : `the batch with ${writer.name}`
     const text =
@@ -127,7 +119,7 @@ const appliedTwice: WriterDetector = (writer, row, scene) => {
     return {
       cause: causeOf(code, text, fieldsOf(writer, row), second.event.source),
       steps: [
-        ...[...new Set([delivery, again])].flatMap(one => deliverySteps(one, row, scene)),
+        ...[...new Set([delivery, again])].flatMap(one => deliverySteps(one, scene)),
         ...[first, second].map(one => accessStep(one, scene)),
       ],
     }
@@ -145,9 +137,9 @@ const leftUnfinished: WriterDetector = (writer, row, scene) => {
   const isSkipped =
     met.length > 0 &&
     met.every(one => hasSucceeded(one) && (!one.isWrite || (one.work === mark.work && one.effect === 'none')))
-  if (first === last || !isSkipped || commitOf(first, row, scene) || !commitOf(last, row, scene)) return undefined
+  if (first === last || !isSkipped || commitOf(first, scene) || !commitOf(last, scene)) return undefined
   // If other rows get no further write either, the first delivery was complete, and its value is wrong.
-  const isLacking = ({ isWrite, work }: RowAccess): boolean =>
+  const isLacking = ({ isWrite, work }: Work): boolean =>
     isWrite && work !== mark.work && !accesses.some(one => one.work === work && one.effect === 'done')
   if (ofSink.length > accesses.length && !ofSink.some(isLacking)) return undefined
   const text =
@@ -162,7 +154,7 @@ const leftUnfinished: WriterDetector = (writer, row, scene) => {
 
 /** A write to the row is lost for the same reasons as a whole record, so `lostWork` gets it with the writer's id. */
 const lostWrite: WriterDetector = (writer, row, scene) => {
-  const { id, name, record } = writer
+  const [{ id, name }, record] = [writer, recordOf(writer, row)]
   const { place, difference, drift } = row.evidence
   if (record === undefined || drift === 'surplus' || (difference !== 'missing' && difference !== 'changed'))
     return undefined

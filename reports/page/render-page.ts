@@ -25,6 +25,7 @@ import { panelsHtml } from './panels-html.ts'
 import { reproduceHtml } from './reproduce-html.ts'
 import { certaintyHtml, storyHtml } from './story-html.ts'
 import { verdictHtml } from './verdict-html.ts'
+import { SIDE_BY_SIDE_STYLE, sideBySideHtml } from './side-by-side-html.ts'
 
 /** Packed by `pack-page.ts`. */
 export interface PackedRun {
@@ -46,17 +47,17 @@ export function renderPage({ model: withIds, run, script, style }: PageParts): s
   return framePage({
     title: whatBroke,
     description: [...whatHappened.map(({ text }) => text), whyImpossible, whichFaults].join(' ').trim(),
-    style: `${PAGE_STYLE}${FAILURE_STYLE}${model.picture === undefined ? '' : PICTURE_STYLE}${style}`,
+    style: `${PAGE_STYLE}${FAILURE_STYLE}${model.picture === undefined ? '' : PICTURE_STYLE}${model.sideBySide ? SIDE_BY_SIDE_STYLE : ''}${style}`,
     body: bodyHtml(model, run),
     script,
   })
 }
 
 function bodyHtml(model: ReportModel, run: PackedRun | null): string {
-  const { picture } = model
+  const { picture, sideBySide } = model
   return `${headerHtml(model)}
 <main class="fitted">
-${verdictHtml(model)}${picture === undefined ? '' : `\n<section id="picture">${barsHtml(picture.bars, picture.total)}</section>`}
+${verdictHtml(model)}${picture === undefined ? '' : `\n<section id="picture">${barsHtml(picture.bars, picture.total)}</section>`}${sideBySide === undefined ? '' : sideBySideHtml(sideBySide)}
 <div class="screen">
 <aside aria-label="The story">
 ${storyHtml(model)}

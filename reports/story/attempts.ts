@@ -24,6 +24,10 @@ export interface Attempt extends Act {
   readonly ids: readonly string[]
   /** Undefined: there was no response. */
   readonly end: Pick<Act, 'index' | 'event'> | undefined
+  /** What a successful response says, such as the first rows. */
+  readonly result: string | undefined
+  /** Only of a call. */
+  readonly headers?: readonly string[]
   /** Undefined: it has succeeded, or had no response. */
   readonly error: string | undefined
   /** The error shows that it had no effect. */
@@ -69,6 +73,7 @@ function sendsIn(timeline: Timeline, trace: ColumnarTrace): Attempt[] {
         isWrite: true,
         ids,
         end: success ?? refusal,
+        result: success && 'stored',
         error: refusal?.data.error,
       }
     }),
@@ -91,6 +96,7 @@ function statementsIn(timeline: Timeline, trace: ColumnarTrace): Attempt[] {
       isWrite: isChange(data),
       ids: idsIn(data.sql),
       end,
+      result: error === undefined ? end?.data.result : undefined,
       error,
       isRefused: error !== undefined,
       isInjected: hits.some(
@@ -122,7 +128,19 @@ const isFatal = (failed: Query, transaction: readonly Query[]): boolean =>
 export function callsIn(timeline: Timeline, trace: ColumnarTrace): Attempt[] {
   const hits = factsOf('dependency-failed', 'failed', timeline, trace).filter(({ data }) => data.operation === 'call')
   const calls = factsOf('service-called', 'call', timeline, trace)
-  return calls.map(({ data: { method, url, body, status = 200 }, ...call }, nth) => {
+  // A program of the trial may take long, and a call to it is observed again with its response.
+  const pending = factsOf('service-awaits-call', 'call', timeline, trace).filter(
+    one => !calls.some(call => call.index > one.index && call.data.url === one.data.url && isSameProcess(call, one)),
+  )
+  return [...calls, ...pending].map(({ data: given, ...call }, nth) => {
+    const {
+      method,
+      url,
+      body,
+      headers = [],
+      response = '',
+      status = 200,
+    } = { response: undefined, status: undefined, headers: undefined, ...given }
     const subject = `${method} ${url}`
     const previous = calls.findLast((one, at) => at < nth && one.data.url === url && isSameProcess(one, call))
     const hit = hits.findLast(
@@ -133,6 +151,7 @@ export function callsIn(timeline: Timeline, trace: ColumnarTrace): Attempt[] {
         isSameProcess(one, call),
     )
     const injected = hit?.data.error
+    const isAnswered = injected !== 'no-response' && nth < calls.length
     const place = `${method} ${url.replace(/\?.*/s, '').replace(/(?<!\d)1\d{6}(?!\d)/g, '{id}')}`
     return {
       ...call,
@@ -146,7 +165,9 @@ export function callsIn(timeline: Timeline, trace: ColumnarTrace): Attempt[] {
       isInjected: hit !== undefined,
       isWrite: !/^(?:GET|HEAD|OPTIONS)$/i.test(method),
       ids: [...new Set([...idsIn(`${url} ${body}`), ...(hit?.data.ids.map(String) ?? [])])],
-      end: injected === 'no-response' ? undefined : call,
+      headers,
+      end: isAnswered ? call : undefined,
+      result: isAnswered && status !== null ? `${status} ${response}`.trim() : undefined,
       error: status !== null && status >= 300 ? `status ${status}` : injected && CALL_ERRORS[injected],
     }
   })

@@ -31,6 +31,7 @@ import { sentRecordSteps } from './sent-record.ts'
 import type { StoryStep } from './story.ts'
 import { tellingEvents } from './telling-events.ts'
 import { type RankedStep, userSteps, type UserStory } from './user-steps.ts'
+import { waitSteps } from './wait-steps.ts'
 
 export interface StoryInput {
   readonly plan: Plan
@@ -48,7 +49,10 @@ export interface StoryInput {
   readonly inputs?: readonly SentInput[]
 }
 
+/** The terminal shows no more steps. */
+export const MAX_STORY = 12
 const MAX_STEPS = 7
+const MAX_WAITS = 3
 const OF_FATE: ReadonlySet<StoryStep['code']> = new Set(['appended', 'output-written'])
 const OF_CONTEXT: ReadonlySet<StoryStep['code']> = new Set(['sent', 'appended', 'polled', 'request', 'written'])
 /** What happened this long before the first step may have led to it. */
@@ -59,9 +63,12 @@ export function buildStory(input: StoryInput): StoryStep[] {
   if (finding === undefined) return [...(input.ofCauses ?? [])]
   const calls = callSteps(finding, input)
   if (calls !== undefined) return inOrder([...calls, ...faultSteps(finding, { ...input, story: calls }, 0)])
-  const steps = withCauses(input)
   const isOfUser = isUsersFinding(finding, input)
-  const sent = isOfUser ? namedInputSteps(steps, { ...input, finding, nameOf: namesOf(plan) }) : []
+  const run = { ...input, finding, nameOf: namesOf(plan), programs: programsOf(plan) }
+  const waits = isOfUser && finding.anomaly === 'no-progress' ? waitSteps(run) : []
+  const told = withCauses(input)
+  const steps = waits.length === 0 ? told : inOrder([...told, ...waits.filter(isNews(told)).slice(0, MAX_WAITS)])
+  const sent = isOfUser ? namedInputSteps(steps, run).slice(0, Math.max(0, MAX_STORY - steps.length)) : []
   return withDecisiveStep(sent.length === 0 ? steps : inOrder([...sent, ...steps]), { ...input, isOfUser })
 }
 
@@ -70,16 +77,21 @@ const isUsersFinding = ({ checker }: Finding, { plan, isShipped = false }: Story
   checker === plan.workload && !isShipped
 
 function withCauses(input: StoryInput): StoryStep[] {
-  const { finding, timeline, trace, history, ofCauses = [] } = input
+  const { finding, timeline, trace, history, ofCauses = [], cause } = input
   if (finding?.anomaly === 'no-progress' && ofCauses.length > 0) {
     // All else that happens around a stuck record, such as restarts and rebalances, is a symptom.
     const story = ofCauses.slice(0, MAX_STEPS + 1)
     return inOrder([...story, ...faultSteps(finding, { timeline, trace, history, story }, 0)])
   }
-  if (finding !== undefined && stateEvidenceOf(finding) !== undefined && ofCauses.length > 0) {
-    // A row may have dozens of writers, and the cause has chosen the ones that matter.
-    const story = inOrder(ofCauses)
-    return inOrder([...story, ...faultSteps(finding, { timeline, trace, history, story }, story[0]!.time ?? 0)])
+  if (
+    finding !== undefined &&
+    ofCauses.length > 0 &&
+    (stateEvidenceOf(finding) || cause?.code === 'first-difference')
+  ) {
+    // A row may have dozens of writers, and the cause has chosen the steps that matter, the most telling first.
+    const since = Math.min(...timesOf(ofCauses))
+    const faults = faultSteps(finding, { timeline, trace, history, story: ofCauses }, since)
+    return inOrder([...ofCauses.slice(0, MAX_STORY - faults.length), ...faults])
   }
   const steps = ownSteps(input)
   if (finding !== undefined && ofCauses.some(({ isOfKafka }) => isOfKafka)) {

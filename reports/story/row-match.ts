@@ -32,7 +32,7 @@ function hasCell(text: string, [column, value]: Cell): boolean {
   return compared.length > 0 ? compared.some(([, , given]) => given === value) : hasValue(text, value)
 }
 
-const withCells = (attempts: readonly Attempt[], cells: readonly Cell[]): Attempt[] =>
+const withCells = <T extends Attempt>(attempts: readonly T[], cells: readonly Cell[]): T[] =>
   attempts.filter(({ contents }) => contents.some(text => cells.every(cell => hasCell(text, cell))))
 
 /**
@@ -41,10 +41,10 @@ const withCells = (attempts: readonly Attempt[], cells: readonly Cell[]): Attemp
  *
  * @param attempts all that touch the sink
  */
-export function attemptsOnRow(
-  attempts: readonly Attempt[],
+export function attemptsOnRow<T extends Attempt>(
+  attempts: readonly T[],
   { row, difference }: Pick<StateEvidence, 'row' | 'difference'>,
-): Attempt[] {
+): T[] {
   const cells = Object.entries(row).filter((cell): cell is [string, string] => cell[1] !== null && cell[1] !== '')
   if (cells.length === 0) return [...attempts]
   const kinds = [...groupBy(attempts, ({ work }) => work).values()]

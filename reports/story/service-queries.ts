@@ -38,9 +38,14 @@ export const isChange = (data: Statement): boolean => typeof (data.place ?? sqlA
 
 const isRead = (data: Statement): boolean => !isChange(data) && (data.place === null || verbOf(data) === 'SELECT')
 
-const verbOf = (data: Statement): string => sqlAccessOf(data)?.verb ?? data.sql.split(' ', 1)[0]!.toUpperCase()
+export const verbOf = (data: Statement): string => sqlAccessOf(data)?.verb ?? data.sql.split(' ', 1)[0]!.toUpperCase()
 
 export const isInsert = (data: Statement): boolean => verbOf(data) === 'INSERT'
+
+export const isDelete = (data: Statement): boolean => ['DELETE', 'TRUNCATE', 'DEL', 'UNLINK'].includes(verbOf(data))
+
+/** It neither reads nor writes data, as BEGIN, COMMIT and SET of SQL. */
+export const isControl = (data: Statement): boolean => !isChange(data) && !isRead(data)
 
 /** Outside a transaction a lock ends with its statement. */
 export const holdsLock = ({ data, end }: Query): boolean =>
@@ -157,7 +162,7 @@ export function restOfTransaction(query: Query, all: readonly Query[]): readonly
 }
 
 /** All statements of its transaction, or else the statement alone. */
-export function transactionOf(query: Query, all: readonly Query[]): readonly Query[] {
+function transactionOf(query: Query, all: readonly Query[]): readonly Query[] {
   const earlier = all.filter(one => one.index < query.index && isSameConnection(one, query))
   const from = earlier.findLastIndex(({ end }) => end?.data.isOpen !== true) + 1
   return [...earlier.slice(from), ...restOfTransaction(query, all)]
@@ -166,7 +171,8 @@ export function transactionOf(query: Query, all: readonly Query[]): readonly Que
 const isSameConnection = (one: Query, other: Query): boolean =>
   one.data.connection === other.data.connection && processOf(one) === processOf(other)
 
-const isCommit = ({ data }: Query): boolean => ['COMMIT', 'RELEASE', 'EXEC', 'COMMITTRANSACTION'].includes(verbOf(data))
+export const isCommit = ({ data }: Query): boolean =>
+  ['COMMIT', 'RELEASE', 'EXEC', 'COMMITTRANSACTION'].includes(verbOf(data))
 
 /** Why the statement had no effect; undefined: it had one. */
 function outcomeOf({ end }: Query, transaction: readonly Query[]): string | undefined {

@@ -22,14 +22,16 @@ import { type ServiceWrite, writesFor } from './service-writes.ts'
 import type { StoryFact, StoryStep } from './story.ts'
 import { type Fact, factsOf, processOf } from './user-facts.ts'
 import type { RankedStep } from './user-steps.ts'
+import type { SentInput } from './input-steps.ts'
 
 export interface ServiceRun {
   readonly finding: Finding
   readonly timeline: Timeline
   readonly trace: ColumnarTrace
   readonly nameOf: (host: string) => string
-  /** The name of the program, by host. Causes do not need it. */
+  /** The name of the program, by host. */
   readonly programs?: ReadonlyMap<string, string>
+  readonly inputs?: readonly SentInput[]
   /** Its processes are real, so no line of their code is known, nor whether one has asked for a commit. */
   readonly isReal?: boolean
 }

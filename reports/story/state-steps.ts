@@ -1,17 +1,11 @@
 /** Tells how a row got its state: the deliveries of the records that wrote it, and the writes, with or without ids. */
 import { stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
 import { shownWithin } from '../../src/trace/words/phrases.ts'
-import { type Attempt, attemptsIn, attemptText } from './attempts.ts'
-import {
-  mayBeOf,
-  mayHaveChanged,
-  type RowAccess,
-  type RowCase,
-  rowCase,
-  type WritingStep,
-  type WriterDelivery,
-  writerOf,
-} from './row-case.ts'
+import { type Attempt, attemptText } from './attempts.ts'
+import type { WriterDelivery, WritingStep } from './deliveries.ts'
+import { type RowCase, rowCase } from './row-case.ts'
+import { isCommit } from './service-queries.ts'
+import { mayBeOf, mayHaveChanged, type Work, workLog } from './work-log.ts'
 import { commitAfter, commitFact, commitText, type ServiceCommit } from './service-commits.ts'
 import { howEnded, isEndOfTrial, type ServiceRun } from './service-steps.ts'
 import { stepAt, type StoryStep } from './story.ts'
@@ -23,10 +17,10 @@ const LONGEST = 200
 
 /** For a finding without a known cause. A cause brings the steps that show it. */
 export function stateStory(run: ServiceRun): UserStory | undefined {
-  const { finding, timeline, trace } = run
+  const { finding, timeline } = run
   const evidence = stateEvidenceOf(finding)
   if (evidence === undefined) return undefined
-  const row = rowCase(evidence, attemptsIn(timeline, trace), run)
+  const row = rowCase(evidence, workLog(run))
   const writer = row.writers.find(({ id }) => id === String(evidence.id)) ?? row.writers.at(-1)
   const own = writer === undefined ? [] : writerSteps(writer, row, run)
   const latest = row.accesses
@@ -39,7 +33,7 @@ export function stateStory(run: ServiceRun): UserStory | undefined {
   ]
   return {
     steps,
-    partition: writer?.record?.partition ?? null,
+    partition: row.deliveries.find(one => one.writer === writer)?.record?.partition ?? null,
     hosts: new Set(steps.map(({ step }) => timeline.events[step.event!]!.host)),
     since: steps.length === 0 ? 0 : Math.min(...steps.map(({ step }) => step.time!)),
     isOfReading: false,
@@ -54,17 +48,28 @@ export function writerSteps(writer: WritingStep, row: RowCase, run: ServiceRun):
   const shown = all.filter(one => one === first || one === all.at(-1))
   const own = accesses.filter(({ during }) => during.some(one => shown.includes(one)))
   const kept = own.length <= MAX_ACCESSES ? own : own.filter(({ isWrite }) => isWrite).slice(-MAX_ACCESSES)
-  return [...shown.flatMap(one => deliverySteps(one, row, run)), ...kept.map(one => accessStep(one, run))]
+  return [...shown.flatMap(one => deliverySteps(one, run)), ...kept.map(one => accessStep(one, run))]
 }
 
-export function accessStep(access: RowAccess, { nameOf }: ServiceRun): StoryStep {
-  const { index, event, isWrite, query, outcome, place, contents } = access
-  const writer = writerOf(access)
-  const result = query?.end?.data.error === null ? ` → ${shownWithin(query.end.data.result, LONGEST)}` : ''
+export function accessStep(access: Work, { nameOf }: ServiceRun): StoryStep {
+  const { index, event, isWrite, kind, outcome, place, contents, transaction, during } = access
+  const names = during.map(({ writer, previous }) => `${writer.name}${previous ? ' (redelivered)' : ''}`)
+  const whose =
+    names.length > 2 ? ` for one of ${names.length} records` : names.length > 0 ? ` for ${names.join(' or ')}` : ''
+  const result = access.result === undefined || kind === 'send' ? '' : ` → ${shownWithin(access.result, LONGEST)}`
   const text =
-    `${nameOf(event.host)} ${isWrite ? `writes to ${place}` : 'reads'}${writer ? ` for ${writer.name}` : ''}` +
-    `${outcome === undefined ? '' : `, but ${outcome}`}: ${shownWithin(contents.join(', '), LONGEST)}${result}.`
+    `${nameOf(event.host)} ${isWrite ? `writes to ${place}` : 'reads'}${whose}` +
+    `${transaction ? ` in transaction ${transaction.number}` : ''}${outcome === undefined ? '' : `, but ${outcome}`}: ` +
+    `${shownWithin(contents.join(', '), LONGEST)}${result}.`
   return stepAt({ code: isWrite ? 'written' : 'row-read' }, text, index, event)
+}
+
+/** From this step on, others see the write. */
+export function transactionEndSteps({ transaction }: Work, { nameOf }: ServiceRun): StoryStep[] {
+  const last = transaction?.queries.at(-1)
+  if (last?.end?.data.error !== null || !isCommit(last)) return []
+  const text = `${nameOf(last.event.host)} commits transaction ${transaction!.number}.`
+  return [stepAt({ code: 'transaction-ended' }, text, last.end.index, last.end.event)]
 }
 
 export function failedStep(attempt: Attempt, { nameOf }: ServiceRun): StoryStep {
@@ -74,30 +79,30 @@ export function failedStep(attempt: Attempt, { nameOf }: ServiceRun): StoryStep 
 }
 
 /** Undefined for a request, and if the process asked for no commit before it got the record again. */
-export function commitOf({ writer, start }: WriterDelivery, row: RowCase, run: ServiceRun): ServiceCommit | undefined {
-  const again = row.deliveries.find(
-    one => one.writer === writer && one.start.index > start.index && isSameProcess(one.start, start),
+export function commitOf(delivery: WriterDelivery, run: ServiceRun): ServiceCommit | undefined {
+  const { writer, route, record, start } = delivery
+  const again = workLog(run).deliveries.find(
+    one =>
+      one.writer === writer && one.route === route && one.start.index > start.index && isSameProcess(one.start, start),
   )
-  const read = start as Fact<'client-polled'>
-  return writer.record && commitAfter(read, writer.record, run.timeline, run.trace, again?.start.index)
+  return record && commitAfter(start as Fact<'client-polled'>, record, run.timeline, run.trace, again?.start.index)
 }
 
 /** How a delivery began, and how it ended: with a commit, or with the end of its process. */
-export function deliverySteps(delivery: WriterDelivery, row: RowCase, run: ServiceRun): StoryStep[] {
-  const { writer, start } = delivery
-  const { name, record } = writer
+export function deliverySteps(delivery: WriterDelivery, run: ServiceRun): StoryStep[] {
+  const { record, start, previous } = delivery
+  const { name } = delivery.writer
   const who = run.nameOf(start.event.host)
   if (record === undefined) return [stepAt({ code: 'request' }, `${who} gets ${name}.`, start.index, start.event)]
-  const all = row.deliveries.filter(one => one.writer === writer)
-  const again = delivery === all[0] ? '' : ' again'
+  const again = previous === undefined ? '' : ' again'
   const read = `${who} reads ${name}${again}, at offset ${record.offset} of ${record.partition}.`
   const steps = [stepAt({ code: 'polled' }, read, start.index, start.event)]
-  const commit = commitOf(delivery, row, run)
+  const commit = commitOf(delivery, run)
   if (commit !== undefined) {
     const text = `${who} ${commitText(commit, `offset ${commit.offset} of ${record.partition}`, name)}.`
     steps.push(stepAt(commitFact(commit, record), text, commit.index, commit.event))
   }
-  const next = all[all.indexOf(delivery) + 1]?.start.index ?? 0
+  const next = workLog(run).deliveries.find(one => one.previous === delivery)?.start.index ?? 0
   const end = factsOf('process-stopped', 'stopped', run.timeline, run.trace).find(
     ({ index, event }) => index > start.index && index < next && event.host === start.event.host,
   )

@@ -52,6 +52,8 @@ export type StoryFact =
         | 'sent'
         | 'session-expired'
         | 'state-forgotten'
+        | 'transaction-ended'
+        | 'waiting'
         | 'written'
     }
 

@@ -8,9 +8,7 @@ import type { ReportModel, ReportStep } from '../report-model.ts'
 import { acceptLines, causeLines, closingLines, field, ONLY_IF_INTENDED, toldCauses } from './cause-lines.ts'
 import { markdownCode, markdownText } from './markdown.ts'
 import { counterexampleParts } from '../counterexample.ts'
-
-/** The HTML page has all steps. */
-const MAX_STEPS = 14
+import { MAX_STORY } from '../story/build-story.ts'
 
 /**
  * @param report the path of the page; null: none is written
@@ -18,7 +16,7 @@ const MAX_STEPS = 14
  */
 export function terminalDigest(model: ReportModel, report: string | null, isVerbose = report === null): string {
   const { verdict, reproduce } = withLabels(model)
-  const steps = verdict.whatHappened.slice(0, isVerbose ? undefined : MAX_STEPS)
+  const steps = verdict.whatHappened.slice(0, isVerbose ? undefined : MAX_STORY)
   const omitted = verdict.whatHappened.length - steps.length
   const word = wordOf(verdict)
   const faults = faultList(model).length

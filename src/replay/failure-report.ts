@@ -6,15 +6,13 @@ import { join, relative } from 'node:path'
 import type { Cause } from '../../checkers/catalogue/mistakes.ts'
 import type { Finding } from '../../checkers/contract.ts'
 import { buildReport, type ReportSize } from '../../reports/build-report.ts'
-import { findCauses } from '../../reports/causes/find-causes.ts'
 import { kafkaCauses } from '../../reports/causes/kafka-causes.ts'
-import { programAtFault } from '../../reports/causes/program-at-fault.ts'
 import { neededClocks } from '../../reports/clock-sentence.ts'
 import type { ReportModel } from '../../reports/report-model.ts'
 import { isOwnAnomaly } from '../../reports/story/finding-fields.ts'
 import type { SentInput } from '../../reports/story/input-steps.ts'
 import type { StoryStep } from '../../reports/story/story.ts'
-import { buildStory, namesOf } from '../../reports/story/build-story.ts'
+import { buildStory } from '../../reports/story/build-story.ts'
 import type { UserCode, Workload } from '../../workloads/contract.ts'
 import { inVariant } from '../../workloads/in-variant.ts'
 import { isShipped } from '../../workloads/index.ts'
@@ -37,8 +35,10 @@ import { asInjected } from './element-text.ts'
 import { confirmLines, type Home, homeOf, pinned, reproduceLines } from './reproduce-lines.ts'
 import { notesOf, noteTexts, warningTexts } from '../trial/users/notes.ts'
 import type { SeedOrigin } from './seed-origin.ts'
-import { filesIn, userCodeOf } from './user-code.ts'
+import { userCodeOf } from './user-code.ts'
 import { counterexampleOf, sentInputs } from './counterexample.ts'
+import { explain } from './explain-finding.ts'
+import type { TracedReference } from '../trial/running-trial.ts'
 
 /** What is known about a trial before its run for the report. */
 export interface ReportRequest {
@@ -74,6 +74,8 @@ export interface ReportRequest {
   readonly file?: string
   /** How the trial was generated from its seed. */
   readonly origin?: SeedOrigin | undefined
+  /** Two reference runs to compare the run with. Absent: they are made, if the runtime can repeat the run. */
+  readonly references?: readonly TracedReference[] | undefined
   /** Only of real processes: the sentences on the failing experiment, and the command that runs it again. */
   readonly repeated?: {
     readonly faults: string
@@ -84,7 +86,7 @@ export interface ReportRequest {
   }
 }
 
-type PassedOn = Pick<ReportRequest, 'file' | 'origin' | 'checkers' | 'repeated'>
+type PassedOn = Pick<ReportRequest, 'file' | 'origin' | 'checkers' | 'repeated' | 'references'>
 
 export interface TracedRun extends PassedOn {
   readonly plan: Plan
@@ -119,8 +121,10 @@ export async function traceRun(
 ): Promise<TracedRun> {
   const { plan, expected } = request
   const trace = new ColumnarTrace()
+  const made: TracedReference[] = []
   const result = await runAttributed(plan, workload, {
     trace,
+    ...(request.references === undefined && { references: made }),
     observers,
     ...(request.checkers === undefined ? {} : { checkers: request.checkers }),
   })
@@ -136,15 +140,7 @@ export async function traceRun(
       'two identical runs differed, which is a bug of Kafka Trial: try `trial run --verify-determinism`',
     )
   }
-  return describeRun(request, workload, result, trace)
-}
-
-/** Of several programs, the story and the causes are those of the one at fault. */
-function explain(run: Parameters<typeof findCauses>[0], userCode: UserCode | undefined) {
-  const program = programAtFault(run, userCode?.hosts)
-  const told = program?.ownFinding ?? run.finding
-  const textOf = userCode === undefined ? () => undefined : filesIn(userCode.folder)
-  return { program, told, causes: program?.lacksId ? [] : findCauses({ ...run, finding: told }, textOf) }
+  return describeRun({ ...request, references: request.references ?? made }, workload, result, trace)
 }
 
 /** The report of a run that has a trace already. */
@@ -164,9 +160,9 @@ export function describeRun(
   const timeline = buildTimeline(trace, { servers: plan.cluster.servers, faults: result.faults })
   const [{ userCode }, varied] = [workload, inVariant(workload, plan.variant)]
   const applied = applyConditions(plan, varied.facts)
-  const seen = { timeline, trace, nameOf: namesOf(applied), isReal: plan.served !== undefined }
-  const { program, told, causes = [] } = subject === undefined ? {} : explain({ finding: subject, ...seen }, userCode)
   const inputs = sentInputs(applied, varied, result.history)
+  const seen = { plan: applied, timeline, trace, inputs, references: request.references }
+  const { program, told, sideBySide, causes = [] } = subject === undefined ? {} : explain(subject, seen, varied)
   const story = buildStory({
     inputs,
     cause: causes[0]?.cause,
@@ -216,7 +212,14 @@ export function describeRun(
     },
   })
   const run = { plan, token, home, result, finding, subject, inputs, trace, timeline, story, userCode }
-  return { ...run, model: withUserCode(withRepetition(withClocks(report, run), request), run), ...passedOn(request) }
+  return {
+    ...run,
+    model: withUserCode(
+      withRepetition(withClocks({ ...report, ...(sideBySide && { sideBySide }) }, run), request),
+      run,
+    ),
+    ...passedOn(request),
+  }
 }
 
 const withClocks = (model: ReportModel, { plan, result, subject }: Omit<TracedRun, 'model'>): ReportModel => ({
@@ -246,7 +249,8 @@ function notesAndWarnings({ results, verdict }: TrialResult): { notes: string[];
   return { notes: noteTexts(notes), warnings: warningTexts(notes) }
 }
 
-const passedOn = ({ file, origin, checkers, repeated }: ReportRequest): PassedOn => ({
+const passedOn = ({ file, origin, checkers, repeated, references }: ReportRequest): PassedOn => ({
+  ...(references && { references }),
   ...(origin && { origin }),
   ...(file !== undefined && { file }),
   ...(checkers && { checkers }),

@@ -122,7 +122,7 @@ export const textsOf = (model: ReportModel, report: string | null) => ({
 
 /** Runs the plan once more with the trace on. Hosts have the user's labels. */
 export async function explainFailure(
-  failure: ShrunkFailure,
+  failure: ShrunkFailure & Pick<ReportRequest, 'references'>,
   workload: Workload,
   { checkers }: Pick<ReportOptions, 'checkers'>,
 ): Promise<VerdictSection> {
@@ -131,8 +131,9 @@ export async function explainFailure(
 }
 
 /** @returns undefined if no cause is known */
-export const causeCodeOf = async (...run: Parameters<typeof explainFailure>): Promise<string | undefined> =>
-  (await explainFailure(...run)).causes?.[0]?.code
+export const causeCodeOf = async (
+  ...[failure, ...rest]: Parameters<typeof explainFailure>
+): Promise<string | undefined> => (await explainFailure({ ...failure, references: [] }, ...rest)).causes?.[0]?.code
 
 /** A campaign may store thousands of unshrunk repeats of a failure, and their seeds replay the same plans. */
 const LONGEST_UNSHRUNK_TOKEN = 800

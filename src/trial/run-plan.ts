@@ -40,6 +40,9 @@ import { runMasked } from './users/masked-run.ts'
 import { DRAIN_HOST } from '../backend/reserved-hosts.ts'
 import { type RunOptions, RunningTrial } from './running-trial.ts'
 import type { TrialResult } from './trial-result.ts'
+import type { Finding } from '../../checkers/contract.ts'
+import { callEvidenceOf } from '../../checkers/evidence/evidence.ts'
+import { ColumnarTrace } from '../trace/columnar-trace.ts'
 
 export type { RunOptions } from './running-trial.ts'
 
@@ -87,10 +90,28 @@ async function runWithAsyncClients(plan: Plan, workload: Workload, options: RunO
     const isCompared = hadFaults || plan.faults.length > 0 || workload.isService === true
     if (workload.compare !== undefined && isCompared && trial.checkers.names.size > 0)
       await compare(trial, recovery, options)
-    return judge(trial, recovery)
+    const result = judge(trial, recovery)
+    if (options.trace && plan.served === undefined && result.findings.some(isWrongResult))
+      await traceReferences(trial, finishedRun(trial, recovery), options)
+    return result
   } finally {
     workload.ended?.()
   }
+}
+
+/** A stall has no final state to compare, and the calls of an API have a story of their own. */
+const isWrongResult = (finding: Finding): boolean =>
+  finding.isUsers === true && finding.status === 'bad' && finding.anomaly !== 'no-progress' && !callEvidenceOf(finding)
+
+async function traceReferences({ plan, workload }: RunningTrial, run: FinishedRun, { references }: RunOptions) {
+  if (references === undefined || !run.isDrained) return
+  const runs = controlRuns(plan, workload, async (other, given) => {
+    const trace = new ColumnarTrace()
+    const finished = await runControl(other, workload, given, { trace })
+    if (finished.isDrained) references.push({ plan: other, history: finished.history, trace })
+    return finished
+  })
+  await workload.repeatSerially?.(run, runs)
 }
 
 async function runUserCheck(trial: RunningTrial, recovery: Recovery | undefined): Promise<void> {
@@ -130,7 +151,7 @@ function controlRunsOf(trial: RunningTrial, recovery: Recovery | undefined, opti
 }
 
 /** Each of these runs throws `ExceededLimit` if a limit of the harness has held it up. */
-export function limitedControlRuns(plan: Plan, workload: Workload, options: RunOptions): ControlRuns {
+export function limitedControlRuns(plan: Plan, workload: Workload, { trace: _, ...options }: RunOptions): ControlRuns {
   return controlRuns(plan, inVariant(workload, plan.variant), async (other, given) => {
     const run = await runControl(other, workload, given, { ...options, observers: [] })
     const limit = EXCEEDED_LIMIT.in(run.outside)
@@ -144,14 +165,14 @@ export async function runControl(
   plan: Plan,
   defined: Workload,
   given: ReadonlyMap<string, unknown> = new Map(),
-  { backend, progress, observers = [] }: Pick<RunOptions, 'backend' | 'progress' | 'observers'> = {},
+  { backend, progress, trace, observers = [] }: Pick<RunOptions, 'backend' | 'progress' | 'observers' | 'trace'> = {},
 ): Promise<FinishedRun> {
   const workload = inVariant(defined, plan.variant)
   // Nothing of the trial that asks for this run may stay in the thread.
   workload.ended?.()
   await workload.prepare?.(plan.served?.migratedAtMs)
   try {
-    const options = { checkers: [], coverage: false, observers, ...(progress === undefined ? {} : { progress }) }
+    const options = { checkers: [], coverage: false, observers, ...(progress && { progress }), ...(trace && { trace }) }
     const trial = new RunningTrial(plan, workload, { ...options, backend })
     for (const [key, value] of given) trial.outside.set(key, value)
     return finishedRun(trial, await finishAsync(trial))

@@ -39,6 +39,15 @@ import { SituationRecorder } from './coverage/situations.ts'
 import { FaultsAtWork } from './coverage/faults-at-work.ts'
 import { ServiceCoverage } from './coverage/service-coverage.ts'
 import { expiryObserver } from './users/expiry-observer.ts'
+import type { History } from '../history/operation.ts'
+import type { ColumnarTrace } from '../trace/columnar-trace.ts'
+
+/** A reference run with all that a report needs to compare it with a trial. */
+export interface TracedReference {
+  readonly plan: Plan
+  readonly history: History
+  readonly trace: ColumnarTrace
+}
 
 export interface RunOptions extends Pick<WorldOptions, 'trace' | 'flip'> {
   /** Absent: the backend of the plan. */
@@ -54,6 +63,8 @@ export interface RunOptions extends Pick<WorldOptions, 'trace' | 'flip'> {
   readonly situations?: boolean
   /** True: monitors that are not among the checkers run as well, and the result has their findings in `guides`. */
   readonly guides?: boolean
+  /** With `trace`: a run in which a service fails adds two reference runs to this list. */
+  readonly references?: TracedReference[]
   /** Absent: `full`. */
   readonly stateCheck?: StateCheck
   /** Fixes that are switched on in the middle of this run. */

@@ -47,15 +47,19 @@ export function rowDifferences(expected: Rows, actual: Rows): readonly RowDiffer
   const repeated = surplus.filter(row => originals.has(signatureOf(row)))
   surplus = surplus.filter(row => !originals.has(signatureOf(row)))
   const idsOf = ({ ids }: StateRow): string | undefined => ids.join() || undefined
+  // A record may have its row under another key, such as the next number of a series.
   const changed = [
-    ...pairBy(row => (key.length === 0 ? undefined : valuesIn(row, key))),
+    ...pairBy(row => (key.length === 0 ? undefined : `${idsOf(row)} ${valuesIn(row, key)}`)),
     ...pairBy(idsOf),
+    ...pairBy(row => (key.length === 0 ? undefined : valuesIn(row, key))),
     ...pairBy(({ ids }) => (key.length === 0 && ids.length === 0 ? '' : undefined)),
   ]
   const byIds = new Map(expected.map(row => [row.ids.join(), row]))
   const sibling = (row: StateRow) => (row.ids.length === 0 ? undefined : byIds.get(row.ids.join()))
   const difference = (kind: RowDifference['kind'], before: StateRow | undefined, row: StateRow | undefined) => {
-    return { kind, expected: before, actual: row, equals: before ? originals.get(signatureOf(before))! : [], key }
+    const isMoved = kind === 'changed' && valuesIn(before!, key) !== valuesIn(row!, key)
+    const equals = before ? originals.get(signatureOf(before))! : []
+    return { kind, expected: before, actual: row, equals, key: isMoved ? idColumns(before!, row!) : key }
   }
   return [
     ...missing.map(row => difference('missing', row, undefined)),
@@ -64,6 +68,13 @@ export function rowDifferences(expected: Rows, actual: Rows): readonly RowDiffer
     ...repeated.map(row => difference('repeated', originals.get(signatureOf(row))![0], row)),
   ]
 }
+
+/** For a row whose key differs: the first column that has the id of its record on both sides. */
+const idColumns = (expected: StateRow, actual: StateRow): readonly string[] =>
+  [...expected.cells]
+    .filter(([column, cell]) => cell === actual.cells.get(column) && expected.ids.some(id => cell.includes(String(id))))
+    .slice(0, 1)
+    .map(([column]) => column)
 
 const valuesIn = ({ cells }: StateRow, columns: readonly string[]): string =>
   JSON.stringify(columns.map(column => cells.get(column)))

@@ -213,6 +213,7 @@ function workloadOf(
       REJECTS_LARGE.set(trial.outside, await rejectsLarge(observed, references.of(observed, runs)))
       COMPARISON.set(trial.outside, await compareRun(definition, observed, references.of(observed, runs), stateCheck))
     },
+    repeatSerially: (trial, runs) => references.repeat(observeRun(definition, trial), runs),
     check: (history, context, outside) =>
       [POSTGRES_SEEDS.in(outside), ...STORE_TRIALS.in(outside).values()].some(one => one?.wasLate)
         ? { checker: name, verdict: 'unknown', findings: [], counts: {}, reason: SEEDED_LATE }

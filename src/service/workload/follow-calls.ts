@@ -33,6 +33,8 @@ interface CallDetails {
   readonly isInternal?: boolean
   /** The body of the response, for a trace. */
   readonly response?: string | undefined
+  /** The response is still to come. Only a trace notes such a call. */
+  readonly isPending?: boolean
 }
 
 type NoteCall = (request: HttpRequest, status: number | null, details?: CallDetails) => void
@@ -83,8 +85,10 @@ export function followCalls(context: Context, { name, points }: Caller, traffic:
 }
 
 function noteCalls({ env, outside }: Context, program: string, traffic: ServiceTraffic): NoteCall {
-  return (request, status, { isInternal = false, response } = {}) => {
+  return (request, status, { isInternal = false, isPending = false, response } = {}) => {
     const { method, url, headers, body } = request.original ?? request
+    if (isPending)
+      return env.observe({ kind: 'service-awaits-call', method, url, body: shortened(body, MAX_BODY), source: null })
     const isAccepted = status !== null && status < 300
     SERVICE_CALLS.of(outside).push({ program, method, url, headers, body, json: jsonIn(body), status, isAccepted })
     if (env.isTraced) observeCall({ env, outside }, request, status, response)
@@ -138,11 +142,11 @@ function followServed(note: NoteCall, isTraced: boolean): ByteTap {
   let status: number | undefined
   let response: string | undefined
   const settle = (): void => {
-    if (request === undefined || status === undefined) return
+    if (request === undefined || (status === undefined && !isTraced)) return
     const { method, path, headers, bytes } = request
     const call = { method, url: `http://${headers['host']}${path}`, headers, body: bytes.toString(), bytes }
-    if (!isTelemetry(call)) note(call, status, { isInternal: true, response })
-    request = status = response = undefined
+    if (!isTelemetry(call)) note(call, status ?? null, { isInternal: true, isPending: status === undefined, response })
+    if (status !== undefined) request = status = response = undefined
   }
   return {
     received(bytes) {

@@ -1,7 +1,7 @@
 /** The reference runs of a service in virtual time. Each is a simulation of its own. */
 import type { ControlRuns, FinishedRun } from '../../../workloads/contract.ts'
 import { msToUs } from '../../base/time.ts'
-import { repeatedOrder } from '../baseline/commit-order.ts'
+import { commitOrder, idsOf, repeatedOrder } from '../baseline/commit-order.ts'
 import {
   type ReferencePace,
   type ReferenceRuns,
@@ -101,6 +101,15 @@ export class SimulatedReferences {
       concurrentBaseline: async () => (shared.concurrent ??= await observed(runs.baseline(operations))),
       withoutFaults: () => observed(runs.withoutFaults()),
     }
+  }
+
+  /** Two runs that no cache replaces, because their caller wants their traces. */
+  async repeat({ steps, writes, endedAt }: RunObservation, runs: ControlRuns): Promise<void> {
+    const written = new Set(writes.flatMap(idsOf))
+    const taken = steps.filter(({ id, record, isAcknowledged }) => record || isAcknowledged || written.has(id))
+    const order = commitOrder(taken, writes)
+    await this.serial(runs, 'trial', { steps: order.map(step => ({ ...step, at: 0 })) })
+    await this.serial(runs, 'trial', { steps: order, skipsGeneratedKeys: true, endsAt: endedAt })
   }
 
   private get operations(): number {

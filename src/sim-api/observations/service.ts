@@ -75,6 +75,13 @@ export type ServiceObservation =
       /** The body of the response, with credentials masked. Absent: not known, as in a recording. */
       readonly response?: string
     })
+  /** Its HTTP request has reached another program of the trial. `service-called` follows with the response. */
+  | (OfLine & {
+      readonly kind: 'service-awaits-call'
+      readonly method: string
+      readonly url: string
+      readonly body: string
+    })
   /** It gets an HTTP request of the trial. Also made without a trace, for triggers. */
   | {
       readonly kind: 'service-requested'

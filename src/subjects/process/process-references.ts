@@ -17,6 +17,7 @@ import {
   runReference,
 } from './run-reference.ts'
 import { scaledTimeout } from './wait-limits.ts'
+import type { TracedReference } from '../../trial/running-trial.ts'
 
 /** The repeated baseline that crosses the end of a minute has this much time on each side of it. */
 const AROUND_MINUTE_MS = 4_000
@@ -44,6 +45,8 @@ export class ProcessReferences {
   private baseline: (ReferenceRun & { readonly source: ReferenceSource }) | undefined = undefined
   /** What the baseline has shown, without the exceptions of any trial. */
   plain: ServiceComparison | undefined = undefined
+  /** For the report of the latest trial: a reference run with all its steps, and one with other generated values. */
+  traced: [TracedReference?, TracedReference?] = []
   private repeated: ReferenceRun | undefined = undefined
   private hasCrossedMinute = false
   private hasWarned = false
@@ -56,6 +59,7 @@ export class ProcessReferences {
 
   /** @returns JSON without secrets. Undefined: the verdict needs only the trial itself */
   async compare(definition: ServiceDefinition, trial: RunObservation, source: ReferenceSource) {
+    this.traced = []
     if (this.hasWarned) return undefined
     const runs = this.runsFor(trial, source)
     let comparison = await compareRun(definition, trial, runs)
@@ -110,6 +114,8 @@ export class ProcessReferences {
     if (!kept.has(key)) source.note?.(`reference run with ${count(steps.length, 'record')}, without faults`)
     const run = kept.get(key) ?? (await runReference(this.workload, source, serialInput(steps, changes)))
     if (!run.observation.isStuck) kept.set(key, run)
+    const isSerial = steps.length > 0 && !('stepUs' in changes) && changes.move === undefined
+    if (isSerial && !run.observation.isStuck) this.traced[Number(changes.skipsGeneratedKeys === true)] ??= run.traced
     if (kept.size > MAX_KEPT_RUNS) kept.delete(kept.keys().next().value!)
     return run
   }

@@ -13,7 +13,7 @@ import { commandOf, LEARNED } from '../../service/workload/command-workload.ts'
 import type { ExperimentRunner } from './experiment-runner.ts'
 import type { FinishedExperiment } from './running-experiment.ts'
 import type { ProcessBaseline } from './process-baseline.ts'
-import type { RunningTrial } from '../../trial/running-trial.ts'
+import type { RunningTrial, TracedReference } from '../../trial/running-trial.ts'
 import { observeRun } from '../../service/observation/observe-run.ts'
 import { type LiveOptions, LiveRun } from './live-run.ts'
 import type { ProcessReferences } from './process-references.ts'
@@ -59,6 +59,8 @@ export interface ProcessRun {
   readonly baseline: ProcessBaseline | undefined
   readonly finished: readonly FinishedExperiment[]
   readonly comparison?: ServiceComparison | undefined
+  /** The reference runs of the comparison that a report can show. */
+  readonly references?: readonly TracedReference[]
   /** Undefined: all experiments get records of the same form, so a token need not hold them. */
   readonly input: readonly Batch[] | undefined
   readonly topics: RequestedTopics
@@ -83,6 +85,7 @@ export async function runProcesses(workload: Workload, options: ProcessRunOption
   const plan = { ...empty, served: { ...empty.served!, inputs: cluster.inputs } }
   const mechanisms = new MechanismRecorder()
   const state: Progress = { baseline: options.baseline, finished: [] }
+  const references: TracedReference[] = []
   const serve = (trial: RunningTrial) =>
     live.serve(trial, async () => {
       options.onPhase?.('baseline')
@@ -98,6 +101,7 @@ export async function runProcesses(workload: Workload, options: ProcessRunOption
     const given = isDecided ? options.references.plain : options.comparison
     const comparison = given ?? (await options.references.compare(definition, observeRun(definition, run), source))
     state.comparison = comparison
+    if (given === undefined) references.push(...options.references.traced.flatMap(one => one ?? []))
     if (comparison !== undefined) cluster.append({ comparison })
   }
   const result = await runMasked(plan, workload, {}, async () => {
@@ -117,6 +121,7 @@ export async function runProcesses(workload: Workload, options: ProcessRunOption
     ...state,
     plan,
     result,
+    references,
     instances: options.instances,
     input: options.input ?? (isChosen || hasStoredInput(plan.operations) ? batches : undefined),
     topics: cluster.topics,

@@ -13,6 +13,8 @@ import { type Batch, sendsOf } from './batches.ts'
 import { type LiveOptions, LiveRun } from './live-run.ts'
 import { processPlan } from './process-plan.ts'
 import { withMovedInput } from '../../plan/service/moved-input.ts'
+import { ColumnarTrace } from '../../trace/columnar-trace.ts'
+import type { TracedReference } from '../../trial/running-trial.ts'
 
 export const MINUTE_MS = 60_000
 
@@ -31,6 +33,7 @@ export interface ReferenceInput extends SerialInput {
 
 export interface ReferenceRun {
   readonly observation: RunObservation
+  readonly traced: TracedReference
   /** How many minutes of the wall clock ended while the service had records. */
   readonly endedMinutes: number
 }
@@ -69,6 +72,7 @@ export async function runReference(
     )
   }
   let finished!: FinishedRun
+  const trace = new ColumnarTrace()
   // Nothing of the run that asks for this one may stay in the thread.
   workload.ended?.()
   await workload.prepare?.(planned.plan.served!.migratedAtMs)
@@ -79,12 +83,19 @@ export async function runReference(
       SERIAL_INPUT.set(trial.outside, input)
       return live.serve(trial, work)
     },
-    { observers: live.observers, checkers: [], coverage: false, beforeVerdict: async run => void (finished = run) },
+    {
+      trace,
+      observers: live.observers,
+      checkers: [],
+      coverage: false,
+      beforeVerdict: async run => void (finished = run),
+    },
   ).finally(() => workload.ended?.())
   const observation = observeRun(LEARNED.in(finished.outside)!, finished)
   const failure = runner.unknownReason ?? EXCEEDED_LIMIT.in(finished.outside)
   return {
     observation: failure === undefined ? observation : { ...observation, isStuck: true, lastOutput: failure },
+    traced: { plan: planned.plan, history: finished.history, trace },
     // The clock of a database may be a second behind.
     endedMinutes: Math.floor(Date.now() / MINUTE_MS) - Math.floor((beganAt - 1_000) / MINUTE_MS),
   }

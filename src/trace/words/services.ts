@@ -83,6 +83,13 @@ export const SERVICE_WORDS: WordsFor<ServiceObservation> = {
     label: label(`${method} ${url}`, `${method} ${url.replace(/^\w+:\/\/[^/]*|\?.*/gs, '') || '/'}`),
     about: [],
   }),
+  'service-awaits-call': ({ method, url }) => ({
+    kind: 'call',
+    weight: 0,
+    text: `waits for the response to ${method} ${shownWithin(url, LONGEST_LINE)}`,
+    label: 'waits for a response',
+    about: [],
+  }),
   'service-requested': ({ id, method, path, body }) => ({
     kind: 'call',
     weight: 1,

@@ -37,7 +37,7 @@ const textOf = ({ experiments }: Candidate): string =>
 
 /** If the report cannot be written, the error is printed and the failure is returned without one. */
 export async function writeReport(
-  failed: ShrunkFailure,
+  failed: ShrunkFailure & Pick<ReportRequest, 'references'>,
   workload: Workload,
   settings: Pick<SweepReports, 'out' | 'writesReports' | 'keepsTraces'> &
     Pick<ReportOptions, 'home' | 'repeated' | 'isRenewed'>,
@@ -68,7 +68,12 @@ export async function reportConfirmed(
   const failure = unshrunk({ plan: run.plan, result: run.result, finding, workload })
   const home = homeOf(workload, options.configFile)
   const isRenewed = stage === 'renewed'
-  const reported = await writeReport(failure, workload, { ...options, home, repeated, isRenewed }, output)
+  const reported = await writeReport(
+    { ...failure, references: run.references },
+    workload,
+    { ...options, home, repeated, isRenewed },
+    output,
+  )
   const repetition = { round: textOf(confirmed), faults: experiments.flat().length, failed, runs }
   return { failure, reported: { ...reported, token: repeated.token, repetition } }
 }

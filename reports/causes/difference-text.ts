@@ -1,0 +1,66 @@
+/** Says in a few sentences where a run and its reference run part. The story has the statements in full. */
+import { shownWithin } from '../../src/trace/words/phrases.ts'
+import { type Reason, resultOf } from '../story/compare-runs.ts'
+import type { FirstDifference } from '../story/first-difference.ts'
+import { verbOf } from '../story/service-queries.ts'
+import { mayHaveChanged, type Work, type WorkLog, writerOf } from '../story/work-log.ts'
+
+const LONGEST = 140
+const REFERENCE = 'a serial run without faults'
+
+export const quoted = (text: string): string => `\`${shownWithin(text.replace(/\s+/g, ' '), LONGEST)}\``
+
+/** `the UPDATE of table stock (main.js:11)` */
+export function nameOfWrite({ kind, detail, place, query, event: { source } }: Work): string {
+  return `the ${query ? `${verbOf(query.data)} of ${place}` : `${kind} ${detail}`}${source ? ` (${source})` : ''}`
+}
+
+/** PostgreSQL begins the result of a query with the number of its rows. */
+export function shownResult(work: Work): string {
+  const result = resultOf(work).replace(/^SELECT 1 /, '')
+  return result === 'SELECT 0' ? 'no row' : work.result === undefined || work.error ? result : quoted(result)
+}
+
+export function differenceText(difference: FirstDifference, log: WorkLog): string {
+  const { reason } = difference
+  return `${deliveryText(difference, log)}${reason ? reasonText(reason) : ''}${effectText(difference)}${earlierText(difference)}`
+}
+
+function deliveryText({ writer, delivery }: FirstDifference, { deliveries }: WorkLog): string {
+  if (delivery?.previous !== undefined) return `When ${writer.name} came again, `
+  const repeated = deliveries.find(({ start, previous }) => start === delivery?.start && previous)?.writer
+  return `For ${writer.name}${repeated ? `, which came in one batch with the redelivered ${repeated.name}` : ''}, `
+}
+
+function reasonText({ work, usual, other }: Reason): string {
+  const what = work.query ? quoted(work.contents[0]!) : `the ${work.kind} ${work.detail}`
+  const got = `${what} ${work.result === undefined || work.error ? 'got' : 'returned'} ${shownResult(work)}.`
+  if (usual === undefined) return `${got} Then `
+  const write = other?.own ?? other?.usual
+  const whose = write && writerOf(write)
+  const of =
+    whose && (work.during.some(({ writer }) => writer.id === whose.id) ? ' for this record' : ` for ${whose.name}`)
+  const because =
+    write && `, because ${nameOfWrite(write)}${of ?? ''} ${other!.isSeen ? 'has not run' : 'is committed'} by then`
+  return `${got} In ${REFERENCE} it returns ${shownResult(usual)}${because ?? ''}. Then `
+}
+
+function effectText({ kind, write, counterpart, reason, overwritten }: FirstDifference): string {
+  const there = reason?.usual === undefined ? `in ${REFERENCE}` : 'there'
+  const [own, usual] = [write, counterpart].map(one => one && quoted(one.contents.join(', ')))
+  if (kind === 'changed') return `the service wrote ${own}, and not ${usual} as ${there}.`
+  if (kind === 'missing') return `the service did not make ${nameOfWrite(write)}, as it does ${there}.`
+  if (counterpart === undefined) return `the service made ${nameOfWrite(write)}, which it does not ${there}.`
+  const after = overwritten && `, after ${writerOf(overwritten)?.name ?? 'another record'} had changed the row`
+  return `the service made ${nameOfWrite(write)} once more than ${there}${after ?? ''}.`
+}
+
+/** Two deliveries that take different branches leave the writes of both. */
+function earlierText({ writer, delivery, comparison, write, reason }: FirstDifference): string {
+  const writes = comparison.workFor(writer.id).filter(one => one.isWrite && one.index < (delivery?.start.index ?? 0))
+  const isRepeated = ({ work }: Work): boolean =>
+    work === write.work ||
+    comparison.workFor(writer.id).some(one => one.work === work && one.during.includes(delivery!))
+  const earlier = writes.findLast(one => mayHaveChanged(one) && !isRepeated(one) && one !== reason?.other?.own)
+  return earlier && delivery?.previous ? ` An earlier delivery of it had made ${nameOfWrite(earlier)}.` : ''
+}

@@ -1,0 +1,71 @@
+/** Explains a failure by what the service did otherwise than in the reference run. It needs no known mistake. */
+import { type Cause, causeOf } from '../../checkers/catalogue/mistakes.ts'
+import { stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
+import { resultOf } from '../story/compare-runs.ts'
+import { differenceSteps, removalSteps } from '../story/difference-steps.ts'
+import { isOfMissingResult } from '../story/finding-fields.ts'
+import { type FirstDifference, idsInQuestion, isEqualRepeat, removalOf } from '../story/first-difference.ts'
+import { isInSink } from '../story/row-match.ts'
+import { workLog } from '../story/work-log.ts'
+import { differenceText, nameOfWrite, quoted, shownResult } from './difference-text.ts'
+import { setsActualValue } from './races.ts'
+import type { Detector, FoundCause, Scene } from './scene.ts'
+
+/** A delivery has repeated a write that an earlier one had made, and the state differs by it. */
+export const repeatedWrite: Detector = scene => {
+  const { difference, finding, nameOf } = scene
+  const state = stateEvidenceOf(finding)
+  if (difference?.kind !== 'surplus' || state?.difference !== 'changed') return []
+  const { writer, write, counterpart: first, delivery } = difference
+  if (first === undefined || delivery?.previous === undefined || first.during.includes(delivery)) return []
+  // Such a write does not add to the value. It brings an old value back.
+  if (isEqualRepeat(difference) && isInSink(write.place, state.place) && setsActualValue(write, state)) return []
+  const text =
+    `${nameOf(first.event.host)} wrote to ${write.place} for ${writer.name}. It was delivered again, and ` +
+    `${nameOf(write.event.host)} wrote there a second time.`
+  const cause = causeOf('applied-twice', text, { ...fieldsOf(difference), place: state.place }, write.event.source)
+  return [{ cause, steps: differenceSteps(difference, write, scene) }]
+}
+
+export const firstDifferenceCause: Detector = scene => {
+  const { difference } = scene
+  const removed = removedRecord(scene)
+  if (removed !== undefined) return [removed]
+  if (difference === undefined) return []
+  const { kind, write, reason } = difference
+  const decisive = reason?.work ?? (kind === 'missing' ? undefined : write)
+  const evidence = {
+    ...fieldsOf(difference),
+    difference: kind,
+    place: write.place,
+    ...(reason && { result: resultOf(reason.work), expected: reason.usual ? resultOf(reason.usual) : null }),
+  }
+  const cause = causeOf(
+    'first-difference',
+    differenceText(difference, workLog(scene)),
+    evidence,
+    decisive?.event.source,
+  )
+  return [{ cause, steps: differenceSteps(difference, decisive, scene) }]
+}
+
+const fieldsOf = ({ writer, delivery }: FirstDifference): Cause['evidence'] => ({
+  id: Number(writer.id),
+  ...delivery?.record,
+})
+
+/** The record was stored, and a DELETE came before its result was written, or took the result itself. */
+function removedRecord(scene: Scene): FoundCause | undefined {
+  const { difference, finding, nameOf } = scene
+  const [id] = idsInQuestion(scene)
+  const isUnexplained = difference === undefined || (difference.kind === 'missing' && difference.reason === undefined)
+  const found = id !== undefined && isUnexplained && isOfMissingResult(finding) ? removalOf(id, scene) : undefined
+  if (found === undefined) return undefined
+  const { stored, removal } = found
+  const text =
+    `Record ${id} was stored in ${stored.place}. Then ${nameOf(removal.event.host)} removed rows there: ` +
+    `${quoted(removal.contents[0]!)} returned ${shownResult(removal)}.` +
+    (difference === undefined ? '' : ` The service never made ${nameOfWrite(difference.write)} for it.`)
+  const evidence = { id: Number(id), difference: 'removed', place: stored.place }
+  return { cause: causeOf('first-difference', text, evidence, removal.event.source), steps: removalSteps(found, scene) }
+}

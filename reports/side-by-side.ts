@@ -1,0 +1,58 @@
+/** The work for the records of a difference, in the failing run and in the reference run. */
+import { shownWithin } from '../src/trace/words/phrases.ts'
+import type { RunColumns, SideBySide } from './report-model.ts'
+import { attemptText } from './story/attempts.ts'
+import { resultOf } from './story/compare-runs.ts'
+import type { FirstDifference } from './story/first-difference.ts'
+import type { Work } from './story/work-log.ts'
+
+const MAX_COLUMNS = 4
+const MAX_ROWS = 40
+const LONGEST = 300
+
+export function sideBySide(difference: FirstDifference, nameOf: (host: string) => string): SideBySide {
+  const { comparison, writer, write, counterpart, reason, overwritten } = difference
+  const others = [reason?.other?.own ?? reason?.other?.usual, overwritten].flatMap(
+    one => one?.during[0]?.writer.id ?? [],
+  )
+  const marked = new Set([reason?.work, reason?.usual, write, difference.kind === 'changed' ? counterpart : undefined])
+  const [failing, reference] = [false, true].map(isReference => {
+    const works = new Set([writer.id, ...others].flatMap(id => comparison.workFor(id, isReference)))
+    return columnsOf([...works], marked, host => (isReference ? '' : `${nameOf(host)}, `))
+  })
+  return { failing: failing!, reference: reference! }
+}
+
+function columnsOf(
+  all: readonly Work[],
+  marked: ReadonlySet<Work | undefined>,
+  prefix: (host: string) => string,
+): RunColumns {
+  const titleOf = ({ during: [first, ...more], ids, event }: Work): string => {
+    const name = first?.writer.name ?? `record ${ids[0]}`
+    return `${prefix(event.host)}${name}${more.length > 0 ? ' and its batch' : ''}${first?.previous ? ', delivered again' : ''}`
+  }
+  const titles = [...new Set([...all.filter(one => marked.has(one)), ...all].map(titleOf))].slice(0, MAX_COLUMNS)
+  const works = all.filter(one => titles.includes(titleOf(one))).sort((a, b) => a.index - b.index)
+  const rows = works.flatMap((work, at) => {
+    const { event, transaction, kind, contents } = work
+    const text =
+      kind === 'statement' ? contents[0]! : `${attemptText(work)}${kind === 'send' ? `: ${contents.join(', ')}` : ''}`
+    const fields = { statement: shownWithin(text, LONGEST), result: shownWithin(resultOf(work), LONGEST) }
+    const row = { index: work.index, title: titleOf(work), fields, source: event.source, isDifferent: marked.has(work) }
+    const end = works.slice(at + 1).some(one => one.transaction === transaction)
+      ? undefined
+      : transaction?.queries.at(-1)!
+    if (end === undefined || end === work.query) return [row]
+    const ended = {
+      statement: shownWithin(end.data.sql, LONGEST),
+      result: end.end ? (end.end.data.error ?? '') : 'no response',
+    }
+    return [row, { ...row, index: end.end?.index ?? end.index, fields: ended, source: null, isDifferent: false }]
+  })
+  const sorted = rows.sort((a, b) => a.index - b.index)
+  const from = Math.max(0, sorted.findLastIndex(({ isDifferent }) => isDifferent) + 2 - MAX_ROWS)
+  const shown = sorted.slice(from, from + MAX_ROWS)
+  const columns = [...new Set(shown.map(({ title }) => title))]
+  return { columns, rows: shown.map(({ index: _, title, ...row }) => ({ ...row, column: columns.indexOf(title) })) }
+}

@@ -1,0 +1,158 @@
+/**
+ * Finds where a run and its reference run part. It compares the writes that each made for the same record, and goes
+ * back from a write that differs to the last result before it that differs too.
+ */
+import { groupBy } from '../../src/base/group-by.ts'
+import type { WriterDelivery, WritingStep } from './deliveries.ts'
+import { touchesSink } from './row-match.ts'
+import { isControl, valuesIn, verbOf } from './service-queries.ts'
+import { mayHaveChanged, type Work, type WorkLog } from './work-log.ts'
+
+/** Two runs with the same input. What differs between them, such as a UUID, is not compared. */
+export type ReferenceLogs = readonly [WorkLog, WorkLog]
+
+export interface Difference {
+  /** Whether the run has a write more than the reference run, one with other values, or one less. */
+  readonly kind: 'surplus' | 'changed' | 'missing'
+  readonly writer: WritingStep
+  readonly delivery: WriterDelivery | undefined
+  /** If it is missing, the write of the reference run. */
+  readonly write: Work
+  /** For a changed write, that of the reference run. For a surplus one, the earlier write that it repeats. */
+  readonly counterpart: Work | undefined
+  /** The index of the event by which the run has this difference. */
+  readonly index: number
+}
+
+/** A result that differs, and has led to a difference in the writes. */
+export interface Reason {
+  readonly work: Work
+  /** The same work in the reference run. Undefined: the work has failed, and the reference run has no such work. */
+  readonly usual: Work | undefined
+  /** A write that only one of the two has seen. `own` is undefined if the run does not have it at all. */
+  readonly other:
+    | { readonly own: Work | undefined; readonly usual: Work | undefined; readonly isSeen: boolean }
+    | undefined
+}
+
+const kindOf = ({ place, query, work }: Work): string => `${place} ${query ? verbOf(query.data) : work}`
+const tokensOf = (text: string): string[] => text.split(/[^\w.:+-]+/)
+
+function differs(own: string, usual: string, other: string | undefined): boolean {
+  if (other === undefined || own === usual || own === other) return false
+  const [tokens, first, second] = [own, usual, other].map(tokensOf) as [string[], string[], string[]]
+  if (first.length !== second.length) return false
+  return tokens.length !== first.length || first.some((token, at) => token === second[at] && token !== tokens[at])
+}
+
+const idsOf = ({ during, ids }: Work): readonly string[] =>
+  during.length > 0 ? during.map(({ writer }) => writer.id) : ids
+
+/** False: it may also be the work of another record of the batch. */
+const isSurelyOf = (work: Work, id: string): boolean => idsOf(work).length === 1 || work.ids.includes(id)
+
+export class RunComparison {
+  private readonly own: WorkLog
+  /** For the run and both reference runs, the work by the id of its record. */
+  private readonly byId: readonly ReadonlyMap<string, readonly Work[]>[]
+
+  constructor(own: WorkLog, references: ReferenceLogs) {
+    // What also runs while a service has no record, such as the query of a timer, only seems to belong to one.
+    const idle = new Set(references[0].works.flatMap(one => (idsOf(one).length === 0 ? one.work : [])))
+    const isOfRecord = ({ query, work, ids }: Work) =>
+      !(query && isControl(query.data)) && (ids.length > 0 || !idle.has(work))
+    this.own = own
+    this.byId = [own, ...references].map(({ works }) => {
+      const pairs = works.filter(isOfRecord).flatMap(work => idsOf(work).map(id => ({ id, work })))
+      return new Map([...groupBy(pairs, ({ id }) => id)].map(([id, all]) => [id, all.map(({ work }) => work)]))
+    })
+  }
+
+  /** What the run, or else the first reference run, did for a record. */
+  workFor(id: string, isReference = false): readonly Work[] {
+    return this.byId[Number(isReference)]!.get(id) ?? []
+  }
+
+  /** In the order of time. */
+  differences(): Difference[] {
+    return [...groupBy(this.own.deliveries, ({ writer }) => writer)]
+      .flatMap(([writer, deliveries]) => this.differencesOf(writer, deliveries))
+      .sort((a, b) => a.index - b.index)
+  }
+
+  /** Undefined: all results of the delivery were as in the reference run. */
+  reasonFor({ kind, writer: { id }, delivery, index }: Difference): Reason | undefined {
+    const all = this.workFor(id).filter(({ during }) => during.includes(delivery!))
+    const isRetried = (one: Work): boolean =>
+      one.isInterrupted && all.some(later => later.index > one.index && later.work === one.work && !later.isInterrupted)
+    const works = all.filter(one => !isRetried(one) && (kind === 'missing' || one.index < index))
+    const found = works.flatMap((work, at) => {
+      const nth = works.slice(0, at).filter(one => one.work === work.work).length
+      const [usual, other] = this.byId.slice(1).map(log => log.get(id)?.filter(one => one.work === work.work)[nth])
+      const isNew = usual === undefined ? work.effect !== 'done' && work.result === undefined : false
+      return isNew || (usual && differs(resultOf(work), resultOf(usual), other && resultOf(other)))
+        ? { work, usual }
+        : []
+    })
+    // An INSERT that meets its row on the way is usually harmless, so a read explains more.
+    const last = found.findLast(({ work }) => !work.isWrite || work.error !== undefined) ?? found.at(-1)
+    return last && { ...last, other: last.usual && this.writeBehind(last.work, last.usual) }
+  }
+
+  private differencesOf(writer: WritingStep, deliveries: readonly WriterDelivery[]): Difference[] {
+    const { id } = writer
+    // The reference run lacks a request that has failed without an effect.
+    if (!this.byId[1]!.has(id)) return []
+    const [own, first, second] = this.byId.map(log => groupBy((log.get(id) ?? []).filter(mayHaveChanged), kindOf))
+    return [...new Set([...own!.keys(), ...first!.keys()])].flatMap((kind): Difference[] => {
+      const [writes = [], usual = [], other = []] = [own, first, second].map(one => one!.get(kind))
+      if (usual.length !== other.length) return []
+      const sure = writes.filter(one => isSurelyOf(one, id))
+      const told = (what: Difference['kind'], write: Work, counterpart: Work | undefined): Difference => {
+        const delivery = write.during.find(one => one.writer === writer)
+        return { kind: what, writer, delivery, write, counterpart, index: write.index }
+      }
+      const changed = sure.flatMap((write, nth) => {
+        const [texts, same] = [[write, usual[nth], other[nth]].map(one => one?.contents.join()), usual[nth]]
+        const isComparable = same?.work === write.work && idsOf(write).length === 1
+        return isComparable && differs(texts[0]!, texts[1]!, texts[2]) ? told('changed', write, same) : []
+      })
+      const surplus = sure
+        .slice(usual.length)
+        .map(write => told('surplus', write, usual.length > 0 ? sure[0] : undefined))
+      const lacking = usual[writes.length]
+      const route = lacking?.during[0]?.route
+      const delivery = lacking && deliveries.findLast(one => route === undefined || one.route === route)
+      if (delivery === undefined) return [...changed, ...surplus]
+      const { index } = this.workFor(id).findLast(({ during }) => during.includes(delivery)) ?? delivery.start
+      return [...changed, { kind: 'missing', writer, delivery, write: lacking!, counterpart: undefined, index }]
+    })
+  }
+
+  /** The latest write to what this work reads that was committed before it in only one of the runs. */
+  private writeBehind(read: Work, usualRead: Work): Reason['other'] {
+    const values = read.query ? valuesIn(read.query.data) : []
+    const writesIn = (log: ReadonlyMap<string, readonly Work[]>): Map<string, Work> =>
+      new Map(
+        [...log].flatMap(([id, works]) => {
+          const related = works.filter(one => mayHaveChanged(one) && touchesSink(read, one.place))
+          return [...groupBy(related, kindOf)].flatMap(([kind, same]) =>
+            same.map((one, nth) => [`${id} ${kind} ${nth}`, one] as const),
+          )
+        }),
+      )
+    const [own, usual] = this.byId.slice(0, 2).map(writesIn) as [Map<string, Work>, Map<string, Work>]
+    const isBefore = (write: Work | undefined, { index, end }: Work): boolean =>
+      write !== undefined && write.index !== index && write.settled < (end?.index ?? index)
+    const found = [...new Set([...own.keys(), ...usual.keys()])]
+      .map(key => ({ own: own.get(key), usual: usual.get(key), isSeen: isBefore(own.get(key), read) }))
+      .filter(one => one.isSeen !== isBefore(one.usual, usualRead))
+      .sort((a, b) => (a.own?.index ?? Infinity) - (b.own?.index ?? Infinity))
+    const shares = (write: Work): boolean =>
+      values.some(value => value.length > 1 && write.contents.join().includes(value))
+    const sharing = found.filter(one => shares((one.own ?? one.usual)!))
+    return (sharing.length > 0 || found.length > 1 ? sharing : found).at(-1)
+  }
+}
+
+export const resultOf = ({ result, error }: Work): string => error ?? result ?? 'no response'

@@ -1,0 +1,81 @@
+/** When the processes of services got each record and request, and until when they had it in work. */
+import { groupBy } from '../../src/base/group-by.ts'
+import { partitionName } from '../../src/base/partition-name.ts'
+import type { PartitionOffset } from './find-subject.ts'
+import { isHarness } from './telling-events.ts'
+import { type Fact, factsOf, idsIn, isSameProcess, processOf } from './user-facts.ts'
+import type { LoggedRun } from './work-log.ts'
+
+export interface WritingStep {
+  readonly id: string
+  /** `record 1000017` or `request 1000017` */
+  readonly name: string
+}
+
+/** The time in which one process had a record or a request in work. */
+export interface WriterDelivery {
+  readonly writer: WritingStep
+  /** Undefined for a request. */
+  readonly record: PartitionOffset | undefined
+  /** Its own id, and the others that it carries. */
+  readonly ids: readonly string[]
+  /** Equal for the deliveries from one topic to one program. A later program may get a record with the same id. */
+  readonly route: string
+  readonly start: Fact<'client-polled'> | Fact<'service-requested'>
+  /** The index of its commit, its response, or the next delivery to the same process. */
+  readonly until: number
+  /** The delivery before it on the same route. */
+  readonly previous: WriterDelivery | undefined
+}
+
+type Start = Pick<WriterDelivery, 'record' | 'ids' | 'start'> & { readonly id: string; readonly source: string }
+
+/** In the order of time. */
+export function deliveriesIn(run: LoggedRun): WriterDelivery[] {
+  const { timeline, trace, programs } = run
+  const starts = startsIn(run)
+  const byId = groupBy(starts, ({ id }) => id)
+  const commits = groupBy(factsOf('service-commits', 'call', timeline, trace), processOf)
+  const responses = groupBy(factsOf('service-responded', 'call', timeline, trace), ({ data }) => String(data.id))
+  const writers = new Map<string, WritingStep>()
+  const latest = new Map<string, WriterDelivery>()
+  return starts.map(({ id, source, record, ids, start }) => {
+    const isLater = (one: Start['start'] | Fact<'service-responded'>) =>
+      one.index > start.index && isSameProcess(one, start)
+    const isPassed = (at: { topic: string; partition: number; offset: number }): boolean =>
+      at.offset > record!.offset && partitionName(at.topic, at.partition) === record!.partition
+    const end = record
+      ? commits.get(processOf(start))?.find(({ index, data }) => index > start.index && data.offsets.some(isPassed))
+      : responses.get(id)?.find(isLater)
+    const again = byId.get(id)!.find(one => one.source === source && isLater(one.start))
+    const writer = writers.get(id) ?? { id, name: `${record ? 'record' : 'request'} ${id}` }
+    const route = `${source} ${programs?.get(start.event.host) ?? ''}`
+    const until = Math.min(end?.index ?? Infinity, again?.start.index ?? Infinity)
+    const delivery = { writer, record, ids, route, start, until, previous: latest.get(`${id} ${route}`) }
+    writers.set(id, writer)
+    latest.set(`${id} ${route}`, delivery)
+    return delivery
+  })
+}
+
+function startsIn({ timeline, trace, inputs = [] }: LoggedRun): Start[] {
+  const sent = new Map(inputs.map(({ id, place }) => [`${place?.partition} ${place?.offset}`, String(id)]))
+  const records = factsOf('client-polled', 'polled', timeline, trace)
+    .filter(({ data, event }) => data.isFetched === true && !isHarness(event.host))
+    .flatMap(start =>
+      start.data.partitions.flatMap(({ topic, partition: number, firstOffset, lastOffset }) =>
+        Array.from({ length: lastOffset - firstOffset + 1 }, (_, nth): Start[] => {
+          const record = { partition: partitionName(topic, number), offset: firstOffset + nth }
+          const carried = idsIn(timeline.partitions[record.partition]?.records[record.offset] ?? '')
+          // Ids grow with time, and a record can refer only to earlier ones.
+          const id = sent.get(`${record.partition} ${record.offset}`) ?? carried.toSorted().at(-1)
+          return id === undefined ? [] : [{ id, source: topic, record, ids: [id, ...carried], start }]
+        }).flat(),
+      ),
+    )
+  const requests = factsOf('service-requested', 'call', timeline, trace).map((start): Start => {
+    const { id, path, body } = start.data
+    return { id: String(id), source: '', record: undefined, ids: [String(id), ...idsIn(`${path} ${body}`)], start }
+  })
+  return [...records, ...requests].sort((a, b) => a.start.index - b.start.index)
+}

@@ -1,0 +1,57 @@
+/** The history of what differs from the reference run: the work for one record, and the other work that it met. */
+import { shownWithin } from '../../src/trace/words/phrases.ts'
+import { attemptText } from './attempts.ts'
+import type { FirstDifference, Removal } from './first-difference.ts'
+import { isControl } from './service-queries.ts'
+import type { ServiceRun } from './service-steps.ts'
+import { accessStep, deliverySteps, transactionEndSteps } from './state-steps.ts'
+import { type StoryStep, untimed } from './story.ts'
+import { mayHaveChanged, type Work, workLog } from './work-log.ts'
+
+const LONGEST = 200
+
+const isRead = ({ isWrite, query }: Work): boolean => !isWrite && !(query && isControl(query.data))
+
+const stepsFor = (works: readonly (Work | undefined)[], run: ServiceRun): StoryStep[] =>
+  works.flatMap(one => (one ? accessStep(one, run) : []))
+
+const decisiveSteps = (work: Work | undefined, run: ServiceRun): StoryStep[] =>
+  stepsFor([work], run).map(step => ({ ...step, isDecisive: true }))
+
+/** The most telling come first, because a story has room for only some. */
+export function differenceSteps(difference: FirstDifference, decisive: Work | undefined, run: ServiceRun): StoryStep[] {
+  const { kind, writer, delivery, write, counterpart, reason, overwritten, comparison } = difference
+  const { works, deliveries } = workLog(run)
+  const other = reason?.other?.own
+  const isConcurrent = other !== undefined && !reason!.other!.isSeen
+  const sameRead = works.findLast(
+    one => isConcurrent && one.work === reason!.work.work && one.during.some(it => other.during.includes(it)),
+  )
+  const own = comparison.workFor(writer.id)
+  const repeated = deliveries.find(({ start, previous }) => start === delivery?.start && previous)
+  const steps = [
+    ...decisiveSteps(decisive, run),
+    ...(kind === 'missing' ? [missingStep(difference)] : stepsFor([write], run)),
+    ...stepsFor([other, sameRead, kind === 'surplus' ? counterpart : undefined, overwritten], run),
+    ...(isConcurrent ? transactionEndSteps(other, run) : []),
+    ...[delivery, repeated?.previous, repeated]
+      .flatMap(one => (one ? deliverySteps(one, run) : []))
+      .filter(({ code }) => code !== 'committed' || kind === 'missing'),
+    ...stepsFor(own.filter(one => mayHaveChanged(one) && one.index <= difference.index).slice(-3), run),
+    ...stepsFor([reason?.work ?? own.findLast(one => isRead(one) && one.index <= difference.index)], run),
+  ]
+  return steps.filter(({ event }, at) => steps.findIndex(one => one.event === event) === at)
+}
+
+function missingStep({ writer, write }: FirstDifference): StoryStep {
+  const what = write.query ? shownWithin(write.contents[0]!, LONGEST) : `the ${attemptText(write)}`
+  const step = untimed({ code: 'not-written' }, `Only the reference run has this write for ${writer.name}: ${what}.`)
+  return { ...step, source: write.event.source }
+}
+
+export function removalSteps({ stored, removal }: Removal, run: ServiceRun): StoryStep[] {
+  const isTogether = ({ transaction }: Work): boolean =>
+    transaction !== undefined && transaction === removal.transaction
+  const read = workLog(run).works.findLast(one => isRead(one) && isTogether(one) && one.index < removal.index)
+  return [...decisiveSteps(removal, run), ...stepsFor([stored, read], run), ...transactionEndSteps(stored, run)]
+}

@@ -1,0 +1,87 @@
+/** Chooses the difference from the reference run that explains a finding, and the steps that show it. */
+import { serviceEvidence, stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
+import { type Difference, type Reason, type ReferenceLogs, RunComparison } from './compare-runs.ts'
+import { findSubject } from './find-subject.ts'
+import { attemptsOnRow, isInSink, touchesSink } from './row-match.ts'
+import { isDelete } from './service-queries.ts'
+import type { ServiceRun } from './service-steps.ts'
+import { mayHaveChanged, type Work, workLog } from './work-log.ts'
+
+export interface FirstDifference extends Difference {
+  readonly reason: Reason | undefined
+  /** For a repeated write, the write of another record to the same row since the first one. */
+  readonly overwritten: Work | undefined
+  readonly comparison: RunComparison
+}
+
+export const isEqualRepeat = ({ kind, write, counterpart }: Difference): boolean =>
+  kind === 'surplus' && write.contents.join() === counterpart?.contents.join()
+
+/** The ids of the records that the finding is about. */
+export function idsInQuestion({ finding, timeline }: ServiceRun): readonly string[] {
+  const writers = stateEvidenceOf(finding)?.writers.map(({ id }) => String(id))
+  return writers ?? [findSubject(finding, [], timeline)?.id ?? []].flat()
+}
+
+/** Undefined: for each record in question, the services have written the same as in the reference run. */
+export function firstDifference(run: ServiceRun, references: ReferenceLogs): FirstDifference | undefined {
+  const log = workLog(run)
+  const comparison = new RunComparison(log, references)
+  const state = stateEvidenceOf(run.finding)
+  const { place, missed = [] } = serviceEvidence(run.finding)
+  const sinks = place === undefined ? missed : [place]
+  const ids = idsInQuestion(run)
+  const onRow = new Set(
+    state &&
+      [log, references[0]].flatMap(({ works }) =>
+        attemptsOnRow(
+          works.filter(one => touchesSink(one, state.place)),
+          state,
+        ),
+      ),
+  )
+  const isInQuestion = (write: Work): boolean => sinks.some(sink => isInSink(write.place, sink))
+  // A trigger or a function may write the sink, and then any write may be the one.
+  const isNamed = [log, references[0]].some(({ works }) => works.some(one => one.isWrite && isInQuestion(one)))
+  const rankOf = (one: Difference): number => {
+    const isOwn = ids.includes(one.writer.id)
+    // To repeat a write with the same values is mostly harmless.
+    const repeat = isEqualRepeat(one) ? 0.5 : 0
+    if (onRow.has(one.write) || (isOwn && isInQuestion(one.write))) return (isOwn ? 0 : 1) + repeat
+    if (isNamed && repeat > 0) return Infinity
+    return isOwn || ids.length === 0 ? 2 + repeat : Infinity
+  }
+  const all = comparison.differences()
+  const [first] = all.filter(one => rankOf(one) < Infinity).sort((a, b) => rankOf(a) - rankOf(b))
+  if (first === undefined) return undefined
+  // The record may only have read what an earlier difference has left.
+  const seen = comparison.reasonFor(first)?.other
+  const root = (seen?.isSeen && all.find(one => one.kind === 'surplus' && one.write === seen.own)) || first
+  const overwritten = log.works.findLast(
+    one =>
+      onRow.has(one) &&
+      mayHaveChanged(one) &&
+      one.index > (root.kind === 'surplus' ? (root.counterpart?.index ?? Infinity) : Infinity) &&
+      one.index < root.index &&
+      one.during.every(({ writer }) => writer !== root.writer),
+  )
+  return { ...root, reason: comparison.reasonFor(root), overwritten, comparison }
+}
+
+/** A committed write for a record, and the first DELETE in that place which may have met it. */
+export interface Removal {
+  readonly stored: Work
+  readonly removal: Work
+}
+
+export function removalOf(id: string, run: ServiceRun): Removal | undefined {
+  const changes = workLog(run).works.filter(mayHaveChanged)
+  const removals = changes.filter(
+    ({ query, ids }) => query && isDelete(query.data) && (ids.length === 0 || ids.includes(id)),
+  )
+  for (const stored of changes.filter(one => one.ids.includes(id) && !removals.includes(one))) {
+    const removal = removals.find(({ place, index }) => place === stored.place && index > stored.settled)
+    if (removal !== undefined) return { stored, removal }
+  }
+  return undefined
+}

@@ -1,0 +1,130 @@
+/**
+ * What the services of a run did for each record or request: every statement, send and call with its transaction, its
+ * effect and the deliveries that it may belong to. Stories, causes and the comparison of two runs all read this log.
+ */
+import { groupBy } from '../../src/base/group-by.ts'
+import { type Attempt, attemptsIn, hasSucceeded, withTransactionEnd } from './attempts.ts'
+import { deliveriesIn, type WriterDelivery, type WritingStep } from './deliveries.ts'
+import { effectOf, type Query } from './service-queries.ts'
+import type { ServiceRun } from './service-steps.ts'
+import { factsOf, idsIn, isSameProcess, processOf } from './user-facts.ts'
+
+export type LoggedRun = Pick<ServiceRun, 'timeline' | 'trace' | 'programs' | 'inputs'>
+
+export interface Transaction {
+  /** The transactions of a run are numbered from 1. */
+  readonly number: number
+  readonly queries: readonly Query[]
+}
+
+export interface Work extends Attempt {
+  /** `unknown`: the process has not learned whether a write took effect. */
+  readonly effect: 'done' | 'none' | 'unknown'
+  /** It, or its transaction, got an error or no response. */
+  readonly isInterrupted: boolean
+  /** Why a write is not done, as the end of a sentence. */
+  readonly outcome: string | undefined
+  /** The index of the response that ended its transaction. From then on, at the latest, others see a write. */
+  readonly settled: number
+  /** Undefined: it is in no transaction of a database. */
+  readonly transaction: Transaction | undefined
+  /** More than one if the process had several records in work, and no id tells them apart. */
+  readonly during: readonly WriterDelivery[]
+}
+
+export interface WorkLog {
+  readonly deliveries: readonly WriterDelivery[]
+  /** In the order of time. */
+  readonly works: readonly Work[]
+}
+
+/** Undefined: the trace does not tell. */
+export const writerOf = ({ during }: Work): WritingStep | undefined =>
+  during.length === 1 ? during[0]!.writer : undefined
+
+export const mayBeOf = ({ during }: Work, writer: WritingStep): boolean => during.some(one => one.writer === writer)
+
+export const mayHaveChanged = ({ isWrite, effect }: Work): boolean => isWrite && effect !== 'none'
+
+const logs = new WeakMap<LoggedRun['timeline'], WorkLog>()
+
+/** @param isSerial the run has one record in work at a time, although its offsets may be committed late */
+export function workLog(run: LoggedRun, isSerial = false): WorkLog {
+  const { timeline, trace } = run
+  if (logs.has(timeline)) return logs.get(timeline)!
+  const attempts = attemptsIn(timeline, trace)
+  const queries = attempts.flatMap(({ query }) => query ?? [])
+  const transactions = transactionsOf(queries)
+  const deliveries = deliveriesIn(run)
+  const byProcess = groupBy(deliveries, ({ start }) => processOf(start))
+  const effectOfAttempt = effectsIn(queries, run)
+  const works = attempts.map((attempt): Work => {
+    const transaction = attempt.query && transactions.get(attempt.query)
+    const together = transaction?.queries ?? (attempt.query === undefined ? [] : [attempt.query])
+    const ids = transaction ? idsIn(together.map(({ data }) => data.sql).join(' ')) : attempt.ids
+    const earlier = (byProcess.get(processOf(attempt)) ?? []).filter(({ start }) => start.index < attempt.index)
+    const open = earlier.filter(({ until }) => attempt.index < until).slice(isSerial ? -1 : 0)
+    return {
+      ...attempt,
+      ...effectOfAttempt(attempt, together),
+      isInterrupted: !hasSucceeded(withTransactionEnd(attempt, together)),
+      transaction,
+      during: ids.length === 0 ? open : deliveriesWith(ids, open, earlier),
+    }
+  })
+  return logs.set(timeline, { deliveries, works }).get(timeline)!
+}
+
+/** A record may carry the id of an earlier one, as a payment has that of its order. Work may also outlast its commit. */
+function deliveriesWith(
+  ids: readonly string[],
+  open: readonly WriterDelivery[],
+  earlier: readonly WriterDelivery[],
+): readonly WriterDelivery[] {
+  const carrying = open.filter(one => one.ids.some(id => ids.includes(id)))
+  const named = ids.flatMap(id => earlier.findLast(({ writer }) => writer.id === id) ?? [])
+  const own = named.filter(one => !carrying.some(other => other !== one && other.ids.includes(one.writer.id)))
+  return own.length > 0 ? own : carrying
+}
+
+function transactionsOf(queries: readonly Query[]): ReadonlyMap<Query, Transaction> {
+  const transactions = new Map<Query, Transaction>()
+  const open = new Map<string, { readonly number: number; readonly queries: Query[] }>()
+  let count = 0
+  for (const query of queries) {
+    const connection = `${processOf(query)} ${query.data.connection}`
+    const isOpen = query.end?.data.isOpen === true
+    const transaction = open.get(connection) ?? (isOpen ? { number: ++count, queries: [] } : undefined)
+    if (transaction === undefined) continue
+    transaction.queries.push(query)
+    transactions.set(query, transaction)
+    if (isOpen) open.set(connection, transaction)
+    else open.delete(connection)
+  }
+  return transactions
+}
+
+function effectsIn(queries: readonly Query[], { timeline, trace }: LoggedRun) {
+  const losses = factsOf('machine-crash-loss', 'stopped', timeline, trace)
+  const transactions = (['transaction', 'failed'] as const)
+    .flatMap(kind => factsOf('client-transaction', kind, timeline, trace))
+    .sort((a, b) => a.index - b.index)
+  return (attempt: Attempt, together: readonly Query[]): Pick<Work, 'effect' | 'outcome' | 'settled'> => {
+    const { query, kind, isWrite, index, end, error } = attempt
+    if (query !== undefined && isWrite) {
+      // Only a power failure makes the other statements matter.
+      const { outcome, loss, isUnknown, last } = effectOf(query, losses.length > 0 ? queries : together, losses)
+      const settled = last.end?.index ?? last.index
+      if (loss !== undefined) return { effect: 'none', outcome: 'loses it in a power failure', settled }
+      return { effect: outcome === undefined ? 'done' : isUnknown ? 'unknown' : 'none', outcome, settled }
+    }
+    const settled = end?.index ?? index
+    const own = kind === 'send' ? transactions.filter(one => isSameProcess(one, attempt)) : []
+    if (own.findLast(one => one.index < index)?.data.phase === 'begin') {
+      const phase = own.find(one => one.index > index)?.data.phase
+      if (phase !== 'commit') return { effect: 'none', outcome: 'does not see its transaction committed', settled }
+    }
+    if (hasSucceeded(attempt)) return { effect: 'done', outcome: undefined, settled }
+    return { effect: attempt.isRefused ? 'none' : 'unknown', outcome: `gets ${error ?? 'no response'}`, settled }
+  }
+}

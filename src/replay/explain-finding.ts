@@ -1,0 +1,38 @@
+/** Finds the program at fault, the first difference from the reference run, and the cause of a finding. */
+import type { Finding } from '../../checkers/contract.ts'
+import { findCauses } from '../../reports/causes/find-causes.ts'
+import { programAtFault } from '../../reports/causes/program-at-fault.ts'
+import { sideBySide } from '../../reports/side-by-side.ts'
+import { namesOf } from '../../reports/story/build-story.ts'
+import { firstDifference } from '../../reports/story/first-difference.ts'
+import { programsOf } from '../../reports/story/host-names.ts'
+import { type LoggedRun, type WorkLog, workLog } from '../../reports/story/work-log.ts'
+import type { Workload } from '../../workloads/contract.ts'
+import type { Plan } from '../plan/plan.ts'
+import { buildTimeline } from '../trace/timeline/build-timeline.ts'
+import type { TracedReference } from '../trial/running-trial.ts'
+import { sentInputs } from './counterexample.ts'
+import { filesIn } from './user-code.ts'
+
+interface SeenRun extends LoggedRun {
+  readonly plan: Plan
+  readonly references: readonly TracedReference[] | undefined
+}
+
+/** Of several programs, the story and the causes are those of the one at fault. */
+export function explain(finding: Finding, { plan, references = [], ...seen }: SeenRun, workload: Workload) {
+  const { userCode } = workload
+  const run = { ...seen, finding, nameOf: namesOf(plan), programs: programsOf(plan), isReal: plan.served !== undefined }
+  const program = programAtFault(run, userCode?.hosts)
+  const told = program?.ownFinding ?? finding
+  const [first, second] = finding.isUsers === true ? references.map(one => logOf(one, workload)) : []
+  const difference = first && second && firstDifference({ ...run, finding: told }, [first, second])
+  const textOf = userCode === undefined ? () => undefined : filesIn(userCode.folder)
+  const causes = program?.lacksId ? [] : findCauses({ ...run, finding: told, difference }, textOf)
+  return { program, told, causes, sideBySide: difference && sideBySide(difference, run.nameOf) }
+}
+
+function logOf({ plan, history, trace }: TracedReference, workload: Workload): WorkLog {
+  const timeline = buildTimeline(trace, { servers: plan.cluster.servers, faults: [] })
+  return workLog({ timeline, trace, programs: programsOf(plan), inputs: sentInputs(plan, workload, history) }, true)
+}
