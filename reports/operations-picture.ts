@@ -9,12 +9,7 @@ import type { Bar } from './history/operations-svg.ts'
 import { OperationList, partsIn } from './page/page-operations.ts'
 import { callerName, positionText } from './story/call-steps.ts'
 import type { FindingRun } from './story/checker-steps.ts'
-
-export interface OperationsPicture {
-  readonly bars: readonly Bar[]
-  /** The number of operations from which they were chosen. */
-  readonly total: number
-}
+import type { OperationsPicture } from './report-model.ts'
 
 const MAX_FAULTS = 4
 

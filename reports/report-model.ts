@@ -10,7 +10,7 @@ import type { Json } from '../src/history/operation.ts'
 import type { HostLabels } from './host-labels.ts'
 import type { CodeExcerpts } from './page/code-frame.ts'
 import type { WhatIf } from './page/page-data.ts'
-import type { OperationsPicture } from './operations-picture.ts'
+import type { Bar } from './history/operations-svg.ts'
 
 export const REPORT_SCHEMA = 1
 
@@ -242,6 +242,12 @@ interface RealKafkaSection {
   readonly startedAt: string
   /** The last lines of each. */
   readonly logs: readonly { readonly host: string; readonly lines: readonly string[]; readonly omitted: number }[]
+}
+
+export interface OperationsPicture {
+  readonly bars: readonly Bar[]
+  /** The number of operations from which they were chosen. */
+  readonly total: number
 }
 
 export interface ReportModel {

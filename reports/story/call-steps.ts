@@ -92,8 +92,10 @@ export function callSteps(finding: Finding, run: FindingRun): StoryStep[] | unde
   const all = callsIn(run.history)
   const hasKeys = all.some(({ key }) => key !== evidence.key)
   const last = all.find(({ id }) => id === evidence.id)!.completed.index
-  const earlier = all.filter(({ key, final, invoked, completed }) => {
-    return key === evidence.key && final === undefined && invoked.index < last && completed.type !== 'fail'
+  // A call that the service has refused may have taken effect all the same.
+  const earlier = all.filter(({ key, final, invoked, completed, host, value }) => {
+    const isIdle = completed.type === 'fail' && (host === null || value === null)
+    return key === evidence.key && final === undefined && invoked.index < last && !isIdle
   })
   const calls = all.filter(call => ids.includes(call.id) || (earlier.length <= FEW_CALLS && earlier.includes(call)))
   return calls

@@ -65,6 +65,16 @@ export interface ApiOperation<Argument = any> {
    * @default a 2xx is ok, a 4xx fails, and all else is unknown. A 404 for the `read` of a register or set reads null
    */
   outcome?(response: ApiResponse | undefined): 'ok' | 'fail' | 'unknown' | undefined
+  /**
+   * The program that gets this operation, if one program writes and another one reads.
+   * @default the `service` of the API
+   */
+  readonly service?: string
+  /**
+   * The port that gets this operation.
+   * @default the `port` of the API
+   */
+  readonly port?: number
 }
 
 /** The operations of an API, and the consistency that it promises. */

@@ -49,7 +49,13 @@ export function checkApi(definition: ServiceDefinition, refuse: Refuse): void {
     wrong('operations', `give some of ${model!.functions.join(', ')}, as in { read: { request: ... } }`)
   checkFields(operations, model!.functions, ' in `api.operations`', refuse)
   for (const [f, operation] of Object.entries(operations)) {
-    checkFields(operation, ['argument', 'request', 'result', 'outcome'], ` in the operation ${f}`, refuse)
+    checkFields(
+      operation,
+      ['argument', 'request', 'result', 'outcome', 'service', 'port'],
+      ` in the operation ${f}`,
+      refuse,
+    )
+    checkTarget(operation, definition, ` in the operation ${f}`, refuse)
     const { argument = String, request, result = String, outcome = String } = operation
     const given = { argument: isArbitrary(argument) ? String : argument, request, result, outcome }
     for (const [name, one] of Object.entries(given))

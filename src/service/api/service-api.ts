@@ -85,6 +85,12 @@ export class ServiceApi implements ApiPromise {
     return this.consistency.some(one => one !== 'linearizable')
   }
 
+  targetOf(f: string): { readonly service: string; readonly port?: number } {
+    const { definition } = this
+    const { service = definition.service ?? this.name, port = definition.port } = definition.operations[f]!
+    return { service, ...(port !== undefined && { port }) }
+  }
+
   isRead(f: string): boolean {
     return this.ofUser('the model', () => this.model.changes?.({ f, value: this.sampleValue(f) }) === false)
   }

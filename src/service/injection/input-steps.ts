@@ -4,7 +4,7 @@ import { type InputOperation, isEntityStep } from '../../config/input.ts'
 import type { ServiceDefinition } from '../definition/definition.ts'
 import type { StoredStep } from '../input/definition.ts'
 import { findRequest } from '../requests/http-messages.ts'
-import { isCall } from '../api/service-api.ts'
+import { apiOf, isCall } from '../api/service-api.ts'
 
 /** Its topic or route. */
 export const sourceOf = (step: InputOperation): string => (step.f === 'send' ? step.topic : step.route)
@@ -13,7 +13,7 @@ export function settingsOf(
   definition: ServiceDefinition,
   step: InputOperation,
 ): Omit<StoredStep, 'value' | 'path' | 'headers'> {
-  if (isCall(definition, step)) return { ...definition.api, checked: false }
+  if (isCall(definition, step)) return { ...apiOf(definition)!.targetOf(sourceOf(step)), checked: false }
   const isSingleRequest = step.f === 'request' && !isEntityStep(step)
   return isSingleRequest ? (findRequest(definition, step.route) ?? {}) : storedParts<StoredStep>(step)
 }

@@ -10,8 +10,10 @@ export interface Listener {
   readonly port: number
 }
 
-/** All operations of an API have one port, so the load balancer knows them by one route. */
 export const API_ROUTE = 'api'
+
+/** All operations of an API at one program have one port, so the load balancer knows them by one route. */
+export const apiRouteOf = (program: string): string => `${API_ROUTE} ${program}`
 
 export const LOAD_BALANCER = new OutsideKey('service-load-balancer', () => new LoadBalancer())
 

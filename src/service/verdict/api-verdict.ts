@@ -23,6 +23,8 @@ export const BASELINE_CALLS = optionalKey<readonly ApiCall[]>('service-baseline-
 export const SKIPPED_CALLS = new OutsideKey('service-skipped-calls', () => new Set<string>())
 
 const MAX_SHOWN = 300
+/** A shrunk plan may have a single write, which its fault hits. Its pin must be able to pass. */
+const FEW_CALLS = 8
 
 /** @param calls none if shrinking has removed them */
 export function withApiVerdict(
@@ -42,7 +44,7 @@ export function withApiVerdict(
   const unknown =
     reason ??
     whyNeverOk(api, calls, baseline, outside) ??
-    whyOneSided(api, calls) ??
+    whyOneSided(api, calls.filter(({ final }) => !final).length > FEW_CALLS ? calls : [...calls, ...baseline]) ??
     skipped ??
     whyUntested(api, [calls, baseline], outside) ??
     whyNotFinal(api, calls, outside)

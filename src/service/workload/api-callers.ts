@@ -12,7 +12,7 @@ import { storedCall } from '../api/draw-calls.ts'
 import { apiOf, type CallOperation, FIRST_FINAL_ID, isCall, type ServiceApi } from '../api/service-api.ts'
 import type { ServiceDefinition } from '../definition/definition.ts'
 import { TRIAL_FEEDS } from '../feeds/trial-feeds.ts'
-import { API_ROUTE, type Listener, LOAD_BALANCER } from '../requests/load-balancer.ts'
+import { apiRouteOf, type Listener, LOAD_BALANCER } from '../requests/load-balancer.ts'
 import { FIRST_ID } from '../traces.ts'
 import { Caller } from './caller.ts'
 import { EXPERIMENT_STATE } from './experiment-state.ts'
@@ -30,7 +30,7 @@ const CALLERS = new OutsideKey('service-api-callers', () => ({
   shared: {} as ApiInvocation['shared'],
   /** Their part of the history, which a client cannot read. */
   history: [] as Operation[],
-  lastListeners: new Map<number, Listener | undefined>(),
+  lastListeners: new Map<string, Listener | undefined>(),
   credentials: new IssuedCredentials(),
   rounds: 0,
   finalReads: 0,
@@ -98,24 +98,21 @@ export class ApiCallers {
 
   /** Reads every key at every instance, in rounds, until a round succeeds or is overdue. @returns whether one has */
   private *finalReads(): Task<boolean> {
-    const { api, state, definition } = this
-    const { env, outside, allOperations, orchestrator } = this.context
+    const { api, state } = this
+    const { env, orchestrator } = this.context
     if (api.finalReads.length === 0 || state.history.length === 0) return true
-    const { service = definition.name, port } = api.definition
-    const hosts = allOperations.flatMap(one => (one.f === 'run' && one.script === service ? one.client : []))
     const dueAt = env.now() + msToUs(api.convergesWithinMs)
     for (let pauseUs = ROUND_PAUSE_US.first; ; pauseUs = Math.min(2 * pauseUs, ROUND_PAUSE_US.last)) {
-      const up = LOAD_BALANCER.of(outside)
-        .up(service, API_ROUTE, port)
-        .map(listener => listener.env.node)
+      const targets = api.finalReads.map(f => ({ f, ...this.instancesFor(f) }))
       // An instance that is about to start may be the one that has lost its state.
-      const absent = hosts.filter(host => !up.includes(host) && orchestrator.isServing(host))
+      const absent = [...new Set(targets.flatMap(one => one.absent))]
       const isOverdue = env.now() >= dueAt
       if ((orchestrator.inDeploy.length === 0 && absent.length === 0) || isOverdue) {
         const final = { round: ++state.rounds, isOverdue, ...(absent.length > 0 && { absent }) }
-        const instances = Array.from({ length: Math.max(1, up.length) }, (_, instance) => instance)
-        const reads = instances.flatMap(instance =>
-          api.keys.flatMap(key => api.finalReads.map(f => ({ caller: 0, f, key, value: null, instance, final }))),
+        const reads = targets.flatMap(({ f, listening }) =>
+          Array.from({ length: Math.max(1, listening) }, (_, instance) =>
+            api.keys.map(key => ({ caller: 0, f, key, value: null, instance, final })),
+          ).flat(),
         )
         yield* all(
           reads.map(read => spawned(env, 'call', this.send({ ...read, id: FIRST_FINAL_ID + state.finalReads++ }))),
@@ -127,21 +124,30 @@ export class ApiCallers {
     }
   }
 
+  private instancesFor(f: string): { readonly listening: number; readonly absent: readonly string[] } {
+    const { outside, allOperations, orchestrator } = this.context
+    const { service, port } = this.api.targetOf(f)
+    const up = LOAD_BALANCER.of(outside).up(service, apiRouteOf(service), port)
+    const hosts = allOperations.flatMap(one => (one.f === 'run' && one.script === service ? one.client : []))
+    const absent = hosts.filter(host => orchestrator.isServing(host) && !up.some(({ env }) => env.node === host))
+    return { listening: up.length, absent }
+  }
+
   private *send({ id, instance, ...recorded }: PlannedCall): Task<void> {
     const { api, state } = this
     const { caller, f, key, value } = recorded
-    const { timeoutMs = DEFAULT_TIMEOUT_MS, service = this.definition.name, port } = api.definition
+    const [{ timeoutMs = DEFAULT_TIMEOUT_MS }, target] = [api.definition, api.targetOf(f)]
     // A request that was made before this wait would use what the callers knew long before its invocation.
-    yield* this.caller.listeners(service, API_ROUTE, port)
+    yield* this.caller.listeners(target.service, apiRouteOf(target.service), target.port)
     if (caller === 0 || !state.sessions.has(caller)) state.sessions.set(caller, {})
     const [session, { shared }] = [state.sessions.get(caller)!, state]
     // The user's functions may change the value, and the history must keep it.
     const call = { key, value: structuredClone(value), id, caller, session, shared }
     const message = api.requestOf(f, call)
-    if (message === undefined) return void (caller > 0 && SKIPPED_CALLS.of(this.context.outside).add(f))
+    if (message === undefined) return caller === 0 ? undefined : this.skip(id, f)
     state.credentials.keep(value)
     const operation = { id: id - FIRST_ID, route: f }
-    const outcome = yield* this.caller.send(operation, { ...api.definition, checked: false }, () => message, {
+    const outcome = yield* this.caller.send(operation, { ...target, checked: false }, () => message, {
       timeoutMs,
       choose: listeners => this.choose(listeners, caller, instance),
       extra: host => ({ call: { ...recorded, host } }),
@@ -155,12 +161,20 @@ export class ApiCallers {
     if (outcome !== undefined) yield* outcome.wait()
   }
 
+  private skip(id: number, f: string): void {
+    const { outside, isAsked } = this.context
+    SKIPPED_CALLS.of(outside).add(f)
+    // The runner of real processes waits for the outcome of each call.
+    if (isAsked !== undefined) EXPERIMENT_STATE.of(outside).requestOutcomes.set(id, 'failed')
+  }
+
   private choose(listeners: readonly Listener[], caller: number, instance: number): Listener | undefined {
     const { lastListeners } = this.state
-    const last = lastListeners.get(caller)
+    const session = `${caller} ${listeners[0]?.program}`
+    const last = lastListeners.get(session)
     if (this.api.definition.sticky === true && caller > 0 && last && listeners.includes(last)) return last
     const chosen = listeners.toSorted((a, b) => (a.env.node < b.env.node ? -1 : 1))[instance % listeners.length]
-    lastListeners.set(caller, chosen)
+    lastListeners.set(session, chosen)
     return chosen
   }
 }

@@ -8,7 +8,7 @@ import type { ServiceDefinition } from '../definition/definition.ts'
 import type { RequestDefinition } from '../requests/definition.ts'
 import { exchange, NO_LISTENER, type Outcome } from '../requests/exchange.ts'
 import { isAccepted, type RequestMessage } from '../requests/http-messages.ts'
-import { API_ROUTE, type Listener, LOAD_BALANCER } from '../requests/load-balancer.ts'
+import { apiRouteOf, type Listener, LOAD_BALANCER } from '../requests/load-balancer.ts'
 import { REPEATED_REQUESTS, SENT_REQUESTS } from '../requests/sent-requests.ts'
 import { FIRST_ID } from '../traces.ts'
 import { TRAFFIC } from '../traffic/service-traffic.ts'
@@ -55,7 +55,7 @@ export class Caller {
     const { env, outside, recorder } = this.context
     const [balancer, sent] = [LOAD_BALANCER.of(outside), SENT_REQUESTS.of(outside)]
     const { route } = operation
-    const balanced = call === undefined ? route : API_ROUTE
+    const balanced = call === undefined ? route : apiRouteOf(service)
     const listeners = yield* this.listeners(service, balanced, port)
     const to = call === undefined ? balancer.next(service, route, port) : call.choose(listeners)
     const id = FIRST_ID + operation.id

@@ -3,7 +3,7 @@
  * the same fault at the same injection point, so the report says how often that failed.
  */
 import type { Finding } from '../../../checkers/contract.ts'
-import { serviceEvidence } from '../../../checkers/evidence/evidence.ts'
+import { callEvidenceOf, serviceEvidence } from '../../../checkers/evidence/evidence.ts'
 import { KEPT_INSTANCES } from '../../../checkers/finding-collector.ts'
 import { hasStoredInput, type WorkloadInput } from '../../config/input.ts'
 import { TrialError } from '../../base/trial-error.ts'
@@ -98,7 +98,8 @@ class Confirmation {
 
   async repeat(): Promise<void> {
     const { finding, input, experiments, conditions } = this.smallest
-    const namesRecords = this.how.isDefaultCheck && !isSharedRow(finding) && !this.isStall
+    // The experiments of a run share the keys of an API, and a key shows only its first violation.
+    const namesRecords = this.how.isDefaultCheck && !isSharedRow(finding) && !callEvidenceOf(finding) && !this.isStall
     if (namesRecords && experiments.length === 1 && (input ?? conditions) === undefined)
       await this.repeatInSharedRuns(experiments[0]!)
     while (this.smallest.runs < RUNS && !this.isEnough)
@@ -168,7 +169,10 @@ class Confirmation {
 
   private sameFailureIn(run: ProcessRun): Finding | undefined {
     const { finding } = this.smallest
-    return failuresOf(run).find(other => other.anomaly === finding.anomaly && kindOf(other) === kindOf(finding))
+    const failures = failuresOf(run)
+    const same = failures.find(other => other.anomaly === finding.anomaly && kindOf(other) === kindOf(finding))
+    // The timing of the calls decides which of its promises an API breaks.
+    return same ?? (callEvidenceOf(finding) && failures.find(callEvidenceOf))
   }
 
   private async failsWithOneOf(candidates: readonly Candidate[]): Promise<boolean> {

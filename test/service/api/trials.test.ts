@@ -1,4 +1,5 @@
 /** Trials of services with an API: for each promise, one service keeps it and one breaks it. */
+import { fileURLToPath } from 'node:url'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { callsIn } from '../../../checkers/consistency/calls.ts'
@@ -18,7 +19,14 @@ import { LONG, NIGHTLY } from '../../long.ts'
 import { runUnder } from '../conditions/run-under.ts'
 import { keyValue, lease, REGISTER, SET, withToken } from './services.ts'
 import { isInstance } from '../../../src/plan/service/one-instance.ts'
+import { chooseNetwork } from '../../../src/service/runtime/process/network/choose-network.ts'
+import { commandOf } from '../../../src/service/workload/command-workload.ts'
+import { ProcessReferences } from '../../../src/subjects/process/process-references.ts'
+import { runProcesses } from '../../../src/subjects/process/run-processes.ts'
+import { failuresOf } from '../../../src/subjects/process/sweep-results.ts'
 
+const LOADER = fileURLToPath(new URL('../../../scripts/run-typescript.mjs', import.meta.url))
+const PROGRAM = fileURLToPath(new URL('../programs/key-value.ts', import.meta.url))
 const LAG: Experiment = [{ fault: 'delay', point: 'after Fetch changes' }]
 const KILL: Experiment = [{ fault: 'kill', point: 'before Produce changes', nth: 3 }]
 const LINEARIZABLE = { ...REGISTER, consistency: 'linearizable' } as const
@@ -132,6 +140,51 @@ describe('a trial proves nothing', LONG, () => {
     await expect(run(withRead({ result: ({ json }) => json.a.b }))).rejects.toMatchObject({ code: 'config' })
   })
 })
+
+it('sends each operation to its own program', NIGHTLY, async () => {
+  const operations = { ...REGISTER.operations, read: { ...REGISTER.operations.read, service: 'query' } }
+  const services = { query: { entry: '../programs/key-value.ts', env: { KAFKA_BROKERS: '{kafka}' } } }
+  const { verdict, history } = await run(
+    keyValue({ ...REGISTER, consistency: 'convergent', operations }, {}, { services }),
+  )
+  const hostsOf = (f: string) => new Set(callsIn(history).flatMap(call => (call.f === f ? call.host : [])))
+  expect([verdict, hostsOf('read').size]).toEqual(['valid', 2])
+  expect([...hostsOf('write')].filter(host => hostsOf('read').has(host))).toEqual([])
+})
+
+it('passes a shrunk plan whose only write has an unknown outcome', NIGHTLY, async () => {
+  const workload = keyValue(LINEARIZABLE, BARRIER)
+  const plan = await planOf(workload, [{ fault: 'kill', point: 'before Produce changes', nth: 1 }])
+  const write = plan.operations.findLast(one => one.f === 'request' && one.route === 'write')
+  const operations = plan.operations.filter(one => one.f !== 'request' || one === write)
+  const { verdict, history } = await runTrial({ ...plan, operations }, workload)
+  expect([verdict, callsIn(history)[0]!.completed.type]).toEqual(['valid', 'info'])
+})
+
+it.skipIf(process.platform === 'win32')(
+  'finds the stale read of real processes, beside skipped calls',
+  NIGHTLY,
+  async () => {
+    const command = [process.execPath, '--import', LOADER, PROGRAM]
+    const { read } = REGISTER.operations
+    const skipping: ApiOperation = {
+      request: call => (call.caller > 0 && call.id % 5 === 0 ? undefined : read.request(call)),
+    }
+    const api = { ...LINEARIZABLE, keys: ['a'], operations: { ...REGISTER.operations, read: skipping } }
+    const workload = keyValue(api, {}, { command })
+    const found = await runProcesses(workload, {
+      seed: 'a',
+      feeds: [],
+      network: await chooseNetwork(commandOf(workload)!, {}, () => {}),
+      references: new ProcessReferences(workload),
+      instances: 2,
+      maxExperiments: 3,
+      baseline: undefined,
+      next: ({ points }) => [{ fault: 'delay', point: points.find(({ buildsView }) => buildsView)!.name }],
+    })
+    expect(failuresOf(found).map(({ anomaly }) => anomaly)).toEqual(['nonlinearizable'])
+  },
+)
 
 it('keeps a token that the service hands out from the history', NIGHTLY, async () => {
   const { verdict, history } = await run(keyValue(LINEARIZABLE, { ...BARRIER, TOKEN: 'By1Wt7Rn4Lv9Pm2Kx8qZ' }, FEW))

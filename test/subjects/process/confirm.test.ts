@@ -77,3 +77,13 @@ describe('the confirmation of a loss', () => {
     expect(await confirm(found, failuresOf(found)[0]!, how)).toMatchObject({ failed: 1, runs: 1 })
   })
 })
+
+it('confirms a broken promise of an API by another one, in runs of their own', async () => {
+  const runBreaking = (anomaly: string) => {
+    const findings = [{ anomaly, status: 'bad', isBuiltIn: true, evidence: { id: 0, impossible: { id: 0 } } }]
+    return { ...runLosing([0]), result: { findings, results: [] } } as unknown as ProcessRun
+  }
+  const found = runBreaking('nonmonotonic-read')
+  const how = { isDefaultCheck: true, shrinks: false, run: async () => runBreaking('own-write-not-read') }
+  expect(await confirm(found, failuresOf(found)[0]!, how)).toMatchObject({ failed: 5, runs: 5 })
+})
