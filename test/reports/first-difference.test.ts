@@ -1,0 +1,189 @@
+/** Tests how a run is compared with its reference runs, and which cause and story follow from the difference. */
+import { describe, expect, it } from 'vitest'
+import type { Finding } from '../../checkers/contract.ts'
+import type { StateEvidence } from '../../checkers/sinks.ts'
+import { findCauses } from '../../reports/causes/find-causes.ts'
+import { sideBySideHtml } from '../../reports/page/side-by-side-html.ts'
+import { sideBySide } from '../../reports/side-by-side.ts'
+import { buildStory } from '../../reports/story/build-story.ts'
+import { firstDifference } from '../../reports/story/first-difference.ts'
+import { workLog } from '../../reports/story/work-log.ts'
+import { buildTimeline } from '../../src/trace/timeline/build-timeline.ts'
+import { SMALL } from '../plan/fixture.ts'
+import { ServiceTrace } from './story/service-trace.ts'
+
+const [A, B] = ['client-3', 'client-4']
+const [FIRST, SECOND] = [1_000_000, 1_000_001]
+
+/** An offset is a fetch, and a text is a statement with its result. `…` after it leaves its transaction open. */
+type Step = readonly [host: string, what: number | string, result?: string | null]
+
+function runOf(steps: readonly Step[], records = 2) {
+  const service = new ServiceTrace()
+  for (let offset = 0; offset < records; offset++)
+    service.write(offset * 2_000, 'client-1', 'orders', offset, `{"id":${FIRST + offset}}`)
+  steps.forEach(([host, what, result = 'UPDATE 1'], nth) => {
+    const time = (records + nth) * 10_000
+    if (typeof what === 'number') service.read(time, host, what)
+    else if (what.startsWith('offset')) service.commit(time, host, Number(what.slice(7)), null)
+    else if (what === 'idle') service.observe(time + 60e6, host, { kind: 'service-wrote', line: '' })
+    else service.query(time, host, what.replace(/…$/, ''), result, what.endsWith('…'))
+  })
+  const { trace } = service
+  return { trace, timeline: buildTimeline(trace, { servers: [], faults: [] }), nameOf: String }
+}
+
+function explain(finding: Partial<Finding>, steps: readonly Step[], serial: (variant: number) => Step[], records = 2) {
+  const common = { checker: SMALL.workload, status: 'bad', guarantee: null, steps: [], isUsers: true, isBuiltIn: true }
+  const run = { ...runOf(steps, records), finding: { title: '', ...common, ...finding } as Finding }
+  const logOf = (variant: number) => workLog(runOf(serial(variant), records), true)
+  const difference = firstDifference(run, [logOf(1), logOf(2)])
+  const found = findCauses({ ...run, difference }, () => undefined)
+  const [cause] = found.map(one => one.cause)
+  const story = buildStory({ ...run, plan: SMALL, history: [], cause, ofCauses: found.flatMap(one => one.steps ?? []) })
+  const told = story.map(({ code, event }) => `${code} ${run.timeline.events[event ?? -1]?.host ?? ''}`.trim())
+  return { difference, cause, story, told }
+}
+
+const wrongRow = (place: string, row: StateEvidence['row'], actual: string, ids: readonly number[]) => ({
+  anomaly: 'wrong-state',
+  evidence: {
+    place,
+    difference: 'changed',
+    row,
+    values: [{ column: 'value', expected: '', actual }],
+    writers: ids.map(id => ({ id, topic: 'orders', partition: 0, offset: id - FIRST, deliveries: 1 })),
+    diff: [],
+  },
+})
+
+const missing = (id: number, place: string) => ({ anomaly: 'never-handled', evidence: { id, missed: [place] } })
+
+describe('two handlers that check the stock without a lock', () => {
+  const checks = (host: string, offset: number, left: number): Step[] => [
+    [host, offset],
+    [host, 'BEGIN…', 'BEGIN'],
+    [host, `INSERT INTO orders VALUES (${FIRST + offset}, 'reserved')…`, 'INSERT 0 1'],
+    [host, "SELECT left FROM stock WHERE sku = 'lamp'…", `SELECT 1 {"left":${left}}`],
+  ]
+  const ends = (host: string, sql: string): Step[] => [
+    [host, `${sql}…`],
+    [host, 'COMMIT', 'COMMIT'],
+  ]
+  const TAKE = "UPDATE stock SET left = left - 1 WHERE sku = 'lamp'"
+  const refuse = `UPDATE orders SET value = 'refused' WHERE id = ${SECOND}`
+  const serial = () => [...checks(A, 0, 1), ...ends(A, TAKE), ...checks(A, 1, 0), ...ends(A, refuse)]
+  const finding = wrongRow('table orders', { id: String(SECOND) }, 'reserved', [SECOND])
+  const race = () =>
+    explain(finding, [...checks(A, 0, 1), ...checks(B, 1, 1), ...ends(A, TAKE), ...ends(B, TAKE)], serial)
+
+  it('part at the read, and the story has both readers', () => {
+    const { cause, difference, story, told } = race()
+    expect(cause).toMatchObject({
+      code: 'first-difference',
+      evidence: { id: SECOND, difference: 'missing', result: 'SELECT 1 {"left":1}', expected: 'SELECT 1 {"left":0}' },
+    })
+    expect(difference!.reason!.other).toMatchObject({
+      isSeen: false,
+      own: { place: 'table stock', event: { host: A } },
+    })
+    expect(told).toEqual(expect.arrayContaining([`row-read ${A}`, `row-read ${B}`, `transaction-ended ${A}`]))
+    expect(told[story.findIndex(({ isDecisive }) => isDecisive)]).toBe(`row-read ${B}`)
+  })
+
+  it('have a column each beside the reference run', () => {
+    const runs = sideBySide(race().difference!, String)
+    expect(runs.failing.rows.map(({ column }) => column)).toEqual([0, 0, 1, 1, 0, 0, 1, 1])
+    expect(runs.reference.rows.filter(({ isDifferent }) => isDifferent)).toHaveLength(2)
+    expect(sideBySideHtml(runs)).not.toContain('{"left"')
+  })
+
+  it('do not differ if they take turns', () => {
+    expect(explain(finding, serial(), serial)).toMatchObject({ difference: undefined, cause: undefined })
+  })
+})
+
+it.each([
+  ['u-3', 'gold', undefined],
+  ['u-3', 'none', 'changed'],
+])('a write of %s and %s, whose first value varies between reference runs, is %s', (uuid, tier, kind) => {
+  const writes = (...values: string[]): Step[] => [
+    [A, 0],
+    [A, `INSERT INTO users VALUES (${FIRST}, '${values.join("', '")}')`, 'INSERT 0 1'],
+  ]
+  const finding = wrongRow('table users', { id: String(FIRST) }, tier, [FIRST])
+  expect(explain(finding, writes(uuid, tier), variant => writes(`u-${variant}`, 'gold')).difference?.kind).toBe(kind)
+})
+
+describe('a redelivery', () => {
+  const issues = (host: string, offset: number, next: number, rows = 1): Step[] => [
+    [host, offset],
+    [host, 'SELECT last + 1 FROM series…', `SELECT 1 {"next":${next}}`],
+    [host, `INSERT INTO invoices VALUES (${next}, ${FIRST + offset}) ON CONFLICT DO NOTHING…`, `INSERT 0 ${rows}`],
+    [host, `UPDATE series SET last = ${next}…`],
+    [host, 'COMMIT', 'COMMIT'],
+  ]
+
+  it('that uses up a number is the cause of the wrong number of the next record', () => {
+    const steps = [...issues(A, 0, 1), ...issues(B, 0, 2, 0), ...issues(B, 1, 3)]
+    const finding = wrongRow('table invoices', { id: String(SECOND) }, '3', [SECOND])
+    const { cause } = explain(finding, steps, () => [...issues(A, 0, 1), ...issues(A, 1, 2)])
+    expect(cause).toMatchObject({ code: 'applied-twice', evidence: { id: FIRST } })
+  })
+
+  const stores = (host: string, offset: number): Step[] => [
+    [host, offset],
+    [host, `INSERT INTO reviews VALUES (${FIRST + offset}) ON CONFLICT DO UPDATE SET n = 4`, 'INSERT 0 1'],
+  ]
+  const total = wrongRow('table ratings', { product: '7' }, '2', [FIRST])
+
+  it('of an upsert is the cause of a total that only a trigger writes', () => {
+    expect(explain(total, [...stores(A, 0), ...stores(B, 0)], () => stores(A, 0)).cause?.code).toBe('applied-twice')
+  })
+
+  it('of an upsert does not explain a table that statements write', () => {
+    const rates: Step = [A, 'UPDATE ratings SET value = 1 WHERE product = 7']
+    const steps = [...stores(A, 0), rates, ...stores(B, 0)]
+    expect(explain(total, steps, () => [...stores(A, 0), rates]).cause).toBeUndefined()
+  })
+})
+
+it('says which DELETE has removed a stored record', () => {
+  const stores: Step[] = [
+    [A, 0],
+    [A, `INSERT INTO outbox VALUES (${FIRST})`, 'INSERT 0 1'],
+    [A, 'offset 1'],
+  ]
+  const serial = (): Step[] => [...stores, [A, `INSERT INTO mails VALUES (${FIRST})`, 'INSERT 0 1']]
+  const removing = (rows: number) =>
+    explain(
+      missing(FIRST, 'table mails'),
+      [...stores, [B, 'DELETE FROM outbox WHERE n <= 5', `DELETE ${rows}`]],
+      serial,
+    )
+  const { cause, told } = removing(2)
+  expect([cause!.evidence['difference'], told]).toEqual(['removed', [`written ${A}`, `written ${B}`]])
+  expect(removing(0).cause!.evidence['difference']).toBe('missing')
+})
+
+it('tells a row that a thousand records have written in at most twelve steps', () => {
+  const adds = (offset: number, cents = 1): Step[] => [
+    [A, offset],
+    [A, `UPDATE totals SET value = value + ${cents} WHERE shop = 7`],
+    [A, `offset ${offset + 1}`],
+  ]
+  const offsets = Array.from({ length: 1_000 }, (_, offset) => offset)
+  const ids = offsets.map(offset => FIRST + offset)
+  const steps = offsets.flatMap(offset => adds(offset, offset === 600 ? 5 : 1))
+  const serial = () => offsets.flatMap(offset => adds(offset))
+  const { cause, story } = explain(wrongRow('table totals', { shop: '7' }, '1004', ids), steps, serial, 1_000)
+  expect(cause).toMatchObject({ code: 'first-difference', evidence: { id: FIRST + 600, difference: 'changed' } })
+  expect(story.length).toBeLessThanOrEqual(12)
+})
+
+it('says for a stall what each instance waits for or repeats', () => {
+  const polls = Array<Step>(6).fill([B, `SELECT 1 FROM parents WHERE id = ${SECOND}`, 'SELECT 0'])
+  const steps: Step[] = [[A, 0], [A, `UPDATE a SET b = ${FIRST}`, null], [B, 1], ...polls, [A, 'idle']]
+  const { told } = explain({ anomaly: 'no-progress', evidence: {} }, steps, () => [])
+  expect(told.filter(step => step.startsWith('waiting'))).toEqual([`waiting ${A}`, `waiting ${B}`])
+})
