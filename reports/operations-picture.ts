@@ -5,7 +5,7 @@ import { callEvidenceOf, evidenceFor, evidenceOf } from '../checkers/evidence/ev
 import type { Operation } from '../src/history/operation.ts'
 import { masked } from '../src/secrets/secrets.ts'
 import { drawnOperations } from './history/drawn-operations.ts'
-import type { Bar } from './history/operations-svg.ts'
+import type { OperationBar } from './history/operations-svg.ts'
 import { OperationList, partsIn } from './page/page-operations.ts'
 import { callerName, positionText } from './story/call-steps.ts'
 import type { FindingRun } from './story/checker-steps.ts'
@@ -23,7 +23,7 @@ export function operationsPicture(finding: Finding | undefined, run: FindingRun)
   const operations = list.finish()
   // All these calls have the key of the finding, so the concurrent ones matter too.
   const drawn = drawnOperations(operations, finding, ofApi === undefined ? undefined : false)
-  const bars = drawn.map((one): Bar => {
+  const bars = drawn.map((one): OperationBar => {
     const call = calls.find(({ invoked }) => invoked.index === one.index)
     return call === undefined ? { ...one, lane: one.host, note: '' } : { ...one, ...served(call, run) }
   })
@@ -38,7 +38,7 @@ function ofSameKind(finding: Finding, history: readonly Operation[]): readonly O
   return history.filter(({ f }) => kinds.has(f))
 }
 
-function served(call: ApiCall, run: FindingRun): Pick<Bar, 'lane' | 'note'> {
+function served(call: ApiCall, run: FindingRun): Pick<OperationBar, 'lane' | 'note'> {
   const position = positionText(call.id, run)
   return {
     lane: callerName(call),
@@ -47,10 +47,10 @@ function served(call: ApiCall, run: FindingRun): Pick<Bar, 'lane' | 'note'> {
 }
 
 /** The axis counts the events of the history, so a fault lies between two of them. */
-function faultBars(bars: readonly Bar[], { history, timeline }: FindingRun): readonly Bar[] {
+function faultBars(bars: readonly OperationBar[], { history, timeline }: FindingRun): readonly OperationBar[] {
   const last = Math.max(...bars.map(({ from, to }) => to ?? from))
   const faults = timeline.faults.filter(({ from }) => from <= history[last]!.time).slice(-MAX_FAULTS)
-  return faults.map(({ text, from, to }, at): Bar => {
+  return faults.map(({ text, from, to }, at): OperationBar => {
     const placeOf = (time: number, side: number): number =>
       history.findLastIndex(operation => operation.time < time) + (2 * at + side) / (2 * MAX_FAULTS + 1)
     const place = { index: -1, from: placeOf(from, 1), to: to === null ? null : placeOf(to, 2) }

@@ -10,7 +10,7 @@ import type { Json } from '../src/history/operation.ts'
 import type { HostLabels } from './host-labels.ts'
 import type { CodeExcerpts } from './page/code-frame.ts'
 import type { WhatIf } from './page/page-data.ts'
-import type { Bar } from './history/operations-svg.ts'
+import type { OperationBar } from './history/operations-svg.ts'
 
 export const REPORT_SCHEMA = 1
 
@@ -245,7 +245,7 @@ interface RealKafkaSection {
 }
 
 export interface OperationsPicture {
-  readonly bars: readonly Bar[]
+  readonly bars: readonly OperationBar[]
   /** The number of operations from which they were chosen. */
   readonly total: number
 }

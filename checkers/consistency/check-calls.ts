@@ -7,7 +7,7 @@ import { linearizabilityChecker } from '../linearizability/linearizability-check
 import { describeCall, type Model } from '../linearizability/model.ts'
 import { MODELS } from '../linearizability/models.ts'
 import { type ApiCall, historyOf, isOk } from './calls.ts'
-import { KeyReads, type Violation, type WeakConsistency } from './weak-consistency.ts'
+import { KeyReads, type BrokenPromise, type WeakConsistency } from './weak-consistency.ts'
 
 /** What the callers of an API may rely on. */
 export type Consistency = 'linearizable' | WeakConsistency
@@ -19,7 +19,7 @@ export interface ApiPromise {
 }
 
 interface CallFinding {
-  readonly anomaly: 'nonlinearizable' | Violation['anomaly']
+  readonly anomaly: 'nonlinearizable' | BrokenPromise['anomaly']
   readonly title: string
   readonly because: string
   readonly evidence: CallEvidence
@@ -29,7 +29,7 @@ interface CallFinding {
 const SEARCH_STEPS = 5_000_000
 const LAST_WRITES = 3
 
-const TEXTS: Readonly<Record<Violation['anomaly'], readonly [title: string, because: string]>> = {
+const TEXTS: Readonly<Record<BrokenPromise['anomaly'], readonly [title: string, because: string]>> = {
   'own-write-not-read': [
     'A caller did not read its own write.',
     'A read must reflect every write that was acknowledged to the same caller before it.',
@@ -81,7 +81,7 @@ export function checkCalls(calls: readonly ApiCall[], promise: ApiPromise, conte
   }
 }
 
-function weakFinding({ anomaly, read, against }: Violation, reads: KeyReads): CallFinding {
+function weakFinding({ anomaly, read, against }: BrokenPromise, reads: KeyReads): CallFinding {
   const [title, because] = TEXTS[anomaly]
   const named = against.flatMap(call => [
     call,

@@ -18,7 +18,7 @@ export type WeakConsistency = keyof typeof WEAK_ANOMALIES
 
 type SessionPromise = Exclude<WeakConsistency, 'convergent'>
 
-export interface Violation {
+export interface BrokenPromise {
   readonly anomaly: (typeof WEAK_ANOMALIES)[WeakConsistency] | 'unwritten-value'
   readonly read: ApiCall
   /** The calls that contradict the read. */
@@ -77,7 +77,7 @@ export class KeyReads {
    * At most one violation for each promise. One order of the writes must satisfy all promises together.
    * @param isChecked selects the rounds of final reads
    */
-  findViolations(promised: readonly WeakConsistency[], isChecked: (round: FinalRound) => boolean): Violation[] {
+  findViolations(promised: readonly WeakConsistency[], isChecked: (round: FinalRound) => boolean): BrokenPromise[] {
     const order: Successors = new Map()
     const { unwritten: read } = this
     return [
@@ -107,7 +107,7 @@ export class KeyReads {
     })
   }
 
-  private findInSessions(promise: SessionPromise, order: Successors): Violation | undefined {
+  private findInSessions(promise: SessionPromise, order: Successors): BrokenPromise | undefined {
     for (const [read, demand] of this.demandsOf(promise)) {
       const against = this.contradiction(read, demand, order)
       if (against !== undefined) return { anomaly: WEAK_ANOMALIES[promise], read, against }
@@ -116,7 +116,7 @@ export class KeyReads {
   }
 
   /** The final reads of one round must agree, and reflect every acknowledged write. */
-  private findDivergence(isChecked: (round: FinalRound) => boolean, order: Successors): Violation | undefined {
+  private findDivergence(isChecked: (round: FinalRound) => boolean, order: Successors): BrokenPromise | undefined {
     const finals = this.reads.filter(({ final }) => final !== undefined && isChecked(final))
     const stateOf = (read: ApiCall): string =>
       String(

@@ -6,7 +6,7 @@ import type { PageOperation } from '../page/page-data.ts'
 import { type ReportedCycle, cycleOf } from './cycle.ts'
 import { cycleSvg } from './cycle-svg.ts'
 import { drawnOperations } from './drawn-operations.ts'
-import { type Bar, operationsSvg } from './operations-svg.ts'
+import { type OperationBar, operationsSvg } from './operations-svg.ts'
 
 export function storyHtml({ steps, contradiction }: Finding): string {
   const items = steps.map((step, place) => `<li>${stepHtml(step, place + 1)}</li>`)
@@ -38,7 +38,7 @@ export function pictureHtml(finding: Finding, operations: readonly PageOperation
   return barsHtml(drawnOperations(operations, finding), total)
 }
 
-export function barsHtml(drawn: readonly Bar[], total: number): string {
+export function barsHtml(drawn: readonly OperationBar[], total: number): string {
   if (drawn.length === 0) return ''
   const has = (test: (one: PageOperation) => boolean, text: string): string =>
     drawn.some(test) ? `<span>${text}</span>` : ''

@@ -23,7 +23,7 @@ const NOTE = 14
 const SIGNS = { impossible: '✗', evidence: '!' } as const
 
 /** An operation or a fault. */
-export interface Bar extends PageOperation {
+export interface OperationBar extends PageOperation {
   /** The name of its row. Absent: its process, as in a history from elsewhere, whose steps name indices. */
   readonly lane?: string
   /** Stands below the bar. */
@@ -31,7 +31,7 @@ export interface Bar extends PageOperation {
   readonly isFault?: true
 }
 
-function label(one: Bar): string {
+function label(one: OperationBar): string {
   const text = operationText(one)
   if (one.isFault) return shortened(text, LONGEST_FAULT)
   const short = text.length > LONGEST ? `${text.slice(0, LONGEST - 1)}…` : text
@@ -41,10 +41,10 @@ function label(one: Bar): string {
   return one.outcome === 'info' ? `? ${short}` : short
 }
 
-const widthOf = (one: Bar): number => Math.max(label(one).length, one.note?.length ?? 0) * CHARACTER
+const widthOf = (one: OperationBar): number => Math.max(label(one).length, one.note?.length ?? 0) * CHARACTER
 
 /** An operation with an unknown outcome never ends, so the later ones of its caller get another row. */
-function withRows(bars: readonly Bar[]): readonly Bar[] {
+function withRows(bars: readonly OperationBar[]): readonly OperationBar[] {
   const ends = new Map<string, number[]>()
   return bars.map(one => {
     if (one.lane === undefined) return one
@@ -56,7 +56,7 @@ function withRows(bars: readonly Bar[]): readonly Bar[] {
   })
 }
 
-export function operationsSvg(bars: readonly Bar[]): string {
+export function operationsSvg(bars: readonly OperationBar[]): string {
   const operations = withRows(bars)
   const names = new Map(operations.map(({ process, lane = `process ${process}` }) => [process, lane]))
   const processes = [...names.keys()].sort((a, b) => Number(a) - Number(b) || (a < b ? -1 : 1))
@@ -84,7 +84,7 @@ export function operationsSvg(bars: readonly Bar[]): string {
   return parts.join('\n')
 }
 
-function barOf(one: Bar, top: number, x: ReadonlyMap<number, number>, right: number): string {
+function barOf(one: OperationBar, top: number, x: ReadonlyMap<number, number>, right: number): string {
   const from = x.get(one.from)!
   const to = x.get(endOf(one)) ?? right
   const box = `x="${from}" y="${top}" width="${Math.max(8, to - from)}" height="${BAR}" rx="4"`
@@ -103,7 +103,7 @@ function barOf(one: Bar, top: number, x: ReadonlyMap<number, number>, right: num
 }
 
 /** Horizontal position of each event: right of the previous event, and with room for the text above a bar. */
-function columns(operations: readonly Bar[], processes: readonly string[]): Map<number, number> {
+function columns(operations: readonly OperationBar[], processes: readonly string[]): Map<number, number> {
   const places = new Set(operations.flatMap(one => [one.from, endOf(one)]))
   places.delete(Infinity)
   const x = new Map<number, number>()

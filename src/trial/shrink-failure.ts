@@ -27,6 +27,7 @@ import { hasStoredInput } from '../config/input.ts'
 import { shrinkWithInput } from '../plan/shrink/shrink-with-input.ts'
 import { type SettingsOutcome, ShrinkingSettings } from '../plan/shrink/shrink-settings.ts'
 import type { ShrinkOptions } from '../plan/shrink/shrinking-plan.ts'
+import { type PlanSize, sizeOf } from './plan-size.ts'
 
 export interface FailedTrial {
   readonly plan: Plan
@@ -57,14 +58,6 @@ export interface ShrunkFailure {
   readonly cutShort: boolean
 }
 
-export interface PlanSize {
-  readonly operations: number
-  readonly faults: number
-  readonly servers: number
-  readonly partitions: number
-  readonly virtualUs: number
-}
-
 export interface ShrinkFailureOptions extends RunOptions {
   /** Executions for shrinking; 0: do not shrink. */
   readonly shrinkBudget: number
@@ -78,19 +71,6 @@ export interface ShrinkFailureOptions extends RunOptions {
   readonly onExecution?: (executions: number) => void
   /** Called before each execution. True: stop shrinking with the smallest plan so far. */
   readonly isInterrupted?: () => boolean
-}
-
-export function sizeOf(plan: Plan, virtualUs: number): PlanSize {
-  return {
-    operations: plan.operations.length,
-    // A fault with `isMoment` was removed. Only its time remains, because other faults count from it.
-    faults:
-      withoutHolds(plan.faults).filter(({ isMoment }) => isMoment !== true).length +
-      (plan.choices.mode === 'explicit' ? plan.choices.fired.length : 0),
-    servers: plan.cluster.servers.length,
-    partitions: plan.topics.reduce((sum, topic) => sum + topic.partitions, 0),
-    virtualUs,
-  }
 }
 
 type Run = (plan: Plan, workload: Workload, options: RunOptions) => Promise<TrialResult>

@@ -15,7 +15,7 @@ import type { Plan } from '../../src/plan/plan.ts'
 import { trialSeed } from '../../src/plan/seed-random.ts'
 import { loadConfiguredWorkloads } from '../../src/trial/input/load-config.ts'
 import { runTrial } from '../../src/trial/run-plan.ts'
-import { sizeOf } from '../../src/trial/shrink-failure.ts'
+import { sizeOf } from '../../src/trial/plan-size.ts'
 import { ENTRY } from '../cli/run-cli.ts'
 import { LONG } from '../long.ts'
 
