@@ -82,6 +82,7 @@ export interface ReportInput {
   /** What a service did badly without any fault, in words. */
   readonly notes?: readonly string[]
   readonly warnings?: readonly string[]
+  readonly sideBySide?: ReportModel['sideBySide']
   readonly counterexample?: VerdictSection['counterexample'] | undefined
 }
 
@@ -106,6 +107,7 @@ export function buildReport(input: ReportInput): ReportModel {
     ...keyEvents(input.timeline, input.story),
     firedFaults: input.firedFaults.map(({ text }) => text),
     ...(picture && { picture }),
+    ...(input.sideBySide && { sideBySide: input.sideBySide }),
     diagram: buildDiagram(input.timeline, input.finding),
     partitions: partitionSections(input.timeline, input.trace),
     ...operationsOf(input.history),

@@ -42,7 +42,7 @@ function columnsOf(
     const row = { index: work.index, title: titleOf(work), fields, source: event.source, isDifferent: marked.has(work) }
     const end = works.slice(at + 1).some(one => one.transaction === transaction)
       ? undefined
-      : transaction?.queries.at(-1)!
+      : transaction?.queries.at(-1)
     if (end === undefined || end === work.query) return [row]
     const ended = {
       statement: shownWithin(end.data.sql, LONGEST),

@@ -1,6 +1,6 @@
 /** Says in a few sentences where a run and its reference run part. The story has the statements in full. */
 import { shownWithin } from '../../src/trace/words/phrases.ts'
-import { type Reason, resultOf } from '../story/compare-runs.ts'
+import { type ResultDifference, resultOf } from '../story/compare-runs.ts'
 import type { FirstDifference } from '../story/first-difference.ts'
 import { verbOf } from '../story/service-queries.ts'
 import { mayHaveChanged, type Work, type WorkLog, writerOf } from '../story/work-log.ts'
@@ -32,7 +32,7 @@ function deliveryText({ writer, delivery }: FirstDifference, { deliveries }: Wor
   return `For ${writer.name}${repeated ? `, which came in one batch with the redelivered ${repeated.name}` : ''}, `
 }
 
-function reasonText({ work, usual, other }: Reason): string {
+function reasonText({ work, usual, other }: ResultDifference): string {
   const what = work.query ? quoted(work.contents[0]!) : `the ${work.kind} ${work.detail}`
   const got = `${what} ${work.result === undefined || work.error ? 'got' : 'returned'} ${shownResult(work)}.`
   if (usual === undefined) return `${got} Then `
@@ -58,9 +58,9 @@ function effectText({ kind, write, counterpart, reason, overwritten }: FirstDiff
 /** Two deliveries that take different branches leave the writes of both. */
 function earlierText({ writer, delivery, comparison, write, reason }: FirstDifference): string {
   const writes = comparison.workFor(writer.id).filter(one => one.isWrite && one.index < (delivery?.start.index ?? 0))
-  const isRepeated = ({ work }: Work): boolean =>
-    work === write.work ||
-    comparison.workFor(writer.id).some(one => one.work === work && one.during.includes(delivery!))
+  const isRepeated = ({ step }: Work): boolean =>
+    step === write.step ||
+    comparison.workFor(writer.id).some(one => one.step === step && one.during.includes(delivery!))
   const earlier = writes.findLast(one => mayHaveChanged(one) && !isRepeated(one) && one !== reason?.other?.own)
   return earlier && delivery?.previous ? ` An earlier delivery of it had made ${nameOfWrite(earlier)}.` : ''
 }

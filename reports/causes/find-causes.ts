@@ -9,7 +9,7 @@ import { recordCase, type ServiceRun } from '../story/service-steps.ts'
 import { isHarness } from '../story/telling-events.ts'
 import { factsOf } from '../story/user-facts.ts'
 import { workLog } from '../story/work-log.ts'
-import { firstDifferenceCause, repeatedWrite } from './first-difference.ts'
+import { firstDifferenceCause, isContradicted, repeatedWrite } from './first-difference.ts'
 import { withClientAdvice } from './client-advice.ts'
 import { droppedByClient } from './dropped-by-client.ts'
 import { keyInParallel } from './key-order.ts'
@@ -60,7 +60,7 @@ export function findCauses(
   // What a bug of Kafka or of a client library has caused is no mistake of the user.
   if (finding.isUsers !== true || finding.known !== undefined || finding.guarantee !== null) return given
   const ofCalls = callEvidenceOf(finding)
-  if (ofCalls !== undefined) return [...staleView(ofCalls, run), ...given]
+  if (ofCalls !== undefined) return [...staleView(ofCalls, run), ...given].slice(0, 1)
   const reads = factsOf('client-polled', 'polled', timeline, trace).filter(
     ({ data, event }) => data.isFetched === true && !isHarness(event.host),
   )
@@ -78,11 +78,15 @@ export function findCauses(
   const state = stateEvidenceOf(finding)
   // The other detectors follow an id, and would take a write without it for a missing write.
   const named = state === undefined ? DETECTORS : [() => stateCauses(state, scene), repeatedWrite]
-  for (const detect of [...named, firstDifferenceCause]) {
-    const found = detect(scene)
+  for (const detect of [...named, ...(given.length > 0 ? [] : [firstDifferenceCause])]) {
+    const found = detect(scene).filter(({ cause }) => !isContradicted(cause, scene))
+    if (found.length === 0) continue
+    const steps = found.flatMap(one => one.steps ?? [])
+    // The wire has shown a wrong setting of a client, which leads to what the detectors find.
+    if (given.length > 0) return [{ ...given[0]!, steps }]
     // Several partitions may have the same cause. Any other is a symptom of the first.
     const same = found.filter(({ cause }) => cause.code === found[0]!.cause.code)
-    if (same.length > 0) return same.map(one => ({ ...one, cause: withClientAdvice(one.cause, scene) }))
+    return same.map(one => ({ ...one, cause: withClientAdvice(one.cause, scene) }))
   }
-  return given
+  return given.slice(0, 1)
 }

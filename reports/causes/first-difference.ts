@@ -1,12 +1,12 @@
 /** Explains a failure by what the service did otherwise than in the reference run. It needs no known mistake. */
-import { type Cause, causeOf } from '../../checkers/catalogue/mistakes.ts'
+import { type Cause, causeOf, losesWork } from '../../checkers/catalogue/mistakes.ts'
 import { stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
 import { resultOf } from '../story/compare-runs.ts'
 import { differenceSteps, removalSteps } from '../story/difference-steps.ts'
 import { isOfMissingResult } from '../story/finding-fields.ts'
 import { type FirstDifference, idsInQuestion, isEqualRepeat, removalOf } from '../story/first-difference.ts'
 import { isInSink } from '../story/row-match.ts'
-import { workLog } from '../story/work-log.ts'
+import { workLog, writerOf } from '../story/work-log.ts'
 import { differenceText, nameOfWrite, quoted, shownResult } from './difference-text.ts'
 import { setsActualValue } from './races.ts'
 import type { Detector, FoundCause, Scene } from './scene.ts'
@@ -49,6 +49,16 @@ export const firstDifferenceCause: Detector = scene => {
   return [{ cause, steps: differenceSteps(difference, decisive, scene) }]
 }
 
+/** A service that has left out a write because of what it read from another record has not lost that write. */
+export function isContradicted(cause: Cause, { difference }: Scene): boolean {
+  const other = difference?.reason?.other
+  const whose = other && writerOf((other.own ?? other.usual)!)
+  if (whose === undefined || difference!.kind !== 'missing' || difference!.reason!.work.isInterrupted) return false
+  return (
+    losesWork(cause) && String(cause.evidence['id']) === difference!.writer.id && whose.id !== difference!.writer.id
+  )
+}
+
 const fieldsOf = ({ writer, delivery }: FirstDifference): Cause['evidence'] => ({
   id: Number(writer.id),
   ...delivery?.record,
@@ -59,7 +69,10 @@ function removedRecord(scene: Scene): FoundCause | undefined {
   const { difference, finding, nameOf } = scene
   const [id] = idsInQuestion(scene)
   const isUnexplained = difference === undefined || (difference.kind === 'missing' && difference.reason === undefined)
-  const found = id !== undefined && isUnexplained && isOfMissingResult(finding) ? removalOf(id, scene) : undefined
+  const found =
+    id !== undefined && isUnexplained && isOfMissingResult(finding)
+      ? removalOf(id, scene, difference?.comparison.reference)
+      : undefined
   if (found === undefined) return undefined
   const { stored, removal } = found
   const text =

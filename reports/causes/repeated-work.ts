@@ -12,6 +12,7 @@ import { stepAt } from '../story/story.ts'
 import { type Fact, factsOf, isSameProcess } from '../story/user-facts.ts'
 import { type Attempt, attemptText } from '../story/attempts.ts'
 import { type Detector, type FoundCause, recordBefore, recordFields, type Scene } from './scene.ts'
+import { IDEMPOTENCY_HEADER } from '../../src/base/idempotency-header.ts'
 
 export const repeatedWork: Detector = scene => {
   const { told, finding } = scene
@@ -94,7 +95,10 @@ function changedHeaders(first: ServiceWrite, second: ServiceWrite, attempts: rea
   const [before = [], after = []] = [first, second].map(
     write => attempts.find(one => one.index === write.index)?.headers,
   )
-  return after.filter(line => !before.includes(line)).map(line => line.slice(0, line.indexOf(':')))
+  return after
+    .filter(line => !before.includes(line))
+    .map(line => line.slice(0, line.indexOf(':')))
+    .filter(name => IDEMPOTENCY_HEADER.test(name))
 }
 
 function retried(told: RecordCase, first: ServiceWrite, second: ServiceWrite, scene: Scene): FoundCause | undefined {

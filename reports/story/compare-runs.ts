@@ -5,13 +5,13 @@
 import { groupBy } from '../../src/base/group-by.ts'
 import type { WriterDelivery, WritingStep } from './deliveries.ts'
 import { touchesSink } from './row-match.ts'
-import { isControl, valuesIn, verbOf } from './service-queries.ts'
+import { isControl, valuesIn } from './service-queries.ts'
 import { mayHaveChanged, type Work, type WorkLog } from './work-log.ts'
 
 /** Two runs with the same input. What differs between them, such as a UUID, is not compared. */
 export type ReferenceLogs = readonly [WorkLog, WorkLog]
 
-export interface Difference {
+export interface WriteDifference {
   /** Whether the run has a write more than the reference run, one with other values, or one less. */
   readonly kind: 'surplus' | 'changed' | 'missing'
   readonly writer: WritingStep
@@ -25,7 +25,7 @@ export interface Difference {
 }
 
 /** A result that differs, and has led to a difference in the writes. */
-export interface Reason {
+export interface ResultDifference {
   readonly work: Work
   /** The same work in the reference run. Undefined: the work has failed, and the reference run has no such work. */
   readonly usual: Work | undefined
@@ -35,14 +35,18 @@ export interface Reason {
     | undefined
 }
 
-const kindOf = ({ place, query, work }: Work): string => `${place} ${query ? verbOf(query.data) : work}`
-const tokensOf = (text: string): string[] => text.split(/[^\w.:+-]+/)
+/** Work that so many records share tells nothing about any of them. */
+const MAX_BATCH = 20
 
+const kindOf = ({ change }: Work): string => change
+const tokensOf = (text: string): string[] => text.split(/[\s,'"(){}[\]]+/)
+
+/** Whether a text of the run differs in a part on which both reference runs agree. */
 function differs(own: string, usual: string, other: string | undefined): boolean {
-  if (other === undefined || own === usual || own === other) return false
+  if (other === undefined || usual === other) return other !== undefined && own !== usual
   const [tokens, first, second] = [own, usual, other].map(tokensOf) as [string[], string[], string[]]
-  if (first.length !== second.length) return false
-  return tokens.length !== first.length || first.some((token, at) => token === second[at] && token !== tokens[at])
+  if (first.length !== second.length || first.length !== tokens.length) return false
+  return first.some((token, at) => token === second[at] && token !== tokens[at])
 }
 
 const idsOf = ({ during, ids }: Work): readonly string[] =>
@@ -52,18 +56,25 @@ const idsOf = ({ during, ids }: Work): readonly string[] =>
 const isSurelyOf = (work: Work, id: string): boolean => idsOf(work).length === 1 || work.ids.includes(id)
 
 export class RunComparison {
+  readonly reference: WorkLog
   private readonly own: WorkLog
+  private readonly inLargeBatches = new Set<WritingStep>()
   /** For the run and both reference runs, the work by the id of its record. */
   private readonly byId: readonly ReadonlyMap<string, readonly Work[]>[]
 
   constructor(own: WorkLog, references: ReferenceLogs) {
     // What also runs while a service has no record, such as the query of a timer, only seems to belong to one.
-    const idle = new Set(references[0].works.flatMap(one => (idsOf(one).length === 0 ? one.work : [])))
-    const isOfRecord = ({ query, work, ids }: Work) =>
-      !(query && isControl(query.data)) && (ids.length > 0 || !idle.has(work))
+    const idle = new Set(references[0].works.flatMap(one => (idsOf(one).length === 0 ? one.step : [])))
+    const isOfRecord = ({ query, step, ids }: Work) =>
+      !(query && isControl(query.data)) && (ids.length > 0 || !idle.has(step))
+    const isOfMany = ({ during, ids }: Work): boolean => during.length > MAX_BATCH && ids.length === 0
     this.own = own
+    this.reference = references[0]
+    for (const { during } of own.works.filter(one => isOfRecord(one) && isOfMany(one)))
+      for (const { writer } of during) this.inLargeBatches.add(writer)
     this.byId = [own, ...references].map(({ works }) => {
-      const pairs = works.filter(isOfRecord).flatMap(work => idsOf(work).map(id => ({ id, work })))
+      const told = works.filter(one => isOfRecord(one) && !isOfMany(one))
+      const pairs = told.flatMap(work => idsOf(work).map(id => ({ id, work })))
       return new Map([...groupBy(pairs, ({ id }) => id)].map(([id, all]) => [id, all.map(({ work }) => work)]))
     })
   }
@@ -74,22 +85,22 @@ export class RunComparison {
   }
 
   /** In the order of time. */
-  differences(): Difference[] {
+  differences(): WriteDifference[] {
     return [...groupBy(this.own.deliveries, ({ writer }) => writer)]
       .flatMap(([writer, deliveries]) => this.differencesOf(writer, deliveries))
       .sort((a, b) => a.index - b.index)
   }
 
   /** Undefined: all results of the delivery were as in the reference run. */
-  reasonFor({ kind, writer: { id }, delivery, index }: Difference): Reason | undefined {
+  reasonFor({ kind, writer: { id }, delivery, index }: WriteDifference): ResultDifference | undefined {
     const all = this.workFor(id).filter(({ during }) => during.includes(delivery!))
     const isRetried = (one: Work): boolean =>
-      one.isInterrupted && all.some(later => later.index > one.index && later.work === one.work && !later.isInterrupted)
+      one.isInterrupted && all.some(later => later.index > one.index && later.step === one.step && !later.isInterrupted)
     const works = all.filter(one => !isRetried(one) && (kind === 'missing' || one.index < index))
     const found = works.flatMap((work, at) => {
-      const nth = works.slice(0, at).filter(one => one.work === work.work).length
-      const [usual, other] = this.byId.slice(1).map(log => log.get(id)?.filter(one => one.work === work.work)[nth])
-      const isNew = usual === undefined ? work.effect !== 'done' && work.result === undefined : false
+      const nth = works.slice(0, at).filter(one => one.step === work.step).length
+      const [usual, other] = this.byId.slice(1).map(log => log.get(id)?.filter(one => one.step === work.step)[nth])
+      const isNew = usual === undefined && work.effect !== 'done'
       return isNew || (usual && differs(resultOf(work), resultOf(usual), other && resultOf(other)))
         ? { work, usual }
         : []
@@ -99,22 +110,22 @@ export class RunComparison {
     return last && { ...last, other: last.usual && this.writeBehind(last.work, last.usual) }
   }
 
-  private differencesOf(writer: WritingStep, deliveries: readonly WriterDelivery[]): Difference[] {
+  private differencesOf(writer: WritingStep, deliveries: readonly WriterDelivery[]): WriteDifference[] {
     const { id } = writer
     // The reference run lacks a request that has failed without an effect.
-    if (!this.byId[1]!.has(id)) return []
+    if (!this.byId[1]!.has(id) || this.inLargeBatches.has(writer)) return []
     const [own, first, second] = this.byId.map(log => groupBy((log.get(id) ?? []).filter(mayHaveChanged), kindOf))
-    return [...new Set([...own!.keys(), ...first!.keys()])].flatMap((kind): Difference[] => {
+    return [...new Set([...own!.keys(), ...first!.keys()])].flatMap((kind): WriteDifference[] => {
       const [writes = [], usual = [], other = []] = [own, first, second].map(one => one!.get(kind))
       if (usual.length !== other.length) return []
       const sure = writes.filter(one => isSurelyOf(one, id))
-      const told = (what: Difference['kind'], write: Work, counterpart: Work | undefined): Difference => {
+      const told = (what: WriteDifference['kind'], write: Work, counterpart: Work | undefined): WriteDifference => {
         const delivery = write.during.find(one => one.writer === writer)
         return { kind: what, writer, delivery, write, counterpart, index: write.index }
       }
       const changed = sure.flatMap((write, nth) => {
         const [texts, same] = [[write, usual[nth], other[nth]].map(one => one?.contents.join()), usual[nth]]
-        const isComparable = same?.work === write.work && idsOf(write).length === 1
+        const isComparable = same?.step === write.step && idsOf(write).length === 1
         return isComparable && differs(texts[0]!, texts[1]!, texts[2]) ? told('changed', write, same) : []
       })
       const surplus = sure
@@ -130,7 +141,7 @@ export class RunComparison {
   }
 
   /** The latest write to what this work reads that was committed before it in only one of the runs. */
-  private writeBehind(read: Work, usualRead: Work): Reason['other'] {
+  private writeBehind(read: Work, usualRead: Work): ResultDifference['other'] {
     const values = read.query ? valuesIn(read.query.data) : []
     const writesIn = (log: ReadonlyMap<string, readonly Work[]>): Map<string, Work> =>
       new Map(

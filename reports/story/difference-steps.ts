@@ -1,7 +1,7 @@
 /** The history of what differs from the reference run: the work for one record, and the other work that it met. */
 import { shownWithin } from '../../src/trace/words/phrases.ts'
 import { attemptText } from './attempts.ts'
-import type { FirstDifference, Removal } from './first-difference.ts'
+import type { FirstDifference, DeletedRecord } from './first-difference.ts'
 import { isControl } from './service-queries.ts'
 import type { ServiceRun } from './service-steps.ts'
 import { accessStep, deliverySteps, transactionEndSteps } from './state-steps.ts'
@@ -25,7 +25,7 @@ export function differenceSteps(difference: FirstDifference, decisive: Work | un
   const other = reason?.other?.own
   const isConcurrent = other !== undefined && !reason!.other!.isSeen
   const sameRead = works.findLast(
-    one => isConcurrent && one.work === reason!.work.work && one.during.some(it => other.during.includes(it)),
+    one => isConcurrent && one.step === reason!.work.step && one.during.some(it => other.during.includes(it)),
   )
   const own = comparison.workFor(writer.id)
   const repeated = deliveries.find(({ start, previous }) => start === delivery?.start && previous)
@@ -49,7 +49,7 @@ function missingStep({ writer, write }: FirstDifference): StoryStep {
   return { ...step, source: write.event.source }
 }
 
-export function removalSteps({ stored, removal }: Removal, run: ServiceRun): StoryStep[] {
+export function removalSteps({ stored, removal }: DeletedRecord, run: ServiceRun): StoryStep[] {
   const isTogether = ({ transaction }: Work): boolean =>
     transaction !== undefined && transaction === removal.transaction
   const read = workLog(run).works.findLast(one => isRead(one) && isTogether(one) && one.index < removal.index)

@@ -1,20 +1,21 @@
 /** Chooses the difference from the reference run that explains a finding, and the steps that show it. */
 import { serviceEvidence, stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
-import { type Difference, type Reason, type ReferenceLogs, RunComparison } from './compare-runs.ts'
+import { type WriteDifference, type ResultDifference, type ReferenceLogs, RunComparison } from './compare-runs.ts'
 import { findSubject } from './find-subject.ts'
 import { attemptsOnRow, isInSink, touchesSink } from './row-match.ts'
-import { isDelete } from './service-queries.ts'
+import { isDelete, valuesIn } from './service-queries.ts'
 import type { ServiceRun } from './service-steps.ts'
-import { mayHaveChanged, type Work, workLog } from './work-log.ts'
+import { mayHaveChanged, type Work, type WorkLog, workLog } from './work-log.ts'
+import { idsIn } from './user-facts.ts'
 
-export interface FirstDifference extends Difference {
-  readonly reason: Reason | undefined
+export interface FirstDifference extends WriteDifference {
+  readonly reason: ResultDifference | undefined
   /** For a repeated write, the write of another record to the same row since the first one. */
   readonly overwritten: Work | undefined
   readonly comparison: RunComparison
 }
 
-export const isEqualRepeat = ({ kind, write, counterpart }: Difference): boolean =>
+export const isEqualRepeat = ({ kind, write, counterpart }: WriteDifference): boolean =>
   kind === 'surplus' && write.contents.join() === counterpart?.contents.join()
 
 /** The ids of the records that the finding is about. */
@@ -43,12 +44,12 @@ export function firstDifference(run: ServiceRun, references: ReferenceLogs): Fir
   const isInQuestion = (write: Work): boolean => sinks.some(sink => isInSink(write.place, sink))
   // A trigger or a function may write the sink, and then any write may be the one.
   const isNamed = [log, references[0]].some(({ works }) => works.some(one => one.isWrite && isInQuestion(one)))
-  const rankOf = (one: Difference): number => {
+  const rankOf = (one: WriteDifference): number => {
     const isOwn = ids.includes(one.writer.id)
-    // To repeat a write with the same values is mostly harmless.
+    // To repeat a write is mostly harmless, as an upsert or a time stamp shows.
     const repeat = isEqualRepeat(one) ? 0.5 : 0
     if (onRow.has(one.write) || (isOwn && isInQuestion(one.write))) return (isOwn ? 0 : 1) + repeat
-    if (isNamed && repeat > 0) return Infinity
+    if (isNamed && one.kind === 'surplus' && one.counterpart !== undefined) return Infinity
     return isOwn || ids.length === 0 ? 2 + repeat : Infinity
   }
   const all = comparison.differences()
@@ -68,20 +69,30 @@ export function firstDifference(run: ServiceRun, references: ReferenceLogs): Fir
   return { ...root, reason: comparison.reasonFor(root), overwritten, comparison }
 }
 
-/** A committed write for a record, and the first DELETE in that place which may have met it. */
-export interface Removal {
+/** A committed write for a record, and the DELETE that has removed its row. */
+export interface DeletedRecord {
   readonly stored: Work
   readonly removal: Work
 }
 
-export function removalOf(id: string, run: ServiceRun): Removal | undefined {
-  const changes = workLog(run).works.filter(mayHaveChanged)
-  const removals = changes.filter(
-    ({ query, ids }) => query && isDelete(query.data) && (ids.length === 0 || ids.includes(id)),
-  )
+/** No statement says which rows it has deleted, so the run must show that the row is gone. */
+export function removalOf(id: string, run: ServiceRun, reference: WorkLog | undefined): DeletedRecord | undefined {
+  const { works } = workLog(run)
+  const { missed = [] } = serviceEvidence(run.finding)
+  const changes = works.filter(mayHaveChanged)
+  const removals = changes.filter(one => one.query && isDelete(one.query.data))
+  const finds = ({ isWrite, result = '' }: Work): boolean => !isWrite && idsIn(result).includes(id)
+  const finders = new Set(reference?.works.filter(finds).map(({ contents }) => contents.join()))
   for (const stored of changes.filter(one => one.ids.includes(id) && !removals.includes(one))) {
-    const removal = removals.find(({ place, index }) => place === stored.place && index > stored.settled)
-    if (removal !== undefined) return { stored, removal }
+    const later = removals.filter(({ place, index }) => place === stored.place && index > stored.settled)
+    const values = stored.query ? valuesIn(stored.query.data).filter(value => value.length > 1) : []
+    const naming = later.find(({ query }) => valuesIn(query!.data).some(value => values.includes(value)))
+    // The query that finds the row in the reference run never does here, although it runs after the DELETE.
+    const lookups = works.filter(one => finders.has(one.contents.join()) && touchesSink(one, stored.place))
+    const isNeverFound = !lookups.some(finds) && lookups.some(({ index }) => index > (later[0]?.settled ?? Infinity))
+    const isLacking = missed.some(sink => isInSink(stored.place, sink))
+    const removal = isLacking ? (naming ?? (later.length === 1 ? later[0] : undefined)) : isNeverFound && later[0]
+    if (removal) return { stored, removal }
   }
   return undefined
 }

@@ -16,28 +16,27 @@ const MANY_TIMES = 5
 export function waitSteps(run: ServiceRun): StoryStep[] {
   const { timeline, trace, nameOf } = run
   const ends = factsOf('process-stopped', 'stopped', timeline, trace)
-  const step = (work: Work, text: string): StoryStep => {
-    const writer = writerOf(work) ?? work.during[0]?.writer
-    const sentence = `${nameOf(work.event.host)} ${text.replace('\0', writer ? ` for ${writer.name}` : '')}`
-    return stepAt({ code: 'waiting' }, `${sentence}: ${attemptText(work)}.`, work.index, work.event)
+  const stepOf = (work: Work, verb: string, rest: string): StoryStep => {
+    const whose = work.during[0] ? ` for ${work.during[0].writer.name}` : ''
+    const text = `${nameOf(work.event.host)} ${verb} its ${attemptText(work)}${whose}${rest}.`
+    return stepAt({ code: 'waiting' }, text, work.index, work.event)
   }
   return [...groupBy(workLog(run).works, ({ event }) => event.host).values()].flatMap(works => {
     const last = works.at(-1)!
     const endedAt = ends.find(end => isSameProcess(end, last))?.event.time ?? timeline.end
-    const pending = works.find(one => one.end === undefined && isSameProcess(one, last) && !isRepeated(one, works))
-    if (pending !== undefined && endedAt - pending.event.time > LONG_US)
-      return step(pending, `waits ${duration(endedAt - pending.event.time)}\0, until the trial ends`)
-    // A query that belongs to no record is a timer's, and repeats also in a healthy service.
-    const ofRecords = works.filter(({ query, during }) => during.length > 0 && !(query && isControl(query.data)))
-    const tail = ofRecords.slice(-4 * MANY_TIMES)
-    const repeated = tail.findLast(one => one.error !== undefined) ?? tail.at(-1)
-    const same = ofRecords.filter(
-      one => one.contents.join() === repeated!.contents.join() && writerOf(one) === writerOf(repeated!),
+    // A record that was committed in the end has held up nothing.
+    const isUnfinished = ({ during }: Work): boolean => during.some(({ until }) => until === Infinity)
+    const pending = works.findLast(
+      one => one.end === undefined && isSameProcess(one, last) && (one.during.length === 0 || isUnfinished(one)),
     )
+    const isGivenUp = works.some(({ index, detail }) => index > (pending?.index ?? 0) && detail === pending?.detail)
+    if (pending !== undefined && !isGivenUp && endedAt - pending.event.time > LONG_US)
+      return stepOf(pending, 'waits for', `, and has no response after ${duration(endedAt - pending.event.time)}`)
+    const unfinished = works.filter(one => isUnfinished(one) && !(one.query && isControl(one.query.data)))
+    const latest = unfinished.slice(-MANY_TIMES)
+    const repeated = latest.findLast(({ error }) => error !== undefined) ?? latest.at(-1)
+    const same = works.filter(one => one.detail === repeated?.detail && writerOf(one) === writerOf(repeated))
     if (same.length < MANY_TIMES) return []
-    return step(same[0]!, `repeats this ${same.length} times\0, and last gets ${resultOf(same.at(-1)!)}`)
+    return stepOf(same[0]!, 'repeats', ` ${same.length} times. The last result is ${resultOf(repeated!)}`)
   })
 }
-
-const isRepeated = (work: Work, works: readonly Work[]): boolean =>
-  works.some(({ index, detail }) => index > work.index && detail === work.detail)

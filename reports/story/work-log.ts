@@ -5,19 +5,23 @@
 import { groupBy } from '../../src/base/group-by.ts'
 import { type Attempt, attemptsIn, hasSucceeded, withTransactionEnd } from './attempts.ts'
 import { deliveriesIn, type WriterDelivery, type WritingStep } from './deliveries.ts'
-import { effectOf, type Query } from './service-queries.ts'
+import { effectOf, type Query, verbOf } from './service-queries.ts'
 import type { ServiceRun } from './service-steps.ts'
 import { factsOf, idsIn, isSameProcess, processOf } from './user-facts.ts'
 
 export type LoggedRun = Pick<ServiceRun, 'timeline' | 'trace' | 'programs' | 'inputs'>
 
-export interface Transaction {
+interface Transaction {
   /** The transactions of a run are numbered from 1. */
   readonly number: number
   readonly queries: readonly Query[]
 }
 
 export interface Work extends Attempt {
+  /** Equal for the same step of the work for different records. */
+  readonly step: string
+  /** Equal for writes of one kind to one place, also if their statements have different numbers of rows. */
+  readonly change: string
   /** `unknown`: the process has not learned whether a write took effect. */
   readonly effect: 'done' | 'none' | 'unknown'
   /** It, or its transaction, got an error or no response. */
@@ -66,6 +70,8 @@ export function workLog(run: LoggedRun, isSerial = false): WorkLog {
     const open = earlier.filter(({ until }) => attempt.index < until).slice(isSerial ? -1 : 0)
     return {
       ...attempt,
+      step: `${attempt.place} ${attempt.work}`,
+      change: `${attempt.place} ${attempt.query ? verbOf(attempt.query.data) : ''}`,
       ...effectOfAttempt(attempt, together),
       isInterrupted: !hasSucceeded(withTransactionEnd(attempt, together)),
       transaction,

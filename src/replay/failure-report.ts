@@ -150,7 +150,7 @@ export function describeRun(
   result: TrialResult,
   trace: ColumnarTrace,
 ): TracedRun {
-  const { plan, token, expected, home = homeOf(workload, undefined), file, origin } = request
+  const { plan, token, expected, home = homeOf(workload, undefined), file, origin, removed, followed } = request
   const finding = findingOf(request, result)
   // The report of a valid run explains the known issue of Kafka that it showed, if any.
   const known = result.findings.find(({ status }) => status === 'known')
@@ -164,13 +164,10 @@ export function describeRun(
   const seen = { plan: applied, timeline, trace, inputs, references: request.references }
   const { program, told, sideBySide, causes = [] } = subject === undefined ? {} : explain(subject, seen, varied)
   const story = buildStory({
-    inputs,
+    ...seen,
     cause: causes[0]?.cause,
     ofCauses: causes.flatMap(({ steps }) => steps ?? []),
-    plan: applied,
     finding: told,
-    timeline,
-    trace,
     history: result.history,
     isShipped: isShipped(workload),
   })
@@ -185,6 +182,7 @@ export function describeRun(
     trace,
     story,
     program,
+    sideBySide,
     causes: causes.length > 0 ? causes.map(({ cause }) => cause) : causesInKafka(subject, plan, result),
     findings: result.findings,
     ...notesAndWarnings(result),
@@ -204,22 +202,15 @@ export function describeRun(
     executions,
     cutShort,
     remaining: asInjected(remaining, plan, result.faults),
-    ...(request.removed === undefined ? {} : { removed: request.removed }),
-    ...(request.followed === undefined ? {} : { followed: request.followed }),
+    ...(removed && { removed }),
+    ...(followed && { followed }),
     reproduce: {
       expect,
       ...reproduceLines({ home, origin, file, target: token ?? file, anomaly: finding?.anomaly ?? 'valid', expect }),
     },
   })
   const run = { plan, token, home, result, finding, subject, inputs, trace, timeline, story, userCode }
-  return {
-    ...run,
-    model: withUserCode(
-      withRepetition(withClocks({ ...report, ...(sideBySide && { sideBySide }) }, run), request),
-      run,
-    ),
-    ...passedOn(request),
-  }
+  return { ...run, model: withUserCode(withRepetition(withClocks(report, run), request), run), ...passedOn(request) }
 }
 
 const withClocks = (model: ReportModel, { plan, result, subject }: Omit<TracedRun, 'model'>): ReportModel => ({

@@ -1,7 +1,7 @@
 /** Which headers of an HTTP call may stand in a recording or a report. */
 import { isHarmless } from '../secrets/env-file.ts'
 import { masked } from '../secrets/secrets.ts'
-import { IDEMPOTENCY_HEADER } from './traces.ts'
+import { IDEMPOTENCY_HEADER } from '../base/idempotency-header.ts'
 
 /** These describe the message. Any other header may be a credential, since every API has its own name for one. */
 const OPEN_HEADER = /^(?:content-(?:type|length|encoding|language)|accept(?:-\w+)?|user-agent|expect|date)$/

@@ -9,6 +9,7 @@ import { OutsideKey } from '../../workloads/outside.ts'
 import { encodedIds, isText, mayHideIds, possibleIds, textOfBytes } from './feeds/encoded-ids.ts'
 import type { HttpRequest } from './runtime/runtime.ts'
 import type { Micros } from '../base/time.ts'
+import { IDEMPOTENCY_HEADER } from '../base/idempotency-header.ts'
 
 /**
  * The id in the value of a record is this plus the id of its send: seven digits, which rarely stand there by
@@ -106,8 +107,6 @@ export const withIdsUnescaped = (text: string): string =>
 /** Reports of Sentry and OpenTelemetry. They may name a record whose processing has failed. */
 export const isTelemetry = ({ url, headers }: HttpRequest): boolean =>
   /[?&]sentry_key=/.test(url) || 'x-sentry-auth' in headers || String(headers['user-agent']).includes('OTel-OTLP')
-
-export const IDEMPOTENCY_HEADER = /idempoten(?:cy|ce)[-_]?(?:key|token)$/
 
 /** PUT and DELETE are idempotent by themselves (RFC 9110), so the same request again changes nothing. */
 function idempotencyOf({ method, url, headers, body }: HttpRequest): Pick<Trace, 'idempotencyKey' | 'replaces'> {

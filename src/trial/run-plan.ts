@@ -40,9 +40,7 @@ import { runMasked } from './users/masked-run.ts'
 import { DRAIN_HOST } from '../backend/reserved-hosts.ts'
 import { type RunOptions, RunningTrial } from './running-trial.ts'
 import type { TrialResult } from './trial-result.ts'
-import type { Finding } from '../../checkers/contract.ts'
-import { callEvidenceOf } from '../../checkers/evidence/evidence.ts'
-import { ColumnarTrace } from '../trace/columnar-trace.ts'
+import { needsReferences, tracedReferences } from './users/traced-references.ts'
 
 export type { RunOptions } from './running-trial.ts'
 
@@ -91,27 +89,12 @@ async function runWithAsyncClients(plan: Plan, workload: Workload, options: RunO
     if (workload.compare !== undefined && isCompared && trial.checkers.names.size > 0)
       await compare(trial, recovery, options)
     const result = judge(trial, recovery)
-    if (options.trace && plan.served === undefined && result.findings.some(isWrongResult))
-      await traceReferences(trial, finishedRun(trial, recovery), options)
+    if (options.trace && options.references && needsReferences(plan, result))
+      options.references.push(...(await tracedReferences(trial, finishedRun(trial, recovery), runControl)))
     return result
   } finally {
     workload.ended?.()
   }
-}
-
-/** A stall has no final state to compare, and the calls of an API have a story of their own. */
-const isWrongResult = (finding: Finding): boolean =>
-  finding.isUsers === true && finding.status === 'bad' && finding.anomaly !== 'no-progress' && !callEvidenceOf(finding)
-
-async function traceReferences({ plan, workload }: RunningTrial, run: FinishedRun, { references }: RunOptions) {
-  if (references === undefined || !run.isDrained) return
-  const runs = controlRuns(plan, workload, async (other, given) => {
-    const trace = new ColumnarTrace()
-    const finished = await runControl(other, workload, given, { trace })
-    if (finished.isDrained) references.push({ plan: other, history: finished.history, trace })
-    return finished
-  })
-  await workload.repeatSerially?.(run, runs)
 }
 
 async function runUserCheck(trial: RunningTrial, recovery: Recovery | undefined): Promise<void> {

@@ -11,6 +11,7 @@ import { workLog } from '../../reports/story/work-log.ts'
 import { buildTimeline } from '../../src/trace/timeline/build-timeline.ts'
 import { SMALL } from '../plan/fixture.ts'
 import { ServiceTrace } from './story/service-trace.ts'
+import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 
 const [A, B] = ['client-3', 'client-4']
 const [FIRST, SECOND] = [1_000_000, 1_000_001]
@@ -105,7 +106,9 @@ describe('two handlers that check the stock without a lock', () => {
 
 it.each([
   ['u-3', 'gold', undefined],
+  ['u/3', 'gold', undefined],
   ['u-3', 'none', 'changed'],
+  ['u-3', '金', 'changed'],
 ])('a write of %s and %s, whose first value varies between reference runs, is %s', (uuid, tier, kind) => {
   const writes = (...values: string[]): Step[] => [
     [A, 0],
@@ -141,6 +144,17 @@ describe('a redelivery', () => {
     expect(explain(total, [...stores(A, 0), ...stores(B, 0)], () => stores(A, 0)).cause?.code).toBe('applied-twice')
   })
 
+  it('of a time stamp does not explain another table', () => {
+    const rates: Step = [A, 'UPDATE ratings SET value = 1 WHERE product = 7']
+    const stamps = (host: string, at: number): Step[] => [
+      [host, 0],
+      [host, `UPDATE seen SET at = ${at} WHERE id = ${FIRST}`],
+    ]
+    expect(
+      explain(total, [...stamps(A, 5), rates, ...stamps(B, 6)], at => [...stamps(A, at), rates]).cause,
+    ).toBeUndefined()
+  })
+
   it('of an upsert does not explain a table that statements write', () => {
     const rates: Step = [A, 'UPDATE ratings SET value = 1 WHERE product = 7']
     const steps = [...stores(A, 0), rates, ...stores(B, 0)]
@@ -148,22 +162,28 @@ describe('a redelivery', () => {
   })
 })
 
-it('says which DELETE has removed a stored record', () => {
+it('says which DELETE has removed a stored record, if the query that should find it never does', () => {
   const stores: Step[] = [
     [A, 0],
     [A, `INSERT INTO outbox VALUES (${FIRST})`, 'INSERT 0 1'],
     [A, 'offset 1'],
   ]
-  const serial = (): Step[] => [...stores, [A, `INSERT INTO mails VALUES (${FIRST})`, 'INSERT 0 1']]
-  const removing = (rows: number) =>
-    explain(
-      missing(FIRST, 'table mails'),
-      [...stores, [B, 'DELETE FROM outbox WHERE n <= 5', `DELETE ${rows}`]],
-      serial,
-    )
-  const { cause, told } = removing(2)
+  const finds: Step = [B, 'SELECT * FROM outbox', `SELECT 1 {"id":${FIRST}}`]
+  const serial = (): Step[] => [...stores, finds, [B, `INSERT INTO mails VALUES (${FIRST})`, 'INSERT 0 1']]
+  const deletes: Step = [B, 'DELETE FROM outbox WHERE n <= 5', 'DELETE 2']
+  const after = (...steps: Step[]) => explain(missing(FIRST, 'table mails'), [...stores, deletes, ...steps], serial)
+  const { cause, told } = after([B, 'SELECT * FROM outbox', 'SELECT 0'])
   expect([cause!.evidence['difference'], told]).toEqual(['removed', [`written ${A}`, `written ${B}`]])
-  expect(removing(0).cause!.evidence['difference']).toBe('missing')
+  expect([after(), after(finds)].map(one => one.cause!.evidence['difference'])).toEqual(['missing', 'missing'])
+})
+
+it('keeps the cause that the wire has shown', () => {
+  const causes = [causeOf('shared-instance-id', '', {})]
+  const serial = (): Step[] => [
+    [A, 0],
+    [A, `INSERT INTO mails VALUES (${FIRST})`],
+  ]
+  expect(explain({ ...missing(FIRST, 'table mails'), causes }, [[A, 0]], serial).cause).toEqual(causes[0])
 })
 
 it('tells a row that a thousand records have written in at most twelve steps', () => {
@@ -186,4 +206,10 @@ it('says for a stall what each instance waits for or repeats', () => {
   const steps: Step[] = [[A, 0], [A, `UPDATE a SET b = ${FIRST}`, null], [B, 1], ...polls, [A, 'idle']]
   const { told } = explain({ anomaly: 'no-progress', evidence: {} }, steps, () => [])
   expect(told.filter(step => step.startsWith('waiting'))).toEqual([`waiting ${A}`, `waiting ${B}`])
+  const done = explain(
+    { anomaly: 'no-progress', evidence: {} },
+    [...steps.slice(0, -1), [A, 'offset 1'], [B, 'offset 2'], [A, 'idle']],
+    () => [],
+  )
+  expect(done.told.filter(step => step.startsWith('waiting'))).toEqual([])
 })

@@ -74,14 +74,14 @@ describe('the terminal digest', () => {
     expect(summaryMarkdown(report)).not.toContain('impossible')
   })
 
-  it('shows a witness as seen, and fourteen steps at most', () => {
+  it('shows a witness as seen, and twelve steps at most', () => {
     const { verdict } = model()
     const whatHappened = Array.from({ length: 20 }, (_, index) => ({ text: `step ${index}` }))
     const lines = terminalDigest({ ...model(), verdict: { ...verdict, excuse: 'allowed', whatHappened } }, 'r').split(
       '\n',
     )
     expect(lines[0]).toMatch(/^SEEN lost-write/)
-    expect(lines.filter(line => /^ {2}\d+\. /.test(line))).toHaveLength(14)
+    expect(lines.filter(line => /^ {2}\d+\. /.test(line))).toHaveLength(12)
   })
 
   it('of a real failure names its token and its anomaly', LONG, async () => {

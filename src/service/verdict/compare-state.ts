@@ -208,7 +208,8 @@ class StateComparison {
     const behaviour = this.behaviourOf(sink)
     return comparer.differences(sink, reference, this.actual).filter(one => {
       const isOwnRow = one.kind !== 'changed' || behaviour.changes?.hasSharedRows !== true
-      if (isOwnRow && rowsOf(one).some(({ ids }) => ids.some(id => this.excused.has(id)))) return false
+      if (isOwnRow && [...rowsOf(one), ...(one.rivals ?? [])].some(({ ids }) => ids.some(id => this.excused.has(id))))
+        return false
       if (one.kind === 'repeated' && ofIdle.has(signatureOf(one.actual!))) return false
       return !isAllowed(one, behaviour, this.sinks.of(sink), this.allowed)
     })

@@ -13,6 +13,8 @@ export interface RowDifference {
   readonly actual: StateRow | undefined
   /** The expected rows that cannot be told from `expected`, with that one. The difference may be in any of them. */
   readonly equals: Rows
+  /** Only if the row of a record has another key: the rows that have its keys in the other run. */
+  readonly rivals?: Rows
   /** The columns that tell this row from the others. */
   readonly key: readonly string[]
   /** Only if the rows differ in a time from the clock: by how much the actual one is later. */
@@ -56,10 +58,18 @@ export function rowDifferences(expected: Rows, actual: Rows): readonly RowDiffer
   ]
   const byIds = new Map(expected.map(row => [row.ids.join(), row]))
   const sibling = (row: StateRow) => (row.ids.length === 0 ? undefined : byIds.get(row.ids.join()))
+  const keyed = (rows: Rows) => new Map(rows.map(row => [valuesIn(row, key), row]))
+  const byKey = { expected: keyed(expected), actual: keyed(actual) }
   const difference = (kind: RowDifference['kind'], before: StateRow | undefined, row: StateRow | undefined) => {
     const isMoved = kind === 'changed' && valuesIn(before!, key) !== valuesIn(row!, key)
     const equals = before ? originals.get(signatureOf(before))! : []
-    return { kind, expected: before, actual: row, equals, key: isMoved ? idColumns(before!, row!) : key }
+    if (!isMoved) return { kind, expected: before, actual: row, equals, key }
+    const rivals = [
+      byKey.expected.get(valuesIn(row!, key)) ?? [],
+      byKey.actual.get(valuesIn(before!, key)) ?? [],
+    ].flat()
+    const column = idColumn(before!, row!)
+    return { kind, expected: before, actual: row, equals, rivals, key: column === undefined ? key : [column] }
   }
   return [
     ...missing.map(row => difference('missing', row, undefined)),
@@ -70,11 +80,10 @@ export function rowDifferences(expected: Rows, actual: Rows): readonly RowDiffer
 }
 
 /** For a row whose key differs: the first column that has the id of its record on both sides. */
-const idColumns = (expected: StateRow, actual: StateRow): readonly string[] =>
-  [...expected.cells]
-    .filter(([column, cell]) => cell === actual.cells.get(column) && expected.ids.some(id => cell.includes(String(id))))
-    .slice(0, 1)
-    .map(([column]) => column)
+const idColumn = (expected: StateRow, actual: StateRow): string | undefined =>
+  [...expected.cells].find(
+    ([column, cell]) => cell === actual.cells.get(column) && expected.ids.some(id => cell.includes(String(id))),
+  )?.[0]
 
 const valuesIn = ({ cells }: StateRow, columns: readonly string[]): string =>
   JSON.stringify(columns.map(column => cells.get(column)))

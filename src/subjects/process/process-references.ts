@@ -45,8 +45,8 @@ export class ProcessReferences {
   private baseline: (ReferenceRun & { readonly source: ReferenceSource }) | undefined = undefined
   /** What the baseline has shown, without the exceptions of any trial. */
   plain: ServiceComparison | undefined = undefined
-  /** For the report of the latest trial: a reference run with all its steps, and one with other generated values. */
-  traced: [TracedReference?, TracedReference?] = []
+  /** By their order, the serial runs of the latest trial. The second of a pair has other generated values. */
+  private readonly pairs = new Map<string, [TracedReference?, TracedReference?]>()
   private repeated: ReferenceRun | undefined = undefined
   private hasCrossedMinute = false
   private hasWarned = false
@@ -57,9 +57,14 @@ export class ProcessReferences {
     this.workload = workload
   }
 
+  /** For the report of the latest trial: two reference runs with the same input, or none. */
+  get traced(): readonly TracedReference[] {
+    return [...this.pairs.values()].flatMap(([first, second]) => (first && second ? [first, second] : [])).slice(0, 2)
+  }
+
   /** @returns JSON without secrets. Undefined: the verdict needs only the trial itself */
   async compare(definition: ServiceDefinition, trial: RunObservation, source: ReferenceSource) {
-    this.traced = []
+    this.pairs.clear()
     if (this.hasWarned) return undefined
     const runs = this.runsFor(trial, source)
     let comparison = await compareRun(definition, trial, runs)
@@ -115,7 +120,9 @@ export class ProcessReferences {
     const run = kept.get(key) ?? (await runReference(this.workload, source, serialInput(steps, changes)))
     if (!run.observation.isStuck) kept.set(key, run)
     const isSerial = steps.length > 0 && !('stepUs' in changes) && changes.move === undefined
-    if (isSerial && !run.observation.isStuck) this.traced[Number(changes.skipsGeneratedKeys === true)] ??= run.traced
+    const pair = this.pairs.get(String(order)) ?? []
+    if (isSerial && !run.observation.isStuck) pair[Number(changes.skipsGeneratedKeys === true)] = run.traced
+    this.pairs.set(String(order), pair)
     if (kept.size > MAX_KEPT_RUNS) kept.delete(kept.keys().next().value!)
     return run
   }

@@ -101,7 +101,7 @@ export async function runProcesses(workload: Workload, options: ProcessRunOption
     const given = isDecided ? options.references.plain : options.comparison
     const comparison = given ?? (await options.references.compare(definition, observeRun(definition, run), source))
     state.comparison = comparison
-    if (given === undefined) references.push(...options.references.traced.flatMap(one => one ?? []))
+    if (given === undefined) references.push(...options.references.traced)
     if (comparison !== undefined) cluster.append({ comparison })
   }
   const result = await runMasked(plan, workload, {}, async () => {

@@ -7,6 +7,10 @@ import { inVariant } from '../../../workloads/in-variant.ts'
 import { LONG, NIGHTLY } from '../../long.ts'
 import { runUnder } from '../conditions/run-under.ts'
 import { ORDERS, PAYMENTS, stockroom } from './stockroom.ts'
+import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
+import { traceRun } from '../../../src/replay/failure-report.ts'
+import { runTrial } from '../../../src/trial/run-plan.ts'
+import { planOfSeed } from '../../../src/trial/users/scenario-trial.ts'
 
 const run = (workload: Workload, variant?: string) => runUnder(inVariant(workload, variant), {})
 
@@ -49,4 +53,17 @@ it('takes values from guards, and leaves out what is switched off', NIGHTLY, asy
   expect(names).toContain('value:value.quantity=40')
   expect(names.filter(name => !name.startsWith('value:'))).toEqual(['small-seeds'])
   expect(await variantsOf(stockroom({ variants: false }))).toEqual([])
+})
+
+it('explains an oversold stock by the other reader, and keeps the digests of the trial', NIGHTLY, async () => {
+  const workload = inVariant(stockroom({ env: { MISTAKE: 'oversells' } }), 'small-seeds')
+  const options = { ...DEFAULT_GENERATE_OPTIONS, workload: workload.name, scenario: [] }
+  const plan = { ...(await planOfSeed('1', options, workload)), conditions: {} }
+  const { digests } = await runTrial(plan, workload)
+  const { model, story } = await traceRun({ plan, token: undefined, expected: digests }, workload)
+  expect(model.verdict.causes).toMatchObject([
+    { code: 'first-difference', source: expect.stringMatching(/stockroom.cjs:11$/) },
+  ])
+  expect(story.filter(({ code }) => code === 'row-read')).toHaveLength(2)
+  expect(model.sideBySide!.failing.columns).toHaveLength(2)
 })

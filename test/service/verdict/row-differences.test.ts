@@ -1,0 +1,19 @@
+import { expect, it } from 'vitest'
+import type { StateRow } from '../../../src/service/observation/rows.ts'
+import { rowDifferences } from '../../../src/service/verdict/row-differences.ts'
+
+const invoice = (number: number, id: number) =>
+  ({
+    cells: new Map(Object.entries({ number: String(number), order: `ord-${id}` })),
+    ids: [id],
+    source: { key: ['number'] },
+  }) as unknown as StateRow
+
+it('pairs rows by their record before their primary key', () => {
+  const [first, second] = [invoice(1, 1_000_001), invoice(2, 1_000_002)]
+  const found = rowDifferences([first, second], [invoice(2, 1_000_001), invoice(3, 1_000_002)])
+  expect(found).toMatchObject([
+    { kind: 'changed', expected: first, key: ['order'], rivals: [second] },
+    { kind: 'changed', expected: second, key: ['order'] },
+  ])
+})
