@@ -133,7 +133,7 @@ export const MISTAKES = {
   'first-difference': {
     evidence:
       'No other cause fits. For a record in question, the service made a write more or less than in the reference ' +
-      'run, or one with other values, or a DELETE removed the record.',
+      'run, one with other values or one too late, or a DELETE removed the record.',
   },
   'poison-record': {
     evidence:

@@ -1,18 +1,24 @@
 /** Says in a few sentences where a run and its reference run part. The story has the statements in full. */
 import { shownWithin } from '../../src/trace/words/phrases.ts'
-import { type ResultDifference, resultOf } from '../story/compare-runs.ts'
+import { type ResultDifference, resultOf, tokensOf } from '../story/compare-runs.ts'
 import type { FirstDifference } from '../story/first-difference.ts'
 import { verbOf } from '../story/service-queries.ts'
 import { mayHaveChanged, type Work, type WorkLog, writerOf } from '../story/work-log.ts'
+import { placesWritten } from '../story/row-match.ts'
 
 const LONGEST = 140
+const MAX_VALUES = 4
 const REFERENCE = 'a serial run without faults'
 
 export const quoted = (text: string): string => `\`${shownWithin(text.replace(/\s+/g, ' '), LONGEST)}\``
 
 /** `the UPDATE of table stock (main.js:11)` */
-export function nameOfWrite({ kind, detail, place, query, event: { source } }: Work): string {
-  return `the ${query ? `${verbOf(query.data)} of ${place}` : `${kind} ${detail}`}${source ? ` (${source})` : ''}`
+export function nameOfWrite(write: Work): string {
+  const { kind, detail, query, event } = write
+  const places = placesWritten(write)
+  const ofStatement =
+    query && (places.length > 1 ? `write to ${places.join(' and ')}` : `${verbOf(query.data)} of ${places[0]}`)
+  return `the ${ofStatement ?? `${kind} ${detail}`}${event.source ? ` (${event.source})` : ''}`
 }
 
 /** PostgreSQL begins the result of a query with the number of its rows. */
@@ -47,12 +53,28 @@ function reasonText({ work, usual, other }: ResultDifference): string {
 
 function effectText({ kind, write, counterpart, reason, overwritten }: FirstDifference): string {
   const there = reason?.usual === undefined ? `in ${REFERENCE}` : 'there'
-  const [own, usual] = [write, counterpart].map(one => one && quoted(one.contents.join(', ')))
-  if (kind === 'changed') return `the service wrote ${own}, and not ${usual} as ${there}.`
-  if (kind === 'missing') return `the service did not make ${nameOfWrite(write)}, as it does ${there}.`
-  if (counterpart === undefined) return `the service made ${nameOfWrite(write)}, which it does not ${there}.`
-  const after = overwritten && `, after ${writerOf(overwritten)?.name ?? 'another record'} had changed the row`
-  return `the service made ${nameOfWrite(write)} once more than ${there}${after ?? ''}.`
+  const [name, other] = [nameOfWrite(write), overwritten && (writerOf(overwritten)?.name ?? 'another record')]
+  if (kind === 'missing') return `the service did not make ${name}, as it does ${there}.`
+  if (kind === 'late') return `${name} came after the write for ${other}, and replaced it. It comes first ${there}.`
+  if (counterpart === undefined) return `the service made ${name}, which it does not ${there}.`
+  const [own, usual] = changedValues(write, counterpart)
+  if (kind === 'changed') {
+    const origin = reason
+      ? ''
+      : ' No result for this record differs, so the value comes from the memory of the process.'
+    return `${name} had ${own}, and not ${usual} as ${there}.${origin}`
+  }
+  const values = own === '' ? '' : `, now with ${own} instead of ${usual}`
+  return `the service made ${name} a second time${values}${other ? `, after ${other} had changed the row` : ''}.`
+}
+
+/** The values in which two executions of a statement differ, or else both in full. */
+function changedValues(write: Work, other: Work): readonly [string, string] {
+  const texts = [write, other].map(({ contents }) => contents.join(', '))
+  const [own = [], usual = []] = texts.map(tokensOf)
+  const places = [...own.keys()].filter(at => own[at] !== usual[at])
+  if (own.length !== usual.length || places.length > MAX_VALUES) return [quoted(texts[0]!), quoted(texts[1]!)]
+  return [places.map(at => quoted(own[at]!)).join(', '), places.map(at => quoted(usual[at]!)).join(', ')]
 }
 
 /** Two deliveries that take different branches leave the writes of both. */

@@ -9,7 +9,7 @@ import { recordCase, type ServiceRun } from '../story/service-steps.ts'
 import { isHarness } from '../story/telling-events.ts'
 import { factsOf } from '../story/user-facts.ts'
 import { workLog } from '../story/work-log.ts'
-import { firstDifferenceCause, isContradicted, repeatedWrite } from './first-difference.ts'
+import { firstDifferenceCause, isContradicted, overtakenWrite, repeatedWrite } from './first-difference.ts'
 import { withClientAdvice } from './client-advice.ts'
 import { droppedByClient } from './dropped-by-client.ts'
 import { keyInParallel } from './key-order.ts'
@@ -77,7 +77,7 @@ export function findCauses(
   }
   const state = stateEvidenceOf(finding)
   // The other detectors follow an id, and would take a write without it for a missing write.
-  const named = state === undefined ? DETECTORS : [() => stateCauses(state, scene), repeatedWrite]
+  const named = state === undefined ? DETECTORS : [() => stateCauses(state, scene), repeatedWrite, overtakenWrite]
   for (const detect of [...named, ...(given.length > 0 ? [] : [firstDifferenceCause])]) {
     const found = detect(scene).filter(({ cause }) => !isContradicted(cause, scene))
     if (found.length === 0) continue

@@ -5,10 +5,9 @@ import { resultOf } from '../story/compare-runs.ts'
 import { differenceSteps, removalSteps } from '../story/difference-steps.ts'
 import { isOfMissingResult } from '../story/finding-fields.ts'
 import { type FirstDifference, idsInQuestion, isEqualRepeat, removalOf } from '../story/first-difference.ts'
-import { isInSink } from '../story/row-match.ts'
+import { setsActualValue, touchesSink } from '../story/row-match.ts'
 import { workLog, writerOf } from '../story/work-log.ts'
 import { differenceText, nameOfWrite, quoted, shownResult } from './difference-text.ts'
-import { setsActualValue } from './races.ts'
 import type { Detector, FoundCause, Scene } from './scene.ts'
 
 /** A delivery has repeated a write that an earlier one had made, and the state differs by it. */
@@ -19,12 +18,36 @@ export const repeatedWrite: Detector = scene => {
   const { writer, write, counterpart: first, delivery } = difference
   if (first === undefined || delivery?.previous === undefined || first.during.includes(delivery)) return []
   // Such a write does not add to the value. It brings an old value back.
-  if (isEqualRepeat(difference) && isInSink(write.place, state.place) && setsActualValue(write, state)) return []
+  if (isEqualRepeat(difference) && touchesSink(write, state.place) && setsActualValue(write, state)) return []
+  // The service has decided anew, by what another of its writes has changed.
+  const seen = difference.reason?.other?.own
+  if (
+    !isEqualRepeat(difference) &&
+    seen !== undefined &&
+    !difference.reason!.work.isWrite &&
+    seen.change !== write.change
+  )
+    return []
   const text =
     `${nameOf(first.event.host)} wrote to ${write.place} for ${writer.name}. It was delivered again, and ` +
     `${nameOf(write.event.host)} wrote there a second time.`
   const cause = causeOf('applied-twice', text, { ...fieldsOf(difference), place: state.place }, write.event.source)
   return [{ cause, steps: differenceSteps(difference, write, scene) }]
+}
+
+/** One process has written two records of a partition in the wrong order. */
+export const overtakenWrite: Detector = scene => {
+  const { difference } = scene
+  const [own, other] = [difference?.delivery, difference?.overwritten?.during[0]]
+  if (difference?.kind !== 'late' || !own?.record || !other?.record) return []
+  const isEarlier = own.record.partition === other.record.partition && own.record.offset < other.record.offset
+  if (!isEarlier || own.start !== other.start) return []
+  const text =
+    `${scene.nameOf(own.start.event.host)} got ${own.writer.name} before ${other.writer.name} in one batch of ` +
+    `${own.record.partition}, but wrote it to ${difference.write.place} last.`
+  const evidence = { id: Number(own.writer.id), laterId: Number(other.writer.id), partition: own.record.partition }
+  const cause = causeOf('key-in-parallel', text, evidence, difference.write.event.source)
+  return [{ cause, steps: differenceSteps(difference, difference.write, scene) }]
 }
 
 export const firstDifferenceCause: Detector = scene => {
@@ -74,11 +97,11 @@ function removedRecord(scene: Scene): FoundCause | undefined {
       ? removalOf(id, scene, difference?.comparison.reference)
       : undefined
   if (found === undefined) return undefined
-  const { stored, removal } = found
+  const { removal } = found
   const text =
-    `Record ${id} was stored in ${stored.place}. Then ${nameOf(removal.event.host)} removed rows there: ` +
+    `Record ${id} was stored in ${removal.place}. Then ${nameOf(removal.event.host)} removed rows there: ` +
     `${quoted(removal.contents[0]!)} returned ${shownResult(removal)}.` +
     (difference === undefined ? '' : ` The service never made ${nameOfWrite(difference.write)} for it.`)
-  const evidence = { id: Number(id), difference: 'removed', place: stored.place }
+  const evidence = { id: Number(id), difference: 'removed', place: removal.place }
   return { cause: causeOf('first-difference', text, evidence, removal.event.source), steps: removalSteps(found, scene) }
 }

@@ -6,7 +6,7 @@ import { hasName } from '../../src/trace/timeline/causes.ts'
 import { isOfDuplicate } from '../story/finding-fields.ts'
 import { type RowCase, rowCase } from '../story/row-case.ts'
 import { mayHaveChanged, type Work, workLog, writerOf } from '../story/work-log.ts'
-import { hasValue } from '../story/row-match.ts'
+import { setsActualValue } from '../story/row-match.ts'
 import { holdsLock, isInsert, valuesIn } from '../story/service-queries.ts'
 import { accessStep } from '../story/state-steps.ts'
 import { isSameProcess } from '../story/user-facts.ts'
@@ -47,10 +47,6 @@ function handlerOf(write: Work, { nameOf }: Scene): string {
 }
 
 const idsOf = (...writes: Work[]): number[] => writes.flatMap(one => writerOf(one)?.id ?? []).map(Number)
-
-/** The write has the wrong value itself, so the service has computed it. An increment has only its amount. */
-export const setsActualValue = ({ contents }: Work, { values }: StateEvidence): boolean =>
-  values.some(({ actual }) => actual !== null && contents.some(text => hasValue(text, actual)))
 
 export function lostUpdate({ evidence, accesses }: RowCase, scene: Scene): FoundCause | undefined {
   const { place, difference, drift } = evidence

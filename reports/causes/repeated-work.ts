@@ -14,6 +14,9 @@ import { type Attempt, attemptText } from '../story/attempts.ts'
 import { type Detector, type FoundCause, recordBefore, recordFields, type Scene } from './scene.ts'
 import { IDEMPOTENCY_HEADER } from '../../src/base/idempotency-header.ts'
 
+const SAME_KEY =
+  'Send the same key at each delivery: derive it from the record, or store it first and send the stored one.'
+
 export const repeatedWork: Detector = scene => {
   const { told, finding } = scene
   if (!isOfDuplicate(finding)) return []
@@ -87,7 +90,8 @@ function deliveredAgain(
   const headers = changedHeaders(first, second, attempts)
   const differ = headers.length === 0 ? '' : ` The two calls have different values in ${headers.join(' and ')}.`
   const evidence = { ...recordFields(told), place: first.place, ...(headers.length > 0 && { headers }) }
-  return { cause: causeOf('not-idempotent', text + differ, evidence, second.event.source) }
+  const cause = causeOf('not-idempotent', text + differ, evidence, second.event.source)
+  return { cause: headers.length === 0 ? cause : { ...cause, fix: SAME_KEY } }
 }
 
 /** A receiver cannot recognise a repeated call by a key that is new each time. */

@@ -12,7 +12,7 @@ import { withProgram } from '../story/host-names.ts'
 import { stepAt, type StoryStep, untimed } from '../story/story.ts'
 import { type Fact, factsOf, type Act, idsIn, isSameProcess, requestsOf } from '../story/user-facts.ts'
 import { holds } from '../story/find-subject.ts'
-import { hasSucceeded, attemptText } from '../story/attempts.ts'
+import { type Attempt, hasSucceeded, attemptText } from '../story/attempts.ts'
 import { gaveUpOnCoordinator } from './lost-coordinator.ts'
 import { type Detector, faultsDuring, type FoundCause, idAt, recordFrom, type Scene } from './scene.ts'
 import { type Failure, failuresIn } from './thrown-errors.ts'
@@ -126,6 +126,9 @@ const isOfClient = ({ error }: Failure): boolean =>
 const OF_CONNECTION =
   /connect|ECONN|EPIPE|ETIMEDOUT|time-?out|timed out|\bterminated|fetch failed|socket|\bpool\b|aborted/i
 
+/** An error reaches the handler with the response, or after the rollback that follows it. */
+const isAt = ({ end }: Attempt, time: number): boolean => end !== undefined && Math.abs(time - end.event.time) < 100_000
+
 function throwsAt(
   stand: Stand,
   stands: readonly Stand[],
@@ -150,6 +153,9 @@ function throwsAt(
   // One error after a fault says nothing about the record.
   const readAt = stand.reads.findLast(({ index }) => index < first.index)?.event.time ?? 0
   if (same.length < 2 && faultsDuring(readAt, first.event.time, scene.timeline).length > 0) return undefined
+  // Nor do errors that have ended with the fault that caused them.
+  if (same.every(({ event: { time } }) => scene.attempts.some(one => one.isInjected && isAt(one, time))))
+    return undefined
   // An error that also comes after other records, such as a lost connection, is not this record's.
   const all = failures.filter(({ error, place }) => error === first.error && place === undefined)
   if (isOfClient(first) || (!names(first, stand) && same.length * 2 <= all.length)) return undefined
@@ -254,7 +260,10 @@ function stoppedConsumer(failures: readonly Failure[], scene: Scene): FoundCause
   )
   const error = thrown?.error ?? (logged && loggedMessage(logged.data.line)) ?? refused?.data.error ?? null
   const hasLeft = requestsOf(join.event.host, /^LeaveGroup$/, timeline).includes(time)
-  if (!hasLeft && error === null) return undefined
+  // A consumer that has fetched again since the error is alive, and its handler waits.
+  const hasResumed =
+    thrown !== undefined && scene.reads.some(one => one.index > thrown.index && isSameProcess(one, join))
+  if (!hasLeft && (error === null || hasResumed)) return undefined
   const [who, after] = [scene.nameOf(join.event.host), error === null ? '' : `, after ${error}`]
   const text = `The consumer of ${who} stopped for ever${after}. The process went on without it.`
   return {

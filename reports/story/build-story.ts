@@ -52,7 +52,7 @@ export interface StoryInput {
 /** The terminal shows no more steps. */
 export const MAX_STORY = 12
 const MAX_STEPS = 7
-const MAX_WAITS = 3
+const MAX_WAITS = 4
 const OF_FATE: ReadonlySet<StoryStep['code']> = new Set(['appended', 'output-written'])
 const OF_CONTEXT: ReadonlySet<StoryStep['code']> = new Set(['sent', 'appended', 'polled', 'request', 'written'])
 /** What happened this long before the first step may have led to it. */
@@ -89,7 +89,7 @@ function withCauses(input: StoryInput): StoryStep[] {
     (stateEvidenceOf(finding) || cause?.code === 'first-difference')
   ) {
     // A row may have dozens of writers, and the cause has chosen the steps that matter, the most telling first.
-    const since = Math.min(...timesOf(ofCauses))
+    const since = cause?.code === 'first-difference' ? 0 : Math.min(...timesOf(ofCauses))
     const faults = faultSteps(finding, { timeline, trace, history, story: ofCauses }, since)
     return inOrder([...ofCauses.slice(0, MAX_STORY - faults.length), ...faults])
   }

@@ -4,7 +4,7 @@
  */
 import { groupBy } from '../../src/base/group-by.ts'
 import type { WriterDelivery, WritingStep } from './deliveries.ts'
-import { touchesSink } from './row-match.ts'
+import { placesWritten, touchesSink } from './row-match.ts'
 import { isControl, valuesIn } from './service-queries.ts'
 import { mayHaveChanged, type Work, type WorkLog } from './work-log.ts'
 
@@ -12,8 +12,8 @@ import { mayHaveChanged, type Work, type WorkLog } from './work-log.ts'
 export type ReferenceLogs = readonly [WorkLog, WorkLog]
 
 export interface WriteDifference {
-  /** Whether the run has a write more than the reference run, one with other values, or one less. */
-  readonly kind: 'surplus' | 'changed' | 'missing'
+  /** Whether the run has a write more than the reference run, one with other values, one less, or a late one. */
+  readonly kind: 'surplus' | 'changed' | 'missing' | 'late'
   readonly writer: WritingStep
   readonly delivery: WriterDelivery | undefined
   /** If it is missing, the write of the reference run. */
@@ -39,7 +39,7 @@ export interface ResultDifference {
 const MAX_BATCH = 20
 
 const kindOf = ({ change }: Work): string => change
-const tokensOf = (text: string): string[] => text.split(/[\s,'"(){}[\]]+/)
+export const tokensOf = (text: string): string[] => text.split(/[\s,'"(){}[\]]+/)
 
 /** Whether a text of the run differs in a part on which both reference runs agree. */
 function differs(own: string, usual: string, other: string | undefined): boolean {
@@ -146,7 +146,9 @@ export class RunComparison {
     const writesIn = (log: ReadonlyMap<string, readonly Work[]>): Map<string, Work> =>
       new Map(
         [...log].flatMap(([id, works]) => {
-          const related = works.filter(one => mayHaveChanged(one) && touchesSink(read, one.place))
+          const related = works.filter(
+            one => mayHaveChanged(one) && placesWritten(one).some(place => touchesSink(read, place)),
+          )
           return [...groupBy(related, kindOf)].flatMap(([kind, same]) =>
             same.map((one, nth) => [`${id} ${kind} ${nth}`, one] as const),
           )

@@ -7,6 +7,7 @@ import type { ServiceRun } from './service-steps.ts'
 import { accessStep, deliverySteps, transactionEndSteps } from './state-steps.ts'
 import { type StoryStep, untimed } from './story.ts'
 import { mayHaveChanged, type Work, workLog } from './work-log.ts'
+import { isSameProcess } from './user-facts.ts'
 
 const LONGEST = 200
 
@@ -28,11 +29,21 @@ export function differenceSteps(difference: FirstDifference, decisive: Work | un
     one => isConcurrent && one.step === reason!.work.step && one.during.some(it => other.during.includes(it)),
   )
   const own = comparison.workFor(writer.id)
+  // A value from the memory of a process goes back to its last write of this kind.
+  const ownEarlier = works.findLast(
+    one =>
+      kind === 'changed' &&
+      !reason &&
+      one.index < write.index &&
+      one.step === write.step &&
+      isSameProcess(one, write) &&
+      mayHaveChanged(one),
+  )
   const repeated = deliveries.find(({ start, previous }) => start === delivery?.start && previous)
   const steps = [
     ...decisiveSteps(decisive, run),
     ...(kind === 'missing' ? [missingStep(difference)] : stepsFor([write], run)),
-    ...stepsFor([other, sameRead, kind === 'surplus' ? counterpart : undefined, overwritten], run),
+    ...stepsFor([other, sameRead, kind === 'surplus' ? counterpart : undefined, overwritten, ownEarlier], run),
     ...(isConcurrent ? transactionEndSteps(other, run) : []),
     ...[delivery, repeated?.previous, repeated]
       .flatMap(one => (one ? deliverySteps(one, run) : []))

@@ -2,15 +2,15 @@
 import { serviceEvidence, stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
 import { type WriteDifference, type ResultDifference, type ReferenceLogs, RunComparison } from './compare-runs.ts'
 import { findSubject } from './find-subject.ts'
-import { attemptsOnRow, isInSink, touchesSink } from './row-match.ts'
+import { attemptsOnRow, isInSink, placesWritten, setsActualValue, touchesSink } from './row-match.ts'
 import { isDelete, valuesIn } from './service-queries.ts'
 import type { ServiceRun } from './service-steps.ts'
-import { mayHaveChanged, type Work, type WorkLog, workLog } from './work-log.ts'
+import { mayHaveChanged, type Work, type WorkLog, workLog, writerOf } from './work-log.ts'
 import { idsIn } from './user-facts.ts'
 
 export interface FirstDifference extends WriteDifference {
   readonly reason: ResultDifference | undefined
-  /** For a repeated write, the write of another record to the same row since the first one. */
+  /** The write of another record to the same row that this one has replaced. */
   readonly overwritten: Work | undefined
   readonly comparison: RunComparison
 }
@@ -41,7 +41,7 @@ export function firstDifference(run: ServiceRun, references: ReferenceLogs): Fir
         ),
       ),
   )
-  const isInQuestion = (write: Work): boolean => sinks.some(sink => isInSink(write.place, sink))
+  const isInQuestion = (write: Work): boolean => sinks.some(sink => touchesSink(write, sink))
   // A trigger or a function may write the sink, and then any write may be the one.
   const isNamed = [log, references[0]].some(({ works }) => works.some(one => one.isWrite && isInQuestion(one)))
   const rankOf = (one: WriteDifference): number => {
@@ -53,20 +53,38 @@ export function firstDifference(run: ServiceRun, references: ReferenceLogs): Fir
     return isOwn || ids.length === 0 ? 2 + repeat : Infinity
   }
   const all = comparison.differences()
-  const [first] = all.filter(one => rankOf(one) < Infinity).sort((a, b) => rankOf(a) - rankOf(b))
+  const [changes = [], usual = []] = [log, references[0]].map(({ works }) =>
+    works.filter(one => onRow.has(one) && mayHaveChanged(one)).sort((a, b) => a.settled - b.settled),
+  )
+  const [ranked] = all.filter(one => rankOf(one) < Infinity).sort((a, b) => rankOf(a) - rankOf(b))
+  // Rows that only add up, such as totals, are the same in any order.
+  const isOverwritten = state !== undefined && changes.length > 0 && setsActualValue(changes.at(-1)!, state)
+  const first = ranked ?? (isOverwritten ? lateWrite(changes, usual) : undefined)
   if (first === undefined) return undefined
   // The record may only have read what an earlier difference has left.
   const seen = comparison.reasonFor(first)?.other
   const root = (seen?.isSeen && all.find(one => one.kind === 'surplus' && one.write === seen.own)) || first
-  const overwritten = log.works.findLast(
-    one =>
-      onRow.has(one) &&
-      mayHaveChanged(one) &&
-      one.index > (root.kind === 'surplus' ? (root.counterpart?.index ?? Infinity) : Infinity) &&
-      one.index < root.index &&
-      one.during.every(({ writer }) => writer !== root.writer),
+  const since = root.kind === 'surplus' ? (root.counterpart?.index ?? Infinity) : root.kind === 'missing' ? Infinity : 0
+  const overwritten = changes.findLast(
+    one => one.index > since && one.index < root.index && one.during.every(({ writer }) => writer !== root.writer),
   )
   return { ...root, reason: comparison.reasonFor(root), overwritten, comparison }
+}
+
+/** Both runs have the same writes to the row, but not the same last one. */
+function lateWrite(changes: readonly Work[], usual: readonly Work[]): WriteDifference | undefined {
+  const [write, last] = [changes.at(-1), usual.at(-1)]
+  const [writer, expected] = [write && writerOf(write), last && writerOf(last)]
+  if (writer === undefined || expected === undefined || writer.id === expected.id) return undefined
+  if (!changes.some(one => writerOf(one)?.id === expected.id)) return undefined
+  return {
+    kind: 'late',
+    writer,
+    delivery: write!.during[0],
+    write: write!,
+    counterpart: undefined,
+    index: write!.index,
+  }
 }
 
 /** A committed write for a record, and the DELETE that has removed its row. */
@@ -83,14 +101,15 @@ export function removalOf(id: string, run: ServiceRun, reference: WorkLog | unde
   const removals = changes.filter(one => one.query && isDelete(one.query.data))
   const finds = ({ isWrite, result = '' }: Work): boolean => !isWrite && idsIn(result).includes(id)
   const finders = new Set(reference?.works.filter(finds).map(({ contents }) => contents.join()))
-  for (const stored of changes.filter(one => one.ids.includes(id) && !removals.includes(one))) {
-    const later = removals.filter(({ place, index }) => place === stored.place && index > stored.settled)
+  const writes = changes.filter(one => one.ids.includes(id) && !removals.includes(one))
+  for (const [stored, place] of writes.flatMap(one => placesWritten(one).map(place => [one, place] as const))) {
+    const later = removals.filter(one => one.place === place && one.index > stored.settled)
     const values = stored.query ? valuesIn(stored.query.data).filter(value => value.length > 1) : []
     const naming = later.find(({ query }) => valuesIn(query!.data).some(value => values.includes(value)))
     // The query that finds the row in the reference run never does here, although it runs after the DELETE.
-    const lookups = works.filter(one => finders.has(one.contents.join()) && touchesSink(one, stored.place))
+    const lookups = works.filter(one => finders.has(one.contents.join()) && touchesSink(one, place))
     const isNeverFound = !lookups.some(finds) && lookups.some(({ index }) => index > (later[0]?.settled ?? Infinity))
-    const isLacking = missed.some(sink => isInSink(stored.place, sink))
+    const isLacking = missed.some(sink => isInSink(place, sink))
     const removal = isLacking ? (naming ?? (later.length === 1 ? later[0] : undefined)) : isNeverFound && later[0]
     if (removal) return { stored, removal }
   }

@@ -4,7 +4,7 @@ import { groupBy } from '../../src/base/group-by.ts'
 import { isSameSink, parseSink } from '../../src/base/sink-name.ts'
 import { hasName } from '../../src/trace/timeline/causes.ts'
 import type { Attempt } from './attempts.ts'
-import { readsFrom } from './service-queries.ts'
+import { placesOf, readsFrom } from './service-queries.ts'
 import { idsIn } from './user-facts.ts'
 
 type Cell = readonly [column: string, value: string]
@@ -19,12 +19,20 @@ export function isInSink(place: string, sink: string): boolean {
   return segments.length === wanted.length && wanted.every((one, at) => one === '*' || one === segments[at])
 }
 
-export const touchesSink = ({ isWrite, place, query }: Attempt, sink: string): boolean =>
-  isWrite ? isInSink(place, sink) : query !== undefined && readsFrom(query.data, sink)
+export const placesWritten = ({ place, query }: Attempt): readonly string[] => (query ? placesOf(query.data) : [place])
+
+export const touchesSink = (attempt: Attempt, sink: string): boolean =>
+  attempt.isWrite
+    ? placesWritten(attempt).some(place => isInSink(place, sink))
+    : attempt.query !== undefined && readsFrom(attempt.query.data, sink)
 
 /** A database prints 12.5 as `12.50`, and the state has the items of a list in one value. */
-export const hasValue = (text: string, value: string): boolean =>
+const hasValue = (text: string, value: string): boolean =>
   value.split(', ').every(item => hasName(text, item) || (/^-?[\d.]+$/.test(item) && hasName(text, `${Number(item)}`)))
+
+/** The write has the wrong value itself, so the service has computed it. An increment has only its amount. */
+export const setsActualValue = ({ contents }: Attempt, { values }: StateEvidence): boolean =>
+  values.some(({ actual }) => actual !== null && contents.some(text => hasValue(text, actual)))
 
 /** A number may also be the amount of another row, so a comparison with its column decides where there is one. */
 function hasCell(text: string, [column, value]: Cell): boolean {

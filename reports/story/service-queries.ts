@@ -53,6 +53,10 @@ export const holdsLock = ({ data, end }: Query): boolean =>
 
 export const placeOf = (data: Statement): string => data.place ?? sinkName('table', sqlAccessOf(data)?.writes[0] ?? '')
 
+/** A statement with WITH may write several tables. */
+export const placesOf = (data: Statement): string[] =>
+  sqlAccessOf(data)?.writes.map(table => sinkName('table', table)) ?? [placeOf(data)]
+
 export function readsFrom(data: Statement, sink: string): boolean {
   const tables = sqlAccessOf(data)?.reads
   if (tables !== undefined) return tables.some(table => isSameSink(sinkName('table', table), sink))

@@ -11,6 +11,7 @@ import { howEnded, isEndOfTrial, type ServiceRun } from './service-steps.ts'
 import { stepAt, type StoryStep } from './story.ts'
 import { type Fact, factsOf, isSameProcess } from './user-facts.ts'
 import type { UserStory } from './user-steps.ts'
+import { placesWritten } from './row-match.ts'
 
 const MAX_ACCESSES = 4
 const LONGEST = 200
@@ -52,13 +53,13 @@ export function writerSteps(writer: WritingStep, row: RowCase, run: ServiceRun):
 }
 
 export function accessStep(access: Work, { nameOf }: ServiceRun): StoryStep {
-  const { index, event, isWrite, kind, outcome, place, contents, transaction, during } = access
+  const { index, event, isWrite, kind, outcome, contents, transaction, during } = access
   const names = during.map(({ writer, previous }) => `${writer.name}${previous ? ' (redelivered)' : ''}`)
   const whose =
     names.length > 2 ? ` for one of ${names.length} records` : names.length > 0 ? ` for ${names.join(' or ')}` : ''
   const result = access.result === undefined || kind === 'send' ? '' : ` → ${shownWithin(access.result, LONGEST)}`
   const text =
-    `${nameOf(event.host)} ${isWrite ? `writes to ${place}` : 'reads'}${whose}` +
+    `${nameOf(event.host)} ${isWrite ? `writes to ${placesWritten(access).join(' and ')}` : 'reads'}${whose}` +
     `${transaction ? ` in transaction ${transaction.number}` : ''}${outcome === undefined ? '' : `, but ${outcome}`}: ` +
     `${shownWithin(contents.join(', '), LONGEST)}${result}.`
   return stepAt({ code: isWrite ? 'written' : 'row-read' }, text, index, event)

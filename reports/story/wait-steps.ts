@@ -1,42 +1,78 @@
 /** For a stall: the statement, send or call that each instance waits for, or repeats without end. */
-import { groupBy } from '../../src/base/group-by.ts'
-import { duration } from '../../src/base/words.ts'
+import { count, duration } from '../../src/base/words.ts'
 import { attemptText } from './attempts.ts'
 import { resultOf } from './compare-runs.ts'
 import { isControl } from './service-queries.ts'
 import type { ServiceRun } from './service-steps.ts'
 import { stepAt, type StoryStep } from './story.ts'
-import { factsOf, isSameProcess } from './user-facts.ts'
-import { type Work, workLog, writerOf } from './work-log.ts'
+import { type Act, factsOf, isSameProcess } from './user-facts.ts'
+import { mayBeOf, type Work, workLog, writerOf } from './work-log.ts'
+import { failedStep } from './state-steps.ts'
 
 /** Longer than a process takes to stop at the end of the trial. */
 const LONG_US = 20_000_000
 const MANY_TIMES = 5
 
 export function waitSteps(run: ServiceRun): StoryStep[] {
-  const { timeline, trace, nameOf } = run
-  const ends = factsOf('process-stopped', 'stopped', timeline, trace)
-  const stepOf = (work: Work, verb: string, rest: string): StoryStep => {
-    const whose = work.during[0] ? ` for ${work.during[0].writer.name}` : ''
-    const text = `${nameOf(work.event.host)} ${verb} its ${attemptText(work)}${whose}${rest}.`
-    return stepAt({ code: 'waiting' }, text, work.index, work.event)
-  }
-  return [...groupBy(workLog(run).works, ({ event }) => event.host).values()].flatMap(works => {
-    const last = works.at(-1)!
-    const endedAt = ends.find(end => isSameProcess(end, last))?.event.time ?? timeline.end
-    // A record that was committed in the end has held up nothing.
-    const isUnfinished = ({ during }: Work): boolean => during.some(({ until }) => until === Infinity)
-    const pending = works.findLast(
-      one => one.end === undefined && isSameProcess(one, last) && (one.during.length === 0 || isUnfinished(one)),
-    )
-    const isGivenUp = works.some(({ index, detail }) => index > (pending?.index ?? 0) && detail === pending?.detail)
-    if (pending !== undefined && !isGivenUp && endedAt - pending.event.time > LONG_US)
-      return stepOf(pending, 'waits for', `, and has no response after ${duration(endedAt - pending.event.time)}`)
-    const unfinished = works.filter(one => isUnfinished(one) && !(one.query && isControl(one.query.data)))
-    const latest = unfinished.slice(-MANY_TIMES)
-    const repeated = latest.findLast(({ error }) => error !== undefined) ?? latest.at(-1)
-    const same = works.filter(one => one.detail === repeated?.detail && writerOf(one) === writerOf(repeated))
-    if (same.length < MANY_TIMES) return []
-    return stepOf(same[0]!, 'repeats', ` ${same.length} times. The last result is ${resultOf(repeated!)}`)
+  const { works, deliveries } = workLog(run)
+  const hosts = new Set([...works, ...deliveries.map(({ start }) => start)].map(({ event }) => event.host))
+  return [...hosts].flatMap(host => {
+    const own = works.filter(({ event }) => event.host === host)
+    return pendingSteps(own, run) ?? silentSteps(host, own, run) ?? repeatSteps(own, run) ?? []
   })
+}
+
+/** A record that was committed in the end has held up nothing. */
+const isUnfinished = ({ during }: Work): boolean => during.some(({ until }) => until === Infinity)
+
+const isOfControl = ({ query }: Work): boolean => query !== undefined && isControl(query.data)
+
+/** How long the process has lived on after this. */
+function timeAfter(act: Act, { timeline, trace }: ServiceRun): number {
+  const end = factsOf('process-stopped', 'stopped', timeline, trace).find(one => isSameProcess(one, act))
+  return (end?.event.time ?? timeline.end) - act.event.time
+}
+
+function stepOf(work: Work, verb: string, rest: string, { nameOf }: ServiceRun): StoryStep {
+  const whose = work.during[0] ? ` for ${work.during[0].writer.name}` : ''
+  const text = `${nameOf(work.event.host)} ${verb} its ${attemptText(work)}${whose}${rest}.`
+  return stepAt({ code: 'waiting' }, text, work.index, work.event)
+}
+
+function pendingSteps(works: readonly Work[], run: ServiceRun): StoryStep[] | undefined {
+  const pending = works.findLast(
+    one => one.end === undefined && isSameProcess(one, works.at(-1)!) && (one.during.length === 0 || isUnfinished(one)),
+  )
+  if (pending === undefined || timeAfter(pending, run) < LONG_US) return undefined
+  if (works.some(({ index, detail }) => index > pending.index && detail === pending.detail)) return undefined
+  // The program that should respond may have met an error.
+  const failed = workLog(run).works.find(
+    one => one.index > pending.index && one.error !== undefined && one.ids.some(id => pending.ids.includes(id)),
+  )
+  return [
+    stepOf(pending, 'waits for', `, and has no response after ${duration(timeAfter(pending, run))}`, run),
+    ...(failed === undefined ? [] : [failedStep(failed, run)]),
+  ]
+}
+
+/** The process has a record, and the trial sees no work for it. */
+function silentSteps(host: string, works: readonly Work[], run: ServiceRun): StoryStep[] | undefined {
+  const { start, writer, until } = workLog(run).deliveries.findLast(one => one.start.event.host === host) ?? {}
+  if (start === undefined || until !== Infinity || timeAfter(start, run) < LONG_US) return undefined
+  if (works.some(one => one.index > start.index && mayBeOf(one, writer!) && !isOfControl(one))) return undefined
+  const failed = works.filter(one => one.error !== undefined && isSameProcess(one, start))
+  const text =
+    `${run.nameOf(host)} gets ${writer!.name}, and begins no work for it in the next ` +
+    `${duration(timeAfter(start, run))}. It may wait within its process, as for a connection of its pool` +
+    `${failed.length === 0 ? '' : `, after ${count(failed.length, 'error')} before`}.`
+  const step = stepAt({ code: 'waiting' }, text, start.index, start.event)
+  return [step, ...failed.slice(-1).map(one => failedStep(one, run))]
+}
+
+function repeatSteps(works: readonly Work[], run: ServiceRun): StoryStep[] | undefined {
+  const latest = works.filter(one => isUnfinished(one) && !isOfControl(one)).slice(-MANY_TIMES)
+  const repeated = latest.findLast(({ error }) => error !== undefined) ?? latest.at(-1)
+  const same = works.filter(one => one.detail === repeated?.detail && writerOf(one) === writerOf(repeated))
+  if (same.length < MANY_TIMES) return undefined
+  return [stepOf(same[0]!, 'repeats', ` ${same.length} times. The last result is ${resultOf(repeated!)}`, run)]
 }
