@@ -282,7 +282,8 @@ function committedEarly(delivery: Delivery, samples: readonly Sample[], scene: S
     (isAutomatic ? ' automatically' : '')
   const ending = open?.error !== undefined ? `That write then got ${open.error}.` : end && `Then it ${end.text}.`
   const evidence = { ...recordFields(told), committed: commit.offset, isAutomatic }
-  const isBegun = afterUs <= 0
+  // The thread of a real producer races with the commit. Code that commits first would never let it win.
+  const isBegun = afterUs <= 0 || (scene.isReal === true && early.some(one => one.afterUs <= 0))
   // A commit by hand right before the write is wrong whatever ends the process.
   const isDeferred = open?.error === undefined && (source === null || afterUs > AT_ONCE_US)
   const dropped = end && isDeferred && droppedAtSigterm(end, `${committed}, after ${told.name}`, evidence, scene)

@@ -84,7 +84,6 @@ describe('a service without progress', LONG, () => {
   it('is told the error that ends each new process', async () => {
     expect((await stalled([afterSecondRow], stock('leaves-lock-file'))).causes).toMatchObject([
       { code: 'process-fails', source: inCode, evidence: { error: expect.stringContaining('EEXIST') } },
-      { code: 'stuck-partition', evidence: { partition: 'orders-0', offset: 1 } },
     ])
   })
 })

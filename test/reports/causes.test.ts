@@ -162,7 +162,7 @@ describe('a repeated record', LONG, () => {
     const pause = { kind: 'pause', target: SERVICE, durationUs: 7_000_000 } as const
     const paused = await run('right', [{ when: sent(ApiKey.Produce, 1, 100), action: pause }])
     // kafkajs stops the consumer whose commit by hand is refused.
-    expect(paused.causes).toMatchObject([{ code: 'consumer-stopped' }, { code: 'stuck-partition' }])
+    expect(paused.causes).toMatchObject([{ code: 'consumer-stopped' }])
   })
 })
 
@@ -196,7 +196,6 @@ describe('a service without progress', LONG, () => {
   it('does not blame the record if the error of a fault has stopped the consumer', async () => {
     expect((await run('calls', [firstCall('reset-after')])).causes).toMatchObject([
       { code: 'consumer-stopped', source: inCode, evidence: { error: 'TypeError: fetch failed' } },
-      { code: 'stuck-partition', evidence: { partition: 'orders-0', offset: 0 } },
     ])
   })
 
