@@ -34,6 +34,8 @@ interface Sample {
   readonly isEarly: boolean
   /** From the commit to the begin of the write; negative: the write began first. */
   readonly afterUs: number
+  /** The process sent a commit while the write was under way, or a second one before it: it has not waited for it. */
+  readonly isPassed: boolean
 }
 
 /** A write that begins within this time after the commit comes from the same call of the handler. */
@@ -113,7 +115,11 @@ function samplesBeside(told: RecordCase, { reads, attempts, timeline, trace }: S
             one.data.offsets.some(at => at.topic === topic && at.partition === partition && at.offset > offset),
         )
         if (commit === undefined || commit.data.transactionalId !== null) return []
-        return [{ write, isEarly: commit.index < write.end.index, afterUs: write.event.time - commit.event.time }]
+        const isBefore = ({ index }: Fact<'service-commits'>): boolean => index < write.end!.index
+        const isPassed = commits.some(
+          one => isBefore(one) && isSameProcess(one, read) && one.index > Math.min(commit.index, write.index),
+        )
+        return [{ write, isEarly: isBefore(commit), afterUs: write.event.time - commit.event.time, isPassed }]
       }),
     ),
   )
@@ -282,8 +288,8 @@ function committedEarly(delivery: Delivery, samples: readonly Sample[], scene: S
     (isAutomatic ? ' automatically' : '')
   const ending = open?.error !== undefined ? `That write then got ${open.error}.` : end && `Then it ${end.text}.`
   const evidence = { ...recordFields(told), committed: commit.offset, isAutomatic }
-  // The thread of a real producer races with the commit. Code that commits first would never let it win.
-  const isBegun = afterUs <= 0 || (scene.isReal === true && early.some(one => one.afterUs <= 0))
+  // The thread of a real producer may send after the commit, so the other records show whether the code waits for it.
+  const isBegun = afterUs <= 0 || (scene.isReal === true && write?.kind === 'send' && early.some(one => one.isPassed))
   // A commit by hand right before the write is wrong whatever ends the process.
   const isDeferred = open?.error === undefined && (source === null || afterUs > AT_ONCE_US)
   const dropped = end && isDeferred && droppedAtSigterm(end, `${committed}, after ${told.name}`, evidence, scene)

@@ -67,7 +67,8 @@ export function buildStory(input: StoryInput): StoryStep[] {
   const run = { ...input, finding, nameOf: namesOf(plan), programs: programsOf(plan) }
   const waits = isOfUser && finding.anomaly === 'no-progress' ? waitSteps(run) : []
   const told = withCauses(input)
-  const steps = waits.length === 0 ? told : inOrder([...told, ...waits.filter(isNews(told)).slice(0, MAX_WAITS)])
+  const added = waits.filter(isNews(told.filter(({ code }) => code === 'cause'))).slice(0, MAX_WAITS)
+  const steps = added.length === 0 ? told : inOrder([...told.filter(isNews(added)), ...added])
   const sent = isOfUser ? namedInputSteps(steps, run).slice(0, Math.max(0, MAX_STORY - steps.length)) : []
   return withDecisiveStep(sent.length === 0 ? steps : inOrder([...sent, ...steps]), { ...input, isOfUser })
 }
