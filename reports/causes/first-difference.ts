@@ -91,7 +91,9 @@ const fieldsOf = ({ writer, delivery }: FirstDifference): Cause['evidence'] => (
 function removedRecord(scene: Scene): FoundCause | undefined {
   const { difference, finding, nameOf } = scene
   const [id] = idsInQuestion(scene)
-  const isUnexplained = difference === undefined || (difference.kind === 'missing' && difference.reason === undefined)
+  const isUnexplained =
+    difference === undefined ||
+    (difference.kind === 'missing' && (difference.reason?.work ?? difference.write).change === difference.write.change)
   const found =
     id !== undefined && isUnexplained && isOfMissingResult(finding)
       ? removalOf(id, scene, difference?.comparison.reference)

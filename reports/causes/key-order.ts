@@ -25,7 +25,9 @@ export const keyInParallel: Detector = scene => {
   const overtaking = second.find(write => {
     const own = first.find(one => one.place === write.place && isSameProcess(one, write))
     if (!isPlain && !(own && Math.abs(write.event.time - own.event.time) < TOGETHER_US)) return false
-    return own !== undefined && own.index !== write.index && write.index < (own.end?.index ?? Infinity)
+    if (own === undefined || own.index === write.index) return false
+    // A call is one event, without a separate response. One that waited for another would come later.
+    return write.index < (own.end?.index ?? Infinity) || (own.kind === 'call' && write.event.time === own.event.time)
   })
   if (overtaking === undefined || !isSameProcess(overtaking, earlier.read)) return []
   const text =

@@ -64,5 +64,8 @@ export function removalSteps({ stored, removal }: DeletedRecord, run: ServiceRun
   const isTogether = ({ transaction }: Work): boolean =>
     transaction !== undefined && transaction === removal.transaction
   const read = workLog(run).works.findLast(one => isRead(one) && isTogether(one) && one.index < removal.index)
-  return [...decisiveSteps(removal, run), ...stepsFor([stored, read], run), ...transactionEndSteps(stored, run)]
+  const failed = workLog(run).works.findLast(
+    one => one.isWrite && one.isInterrupted && one.ids.includes(stored.ids[0]!),
+  )
+  return [...decisiveSteps(removal, run), ...stepsFor([stored, read, failed], run), ...transactionEndSteps(stored, run)]
 }

@@ -106,11 +106,12 @@ export function removalOf(id: string, run: ServiceRun, reference: WorkLog | unde
     const later = removals.filter(one => one.place === place && one.index > stored.settled)
     const values = stored.query ? valuesIn(stored.query.data).filter(value => value.length > 1) : []
     const naming = later.find(({ query }) => valuesIn(query!.data).some(value => values.includes(value)))
-    // The query that finds the row in the reference run never does here, although it runs after the DELETE.
+    // The query that finds the row in the reference run goes on after the DELETE, and does not find it any more.
     const lookups = works.filter(one => finders.has(one.contents.join()) && touchesSink(one, place))
-    const isNeverFound = !lookups.some(finds) && lookups.some(({ index }) => index > (later[0]?.settled ?? Infinity))
+    const next = later.find(({ settled }) => settled > (lookups.findLast(finds)?.index ?? 0))
+    const isGone = lookups.some(({ index }) => index > (next?.settled ?? Infinity))
     const isLacking = missed.some(sink => isInSink(place, sink))
-    const removal = isLacking ? (naming ?? (later.length === 1 ? later[0] : undefined)) : isNeverFound && later[0]
+    const removal = isLacking ? (naming ?? (later.length === 1 ? later[0] : undefined)) : isGone && next
     if (removal) return { stored, removal }
   }
   return undefined

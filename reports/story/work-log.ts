@@ -8,6 +8,9 @@ import { deliveriesIn, type WriterDelivery, type WritingStep } from './deliverie
 import { effectOf, type Query, verbOf } from './service-queries.ts'
 import type { ServiceRun } from './service-steps.ts'
 import { factsOf, idsIn, isSameProcess, processOf } from './user-facts.ts'
+import { sinkName } from '../../src/base/sink-name.ts'
+import type { Timeline } from '../../src/trace/timeline/timeline.ts'
+import { copiesOf } from './stored-copies.ts'
 
 export type LoggedRun = Pick<ServiceRun, 'timeline' | 'trace' | 'programs' | 'inputs'>
 
@@ -131,6 +134,16 @@ function effectsIn(queries: readonly Query[], { timeline, trace }: LoggedRun) {
       if (phase !== 'commit') return { effect: 'none', outcome: 'does not see its transaction committed', settled }
     }
     if (hasSucceeded(attempt)) return { effect: 'done', outcome: undefined, settled }
+    if (kind === 'send' && isNeverStored(attempt, timeline))
+      return { effect: 'none', outcome: 'no broker stores it', settled }
     return { effect: attempt.isRefused ? 'none' : 'unknown', outcome: `gets ${error ?? 'no response'}`, settled }
   }
 }
+
+const isNeverStored = ({ ids, place }: Attempt, timeline: Timeline): boolean =>
+  ids.length > 0 &&
+  ids.every(id =>
+    copiesOf(id, { partition: '', offset: -1 }, timeline).every(
+      ({ partition }) => sinkName('topic', partition.slice(0, partition.lastIndexOf('-'))) !== place,
+    ),
+  )

@@ -16,7 +16,7 @@ import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 const [A, B] = ['client-3', 'client-4']
 const [FIRST, SECOND] = [1_000_000, 1_000_001]
 
-/** An offset is a fetch, and a text is a statement with its result. `…` after it leaves its transaction open. */
+/** An offset is a fetch, up to the offset in `result`, and a text is a statement with its result. `…` after it leaves its transaction open. */
 type Step = readonly [host: string, what: number | string, result?: string | null]
 
 function runOf(steps: readonly Step[], records = 2) {
@@ -25,7 +25,7 @@ function runOf(steps: readonly Step[], records = 2) {
     service.write(offset * 2_000, 'client-1', 'orders', offset, `{"id":${FIRST + offset}}`)
   steps.forEach(([host, what, result = 'UPDATE 1'], nth) => {
     const time = (records + nth) * 10_000
-    if (typeof what === 'number') service.read(time, host, what)
+    if (typeof what === 'number') service.read(time, host, what, Number(result) || what)
     else if (what.startsWith('offset')) service.commit(time, host, Number(what.slice(7)), null)
     else if (what === 'idle') service.observe(time + 60e6, host, { kind: 'service-wrote', line: '' })
     else service.query(time, host, what.replace(/…$/, ''), result, what.endsWith('…'))
@@ -144,6 +144,20 @@ describe('a redelivery', () => {
     expect(explain(total, [...stores(A, 0), ...stores(B, 0)], () => stores(A, 0)).cause?.code).toBe('applied-twice')
   })
 
+  it('that decides anew by its own earlier write is not applied twice', () => {
+    const decides = (host: string, left: number): Step[] => [
+      [host, 0],
+      [host, "SELECT left FROM stock WHERE sku = 'lamp'", `SELECT 1 {"left":${left}}`],
+      [host, "UPDATE stock SET left = 0 WHERE sku = 'lamp' AND left > 0", `UPDATE ${left}`],
+      [host, `UPDATE orders SET value = '${left ? 'taken' : 'refused'}' WHERE id = ${FIRST}`],
+    ]
+    const finding = wrongRow('table orders', { id: String(FIRST) }, 'refused', [FIRST])
+    expect(explain(finding, [...decides(A, 1), ...decides(B, 0)], () => decides(A, 1)).cause).toMatchObject({
+      code: 'first-difference',
+      evidence: { difference: 'surplus', result: 'SELECT 1 {"left":0}' },
+    })
+  })
+
   it('of a time stamp does not explain another table', () => {
     const rates: Step = [A, 'UPDATE ratings SET value = 1 WHERE product = 7']
     const stamps = (host: string, at: number): Step[] => [
@@ -175,6 +189,28 @@ it('says which DELETE has removed a stored record, if the query that should find
   const { cause, told } = after([B, 'SELECT * FROM outbox', 'SELECT 0'])
   expect([cause!.evidence['difference'], told]).toEqual(['removed', [`written ${A}`, `written ${B}`]])
   expect([after(), after(finds)].map(one => one.cause!.evidence['difference'])).toEqual(['missing', 'missing'])
+})
+
+it.each([
+  [1, 'key-in-parallel'],
+  [0, 'first-difference'],
+])('a late write, with the offsets up to %i in one fetch, is %s', (lastOffset, code) => {
+  const sets = (host: string, id: number): Step => [host, `UPDATE users SET value = ${id} WHERE name = 'ann'`]
+  const serial = (): Step[] => [[A, 0], sets(A, FIRST), [A, 1], sets(A, SECOND)]
+  const reads: Step[] =
+    lastOffset === 1
+      ? [[A, 0, '1']]
+      : [
+          [A, 0],
+          [B, 1],
+        ]
+  const steps = [...reads, sets(lastOffset === 1 ? A : B, SECOND), sets(A, FIRST)]
+  const { cause, difference } = explain(
+    wrongRow('table users', { name: 'ann' }, String(FIRST), [FIRST, SECOND]),
+    steps,
+    serial,
+  )
+  expect([cause?.code, difference?.kind]).toEqual([code, 'late'])
 })
 
 it('keeps the cause that the wire has shown', () => {
@@ -212,4 +248,16 @@ it('says for a stall what each instance waits for or repeats', () => {
     () => [],
   )
   expect(done.told.filter(step => step.startsWith('waiting'))).toEqual([])
+})
+
+it('says for a stall that an instance has a record, and begins no work', () => {
+  const { told } = explain(
+    { anomaly: 'no-progress', evidence: {} },
+    [
+      [A, 0],
+      [A, 'idle'],
+    ],
+    () => [],
+  )
+  expect(told).toContain(`waiting ${A}`)
 })

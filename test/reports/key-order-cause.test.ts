@@ -35,3 +35,18 @@ it('names them also if an earlier process had read only the first', () => {
   }
   expect(keyInParallel(scene as unknown as Scene)).toMatchObject([{ cause: { code: 'key-in-parallel' } }])
 })
+
+it.each([
+  [0, ['key-in-parallel']],
+  [5_000, []],
+])('with %d µs between a call that fails and the next one it names %j', (betweenUs, codes) => {
+  const call = (...at: Parameters<typeof send>) => ({ ...send(...at), kind: 'call', end: act(at[1], at[2], at[3]) })
+  const scene = {
+    finding: { anomaly: 'out-of-order', title: 'Record 1000001 came after record 1000002.' },
+    timeline: { partitions: { 'in-0': { records: ['1000001', '1000002'] } } },
+    reads: [read(0, 0, 1)],
+    attempts: [{ ...call('1000001', 1, 0, 1), error: 'status 503' }, call('1000002', 2, betweenUs, 1)],
+    nameOf: String,
+  }
+  expect(keyInParallel(scene as unknown as Scene).map(({ cause }) => cause.code)).toEqual(codes)
+})
