@@ -54,10 +54,11 @@ export function renderPage({ model: withIds, run, script, style }: PageParts): s
 }
 
 function bodyHtml(model: ReportModel, run: PackedRun | null): string {
-  const { picture, sideBySide } = model
+  const { picture, sideBySide, verdict } = model
+  const isUnnamed = verdict.causes?.[0]?.code === 'first-difference'
   return `${headerHtml(model)}
 <main class="fitted">
-${verdictHtml(model)}${picture === undefined ? '' : `\n<section id="picture">${barsHtml(picture.bars, picture.total)}</section>`}${sideBySide === undefined ? '' : sideBySideHtml(sideBySide)}
+${verdictHtml(model)}${picture === undefined ? '' : `\n<section id="picture">${barsHtml(picture.bars, picture.total)}</section>`}${sideBySide === undefined ? '' : sideBySideHtml(sideBySide, isUnnamed)}
 <div class="screen">
 <aside aria-label="The story">
 ${storyHtml(model)}

@@ -13,13 +13,14 @@ export const SIDE_BY_SIDE_STYLE = `
   border-right: 1px solid var(--line); overflow-wrap: anywhere; white-space: normal; }
 #runs th { border-bottom: 1px solid var(--line); }
 #runs .different { background: var(--warn-bg); }
-.scripted .fitted:has(#runs) { height: auto; }
+.scripted .fitted:has(#runs[open]) { height: auto; }
 @media screen and (min-width: 1021px) and (min-height: 700px) {
-  .scripted .fitted #runs + .screen { flex: none; height: calc(100vh - 64px); }
+  .scripted .fitted #runs[open] + .screen { flex: none; height: calc(100vh - 64px); }
 }`
 
-export const sideBySideHtml = ({ failing, reference }: SideBySide): string =>
-  `\n<details id="runs" open><summary>Where the runs part</summary><div>${tableHtml('This run', failing)}
+/** @param isOpen a named cause says enough, and leaves the first screen to the story */
+export const sideBySideHtml = ({ failing, reference }: SideBySide, isOpen: boolean): string =>
+  `\n<details id="runs"${isOpen ? ' open' : ''}><summary>Where the runs part</summary><div>${tableHtml('This run', failing)}
 ${tableHtml('The reference run: one record at a time, without faults', reference)}</div></details>`
 
 function tableHtml(caption: string, { columns, rows }: RunColumns): string {

@@ -96,7 +96,7 @@ describe('two handlers that check the stock without a lock', () => {
     const runs = sideBySide(race().difference!, String)
     expect(runs.failing.rows.map(({ column }) => column)).toEqual([0, 0, 1, 1, 0, 0, 1, 1])
     expect(runs.reference.rows.filter(({ isDifferent }) => isDifferent)).toHaveLength(2)
-    expect(sideBySideHtml(runs)).not.toContain('{"left"')
+    expect(sideBySideHtml(runs, true)).not.toContain('{"left"')
   })
 
   it('do not differ if they take turns', () => {
