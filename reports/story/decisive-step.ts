@@ -54,6 +54,7 @@ export function withDecisiveStep(
   const earlier = timed.filter(step => !isFinalRead(step))
   const decisive =
     (cause && stepOfCause(cause, earlier)) ??
+    earlier.find(({ code }) => code === 'waiting' && !earlier.some(step => step.code === 'cause')) ??
     (isOfUser ? earlier.findLast(isHarm) : undefined) ??
     earlier.findLast(({ code }) => code !== 'event' && code !== 'fault' && code !== 'sent') ??
     timed.at(-1)

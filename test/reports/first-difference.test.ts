@@ -251,7 +251,7 @@ it('says for a stall what each instance waits for or repeats', () => {
 })
 
 it('says for a stall that an instance has a record, and begins no work', () => {
-  const { told } = explain(
+  const { story } = explain(
     { anomaly: 'no-progress', evidence: {} },
     [
       [A, 0],
@@ -259,5 +259,5 @@ it('says for a stall that an instance has a record, and begins no work', () => {
     ],
     () => [],
   )
-  expect(told).toContain(`waiting ${A}`)
+  expect(story.find(({ isDecisive }) => isDecisive)?.code).toBe('waiting')
 })
