@@ -120,11 +120,9 @@ describe('a trial proves nothing', LONG, () => {
 
   it('if only the reads without a session token succeed', NIGHTLY, async () => {
     const { operations } = withToken(REGISTER, 'write')
-    const outcome: ApiOperation['outcome'] = response => (response?.headers['x-offset'] === '-1' ? 'ok' : 'fail')
     const read: ApiOperation = {
-      request: ({ key, session }) => ({ path: `/registers/${'offset' in session ? 'none' : key}` }),
-      outcome: response => (response?.status === 404 ? outcome(response) : undefined),
-      result: ({ json }) => json,
+      request: ({ key, session }) => ({ path: `/${'offset' in session ? 'sets' : 'registers'}/${key}` }),
+      outcome: response => (Array.isArray(response?.json) ? 'fail' : undefined),
     }
     const api = { ...REGISTER, consistency: 'read-your-writes', operations: { ...operations, read } } as const
     expect(await run(keyValue(api, {}, FEW))).toMatchObject({ verdict: 'unknown', findings: [] })
