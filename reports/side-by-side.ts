@@ -30,7 +30,8 @@ function columnsOf(
 ): RunColumns {
   const titleOf = ({ during: [first, ...more], ids, event }: Work): string => {
     const name = first?.writer.name ?? `record ${ids[0]}`
-    return `${prefix(event.host)}${name}${more.length > 0 ? ' and its batch' : ''}${first?.previous ? ', delivered again' : ''}`
+    const batch = more.length > 0 ? ' and its batch' : ''
+    return `${prefix(event.host)}${name}${batch}${first?.previous ? ', delivered again' : ''}`
   }
   const titles = [...new Set([...all.filter(one => marked.has(one)), ...all].map(titleOf))].slice(0, MAX_COLUMNS)
   const works = all.filter(one => titles.includes(titleOf(one))).sort((a, b) => a.index - b.index)

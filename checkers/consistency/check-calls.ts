@@ -48,7 +48,7 @@ const TEXTS: Readonly<Record<BrokenPromise['anomaly'], readonly [title: string, 
   ],
 }
 
-/** Undefined unless the operations are those of a register or of a set that only grows. */
+/** Undefined unless the API is a register, or a set that only grows. */
 export function dataTypeOf({ model, functions }: Omit<ApiPromise, 'consistency'>): 'register' | 'set' | undefined {
   const has = (write: string): boolean => String(functions.toSorted()) === String(['read', write].sort())
   if (model === MODELS['set']) return has('add') ? 'set' : undefined

@@ -32,7 +32,7 @@ export type ReorderedWrites = {
   isOverwrite?: true
 }
 
-/** `index` is that of its invocation. The final reads have the caller 0. */
+/** `index` is the position of its invocation in the history. The final reads have the caller 0. */
 type NamedCall = {
   id: number
   index: number

@@ -29,7 +29,8 @@ export function shownResult(work: Work): string {
 
 export function differenceText(difference: FirstDifference, log: WorkLog): string {
   const { reason } = difference
-  return `${deliveryText(difference, log)}${reason ? reasonText(reason) : ''}${effectText(difference)}${earlierText(difference)}`
+  const start = deliveryText(difference, log) + (reason ? reasonText(reason) : '')
+  return start + effectText(difference) + earlierText(difference)
 }
 
 function deliveryText({ writer, delivery }: FirstDifference, { deliveries }: WorkLog): string {
@@ -54,14 +55,14 @@ function reasonText({ work, usual, other }: ResultDifference): string {
 function effectText({ kind, write, counterpart, reason, overwritten }: FirstDifference): string {
   const there = reason?.usual === undefined ? `in ${REFERENCE}` : 'there'
   const [name, other] = [nameOfWrite(write), overwritten && (writerOf(overwritten)?.name ?? 'another record')]
-  if (kind === 'missing') return `the service did not make ${name}, as it does ${there}.`
+  if (kind === 'missing') return `the service left out ${name}, which it makes ${there}.`
   if (kind === 'late') return `${name} came after the write for ${other}, and replaced it. It comes first ${there}.`
-  if (counterpart === undefined) return `the service made ${name}, which it does not ${there}.`
+  if (counterpart === undefined) return `the service made ${name}, which it does not make ${there}.`
   const [own, usual] = changedValues(write, counterpart)
   if (kind === 'changed') {
     const origin = reason
       ? ''
-      : ' No result for this record differs, so the value comes from the memory of the process.'
+      : ' No result for this record differs, so the value may come from the memory of the process.'
     return `${name} had ${own}, and not ${usual} as ${there}.${origin}`
   }
   const values = own === '' ? '' : `, now with ${own} instead of ${usual}`

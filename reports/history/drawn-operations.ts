@@ -11,7 +11,7 @@ const FEW = 8
 
 /**
  * In order of their invocations, each with its part in this finding; empty when the finding names none.
- * @param isKeyed the operations may be on other keys than that of the finding, and then explain nothing
+ * @param isKeyed the history has several keys, and only operations on the finding's key explain it
  */
 export function drawnOperations(
   operations: readonly PageOperation[],

@@ -44,10 +44,11 @@ export interface PageParts extends ClientScript {
 export function renderPage({ model: withIds, run, script, style }: PageParts): string {
   const model = labelled(withIds, pageLabels(withIds.hostLabels))
   const { whatBroke, whatHappened, whyImpossible, whichFaults } = model.verdict
+  const optionalStyle = (model.picture ? PICTURE_STYLE : '') + (model.sideBySide ? SIDE_BY_SIDE_STYLE : '')
   return framePage({
     title: whatBroke,
     description: [...whatHappened.map(({ text }) => text), whyImpossible, whichFaults].join(' ').trim(),
-    style: `${PAGE_STYLE}${FAILURE_STYLE}${model.picture === undefined ? '' : PICTURE_STYLE}${model.sideBySide ? SIDE_BY_SIDE_STYLE : ''}${style}`,
+    style: `${PAGE_STYLE}${FAILURE_STYLE}${optionalStyle}${style}`,
     body: bodyHtml(model, run),
     script,
   })
@@ -56,9 +57,11 @@ export function renderPage({ model: withIds, run, script, style }: PageParts): s
 function bodyHtml(model: ReportModel, run: PackedRun | null): string {
   const { picture, sideBySide, verdict } = model
   const isUnnamed = verdict.causes?.[0]?.code === 'first-difference'
+  const bars = picture === undefined ? '' : `\n<section id="picture">${barsHtml(picture.bars, picture.total)}</section>`
+  const runs = sideBySide === undefined ? '' : sideBySideHtml(sideBySide, isUnnamed)
   return `${headerHtml(model)}
 <main class="fitted">
-${verdictHtml(model)}${picture === undefined ? '' : `\n<section id="picture">${barsHtml(picture.bars, picture.total)}</section>`}${sideBySide === undefined ? '' : sideBySideHtml(sideBySide, isUnnamed)}
+${verdictHtml(model)}${bars}${runs}
 <div class="screen">
 <aside aria-label="The story">
 ${storyHtml(model)}

@@ -20,7 +20,8 @@ export const SIDE_BY_SIDE_STYLE = `
 
 /** @param isOpen a named cause says enough, and leaves the first screen to the story */
 export const sideBySideHtml = ({ failing, reference }: SideBySide, isOpen: boolean): string =>
-  `\n<details id="runs"${isOpen ? ' open' : ''}><summary>Where the runs part</summary><div>${tableHtml('This run', failing)}
+  `\n<details id="runs"${isOpen ? ' open' : ''}><summary>Where the runs part</summary>
+<div>${tableHtml('This run', failing)}
 ${tableHtml('The reference run: one record at a time, without faults', reference)}</div></details>`
 
 function tableHtml(caption: string, { columns, rows }: RunColumns): string {

@@ -110,10 +110,11 @@ export function callSteps(finding: Finding, run: FindingRun): StoryStep[] | unde
         response === undefined || (completed.type === 'info' && !String(completed.error).startsWith('status'))
           ? `gives no response (${completed.error})`
           : `responds ${response.data.status}${isResultShown ? `: ${shown(result)}` : ''} (${positionText(id, run)})`
+      const what = `${f}${value === null ? '' : ` ${shown(value)}`}${hasKeys ? ` on key ${key}` : ''}`
       const unknown = completed.type === 'info' ? ', so the outcome is unknown' : ''
       return {
         code: 'request',
-        text: `${who} calls ${f}${value === null ? '' : ` ${shown(value)}`}${hasKeys ? ` on key ${key}` : ''}. ${host} ${how}${unknown}.`,
+        text: `${who} calls ${what}. ${host} ${how}${unknown}.`,
         time: response?.event.time ?? completed.time,
         event: response?.index ?? null,
         operation: invoked.index,

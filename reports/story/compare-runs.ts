@@ -18,7 +18,7 @@ export interface WriteDifference {
   readonly delivery: WriterDelivery | undefined
   /** If it is missing, the write of the reference run. */
   readonly write: Work
-  /** For a changed write, that of the reference run. For a surplus one, the earlier write that it repeats. */
+  /** For a changed write, the reference run's write. For a surplus write, the earlier write that it repeats. */
   readonly counterpart: Work | undefined
   /** The index of the event by which the run has this difference. */
   readonly index: number

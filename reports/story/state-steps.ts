@@ -60,7 +60,8 @@ export function accessStep(access: Work, { nameOf }: ServiceRun): StoryStep {
   const result = access.result === undefined || kind === 'send' ? '' : ` → ${shownWithin(access.result, LONGEST)}`
   const text =
     `${nameOf(event.host)} ${isWrite ? `writes to ${placesWritten(access).join(' and ')}` : 'reads'}${whose}` +
-    `${transaction ? ` in transaction ${transaction.number}` : ''}${outcome === undefined ? '' : `, but ${outcome}`}: ` +
+    (transaction ? ` in transaction ${transaction.number}` : '') +
+    `${outcome === undefined ? '' : `, but ${outcome}`}: ` +
     `${shownWithin(contents.join(', '), LONGEST)}${result}.`
   return stepAt({ code: isWrite ? 'written' : 'row-read' }, text, index, event)
 }

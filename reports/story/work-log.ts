@@ -84,7 +84,7 @@ export function workLog(run: LoggedRun, isSerial = false): WorkLog {
   return logs.set(timeline, { deliveries, works }).get(timeline)!
 }
 
-/** A record may carry the id of an earlier one, as a payment has that of its order. Work may also outlast its commit. */
+/** A record may carry an earlier record's id, as a payment names its order. Work may also outlast its commit. */
 function deliveriesWith(
   ids: readonly string[],
   open: readonly WriterDelivery[],

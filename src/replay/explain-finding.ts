@@ -19,7 +19,7 @@ interface SeenRun extends LoggedRun {
   readonly references: readonly TracedReference[] | undefined
 }
 
-/** Of several programs, the story and the causes are those of the one at fault. */
+/** In a system of several programs, the story and the causes describe the program at fault. */
 export function explain(finding: Finding, { plan, references = [], ...seen }: SeenRun, workload: Workload) {
   const { userCode } = workload
   const run = { ...seen, finding, nameOf: namesOf(plan), programs: programsOf(plan), isReal: plan.served !== undefined }

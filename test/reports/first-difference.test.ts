@@ -12,11 +12,16 @@ import { buildTimeline } from '../../src/trace/timeline/build-timeline.ts'
 import { SMALL } from '../plan/fixture.ts'
 import { ServiceTrace } from './story/service-trace.ts'
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
+import { isContradicted } from '../../reports/causes/first-difference.ts'
+import type { Scene } from '../../reports/causes/scene.ts'
 
 const [A, B] = ['client-3', 'client-4']
 const [FIRST, SECOND] = [1_000_000, 1_000_001]
 
-/** An offset is a fetch, up to the offset in `result`, and a text is a statement with its result. `…` after it leaves its transaction open. */
+/**
+ * An offset is a fetch, up to the offset in `result`. A text is a statement with its result, and `…` after it leaves
+ * its transaction open.
+ */
 type Step = readonly [host: string, what: number | string, result?: string | null]
 
 function runOf(steps: readonly Step[], records = 2) {
@@ -90,6 +95,16 @@ describe('two handlers that check the stock without a lock', () => {
     })
     expect(told).toEqual(expect.arrayContaining([`row-read ${A}`, `row-read ${B}`, `transaction-ended ${A}`]))
     expect(told[story.findIndex(({ isDecisive }) => isDecisive)]).toBe(`row-read ${B}`)
+  })
+
+  it('contradict the loss of a write by the second reader, and no other cause', () => {
+    const scene = { difference: race().difference } as Scene
+    const causes = [
+      causeOf('commit-before-work', '', { id: SECOND }),
+      causeOf('commit-before-work', '', { id: FIRST }),
+      causeOf('not-idempotent', '', { id: SECOND }),
+    ]
+    expect(causes.map(cause => isContradicted(cause, scene))).toEqual([true, false, false])
   })
 
   it('have a column each beside the reference run', () => {
@@ -260,4 +275,25 @@ it('says for a stall that an instance has a record, and begins no work', () => {
     () => [],
   )
   expect(story.find(({ isDecisive }) => isDecisive)?.code).toBe('waiting')
+})
+
+it.each([
+  [true, 'write-not-awaited'],
+  [false, 'commit-before-work'],
+])('a real process that sends after its commits, with a second commit before a send: %s, has %s', (isPassed, code) => {
+  const service = new ServiceTrace()
+  for (const offset of [0, 1, 2])
+    service.write(offset * 2_000, 'client-1', 'orders', offset, `{"id":${FIRST + offset}}`)
+  const bills = (time: number, offset: number) =>
+    service.bill(time, A, offset, `{"id":${FIRST + offset}}`).confirm(time + 2_000, A, offset)
+  service.read(10_000, A, 0).commit(12_000, A, 1, null)
+  if (!isPassed) bills(15_000, 0)
+  service.read(20_000, A, 1).commit(22_000, A, 2, null)
+  if (isPassed) bills(25_000, 0)
+  bills(30_000, 1).read(40_000, A, 2).commit(42_000, A, 3, null)
+  const { trace } = service.observe(45_000, A, { kind: 'process-stopped', how: 'crash', reason: 'killed' })
+  const finding = { ...missing(FIRST + 2, 'topic bills'), guarantee: null, isUsers: true, isBuiltIn: true }
+  const timeline = buildTimeline(trace, { servers: [], faults: [] })
+  const run = { finding: finding as unknown as Finding, trace, timeline, nameOf: String, isReal: true }
+  expect(findCauses(run, () => undefined).map(({ cause }) => cause.code)).toEqual([code])
 })

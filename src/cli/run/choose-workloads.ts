@@ -9,7 +9,7 @@ import { KNOWN_ISSUES } from '../../config/known-issues/known-issues.ts'
 import type { LoadedConfig } from '../load-workloads.ts'
 import { closest, oneOf } from '../suggest.ts'
 
-/** The name for the workloads that ship, without the optional ones, and those of the config file. */
+/** Selects the config file's workloads, and all built-in workloads that are not optional. */
 const ALL = 'all'
 
 export interface ChosenWorkloads {

@@ -45,7 +45,7 @@ export interface ApiResponse {
   readonly json: any
 }
 
-/** An operation of the model, and the HTTP request that performs it. Its functions must not use clocks or randomness. */
+/** An operation of the model and its HTTP request. Its functions must not use clocks or randomness. */
 export interface ApiOperation<Argument = any> {
   /**
    * An arbitrary of JSON values, or a function of the call's id that returns a value or an arbitrary.

@@ -61,7 +61,7 @@ export class CallGenerator {
     this.seed = seed
   }
 
-  /** In the order of their times, which is also that of their ids. Every operation has its turn. */
+  /** The calls are sorted by time, and their ids ascend. Every operation has its turn. */
   calls(count: number, firstId: number, withinUs: Micros): readonly CallOperation[] {
     const { keys, functions, definition } = apiOf(this.service.definition)!
     const { callers = 3, sticky = false } = definition

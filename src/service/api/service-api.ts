@@ -33,7 +33,7 @@ export type CallOperation = Extract<PlanOperation, { f: 'request' }>
 export const isCall = ({ api }: Pick<ServiceDefinition, 'api'>, operation: PlanOperation): boolean =>
   operation.f === 'request' && api !== undefined && Object.hasOwn(api.operations, operation.route)
 
-/** Plans have no final reads, so their ids lie beyond those of any plan. */
+/** Final reads are not part of a plan, so they get ids above the highest id that a plan can have. */
 export const FIRST_FINAL_ID = FIRST_ID + 700_000
 
 export const asJson = (value: unknown): Json => JSON.parse(JSON.stringify(value) ?? 'null') as Json
@@ -113,7 +113,7 @@ export class ServiceApi implements ApiPromise {
     checkHeaders(message.headers, ` in the request of ${f}`, this.refuse)
     if (MASKED.test(JSON.stringify([path, headers, body])))
       this.refuse(
-        `has a \`request\` of ${f} that sends back a header of a real process, which is masked as a possible credential`,
+        `has a \`request\` of ${f} that sends back a header which is masked as a possible credential`,
         'take the value from a field of the body, or from the header `location` or `etag`',
       )
     return message

@@ -26,12 +26,19 @@ const MAX_SHOWN = 300
 /** A shrunk plan may have a single write, which its fault hits. Its pin must be able to pass. */
 const FEW_CALLS = 8
 
+interface CheckedRun {
+  readonly context: CheckContext
+  readonly outside: ReadonlyOutside
+  /** The smallest number of calls that the definition asks for. */
+  readonly fewestCalls: number | undefined
+}
+
 /** @param calls none if shrinking has removed them */
 export function withApiVerdict(
   verdict: DefaultVerdict,
   api: ServiceApi | undefined,
   calls: readonly ApiCall[] | undefined,
-  { context, outside }: { readonly context: CheckContext; readonly outside: ReadonlyOutside },
+  { context, outside, fewestCalls = Infinity }: CheckedRun,
 ): DefaultVerdict {
   if (api === undefined || calls === undefined) return verdict
   const baseline = BASELINE_CALLS.in(outside) ?? []
@@ -41,10 +48,11 @@ export function withApiVerdict(
   const { findings = [], reason = misread } = misread
     ? {}
     : api.ofUser('the model', () => checkCalls(calls, api, context))
+  const isShrunk = calls.filter(({ final }) => !final).length < Math.min(FEW_CALLS, fewestCalls)
   const unknown =
     reason ??
     whyNeverOk(api, calls, baseline, outside) ??
-    whyOneSided(api, calls.filter(({ final }) => !final).length > FEW_CALLS ? calls : [...calls, ...baseline]) ??
+    whyOneSided(api, isShrunk ? [...calls, ...baseline] : calls) ??
     skipped ??
     whyUntested(api, [calls, baseline], outside) ??
     whyNotFinal(api, calls, outside)
@@ -83,7 +91,7 @@ function whySkipped(calls: readonly ApiCall[], outside: ReadonlyOutside): string
   return f && `no ${f} was sent, because its \`request\` has skipped every call`
 }
 
-/** The reads that a promise is about may be just the ones that fail, as when the service refuses the session's token. */
+/** All reads that would test a promise may fail, as when the service refuses the session's token. */
 function whyUntested(api: ServiceApi, runs: readonly (readonly ApiCall[])[], outside: ReadonlyOutside) {
   const keys = runs.flatMap(calls => readsByKey(calls, api))
   const promise = api.consistency.find(

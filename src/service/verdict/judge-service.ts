@@ -75,7 +75,11 @@ function checkService(
   // The user must not be advised to accept a loss that a condition may have caused.
   const isPlain = isFaultFree && run.hasConditions !== true
   const ofSinks = defaultVerdict(definition, run, comparison, { waitsForLateWork, isFaultFree: isPlain })
-  const verdict = withApiVerdict(ofSinks, apiOf(definition), run.calls, { context, outside })
+  const verdict = withApiVerdict(ofSinks, apiOf(definition), run.calls, {
+    context,
+    outside,
+    fewestCalls: definition.records?.[0],
+  })
   const { baseline } = comparison
   const order = checkKeyOrder(definition, outside, isResultOf(run, new Sinks(definition, baseline)))
   const limits = withoutFaults({ history, outside }, context.faultFreeUntil ?? 0, definition.limits, baseline.notes)

@@ -1,4 +1,4 @@
-/** Lets the callers of an API make their final reads, so that the next experiment cannot hide what this one has lost. */
+/** Makes the final reads of an API after an experiment, so that the next experiment cannot hide a loss. */
 import { callsIn } from '../../../checkers/consistency/calls.ts'
 import { checkCalls } from '../../../checkers/consistency/check-calls.ts'
 import { apiOf } from '../../service/api/service-api.ts'

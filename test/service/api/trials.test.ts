@@ -150,14 +150,21 @@ it('sends each operation to its own program', NIGHTLY, async () => {
   expect([...hostsOf('write')].filter(host => hostsOf('read').has(host))).toEqual([])
 })
 
-it('passes a shrunk plan whose only write has an unknown outcome', NIGHTLY, async () => {
-  const workload = keyValue(LINEARIZABLE, BARRIER)
-  const plan = await planOf(workload, [{ fault: 'kill', point: 'before Produce changes', nth: 1 }])
-  const write = plan.operations.findLast(one => one.f === 'request' && one.route === 'write')
-  const operations = plan.operations.filter(one => one.f !== 'request' || one === write)
-  const { verdict, history } = await runTrial({ ...plan, operations }, workload)
-  expect([verdict, callsIn(history)[0]!.completed.type]).toEqual(['valid', 'info'])
-})
+it.each([
+  [60, 'valid'],
+  [1, 'unknown'],
+])(
+  'one write with an unknown outcome, where a trial has %i calls or more, is %s',
+  NIGHTLY,
+  async (fewest, expected) => {
+    const workload = keyValue(LINEARIZABLE, BARRIER, { records: [fewest, 120] })
+    const plan = await planOf(workload, [{ fault: 'kill', point: 'before Produce changes', nth: 1 }])
+    const write = plan.operations.findLast(one => one.f === 'request' && one.route === 'write')
+    const operations = plan.operations.filter(one => one.f !== 'request' || one === write)
+    const { verdict, history } = await runTrial({ ...plan, operations }, workload)
+    expect([verdict, callsIn(history)[0]!.completed.type]).toEqual([expected, 'info'])
+  },
+)
 
 it.skipIf(process.platform === 'win32')(
   'finds the stale read of real processes, beside skipped calls',
