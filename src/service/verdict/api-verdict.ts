@@ -11,7 +11,8 @@ import type { ApiCounts, CheckContext } from '../../../checkers/contract.ts'
 import { describeCall } from '../../../checkers/linearizability/model.ts'
 import { optionalKey, OutsideKey, type ReadonlyOutside } from '../../../workloads/outside.ts'
 import { shortened } from '../../base/shortened.ts'
-import type { ServiceApi } from '../api/service-api.ts'
+import { apiOf, type ServiceApi } from '../api/service-api.ts'
+import type { ServiceDefinition } from '../definition/definition.ts'
 import { sentRequests } from '../requests/sent-requests.ts'
 import type { DefaultVerdict } from './default-verdict.ts'
 import { shownBody } from '../shown-body.ts'
@@ -26,20 +27,15 @@ const MAX_SHOWN = 300
 /** A shrunk plan may have a single write, which its fault hits. Its pin must be able to pass. */
 const FEW_CALLS = 8
 
-interface CheckedRun {
-  readonly context: CheckContext
-  readonly outside: ReadonlyOutside
-  /** The smallest number of calls that the definition asks for. */
-  readonly fewestCalls: number | undefined
-}
-
 /** @param calls none if shrinking has removed them */
 export function withApiVerdict(
   verdict: DefaultVerdict,
-  api: ServiceApi | undefined,
+  definition: ServiceDefinition,
   calls: readonly ApiCall[] | undefined,
-  { context, outside, fewestCalls = Infinity }: CheckedRun,
+  { context, outside }: { readonly context: CheckContext; readonly outside: ReadonlyOutside },
 ): DefaultVerdict {
+  const api = apiOf(definition)
+  const fewestCalls = definition.records?.[0] ?? Infinity
   if (api === undefined || calls === undefined) return verdict
   const baseline = BASELINE_CALLS.in(outside) ?? []
   const skipped = whySkipped([...calls, ...baseline], outside)

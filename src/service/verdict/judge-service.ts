@@ -28,7 +28,6 @@ import { Sinks } from '../definition/sinks.ts'
 import { orderedFeedsOf } from '../feeds/options.ts'
 import { REJECTED_LARGE, REJECTS_LARGE } from './large-records.ts'
 import { neverStarted } from './never-started.ts'
-import { apiOf } from '../api/service-api.ts'
 import { withApiVerdict } from './api-verdict.ts'
 
 /**
@@ -75,11 +74,7 @@ function checkService(
   // The user must not be advised to accept a loss that a condition may have caused.
   const isPlain = isFaultFree && run.hasConditions !== true
   const ofSinks = defaultVerdict(definition, run, comparison, { waitsForLateWork, isFaultFree: isPlain })
-  const verdict = withApiVerdict(ofSinks, apiOf(definition), run.calls, {
-    context,
-    outside,
-    fewestCalls: definition.records?.[0],
-  })
+  const verdict = withApiVerdict(ofSinks, definition, run.calls, { context, outside })
   const { baseline } = comparison
   const order = checkKeyOrder(definition, outside, isResultOf(run, new Sinks(definition, baseline)))
   const limits = withoutFaults({ history, outside }, context.faultFreeUntil ?? 0, definition.limits, baseline.notes)
