@@ -57,6 +57,11 @@ export async function runRequest(
   let { corpus } = request
   const planned = workloads.filter(hasPlans)
   const swept = workloads.filter(workload => !planned.includes(workload))
+  for (const workload of planned.filter(({ setup }) => setup !== undefined)) {
+    workload.setup!.allow(request.commands.allowRealServers === true)
+    // Before any thread starts, so that the commands run only once.
+    await workload.prepare!().finally(() => workload.ended?.())
+  }
   // Sweeps come first: they have an end, so the trials get the time that they leave.
   const sharesTime = timeMs > 0 && request.workloads.length > 1
   const subjects = await processSubjects({ ...request, workloads: swept }, record, output, execution, sharesTime)

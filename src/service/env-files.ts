@@ -1,13 +1,15 @@
 /** Finds the confidential values that a service gets from `.env` files, so that output can mask them. */
 import { readdirSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import util from 'node:util'
 import { LimitError } from '../base/input-limits.ts'
 import { readWithin } from '../base/read-file.ts'
 import { isEnvFile, isExampleFile, isHarmless } from '../secrets/env-file.ts'
 import { decodeLeniently } from '../base/file-text.ts'
+import { TrialError } from '../base/trial-error.ts'
 import { addSecret } from '../secrets/secrets.ts'
 import { declaredCredentialsIn } from '../secrets/credentials.ts'
+import type { ProgramDefinition } from './definition/definition.ts'
 
 type Variables = Readonly<Record<string, string>>
 
@@ -64,6 +66,25 @@ export function variablesOfFolder(folder: string): Variables {
   const files = names.sort((a, b) => b.length - a.length).flatMap(name => variablesAt(join(folder, name)))
   files.forEach(addSecrets)
   return Object.assign({}, ...files) as Variables
+}
+
+/**
+ * What the `envFile` of a program sets. Its secrets are masked, also those that a later file overrides.
+ * @param folder that of the file with the definition
+ */
+export function variablesOfProgram({ envFile = [] }: Pick<ProgramDefinition, 'envFile'>, folder: string): Variables {
+  const all: Record<string, string> = {}
+  for (const file of [envFile].flat()) {
+    const [variables] = variablesAt(resolve(folder, file))
+    if (variables === undefined)
+      throw new TrialError('config', `cannot read the envFile ${file}`, 'check its permissions')
+    // Libraries leave a variable alone that is set already, so they would not expand it.
+    for (const [name, value] of Object.entries(variables)) {
+      all[name] = value.replace(/\$\{(\w+)\}/g, (text, other: string) => all[other] ?? variables[other] ?? text)
+      addSecrets({ [name]: all[name] })
+    }
+  }
+  return all
 }
 
 /** The files of `node --env-file`. */

@@ -80,7 +80,7 @@ export interface RunTrialsOptions extends Partial<
    */
   readonly isolate?: boolean
   /**
-   * Start a `command` even if it could reach real servers, as `--allow-real-servers` does.
+   * Start a `command` or `setup` even if it could reach real servers, as `--allow-real-servers` does.
    * @default false
    */
   readonly allowRealServers?: boolean

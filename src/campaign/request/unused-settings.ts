@@ -25,7 +25,7 @@ export function unusedSettings(request: CampaignRequest, settings: Partial<Campa
       configFile === undefined &&
       request.jobs > 1 && { flags: ['--jobs'], why: 'needs a config file from which other threads load the service' },
     !workloads.some(workload => supports(workload, 'real-processes')) && {
-      flags: ['--isolate', '--allow-real-servers'],
+      flags: ['--isolate', ...(workloads.some(({ setup }) => setup) ? [] : ['--allow-real-servers'])],
       why: 'is for a service with a `command`',
     },
     ...withoutIsolation(workloads, request.commands.isolate),
@@ -68,7 +68,8 @@ export function unusedByFaults({ families, experiments, scenario, exotic }: Gene
 
 export function withoutIsolation(workloads: CampaignRequest['workloads'], isolate = false): Rules {
   const isAsked =
-    isolate || workloads.some(({ command }) => (command as CommandService | undefined)?.definition.isolate)
+    isolate ||
+    workloads.some(({ command, setup }) => setup ?? (command as CommandService | undefined)?.definition.isolate)
   return [!isAsked && { flags: ['--allow-real-servers'], why: 'is for a service that asks for isolation' }]
 }
 

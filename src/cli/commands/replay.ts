@@ -133,7 +133,10 @@ function unusedBy(target: ReplayTarget, { workloads, config }: NamedRun, flags: 
       hint: 'give the folder of the report',
       isRefused: true,
     },
-    !hasCommand && { flags: SERVICE_FLAGS, why: 'is for a service with a `command`' },
+    !hasCommand && {
+      flags: kind === 'plan' ? unusedBySetup(target.reproduction, SERVICE_FLAGS) : SERVICE_FLAGS,
+      why: 'is for a service with a `command`',
+    },
     ...(kind === 'plan'
       ? unusedByPlan(target.reproduction, flags)
       : withoutIsolation(services, target.isolate || isSwitchedOn('isolate', flags.isolate, config))),
@@ -141,10 +144,14 @@ function unusedBy(target: ReplayTarget, { workloads, config }: NamedRun, flags: 
   ]
 }
 
+/** The commands of `setup` are real processes, also for a simulated service or a recording. */
+const unusedBySetup = ({ workload }: Reproduction, flags: readonly string[]): string[] =>
+  flags.filter(flag => workload.setup === undefined || flag !== '--allow-real-servers')
+
 function unusedByPlan(reproduction: Reproduction, flags: Flags): (UnusedOptions | false)[] {
   const { workload, plan } = reproduction
   return [
-    { flags: ISOLATION_FLAGS, why: 'is for real processes, and a recording starts none' },
+    { flags: unusedBySetup(reproduction, ISOLATION_FLAGS), why: 'is for real processes, and a recording starts none' },
     !workload.isService && { flags: ['--exotic', '--conditions', '--variant'], why: 'is for services' },
     !isPin(reproduction) && { flags: ['--exact'], why: 'is for a stored plan that runs your own code' },
     isShipped(workload) &&

@@ -66,9 +66,10 @@ export async function repeatIfWatched(runCommand: () => Promise<void>): Promise<
   await pool.close()
 }
 
-/** Real processes start anew in any case. */
+/** Real processes start anew in any case, and only new threads get the result of `setup`. */
 const canStayWarm = (workload: Workload): boolean =>
-  workload.isService !== true || (supports(workload, 'loaded-modules') && isReloadable(workload))
+  workload.isService !== true ||
+  (supports(workload, 'loaded-modules') && isReloadable(workload) && workload.setup === undefined)
 
 /** The executor for a campaign in a watched process; undefined in any other. */
 export function watchedExecutor({ workloads, jobs, trials, out, kafka }: CampaignRequest): Executor | undefined {

@@ -1,5 +1,6 @@
 /** The replay behind `trial replay`, `trial client TOKEN`, `trial corpus run` and `replayToken`. */
 import type { CampaignOutput } from '../../campaign/core/output.ts'
+import { isSwitchedOn } from '../../campaign/request/switches.ts'
 import type { ReplayTarget } from './find-target.ts'
 import type { Replayed, ReplaySettings } from './replayed.ts'
 import { simulate } from './simulate.ts'
@@ -11,7 +12,11 @@ export async function replay(
   output: CampaignOutput,
 ): Promise<Replayed> {
   settings.signal?.throwIfAborted()
-  if (target.kind === 'plan') return simulate(target.reproduction, settings, output)
+  if (target.kind === 'plan') {
+    const { allowRealServers, config } = settings
+    target.reproduction.workload.setup?.allow(isSwitchedOn('allowRealServers', allowRealServers, config))
+    return simulate(target.reproduction, settings, output)
+  }
   // The runtime for real processes takes a while to load.
   const { replayLibrary, replayService } = await import('./real-processes.ts')
   const start = target.kind === 'library' ? replayLibrary : replayService

@@ -25,9 +25,37 @@ export interface MigratedStore {
   readonly host: string
   serve(env: Env): void
   route(port: number): Address | undefined
+  /** Its server runs by the real clock, so equal requests may get other responses. */
+  readonly isReal?: boolean
+  /** The error after which it no longer responds. */
+  failure?(): unknown
 }
 
-const asStore = (database: PostgresDatabase | undefined, onExhausted: () => void): MigratedStore => ({
+/** What follows the migrations of a database, before its content is kept for all trials. */
+export interface AfterMigrations {
+  /** A database that was prepared with the same key is kept. */
+  readonly key: string
+  run(store: MigratedStore): Promise<void>
+}
+
+/** Without faults and with constant latencies. */
+export const smallSimulation = (nowMs: Millis): Simulation =>
+  new Simulation({
+    rootKey: 1,
+    codec: objectFrameCodec,
+    network: { kind: 'constant', minUs: 100, maxUs: 100 },
+    disk: { fsyncMinUs: 100, fsyncMaxUs: 100 },
+    interleaving: { kind: 'off', probability: 0, depth: 0 },
+    choices: { mode: 'explicit', fired: [] },
+    defects: new Set(),
+    fixes: new Set(),
+    buggify: new Set(),
+    observers: [],
+    epochMs: nowMs,
+    connectionsTimeOut: false,
+  })
+
+export const asStore = (database: PostgresDatabase | undefined, onExhausted: () => void): MigratedStore => ({
   host: POSTGRES.host,
   serve(env) {
     if (database !== undefined) new PostgresServer(env, database, false).onExhausted = onExhausted
@@ -49,20 +77,7 @@ export async function runMigrationProgram(
   const lines: string[] = []
   let end: string | undefined
   let wasExhausted = false
-  const simulation = new Simulation({
-    rootKey: 1,
-    codec: objectFrameCodec,
-    network: { kind: 'constant', minUs: 100, maxUs: 100 },
-    disk: { fsyncMinUs: 100, fsyncMaxUs: 100 },
-    interleaving: { kind: 'off', probability: 0, depth: 0 },
-    choices: { mode: 'explicit', fired: [] },
-    defects: new Set(),
-    fixes: new Set(),
-    buggify: new Set(),
-    observers: [],
-    epochMs: nowMs,
-    connectionsTimeOut: false,
-  })
+  const simulation = smallSimulation(nowMs)
   const store =
     database !== undefined && 'serve' in database ? database : asStore(database, () => void (wasExhausted = true))
   for (const host of [store.host, PROGRAM]) simulation.addMachine(host)

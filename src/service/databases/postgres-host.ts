@@ -1,5 +1,6 @@
 /** The PostgreSQL database of a service: a machine of the plan, which faults can hit like any client. */
 import { EPOCH_MS } from '../../base/time.ts'
+import { TrialError } from '../../base/trial-error.ts'
 import type { ClientSpec, OperationDraft, WorkloadShape } from '../../config/workload.ts'
 import type { PostgresContent } from './postgres/content.ts'
 import { KnownDatabases } from './postgres/real/databases.ts'
@@ -16,7 +17,7 @@ import { DEPENDENCIES } from '../dependencies/dependencies.ts'
 import type { PostgresDefinition, ProgramDefinition } from '../definition/definition.ts'
 import { extensionsIn, readMigrations } from './migrations.ts'
 import { ownMigrations } from './own-migrations.ts'
-import { runMigrationProgram } from './migration-program.ts'
+import { type AfterMigrations, asStore, runMigrationProgram } from './migration-program.ts'
 import { startOptions } from '../definition/programs.ts'
 import { TRAFFIC } from '../traffic/service-traffic.ts'
 import { INCREMENTS, withoutSeeds } from '../feeds/seeded-rows.ts'
@@ -55,6 +56,7 @@ export class PostgresHost {
   private readonly folder: string
   private database: Promise<PostgresDatabase> | undefined = undefined
   private migratedAtMs = EPOCH_MS
+  private afterwards: AfterMigrations | undefined = undefined
   private loaded: PostgresDatabase | undefined = undefined
   private installation: Installation | undefined = undefined
   private readonly known = new KnownDatabases()
@@ -72,7 +74,14 @@ export class PostgresHost {
    * Starts the database and creates its tables, once for all trials whose migrations see the same time.
    * @param recorded in a replay, which has the kind of database that its run had
    */
-  async prepare(runtime: ServiceRuntime, migratedAtMs = EPOCH_MS, recorded?: RecordedEvents): Promise<void> {
+  async prepare(
+    runtime: ServiceRuntime,
+    migratedAtMs = EPOCH_MS,
+    recorded?: RecordedEvents,
+    afterwards?: AfterMigrations,
+  ): Promise<void> {
+    if (afterwards?.key !== this.afterwards?.key) this.database = undefined
+    this.afterwards = afterwards
     this.real =
       recorded === undefined
         ? await this.startServer(runtime, migratedAtMs)
@@ -142,10 +151,13 @@ export class PostgresHost {
     const own = ownMigrations(this.service, this.folder)
     const migrations = [...shared, ...own]
     // What a program creates may depend on any part of the definition.
-    const key = migrations.every(migration => 'sql' in migration) ? JSON.stringify([migrations, extensions]) : this
+    const { afterwards } = this
+    const isSql = migrations.every(migration => 'sql' in migration)
+    const key = afterwards?.key ?? (isSql ? JSON.stringify([migrations, extensions]) : this)
     const work: MigrationWork = {
       migrations,
       extensions,
+      afterwards,
       hasOwnDatabases: own.length > 0,
       runProgram: ({ name, program, args = [], options: start = options }, store) =>
         runMigrationProgram(runtime, store, name, { ...start, entry: program, args, nowMs }),
@@ -154,7 +166,7 @@ export class PostgresHost {
   }
 
   private async create(runtime: ServiceRuntime): Promise<PostgresDatabase> {
-    const { folder, definition, migratedAtMs: nowMs } = this
+    const { folder, definition, afterwards, migratedAtMs: nowMs } = this
     const { options, migrations } = this.findMigrations()
     const inSql = migrations.flatMap(migration => ('sql' in migration ? extensionsIn(migration.sql) : []))
     const migrate = async (database: PostgresDatabase): Promise<void> => {
@@ -165,9 +177,13 @@ export class PostgresHost {
           await runMigrationProgram(runtime, database, name, { ...options, entry: program, args, nowMs })
         }
       }
+      let failure: TrialError | undefined
+      const exhausted = (): void =>
+        void (failure = new TrialError('config', '`setup` could not finish', TOO_MANY_SESSIONS))
+      await afterwards?.run({ ...asStore(database, exhausted), failure: () => failure })
     }
     const extensions = [...(definition.extensions ?? []), ...inSql]
-    const [key, kept] = [JSON.stringify([folder, migrations, nowMs]), migrated.get(definition)]
+    const [key, kept] = [JSON.stringify([folder, migrations, nowMs, afterwards?.key]), migrated.get(definition)]
     // Without a reload in between, another service with the same definition may still use that database.
     const isKept = kept?.key === key && kept.reloads < reloads && migrations.every(migration => 'sql' in migration)
     const database = isKept

@@ -16,7 +16,7 @@ import { storeAt, type StoreName, STORES, storesOf } from '../definition/stores.
 import { type Trace, TRACES } from '../traces.ts'
 import { SERVICE_WATCH } from '../watch.ts'
 import { ownMigrationsOfMysql } from './own-migrations.ts'
-import { runMigrationProgram } from './migration-program.ts'
+import { type AfterMigrations, runMigrationProgram } from './migration-program.ts'
 import { readMigrations, RUNNER } from './migrations.ts'
 import { ENGINES } from './store-engines.ts'
 import { StatementRefused, type StoreEngine, type StoreServer } from './stores/engine.ts'
@@ -43,6 +43,7 @@ export class StoreHost {
   private readonly folder: string
   private found: FoundProgram | undefined = undefined
   private migratedAtMs = EPOCH_MS
+  private afterwards: AfterMigrations | undefined = undefined
   private migrated: { readonly snapshot: unknown } | undefined = undefined
 
   /** @param folder that of the file with the definition */
@@ -92,8 +93,14 @@ export class StoreHost {
   }
 
   /** Before each trial. The migrations run again only if they are to see another time. */
-  async prepare(runtime: ServiceRuntime, migratedAtMs = EPOCH_MS): Promise<void> {
-    if (migratedAtMs !== this.migratedAtMs) this.migrated = undefined
+  async prepare(
+    runtime: ServiceRuntime,
+    migratedAtMs = EPOCH_MS,
+    _recorded?: unknown,
+    afterwards?: AfterMigrations,
+  ): Promise<void> {
+    if (migratedAtMs !== this.migratedAtMs || afterwards?.key !== this.afterwards?.key) this.migrated = undefined
+    this.afterwards = afterwards
     this.migratedAtMs = migratedAtMs
     try {
       this.migrated ??= await this.migrate(runtime)
@@ -152,7 +159,7 @@ export class StoreHost {
     const options = startOptions(this.service, folder, ['broker-1'], [host])
     const own = host === 'mysql' ? ownMigrationsOfMysql(this.service, folder) : []
     const migrations = [...readMigrations(folder, definition.migrations, options.folder), ...own]
-    if (migrations.length === 0) return { snapshot: undefined }
+    if (migrations.length === 0 && this.afterwards === undefined) return { snapshot: undefined }
     this.server.reset(definition, undefined, nowMs)
     let runs = 0
     const database = {
@@ -160,6 +167,7 @@ export class StoreHost {
       route: (port: number) => ((storeAt(port) ?? host) === host ? { host, port: STORES[host].port } : undefined),
       host,
       serve: (env: Env) => this.serve(env, new Map(), runs++ === 0),
+      failure: () => this.failure,
     }
     for (const migration of migrations) {
       if ('sql' in migration) this.apply(migration)
@@ -169,6 +177,7 @@ export class StoreHost {
         await runMigrationProgram(runtime, database, name, { ...options, entry: program, args, nowMs })
       }
     }
+    await this.afterwards?.run(database)
     if (this.failure !== undefined) throw this.failure
     return { snapshot: this.server.snapshot() }
   }

@@ -1,9 +1,12 @@
-/** Rejects a `command` that is none, and the parts of a definition that its runtime cannot have. */
+/** Rejects a `command`, `setup` or `envFile` that is none, and the parts of a definition that its runtime cannot have. */
+import { statSync } from 'node:fs'
+import { resolve } from 'node:path'
 import type { Refuse } from '../../../workloads/user/scripts/definition-problems.ts'
 import { shownValue as shown } from '../../base/shown-value.ts'
 import { refusedFields } from '../../config/service-runtimes.ts'
 import type { ProgramDefinition, ServiceDefinition } from './definition.ts'
 import { parseAddress } from './isolation.ts'
+import { storesOf } from './stores.ts'
 import { checkFields } from './unknown-fields.ts'
 
 const MIN_WAIT_MS = 1_000
@@ -28,10 +31,44 @@ export function checkCommands(definition: ServiceDefinition, refuse: Refuse): vo
   }
 }
 
+const isCommand = (words: unknown): boolean =>
+  Array.isArray(words) && words.every(word => typeof word === 'string') && Boolean(words[0])
+
+export function checkSetup(definition: ServiceDefinition, refuse: Refuse): void {
+  const commands = [definition, ...Object.values(definition.services ?? {})].flatMap(({ setup = [] }) => setup)
+  // The value is not shown, since a command may have a password.
+  if (!commands.every(one => isCommand(typeof one === 'string' ? [one.trim()] : one)))
+    refuse('has a `setup` that is no list of commands', "for example ['alembic upgrade head', ['node', 'seed.js']]")
+  if (commands.length === 0) return
+  if (definition.sqlite !== undefined)
+    refuse(
+      'has both `setup` and `sqlite`, but a real process would change your own database file',
+      'give the SQL or the program for Node in `migrations` of `sqlite`',
+    )
+  if (definition.postgres === undefined && storesOf(definition).length === 0)
+    refuse('has `setup`, but no database for it to prepare', 'add `postgres: true`, `mysql`, `mongodb` or `redis`')
+}
+
+export function checkEnvFiles(
+  { envFile = [] }: ProgramDefinition,
+  folder: string,
+  place: string,
+  refuse: Refuse,
+): void {
+  for (const file of [envFile].flat()) {
+    if (typeof file !== 'string') refuse(`has an \`envFile\` that is no path${place}`, "for example envFile: '.env'")
+    if (statSync(resolve(folder, file), { throwIfNoEntry: false })?.isFile() !== true)
+      refuse(
+        `has an envFile that does not exist or is no regular file${place}: ${file}`,
+        'the path begins at the folder of the config file; if the project has an example of it, copy that',
+      )
+  }
+}
+
 function checkCommand({ command, entry }: ProgramDefinition, refuse: Refuse): void {
   if (command === undefined)
     refuse('has programs with `command` and with `entry`', "give each a command: ['node', 'main.js']")
-  if (!Array.isArray(command) || !command.every(word => typeof word === 'string') || !command[0])
+  if (!isCommand(command))
     refuse(`has command: ${shown(command)}`, "a program and its arguments, such as ['java', '-jar', 'app.jar']")
   if (entry !== undefined)
     refuse(

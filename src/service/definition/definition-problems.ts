@@ -18,7 +18,7 @@ import {
   type RedisDefinition,
   type ServiceDefinition,
 } from './definition.ts'
-import { checkCommands } from './command-problems.ts'
+import { checkCommands, checkEnvFiles, checkSetup } from './command-problems.ts'
 import { checkFeedOptions, OPTION_FIELDS } from '../feeds/option-problems.ts'
 import { checkRecords, checkSurroundings } from '../feeds/problems.ts'
 import { TopicSchemas } from '../registry/topic-schemas.ts'
@@ -39,6 +39,8 @@ const PROGRAM_FIELDS = [
   'preload',
   'cwd',
   'env',
+  'envFile',
+  'setup',
   'ports',
   'database',
   'instances',
@@ -104,6 +106,7 @@ export function checkServiceDefinition(definition: ServiceDefinition, folder: st
     refuse(`has services: ${shown(services)}`, "give programs by their host names: { prices: { entry: 'prices.js' } }")
   for (const [host, program] of Object.entries(services)) checkOther(host, program, { name, folder, refuse })
   checkCommands(definition, refuse)
+  checkSetup(definition, refuse)
   checkRequests(definition, refuse)
   checkApi(definition, refuse)
   // The topics of a command are learned from a run without faults.
@@ -229,6 +232,7 @@ function checkProgram(program: ProgramDefinition, folder: string, place: string,
       `has env ${wrong === undefined ? shown(env) : `with ${wrong[0]}: ${shown(wrong[1])}`}${place}`,
       "environment variables are texts: { PORT: '3000', BROKERS: '{kafka}' }",
     )
+  checkEnvFiles(program, folder, place, refuse)
   const { ports = {} } = program
   const isPort = ([port, protocol]: readonly [string, unknown]): boolean =>
     isCount(Number(port), 1, 65_535) && PROTOCOLS.includes(protocol as string)

@@ -52,6 +52,19 @@ export interface ProgramDefinition {
    */
   readonly env?: Readonly<Record<string, string>>
   /**
+   * Files in the format of `.env`, relative to the file of the definition. Later files win, and `env` wins over them.
+   * Their addresses lead to the trial, and their confidential values are masked.
+   * @default []
+   */
+  readonly envFile?: string | readonly string[]
+  /**
+   * Commands that prepare the databases, after `migrations` and before `seed`: a line for `sh -c`, or a list of words.
+   * They run once, as real processes in a network namespace, and each trial starts from their result.
+   * @default []
+   * @example ['alembic upgrade head', ['node', 'seed.js', '{postgres}']]
+   */
+  readonly setup?: string | readonly (string | readonly string[])[]
+  /**
    * What the program finds at a port of any host, such as `{ 9097: 'kafka' }`: the brokers, a database, or a host
    * outside. The usual ports of Kafka and the databases need no entry, and `http` is only needed for `localhost`.
    * @default {}

@@ -65,6 +65,14 @@ export interface StartOptions {
   readonly standIns?: ReadonlyMap<string, string>
 }
 
+/** What a simulated process gets beside `env`. @param databases hosts of those that the trial has */
+export const defaultVariables = (databases: readonly string[], hasRegistry: boolean): Record<string, string> => ({
+  KAFKA_BROKERS: '{kafka}',
+  ...Object.fromEntries(databases.filter(isStoreName).map(store => [STORES[store].variable, `{${store}}`])),
+  ...(databases.includes('postgres') ? { DATABASE_URL: '{postgres}' } : {}),
+  ...(hasRegistry ? { SCHEMA_REGISTRY_URL: '{registry}' } : {}),
+})
+
 /**
  * @param folder of the file with the definition
  * @param databases hosts of those that the trial has; true: PostgreSQL
@@ -78,14 +86,7 @@ export function startOptions(
 ): StartOptions {
   const kafka = brokers.map(host => `${host}:9092`).join(',')
   const hosts = databases === true ? ['postgres'] : databases || []
-  const stores = hosts.filter(isStoreName)
-  const given = {
-    KAFKA_BROKERS: '{kafka}',
-    ...Object.fromEntries(stores.map(store => [STORES[store].variable, `{${store}}`])),
-    ...(hosts.includes('postgres') ? { DATABASE_URL: '{postgres}' } : {}),
-    ...(hasRegistry ? { SCHEMA_REGISTRY_URL: '{registry}' } : {}),
-    ...env,
-  }
+  const given = { ...defaultVariables(hosts, hasRegistry), ...env }
   return {
     entry: resolve(folder, entry),
     folder: resolve(folder, cwd),

@@ -32,6 +32,7 @@ import { suggestsDeadLetters } from '../definition/released-roles.ts'
 import { REAL_TIME_END } from '../observation/observation.ts'
 import { COMPARISON } from '../verdict/comparison.ts'
 import { withAcknowledgements, withRequestOutcomes } from './acknowledgements.ts'
+import type { Setup } from './setup.ts'
 import { sinkName } from '../../base/sink-name.ts'
 
 /** What a sweep needs for its plans. */
@@ -39,6 +40,7 @@ export interface CommandService extends InputDefinition {
   readonly programs: readonly Program[]
   /** @param learned the definition with the feeds that a run has shown */
   factsOf(learned: ServiceDefinition): ServiceFacts
+  readonly setup?: Setup | undefined
   readonly cluster?: GivenCluster | undefined
   databases(shape: WorkloadShape): readonly { readonly client: ClientSpec; readonly start: OperationDraft }[]
 }

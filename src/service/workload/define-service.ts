@@ -22,6 +22,8 @@ import { mergeWrittenFeeds } from '../feeds/written-feeds.ts'
 import { hasRegistry } from '../registry/addresses.ts'
 import { CALLER_HOST, sentRequests } from '../requests/sent-requests.ts'
 import { commandRuntime } from '../runtime/process/command-runtime.ts'
+import { withEnvFiles } from '../runtime/process/launch.ts'
+import { Setup } from './setup.ts'
 import type { TopicSchemas } from '../registry/topic-schemas.ts'
 import { commandWorkload } from './command-workload.ts'
 import { runCaller } from './run-caller.ts'
@@ -95,13 +97,15 @@ export function serviceIn(folder: string, options: ServiceOptions): Workload {
   const given: ServiceDefinition = withLateFeeds({ ...sampled, feeds: sampled.feeds ?? [] })
   const schemas = checkServiceDefinition(given, folder)
   const { definition, warnings } = mergeWrittenFeeds(withDeclaredSinks(given))
-  const programs = programsOf(definition, FEEDERS)
-  const postgres = definition.postgres && new PostgresHost(definition.postgres, definition, folder)
-  const stores = StoreHost.allOf(definition, folder)
+  const simulated = withEnvFiles(definition, folder)
+  const programs = programsOf(definition.command === undefined ? simulated : definition, FEEDERS)
+  const postgres = definition.postgres && new PostgresHost(definition.postgres, simulated, folder)
+  const stores = StoreHost.allOf(simulated, folder)
   const databases = [...(postgres === undefined ? [] : [postgres]), ...stores]
-  const sqlite = SqliteStart.of(definition, folder)
+  const sqlite = SqliteStart.of(simulated, folder)
+  const setup = Setup.of(definition, folder, databases)
   const settings = givenOf(definition, folder, warnings)
-  const parts = { folder, settings, schemas, programs, postgres, stores, databases, sqlite }
+  const parts = { folder, settings, schemas, programs, postgres, stores, databases, sqlite, setup }
   if (definition.command === undefined)
     return withVariants(definition, schemas, (own, references) => workloadOf(own, inProcessNode, parts, references))
   const runtime = commandRuntime(definition, folder)
@@ -111,6 +115,7 @@ export function serviceIn(folder: string, options: ServiceOptions): Workload {
       schemas,
       folder,
       programs,
+      setup,
       cluster: settings.cluster,
       databases: shape => databases.map(one => one.draft(shape)),
     },
@@ -151,6 +156,7 @@ interface Parts {
   readonly stores: readonly StoreHost[]
   readonly databases: readonly (PostgresHost | StoreHost)[]
   readonly sqlite: SqliteStart | undefined
+  readonly setup: Setup | undefined
 }
 
 function workloadOf(
@@ -159,7 +165,7 @@ function workloadOf(
   parts: Parts,
   references = new SimulatedReferences(definition),
 ): Workload {
-  const { folder, schemas, programs, postgres, stores, databases, sqlite } = parts
+  const { folder, schemas, programs, postgres, stores, databases, sqlite, setup } = parts
   const { name } = definition
   const service = { definition, schemas, folder }
   const entries = new Map(
@@ -172,7 +178,9 @@ function workloadOf(
     given: parts.settings,
     draw: shape => drawService(service, programs, databases, shape).map(drawn => ({ ...drawn, codecs })),
     input: serviceInput(service),
+    ...(setup && { setup }),
     async prepare(migratedAtMs, recorded) {
+      if (setup !== undefined) return setup.prepare(migratedAtMs, recorded)
       for (const database of databases) await database.prepare(inProcessNode, migratedAtMs, recorded)
       await sqlite?.prepare(inProcessNode)
     },

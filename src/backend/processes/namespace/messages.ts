@@ -9,7 +9,7 @@ export interface RequestedAddress {
 
 export interface NamespaceOptions {
   /** Ports of `localhost` that lead to the harness, even if a process inside listens there. This needs nft. */
-  readonly redirectedPorts: readonly number[]
+  readonly redirectedPorts: readonly number[] | 'all'
   /** Folders that appear empty, so that a socket stays hidden when its server creates it later. */
   readonly hiddenFolders: readonly string[]
 }

@@ -39,7 +39,8 @@ export function addRoutes(ip: string): void {
  */
 const TO_CATCH_ALL = `dnat to @th,0,32 & 0xffff | 0xc6130000 : ${CATCH_ALL_PORT}`
 
-export function addRules(nft: string, redirectedPorts: readonly number[]): void {
+export function addRules(nft: string, redirectedPorts: readonly number[] | 'all'): void {
+  const ports = redirectedPorts === 'all' ? '1-65535' : [CATCH_ALL_PORT, ...redirectedPorts].join()
   // A reset with sequence number 0 is the response to a SYN for a closed port.
   runTool(nft, [
     `table ip trial {
@@ -49,7 +50,7 @@ export function addRules(nft: string, redirectedPorts: readonly number[]): void 
         type nat hook output priority -100
         ip saddr ${AGENT_ADDRESS} accept
         ip daddr != { 127.0.0.0/8, ${OWN_ADDRESS} } meta l4proto tcp ${TO_CATCH_ALL}
-        tcp dport { ${[CATCH_ALL_PORT, ...redirectedPorts].join()} } ${TO_CATCH_ALL}
+        tcp dport { ${ports} } ${TO_CATCH_ALL}
       }
       chain source {
         type nat hook postrouting priority 100

@@ -4,17 +4,20 @@ import { join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { LOOPBACK } from '../../../backend/served/broker-port.ts'
 import { PACKAGE } from '../../../base/package-folder.ts'
+import { BROKER_PORT } from '../../../config/cluster.ts'
 import type { ProgramDefinition, ServiceDefinition } from '../../definition/definition.ts'
-import { variablesOfFolder } from '../../env-files.ts'
+import { variablesOfFolder, variablesOfProgram } from '../../env-files.ts'
 import { addressText, passThroughOf } from '../../definition/isolation.ts'
 import { ownDatabaseOf } from '../../definition/own-databases.ts'
+import { defaultVariables } from '../../definition/programs.ts'
+import { hasRegistry } from '../../registry/addresses.ts'
 import type { Authority } from './certificates.ts'
 import { DATABASE_NAMES, type DatabaseName, DATABASES, URL_OPTIONS } from './databases.ts'
 import { type BareHosts, NO_HOST, SECOND_LOOPBACK } from './network/bare-hosts.ts'
 import { usualPorts } from './network/usual-addresses.ts'
 import type { Routes } from './node-preload.ts'
 import type { CommandOptions } from '../../../backend/processes/process-group.ts'
-import { redirected, type Target, targetAt } from './redirect.ts'
+import { overUsual, redirected, type Target, targetAt } from './redirect.ts'
 import {
   datasource,
   inheritedVariables,
@@ -45,6 +48,7 @@ export interface InstanceAddresses {
 /** Nothing is looked up or connected to for it: it only names the calls to `{http}` in verdicts and `responses`. */
 export const HTTP_ORIGIN = 'http://outside'
 
+const ADDRESS_PART = /\{(kafka|postgres|mysql|mongodb|redis)\.(\w+)\}/g
 const PRELOAD = pathToFileURL(join(PACKAGE, 'dist/src/service/runtime/process/node-preload.js'))
 
 export interface LaunchOptions {
@@ -58,7 +62,7 @@ export class Launch {
   readonly origins: string[] = []
   /** With placeholders. */
   readonly variables: Variables
-  /** The words of the command, and `env` as `NAME=VALUE` with the addresses replaced that the trial knows. */
+  /** The words of the command, and `envFile` and `env` as `NAME=VALUE`, with the known addresses replaced. */
   readonly givenSettings: readonly string[]
   private readonly cwd: string
   private readonly ownDatabase: string | undefined
@@ -70,7 +74,7 @@ export class Launch {
   /** @param folder that of the file with the definition */
   constructor(definition: ServiceDefinition, program: ProgramDefinition, folder: string, given: LaunchOptions = {}) {
     const { isIsolated = false, bareHosts, shell = process.env } = given
-    const { command = [], env = {}, cwd = '.', ports = {} } = program
+    const { command = [], cwd = '.', ports = {} } = program
     const origin = (named: string): string => {
       if (!this.origins.includes(named)) this.origins.push(named)
       return `{origin.${this.origins.indexOf(named)}}`
@@ -92,14 +96,17 @@ export class Launch {
       LOOPBACK,
       ...(isIsolated ? ['localhost'] : bareHosts?.usesSecondLoopback === true ? [SECOND_LOOPBACK] : []),
     ]
+    const [own, resources] = [program.env ?? {}, datasourceOfResources(this.cwd)]
+    const ofEnvFile = variablesOfProgram(program, folder)
+    const replaced = redirected(ofFiles, options)
+    const env = { ...overUsual(ofEnvFile, { ...resources, ...usual }, options), ...own, ...redirected(own, options) }
     const variables: Variables = {
       ...noProxy(direct),
       ...inheritedVariables(shell),
-      ...datasourceOfResources(this.cwd),
+      ...resources,
       ...withOneMongoAddress(usual, env, this.cwd),
-      ...redirected(ofFiles, options),
+      ...replaced,
       ...env,
-      ...redirected(env, options),
       ...(!isIsolated && {
         NODE_OPTIONS: `--import=${PRELOAD.href} ${env['NODE_OPTIONS'] ?? ''}`.trim(),
         KAFKA_TRIAL_ROUTES: '{routes}',
@@ -107,11 +114,10 @@ export class Launch {
       JAVA_TOOL_OPTIONS: jvmOptions(env['JAVA_TOOL_OPTIONS'] ?? shell['JAVA_TOOL_OPTIONS'], direct),
     }
     this.variables = bareHosts?.inVariables(variables) ?? variables
-    const ofEnv = Object.entries({ ...env, ...redirected(env, options) })
-    this.givenSettings = [...command, ...ofEnv.map(([name, value]) => `${name}=${value}`)]
+    this.givenSettings = [...command, ...Object.entries(env).map(([name, value]) => `${name}=${value}`)]
   }
 
-  optionsFor(addresses: InstanceAddresses): CommandOptions {
+  optionsFor(addresses: InstanceAddresses, command = this.command): CommandOptions {
     const { brokers, databases, http, registry } = addresses
     const known = [...this.targets].map(([port, to]) => [port, to === 'kafka' ? brokers[0]! : databases[to]] as const)
     const routes: Routes = {
@@ -124,8 +130,36 @@ export class Launch {
     const values = placeholders(addresses, this.ownDatabase).set('routes', JSON.stringify(routes))
     const fill = (text: string): string => text.replace(/\{([\w.]+)\}/g, (all, name: string) => values.get(name) ?? all)
     const env = Object.entries(this.variables).map(([name, value]) => [name, fill(value)] as const)
-    return { cwd: this.cwd, command: this.command.map(fill), env: { ...Object.fromEntries(env), PWD: this.cwd } }
+    return { cwd: this.cwd, command: command.map(fill), env: { ...Object.fromEntries(env), PWD: this.cwd } }
   }
+}
+
+/**
+ * For programs in the simulation, which also runs the migrations of a `command`.
+ * @returns the definition with the variables of each `envFile` in `env`
+ */
+export function withEnvFiles(definition: ServiceDefinition, folder: string): ServiceDefinition {
+  const database = DATABASE_NAMES.find(name => definition[name] !== undefined)
+  const resolved = <Program extends ProgramDefinition>(program: Program): Program => {
+    if (program.envFile === undefined) return program
+    const hasOwnDatabase = program.database !== undefined
+    // The simulation takes the calls to all hosts.
+    const options = { database, ports: program.ports ?? {}, origin: String, isIsolated: true, hasOwnDatabase }
+    const usual = defaultVariables(
+      DATABASE_NAMES.filter(name => definition[name] !== undefined),
+      hasRegistry(definition),
+    )
+    const fill = (all: string, name: Target, part: 'host' | 'port' | 'user' | 'password' | 'database'): string => {
+      if (name === 'kafka') return part === 'host' ? 'broker-1' : String(BROKER_PORT)
+      const own = part === 'database' ? ownDatabaseOf(program)?.name : undefined
+      return own ?? String({ ...DATABASES[name], host: name }[part] ?? all)
+    }
+    const variables = Object.entries(overUsual(variablesOfProgram(program, folder), usual, options))
+    const filled = variables.map(([name, value]) => [name, value.replace(ADDRESS_PART, fill)])
+    return { ...program, env: { ...Object.fromEntries(filled), ...program.env } }
+  }
+  const services = Object.entries(definition.services ?? {}).map(([name, program]) => [name, resolved(program)])
+  return { ...resolved(definition), services: Object.fromEntries(services) }
 }
 
 function placeholders(addresses: InstanceAddresses, ownDatabase: string | undefined): Map<string, string> {

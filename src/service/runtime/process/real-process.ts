@@ -39,7 +39,7 @@ export interface Machine extends Hosts {
 }
 
 /** The JVM repeats the options of the harness. */
-const NOISE = /^Picked up JAVA_TOOL_OPTIONS: |Option NeverActAsServerClassMachine was deprecated/
+export const NOISE = /^Picked up JAVA_TOOL_OPTIONS: |Option NeverActAsServerClassMachine was deprecated/
 /** A service that logs in a loop must not fill the recording. */
 const MAX_RECORDED_LINES = 20_000
 /** The sockets of a process close with it, unless a daemon has inherited them. */

@@ -1,7 +1,5 @@
 /** The real half of the runtime for a `command`: for each machine its ports, its folder and its current process. */
-import { mkdirSync } from 'node:fs'
 import type { Socket } from 'node:net'
-import { join } from 'node:path'
 import type { Outside } from '../../../../workloads/outside.ts'
 import { LOOPBACK } from '../../../backend/served/broker-port.ts'
 import { observeUnsupported } from '../../../backend/served/unsupported-protocols.ts'
@@ -12,18 +10,18 @@ import type { PortProtocol, ServiceDefinition } from '../../definition/definitio
 import { Responses } from '../../feeds/responses.ts'
 import { addressText, includesAddress, passThroughOf } from '../../definition/isolation.ts'
 import type { Program } from '../../definition/programs.ts'
-import { portOf, REGISTRY_URL, registryAddresses } from '../../registry/addresses.ts'
+import { portOf, registryAddresses } from '../../registry/addresses.ts'
 import type { Address } from '../runtime.ts'
 import { Authority } from './certificates.ts'
 import { ClassArchive } from './class-archive.ts'
 import type { Connections, LiveSession, RealProcesses, Wire } from './contract.ts'
-import { DATABASE_NAMES, type DatabaseName, DATABASES } from './databases.ts'
+import { DATABASES } from './databases.ts'
 import { START_REAL } from './events.ts'
-import { HTTP_ORIGIN, type InstanceAddresses, Launch } from './launch.ts'
+import { Launch } from './launch.ts'
 import type { NetworkChoice } from './network/choose-network.ts'
 import { HostNetwork } from './network/host-network.ts'
 import { IsolatedNetwork } from './network/isolated-network.ts'
-import type { Network, NetworkContext } from './network/network.ts'
+import { addInstance, type Network, type NetworkContext } from './network/network.ts'
 import { connectTo } from './network/sockets.ts'
 import { Processes } from '../../../backend/processes/process-group.ts'
 import { type Destination, type Machine, RealProcess } from './real-process.ts'
@@ -163,27 +161,11 @@ class Instances implements RealProcesses {
 
   private async addInstance(program: Program, launch: Launch, host: string): Promise<void> {
     const { brokers, definition } = this.options
-    const destinations: readonly Destination[] = [
-      ...brokers.map(broker => ({ protocol: 'kafka', peer: broker.host }) as const),
-      ...DATABASE_NAMES.map(name => ({ protocol: name, peer: name })),
-      ...[HTTP_ORIGIN, ...launch.origins, REGISTRY_URL].map(origin => ({ origin })),
-    ]
-    const network = await this.network!.addInstance(program, host, destinations)
-    const numbers = [...network.ports]
-    const take = (count: number): number[] => numbers.splice(0, count)
-    const addresses: InstanceAddresses = {
-      authority: this.authority!,
-      instance: program.hosts.indexOf(host) + 1,
-      disk: join(this.processes!.folder, host),
-      brokers: take(brokers.length),
-      databases: Object.fromEntries(DATABASE_NAMES.map(name => [name, take(1)[0]])) as Record<DatabaseName, number>,
-      http: take(1)[0]!,
-      origins: take(launch.origins.length),
-      own: network.own,
-      nowhere: network.nowhere,
-      registry: take(1)[0]!,
-    }
-    mkdirSync(addresses.disk)
+    const { network, addresses } = await addInstance(
+      this.network!,
+      { program, host, origins: launch.origins },
+      { brokers: brokers.map(broker => broker.host), authority: this.authority!, folder: this.processes!.folder },
+    )
     const options = launch.optionsFor(addresses)
     const output: string[] = []
     const isRegistry = registryAddresses(definition)

@@ -68,6 +68,25 @@ export function redirected(variables: Variables, options: RedirectOptions): Vari
   return changed
 }
 
+/** The usual variables that hold an address. */
+const ADDRESS = /\{(?:kafka|registry|proxy|port|postgres|mysql|mongodb|redis)(?:\.(?:host|port|jdbc))?\}/
+
+/**
+ * The variables of an `envFile`, with the trial's addresses. A usual variable keeps its value if the file has an empty
+ * one, or an address in a form that is not known here and may lead to a real server.
+ */
+export function overUsual(variables: Variables, usual: Variables, options: RedirectOptions): Variables {
+  const known = redirected(variables, { ...options, passThrough: [] })
+  const isKept = (name: string, own = usual[name]): boolean =>
+    own !== undefined &&
+    (variables[name] === '' ||
+      own === '{registry}' ||
+      (options.hasOwnDatabase === true && own.endsWith('.database}')) ||
+      (ADDRESS.test(own) && !(name in known)))
+  const all = Object.entries({ ...variables, ...redirected(variables, options) })
+  return Object.fromEntries(all.filter(([name]) => !isKept(name)))
+}
+
 function isPassedThrough(value: string, replaced: Variables, variables: Variables, options: RedirectOptions): boolean {
   const { passThrough = [] } = options
   const url = `any://${URL_PARTS.exec(value)?.[4] ?? value}`

@@ -63,7 +63,12 @@ export class Relay {
   private readonly gateResponse: (bytes: Uint8Array) => Hold
   private awaitsGreeting: boolean
 
-  constructor(caller: Caller, id: number, socket: Socket, { protocol, peer }: Omit<Wire, 'host'>) {
+  constructor(
+    caller: Omit<Caller, 'session'> & { readonly session: Pick<LiveSession, 'gate' | 'fail'> },
+    id: number,
+    socket: Socket,
+    { protocol, peer }: Omit<Wire, 'host'>,
+  ) {
     const { session, host } = caller
     this.socket = socket
     this.requests = new Lane(error => session.fail(error))

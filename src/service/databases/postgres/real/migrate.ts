@@ -2,7 +2,7 @@
 import { TrialError } from '../../../../base/trial-error.ts'
 import type { Env } from '../../../../sim-api/env.ts'
 import { POSTGRES } from '../../../runtime/routes.ts'
-import type { MigratedStore } from '../../migration-program.ts'
+import type { AfterMigrations, MigratedStore } from '../../migration-program.ts'
 import type { OwnMigration as Migration } from '../../own-migrations.ts'
 import type { Wire } from '../../stores/real-server.ts'
 import { ControlConnection, sizeOfMessage, SOCKET } from './connection.ts'
@@ -19,6 +19,7 @@ export interface MigrationWork {
   readonly extensions: readonly string[]
   /** Programs have databases of their own, so none of these is the model of the others. */
   readonly hasOwnDatabases?: boolean
+  readonly afterwards?: AfterMigrations | undefined
   runProgram(migration: Extract<Migration, { readonly program: string }>, store: MigratedStore): Promise<void>
 }
 
@@ -38,6 +39,7 @@ export async function migrate(postmaster: Postmaster, work: MigrationWork): Prom
         if ('sql' in migration) runScript(real, migration.name, migration.sql)
         else await work.runProgram(migration, inVirtualTime(postmaster, databases))
       }
+      await work.afterwards?.run(inVirtualTime(postmaster, databases))
       return databases.finishMigrations(work.hasOwnDatabases === true)
     } catch (error) {
       // The error may have ended a transaction, so the migrations begin again.
@@ -77,5 +79,5 @@ function inVirtualTime({ real }: Postmaster, databases: Databases): MigratedStor
     }
     poll()
   }
-  return { host: POSTGRES.host, serve, route: () => POSTGRES }
+  return { host: POSTGRES.host, serve, route: () => POSTGRES, isReal: true }
 }

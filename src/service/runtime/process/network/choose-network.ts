@@ -36,6 +36,7 @@ interface Service {
   readonly definition: ServiceDefinition
   readonly programs: readonly Program[]
   readonly folder: string
+  readonly setup?: { allow(allowsRealServers: boolean): void } | undefined
 }
 
 /** Nothing was started, because the service could reach these servers. */
@@ -63,6 +64,7 @@ export async function chooseNetwork(
   warn: (sentence: string) => void,
 ): Promise<NetworkChoice> {
   const { definition } = service
+  service.setup?.allow(flags.allowRealServers === true)
   const support = flags.isolate === true || definition.isolate ? await namespaces().support() : undefined
   if (support?.isAvailable === true) {
     if (!support.acceptsAnyPort)

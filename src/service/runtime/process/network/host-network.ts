@@ -8,12 +8,12 @@ import type { RefusedConnection } from '../../../../sweep/sweep.ts'
 import { TrialError } from '../../../../base/trial-error.ts'
 import type { PortProtocol } from '../../../definition/definition.ts'
 import type { Program } from '../../../definition/programs.ts'
-import type { Destination, RealProcess } from '../real-process.ts'
+import type { Destination } from '../real-process.ts'
 import { SECOND_LOOPBACK } from './bare-hosts.ts'
 import { type NetworkChoice, RealServersError } from './choose-network.ts'
 import { admitUser } from './database-access.ts'
 import { FixedPorts, knowsCallers } from './fixed-ports.ts'
-import { deliver, type InstanceNetwork, type Network, type NetworkContext, splitPorts } from './network.ts'
+import { type Client, deliver, type InstanceNetwork, type Network, type NetworkContext, splitPorts } from './network.ts'
 import { connectTo } from './sockets.ts'
 import { DEFAULT_PORTS, usualPorts } from './usual-addresses.ts'
 
@@ -98,7 +98,7 @@ export class HostNetwork implements Network {
   }
 
   /** Every connection passes here, whatever its port is. */
-  private admit(process: RealProcess | undefined, socket: Socket, destination: Destination): void {
+  private admit(process: Client | undefined, socket: Socket, destination: Destination): void {
     const isDatabase = 'protocol' in destination && destination.protocol !== 'kafka'
     const isChecked = this.checksUsers && isDatabase && process?.isRunning === true
     if (!isChecked || admitUser(socket, process.groups, user => this.context.refusedUser(user)))

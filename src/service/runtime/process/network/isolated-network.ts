@@ -14,20 +14,27 @@ import type { Program } from '../../../definition/programs.ts'
 import { hasRegistry, portOf, REGISTRY_URL } from '../../../registry/addresses.ts'
 import { OTHER_PROTOCOLS } from '../../routes.ts'
 import type { Address } from '../../runtime.ts'
-import type { Destination, RealProcess } from '../real-process.ts'
+import type { Destination } from '../real-process.ts'
 import { reset } from '../relay.ts'
 import { detectProtocol } from './detect-protocol.ts'
-import { deliver, type InstanceNetwork, type Network, type NetworkContext, splitPorts } from './network.ts'
+import { type Client, deliver, type InstanceNetwork, type Network, type NetworkContext, splitPorts } from './network.ts'
 import { connectTo, joinSockets } from './sockets.ts'
 import { databaseSockets, SOCKET_FOLDERS, usualPorts } from './usual-addresses.ts'
 
 /** Every port of a namespace is free. Services rarely choose one of these for themselves. */
 const FIRST_PORT = 21_301
 const HTTP_PORTS = [80, 443]
+/** A client of a setup command that sends nothing for so long is taken to wait for the greeting of MySQL. */
+const SILENCE_MS = { withMysql: 1_500, otherwise: 10_000 }
 
 let pool: NamespacePool | undefined
 export const namespaces = (): NamespacePool =>
   (pool ??= new NamespacePool({ redirectedPorts: [...usualPorts().keys()], hiddenFolders: SOCKET_FOLDERS }))
+
+let poolOfSetup: NamespacePool | undefined
+/** There every port of `localhost` is redirected, too: the files of a migration tool may name any. */
+export const namespacesOfSetup = (): NamespacePool =>
+  (poolOfSetup ??= new NamespacePool({ redirectedPorts: 'all', hiddenFolders: SOCKET_FOLDERS }))
 
 const isolationError = (error: Error): TrialError =>
   error instanceof TrialError
@@ -39,12 +46,14 @@ const rethrow = (error: Error): never => {
 
 interface Sender {
   readonly program: Program
-  readonly process: RealProcess | undefined
+  readonly process: Client | undefined
   readonly namespace: Namespace
 }
 
 export class IsolatedNetwork implements Network {
   private readonly context: NetworkContext
+  private readonly isSetup: boolean
+  private readonly pool: NamespacePool
   private readonly passThrough: readonly Address[]
   private readonly taken: Namespace[] = []
   private readonly sockets = new Set<Socket>()
@@ -53,7 +62,9 @@ export class IsolatedNetwork implements Network {
   /** By address: null once a connection to it has reached a server. */
   private readonly refused = new Map<string, RefusedConnection | null>()
 
-  constructor(context: NetworkContext) {
+  constructor(context: NetworkContext, isSetup = false) {
+    this.isSetup = isSetup
+    this.pool = isSetup ? namespacesOfSetup() : namespaces()
     this.context = context
     this.passThrough = passThroughOf(context.definition)
   }
@@ -62,7 +73,7 @@ export class IsolatedNetwork implements Network {
 
   async addInstance(program: Program, host: string, destinations: readonly Destination[]): Promise<InstanceNetwork> {
     const { context } = this
-    const namespace = await namespaces().take().catch(rethrow)
+    const namespace = await this.pool.take().catch(rethrow)
     this.taken.push(namespace)
     const fixed = this.fixedPorts(program, namespace.acceptsAnyPort)
     const { ports, own, nowhere } = splitPorts(this.assignPorts(destinations.length + 2, fixed))
@@ -72,8 +83,11 @@ export class IsolatedNetwork implements Network {
       connection: (socket, address) => {
         this.sockets.add(socket.on('close', () => this.sockets.delete(socket)))
         const [process, destination] = [context.processOn(host), destinations[ports.indexOf(address.port)]]
-        if (destination === undefined) this.route(socket, address, { program, process, namespace })
-        else deliver(process, socket, destination)
+        const route = (): void => this.route(socket, address, { program, process, namespace })
+        if (destination !== undefined) deliver(process, socket, destination)
+        else if (!this.isSetup || address.host !== 'localhost' || fixed.includes(address.port)) route()
+        // A build tool may have started a daemon of its own.
+        else namespace.connect(address.port).then(inner => joinSockets(socket, Promise.resolve(inner)), route)
       },
     }
     let open = ports
@@ -103,7 +117,7 @@ export class IsolatedNetwork implements Network {
     for (const socket of this.sockets) socket.destroy()
     const all = [...this.refused.values()].filter(one => one !== null)
     for (const namespace of this.taken.splice(0)) {
-      const { refusedPorts, unusedNames } = await namespaces().release(namespace).catch(rethrow)
+      const { refusedPorts, unusedNames } = await this.pool.release(namespace).catch(rethrow)
       for (const port of refusedPorts) if (!this.assigned.has(port)) all.push({ host: 'localhost', port })
       if (!namespace.acceptsAnyPort) all.push(...unusedNames.map(host => ({ host })))
     }
@@ -149,6 +163,11 @@ export class IsolatedNetwork implements Network {
     // A client that waits for the greeting of its server sends nothing, so the address counts as refused until then.
     if (usual === undefined && !refused.has(key)) refused.set(key, { host, port })
     if (usual === undefined && OTHER_PROTOCOLS.has(port)) return reset(socket)
+    if (this.isSetup) {
+      const greet = (): void => void (socket.destroyed || serve(socket.removeAllListeners('data'), 'mysql'))
+      const timer = setTimeout(greet, SILENCE_MS[context.definition.mysql ? 'withMysql' : 'otherwise']).unref()
+      socket.once('data', () => clearTimeout(timer))
+    }
     context.authority.unwrap(socket, host, plain =>
       detectProtocol(plain, detected => {
         const protocol = detected === 'unknown' ? usual : detected

@@ -1,11 +1,19 @@
 /** How the connections of real processes reach a trial: from a network namespace, or through this machine's ports. */
+import { mkdirSync } from 'node:fs'
 import type { Socket } from 'node:net'
+import { join } from 'node:path'
 import type { RefusedConnection, RefusedUser } from '../../../../sweep/sweep.ts'
 import type { PortProtocol, ServiceDefinition } from '../../../definition/definition.ts'
 import type { Program } from '../../../definition/programs.ts'
+import { REGISTRY_URL } from '../../../registry/addresses.ts'
 import type { Address } from '../../runtime.ts'
 import type { Authority } from '../certificates.ts'
+import { DATABASE_NAMES, type DatabaseName } from '../databases.ts'
+import { HTTP_ORIGIN, type InstanceAddresses } from '../launch.ts'
 import type { Destination, RealProcess } from '../real-process.ts'
+
+/** What a network needs of a process. */
+export type Client = Pick<RealProcess, 'accept' | 'groups' | 'isRunning'>
 
 /** What a network needs of the trial. */
 export interface NetworkContext {
@@ -13,7 +21,7 @@ export interface NetworkContext {
   readonly programs: readonly Program[]
   readonly authority: Authority
   /** The latest process of a simulated machine. */
-  processOn(host: string): RealProcess | undefined
+  processOn(host: string): Client | undefined
   /** The server of the trial that stands in for one at this address. */
   destinationOf(protocol: PortProtocol, address: Address): Destination
   /** @returns undefined if no program of the trial has this host name */
@@ -54,7 +62,36 @@ export const splitPorts = (block: readonly number[]): Pick<InstanceNetwork, 'por
   nowhere: block.at(-2)!,
 })
 
-export function deliver(process: RealProcess | undefined, socket: Socket, destination: Destination): void {
+/** Gives an instance its ports and its folder. @param folder that of all instances */
+export async function addInstance(
+  all: Network,
+  { program, host, origins }: { readonly program: Program; readonly host: string; readonly origins: readonly string[] },
+  { brokers, authority, folder }: { readonly brokers: readonly string[]; authority: Authority; folder: string },
+): Promise<{ readonly network: InstanceNetwork; readonly addresses: InstanceAddresses }> {
+  const network = await all.addInstance(program, host, [
+    ...brokers.map(peer => ({ protocol: 'kafka', peer }) as const),
+    ...DATABASE_NAMES.map(name => ({ protocol: name, peer: name })),
+    ...[HTTP_ORIGIN, ...origins, REGISTRY_URL].map(origin => ({ origin })),
+  ])
+  const numbers = [...network.ports]
+  const take = (count: number): number[] => numbers.splice(0, count)
+  const addresses: InstanceAddresses = {
+    authority,
+    instance: program.hosts.indexOf(host) + 1,
+    disk: join(folder, host),
+    brokers: take(brokers.length),
+    databases: Object.fromEntries(DATABASE_NAMES.map(name => [name, take(1)[0]])) as Record<DatabaseName, number>,
+    http: take(1)[0]!,
+    origins: take(origins.length),
+    own: network.own,
+    nowhere: network.nowhere,
+    registry: take(1)[0]!,
+  }
+  mkdirSync(addresses.disk)
+  return { network, addresses }
+}
+
+export function deliver(process: Client | undefined, socket: Socket, destination: Destination): void {
   if (process === undefined) socket.destroy()
   else process.accept(socket, destination)
 }

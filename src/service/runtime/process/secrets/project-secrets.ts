@@ -4,6 +4,7 @@ import { credentialsIn, secretsIn, type SettingValue } from '../../../../secrets
 import { addSecret } from '../../../../secrets/secrets.ts'
 import { SCRAM_PASSWORD } from '../../../../kafka/wire/sasl/authentication.ts'
 import type { ServiceDefinition } from '../../../definition/definition.ts'
+import { variablesOfProgram } from '../../../env-files.ts'
 import { secretsOfSamples } from '../../../feeds/samples/sample-secrets.ts'
 import { repositoryOf } from '../../../project-files.ts'
 import { settingsInFolder, settingsOf } from './file-settings.ts'
@@ -46,6 +47,7 @@ export function findSecrets(
     ...found.flatMap(({ written }) => written),
     ...programs.flatMap(({ env = {} }) => settingsOf(Object.entries(env), false)),
     ...found.flatMap(({ resolved }) => resolved),
+    ...programs.flatMap(program => settingsOf(Object.entries(variablesOfProgram(program, folder)), true)),
   ]
   const ofSamples = [...definition.feeds, ...(definition.requests ?? [])].flatMap(secretsOfSamples)
   const secrets = settings.flatMap(setting => secretsIn(setting).map((value): Pair => [setting.name, value]))

@@ -1,0 +1,110 @@
+/**
+ * Prepares the databases of a service that has `setup`. The commands run once, and what they have sent is recorded.
+ * Other threads, and later definitions with the same commands, apply that recording.
+ */
+import { createHash, randomUUID } from 'node:crypto'
+import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
+import type { RecordedEvents } from '../../../workloads/contract.ts'
+import { EPOCH_MS, type Millis } from '../../base/time.ts'
+import type { MigratedStore } from '../databases/migration-program.ts'
+import { POSTGRES_HOST, type PostgresHost } from '../databases/postgres-host.ts'
+import { SetupSession, type TimedInput } from '../databases/setup-session.ts'
+import type { StoreHost } from '../databases/store-host.ts'
+import type { ServiceDefinition } from '../definition/definition.ts'
+import { variablesOfProgram } from '../env-files.ts'
+import { inProcessNode } from '../runtime/node/in-process-node.ts'
+
+interface Recording {
+  readonly id: string
+  /** The time that the commands saw in the databases. */
+  readonly nowMs: Millis
+  /** By the host of the database. */
+  readonly inputs: ReadonlyMap<string, readonly TimedInput[]>
+}
+
+type Databases = readonly (PostgresHost | StoreHost)[]
+
+export class Setup {
+  private readonly definition: ServiceDefinition
+  private readonly folder: string
+  private readonly databases: Databases
+  /** Of the environment data, which new threads inherit and which a second instance of this package sees, too. */
+  private readonly key: string
+  /** The variable serves the commands that have no flag for it. */
+  private allowsRealServers = /^(?:true|1)$/.test(process.env['TRIAL_ALLOW_REAL_SERVERS'] ?? '')
+
+  /** @returns undefined for a definition without `setup` */
+  static of(definition: ServiceDefinition, folder: string, databases: Databases): Setup | undefined {
+    const programs = [definition, ...Object.values(definition.services ?? {})]
+    if (programs.every(({ setup = [] }) => setup.length === 0)) return undefined
+    const causes = [
+      folder,
+      definition.command === undefined,
+      databases.map(({ name }) => [name, definition[name]]),
+      programs.map(one => [one.setup, one.cwd, one.env, one.ports, one.database, variablesOfProgram(one, folder)]),
+    ]
+    return new Setup(definition, folder, databases, createHash('sha256').update(JSON.stringify(causes)).digest('hex'))
+  }
+
+  private constructor(definition: ServiceDefinition, folder: string, databases: Databases, hash: string) {
+    this.definition = definition
+    this.folder = folder
+    this.databases = databases
+    this.key = `kafka-trial:setup:${hash}`
+  }
+
+  /** The time that the databases had when the commands ran. Undefined: they have not run in this process. */
+  get ranAtMs(): Millis | undefined {
+    return this.recording?.nowMs
+  }
+
+  private get recording(): Recording | undefined {
+    return getEnvironmentData(this.key) as Recording | undefined
+  }
+
+  allow(allowsRealServers: boolean): void {
+    this.allowsRealServers = allowsRealServers
+  }
+
+  /** As `Workload#prepare`. @throws TrialError('config') */
+  async prepare(nowMs = EPOCH_MS, recorded?: RecordedEvents): Promise<void> {
+    const { databases, recording } = this
+    // The recording of a run holds the responses of a real PostgreSQL.
+    if (databases.every(({ name }) => name === POSTGRES_HOST && (recorded?.(name).length ?? 0) > 0))
+      return databases[0]!.prepare(inProcessNode, nowMs, recorded)
+    // A replay must see the times that its run saw.
+    const fits = recording !== undefined && (recorded === undefined || recording.nowMs === nowMs)
+    if (fits && (await this.apply(recording, recorded))) return
+    const made = await this.record(nowMs)
+    setEnvironmentData(this.key, made)
+    if (recorded !== undefined) await this.apply(made, recorded)
+  }
+
+  /** @returns false if a real PostgreSQL lacks the result: it would generate other keys than the commands have seen */
+  private async apply({ id, nowMs, inputs }: Recording, recorded: RecordedEvents | undefined): Promise<boolean> {
+    let isApplied = true
+    const run = async (store: MigratedStore): Promise<void> => {
+      if (store.isReal === true) isApplied = false
+      else SetupSession.apply(store, nowMs, inputs.get(store.host)!)
+    }
+    for (const one of this.databases) if (isApplied) await one.prepare(inProcessNode, nowMs, recorded, { key: id, run })
+    if (!isApplied) setEnvironmentData(this.key, undefined)
+    return isApplied
+  }
+
+  private async record(nowMs: Millis): Promise<Recording> {
+    const { runSetup } = await import('../runtime/process/run-setup.ts')
+    const [id, sessions] = [randomUUID(), new Map<string, SetupSession>()]
+    // A command may use all databases, so each waits after its migrations until the others have had theirs.
+    const prepare = async ([first, ...others]: Databases): Promise<void> => {
+      if (first === undefined) return runSetup(this.definition, this.folder, sessions, this.allowsRealServers)
+      const run = (store: MigratedStore): Promise<void> => {
+        sessions.set(store.host, new SetupSession(store, nowMs))
+        return prepare(others)
+      }
+      await first.prepare(inProcessNode, nowMs, undefined, { key: id, run })
+    }
+    await prepare(this.databases)
+    return { id, nowMs, inputs: new Map([...sessions].map(([host, { inputs }]) => [host, inputs])) }
+  }
+}
