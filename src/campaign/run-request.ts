@@ -21,9 +21,10 @@ import { WHOLE } from './core/shards.ts'
 import { trialsOfShard } from '../subjects/simulation/search/blocks.ts'
 import { supports } from '../config/service-runtimes.ts'
 import type { Workload } from '../../workloads/contract.ts'
+import type { CommandRun } from '../subjects/process/campaign/run-command.ts'
 
 /** How the caller runs the trials: where, and until which signal. */
-interface Execution extends Partial<SimulatedOptions> {
+interface Execution extends Partial<SimulatedOptions>, Pick<CommandRun, 'onFailedBaseline'> {
   /** True: a failure gets no report after the signal, because a report runs the user's code several more times. */
   readonly stopsAtOnce?: boolean
 }
@@ -92,7 +93,7 @@ async function processSubjects(
   request: CampaignRequest,
   record: CampaignRecord,
   output: CampaignOutput,
-  { signal, ownWorkloads }: Execution,
+  { signal, ownWorkloads, onFailedBaseline }: Execution,
   sharesTime: boolean,
 ): Promise<Subject[]> {
   const { workloads, baseSeed: seed, commands, failOnClusterBug } = request
@@ -103,7 +104,7 @@ async function processSubjects(
   // Another thread would run the config file's workload of that name, and not the object that the caller has given.
   const jobs = ownWorkloads !== undefined ? 1 : request.hasDefaultJobs === true ? undefined : request.jobs
   const onFailure = record.tellEarly.bind(record)
-  const own = { jobs, seed, signal, metadata, conditions, sharesTime, onFailure }
+  const own = { jobs, seed, signal, metadata, conditions, sharesTime, onFailure, onFailedBaseline }
   const run = { ...request, ...commands, ...own, failsOnClusterBug: failOnClusterBug }
   // In released JSON, a sweep is a trial with a negative index.
   return workloads.map((one, at) => processSubject(one, run, output, sweep => record.add({ ...sweep, index: -1 - at })))
@@ -112,7 +113,7 @@ async function processSubjects(
 function simulatedSubject(
   request: CampaignRequest,
   record: CampaignRecord,
-  { stopsAtOnce = false, ...more }: Execution,
+  { stopsAtOnce = false, onFailedBaseline: _, ...more }: Execution,
 ): Subject {
   const { workloads, stored } = request
   const reports = {

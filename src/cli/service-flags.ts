@@ -99,7 +99,7 @@ function optionsOf(flags: ServiceFlags, command: readonly string[]): ServiceOpti
 const listed = (values: readonly string[] = []): string[] =>
   values.flatMap(one => one.split(',')).filter(one => one !== '')
 
-function pairsOf(flag: string, pairs: readonly string[] = []): Record<string, string> {
+export function pairsOf(flag: string, pairs: readonly string[] = []): Record<string, string> {
   return Object.fromEntries(
     pairs.map(pair => {
       const at = pair.indexOf('=')

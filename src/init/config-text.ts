@@ -56,7 +56,9 @@ function writerOf({ written }: DraftProgram, root: string, here: string) {
 
 /** The fields that say how a program starts. @param between stands after its command */
 function startFields(program: DraftProgram, path: (file: string) => string, between: readonly string[] = []) {
-  const { entry, preload, cwd, ports, database, written } = program
+  const { entry, preload, cwd, ports, database, written, envFile = [], setup = [] } = program
+  const commandText = (one: string | readonly string[]): string =>
+    typeof one === 'string' ? quoted(written.text(one)) : listed(written.words(one))
   const [command, args] = [program.command && written.words(program.command), written.words(program.args)]
   const env = Object.fromEntries(Object.entries(program.env).map(([key, value]) => [key, written.setting(key, value)]))
   return [
@@ -65,7 +67,9 @@ function startFields(program: DraftProgram, path: (file: string) => string, betw
     ...field('args', args.map(quoted), '[]'),
     ...field('preload', preload.map(quoted), '[]'),
     ...(path(cwd) === "'./'" || path(cwd) === "'.'" ? [] : [`cwd: ${path(cwd)}`]),
+    ...field('envFile', envFile.map(path), '[]'),
     ...field('env', pairs(env), '{}'),
+    ...field('setup', setup.map(commandText), '[]'),
     ...field('ports', pairs(ports), '{}'),
     ...(database === undefined ? [] : [databaseField(program, path)]),
   ]

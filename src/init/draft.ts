@@ -1,14 +1,14 @@
 /** A config file that is not written yet, what a try of it has shown, and the learners that improve it. */
 import type { SinkRole } from '../../checkers/sinks.ts'
 import type { ReadonlyOutside } from '../../workloads/outside.ts'
-import type { MigrationCommand, PortProtocol } from '../service/definition/definition.ts'
+import type { MigrationCommand, PortProtocol, ServiceDefinition } from '../service/definition/definition.ts'
 import type { CommandSurvey } from '../subjects/process/command-survey.ts'
-import type { OutsideCall } from '../service/runtime/runtime.ts'
 import type { StoreName } from '../service/definition/stores.ts'
 import type { Trace } from '../service/traces.ts'
-import type { FailedStatement, WatchedConnection } from '../service/watch.ts'
+import type { ServiceWatch } from '../service/watch.ts'
 import type { RecordKind, RecordPlan } from './records/record-plan.ts'
 import type { WrittenValues } from './written-values.ts'
+import type { History } from '../history/operation.ts'
 
 /** Paths are relative to the project. */
 export interface Draft {
@@ -23,6 +23,9 @@ export interface Draft {
   readonly env: Readonly<Record<string, string>>
   /** Unusual ports to which the service connects, and what it expects there. */
   readonly ports: Readonly<Record<number, PortProtocol>>
+  readonly envFile?: readonly string[]
+  /** Each is a line for a shell, or the words of a command. */
+  readonly setup?: readonly (string | readonly string[])[]
   /** The port of its `requests`, if the program does not take it from a variable. */
   readonly requestPort?: number
   /** That of this program alone. */
@@ -53,7 +56,7 @@ export interface Draft {
 /** A further program of a draft. Its name is also its host name. */
 export interface DraftProgram extends Pick<
   Draft,
-  'name' | 'entry' | 'command' | 'args' | 'preload' | 'cwd' | 'env' | 'ports' | 'database'
+  'name' | 'entry' | 'command' | 'args' | 'preload' | 'cwd' | 'env' | 'ports' | 'database' | 'envFile' | 'setup'
 > {
   /** Its further fields, such as `instances`. */
   readonly fields: Code
@@ -108,22 +111,13 @@ export interface ObservedRecord {
 }
 
 /** What one short run without faults has shown. Nothing in it is masked: output must pass `masked`. */
-export interface Observed {
-  /** Why the draft did not run at all, such as a migration that failed. */
-  readonly refusal: { readonly message: string; readonly hint: string | undefined } | undefined
-  /** What the service printed, in order, with the stacks of uncaught errors. */
-  readonly log: readonly string[]
-  /** Why its process ended by itself, each time: `exit code 1, TypeError: ...`. */
-  readonly ends: readonly string[]
-  readonly failedStatements: readonly FailedStatement[]
-  readonly connections: readonly WatchedConnection[]
-  /** To hosts outside, also those that only read. */
-  readonly calls: readonly OutsideCall[]
-  /** All that Redis holds at the end, and the places that statements have used as locks or marks. */
-  readonly keys: readonly Trace[]
-  readonly claims: ReadonlySet<string>
-  /** Environment variables that it asked for, the latest last; false: it was not set. */
-  readonly variables: ReadonlyMap<string, boolean>
+export interface Observed extends ServiceWatch {
+  /** Undefined: the definition itself was refused. `folder` is where its paths begin. */
+  readonly service?: { readonly definition: ServiceDefinition; readonly folder: string } | undefined
+  /** Why the service was not started, such as a migration that failed. `output` is that of a `setup` command. */
+  readonly refusal:
+    | { readonly message: string; readonly hint: string | undefined; readonly output?: readonly string[] | undefined }
+    | undefined
   readonly topics: {
     readonly reads: ReadonlySet<string>
     readonly writes: ReadonlySet<string>
@@ -144,8 +138,9 @@ export interface Observed {
   readonly process?: CommandSurvey
   /** The sinks that it has changed since its first input, with or without ids. */
   readonly written: readonly string[]
-  /** All tables of its PostgreSQL, as sinks. */
+  /** All tables of its PostgreSQL or MySQL, as sinks. */
   readonly tables: readonly string[]
+  readonly history: History
   /** Of the run: it has the given entries, and the database until the next try. */
   readonly outside: ReadonlyOutside
 }

@@ -1,7 +1,6 @@
 /** Gives the learner what it needs for a simulated service: a first draft from its source, and the probe. */
-import { CLEAN_EXIT } from '../base/exit-reason.ts'
 import { sinkName } from '../base/sink-name.ts'
-import type { Draft, Learner, Observed } from './draft.ts'
+import type { Draft, Learner } from './draft.ts'
 import { sqliteFileOf, usesPostgres, usesSqlite } from './find-database.ts'
 import { findMigrations } from './find-migrations.ts'
 import { storesIn } from './find-stores.ts'
@@ -10,13 +9,13 @@ import { learn, type Learned, type Learning, surmise } from './learn.ts'
 import { connectionsLearner } from './learners/connections-learner.ts'
 import { guessesLearner } from './learners/guesses-learner.ts'
 import { resultKeysLearner, storesLearner, storesNamedIn, withStores } from './learners/stores-learner.ts'
-import { migrated, TablesLearner } from './learners/tables-learner.ts'
+import { lacksTables, migrated, TablesLearner } from './learners/tables-learner.ts'
 import { subscribedTopics, TopicsLearner } from './learners/topics-learner.ts'
 import { VariablesLearner } from './learners/variables-learner.ts'
 import { absentSystems, type Obstacle, obstacleOf } from './obstacles.ts'
 import { isReading } from './progress.ts'
 import { withSinks } from './propose-sinks.ts'
-import { recordsLearner } from './records/records-learner.ts'
+import { RecordsLearner } from './records/records-learner.ts'
 import { subjectsLearner } from './records/schemas.ts'
 import { learnRequests } from './requests/learn-requests.ts'
 import { type FoundService, ownFiles } from './survey.ts'
@@ -88,6 +87,7 @@ export function surmiseService(service: FoundService, given: GivenInput = NO_INP
     observed: undefined,
     obstacle: undefined,
     hasSideEffects: false,
+    failedSamples: [],
     lacksTables: false,
     assumes: [...variables.tell(draft).assumes, ...assumes],
     lacks,
@@ -101,39 +101,36 @@ export async function learnService(
   others: readonly Learner[] = [],
 ): Promise<LearnedService> {
   const { draft: first, tables, variables } = begin(service, true)
-  const records = recordsLearner({ project: service.sources.project, files: service.files })
+  const records = new RecordsLearner({ project: service.sources.project, files: service.files }, learning.given.records)
   const whileReading: Learner = {
     propose: (draft, observed, run) => (isReading(observed) ? records.propose(draft, observed, run) : undefined),
   }
   const topics = new TopicsLearner(service)
   const subjects = subjectsLearner(service.sources.project)
   const starting = [...others, connectionsLearner, storesLearner(service), variables, tables, subjects, topics]
-  const later = [whileReading, resultKeysLearner, guessesLearner(service, variables)]
-  const common = await learn(first, { starting, later }, learning)
-  const { draft, observed } = common
-  const hasSideEffects = common.hasSideEffects || records.withoutIds(draft, observed).length > 0
-  const lacksTables = tables.tell(draft, observed).lacks !== undefined
+  const later = [whileReading, resultKeysLearner, guessesLearner(service)]
+  const common = await learn(first, { starting, later, withoutIds: records.withoutIds.bind(records) }, learning)
+  const { draft, observed, hasSideEffects } = common
+  const isLacking = lacksTables(draft, observed)
   // Without its tables no record can work, so the tables are all that the user must write.
-  const knowsRecords = isReading(observed) && (hasSideEffects || !lacksTables)
-  const told = [...others, variables, tables, topics, ...(knowsRecords ? [records] : []), resultKeysLearner]
+  const knowsRecords = isReading(observed) && (hasSideEffects || !isLacking)
+  const told = [...others, variables, topics, ...(knowsRecords ? [records] : []), resultKeysLearner]
     .map((one: Learner) => one.tell?.(draft, observed) ?? {})
     .concat(common)
   const absent = absentSystems(observed).map(
     name =>
       `absent    ${name}: a trial has none, and the service went on without it. What it would do there is not checked`,
   )
-  const lacks = told.flatMap(one => one.lacks ?? [])
   const learned: LearnedService = {
     ...common,
     service,
     obstacle: hasSideEffects ? undefined : obstacleOf(service, observed),
-    hasSideEffects,
-    lacksTables,
+    lacksTables: isLacking,
     assumes: [...told.flatMap(one => one.assumes ?? []), ...absent],
-    lacks: hasSideEffects ? lacks : [...whyNot(draft, observed), ...lacks, ...responsesToWrite(draft, observed)],
+    lacks: told.flatMap(one => one.lacks ?? []),
   }
   const ofRequests = { learners: [connectionsLearner, variables, tables], run: learning.run, tries: learning.tries }
-  const isSearched = learning.given.routes.length === 0
+  const isSearched = learning.given.routes.length + learning.given.records.length === 0
   return { ...learned, withRequests: async () => (isSearched ? learnRequests(learned, ofRequests) : learned) }
 }
 
@@ -151,26 +148,4 @@ export function finalDraft({ service, draft, observed, hasSideEffects }: Learned
     reads,
     known: [...written, ...tables, ...[...(topics?.lookedUp ?? [])].map(topic => sinkName('topic', topic))],
   })
-}
-
-function whyNot({ feeds }: Draft, observed: Observed): readonly string[] {
-  const { refusal, ends } = observed
-  if (refusal !== undefined)
-    return [`It could not be started: ${refusal.message}`, ...(refusal.hint ? [`hint: ${refusal.hint}`] : [])]
-  if (isReading(observed)) return ['It reads its records, but leaves no row, record or call that carries their ids.']
-  const end = ends[0]?.split('\n')[0]
-  if (end !== undefined && end !== CLEAN_EXIT) return [`It ended with ${end}`]
-  return feeds.length > 0
-    ? ['It fetched no record.']
-    : ['It subscribed to no topic, and a trial fills those that a service reads. Write:', FEED]
-}
-
-/** A handler may need a field of a response, and hosts outside respond with `{}`. */
-function responsesToWrite({ fields }: Draft, { calls }: Observed): readonly string[] {
-  const hosts = [...new Set(calls.map(({ url }) => new URL(url).host))].filter(
-    host => !fields['responses']?.includes(host),
-  )
-  if (hosts.length === 0) return []
-  const responses = hosts.map(host => `'${host}': { FIELD: 'VALUE' }`).join(', ')
-  return [`It called ${hosts.join(', ')} and got \`{}\`. If it needs more, write:`, `  responses: { ${responses} },`]
 }

@@ -1,6 +1,6 @@
 /** The learner of `trial init`, for both runtimes: tries a draft, and takes the first proposal to improve it. */
 import type { Draft, Learner, Observed, Proposal, Run } from './draft.ts'
-import type { GivenInput } from './given/given-input.ts'
+import type { GivenInput, GivenRecords } from './given/given-input.ts'
 import { CandidatesLearner, type RecordGuesses } from './learners/candidates-learner.ts'
 import { ChecksLearner } from './learners/checks-learner.ts'
 import { ownGuessesLearner } from './learners/own-guesses-learner.ts'
@@ -10,6 +10,8 @@ import { missingNames } from './learners/tables-learner.ts'
 import { VarietyLearner } from './learners/variety-learner.ts'
 import { failureOf, hasNoServer, isReading, progressOf, whyFailed, workingTopics } from './progress.ts'
 import { type Hints, NO_HINTS } from './records/hints.ts'
+import { GivenLearner } from './learners/given-learner.ts'
+import { stageNumber } from './stages.ts'
 
 /** A try of a real process takes real time. */
 const MAX_TRIES = { entry: 40, command: 14 }
@@ -35,6 +37,8 @@ export interface RuntimeLearners {
   readonly hints?: Hints
   /** They come when no candidate for the records is left. */
   readonly later?: readonly Learner[]
+  /** The fed topics whose records have side effects, but without their ids. */
+  withoutIds?(draft: Draft, observed: Observed): readonly string[]
 }
 
 export interface Learned {
@@ -43,6 +47,8 @@ export interface Learned {
   readonly observed: Observed | undefined
   /** Records of some topic, or requests, have side effects. */
   readonly hasSideEffects: boolean
+  /** The files of the user's samples that had no side effect. */
+  readonly failedSamples: readonly string[]
   readonly assumes: readonly string[]
   /** What the user must write or correct. */
   readonly lacks: readonly string[]
@@ -67,17 +73,18 @@ const prepared = (draft: Draft, learners: readonly Learner[]): Draft =>
 /** A first draft with the likeliest records and requests, without a try. */
 export function surmise(first: Draft, given: GivenInput, guesses?: RecordGuesses): Learned {
   const [routes, candidates] = [new RoutesLearner(given.routes), new CandidatesLearner(given.records, guesses)]
-  const draft = prepared(withGivenTopics(first, given, false), [routes, candidates])
-  const assumes = [...routes.tell().assumes, ...candidates.tell(draft, undefined).assumes]
-  return { draft, observed: undefined, hasSideEffects: false, assumes, lacks: [] }
+  const draft = prepared(withGivenTopics(first, given, false), [routes, candidates, new GivenLearner(given)])
+  const assumes = [...routes.tell().assumes, ...candidates.tell(draft).assumes]
+  return { draft, observed: undefined, hasSideEffects: false, failedSamples: [], assumes, lacks: [] }
 }
 
 /** `first` may have several `programs`. A try is judged by the side effects of all of them. */
 export async function learn(first: Draft, own: RuntimeLearners, learning: Learning) {
   const { given, tries, fails, keeps } = learning
-  const [checks, variety] = [new ChecksLearner(), new VarietyLearner()]
+  const [checks, variety] = [new ChecksLearner(given.records), new VarietyLearner()]
   const candidates = new CandidatesLearner(given.records, own.guesses)
-  const common = [new RoutesLearner(given.routes), new SeedsLearner(own.hints ?? NO_HINTS), candidates]
+  const [ofUser, routes] = [new GivenLearner(given), new RoutesLearner(given.routes)]
+  const common = [routes, new SeedsLearner(own.hints ?? NO_HINTS), candidates]
   const closing = [ownGuessesLearner(), checks, variety]
   const learners: readonly Learner[] = [...own.starting, ...common, ...(own.later ?? []), ...closing]
   let left = MAX_TRIES[first.command === undefined ? 'entry' : 'command']
@@ -92,12 +99,13 @@ export async function learn(first: Draft, own: RuntimeLearners, learning: Learni
   let latest!: { readonly draft: Draft; readonly observed: Observed }
   let plain: typeof latest | undefined
   while (next !== undefined) {
-    const draft = prepared(next.draft, learners)
+    const draft = prepared(next.draft, [...learners, ofUser])
     if (latest === undefined) keeps?.(draft)
     const observed = await run(draft, { because: next.because })
     const isKept = next.isKept ?? (next.isGuess === true ? isFurther : undefined)
     const why = whyFailed(draft, observed)
-    if (isKept?.(observed, latest.observed) === false) fails?.(`undone: ${why ?? 'it did not help'}`)
+    const isLater = latest !== undefined && stageNumber(observed) > stageNumber(latest.observed)
+    if (!isLater && isKept?.(observed, latest.observed) === false) fails?.(`undone: ${why ?? 'it did not help'}`)
     else {
       latest = { draft, observed }
       if (why !== undefined) fails?.(why)
@@ -105,7 +113,7 @@ export async function learn(first: Draft, own: RuntimeLearners, learning: Learni
     }
     next = undefined
     const asked = hasNoServer(latest.draft, latest.observed) ? own.starting : learners
-    for (const learner of left > 0 ? asked : []) {
+    for (const learner of left > 0 ? [ofUser, ...asked] : []) {
       next ??= await learner.propose(latest.draft, latest.observed, run)
       if (next !== undefined && learner === variety) plain ??= latest
       if (next !== undefined) break
@@ -114,11 +122,23 @@ export async function learn(first: Draft, own: RuntimeLearners, learning: Learni
   const { observed } = latest
   const draft = checks.finished(latest.draft, observed)
   const told = [...common, ...closing].map((one: Learner) => one.tell?.(draft, observed) ?? {})
-  const routes = workingTopics(observed).filter(source => !draft.feeds.some(({ topic }) => topic === source))
+  const others = workingTopics(observed).filter(source => !draft.feeds.some(({ topic }) => topic === source))
+  const working = [...checks.working(latest.draft, observed), ...(own.withoutIds?.(draft, observed) ?? [])]
+  const isUsed = ({ topic, plans }: GivenRecords): boolean =>
+    draft.feeds.some(
+      feed =>
+        working.includes(feed.topic) && (topic ?? feed.topic) === feed.topic && feed.records?.from === plans[0]!.from,
+    )
+  const files = routes.workingFiles(observed)
+  const failed = [
+    ...given.records.filter(one => !isUsed(one)),
+    ...given.routes.filter(one => !files.includes(one.plans[0]!.from)),
+  ]
   return {
     draft,
     observed: { ...observed, written: [...observed.written, ...checks.lateSinks] },
-    hasSideEffects: checks.working(latest.draft, observed).length + routes.length > 0,
+    hasSideEffects: working.length + others.length > 0,
+    failedSamples: [...new Set(failed.map(({ plans }) => plans[0]!.from))],
     assumes: told.flatMap(one => one.assumes ?? []),
     lacks: told.flatMap(one => one.lacks ?? []),
     plain: plain && plain !== latest ? checks.finished(plain.draft, plain.observed) : undefined,

@@ -58,11 +58,7 @@ export function whyFailed(draft: Draft, observed: Observed): string | undefined 
           ? `it did not read ${named(unread)}`
           : `records of ${named(failing)} had no side effect with their ids`
   const lines = process === undefined ? observed.log : process.output
-  const printed =
-    exceptionIn(lines) ??
-    wordsOf({ ...observed, log: lines, ends: [] })
-      .split('\n')
-      .findLast(isErrorLine)
+  const printed = exceptionIn(lines) ?? wordsOf({ refusal, log: lines, ends: [] }).split('\n').findLast(isErrorLine)
   const error = ends[0]?.split('\n')[0] ?? failedStatements[0]?.fields.get('M') ?? printed
   return cut(error === undefined ? what : `${what}: ${error.trim()}`)
 }
@@ -82,12 +78,6 @@ export const hasCrashed = ({ outside }: Observed): boolean => SERVICE_ACTIVITY.i
 /** The real process that should get the requests has never listened. Other records and topics cannot change that. */
 export const hasNoServer = ({ fields }: Draft, { process, outside }: Observed): boolean =>
   process?.run !== undefined && 'requests' in fields && LOAD_BALANCER.in(outside).ports.size === 0
-
-/** The fields of the config that give the service its input. */
-export const inputFieldsOf = ({ feeds, fields }: Pick<Draft, 'feeds' | 'fields'>): readonly string[] => [
-  ...(feeds.length > 0 ? ['feeds'] : []),
-  ...('requests' in fields ? ['requests'] : []),
-]
 
 /** Masked before it is cut. */
 const cut = (line: string): string => masked(line).slice(0, MAX_LINE)
@@ -121,8 +111,16 @@ export const works = (draft: Draft, observed: Observed): boolean =>
   draft.feeds.every(({ topic, fields }) => 'checked' in fields || workingTopics(observed).includes(topic))
 
 /** All that the service and the harness have said, without the calls of stacks. */
-export function wordsOf({ refusal, log, ends }: Observed): string {
-  const all = [...log, ...ends, ...(refusal === undefined ? [] : [refusal.message, refusal.hint ?? ''])]
+export function wordsOf({
+  refusal,
+  log,
+  ends,
+}: Pick<Observed, 'refusal' | 'ends'> & { readonly log: readonly string[] }): string {
+  const all = [
+    ...log,
+    ...ends,
+    ...(refusal === undefined ? [] : [refusal.message, refusal.hint ?? '', ...(refusal.output ?? [])]),
+  ]
   return stripVTControlCharacters([...new Set(all)].join('\n'))
     .replaceAll('\\n', '\n')
     .replace(/^\s+at .*\n?/gm, '')

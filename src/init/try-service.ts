@@ -2,10 +2,9 @@
 import type { Finding, PlaceCounts } from '../../checkers/contract.ts'
 import { generatePlan } from '../plan/generate-plan.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../plan/generate-options.ts'
-import { evaluateConfig } from '../trial/input/load-config.ts'
+import type { Workload } from '../../workloads/contract.ts'
 import { placeCountsOf } from '../trial/users/place-counts.ts'
 import { runTrial } from '../trial/run-plan.ts'
-import { ServiceLog } from '../trial/service-log.ts'
 import type { TrialResult } from '../trial/trial-result.ts'
 
 export interface TriedService {
@@ -18,21 +17,13 @@ export interface TriedService {
   /** Why the trial could not be judged. */
   readonly reason: string | undefined
   readonly isReferenceStuck: boolean
-  /** What the service printed last. */
-  readonly log: readonly string[]
 }
 
 const SEED = 'init'
 
-/** @param file where the config will be. @throws TrialError if it cannot be loaded */
-export async function tryService(config: string, file: string): Promise<TriedService> {
-  const [workload] = (await evaluateConfig(config, file)).workloads!
-  const options = { ...DEFAULT_GENERATE_OPTIONS, workload: workload!.name, families: [] }
-  const log = new ServiceLog()
-  const result = await runTrial(generatePlan(SEED, options, workload!), workload!, {
-    coverage: false,
-    observers: [log],
-  })
+export async function tryService(workload: Workload): Promise<TriedService> {
+  const options = { ...DEFAULT_GENERATE_OPTIONS, workload: workload.name, families: [] }
+  const result = await runTrial(generatePlan(SEED, options, workload), workload, { coverage: false })
   const bad = result.findings.filter(({ status }) => status === 'bad')
   // Work that is done twice matters less than work that is not done.
   const finding = bad.find(({ anomaly }) => anomaly !== 'handled-twice') ?? bad[0] ?? result.findings[0]
@@ -43,6 +34,5 @@ export async function tryService(config: string, file: string): Promise<TriedSer
     finding,
     reason: result.results.find(({ reason }) => reason !== undefined)?.reason,
     isReferenceStuck: result.results.some(({ isReferenceStuck }) => isReferenceStuck),
-    log: log.lastLines,
   }
 }

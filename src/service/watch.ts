@@ -1,4 +1,4 @@
-/** What `trial init` watches while it tries a service. Plain data: a config file may have loaded this package anew. */
+/** What is watched while a service is tried without faults. Plain data: a config may have loaded this package anew. */
 import { optionalKey } from '../../workloads/outside.ts'
 import type { EndedStatement } from './probe.ts'
 import type { OutsideCall } from './runtime/runtime.ts'
@@ -22,7 +22,18 @@ export interface WatchedConnection {
   greeting: Uint8Array | undefined
 }
 
+export interface WatchedProcess {
+  readonly host: string
+  readonly output: string[]
+  /** Why it ended by itself. */
+  end?: string
+}
+
 export interface ServiceWatch {
+  /** In the order of their starts. */
+  readonly processes: WatchedProcess[]
+  /** The tables that statements have read, in lower case. */
+  readonly readTables: Set<string>
   readonly log: string[]
   readonly ends: string[]
   readonly failedStatements: FailedStatement[]
@@ -39,6 +50,8 @@ export interface ServiceWatch {
 }
 
 export const newWatch = (): ServiceWatch => ({
+  processes: [],
+  readTables: new Set(),
   log: [],
   ends: [],
   failedStatements: [],

@@ -12,14 +12,13 @@ import type { Draft } from '../../src/init/draft.ts'
 import { NO_INPUT } from '../../src/init/given/given-input.ts'
 import { openProject } from '../../src/init/project.ts'
 import { feedOf } from '../../src/init/records/record-plan.ts'
-import { observedProcess } from '../../src/init/try-command.ts'
 import type { CommandSurvey } from '../../src/subjects/process/command-survey.ts'
 import { ROW_WRITES } from '../../src/service/row-writes.ts'
 import { noRequestedTopics } from '../../src/service/traffic/requested-topics.ts'
 import type { Outside } from '../../workloads/outside.ts'
 import { emptyFolder, removeFolders } from '../cli/run-cli.ts'
 import { DJANGO, FASTAPI, GO, PLAIN_JAVA, SCRIPT, SPRING } from './other-languages.ts'
-import type { Files } from './projects.ts'
+import { type Files, surveyed } from './projects.ts'
 
 afterEach(forgetSecrets)
 afterAll(removeFolders)
@@ -46,7 +45,7 @@ function learnerOf(files: Files, canIsolate = true, canSharePorts = true) {
       const records = surveys.flatMap(({ reads, places }, id) =>
         reads.includes(topic) ? { id, topic, sideEffects: places.map(place => ({ place, text: '' })) } : [],
       )
-      return { ...observedProcess(surveys.find(one => one.verdict !== 'valid') ?? surveys[0]!, draft), records }
+      return { ...surveyed(surveys.find(one => one.verdict !== 'valid') ?? surveys[0]!, draft), records }
     }
     const { draft, observed } = await learnCommand(start, { run, given: NO_INPUT })
     return { draft, survey: observed!.process, tries }

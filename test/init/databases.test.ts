@@ -132,12 +132,6 @@ describe('after a statement has failed', () => {
       .postgres
   }
 
-  it('the user is asked for the tables if an upsert finds no unique index', () => {
-    const service = serviceOf({ 'src/main.ts': main() })
-    const seen = observed({ failedStatements: [{ sql: '', fields: new Map([['C', '42P10']]) }] })
-    expect(new TablesLearner(service, []).tell(surmiseService(service).draft, seen).lacks?.[1]).toContain('migrations:')
-  })
-
   it('the next try has the files that name the missing table, or else the entities', async () => {
     const files = {
       'migrations/1.sql': TABLE,

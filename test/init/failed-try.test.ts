@@ -1,8 +1,8 @@
 /** What `trial init` quotes and advises after a failed try of a real process. */
 import { expect, it } from 'vitest'
 import type { Draft } from '../../src/init/draft.ts'
-import { inputFieldsOf, whyFailed } from '../../src/init/progress.ts'
-import { observedProcess } from '../../src/init/try-command.ts'
+import { whyFailed } from '../../src/init/progress.ts'
+import { surveyed } from './projects.ts'
 
 const DRAFT = { feeds: [{ topic: 'orders', fields: {} }], fields: {} } as unknown as Draft
 const EXCEPTION = 'sqlalchemy.exc.OperationalError: connection refused'
@@ -20,10 +20,5 @@ const CHAIN = [
 
 it.each([[CHAIN], [[...CHAIN.slice(-4), ...CHAIN]]])('quotes the exception of a Python traceback (%#)', output => {
   const nothing = { idle: [], reads: [], writes: [], places: [], instances: 2, anomaly: undefined, reason: undefined }
-  expect(whyFailed(DRAFT, observedProcess({ ...nothing, verdict: 'unknown', output }, DRAFT))).toContain(EXCEPTION)
-})
-
-it('names only the input fields that the config has', () => {
-  expect(inputFieldsOf(DRAFT)).toEqual(['feeds'])
-  expect(inputFieldsOf({ feeds: [], fields: { requests: '[]' } })).toEqual(['requests'])
+  expect(whyFailed(DRAFT, surveyed({ ...nothing, verdict: 'unknown', output }, DRAFT))).toContain(EXCEPTION)
 })

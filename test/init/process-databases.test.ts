@@ -11,14 +11,13 @@ import { type GivenInput, NO_INPUT } from '../../src/init/given/given-input.ts'
 import { projectOf } from '../../src/init/project.ts'
 import { findSystem } from '../../src/init/system/find-system.ts'
 import { SystemStart } from '../../src/init/system/system-start.ts'
-import { observedProcess } from '../../src/init/try-command.ts'
 import type { CommandSurvey } from '../../src/subjects/process/command-survey.ts'
 import { ROW_WRITES } from '../../src/service/row-writes.ts'
 import { SERVICE_ACTIVITY } from '../../src/service/service-activity.ts'
 import { noRequestedTopics } from '../../src/service/traffic/requested-topics.ts'
 import type { Outside } from '../../workloads/outside.ts'
 import { DJANGO, SCRIPT, SPRING } from './other-languages.ts'
-import type { Files } from './projects.ts'
+import { type Files, surveyed } from './projects.ts'
 
 const MACHINE = { canIsolate: true, canSharePorts: true, postgres: 'postgres' }
 const checkoutOf = (files: Files) => ({ project: projectOf(files), root: '/nowhere' })
@@ -45,7 +44,7 @@ function failing(errors: readonly Failure[], { reason = '', written = '', inputA
 }
 
 const learned = (start: CommandStart, surveyOf: (draft: Draft) => CommandSurvey, given: GivenInput = NO_INPUT) =>
-  learnCommand(start, { given, run: async draft => observedProcess(surveyOf(draft), draft) })
+  learnCommand(start, { given, run: async draft => surveyed(surveyOf(draft), draft) })
 
 const NO_SCHEMA = (name: string): Failure => ['3F000', `schema "${name}" does not exist`]
 const NO_TABLE = (name: string): Failure => ['42P01', `relation "public.${name}" does not exist`]
@@ -122,7 +121,7 @@ describe('the next source of tables', () => {
     const run = async (draft: Draft) => {
       const isRefused = !isOfMigrations || draft.postgres!.migrations.length > 0
       const refusal = isRefused ? { message: 'refused', hint: undefined } : undefined
-      return { ...observedProcess(isRefused ? failing([]) : VALID, draft), refusal }
+      return { ...surveyed(isRefused ? failing([]) : VALID, draft), refusal }
     }
     const { draft } = await learnCommand(start, { given: NO_INPUT, run })
     expect([draft.postgres!.migrations, start.tables!.migrations]).toEqual([migrations, migrations])
@@ -200,7 +199,7 @@ it.for<readonly [boolean, number | undefined]>([
 describe('the errors of a try', () => {
   const RACE: Failure = ['42P07', 'relation "versions" already exists']
   const seen = (survey: CommandSurvey) => {
-    const { failedStatements, process } = observedProcess(survey, startOf(SCRIPT).first())
+    const { failedStatements, process } = surveyed(survey, startOf(SCRIPT).first())
     return { codes: failedStatements.map(({ fields }) => fields.get('C')), lines: process!.output.length }
   }
 
@@ -222,7 +221,7 @@ it.each([
 ])("runs Django's migrations before %s", (typed, tool) => {
   const checkout = checkoutOf(DJANGO)
   const found = typedCommand(typed.split(' '), findCommands(checkout), checkout, '')
-  expect(new CommandStart(found, MACHINE).tables?.before?.join(' ')).toBe(`${tool} migrate --run-syncdb`)
+  expect(new CommandStart(found, MACHINE).tables?.setup?.join(' ')).toBe(`${tool} migrate --run-syncdb`)
 })
 
 it('runs a migration tool in only one of the programs that share it', () => {
@@ -256,7 +255,7 @@ it('tries no other records or topics while no server listens for the requests', 
   let tries = 0
   const run = async (draft: Draft) => {
     tries++
-    return observedProcess({ ...survey, run: { ...survey.run!, topics } }, draft)
+    return surveyed({ ...survey, run: { ...survey.run!, topics } }, draft)
   }
   await learnCommand(start, { given: NO_INPUT, run }, { ...start.first(), fields: { requests: '[]' } })
   expect(tries).toBe(1)
@@ -266,7 +265,7 @@ it('creates the topics in the settings of a system that does not work', () => {
   const settings = { 'two/config.yaml': 'topics: { output: shipments, partitions: 3 }' }
   const start = systemOf({ ...within('one', SCRIPT), ...within('two', SCRIPT), ...settings })
   const draft = { ...start.first(), feeds: [{ topic: 'orders', fields: {} }], writes: [] }
-  const proposal = start.propose(draft, observedProcess({ ...VALID, verdict: 'unknown', reads: ['orders'] }, draft))
+  const proposal = start.propose(draft, surveyed({ ...VALID, verdict: 'unknown', reads: ['orders'] }, draft))
   expect(proposal?.draft.writes).toEqual(expect.arrayContaining(['shipments']))
   expect(proposal?.draft.writes).not.toContain('3')
 })

@@ -2,12 +2,15 @@
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import type { Observed } from '../../src/init/draft.ts'
+import type { Draft, Observed } from '../../src/init/draft.ts'
 import { projectOf } from '../../src/init/project.ts'
 import { findServices, type FoundService } from '../../src/init/survey.ts'
 import { noRequestedTopics } from '../../src/service/traffic/requested-topics.ts'
 import { newWatch } from '../../src/service/watch.ts'
 import { emptyFolder } from '../cli/run-cli.ts'
+import { observedProcess } from '../../src/init/observe.ts'
+import type { CommandSurvey } from '../../src/subjects/process/command-survey.ts'
+import type { Workload } from '../../workloads/contract.ts'
 
 export type Files = Readonly<Record<string, string>>
 
@@ -32,9 +35,17 @@ export const observed = (parts: Partial<Observed>): Observed => ({
   updated: new Set(),
   written: [],
   tables: [],
+  history: [],
   outside: new Map(),
   ...parts,
 })
+
+/** A try of real processes with this survey. */
+export function surveyed(survey: CommandSurvey, { name, feeds, fields }: Draft): Observed {
+  const requests = 'requests' in fields ? [{ path: '/' }] : []
+  const serviceDefinition = { name, feeds: feeds.map(({ topic }) => ({ name: topic })), requests }
+  return observedProcess(survey, { serviceDefinition, userCode: { folder: '.' } } as unknown as Workload)
+}
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
 

@@ -2,11 +2,10 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
-import { flagLines } from '../../src/cli/init/ask-samples.ts'
 import { isUneditedDraft, removeDraft, writeConfig } from '../../src/cli/init/draft-file.ts'
 import { configText } from '../../src/init/config-text.ts'
 import { openApiRoutes } from '../../src/init/given/openapi.ts'
-import { idChoices, samplePlans, shapeOfSample } from '../../src/init/given/sample-plans.ts'
+import { idFields, samplePlans, shapeOfSample } from '../../src/init/given/sample-plans.ts'
 import { surmiseService } from '../../src/init/learn-service.ts'
 import { FeedCode } from '../../src/init/records/feed-code.ts'
 import type { Hints } from '../../src/init/records/hints.ts'
@@ -18,10 +17,9 @@ import type { SamplesDefinition } from '../../src/service/feeds/definition.ts'
 import { parseSamples } from '../../src/service/feeds/samples/read-samples.ts'
 import { withId } from '../../src/service/feeds/samples/sample-fields.ts'
 import { withSamples } from '../../src/service/feeds/samples/sampled-input.ts'
-import { noRequestedTopics } from '../../src/service/traffic/requested-topics.ts'
 import { emptyFolder, removeFolders, sharedProcess } from '../cli/run-cli.ts'
 import { LONG, NIGHTLY, variants } from '../long.ts'
-import { configIn, CONSUMER, installed, observed, program, serviceOf } from './projects.ts'
+import { configIn, CONSUMER, installed, program, serviceOf } from './projects.ts'
 
 afterAll(removeFolders)
 const trial = sharedProcess()
@@ -97,58 +95,18 @@ it.each<[string, Omit<SamplesDefinition, 'file'>]>([
   expect(() => recordsFrom(text, samples)).toThrow(expect.objectContaining(error))
 })
 
-it('proposes all identities first, then each alone, and lets the key follow its field', () => {
-  const samples = parseSamples(kcat('P-1', { parcelId: 'P-1', depotId: 3, lines: [{ sku: 'a' }] }), 'a.json')
-  const ids = samplePlans(samples, 'a.json').map(
-    plan => /ids: (\[.*?\])/.exec(feedOf('a', plan).fields['samples']!)![1],
-  )
-  expect(ids.slice(0, 3)).toEqual([
-    "['value.parcelId', 'value.depotId', 'key']",
-    "['value.parcelId', 'key']",
-    "['value.depotId']",
-  ])
-})
-
-it('also proposes the key and the headers unchanged, before other fields', () => {
-  const text = JSON.stringify({
-    topic: 'a',
-    key: 'order.create',
-    headers: { traceId: 'a1' },
-    value: { id: 1, to: 'a' },
-  })
-  expect(
-    idChoices(parseSamples(text, 'a.json'))
-      .slice(0, 3)
-      .map(ids => [...ids]),
-  ).toEqual([['value\tid', 'key', 'headers\ttraceId'], ['value\tid', 'headers\ttraceId'], ['value\tid']])
-})
-
-it('tries the identities with further fields before any field alone', () => {
-  const value = { id: 17, username: 'ada', email: 'ada@example.com' }
-  const choices = idChoices([{ value, key: undefined, headers: {} }])
-  expect(choices.map(ids => [...ids].join().replaceAll('value\t', ''))).toEqual([
-    'id',
-    'id,username',
-    'id,email',
-    'id,username,email',
-    'username',
-    'email',
-  ])
+it.each([
+  [kcat('P-1', { parcelId: 'P-1', depotId: 3, lines: [{ sku: 'a' }] }), "['value.parcelId', 'value.depotId', 'key']"],
+  ['{"total":3,"to":"ada"}', "['value.to']"],
+])('gives the id to all identities, or else to one field, and tries no other form (%#)', (text, ids) => {
+  const plans = samplePlans(parseSamples(text, 'a.json'), 'a.json')
+  const forms = plans.map(plan => /ids: (\[.*?\])/.exec(feedOf('a', plan).fields['samples']!)![1])
+  expect(new Set(forms)).toEqual(new Set([ids]))
 })
 
 it('finds the identities of a value that is a list of one item', () => {
   const value = [{ name: 'Ada', userId: 'u1', lines: [{ lineId: 1 }] }]
-  expect([...idChoices([{ value, key: undefined, headers: {} }])[0]!]).toEqual(['value\t0\tuserId'])
-})
-
-it('advises --record only for a topic that has no sample', () => {
-  const plans = samplePlans(parseSamples('{"id":1}', 'a.json'), 'a.json')
-  const learned = surmiseService(serviceOf({ 'main.js': CONSUMER }))
-  const seen = observed({ topics: { ...noRequestedTopics(), reads: new Set(['orders']) } })
-  const linesFor = (topic: string) =>
-    flagLines({ ...learned, observed: seen }, { records: [{ topic, plans }], routes: [] })
-  expect(linesFor('bills').join()).toContain('--record orders=')
-  expect(linesFor('orders')).toEqual([expect.stringMatching(/^(?!.*--record).*a\.json/)])
+  expect([...idFields([{ value, key: undefined, headers: {} }])]).toEqual(['value\t0\tuserId'])
 })
 
 it('refers to a sample beside the config without leaving its folder', () => {
@@ -212,11 +170,11 @@ it('writes no config for a file of samples that is missing', async () => {
   expect(existsSync(join(cwd, 'trial.config.ts'))).toBe(false)
 })
 
-it('refers to the samples that have side effects, with the id where the service accepts it', LONG, async () => {
+it('refers to the samples that have side effects', LONG, async () => {
   const cwd = installed({
-    'a.jsonl': ['sent', 'seen', 'lost'].map(type => kcat('P-1', { parcelId: 'P-1', depotId: 3, type })).join(''),
+    'a.jsonl': ['sent', 'seen', 'lost'].map(type => kcat('P-1', { parcelId: 'P-1', depot: 3, type })).join(''),
     'main.js': program({
-      handler: `if (record.depotId === 3 && record.type !== 'seen' && String(message.headers.tenant) === 'north')
+      handler: `if (record.depot === 3 && record.type !== 'seen' && String(message.headers.tenant) === 'north')
         await fetch('http://labels.example/' + record.type, { method: 'POST', body: record.parcelId })`,
     }),
   })

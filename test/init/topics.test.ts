@@ -28,7 +28,7 @@ it('first stops feeding the topics whose records were not learned, if the servic
   ]
   const seen = observed({ records: feeds.map(({ topic }, id) => ({ id, topic, sideEffects: [] })) })
   const draft = { ...surmiseService(serviceOf({ 'index.js': CONSUMER })).draft, feeds }
-  const next = await new ChecksLearner().propose(draft, seen, async () => seen)
+  const next = await new ChecksLearner([]).propose(draft, seen, async () => seen)
   expect(next?.draft.feeds.map(({ topic }) => topic)).toEqual(['bills'])
 })
 

@@ -87,13 +87,6 @@ describe('after a complaint', () => {
     expect(Buffer.from(env!['LOG_MODE']!, encoding)).toHaveLength(bytes)
   })
 
-  it('that it cannot meet, the user gets the line to write', () => {
-    const service = serviceWith('check(process.env.LICENCE_CODE)')
-    const learner = new VariablesLearner(service, new Variables(service.sources.project, ''), [])
-    const ends = ['exit code 1, Error: LICENCE_CODE is invalid']
-    expect(learner.tell(surmiseService(service).draft, observed({ ends })).lacks.at(-1)).toMatch(/^ +LICENCE_CODE: '/)
-  })
-
   it("of an API's client, the key that only this client reads gets a value", () => {
     const service = serviceWith('new Maps()')
     const learner = new VariablesLearner(service, new Variables(service.sources.project, ''), [])

@@ -37,6 +37,12 @@ export const COMMANDS: readonly CommandEntry[] = [
     load: async () => (await import('./init.ts')).defineInit,
   },
   {
+    usage: 'doctor [service...]',
+    task: TASKS.test,
+    describes: 'run a service once without faults, and say why it does not work',
+    load: async () => (await import('./doctor.ts')).defineDoctor,
+  },
+  {
     usage: 'run [workload...]',
     task: TASKS.test,
     describes: 'run random trials and look for violations',

@@ -29,6 +29,9 @@ interface InitFlags extends CommonFlags {
   readonly record?: readonly string[]
   readonly request?: readonly string[]
   readonly program?: readonly string[]
+  readonly envFile?: readonly string[]
+  readonly env?: readonly string[]
+  readonly setup?: readonly string[]
   readonly try: boolean
   readonly allowRealServers?: boolean
 }
@@ -39,6 +42,9 @@ export function defineInit(command: Command): void {
     .allowExcessArguments(wordsBehindDashes().length > 0)
     .option('--record <[TOPIC=]FILE...>', 'sample records: JSON, JSON Lines, or the output of kcat -J')
     .option('--request <[ROUTE=]FILE...>', "sample requests, as in 'POST /orders=order.json', or an OpenAPI file")
+    .option('--env-file <FILE...>', 'files with its environment variables, such as .env.example')
+    .option('--env <NAME=TEXT...>', 'further variables')
+    .option('--setup <COMMAND...>', "commands that prepare its databases, as in 'npm run migrate'")
     .option('--program <NAME=COMMAND...>', 'the programs of a system; NAME alone keeps the command that was found')
     .option('--workflow', `also write ${WORKFLOW}, which builds the project and runs trials on GitHub`)
     .option('--service <NAME>', 'which of several consumers to test: its name, its folder or its main file')
@@ -65,13 +71,20 @@ async function init(flags: InitFlags, words: readonly string[], output: CliOutpu
   const file = config ?? CONFIG_FILES.find(name => existsSync(name)) ?? CONFIG_FILES[0]!
   const isInstalled = hasOwnPackage(file)
   const { record: records = [], request: requests = [], program: programs = [] } = flags
+  const { envFile: envFiles = [], env = [], setup = [] } = flags
   const command = wordsBehindDashes()
   if (words.length > command.length)
     throw new TrialError('usage', `init takes no argument '${words[0]}'`, 'put the command last, after --')
   const isNew = !existsSync(file) || isUneditedDraft(file)
-  if (!isNew && (service !== undefined || [...records, ...requests, ...programs, ...command].length > 0))
-    throw new TrialError('usage', `${file} exists and stays as it is`, 'remove it, or name another file with --config')
-  const run = trialCommand('run', ...(config === undefined ? [] : ['--config', config]))
+  const ofConfig = config === undefined ? [] : ['--config', config]
+  const doctor = trialCommand('doctor', ...ofConfig)
+  if (!isNew && (service ?? [records, requests, programs, command, envFiles, env, setup].flat()[0]) !== undefined)
+    throw new TrialError(
+      'usage',
+      `${file} exists and stays as it is`,
+      `\`${doctor}\` prints the lines to add. To begin again, remove the file, or name another with --config`,
+    )
+  const run = trialCommand('run', ...ofConfig)
   const writeAll = (text: string, { needsPackage, isFinished } = { needsPackage: true, isFinished: true }): void => {
     output.line(writeConfig(file, text, isFinished) ? `wrote ${file}` : `${file} exists and stays as it is`)
     if (needsPackage && !isInstalled)
@@ -83,7 +96,7 @@ async function init(flags: InitFlags, words: readonly string[], output: CliOutpu
   let lacking: readonly string[] = []
   const lacksRecords = (topics: readonly string[]): void => void (lacking = topics)
   const given = { file, wanted: service, records, requests, programs, command, isTried, allowRealServers }
-  const request = { ...given, isInstalled, run, write: writeAll, lacksRecords }
+  const request = { ...given, envFiles, env, setup, isInstalled, run, doctor, write: writeAll, lacksRecords }
   let code = isNew ? await initService(request, output) : undefined
   const answers = canAsk(output) ? await askForRecords(lacking, output) : []
   if (answers.length > 0) code = await initService({ ...request, records: [...answers, ...records] }, output)
@@ -94,6 +107,7 @@ async function init(flags: InitFlags, words: readonly string[], output: CliOutpu
     write(path, text, output)
   }
   if (code !== undefined) return code
+  if (!isNew && workflow !== true) output.line(`to see whether its service works: ${doctor}`)
   if (isNew) output.line(`next: replace the client and the check in ${file} by yours, and test them with: ${run}`)
   return ExitCode.Valid
 }

@@ -32,6 +32,8 @@ import { groupOptions, type OptionGroups } from '../option-groups.ts'
 import { addShortHelp, type ShortHelp } from '../short-help.ts'
 import { supports } from '../../config/service-runtimes.ts'
 import { checkRequest, runRequest } from '../../campaign/run-request.ts'
+import type { Workload } from '../../../workloads/contract.ts'
+import type { CommandSurvey } from '../../subjects/process/command-survey.ts'
 
 const GROUPS: OptionGroups = {
   'How many trials:': ['--seeds', '--time', '--until-failure', '--max-failures', '--seed', '--watch'],
@@ -210,7 +212,9 @@ async function runAndReport(request: RunRequest, reporters: CampaignReporters, o
     isShortCampaign(request, availableParallelism(), process.versions.node)
   // Shrinking takes hundreds of executions, so it restores full optimisation.
   const onShrinking = isShort ? optimiseLess() : () => {}
-  const outcome = await runRequest(request, record, output, { ...where, onShrinking, signal: interrupt.signal })
+  const surveys = new Map<Workload, CommandSurvey>()
+  const execution = { ...where, onShrinking, signal: interrupt.signal, onFailedBaseline: surveys.set.bind(surveys) }
+  const outcome = await runRequest(request, record, output, execution)
     .catch((error: unknown) => Promise.resolve(fleet?.end(false)).then(() => Promise.reject(error)))
     .finally(() => interrupt.done())
   if (writesReports) for (const sentence of pruneOut(flags.out)) output.warn(sentence)
@@ -222,6 +226,19 @@ async function runAndReport(request: RunRequest, reporters: CampaignReporters, o
     const config = flags.config === undefined ? [] : ['--config', flags.config]
     const place = starter === undefined ? [] : ['--redis', starter.shown, '--seed', request.baseSeed, ...config]
     output.note(`to go on: ${trialCommand('run', ...place, '--resume')}`)
+  }
+  const idle = request.workloads.filter(({ name, isService }) => {
+    const { trials = 0, unknown } = outcome.workloads[name] ?? {}
+    return isService === true && trials > 0 && unknown === trials && interrupt.code === undefined
+  })
+  if (idle.length > 0) {
+    const { printFailedBaselines } = await import('../doctor/failed-baselines.ts')
+    await printFailedBaselines(
+      idle,
+      surveys,
+      { out: writesReports ? flags.out : undefined, allowRealServers: flags.allowRealServers },
+      output,
+    )
   }
   const code = interrupt.code ?? record.exitCode()
   const described = outcomeOfCampaign({ ...outcome, settings: settingTexts(request, true) }, code)

@@ -1,12 +1,11 @@
-/** Gets the sample that `trial init` lacks: by a question in a terminal, and elsewhere by naming its flag. */
+/** Asks in a terminal for the sample that `trial init` lacks. */
 import { existsSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 import { writeWhole } from '../../run-store/write-file.ts'
 import { TrialError } from '../../base/trial-error.ts'
-import { firstSamples, type GivenInput } from '../../init/given/given-input.ts'
+import { firstSamples } from '../../init/given/given-input.ts'
 import type { Learned } from '../../init/learn.ts'
 import { unlessRefused } from '../../init/parsers/refused.ts'
-import { whyFailed } from '../../init/progress.ts'
 import { parseSamples } from '../../service/feeds/samples/read-samples.ts'
 import { readSampleText } from '../../service/feeds/samples/sample-text.ts'
 import type { CliOutput } from '../output.ts'
@@ -16,34 +15,8 @@ const MAX_TOPICS = 4
 /** The topics that the service reads, and for which no record with a side effect was found. */
 export function topicsWithoutRecords({ observed, draft, hasSideEffects }: Learned): readonly string[] {
   if (observed === undefined || hasSideEffects) return []
-  const fed = draft.feeds.map(({ topic }) => topic)
+  const fed = draft.feeds.flatMap(({ topic, records }) => (records?.samples === undefined ? topic : []))
   return fed.filter(topic => observed.topics.reads.has(topic)).slice(0, MAX_TOPICS)
-}
-
-/** Lines with the flags that supply what is missing. For a sample that was given, they say why it has not helped. */
-export function flagLines(learned: Learned, { records, routes }: GivenInput): readonly string[] {
-  const { observed, hasSideEffects, draft } = learned
-  if (observed === undefined || observed.refusal !== undefined || hasSideEffects) return []
-  const failing = topicsWithoutRecords(learned)
-  const samplesOf = (topic: string) => records.filter(one => (one.topic ?? topic) === topic)
-  const files = new Set(failing.flatMap(samplesOf).map(({ plans }) => plans[0]!.from))
-  const why = whyFailed(draft, observed) ?? 'the service rejects its records'
-  const reasons = [...files].map(file => `The sample ${file} does not work: ${why}`)
-  const lacking = failing.filter(topic => samplesOf(topic).length === 0)
-  const [topic] = lacking
-  if (topic !== undefined)
-    return [
-      ...reasons,
-      `Or give \`trial init\` records that it accepts, as JSON or from \`kcat -C -J -e -c 20 -t ${topic}\`:`,
-      ...lacking.map(one => `  --record ${one}=FILE`),
-    ]
-  if (reasons.length > 0) return reasons
-  const ofRequests = "  --request 'POST /PATH=FILE'  a sample of a request, or with FILE alone an OpenAPI file"
-  const flags = [
-    ...(routes.length === 0 ? [ofRequests] : []),
-    ...(draft.command === undefined ? [] : ['  -- COMMAND                   the command that starts the service']),
-  ]
-  return flags.length === 0 ? [] : ['Or give `trial init` what it lacks:', ...flags]
 }
 
 export const canAsk = (output: CliOutput): boolean => output.columns !== undefined && process.stdin.isTTY === true

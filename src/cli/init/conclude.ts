@@ -7,28 +7,32 @@ import { offersOf } from '../../init/offers.ts'
 import { masked } from '../../secrets/secrets.ts'
 import { shortList } from '../../trial/users/sink-coverage.ts'
 import type { CliOutput } from '../output.ts'
-import { flagLines, topicsWithoutRecords } from './ask-samples.ts'
-import { removeDraft } from './draft-file.ts'
+import { topicsWithoutRecords } from './ask-samples.ts'
+import { isUneditedDraft, removeDraft } from './draft-file.ts'
 import type { PlacedRequest } from './service-request.ts'
 import { factLine, tell, tellFacts, tellLacks } from './tell-service.ts'
-
-/** Earlier tries have usually failed for reasons that a later one has corrected. */
-const SHOWN_TRIES = 2
+import { diagnose } from '../../doctor/diagnose.ts'
+import { asExamination, type Examination } from '../../doctor/examine.ts'
+import { DEFAULT_OUT } from '../../run-store/write-artifacts.ts'
+import { printError, printRemarks, printStages, writeLog } from '../doctor/print-diagnosis.ts'
 
 export const UNTRIED = 'did not try it, and assumes:'
 
 export interface Conclusion {
   readonly isReady: boolean
-  /** How the last try went. */
+  /** How the last try went, if no diagnosis says it. */
   readonly answer: string
+  /** Of the whole trial that a simulated service gets at the end. */
+  readonly reason?: Examination['reason']
   /** The main file of the program. */
   readonly main: string
   /** The caller has masked the secrets in these facts. */
   readonly facts: readonly string[]
-  readonly evidence: readonly string[]
+  readonly evidence?: readonly string[]
   readonly warnings?: readonly string[] | undefined
 }
 
+/** A draft that is not finished can be replaced by a later `trial init` with further flags. */
 export function writeDraft(draft: Draft, isFinished: boolean, { place, write }: PlacedRequest): void {
   write(configText(draft, place.root, place.here), { needsPackage: draft.command === undefined, isFinished })
 }
@@ -39,22 +43,32 @@ export function conclude(
   request: PlacedRequest,
   output: CliOutput,
 ): ExitCode {
-  const { isReady, answer, main, facts, evidence, warnings = [] } = conclusion
-  const { file, run, failedTries } = request
-  const { draft } = learned
-  const offers = offersOf(draft).map(({ field }) => field)
-  const last = isReady
-    ? factLine('options', offers.length === 0 ? [] : [`${offers.join(', ')}: see the comments in the config`])
-    : failedTries.slice(-SHOWN_TRIES).flatMap(text => factLine('failed', [text]))
-  tell(output, [answer])
-  tellFacts(output, [...facts, ...othersOf(main, request, output), ...last], output.verbose || !isReady)
-  // Indented lines quote the service or the config, and are not wrapped.
+  const { answer, reason, main, facts, evidence = [], warnings = [] } = conclusion
+  const { file, run, doctor } = request
+  const { draft, observed, failedSamples } = learned
+  const isReady = conclusion.isReady && failedSamples.length === 0
+  const examined = observed && { ...asExamination(observed), ...(reason !== undefined && { reason }) }
+  const diagnosis = examined && diagnose(draft.name, { ...examined, verdict: conclusion.isReady ? 'valid' : 'unknown' })
+  const offers = isReady ? offersOf(draft).map(({ field }) => field) : []
+  const options = factLine(
+    'options',
+    offers.length === 0 ? [] : [`${offers.join(', ')}: see the comments in the config`],
+  )
+  if (diagnosis?.verdict === 'unknown') printStages(diagnosis, output)
+  else tell(output, [answer])
+  tellFacts(output, [...facts, ...othersOf(main, request, output), ...options], output.verbose)
+  if (diagnosis !== undefined) printRemarks(diagnosis, output)
+  // Indented lines quote the config, and are not wrapped.
   for (const line of evidence) output[line.startsWith(' ') ? 'row' : 'line'](masked(line))
   for (const sentence of warnings) output.warn(`warning: ${sentence}`)
+  const log = observed && !conclusion.isReady ? writeLog(draft.name, observed, DEFAULT_OUT, output) : undefined
+  if (diagnosis !== undefined) printError(diagnosis, log, output, isUneditedDraft(file))
   tellLacks(output, learned.lacks)
-  if (!isReady) tell(output, flagLines(learned, request.given))
-  const again = `${run} --faults none${draft.command === undefined ? ' --seeds 1' : ''}`
-  output.line(isReady ? `next: ${run}` : `correct ${file}, and try it with: ${again}`)
+  const hasOthers = observed !== undefined && learned.hasSideEffects
+  for (const sample of hasOthers ? failedSamples : [])
+    output.line(`The sample ${sample} had no side effect, although other input had. Check its topic or route.`)
+  const flag = diagnosis?.advice.some(one => one.flag) ? ', or run `trial init` again with the flag' : ''
+  output.line(isReady ? `next: ${run}` : `next: edit ${file} and run \`${doctor}\`${isUneditedDraft(file) ? flag : ''}`)
   if (!isReady) request.lacksRecords(topicsWithoutRecords(learned))
   return isReady ? ExitCode.Valid : ExitCode.Unknown
 }

@@ -4,23 +4,22 @@ import { prepareOut } from '../../run-store/write-artifacts.ts'
 import type { ExitCode } from '../../base/exit-code.ts'
 import { masked } from '../../secrets/secrets.ts'
 import { CommandStart } from '../../init/command/command-start.ts'
-import { missesTable } from '../../init/command/failed-statements.ts'
 import type { FoundCommand } from '../../init/command/found-command.ts'
 import { learnCommand, surmiseCommand } from '../../init/command/learn-command.ts'
 import type { Run } from '../../init/draft.ts'
 import type { Learned } from '../../init/learn.ts'
 import { commandIn } from '../../init/obstacles.ts'
-import { hasNoServer, inputFieldsOf, wordsOf } from '../../init/progress.ts'
+import { wordsOf } from '../../init/progress.ts'
 import { sinkAssumptions } from '../../init/propose-sinks.ts'
 import { commandTries } from '../../init/try-command.ts'
 import { installedPostgres } from '../../service/databases/postgres/real/installation.ts'
 import { STORES } from '../../service/definition/stores.ts'
 import { networkAbilities } from '../../subjects/process/survey-command.ts'
-import { lastLinesOf } from '../../trial/service-log.ts'
 import type { CliOutput } from '../output.ts'
 import { conclude, refuse, UNTRIED, writeDraft } from './conclude.ts'
 import { learningFor, type PlacedRequest } from './service-request.ts'
-import { factLine, logLines } from './tell-service.ts'
+import { factLine, setupFacts } from './tell-service.ts'
+import { followOutput } from '../doctor/print-diagnosis.ts'
 
 /** Programs that are tried until one works. */
 const MAX_PROGRAMS = 2
@@ -64,29 +63,17 @@ export function tellCommand(
 ): ExitCode {
   const { found, foreignAddress } = start
   const { draft, observed, hasSideEffects } = learned
-  const { process: survey, refusal } = observed ?? {}
+  const survey = observed?.process
   const missing = survey?.reads.length === 0 && !hasSideEffects ? lackOf(found, wordsOf(observed!)) : undefined
   if (missing !== undefined) return refuse(found.name, found.main, missing, request, output)
-  const hasInput = inputFieldsOf(draft).length > 0
+  const hasInput = draft.feeds.length > 0 || 'requests' in draft.fields
   const isReady = survey ? hasSideEffects && survey.verdict === 'valid' : hasInput && foreignAddress === undefined
-  writeDraft(draft, isReady || hasSideEffects, request)
-  const reason = survey?.reason ?? 'records only reach a dead-letter sink'
-  const [answer, ...evidence] =
-    survey !== undefined && isReady
-      ? [`tried it once, without faults: each record reached ${survey.places.join(', ')}`]
-      : refusal !== undefined
-        ? [`could not try it: ${refusal.message}: ${refusal.hint}`]
-        : survey === undefined
-          ? [UNTRIED]
-          : [
-              `tried it without faults, and it does not work yet: ${reason}`,
-              ...logLines(lastLinesOf(masked([...survey.output]))),
-            ]
+  writeDraft(draft, isReady && learned.failedSamples.length === 0, request)
+  const answer = survey ? `tried it once, without faults: each record reached ${survey.places.join(', ')}` : UNTRIED
   const facts = masked([...factsOf(start, learned)])
   const warnings = survey?.warnings?.map(sentence => `${found.name}: ${sentence}`)
   const lacks = isReady ? [] : [...lacksOf(start, learned), ...learned.lacks]
-  const conclusion = { isReady, answer, main: found.main, facts, evidence, warnings }
-  return conclude({ ...learned, lacks }, conclusion, request, output)
+  return conclude({ ...learned, lacks }, { isReady, answer, main: found.main, facts, warnings }, request, output)
 }
 
 /** What no config can make up for. */
@@ -106,12 +93,19 @@ export function processTries(name: string, { place, allowRealServers }: PlacedRe
   }
   // Paths in the config begin at its folder.
   prepareOut(dirname(place.file))
-  return commandTries(place, { allowRealServers, warn })
+  return (draft, options) => {
+    const { onOutput, stop } = followOutput(name, output)
+    const tries = commandTries(place, { isolate: true, allowRealServers, warn, onOutput })
+    return tries(draft, options).finally(stop)
+  }
 }
 
 function factsOf({ tables, untriedMigration }: CommandStart, { draft, observed, assumes }: Learned): readonly string[] {
   const survey = observed?.process
   const unfed = draft.writes.filter(topic => survey?.reads.includes(topic) ?? draft.programs === undefined)
+  // The user's setup commands may have taken the place of the migrations that were found.
+  const { migrations = [] } = draft.postgres ?? draft.stores?.mysql ?? {}
+  const hasTables = tables !== undefined && !tables.setup && (migrations.length > 0 || !draft.setup?.length)
   const replaced = draft.written.replacedIn(draft.env)
   const databases = [
     ...(draft.postgres ? ['PostgreSQL'] : []),
@@ -128,7 +122,8 @@ function factsOf({ tables, untriedMigration }: CommandStart, { draft, observed, 
       draft.feeds.map(({ topic }) => topic),
     ),
     ...factLine('writes', survey?.writes ?? []),
-    ...factLine('database', [...databases, ...(tables ? [`tables from ${tables.from}`] : [])]),
+    ...factLine('database', [...databases, ...(hasTables ? [`tables from ${tables.from}`] : [])]),
+    ...setupFacts(draft),
     ...factLine(
       'not run',
       untriedMigration ? [`\`${untriedMigration.join(' ')}\`: without isolation it could change a real database`] : [],
@@ -154,7 +149,7 @@ function factsOf({ tables, untriedMigration }: CommandStart, { draft, observed, 
   ]
 }
 
-function lacksOf({ foreignAddress }: CommandStart, { draft, observed, hasSideEffects }: Learned): readonly string[] {
+function lacksOf({ foreignAddress }: CommandStart, { observed, hasSideEffects }: Learned): readonly string[] {
   if (foreignAddress !== undefined && !hasSideEffects) {
     const { file, host, port, system } = foreignAddress
     return [
@@ -162,26 +157,7 @@ function lacksOf({ foreignAddress }: CommandStart, { draft, observed, hasSideEff
       `Write localhost:${port} there, or read a variable that \`env\` sets to '{${system}.host}:{${system}.port}'.`,
     ]
   }
-  if (observed === undefined)
-    return [
-      'No topic is known. A run learns it, or write:',
-      "  feeds: [{ name: 'YOUR_TOPIC', value: id => ({ id }) }],",
-    ]
-  if (observed.refusal !== undefined || hasSideEffects) return []
-  if (observed.topics.reads.size === 0 && !('requests' in draft.fields))
-    return ['It read no topic. Correct `command`, or give it the variables that it needs in `env`.']
-  if (missesTable(observed))
-    return [
-      'It misses a table. Write:',
-      `  ${draft.postgres ? 'postgres' : 'mysql'}: { migrations: './YOUR_SCHEMA.sql' },`,
-    ]
-  if (hasNoServer(draft, observed))
-    return ["It took no request. Correct `command` or `env`, so that it starts and its server listens at '{port}'."]
-  const fields = inputFieldsOf(draft).map(name => `\`${name}\``)
-  if (fields.length === 0) return ['It got no input. Give `trial init` a sample with --record TOPIC=FILE or --request.']
-  return [
-    `Its input leaves no row, record or call that carries its ids. Correct ${fields.join(' or ')}, and add`,
-    '`seed` for rows or `responses` for calls that it needs.',
-    'A file, a log or a database inside the process is not seen.',
-  ]
+  return observed === undefined
+    ? ['No topic is known. A run learns it, or write:', "  feeds: [{ name: 'YOUR_TOPIC', value: id => ({ id }) }],"]
+    : []
 }

@@ -9,7 +9,7 @@ import { commandOfService, findCommands } from '../../init/command/find-commands
 import type { Checkout, FoundCommand } from '../../init/command/found-command.ts'
 import { typedCommand } from '../../init/command/typed-command.ts'
 import { configText } from '../../init/config-text.ts'
-import { givenRecords, givenRoutes } from '../../init/given/given-input.ts'
+import { givenEnvFile, givenRecords, givenRoutes } from '../../init/given/given-input.ts'
 import { finalDraft, type LearnedService, learnService, surmiseService } from '../../init/learn-service.ts'
 import { addOnOf } from '../../init/obstacles.ts'
 import { composeWarnings } from '../../init/parsers/compose.ts'
@@ -20,7 +20,7 @@ import { ON_PURPOSE } from '../../service/service-finding.ts'
 import { masked } from '../../secrets/secrets.ts'
 import { takesRequests, withRequests, withResponders } from '../../init/requests/complete-service.ts'
 import { findServices, type FoundService, NATIVE_CLIENT, serviceOfFile } from '../../init/survey.ts'
-import { tryDraft } from '../../init/try-draft.ts'
+import { tryDraft, workloadOf } from '../../init/try-draft.ts'
 import { type TriedService, tryService } from '../../init/try-service.ts'
 import { checkedParts, placeLines } from '../../trial/users/place-counts.ts'
 import type { CliOutput } from '../output.ts'
@@ -29,7 +29,8 @@ import { initSystem } from './init-system.ts'
 import { conclude, refuse, UNTRIED, writeDraft } from './conclude.ts'
 import { writeConfig } from './draft-file.ts'
 import { learningFor, type PlacedRequest, type ServiceRequest, tellTry } from './service-request.ts'
-import { assumptionsOf, evidenceOf, factLine, logLines, tell } from './tell-service.ts'
+import { assumptionsOf, factLine, tell } from './tell-service.ts'
+import { pairsOf } from '../service-flags.ts'
 
 /** Programs that are tried until one works. */
 const MAX_PROGRAMS = 3
@@ -58,14 +59,17 @@ export async function initService(request: ServiceRequest, output: CliOutput): P
     programs.flatMap(one => (one.main === main ? [] : `${one.name} (${one.main})`))
   const here = way(repository, dirname(resolve(file)))
   const root = posix.join(way(dirname(file), repository) || '.', '/')
-  const place = { file, root, here: here.startsWith('..') ? '' : here }
+  const place = { file, root, here: here.startsWith('..') ? '' : here, allowRealServers: request.allowRealServers }
   const inProject = (sample: string): string => way(repository, sample)
   const note = (sentence: string): void => output.warn(sentence)
   const given = {
     records: request.records.flatMap(word => givenRecords(word, inProject, note)),
     routes: request.requests.flatMap(word => givenRoutes(word, inProject, note)),
+    envFiles: new Map(request.envFiles.map(one => [inProject(one), givenEnvFile(one)])),
+    env: pairsOf('--env', request.env),
+    setup: request.setup,
   }
-  const placed = { ...request, place, given, otherPrograms, failedTries: [] }
+  const placed = { ...request, place, given, otherPrograms }
   const ofSystem = await initSystem(checkout, below, placed, output)
   if (ofSystem !== undefined) return ofSystem
   const asProcess = (found: readonly FoundCommand[]) => initCommand(found, placed, output)
@@ -128,25 +132,22 @@ async function writeAndTell(first: LearnedService, request: PlacedRequest, outpu
   const mayWork = isTried && first.hasSideEffects && !first.lacksTables
   const [learned, tried] = mayWork ? await wholeTrial(first, request, output) : [first]
   const draft = finalDraft(learned)
-  writeDraft(draft, isTried ? learned.hasSideEffects : learned.lacks.length === 0, request)
   const inputs = !('requests' in draft.fields)
     ? 'records'
     : draft.feeds.length > 0
       ? 'records and requests'
       : 'requests'
   const outcome = tried === undefined ? withoutTrial(learned, isTried) : confirmed(tried, inputs, output)
+  writeDraft(draft, outcome.isReady && learned.failedSamples.length === 0, request)
   const facts = [...assumptionsOf({ ...learned, draft }), ...outcome.facts]
   return conclude({ ...learned, draft }, { ...outcome, main: learned.service.entry.file, facts }, request, output)
 }
 
-function withoutTrial(learned: LearnedService, isTried: boolean) {
-  return {
-    isReady: !isTried && learned.lacks.length === 0,
-    answer: isTried ? 'tried it without faults, and it does not work yet' : UNTRIED,
-    facts: [],
-    evidence: learned.hasSideEffects ? [] : evidenceOf(learned),
-  }
-}
+const withoutTrial = ({ lacks }: LearnedService, isTried: boolean) => ({
+  isReady: !isTried && lacks.length === 0,
+  answer: UNTRIED,
+  facts: [],
+})
 
 /** One whole trial without faults. If varied records leave it without a verdict, the plain ones are taken. */
 async function wholeTrial(learned: LearnedService, { place }: PlacedRequest, output: CliOutput) {
@@ -154,7 +155,7 @@ async function wholeTrial(learned: LearnedService, { place }: PlacedRequest, out
     tellTry(output, `${learned.service.name}: a whole trial without faults`)
     const text = configText(finalDraft(one), place.root, place.here)
     writeConfig(place.file, text, false)
-    return [one, await tryService(text, place.file)]
+    return [one, await tryService(await workloadOf(finalDraft(one), place))]
   }
   const varied = await trial(learned)
   const [{ plain, assumes }, { verdict, finding }] = varied
@@ -189,6 +190,8 @@ async function bestOf(
     if (isFinal(learned)) break
   }
   best &&= await withRequests(best)
+  // A sample of a record is not meant for a program that reads no topic.
+  if (best !== undefined && request.given.records.length > 0) return best
   // What stops a consumer is worth more to the user than a trial of another program.
   const others = best?.obstacle === undefined ? candidates.filter(({ isConsumer }) => !isConsumer) : []
   for (const service of others.slice(0, best === undefined ? MAX_PROGRAMS : 1)) {
@@ -208,7 +211,7 @@ function isWorthMore(one: LearnedService, other: LearnedService): boolean {
 
 /** Says how the whole trial went. */
 function confirmed(tried: TriedService, inputs: string, output: CliOutput) {
-  const { verdict, records, sideEffects, finding, reason, isReferenceStuck, log } = tried
+  const { verdict, records, sideEffects, finding, reason, isReferenceStuck } = tried
   const start = 'tried it once, without faults'
   // The config is right, and a run has something to find.
   const loops = verdict === 'invalid' && 'livelock' in serviceEvidence(finding ?? {})
@@ -228,9 +231,7 @@ function confirmed(tried: TriedService, inputs: string, output: CliOutput) {
       ? `${start}: all ${records} ${inputs} were processed`
       : stalls
         ? `${start}: it works, but stalls as a single instance. A run with \`instances: 1\` shows why`
-        : works
-          ? `${start}: it ${problem}. ${finding!.title} A run with \`--faults none\` shows why`
-          : `${start}, and it does not work yet: ${reason ?? finding?.title ?? verdict}`
+        : `${start}: it ${problem}. ${finding?.title} A run with \`--faults none\` shows why`
   const hasDetails = output.verbose || !works
   const { checked = [], notChecked = [] } = sideEffects === undefined || hasDetails ? {} : checkedParts(sideEffects)
   const facts = masked([
@@ -239,8 +240,7 @@ function confirmed(tried: TriedService, inputs: string, output: CliOutput) {
   ])
   const evidence = [
     ...(sideEffects !== undefined && hasDetails ? placeLines(sideEffects).map(line => `  ${line}`) : []),
-    ...(works ? [] : logLines(log)),
     ...(topic === undefined ? [] : [ON_PURPOSE]),
   ]
-  return { isReady: works, answer, facts, evidence }
+  return { isReady: works, answer, reason: reason ?? finding?.title, facts, evidence }
 }

@@ -104,7 +104,7 @@ function warningsOf(system: FoundSystem): readonly string[] {
 
 const notMigrated = (programs: readonly SystemProgram[]): readonly string[] =>
   programs.flatMap(({ name, database }) =>
-    database?.tables?.before === undefined
+    database?.tables?.setup === undefined
       ? []
       : `the migration tool of ${name} is left out, because it could reach your own database without isolation. ` +
         'Give its tables as `migrations`',

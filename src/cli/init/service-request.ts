@@ -17,14 +17,19 @@ export interface ServiceRequest {
   readonly requests: readonly string[]
   /** The values of `--program`. */
   readonly programs: readonly string[]
+  /** The values of `--env-file`, `--env` and `--setup`. */
+  readonly envFiles: readonly string[]
+  readonly env: readonly string[]
+  readonly setup: readonly string[]
   /** What follows `--`. */
   readonly command: readonly string[]
   readonly isTried: boolean
   readonly allowRealServers?: boolean | undefined
   /** The project has this package, as one for Node should. */
   readonly isInstalled: boolean
-  /** The command that runs the config. */
+  /** The commands that run and examine the config. */
   readonly run: string
+  readonly doctor: string
   write(text: string, options: { readonly needsPackage: boolean; readonly isFinished: boolean }): void
   /** Is told the topics for which only a sample can help. */
   lacksRecords(topics: readonly string[]): void
@@ -35,8 +40,6 @@ export interface PlacedRequest extends ServiceRequest {
   readonly given: GivenInput
   /** The programs of the project beside the one with this main file. */
   otherPrograms(main: string): readonly string[]
-  /** Collects the failed tries that were not printed, for the case that no config works. */
-  readonly failedTries: string[]
 }
 
 export function tellTry(output: CliOutput, text: string): void {
@@ -53,14 +56,12 @@ export function learningFor(request: PlacedRequest, run: Run, output: CliOutput)
       ? draft
       : { ...draft, feeds: [{ topic: 'YOUR_TOPIC', fields: {} }] }
   let count = 0
-  let latest = ''
   return name => ({
     run,
     given: request.given,
-    tries: because => tellTry(output, (latest = `${name}, try ${++count}: ${masked(because)}`)),
+    tries: because => tellTry(output, `${name}, try ${++count}: ${masked(because)}`),
     fails(why) {
       if (output.verbose) output.note(`  ${masked(why)}`)
-      else request.failedTries.push(`${latest}; ${masked(why)}`)
     },
     keeps: draft => void writeConfig(file, configText(loadable(draft), root, here), false),
   })

@@ -4,17 +4,14 @@ import { groupBy } from '../../base/group-by.ts'
 import { masked } from '../../secrets/secrets.ts'
 import type { LearnedService } from '../../init/learn-service.ts'
 import { migrationText } from '../../init/learners/tables-learner.ts'
-import { wordsOf } from '../../init/progress.ts'
 import { placeText } from '../../init/project.ts'
 import { sinkAssumptions } from '../../init/propose-sinks.ts'
-import { lastLinesOf } from '../../trial/service-log.ts'
 import type { CliOutput } from '../output.ts'
+import type { Draft } from '../../init/draft.ts'
 
 const WIDTH = 10
 /** The labels of facts that neither identify the service nor limit a verdict. */
 const DETAILS = ['client', 'group', 'ports', 'varies', 'starts']
-/** Of a printed error: its first line says enough. */
-const FIELD = /^\s+\w+: (?:undefined|'?[\w.]*'?),?$|^\s*[}\]],?$/
 const LINE_TO_WRITE = /^ {2}(?:\w+|\{ name): .*,$/
 
 /** All that is printed may come from the service, and so hold its secrets. */
@@ -42,6 +39,9 @@ export function tellFacts(output: CliOutput, facts: readonly string[], hasDetail
 export const factLine = (what: string, texts: readonly string[]): readonly string[] =>
   texts.some(Boolean) ? [what.padEnd(WIDTH) + texts.join(', ')] : []
 
+export const setupFacts = ({ setup = [], written }: Draft): readonly string[] =>
+  factLine('setup', masked(setup.map(one => `\`${written.text([one].flat().join(' '))}\``)))
+
 export function assumptionsOf({
   service: { entry, client },
   draft,
@@ -57,6 +57,7 @@ export function assumptionsOf({
       `${draft.entry || 'unknown'}: ${entry.because}${entry.place ? ` (${placeText(entry.place)})` : ''}`,
     ]),
     ...factLine('client', [client]),
+    ...setupFacts(draft),
     ...factLine('reads', reads),
     ...factLine('group', masked([...(observed?.topics.groups ?? [])])),
     ...factLine(
@@ -80,19 +81,3 @@ export function assumptionsOf({
     ...masked([...assumes, ...sinkAssumptions(draft)]),
   ]
 }
-
-/** What the service has said in its last try. */
-export function evidenceOf({ observed }: LearnedService): readonly string[] {
-  if (observed === undefined || observed.refusal !== undefined) return []
-  // Masked before they are cut.
-  const log = lastLinesOf(
-    masked(wordsOf({ ...observed, ends: [] }))
-      .split('\n')
-      .filter(line => !FIELD.test(line)),
-  )
-  const errors = [...new Set(observed.failedStatements.map(({ fields }) => fields.get('M')))].slice(0, 3)
-  return [...errors.map(error => `the database refused a statement: ${error}`), ...logLines(log)]
-}
-
-export const logLines = (log: readonly string[]): readonly string[] =>
-  log.length === 0 ? ['the service printed nothing'] : ['the service printed at last:', ...log.map(line => `  ${line}`)]

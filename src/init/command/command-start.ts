@@ -64,14 +64,14 @@ export class CommandStart implements Learner {
     this.sql = databases.find(one => one === 'postgres' || one === 'mysql')
     if (this.sql === undefined) return
     // A migration tool has settings of its own, which may name the user's database.
-    const isUsable = ({ before }: TableSource): boolean => this.machine.canIsolate || before === undefined
+    const isUsable = ({ setup }: TableSource): boolean => this.machine.canIsolate || setup === undefined
     this.sources = tableSourcesOf(this.found, this.surroundings.properties, this.sql, isUsable)
     this.untried = migrationToolsOf(this.found).find(one => !isUsable(one))
   }
 
   /** A command that seems to create its tables, and that must not be tried without isolation. */
   get untriedMigration(): readonly string[] | undefined {
-    return this.untried?.before
+    return this.untried?.setup
   }
 
   get canIsolate(): boolean {
@@ -173,7 +173,8 @@ export class CommandStart implements Learner {
 
   /** A refusal has no code for its cause. If it stays the same with other migrations, these were not the cause. */
   private afterRefusal(draft: Draft, message: string): Proposal | undefined {
-    if (this.tables!.migrations.length === 0 || this.otherRefusals.has(message)) return undefined
+    if ((this.tables!.migrations.length === 0 && !this.tables!.setup) || this.otherRefusals.has(message))
+      return undefined
     const before = this.source
     const isKept = ({ refusal }: Observed): boolean => {
       if (refusal?.message !== message) return true
@@ -219,12 +220,11 @@ export class CommandStart implements Learner {
     )
     if (fallbacks.length > 0) return withPorts(draft, Object.fromEntries(fallbacks.map(one => [one.port, one.system])))
     const unset = this.surroundings.unset.filter(name => !(name in draft.env) && !this.guessed.has(name))
-    if (unset.length === 0 || /No module named|Cannot find module/.test(words)) return undefined
-    const asked = unset.filter(name => words.toUpperCase().includes(name))
-    const names = asked.length > 0 ? asked : unset
+    if (/No module named|Cannot find module/.test(words)) return undefined
+    const names = unset.filter(name => words.toUpperCase().includes(name))
     for (const name of names) this.guessed.add(name)
     const env = { ...draft.env, ...Object.fromEntries(names.map(name => [name, guessedValue(name)])) }
-    return { draft: { ...draft, env }, because: `with ${names.join(', ')}`, isGuess: asked.length === 0 }
+    return names.length === 0 ? undefined : { draft: { ...draft, env }, because: `with ${names.join(', ')}` }
   }
 
   /** Nothing shows what a process expects at a closed port of `localhost`. Most often it is another service. */
@@ -240,16 +240,17 @@ export class CommandStart implements Learner {
 
   private command(): readonly string[] {
     const command = [...this.found.command, ...(this.subcommand === undefined ? [] : [this.subcommand])]
-    return startWords(command, this.surroundings.flags, this.tables?.before)
+    return startWords(command, this.surroundings.flags)
   }
 
   private withTables(draft: Draft): Draft {
-    const { migrations = [], env } = this.tables ?? {}
+    const { migrations = [], env, setup } = this.tables ?? {}
     const { postgres, stores } = draft
     return {
       ...draft,
       command: this.command(),
       env: { ...draft.env, ...env },
+      setup: setup === undefined ? [] : [setup],
       ...(this.sql === 'postgres' && postgres && { postgres: { ...postgres, migrations } }),
       ...(this.sql === 'mysql' && stores?.mysql && { stores: { ...stores, mysql: { ...stores.mysql, migrations } } }),
     }

@@ -29,7 +29,9 @@ export async function learnCommand(start: CommandStart, learning: Learning, firs
   const hints = quantityHintsOf(start.found.project, start.files)
   const ofPort = start.canIsolate ? [fixedPortLearner(draft => start.mainOf(draft))] : []
   const learners = { starting: [new PrerequisitesLearner(), ...ofPort, start], guesses: guessesOf(start), hints }
-  return completed(start, withoutUnusedDatabases(await learn(first, learners, { ...learning, given })))
+  const learned = withoutUnusedDatabases(await learn(first, learners, { ...learning, given }))
+  // The routes of the project's OpenAPI file are no sample of the user.
+  return completed(start, given === learning.given ? learned : { ...learned, failedSamples: [] })
 }
 
 /** A program that reads no topic gets the requests of the project's OpenAPI file. */

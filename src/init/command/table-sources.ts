@@ -12,8 +12,8 @@ export interface TableSource {
   readonly from: string
   readonly migrations: readonly string[]
   readonly env?: Readonly<Record<string, string>>
-  /** A command that runs before each start of the service. */
-  readonly before?: readonly string[]
+  /** The command of a migration tool. */
+  readonly setup?: readonly string[]
 }
 
 /** The ways in which a service may get its tables, the most likely first. */
@@ -87,7 +87,7 @@ export function migrationToolsOf(found: FoundCommand): readonly TableSource[] {
   // What stands before `manage.py`, such as `uv run python`, chooses the environment.
   const typed = command.slice(0, command.findIndex(word => posix.basename(word) === 'manage.py') + 1)
   const django = typed.length > 0 ? typed : manage && [python, wayFrom(typedIn, manage)]
-  const tool = (from: string, ...before: readonly string[]): TableSource => ({ from, migrations: [], before })
+  const tool = (from: string, ...setup: readonly string[]): TableSource => ({ from, migrations: [], setup })
   return [
     ...(alembic ? [tool('alembic', python, '-m', 'alembic', '-c', wayFrom(typedIn, alembic), 'upgrade', 'head')] : []),
     ...(django ? [tool("Django's migrations", ...django, 'migrate', '--run-syncdb')] : []),

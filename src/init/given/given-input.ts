@@ -1,4 +1,4 @@
-/** What the user has given to `trial init`: sample records, and requests. */
+/** What the user has given to `trial init`: sample records, requests, variables and setup commands. */
 import { LimitError } from '../../base/input-limits.ts'
 import { type Sample, type SampleFile, scanSamples } from '../../service/feeds/samples/read-samples.ts'
 import { credentialWarnings } from '../../service/feeds/samples/sample-secrets.ts'
@@ -13,6 +13,7 @@ import { TrialError } from '../../base/trial-error.ts'
 import type { RecordPlan } from '../records/record-plan.ts'
 import { mayBeOpenApi, openApiRoutes } from './openapi.ts'
 import { samplePlans } from './sample-plans.ts'
+import { variablesAt } from '../../service/env-files.ts'
 
 export interface GivenRecords {
   /** Undefined: neither the flag nor the file names it, so it is tried on each topic that the service reads. */
@@ -32,6 +33,11 @@ export interface GivenRoute {
 export interface GivenInput {
   readonly records: readonly GivenRecords[]
   readonly routes: readonly GivenRoute[]
+  /** Relative to the project, with the variables that they set. */
+  readonly envFiles?: ReadonlyMap<string, Readonly<Record<string, string>>>
+  readonly env?: Readonly<Record<string, string>>
+  /** Lines for a shell. */
+  readonly setup?: readonly string[]
 }
 
 export const NO_INPUT: GivenInput = { records: [], routes: [] }
@@ -107,4 +113,12 @@ export function givenRoutes(word: string, inProject: InProject, note?: Note): re
     const plans = samplePlans(own, inProject(file), hasMore ? Infinity : samples.length)
     return { method: route.slice(0, space), path: route.slice(space + 1).replace(/\{[^}]*\}/g, '{id}'), plans }
   })
+}
+
+/** @throws TrialError('input') */
+export function givenEnvFile(file: string): Readonly<Record<string, string>> {
+  const [variables] = variablesAt(file)
+  if (variables === undefined)
+    throw new TrialError('input', `cannot read '${file}'`, 'give --env-file a file like .env')
+  return variables
 }

@@ -21,7 +21,7 @@ import {
   text,
 } from '../records/shape.ts'
 import type { GivenRoute } from './given-input.ts'
-import { idChoices, shapeOfSample } from './sample-plans.ts'
+import { idFields, shapeOfSample } from './sample-plans.ts'
 
 const METHODS = ['post', 'put', 'patch']
 const MAX_DEPTH = 12
@@ -106,9 +106,9 @@ class OpenApi {
     const value = media.example ?? this.resolved(Object.values(media.examples ?? {})[0]).value ?? schema.example
     const sample = { headers: {}, value }
     checkLimit('sample-fields', fieldsOfSample(sample).size, this.name)
-    const ofExample = value === undefined ? [] : idChoices([sample]).map(ids => shapeOfSample(sample, ids))
+    const ofExample = value === undefined ? [] : [shapeOfSample(sample, idFields([sample]))]
     const ofSchema = media.schema === undefined ? [] : [changed(new Map(), this.fieldsOf(schema, 'value', 0))]
-    return [...ofExample.slice(0, 1), ...ofSchema, ...ofExample.slice(1)]
+    return [...ofExample, ...ofSchema]
   }
 
   private fieldsOf(given: Foreign, path: Path, depth: number): readonly Change[] {

@@ -1,4 +1,4 @@
-/** Proposes which fields of the user's samples get the id. Tries decide among the proposals. */
+/** Chooses the fields of the user's samples that get the id. */
 import { WrittenNumber } from '../../base/exact-json.ts'
 import { checkLimit } from '../../base/input-limits.ts'
 import type { Sample } from '../../service/feeds/samples/read-samples.ts'
@@ -27,9 +27,6 @@ import {
 
 /** A try must show each of them. */
 const MAX_SAMPLES = 12
-const MAX_CHOICES = 13
-/** So many further fields are each tried together with the identities. */
-const MAX_FURTHER = 4
 /** A field with more values names no kind of event. */
 const MAX_KINDS = 8
 /** An id that no sample is likely to hold. */
@@ -55,29 +52,21 @@ function fieldsIn(sample: SampleParts): readonly SampleField[] {
 /**
  * @param file relative to the project
  * @param count of all samples that the definition would take from the file
- * @returns the likeliest first
+ * @returns the samples with varied amounts, if they have any, and then with their own
  */
 export function samplePlans(all: readonly Sample[], file: string, count = all.length): readonly RecordPlan[] {
   const samples = representatives(all)
   const fields = samples.flatMap(fieldsIn)
   checkLimit('sample-fields', fields.length, file)
-  const choices = idChoices(samples)
-  const plans = choices.map((ids): RecordPlan => {
-    const kinds = samples.map(sample => ({ shape: shapeOfSample(sample, ids), rows: [], sample: sample.number }))
-    const amounts = fields.filter(({ path, value }) => !ids.has(path) && isAmount(path) && Number(value) >= 2)
-    return {
-      from: file,
-      kinds,
-      amounts: [...new Set(amounts.map(({ path }) => path))],
-      samples: { file, count, ids: [...ids] },
-    }
-  })
+  const ids = idFields(samples)
+  const kinds = samples.map(sample => ({ shape: shapeOfSample(sample, ids), rows: [], sample: sample.number }))
+  const amounts = fields.filter(({ path, value }) => !ids.has(path) && isAmount(path) && Number(value) >= 2)
+  const plain = { from: file, kinds, amounts: [], samples: { file, count, ids: [...ids] } }
   // The first try varies the amounts, which saves a start of the service. They may have to fit each other, though.
-  const plain = plans.map(plan => ({ ...plan, amounts: [] }))
-  const inValue = (ids: ReadonlySet<Path>): string => [...ids].filter(path => path.startsWith('value')).join()
-  const likeliest = plans.filter((_, at) => inValue(choices[at]!) === inValue(choices[0]!))
-  return plans[0]!.amounts!.length > 0 ? [...likeliest, ...plain] : plain
+  return amounts.length === 0 ? [plain] : [{ ...plain, amounts: pathsOf(amounts) }, plain]
 }
+
+const pathsOf = (fields: readonly SampleField[]): readonly Path[] => [...new Set(fields.map(({ path }) => path))]
 
 /** Of many samples, those that have a field or a kind of event which no earlier one has. */
 function representatives(samples: readonly Sample[]): readonly Sample[] {
@@ -97,48 +86,21 @@ function representatives(samples: readonly Sample[]): readonly Sample[] {
   return samples.filter(isNew).slice(0, MAX_SAMPLES)
 }
 
-/**
- * All fields that name something; then these with each further field and with all further strings, as those may have
- * to be unique; then each of them alone, as the others may refer to rows; then other fields alone. Each choice is also
- * made with the key, and then the headers too, unchanged: a service may dispatch on them.
- */
-export function idChoices(samples: readonly SampleParts[]): readonly ReadonlySet<Path>[] {
+/** All fields that name something, or else the first field. A key or header that repeats one of them follows it. */
+export function idFields(samples: readonly SampleParts[]): ReadonlySet<Path> {
   const fields = samples.flatMap(fieldsIn)
-  const pathsOf = (some: readonly SampleField[]): readonly Path[] => [...new Set(some.map(({ path }) => path))]
   const ofValue = fields.filter(({ path }) => path.startsWith('value'))
   const names = ({ path, value }: SampleField): boolean => isIdentity(path) || UUID.test(String(value))
   // The items of a list must stay different from each other.
   const identities = pathsOf(ofValue.filter(field => names(field) && !field.isInList))
-  const isOther = ({ path }: SampleField): boolean => !identities.includes(path) && !isAmount(path)
-  const others = pathsOf(ofValue.filter(isOther))
-  // A key or header that repeats a field of the value follows that field.
+  const others = pathsOf([...ofValue.filter(({ path }) => !isAmount(path)), ...ofValue])
+  const chosen = identities.length > 0 ? identities : others.slice(0, 1)
   const isCopy = (field: SampleField, paths: readonly Path[]): boolean =>
     ofValue.some(({ path, value }) => String(value) === String(field.value) && paths.includes(path))
-  const envelope = fields.filter(({ path }) => !path.startsWith('value'))
-  const ownIds = envelope.filter(field => !isCopy(field, pathsOf(ofValue)) && names(field))
-  const likeIds = pathsOf(fields.filter(({ value }) => looksLikeId(value)))
-  const completed = (paths: readonly Path[], own = ownIds): ReadonlySet<Path> =>
-    new Set([...paths, ...pathsOf(envelope.filter(field => isCopy(field, paths))), ...pathsOf(own), ...likeIds])
-  const further = ofValue.filter(field => isOther(field) && !field.isInList)
-  const strings = pathsOf(further.filter(({ value }) => typeof value === 'string'))
-  const additions = [
-    ...pathsOf(further)
-      .slice(0, MAX_FURTHER)
-      .map(path => [path]),
-    strings,
-  ]
-  // A further field alone would leave the identities constant, so that all records overwrite one row.
-  const extended = identities.length === 0 ? [] : additions.map(paths => [...identities, ...paths])
-  const single = [...identities, ...others, ...pathsOf(ofValue)].map(path => [path])
-  const choices = [identities, ...extended, ...single].filter(paths => paths.length > 0)
-  const distinct = new Map<string, readonly Path[]>()
-  for (const paths of choices) if (distinct.size < MAX_CHOICES) distinct.set(keyOf(completed(paths)), paths)
-  const ofHeaders = ownIds.filter(({ path }) => path.startsWith('headers'))
-  const all = [...distinct.values()].flatMap(paths => [ownIds, ofHeaders, []].map(own => completed(paths, own)))
-  return all.length === 0 ? [completed([])] : [...new Map(all.map(ids => [keyOf(ids), ids])).values()]
+  const envelope = fields.filter(field => !ofValue.includes(field))
+  const ofEnvelope = envelope.filter(field => isCopy(field, chosen) || (!isCopy(field, others) && names(field)))
+  return new Set([...chosen, ...pathsOf(ofEnvelope), ...pathsOf(fields.filter(({ value }) => looksLikeId(value)))])
 }
-
-const keyOf = (ids: ReadonlySet<Path>): string => [...ids].sort().join('\n')
 
 /** What the records from a sample look like. */
 export function shapeOfSample(sample: SampleParts, ids: ReadonlySet<Path>): Shape {

@@ -1,6 +1,6 @@
 /**
- * Chooses the records of each topic among candidates: the user's samples first, then guesses. The likeliest is tried
- * alone, and if it has no side effects, all others are fed to one run.
+ * Chooses the records of each topic: the user's sample, or else a guess. The likeliest guess is tried alone, and if it
+ * has no side effects, all others are fed to one run.
  */
 import type { Draft, DraftFeed, Learner, Observed, Proposal, Run } from '../draft.ts'
 import type { GivenRecords } from '../given/given-input.ts'
@@ -36,14 +36,14 @@ export class CandidatesLearner implements Learner {
   prepare(draft: Draft): Draft {
     const feeds = draft.feeds.map(feed => {
       if (Object.keys(feed.fields).length > 0) return feed
-      const [first, ...others] = this.candidatesFor(feed.topic)
+      const [first, ...others] = this.candidatesFor(feed.topic, draft.feeds.length === 1)
       if (!this.open.has(feed.topic)) this.open.set(feed.topic, others)
       return first === undefined ? feed : feedOf(feed.topic, first)
     })
     return { ...draft, feeds }
   }
 
-  private candidatesFor(topic: string): readonly RecordPlan[] {
+  private candidatesFor(topic: string, isOnly: boolean): readonly RecordPlan[] {
     const own = this.given.filter(one => one.topic === topic)
     const samples = own.length > 0 ? own : this.given.filter(one => one.topic === undefined)
     const guesses = this.guesses?.plansFor(topic) ?? []
@@ -54,7 +54,9 @@ export class CandidatesLearner implements Learner {
       const hasHeaders = plan.kinds.some(({ shape }) => [...shape.keys()].some(path => path.startsWith('headers\t')))
       return { ...plan, schema, samples: { ...plan.samples!, ...(headers && !hasHeaders && { added: { headers } }) } }
     }
-    return [...samples.flatMap(({ plans }) => plans.map(completed)), ...guesses]
+    // A sample that names no topic may be meant for another one.
+    const isMeant = own.length > 0 || (isOnly && samples.length > 0)
+    return [...samples.flatMap(({ plans }) => plans.map(completed)), ...(isMeant ? [] : guesses)]
   }
 
   async propose(draft: Draft, observed: Observed, run: Run): Promise<Proposal | undefined> {
@@ -136,20 +138,9 @@ export class CandidatesLearner implements Learner {
     return alike.slice(0, this.blocking.has(topic) ? 1 : MAX_TOGETHER)
   }
 
-  tell({ feeds }: Draft, observed: Observed | undefined) {
-    const files = new Set(feeds.flatMap(({ records }) => records?.samples?.file ?? []))
-    const unused = this.given.filter(({ plans }) => !files.has(plans[0]!.from))
-    const why = ({ topic }: GivenRecords): string =>
-      topic !== undefined && observed?.topics.reads.has(topic) !== true
-        ? `the service does not read ${topic}. Name its topic: --record TOPIC=FILE`
-        : 'its records had no side effect with their ids'
-    return {
-      assumes: [
-        ...feeds.flatMap(({ topic, records }) => (records?.from ? `records   ${topic}: from ${records.from}` : [])),
-        ...this.dropped,
-        ...unused.map(one => `not used  ${one.plans[0]!.from}: ${why(one)}`),
-      ],
-    }
+  tell({ feeds }: Draft) {
+    const sources = feeds.flatMap(({ topic, records }) => (records?.from ? `${topic}: from ${records.from}` : []))
+    return { assumes: [...sources.map(text => `records   ${text}`), ...this.dropped] }
   }
 }
 

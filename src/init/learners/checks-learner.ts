@@ -6,6 +6,7 @@ import { withRepeatsAllowed } from '../propose-sinks.ts'
 import { isForFailures } from '../records/outcome.ts'
 import { hasLooped, recordsFor, type Repetitions, repetitionsIn, timeOfRecord } from '../repetitions.ts'
 import { checked } from '../try-draft.ts'
+import type { GivenRecords } from '../given/given-input.ts'
 
 /** As long as a trial waits for work that comes late. */
 const PATIENT_MS = 200_000
@@ -16,6 +17,11 @@ export class ChecksLearner implements Learner {
   private readonly unfed: string[] = []
   /** The try that has waited for late work. */
   private patient: Observed | undefined = undefined
+  private readonly given: readonly GivenRecords[]
+
+  constructor(given: readonly GivenRecords[]) {
+    this.given = given
+  }
 
   async propose(...[draft, observed, run]: Parameters<Learner['propose']>): Promise<Proposal | undefined> {
     if (observed.process !== undefined) return this.forProcess(draft, observed)
@@ -73,7 +79,9 @@ export class ChecksLearner implements Learner {
     return out.length > 0 && hasOthers ? this.without(draft, out) : undefined
   }
 
-  private without(draft: Draft, topics: readonly string[]): Proposal {
+  private without(draft: Draft, topics: readonly string[]): Proposal | undefined {
+    // A topic with the user's sample stays, so that its failure is shown.
+    if (this.given.some(({ topic }) => topics.includes(topic!))) return undefined
     this.unfed.push(...topics)
     const feeds = draft.feeds.filter(({ topic }) => !topics.includes(topic))
     return {

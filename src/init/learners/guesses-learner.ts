@@ -1,20 +1,16 @@
-/** When no error shows the way: tries the other ways in which projects are started, each once. */
+/** After an error that names no remedy: tries the other ways in which projects are started, each once. */
 import type { Draft, Learner, Observed, Proposal } from '../draft.ts'
 import { absentSystems, obstacleOf } from '../obstacles.ts'
 import { isReading, wordsOf, workingTopics } from '../progress.ts'
 import { codeOf, type FoundService } from '../survey.ts'
 import { missingNames } from './tables-learner.ts'
-import type { VariablesLearner } from './variables-learner.ts'
 
 /** Switches by which a service creates its tables. */
 const CREATES = /SYNC|MIGRAT(?:E|IONS?)(?:_RUN|_ON\w+|_ENABLED)?$/
-/** Switches of the consumer itself. */
-const ENABLES = /(?=.*(?:KAFKA|CONSUMER|WORKER))(?=.*(?:ENABLE|^USE_|^RUN_|^START_))(?!.*(?:SSL|TLS|SASL|AUTH|AUTO))/
-const DOWN = '(_, response) => void (response.status = 503)'
 const SYSTEM = /REDIS|CACHE|SMTP|MONGO|RABBIT|AMQP/
 const OPTIONAL_SYSTEM = new RegExp(`(?=.*(?:${SYSTEM.source}))(?=.*(?:ENABLE|^USE_))`)
 
-export function guessesLearner(service: FoundService, variables: VariablesLearner): Learner {
+export function guessesLearner(service: FoundService): Learner {
   const tried = new Set<string>()
   const ownWords = new Set(codeOf(service).words)
   function* guesses(draft: Draft, observed: Observed): Iterable<Proposal | undefined> {
@@ -34,25 +30,17 @@ export function guessesLearner(service: FoundService, variables: VariablesLearne
     }
     const lacksTables = missingNames(observed).length > 0
     if (lacksTables) for (const name of named(CREATES)) yield withEnv(name, 'true')
-    if (lacksTables || !isReading(observed))
+    const hasEnded = !isReading(observed) && observed.ends.length > 0
+    if (lacksTables || hasEnded)
       yield withEnv('NODE_ENV', (draft.env['NODE_ENV'] ?? 'production') === 'production' ? 'development' : 'production')
-    if (workingTopics(observed).length > 0) return
+    if (!hasEnded) return
     const { built } = service.entry
     if (built !== undefined) yield { draft: { ...draft, entry: built }, because: `with ${built}` }
-    if (!isReading(observed)) {
-      for (const name of named(ENABLES)) yield withEnv(name, 'true')
-      // A service that fetches its settings may fall back on its variables, but not for an empty response.
-      const [call] = observed.topics.groups.size === 0 ? observed.calls : []
-      const host = call && URL.parse(call.url)?.hostname
-      const responses = `{ '${host}': ${DOWN} }`
-      if (host) yield { draft: { ...draft, fields: { ...draft.fields, responses } }, because: `with ${host} down` }
-      const words = wordsOf(observed)
-      if (draft.preload.length > 0 && /Cannot find/.test(words))
-        yield { draft: { ...draft, preload: [] }, because: 'without preloaded modules' }
-      for (const cwd of /ENOENT/.test(words) ? [service.home, ''] : [])
-        if (cwd !== draft.cwd) yield { draft: { ...draft, cwd }, because: `in the folder ${cwd || '.'}` }
-    }
-    yield variables.lastResort(draft, observed)
+    const words = wordsOf(observed)
+    if (draft.preload.length > 0 && /Cannot find/.test(words))
+      yield { draft: { ...draft, preload: [] }, because: 'without preloaded modules' }
+    for (const cwd of /ENOENT/.test(words) ? [service.home, ''] : [])
+      if (cwd !== draft.cwd) yield { draft: { ...draft, cwd }, because: `in the folder ${cwd || '.'}` }
   }
   return {
     propose(draft, observed) {
@@ -65,9 +53,7 @@ export function guessesLearner(service: FoundService, variables: VariablesLearne
         tried.add(guess.because)
         return { ...guess, isGuess: true }
       }
-      const { responses, ...fields } = draft.fields
-      const wasUseless = responses?.includes(DOWN) === true && observed.topics.groups.size === 0
-      return wasUseless ? { draft: { ...draft, fields }, because: 'with all hosts up' } : undefined
+      return undefined
     },
   }
 }

@@ -19,10 +19,5 @@ export function ownGuessesLearner(): Learner {
       const env = Object.fromEntries(Object.entries(draft.env).filter(([name]) => !names.includes(name)))
       return { draft: { ...draft, env }, because: `without the made-up ${names.join(', ')}` }
     },
-    tell({ env }, observed) {
-      const names = isReading(observed) ? [] : [...taken].filter(name => !(name in env))
-      const lines = names.map(name => `  ${name}: 'YOUR_VALUE',`)
-      return { lacks: names.length === 0 ? [] : ['The value that init made up did not fit. Write in `env`:', ...lines] }
-    },
   }
 }

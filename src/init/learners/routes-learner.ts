@@ -9,9 +9,6 @@ import { type RecordPlan, samplesCode } from '../records/record-plan.ts'
 import { changed, constant, ID, text } from '../records/shape.ts'
 import { MAX_ROUTES } from '../try-draft.ts'
 
-/** One try may have too few routes for all the fields that could take the id. */
-const MAX_FURTHER_TRIES = 2
-
 interface SentRoute {
   readonly route: GivenRoute
   readonly plan: RecordPlan
@@ -22,8 +19,6 @@ const nameOf = ({ method, path }: GivenRoute): string => `${method} ${path.split
 export class RoutesLearner implements Learner {
   private readonly routes: readonly GivenRoute[]
   private sent: readonly SentRoute[]
-  private furtherTries = 0
-  private readonly tried = new Set<RecordPlan>()
 
   constructor(routes: readonly GivenRoute[]) {
     this.routes = routes
@@ -38,24 +33,21 @@ export class RoutesLearner implements Learner {
     // In the order of the definition, in which they take turns.
     const names = [...new Set([...SENT_REQUESTS.in(observed.outside).values()].map(({ route }) => route))]
     if (names.length !== this.sent.length) return undefined
-    const working = this.sent.filter((_, at) => workingTopics(observed).includes(names[at]!))
-    const kept = working.filter((one, at) => working.findIndex(({ route }) => route === one.route) === at)
-    if (kept.length === this.sent.length) return undefined
-    const failing = this.sent.filter(({ route }) => !kept.some(one => one.route === route))
-    for (const { plan } of this.sent) this.tried.add(plan)
-    const others = [...new Set(failing.map(({ route }) => route))].flatMap(route =>
-      route.plans.filter(plan => !this.tried.has(plan)).map(plan => ({ route, plan })),
-    )
-    if (this.furtherTries < MAX_FURTHER_TRIES && others.length > 0 && kept.length < MAX_ROUTES) {
-      this.furtherTries++
-      this.sent = [...kept, ...others].slice(0, MAX_ROUTES)
-      return { draft: this.applied(draft), because: 'with the id in other fields of its requests' }
-    }
-    const first = this.routes.slice(0, MAX_ROUTES).map(route => ({ route, plan: route.plans[0]! }))
-    const next = kept.length > 0 || workingTopics(observed).length > 0 ? kept : first
-    if (next.length === this.sent.length && next.every((one, at) => one.plan === this.sent[at]!.plan)) return undefined
+    const works = (_: SentRoute, at: number): boolean => workingTopics(observed).includes(names[at]!)
+    const next = this.sent.flatMap((one, at) => {
+      const plan = works(one, at) ? one.plan : one.route.plans[one.route.plans.indexOf(one.plan) + 1]
+      return plan === undefined ? [] : { route: one.route, plan }
+    })
+    // If none works, all stay in the draft, and the user is told why.
+    if (next.length === 0 || this.sent.every(works)) return undefined
     this.sent = next
-    return { draft: this.applied(draft), because: `with requests to ${this.namesSent || 'no route'}` }
+    return { draft: this.applied(draft), because: `with requests to ${this.namesSent}` }
+  }
+
+  /** The files of the routes that had side effects. */
+  workingFiles(observed: Observed): readonly string[] {
+    const names = [...new Set([...SENT_REQUESTS.in(observed.outside).values()].map(({ route }) => route))]
+    return this.sent.flatMap(({ plan }, at) => (workingTopics(observed).includes(names[at]!) ? plan.from : []))
   }
 
   private get namesSent(): string {

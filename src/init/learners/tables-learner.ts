@@ -51,6 +51,14 @@ export const missingNames = ({ failedStatements }: Observed): readonly string[] 
   ...new Set(failedStatements.flatMap(({ fields }) => missingName(fields.get('C'), fields.get('M')) ?? [])),
 ]
 
+/** Statements still miss a table, so a verdict would be about a service that half works. */
+export function lacksTables(draft: Draft, observed: Observed): boolean {
+  const codes = observed.failedStatements.map(({ fields }) => fields.get('C'))
+  const lacksPart = missingNames(observed).length > 0 || codes.some(isMissingIndex)
+  const isIdle = workingTopics(observed).length === 0
+  return migrationsOf(draft) !== undefined && lacksPart && (isIdle || codes.some(isMissingTable))
+}
+
 export class TablesLearner implements Learner {
   private readonly service: FoundService
   private readonly candidates: readonly FoundMigrations[]
@@ -58,7 +66,7 @@ export class TablesLearner implements Learner {
   private readonly tried = new Set<string>()
   /** The latest migrations that the database has taken. */
   private accepted: readonly DraftMigration[] = []
-  private readonly failures: string[] = []
+  private failures = 0
   private readonly refusals = new Refusals()
 
   constructor(service: FoundService, candidates: readonly FoundMigrations[]) {
@@ -116,9 +124,6 @@ export class TablesLearner implements Learner {
     }
 
     if (await this.refusals.isOfMigrations(draft, observed, run)) {
-      this.failures.push(
-        `${observed.refusal!.message}${observed.refusal!.hint?.startsWith('it wrote') ? `; ${observed.refusal!.hint}` : ''}`,
-      )
       const missed = missingNameIn(refusal)
       const before = this.creating(missed === undefined ? [] : [missed]).filter(
         one => !one.some(part => migrations.includes(part)),
@@ -127,7 +132,7 @@ export class TablesLearner implements Learner {
         .slice(0, 2)
         .flatMap(one => (synchronizes(one.migrations[0]) ? [] : [one.migrations]))
       const choices = [...before.slice(0, 1).map(one => [...one, ...migrations]), ...others]
-      for (const choice of this.failures.length > MAX_CANDIDATES ? [] : choices) {
+      for (const choice of ++this.failures > MAX_CANDIDATES ? [] : choices) {
         const proposal = withMigrations(choice, false)
         if (proposal !== undefined) return proposal
       }
@@ -145,30 +150,6 @@ export class TablesLearner implements Learner {
       if (proposal !== undefined) return proposal
     }
     return undefined
-  }
-
-  tell(draft: Draft, observed: Observed) {
-    const lacksTable = observed.failedStatements.some(({ fields }) => isMissingTable(fields.get('C')))
-    const lacksIndex = observed.failedStatements.some(({ fields }) => isMissingIndex(fields.get('C')))
-    const missing = [...missingNames(observed), ...(lacksIndex ? ['the unique index that ON CONFLICT needs'] : [])]
-    const names = lacksTable || workingTopics(observed).length === 0 ? missing : []
-    if (migrationsOf(draft) === undefined || names.length === 0) return {}
-    const { sources, folder } = this.service
-    const near = sources.project.files.filter(file => isBelow(folder, file))
-    const [title, field, dump] =
-      draft.postgres === undefined
-        ? ['MySQL', 'mysql', 'mysqldump --no-data DATABASE']
-        : ['PostgreSQL', 'postgres', 'pg_dump --schema-only --no-owner']
-    const command = near.some(file => /drizzle\.config\.\w+$/.test(file))
-      ? 'npx drizzle-kit export > schema.sql'
-      : `${dump} > schema.sql`
-    return {
-      lacks: [
-        `${title} lacks ${names.join(', ')}. Write the tables to a file (\`${command}\`), and name it:`,
-        `  ${field}: { migrations: './schema.sql' },`,
-        ...this.failures.slice(0, 1).map(failure => `  (${failure})`),
-      ],
-    }
   }
 
   /** The candidates that name one of these. A command's files may not all be known. */

@@ -1,5 +1,4 @@
 /** Learns the environment of a service from the variables that it asks for, and from what it complains about. */
-import { CLEAN_EXIT } from '../../base/exit-reason.ts'
 import type { StoreName } from '../../service/definition/stores.ts'
 import type { Draft, Learner, Observed, Proposal } from '../draft.ts'
 import { usesPostgres } from '../find-database.ts'
@@ -168,15 +167,7 @@ export class VariablesLearner implements Learner {
     return names.map(name => [name, [guessedValue(name)]])
   }
 
-  /** For when nothing else helps: values for the variables of the service that have none. */
-  lastResort(draft: Draft, observed: Observed): Proposal | undefined {
-    return this.guesses(
-      draft,
-      this.unset(draft, observed).filter(name => !this.uses.hasDefault(name)),
-    )
-  }
-
-  tell(draft: Draft, observed?: Observed) {
+  tell(draft: Draft) {
     const names = Object.keys(draft.env)
     const madeUp = names.filter(name => this.madeUp.has(name))
     const replaced = names.filter(name => {
@@ -191,18 +182,7 @@ export class VariablesLearner implements Learner {
           ? [`replaced  ${replaced.join(', ')}: the values may be secret. Put back what is not`]
           : []),
       ],
-      lacks: observed === undefined ? [] : this.lacking(draft, observed),
     }
-  }
-
-  /** For a service that ends before it reads. */
-  private lacking(draft: Draft, observed: Observed): readonly string[] {
-    if (isReading(observed) || observed.ends.every(end => end.startsWith(CLEAN_EXIT))) return []
-    const refused = [...this.complaints(wordsOf(observed), draft, observed).keys()]
-    if (refused.length === 0 && observed.failedStatements.length > 0) return []
-    return refused.length > 0
-      ? ['No value was found that it accepts. Write in `env`:', ...refused.map(name => `  ${name}: 'YOUR_VALUE',`)]
-      : ['If it lacks a setting, write in `env`:', "  YOUR_VARIABLE: 'YOUR_VALUE',"]
   }
 
   private server(name: string): string | undefined {

@@ -16,6 +16,7 @@ import { feedOf, isOfRecord, type RecordPlan } from './record-plan.ts'
 import { withServiceSeed } from './service-seed.ts'
 import { type Encoding, encodingsOf } from './schemas.ts'
 import { type Change, constant, ID, isLeaf, namesOf, pathOf, type Shape, shownPath, text } from './shape.ts'
+import type { GivenRecords } from '../given/given-input.ts'
 
 const MAX_PROBES = 4
 const MAX_MISSING_TOPICS = 6
@@ -37,9 +38,9 @@ interface Probed extends Learned {
   readonly isGiven: boolean
 }
 
-export const recordsLearner = (source: Source): RecordsLearner => new RecordsLearner(source)
-
-class RecordsLearner implements Learner {
+export class RecordsLearner implements Learner {
+  /** The topics that samples name. */
+  private readonly named: readonly (string | undefined)[]
   private readonly source: Source
   private readonly hints: Hints
   private readonly takesRequests: boolean
@@ -52,7 +53,8 @@ class RecordsLearner implements Learner {
   private responses: { readonly given: string | undefined } | undefined
   private probes = 0
 
-  constructor({ project, files }: Source) {
+  constructor({ project, files }: Source, given: readonly GivenRecords[]) {
+    this.named = given.map(({ topic }) => topic)
     this.source = { project, files }
     this.hints = hintsOf(project, files)
     this.takesRequests = new ProgramCode(project, files).mentions('MessagePattern')
@@ -71,19 +73,18 @@ class RecordsLearner implements Learner {
     )
     const sampled = topics.filter(topic => samples.has(topic))
     draft = await this.search(draft, sampled, encodings, run, samples)
-    // Records are only guessed where no sample works.
     const works = (topic: string): boolean =>
       this.learned.get(topic)?.hasEffect ||
       (workingTopics(observed).includes(topic) && !this.learned.get(topic)?.wasRejected)
+    // A sample that names no topic was tried on each, and those for which it is not meant get guesses.
     const isSampled = (topic: string): boolean =>
-      samples.has(topic) && (works(topic) || writesWithoutId(this.learned.get(topic)?.outcome))
-    draft = await this.search(
-      draft,
-      topics.filter(topic => !isSampled(topic)),
-      encodings,
-      run,
-      new Map(),
-    )
+      samples.has(topic) &&
+      (works(topic) ||
+        writesWithoutId(this.learned.get(topic)?.outcome) ||
+        this.named.includes(topic) ||
+        !sampled.some(works))
+    const guessed = topics.filter(topic => !isSampled(topic))
+    draft = await this.search(draft, guessed, encodings, run, new Map())
     for (const topic of sampled) if (works(topic) && !this.learned.get(topic)?.hasEffect) this.learned.delete(topic)
     this.dropForwarders()
     const next = this.applied(this.withoutQueries(draft))
@@ -140,7 +141,7 @@ class RecordsLearner implements Learner {
     if (withoutIds.length > 0)
       assumes.push(`records   ${named(withoutIds)}: no side effect has their ids, so only the final state is compared`)
     const failing = topics.filter(topic => !works(topic) && !withoutIds.includes(topic))
-    return { assumes, lacks: failing.flatMap(topic => this.lacking(topic)) }
+    return { assumes, lacks: failing.flatMap(topic => (this.learned.get(topic)?.isGiven ? [] : this.lacking(topic))) }
   }
 
   private async probe(

@@ -47,7 +47,7 @@ export function systemDraft(programs: readonly SystemProgram[], machine: Machine
     const migrates = name !== undefined && sharing[0] === program && isOwn(program.database!)
     const migrations = migrates ? unique(sharing.flatMap(({ database }) => migrationsOf(database!))) : []
     // A migration tool has settings of its own, which may name the user's database, so it needs isolation.
-    // Programs of one project start together, and two runs of their migration tool would make each other fail.
+    // It runs once for all programs of one project.
     const runsTool = machine.canIsolate && sharing.find(one => toolOf(one) === toolOf(program)) === program
     return {
       ...programDraft(program, machine, runsTool),
@@ -71,13 +71,14 @@ export function systemDraft(programs: readonly SystemProgram[], machine: Machine
 
 function programDraft(program: SystemProgram, { canSharePorts }: Machine, runsTool: boolean): DraftProgram {
   const { name, found, surroundings, database } = program
-  const { before, env } = database?.tables ?? {}
+  const { setup, env } = database?.tables ?? {}
   const ports = Object.fromEntries(surroundings.fixed.map(({ port, system }) => [port, system]))
   const isAlone = Object.keys(ports).length > 0 && !canSharePorts
   return {
     name,
     entry: '',
-    command: startWords(found.command, surroundings.flags, runsTool ? before : undefined),
+    command: startWords(found.command, surroundings.flags),
+    setup: runsTool && setup !== undefined ? [setup] : [],
     args: [],
     preload: [],
     cwd: found.typedIn ?? found.folder,

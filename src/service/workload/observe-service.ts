@@ -15,11 +15,12 @@ import { noteProduced, probeSqlite } from './probed-effects.ts'
 import { TRIAL_FEEDS } from '../feeds/trial-feeds.ts'
 import { noteTopics, REQUESTED_TOPICS } from '../traffic/requested-topics.ts'
 import type { Address, ByteTap, CodeLine, ServiceRuntime, Surroundings } from '../runtime/runtime.ts'
-import { SERVICE_WATCH, type ServiceWatch, type WatchedConnection } from '../watch.ts'
+import { SERVICE_WATCH, type ServiceWatch, type WatchedConnection, type WatchedProcess } from '../watch.ts'
 import { topicLookup } from '../traffic/topic-lookup.ts'
 import { shortened } from '../../base/shortened.ts'
 import { RUN_COVERAGE } from '../coverage/run-coverage.ts'
 import { isInspected } from '../../base/debugging.ts'
+import { accessOf } from '../../sql/classify.ts'
 
 /** Characters of a text that traces keep. */
 const LONGEST = 1_000
@@ -39,9 +40,13 @@ export function observeService(
   const requested = REQUESTED_TOPICS.in(outside)
   const watch = SERVICE_WATCH.in(outside)
   const probe = SERVICE_PROBE.in(outside)
+  const process: WatchedProcess = { host: env.node, output: [] }
+  watch?.processes.push(process)
   const ended = (statement: EndedStatement): void => {
     if (statement.error !== undefined) watch?.failedStatements.push({ sql: statement.sql, fields: statement.error })
     if (statement.rows === 0) watch?.emptyStatements.push(statement)
+    for (const table of statement.place === undefined ? accessOf(statement.sql).reads : [])
+      watch?.readTables.add(table.toLowerCase())
     if (statement.isClaim === true && statement.place) watch?.claims.add(statement.place)
     probe?.queried(statement)
   }
@@ -52,7 +57,7 @@ export function observeService(
   const isCounted = probe === undefined && (coverage.isSurveyed || !(env.isTraced || isInspected()))
   const watched: Partial<Surroundings> = {
     ...(isCounted && { coverage }),
-    ...(watch && watching(watch)),
+    ...(watch && watching(watch, process)),
     ...(env.isTraced && { threw }),
   }
   let statements = 0
@@ -71,14 +76,14 @@ export function observeService(
     },
     followSqlite: () => (env.isTraced ? observeSqlite(env, line, () => ++statements) : probe && probeSqlite(probe)),
     wrote(text: string): void {
-      watch?.log.push(text)
+      if (watch !== undefined) for (const log of [watch.log, process.output]) log.push(text)
       env.observe({ kind: 'service-wrote', line: text, source: env.isTraced ? line() : null })
     },
   }
 }
 
-const watching = ({ ends, connections, variables }: ServiceWatch): Partial<Surroundings> => ({
-  ended: reason => void ends.push(reason),
+const watching = ({ ends, connections, variables }: ServiceWatch, process: WatchedProcess): Partial<Surroundings> => ({
+  ended: reason => void ends.push((process.end = reason)),
   connects(host, port) {
     const connection: WatchedConnection = { host, port, greeting: undefined }
     connections.push(connection)

@@ -1,4 +1,4 @@
-/** What `trial init` learns about this machine, and about a service with a `command`. */
+/** What `trial init` and `trial doctor` learn about this machine, and about a service with a `command`. */
 import type { FinishedRun } from '../../../workloads/contract.ts'
 import type { RequestedTopics } from '../../service/traffic/requested-topics.ts'
 import type { RefusedConnection } from '../../sweep/sweep.ts'

@@ -51,7 +51,7 @@ export async function awaitStart(
   { onSilence, wait }: StartListener,
 ): Promise<InstanceProblem | undefined> {
   const all = () => [...cluster.instances.values()]
-  const hasFailed = (): boolean => all().every(({ ends }) => ends >= MAX_FAILED_STARTS)
+  const hasFailed = (): boolean => [...cluster.instances.keys()].every(host => cluster.failsToStart(host))
   const problem = cluster.takesRequests ? await awaitListeners(cluster, onSilence) : undefined
   if (problem !== undefined) return problem
   // A server may connect to Kafka only for its first request.
@@ -60,7 +60,8 @@ export async function awaitStart(
   if (!(await cluster.until(hasConnected, scaledTimeout(SILENCE_MS)))) onSilence()
   if (!(await cluster.until(hasConnected, scaledTimeout(START_MS - SILENCE_MS))))
     return ofAll('the command never connected to Kafka; does it take its brokers from KAFKA_BOOTSTRAP_SERVERS?')
-  const haveReadyLines = (): boolean => all().every(one => !one.awaitsReadyLine || one.ends >= MAX_FAILED_STARTS)
+  const haveReadyLines = (): boolean =>
+    hasFailed() || all().every(one => !one.awaitsReadyLine || one.ends >= MAX_FAILED_STARTS)
   await wait('the `ready` line', haveReadyLines, scaledTimeout(MAX_WAIT_MS))
   if (!haveReadyLines()) return ofAll('a process wrote no line that matches `ready`')
   if (onlyServes) return undefined
@@ -97,14 +98,15 @@ export async function awaitStart(
 async function awaitListeners(cluster: LiveCluster, onSilence: () => void): Promise<InstanceProblem | undefined> {
   const all = () => [...cluster.instances.values()]
   const closed = () => all().filter(one => one.closedPorts.size > 0)
-  const isDecided = (): boolean => closed().every(one => one.ends >= MAX_FAILED_STARTS)
+  const isDecided = (): boolean =>
+    [...cluster.instances].every(([host, one]) => one.closedPorts.size === 0 || cluster.failsToStart(host))
   if (!(await cluster.until(isDecided, scaledTimeout(SILENCE_MS)))) onSilence()
   await cluster.until(isDecided, scaledTimeout(START_MS))
   if (closed().length === 0) return undefined
   const [{ program }] = closed() as [Instance]
   if (closed().length < cluster.hostsOf(program).length) return ofSecond('a second instance does not listen for HTTP')
   const who = program === undefined ? 'the command' : `the program ${program}`
-  if (closed().every(({ ends }) => ends > 0)) return ofAll(`${who} ended before it listened for HTTP`)
+  if (closed().some(({ ends }) => ends > 0)) return ofAll(`${who} ended before it listened for HTTP`)
   return ofAll(`${who} never listened for HTTP; it must take its port from PORT, or the request needs a \`port\``)
 }
 

@@ -26,7 +26,7 @@ import { RecordTracker } from './record-tracker.ts'
 import { type FollowIds, mergeSteps, type Step } from '../../service/injection/step.ts'
 import { KafkaFrames } from './kafka-frames.ts'
 import { LiveSimulation } from './live-simulation.ts'
-import { scaledTimeout } from './wait-limits.ts'
+import { MAX_FAILED_STARTS, RESTART_MS, scaledTimeout } from './wait-limits.ts'
 import type { RecordedEvent } from '../../service/runtime/process/events.ts'
 import { SERVICE_ACTIVITY } from '../../service/service-activity.ts'
 import { StartOrder } from './start-order.ts'
@@ -96,6 +96,11 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
   queriedAt: Micros = -Infinity
   /** A process has read its topics and then ended in good order by itself: it relies on being started again. */
   endsWhenIdle = false
+  /** True: the user waits for a diagnosis, so a crash at the start gets little time to be put right by a restart. */
+  endsAtFirstCrash = false
+  onOutput: ((line: string) => void) | undefined = undefined
+  /** When a process first ended with an error. */
+  private crashedAt: Micros = Infinity
   /** A process has begun to work on a record or a request. */
   private hasInput = false
   private readonly topicNames = new Map<string, string>()
@@ -135,6 +140,7 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
     const wasIdle = hasEnded && isReading && event.reason === CLEAN_EXIT
     this.endsWhenIdle ||= wasIdle
     if (hasEnded && !wasIdle) this.activity.fails(event.reason, true)
+    if (hasEnded && !wasIdle) this.crashedAt = Math.min(this.crashedAt, this.now)
     this.newInstance(host, event.kind === 'process-started', hasEnded && !wasIdle ? ends + 1 : ends)
     // Nobody waits for the session of a dead member.
     if (event.kind === 'process-stopped') setImmediate(() => this.enter(['expire', host]))
@@ -164,6 +170,13 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
   /** Whether the definition has several programs. */
   get isSystem(): boolean {
     return [...this.readiness.values()].some(({ program }) => program !== undefined)
+  }
+
+  /** Whether the instance on this machine is taken to end each time that it starts. */
+  failsToStart(host: string): boolean {
+    if (this.instances.get(host)!.ends >= MAX_FAILED_STARTS) return true
+    const isOver = this.endsAtFirstCrash && this.now - this.crashedAt >= msToUs(RESTART_MS)
+    return isOver && [...this.instances].every(([own, one]) => !one.isReading && (one.ends > 0 || this.startsLate(own)))
   }
 
   /** Whether the instance of one of several programs is ready only when it reads. */
@@ -300,6 +313,7 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
   private readLine(host: string, line: string): void {
     const { ready } = this.readiness.get(host)!
     this.activity.logs(line)
+    this.onOutput?.(line)
     if (ready !== undefined && (typeof ready === 'string' ? line.includes(ready) : line.search(ready) >= 0))
       this.instances.get(host)!.awaitsReadyLine = false
   }

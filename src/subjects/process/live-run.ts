@@ -27,6 +27,10 @@ export interface LiveOptions {
   readonly metadata?: MetadataMode | undefined
   /** From an earlier run; undefined: this one learns them. */
   readonly baseline: ProcessBaseline | undefined
+  /** True: the run only has to show that the service works. */
+  readonly isSurvey?: boolean | undefined
+  /** Gets each line that a process writes. */
+  readonly onOutput?: ((line: string) => void) | undefined
   readonly signal?: AbortSignal | undefined
   readonly note?: ((sentence: string) => void) | undefined
 }
@@ -61,6 +65,8 @@ export class LiveRun {
       baseline?.rules,
       service.definition.api !== undefined,
     )
+    this.cluster.endsAtFirstCrash = options.isSurvey === true && !this.cluster.isSystem
+    this.cluster.onOutput = options.onOutput
     const late = plan.topics.flatMap(({ name, createdAt }) => (createdAt === undefined ? [] : name))
     const patience = late.length > 0 && { recoveryMs: service.definition.recoveryMs ?? DISCOVERY_MS }
     this.firstFeeds = feeds.map(({ name }) => name).filter(name => !late.includes(name))

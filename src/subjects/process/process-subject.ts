@@ -164,11 +164,11 @@ export class ProcessSubject implements Subject<Experiment> {
   }
 
   private async start(own: RunRequest) {
-    const { seed, signal, note, isSurvey, only, metadata = only?.metadata } = this.options
+    const { seed, signal, note, onOutput, isSurvey, only, metadata = only?.metadata } = this.options
     if (signal?.aborted === true) throw INTERRUPTED
     const { feeds, instances, baseline, network, references } = this
     const common = { seed, signal, note, isSurvey, metadata, feeds, instances, baseline, network, references }
-    const run = await runProcesses(this.workload, { ...common, onPhase: note, ...own })
+    const run = await runProcesses(this.workload, { ...common, onOutput, onPhase: note, ...own })
     this.connections.push(run.connections)
     if (own.conditions && run.finished.length > 0 && verdictOf(run).verdict === 'valid')
       this.passed.push(own.conditions)

@@ -24,13 +24,12 @@ import type { Outside } from '../../../workloads/outside.ts'
 import { BASELINE_BATCHES, type Batch } from './batches.ts'
 import { hasStoredInput } from '../../config/input.ts'
 import type { Conditions } from '../../config/conditions.ts'
+import { newWatch, SERVICE_WATCH } from '../../service/watch.ts'
 
 export interface ProcessRunOptions extends LiveOptions {
   readonly seed: string
   readonly instances: number
   readonly references: ProcessReferences
-  /** True: the run only has to show that the service works. */
-  readonly isSurvey?: boolean | undefined
   readonly maxExperiments: number
   /** They hold for the whole run, which needs the `baseline` of a run without them. */
   readonly conditions?: Conditions | undefined
@@ -86,12 +85,15 @@ export async function runProcesses(workload: Workload, options: ProcessRunOption
   const mechanisms = new MechanismRecorder()
   const state: Progress = { baseline: options.baseline, finished: [] }
   const references: TracedReference[] = []
-  const serve = (trial: RunningTrial) =>
-    live.serve(trial, async () => {
+  const serve = (trial: RunningTrial) => {
+    // If the baseline fails, its diagnosis needs this.
+    if (options.baseline === undefined) SERVICE_WATCH.set(trial.outside, newWatch())
+    return live.serve(trial, async () => {
       options.onPhase?.('baseline')
       await runAll(runner, batches, options, state)
       options.onPhase?.('checking')
     })
+  }
   const beforeVerdict = async (run: FinishedRun): Promise<void> => {
     if (!run.isDrained || !needsReferences(live, options, state)) return
     const definition = LEARNED.in(run.outside)!

@@ -1,14 +1,13 @@
-/** Runs a service with a `command` without faults, and tells `trial init` what it did. */
+/** Runs a service with a `command` without faults, and tells what it did. */
 import { serviceEvidence } from '../../../checkers/evidence/evidence.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { runSubjects } from '../../campaign/core/run-subjects.ts'
 import { placeCountsOf } from '../../trial/users/place-counts.ts'
 import { canIsolate } from '../../service/runtime/process/network/choose-network.ts'
 import { knowsCallers } from '../../service/runtime/process/network/fixed-ports.ts'
-import type { ServiceOptions } from '../../service/definition/definition.ts'
 import { isOwnTopic } from '../../service/definition/sinks.ts'
-import { newWatch, SERVICE_WATCH } from '../../service/watch.ts'
-import { serviceIn } from '../../service/workload/define-service.ts'
+import { commandOf } from '../../service/workload/command-workload.ts'
+import type { SubjectResult } from '../../campaign/core/subject.ts'
 import { EXPERIMENT_STATE } from '../../service/workload/experiment-state.ts'
 import { guessedFeeds } from './learned-feeds.ts'
 import { failuresOf } from './sweep-results.ts'
@@ -23,33 +22,18 @@ export const networkAbilities = async (): Promise<NetworkAbilities> => ({
   canSharePorts: knowsCallers(),
 })
 
-/** Each run gets a watch, from which `trial init` learns the rows that the service has missed. */
-function watched(folder: string, options: ServiceOptions): Workload {
-  const workload = serviceIn(folder, options)
-  return {
-    ...workload,
-    client(context) {
-      if (SERVICE_WATCH.in(context.outside) === undefined) SERVICE_WATCH.set(context.outside, newWatch())
-      return workload.client(context)
-    },
-  }
+export type SurveyOptions = Pick<SweepOptions, 'allowRealServers' | 'isolate' | 'warn' | 'note' | 'onOutput' | 'signal'>
+
+/** @throws TrialError('config') for a program that does not exist, or a database that cannot be prepared */
+export async function surveyCommand(workload: Workload, options: SurveyOptions): Promise<CommandSurvey> {
+  const instances = Math.max(...commandOf(workload)!.programs.map(({ hosts }) => hosts.length))
+  const only = { experiments: [], instances }
+  const subject = new ProcessSubject(workload, { ...options, isSurvey: true, seed: 'init', faults: [], only })
+  return surveyOf(subject, (await runSubjects([subject], { signal: options.signal }))[0]!)
 }
 
-/** @throws TrialError('config') for a definition that cannot be used, or a program that does not exist */
-export async function surveyCommand(
-  options: ServiceOptions,
-  folder: string,
-  more: Pick<SweepOptions, 'allowRealServers' | 'warn'> = {},
-): Promise<CommandSurvey> {
-  const subject = new ProcessSubject(watched(folder, options), {
-    ...more,
-    isolate: true,
-    isSurvey: true,
-    seed: 'init',
-    faults: [],
-    only: { experiments: [], instances: options.instances ?? 2 },
-  })
-  const { verdict, reason } = (await runSubjects([subject], {}))[0]!
+/** What the last run of a subject has shown. */
+export function surveyOf(subject: ProcessSubject, { verdict, reason }: SubjectResult): CommandSurvey {
   const { sweep, runs, instances, warnings } = subject
   const feeds = subject.feeds.map(({ name }) => name)
   const run = runs.at(-1)

@@ -28,7 +28,7 @@ export interface SweepOptions extends IsolationOptions {
   readonly jobs?: number | undefined
   /** The code of the cause of a finding. Absent: failures differ only by their anomaly. */
   readonly causeOf?: ((run: ProcessRun, finding: Finding) => Promise<string | undefined>) | undefined
-  /** For `trial init`, which only asks what the service does without faults. */
+  /** For `trial init` and `trial doctor`, which only ask what the service does without faults. */
   readonly isSurvey?: boolean
   readonly shrinks?: boolean
   /** Limit of candidates for shrinking generated input. */
@@ -36,6 +36,8 @@ export interface SweepOptions extends IsolationOptions {
   /** Runs only this, once. A fault that does not reach its injection point is moved to the other points. */
   readonly only?: Candidate | undefined
   readonly signal?: AbortSignal | undefined
+  /** Gets each line that a process writes, with its secrets. */
+  readonly onOutput?: (line: string) => void
   readonly note?: (sentence: string) => void
   /** Gets what the user must see also in a quiet run, before any process starts. */
   readonly warn?: (sentence: string) => void

@@ -40,6 +40,8 @@ export const DETACHED_MS = 150
 /** A response has no further message as its consequence after this time. */
 export const SETTLE_MS = 100
 export const MAX_FAILED_STARTS = 2
+/** How long `trial doctor` and `trial init` wait for a process to read after a crash at its start. */
+export const RESTART_MS = 3_000
 export const MAX_GRACE_MS = 130_000
 /** Ends a wait for quiet that never comes, as when each retry of a call has another path. */
 export const MAX_WAIT_MS = 180_000

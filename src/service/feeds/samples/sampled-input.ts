@@ -18,7 +18,7 @@ import { readSampleText } from './sample-text.ts'
 const EXAMPLE = "samples: { file: './orders.jsonl', ids: ['value.orderId'] }"
 /** More than the records of any trial. */
 const MAX_IDS = 20_000
-const LOADED = Symbol('samples')
+const LOADED = Symbol.for('kafka-trial.samples')
 
 export interface LoadedSamples {
   /** They take turns by id. */

@@ -2,13 +2,15 @@
  * Makes the starts of a JVM cheaper by class data sharing. One process writes an archive of its classes when it ends in
  * order, and all later ones map it, also those of later sessions.
  */
-import { existsSync, realpathSync, renameSync, rmSync } from 'node:fs'
+import { existsSync, realpathSync, renameSync, rmSync, statSync } from 'node:fs'
 import { basename, delimiter, join, resolve } from 'node:path'
 import { type CommandOptions, Processes } from '../../../backend/processes/process-group.ts'
 
 /** With these a JVM may refuse to start when it is asked for an archive, or its user has chosen another. */
 const OWN_CHOICE =
   /-javaagent|-agent(?:lib|path)|-Xshare|Archive|AOT|ZGC|Compressed|CompactObjectHeaders|-Xmx\d\d+g|^@/i
+
+const CLASS_PATH = ['-cp', '-classpath', '--class-path']
 
 /** Its folder lasts as long as the harness. */
 let keeper: Promise<Processes> | undefined
@@ -26,6 +28,10 @@ export class ClassArchive {
     const [java = '', ...args] = command
     const words = [...args, env['JAVA_TOOL_OPTIONS'] ?? '', env['JDK_JAVA_OPTIONS'] ?? '']
     if (basename(java) !== 'java' || words.some(word => OWN_CHOICE.test(word))) return undefined
+    // The JVM refuses to archive classes from a folder, and would print that after the program's own error.
+    const classPath = args[args.findIndex(word => CLASS_PATH.includes(word)) + 1] ?? ''
+    const isFolder = (entry: string) => statSync(resolve(cwd, entry), { throwIfNoEntry: false })?.isDirectory()
+    if (classPath.split(delimiter).some(isFolder)) return undefined
     const folders = java.includes('/') ? [cwd] : (env['PATH'] ?? '').split(delimiter)
     const path = folders.map(folder => resolve(folder, java)).find(existsSync)
     if (path === undefined || !existsSync(join(realpathSync(path), '../../lib/server/classes.jsa'))) return undefined

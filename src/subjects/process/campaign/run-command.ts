@@ -2,7 +2,6 @@
 import type { Finding } from '../../../../checkers/contract.ts'
 import type { Workload } from '../../../../workloads/contract.ts'
 import { causeCodeOf, type ReportedFailure } from '../../../run-store/report-failure.ts'
-import { trialCommand } from '../../../replay/shell-command.ts'
 import { count } from '../../../base/words.ts'
 import { masked } from '../../../secrets/secrets.ts'
 import { limitsMet, secretsInData } from '../recording-warnings.ts'
@@ -14,7 +13,6 @@ import { clusterBugOf } from '../sweep-results.ts'
 import type { SweepOptions } from '../sweep-options.ts'
 import { hasStalled } from '../stalled-run.ts'
 import { commandOf } from '../../../service/workload/command-workload.ts'
-import { EXPERIMENT_STATE } from '../../../service/workload/experiment-state.ts'
 import { reasonOf } from '../../../trial/same-failure.ts'
 import type { ShrunkFailure } from '../../../trial/shrink-failure.ts'
 import { mergeTrialNotes, NOTE_LEVELS } from '../../../trial/users/notes.ts'
@@ -24,12 +22,16 @@ import { type CampaignOutput, printStep } from '../../../campaign/core/output.ts
 import { unshrunk } from '../../../trial/shrink-failure.ts'
 import { reportConfirmed, reportRisk, reportStall, type SweepReports } from './sweep-reports.ts'
 import { SweepThreads } from './sweep-threads.ts'
+import type { CommandSurvey } from '../command-survey.ts'
+import { surveyOf } from '../survey-command.ts'
 
 export interface CommandRun
   extends Omit<SweepOptions, 'note' | 'warn' | 'onExperiment' | 'onConfirmed' | 'helpers' | 'causeOf'>, SweepReports {
   readonly failsOnClusterBug: boolean
   /** Gets a failure before its further repetitions. The summary has it again, with the final counts. */
   readonly onFailure?: (failure: ReportedFailure) => void
+  /** Gets what a service has done that does not work without faults, in place of the last lines of its output. */
+  readonly onFailedBaseline?: ((workload: Workload, survey: CommandSurvey) => void) | undefined
   /** Gets the result of the failing run, or else of the last run. */
   readonly onResult?: (result: ProcessRun['result']) => void
 }
@@ -80,15 +82,16 @@ export async function runCommand(workload: Workload, run: CommandRun, output: Ca
 /** @param told the findings that were reported before their further repetitions */
 async function summarise(
   swept: ProcessSubject,
-  { verdict, reason }: SubjectResult,
+  result: SubjectResult,
   run: CommandRun,
   output: CampaignOutput,
   told: ReadonlySet<Finding> = new Set(),
 ): Promise<SweepSummary> {
   const { name, workload, sweep, runs, began } = swept
+  const { verdict, reason } = result
   const failures = swept.failures.confirmed
   const warn = warner(name, output)
-  if (verdict === 'unknown' && run.signal?.aborted !== true) explainUnknown(workload, swept, output)
+  if (verdict === 'unknown' && run.signal?.aborted !== true) explainUnknown(swept, result, run, output)
   const deciding = failures[0]?.run ?? runs.at(-1)
   if (deciding !== undefined) run.onResult?.(deciding.result)
   swept.warnings.forEach(warn)
@@ -132,15 +135,12 @@ async function summarise(
   }
 }
 
-function explainUnknown(workload: Workload, { runs, sweep }: ProcessSubject, output: CampaignOutput): void {
-  const last = runs.findLast(({ result }) => result.verdict !== 'valid')
-  for (const line of last?.output.slice(-SHOWN_LINES) ?? []) output.note(`  | ${line}`)
-  const hasFed = last !== undefined && EXPERIMENT_STATE.in(last.outside).stored.size > 0
-  if (!hasFed || sweep.tried.length > 0 || commandOf(workload)!.definition.feeds.some(({ value }) => value)) return
-  output.note(
-    `hint: its records were {"id":1000001,"key":"k0"}; give what it expects, as in --value '{"orderId": {id}}', ` +
-      `or let ${trialCommand('init')} find that. Files, logs and servers outside the trial are not seen`,
-  )
+function explainUnknown(swept: ProcessSubject, result: SubjectResult, run: CommandRun, output: CampaignOutput): void {
+  const last = swept.runs.findLast(one => one.result.verdict !== 'valid')
+  const isOfBaseline = last?.finished.length === 0 || last?.result.results.some(({ isHopeless }) => isHopeless)
+  if (run.onFailedBaseline !== undefined && isOfBaseline && swept.runs.length === 1)
+    run.onFailedBaseline(swept.workload, surveyOf(swept, result))
+  else for (const line of last?.output.slice(-SHOWN_LINES) ?? []) output.note(`  | ${line}`)
 }
 
 function sumOf({ runs, helpers }: ProcessSubject) {

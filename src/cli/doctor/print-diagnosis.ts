@@ -1,0 +1,78 @@
+/** Prints a diagnosis, for `trial doctor`, `trial init` and a `trial run` whose baseline fails. */
+import { join } from 'node:path'
+import { masked } from '../../secrets/secrets.ts'
+import { plainText } from '../../base/plain-text.ts'
+import { type Diagnosis, logOf } from '../../doctor/diagnose.ts'
+import type { Observed } from '../../init/draft.ts'
+import { prepareOut } from '../../run-store/write-artifacts.ts'
+import { writeWhole } from '../../run-store/write-file.ts'
+import { shortList } from '../../trial/users/sink-coverage.ts'
+import type { CliOutput } from '../output.ts'
+
+const LABEL_WIDTH = 10
+const MAX_NAMES = 8
+const MAX_ERRORS = 2
+
+function printFact(label: string, text: string | undefined, output: CliOutput): void {
+  if (text) output.line(`  ${label.padEnd(LABEL_WIDTH)} ${text}`)
+}
+
+export function printStages({ service, verdict, reason, stages }: Diagnosis, output: CliOutput): void {
+  const answers = { valid: 'works without faults', invalid: 'fails without faults', unknown: 'does not work yet' }
+  const answer = output.style(verdict === 'valid' ? 'green' : 'yellow', `${service} ${answers[verdict]}`)
+  output.line(reason === undefined ? answer : `${answer}: ${reason}`)
+  for (const state of ['passed', 'skipped', 'failed'] as const)
+    printFact(state, stages.flatMap(one => (one.state === state ? one.stage : [])).join(', '), output)
+}
+
+/** What may hide a part of the service's work. */
+export function printRemarks(diagnosis: Diagnosis, output: CliOutput): void {
+  const { unset, readWhileEmpty, neverWritten, errorsOfEveryRecord, verdict } = diagnosis
+  const names = (all: readonly string[], what = ''): string =>
+    all.length === 0 ? '' : shortList(all, output.verbose ? Infinity : MAX_NAMES) + what
+  printFact('unset', names(unset), output)
+  const tables = [names(readWhileEmpty, ' read while empty'), names(neverWritten, ' never written')]
+  printFact('tables', tables.filter(Boolean).join('; '), output)
+  // The error of a failure has them too.
+  for (const text of verdict === 'unknown' ? [] : errorsOfEveryRecord.slice(0, MAX_ERRORS))
+    printFact('logged', `for every record: ${text}`, output)
+}
+
+/** @param hasFlags `trial init` can still replace the config, so its flags are offered beside the lines */
+export function printError(diagnosis: Diagnosis, log: string | undefined, output: CliOutput, hasFlags = false): void {
+  const { error, advice, verdict } = diagnosis
+  if (verdict === 'unknown') for (const line of error) output.row(`  | ${line}`)
+  printFact('log', log, output)
+  for (const { text, line, flag } of advice) {
+    output.line(text)
+    if (line !== undefined) output.row(`  ${line}${hasFlags && flag !== undefined ? `  // or: ${flag}` : ''}`)
+  }
+}
+
+/** @returns its path, or undefined if there is nothing to write or it cannot be written */
+export function writeLog(name: string, observed: Observed, out: string, output: CliOutput): string | undefined {
+  const [text, file] = [logOf(observed), join(out, `${name}.log`)]
+  if (text === '') return undefined
+  try {
+    prepareOut(out)
+    writeWhole(file, text)
+    return file
+  } catch (error) {
+    return void output.warn(`warning: no log was written: ${(error as Error).message}`)
+  }
+}
+
+/** Shows the latest line of a service on the progress line until `stop` is called. `--verbose` prints each line. */
+export function followOutput(name: string, output: CliOutput) {
+  let latest: string | undefined
+  const began = Date.now()
+  const text = (): string => `${name}, ${Math.round((Date.now() - began) / 1_000)} s | ${plainText(masked(latest!))}`
+  const timer = setInterval(() => latest === undefined || output.progress(text), 500).unref()
+  return {
+    onOutput(line: string): void {
+      if (output.verbose) output.note(`  | ${masked(line)}`)
+      else if (/\w/.test(line)) latest = line
+    },
+    stop: (): void => clearInterval(timer),
+  }
+}

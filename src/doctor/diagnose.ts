@@ -1,0 +1,129 @@
+/** Says how far a service has got without faults, what has stopped it, and what is likely to help. */
+import { relative, sep } from 'node:path'
+import { listed } from '../base/words.ts'
+import type { Checkout } from '../init/command/found-command.ts'
+import type { Observed } from '../init/draft.ts'
+import { workingTopics } from '../init/progress.ts'
+import { openProject } from '../init/project.ts'
+import { failedStage, inputsOf, passedStages, type Stage } from '../init/stages.ts'
+import { masked } from '../secrets/secrets.ts'
+import { repositoryOf } from '../service/project-files.ts'
+import { type Advice, adviceFor, isUnset, setupAdvice } from './advice.ts'
+import type { Examination } from './examine.ts'
+import { emptyTables, errorsOfEveryRecord } from './remarks.ts'
+import { variablesOf } from './variables.ts'
+import { errorLines, processInQuestion } from './whole-error.ts'
+
+/** Its secrets are masked. */
+export interface Diagnosis {
+  readonly service: string
+  readonly verdict: Examination['verdict']
+  /** Those that apply to this service. A service may work without one, as without commits: it is then `skipped`. */
+  readonly stages: readonly { readonly stage: Stage; readonly state: 'passed' | 'failed' | 'skipped' | 'not reached' }[]
+  /** Why the verdict is not valid. */
+  readonly reason?: string | undefined
+  /** What the service, its database or its setup has written about that. */
+  readonly error: readonly string[]
+  readonly advice: readonly Advice[]
+  /** Variables that the service reads without a default, or that an example of `.env` documents. */
+  readonly unset: readonly string[]
+  readonly readWhileEmpty: readonly string[]
+  readonly neverWritten: readonly string[]
+  readonly errorsOfEveryRecord: readonly string[]
+}
+
+const MAX_DATABASE_ERRORS = 3
+
+function checkoutOf(folder: string): Checkout {
+  const root = repositoryOf(folder)
+  return { root, project: openProject(root, relative(root, folder).replaceAll(sep, '/')) }
+}
+
+export function diagnose(name: string, { observed, verdict, reason }: Examination): Diagnosis {
+  const { service } = observed
+  const stage = verdict === 'unknown' ? failedStage(observed) : undefined
+  const error = verdict === 'unknown' ? errorOf(observed) : []
+  const checkout = checkoutOf(service?.folder ?? '.')
+  const variables = observed.refusal === undefined || observed.refusal.output ? variablesOf(observed, checkout) : []
+  const { readWhileEmpty, neverWritten } = emptyTables(observed)
+  const evidence = service && {
+    observed: { ...observed, service },
+    checkout,
+    stage,
+    error: error.join('\n'),
+    variables,
+    readWhileEmpty,
+  }
+  const ofEmpty = 'Work that depends on rows there is not tested.'
+  const advice =
+    evidence === undefined
+      ? []
+      : verdict === 'unknown'
+        ? adviceFor(evidence)
+        : readWhileEmpty.length > 0
+          ? [setupAdvice(ofEmpty, 'fills', readWhileEmpty, evidence)]
+          : []
+  const stages = [...passedStages(observed)]
+  const failedAt = stage === undefined ? Infinity : stages.findIndex(([one]) => one === stage)
+  return {
+    service: name,
+    verdict,
+    stages: stages.map(([one, isPassed], at) => ({
+      stage: one,
+      state: at > failedAt ? 'not reached' : at === failedAt ? 'failed' : isPassed ? 'passed' : 'skipped',
+    })),
+    reason: verdict === 'valid' ? undefined : masked(whyFailed(stage, observed, reason)),
+    error,
+    advice: advice.map(one => ({ ...one, text: masked(one.text), line: one.line?.replace(/(['`]).*?\1/g, masked) })),
+    unset: variables.filter(isUnset).map(one => one.name),
+    readWhileEmpty,
+    neverWritten,
+    errorsOfEveryRecord: masked(errorsOfEveryRecord(observed)),
+  }
+}
+
+function errorOf({ refusal, processes, failedStatements }: Observed): readonly string[] {
+  const process =
+    refusal === undefined ? processInQuestion(processes) : { output: [...(refusal.output ?? [])], end: '' }
+  const lines = process === undefined ? [] : errorLines(process)
+  // A service may swallow them.
+  const refused = [...new Set(failedStatements.map(({ fields }) => masked(fields.get('M') ?? '')))]
+    .filter(message => !lines.some(line => line.includes(message)))
+    .slice(0, MAX_DATABASE_ERRORS)
+  return [...lines, ...refused.map(message => `(the database refused a statement: ${message})`)]
+}
+
+/** @param reason that of the check, which ends with the last line of the service. The error says more. */
+function whyFailed(stage: Stage | undefined, observed: Observed, reason = ''): string {
+  const { refusal, ends, topics } = observed
+  const inputs = inputsOf(observed)
+  const ofCheck = reason.replace(/ At the end, .*/s, '')
+  const [end] = ends.map(text => text.split(/, |\n/)[0])
+  switch (stage) {
+    case 'set up':
+      return [refusal!.message, ...(refusal!.output === undefined ? [refusal!.hint ?? []] : [])].flat().join(': ')
+    case 'started':
+      return end === undefined ? 'it never listened for HTTP' : `it ended with ${end}`
+    case 'connected':
+      return 'it did not connect to Kafka'
+    case 'subscribed':
+      return `it did not subscribe to ${listed(inputs.topics.filter(topic => !topics.reads.has(topic))) || 'any topic'}`
+    case 'fetched':
+      return `it fetched no record of ${listed(inputs.topics)}`
+    case 'wrote': {
+      const idle = [...inputs.topics, ...inputs.routes].filter(one => !workingTopics(observed).includes(one))
+      const own = `the input of ${listed(idle)} left no row, record or call with its ids`
+      const crash = end === undefined ? '' : `, and it ended with ${end}`
+      // The check knows better if the service wrote something else, such as dead letters.
+      return observed.written.length > 0 && ofCheck !== '' && end === undefined ? ofCheck : own + crash
+    }
+    default:
+      return ofCheck || 'it committed no offset'
+  }
+}
+
+/** All that the service and its setup have written. */
+export function logOf({ processes, refusal }: Observed): string {
+  const parts = processes.map(({ host, output, end }) => [`== ${host}`, ...output, ...(end ? [`== ${end}`] : [])])
+  return masked([...(refusal?.output ?? []), ...parts.flat(), ''].join('\n'))
+}

@@ -1,0 +1,37 @@
+/** Runs the service of a config once without faults, for `trial doctor`. */
+import type { Workload } from '../../workloads/contract.ts'
+import { supports } from '../config/service-runtimes.ts'
+import type { Observed } from '../init/draft.ts'
+import { observeCommand, observeSimulated } from '../init/observe.ts'
+import { failedStage } from '../init/stages.ts'
+import { tryService } from '../init/try-service.ts'
+import type { ServiceDefinition } from '../service/definition/definition.ts'
+import type { SurveyOptions } from '../subjects/process/survey-command.ts'
+import { baselinePlan } from '../trial/users/control-runs.ts'
+
+/** A plan chooses the feed of each record at random, and each feed should get one. */
+const RECORDS_PER_FEED = 8
+
+export interface Examination {
+  readonly observed: Observed
+  readonly verdict: 'valid' | 'invalid' | 'unknown'
+  /** Why the verdict is not valid, in the words of the check. */
+  readonly reason?: string | undefined
+}
+
+/** A real process gets its verdict in the same run. A simulated service needs a whole trial for it. */
+export const asExamination = (observed: Observed): Examination => ({
+  observed,
+  verdict: observed.process?.verdict ?? 'unknown',
+  reason: observed.process?.reason,
+})
+
+export async function examine(workload: Workload, options: SurveyOptions): Promise<Examination> {
+  if (!supports(workload, 'deterministic')) return asExamination(await observeCommand(async () => workload, options))
+  workload.setup?.allow(options.allowRealServers === true)
+  const { feeds } = workload.serviceDefinition as ServiceDefinition
+  const observed = await observeSimulated(workload, baselinePlan(workload, RECORDS_PER_FEED * (feeds.length || 1)))
+  if (failedStage(observed) === 'set up') return asExamination(observed)
+  const { verdict, reason, finding } = await tryService(workload)
+  return { observed, verdict, reason: reason ?? finding?.title }
+}

@@ -1,0 +1,50 @@
+/** Puts the user's variables and setup commands into each draft, in place of what was guessed for the same purpose. */
+import { missesTable } from '../command/failed-statements.ts'
+import type { Draft, Learner, Observed, Proposal } from '../draft.ts'
+import type { GivenInput } from '../given/given-input.ts'
+import { migrated } from './tables-learner.ts'
+
+export class GivenLearner implements Learner {
+  private readonly given: GivenInput
+  /** A setup command may create the tables, so migrations that were found wait until a table is missing. */
+  private withheld: Draft | undefined = undefined
+  private withholds: boolean
+  private hasProposed = false
+
+  constructor(given: GivenInput) {
+    this.given = given
+    this.withholds = (given.setup ?? []).length > 0
+  }
+
+  prepare(draft: Draft): Draft {
+    const { envFiles = new Map<string, never>(), env = {}, setup = [] } = this.given
+    const ofFiles: Readonly<Record<string, string>> = Object.assign({}, ...envFiles.values())
+    // `env` overrides the files, so only a value with a placeholder of the trial stays beside theirs.
+    const kept = Object.entries(draft.env).filter(([name, value]) => !ofFiles[name] || /\{[\w.]+\}/.test(value))
+    const guessed = (draft.setup ?? []).filter(one => typeof one !== 'string')
+    const bare = migrated({ ...draft, setup: [] }, [])
+    if (this.withholds && JSON.stringify(bare) !== JSON.stringify({ ...draft, setup: guessed })) this.withheld = draft
+    return {
+      ...(this.withholds ? bare : draft),
+      envFile: [...envFiles.keys()],
+      env: { ...Object.fromEntries(kept), ...env },
+      setup: [...(this.withholds ? [] : guessed), ...setup],
+    }
+  }
+
+  propose(draft: Draft, observed: Observed): Proposal | undefined {
+    const { withheld } = this
+    if (withheld === undefined || this.hasProposed || (!observed.refusal?.output && !missesTable(observed)))
+      return undefined
+    const { postgres, stores, setup = [] } = withheld
+    const isKept = ({ refusal }: Observed): boolean => {
+      // The first error of a command is the one that the user needs.
+      this.withholds = refusal !== undefined
+      return !this.withholds
+    }
+    this.withholds = false
+    this.hasProposed = true
+    const next = migrated({ ...draft, setup }, (postgres ?? stores?.mysql)?.migrations ?? [])
+    return { draft: next, because: 'with the migrations before the setup', isKept }
+  }
+}

@@ -1,0 +1,140 @@
+/** Tests `trial doctor`, and the same diagnosis in `trial init` and `trial run`, with services that do not work yet. */
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, expect, it } from 'vitest'
+import type { Diagnosis } from '../../src/doctor/diagnose.ts'
+import { removeFolders, trial } from '../cli/run-cli.ts'
+import { configIn, type Files, installed, program } from '../init/projects.ts'
+import { LONG, NIGHTLY } from '../long.ts'
+
+afterAll(removeFolders)
+
+const CALL = "await fetch('http://labels.example/', { method: 'POST', body: String(record.parcelId) })"
+const POOL = "const pool = new (require('pg').Pool)({ connectionString: process.env.DATABASE_URL })"
+const INSERT = "await pool.query('INSERT INTO parcels VALUES ($1) ON CONFLICT DO NOTHING', [record.parcelId])"
+const PARCELS = 'CREATE TABLE parcels (id int PRIMARY KEY);'
+const BROKERS = "process.env.KAFKA_BROKERS.split(',')"
+
+const project = (main: Parameters<typeof program>[0], fields = "entry: './main.js'", files: Files = {}) =>
+  installed({
+    'main.js': program({ brokers: BROKERS, ...main }),
+    'trial.config.ts': `import { defineConfig, defineService } from 'kafka-trial'
+      const feeds = [{ name: 'parcels', value: id => ({ parcelId: id }) }]
+      export default defineConfig({ workloads: [defineService({ name: 'parcels', feeds, sinks: {}, ${fields} })] })`,
+    ...files,
+  })
+
+async function doctor(cwd: string) {
+  const { code, stdout, stderr } = await trial(cwd, 'doctor', '--json')
+  expect(stdout, stderr).not.toBe('')
+  const diagnosis = JSON.parse(stdout) as Diagnosis & { log: string }
+  const failed = diagnosis.stages.find(({ state }) => state === 'failed')?.stage
+  return { ...diagnosis, code, failed, lines: diagnosis.advice.map(({ line }) => line), all: stdout + stderr }
+}
+
+const NEEDS_LICENCE = "if (!process.env.LICENCE_CODE) throw new Error('LICENCE_CODE is not set')"
+
+it('names the variable at which a service ends, and masks its log', LONG, async () => {
+  const before = `console.log(process.env.API_TOKEN); ${NEEDS_LICENCE}`
+  const cwd = project({ before }, "entry: './main.js', envFile: './local.txt'", {
+    'local.txt': 'API_TOKEN=hunter2-of-us',
+  })
+  const result = await doctor(cwd)
+  expect(result).toMatchObject({ code: 2, failed: 'started', lines: ["env: { LICENCE_CODE: 'VALUE' },"] })
+  const log = readFileSync(join(cwd, result.log), 'utf8')
+  expect(log).toContain('LICENCE_CODE is not set')
+  expect(log + result.all).not.toContain('hunter2')
+})
+
+const WITH_TABLES = (more: string) => `entry: './main.js', postgres: { migrations: '${PARCELS} ${more}' }`
+
+it.each<[string, Parameters<typeof project>, string, string]>([
+  [
+    'a consumer that is off',
+    [
+      { before: "if (process.env.KAFKA_ENABLED !== 'true') return" },
+      undefined,
+      { '.env.example': 'KAFKA_ENABLED=false' },
+    ],
+    'started',
+    "env: { KAFKA_ENABLED: 'true' },",
+  ],
+  [
+    'another topic',
+    [{ topics: "['letters']", before: 'await new Promise(done => setTimeout(done, 10))' }],
+    'started',
+    'letters',
+  ],
+  ['a missing table', [{ before: POOL, handler: INSERT }, "entry: './main.js', postgres: true"], 'wrote', 'setup:'],
+  ['a missing database', [{ before: POOL, handler: INSERT }], 'wrote', 'postgres: true'],
+  [
+    'a missing row',
+    [
+      {
+        before: POOL,
+        handler: `if ((await pool.query('SELECT 1 FROM labels WHERE id = $1', [record.parcelId])).rowCount) ${INSERT}`,
+      },
+      WITH_TABLES('CREATE TABLE labels (id int PRIMARY KEY)'),
+    ],
+    'wrote',
+    'seed: id => ({ labels: { id } })',
+  ],
+])('names the line for %s', NIGHTLY, async (_, given, failed, line) => {
+  const result = await doctor(project(...given))
+  expect(result, result.all).toMatchObject({ code: 2, failed })
+  expect(result.lines[0]).toContain(line)
+})
+
+it('lists empty tables, unset variables and repeated errors of a service that works', LONG, async () => {
+  const handler = `await pool.query('SELECT count(*) FROM limits'); console.error('ERROR no limit for', record.parcelId); ${INSERT}`
+  const tables = WITH_TABLES('CREATE TABLE limits (n int); CREATE TABLE warnings (n int)')
+  expect(await doctor(project({ before: POOL, handler }, tables, { '.env.example': 'SMTP_HOST=' }))).toMatchObject({
+    code: 0,
+    failed: undefined,
+    unset: ['SMTP_HOST'],
+    readWhileEmpty: ['limits'],
+    neverWritten: ['warnings'],
+    errorsOfEveryRecord: [expect.stringContaining('no limit')],
+  })
+})
+
+it('does not wait for the second crash of a real process that starts slowly', LONG, async () => {
+  const before = `await new Promise(done => setTimeout(done, 6000)); ${NEEDS_LICENCE}`
+  const cwd = project({ before }, "command: ['node', 'main.js']")
+  const result = await doctor(cwd)
+  expect(result).toMatchObject({ code: 2, failed: 'started', lines: ["env: { LICENCE_CODE: 'VALUE' },"] })
+  expect(readFileSync(join(cwd, result.log), 'utf8').match(/^== exit code/gm)).toHaveLength(2)
+})
+
+it.each(["entry: './main.js'", "command: ['node', 'main.js']"])(
+  'is printed by a run whose baseline fails: %s',
+  NIGHTLY,
+  async fields => {
+    const { code, stdout } = await trial(project({ before: NEEDS_LICENCE }, fields), 'run', '--jobs', '1')
+    expect([code, stdout]).toEqual([2, expect.stringContaining("env: { LICENCE_CODE: 'VALUE' },")])
+  },
+)
+
+it('ends init with 2 for a sample without an effect, although other input works', LONG, async () => {
+  const cwd = installed({
+    'a.json': '{"parcelId":1}',
+    'main.js': program({ topics: "['parcels', 'letters']", handler: `if (topic === 'letters') ${CALL}` }),
+  })
+  const { code, stdout } = await trial(cwd, 'init', '--record', 'parcels=a.json')
+  expect([code, configIn(cwd)], stdout).toEqual([2, expect.stringContaining("file: './a.json'")])
+})
+
+it.each([
+  ['after the migrations that it needs', 'INSERT INTO parcels VALUES (1)', true],
+  ['in place of migrations that would make it fail', PARCELS, false],
+])('lets init run a setup command %s', NIGHTLY, async (_, sql, hasMigrations) => {
+  const cwd = installed({
+    'schema.sql': PARCELS,
+    'vars.txt': 'LICENCE_CODE=hunter2-of-us',
+    'prepare.js': `${POOL}; pool.query(process.argv[2]).then(() => pool.end())`,
+    'main.js': program({ before: `${NEEDS_LICENCE}; ${POOL}`, handler: INSERT }),
+  })
+  const { code, stdout } = await trial(cwd, 'init', '--env-file', 'vars.txt', '--setup', `node prepare.js "${sql}"`)
+  const config = configIn(cwd)
+  expect([code, config.includes('migrations:'), config.includes('LICENCE')], stdout).toEqual([0, hasMigrations, false])
+})
