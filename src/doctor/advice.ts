@@ -41,7 +41,7 @@ export interface Advice {
   readonly flag?: string | undefined
 }
 
-export interface Evidence {
+export interface Symptoms {
   readonly observed: Observed & { readonly service: NonNullable<Observed['service']> }
   readonly checkout: Checkout
   /** Undefined: all were passed, but the verdict is not valid. */
@@ -56,26 +56,26 @@ const MAX_VARIABLES = 3
 const MAX_STATEMENT = 200
 
 /** The likeliest first: what an error has named, and then what the stage usually lacks. */
-export function adviceFor(evidence: Evidence): readonly Advice[] {
-  const { stage } = evidence
-  const named = [...servers(evidence), ...tables(evidence), ...namedVariables(evidence)]
+export function adviceFor(symptoms: Symptoms): readonly Advice[] {
+  const { stage } = symptoms
+  const named = [...servers(symptoms), ...tables(symptoms), ...namedVariables(symptoms)]
   if (named.length > 0 || stage === undefined || stage === 'committed') return named
   if (stage === 'wrote')
-    return [...rows(evidence), ...unsetVariables(evidence), ...responses(evidence), ...input(evidence)]
-  if (stage === 'set up') return evidence.observed.refusal?.output === undefined ? [] : environment(evidence)
+    return [...rows(symptoms), ...unsetVariables(symptoms), ...responses(symptoms), ...input(symptoms)]
+  if (stage === 'set up') return symptoms.observed.refusal?.output === undefined ? [] : environment(symptoms)
   // A switch that is off does not make a program crash.
-  const hasCrashed = evidence.observed.ends.some(end => end !== CLEAN_EXIT)
-  const likely = [...topics(evidence), ...(hasCrashed ? [] : switches(evidence))]
-  return likely.length > 0 ? likely : [...environment(evidence), ...(hasCrashed ? [] : start(evidence))]
+  const hasCrashed = symptoms.observed.ends.some(end => end !== CLEAN_EXIT)
+  const likely = [...topics(symptoms), ...(hasCrashed ? [] : switches(symptoms))]
+  return likely.length > 0 ? likely : [...environment(symptoms), ...(hasCrashed ? [] : start(symptoms))]
 }
 
 /** A path of the project, as the definition names it. */
-const pathIn = ({ observed, checkout }: Evidence, file: string): string =>
+const pathIn = ({ observed, checkout }: Symptoms, file: string): string =>
   relative(observed.service.folder, resolve(checkout.root, file))
     .replaceAll(sep, '/')
     .replace(/^(?!\.\.\/)/, './')
 
-function servers({ observed }: Evidence): readonly Advice[] {
+function servers({ observed }: Symptoms): readonly Advice[] {
   const { definition } = observed.service
   const { process, connections } = observed
   const unusual = process === undefined ? connections.filter(one => isServed(protocolOf(one) ?? '')) : []
@@ -96,23 +96,23 @@ function servers({ observed }: Evidence): readonly Advice[] {
   ]
 }
 
-function tables(evidence: Evidence): readonly Advice[] {
-  const { observed, error, stage } = evidence
+function tables(symptoms: Symptoms): readonly Advice[] {
+  const { observed, error, stage } = symptoms
   const failed = missesTable(observed) ? ROW_WRITES.in(observed.outside).failed : []
   const ofSetup = stage === 'set up' ? missingNameIn(error) : undefined
   const names = [...new Set([...failed.map(({ code, message }) => missingName(code, message)), ofSetup])].filter(
     name => name !== undefined,
   )
   if (ROW_WRITES.in(observed.outside).failed.some(({ code }) => isMissingIndex(code)))
-    return [setupAdvice('The database lacks the unique index that ON CONFLICT needs.', 'creates', [], evidence)]
-  return names.length === 0 ? [] : [setupAdvice(`The database lacks ${shortList(names)}.`, 'creates', names, evidence)]
+    return [setupAdvice('The database lacks the unique index that ON CONFLICT needs.', 'creates', [], symptoms)]
+  return names.length === 0 ? [] : [setupAdvice(`The database lacks ${shortList(names)}.`, 'creates', names, symptoms)]
 }
 
 /** The files that name a table show the user which command is meant. */
-export function setupAdvice(what: string, does: string, names: readonly string[], evidence: Evidence): Advice {
-  const { project } = evidence.checkout
-  const { service } = evidence.observed
-  const cwd = startFolder(service, evidence.checkout)
+export function setupAdvice(what: string, does: string, names: readonly string[], symptoms: Symptoms): Advice {
+  const { project } = symptoms.checkout
+  const { service } = symptoms.observed
+  const cwd = startFolder(service, symptoms.checkout)
   const pattern = new RegExp(`\\b(?:${names.map(name => name.replace(/\W/g, '\\$&')).join('|')})\\b`, 'i')
   const files = (names.length === 0 ? [] : project.files).filter(
     file =>
@@ -125,7 +125,7 @@ export function setupAdvice(what: string, does: string, names: readonly string[]
     const named = String(text)
       .split(' ')
       .map(word => posix.join(cwd, word))
-    const isOther = (file: string) => named.includes(file) && pathIn(evidence, file) !== service.definition.entry
+    const isOther = (file: string) => named.includes(file) && pathIn(symptoms, file) !== service.definition.entry
     return files.some(isOther) && name !== 'start' ? `npm run ${name}` : []
   })
   const where = files.length === 0 ? '' : ` See ${shortList(files)}.`
@@ -151,7 +151,7 @@ const withExamples = (variables: readonly ServiceVariable[]) =>
 export const isUnset = ({ value, fallback, documentedIn }: ServiceVariable): boolean =>
   value === undefined && (fallback === undefined || documentedIn !== undefined)
 
-function namedVariables({ variables, error }: Evidence): readonly Advice[] {
+function namedVariables({ variables, error }: Symptoms): readonly Advice[] {
   const words = new Set(error.match(/[\w.-]+/g)?.map(word => word.replace(/\.$/, '').replace(/\W/g, '_').toUpperCase()))
   // A name of one word, such as HOST, stands in many errors that are not about it.
   const named = variables.filter(({ name }) => (name.includes('_') ? words.has(name) : error.includes(name)))
@@ -159,13 +159,13 @@ function namedVariables({ variables, error }: Evidence): readonly Advice[] {
   return envAdvice(`Its error names ${namesOf(chosen)}.`, withExamples(chosen))
 }
 
-function unsetVariables({ variables }: Evidence): readonly Advice[] {
+function unsetVariables({ variables }: Symptoms): readonly Advice[] {
   const unset = variables.filter(one => isUnset(one) && one.documentedIn !== undefined && one.fallback === undefined)
   return unset.length > MAX_VARIABLES ? [] : envAdvice(`It may need ${namesOf(unset)}.`, withExamples(unset))
 }
 
 /** A consumer may be optional. Of several switches, those are shown that are named after Kafka or a consumer. */
-function switches({ variables }: Evidence): readonly Advice[] {
+function switches({ variables }: Symptoms): readonly Advice[] {
   const off = variables.filter(({ value, fallback, example }) => /^false$/i.test(value ?? fallback ?? example ?? ''))
   const likely = off.filter(({ name }) => /KAFKA|CONSUMER|WORKER/.test(name) && !/SSL|TLS|SASL|AUTO/.test(name))
   const chosen = (likely.length > 0 ? likely : off).slice(0, MAX_VARIABLES)
@@ -175,8 +175,8 @@ function switches({ variables }: Evidence): readonly Advice[] {
   )
 }
 
-function environment(evidence: Evidence): readonly Advice[] {
-  const { observed, checkout, variables } = evidence
+function environment(symptoms: Symptoms): readonly Advice[] {
+  const { observed, checkout, variables } = symptoms
   const files = envFilesOf(checkout, startFolder(observed.service, checkout))
   const file = files.find(one => !isExampleFile(one)) ?? files[0]
   if (file === undefined || observed.service.definition.envFile !== undefined || !variables.some(isUnset))
@@ -185,13 +185,13 @@ function environment(evidence: Evidence): readonly Advice[] {
     {
       field: 'envFile',
       text: `It may need the variables of ${file}.`,
-      line: `envFile: ${quoted(pathIn(evidence, file))},`,
+      line: `envFile: ${quoted(pathIn(symptoms, file))},`,
       flag: `--env-file ${shellWord(relative('.', resolve(checkout.root, file)))}`,
     },
   ]
 }
 
-function start({ observed, stage }: Evidence): readonly Advice[] {
+function start({ observed, stage }: Symptoms): readonly Advice[] {
   const { command, entry } = observed.service.definition
   const [field, line] = command === undefined ? ['entry', "entry: './FILE',"] : ['command', "command: ['PROGRAM'],"]
   const text = `If \`${command?.join(' ') ?? entry}\` is not its consumer, name the one that is:`
@@ -200,7 +200,7 @@ function start({ observed, stage }: Evidence): readonly Advice[] {
   return envAdvice('It must take its port from PORT, or from a variable of yours:', [['NAME', '{port}']])
 }
 
-function topics({ observed }: Evidence): readonly Advice[] {
+function topics({ observed }: Symptoms): readonly Advice[] {
   const { reads, lookedUp } = observed.topics
   const { feeds, writes = [] } = observed.service.definition
   const unread = inputsOf(observed).topics.filter(topic => !reads.has(topic))
@@ -230,15 +230,15 @@ const missingTopics = (names: readonly string[]): readonly Advice[] => [
 ]
 
 /** The last lookup counts: an earlier one may only have checked that the record is no duplicate. */
-function rows(evidence: Evidence): readonly Advice[] {
-  const { observed, readWhileEmpty } = evidence
+function rows(symptoms: Symptoms): readonly Advice[] {
+  const { observed, readWhileEmpty } = symptoms
   const { id } = observed.records.find(record => !hasSideEffects(record)) ?? {}
   const database = seededTablesOf(observed)
   if (id === undefined || database === undefined) return []
   const ofSetup =
     readWhileEmpty.length === 0
       ? []
-      : [setupAdvice(`It read ${shortList(readWhileEmpty)} while empty.`, 'fills', readWhileEmpty, evidence)]
+      : [setupAdvice(`It read ${shortList(readWhileEmpty)} while empty.`, 'fills', readWhileEmpty, symptoms)]
   for (const statement of observed.emptyStatements.filter(({ sql }) => idsIn(sql).has(id)).toReversed()) {
     const reader = new StatementReader(new Map(), id, database, NO_HINTS)
     reader.read([statement], [])
@@ -254,14 +254,14 @@ function rows(evidence: Evidence): readonly Advice[] {
 }
 
 /** A handler may need a field of a response, and hosts outside respond with `{}`. */
-function responses({ observed }: Evidence): readonly Advice[] {
+function responses({ observed }: Symptoms): readonly Advice[] {
   const given = Object.keys(observed.service.definition.responses ?? {}).join()
   const hosts = [...new Set(observed.calls.map(({ url }) => new URL(url).host))].filter(host => !given.includes(host))
   const line = `responses: { ${hosts.map(host => `${quoted(host)}: { FIELD: 'VALUE' }`).join(', ')} },`
   return hosts.length === 0 ? [] : [{ field: 'responses', text: `It called ${listed(hosts)}, and got \`{}\`.`, line }]
 }
 
-function input({ observed }: Evidence): readonly Advice[] {
+function input({ observed }: Symptoms): readonly Advice[] {
   const { feeds, writes = [] } = observed.service.definition
   const { lookedUp, reads, writes: written } = observed.topics
   const isKnown = (topic: string) => reads.has(topic) || written.has(topic) || writes.some(({ name }) => name === topic)

@@ -46,7 +46,7 @@ export function diagnose(name: string, { observed, verdict, reason }: Examinatio
   const checkout = checkoutOf(service?.folder ?? '.')
   const variables = observed.refusal === undefined || observed.refusal.output ? variablesOf(observed, checkout) : []
   const { readWhileEmpty, neverWritten } = emptyTables(observed)
-  const evidence = service && {
+  const symptoms = service && {
     observed: { ...observed, service },
     checkout,
     stage,
@@ -56,12 +56,12 @@ export function diagnose(name: string, { observed, verdict, reason }: Examinatio
   }
   const ofEmpty = 'Work that depends on rows there is not tested.'
   const advice =
-    evidence === undefined
+    symptoms === undefined
       ? []
       : verdict === 'unknown'
-        ? adviceFor(evidence)
+        ? adviceFor(symptoms)
         : readWhileEmpty.length > 0
-          ? [setupAdvice(ofEmpty, 'fills', readWhileEmpty, evidence)]
+          ? [setupAdvice(ofEmpty, 'fills', readWhileEmpty, symptoms)]
           : []
   const stages = [...passedStages(observed)]
   const failedAt = stage === undefined ? Infinity : stages.findIndex(([one]) => one === stage)

@@ -252,7 +252,7 @@ it('guesses a migration command only with isolation', () => {
   const migrates = (canIsolate: boolean): boolean =>
     learnerOf({ ...SCRIPT, 'alembic.ini': '' }, canIsolate)
       .surmise()
-      .draft.command!.join()
+      .draft.setup!.join()
       .includes('alembic')
   expect([true, false].map(migrates)).toEqual([true, false])
 })

@@ -146,6 +146,12 @@ it.for<readonly [string, readonly string[]]>([
   expect(startOf({ 'requirements.txt': 'psycopg', 'main.py': main }).surroundings.databases).toEqual(databases)
 })
 
+it('provides the database of a URL that the program reads, although no driver is declared', () => {
+  const main = 'import kafka, os\nos.environ["VISITS_URL"]\nwhile True: kafka.KafkaConsumer("a")'
+  const files = { 'requirements.txt': 'kafka-python', 'main.py': main, '.env.example': 'VISITS_URL=postgresql://db/a' }
+  expect(startOf(files).first().postgres).toBeDefined()
+})
+
 it('reads the source of a typed command whose client is not known', () => {
   const checkout = checkoutOf({ 'main.py': 'import bus, os\nwhile True: bus.read(os.environ["BROKERS"])' })
   expect(findCommands(checkout)).toEqual([])
@@ -228,7 +234,7 @@ it('runs a migration tool in only one of the programs that share it', () => {
   const containers = ['consume', 'audit'].map(name => `${name}: { build: ., command: python manage.py ${name} }`)
   const audit = { 'shop/management/commands/audit.py': DJANGO['shop/management/commands/consume.py']! }
   const draft = systemOf({ ...DJANGO, ...audit, 'compose.yaml': `services: { ${containers.join(', ')} }` }).first()
-  expect([draft, ...draft.programs!].map(({ command }) => command!.join().includes('migrate'))).toEqual([true, false])
+  expect([draft, ...draft.programs!].map(({ setup }) => setup!.join().includes('migrate'))).toEqual([true, false])
 })
 
 it("does not read a compose file among Spring's resources as settings", () => {

@@ -96,7 +96,10 @@ function databasesOf(
   if (code.imports(READS_DATABASE_URL)) servers.push('database')
   const loadsDriver = language === 'jvm' || lacksSqlDriver(databasesNamedBy(named), servers)
   const installed = !loadsDriver ? [] : language === 'node' ? dependenciesOf(project, folder) : [manifest]
-  const used = databasesNamedBy([...named, ...installed])
+  const drivers = databasesNamedBy([...named, ...installed])
+  // Whoever deploys the program may choose the driver. The URL in its settings still names the database.
+  const ofUrls = drivers.some(isSql) ? [] : settings.flatMap(([, value]) => systemAt(value) ?? []).filter(isSql)
+  const used = [...new Set([...(ofUrls as Database[]), ...drivers])]
   const values = settings.map(([, value]) => value).join()
   const [postgres, mysql] = [used.includes('postgres'), used.includes('mysql')]
   const unused =
