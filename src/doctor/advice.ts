@@ -166,7 +166,7 @@ function unsetVariables({ variables }: Symptoms): readonly Advice[] {
 
 /** A consumer may be optional. Of several switches, those are shown that are named after Kafka or a consumer. */
 function switches({ variables }: Symptoms): readonly Advice[] {
-  const off = variables.filter(({ value, fallback, example }) => /^false$/i.test(value ?? fallback ?? example ?? ''))
+  const off = variables.filter(({ value, fallback, example }) => /^false$/i.test(value || fallback || example || ''))
   const likely = off.filter(({ name }) => /KAFKA|CONSUMER|WORKER/.test(name) && !/SSL|TLS|SASL|AUTO/.test(name))
   const chosen = (likely.length > 0 ? likely : off).slice(0, MAX_VARIABLES)
   return envAdvice(

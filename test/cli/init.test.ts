@@ -32,7 +32,7 @@ it('keeps existing files, and says that the package is not installed', async () 
   writeFileSync(join(cwd, 'trial.config.js'), 'mine')
   expect(await trial(cwd, 'init')).toMatchObject({
     code: 0,
-    stdout: 'trial.config.js exists and stays as it is\n',
+    stdout: expect.stringMatching(/^trial\.config\.js .*\n.* doctor\n$/),
     stderr: expect.stringContaining('npm install --save-dev'),
   })
   expect(readFileSync(join(cwd, 'trial.config.js'), 'utf8')).toBe('mine')

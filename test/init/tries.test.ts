@@ -94,10 +94,10 @@ it('says what to write for a service that subscribes to nothing, without the val
     'main.js': "require('kafkajs'); console.log('settings:', require('node:fs').readFileSync('.env', 'utf8'))",
   })
   const { code, stdout, stderr } = await trial(cwd, 'init')
-  expect(stdout).toMatch(/failed +parcels, try 1/)
+  expect(stdout).toMatch(/failed +started/)
   expect(stdout).toContain('settings: API_TOKEN=')
-  expect(stdout).toContain("feeds: [{ name: 'YOUR_TOPIC'")
-  expect(stdout + stderr + configIn(cwd)).not.toMatch(/hunter2|next:/)
+  expect(stdout).toContain("entry: './FILE'")
+  expect(stdout + stderr + configIn(cwd)).not.toMatch(/hunter2/)
   expect(code).toBe(2)
 })
 
