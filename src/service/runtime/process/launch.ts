@@ -99,7 +99,11 @@ export class Launch {
     const [own, resources] = [program.env ?? {}, datasourceOfResources(this.cwd)]
     const ofEnvFile = variablesOfProgram(program, folder)
     const replaced = redirected(ofFiles, options)
-    const env = { ...overUsual(ofEnvFile, { ...resources, ...usual }, options), ...own, ...redirected(own, options) }
+    const env = {
+      ...overUsual(ofEnvFile, { ...noProxy(direct), ...resources, ...usual }, options),
+      ...own,
+      ...redirected(own, options),
+    }
     const variables: Variables = {
       ...noProxy(direct),
       ...inheritedVariables(shell),

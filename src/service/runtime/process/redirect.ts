@@ -68,6 +68,8 @@ export function redirected(variables: Variables, options: RedirectOptions): Vari
   return changed
 }
 
+/** The trial's proxy must get all calls, and its PostgreSQL has no TLS. */
+const HOW_TO_CONNECT = /^(?:no_proxy|PGSSLMODE)$/i
 /** The usual variables that hold an address. */
 const ADDRESS = /\{(?:kafka|registry|proxy|port|postgres|mysql|mongodb|redis)(?:\.(?:host|port|jdbc))?\}/
 
@@ -81,6 +83,7 @@ export function overUsual(variables: Variables, usual: Variables, options: Redir
     own !== undefined &&
     (variables[name] === '' ||
       own === '{registry}' ||
+      HOW_TO_CONNECT.test(name) ||
       (options.hasOwnDatabase === true && own.endsWith('.database}')) ||
       (ADDRESS.test(own) && !(name in known)))
   const all = Object.entries({ ...variables, ...redirected(variables, options) })
