@@ -8,7 +8,7 @@ import { SERVICE_OPERATOR_HOST } from '../../config/workload.ts'
 import type { Task } from '../../base/task.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { runClient } from '../../../workloads/clients/client-script.ts'
-import type { ClientContext, UserCode, Workload } from '../../../workloads/contract.ts'
+import type { ClientContext, RecordedEvents, UserCode, Workload } from '../../../workloads/contract.ts'
 import { feederHosts, feederLabels, topicOnCluster } from '../../../workloads/user/fed-topics.ts'
 import { givenClusterOf } from '../../../workloads/user/given-cluster.ts'
 import { callingFolder } from '../../../workloads/user/scripts/user-place.ts'
@@ -165,7 +165,7 @@ function workloadOf(
   parts: Parts,
   references = new SimulatedReferences(definition),
 ): Workload {
-  const { folder, schemas, programs, postgres, stores, databases, sqlite, setup } = parts
+  const { folder, schemas, programs, postgres, stores, databases, setup } = parts
   const { name } = definition
   const service = { definition, schemas, folder }
   const entries = new Map(
@@ -179,11 +179,7 @@ function workloadOf(
     draw: shape => drawService(service, programs, databases, shape).map(drawn => ({ ...drawn, codecs })),
     input: serviceInput(service),
     ...(setup && { setup }),
-    async prepare(migratedAtMs, recorded) {
-      if (setup !== undefined) return setup.prepare(migratedAtMs, recorded)
-      for (const database of databases) await database.prepare(inProcessNode, migratedAtMs, recorded)
-      await sqlite?.prepare(inProcessNode)
-    },
+    prepare: (...given) => (setup === undefined ? migrate(parts, ...given) : setup.prepare(...given)),
     ended() {
       runtime.ended()
       // It has run the migrations of any service.
@@ -230,6 +226,11 @@ function workloadOf(
             ...references.codeCounts(outside, folder),
           },
   }
+}
+
+async function migrate({ databases, sqlite }: Parts, migratedAtMs?: number, recorded?: RecordedEvents): Promise<void> {
+  for (const database of databases) await database.prepare(inProcessNode, migratedAtMs, recorded)
+  await sqlite?.prepare(inProcessNode)
 }
 
 function secretsHider(definition: ServiceDefinition, folder: string): (name: string) => string {
