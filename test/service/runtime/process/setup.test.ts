@@ -134,9 +134,9 @@ describe.skipIf(process.platform !== 'linux')('setup', LONG, () => {
     expect(runsIn(folder)).toBe(1)
   })
 
-  it('starts nothing without a namespace', async () => {
+  it('starts nothing without a namespace, even if no server is in sight', async () => {
     const folder = project()
-    const outcome = await trialOn({ decoys: DECOYS, without: 'unshare' }, folder, ...ONE)
+    const outcome = await trialOn({ decoys: [], without: 'unshare' }, folder, ...ONE)
     expect(outcome).toMatchObject({ code: 64, reached: [], output: expect.stringContaining('--allow-real-servers') })
     expect(runsIn(folder)).toBe(0)
   })
