@@ -52,7 +52,7 @@ export function processPlan(service: CommandService, wanted: RunShape): ProcessP
   const server = metadata === 'zookeeper' ? COMMAND_SERVER_WITH_ZOOKEEPER : COMMAND_SERVER
   const served = servedPlan({ brokers, metadata, topics: [], server, seed, beyondBudget: false }, Date.now())
   const base = { ...served, cluster: onGivenCluster(served.cluster, cluster) }
-  if (!migrationTimes.has(service)) migrationTimes.set(service, base.served!.epochMs)
+  if (!migrationTimes.has(service)) migrationTimes.set(service, service.setup?.ranAtMs ?? base.served!.epochMs)
   const shape = { ...shapeOf({ ...base, conditions }), cluster }
   // The runner says when it is created. A client that names it may create it first, with the broker's default.
   const asLate = { createdAt: 0, partitions: shape.server.numPartitions }
