@@ -279,7 +279,7 @@ export interface Workload extends InModes {
    */
   prepare?(migratedAtMs?: number, recorded?: RecordedEvents): Promise<void>
   /** Present if `prepare` runs a user's commands. Where they cannot be isolated, they must be allowed first. */
-  readonly setup?: { allow(allowsRealServers: boolean): void }
+  readonly setup?: { readonly output: readonly string[]; allow(allowsRealServers: boolean): void }
   /** Sentences on what has changed outside the user's code since the plan with these operations was made. */
   differences?(operations: readonly PlanOperation[]): readonly string[]
   /** Called after each trial, also after one that has thrown an error. */

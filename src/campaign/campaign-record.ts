@@ -66,6 +66,8 @@ export class CampaignRecord {
   private readonly pendingReports: Promise<void>[] = []
   private readonly progress: CampaignProgress
   /** Why the campaign has given up after its first trials. */
+  /** Those that have not worked even without faults. */
+  readonly hopelessWorkloads = new Set<string>()
   private hopeless: string | undefined
   /** The highest index of a finished trial. */
   private reached = 0
@@ -112,6 +114,7 @@ export class CampaignRecord {
 
   add(summary: TrialSummary): void {
     const { seed, workload, nondeterminism, failure, clusterBug, isRepeated = false, reported, isHopeless } = summary
+    if (isHopeless === true) this.hopelessWorkloads.add(workload)
     if (isHopeless === true)
       this.hopeless ??= `stopped: ${workload} does not work even without faults, so further trials would show nothing`
     const record = without(summary, ['failure', 'clusterBug', 'isRepeated', 'reported', 'isHopeless'])

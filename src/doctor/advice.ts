@@ -37,6 +37,8 @@ export interface Advice {
   readonly text: string
   /** To add to the definition. Capitals stand for what only the user knows. */
   readonly line?: string | undefined
+  /** The definition has this field already, and `line` is an entry for it. */
+  readonly into?: string
   /** Of `trial init`, with the same effect. */
   readonly flag?: string | undefined
 }
@@ -178,9 +180,10 @@ function switches({ variables }: Symptoms): readonly Advice[] {
 function environment(symptoms: Symptoms): readonly Advice[] {
   const { observed, checkout, variables } = symptoms
   const files = envFilesOf(checkout, startFolder(observed.service, checkout))
-  const file = files.find(one => !isExampleFile(one)) ?? files[0]
+  // Another file, such as .env.production, may lead to real servers.
+  const file = files.find(isExampleFile) ?? files.find(one => /(?:^|\/)\.env(?:\.local)?$/.test(one))
   if (file === undefined || observed.service.definition.envFile !== undefined || !variables.some(isUnset))
-    return envAdvice('If its error is about a setting, give it:', [['NAME', 'VALUE']])
+    return envAdvice('If it lacks a variable, set it:', [['NAME', 'VALUE']])
   return [
     {
       field: 'envFile',
@@ -279,8 +282,8 @@ function input({ observed }: Symptoms): readonly Advice[] {
       : loadedSamplesOf(feeds.find(({ name }) => name === topic)!) === undefined
         ? {
             field: 'samples',
-            text: `Give ${topic} a record that it accepts, as JSON or from \`kcat -C -J -e -c 20 -t ${topic}\`:`,
-            line: `feeds: [{ name: ${quoted(topic)}, samples: './SAMPLE.json' }],`,
+            text: `Give the feed ${topic} a record that it accepts, in place of \`value\`. \`kcat -C -J -e -c 20\` saves some:`,
+            line: "samples: './SAMPLE.json',",
             flag: `--record ${topic}=FILE`,
           }
         : {

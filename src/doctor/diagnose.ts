@@ -13,6 +13,7 @@ import type { Examination } from './examine.ts'
 import { emptyTables, errorsOfEveryRecord } from './remarks.ts'
 import { variablesOf } from './variables.ts'
 import { errorLines, processInQuestion } from './whole-error.ts'
+import type { ServiceDefinition } from '../service/definition/definition.ts'
 
 /** Its secrets are masked. */
 export interface Diagnosis {
@@ -54,7 +55,7 @@ export function diagnose(name: string, { observed, verdict, reason }: Examinatio
     variables,
     readWhileEmpty,
   }
-  const ofEmpty = 'Work that depends on rows there is not tested.'
+  const ofEmpty = `Work that depends on rows in ${listed(readWhileEmpty)} is not tested.`
   const advice =
     symptoms === undefined
       ? []
@@ -74,12 +75,21 @@ export function diagnose(name: string, { observed, verdict, reason }: Examinatio
     })),
     reason: verdict === 'valid' ? undefined : masked(whyFailed(stage, observed, reason)),
     error,
-    advice: advice.map(one => ({ ...one, text: masked(one.text), line: one.line?.replace(/(['`]).*?\1/g, masked) })),
+    advice: advice.map(one => forDefinition(one, service!.definition)),
     unset: variables.filter(isUnset).map(one => one.name),
     readWhileEmpty,
     neverWritten,
     errorsOfEveryRecord: masked(errorsOfEveryRecord(observed)),
   }
+}
+
+/** A second field of the same name would silently replace the first, so only its entry is given. */
+function forDefinition({ field, text, line, flag }: Advice, definition: ServiceDefinition): Advice {
+  const [, name = '', entry] = /^(\w+): [[{] ?(.*?) ?[\]}],$/.exec(line ?? '') ?? []
+  const exists = name !== 'command' && Object.keys(Reflect.get(definition, name) ?? {}).length > 0
+  // The names of fields are our words, even if a `.env` has one of them as a value.
+  const shown = (exists ? `${entry},` : line)?.replace(/(['`]).*?\1/g, masked)
+  return { field, text: masked(text), line: shown, ...(exists && { into: name }), flag: flag && masked(flag) }
 }
 
 function errorOf({ refusal, processes, failedStatements }: Observed): readonly string[] {
@@ -118,12 +128,12 @@ function whyFailed(stage: Stage | undefined, observed: Observed, reason = ''): s
       return observed.written.length > 0 && ofCheck !== '' && end === undefined ? ofCheck : own + crash
     }
     default:
-      return ofCheck || 'it committed no offset'
+      return ofCheck || (stage === undefined ? 'its statements fail' : 'it committed no offset')
   }
 }
 
 /** All that the service and its setup have written. */
-export function logOf({ processes, refusal }: Observed): string {
+export function logOf({ processes, refusal, service }: Observed): string {
   const parts = processes.map(({ host, output, end }) => [`== ${host}`, ...output, ...(end ? [`== ${end}`] : [])])
-  return masked([...(refusal?.output ?? []), ...parts.flat(), ''].join('\n'))
+  return masked([...(refusal?.output ?? service?.setup?.output ?? []), ...parts.flat(), ''].join('\n'))
 }

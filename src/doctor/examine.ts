@@ -1,13 +1,15 @@
 /** Runs the service of a config once without faults, for `trial doctor`. */
 import type { Workload } from '../../workloads/contract.ts'
 import { supports } from '../config/service-runtimes.ts'
-import type { Observed } from '../init/draft.ts'
+import type { Observed, ObservedRecord } from '../init/draft.ts'
 import { observeCommand, observeSimulated } from '../init/observe.ts'
 import { failedStage } from '../init/stages.ts'
 import { tryService } from '../init/try-service.ts'
 import type { ServiceDefinition } from '../service/definition/definition.ts'
 import type { SurveyOptions } from '../subjects/process/survey-command.ts'
 import { baselinePlan } from '../trial/users/control-runs.ts'
+import { missesTable } from '../init/command/failed-statements.ts'
+import { hasSideEffects } from '../init/progress.ts'
 
 /** A plan chooses the feed of each record at random, and each feed should get one. */
 const RECORDS_PER_FEED = 8
@@ -33,5 +35,21 @@ export async function examine(workload: Workload, options: SurveyOptions): Promi
   const observed = await observeSimulated(workload, baselinePlan(workload, RECORDS_PER_FEED * (feeds.length || 1)))
   if (failedStage(observed) === 'set up') return asExamination(observed)
   const { verdict, reason, finding } = await tryService(workload)
-  return { observed, verdict, reason: reason ?? finding?.title }
+  return {
+    observed,
+    verdict: verdict === 'valid' && isHalfWorking(observed) ? 'unknown' : verdict,
+    reason: reason ?? finding?.title,
+  }
+}
+
+/** The check passes a service that swallows the error about a table, or whose only sink is an undeclared dead letter. */
+function isHalfWorking(observed: Observed): boolean {
+  const { records, failedStatements, service } = observed
+  const isDeclared = ({ place }: { readonly place: string }): boolean => place in (service!.definition.sinks ?? {})
+  const isRejected = (record: ObservedRecord): boolean =>
+    record.sideEffects.length > 0 && !hasSideEffects(record) && !record.sideEffects.some(isDeclared)
+  return (
+    records.length > 0 &&
+    (records.every(isRejected) || (missesTable(observed) && failedStatements.length >= records.length))
+  )
 }

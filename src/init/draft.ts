@@ -9,6 +9,7 @@ import type { ServiceWatch } from '../service/watch.ts'
 import type { RecordKind, RecordPlan } from './records/record-plan.ts'
 import type { WrittenValues } from './written-values.ts'
 import type { History } from '../history/operation.ts'
+import type { Workload } from '../../workloads/contract.ts'
 
 /** Paths are relative to the project. */
 export interface Draft {
@@ -113,7 +114,9 @@ export interface ObservedRecord {
 /** What one short run without faults has shown. Nothing in it is masked: output must pass `masked`. */
 export interface Observed extends ServiceWatch {
   /** Undefined: the definition itself was refused. `folder` is where its paths begin. */
-  readonly service?: { readonly definition: ServiceDefinition; readonly folder: string } | undefined
+  readonly service?:
+    | { readonly definition: ServiceDefinition; readonly folder: string; readonly setup?: Workload['setup'] }
+    | undefined
   /** Why the service was not started, such as a migration that failed. `output` is that of a `setup` command. */
   readonly refusal:
     | { readonly message: string; readonly hint: string | undefined; readonly output?: readonly string[] | undefined }

@@ -8,10 +8,10 @@ import { RoutesLearner } from './learners/routes-learner.ts'
 import { SeedsLearner } from './learners/seeds-learner.ts'
 import { missingNames } from './learners/tables-learner.ts'
 import { VarietyLearner } from './learners/variety-learner.ts'
-import { failureOf, hasNoServer, isReading, progressOf, whyFailed, workingTopics } from './progress.ts'
+import { failureOf, hasNoServer, isReading, progressOf, workingTopics } from './progress.ts'
 import { type Hints, NO_HINTS } from './records/hints.ts'
 import { GivenLearner } from './learners/given-learner.ts'
-import { stageNumber } from './stages.ts'
+import { failedStage, stageNumber } from './stages.ts'
 
 /** A try of a real process takes real time. */
 const MAX_TRIES = { entry: 40, command: 14 }
@@ -103,7 +103,7 @@ export async function learn(first: Draft, own: RuntimeLearners, learning: Learni
     if (latest === undefined) keeps?.(draft)
     const observed = await run(draft, { because: next.because })
     const isKept = next.isKept ?? (next.isGuess === true ? isFurther : undefined)
-    const why = whyFailed(draft, observed)
+    const why = whyFailed(observed)
     const isLater = latest !== undefined && stageNumber(observed) > stageNumber(latest.observed)
     if (!isLater && isKept?.(observed, latest.observed) === false) fails?.(`undone: ${why ?? 'it did not help'}`)
     else {
@@ -124,11 +124,9 @@ export async function learn(first: Draft, own: RuntimeLearners, learning: Learni
   const told = [...common, ...closing].map((one: Learner) => one.tell?.(draft, observed) ?? {})
   const others = workingTopics(observed).filter(source => !draft.feeds.some(({ topic }) => topic === source))
   const working = [...checks.working(latest.draft, observed), ...(own.withoutIds?.(draft, observed) ?? [])]
-  const isUsed = ({ topic, plans }: GivenRecords): boolean =>
-    draft.feeds.some(
-      feed =>
-        working.includes(feed.topic) && (topic ?? feed.topic) === feed.topic && feed.records?.from === plans[0]!.from,
-    )
+  // Of several files for one topic, the first that works is taken.
+  const isUsed = ({ topic }: GivenRecords): boolean =>
+    draft.feeds.some(one => working.includes(one.topic) && (topic ?? one.topic) === one.topic && one.records?.samples)
   const files = routes.workingFiles(observed)
   const failed = [
     ...given.records.filter(one => !isUsed(one)),
@@ -151,4 +149,9 @@ function isFurther(now: Observed, before: Observed): boolean {
   if (missingNames(before).length > 0 && isReading(now) && now.failedStatements.length === 0) return true
   const gain = progressOf(now) - progressOf(before)
   return gain > 0 || (gain === 0 && failureOf(now) !== failureOf(before))
+}
+
+function whyFailed(observed: Observed): string | undefined {
+  const [stage, detail] = [failedStage(observed), observed.refusal?.message ?? observed.ends[0]?.split('\n')[0] ?? '']
+  return stage === undefined ? undefined : `it failed at the stage "${stage}"${detail && `: ${detail}`}`
 }

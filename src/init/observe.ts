@@ -25,9 +25,10 @@ import type { Observed } from './draft.ts'
 import { Tables } from './records/tables.ts'
 import { hasLooped } from './repetitions.ts'
 
-const serviceOf = ({ serviceDefinition, userCode }: Workload): NonNullable<Observed['service']> => ({
+const serviceOf = ({ serviceDefinition, userCode, setup }: Workload): NonNullable<Observed['service']> => ({
   definition: serviceDefinition as ServiceDefinition,
   folder: userCode!.folder!,
+  setup,
 })
 
 /** A service that was not started. @throws the error itself, unless another definition could avoid it */
@@ -85,14 +86,14 @@ export async function observeCommand(load: () => Promise<Workload>, options: Sur
 export function observedProcess(survey: CommandSurvey, workload: Workload): Observed {
   const { run, reason, reads, rejectedIds } = survey
   const outside = run?.outside ?? new Map()
-  const { definition: given, folder } = serviceOf(workload)
+  const { definition: given, ...service } = serviceOf(workload)
   const definition = { ...given, feeds: (LEARNED.in(outside) ?? given).feeds }
   const { failedStatements, output } = failedStatementsOf(survey)
   const work = run === undefined ? NO_WORK : workOf(run, definition)
   return {
     ...(SERVICE_WATCH.in(outside) ?? newWatch()),
     ...work,
-    service: { definition, folder },
+    service: { ...service, definition },
     records: work.records.map(record => (rejectedIds?.has(record.id) ? { ...record, sideEffects: [] } : record)),
     failedStatements,
     process: { ...survey, output },

@@ -1,15 +1,11 @@
 /** How far a service got in a try, and what stopped it. */
 import { stripVTControlCharacters } from 'node:util'
-import { masked } from '../secrets/secrets.ts'
 import { LOAD_BALANCER } from '../service/requests/load-balancer.ts'
-import { SENT_REQUESTS } from '../service/requests/sent-requests.ts'
 import { SERVICE_ACTIVITY } from '../service/service-activity.ts'
 import { namesDeadLetters } from './dead-letters.ts'
 import type { Draft, Observed, ObservedRecord } from './draft.ts'
-import { isErrorLine } from './records/log-levels.ts'
 import { isForFailures } from './records/outcome.ts'
 
-const MAX_LINE = 240
 const RETRIES = /^topic .*retry/i
 
 /** A dead letter or a retry shows that a record did not fit. */
@@ -35,52 +31,11 @@ export function workingTopics({ records, process }: Observed): readonly string[]
   ]
 }
 
-/** One line for the user. Undefined: all records and requests of the try had side effects. */
-export function whyFailed(draft: Draft, observed: Observed): string | undefined {
-  const { refusal, ends, failedStatements, topics, process, outside } = observed
-  if (refusal !== undefined) return cut(`init's draft was refused: ${refusal.message}`)
-  const working = workingTopics(observed)
-  const sources = [...draft.feeds, ...observed.records].map(({ topic }) => topic)
-  const failing = [...new Set(sources)].filter(source => !working.includes(source))
-  const refused = [...SENT_REQUESTS.in(outside).values()].find(({ route }) => !working.includes(route))
-  if (working.length > 0 && failing.length === 0 && refused === undefined)
-    return process?.reason === undefined ? undefined : cut(process.reason)
-  // Its reason has the error with which a process has ended. The records are not at fault.
-  if (process?.reason !== undefined && !isReading(observed) && (hasCrashed(observed) || hasNoServer(draft, observed)))
-    return cut(process.reason)
-  const unread = failing.filter(topic => !topics.reads.has(topic) && !isReading(observed))
-  const what =
-    refused !== undefined
-      ? `${refused.route} got ${refused.response?.status ?? 'no response'}, and had no side effect`
-      : failing.length === 0
-        ? 'it has got no input yet'
-        : unread.length > 0
-          ? `it did not read ${named(unread)}`
-          : `records of ${named(failing)} had no side effect with their ids`
-  const lines = process === undefined ? observed.log : process.output
-  const printed = exceptionIn(lines) ?? wordsOf({ refusal, log: lines, ends: [] }).split('\n').findLast(isErrorLine)
-  const error = ends[0]?.split('\n')[0] ?? failedStatements[0]?.fields.get('M') ?? printed
-  return cut(error === undefined ? what : `${what}: ${error.trim()}`)
-}
-
-/** The exception of the last Python traceback, which is the first line after its indented frames. */
-function exceptionIn(output: readonly string[]): string | undefined {
-  const lines = stripVTControlCharacters(output.join('\n')).split('\n')
-  const isUnindented = (line: string): boolean => /^\S/.test(line)
-  // The output may end in the middle of a traceback.
-  const whole = lines.slice(0, lines.findLastIndex(isUnindented) + 1)
-  const frame = whole.findLastIndex(line => /^ +File ".*", line \d+/.test(line))
-  return frame < 0 ? undefined : whole.slice(frame).find(isUnindented)
-}
-
 export const hasCrashed = ({ outside }: Observed): boolean => SERVICE_ACTIVITY.in(outside).crashes.all.length > 0
 
 /** The real process that should get the requests has never listened. Other records and topics cannot change that. */
 export const hasNoServer = ({ fields }: Draft, { process, outside }: Observed): boolean =>
   process?.run !== undefined && 'requests' in fields && LOAD_BALANCER.in(outside).ports.size === 0
-
-/** Masked before it is cut. */
-const cut = (line: string): string => masked(line).slice(0, MAX_LINE)
 
 /** Larger is further. */
 export function progressOf(observed: Observed): number {
@@ -111,11 +66,7 @@ export const works = (draft: Draft, observed: Observed): boolean =>
   draft.feeds.every(({ topic, fields }) => 'checked' in fields || workingTopics(observed).includes(topic))
 
 /** All that the service and the harness have said, without the calls of stacks. */
-export function wordsOf({
-  refusal,
-  log,
-  ends,
-}: Pick<Observed, 'refusal' | 'ends'> & { readonly log: readonly string[] }): string {
+export function wordsOf({ refusal, log, ends }: Observed): string {
   const all = [
     ...log,
     ...ends,

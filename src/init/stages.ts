@@ -7,7 +7,7 @@ import type { Observed } from './draft.ts'
 import { workingTopics } from './progress.ts'
 import { NO_TOPIC } from './try-draft.ts'
 
-export const STAGES = ['set up', 'started', 'connected', 'subscribed', 'fetched', 'wrote', 'committed'] as const
+const STAGES = ['set up', 'started', 'connected', 'subscribed', 'fetched', 'wrote', 'committed'] as const
 
 export type Stage = (typeof STAGES)[number]
 

@@ -7,7 +7,7 @@ import type { Trace } from './traces.ts'
 /** A run that is given a watch fills it. */
 export const SERVICE_WATCH = optionalKey<ServiceWatch>('service-watch')
 
-export interface FailedStatement {
+interface FailedStatement {
   /** With its parameters put in. */
   readonly sql: string
   /** Of PostgreSQL's ErrorResponse, by their letters: C code, M message, D detail, t table, c column, n constraint. */

@@ -6,6 +6,7 @@ import type { Diagnosis } from '../../src/doctor/diagnose.ts'
 import { removeFolders, trial } from '../cli/run-cli.ts'
 import { configIn, type Files, installed, program } from '../init/projects.ts'
 import { LONG, NIGHTLY } from '../long.ts'
+import { givenSetup } from '../../src/init/given/given-input.ts'
 
 afterAll(removeFolders)
 
@@ -137,4 +138,39 @@ it.each([
   const { code, stdout } = await trial(cwd, 'init', '--env-file', 'vars.txt', '--setup', `node prepare.js "${sql}"`)
   const config = configIn(cwd)
   expect([code, config.includes('migrations:'), config.includes('LICENCE')], stdout).toEqual([0, hasMigrations, false])
+})
+
+it.each([
+  ['flyway -password=hunter2-of-us migrate', false],
+  ['migrate -database "postgres://app:hunter2-of-us@localhost/app" up', false],
+  ['flyway -password={postgres.password} -url=$DB_URL migrate', true],
+])('takes a setup command only without a credential: %s', (line, isTaken) => {
+  if (isTaken) expect(givenSetup(line)).toBe(line)
+  else expect(() => givenSetup(line)).toThrow(expect.objectContaining({ code: 'usage' }))
+})
+
+it('writes no secret of --env into the config', async () => {
+  const cwd = installed({ 'main.js': program({}) })
+  await trial(cwd, 'init', '--no-try', '--env', 'API_TOKEN=hunter2-of-us', 'MODE=test')
+  expect(configIn(cwd)).toMatch(/API_TOKEN: '(?!hunter2).*MODE: 'test'/)
+})
+
+it(
+  'gives only the entry for a field that the config has, and never offers a file for production',
+  NIGHTLY,
+  async () => {
+    const files = { '.env.production': 'MODE=live' }
+    const cwd = project(
+      { before: 'if (!process.env.MODE) process.exit(1)' },
+      "entry: './main.js', env: { A: '1' }",
+      files,
+    )
+    expect((await doctor(cwd)).advice).toMatchObject([{ into: 'env', line: "NAME: 'VALUE'," }])
+  },
+)
+
+it('does not call a service working that only writes dead letters', NIGHTLY, async () => {
+  const before = 'const producer = kafka.producer(); await producer.connect()'
+  const handler = "await producer.send({ topic: 'parcels-dlq', messages: [{ value: message.value }] })"
+  expect(await doctor(project({ before, handler }))).toMatchObject({ code: 2, failed: 'wrote' })
 })

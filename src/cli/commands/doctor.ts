@@ -14,6 +14,8 @@ import { type IsolationFlags, withIsolationFlags } from '../isolation-flags.ts'
 import { loadWorkloads } from '../load-workloads.ts'
 import type { CliOutput } from '../output.ts'
 import { oneOf } from '../suggest.ts'
+import { isSwitchedOn } from '../../campaign/request/switches.ts'
+import { supports } from '../../config/service-runtimes.ts'
 
 interface DoctorFlags extends CommonFlags, IsolationFlags {
   readonly out: string
@@ -32,27 +34,26 @@ export function defineDoctor(command: Command): void {
 }
 
 async function doctor(names: readonly string[], flags: DoctorFlags, output: CliOutput): Promise<ExitCode> {
-  const { file, workloads } = await loadWorkloads(flags)
+  const { file, config, workloads } = await loadWorkloads(flags)
   const services = workloads.filter(({ serviceDefinition }) => serviceDefinition !== undefined)
-  if (services.length === 0)
-    throw new TrialError(
-      'usage',
-      `${file ?? 'no config file is here, so nothing'} defines ${file ? 'no' : 'a'} service`,
-      `run ${trialCommand('init')}`,
-    )
+  const why = file === undefined ? 'there is no config file in this folder' : `${file} defines no service`
+  if (services.length === 0) throw new TrialError('usage', why, `run ${trialCommand('init')}`)
   const known = services.map(({ name }) => name)
   const chosen = names.map(name => oneOf('service', name, known))
   if (flags.json === true) output.keepForData()
-  const interrupt = onInterrupt(output, '')
+  const isolate = isSwitchedOn('isolate', flags.isolate, config)
+  const allowRealServers = isSwitchedOn('allowRealServers', flags.allowRealServers, config)
   let code: ExitCode = ExitCode.Valid
   for (const workload of services.filter(({ name }) => chosen.length === 0 || chosen.includes(name))) {
     const { name } = workload
     const { onOutput, stop } = followOutput(name, output)
     const warn = (sentence: string): void => output.warn(`warning: ${name}: ${masked(sentence)}`)
-    const { isolate, allowRealServers } = flags
-    const options = { isolate, allowRealServers, warn, onOutput, signal: interrupt.signal }
+    // Simulated code that never yields could not be interrupted if the signal had a handler.
+    const interrupt = supports(workload, 'deterministic') ? undefined : onInterrupt(output, '')
+    const options = { isolate, allowRealServers, warn, onOutput, signal: interrupt?.signal }
     const examined = await examine(workload, options).finally(stop)
-    if (interrupt.code !== undefined) break
+    interrupt?.done()
+    if (interrupt?.code !== undefined) return interrupt.code
     const diagnosis = diagnose(name, examined)
     const log = writeLog(name, examined.observed, flags.out, output)
     examined.observed.process?.warnings?.forEach(warn)
@@ -64,11 +65,10 @@ async function doctor(names: readonly string[], flags: DoctorFlags, output: CliO
       printError(diagnosis, log, output)
     }
   }
-  interrupt.done()
-  const config = flags.config === undefined ? [] : ['--config', flags.config]
-  if (interrupt.code === undefined && code !== ExitCode.Unknown && flags.json !== true)
+  const ofConfig = flags.config === undefined ? [] : ['--config', flags.config]
+  if (code !== ExitCode.Unknown && flags.json !== true)
     output.line(
-      `next: ${trialCommand('run', ...names, ...config, ...(code === ExitCode.Valid ? [] : ['--faults', 'none']))}`,
+      `next: ${trialCommand('run', ...names, ...ofConfig, ...(code === ExitCode.Valid ? [] : ['--faults', 'none']))}`,
     )
-  return interrupt.code ?? code
+  return code
 }

@@ -22,6 +22,7 @@ import { realServersOption } from '../isolation-flags.ts'
 import type { CliOutput } from '../output.ts'
 import { wordsBehindDashes } from '../service-flags.ts'
 import { checkFlags } from '../given-flags.ts'
+import { isSwitchedOn } from '../../campaign/request/switches.ts'
 
 interface InitFlags extends CommonFlags {
   readonly workflow?: boolean
@@ -67,7 +68,8 @@ export function defineInit(command: Command): void {
 }
 
 async function init(flags: InitFlags, words: readonly string[], output: CliOutput): Promise<ExitCode> {
-  const { config, workflow, service, try: isTried, allowRealServers } = flags
+  const { config, workflow, service, try: isTried } = flags
+  const allowRealServers = isSwitchedOn('allowRealServers', flags.allowRealServers)
   const file = config ?? CONFIG_FILES.find(name => existsSync(name)) ?? CONFIG_FILES[0]!
   const isInstalled = hasOwnPackage(file)
   const { record: records = [], request: requests = [], program: programs = [] } = flags

@@ -34,6 +34,8 @@ import { supports } from '../../config/service-runtimes.ts'
 import { checkRequest, runRequest } from '../../campaign/run-request.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import type { CommandSurvey } from '../../subjects/process/command-survey.ts'
+import type { CampaignOutcome } from '../../campaign/campaign-outcome.ts'
+import { provesNothing } from '../../subjects/totals.ts'
 
 const GROUPS: OptionGroups = {
   'How many trials:': ['--seeds', '--time', '--until-failure', '--max-failures', '--seed', '--watch'],
@@ -227,19 +229,7 @@ async function runAndReport(request: RunRequest, reporters: CampaignReporters, o
     const place = starter === undefined ? [] : ['--redis', starter.shown, '--seed', request.baseSeed, ...config]
     output.note(`to go on: ${trialCommand('run', ...place, '--resume')}`)
   }
-  const idle = request.workloads.filter(({ name, isService }) => {
-    const { trials = 0, unknown } = outcome.workloads[name] ?? {}
-    return isService === true && trials > 0 && unknown === trials && interrupt.code === undefined
-  })
-  if (idle.length > 0) {
-    const { printFailedBaselines } = await import('../doctor/failed-baselines.ts')
-    await printFailedBaselines(
-      idle,
-      surveys,
-      { out: writesReports ? flags.out : undefined, allowRealServers: flags.allowRealServers },
-      output,
-    )
-  }
+  if (interrupt.code === undefined) await diagnoseFailures(request, outcome, record.hopelessWorkloads, surveys, output)
   const code = interrupt.code ?? record.exitCode()
   const described = outcomeOfCampaign({ ...outcome, settings: settingTexts(request, true) }, code)
   const page =
@@ -250,6 +240,22 @@ async function runAndReport(request: RunRequest, reporters: CampaignReporters, o
   await fleet?.end(outcome.ended !== 'interrupted')
   record.printMistake()
   return code
+}
+
+/** The verdict and its files must not depend on the diagnosis, so its own errors are only printed. */
+async function diagnoseFailures(
+  { workloads, flags, writesReports }: RunRequest,
+  outcome: CampaignOutcome,
+  hopeless: ReadonlySet<string>,
+  surveys: ReadonlyMap<Workload, CommandSurvey>,
+  output: CliOutput,
+): Promise<void> {
+  const isIdle = (name: string): boolean => name in outcome.workloads && provesNothing(outcome.workloads[name]!)
+  const failed = workloads.filter(one => surveys.has(one) || hopeless.has(one.name) || isIdle(one.name))
+  if (failed.length === 0) return
+  const { printFailedBaselines } = await import('../doctor/failed-baselines.ts')
+  const options = { out: writesReports ? flags.out : undefined, allowRealServers: flags.allowRealServers }
+  await printFailedBaselines(failed, surveys, options, output).catch((error: unknown) => output.error(error, false))
 }
 
 function pruneOut(out: string): string[] {

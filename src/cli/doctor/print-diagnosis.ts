@@ -43,9 +43,10 @@ export function printError(diagnosis: Diagnosis, log: string | undefined, output
   const { error, advice, verdict } = diagnosis
   if (verdict === 'unknown') for (const line of error) output.row(`  | ${line}`)
   printFact('log', log, output)
-  for (const { text, line, flag } of advice) {
+  for (const { text, line, into, flag } of advice) {
     output.line(text)
-    if (line !== undefined) output.row(`  ${line}${hasFlags && flag !== undefined ? `  // or: ${flag}` : ''}`)
+    const comments = [...(into ? [`in your \`${into}\``] : []), ...(hasFlags && flag ? [`or: ${flag}`] : [])]
+    if (line !== undefined) output.row(`  ${line}${comments.length === 0 ? '' : `  // ${comments.join(', ')}`}`)
   }
 }
 

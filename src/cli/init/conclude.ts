@@ -67,7 +67,7 @@ export function conclude(
   const hasOthers = observed !== undefined && learned.hasSideEffects
   for (const sample of hasOthers ? failedSamples : [])
     output.line(`The sample ${sample} had no side effect, although other input had. Check its topic or route.`)
-  const flag = diagnosis?.advice.some(one => one.flag) ? ', or run `trial init` again with the flag' : ''
+  const flag = diagnosis?.advice.some(one => one.flag) ? ', or add the flag to this `trial init` command' : ''
   output.line(isReady ? `next: ${run}` : `next: edit ${file} and run \`${doctor}\`${isUneditedDraft(file) ? flag : ''}`)
   if (!isReady) request.lacksRecords(topicsWithoutRecords(learned))
   return isReady ? ExitCode.Valid : ExitCode.Unknown

@@ -2,13 +2,14 @@
 import type { Draft } from '../draft.ts'
 import type { Learned } from '../learn.ts'
 
-/** A variable, a flag or a migration shows that the program may connect later. */
+/** A variable, a flag, a migration or a setup command shows that it may be needed. */
 function isConfigured(draft: Draft, name: string): boolean {
   const { migrations = [] } = (name === 'postgres' ? draft.postgres : draft.stores?.[name as 'redis']) ?? {}
   const programs = [draft, ...(draft.programs ?? [])]
   const texts = programs.flatMap(({ command = [], env }) => [...command, ...Object.values(env)])
   const hasOwn = name !== 'redis' && programs.some(({ database }) => database !== undefined)
-  return migrations.length > 0 || hasOwn || texts.some(text => text.includes(name))
+  const hasSetup = programs.some(({ setup = [] }) => setup.length > 0)
+  return migrations.length > 0 || hasOwn || hasSetup || texts.some(text => text.includes(name))
 }
 
 /** Only a try that has worked shows that the programs do not need a database. */

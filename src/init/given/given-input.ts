@@ -14,6 +14,8 @@ import type { RecordPlan } from '../records/record-plan.ts'
 import { mayBeOpenApi, openApiRoutes } from './openapi.ts'
 import { samplePlans } from './sample-plans.ts'
 import { variablesAt } from '../../service/env-files.ts'
+import { credentialsIn } from '../../secrets/credentials.ts'
+import { valuesOfCommand } from '../written-values.ts'
 
 export interface GivenRecords {
   /** Undefined: neither the flag nor the file names it, so it is tried on each topic that the service reads. */
@@ -121,4 +123,18 @@ export function givenEnvFile(file: string): Readonly<Record<string, string>> {
   if (variables === undefined)
     throw new TrialError('input', `cannot read '${file}'`, 'give --env-file a file like .env')
   return variables
+}
+
+/** The line goes into the config, which people commit. @throws TrialError('usage') if it has a credential */
+export function givenSetup(line: string): string {
+  const values = valuesOfCommand(line.replace(/["']/g, '').split(/\s+/))
+  const credentials = values.flatMap(({ name, value }) => credentialsIn(name, value))
+  if (credentials.every(one => /[${]/.test(one))) return line
+  const hint =
+    'write {postgres} for the URL of the database, {postgres.password}, or $NAME for a variable of --env-file'
+  throw new TrialError(
+    'usage',
+    'a command of --setup has a password or key, which would be written into the config',
+    hint,
+  )
 }

@@ -140,7 +140,10 @@ export class CandidatesLearner implements Learner {
 
   tell({ feeds }: Draft) {
     const sources = feeds.flatMap(({ topic, records }) => (records?.from ? `${topic}: from ${records.from}` : []))
-    return { assumes: [...sources.map(text => `records   ${text}`), ...this.dropped] }
+    const files = this.given.map(({ plans }) => plans[0]!.from)
+    const unused = files.filter(file => !feeds.some(({ records }) => records?.from === file))
+    const others = unused.length === 0 ? [] : [`not used  ${named(unused)}`]
+    return { assumes: [...sources.map(text => `records   ${text}`), ...this.dropped, ...others] }
   }
 }
 

@@ -3,6 +3,7 @@ import { missesTable } from '../command/failed-statements.ts'
 import type { Draft, Learner, Observed, Proposal } from '../draft.ts'
 import type { GivenInput } from '../given/given-input.ts'
 import { migrated } from './tables-learner.ts'
+import { valuesOfCommand, type WrittenValues } from '../written-values.ts'
 
 export class GivenLearner implements Learner {
   private readonly given: GivenInput
@@ -10,6 +11,7 @@ export class GivenLearner implements Learner {
   private withheld: Draft | undefined = undefined
   private withholds: boolean
   private hasProposed = false
+  private readonly known = new Map<WrittenValues, WrittenValues>()
 
   constructor(given: GivenInput) {
     this.given = given
@@ -26,10 +28,20 @@ export class GivenLearner implements Learner {
     if (this.withholds && JSON.stringify(bare) !== JSON.stringify({ ...draft, setup: guessed })) this.withheld = draft
     return {
       ...(this.withholds ? bare : draft),
+      written: this.writtenValues(draft),
       envFile: [...envFiles.keys()],
       env: { ...Object.fromEntries(kept), ...env },
       setup: [...(this.withholds ? [] : guessed), ...setup],
     }
+  }
+
+  /** A secret among the user's variables must not be written either. */
+  private writtenValues({ written }: Draft): WrittenValues {
+    if (!this.known.has(written)) {
+      const both = written.adding(valuesOfCommand([], this.given.env))
+      this.known.set(written, both).set(both, both)
+    }
+    return this.known.get(written)!
   }
 
   propose(draft: Draft, observed: Observed): Proposal | undefined {

@@ -1,4 +1,4 @@
-/** Rejects a `command`, `setup` or `envFile` that is none, and the parts of a definition that its runtime cannot have. */
+/** Rejects an invalid `command`, `setup` or `envFile`, and the parts of a definition that its runtime cannot have. */
 import { statSync } from 'node:fs'
 import { resolve } from 'node:path'
 import type { Refuse } from '../../../workloads/user/scripts/definition-problems.ts'

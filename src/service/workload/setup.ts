@@ -16,6 +16,7 @@ import { inProcessNode } from '../runtime/node/in-process-node.ts'
 
 interface Recording {
   readonly id: string
+  readonly output: readonly string[]
   /** The time that the commands saw in the databases. */
   readonly nowMs: Millis
   /** By the host of the database. */
@@ -30,8 +31,6 @@ export class Setup {
   private readonly databases: Databases
   /** Of the environment data, which new threads inherit and which a second instance of this package sees, too. */
   private readonly key: string
-  /** The variable serves the commands that have no flag for it. */
-  private allowsRealServers = /^(?:true|1)$/.test(process.env['TRIAL_ALLOW_REAL_SERVERS'] ?? '')
 
   /** @returns undefined for a definition without `setup` */
   static of(definition: ServiceDefinition, folder: string, databases: Databases): Setup | undefined {
@@ -58,12 +57,22 @@ export class Setup {
     return this.recording?.nowMs
   }
 
+  get output(): readonly string[] {
+    return this.recording?.output ?? []
+  }
+
+  /** Some commands of `trial`, and the workers of a fleet, have only the variable. */
+  private get allowsRealServers(): boolean {
+    const allowed = getEnvironmentData(`${this.key}:allowed`) as boolean | undefined
+    return allowed ?? /^(?:true|1)$/.test(process.env['TRIAL_ALLOW_REAL_SERVERS'] ?? '')
+  }
+
   private get recording(): Recording | undefined {
     return getEnvironmentData(this.key) as Recording | undefined
   }
 
   allow(allowsRealServers: boolean): void {
-    this.allowsRealServers = allowsRealServers
+    setEnvironmentData(`${this.key}:allowed`, allowsRealServers)
   }
 
   /** As `Workload#prepare`. @throws TrialError('config') */
@@ -95,9 +104,11 @@ export class Setup {
   private async record(nowMs: Millis): Promise<Recording> {
     const { runSetup } = await import('../runtime/process/run-setup.ts')
     const [id, sessions] = [randomUUID(), new Map<string, SetupSession>()]
+    let output: readonly string[] = []
     // A command may use all databases, so each waits after its migrations until the others have had theirs.
     const prepare = async ([first, ...others]: Databases): Promise<void> => {
-      if (first === undefined) return runSetup(this.definition, this.folder, sessions, this.allowsRealServers)
+      if (first === undefined)
+        return void (output = await runSetup(this.definition, this.folder, sessions, this.allowsRealServers))
       const run = (store: MigratedStore): Promise<void> => {
         sessions.set(store.host, new SetupSession(store, nowMs))
         return prepare(others)
@@ -105,6 +116,6 @@ export class Setup {
       await first.prepare(inProcessNode, nowMs, undefined, { key: id, run })
     }
     await prepare(this.databases)
-    return { id, nowMs, inputs: new Map([...sessions].map(([host, { inputs }]) => [host, inputs])) }
+    return { id, nowMs, output, inputs: new Map([...sessions].map(([host, { inputs }]) => [host, inputs])) }
   }
 }

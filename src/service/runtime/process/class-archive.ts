@@ -29,9 +29,9 @@ export class ClassArchive {
     const words = [...args, env['JAVA_TOOL_OPTIONS'] ?? '', env['JDK_JAVA_OPTIONS'] ?? '']
     if (basename(java) !== 'java' || words.some(word => OWN_CHOICE.test(word))) return undefined
     // The JVM refuses to archive classes from a folder, and would print that after the program's own error.
-    const classPath = args[args.findIndex(word => CLASS_PATH.includes(word)) + 1] ?? ''
+    const classPath = args.find((_, at) => CLASS_PATH.includes(args[at - 1]!))
     const isFolder = (entry: string) => statSync(resolve(cwd, entry), { throwIfNoEntry: false })?.isDirectory()
-    if (classPath.split(delimiter).some(isFolder)) return undefined
+    if (classPath?.split(delimiter).some(isFolder) === true) return undefined
     const folders = java.includes('/') ? [cwd] : (env['PATH'] ?? '').split(delimiter)
     const path = folders.map(folder => resolve(folder, java)).find(existsSync)
     if (path === undefined || !existsSync(join(realpathSync(path), '../../lib/server/classes.jsa'))) return undefined

@@ -70,8 +70,8 @@ export function redirected(variables: Variables, options: RedirectOptions): Vari
 
 /** The trial's proxy must get all calls, and its PostgreSQL has no TLS. */
 const HOW_TO_CONNECT = /^(?:no_proxy|PGSSLMODE)$/i
-/** The usual variables that hold an address. */
-const ADDRESS = /\{(?:kafka|registry|proxy|port|postgres|mysql|mongodb|redis)(?:\.(?:host|port|jdbc))?\}/
+/** The usual variables that hold an address or a path of the trial. */
+const ADDRESS = /\{(?:kafka|registry|proxy|port|postgres|mysql|mongodb|redis|disk|trust)(?:\.(?:host|port|jdbc|pem))?\}/
 
 /**
  * The variables of an `envFile`, with the trial's addresses. A usual variable keeps its value if the file has an empty

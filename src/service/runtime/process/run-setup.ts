@@ -28,15 +28,20 @@ const IDLE_MS = 2_000
 const TICK_MS = 2
 const KEPT_LINES = 10_000
 const SHOWN_LINES = 12
+const NO_CONNECTION = '(this command has connected to no database of the trial)'
 const NO_GATE = { request: () => undefined, response: () => undefined }
 
-/** @throws TrialError('config'), with the property `setup` if a command has failed */
+/**
+ * @returns the output of the commands
+ * @throws TrialError('config'), with the property `setup` if a command has failed
+ */
 export async function runSetup(
   given: ServiceDefinition,
   folder: string,
   sessions: Sessions,
   allowRealServers: boolean,
-): Promise<void> {
+): Promise<readonly string[]> {
+  const output: string[] = []
   const definition = { ...given, isolate: false }
   const programs = programsOf(definition, 0)
     .filter(({ definition: { setup = [] } }) => setup.length > 0)
@@ -47,11 +52,14 @@ export async function runSetup(
       'config',
       `the setup of service '${definition.name}' was not started, because it could reach your own databases: ` +
         support.reason,
-      `${support.remedy}; if the commands may change any database that they name, add --allow-real-servers`,
+      `${support.remedy}; if the commands may change any database that they name, add --allow-real-servers, ` +
+        'or set TRIAL_ALLOW_REAL_SERVERS=1',
     )
   const choice = support.isAvailable
     ? undefined
-    : await chooseNetwork({ definition, programs, folder }, { isolate: true, allowRealServers }, () => {})
+    : await chooseNetwork({ definition, programs, folder }, { isolate: true, allowRealServers }, text =>
+        output.push(text),
+      )
   const processes = await Processes.open()
   const authority = new Authority(processes.folder)
   const client = new SetupCommands(sessions, authority, projectSecrets(given, folder))
@@ -81,9 +89,11 @@ export async function runSetup(
         const isLine = typeof command === 'string'
         const start = launch.optionsFor(addresses, isLine ? ['/bin/sh', '-c', command] : command)
         const wrapper = await network.wrapper(start.cwd)
-        await client.run(masked(isLine ? command : command.join(' ')), processes, { ...start, wrapper })
+        const shown = masked(isLine ? command : command.join(' '))
+        output.push(`== ${shown}`, ...(await client.run(shown, processes, { ...start, wrapper })))
       }
     }
+    return output
   } finally {
     await processes.close().finally(() => all.close())
   }
@@ -122,8 +132,8 @@ class SetupCommands implements Client {
     this.group?.signal('SIGKILL')
   }
 
-  async run(command: string, processes: Processes, options: CommandOptions): Promise<void> {
-    const lines: string[] = []
+  async run(command: string, processes: Processes, options: CommandOptions): Promise<readonly string[]> {
+    const [lines, connections] = [[] as string[], this.ids]
     const onLine = (line: string): void => void (NOISE.test(line) || (lines.push(line) > KEPT_LINES && lines.shift()))
     const began = performance.now()
     let overdue: string | undefined
@@ -146,7 +156,7 @@ class SetupCommands implements Client {
     await Promise.all([...this.relays].map(({ closed }) => closed))
     clearTimeout(cut)
     if (this.failure !== undefined) throw this.failure
-    if (reason === 'exit code 0') return
+    if (reason === 'exit code 0') return [...lines, ...(this.ids > connections ? [] : [NO_CONNECTION])]
     const notes = masked([...this.notes, ...(error === undefined ? [] : [`${error.message}: ${error.hint ?? ''}`])])
     // The calls of a stack would push out the line that says what happened.
     const last = lines.filter(line => !/^\s+at |^\s*$/.test(line)).slice(-SHOWN_LINES)
@@ -160,7 +170,8 @@ class SetupCommands implements Client {
       this.notes.add(note)
       reset(socket.on('error', () => {}))
     }
-    if ('origin' in destination) return refuse('its HTTP call was refused: `setup` has no network, so download before')
+    if ('origin' in destination)
+      return refuse('its HTTP call was refused: `setup` has no network, so download dependencies first')
     const { protocol } = destination
     if (protocol === 'kafka') {
       this.kafkaAt = Math.min(this.kafkaAt, performance.now())
