@@ -62,9 +62,11 @@ export function adviceFor(symptoms: Symptoms): readonly Advice[] {
   const { stage } = symptoms
   const named = [...servers(symptoms), ...tables(symptoms), ...namedVariables(symptoms)]
   if (named.length > 0 || stage === undefined || stage === 'committed') return named
-  if (stage === 'wrote')
-    return [...rows(symptoms), ...unsetVariables(symptoms), ...responses(symptoms), ...input(symptoms)]
-  if (stage === 'set up') return symptoms.observed.refusal?.output === undefined ? [] : environment(symptoms)
+  if (stage === 'wrote') {
+    const seeds = rows(symptoms)
+    return [...seeds, ...unsetVariables(symptoms), ...responses(symptoms), ...(seeds.length > 0 ? [] : input(symptoms))]
+  }
+  if (stage === 'set up') return unsetVariables(symptoms)
   // A switch that is off does not make a program crash.
   const hasCrashed = symptoms.observed.ends.some(end => end !== CLEAN_EXIT)
   const likely = [...topics(symptoms), ...(hasCrashed ? [] : switches(symptoms))]
@@ -153,16 +155,19 @@ const withExamples = (variables: readonly ServiceVariable[]) =>
 export const isUnset = ({ value, fallback, documentedIn }: ServiceVariable): boolean =>
   value === undefined && (fallback === undefined || documentedIn !== undefined)
 
-function namedVariables({ variables, error }: Symptoms): readonly Advice[] {
-  const words = new Set(error.match(/[\w.-]+/g)?.map(word => word.replace(/\.$/, '').replace(/\W/g, '_').toUpperCase()))
+function namedVariables({ variables, error, stage }: Symptoms): readonly Advice[] {
+  // The mask of a secret is the name of its variable in brackets.
+  const text = variables.reduce((rest, { name, value }) => (value ? rest.replaceAll(`[${name}]`, '') : rest), error)
+  const words = new Set(text.match(/[\w.-]+/g)?.map(word => word.replace(/\.$/, '').replace(/\W/g, '_').toUpperCase()))
   // A name of one word, such as HOST, stands in many errors that are not about it.
-  const named = variables.filter(({ name }) => (name.includes('_') ? words.has(name) : error.includes(name)))
-  const chosen = named.some(isUnset) ? named.filter(isUnset) : named.slice(0, MAX_VARIABLES)
+  const named = variables.filter(({ name }) => (name.includes('_') ? words.has(name) : text.includes(name)))
+  // A service that has started has accepted the values that it got.
+  const chosen = named.some(isUnset) || stage !== 'started' ? named.filter(isUnset) : named.slice(0, MAX_VARIABLES)
   return envAdvice(`Its error names ${namesOf(chosen)}.`, withExamples(chosen))
 }
 
 function unsetVariables({ variables }: Symptoms): readonly Advice[] {
-  const unset = variables.filter(one => isUnset(one) && one.documentedIn !== undefined && one.fallback === undefined)
+  const unset = variables.filter(one => isUnset(one) && one.fallback === undefined)
   return unset.length > MAX_VARIABLES ? [] : envAdvice(`It may need ${namesOf(unset)}.`, withExamples(unset))
 }
 
@@ -273,6 +278,7 @@ function input({ observed }: Symptoms): readonly Advice[] {
   const topic = inputsOf(observed).topics.find(one => !working.includes(one))
   const { route, response } =
     [...SENT_REQUESTS.in(observed.outside).values()].find(one => !working.includes(one.route)) ?? {}
+  if (topic === undefined && route === undefined) return []
   const ofInput: Advice =
     topic === undefined
       ? {

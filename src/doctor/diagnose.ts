@@ -42,7 +42,10 @@ function checkoutOf(folder: string): Checkout {
 
 export function diagnose(name: string, { observed, verdict, reason }: Examination): Diagnosis {
   const { service } = observed
-  const stage = verdict === 'unknown' ? failedStage(observed) : undefined
+  const repeated = errorsOfEveryRecord(observed)
+  // Some of its writes may succeed while others fail.
+  const hasErrors = repeated.length + observed.failedStatements.length > 0
+  const stage = verdict === 'unknown' ? (failedStage(observed) ?? (hasErrors ? 'wrote' : undefined)) : undefined
   const error = verdict === 'unknown' ? errorOf(observed) : []
   const checkout = checkoutOf(service?.folder ?? '.')
   const variables = observed.refusal === undefined || observed.refusal.output ? variablesOf(observed, checkout) : []
@@ -65,7 +68,8 @@ export function diagnose(name: string, { observed, verdict, reason }: Examinatio
           ? [setupAdvice(ofEmpty, 'fills', readWhileEmpty, symptoms)]
           : []
   const stages = [...passedStages(observed)]
-  const failedAt = stage === undefined ? Infinity : stages.findIndex(([one]) => one === stage)
+  const failed = verdict === 'invalid' ? 'wrote' : stage
+  const failedAt = failed === undefined ? Infinity : stages.findIndex(([one]) => one === failed)
   return {
     service: name,
     verdict,
@@ -79,7 +83,7 @@ export function diagnose(name: string, { observed, verdict, reason }: Examinatio
     unset: variables.filter(isUnset).map(one => one.name),
     readWhileEmpty,
     neverWritten,
-    errorsOfEveryRecord: masked(errorsOfEveryRecord(observed)),
+    errorsOfEveryRecord: masked(repeated),
   }
 }
 
@@ -122,13 +126,18 @@ function whyFailed(stage: Stage | undefined, observed: Observed, reason = ''): s
       return `it fetched no record of ${listed(inputs.topics)}`
     case 'wrote': {
       const idle = [...inputs.topics, ...inputs.routes].filter(one => !workingTopics(observed).includes(one))
-      const own = `the input of ${listed(idle)} left no row, record or call with its ids`
+      const own =
+        idle.length === 0
+          ? 'its statements fail'
+          : `the input of ${listed(idle)} left no row, record or call with its ids`
       const crash = end === undefined ? '' : `, and it ended with ${end}`
       // The check knows better if the service wrote something else, such as dead letters.
-      return observed.written.length > 0 && ofCheck !== '' && end === undefined ? ofCheck : own + crash
+      return (observed.written.length > 0 || idle.length === 0) && ofCheck !== '' && end === undefined
+        ? ofCheck
+        : own + crash
     }
     default:
-      return ofCheck || (stage === undefined ? 'its statements fail' : 'it committed no offset')
+      return ofCheck || 'it committed no offset'
   }
 }
 

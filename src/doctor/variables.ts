@@ -50,9 +50,11 @@ export function variablesOf(observed: Observed, checkout: Checkout): readonly Se
       ? startOptions(withEnvFiles(definition, folder), folder, [], true).environment
       : { ...variablesOfFolder(resolve(checkout.root, cwd)), ...new Launch(definition, definition, folder).variables }
   const all = new Map<string, ServiceVariable>()
+  const read = new Set<string>()
   const add = (name: string, parts: Partial<ServiceVariable>): void => {
     // A simulated service may have loaded a file itself.
     const value = values[name] || (observed.variables.get(name) === true ? '' : undefined)
+    if (parts.documentedIn === undefined) read.add(name)
     all.set(name, { name, value, ...parts, ...all.get(name) })
   }
   for (const file of envFilesOf(checkout, cwd).filter(isExampleFile))
@@ -68,7 +70,9 @@ export function variablesOf(observed: Observed, checkout: Checkout): readonly Se
     })
     for (const { name, fallback } of settings ?? []) if (!name.startsWith('-')) add(name, { fallback })
   }
-  return [...all.values()]
+  // An example above the folder of the program may describe the other programs of a monorepo.
+  const isOwn = ({ name, documentedIn = '' }: ServiceVariable) => read.has(name) || isBelow(cwd, documentedIn)
+  return [...all.values()].filter(isOwn)
 }
 
 /** Libraries ask for many variables that nobody sets, so only those count that the project's source names. */

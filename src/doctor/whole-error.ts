@@ -12,6 +12,8 @@ const QUIET_LINES = 5
 const LONGEST_LINE = 600
 /** A call in a stack of Node or the JVM. */
 const CALL = /^\s+(?:at |\.{3} \d+ )/
+/** Of an error that Node prints as an object. */
+const EMPTY_FIELD = /^\s+\w+: undefined,?$/
 /** A frame of a Python traceback outside the project. */
 const LIBRARY_FRAME = /^ +File "(?:<frozen|.*[/\\]lib[/\\]python|.*-packages[/\\])/
 
@@ -28,7 +30,8 @@ function withoutNoise(output: readonly string[]): readonly string[] {
     isInLibrary = /^ +File "/.test(line) ? LIBRARY_FRAME.test(line) : isInLibrary && line.startsWith('    ')
     const text = messageOf(line)
     const isOuterCall = CALL.test(line) && (CALL.test(lines[at - 1] ?? '') || !line.includes('at '))
-    if (isInLibrary || isOuterCall || !/\w/.test(text) || seen.has(shapeOfLine(text))) return []
+    if (isInLibrary || isOuterCall || EMPTY_FIELD.test(line) || !/\w/.test(text) || seen.has(shapeOfLine(text)))
+      return []
     seen.add(shapeOfLine(text))
     return shortened(text, LONGEST_LINE)
   })

@@ -21,6 +21,7 @@ import { learnRequests } from './requests/learn-requests.ts'
 import { type FoundService, ownFiles } from './survey.ts'
 import { Variables } from './variables.ts'
 import { valuesOfCommand, WrittenValues } from './written-values.ts'
+import { checked } from './try-draft.ts'
 
 export interface LearnedService extends Learned {
   readonly service: FoundService
@@ -141,11 +142,14 @@ export function finalDraft({ service, draft, observed, hasSideEffects }: Learned
   const withIds = records.flatMap(({ sideEffects }) => sideEffects.map(({ place, seeded }) => seeded?.sink ?? place))
   // A listed topic counts as the end of a record's way, which would hide a loss after a retry topic.
   const ends = written.filter(sink => !reads.some(topic => sinkName('topic', topic) === sink))
-  return withSinks(draft, {
+  const final = withSinks(draft, {
     project: service.sources.project,
     files: ownFiles(service),
     results: hasSideEffects ? [...withIds, ...ends] : [],
     reads,
     known: [...written, ...tables, ...[...(topics?.lookedUp ?? [])].map(topic => sinkName('topic', topic))],
   })
+  // A config without a checked feed does not load. Dead letters alone do not let a trial pass.
+  const areDeadLetters = withIds.every(sink => final.sinks?.[sink] === 'dead-letter')
+  return !hasSideEffects && areDeadLetters ? { ...final, feeds: final.feeds.map(checked) } : final
 }

@@ -121,7 +121,7 @@ export async function learn(first: Draft, own: RuntimeLearners, learning: Learni
   }
   const { observed } = latest
   const draft = checks.finished(latest.draft, observed)
-  const told = [...common, ...closing].map((one: Learner) => one.tell?.(draft, observed) ?? {})
+  const told = [ofUser, ...common, ...closing].map((one: Learner) => one.tell?.(draft, observed) ?? {})
   const others = workingTopics(observed).filter(source => !draft.feeds.some(({ topic }) => topic === source))
   const working = [...checks.working(latest.draft, observed), ...(own.withoutIds?.(draft, observed) ?? [])]
   // Of several files for one topic, the first that works is taken.

@@ -24,6 +24,7 @@ import { failedStatementsOf } from './command/failed-statements.ts'
 import type { Observed } from './draft.ts'
 import { Tables } from './records/tables.ts'
 import { hasLooped } from './repetitions.ts'
+import type { Address } from '../service/runtime/runtime.ts'
 
 const serviceOf = ({ serviceDefinition, userCode, setup }: Workload): NonNullable<Observed['service']> => ({
   definition: serviceDefinition as ServiceDefinition,
@@ -31,8 +32,14 @@ const serviceOf = ({ serviceDefinition, userCode, setup }: Workload): NonNullabl
   setup,
 })
 
+interface FailedSetup {
+  readonly output: readonly string[]
+  /** The databases that it has connected to, and that the definition lacks. */
+  readonly missing: readonly Address[]
+}
+
 /** A service that was not started. @throws the error itself, unless another definition could avoid it */
-export function refused(error: TrialError & { setup?: { output: readonly string[] } }, workload?: Workload): Observed {
+export function refused(error: TrialError & { setup?: FailedSetup }, workload?: Workload): Observed {
   // By its name: the config may have loaded this package a second time.
   if (!(error instanceof Error) || error.name !== 'TrialError' || error.code === 'output') throw error
   return {
@@ -40,6 +47,7 @@ export function refused(error: TrialError & { setup?: { output: readonly string[
     ...NO_WORK,
     service: workload && serviceOf(workload),
     refusal: { message: error.message, hint: error.hint, output: error.setup?.output },
+    connections: (error.setup?.missing ?? []).map(address => ({ ...address, greeting: undefined })),
     topics: noRequestedTopics(),
     isStuck: true,
     outside: new Map(),
@@ -56,7 +64,8 @@ export async function observeSimulated(workload: Workload, plan: Plan, given?: R
     const work = workOf(run, service.definition)
     return { ...watch, ...work, service, topics, refusal: undefined, isStuck, outside: run.outside }
   } catch (error) {
-    return { ...refused(error as TrialError, workload), ...watch, topics, outside }
+    const seen = refused(error as TrialError, workload)
+    return seen.refusal!.output === undefined ? { ...seen, ...watch, topics, outside } : seen
   }
 }
 
@@ -89,6 +98,9 @@ export function observedProcess(survey: CommandSurvey, workload: Workload): Obse
   const { definition: given, ...service } = serviceOf(workload)
   const definition = { ...given, feeds: (LEARNED.in(outside) ?? given).feeds }
   const { failedStatements, output } = failedStatementsOf(survey)
+  // A process that has not read its topics need not have connected to its databases yet.
+  const unused = run?.topics.reads.size === 0 ? (survey.unusedDatabases ?? []) : []
+  const warnings = (survey.warnings ?? []).filter(line => !unused.some(name => line.includes(`has \`${name}\``)))
   const work = run === undefined ? NO_WORK : workOf(run, definition)
   return {
     ...(SERVICE_WATCH.in(outside) ?? newWatch()),
@@ -96,7 +108,7 @@ export function observedProcess(survey: CommandSurvey, workload: Workload): Obse
     service: { ...service, definition },
     records: work.records.map(record => (rejectedIds?.has(record.id) ? { ...record, sideEffects: [] } : record)),
     failedStatements,
-    process: { ...survey, output },
+    process: { ...survey, output, warnings },
     refusal: undefined,
     log: [...(reason === undefined ? [] : [reason]), ...output],
     topics: run?.topics ?? { ...noRequestedTopics(), reads: new Set(reads) },

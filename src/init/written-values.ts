@@ -63,10 +63,6 @@ export class WrittenValues {
     return new WrittenValues([...this.#given, ...other.#given], open)
   }
 
-  adding(values: readonly SettingValue[]): WrittenValues {
-    return new WrittenValues([...this.#given, ...values], this.#open)
-  }
-
   /** @returns the value, or a placeholder of its shape if it may be a secret */
   setting(name: string, value: string): string {
     if (this.#open.get(name) === value) return value

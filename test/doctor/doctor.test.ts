@@ -6,7 +6,7 @@ import type { Diagnosis } from '../../src/doctor/diagnose.ts'
 import { removeFolders, trial } from '../cli/run-cli.ts'
 import { configIn, type Files, installed, program } from '../init/projects.ts'
 import { LONG, NIGHTLY } from '../long.ts'
-import { givenSetup } from '../../src/init/given/given-input.ts'
+import { givenEnv, givenSetup } from '../../src/init/given/given-input.ts'
 
 afterAll(removeFolders)
 
@@ -149,10 +149,25 @@ it.each([
   else expect(() => givenSetup(line)).toThrow(expect.objectContaining({ code: 'usage' }))
 })
 
-it('writes no secret of --env into the config', async () => {
-  const cwd = installed({ 'main.js': program({}) })
-  await trial(cwd, 'init', '--no-try', '--env', 'API_TOKEN=hunter2-of-us', 'MODE=test')
-  expect(configIn(cwd)).toMatch(/API_TOKEN: '(?!hunter2).*MODE: 'test'/)
+it('refuses a secret in --env', () => {
+  expect(() => givenEnv({ API_TOKEN: 'tok_9Fq2Zx8LmW4vR7' })).toThrow(expect.objectContaining({ code: 'usage' }))
+  expect(givenEnv({ JWT_SECRET: 'test' })).toEqual({ JWT_SECRET: 'test' })
+})
+
+it('provides the database that only a setup command has asked for', NIGHTLY, async () => {
+  const connect = "const pool = new (require('p' + 'g').Pool)({ host: 'db', user: 'me' })"
+  const cwd = installed({
+    'prepare.js': `${connect}; pool.query('${PARCELS}').then(() => pool.end())`,
+    'main.js': program({ before: connect, handler: INSERT }),
+  })
+  const { code, stdout } = await trial(cwd, 'init', '--setup', 'node prepare.js')
+  expect([code, configIn(cwd)], stdout).toEqual([0, expect.stringContaining('postgres: true')])
+})
+
+it('takes no mask for the name of a missing variable', NIGHTLY, async () => {
+  const fields = "entry: './main.js', envFile: './local.txt'"
+  const cwd = project({ handler: 'console.log(process.env.PAY_KEY)' }, fields, { 'local.txt': 'PAY_KEY=hunter2-of-us' })
+  expect((await doctor(cwd)).advice.map(({ field }) => field)).toEqual(['samples'])
 })
 
 it(

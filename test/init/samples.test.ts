@@ -97,6 +97,7 @@ it.each<[string, Omit<SamplesDefinition, 'file'>]>([
 
 it.each([
   [kcat('P-1', { parcelId: 'P-1', depotId: 3, lines: [{ sku: 'a' }] }), "['value.parcelId', 'value.depotId', 'key']"],
+  [kcat('order', { orderId: 7 }), "['value.orderId']"],
   ['{"total":3,"to":"ada"}', "['value.to']"],
 ])('gives the id to all identities, or else to one field, and tries no other form (%#)', (text, ids) => {
   const plans = samplePlans(parseSamples(text, 'a.json'), 'a.json')

@@ -8,10 +8,13 @@ import { prepareOut } from '../../run-store/write-artifacts.ts'
 import { writeWhole } from '../../run-store/write-file.ts'
 import { shortList } from '../../trial/users/sink-coverage.ts'
 import type { CliOutput } from '../output.ts'
+import { messageOf } from '../../base/log-message.ts'
+import { shortened } from '../../base/shortened.ts'
 
 const LABEL_WIDTH = 10
 const MAX_NAMES = 8
 const MAX_ERRORS = 2
+const LONGEST_PROGRESS = 200
 
 function printFact(label: string, text: string | undefined, output: CliOutput): void {
   if (text) output.line(`  ${label.padEnd(LABEL_WIDTH)} ${text}`)
@@ -67,12 +70,13 @@ export function writeLog(name: string, observed: Observed, out: string, output: 
 export function followOutput(name: string, output: CliOutput) {
   let latest: string | undefined
   const began = Date.now()
-  const text = (): string => `${name}, ${Math.round((Date.now() - began) / 1_000)} s | ${plainText(masked(latest!))}`
+  const text = (): string =>
+    `${name}, ${Math.round((Date.now() - began) / 1_000)} s | ${shortened(plainText(messageOf(masked(latest!))), LONGEST_PROGRESS)}`
   const timer = setInterval(() => latest === undefined || output.progress(text), 500).unref()
   return {
     onOutput(line: string): void {
       if (output.verbose) output.note(`  | ${masked(line)}`)
-      else if (/\w/.test(line)) latest = line
+      else if (/^\S/.test(line)) latest = line
     },
     stop: (): void => clearInterval(timer),
   }

@@ -93,8 +93,9 @@ export function processTries(name: string, { place, allowRealServers }: PlacedRe
   }
   // Paths in the config begin at its folder.
   prepareOut(dirname(place.file))
+  let count = 0
   return (draft, options) => {
-    const { onOutput, stop } = followOutput(name, output)
+    const { onOutput, stop } = followOutput(`${name}, try ${++count}`, output)
     const tries = commandTries(place, { isolate: true, allowRealServers, warn, onOutput })
     return tries(draft, options).finally(stop)
   }
@@ -105,7 +106,10 @@ function factsOf({ tables, untriedMigration }: CommandStart, { draft, observed, 
   const unfed = draft.writes.filter(topic => survey?.reads.includes(topic) ?? draft.programs === undefined)
   // The user's setup commands may have taken the place of the migrations that were found.
   const { migrations = [] } = draft.postgres ?? draft.stores?.mysql ?? {}
-  const hasTables = tables !== undefined && !tables.setup && (migrations.length > 0 || !draft.setup?.length)
+  const hasTables =
+    tables !== undefined &&
+    !tables.setup &&
+    (migrations.length > 0 || (!draft.setup?.length && survey?.verdict === 'valid'))
   const replaced = draft.written.replacedIn(draft.env)
   const databases = [
     ...(draft.postgres ? ['PostgreSQL'] : []),

@@ -9,7 +9,7 @@ import { commandOfService, findCommands } from '../../init/command/find-commands
 import type { Checkout, FoundCommand } from '../../init/command/found-command.ts'
 import { typedCommand } from '../../init/command/typed-command.ts'
 import { configText } from '../../init/config-text.ts'
-import { givenEnvFile, givenRecords, givenRoutes, givenSetup } from '../../init/given/given-input.ts'
+import { givenEnv, givenEnvFile, givenRecords, givenRoutes, givenSetup } from '../../init/given/given-input.ts'
 import { finalDraft, type LearnedService, learnService, surmiseService } from '../../init/learn-service.ts'
 import { addOnOf } from '../../init/obstacles.ts'
 import { composeWarnings } from '../../init/parsers/compose.ts'
@@ -66,7 +66,7 @@ export async function initService(request: ServiceRequest, output: CliOutput): P
     records: request.records.flatMap(word => givenRecords(word, inProject, note)),
     routes: request.requests.flatMap(word => givenRoutes(word, inProject, note)),
     envFiles: new Map(request.envFiles.map(one => [inProject(one), givenEnvFile(one)])),
-    env: pairsOf('--env', request.env),
+    env: givenEnv(pairsOf('--env', request.env)),
     setup: request.setup.map(givenSetup),
   }
   const placed = { ...request, place, given, otherPrograms }

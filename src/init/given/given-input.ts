@@ -14,7 +14,7 @@ import type { RecordPlan } from '../records/record-plan.ts'
 import { mayBeOpenApi, openApiRoutes } from './openapi.ts'
 import { samplePlans } from './sample-plans.ts'
 import { variablesAt } from '../../service/env-files.ts'
-import { credentialsIn } from '../../secrets/credentials.ts'
+import { credentialsIn, distinctiveCredentialsIn } from '../../secrets/credentials.ts'
 import { valuesOfCommand } from '../written-values.ts'
 
 export interface GivenRecords {
@@ -137,4 +137,13 @@ export function givenSetup(line: string): string {
     'a command of --setup has a password or key, which would be written into the config',
     hint,
   )
+}
+
+/** @throws TrialError('usage') for a value that looks like a real credential, which must not get into the config */
+export function givenEnv(variables: Readonly<Record<string, string>>): Readonly<Record<string, string>> {
+  const isSecret = ([name, value]: readonly [string, string]) => distinctiveCredentialsIn(name, value).length > 0
+  const [name] = Object.entries(variables).find(pair => isSecret(pair) && !pair[1].includes('{')) ?? []
+  if (name === undefined) return variables
+  const hint = 'put it into a file that you do not commit, and name that with --env-file'
+  throw new TrialError('usage', `the value of ${name} may be secret, and --env would write it into the config`, hint)
 }

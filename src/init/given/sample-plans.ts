@@ -97,8 +97,10 @@ export function idFields(samples: readonly SampleParts[]): ReadonlySet<Path> {
   const chosen = identities.length > 0 ? identities : others.slice(0, 1)
   const isCopy = (field: SampleField, paths: readonly Path[]): boolean =>
     ofValue.some(({ path, value }) => String(value) === String(field.value) && paths.includes(path))
+  // A service may dispatch on a key or header that is a plain word, such as `order`.
+  const isOwnId = (field: SampleField): boolean => names(field) && /\d/.test(String(field.value))
   const envelope = fields.filter(field => !ofValue.includes(field))
-  const ofEnvelope = envelope.filter(field => isCopy(field, chosen) || (!isCopy(field, others) && names(field)))
+  const ofEnvelope = envelope.filter(field => isCopy(field, chosen) || (!isCopy(field, others) && isOwnId(field)))
   return new Set([...chosen, ...pathsOf(ofEnvelope), ...pathsOf(fields.filter(({ value }) => looksLikeId(value)))])
 }
 

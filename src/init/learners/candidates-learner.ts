@@ -24,8 +24,6 @@ export class CandidatesLearner implements Learner {
   private readonly guesses: RecordGuesses | undefined
   /** By topic, the candidates that may still work. */
   private readonly open = new Map<string, readonly RecordPlan[]>()
-  /** Topics whose candidates have blocked each other, and are tried one by one. */
-  private readonly blocking = new Set<string>()
   private readonly dropped: string[] = []
 
   constructor(given: readonly GivenRecords[], guesses?: RecordGuesses) {
@@ -96,46 +94,28 @@ export class CandidatesLearner implements Learner {
     return plans.size === 0 ? undefined : { draft: withPlans(draft, plans), because: 'with fewer samples' }
   }
 
+  /** Each try of a real process takes long, so the other candidates get a single one together. */
   private async chosen(draft: Draft, failing: readonly DraftFeed[], run: Run): Promise<Proposal | undefined> {
-    for (;;) {
-      const groups = new Map(
-        failing.map(feed => [feed.topic, this.nextGroup(feed)] as const).filter(([, all]) => all.length > 0),
-      )
-      if (groups.size === 0) return undefined
-      const plans = new Map<string, RecordPlan>()
-      if ([...groups.values()].every(({ length }) => length === 1))
-        for (const [topic, [only]] of groups) plans.set(topic, only!)
-      else {
-        const together = new Map([...groups].map(([topic, all]) => [topic, joined(all)]))
-        const tried = withPlans(draft, together)
-        const count = [...groups.values()].flat().length
-        const seen = await run(tried, { because: `with ${count} other forms of records at once`, isAlone: true })
-        for (const feed of tried.feeds.filter(({ topic }) => groups.has(topic))) {
-          const at = feed.records!.kinds.indexOf(workingKinds(feed, seen)[0]!)
-          if (at >= 0) plans.set(feed.topic, groups.get(feed.topic)![at]!)
-          // The records behind one that ends the process, or that is retried for ever, get no turn.
-          else if (seen.isStuck || seen.written.length > 0) this.blocking.add(feed.topic)
-        }
-      }
-      for (const [topic, all] of groups) {
-        const done = plans.has(topic) ? all.slice(0, all.indexOf(plans.get(topic)!) + 1) : all
-        if (plans.has(topic) || !this.blocking.has(topic) || all.length === 1)
-          this.open.set(
-            topic,
-            this.open.get(topic)!.filter(plan => !done.includes(plan)),
-          )
-      }
-      if (plans.size === 0) continue
-      const because = `with other records, from ${named([...new Set([...plans.values()].map(({ from }) => from))])}`
-      return { draft: withPlans(draft, plans), because, isKept: hasMoreEffects }
+    const groups = new Map<string, readonly RecordPlan[]>()
+    for (const { topic } of failing) {
+      const open = this.open.get(topic) ?? []
+      // A feed has one schema.
+      const alike = open.filter(({ schema }) => schema === open[0]!.schema).slice(0, MAX_TOGETHER)
+      if (alike.length > 0) groups.set(topic, alike)
+      this.open.set(topic, [])
     }
-  }
-
-  /** The next candidates that one feed can send, which has one schema. */
-  private nextGroup({ topic }: DraftFeed): readonly RecordPlan[] {
-    const open = this.open.get(topic) ?? []
-    const alike = open.filter(({ schema }) => schema === open[0]!.schema)
-    return alike.slice(0, this.blocking.has(topic) ? 1 : MAX_TOGETHER)
+    let plans = new Map([...groups].map(([topic, all]) => [topic, all[0]!]))
+    if ([...groups.values()].some(({ length }) => length > 1)) {
+      const tried = withPlans(draft, new Map([...groups].map(([topic, all]) => [topic, joined(all)])))
+      const seen = await run(tried, { because: 'with all other guesses of records at once', isAlone: true })
+      const chosenFor = (feed: DraftFeed) =>
+        groups.get(feed.topic)?.[feed.records!.kinds.indexOf(workingKinds(feed, seen)[0]!)]
+      const found = tried.feeds.flatMap(feed => (groups.has(feed.topic) && chosenFor(feed) ? feed : []))
+      plans = new Map(found.map(feed => [feed.topic, chosenFor(feed)!]))
+    }
+    if (plans.size === 0) return undefined
+    const because = `with other records, from ${named([...new Set([...plans.values()].map(({ from }) => from))])}`
+    return { draft: withPlans(draft, plans), because, isKept: hasMoreEffects }
   }
 
   tell({ feeds }: Draft) {

@@ -2,8 +2,7 @@
 import { missesTable } from '../command/failed-statements.ts'
 import type { Draft, Learner, Observed, Proposal } from '../draft.ts'
 import type { GivenInput } from '../given/given-input.ts'
-import { migrated } from './tables-learner.ts'
-import { valuesOfCommand, type WrittenValues } from '../written-values.ts'
+import { migrated, migrationText } from './tables-learner.ts'
 
 export class GivenLearner implements Learner {
   private readonly given: GivenInput
@@ -11,7 +10,6 @@ export class GivenLearner implements Learner {
   private withheld: Draft | undefined = undefined
   private withholds: boolean
   private hasProposed = false
-  private readonly known = new Map<WrittenValues, WrittenValues>()
 
   constructor(given: GivenInput) {
     this.given = given
@@ -28,20 +26,10 @@ export class GivenLearner implements Learner {
     if (this.withholds && JSON.stringify(bare) !== JSON.stringify({ ...draft, setup: guessed })) this.withheld = draft
     return {
       ...(this.withholds ? bare : draft),
-      written: this.writtenValues(draft),
       envFile: [...envFiles.keys()],
       env: { ...Object.fromEntries(kept), ...env },
       setup: [...(this.withholds ? [] : guessed), ...setup],
     }
-  }
-
-  /** A secret among the user's variables must not be written either. */
-  private writtenValues({ written }: Draft): WrittenValues {
-    if (!this.known.has(written)) {
-      const both = written.adding(valuesOfCommand([], this.given.env))
-      this.known.set(written, both).set(both, both)
-    }
-    return this.known.get(written)!
   }
 
   propose(draft: Draft, observed: Observed): Proposal | undefined {
@@ -58,5 +46,13 @@ export class GivenLearner implements Learner {
     this.hasProposed = true
     const next = migrated({ ...draft, setup }, (postgres ?? stores?.mysql)?.migrations ?? [])
     return { draft: next, because: 'with the migrations before the setup', isKept }
+  }
+
+  tell() {
+    const { postgres, stores } = (this.withholds && this.withheld) || {}
+    const left = ((postgres ?? stores?.mysql)?.migrations ?? []).map(migrationText).join(', ')
+    return {
+      assumes: left === '' ? [] : [`not run   ${left}: add it to \`migrations\` unless \`setup\` creates all tables`],
+    }
   }
 }

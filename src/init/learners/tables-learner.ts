@@ -12,6 +12,7 @@ import type { FoundService } from '../survey.ts'
 import { protocolOf } from './connections-learner.ts'
 import { missingErrors, missingExtensionIn, missingName, missingNameIn, prerequisitesOf } from './database-errors.ts'
 import { existsAlready, isMissingIndex, isMissingTable } from './error-codes.ts'
+import type { WatchedConnection } from '../../service/watch.ts'
 
 const MAX_CANDIDATES = 8
 
@@ -95,7 +96,8 @@ export class TablesLearner implements Learner {
 
   async propose(draft: Draft, observed: Observed, run: Run): Promise<Proposal | undefined> {
     const { postgres } = draft
-    if (postgres === undefined && observed.connections.some(connection => protocolOf(connection) === 'postgres'))
+    const isOfPostgres = (one: WatchedConnection): boolean => protocolOf(one) === 'postgres' || one.host === 'postgres'
+    if (postgres === undefined && observed.connections.some(isOfPostgres))
       return { draft: { ...draft, postgres: this.first() }, because: 'with PostgreSQL' }
     const migrations = migrationsOf(draft)
     if (migrations === undefined) return undefined

@@ -6,7 +6,6 @@ import { shownValue as shown } from '../../base/shown-value.ts'
 import { refusedFields } from '../../config/service-runtimes.ts'
 import type { ProgramDefinition, ServiceDefinition } from './definition.ts'
 import { parseAddress } from './isolation.ts'
-import { storesOf } from './stores.ts'
 import { checkFields } from './unknown-fields.ts'
 
 const MIN_WAIT_MS = 1_000
@@ -45,8 +44,6 @@ export function checkSetup(definition: ServiceDefinition, refuse: Refuse): void 
       'has both `setup` and `sqlite`, but a real process would change your own database file',
       'give the SQL or the program for Node in `migrations` of `sqlite`',
     )
-  if (definition.postgres === undefined && storesOf(definition).length === 0)
-    refuse('has `setup`, but no database for it to prepare', 'add `postgres: true`, `mysql`, `mongodb` or `redis`')
 }
 
 export function checkEnvFiles(

@@ -79,7 +79,7 @@ export class Setup {
   async prepare(nowMs = EPOCH_MS, recorded?: RecordedEvents): Promise<void> {
     const { databases, recording } = this
     // The recording of a run holds the responses of a real PostgreSQL.
-    if (databases.every(({ name }) => name === POSTGRES_HOST && (recorded?.(name).length ?? 0) > 0))
+    if (databases.length === 1 && databases[0]!.name === POSTGRES_HOST && (recorded?.(POSTGRES_HOST).length ?? 0) > 0)
       return databases[0]!.prepare(inProcessNode, nowMs, recorded)
     // A replay must see the times that its run saw.
     const fits = recording !== undefined && (recorded === undefined || recording.nowMs === nowMs)

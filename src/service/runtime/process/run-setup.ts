@@ -107,6 +107,8 @@ class SetupCommands implements Client {
   private readonly relays = new Set<Relay>()
   /** The trial's own remarks on the present command. */
   private readonly notes = new Set<string>()
+  /** The databases that a command has connected to, and that the definition lacks. */
+  private readonly missing = new Set<DatabaseName>()
   private group: ProcessGroup | undefined = undefined
   private failure: unknown = undefined
   private ids = 0
@@ -162,7 +164,8 @@ class SetupCommands implements Client {
     const last = lines.filter(line => !/^\s+at |^\s*$/.test(line)).slice(-SHOWN_LINES)
     const hint = [...notes, last.length === 0 ? 'it wrote nothing' : 'its last lines:', ...last].join('\n')
     const failure = new TrialError('config', `the setup command \`${command}\` ${overdue ?? `failed: ${reason}`}`, hint)
-    throw Object.assign(failure, { setup: { command, output: [...lines, ...notes] } })
+    const missing = [...this.missing].map(host => ({ host, port: DATABASES[host].port }))
+    throw Object.assign(failure, { setup: { command, output: [...lines, ...notes], missing } })
   }
 
   accept(socket: Socket, destination: Destination): void {
@@ -177,8 +180,10 @@ class SetupCommands implements Client {
       this.kafkaAt = Math.min(this.kafkaAt, performance.now())
       return refuse('its connection to Kafka was refused: `setup` reaches only databases, and the trial creates topics')
     }
-    if (!this.sessions.has(protocol))
+    if (!this.sessions.has(protocol)) {
+      this.missing.add(protocol)
       return refuse(`its connection to ${DATABASES[protocol].title} was refused: add \`${protocol}: true\``)
+    }
     // MySQL's server speaks first.
     if (protocol === 'mysql') this.serve(socket, protocol)
     else this.authority.unwrap(socket, 'localhost', plain => this.serve(plain, protocol))

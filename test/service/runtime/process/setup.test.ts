@@ -117,7 +117,6 @@ it.each<[string, object]>([
   ['envFile', { envFile: 'missing' }],
   ['envFile', { envFile: [1] }],
   ['setup', { setup: [[]] }],
-  ['setup', { postgres: undefined }],
   ['sqlite', { sqlite: true }],
 ])('a definition is refused for its %s: %j', (field, fields) => {
   expect(() => serviceIn(project(), { ...SERVICE, ...fields })).toThrow(
