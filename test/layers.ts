@@ -16,7 +16,7 @@ const ZOOKEEPER_MODE = ['kafka/zookeeper/ensemble', 'kafka/zookeeper/metadata', 
 const SERVICE_GROUND = [...GROUND, 'kafka/client', 'history', 'checkers', 'kafka/wire', 'workloads']
 const SERVICE_PARTS = ['service', 'service/traffic', 'service/databases', 'service/observation']
 const RUNTIMES = ['service/runtime/node', 'service/runtime/process']
-const REAL_KAFKA = ['backend/kafka', 'backend/kafka/jvm']
+const REAL_KAFKA = ['backend/kafka', 'backend/kafka/jvm', 'backend/running']
 const DATABASE_ENGINES = ['service/databases/postgres', 'service/databases/sqlite']
 /** Folder -> other folders that it may import. A subfolder that is listed does not count as part of its parent. */
 export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
@@ -168,6 +168,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   ],
   'backend/kafka/jvm': [...BASE, 'backend/processes'],
   'backend/kafka': [...CLUSTER, 'sim', 'nemesis', 'plan', 'kafka/wire', 'backend', 'backend/kafka/jvm'],
+  'backend/running': [...CLUSTER, 'formats', 'history', 'checkers', 'plan', 'kafka/wire', 'backend', 'backend/kafka'],
   backend: [
     ...CLUSTER,
     'kafka/zookeeper/ensemble',

@@ -57,13 +57,19 @@ function headerOf(frame: Frame): RequestHeader | ResponseHeader {
   }
 }
 
+/** Makes the readers and writers of a connection that treats some values differently. */
+export interface Primitives {
+  reader(bytes: Uint8Array): Reader
+  writer(size: number): Writer
+}
+
 /** The frame as on the wire, beginning with its length. */
-export function encodeFrame(frame: Frame): Uint8Array {
+export function encodeFrame(frame: Frame, primitives?: Primitives): Uint8Array {
   const { header, message } = frameShape(frame.isResponse, frame.apiKey, frame.apiVersion)
   const head = header.transfer(headerOf(frame))
   const body = message.transfer(frame.body)
   const size = header.tally.size + message.tally.size
-  const writer = new Writer(LENGTH_SIZE + size)
+  const writer = primitives?.writer(LENGTH_SIZE + size) ?? new Writer(LENGTH_SIZE + size)
   writer.int32(size)
   header.encode(writer, head)
   message.encode(writer, body)
@@ -78,8 +84,8 @@ export const isRequest = <Key extends ApiKey>(frame: Frame, apiKey: Key): frame 
   frame.apiKey === apiKey && !frame.isResponse
 
 /** Returns a reader for the payload of a frame, after checking its length. */
-function payloadOf(bytes: Uint8Array): Reader {
-  const reader = new Reader(bytes)
+function payloadOf(bytes: Uint8Array, primitives?: Primitives): Reader {
+  const reader = primitives?.reader(bytes) ?? new Reader(bytes)
   const length = reader.int32()
   if (length !== reader.left) throw new DecodeError(`a frame of ${length} bytes in ${reader.left}`)
   return reader
@@ -114,8 +120,8 @@ export function decodeRequest(bytes: Uint8Array, readsOldVersions = false): Fram
  * Decodes the response to a request of this API and version.
  * @throws DecodeError
  */
-export function decodeResponse(bytes: Uint8Array, apiKey: number, apiVersion: number): Frame {
-  const reader = payloadOf(bytes)
+export function decodeResponse(bytes: Uint8Array, apiKey: number, apiVersion: number, primitives?: Primitives): Frame {
+  const reader = payloadOf(bytes, primitives)
   const { header, message } = frameShape(true, apiKey, apiVersion)
   const { correlationId } = header.decode(reader) as ResponseHeader
   const body = message.decode(reader)

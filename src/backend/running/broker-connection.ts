@@ -1,0 +1,187 @@
+/** One connection to a broker of a user's cluster. TLS and SASL end here, and every request passes the guard. */
+import { connect as connectTcp, isIP, type Socket } from 'node:net'
+import { connect as connectTls, TLSSocket } from 'node:tls'
+import { TrialError } from '../../base/trial-error.ts'
+import { apiDescription, ApiKey, apiName, type RequestOf, type ResponseOf } from '../../kafka/protocol/api-keys.ts'
+import { int16, int32 } from '../../kafka/protocol/big-endian.ts'
+import type { Draft } from '../../kafka/protocol/codec.ts'
+import { ErrorCode } from '../../kafka/protocol/errors.ts'
+import { decodeResponse, encodeFrame, type Primitives } from '../../kafka/protocol/frame-bytes.ts'
+import { FrameSplitter } from '../../kafka/wire/frame-splitter.ts'
+import type { Frame } from '../../sim-api/network.ts'
+import { addressText, type BrokerAddress, type ClusterAccess, type SaslLogin } from './client-settings.ts'
+import type { RequestGuard } from './request-guard.ts'
+import { authenticate } from './sasl-client.ts'
+
+const TIMEOUT_MS = 10_000
+const CHECK_PROTOCOL = 'check that security.protocol in the file of --command-config is that of this listener'
+
+export type ConnectionProblem = 'unreachable' | 'tls' | 'login' | 'closed' | 'timeout' | 'unsupported' | 'unreadable'
+
+export class BrokerError extends TrialError {
+  readonly problem: ConnectionProblem
+
+  constructor(problem: ConnectionProblem, sentence: string, hint: string) {
+    super('input', sentence, hint)
+    this.problem = problem
+  }
+}
+
+export interface ConnectionOptions extends Omit<ClusterAccess, 'bootstrap'> {
+  readonly guard: RequestGuard
+  readonly primitives: Primitives
+}
+
+export class BrokerConnection {
+  /** The broker's answer to ApiVersions. Set when `ready` resolves. */
+  versions!: ResponseOf<typeof ApiKey.ApiVersions>
+  /** Resolves after the login. @throws BrokerError */
+  readonly ready: Promise<BrokerConnection>
+  /** Resolves with the reason why the connection has ended. */
+  readonly closed: Promise<BrokerError>
+  private readonly name: string
+  private readonly options: ConnectionOptions
+  private readonly socket: Socket
+  private readonly waiting = new Map<number, { request: Frame; answer: (response: Frame) => void }>()
+  private nextId = 0
+
+  constructor(address: BrokerAddress, options: ConnectionOptions) {
+    const { tls } = options
+    this.name = addressText(address)
+    this.options = options
+    this.socket =
+      tls === undefined
+        ? connectTcp(address)
+        : connectTls({
+            ...address,
+            ...tls.context,
+            // A variable of the environment could otherwise switch the verification off.
+            rejectUnauthorized: true,
+            ...(isIP(address.host) === 0 && { servername: address.host }),
+            ...(!tls.verifiesHost && { checkServerIdentity: () => undefined }),
+          })
+    const splitter = new FrameSplitter()
+    this.socket.setNoDelay().on('data', chunk => {
+      try {
+        for (const bytes of splitter.push(chunk)) this.receive(bytes)
+      } catch (error) {
+        this.socket.destroy(error as Error)
+      }
+    })
+    this.closed = new Promise(resolve => {
+      this.socket.on('error', error => resolve(this.explain(error))).on('close', () => resolve(this.explain()))
+    })
+    this.ready = this.within(this.open())
+  }
+
+  /** The newest version of an API that both sides know. */
+  versionOf(apiKey: number): number | undefined {
+    const [ours, theirs] = [apiDescription(apiKey), this.versions.apiKeys.find(one => one.apiKey === apiKey)]
+    const version = Math.min(ours.max, theirs?.maxVersion ?? -1)
+    return version < Math.max(ours.min, theirs?.minVersion ?? 0) ? undefined : version
+  }
+
+  /** Sends a request as it is. The promise stays pending if no response comes. @throws the refusal of the guard */
+  send(request: Frame): Promise<Frame> {
+    this.options.guard.check(request)
+    const correlationId = this.nextId++
+    this.socket.write(encodeFrame({ ...request, correlationId }, this.options.primitives))
+    return new Promise(answer => this.waiting.set(correlationId, { request, answer }))
+  }
+
+  /** @throws BrokerError */
+  async ask<Key extends ApiKey>(
+    apiKey: Key,
+    body: Draft<RequestOf<Key>>,
+    apiVersion = this.versionOf(apiKey),
+  ): Promise<ResponseOf<Key>> {
+    if (apiVersion === undefined)
+      throw new BrokerError('unsupported', `${this.name} does not support ${apiName(apiKey)}`, 'use a newer broker')
+    const request = { apiKey, apiVersion, isResponse: false, correlationId: 0, clientId: 'kafka-trial' }
+    return (await this.within(this.send({ ...request, body: body as object }))).body as ResponseOf<Key>
+  }
+
+  /** Requests that were sent still reach the broker. */
+  end(): void {
+    this.socket.end()
+  }
+
+  destroy(): void {
+    this.socket.destroy()
+  }
+
+  private async open(): Promise<BrokerConnection> {
+    const software = { clientSoftwareName: 'kafka-trial', clientSoftwareVersion: '1' }
+    this.versions = await this.ask(ApiKey.ApiVersions, software, apiDescription(ApiKey.ApiVersions).max)
+    // An older broker names the versions of ApiVersions that it knows (KIP-511), or at least knows the first.
+    if (this.versions.errorCode === ErrorCode.UNSUPPORTED_VERSION)
+      this.versions = await this.ask(ApiKey.ApiVersions, software, this.versionOf(ApiKey.ApiVersions) ?? 0)
+    if (this.options.sasl !== undefined) await this.logIn(this.options.sasl)
+    return this
+  }
+
+  private async logIn(login: SaslLogin): Promise<void> {
+    const refused = (what: string, hint: string): Error => new BrokerError('login', `${this.name} ${what}`, hint)
+    const { errorCode, mechanisms } = await this.ask(ApiKey.SaslHandshake, { mechanism: login.mechanism })
+    if (errorCode !== ErrorCode.NONE) {
+      const hint = mechanisms.length === 0 ? CHECK_PROTOCOL : `set sasl.mechanism to ${mechanisms.join(' or ')}`
+      throw refused(`does not accept SASL ${login.mechanism}`, hint)
+    }
+    const isMutual = await authenticate(login, async message => {
+      // Some brokers close the connection instead of answering.
+      const answer = await this.ask(ApiKey.SaslAuthenticate, { authBytes: Buffer.from(message) }).catch(error =>
+        error instanceof BrokerError && error.problem === 'closed' ? undefined : Promise.reject(error),
+      )
+      if (answer?.errorCode === ErrorCode.NONE) return Buffer.from(answer.authBytes).toString()
+      throw refused('has refused the login', 'check the username and the password in sasl.jaas.config')
+    })
+    if (!isMutual) throw refused('has not proved that it knows the password', 'check that the address is right')
+  }
+
+  /** Ends the connection if the work fails or takes too long. */
+  private within<T>(work: Promise<T>): Promise<T> {
+    const sentence = `${this.name} has not answered within ${TIMEOUT_MS / 1_000} s`
+    const late = (): void => void this.socket.destroy(new BrokerError('timeout', sentence, 'check the address'))
+    const timer = setTimeout(late, TIMEOUT_MS)
+    // A login that fails says more than the end of the connection that it has noticed, so it gets a turn first.
+    const ended = this.closed.then(error => new Promise<never>((_, reject) => setImmediate(reject, error)))
+    const result = Promise.race([work, ended])
+    result.catch(() => this.socket.destroy())
+    return result.finally(() => clearTimeout(timer))
+  }
+
+  private receive(bytes: Uint8Array): void {
+    const id = int32(bytes, 4)
+    const { request, answer } = this.waiting.get(id) ?? {}
+    if (request === undefined) throw new RangeError('no request has this correlation id')
+    this.waiting.delete(id)
+    const { apiKey, apiVersion, correlationId } = request
+    const isOld = apiKey === ApiKey.ApiVersions && int16(bytes, 8) === ErrorCode.UNSUPPORTED_VERSION
+    try {
+      const response = decodeResponse(bytes, apiKey, isOld ? 0 : apiVersion, this.options.primitives)
+      this.options.guard.learn(response)
+      answer!({ ...response, correlationId })
+    } catch (error) {
+      const sentence = `${this.name} has sent an invalid response to ${apiName(apiKey)} v${apiVersion}`
+      throw new BrokerError('unreadable', `${sentence} (${(error as Error).message})`, 'report this to its makers')
+    }
+  }
+
+  private explain(error?: NodeJS.ErrnoException): BrokerError {
+    const { name, socket } = this
+    const code = error?.code ?? ''
+    if (error instanceof BrokerError) return error
+    if (socket instanceof TLSSocket && socket.authorizationError) {
+      const isOfHost = code === 'ERR_TLS_CERT_ALTNAME_INVALID'
+      const hint = isOfHost ? 'connect by a name that it has' : 'name its authority in ssl.truststore.location, as PEM'
+      const what = isOfHost ? 'is for another host' : `is not trusted (${code})`
+      return new BrokerError('tls', `the certificate of ${name} ${what}`, hint)
+    }
+    if (/ALERT.*(?:CERTIFICATE|UNKNOWN_CA)/.test(code))
+      return new BrokerError('tls', `${name} wants a client certificate that it trusts`, 'check ssl.keystore.location')
+    if (error?.syscall === 'connect' || error?.syscall === 'getaddrinfo' || error instanceof AggregateError)
+      return new BrokerError('unreachable', `cannot connect to ${name} (${code})`, 'check that a broker listens there')
+    const what = error instanceof RangeError ? 'has not answered as a broker does' : 'has closed the connection'
+    return new BrokerError('closed', `${name} ${what}`, CHECK_PROTOCOL)
+  }
+}
