@@ -34,16 +34,18 @@ export function describeKafkaRun(run: KafkaRun, workload: Workload, options: Kaf
     'What the report shows of logs, leaders and ISRs was read from their files and messages.',
     'Another run of the same plan has another timing, and may end otherwise.',
   ]
-  const faults = result.faults.map(({ text }) => text)
-  const whichFaults =
-    faults.length === 0 ? 'None.' : `${faults.join('; ')}.${faults.length > 1 ? ` ${NONE_TESTED}` : ''}`
   return {
     ...traced,
     realKafka: { name: `${name}-kafka`, version, logs },
     model: {
       ...traced.model,
-      verdict: { ...verdict, howFound, howSure, whichFaults },
+      verdict: { ...verdict, howFound, howSure, whichFaults: faultsOfRun(result) },
       realKafka: { version, startedAt, logs: shown },
     },
   }
+}
+
+export function faultsOfRun(result: KafkaRun['result']): string {
+  const faults = result.faults.map(({ text }) => text)
+  return faults.length === 0 ? 'None.' : `${faults.join('; ')}.${faults.length > 1 ? ` ${NONE_TESTED}` : ''}`
 }

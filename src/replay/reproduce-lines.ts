@@ -83,9 +83,13 @@ export function reproduceLines(run: Reproducible): Pick<ReproduceSection, 'comma
 export const seedCommand = (origin: SeedOrigin, home: Home): string | undefined =>
   home === 'test' ? undefined : trialCommand('replay', ...seedArguments(origin), ...configFlags(home))
 
-/** For a run on real servers, which only another such run can repeat, and no test can pin. */
-export function confirmLines(folder: string, home: Home): Pick<ReproduceSection, 'command' | 'vitest'> {
-  return { command: trialCommand('confirm', pathHere(folder), ...configFlags(home)), vitest: '' }
+/**
+ * For a run on real servers, which only another such run can repeat, and no test can pin.
+ * @param checkFlags only of a running cluster, of which only the history can be checked again
+ */
+export function confirmLines(folder: string, home: Home, checkFlags?: readonly string[]) {
+  const words = checkFlags && ['check', pathHere(join(folder, 'history.jsonl')), ...checkFlags]
+  return { command: trialCommand(...(words ?? ['confirm', pathHere(folder), ...configFlags(home)])), vitest: '' }
 }
 
 const configFlags = (home: Home): string[] =>

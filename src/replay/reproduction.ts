@@ -106,6 +106,12 @@ export async function findReproduction(input: string, workloads: readonly Worklo
     )
   const { plan, digests, checkpoints, build, expect, realKafka, anomaly, anomalyBits, unfired, experiment } =
     readPlanFile(path)
+  if (realKafka?.address !== undefined)
+    throw new TrialError(
+      'input',
+      `'${input}' ran on a running cluster, so it cannot be repeated`,
+      `its report has the \`trial check\` command for its history`,
+    )
   const release = releaseOfBuild(build)
   return {
     name: input,

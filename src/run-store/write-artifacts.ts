@@ -256,10 +256,11 @@ function expectedOf(run: TracedRun): Partial<PlanFile> {
   const { finding, realKafka } = run
   const { digests, checkpoints } = run.result
   if (realKafka === undefined) return { digests, checkpoints, ...pinOf(run) }
-  if (finding === undefined) return { realKafka: { version: realKafka.version } }
+  const { version, address } = realKafka
+  if (finding === undefined || address !== undefined) return { realKafka: { version, ...(address && { address }) } }
   const { anomaly, guarantee, key, status, isUsers } = finding
   const named = { anomaly, guarantee, status, ...(key !== undefined && { key }), ...(isUsers && { isUsers }) }
-  return { realKafka: { version: realKafka.version, finding: named } }
+  return { realKafka: { version, finding: named } }
 }
 
 function* sessionLines({ inputs }: ServedSession): Generator<string> {

@@ -37,6 +37,13 @@ export function unusedSettings(request: CampaignRequest, settings: Partial<Campa
       flags: ['--fail-on-cluster-bug'],
       why: 'is for your own workloads, and the built-in ones always fail for a cluster bug',
     },
+    kafka?.running === undefined
+      ? { flags: ['--command-config'], why: 'is for a running cluster', hint: 'add --bootstrap-server', isRefused: true }
+      : {
+          flags: ['--kafka-home', '--brokers', '--metadata', '--beyond-budget', '--checkers', '--require-marks', '--list'],
+          why: 'is not for a running cluster',
+          isRefused: true,
+        },
     kafka === undefined
       ? { flags: ['--kafka-home'], why: 'is for real brokers', hint: 'add --backend kafka', isRefused: true }
       : {

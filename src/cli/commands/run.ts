@@ -57,7 +57,7 @@ const GROUPS: OptionGroups = {
     '--defect',
     '--fix',
   ],
-  'Real brokers:': ['--backend', '--kafka-home'],
+  'Real brokers:': ['--backend', '--kafka-home', '--bootstrap-server', '--command-config'],
   'Checking and shrinking:': [
     '--checkers',
     '--unknown',
@@ -121,6 +121,8 @@ export function defineRun(command: Command): void {
     )
     .option('--backend <KIND>', 'simulated, or kafka: real brokers, with 10 trials and one job by default')
     .option('--kafka-home <DIR>', KAFKA_HOME_HELP)
+    .option('--bootstrap-server <HOST:PORT>', 'run the trials on this disposable cluster, which already runs')
+    .option('--command-config <FILE>', "TLS and SASL settings for that cluster, as for Kafka's tools")
     .option('--redis <URL>', 'run the trials on the workers of this Redis or Valkey (see `trial worker`)')
     .option('--shard <I/N>', 'run the I-th of N parts of the same campaign')
     .option('--search <KIND>', 'random or learning; default: random, but learning with a corpus')
@@ -188,7 +190,7 @@ async function run(command: Command, words: readonly string[], typed: RunFlags, 
   // The folder must exist before the reporters are created, because they may write files beside the reports.
   if (writesReports && flags.printConfig !== true && flags.list !== true) prepareOut(flags.out)
   const reporter = [...flags.reporter, ...(flags.addReporter ?? [])]
-  const inputs = [request.configFile, flags.corpus, flags.requireMarks]
+  const inputs = [request.configFile, flags.corpus, flags.requireMarks, flags.commandConfig]
   const reporters = openReporters({ reporter }, output, inputs, CAMPAIGN_REPORTERS)
   checkRequest(request, output)
 
@@ -196,6 +198,10 @@ async function run(command: Command, words: readonly string[], typed: RunFlags, 
   if (flags.printConfig === true) return printConfig(request, new CliOutput(typed))
   if (flags.list === true) return listTrials(request, new CliOutput(typed))
   printHeader(request, output)
+  if (request.kafka?.running !== undefined) {
+    const { aroundCampaign } = await import('../run/cluster-request.ts')
+    return aroundCampaign(request, output, () => runAndReport(request, reporters, output))
+  }
   if (request.kafka !== undefined) await prepareKafka(request, output)
   return runAndReport(request, reporters, output).finally(() => request.starter?.close())
 }
@@ -222,6 +228,7 @@ async function runAndReport(request: RunRequest, reporters: CampaignReporters, o
   if (writesReports) for (const sentence of pruneOut(flags.out)) output.warn(sentence)
   if (
     outcome.ended === 'interrupted' &&
+    request.kafka?.running === undefined &&
     request.workloads.every(one => supports(one, 'deterministic')) &&
     (writesReports || starter !== undefined)
   ) {

@@ -51,7 +51,9 @@ export function printConfig(request: RunRequest, output: CliOutput): ExitCode {
       commands: { ...request.commands, words: undefined },
     }),
     ...(request.starter === undefined ? {} : { redis: request.starter.shown }),
-    ...(request.kafka === undefined ? {} : { backend: 'kafka', kafkaHome: request.kafka.home ?? null }),
+    ...(request.kafka?.running !== undefined
+      ? { bootstrapServer: request.flags.bootstrapServer }
+      : request.kafka && { backend: 'kafka', kafkaHome: request.kafka.home ?? null }),
     out: request.out,
     configFile: request.configFile ?? null,
   }
@@ -100,6 +102,7 @@ function trialSettings(request: RunRequest): readonly Setting[] {
   const { families, faultRate, profile, defects, mends, wire, beyondBudget, experiments = [], scenario } = generate
   const workloads = request.workloads.filter(hasTrials)
   if (workloads.length === 0) return []
+  if (request.kafka?.running !== undefined) return (request.notTried ?? []).map(what => [`not tried: ${what}`, false])
   const services = workloads.filter(({ isService }) => isService === true)
   const typical = allowsTypical(generate) ? services : []
   const areAllTypical = typical.length === workloads.length

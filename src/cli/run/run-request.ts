@@ -35,6 +35,8 @@ export interface RunFlags extends CommonFlags, CampaignSettings, ServiceFlags {
   readonly redis?: string
   readonly backend?: string
   readonly kafkaHome?: string
+  readonly bootstrapServer?: string
+  readonly commandConfig?: string
 }
 
 export interface RunRequest extends CampaignRequest {
@@ -43,6 +45,10 @@ export interface RunRequest extends CampaignRequest {
   readonly flags: RunFlags
   /** True if only the workloads of the config file run, because no workload was named. */
   readonly isOwn: boolean
+  /** True if each workload was asked for by its name. */
+  readonly areNamed: boolean
+  /** With `--bootstrap-server`: what needs a feature that the cluster lacks. */
+  readonly notTried?: readonly string[]
   /** With `--redis`. `flags` lack the URL, which may hold a password. */
   readonly starter?: Starter
 }
@@ -142,6 +148,7 @@ function requestOf(
     commands: { ...request.commands, words: flags.ownService?.words },
     flags,
     isOwn,
+    areNamed: subject.areNamed,
     toResume: { names, flags: { ...flags, seed, search: request.search }, hasDefaultSeeds },
   }
 }

@@ -11,7 +11,6 @@ import { TrialError } from '../../base/trial-error.ts'
 import { metadataOf } from '../../plan/metadata-mode.ts'
 import type { WorkerOptions } from './options.ts'
 import { type CampaignJob, type TrialSummary, summaryOf, withoutResult } from '../trial-summary.ts'
-import { planOfJob } from './jobs.ts'
 import { boundsOf } from '../../trial/follow/follow-violation.ts'
 import type { JudgeOptions } from '../../trial/judge-trial.ts'
 import { loadConfiguredWorkloads } from '../../trial/input/load-config.ts'
@@ -82,10 +81,9 @@ async function runJob(
   const started = performance.now()
   try {
     if (options.kafka === undefined) return await runScheduled(job, options, workload, running)
-    const plan = planOfJob(job, options.generate, workload)
-    const trial = await (await import('./kafka-trial.ts')).runKafkaTrial(plan, workload, options, running.host)
+    const trial = await (await import('./kafka-trial.ts')).runKafkaTrial(job, workload, options, running.host)
     if (trial === undefined) return { ...withoutResult(job, performance.now() - started), isAbandoned: true }
-    return { ...job, ...summaryOf(trial.run.result, performance.now() - started), ...trial.more }
+    return { ...job, ...summaryOf(trial.result, performance.now() - started), ...trial.more }
   } catch (error) {
     return { ...withoutResult(job, performance.now() - started), ...reasonOf(error) }
   }

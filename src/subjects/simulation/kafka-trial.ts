@@ -9,22 +9,28 @@ import { runDrawnPlan, secondOpinion } from '../../trial/confirm/drawn-trial.ts'
 import type { KafkaRun } from '../../trial/confirm/run-on-kafka.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { type ShrunkFailure, unshrunk } from '../../trial/shrink-failure.ts'
-import { firstBad, whyUnknown } from '../../trial/trial-result.ts'
+import { firstBad, type TrialResult, whyUnknown } from '../../trial/trial-result.ts'
 import type { WorkerOptions } from './options.ts'
 import type { CampaignJob, TrialSummary } from '../trial-summary.ts'
 import type { TrialHost } from './simulated-trial.ts'
+import { addressText } from '../../backend/running/client-settings.ts'
+import { planForCluster } from '../../backend/running/fit-to-cluster.ts'
+import { describeClusterRun } from '../../replay/cluster-report.ts'
+import type { TracedRun } from '../../replay/failure-report.ts'
+import { runOnCluster } from '../../trial/confirm/run-on-cluster.ts'
+import { planOfJob } from './jobs.ts'
 
 const INTERRUPTED = Symbol('interrupted')
 
 export interface KafkaTrial {
-  readonly run: KafkaRun
+  readonly result: TrialResult
   /** What the summary of the run lacks. */
   readonly more: Partial<Omit<TrialSummary, keyof CampaignJob>>
 }
 
 /** @returns undefined if an interrupt has ended it */
 export async function runKafkaTrial(
-  drawn: Plan,
+  job: CampaignJob,
   workload: Workload,
   options: WorkerOptions,
   { isInterrupted, onProgress }: TrialHost,
@@ -33,38 +39,53 @@ export async function runKafkaTrial(
     onProgress?.()
     if (isInterrupted?.() === true) throw INTERRUPTED
   }
-  const group = await openKafka({ home: options.kafka?.home })
+  const { reports, kafka } = options
+  // Commands in the report begin as the user's did.
+  if (reports !== undefined) process.argv[1] = reports.startedAs
   try {
-    const run = await runDrawnPlan(drawn, workload, { group, checkers: options.checkers, onTick })
-    return { run, more: run.result.verdict === 'valid' ? {} : await report(run, workload, options) }
+    return await (kafka?.running === undefined ? onOwnBrokers : onRunningCluster)(job, workload, options, onTick)
   } catch (error) {
     if (error === INTERRUPTED) return undefined
     throw error
-  } finally {
-    await group.close()
   }
 }
 
+type Runner = (job: CampaignJob, workload: Workload, options: WorkerOptions, onTick: () => void) => Promise<KafkaTrial>
+
 /** A run without a verdict gets a page, too: the logs of its servers tell why. */
-async function report(
-  run: KafkaRun,
-  workload: Workload,
-  { reports, configFile }: WorkerOptions,
-): Promise<KafkaTrial['more']> {
+const onOwnBrokers: Runner = async (job, workload, options, onTick) => {
+  const drawn = planOfJob(job, options.generate, workload)
+  const group = await openKafka({ home: options.kafka?.home })
+  const run = await runDrawnPlan(drawn, workload, { group, checkers: options.checkers, onTick }).finally(() => group.close())
   const { plan, result } = run
+  if (result.verdict === 'valid') return { result, more: {} }
   const finding = firstBad(result)
-  const home = homeOf(workload, configFile)
+  const home = homeOf(workload, options.configFile)
   const opinion = finding === undefined ? '' : ` ${await secondOpinion(plan, workload, finding)}`
   const howFound = `In a campaign on Apache Kafka ${run.version}.${opinion}`
-  // Commands in the report begin as the user's did.
-  if (reports !== undefined) process.argv[1] = reports.startedAs
-  const traced = describeKafkaRun(run, workload, { finding, home, name: `seed-${seedInName(plan)}`, howFound })
+  const name = `seed-${seedInName(plan)}`
+  return reported(describeKafkaRun(run, workload, { finding, home, name, howFound }), workload, options)
+}
+
+/** A valid trial gets a page, too: its plot shows how the cluster has served the clients. */
+const onRunningCluster: Runner = async (job, workload, options, onTick) => {
+  const { access, survey, prefix } = options.kafka!.running!
+  const plan = planForCluster(job.seed, options.generate, workload, survey)
+  const run = await runOnCluster(plan, workload, { access, prefix: `${prefix}${job.index}-`, onTick })
+  const name = `seed-${seedInName(plan)}-${workload.name}-cluster`
+  return reported(describeClusterRun(run, workload, name, addressText(access.bootstrap[0]!)), workload, options)
+}
+
+function reported(traced: TracedRun, workload: Workload, { reports }: WorkerOptions): KafkaTrial {
+  const { plan, result, home } = traced
+  const finding = firstBad(result)
   const prepared = reports?.write === true ? prepareReport(traced, reports.out, reports) : undefined
   const page = prepared !== undefined && isWritten(prepared.write) ? prepared.report : null
-  if (finding === undefined) return page === null ? {} : { reason: `${whyUnknown(result)}; see ${page}` }
+  const hasReason = page !== null && result.verdict === 'unknown'
+  if (finding === undefined) return { result, more: hasReason ? { reason: `${whyUnknown(result)}; see ${page}` } : {} }
   const failure: ShrunkFailure = { ...unshrunk({ plan, workload, result, finding }), token: undefined }
   const model = page === null ? traced.model : prepared!.model
-  return { failure, reported: { ...withoutReport(failure, workload, home), ...textsOf(model, page) } }
+  return { result, more: { failure, reported: { ...withoutReport(failure, workload, home), ...textsOf(model, page) } } }
 }
 
 /** A full disk must not cost the finding, which no second run may bring back. */

@@ -12,6 +12,16 @@ import type { CampaignJob, TrialSummary } from '../trial-summary.ts'
 import type { WorkerPool } from './executors/worker-pool.ts'
 import type { CampaignTotals } from '../totals.ts'
 import type { CampaignLimits } from '../../campaign/core/scheduler.ts'
+import type { ClusterAccess } from '../../backend/running/client-settings.ts'
+import type { ClusterSurvey } from '../../backend/running/survey.ts'
+
+/** The user's cluster of `--bootstrap-server`. */
+export interface RunningTarget {
+  readonly access: ClusterAccess
+  readonly survey: ClusterSurvey
+  /** Of the names of this campaign. */
+  readonly prefix: string
+}
 
 /** Options that a worker gets once, before its first job. Plain data. */
 export interface WorkerOptions {
@@ -36,7 +46,7 @@ export interface WorkerOptions {
   /** With `follows`: monitors that are not among the checkers run as guides, and are followed at this pace. */
   readonly pace?: Pace
   /** The trials run on real brokers, installed in `home`, or else from the release that the simulation follows. */
-  readonly kafka?: { readonly home?: string }
+  readonly kafka?: { readonly home?: string; readonly running?: RunningTarget }
   /** The number of workloads that take turns. Absent: services get only random trials, and no sweep. */
   readonly sweepsEvery?: number
   /** True: the campaign ends at its first failure, so failures need not be told apart by their causes. */

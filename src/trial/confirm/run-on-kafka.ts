@@ -47,16 +47,10 @@ export async function runOnKafka(fitted: Plan, workload: Workload, options: Kafk
   const blackBox = selectCheckers(['black-box']).names
   const checkers = [...selectCheckers(selected).names].filter(name => blackBox.has(name))
   const backend = await KafkaBackend.open(plan, group, placement)
-  const ticks = setInterval(() => {
-    try {
-      onTick?.()
-    } catch (error) {
-      backend.abort(error)
-    }
-  }, LOOK_EVERY_MS)
   try {
     const trace = new ColumnarTrace()
-    const found = await runTrial(plan, workload, { backend, trace, checkers })
+    const running = runTrial(plan, workload, { backend, trace, checkers })
+    const found = await whileTicking(running, onTick, error => backend.abort(error))
     const doubt = doubtOf(plan, found, backend)
     return {
       plan,
@@ -68,9 +62,20 @@ export async function runOnKafka(fitted: Plan, workload: Workload, options: Kafk
       doubt,
     }
   } finally {
-    clearInterval(ticks)
     await backend.close()
   }
+}
+
+/** Calls `onTick` several times a second until the run has ended, and `abort` with what that throws. */
+export function whileTicking<T>(run: Promise<T>, onTick: KafkaRunOptions['onTick'], abort: (error: unknown) => void) {
+  const ticks = setInterval(() => {
+    try {
+      onTick?.()
+    } catch (error) {
+      abort(error)
+    }
+  }, LOOK_EVERY_MS)
+  return run.finally(() => clearInterval(ticks))
 }
 
 const timeOfDay = (ms: number): string =>

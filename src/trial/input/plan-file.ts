@@ -31,8 +31,11 @@ export interface PlanFile {
   readonly experiment?: string
   /** Digest after every 1 024 events, to find where a run begins to differ. */
   readonly checkpoints?: readonly string[]
-  /** The plan has run on real brokers of this version, and has shown this. Such a run has no digests to compare. */
-  readonly realKafka?: { readonly version: string; readonly finding?: NamedFinding }
+  /**
+   * The plan has run on real brokers of this version, and has shown this. Such a run has no digests to compare.
+   * `address`: it has run on a user's running cluster, and the simulation cannot run it.
+   */
+  readonly realKafka?: { readonly version: string; readonly finding?: NamedFinding; readonly address?: string }
   /** For regression plans: their purpose, and the expected result. */
   readonly note?: string
   readonly expect?: {

@@ -1,0 +1,96 @@
+/** Draws a plan for a running cluster: its brokers, only operations on the trial's own data, and faults of clients. */
+import { below, draw32 } from '../../base/random.ts'
+import { US_PER_MS } from '../../base/time.ts'
+import { DEFAULT_SERVER_CONFIG } from '../../config/cluster.ts'
+import type { ClientSpec, PlanOperation } from '../../config/workload.ts'
+import { ApiKey } from '../../kafka/protocol/api-keys.ts'
+import { definitionOf, type Fault, type FaultAction } from '../../nemesis/fault.ts'
+import type { GenerateOptions } from '../../plan/generate-options.ts'
+import { generatePlan } from '../../plan/generate-plan.ts'
+import type { WorkloadGenerator } from '../../plan/plan-basis.ts'
+import type { Plan } from '../../plan/plan.ts'
+import { stretched } from '../../plan/stretch.ts'
+import { type ClusterSurvey, lackedBy } from './survey.ts'
+
+/** The timeouts of generated plans suit a simulated network. */
+const STRETCH = 3
+/** A broker that the user restarts has so long to return. */
+const SETTLE_US = 90_000 * US_PER_MS
+const FAULTS = { low: 2, normal: 5, high: 12 }
+const MAX_FAULT_US = 3_000 * US_PER_MS
+
+/** The others change topics or move their replicas. */
+const OPERATIONS: readonly PlanOperation['f'][] = [
+  'send',
+  'consume',
+  'rewind',
+  'list-offsets',
+  'transact',
+  'transfer',
+  'commit-offset',
+  'fetch-offset',
+]
+const WRITES = [ApiKey.Produce, ApiKey.EndTxn, ApiKey.OffsetCommit, ApiKey.TxnOffsetCommit]
+
+export const CLIENT_FAULT_FAMILIES = ['partition', 'network', 'crash'] as const
+
+export const brokerHost = (nodeId: number): string => `broker-${nodeId}`
+
+/** The settings of its topics are added when the cluster has created them. */
+export function planForCluster(
+  seed: string,
+  options: GenerateOptions,
+  workload: WorkloadGenerator,
+  survey: ClusterSurvey,
+): Plan {
+  const strongest = lackedBy(survey, 'idempotence') === undefined ? 'safe' : 'retries-one-in-flight'
+  const profile = options.profile === 'any' ? strongest : options.profile
+  const chaosMs = Math.ceil(options.chaosMs / STRETCH)
+  const drawn = stretched(generatePlan(seed, { ...options, profile, chaosMs, brokers: 3, families: [] }, workload), STRETCH)
+  const servers = survey.nodeIds.map(nodeId => ({ nodeId, host: brokerHost(nodeId), roles: ['broker' as const], rack: null }))
+  const bootstrapServers = servers.map(({ host }) => host)
+  const hasNoApps = workload.name === 'offsets' && lackedBy(survey, 'offsets in transactions') !== undefined
+  const clients = drawn.clients
+    .filter(({ kind }) => kind !== 'app' || !hasNoApps)
+    .map(client => ({ ...client, config: { ...client.config, bootstrapServers } }) as ClientSpec)
+  const hosts = clients.map(({ host }) => host)
+  const replicationFactor = Math.min(3, servers.length)
+  const hasNetworkFaults = options.families.includes('network')
+  const plan: Plan = {
+    ...drawn,
+    cluster: { ...drawn.cluster, servers, server: DEFAULT_SERVER_CONFIG },
+    topics: drawn.topics.map(({ name, partitions }) => ({ name, partitions, replicationFactor, configs: {} })),
+    clients,
+    operations: drawn.operations.filter(({ f, client }) => OPERATIONS.includes(f) && hosts.includes(client)),
+    choices: { mode: 'drawn', delay: hasNetworkFaults ? 0.002 : 0, delayMaxUs: MAX_FAULT_US, break: 0, tornWrite: 0 },
+    timing: { startUs: 0, chaosUs: drawn.timing.chaosUs, settleUs: SETTLE_US },
+    buggify: [],
+    unusual: [],
+    swarm: [],
+  }
+  return { ...plan, faults: clientFaults(plan, options) }
+}
+
+/** The simulated servers are only relays, so a fault among them would not reach the brokers. */
+function clientFaults({ rootKey, clients, cluster, timing }: Plan, { families, faultRate }: GenerateOptions): Fault[] {
+  return Array.from({ length: FAULTS[faultRate] }, (_, id) => {
+    let draws = 0
+    const upTo = (limit: number): number => below(draw32(rootKey, 'client-fault', id, draws++), limit)
+    const among = <T>(all: readonly T[]): T => all[upTo(all.length)]!
+    const [target, broker] = [{ host: among(clients).host }, { host: among(cluster.servers).host }]
+    const durationUs = 1 + upTo(MAX_FAULT_US)
+    const held = { kind: 'hold-message', target, peers: 'brokers', apiKeys: WRITES, durationUs } as const
+    const actions: FaultAction[] = [
+      { kind: 'clog', from: target, to: broker, durationUs },
+      { kind: 'clog', from: broker, to: target, durationUs },
+      { kind: 'break', target, lateUs: durationUs },
+      { kind: 'half-open', target },
+      { ...held, isSender: true, isResponse: false },
+      { ...held, isSender: false, isResponse: true },
+      { kind: 'pause', target, durationUs },
+      { kind: 'crash', machine: false, target, durationUs },
+    ]
+    const chosen = actions.filter(({ kind }) => families.includes(definitionOf(kind).family))
+    return chosen.length === 0 ? [] : [{ id, when: { at: upTo(timing.chaosUs) }, action: among(chosen) }]
+  }).flat()
+}

@@ -1,0 +1,137 @@
+/**
+ * The backend whose brokers are those of a user's cluster. As with `--backend kafka`, clients, network and nemesis are
+ * simulated in real time. Each simulated server only relays to its broker, and gives all names the prefix of the trial.
+ */
+import { US_PER_MS } from '../../base/time.ts'
+import type { ClusterConfig, ServerSpec } from '../../config/cluster.ts'
+import type { ServerHandle } from '../../kafka/broker/start-server.ts'
+import { ApiKey, type ResponseOf } from '../../kafka/protocol/api-keys.ts'
+import { ErrorCode } from '../../kafka/protocol/errors.ts'
+import { isRequest } from '../../kafka/protocol/frame-bytes.ts'
+import type { Plan } from '../../plan/plan.ts'
+import type { Env } from '../../sim-api/env.ts'
+import type { Connection, Frame } from '../../sim-api/network.ts'
+import type { Backend, DrivenTrial, Driver } from '../backend.ts'
+import { RealClock } from '../kafka/real-clock.ts'
+import { SIMULATED } from '../simulated/simulated-backend.ts'
+import { World } from '../simulated/world.ts'
+import { type BrokerConnection, BrokerError } from './broker-connection.ts'
+import { brokerHost } from './fit-to-cluster.ts'
+import { withProducerIds } from './producer-ids.ts'
+import { mapNames } from './request-guard.ts'
+import type { RunningCluster } from './running-cluster.ts'
+
+const CLIENT_PORT = 9092
+const LOOK_EVERY_US = 500 * US_PER_MS
+const SETUP_LIMIT_US = 30_000 * US_PER_MS
+
+/** A copy of a message in which `change` has seen every value, the innermost first. */
+function mapValues(value: unknown, change: (value: unknown) => unknown): unknown {
+  if (Array.isArray(value)) return value.map(one => mapValues(one, change))
+  if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return change(value)
+  return change(Object.fromEntries(Object.entries(value).map(([name, one]) => [name, mapValues(one, change)])))
+}
+
+export class RunningBackend implements Backend {
+  readonly capabilities = ['network', 'process'] as const
+  readonly isDeterministic = false
+  readonly hasRealClients = false
+  readonly clock = new RealClock()
+  /** The first response that our clients could not read. */
+  unreadable: BrokerError | undefined
+  private readonly plan: Plan
+  private readonly cluster: RunningCluster
+  private readonly prefix: string
+
+  /** @param plan one that fits the cluster, and whose topics exist there with this prefix */
+  constructor(plan: Plan, cluster: RunningCluster, prefix: string) {
+    this.plan = plan
+    this.cluster = cluster
+    this.prefix = prefix
+    this.clock.start()
+  }
+
+  startServer(env: Env, _cluster: ClusterConfig, { nodeId }: ServerSpec): ServerHandle {
+    env.network.listen(CLIENT_PORT, client => this.relay(env, client, nodeId))
+    return { shutdown() {} }
+  }
+
+  driverFor(trial: DrivenTrial): Driver {
+    const { clock, plan } = this
+    let look: { readonly at: number; isDone: boolean } = { at: -Infinity, isDone: true }
+    trial.view.observe({ kind: 'controller-active', epoch: 0 }, '')
+    return {
+      ...SIMULATED.driverFor(trial),
+      setup: { limitUs: SETUP_LIMIT_US, *awaitBrokers() {}, *warmUp() {} },
+      createWorld: options => new World(plan, { ...options, epochMs: clock.epochMs }),
+      advance: until => {
+        const { simulation } = trial.world
+        if (look.isDone && simulation.now >= look.at + LOOK_EVERY_US) {
+          look = { at: simulation.now, isDone: false }
+          this.observeLeaders(trial)
+            .catch(error => error instanceof BrokerError || clock.fail(error))
+            .finally(() => (look.isDone = true))
+        }
+        return clock.advance(simulation, until)
+      },
+    }
+  }
+
+  /** Metadata stands in for the observations of servers, by which a trial knows that the cluster has recovered. */
+  private async observeLeaders({ view }: DrivenTrial): Promise<void> {
+    const { topics } = await this.cluster.metadata(this.plan.topics.map(({ name }) => this.prefix + name))
+    for (const { name, partitions } of topics)
+      for (const { partitionIndex: partition, leaderId: leader, replicaNodes: replicas, isrNodes: isr } of partitions) {
+        const topic = name!.slice(this.prefix.length)
+        view.observe({ kind: 'partition-registered', topic, partition, leader, replicas, isr, elr: [], inactive: [] }, '')
+      }
+  }
+
+  private relay(env: Env, client: Connection, nodeId: number): void {
+    const { clock, cluster } = this
+    const address = cluster.brokers.get(nodeId)
+    if (address === undefined) return client.close()
+    const broker = cluster.connect(address)
+    // If the login fails, the connection ends, and with it that of the client.
+    const whenReady = (action: () => unknown): void =>
+      void broker.ready.then(action, () => {}).catch(error => clock.fail(error))
+    void broker.closed.then(error => {
+      if (error.problem === 'unreadable') this.unreadable ??= error
+      clock.enter(env, () => client.close())
+    })
+    client.onClose = () => whenReady(() => broker.end())
+    client.onFrame = request =>
+      whenReady(async () => {
+        const body = await this.answer(request, broker)
+        const { apiKey, apiVersion, correlationId } = request
+        clock.enter(env, () => client.send({ apiKey, apiVersion, correlationId, isResponse: true, clientId: null, body }))
+      })
+  }
+
+  private async answer(request: Frame, broker: BrokerConnection): Promise<object> {
+    if (request.apiKey === ApiKey.ApiVersions) return broker.versions
+    // A creation that is still on its way at the end could bring a topic back that was just removed.
+    if (isRequest(request, ApiKey.CreateTopics))
+      return { topics: request.body.topics.map(({ name }) => ({ name, errorCode: ErrorCode.TOPIC_ALREADY_EXISTS })) }
+    const { body } = await broker.send({ ...request, body: this.outward(request) })
+    if (request.apiKey !== ApiKey.Metadata) return this.inward(body)
+    const { topics } = body as ResponseOf<typeof ApiKey.Metadata>
+    return this.inward({ ...body, topics: topics.filter(({ name }) => name?.startsWith(this.prefix) ?? true) })
+  }
+
+  private outward(request: Frame): object {
+    const { originalOf } = this.cluster.producerIds
+    const named = mapNames(request, (text, isId) => (isId ? text : this.prefix + text))
+    if (request.apiKey === ApiKey.Metadata) return { ...named, allowAutoTopicCreation: false }
+    return mapValues(named, one => (one instanceof Uint8Array ? withProducerIds(one, originalOf) : one)) as object
+  }
+
+  private inward(body: object): object {
+    return mapValues(body, one => {
+      if (one instanceof Uint8Array) return withProducerIds(one, this.cluster.producerIds.aliasOf)
+      if (typeof one === 'string') return one.replaceAll(this.prefix, '')
+      const { port = 0, nodeId = -1 } = (one ?? {}) as { port?: number; nodeId?: number }
+      return port > 0 ? { ...one!, host: brokerHost(nodeId), port: CLIENT_PORT } : one
+    }) as object
+  }
+}
