@@ -14,6 +14,8 @@ import type { StoryStep } from '../story/story.ts'
 import { cycleOf } from './cycle.ts'
 import { definitionHtml, evidenceHtml, pictureHtml, storyHtml } from './finding-html.ts'
 import type { HistoryReport } from './history-report.ts'
+import type { Latencies } from './latencies.ts'
+import { LATENCY_STYLE, latencyPlotHtml } from './latency-plot.ts'
 import { PICTURE_STYLE } from './picture-style.ts'
 import { count } from '../../src/base/words.ts'
 
@@ -21,23 +23,26 @@ export interface HistoryPage extends ClientScript {
   readonly report: HistoryReport
   /** Those of `operationsOf`; empty when the check ended early. */
   readonly operations: readonly PageOperation[]
+  /** Of all operations; absent when the check ended early. */
+  readonly latencies?: Latencies | undefined
 }
 
 /** The page describes at most this many findings, but counts all. */
 const MAX_FINDINGS = 20
 
-export function renderHistory({ report, operations, script, style }: HistoryPage): string {
+export function renderHistory({ report, operations, latencies, script, style }: HistoryPage): string {
   const [first, ...others] = report.findings.slice(0, MAX_FINDINGS)
   const title = titleOf(report, first)
   const data = packPage(dataOf(title, first, operations), () => '')
   const hasExplorer = operations.length > 0
+  const plot = latencies === undefined ? '' : latencyPlotHtml(latencies, false)
   return framePage({
     title,
     description: `${report.file}: ${[...(first?.steps ?? []).map(({ text }) => text), first?.contradiction ?? ''].join(' ').trim()}`,
-    style: `${PAGE_STYLE}${PICTURE_STYLE}${style}`,
+    style: `${PAGE_STYLE}${PICTURE_STYLE}${plot && LATENCY_STYLE}${style}`,
     script: hasExplorer ? script : '',
     body: `${headerHtml(report)}
-<main>
+<main>${first === undefined ? plot : ''}
 <div class="screen">
 <aside>
 <h1>${escapeHtml(title)}</h1>
@@ -49,7 +54,7 @@ ${first === undefined ? '' : evidenceHtml(first)}
 ${first === undefined ? '' : firstPictureHtml(first, operations, report)}
 </section>
 </div>
-${operationsHtml(report, operations)}
+${first === undefined ? '' : plot}${operationsHtml(report, operations)}
 ${others.map((finding, place) => findingHtml(finding, place + 2, report, operations)).join('\n')}
 ${countsHtml(report)}
 </main>

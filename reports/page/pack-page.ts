@@ -2,6 +2,7 @@
 import { gzipSync } from 'node:zlib'
 import { codeOf } from '../../src/base/plain-text.ts'
 import type { ShownEvent } from '../../src/trace/timeline/timeline.ts'
+import { Latencies } from '../history/latencies.ts'
 import { type HostLabels, labelled } from '../host-labels.ts'
 import { BODIES_PER_LINE, pack } from './packed.ts'
 import { eventCauses } from './event-causes.ts'
@@ -18,11 +19,12 @@ const MAX_BODIES = 20_000
 
 const NOTHING = { messageWeights: [], causes: [], carriers: [] }
 
-export const listsOf = ({ input, user }: PageData): PageLists => ({
+export const listsOf = ({ input, user, operations, timeline }: PageData): PageLists => ({
   input,
   log: user?.log,
   rows: user?.rows,
   calls: user?.calls,
+  latencies: () => new Latencies(operations, timeline?.faults),
 })
 
 /** @param ofSteps indices of messages that belong to the story, although they have led to none of its events */

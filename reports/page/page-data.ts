@@ -3,6 +3,7 @@
  * it are static HTML and need no script.
  */
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
+import type { Latencies } from '../history/latencies.ts'
 import type { StoryStep } from '../story/story.ts'
 import type { CodeExcerpts } from './code-frame.ts'
 
@@ -28,8 +29,10 @@ export interface PageData {
   readonly input?: PageOutput
 }
 
-/** The lists that the static page shows. */
-export type PageLists = { readonly [List in 'input' | 'log' | 'rows' | 'calls']?: PageOutput | undefined }
+/** The lists that the static page shows. Only the page of a run on real brokers asks for `latencies`. */
+export type PageLists = { readonly [List in 'input' | 'log' | 'rows' | 'calls']?: PageOutput | undefined } & {
+  readonly latencies?: () => Latencies
+}
 
 export interface InvolvedParts {
   readonly replicas: boolean

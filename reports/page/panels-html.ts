@@ -11,9 +11,11 @@ import { whatIfHtml } from './what-if-html.ts'
 /** @param lists null: no trace was kept, so the script adds nothing. A panel without contents is left out. */
 export function panelsHtml(model: ReportModel, lists: PageLists | null): string {
   const hasCode = lists !== null && Object.keys(model.code ?? {}).length > 0
+  // Nobody has looked into the brokers of a cluster that was already running.
+  const hasReplicas = model.realKafka?.logs.length !== 0
   const panels: readonly (readonly [id: string, title: string, html: string])[] = [
     ['input', 'Input', listHtml(lists?.input)],
-    ['logs', 'Partition logs', `<div id="logs-at-cursor">${logsHtml(model.partitions)}</div>`],
+    ['logs', 'Partition logs', hasReplicas ? `<div id="logs-at-cursor">${logsHtml(model.partitions)}</div>` : ''],
     ['database', 'Database', listHtml(lists?.rows)],
     ['http', 'HTTP calls', listHtml(lists?.calls)],
     ['console', 'Console', listHtml(lists?.log)],

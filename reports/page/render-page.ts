@@ -11,6 +11,7 @@
  * - `.js` and `.js-only` are shown when the root element has the class `scripted`.
  */
 import { barsHtml } from '../history/finding-html.ts'
+import { LATENCY_STYLE, latencyPlotHtml } from '../history/latency-plot.ts'
 import { PICTURE_STYLE } from '../history/picture-style.ts'
 import { labelled } from '../host-labels.ts'
 import type { ReportModel } from '../report-model.ts'
@@ -45,23 +46,25 @@ export function renderPage({ model: withIds, run, script, style }: PageParts): s
   const model = labelled(withIds, pageLabels(withIds.hostLabels))
   const { whatBroke, whatHappened, whyImpossible, whichFaults } = model.verdict
   const optionalStyle = (model.picture ? PICTURE_STYLE : '') + (model.sideBySide ? SIDE_BY_SIDE_STYLE : '')
+  const latencies = model.realKafka && run?.lists.latencies?.()
+  const plot = latencies === undefined ? '' : latencyPlotHtml(latencies, true)
   return framePage({
     title: whatBroke,
     description: [...whatHappened.map(({ text }) => text), whyImpossible, whichFaults].join(' ').trim(),
-    style: `${PAGE_STYLE}${FAILURE_STYLE}${optionalStyle}${style}`,
-    body: bodyHtml(model, run),
+    style: `${PAGE_STYLE}${FAILURE_STYLE}${optionalStyle}${plot && LATENCY_STYLE}${style}`,
+    body: bodyHtml(model, run, plot),
     script,
   })
 }
 
-function bodyHtml(model: ReportModel, run: PackedRun | null): string {
+function bodyHtml(model: ReportModel, run: PackedRun | null, plot: string): string {
   const { picture, sideBySide, verdict } = model
   const isUnnamed = verdict.causes?.[0]?.code === 'first-difference'
   const bars = picture === undefined ? '' : `\n<section id="picture">${barsHtml(picture.bars, picture.total)}</section>`
   const runs = sideBySide === undefined ? '' : sideBySideHtml(sideBySide, isUnnamed)
   return `${headerHtml(model)}
 <main class="fitted">
-${verdictHtml(model)}${bars}${runs}
+${verdictHtml(model)}${plot}${bars}${runs}
 <div class="screen">
 <aside aria-label="The story">
 ${storyHtml(model)}

@@ -8,11 +8,12 @@ export function realKafkaNoteHtml({ realKafka, verdict }: ReportModel): string {
   const isSeen = verdict.badge !== 'VALID' && verdict.badge !== 'UNKNOWN'
   const did = isSeen || verdict.excuse !== null ? 'Seen' : 'Run'
   const where = `<b>${did} on Apache Kafka ${escapeHtml(realKafka.version)}</b>`
-  return `\n<p role="note" id="real-kafka">${where}, with real brokers. <a href="#server-logs">Their logs</a></p>`
+  const logs = realKafka.logs.length === 0 ? '' : ' <a href="#server-logs">Their logs</a>'
+  return `\n<p role="note" id="real-kafka">${where}, with real brokers.${logs}</p>`
 }
 
 export function serverLogsHtml({ realKafka }: ReportModel): string {
-  if (realKafka === undefined) return ''
+  if (realKafka === undefined || realKafka.logs.length === 0) return ''
   const logs = realKafka.logs.map(({ host, lines, omitted }) => {
     const rest = omitted === 0 ? '' : `; ${omitted} earlier ones are in ${host}.log beside this report`
     const summary = escapeHtml(`${host}: ${count(lines.length, 'line')}${rest}`)
