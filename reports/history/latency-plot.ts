@@ -26,13 +26,7 @@ const SHAPES = [
 
 /** @param isMicros false: the unit of the times is not known, because a history file does not name it */
 export function latencyPlotHtml({ points, faults }: Latencies, isMicros: boolean): string {
-  let [start, end, least, most] = [Infinity, -Infinity, Infinity, 0]
-  for (const pairs of [...points.values()].flatMap(Object.values) as number[][])
-    for (let at = 0; at < pairs.length; at += 2) {
-      const [time, latency] = [pairs[at]!, pairs[at + 1]! === Infinity ? 0 : pairs[at + 1]!]
-      ;[start, end] = [Math.min(start, time), Math.max(end, time + latency)]
-      if (latency > 0) [least, most] = [Math.min(least, latency), Math.max(most, latency)]
-    }
+  const { start, end, least, most } = extentOf(points)
   if (isMicros ? points.size === 0 : most === 0) return ''
   // The times of a trial count from its start, as on the rest of its page. Those of a file may count from 1970.
   const origin = isMicros ? 0 : start
@@ -97,6 +91,18 @@ export function latencyPlotHtml({ points, faults }: Latencies, isMicros: boolean
 ${parts.join('\n')}
 </svg></div>
 <p>${legend.join('')}</p></section>`
+}
+
+/** `least` and `most` are of the latencies that a logarithmic scale can show. */
+function extentOf(points: Latencies['points']): Record<'start' | 'end' | 'least' | 'most', number> {
+  let [start, end, least, most] = [Infinity, -Infinity, Infinity, 0]
+  for (const pairs of [...points.values()].flatMap(Object.values) as number[][])
+    for (let at = 0; at < pairs.length; at += 2) {
+      const [time, latency] = [pairs[at]!, pairs[at + 1]! === Infinity ? 0 : pairs[at + 1]!]
+      ;[start, end] = [Math.min(start, time), Math.max(end, time + latency)]
+      if (latency > 0) [least, most] = [Math.min(least, latency), Math.max(most, latency)]
+    }
+  return { start, end, least, most }
 }
 
 const label = (x: number, y: number, anchor: string, text: string): string =>
