@@ -237,7 +237,9 @@ export interface OperationRow {
 
 /** The servers of a run on real Kafka. */
 interface RealKafkaSection {
+  /** Empty for a user's running cluster, which has an address instead, and may be of any maker. */
   readonly version: string
+  readonly address?: string
   /** The time of day in their logs at virtual time 0. */
   readonly startedAt: string
   /** The last lines of each. */

@@ -168,7 +168,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   ],
   'backend/kafka/jvm': [...BASE, 'backend/processes'],
   'backend/kafka': [...CLUSTER, 'sim', 'nemesis', 'plan', 'kafka/wire', 'backend', 'backend/kafka/jvm'],
-  'backend/running': [...CLUSTER, 'formats', 'history', 'checkers', 'plan', 'kafka/wire', 'backend', 'backend/kafka'],
+  'backend/running': [...CLUSTER, 'formats', 'history', 'checkers', 'nemesis', 'plan', 'kafka/wire', 'backend', 'backend/kafka'],
   backend: [
     ...CLUSTER,
     'kafka/zookeeper/ensemble',
@@ -185,6 +185,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   'trial/confirm': [
     ...BASE,
     'sim-api',
+    'history',
     'trace',
     'nemesis',
     'plan',
@@ -238,6 +239,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   'subjects/simulation': [
     ...BASE,
     'backend/kafka/jvm',
+    'backend/running',
     'campaign/core',
     'checkers',
     'config',

@@ -27,6 +27,8 @@ export interface CheckSettings {
    */
   readonly times: 'rising' | 'any'
   readonly checkers: readonly string[]
+  /** No checker and no model was named. */
+  readonly hasDefaultChecker?: boolean
   /** Model of the checker `linearizable`. */
   readonly model: string | undefined
   /** Initial value of the model's object; null: it has no value yet; undefined: the default of the model. */
@@ -68,6 +70,7 @@ export function settingsOf(options: CheckHistoryOptions): CheckSettings {
   return {
     times: options.anyTimes === true ? 'any' : 'rising',
     checkers: checkers.length > 0 ? checkers : [model === undefined ? DEFAULT_CHECKER : LINEARIZABLE],
+    hasDefaultChecker: checkers.length === 0 && model === undefined,
     model,
     initial: options.initial,
     isExplained: options.explain === true,

@@ -13,6 +13,7 @@ import type { CheckSettings } from './check-settings.ts'
 import { JudgedAnswers } from './judged-answers.ts'
 import { beginCheck, type RunningCheck } from './running-check.ts'
 import { selectCheckers } from './select-checkers.ts'
+import { checkAsTrial, isTrialHeader } from './trial-header.ts'
 
 export interface CheckedHistory {
   readonly verdict: Verdict
@@ -49,6 +50,8 @@ export class RecordedCheck {
   /** Makes the verdict `unknown` if a checker found nothing in the history that it can judge. */
   private readonly judged: JudgedAnswers
   private hasClients = false
+  /** The history says itself how it is judged, and the user has chosen no other checker. */
+  private isOfTrial = false
   /** `isWhole`: false if the check had to stop before the end of the history. */
   private seen = { operations: 0, notes: [] as readonly string[], isWhole: false }
 
@@ -72,12 +75,13 @@ export class RecordedCheck {
   read(reader: HistoryReader, keepsHistory = this.needsHistory): void {
     const { checks, keys, judged, history } = this
     let operation = reader.next()
+    this.isOfTrial = operation !== undefined && isTrialHeader(operation) && this.settings.hasDefaultChecker === true
     for (; operation !== undefined; operation = reader.next()) {
       if (operation.process !== 'nemesis') this.hasClients = true
       const keyed = keys.add(operation)
       for (let i = 0; i < checks.length; i++) checks[i]!.add(operation, keyed)
       judged.add(operation)
-      if (keepsHistory) history.push(operation)
+      if (keepsHistory || this.isOfTrial) history.push(operation)
       if (reader.count % EVENTS_BETWEEN_REPORTS !== 0) continue
       this.report({ operations: reader.operations, doing: 'reading the history', results: [] })
       if (this.expired()) break
@@ -96,7 +100,8 @@ export class RecordedCheck {
     }
     const cutShort = (doing: string): CheckedHistory => ({ ...withVerdict('unknown'), cut: { why: 'time', doing } })
     if (!isWhole) return cutShort(`reading the history: ${count(operations, 'operation')} so far`)
-    for (const check of this.checks) {
+    if (this.isOfTrial) results.push(...checkAsTrial(this.history))
+    for (const check of this.isOfTrial ? [] : this.checks) {
       const doing = `${check.name}: checking ${count(operations, 'operation')}`
       this.report({ operations, doing, results })
       if (this.expired()) return cutShort(doing)

@@ -34,10 +34,10 @@ const READERS: readonly (readonly [flags: string[], checkers: string[]])[] = [
   [['--drained', '--no-drained'], DRAINING],
 ]
 
-/** The history of a served session holds its own configuration. */
+/** The history of a served session, or of a running cluster, holds its own configuration. */
 export const overriddenFlags = (results: readonly CheckResult[]): UnusedOptions | false =>
-  results.length === 1 &&
-  results[0]!.owed !== undefined && {
+  results.length > 0 &&
+  results.every(({ owed }) => owed !== undefined) && {
     flags: [...GUARANTEE_FLAGS, '--isolation', '--log-start'],
     why: 'is overridden by the configuration that the history holds',
   }

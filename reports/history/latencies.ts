@@ -5,7 +5,7 @@ import type { PageOperation } from '../page/page-data.ts'
 interface FaultInterval {
   readonly text: string
   readonly from: number
-  /** Null: it lasted until the end. */
+  /** Null: it has no end, as a reset of connections has none. */
   readonly to: number | null
 }
 

@@ -45,7 +45,7 @@ export function latencyPlotHtml({ points, faults }: Latencies, isMicros: boolean
     // Overlapping faults are darker, but only up to the opacity of their group.
     '<g opacity=".3">',
     ...faults.map(({ text, from, to }) => {
-      const box = `x="${x(from)}" y="${TOP}" width="${Math.max(1, x(to ?? end) - x(from))}" height="${BOTTOM - TOP}"`
+      const box = `x="${x(from)}" y="${TOP}" width="${Math.max(2, x(to ?? from) - x(from))}" height="${BOTTOM - TOP}"`
       return `<rect class="shade" ${box}><title>${escapeHtml(text)}</title></rect>`
     }),
     '</g>',

@@ -1,6 +1,7 @@
 /** The bar at the top of the page: the outcome in the reader's words, and what the run was made on. */
 import { escapeHtml } from '../html/escape.ts'
 import type { ReportModel } from '../report-model.ts'
+import { brokersHtml } from './server-logs-html.ts'
 
 const HARMS: Readonly<Record<string, readonly string[]>> = {
   'loses records': [
@@ -21,7 +22,7 @@ export function headerHtml(model: ReportModel): string {
   const { verdict, workload, seed, realKafka, isOwnAnomaly } = model
   const [outcome, colour, words] = badgeOf(model)
   const name = isOwnAnomaly === true ? `<code>${escapeHtml(verdict.anomaly)}</code>\n` : ''
-  const cluster = realKafka === undefined ? 'simulated Kafka cluster' : `Apache Kafka ${escapeHtml(realKafka.version)}`
+  const cluster = realKafka === undefined ? 'simulated Kafka cluster' : brokersHtml(realKafka)
   return `<header class="top">
 <strong class="badge ${colour}" data-outcome="${outcome}">${words}</strong>
 ${name}<span id="cluster" data-simulated="${realKafka === undefined}">${cluster}</span>

@@ -3,11 +3,14 @@ import { count } from '../../src/base/words.ts'
 import { escapeHtml } from '../html/escape.ts'
 import type { ReportModel } from '../report-model.ts'
 
+export const brokersHtml = ({ version, address }: NonNullable<ReportModel['realKafka']>): string =>
+  escapeHtml(address === undefined ? `Apache Kafka ${version}` : `cluster at ${address}`)
+
 export function realKafkaNoteHtml({ realKafka, verdict }: ReportModel): string {
   if (realKafka === undefined) return ''
   const isSeen = verdict.badge !== 'VALID' && verdict.badge !== 'UNKNOWN'
   const did = isSeen || verdict.excuse !== null ? 'Seen' : 'Run'
-  const where = `<b>${did} on Apache Kafka ${escapeHtml(realKafka.version)}</b>`
+  const where = `<b>${did} on ${realKafka.address === undefined ? '' : 'the '}${brokersHtml(realKafka)}</b>`
   const logs = realKafka.logs.length === 0 ? '' : ' <a href="#server-logs">Their logs</a>'
   return `\n<p role="note" id="real-kafka">${where}, with real brokers.${logs}</p>`
 }

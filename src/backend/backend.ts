@@ -10,7 +10,7 @@ import type { ServerHandle } from '../kafka/broker/start-server.ts'
 import type { ClusterConfig, ServerSpec } from '../config/cluster.ts'
 import type { TopicSpec } from '../config/workload.ts'
 import type { Env } from '../sim-api/env.ts'
-import type { ObservationKind } from '../sim-api/observation.ts'
+import type { Observation, ObservationKind } from '../sim-api/observation.ts'
 import type { HistoryRecorder } from '../history/history-recorder.ts'
 import type { Nemesis, SurvivalBudget } from '../nemesis/nemesis.ts'
 import type { Capability, ClusterView } from '../nemesis/ports.ts'
@@ -44,7 +44,7 @@ export const canVaryPlans = (backend: Backend): boolean => backend.isDeterminist
 /** What a backend sees of a trial. `driver` and `world` exist only once the driver has created the world. */
 export interface DrivenTrial {
   readonly plan: Plan
-  readonly view: ClusterView
+  readonly view: ClusterView & { observe(event: Observation, node: string): void }
   readonly recorder: HistoryRecorder
   readonly driver: Driver
   readonly world: World

@@ -107,7 +107,10 @@ export class CampaignRecord {
     for (const trial of stored?.trials ?? []) this.pass(trial)
     this.state =
       fleet ??
-      (writesReports && toResume !== undefined && !request.kafka?.running && request.workloads.every(one => supports(one, 'deterministic'))
+      (writesReports &&
+      toResume !== undefined &&
+      !request.kafka?.running &&
+      request.workloads.every(one => supports(one, 'deterministic'))
         ? new CampaignState(out, toResume, stored, text => output.warn(text))
         : undefined)
   }

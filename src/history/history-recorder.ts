@@ -84,7 +84,12 @@ export class HistoryRecorder {
    * nemesis.
    */
   groupDeleted(group: string, generation: number): void {
-    this.history.add(this.next('nemesis', 'info', 'delete-group', { group, generation }, undefined))
+    this.note('delete-group', { group, generation })
+  }
+
+  /** Adds an operation of the nemesis that tells about the run. */
+  note(f: string, value: Json): void {
+    this.history.add(this.next('nemesis', 'info', f, value, undefined))
   }
 
   /** The client process died: its open operations have an unknown outcome. */

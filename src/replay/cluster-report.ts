@@ -1,7 +1,6 @@
-/** Makes the report of a trial on a user's running cluster, with the flags by which `trial check` repeats its verdict. */
+/** Makes the report of a trial on a user's running cluster from the run itself. */
 import type { Workload } from '../../workloads/contract.ts'
-import { guaranteeConfigOf } from '../backend/plan-guarantees.ts'
-import { checkersOnCluster, type ClusterRun } from '../trial/confirm/run-on-cluster.ts'
+import type { ClusterRun } from '../trial/confirm/run-on-cluster.ts'
 import { firstBad } from '../trial/trial-result.ts'
 import { describeRun, type TracedRun } from './failure-report.ts'
 import { faultsOfRun } from './kafka-report.ts'
@@ -21,25 +20,11 @@ export function describeClusterRun(run: ClusterRun, workload: Workload, name: st
   const howFound = `In a campaign on the running cluster at ${address}. Time 0 is ${startedAt}.`
   return {
     ...traced,
-    realKafka: { name, version: '', logs: {}, address, checkFlags: checkFlagsOf(run, workload) },
+    realKafka: { name, version: '', logs: {}, address },
     model: {
       ...traced.model,
       verdict: { ...verdict, howFound, howSure, whichFaults: faultsOfRun(result) },
       realKafka: { version: '', address, startedAt, logs: [] },
     },
   }
-}
-
-function checkFlagsOf({ plan, result }: ClusterRun, workload: Workload): string[] {
-  const config = guaranteeConfigOf(plan)
-  const flags: readonly (readonly [isNeeded: boolean, words: string])[] = [
-    [true, `--checkers ${checkersOnCluster(workload).join(' ')}`],
-    [config.acks !== -1, `--acks ${config.acks}`],
-    [config.uncleanLeaderElection, '--unclean'],
-    [!config.idempotence, `--no-idempotence --max-in-flight ${config.maxInFlight}`],
-    [!config.retries, '--no-retries'],
-    [config.isolation === 'read_committed', '--isolation read_committed'],
-    [!result.drained, '--no-drained'],
-  ]
-  return flags.flatMap(([isNeeded, words]) => (isNeeded ? words.split(' ') : []))
 }

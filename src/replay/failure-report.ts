@@ -108,12 +108,7 @@ export interface TracedRun extends PassedOn {
   readonly pinned?: { readonly faults: readonly number[]; readonly anomalyBits: number | undefined }
   readonly userCode?: UserCode | undefined
   /** Only of a run on real servers: the name of its folder, and all that they have logged, by host. */
-  readonly realKafka?: Pick<KafkaRun, 'version' | 'logs'> & {
-    readonly name: string
-    /** Only of a running cluster, like the flags with which `trial check` repeats the verdict. */
-    readonly address?: string
-    readonly checkFlags?: readonly string[]
-  }
+  readonly realKafka?: Pick<KafkaRun, 'version' | 'logs'> & { readonly name: string; readonly address?: string }
 }
 
 export const PLAN_FILE = 'repro.trial.json'
@@ -281,14 +276,13 @@ function findingOf(request: ReportRequest, result: TrialResult): Finding | undef
   )
 }
 
-type Placeable = Pick<TracedRun, 'model' | 'token' | 'home' | 'file' | 'origin' | 'repeated' | 'realKafka'>
+type Placeable = Pick<TracedRun, 'model' | 'token' | 'home' | 'file' | 'origin' | 'repeated'>
 
 /**
  * The report as written to a folder together with its plan. Its command and its test name the plan by its token, or by
  * the file that it was read from. If it has neither, they name the copy of the plan in the folder.
  */
-export function reportIn(folder: string, run: Placeable): ReportModel {
-  const { model, token, home, file, origin, repeated, realKafka } = run
+export function reportIn(folder: string, { model, token, home, file, origin, repeated }: Placeable): ReportModel {
   const {
     verdict: { anomaly },
     reproduce,
@@ -305,7 +299,8 @@ export function reportIn(folder: string, run: Placeable): ReportModel {
     ...model,
     reproduce: {
       ...reproduce,
-      ...(repeated === undefined && (model.realKafka === undefined ? lines : confirmLines(folder, home, realKafka?.checkFlags))),
+      ...(repeated === undefined &&
+        (model.realKafka === undefined ? lines : confirmLines(folder, home, model.realKafka.address !== undefined))),
       ...(typeof home === 'string' ? {} : { config: relative(folder, home.config) }),
     },
   }

@@ -2,7 +2,7 @@
  * Makes the lines with which a user reproduces a run: a shell command, and a test that pins the run. Their paths may be
  * relative to the current folder, so both must be used there.
  */
-import { resolve, sep } from 'node:path'
+import { join, resolve, sep } from 'node:path'
 import type { Finding } from '../../checkers/contract.ts'
 import type { ReproduceSection } from '../../reports/report-model.ts'
 import type { Workload } from '../../workloads/contract.ts'
@@ -85,10 +85,10 @@ export const seedCommand = (origin: SeedOrigin, home: Home): string | undefined 
 
 /**
  * For a run on real servers, which only another such run can repeat, and no test can pin.
- * @param checkFlags only of a running cluster, of which only the history can be checked again
+ * Of a trial on a user's running cluster, only the history can be checked again.
  */
-export function confirmLines(folder: string, home: Home, checkFlags?: readonly string[]) {
-  const words = checkFlags && ['check', pathHere(join(folder, 'history.jsonl')), ...checkFlags]
+export function confirmLines(folder: string, home: Home, isOfRunningCluster: boolean) {
+  const words = isOfRunningCluster ? ['check', pathHere(join(folder, 'history.jsonl'))] : undefined
   return { command: trialCommand(...(words ?? ['confirm', pathHere(folder), ...configFlags(home)])), vitest: '' }
 }
 

@@ -16,6 +16,8 @@ import { type ClusterSurvey, lackedBy } from './survey.ts'
 const STRETCH = 3
 /** A broker that the user restarts has so long to return. */
 const SETTLE_US = 90_000 * US_PER_MS
+const DEFAULT_CHAOS_MS = 15_000
+const DEFAULT_OPERATIONS = 500
 const FAULTS = { low: 2, normal: 5, high: 12 }
 const MAX_FAULT_US = 3_000 * US_PER_MS
 
@@ -30,7 +32,12 @@ const OPERATIONS: readonly PlanOperation['f'][] = [
   'commit-offset',
   'fetch-offset',
 ]
-const WRITES = [ApiKey.Produce, ApiKey.EndTxn, ApiKey.OffsetCommit, ApiKey.TxnOffsetCommit]
+/** The requests that a fault may hold up, by the kind of client. */
+const HELD: Partial<Record<ClientSpec['kind'], readonly (readonly number[])[]>> = {
+  producer: [[ApiKey.Produce]],
+  admin: [[ApiKey.OffsetCommit, ApiKey.ListOffsets]],
+  app: [[ApiKey.EndTxn], [ApiKey.Produce, ApiKey.TxnOffsetCommit]],
+}
 
 export const CLIENT_FAULT_FAMILIES = ['partition', 'network', 'crash'] as const
 
@@ -45,13 +52,23 @@ export function planForCluster(
 ): Plan {
   const strongest = lackedBy(survey, 'idempotence') === undefined ? 'safe' : 'retries-one-in-flight'
   const profile = options.profile === 'any' ? strongest : options.profile
-  const chaosMs = Math.ceil(options.chaosMs / STRETCH)
-  const drawn = stretched(generatePlan(seed, { ...options, profile, chaosMs, brokers: 3, families: [] }, workload), STRETCH)
-  const servers = survey.nodeIds.map(nodeId => ({ nodeId, host: brokerHost(nodeId), roles: ['broker' as const], rack: null }))
+  const chaosMs = Math.ceil((options.chaosMs || DEFAULT_CHAOS_MS) / STRETCH)
+  const operations = options.operations || DEFAULT_OPERATIONS
+  const drawn = stretched(
+    generatePlan(seed, { ...options, profile, chaosMs, operations, brokers: 3, families: [] }, workload),
+    STRETCH,
+  )
+  const servers = survey.nodeIds.map(nodeId => ({
+    nodeId,
+    host: brokerHost(nodeId),
+    roles: ['broker' as const],
+    rack: null,
+  }))
   const bootstrapServers = servers.map(({ host }) => host)
   const hasNoApps = workload.name === 'offsets' && lackedBy(survey, 'offsets in transactions') !== undefined
+  const kept = drawn.operations.filter(({ f }) => OPERATIONS.includes(f))
   const clients = drawn.clients
-    .filter(({ kind }) => kind !== 'app' || !hasNoApps)
+    .filter(({ kind, host }) => (kind !== 'app' || !hasNoApps) && kept.some(({ client }) => client === host))
     .map(client => ({ ...client, config: { ...client.config, bootstrapServers } }) as ClientSpec)
   const hosts = clients.map(({ host }) => host)
   const replicationFactor = Math.min(3, servers.length)
@@ -61,7 +78,7 @@ export function planForCluster(
     cluster: { ...drawn.cluster, servers, server: DEFAULT_SERVER_CONFIG },
     topics: drawn.topics.map(({ name, partitions }) => ({ name, partitions, replicationFactor, configs: {} })),
     clients,
-    operations: drawn.operations.filter(({ f, client }) => OPERATIONS.includes(f) && hosts.includes(client)),
+    operations: kept.filter(({ client }) => hosts.includes(client)),
     choices: { mode: 'drawn', delay: hasNetworkFaults ? 0.002 : 0, delayMaxUs: MAX_FAULT_US, break: 0, tornWrite: 0 },
     timing: { startUs: 0, chaosUs: drawn.timing.chaosUs, settleUs: SETTLE_US },
     buggify: [],
@@ -77,9 +94,11 @@ function clientFaults({ rootKey, clients, cluster, timing }: Plan, { families, f
     let draws = 0
     const upTo = (limit: number): number => below(draw32(rootKey, 'client-fault', id, draws++), limit)
     const among = <T>(all: readonly T[]): T => all[upTo(all.length)]!
-    const [target, broker] = [{ host: among(clients).host }, { host: among(cluster.servers).host }]
+    const { host, kind } = among(clients)
+    const [target, broker] = [{ host }, { host: among(cluster.servers).host }]
+    const apiKeys = among(HELD[kind] ?? [[ApiKey.Fetch]])
     const durationUs = 1 + upTo(MAX_FAULT_US)
-    const held = { kind: 'hold-message', target, peers: 'brokers', apiKeys: WRITES, durationUs } as const
+    const held = { kind: 'hold-message', target, peers: 'brokers', apiKeys, durationUs } as const
     const actions: FaultAction[] = [
       { kind: 'clog', from: target, to: broker, durationUs },
       { kind: 'clog', from: broker, to: target, durationUs },
@@ -90,7 +109,7 @@ function clientFaults({ rootKey, clients, cluster, timing }: Plan, { families, f
       { kind: 'pause', target, durationUs },
       { kind: 'crash', machine: false, target, durationUs },
     ]
-    const chosen = actions.filter(({ kind }) => families.includes(definitionOf(kind).family))
+    const chosen = actions.filter(action => families.includes(definitionOf(action.kind).family))
     return chosen.length === 0 ? [] : [{ id, when: { at: upTo(timing.chaosUs) }, action: among(chosen) }]
   }).flat()
 }

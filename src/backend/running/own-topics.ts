@@ -78,11 +78,18 @@ export async function prepareTrial(
     return { name: prefix + name, numPartitions, replicationFactor, configs }
   })
   await patiently(async () => {
-    const created = await cluster.ask(ApiKey.CreateTopics, { topics, timeoutMs: TIMEOUT_MS }, await controllerOf(cluster))
+    const created = await cluster.ask(
+      ApiKey.CreateTopics,
+      { topics, timeoutMs: TIMEOUT_MS },
+      await controllerOf(cluster),
+    )
     // The response to an earlier try may have been lost.
     expect(`create topics that begin with ${prefix}`, created.topics, ErrorCode.TOPIC_ALREADY_EXISTS)
   }, onTry)
-  const described = await patiently(() => Promise.all(plan.topics.map(one => withSettings(cluster, prefix, one))), onTry)
+  const described = await patiently(
+    () => Promise.all(plan.topics.map(one => withSettings(cluster, prefix, one))),
+    onTry,
+  )
   const hasTransactions = plan.clients.some(({ kind }) => kind === 'app')
   const hasGroups = plan.operations.some(({ f }) => f === 'commit-offset')
   for (const keyType of [...(hasGroups ? [GROUP] : []), ...(hasTransactions ? [TRANSACTION] : [])])
@@ -109,7 +116,11 @@ async function findCoordinator(cluster: RunningCluster, key: string, keyType: nu
 /** A user who may not describe brokers gets no settings. Kafka's defaults are days. */
 async function shortestExpiry(cluster: RunningCluster): Promise<PreparedTrial['expiry']> {
   const { nodeId } = (await cluster.metadata([])).brokers[0]!
-  const resource = { resourceType: BROKER, resourceName: String(nodeId), configurationKeys: [...EXPIRY_SETTINGS.keys()] }
+  const resource = {
+    resourceType: BROKER,
+    resourceName: String(nodeId),
+    configurationKeys: [...EXPIRY_SETTINGS.keys()],
+  }
   const { results } = await cluster.ask(ApiKey.DescribeConfigs, { resources: [resource] }, nodeId)
   return (results[0]?.configs ?? [])
     .map(({ name, value }) => ({ name, ms: Number(value) * (EXPIRY_SETTINGS.get(name) ?? 0) }))
@@ -132,7 +143,8 @@ export function removeTopics(
     const topicNames = [...new Set([...listed, ...created])]
     if (topicNames.length === 0) return undefined
     const connection = await cluster.connection(await controllerOf(cluster))
-    const named = connection.versionOf(ApiKey.DeleteTopics)! < 6 ? { topicNames } : { topics: topicNames.map(name => ({ name })) }
+    const named =
+      connection.versionOf(ApiKey.DeleteTopics)! < 6 ? { topicNames } : { topics: topicNames.map(name => ({ name })) }
     const { responses } = await connection.ask(ApiKey.DeleteTopics, { ...named, timeoutMs: TIMEOUT_MS })
     expect('delete them', responses, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
   })

@@ -20,6 +20,7 @@ import { brokerHost } from './fit-to-cluster.ts'
 import { withProducerIds } from './producer-ids.ts'
 import { mapNames } from './request-guard.ts'
 import type { RunningCluster } from './running-cluster.ts'
+import { TRIAL } from '../../../checkers/recorded/trial-header.ts'
 
 const CLIENT_PORT = 9092
 const LOOK_EVERY_US = 500 * US_PER_MS
@@ -62,7 +63,14 @@ export class RunningBackend implements Backend {
     trial.view.observe({ kind: 'controller-active', epoch: 0 }, '')
     return {
       ...SIMULATED.driverFor(trial),
-      setup: { limitUs: SETUP_LIMIT_US, *awaitBrokers() {}, *warmUp() {} },
+      setup: {
+        limitUs: SETUP_LIMIT_US,
+        // Keeps the first place of the history for its header, which is known only at the end.
+        *awaitBrokers() {
+          trial.recorder.note(TRIAL, null)
+        },
+        *warmUp() {},
+      },
       createWorld: options => new World(plan, { ...options, epochMs: clock.epochMs }),
       advance: until => {
         const { simulation } = trial.world
@@ -83,7 +91,10 @@ export class RunningBackend implements Backend {
     for (const { name, partitions } of topics)
       for (const { partitionIndex: partition, leaderId: leader, replicaNodes: replicas, isrNodes: isr } of partitions) {
         const topic = name!.slice(this.prefix.length)
-        view.observe({ kind: 'partition-registered', topic, partition, leader, replicas, isr, elr: [], inactive: [] }, '')
+        view.observe(
+          { kind: 'partition-registered', topic, partition, leader, replicas, isr, elr: [], inactive: [] },
+          '',
+        )
       }
   }
 
@@ -104,7 +115,9 @@ export class RunningBackend implements Backend {
       whenReady(async () => {
         const body = await this.answer(request, broker)
         const { apiKey, apiVersion, correlationId } = request
-        clock.enter(env, () => client.send({ apiKey, apiVersion, correlationId, isResponse: true, clientId: null, body }))
+        clock.enter(env, () =>
+          client.send({ apiKey, apiVersion, correlationId, isResponse: true, clientId: null, body }),
+        )
       })
   }
 

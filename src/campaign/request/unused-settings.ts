@@ -38,9 +38,22 @@ export function unusedSettings(request: CampaignRequest, settings: Partial<Campa
       why: 'is for your own workloads, and the built-in ones always fail for a cluster bug',
     },
     kafka?.running === undefined
-      ? { flags: ['--command-config'], why: 'is for a running cluster', hint: 'add --bootstrap-server', isRefused: true }
+      ? {
+          flags: ['--command-config'],
+          why: 'is for a running cluster',
+          hint: 'add --bootstrap-server',
+          isRefused: true,
+        }
       : {
-          flags: ['--kafka-home', '--brokers', '--metadata', '--beyond-budget', '--checkers', '--require-marks', '--list'],
+          flags: [
+            '--kafka-home',
+            '--brokers',
+            '--metadata',
+            '--beyond-budget',
+            '--checkers',
+            '--require-marks',
+            '--list',
+          ],
           why: 'is not for a running cluster',
           isRefused: true,
         },

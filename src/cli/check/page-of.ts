@@ -3,19 +3,21 @@ import { statSync } from 'node:fs'
 import { basename } from 'node:path'
 import { operationsOf } from '../../../reports/history/history-operations.ts'
 import { historyReport } from '../../../reports/history/history-report.ts'
-import { renderHistory } from '../../../reports/history/render-history.ts'
+import { Latencies } from '../../../reports/history/latencies.ts'
+import { type HistoryPage, renderHistory } from '../../../reports/history/render-history.ts'
 import { clientScript } from '../../../reports/page/client-script.ts'
-import type { PageOperation } from '../../../reports/page/page-data.ts'
 import { historyPath, withHistoryFile } from '../../history/history-file.ts'
-import type { History } from '../../history/operation.ts'
+import type { History, Operation } from '../../history/operation.ts'
 import type { CheckOutcome, CheckRequest } from './check-request.ts'
 
 const EVENTS_BETWEEN_TESTS = 1 << 14
 
+type Shown = Pick<HistoryPage, 'operations' | 'latencies'>
+
 export function pageOf(
   request: CheckRequest,
   { verdict, operations: total, results, cut, notes = [] }: CheckOutcome,
-  operations: readonly PageOperation[],
+  shown: Shown = { operations: [] },
 ): string {
   const report = historyReport(
     {
@@ -31,7 +33,7 @@ export function pageOf(
     },
     results,
   )
-  return renderHistory({ report, operations, ...clientScript() })
+  return renderHistory({ report, ...shown, ...clientScript() })
 }
 
 /** A pipe gives its history only once. */
@@ -47,15 +49,22 @@ export function operationsOfPage(
   { results, operations: total }: CheckOutcome,
   held: History | undefined,
   expired: () => boolean,
-): readonly PageOperation[] {
+): Shown {
   const list = operationsOf(results, total)
+  const latencies = new Latencies()
+  const add = (operation: Operation): void => {
+    list.add(operation)
+    latencies.add(operation)
+  }
+  let isWhole = true
   if (held === undefined)
     withHistoryFile(path, { times, ...(format === undefined ? {} : { format }) }, reader => {
       for (let operation = reader.next(); operation !== undefined; operation = reader.next()) {
-        list.add(operation)
-        if (reader.count % EVENTS_BETWEEN_TESTS === 0 && expired()) break
+        add(operation)
+        isWhole = reader.count % EVENTS_BETWEEN_TESTS !== 0 || !expired()
+        if (!isWhole) break
       }
     })
-  else for (const operation of held) list.add(operation)
-  return list.finish()
+  else for (const operation of held) add(operation)
+  return { operations: list.finish(), latencies: isWhole ? latencies.finish() : undefined }
 }

@@ -156,7 +156,7 @@ async function check(command: Command, path: string, flags: CheckFlags, output: 
     const checked = await runCheck(request, { timeMs: left, interrupt: interrupt.signal })
     checkFlags(command, output, [overriddenFlags(checked.results)])
     if (!reporters.hasData) printCheck(request, checked, output)
-    const page = (): string => checked.page ?? pageOf(request, checked, [])
+    const page = (): string => checked.page ?? pageOf(request, checked)
     return reporters.deliver({ ...outcomeOfCheck(request, checked), page }, interrupt.code)
   } finally {
     interrupt.done()

@@ -19,7 +19,11 @@ function refuseMisfits({ workloads, flags, generate, starter, search, verifyEver
   const other = workloads.find(one => !NAMES.includes(one.name) || one !== findWorkload(one.name))
   const { families, defects, mends } = generate
   const problems: readonly (readonly [isPresent: boolean, sentence: string, hint: string])[] = [
-    [other?.isService === true, `does not run service '${other?.name}', which may touch the data of others`, ONLY_THESE],
+    [
+      other?.isService === true,
+      `does not run service '${other?.name}', which may touch the data of others`,
+      ONLY_THESE,
+    ],
     [other !== undefined, `does not run workload '${other?.name}'`, ONLY_THESE],
     [flags.backend !== undefined, 'names the brokers', 'leave out --backend'],
     [defects.length + mends.length > 0, 'cannot switch defects or fixes on', 'leave out --defect and --fix'],
@@ -43,13 +47,15 @@ export async function withRunningCluster(given: RunRequest, hasDefaultSeeds: boo
   const wanted = given.areNamed || given.isOwn ? given.workloads : NAMES.map(name => findWorkload(name)!)
   refuseMisfits({ ...given, workloads: wanted })
   const access = clusterAccess(flags.bootstrapServer!, flags.commandConfig)
-  const survey = await surveyCluster(access)
+  const survey = flags.printConfig === true ? { nodeIds: [], lacked: [] } : await surveyCluster(access)
   const whyNot = (what: string, feature = CLUSTER_WORKLOADS[what]!): string[] =>
     [lackedBy(survey, feature)].flatMap(api => (api === undefined ? [] : `${what} (the cluster lacks ${api})`))
   const workloads = wanted.filter(({ name }) => whyNot(name).length === 0)
   const notTried = [
     ...wanted.flatMap(({ name }) => whyNot(name)),
-    ...(workloads.some(({ name }) => name === 'offsets') ? whyNot('offsets in transactions', 'offsets in transactions') : []),
+    ...(workloads.some(({ name }) => name === 'offsets')
+      ? whyNot('offsets in transactions', 'offsets in transactions')
+      : []),
   ]
   if (workloads.length === 0) throw new TrialError('nothing-run', `not tried: ${listed(notTried)}`)
   const prefix = `trial-${randomBytes(6).toString('hex')}-`

@@ -56,7 +56,9 @@ type Runner = (job: CampaignJob, workload: Workload, options: WorkerOptions, onT
 const onOwnBrokers: Runner = async (job, workload, options, onTick) => {
   const drawn = planOfJob(job, options.generate, workload)
   const group = await openKafka({ home: options.kafka?.home })
-  const run = await runDrawnPlan(drawn, workload, { group, checkers: options.checkers, onTick }).finally(() => group.close())
+  const run = await runDrawnPlan(drawn, workload, { group, checkers: options.checkers, onTick }).finally(() =>
+    group.close(),
+  )
   const { plan, result } = run
   if (result.verdict === 'valid') return { result, more: {} }
   const finding = firstBad(result)

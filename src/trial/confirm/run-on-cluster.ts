@@ -1,18 +1,20 @@
 /** Runs one plan on a user's running cluster, and judges only what its history proves. */
 import { compose } from '../../../checkers/compose.ts'
-import type { CheckResult } from '../../../checkers/contract.ts'
+import { checkAsTrial, type TrialHeader } from '../../../checkers/recorded/trial-header.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import type { ClusterAccess } from '../../backend/running/client-settings.ts'
-import { type PreparedTrial, prepareTrial, removeTopics } from '../../backend/running/own-topics.ts'
+import { prepareTrial, removeTopics } from '../../backend/running/own-topics.ts'
 import { RunningBackend } from '../../backend/running/running-backend.ts'
 import { RunningCluster } from '../../backend/running/running-cluster.ts'
 import { groupBy } from '../../base/group-by.ts'
 import { US_PER_MS } from '../../base/time.ts'
+import { guaranteeConfigOf } from '../../backend/plan-guarantees.ts'
+import type { Json } from '../../history/operation.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { ColumnarTrace } from '../../trace/columnar-trace.ts'
 import { hasAcknowledgedWrite } from '../coverage/acknowledged-writes.ts'
 import { runTrial } from '../run-plan.ts'
-import type { TrialResult } from '../trial-result.ts'
+import { firstBad, type TrialResult } from '../trial-result.ts'
 import { whileTicking } from './run-on-kafka.ts'
 
 export interface ClusterRunOptions {
@@ -31,9 +33,6 @@ export interface ClusterRun {
   readonly epochMs: number
 }
 
-/** `expiry` judges what `trial check` cannot know, and these workloads give it nothing to judge here. */
-export const checkersOnCluster = (workload: Workload): string[] => workload.checkers.filter(name => name !== 'expiry')
-
 /** @throws TrialError('input') if the cluster does not create the topics */
 export async function runOnCluster(fitted: Plan, workload: Workload, options: ClusterRunOptions): Promise<ClusterRun> {
   const { access, prefix, onTick } = options
@@ -42,13 +41,20 @@ export async function runOnCluster(fitted: Plan, workload: Workload, options: Cl
     const { plan, expiry } = await prepareTrial(cluster, prefix, fitted, onTick)
     const backend = new RunningBackend(plan, cluster, prefix)
     const trace = new ColumnarTrace()
-    const checkers = checkersOnCluster(workload)
-    const found = await whileTicking(
-      runTrial(plan, workload, { backend, trace, checkers: [...checkers, 'liveness'] }),
-      onTick,
-      error => backend.clock.fail(error),
-    )
-    const result = judged(found, checkers, backend.unreadable?.message, expiry)
+    const running = runTrial(plan, workload, { backend, trace, checkers: ['liveness'] })
+    const found = await whileTicking(running, onTick, error => backend.clock.fail(error))
+    const isExpiring = expiry !== undefined && expiry.ms * US_PER_MS < found.virtualUs
+    const unknown = backend.unreadable?.message ?? withoutWrites(found) ?? stallOf(found)
+    const result = judged(found, {
+      format: 1,
+      // These plans give `expiry` nothing to judge.
+      checkers: workload.checkers.filter(name => name !== 'expiry'),
+      config: guaranteeConfigOf(plan),
+      requires: workload.requires ?? [],
+      drained: found.drained,
+      ...(unknown !== undefined && { unknown }),
+      ...(isExpiring && { excuse: `${expiry.name} is shorter than the trial, and may explain its anomalies` }),
+    })
     return { plan, result, trace, epochMs: backend.clock.epochMs }
   } finally {
     // The campaign tries again at its end, and says what is left.
@@ -56,30 +62,20 @@ export async function runOnCluster(fitted: Plan, workload: Workload, options: Cl
   }
 }
 
-/** The user may disturb the brokers at any time, so a stall proves nothing. A lost or repeated record is a fact. */
-export function judged(
-  found: TrialResult,
-  checkers: readonly string[],
-  unreadable: string | undefined,
-  expiry: PreparedTrial['expiry'],
-): TrialResult {
-  const ofHistory = found.results.filter(({ checker }) => checkers.includes(checker))
-  const stall = found.findings.find(({ checker, status }) => status === 'bad' && !checkers.includes(checker))
-  const isExpiring = expiry !== undefined && expiry.ms * US_PER_MS < found.virtualUs
-  const doubt =
-    unreadable ??
-    withoutWrites(found) ??
-    (stall && `the trial did not finish, which a disturbed broker may cause: ${stall.title}`)
-  const isInvalid = compose(ofHistory).verdict === 'invalid'
-  const reason = isInvalid && isExpiring ? `${expiry.name} is shorter than the trial, and may explain its anomalies` : doubt
-  const unknown: CheckResult = { checker: 'running-cluster', verdict: 'unknown', findings: [], counts: {} }
-  const results = [...(reason === undefined ? [] : [{ ...unknown, reason }]), ...(isInvalid && isExpiring ? [] : ofHistory)]
-  const owed = found.owed.filter(id => id !== 'liveness' && id !== 'metadata-durable')
-  return { ...found, ...compose(results), results, owed, checkers }
+function judged(found: TrialResult, header: TrialHeader): TrialResult {
+  const history = found.history.with(0, { ...found.history[0]!, value: header as unknown as Json })
+  const { verdict, findings, results } = compose(checkAsTrial(history))
+  return { ...found, history, verdict, findings, results, owed: results[0]!.owed!, checkers: header.checkers }
 }
 
-function withoutWrites({ history }: TrialResult): string | undefined {
-  if (hasAcknowledgedWrite(history)) return undefined
+/** The user may disturb the brokers at any time, so a lack of progress proves nothing. */
+function stallOf(found: TrialResult): string | undefined {
+  const title = firstBad(found)?.title ?? (found.drained ? undefined : 'Not all records were read')
+  return title && `the trial did not finish, which a disturbed broker may cause: ${title.replace(/\.$/, '')}`
+}
+
+function withoutWrites({ history, faultPhase }: TrialResult): string | undefined {
+  if (faultPhase === undefined || hasAcknowledgedWrite(history)) return undefined
   const errors = groupBy(
     history.filter(({ error }) => typeof error === 'string'),
     ({ error }) => error,
