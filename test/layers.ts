@@ -235,6 +235,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'trial',
     'reports',
   ],
+  'subjects/cluster-config/snapshot': [...GROUND, 'backend/running', 'subjects/cluster-config/files'],
   'subjects/simulation': [
     ...BASE,
     'backend/kafka/jvm',
@@ -340,6 +341,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'subjects/client',
     'subjects/cluster-config',
     'subjects/cluster-config/files',
+    'subjects/cluster-config/snapshot',
     'subjects/process',
     'service/workload',
     'reports',

@@ -103,6 +103,8 @@ export interface ClusterReport {
   readonly reduced: { readonly brokers: number; readonly partitions: number }
   readonly classes: readonly ReportedClass[]
   readonly rows: readonly ClusterRow[]
+  /** Only of a running cluster whose producers are not known. `rows` then has the answers for `acks=all`. */
+  readonly rowsWithAcks1?: readonly ClusterRow[]
   /** Null: no changes were tried. */
   readonly advice: readonly ClusterAdvice[] | null
   readonly required: readonly RequiredResult[]

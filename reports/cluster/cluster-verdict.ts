@@ -5,7 +5,7 @@ import { isSingleFailure } from '../../src/config/described-cluster.ts'
 import type { ClusterRow, RequiredResult, TopicAnswer } from './cluster-report.ts'
 import { type AnsweredCluster, type AnswerWords, classNames } from './cluster-words.ts'
 
-type Answered = Pick<AnsweredCluster, 'rows' | 'classes' | 'warnings' | 'required' | 'reading'>
+type Answered = Pick<AnsweredCluster, 'rows' | 'rowsWithAcks1' | 'classes' | 'warnings' | 'required' | 'reading'>
 type Outcome = TopicAnswer[keyof TopicAnswer]['outcome']
 
 interface Answer {
@@ -37,8 +37,15 @@ const PROBLEMS = [
 
 const distinct = <T>(values: readonly T[]): T[] => [...new Set(values)]
 
-/** The first part is about single failures. A second part lists the problems of several failures at once, if any. */
 export function verdictOf(report: Answered): VerdictPart[] {
+  if (report.rowsWithAcks1 === undefined) return partsOf(report)
+  return Object.entries({ 'acks=all': report.rows, 'acks=1': report.rowsWithAcks1 }).flatMap(([acks, rows]) =>
+    partsOf({ ...report, rows }).map(part => ({ ...part, title: `[${acks}] ${part.title}` })),
+  )
+}
+
+/** The first part is about single failures. A second part lists the problems of several failures at once, if any. */
+function partsOf(report: Answered): VerdictPart[] {
   const answers = report.rows.flatMap(row =>
     row.cells.flatMap(cell =>
       (['records', 'writes'] as const).map((about): Answer => ({ row, topic: cell.topic, about, ...cell[about] })),

@@ -58,6 +58,8 @@ export interface ClusterGuess {
   readonly reason: string
   readonly server?: Partial<ServerConfig>
   readonly topics?: readonly DescribedTopic[] | undefined
+  readonly producer?: Partial<ProducerConfig>
+  readonly hasEphemeralDisks?: true
   /** The quorum is a single server, which is a broker too if it is `combined`. */
   readonly onlyVoter?: 'combined' | 'separate'
   /** It matters only with eligible leader replicas, so it comes after the guess about them. */
@@ -122,6 +124,8 @@ export interface ClusterFacts {
   readonly zones?: number
   /** The rack of a server, by its name, host name or node id. */
   readonly racks?: Readonly<Record<string, string>>
+  /** Whether the servers keep their disks in a restart. */
+  readonly disks?: 'persistent' | 'ephemeral'
   /** The release of Apache Kafka, such as `3.9`. */
   readonly release?: string
   /** Where the cluster keeps its metadata. */

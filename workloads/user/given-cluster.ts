@@ -19,7 +19,7 @@ import type { Refuse } from './scripts/definition-problems.ts'
 
 /** The files of your cluster, with the facts that they lack. */
 export interface ClusterDefinition extends ClusterFacts {
-  /** Properties, compose files, Strimzi resources, or the output of `kafka-topics --describe`. */
+  /** A snapshot, the output of Kafka's tools, properties, compose files or Strimzi resources. */
   readonly files: readonly string[]
 }
 
@@ -49,6 +49,7 @@ const FIELDS: Readonly<Record<keyof ClusterDefinition, readonly [(value: unknown
   controllers: [Number.isInteger, 'a whole number'],
   zones: [Number.isInteger, 'a whole number'],
   racks: [areTexts, "racks by server: { 'kafka-1': 'north' }"],
+  disks: [value => value === 'persistent' || value === 'ephemeral', "'persistent' or 'ephemeral'"],
   release: [isText, "a text: '3.9'"],
   metadata: [value => METADATA_MODES.some(mode => mode === value), "'kraft' or 'zookeeper'"],
   set: [areTexts, "texts by Kafka's names: { 'min.insync.replicas': '2' }"],
@@ -69,7 +70,7 @@ function checked(given: unknown, refuse: Refuse): ClusterDefinition {
 /** The readers name the flags of `trial guarantees`, which are fields here. */
 const withFields = (text: string): string =>
   text.replace(
-    /--(brokers|controllers|zones|rack|release|metadata|set)\b(?: (?:N|[A-Z]+=[A-Z]+)\b)?/g,
+    /--(brokers|controllers|zones|rack|disks|release|metadata|set)\b(?: (?:N|[A-Z]+=[A-Z]+)\b)?/g,
     (_, name: string) => `cluster.${name === 'rack' ? 'racks' : name}`,
   )
 

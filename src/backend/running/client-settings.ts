@@ -24,6 +24,8 @@ export interface ClusterAccess {
   readonly bootstrap: readonly BrokerAddress[]
   readonly tls?: { readonly context: SecureContextOptions; readonly verifiesHost: boolean } | undefined
   readonly sasl?: SaslLogin | undefined
+  /** The file of settings and the stores that it names. No output may replace them. */
+  readonly files?: readonly string[]
 }
 
 const PROTOCOLS = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL']
@@ -58,7 +60,8 @@ export function clusterAccess(bootstrapServer: string, file: string | undefined)
   if (java !== undefined) throw errorAt(get(java)!.place, `${java} names a Java class, which cannot be used`, OTHER_WAY)
   const verifiesHost = get('ssl.endpoint.identification.algorithm')?.text() !== ''
   const tls = protocol.endsWith('SSL') ? { context: { ...trustOf(get), ...keyOf(get) }, verifiesHost } : undefined
-  return { bootstrap, tls, sasl }
+  const stores = ['ssl.truststore.location', 'ssl.keystore.location'].flatMap(name => entries.get(name)?.value ?? [])
+  return { bootstrap, tls, sasl, files: [file, ...stores.map(path => path.trim())] }
 }
 
 const OTHER_WAY =

@@ -11,7 +11,7 @@ import type { CampaignLimits } from '../../campaign/core/scheduler.ts'
 import { WorkerPool } from '../../subjects/simulation/executors/worker-pool.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { adviceFor } from '../../subjects/cluster-config/advice.ts'
-import { checkAlternatives } from '../../subjects/cluster-config/alternatives.ts'
+import { checkAlternatives, clusterWith } from '../../subjects/cluster-config/alternatives.ts'
 import { FAILURE_KINDS, FAILURES } from '../../subjects/cluster-config/failures.ts'
 import { readCluster } from '../../subjects/cluster-config/files/read-cluster.ts'
 import { checkRequirement } from '../../subjects/cluster-config/requirements.ts'
@@ -42,7 +42,10 @@ export async function answerCluster(files: readonly string[], context: Guarantee
     const required = []
     for (const one of requirements)
       required.push(await checkAlternatives(one, checkRequirement(one, answers, trials), trials))
-    const answered = { ...summaryOf(trials, tried), build: buildId(), seed: flags.seed, rows: answers, required }
+    const acks = cluster.guesses?.find(({ code }) => code === 'acks')
+    const withAcks1 = acks && (await trials.on(clusterWith(acks, cluster), 'trying acks=1').of(FAILURE_KINDS))
+    const results = { rows: answers, ...(withAcks1 && { rowsWithAcks1: withAcks1.map(rowOf) }), required }
+    const answered = { ...summaryOf(trials, tried), build: buildId(), seed: flags.seed, ...results }
     const printer = hasData ? undefined : new ClusterPrinter(output)
     // The advice and the reports take most of the time, and cannot change the verdict.
     printer?.verdict(answered)

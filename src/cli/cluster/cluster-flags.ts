@@ -16,6 +16,7 @@ export interface ClusterFlags extends CommonFlags {
   readonly controllers?: string
   readonly zones?: string
   readonly rack?: readonly string[]
+  readonly disks?: ClusterFacts['disks']
   readonly release?: string
   readonly set?: readonly string[]
   readonly require?: readonly string[]
@@ -49,6 +50,7 @@ export function clusterOptions(): Option[] {
     new Option('--controllers <N>', 'the number of controllers or ZooKeeper servers, likewise'),
     new Option('--zones <N>', 'the servers are spread evenly over so many racks'),
     repeatable('--rack <SERVER=RACK>', 'the rack of a server, by its name or node id'),
+    new Option('--disks <KIND>', 'ephemeral disks are empty after a restart').choices(['persistent', 'ephemeral']),
     new Option('--release <VERSION>', 'the release of Kafka, such as 3.9'),
     repeatable('--set <NAME=VALUE>', 'a setting of the brokers or producers, which wins over the files'),
     new Option('--no-advice', 'try no changes'),
@@ -80,6 +82,7 @@ export function factsOf({ brokers, controllers, zones, rack, release, set, ...fl
         rack.flatMap(list => list.split(',')),
       ),
     }),
+    ...(flags.disks && { disks: flags.disks }),
     ...(release !== undefined && { release }),
     ...(metadata && { metadata }),
     ...(set && { set: pairsOf('--set', 'min.insync.replicas=2', set) }),

@@ -82,7 +82,7 @@ export function defineGuarantees(command: Command): void {
   command
     .addHelpText(
       'after',
-      '\nFiles: properties of brokers and clients, compose files, Strimzi resources, `kafka-topics --describe`.\n' +
+      "\nFiles: a snapshot, the output of Kafka's tools, properties, compose files, Strimzi resources.\n" +
         'Exit codes with files: 1 a failure of --require loses records or stops writes, 2 that is unknown.\n\n' +
         'Without files, --verbose tells each row in detail above the table. Exit codes: 0 every expectation is met,\n' +
         '1 a guarantee is violated, 2 a counterexample is missing or a row has too little evidence.\n',

@@ -77,6 +77,13 @@ export const COMMANDS: readonly CommandEntry[] = [
     load: async () => (await import('./guarantees.ts')).defineGuarantees,
   },
   {
+    usage: 'snapshot',
+    task: TASKS.test,
+    describes: 'write the servers, topics and settings of a running cluster to a file for `trial guarantees`',
+    summary: 'describe a running cluster in a file for `guarantees`',
+    load: async () => (await import('./snapshot.ts')).defineSnapshot,
+  },
+  {
     usage: 'report [run]',
     task: TASKS.investigate,
     describes: 'print a stored report; default: the latest run',

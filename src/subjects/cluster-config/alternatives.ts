@@ -11,7 +11,11 @@ interface Alternative {
   readonly wrong: readonly ClusterGuess[]
 }
 
-function serversWith({ onlyVoter }: ClusterGuess, cluster: DescribedCluster): readonly DescribedServer[] {
+function serversWith(
+  { onlyVoter, hasEphemeralDisks }: ClusterGuess,
+  cluster: DescribedCluster,
+): readonly DescribedServer[] {
+  if (hasEphemeralDisks) return cluster.servers.map(server => ({ ...server, isEphemeral: true }))
   if (onlyVoter === undefined) return cluster.servers
   const brokers = brokersIn(cluster)
   return onlyVoter === 'combined'
@@ -19,18 +23,22 @@ function serversWith({ onlyVoter }: ClusterGuess, cluster: DescribedCluster): re
     : [...brokers, cluster.servers.find(isVoter)!]
 }
 
+/** The cluster as it is if the assumption is wrong. */
+export const clusterWith = (guess: ClusterGuess, cluster: DescribedCluster): DescribedCluster => ({
+  ...cluster,
+  server: { ...cluster.server, ...guess.server },
+  servers: serversWith(guess, cluster),
+  topics: guess.topics ?? cluster.topics,
+  producer: { ...cluster.producer, ...guess.producer },
+})
+
 /** One for each combination of wrong guesses, the smallest first. */
 function alternativesOf(assumed: DescribedCluster): Alternative[] {
   const all: Alternative[] = [{ cluster: assumed, wrong: [] }]
   for (const guess of assumed.guesses ?? [])
     for (const { cluster, wrong } of all.slice()) {
       if (guess.needsElr && !serverConfigOf(cluster).eligibleLeaderReplicasEnable) continue
-      const changes = {
-        server: { ...cluster.server, ...guess.server },
-        servers: serversWith(guess, cluster),
-        topics: guess.topics ?? cluster.topics,
-      }
-      all.push({ cluster: { ...cluster, ...changes }, wrong: [...wrong, guess] })
+      all.push({ cluster: clusterWith(guess, cluster), wrong: [...wrong, guess] })
     }
   return all.slice(1).sort((a, b) => a.wrong.length - b.wrong.length)
 }

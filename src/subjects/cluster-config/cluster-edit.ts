@@ -9,6 +9,8 @@ import { ELR, MIN_ISR, UNCLEAN } from './files/setting-names.ts'
 import { clusterDefaultLine, settingLines } from './files/setting-syntax.ts'
 import { serverConfigOf, topicsOf } from './topic-classes.ts'
 
+const DYNAMIC = [MIN_ISR, UNCLEAN, 'log.flush.interval.messages']
+
 type Settings = Readonly<Record<string, string>>
 
 interface TopicEdit {
@@ -86,12 +88,15 @@ function serverLines(cluster: DescribedCluster, { brokers = {}, hasElr }: Cluste
   const minIsr = isManual && (hasElr || serverConfigOf(cluster).eligibleLeaderReplicasEnable) && brokers[MIN_ISR]
   const hasControllers = cluster.servers.some(({ roles }) => roles.join() === 'controller')
   const others = isManual && hasControllers && (UNCLEAN in brokers || minIsr) ? ', for brokers and controllers' : ''
+  // A running cluster may have a dynamic value, which would win over the changed files.
+  const isDynamic = (name: string): boolean =>
+    (name === MIN_ISR && Boolean(minIsr)) || (source?.format === 'describe' && DYNAMIC.includes(name))
   return [
     { where: `${someFiles(source?.files ?? ['servers'])}${others}`, lines: settingLines(source, 'brokers', brokers) },
     {
       where: 'once, on the running cluster',
       lines: [
-        ...(minIsr ? [clusterDefaultLine(MIN_ISR, minIsr)] : []),
+        ...Object.entries(brokers).flatMap(([name, value]) => (isDynamic(name) ? clusterDefaultLine(name, value) : [])),
         ...settingLines(source, 'brokers', hasElr ? { [ELR]: '1' } : {}),
       ],
     },

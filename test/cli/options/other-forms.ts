@@ -193,6 +193,16 @@ export const TOOL_FORMS: readonly Form[] = [
     acts: [...each('corpus prune', '--dir .'), ['corpus prune --dir in/plans', CONFIG_ACTS]],
   },
   {
+    command: 'snapshot',
+    // Each line ends before it connects. test/running/snapshot.test.ts has the brokers.
+    acts: [
+      ['snapshot --out a.json', { '--bootstrap-server a': /takes HOST:PORT/ }],
+      ['snapshot --bootstrap-server a', { '--out a.json': /takes HOST:PORT/ }],
+      ['snapshot --bootstrap-server localhost:1 --out none/a.json', { '--command-config absent': /absent/ }],
+    ],
+    warns: CONFIG,
+  },
+  {
     command: 'convert',
     acts: [
       ...each('convert in/stale converted', '--output-format edn'),
@@ -239,7 +249,7 @@ export const TOOL_FORMS: readonly Form[] = [
 
 const OF_TABLE = '--time 1s --row acks-1 --without-mechanism'
 const OF_FILES = `--require broker --brokers 1 --controllers 1 --zones 1 --rack 1=north --release 4.0 --set acks=1
-  --no-advice`
+  --disks ephemeral --no-advice`
 const THREADS = { preload: 'threads.cjs' }
 const HOLDING_ROW = 'guarantees --jobs 1 --row idempotent'
 const TIME_LEFT = /\d+ rows?, .* left/
@@ -330,6 +340,7 @@ export const CLUSTER_FORMS: readonly Form[] = [
           '--brokers 2': /"host":"broker-2"/,
           '--controllers 2': /"host":"zookeeper-\d*2"/,
           '--zones 2': /"rack":"/,
+          '--disks ephemeral': /ephemeral disks on/,
           '--metadata zookeeper': /"host":"zookeeper/,
         },
         THREADS,

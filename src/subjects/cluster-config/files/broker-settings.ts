@@ -124,7 +124,7 @@ export function brokerSettingsOf(basis: ClusterBasis, ensemble: Partial<ZooKeepe
   server = {
     ...server,
     ...(metadata === 'zookeeper' && { zookeeper: negotiated(server, found) }),
-    transactionVersion: isBefore(release, '4.0') ? 1 : 2,
+    transactionVersion: isBefore(release, '4.0') || (found.features['transaction.version'] ?? 2) < 2 ? 1 : 2,
     eligibleLeaderReplicasEnable: hasElr(basis, found),
   }
   if (found.setByFlag.has(ELR)) used.set(ELR, { text: textOf(found.setByFlag.get(ELR))!, place: SET_FLAG })
@@ -150,6 +150,7 @@ function hasElr({ metadata, release }: ClusterBasis, found: FoundParts): boolean
       throw errorAt(SET_FLAG, 'eligible leader replicas need KRaft and Kafka 4.0 or newer', `leave out ${ELR}`)
     return textOf(set) === '1'
   }
+  if (ELR in found.features) return found.features[ELR]! > 0
   const format = releaseIn(textOf(found.metadataVersion) ?? '') ?? release
   if (isBefore(release, '4.1') || isBefore(format, '4.1')) return false
   found.assume(

@@ -7,7 +7,7 @@ import { type ClusterNode, freeId, idValueOf, inferredNode, isBroker } from './n
 import { errorAt, type FilePlace, textOf } from '../../../formats/places.ts'
 import { MIN_ISR } from './setting-names.ts'
 
-const ASK = 'give the number of brokers with --brokers N, or pass the output of kafka-topics --describe'
+const ASK = 'give the number of brokers with --brokers N'
 
 /** Each broker in a replica list, with the first place that names it, in the order of the ids. */
 export function replicaPlaces(found: FoundParts): ReadonlyMap<number, FilePlace> {
@@ -61,9 +61,8 @@ function checkEvident(nodes: readonly ClusterNode[], hasOneFile: boolean, found:
   if (brokers.length === 0) {
     const files = [...found.contents.keys()]
     const cause = `${listed(files)} ${files.length > 1 ? 'describe' : 'describes'} no broker`
-    // With --brokers, Kafka's defaults would stand in for whatever the unread input says.
-    const other = found.unread.length > 0 ? 'the output of kafka-topics --describe' : ASK
-    throw new TrialError('input', cause, `pass the brokers' files, or ${other}`)
+    // The hint lacks --brokers, with which Kafka's defaults would stand in for the real settings.
+    throw new TrialError('input', cause, "pass the brokers' files")
   }
   const { described } = brokers[0]!
   if (!hasOneFile || described === undefined) return

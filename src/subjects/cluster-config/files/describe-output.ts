@@ -51,8 +51,17 @@ function configsIn(text: string, place: FilePlace): Map<string, PlacedValue> {
   return configs
 }
 
-const some = (names: ReadonlySet<string>): string =>
-  names.size > 3 ? `${[...names].slice(0, 3).join(', ')} and ${names.size - 3} more` : listed([...names])
+export const someNames = (names: readonly string[]): string =>
+  names.length > 3 ? `${names.slice(0, 3).join(', ')} and ${names.length - 3} more` : listed(names)
+
+export function doubtLagging(file: string, topics: ReadonlySet<string>, found: FoundParts): void {
+  found.doubt(
+    'replicas-out-of-sync',
+    `${file} shows replicas of ${someNames([...topics])} out of sync, but every run starts with all in sync. ` +
+      'Describe the topics again when they have caught up.',
+    { topics: [...topics], canOnlyHarm: true },
+  )
+}
 
 export function readDescribeOutput(file: string, text: string, found: FoundParts): void {
   const topics: Listed[] = []
@@ -87,14 +96,9 @@ export function readDescribeOutput(file: string, text: string, found: FoundParts
     else if (!ids.every(id => inSync.includes(id))) lagging.add(name)
   }
   for (const topic of topics) addTopic(topic, found)
-  if (moving.size > 0) found.assume('reassignment', `The reassignment of ${some(moving)} is taken to be complete.`)
-  if (lagging.size > 0)
-    found.doubt(
-      'replicas-out-of-sync',
-      `${file} shows replicas of ${some(lagging)} out of sync, but every run starts with all in sync. ` +
-        'Describe the topics again when they have caught up.',
-      { topics: [...lagging], canOnlyHarm: true },
-    )
+  if (moving.size > 0)
+    found.assume('reassignment', `The reassignment of ${someNames([...moving])} is taken to be complete.`)
+  doubtLagging(file, lagging, found)
   found.doubt('observers', `Confluent's observers (${file}) are not simulated.`, { topics: [...observed] })
   found.contents.set(file, `output of kafka-topics --describe: ${count(topics.length, 'topic')}`)
 }

@@ -40,6 +40,8 @@ const UNSUPPORTED: Readonly<Record<string, Unsupported>> = {
   'elasticstream.enable': { code: 'other-storage', matters: text => /^true$/i.test(text) },
 }
 
+export const UNSUPPORTED_SETTINGS = Object.keys(UNSUPPORTED)
+
 /** @returns the names of the settings that have caused a doubt */
 export function addDoubts(cluster: DoubtedCluster, found: FoundParts): ReadonlySet<string> {
   const names = new Set<string>()

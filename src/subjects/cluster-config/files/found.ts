@@ -80,6 +80,12 @@ export class FoundParts {
   spread: { readonly isKnown: boolean } | undefined
   /** The metadata.version of the cluster, such as `4.0-IV3`. */
   metadataVersion: PlacedValue | undefined
+  /** A snapshot or Kafka's tools list the brokers, so there are no others, and nothing shows producers or disks. */
+  isOfRunningCluster = false
+  /** The release that a running cluster has named. */
+  release: string | undefined
+  /** The levels of the features that a running cluster has named. */
+  features: Readonly<Record<string, number>> = {}
   /** The values of `--set`. */
   readonly setByFlag: PlacedValues
 

@@ -1,6 +1,6 @@
 /** Says for each assumption about the release, the controllers and the image how the cluster may be instead. */
 import type { ServerConfig } from '../../../config/cluster.ts'
-import type { ClusterGuess } from '../../../config/described-cluster.ts'
+import type { ClusterFacts, ClusterGuess } from '../../../config/described-cluster.ts'
 import { effectiveText, serversOf } from './broker-settings.ts'
 import type { DoubtedCluster } from './doubts.ts'
 import type { FoundParts } from './found.ts'
@@ -25,6 +25,22 @@ const UNCONFIGURED: Readonly<
 
 export const guessesOf = (cluster: DoubtedCluster, found: FoundParts): ClusterGuess[] =>
   [ofImage, ofVoters, ofElr, ofControllers].flatMap(guesses => guesses(cluster, found))
+
+/** A running cluster shows neither the settings of its producers, nor what becomes of a disk in a restart. */
+export function guessesOfRunning(isAcksKnown: boolean, { disks }: ClusterFacts, found: FoundParts): ClusterGuess[] {
+  if (!found.isOfRunningCluster) return []
+  const guesses: ClusterGuess[] = []
+  if (!isAcksKnown) {
+    const reason = "Producers may use acks=1. Pass the producer's properties, or use --set acks=all or --set acks=1."
+    guesses.push({ code: 'acks', reason, producer: { acks: 1, enableIdempotence: false } })
+  }
+  if (disks === undefined) {
+    const remedy = 'Use --disks persistent or --disks ephemeral.'
+    found.assume('disks', `The servers keep their disks in a restart. ${remedy}`)
+    guesses.push({ code: 'disks', reason: `A restart may empty a server's disk. ${remedy}`, hasEphemeralDisks: true })
+  }
+  return guesses
+}
 
 /** The settings among these that only the files change, and that no flag confirms. */
 const unconfirmed = (names: readonly string[], { server }: DoubtedCluster, found: FoundParts): string[] =>
@@ -67,7 +83,8 @@ function ofVoters({ metadata }: DoubtedCluster, found: FoundParts): ClusterGuess
 /** Only the cluster's metadata has this feature, and an upgrade does not enable it. */
 function ofElr({ metadata, release, server }: DoubtedCluster, found: FoundParts): ClusterGuess[] {
   const isOn = server.eligibleLeaderReplicasEnable
-  if (metadata !== 'kraft' || found.setByFlag.has(ELR) || (release !== undefined && !isOn)) return []
+  if (metadata !== 'kraft' || found.setByFlag.has(ELR) || ELR in found.features || (release !== undefined && !isOn))
+    return []
   const reason =
     'Eligible leader replicas may be ' +
     `${isOn ? 'off, as after an upgrade' : 'on, as in a new cluster from Kafka 4.1'}. ` +
@@ -82,7 +99,9 @@ function ofControllers(cluster: DoubtedCluster, found: FoundParts): ClusterGuess
   const controllers = serversOf(nodes.filter(isController))
   const code = 'controller-setting'
   const names = controllers.length > 0 ? [] : isBefore(release, '3.9') ? [MIN_ISR] : [MIN_ISR, UNCLEAN]
-  const guesses = unconfirmed(names, cluster, found).map(name => ({
+  // With ELR, the min ISR is a default of the whole cluster, which running brokers show.
+  const open = names.filter(name => name !== MIN_ISR || !found.isOfRunningCluster)
+  const guesses = unconfirmed(open, cluster, found).map(name => ({
     code,
     reason:
       `The controllers' ${name} decides, and they may lack that of the brokers. ` +

@@ -140,7 +140,9 @@ export function producerOf(found: FoundParts, set: PlacedValues) {
   if (!given.has('acks')) {
     const idempotence = producer.enableIdempotence === true ? ' with idempotence' : ''
     const text = `Producers use acks=all${idempotence}. Java clients before 3.0, and some others, default to acks=1`
-    found.assume('producer', `${text}: pass the producer's properties, or use --set acks=1.`)
+    const ofRunning = "A cluster does not show its producers' acks. Pass their properties, or use --set acks=VALUE."
+    const ofFiles = `${text}: pass the producer's properties, or use --set acks=1.`
+    found.assume('producer', found.isOfRunningCluster ? ofRunning : ofFiles)
   }
   const settings: ClusterReading['settings'] = Object.keys(FIELDS).flatMap(name =>
     given.has(name) ? { of: 'producer', name, value: given.get(name)!.text().trim() } : [],

@@ -67,7 +67,7 @@ export function readProperties(file: string, text: string, found: FoundParts): v
     throw errorAt(
       { file, line: foreign.startingLineNumber },
       'this line is no property, so the file has settings of brokers within a format that is not read',
-      'pass the properties of the running brokers, or the output of `kafka-topics --describe`',
+      'pass the properties of the running brokers',
     )
   // Kafka leaves names with a prefix to its plugins, but a tool that completes a fragment may remove the prefix.
   for (const [name, value] of isFragment ? settings : [])
@@ -84,6 +84,6 @@ export const unknownFormat = (file: string): Error =>
   errorAt(
     { file },
     'this describes no part of a Kafka cluster',
-    'pass properties of servers or clients, a compose file, Strimzi resources (for a chart, the output of ' +
-      '`helm template`), or the output of `kafka-topics --describe`',
+    'pass properties of servers or clients, a compose file, or Strimzi resources (for a chart, the output of ' +
+      '`helm template`)',
   )

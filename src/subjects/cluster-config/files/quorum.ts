@@ -84,13 +84,13 @@ function addVoters(
     else nodes.splice(nodes.indexOf(node), 1)
   }
   const described = nodes.filter(isController)
-  const areCombined = described.length > 0 && described.every(isBroker)
+  const areCombined = !found.isOfRunningCluster && described.length > 0 && described.every(isBroker)
   const added = missing().map(id => {
     const roles = areCombined || replicaIds.includes(id) ? COMBINED : (['controller'] as const)
     return inferredNode(id, roles, nameOfHost(voters.get(id)!, [...voters.values()]))
   })
   nodes.push(...added)
-  noteAdded(added, list.label, found)
+  noteAdded(added, found.isOfRunningCluster ? 'the quorum' : list.label, found)
 }
 
 function noteAdded(added: readonly ClusterNode[], label: string, found: FoundParts): void {

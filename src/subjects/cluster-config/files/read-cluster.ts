@@ -17,7 +17,7 @@ import { addBrokers, replicaPlaces } from './brokers.ts'
 import { addDoubts } from './doubts.ts'
 import { addEnsemble } from './ensemble.ts'
 import { FoundParts } from './found.ts'
-import { guessesOf } from './guesses.ts'
+import { guessesOf, guessesOfRunning } from './guesses.ts'
 import { modeOf } from './metadata-mode.ts'
 import { type ClusterNode, describedNodes, freeId, isBroker, isController } from './nodes.ts'
 import { errorAt, placed, type PlacedValues, SET_FLAG } from '../../../formats/places.ts'
@@ -39,6 +39,10 @@ import { doubtUnread } from './unread-settings.ts'
 
 const FIRST_ZOOKEEPER_ID = 201
 const MAX_SERVERS = 1_000
+const FROM_RUNNING_CLUSTER =
+  'Or describe the running cluster: `trial snapshot --bootstrap-server HOST:PORT --out FILE`, or pass the output of ' +
+  '`kafka-configs --describe --all --entity-type brokers`, `kafka-topics --describe`, ' +
+  '`kafka-metadata-quorum describe --status` and `kafka-features describe`'
 const SETTABLE = [...BROKER_SETTINGS, ELR, ...Object.keys(ENSEMBLE_SETTINGS), ...PRODUCER_SETTINGS]
 
 /** @throws TrialError('input') for a broken or contradictory file, and TrialError('usage') for such a fact */
@@ -46,6 +50,16 @@ export function readCluster(files: readonly string[], facts: ClusterFacts = {}):
   if (files.length === 0 && facts.brokers === undefined)
     throw new TrialError('usage', 'no file describes the cluster', 'name its files, or use --brokers N')
   const found = new FoundParts(checkedFacts(facts))
+  try {
+    return describeCluster(files, facts, found)
+  } catch (error) {
+    if (!(error instanceof TrialError) || error.code !== 'input' || found.isOfRunningCluster) throw error
+    if (error.hint?.includes('trial snapshot')) throw error
+    throw Object.assign(error, { hint: [error.hint, FROM_RUNNING_CLUSTER].filter(Boolean).join('. ') })
+  }
+}
+
+function describeCluster(files: readonly string[], facts: ClusterFacts, found: FoundParts): DescribedCluster {
   readFiles([...new Map(files.map(file => [resolve(file), file])).values()], found)
   const release = releaseOf(found, facts)
   const { metadata, servers } = modeOf(found, facts, release)
@@ -76,13 +90,13 @@ export function readCluster(files: readonly string[], facts: ClusterFacts = {}):
   return {
     metadata,
     release,
-    servers: nodes.map(describedServer),
+    servers: nodes.map(node => describedServer(node, facts)),
     server,
     topics,
     producer,
     hasTransactions,
     doubts: found.doubts,
-    guesses: guessesOf(cluster, found),
+    guesses: [...guessesOfRunning(producer.acks !== undefined, facts, found), ...guessesOf(cluster, found)],
     sources: {
       brokers: joinedSource(serversOf(nodes.filter(isBroker)).map(one => one.source)),
       topics: joinedSource(found.topics.flatMap(topic => topic.source ?? [])),
@@ -161,8 +175,9 @@ function listIgnored(isUsed: (name: string) => boolean, found: FoundParts): void
   for (const name of found.setByFlag.keys()) if (!SETTABLE.includes(name)) found.ignored.add(name)
 }
 
-function describedServer(node: ClusterNode): DescribedServer {
-  const { id, name, roles, rack = null, isEphemeral } = node
+function describedServer(node: ClusterNode, { disks }: ClusterFacts): DescribedServer {
+  const { id, name, roles, rack = null } = node
+  const isEphemeral = disks === undefined ? node.isEphemeral : disks === 'ephemeral'
   const host = hostOfNode(node)
   return { nodeId: id!, host, roles, rack, name: name ?? host, ...(isEphemeral === true && { isEphemeral }) }
 }

@@ -5,10 +5,13 @@ import { readCompose } from './compose.ts'
 import { servicesIn } from '../../../formats/compose-services.ts'
 import { isDescribeOutput, readDescribeOutput } from './describe-output.ts'
 import type { FoundParts } from './found.ts'
-import { errorAt } from '../../../formats/places.ts'
+import { errorAt, textOf } from '../../../formats/places.ts'
 import { readProperties, unknownFormat } from './properties.ts'
 import { filesAt, isPlainFile, readConfigText } from '../../../formats/read-text.ts'
 import { propertiesDocuments, withoutMavenVariables, yamlDocuments } from '../../../formats/settings-documents.ts'
+import { addSnapshot, addToolsOutput } from './running-cluster.ts'
+import { isSnapshot, parseSnapshot } from './snapshot-file.ts'
+import { isToolsOutput, ToolsOutput } from './tools-output.ts'
 import { isResource, readStrimzi } from './strimzi.ts'
 import { skipText, skipYaml } from './unread-settings.ts'
 import { parseYamlNodes, type YamlNode } from '../../../formats/yaml-nodes.ts'
@@ -24,18 +27,18 @@ export function readFiles(files: readonly string[], found: FoundParts): void {
   const compose: YamlNode[] = []
   const resources: YamlNode[] = []
   const properties = new Map<string, string>()
+  const snapshots = new Map<string, string>()
+  const tools = new ToolsOutput()
   for (const file of files) {
     const text = readConfigText(file)
     if (text.trim() === '') throw errorAt({ file }, 'this is empty', 'check the command that wrote it')
     found.contents.set(file, '')
-    if (/ sensitive=(?:true|false) synonyms=/.test(text))
-      throw errorAt(
-        { file },
-        'this is the output of kafka-configs, which is not read',
-        "its settings win over the brokers' files: give them with --set NAME=VALUE, or pass the output of " +
-          '`kafka-topics --describe`',
-      )
-    if (isDescribeOutput(text)) readDescribeOutput(file, text, found)
+    if (isSnapshot(text)) snapshots.set(file, text)
+    else if (isToolsOutput(text)) {
+      const rest = tools.read(file, text)
+      if (isDescribeOutput(rest)) readDescribeOutput(file, rest, found)
+      found.contents.set(file, "output of Kafka's tools")
+    } else if (isDescribeOutput(text)) readDescribeOutput(file, text, found)
     else if (YAML_SIGNS.test(text)) {
       const documents = parseYamlNodes(file, /^spring[.:]/m.test(text) ? withoutMavenVariables(text) : text)
       const [ofCompose, ofKubernetes] = [documents.filter(servicesIn), documents.filter(isResource)]
@@ -45,11 +48,21 @@ export function readFiles(files: readonly string[], found: FoundParts): void {
       for (const document of ofKubernetes) resources.push(document)
     } else properties.set(file, text)
   }
+  const [, second] = [...snapshots.keys(), ...tools.files.slice(0, 1)]
+  if (second !== undefined)
+    throw errorAt({ file: second }, 'a snapshot already describes the cluster', 'pass one file of `trial snapshot`')
+  for (const [file, text] of snapshots) addSnapshot(file, parseSnapshot(file, text), found)
+  if (tools.files.length > 0) addToolsOutput(tools, found)
   const mounted = readCompose(compose, found).map(file => resolve(file))
   readStrimzi(resources, found)
   for (const [file, text] of properties)
     if (mounted.includes(resolve(file))) found.contents.set(file, 'properties that a compose service mounts')
     else readProperties(file, text, found)
+  const other = found.servers.find(
+    ({ source, settings }) => source.format !== 'describe' && textOf(settings.get('process.roles')) !== 'controller',
+  )
+  if (found.isOfRunningCluster && other !== undefined)
+    throw errorAt(other.place, 'the running cluster has already described its brokers', 'leave out this file')
   skipOtherProfiles(files, found)
 }
 

@@ -28,7 +28,8 @@ export function releaseOfConfluent(tag: string): string | undefined {
 }
 
 export function releaseOf(found: FoundParts, facts: ClusterFacts): string | undefined {
-  const named = [...new Set(found.servers.flatMap(server => server.release ?? []))].sort((a, b) => rank(a) - rank(b))
+  const ofFiles = found.release === undefined ? found.servers.flatMap(server => server.release ?? []) : [found.release]
+  const named = [...new Set(ofFiles)].sort((a, b) => rank(a) - rank(b))
   const release = facts.release === undefined ? named[0] : releaseIn(facts.release)
   if (facts.release !== undefined && release === undefined)
     throw errorAt({ file: '--release' }, `'${facts.release}' is not a release of Apache Kafka`, 'for example 3.9')

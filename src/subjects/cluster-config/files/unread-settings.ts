@@ -71,8 +71,8 @@ export function doubtUnread(cluster: DoubtedCluster, found: FoundParts): void {
   for (const what of new Set(found.unread))
     found.doubt(
       'unread-input',
-      `${what} was not read. Leave it out, and if it describes brokers or topics, pass the properties of the ` +
-        'running brokers and the output of kafka-topics --describe instead.',
+      `${what} was not read. Leave it out, and if it describes brokers or topics, pass the file of ` +
+        "`trial snapshot` or the output of Kafka's tools instead.",
       limits,
     )
   const hasTopicList = found.topics.some(({ source }) => source?.format === 'describe')
