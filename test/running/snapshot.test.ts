@@ -148,7 +148,7 @@ describe('three brokers of Kafka 4.3', NIGHTLY, () => {
   it('leave the answers unknown for a user without rights', async () => {
     const { code, file, stderr } = await snapshot(cluster.configWith({}, { username: 'guest' }))
     expect([code, stderr]).toEqual([0, expect.stringContaining('CLUSTER_AUTHORIZATION_FAILED')])
-    expect(doubtsIn(readCluster([file]))).toEqual(['topic-not-described', 'broker-not-described'])
+    expect(doubtsIn(readCluster([file]))).toEqual(['topic-not-described', 'broker-not-described', 'voter-racks'])
   })
 
   it('leave the answers unknown while a broker is down', async () => {

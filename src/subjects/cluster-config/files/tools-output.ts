@@ -78,6 +78,9 @@ export class ToolsOutput {
 
   private begin(line: string, place: FilePlace): Section {
     const [, kind, of, name] = HEADING.exec(line)!
+    // The cluster's defaults follow the brokers' lists, which already include them. So this section is not kept.
+    if (kind === 'Default' && [...this.sections.values()].some(one => one.of === 'broker'))
+      return { place, of: 'broker', name: '', settings: {}, defaults: [] }
     if (kind !== 'All') throw errorAt(place, 'kafka-configs was called without --all', ALL_CONFIGS)
     if (of !== 'topic' && !(of === 'broker' && /^\d+$/.test(name!)))
       throw errorAt(place, 'these are not the settings of a broker or a topic', 'use --entity-type brokers or topics')

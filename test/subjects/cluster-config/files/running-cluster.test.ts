@@ -78,6 +78,7 @@ it.each<[string, Files, string]>([
   ['two snapshots', { a: snapshot, b: snapshot }, 'b:'],
   ['a snapshot with the file of a broker', { snapshot, b: 'process.roles=broker\nnode.id=7' }, 'b:'],
   ['kafka-configs without --all', { b: 'Dynamic configs for broker 1 are:' }, '--all'],
+  ['only the defaults of the cluster', { b: brokers.slice(brokers.indexOf('Default')) }, '--all'],
   ['a broken line of kafka-configs', { b: brokers.replace('replicas=2 sens', 'replicas=2 \nsens') }, 'min.insync'],
   ['a broken line of kafka-topics', { b: brokers + topics.replace('min.in', 'min.in\n') }, 'neither'],
 ])('refuses %s', (_, files, named) => expect(() => read(files)).toThrow(trialError('input', named)))
