@@ -168,7 +168,17 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   ],
   'backend/kafka/jvm': [...BASE, 'backend/processes'],
   'backend/kafka': [...CLUSTER, 'sim', 'nemesis', 'plan', 'kafka/wire', 'backend', 'backend/kafka/jvm'],
-  'backend/running': [...CLUSTER, 'formats', 'history', 'checkers', 'nemesis', 'plan', 'kafka/wire', 'backend', 'backend/kafka'],
+  'backend/running': [
+    ...CLUSTER,
+    'formats',
+    'history',
+    'checkers',
+    'nemesis',
+    'plan',
+    'kafka/wire',
+    'backend',
+    'backend/kafka',
+  ],
   backend: [
     ...CLUSTER,
     'kafka/zookeeper/ensemble',

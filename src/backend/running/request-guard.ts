@@ -29,13 +29,11 @@ const BY_NAME: readonly number[] = [
   ApiKey.FindCoordinator,
   ApiKey.OffsetCommit,
   ApiKey.OffsetFetch,
-  ApiKey.DeleteGroups,
   ApiKey.InitProducerId,
   ApiKey.AddPartitionsToTxn,
   ApiKey.AddOffsetsToTxn,
   ApiKey.TxnOffsetCommit,
   ApiKey.EndTxn,
-  ApiKey.DescribeProducers,
   ApiKey.DescribeTransactions,
 ]
 

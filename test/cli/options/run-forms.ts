@@ -78,8 +78,9 @@ const varied = (subject: string): Comparison[] => [
 ]
 const withScenario = (subject: string, options: string) =>
   [`run --print-config ${SCENARIO} ${subject}`, `--faults kill ${options}`] as const
-const NOT_FOR_PROCESSES = `${REPEATABLE} --list --backend kafka --kafka-home in`
-const NOT_FOR_SIMULATIONS = `${SERVICE} --rounds 2 --kafka-home in`
+const RUNNING = '--bootstrap-server 127.0.0.1:1 --command-config in'
+const NOT_FOR_PROCESSES = `${REPEATABLE} ${RUNNING} --list --backend kafka --kafka-home in`
+const NOT_FOR_SIMULATIONS = `${SERVICE} ${RUNNING} --rounds 2 --kafka-home in`
 const ONE_INSTANCE = 'run --seed a --feed orders --instances 1'
 const BOTH = 'run simulated copier --seed a --seeds 1 --jobs 1 --faults none --no-shrink --no-report'
 const ON_KAFKA = `run own --backend kafka --seed a --seeds 1 ${SMALL}`
@@ -196,7 +197,8 @@ export const RUN_FORMS: readonly Form[] = [
     warns: `${ISOLATION} --exotic --fail-on-cluster-bug --wire bytes --no-shrink --shrink-budget 9
       ${CONDITIONS} ${VARIANT}`,
     alsoWarns: [['run own --backend kafka --print-config', '--fail-on-cluster-bug --faults clock']],
-    refuses: `${SERVICE} ${SIMULATOR} ${REPEATABLE} ${SCENARIO} --rounds 2 --metadata zookeeper --checkers invariants`,
+    refuses: `${SERVICE} ${SIMULATOR} ${REPEATABLE} ${SCENARIO} ${RUNNING} --rounds 2 --metadata zookeeper
+      --checkers invariants`,
     nightly: [
       watched('bank --backend kafka --seeds 1 --list'),
       [ON_KAFKA, { ...REPORTING, ...RESUME_ACTS }],
