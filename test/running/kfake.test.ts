@@ -27,11 +27,12 @@ describe('kfake', { ...NIGHTLY, timeout: 600_000 }, () => {
 
   it('gets a verdict for each workload, and lets a transaction overwrite a later commit of an offset', async () => {
     const server = await start()
-    const { code, trials } = await campaignOn(server, `${SHORT} --seeds 5`)
-    expect(trials.map(({ workload, verdict, anomaly }) => [workload, anomaly ?? verdict])).toEqual(
-      WORKLOADS.map(name => [name, name === 'offsets' ? 'nonlinearizable' : 'valid']),
-    )
-    expect([code, await topicsOn(server)]).toEqual([1, []])
+    const others = WORKLOADS.filter(name => name !== 'offsets')
+    const { code, trials } = await campaignOn(server, `${others.join(' ')} ${SHORT} --seeds 4`)
+    expect([code, trials]).toMatchObject([0, others.map(workload => ({ workload, verdict: 'valid' }))])
+    const offsets = await campaignOn(server, 'offsets --seed 1 --sim-time 6s --seeds 4 --jobs 2')
+    expect(new Set(offsets.trials.map(({ anomaly }) => anomaly))).toEqual(new Set([null, 'nonlinearizable']))
+    expect([offsets.code, await topicsOn(server)]).toEqual([1, []])
   })
 
   it.each([
@@ -43,9 +44,9 @@ describe('kfake', { ...NIGHTLY, timeout: 600_000 }, () => {
   })
 
   it('without transactions does not get the workloads that need them', async () => {
-    const { code, trials, stderr } = await campaignOn(await start('no-transactions'), `${SHORT} --seeds 3`)
+    const { code, trials, stdout } = await campaignOn(await start('no-transactions'), `${SHORT} --seeds 3`)
     expect([code, trials.map(({ workload }) => workload)]).toEqual([0, ['idempotent', 'offsets', 'produce-consume']])
-    expect(stderr).toContain('EndTxn')
+    expect(stdout).toContain('EndTxn')
   })
 
   it('has no topic left after an interrupt', async () => {

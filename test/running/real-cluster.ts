@@ -10,7 +10,7 @@ import { KafkaServer, type Settings } from '../../src/backend/kafka/jvm/kafka-se
 import { openKafka } from '../../src/backend/kafka/jvm/open-kafka.ts'
 import { reservePorts } from '../../src/backend/kafka/jvm/reserve-ports.ts'
 import { BrokerConnection } from '../../src/backend/running/broker-connection.ts'
-import { ProducerIds } from '../../src/backend/running/producer-ids.ts'
+import { ProducerIdAliases } from '../../src/backend/running/producer-ids.ts'
 import { RequestGuard } from '../../src/backend/running/request-guard.ts'
 import { cacheFolder } from '../../src/base/cache-folder.ts'
 import { ApiKey } from '../../src/kafka/protocol/api-keys.ts'
@@ -113,7 +113,7 @@ export async function startRealCluster({ nodes = 3, version, hasAuthorizer = fal
   /** Sends any request as a super user. */
   const ask: BrokerConnection['ask'] = async (apiKey, body) => {
     const address = { host: LOOPBACK, port: portOf(1, 'INTERNAL') }
-    const connection = new BrokerConnection(address, { guard: new AllowAll(), primitives: new ProducerIds() })
+    const connection = new BrokerConnection(address, { guard: new AllowAll(), primitives: new ProducerIdAliases() })
     return (await connection.ready).ask(apiKey, body).finally(() => connection.destroy())
   }
 

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { BrokerConnection } from '../../src/backend/running/broker-connection.ts'
-import { ProducerIds } from '../../src/backend/running/producer-ids.ts'
+import { ProducerIdAliases } from '../../src/backend/running/producer-ids.ts'
 import { RequestGuard } from '../../src/backend/running/request-guard.ts'
 import { ALL_API_KEYS, apiDescription, ApiKey, type ApiName, apiName } from '../../src/kafka/protocol/api-keys.ts'
 import { decodeRequest } from '../../src/kafka/protocol/frame-bytes.ts'
@@ -92,7 +92,7 @@ describe('with a prefix', () => {
     onTestFinished(() => void server.close())
     await once(server, 'listening')
     const address = { host: '127.0.0.1', port: (server.address() as AddressInfo).port }
-    const connection = new BrokerConnection(address, { guard, primitives: new ProducerIds() })
+    const connection = new BrokerConnection(address, { guard, primitives: new ProducerIdAliases() })
     connection.ready.catch(() => {})
     const [socket] = await once(server, 'connection')
     expect(() => connection.send(frame(ApiKey.DeleteTopics, 5, { topicNames: ['orders'] }))).toThrow()

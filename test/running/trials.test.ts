@@ -2,7 +2,7 @@
 import { afterAll, describe, expect, it } from 'vitest'
 import { checkHistory } from '../../checkers/recorded/check-history.ts'
 import { planForCluster } from '../../src/backend/running/fit-to-cluster.ts'
-import { ProducerIds, withProducerIds } from '../../src/backend/running/producer-ids.ts'
+import { ProducerIdAliases, withProducerIds } from '../../src/backend/running/producer-ids.ts'
 import { ApiKey } from '../../src/kafka/protocol/api-keys.ts'
 import { decodeResponse, encodeFrame } from '../../src/kafka/protocol/frame-bytes.ts'
 import { buildBatch, isValidBatch, producerIdOf } from '../../src/kafka/protocol/records/record-batch.ts'
@@ -29,7 +29,7 @@ describe('a producer id of 63 bits', () => {
   const ID = 2n ** 63n - 25n
 
   it('gets an alias in a response, and is itself again in a request', () => {
-    const ids = new ProducerIds()
+    const ids = new ProducerIdAliases()
     const frame = { apiKey: ApiKey.InitProducerId, apiVersion: 1, isResponse: true, correlationId: 1, clientId: null }
     const bytes = Buffer.from(encodeFrame({ ...frame, body: {} }))
     bytes.writeBigInt64BE(ID, bytes.length - 10)
@@ -39,7 +39,7 @@ describe('a producer id of 63 bits', () => {
   })
 
   it('is replaced in a batch, unless that is damaged', () => {
-    const { aliasOf, originalOf } = new ProducerIds()
+    const { aliasOf, originalOf } = new ProducerIdAliases()
     const batch = buildBatch({ producerId: 1, records: [{ timestamp: 1, key: null, value: Uint8Array.of(1) }] })
     const stored = withProducerIds(batch, () => ID)
     const read = withProducerIds(stored, aliasOf)
@@ -106,5 +106,5 @@ it('a campaign is valid on a served cluster', LONG, async () => {
     '-c',
     script,
   )
-  expect(JSON.parse(stdout).totals).toMatchObject({ trials: 2, valid: 2 })
+  expect(JSON.parse(stdout)).toMatchObject({ trials: 2, valid: 2 })
 })

@@ -64,12 +64,13 @@ export function planForCluster(
     roles: ['broker' as const],
     rack: null,
   }))
-  const bootstrapServers = servers.map(({ host }) => host)
+  // A TLS handshake with a busy broker takes seconds, and a client that gives it up only makes the broker busier.
+  const connecting = { bootstrapServers: servers.map(({ host }) => host), socketConnectionSetupTimeoutMs: 10_000 }
   const hasNoApps = workload.name === 'offsets' && lackedBy(survey, 'offsets in transactions') !== undefined
   const kept = drawn.operations.filter(({ f }) => OPERATIONS.includes(f))
   const clients = drawn.clients
     .filter(({ kind, host }) => (kind !== 'app' || !hasNoApps) && kept.some(({ client }) => client === host))
-    .map(client => ({ ...client, config: { ...client.config, bootstrapServers } }) as ClientSpec)
+    .map(client => ({ ...client, config: { ...client.config, ...connecting } }) as ClientSpec)
   const hosts = clients.map(({ host }) => host)
   const replicationFactor = Math.min(3, servers.length)
   const hasNetworkFaults = options.families.includes('network')
@@ -80,6 +81,8 @@ export function planForCluster(
     clients,
     operations: kept.filter(({ client }) => hosts.includes(client)),
     choices: { mode: 'drawn', delay: hasNetworkFaults ? 0.002 : 0, delayMaxUs: MAX_FAULT_US, break: 0, tornWrite: 0 },
+    // The real network has the latency, which the report plots.
+    latency: { kind: 'constant', minUs: 50, maxUs: 50 },
     timing: { startUs: 0, chaosUs: drawn.timing.chaosUs, settleUs: SETTLE_US },
     buggify: [],
     unusual: [],

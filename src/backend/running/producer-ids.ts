@@ -13,7 +13,7 @@ const PRODUCER_ID_AT = 43
 
 const viewOf = ({ buffer, byteOffset, length }: Uint8Array): DataView => new DataView(buffer, byteOffset, length)
 
-export class ProducerIds implements Primitives {
+export class ProducerIdAliases implements Primitives {
   private readonly originals: bigint[] = []
 
   readonly aliasOf = (id: bigint): bigint => {

@@ -3,7 +3,7 @@ import { ApiKey, type RequestOf, type ResponseOf } from '../../kafka/protocol/ap
 import type { Draft } from '../../kafka/protocol/codec.ts'
 import { BrokerConnection, BrokerError } from './broker-connection.ts'
 import type { BrokerAddress, ClusterAccess } from './client-settings.ts'
-import { ProducerIds } from './producer-ids.ts'
+import { ProducerIdAliases } from './producer-ids.ts'
 import { RequestGuard } from './request-guard.ts'
 
 type Metadata = ResponseOf<typeof ApiKey.Metadata>
@@ -11,7 +11,7 @@ type Metadata = ResponseOf<typeof ApiKey.Metadata>
 export class RunningCluster {
   /** Every broker that a response has named, by node id. One that has stopped since stays. */
   readonly brokers = new Map<number, Metadata['brokers'][number]>()
-  readonly producerIds = new ProducerIds()
+  readonly producerIds = new ProducerIdAliases()
   private readonly access: ClusterAccess
   private readonly guard: RequestGuard
   private readonly connections = new Set<BrokerConnection>()

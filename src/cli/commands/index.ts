@@ -9,8 +9,7 @@ import { LIST_NAMES } from '../list-names.ts'
 /** The headings of `--help`. They appear in the order of their first commands. */
 const TASKS = {
   test: 'Test a service or Kafka',
-  investigate: 'Investigate a failure',
-  lookUp: 'Look things up',
+  investigate: 'Investigate a failure, or look things up',
   tools: 'Long campaigns and tools',
 } as const
 
@@ -129,14 +128,14 @@ export const COMMANDS: readonly CommandEntry[] = [
   },
   {
     usage: 'explain <thing>',
-    task: TASKS.lookUp,
+    task: TASKS.investigate,
     describes: 'explain an anomaly, defect, fix, guarantee, checker, fault, exit code or token',
     summary: 'explain an anomaly, defect, fault, exit code, token and more',
     load: async () => (await import('./explain.ts')).defineExplain,
   },
   {
     usage: 'list <things>',
-    task: TASKS.lookUp,
+    task: TASKS.investigate,
     describes: `list ${LIST_NAMES.join(', ')}`,
     summary: 'list workloads, faults, checkers, stored runs and more',
     load: async () => (await import('./list.ts')).defineList,
@@ -187,7 +186,7 @@ export function layOutProgramHelp(program: Command): void {
   program
     // With their arguments, the commands would leave less than half of a line for the descriptions.
     .configureHelp({ subcommandTerm: command => command.name() })
-    .commandsGroup(`${TASKS.lookUp}:`)
+    .commandsGroup(`${TASKS.investigate}:`)
     .helpCommand('help [command]', 'show the arguments and all options of a command')
     .addHelpText('after', exitCodes)
 }

@@ -230,10 +230,22 @@ export const TOOL_FORMS: readonly Form[] = [
       [
         'init --no-try --config new.mjs',
         {
+          '--env-file in/variables.env': /^file new.mjs .*variables\.env/m,
+          '--env SHADE=teal': /^file new.mjs .*SHADE/m,
+          "--setup 'node seed.js'": /^file new.mjs .*seed\.js/m,
           "--request 'POST /mauve=in/order.json'": /^file new.mjs .*\/mauve/m,
           "--program 'orders=ruby orders.rb' 'stock=ruby stock.rb'": /^file new.mjs .*'ruby','stock.rb'/m,
         },
       ],
+    ],
+  },
+  {
+    command: 'doctor',
+    acts: [],
+    line: 'doctor',
+    nightly: [
+      ['doctor simulated', { '--json': /"stages"/, '--out logs': /^file logs\//m }],
+      ['doctor simulated', { '--config other.mjs': /^exit 64/ }],
     ],
   },
   {
