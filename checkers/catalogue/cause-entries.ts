@@ -1,4 +1,4 @@
-/** Where the manual shows the wrong and the corrected code for each cause. */
+/** Where each cause has its entry in the manual. */
 import type { CauseCode } from './mistakes.ts'
 
 const PAGE = 'docs/guides/common-mistakes.md'

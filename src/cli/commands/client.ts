@@ -23,7 +23,7 @@ const CHOSEN_BY_TOKEN = {
 
 const DETAILS = `
 The programs get the flags of Kafka's VerifiableProducer and VerifiableConsumer, and print their JSON lines.
-Either may be absent. The package has such programs for seven libraries in examples/clients.
+Either may be absent. In examples/clients, the package has adapters for seven libraries and runs Kafka's Java tools.
 
 Examples:
   ${trialCommand('client', '--producer', 'python main.py producer', '--consumer', 'python main.py consumer')}

@@ -58,8 +58,8 @@ export type SeedRow = Readonly<Record<string, unknown>>
 export type Seed = string | Readonly<Record<string, SeedRow | readonly SeedRow[]>>
 
 /**
- * A file of sample records or requests, which take turns. A field is named by its way from `value`, `key` or `headers`,
- * such as `value.lines.0.sku`. The body of a request is its `value`.
+ * A file of sample records or requests, which take turns. Name a field by its path, such as `value.lines.0.sku`.
+ * A path begins with `value`, `key` or `headers`. The body of a request is its `value`.
  */
 export interface SamplesDefinition {
   /** JSON, JSON Lines or the output of `kcat -J`, relative to the file of the definition. */
