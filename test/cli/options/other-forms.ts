@@ -16,6 +16,7 @@ const OF_OTHER_CHECKERS = `--consistency-model serializable --version-orders wfr
 /** Without `--out`, there is no latest run. */
 const findsRun = (line: string): Comparison => [line, { ...CONFIG_ACTS, '--out in/runs': /^exit 64/ }]
 
+const DOCTOR_OF_PROCESS = 'doctor copier --config namespace.mjs'
 const TIME_ACTS = { '--time 1ms': /the time was up/ }
 const OWN_FAILURE = { first: `replay abc --workload own ${SMALL} --no-report --write own.json` }
 const WAITING = /waiting for campaigns on redis:/
@@ -245,7 +246,14 @@ export const TOOL_FORMS: readonly Form[] = [
     line: 'doctor',
     nightly: [
       ['doctor simulated', { '--json': /"stages"/, '--out logs': /^file logs\//m }],
-      ['doctor simulated', { '--config other.mjs': /^exit 64/ }],
+      ['doctor simulated', CONFIG_ACTS],
+      [DOCTOR_OF_PROCESS, { '--isolate': /are not isolated/ }],
+      // Without programs on the PATH, isolation is not available.
+      [
+        `${DOCTOR_OF_PROCESS} --isolate`,
+        { '--allow-real-servers': /^file noted/m },
+        { env: { PATH: '{project}', CACHE: '{redis}' } },
+      ],
     ],
   },
   {

@@ -47,6 +47,7 @@ const INPUTS: Readonly<Record<string, string>> = {
   'fixed.trial.json': JSON.stringify({ format: 1, plan: { ...plan, defects: [] } }),
   'unfired.trial.json': JSON.stringify({ format: 1, plan: { ...pin.plan, faults: [UNFIRED] } }),
   'runs/latest': 'unseen',
+  'variables.env': 'SHADE=teal',
   'marks.json': '{"isr-shrink":999}',
   'order.json': '{"orderId":7,"colour":"mauve"}',
   'unknown.jsonl': JSON.stringify({ ...trial, verdict: 'unknown', reason: 'no reason' }),
