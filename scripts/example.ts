@@ -6,7 +6,7 @@ import { wrappedLine } from '../src/cli/wrap.ts'
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url))
 
-/** `trial` wraps lines only on a terminal. The README is compared with a pipe, and must show whole sentences too. */
+/** `trial` wraps lines only on a terminal. A pipe gets the same lines, so that it shows whole sentences too. */
 const asOnTerminal = (output: string): string =>
   output
     .split('\n')
@@ -20,7 +20,6 @@ const trial = (args: readonly string[], stdout: 'inherit' | 'pipe') =>
     encoding: 'utf8',
   })
 
-// On several workers, another failure than the README's might come first.
 const search = ['--seed', '1', '--jobs', '1', '--seeds', '500', '--until-failure']
 const run = ['run', '--config', 'examples/lost-order.config.ts', ...search, ...process.argv.slice(2)]
 const { status, stdout } = trial(run, process.stdout.isTTY ? 'inherit' : 'pipe')

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { type Followed, followPage, runInShell } from '../scripts/docs/follow-page.ts'
-import { firstSection, guides, missingFromOpening, quickStarts } from '../scripts/docs/followed-pages.ts'
+import { firstSection, guides, missingFromOpening } from '../scripts/docs/followed-pages.ts'
 import { codeBlocks, readPage } from '../scripts/docs/markdown.ts'
 import { firstDifference, updated } from '../scripts/docs/shown-output.ts'
 import { programsNeededBy, stepsOf } from '../scripts/docs/steps.ts'
@@ -144,13 +144,9 @@ describe('following a page', () => {
     expect(readme.trimEnd().split('\n').length).toBeLessThanOrEqual(120)
   })
 
-  it("runs the README's code in a quick start", () => {
-    const blocksOf = (path: string) => codeBlocks(readPage(path)).filter(({ language }) => language === 'ts')
-    const saved = quickStarts()
-      .flatMap(blocksOf)
-      .flatMap(({ attributes, code }) => (attributes['file'] ? code : []))
-    expect(blocksOf('README.md')).not.toEqual([])
-    for (const { code } of blocksOf('README.md')) expect(saved).toContain(code)
+  it("saves and runs all of the README's code", () => {
+    const blocks = codeBlocks(readPage('README.md')).filter(({ language }) => language === 'ts')
+    expect(blocks.map(({ attributes }) => attributes['file'])).toEqual(['trial.config.ts', 'billing.test.ts'])
   })
 })
 
