@@ -7,6 +7,8 @@ import { reasonOf } from './write-file.ts'
 const KEEP_RUNS = 100
 const KEEP_BYTES = 1_000_000_000
 const KEEP_DAYS = 30
+/** Ends the name of a valid trial on a running cluster. There are many, and they must not push failures out. */
+export const VALID_ON_CLUSTER = '-cluster-valid'
 
 interface StoredRun {
   readonly folder: string
@@ -46,7 +48,7 @@ function whyOld(newer: number, bytes: number, ageMs: number): string | undefined
   return ageMs > KEEP_DAYS * 24 * 3_600_000 ? `it is older than ${KEEP_DAYS} days` : undefined
 }
 
-/** Run folders with a mark (the file that lists what was written), newest first. Unreadable folders are skipped. */
+/** Run folders with a mark (the file that lists what was written), in the order in which they are kept. Unreadable folders are skipped. */
 function storedRuns(out: string): StoredRun[] {
   const runs: StoredRun[] = []
   for (const name of namesIn(out)) {
@@ -57,7 +59,9 @@ function storedRuns(out: string): StoredRun[] {
     const bytes = stats.reduce((sum, file) => sum + (file?.size ?? 0), 0)
     runs.push({ folder, mark, bytes, at: stats[0]?.mtimeMs ?? 0 })
   }
-  return runs.sort((a, b) => b.at - a.at)
+  const isValid = ({ folder }: StoredRun): number => Number(folder.endsWith(VALID_ON_CLUSTER))
+  const [newest, ...others] = runs.sort((a, b) => b.at - a.at)
+  return newest === undefined ? [] : [newest, ...others.sort((a, b) => isValid(a) - isValid(b))]
 }
 
 function namesIn(folder: string): string[] {

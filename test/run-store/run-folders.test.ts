@@ -125,6 +125,13 @@ describe('pruneRuns', () => {
     expect(readdirSync(out).filter(name => name !== 'latest')).toHaveLength(100)
   })
 
+  it('removes valid trials on a running cluster before an older failure', LONG, () => {
+    age(write({ token: 't3-failure' }, false, false), 20)
+    for (let index = 0; index < 100; index++)
+      age(write({ token: `t3-${index}-cluster-valid` }, false, false), index / 10)
+    expect(pruneRuns(out, Date.now())).toEqual([expect.stringContaining('t3-99-cluster-valid')])
+  })
+
   it('leaves alone what it did not write, and runs that were renamed, or in which a file was added or changed', () => {
     for (const token of ['t3-NEW', 't3-ADDED', 't3-CHANGED', 't3-DEEPER', 't3-UNMARKED', 't3-LOOKED-AT'])
       write({ token })

@@ -15,7 +15,7 @@ export async function campaignOn(servers: string, flags: string) {
   const outcome = await trialInNewProcess(cwd, 'run', ...flags.split(' '), '--bootstrap-server', servers)
   const runs = join(cwd, 'reports/runs')
   const trials = readdirSync(runs)
-    .filter(name => name.endsWith('-cluster'))
+    .filter(name => name.includes('-cluster'))
     .map(name => {
       const read = (file: string): string => readFileSync(join(runs, name, file), 'utf8')
       const { verdict, anomaly } = JSON.parse(read('verdict.json')) as { verdict: string; anomaly: string | null }

@@ -93,7 +93,6 @@ describe('with a prefix', () => {
     await once(server, 'listening')
     const address = { host: '127.0.0.1', port: (server.address() as AddressInfo).port }
     const connection = new BrokerConnection(address, { guard, primitives: new ProducerIdAliases() })
-    connection.ready.catch(() => {})
     const [socket] = await once(server, 'connection')
     expect(() => connection.send(frame(ApiKey.DeleteTopics, 5, { topicNames: ['orders'] }))).toThrow()
     void connection.send(frame(ApiKey.CreateTopics, 5, { topics: [{ name: own }] }))

@@ -116,7 +116,9 @@ describe('three brokers of Kafka 4.3', NIGHTLY, () => {
     expect(await withKey('client.pem', { 'ssl.truststore.location': path('trust.jks') })).toMatchObject(refusal)
     keytool(`-importkeystore -srckeystore key.jks -destkeystore client.p12 -deststoretype PKCS12 ${passwords}`)
     writeFileSync(path('ca.pem'), keytool('-list -rfc -keystore trust.jks -storepass secret'))
-    expect((await withKey('client.p12', { 'ssl.truststore.location': path('ca.pem') })).text).toContain('orders')
+    expect(await withKey('client.p12')).toMatchObject({ code: 64, stderr: expect.stringContaining('PKCS12') })
+    run('openssl', 'pkcs12 -in client.p12 -out converted.pem -nodes -passin pass:secret')
+    expect((await withKey('converted.pem', { 'ssl.truststore.location': path('ca.pem') })).text).toContain('orders')
   })
 
   it.each([

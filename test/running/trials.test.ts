@@ -1,4 +1,5 @@
 /** The parts of a trial on a running cluster that need no real broker. */
+import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, describe, expect, it } from 'vitest'
 import { checkHistory } from '../../checkers/recorded/check-history.ts'
 import { planForCluster } from '../../src/backend/running/fit-to-cluster.ts'
@@ -13,6 +14,8 @@ import { emptyFolder, MAIN, removeFolders, trialInNewProcess } from '../cli/run-
 import { LONG } from '../long.ts'
 import { trialError } from '../trial-error.ts'
 import { WORKLOADS } from './campaigns.ts'
+import { RunningBackend } from '../../src/backend/running/running-backend.ts'
+import type { Frame } from '../../src/sim-api/network.ts'
 
 afterAll(removeFolders)
 
@@ -89,6 +92,30 @@ describe('the header of a history', () => {
   it('is refused in a newer format', () => {
     expect(() => verdictOf([0, 1], { format: 2 })).toThrow(trialError('input'))
   })
+})
+
+it('the relay keeps the order of responses, also if it answers a request itself', async () => {
+  const plan = planForCluster('a', { ...DEFAULT_GENERATE_OPTIONS, operations: 1 }, findWorkload('bank')!, {
+    nodeIds: [1],
+    lacked: [],
+  })
+  const broker = {
+    ready: Promise.resolve(),
+    closed: new Promise(() => {}),
+    versions: {},
+    send: () => sleep(5, { body: {} }),
+  }
+  const cluster = { brokers: new Map([[1, {}]]), connect: () => broker, producerIds: new ProducerIdAliases() }
+  const backend = new RunningBackend(plan, cluster as never, 'p-')
+  backend.clock.enter = (_, action) => action()
+  const answered: number[] = []
+  const client = { send: ({ apiKey }: Frame) => answered.push(apiKey), onFrame: (_: object) => {} }
+  const env = { network: { listen: (_: number, accept: (one: object) => void) => accept(client) } }
+  backend.startServer(env as never, plan.cluster, plan.cluster.servers[0]!)
+  const asked = [ApiKey.ListOffsets, ApiKey.ApiVersions]
+  for (const apiKey of asked) client.onFrame({ apiKey, apiVersion: 3, body: {} })
+  await expect.poll(() => answered.length).toBe(2)
+  expect(answered).toEqual(asked)
 })
 
 it('a campaign is valid on a served cluster', LONG, async () => {

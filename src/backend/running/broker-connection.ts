@@ -72,6 +72,8 @@ export class BrokerConnection {
       this.socket.on('error', error => resolve(this.explain(error))).on('close', () => resolve(this.explain()))
     })
     this.ready = this.within(this.open())
+    // The owner may wait only for `closed`.
+    this.ready.catch(() => {})
   }
 
   /** The newest version of an API that both sides know. */

@@ -32,6 +32,8 @@ const PROTOCOLS = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL']
 const JAVA_CLASS = /^(?:sasl|ssl)\..*\.class$/
 const PEM_BLOCK = /-----BEGIN ([A-Z\d ]+)-----([^]*?)-----END \1-----/g
 const JAAS_OPTION = /([\w.-]+)\s*=\s*(?:(["'])((?:\\.|(?!\2)[^\\])*)\2|([^\s;]+))/g
+const TO_PEM = '`openssl pkcs12 -in client.p12 -out client.pem -nodes`'
+const TO_PKCS12 = '`keytool -importkeystore -srckeystore FILE -destkeystore client.p12 -deststoretype PKCS12`'
 const JKS_MAGIC = 'feedfeed'
 
 type Settings = (name: string) => PlacedValue | undefined
@@ -123,6 +125,10 @@ function storeAt({ place, label, text }: PlacedValue): Buffer {
 
 const isJks = (store: Buffer): boolean => store.toString('hex', 0, 4) === JKS_MAGIC
 
+/** Every PKCS12 file begins as a sequence of ASN.1. */
+const kindOf = (store: Buffer): string =>
+  isJks(store) ? 'is a JKS file' : store[0] === 0x30 ? 'is a PKCS12 or DER file' : 'has no certificate'
+
 /** Without a truststore, Node's certificate authorities are trusted. */
 function trustOf(get: Settings): SecureContextOptions {
   const inline = get('ssl.truststore.certificates')
@@ -131,11 +137,9 @@ function trustOf(get: Settings): SecureContextOptions {
   const store = inline === undefined ? storeAt(given) : Buffer.from(inline.text())
   const ca = pemOf(store.toString('latin1'))
   if (ca.includes('BEGIN CERTIFICATE')) return { ca }
-  // Every PKCS12 file begins as a sequence of ASN.1.
-  const kind = isJks(store) ? 'is a JKS file' : store[0] === 0x30 ? 'is a PKCS12 or DER file' : 'has no certificate'
   throw errorAt(
     given.place,
-    `${given.label} ${kind}, and a truststore must be PEM`,
+    `${given.label} ${kindOf(store)}, and a truststore must be PEM`,
     'convert it with `keytool -list -rfc -keystore FILE > ca.pem`, and set ssl.truststore.type=PEM',
   )
 }
@@ -146,20 +150,20 @@ function keyOf(get: Settings): SecureContextOptions {
   if (given === undefined) return {}
   const chain = get('ssl.keystore.certificate.chain')?.text() ?? ''
   const store = inline === undefined ? storeAt(given) : Buffer.from(inline.text() + chain)
-  if (isJks(store))
+  const pem = pemOf(store.toString('latin1'))
+  // Node could read PKCS12, but would then also trust the authorities in it for the certificates of brokers.
+  if (pem === '')
     throw errorAt(
       given.place,
-      `${given.label} is a JKS file, and a keystore must be PEM or PKCS12`,
-      'convert it with `keytool -importkeystore -srckeystore FILE -destkeystore client.p12 -deststoretype PKCS12`',
+      `${given.label} ${kindOf(store)}, and a keystore must be PEM`,
+      `convert it with ${isJks(store) ? `${TO_PKCS12}, and then ` : ''}${TO_PEM}`,
     )
-  const pem = pemOf(store.toString('latin1'))
-  const passphrase = get(pem === '' ? 'ssl.keystore.password' : 'ssl.key.password')?.text() ?? ''
-  const context = pem === '' ? { pfx: store, passphrase } : { key: pem, cert: pem, passphrase }
+  const context = { key: pem, cert: pem, passphrase: get('ssl.key.password')?.text() ?? '' }
   try {
     createSecureContext(context)
     return context
   } catch {
-    const hint = 'it needs a private key and its certificate; check ssl.keystore.password and ssl.key.password'
+    const hint = 'it needs a private key and its certificate; check ssl.key.password'
     throw errorAt(given.place, `the key of ${given.label} cannot be opened`, hint)
   }
 }

@@ -35,10 +35,10 @@ class Refusal extends TrialError {
   }
 }
 
-/** Repeats work that has failed for a reason that may pass. `onTry` may throw to end that. */
-async function patiently<T>(work: () => Promise<T>, onTry = (): void => {}): Promise<T> {
+/** Repeats work that has failed for a reason that may pass. */
+export async function patiently<T>(work: () => Promise<T>, signal?: AbortSignal): Promise<T> {
   for (const end = Date.now() + PATIENCE_MS; ; await sleep(RETRY_MS)) {
-    onTry()
+    signal?.throwIfAborted()
     try {
       return await work()
     } catch (error) {
@@ -71,7 +71,7 @@ export async function prepareTrial(
   cluster: RunningCluster,
   prefix: string,
   plan: Plan,
-  onTry: () => void,
+  signal: AbortSignal,
 ): Promise<PreparedTrial> {
   const configs = Object.entries(KEEPS_RECORDS).map(([name, value]) => ({ name, value }))
   const topics = plan.topics.map(({ name, partitions: numPartitions, replicationFactor }) => {
@@ -85,16 +85,16 @@ export async function prepareTrial(
     )
     // The response to an earlier try may have been lost.
     expect(`create topics that begin with ${prefix}`, created.topics, ErrorCode.TOPIC_ALREADY_EXISTS)
-  }, onTry)
+  }, signal)
   const described = await patiently(
     () => Promise.all(plan.topics.map(one => withSettings(cluster, prefix, one))),
-    onTry,
+    signal,
   )
   const hasTransactions = plan.clients.some(({ kind }) => kind === 'app')
   const hasGroups = plan.operations.some(({ f }) => f === 'commit-offset')
   for (const keyType of [...(hasGroups ? [GROUP] : []), ...(hasTransactions ? [TRANSACTION] : [])])
-    await patiently(() => findCoordinator(cluster, prefix, keyType), onTry)
-  return { plan: { ...plan, topics: described }, expiry: await patiently(() => shortestExpiry(cluster), onTry) }
+    await patiently(() => findCoordinator(cluster, prefix, keyType), signal)
+  return { plan: { ...plan, topics: described }, expiry: await patiently(() => shortestExpiry(cluster), signal) }
 }
 
 async function withSettings(cluster: RunningCluster, prefix: string, topic: TopicSpec): Promise<TopicSpec> {

@@ -21,9 +21,11 @@ import { withProducerIds } from './producer-ids.ts'
 import { mapNames } from './request-guard.ts'
 import type { RunningCluster } from './running-cluster.ts'
 import { TRIAL } from '../../../checkers/recorded/trial-header.ts'
+import type { Observation } from '../../sim-api/observation.ts'
 
 const CLIENT_PORT = 9092
 const LOOK_EVERY_US = 500 * US_PER_MS
+const NOT_IN_METADATA = { elr: [] as readonly number[], inactive: [] as readonly number[] }
 const SETUP_LIMIT_US = 30_000 * US_PER_MS
 
 /** A copy of a message in which `change` has seen every value, the innermost first. */
@@ -31,6 +33,13 @@ function mapValues(value: unknown, change: (value: unknown) => unknown): unknown
   if (Array.isArray(value)) return value.map(one => mapValues(one, change))
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return change(value)
   return change(Object.fromEntries(Object.entries(value).map(([name, one]) => [name, mapValues(one, change)])))
+}
+
+function ownAnswer(request: Frame, broker: BrokerConnection): object | undefined {
+  if (request.apiKey === ApiKey.ApiVersions) return broker.versions
+  // A creation that is still on its way at the end could bring a topic back that was just removed.
+  if (!isRequest(request, ApiKey.CreateTopics)) return undefined
+  return { topics: request.body.topics.map(({ name }) => ({ name, errorCode: ErrorCode.TOPIC_ALREADY_EXISTS })) }
 }
 
 export class RunningBackend implements Backend {
@@ -88,13 +97,10 @@ export class RunningBackend implements Backend {
   /** Metadata stands in for the observations of servers, by which a trial knows that the cluster has recovered. */
   private async observeLeaders({ view }: DrivenTrial): Promise<void> {
     const { topics } = await this.cluster.metadata(this.plan.topics.map(({ name }) => this.prefix + name))
-    for (const { name, partitions } of topics)
+    for (const { name, topicId, partitions } of topics)
       for (const { partitionIndex: partition, leaderId: leader, replicaNodes: replicas, isrNodes: isr } of partitions) {
-        const topic = name!.slice(this.prefix.length)
-        view.observe(
-          { kind: 'partition-registered', topic, partition, leader, replicas, isr, elr: [], inactive: [] },
-          '',
-        )
+        const state = { topic: name!.slice(this.prefix.length), topicId, partition, leader, replicas, isr }
+        view.observe({ kind: 'partition-registered', ...NOT_IN_METADATA, ...state } as Observation, '')
       }
   }
 
@@ -111,21 +117,23 @@ export class RunningBackend implements Backend {
       clock.enter(env, () => client.close())
     })
     client.onClose = () => whenReady(() => broker.end())
+    let last: Promise<unknown> = Promise.resolve()
     client.onFrame = request =>
-      whenReady(async () => {
-        const body = await this.answer(request, broker)
+      whenReady(() => {
+        const own = ownAnswer(request, broker)
         const { apiKey, apiVersion, correlationId } = request
-        clock.enter(env, () =>
-          client.send({ apiKey, apiVersion, correlationId, isResponse: true, clientId: null, body }),
+        // An answer that needs no broker must not overtake the responses to earlier requests.
+        const answered = (own === undefined ? this.forward(request, broker) : last.then(() => own)).then(body =>
+          clock.enter(env, () =>
+            client.send({ apiKey, apiVersion, correlationId, isResponse: true, clientId: null, body }),
+          ),
         )
+        if (!isRequest(request, ApiKey.Produce) || request.body.acks !== 0) last = answered
+        return answered
       })
   }
 
-  private async answer(request: Frame, broker: BrokerConnection): Promise<object> {
-    if (request.apiKey === ApiKey.ApiVersions) return broker.versions
-    // A creation that is still on its way at the end could bring a topic back that was just removed.
-    if (isRequest(request, ApiKey.CreateTopics))
-      return { topics: request.body.topics.map(({ name }) => ({ name, errorCode: ErrorCode.TOPIC_ALREADY_EXISTS })) }
+  private async forward(request: Frame, broker: BrokerConnection): Promise<object> {
     const { body } = await broker.send({ ...request, body: this.outward(request) })
     if (request.apiKey !== ApiKey.Metadata) return this.inward(body)
     const { topics } = body as ResponseOf<typeof ApiKey.Metadata>

@@ -190,7 +190,7 @@ async function run(command: Command, words: readonly string[], typed: RunFlags, 
   // The folder must exist before the reporters are created, because they may write files beside the reports.
   if (writesReports && flags.printConfig !== true && flags.list !== true) prepareOut(flags.out)
   const reporter = [...flags.reporter, ...(flags.addReporter ?? [])]
-  const inputs = [request.configFile, flags.corpus, flags.requireMarks, flags.commandConfig]
+  const inputs = [request.configFile, flags.corpus, flags.requireMarks, ...(request.kafka?.running?.access.files ?? [])]
   const reporters = openReporters({ reporter }, output, inputs, CAMPAIGN_REPORTERS)
   checkRequest(request, output)
 

@@ -17,6 +17,9 @@ import { describeClusterRun } from '../../replay/cluster-report.ts'
 import type { TracedRun } from '../../replay/failure-report.ts'
 import { runOnCluster } from '../../trial/confirm/run-on-cluster.ts'
 import { planOfJob } from './jobs.ts'
+import type { ClusterSurvey } from '../../backend/running/survey.ts'
+import { VALID_ON_CLUSTER } from '../../run-store/prune-runs.ts'
+import type { Plan } from '../../plan/plan.ts'
 
 const INTERRUPTED = Symbol('interrupted')
 
@@ -70,9 +73,9 @@ const onOwnBrokers: Runner = async (job, workload, options, onTick) => {
 /** A valid trial gets a page, too: its plot shows how the cluster has served the clients. */
 const onRunningCluster: Runner = async (job, workload, options, onTick) => {
   const { access, survey, prefix } = options.kafka!.running!
-  const plan = planForCluster(job.seed, options.generate, workload, survey)
-  const run = await runOnCluster(plan, workload, { access, prefix: `${prefix}${job.index}-`, onTick })
-  const name = `seed-${seedInName(plan)}-${workload.name}-cluster`
+  const planFor = (found: ClusterSurvey): Plan => planForCluster(job.seed, options.generate, workload, found)
+  const run = await runOnCluster(planFor, workload, { access, survey, prefix: `${prefix}${job.index}-`, onTick })
+  const name = `seed-${seedInName(run.plan)}-${workload.name}${run.result.verdict === 'valid' ? VALID_ON_CLUSTER : '-cluster'}`
   return reported(describeClusterRun(run, workload, name, addressText(access.bootstrap[0]!)), workload, options)
 }
 

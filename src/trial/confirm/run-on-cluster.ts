@@ -3,7 +3,7 @@ import { compose } from '../../../checkers/compose.ts'
 import { checkAsTrial, type TrialHeader } from '../../../checkers/recorded/trial-header.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import type { ClusterAccess } from '../../backend/running/client-settings.ts'
-import { prepareTrial, removeTopics } from '../../backend/running/own-topics.ts'
+import { patiently, prepareTrial, removeTopics } from '../../backend/running/own-topics.ts'
 import { RunningBackend } from '../../backend/running/running-backend.ts'
 import { RunningCluster } from '../../backend/running/running-cluster.ts'
 import { groupBy } from '../../base/group-by.ts'
@@ -16,9 +16,12 @@ import { hasAcknowledgedWrite } from '../coverage/acknowledged-writes.ts'
 import { runTrial } from '../run-plan.ts'
 import { firstBad, type TrialResult } from '../trial-result.ts'
 import { whileTicking } from './run-on-kafka.ts'
+import type { ClusterSurvey } from '../../backend/running/survey.ts'
 
 export interface ClusterRunOptions {
   readonly access: ClusterAccess
+  /** As the campaign has found the cluster at its start. */
+  readonly survey: ClusterSurvey
   /** Of all topics, groups and transactional ids of this trial. */
   readonly prefix: string
   /** Is called several times a second. What it throws ends the run. */
@@ -34,15 +37,30 @@ export interface ClusterRun {
 }
 
 /** @throws TrialError('input') if the cluster does not create the topics */
-export async function runOnCluster(fitted: Plan, workload: Workload, options: ClusterRunOptions): Promise<ClusterRun> {
-  const { access, prefix, onTick } = options
+export function runOnCluster(planFor: PlanFor, workload: Workload, options: ClusterRunOptions): Promise<ClusterRun> {
+  const stop = new AbortController()
+  // The ticks also show the campaign that this thread is still busy with creating or removing topics.
+  return whileTicking(run(planFor, workload, options, stop.signal), options.onTick, error => stop.abort(error))
+}
+
+type PlanFor = (survey: ClusterSurvey) => Plan
+
+async function run(planFor: PlanFor, workload: Workload, options: ClusterRunOptions, signal: AbortSignal) {
+  const { access, survey, prefix } = options
   const cluster = new RunningCluster(access, prefix)
+  let topics: readonly string[] = []
   try {
-    const { plan, expiry } = await prepareTrial(cluster, prefix, fitted, onTick)
+    // A broker may have been down at the start of the campaign.
+    await patiently(() => cluster.metadata([]), signal)
+    const nodeIds = [...new Set([...survey.nodeIds, ...cluster.brokers.keys()])].sort((a, b) => a - b)
+    const fitted = planFor({ ...survey, nodeIds })
+    topics = fitted.topics.map(({ name }) => prefix + name)
+    const { plan, expiry } = await prepareTrial(cluster, prefix, fitted, signal)
     const backend = new RunningBackend(plan, cluster, prefix)
+    signal.throwIfAborted()
+    signal.addEventListener('abort', () => backend.clock.fail(signal.reason))
     const trace = new ColumnarTrace()
-    const running = runTrial(plan, workload, { backend, trace, checkers: ['liveness'] })
-    const found = await whileTicking(running, onTick, error => backend.clock.fail(error))
+    const found = await runTrial(plan, workload, { backend, trace, checkers: ['liveness'] })
     const isExpiring = expiry !== undefined && expiry.ms * US_PER_MS < found.virtualUs
     const unknown = backend.unreadable?.message ?? withoutWrites(found) ?? stallOf(found)
     const result = judged(found, {
@@ -58,7 +76,7 @@ export async function runOnCluster(fitted: Plan, workload: Workload, options: Cl
     return { plan, result, trace, epochMs: backend.clock.epochMs }
   } finally {
     // The campaign tries again at its end, and says what is left.
-    await removeTopics(cluster, prefix).finally(() => cluster.close())
+    await removeTopics(cluster, prefix, topics).finally(() => cluster.close())
   }
 }
 

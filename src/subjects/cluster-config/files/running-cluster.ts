@@ -29,14 +29,13 @@ export function addSnapshot(file: string, snapshot: ClusterSnapshot, found: Foun
   const { topics, brokers } = snapshot
   const place = { file }
   for (const { name, settings, partitions } of topics) {
-    if (!partitions?.length) continue
     found.topics.push({
       name,
       place,
-      partitions: partitions.length,
-      replicationFactor: partitions[0]!.replicas.length,
+      partitions: partitions?.length || undefined,
+      replicationFactor: partitions?.[0]?.replicas.length,
       configs: placedAll(place, settings ?? {}),
-      replicas: partitions.map(({ replicas }) => ({ ids: replicas, place })),
+      ...(partitions?.length && { replicas: partitions.map(({ replicas }) => ({ ids: replicas, place })) }),
       source: { format: 'describe', files: [file] },
     })
   }
@@ -91,7 +90,8 @@ function addServers(
   found.features = features
   // With ZooKeeper there is no metadata.version.
   found.release = snapshot.release ?? releaseIn(usual['inter.broker.protocol.version'] ?? '')
-  if (brokers.length === 0 && snapshot.voters === null) return
+  // Other files describe the brokers.
+  if (brokers.length === 0 && snapshot.voters === null && found.servers.length > 0) return
   found.isOfRunningCluster = true
   // A dynamic quorum ignores the setting.
   const listed = features['kraft.version'] ? undefined : usual[VOTERS]?.match(/\d+(?=@)/g)?.map(Number)

@@ -3,7 +3,7 @@ import { BrokerError } from '../../../backend/running/broker-connection.ts'
 import type { RunningCluster } from '../../../backend/running/running-cluster.ts'
 import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../../config/described-cluster.ts'
 import { ApiKey, type ResponseOf } from '../../../kafka/protocol/api-keys.ts'
-import { ErrorCode } from '../../../kafka/protocol/errors.ts'
+import { ErrorCode, errorName } from '../../../kafka/protocol/errors.ts'
 import { type ClusterSnapshot, STORED, type StoredSettings } from '../files/snapshot-file.ts'
 
 const RESOURCE_TYPES = { topic: 2, broker: 4 }
@@ -30,9 +30,6 @@ const FIRST_LEVELS = {
 
 /** Is told what the snapshot lacks, such as `the settings of broker 1`, and why. */
 type OnMissing = (what: string, why: string) => void
-
-const errorName = (code: number): string =>
-  Object.entries(ErrorCode).find(([, value]) => value === code)?.[0] ?? `error ${code}`
 
 /** @throws BrokerError if no broker tells the metadata */
 export async function takeSnapshot(cluster: RunningCluster, onMissing: OnMissing): Promise<ClusterSnapshot> {

@@ -49,6 +49,16 @@ it('doubts the racks of separate controllers until a flag gives them', () => {
   expect([read(files), read(files, { racks: { 8: 'south', 9: 'west' } })].map(doubtsIn)).toEqual([['voter-racks'], []])
 })
 
+it('keeps a topic whose replicas were not described, so that its answers are unknown', () => {
+  const stored = JSON.parse(snapshot)
+  stored.topics.find(({ name }: { name: string }) => name === 'logs').partitions = null
+  const cluster = read({ s: JSON.stringify(stored) })
+  expect([cluster.topics.map(({ name }) => name), doubtsIn(cluster)]).toEqual([
+    expect.arrayContaining(['logs']),
+    expect.arrayContaining(['topic-not-described']),
+  ])
+})
+
 it('finds ZooKeeper and the release in the settings of brokers', () => {
   const ofZooKeeper = '"zookeeper.connect":"a:1,b:1,c:1","inter.broker.protocol.version":"3.6-IV2"'
   const text = snapshot
@@ -68,6 +78,7 @@ it.each<[string, Files, string]>([
     'quorum-not-described',
   ],
   ['outputs without that of kafka-topics', { brokers, configs: ALL.configs }, 'topic-not-described'],
+  ['the outputs that need no rights on the cluster', { topics, features: NEEDED.features }, 'broker-not-described'],
   ['outputs without that of kafka-configs', { topics, quorum }, 'broker-not-described'],
 ])('doubts %s', (_, files, code) => expect(doubtsIn(read(files))).toContain(code))
 
