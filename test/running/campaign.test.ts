@@ -25,7 +25,7 @@ async function otherClient({ plaintextServer }: RealCluster) {
   async function fromOwner<Key extends ApiKey>(key: Key, body: Parameters<typeof client.ask<Key>>[1], version: number) {
     for (let tries = 0; ; await sleep(100)) {
       const answer = await (await client.connection(1 + (tries++ % 3))).ask(key, body, version)
-      if (!/"errorCode":[^0]/.test(JSON.stringify(answer))) return answer
+      if (!/rrorCode":[^0]/.test(JSON.stringify(answer))) return answer
       if (tries > 600) throw new Error(JSON.stringify(answer))
     }
   }
