@@ -2,7 +2,7 @@
  * `npm run bench`: prints one JSON object. Each measurement runs in its own process, so that it has its own peak memory
  * and compiles its own code.
  *
- *   kernel        events per second of the kernel alone
+ *   kernel        events per processor second of the kernel alone
  *   cluster       the standard trial with several fault schedules, one after another, on one core: virtual seconds per
  *                 wall second, and per processor second, which other work on the machine disturbs less; peak memory,
  *                 events, accepted records
@@ -26,6 +26,12 @@
  *                 time of the same plans, median of pairs. A path after it measures another program that does the same
  *   state         only by name: the state comparison of a table, and of one with ten times the rows
  *
+ * Only by name, because they need Go. They print the Markdown tables of docs/benchmarks.md instead of JSON. A number
+ * after the name is the limit for one check, in processor seconds.
+ *
+ *   speed      `trials`, the standard trial, `kernel` and `porcupine`
+ *   porcupine  the linearizability checker and Porcupine on the same histories
+ *
  * Only by name, because they need `redis-server`. Numbers after the name are numbers of trials.
  *
  *   fleet-overhead    a campaign with starter, worker and Redis, beside the same campaign without them
@@ -40,6 +46,8 @@ import { generatePlan } from '../src/plan/generate-plan.ts'
 import { trialSeed } from '../src/plan/seed-random.ts'
 import { runPlan } from '../src/trial/run-plan.ts'
 import type { TrialResult } from '../src/trial/trial-result.ts'
+import { hasGo } from './checkers/porcupine.ts'
+import { figure, printSideBySide } from './checkers/side-by-side.ts'
 import { measureCosts } from './costs.ts'
 import { benchGroups } from './groups.ts'
 import { benchKernel } from './kernel.ts'
@@ -198,7 +206,7 @@ const [name, entry] = process.argv.slice(2)
 const fleet = () => import('./fleet/measure-fleet.ts')
 
 const MEASUREMENTS: Readonly<Record<string, () => unknown>> = {
-  kernel: () => benchKernel(clock),
+  kernel: () => benchKernel(processorClock),
   standard: measureStandard,
   'rate-10': () => measureGrowth('rate', 10),
   'rate-100': () => measureGrowth('rate', 100),
@@ -268,10 +276,37 @@ function all(): unknown {
   }
 }
 
-const measure = name === undefined ? all : MEASUREMENTS[name]
-if (measure === undefined) {
-  console.error(
-    `error: there is no measurement called '${name ?? ''}'\nhint: known: ${Object.keys(MEASUREMENTS).join(', ')}; none: all of them`,
-  )
+function printSimulator(): void {
+  const row = (what: string, value: string): void => console.log(`| ${what} | ${value} |`)
+  console.log('| what | per processor second |\n|---|---|')
+  const trials = inOwnProcess<ReturnType<typeof measureTrials>>('trials')
+  row('default trials', `${figure(trials.trialsPerProcessorSecond)} trials`)
+  const { virtualSeconds, processorSeconds, peakMemoryMB } = inOwnProcess<Measured>('standard')
+  row('the standard trial', `${figure(virtualSeconds / processorSeconds)} virtual seconds, with ${peakMemoryMB} MB`)
+  const { eventsPerSecond } = inOwnProcess<{ eventsPerSecond: number }>('kernel')
+  row('the kernel alone', `${figure(eventsPerSecond / 1e6)} million events`)
+  console.log()
+}
+
+function refuse(error: string, hint: string): void {
+  console.error(`error: ${error}\nhint: ${hint}`)
   process.exitCode = 64
+}
+
+function printTables(withSimulator: boolean): void {
+  const limitSeconds = Number(entry ?? 3)
+  if (!(limitSeconds > 0 && Number.isFinite(limitSeconds)))
+    return refuse(`'${entry ?? ''}' is not a number of seconds`, 'give the limit for one check, such as 3')
+  if (!hasGo()) return refuse('Porcupine needs Go, and `go` is not on the PATH', 'install Go 1.21 or newer')
+  if (withSimulator) printSimulator()
+  printSideBySide(limitSeconds)
+}
+
+const TABLES = ['speed', 'porcupine']
+
+const measure = name === undefined ? all : MEASUREMENTS[name]
+if (name !== undefined && TABLES.includes(name)) printTables(name === 'speed')
+else if (measure === undefined) {
+  const known = [...TABLES, ...Object.keys(MEASUREMENTS)].join(', ')
+  refuse(`there is no measurement called '${name ?? ''}'`, `known: ${known}; none: all of them`)
 } else console.log(JSON.stringify(await measure(), null, name === undefined ? 2 : undefined))

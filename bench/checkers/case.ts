@@ -25,7 +25,8 @@ export interface Case {
   readonly operations: number
   /** Must return the same history in every process. */
   readonly history: () => Iterable<Operation>
-  readonly checker: () => CaseChecker
+  /** A checker that supports `deadline` ends with `unknown` when it returns true. */
+  readonly checker: (deadline?: () => boolean) => CaseChecker
   /** Any other verdict makes the bench fail. */
   readonly expect: Verdict
   /**

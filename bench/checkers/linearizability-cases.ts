@@ -22,8 +22,8 @@ import {
 } from './simulated-clients.ts'
 import { wingGongLowe } from './wing-gong-lowe.ts'
 
-function checkerOf(options: LinearizabilityOptions): CaseChecker {
-  const check = new LinearizabilityCheck(options)
+function checkerOf(options: LinearizabilityOptions, deadline?: () => boolean): CaseChecker {
+  const check = new LinearizabilityCheck(deadline === undefined ? options : { ...options, deadline })
   return {
     add: operation => void check.add(operation),
     finish() {
@@ -57,7 +57,7 @@ function caseOf(
     name,
     operations: simulation.operations,
     history: () => simulate({ object: object(), seed: 7, ...simulation }),
-    checker: () => checkerOf({ model, ...options }),
+    checker: deadline => checkerOf({ model, ...options }, deadline),
     expect: simulation.late === true ? 'invalid' : 'valid',
     ...(aim === undefined ? {} : { aim }),
     ...(series === undefined ? {} : { series }),
@@ -190,11 +190,18 @@ export const LINEARIZABILITY_CASES: readonly Case[] = [
     name: 'cas-register/100-logs-many-timeouts',
     operations: 17_000,
     history: etcdLogs,
-    checker: () => checkerOf({ model: casRegister, independent: true }),
+    checker: deadline => checkerOf({ model: casRegister, independent: true }, deadline),
     expect: 'invalid',
     aim: { medianMs: 30 },
   },
-  ...[1_000, 10_000, 100_000].map(operations =>
+  ...[20, 140].map(indeterminate =>
+    caseOf(`cas-register/${indeterminate}-timeouts`, casRegister, () => smallRegister(5, true), {
+      operations: 1_000,
+      clients: 5,
+      indeterminate,
+    }),
+  ),
+  ...[100, 1_000, 10_000, 100_000].map(operations =>
     caseOf(`cas-register/${operations}-operations`, casRegister, () => smallRegister(5, true), {
       operations,
       clients: 10,

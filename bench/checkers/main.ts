@@ -120,6 +120,7 @@ interface Flags {
   readonly list?: boolean
   readonly write?: string
   readonly measure?: string
+  readonly limit?: number
 }
 
 const command = new Command('bench:checkers')
@@ -130,13 +131,14 @@ const command = new Command('bench:checkers')
   .option('--list', 'names of the cases')
   .option('--write <CASE>', 'write its history to the file')
   .option('--measure <CASE>', 'judge the file as this case')
+  .option('--limit <SECONDS>', 'with --measure: processor time for a check of linearizability', Number)
   .parse()
 const flags = command.opts<Flags>()
 const positionals = command.args
 
 if (flags.write !== undefined) writeCase(caseNamed(flags.write), positionals[0]!)
 else if (flags.measure !== undefined)
-  console.log(JSON.stringify(measureCase(caseNamed(flags.measure), positionals[0]!)))
+  console.log(JSON.stringify(measureCase(caseNamed(flags.measure), positionals[0]!, flags.limit)))
 else if (flags.list === true) for (const { name } of CASES) console.log(name)
 else {
   const cases = CASES.filter(({ name }) => name.includes(flags.only ?? ''))

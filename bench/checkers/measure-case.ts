@@ -8,6 +8,7 @@ import { fileSource } from '../../src/history/byte-source.ts'
 import { HistoryReader } from '../../src/history/history-reader.ts'
 import { formatHistory } from '../../src/history/json-lines.ts'
 import type { Operation } from '../../src/history/operation.ts'
+import { processorSeconds } from '../detect/processor-time.ts'
 import type { Case, CaseAnswer } from './case.ts'
 
 export interface Measured {
@@ -42,10 +43,14 @@ function spend<T>(spent: Spent, work: () => T): T {
   return result
 }
 
-export function measureCase(one: Case, path: string): Measured {
+/** `limitSeconds` limits the processor time of the check. */
+export function measureCase(one: Case, path: string, limitSeconds?: number): Measured {
   const parsing: Spent = { ms: 0, cpuMs: 0 }
   const checking: Spent = { ms: 0, cpuMs: 0 }
-  const checker = spend(checking, one.checker)
+  const from = processorSeconds()
+  const deadline =
+    limitSeconds === undefined ? undefined : () => processorSeconds() - from - parsing.cpuMs / 1000 > limitSeconds
+  const checker = spend(checking, () => one.checker(deadline))
   const file = openSync(path, 'r')
   const reader = new HistoryReader(fileSource(file))
   const piece: Operation[] = []

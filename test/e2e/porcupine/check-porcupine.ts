@@ -2,17 +2,16 @@
  * `npm run check -- porcupine`: Porcupine must give the verdict of our linearizability checker for the histories of
  * register trials, and for the histories in a folder. It needs Go.
  */
-import { execFileSync } from 'node:child_process'
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { Command } from 'commander'
+import { askPorcupine } from '../../../bench/checkers/porcupine.ts'
 import type { Verdict } from '../../../checkers/contract.ts'
 import { checkLinearizability } from '../../../checkers/linearizability/check-linearizability.ts'
 import { casRegister } from '../../../checkers/linearizability/models/cas-register.ts'
 import { check, counts } from '../../../scripts/check-report.ts'
 import { withHistoryFile } from '../../../src/history/history-file.ts'
-import type { History, Json } from '../../../src/history/operation.ts'
+import type { History } from '../../../src/history/operation.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
 import { generatePlan } from '../../../src/plan/generate-plan.ts'
 import { trialSeed } from '../../../src/plan/seed-random.ts'
@@ -36,6 +35,7 @@ const KINDS = [
 ] as const
 /** Each verdict must have this share of the trials, or the agreement would say little about it. */
 const LEAST_SHARE = 0.2
+const LIMIT_SECONDS = 60
 
 interface Judged {
   readonly name: string
@@ -65,15 +65,9 @@ function judgeFile(name: string, independent: boolean): Judged {
 
 function compare(all: readonly Judged[], independent: boolean, leastShare: number): string {
   if (all.length === 0) throw new Error('there is no history')
-  const lines = all.map(({ history }) =>
-    history.map(({ process, type, f, value: given }) => {
-      const [key, value] = independent && Array.isArray(given) ? (given as Json[]) : [null, given]
-      return { process, type, f, key: JSON.stringify(key), value }
-    }),
-  )
-  const input = lines.map(line => JSON.stringify(line)).join('\n')
-  const cwd = fileURLToPath(new URL('.', import.meta.url))
-  const theirs = execFileSync('go', ['run', '.'], { cwd, input, encoding: 'utf8' }).split('\n')
+  const histories = all.map(({ history }) => history)
+  const theirs = askPorcupine(histories, independent, LIMIT_SECONDS).map(({ verdict }) => verdict)
+  if (theirs.includes('unknown')) throw new Error(`Porcupine reached its limit for ${all[theirs.length - 1]!.name}`)
   const differences = all.flatMap(({ name, ours }, index) =>
     ours === theirs[index] && ours !== 'unknown' ? [] : `\n  ${name}: ${ours}, and for Porcupine ${theirs[index]}`,
   )

@@ -1,15 +1,18 @@
 // Reads histories of compare-and-set registers, each a JSON array of Jepsen's operations, and prints Porcupine's
-// verdict for each. It pairs invocations and completions itself, so that it shares only the parser with our checker.
+// verdict and processor time for each. It pairs invocations and completions itself, so that it shares only the parser
+// with our checker.
 package main
 
 import (
 	"encoding/json"
+	"flag"
 	"fmt"
 	"io"
 	"log"
 	"math"
 	"os"
-	"reflect"
+	"runtime"
+	"syscall"
 	"time"
 
 	"github.com/anishathalye/porcupine"
@@ -22,22 +25,48 @@ type event struct {
 	Value   any
 }
 
+// Values are numbered before the check, so that the model costs Porcupine as little time as possible.
+var numbers = map[string]int{"null": 0}
+
+func numberOf(value any) int {
+	text, _ := json.Marshal(value)
+	if _, known := numbers[string(text)]; !known {
+		numbers[string(text)] = len(numbers)
+	}
+	return numbers[string(text)]
+}
+
+const none = -1
+
+// An operation needs a value in the register, leaves one there, or both.
+type effect struct {
+	needs, leaves int
+	mayFail       bool
+}
+
+func effectOf(invoked, completed event) effect {
+	switch invoked.F {
+	case "read":
+		return effect{numberOf(completed.Value), none, false}
+	case "write":
+		return effect{none, numberOf(invoked.Value), false}
+	}
+	pair := invoked.Value.([]any)
+	return effect{numberOf(pair[0]), numberOf(pair[1]), completed.Type != "ok"}
+}
+
 var register = porcupine.Model{
-	Init:  func() any { return nil },
-	Equal: reflect.DeepEqual,
-	Step: func(state, input, output any) (bool, any) {
-		invoked, completed := input.(event), output.(event)
-		switch invoked.F {
-		case "read":
-			return reflect.DeepEqual(completed.Value, state), state
-		case "write":
-			return true, invoked.Value
+	Init: func() any { return numberOf(nil) },
+	Hash: func(state any) uint64 { return uint64(state.(int)) * 0x9e3779b97f4a7c15 },
+	Step: func(state, input, _ any) (bool, any) {
+		operation := input.(effect)
+		if operation.needs != none && operation.needs != state.(int) {
+			return operation.mayFail, state
 		}
-		pair := invoked.Value.([]any)
-		if reflect.DeepEqual(pair[0], state) {
-			return true, pair[1]
+		if operation.leaves == none {
+			return true, state
 		}
-		return completed.Type != "ok", state
+		return true, operation.leaves
 	},
 }
 
@@ -58,27 +87,56 @@ func operationsByKey(history []event) map[string][]porcupine.Operation {
 			}
 		}
 		if completed.Type == "ok" || (completed.Type == "info" && invoked.F != "read") {
-			operation := porcupine.Operation{Input: invoked, Call: int64(call), Output: completed, Return: end}
+			operation := porcupine.Operation{Input: effectOf(invoked, completed), Call: int64(call), Return: end}
 			byKey[invoked.Key] = append(byKey[invoked.Key], operation)
 		}
 	}
 	return byKey
 }
 
-func verdict(history []event) string {
-	result := "valid"
-	for _, operations := range operationsByKey(history) {
-		switch porcupine.CheckOperationsTimeout(register, operations, time.Minute) {
-		case porcupine.Illegal:
-			return "invalid"
-		case porcupine.Unknown:
-			result = "unknown"
+// Porcupine searches the keys concurrently, and stops at the first invalid one.
+func verdict(byKey map[string][]porcupine.Operation) string {
+	model := register
+	model.Partition = func([]porcupine.Operation) (parts [][]porcupine.Operation) {
+		for _, operations := range byKey {
+			parts = append(parts, operations)
+		}
+		return parts
+	}
+	if porcupine.CheckOperations(model, nil) {
+		return "valid"
+	}
+	return "invalid"
+}
+
+func processorTime() time.Duration {
+	var usage syscall.Rusage
+	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &usage); err != nil {
+		log.Fatal(err)
+	}
+	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
+}
+
+// Porcupine's own timeout counts wall time, which would give it less work on a busy machine.
+func timedVerdict(history []event, limit time.Duration) (string, time.Duration) {
+	byKey := operationsByKey(history)
+	// The garbage of parsing must not count as time of the check.
+	runtime.GC()
+	from, done := processorTime(), make(chan string)
+	go func() { done <- verdict(byKey) }()
+	for processorTime()-from < limit {
+		select {
+		case result := <-done:
+			return result, processorTime() - from
+		case <-time.After(50 * time.Millisecond):
 		}
 	}
-	return result
+	return "unknown", processorTime() - from
 }
 
 func main() {
+	limit := flag.Duration("limit", time.Minute, "processor time for one history; the program ends when it is reached")
+	flag.Parse()
 	decoder := json.NewDecoder(os.Stdin)
 	for {
 		var history []event
@@ -87,6 +145,10 @@ func main() {
 		} else if err != nil {
 			log.Fatal(err)
 		}
-		fmt.Println(verdict(history))
+		result, spent := timedVerdict(history, *limit)
+		fmt.Printf("{\"verdict\":%q,\"cpuMs\":%f}\n", result, spent.Seconds()*1000)
+		if result == "unknown" {
+			return
+		}
 	}
 }

@@ -1,0 +1,42 @@
+/** Runs Porcupine on histories of registers, through the Go program in `test/e2e/porcupine`. */
+import { spawnSync } from 'node:child_process'
+import { join } from 'node:path'
+import type { Verdict } from '../../checkers/contract.ts'
+import { PACKAGE } from '../../src/base/package-folder.ts'
+import type { History, Json } from '../../src/history/operation.ts'
+
+export interface TimedVerdict {
+  readonly verdict: Verdict
+  /** Processor time of all threads for the check alone. */
+  readonly cpuMs: number
+}
+
+export const hasGo = (): boolean => spawnSync('go', ['version']).status === 0
+
+/**
+ * Checks the histories in one new process. The first one that needs more than `limitSeconds` of processor time is
+ * unknown, and those after it get no answer.
+ */
+export function askPorcupine(
+  histories: readonly History[],
+  independent: boolean,
+  limitSeconds: number,
+): readonly TimedVerdict[] {
+  const lines = histories.map(history =>
+    history.map(({ process, type, f, value: given }) => {
+      const [key, value] = independent && Array.isArray(given) ? (given as Json[]) : [null, given]
+      return { process, type, f, key: JSON.stringify(key), value }
+    }),
+  )
+  // `execFileSync` would throw if the program reached the limit before it had read all input.
+  const { status, stdout, stderr } = spawnSync('go', ['run', '.', '-limit', `${limitSeconds}s`], {
+    cwd: join(PACKAGE, 'test/e2e/porcupine'),
+    input: lines.map(line => JSON.stringify(line)).join('\n'),
+    encoding: 'utf8',
+  })
+  if (status !== 0) throw new Error(`Porcupine did not run: ${stderr ?? 'Go is not installed'}`)
+  return stdout
+    .trim()
+    .split('\n')
+    .map(line => JSON.parse(line) as TimedVerdict)
+}
