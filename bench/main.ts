@@ -80,29 +80,20 @@ const round = (value: number, digits = 2): number => Number(value.toFixed(digits
  */
 const SCHEDULES = 12
 
-/**
- * Runs the standard trial with each schedule, `rounds` times. The fastest round of each schedule counts; returns the
- * sums.
- */
-function standardRuns(rounds: number): Measured {
+/** Runs the standard trial with each schedule, and returns the sums. */
+function standardRuns(): Measured {
   const sum = { wall: 0, processor: 0, virtualUs: 0, events: 0 }
   const verdicts = new Set<string>()
   let sent = 0
   for (let firstMinute = 0; firstMinute < SCHEDULES; firstMinute++) {
-    let [wall, processor] = [Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY]
-    for (let round = 0; round < rounds; round++) {
-      const [from, processorFrom] = [clock(), processorClock()]
-      const result = runPlan(standardTrial({ ...STANDARD, firstMinute }), produceConsume)
-      wall = Math.min(wall, clock() - from)
-      processor = Math.min(processor, processorClock() - processorFrom)
-      if (round > 0) continue
-      sum.virtualUs += result.virtualUs
-      sum.events += result.digests.eventCount
-      sent += result.history.filter(({ f, type }) => f === 'send' && type === 'ok').length
-      verdicts.add(result.verdict)
-    }
-    sum.wall += wall
-    sum.processor += processor
+    const [from, processorFrom] = [clock(), processorClock()]
+    const result = runPlan(standardTrial({ ...STANDARD, firstMinute }), produceConsume)
+    sum.wall += clock() - from
+    sum.processor += processorClock() - processorFrom
+    sum.virtualUs += result.virtualUs
+    sum.events += result.digests.eventCount
+    sent += result.history.filter(({ f, type }) => f === 'send' && type === 'ok').length
+    verdicts.add(result.verdict)
   }
   return measured(
     sum.wall / 1000,
@@ -114,8 +105,9 @@ function standardRuns(rounds: number): Measured {
 }
 
 function measureStandard(): Measured {
-  standardRuns(1)
-  return standardRuns(3)
+  // The first round lets V8 compile the code.
+  standardRuns()
+  return standardRuns()
 }
 
 const SHORT_TRIALS = 20
@@ -135,7 +127,7 @@ function minuteByMinute(minutes: number): number {
 function measureGrowth(by: 'rate' | 'duration', times: number): Measured {
   const size = { seconds: STANDARD.seconds * (by === 'duration' ? times : 1), records: STANDARD.records * times }
   const short = (): number => minuteByMinute(by === 'duration' ? times : 1)
-  standardRuns(1)
+  standardRuns()
   const before = short()
   const [from, processorFrom] = [clock(), processorClock()]
   const result = runPlan(standardTrial(size), produceConsume)
