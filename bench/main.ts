@@ -2,7 +2,7 @@
  * `npm run bench`: prints one JSON object. Each measurement runs in its own process, so that it has its own peak memory
  * and compiles its own code.
  *
- *   kernel        events per second of the kernel alone
+ *   kernel        events per processor second of the kernel alone
  *   cluster       the standard trial with several fault schedules, one after another, on one core: virtual seconds per
  *                 wall second, and per processor second, which other work on the machine disturbs less; peak memory,
  *                 events, accepted records
@@ -26,6 +26,12 @@
  *                 time of the same plans, median of pairs. A path after it measures another program that does the same
  *   state         only by name: the state comparison of a table, and of one with ten times the rows
  *
+ * Only by name, because they need Go. They print the Markdown tables of docs/benchmarks.md instead of JSON. A number
+ * after the name is the limit for one check, in processor seconds.
+ *
+ *   speed      `trials`, the standard trial, `kernel` and `porcupine`
+ *   porcupine  the linearizability checker and Porcupine on the same histories
+ *
  * Only by name, because they need `redis-server`. Numbers after the name are numbers of trials.
  *
  *   fleet-overhead    a campaign with starter, worker and Redis, beside the same campaign without them
@@ -40,6 +46,8 @@ import { generatePlan } from '../src/plan/generate-plan.ts'
 import { trialSeed } from '../src/plan/seed-random.ts'
 import { runPlan } from '../src/trial/run-plan.ts'
 import type { TrialResult } from '../src/trial/trial-result.ts'
+import { hasGo } from './checkers/porcupine.ts'
+import { figure, printSideBySide } from './checkers/side-by-side.ts'
 import { measureCosts } from './costs.ts'
 import { benchGroups } from './groups.ts'
 import { benchKernel } from './kernel.ts'
@@ -72,29 +80,20 @@ const round = (value: number, digits = 2): number => Number(value.toFixed(digits
  */
 const SCHEDULES = 12
 
-/**
- * Runs the standard trial with each schedule, `rounds` times. The fastest round of each schedule counts; returns the
- * sums.
- */
-function standardRuns(rounds: number): Measured {
+/** Runs the standard trial with each schedule, and returns the sums. */
+function standardRuns(): Measured {
   const sum = { wall: 0, processor: 0, virtualUs: 0, events: 0 }
   const verdicts = new Set<string>()
   let sent = 0
   for (let firstMinute = 0; firstMinute < SCHEDULES; firstMinute++) {
-    let [wall, processor] = [Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY]
-    for (let round = 0; round < rounds; round++) {
-      const [from, processorFrom] = [clock(), processorClock()]
-      const result = runPlan(standardTrial({ ...STANDARD, firstMinute }), produceConsume)
-      wall = Math.min(wall, clock() - from)
-      processor = Math.min(processor, processorClock() - processorFrom)
-      if (round > 0) continue
-      sum.virtualUs += result.virtualUs
-      sum.events += result.digests.eventCount
-      sent += result.history.filter(({ f, type }) => f === 'send' && type === 'ok').length
-      verdicts.add(result.verdict)
-    }
-    sum.wall += wall
-    sum.processor += processor
+    const [from, processorFrom] = [clock(), processorClock()]
+    const result = runPlan(standardTrial({ ...STANDARD, firstMinute }), produceConsume)
+    sum.wall += clock() - from
+    sum.processor += processorClock() - processorFrom
+    sum.virtualUs += result.virtualUs
+    sum.events += result.digests.eventCount
+    sent += result.history.filter(({ f, type }) => f === 'send' && type === 'ok').length
+    verdicts.add(result.verdict)
   }
   return measured(
     sum.wall / 1000,
@@ -106,8 +105,9 @@ function standardRuns(rounds: number): Measured {
 }
 
 function measureStandard(): Measured {
-  standardRuns(1)
-  return standardRuns(3)
+  // The first round lets V8 compile the code.
+  standardRuns()
+  return standardRuns()
 }
 
 const SHORT_TRIALS = 20
@@ -127,7 +127,7 @@ function minuteByMinute(minutes: number): number {
 function measureGrowth(by: 'rate' | 'duration', times: number): Measured {
   const size = { seconds: STANDARD.seconds * (by === 'duration' ? times : 1), records: STANDARD.records * times }
   const short = (): number => minuteByMinute(by === 'duration' ? times : 1)
-  standardRuns(1)
+  standardRuns()
   const before = short()
   const [from, processorFrom] = [clock(), processorClock()]
   const result = runPlan(standardTrial(size), produceConsume)
@@ -198,7 +198,7 @@ const [name, entry] = process.argv.slice(2)
 const fleet = () => import('./fleet/measure-fleet.ts')
 
 const MEASUREMENTS: Readonly<Record<string, () => unknown>> = {
-  kernel: () => benchKernel(clock),
+  kernel: () => benchKernel(processorClock),
   standard: measureStandard,
   'rate-10': () => measureGrowth('rate', 10),
   'rate-100': () => measureGrowth('rate', 100),
@@ -268,10 +268,37 @@ function all(): unknown {
   }
 }
 
-const measure = name === undefined ? all : MEASUREMENTS[name]
-if (measure === undefined) {
-  console.error(
-    `error: there is no measurement called '${name ?? ''}'\nhint: known: ${Object.keys(MEASUREMENTS).join(', ')}; none: all of them`,
-  )
+function printSimulator(): void {
+  const row = (what: string, value: string): void => console.log(`| ${what} | ${value} |`)
+  console.log('| what | per processor second |\n|---|---|')
+  const trials = inOwnProcess<ReturnType<typeof measureTrials>>('trials')
+  row('default trials', `${figure(trials.trialsPerProcessorSecond)} trials`)
+  const { virtualSeconds, processorSeconds, peakMemoryMB } = inOwnProcess<Measured>('standard')
+  row('the standard trial', `${figure(virtualSeconds / processorSeconds)} virtual seconds, with ${peakMemoryMB} MB`)
+  const { eventsPerSecond } = inOwnProcess<{ eventsPerSecond: number }>('kernel')
+  row('the kernel alone', `${figure(eventsPerSecond / 1e6)} million events`)
+  console.log()
+}
+
+function refuse(error: string, hint: string): void {
+  console.error(`error: ${error}\nhint: ${hint}`)
   process.exitCode = 64
+}
+
+function printTables(withSimulator: boolean): void {
+  const limitSeconds = Number(entry ?? 3)
+  if (!(limitSeconds > 0 && Number.isFinite(limitSeconds)))
+    return refuse(`'${entry ?? ''}' is not a number of seconds`, 'give the limit for one check, such as 3')
+  if (!hasGo()) return refuse('Porcupine needs Go, and `go` is not on the PATH', 'install Go 1.21 or newer')
+  if (withSimulator) printSimulator()
+  printSideBySide(limitSeconds)
+}
+
+const TABLES = ['speed', 'porcupine']
+
+const measure = name === undefined ? all : MEASUREMENTS[name]
+if (name !== undefined && TABLES.includes(name)) printTables(name === 'speed')
+else if (measure === undefined) {
+  const known = [...TABLES, ...Object.keys(MEASUREMENTS)].join(', ')
+  refuse(`there is no measurement called '${name ?? ''}'`, `known: ${known}; none: all of them`)
 } else console.log(JSON.stringify(await measure(), null, name === undefined ? 2 : undefined))
