@@ -41,6 +41,7 @@ const TOOLS = [
   '@types/node@20',
   'vitest@4',
 ]
+const LINTERS = ['publint@0.3.25', '@arethetypeswrong/cli@0.18.5']
 const { devDependencies } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
 const EXAMPLE_PACKAGES = ['kafkajs', 'pg', '@electric-sql/pglite'].map(name => `${name}@${devDependencies[name]}`)
 /** `moduleResolution` -> `module` */
@@ -234,9 +235,11 @@ async function installFromClone(origin) {
   const pack = async () => join(origin, await run(origin, 'npm', 'pack', '--silent'))
   const packed = await part('package file: npm pack', pack)
   const path =
-    packed && (await part('package file: npm install', () => project('from-file', packed, ...EXAMPLE_PACKAGES)))
+    packed && (await part('package file: npm install', () => project('from-file', packed, ...EXAMPLE_PACKAGES, ...LINTERS)))
   if (path !== undefined) {
     await part('package file: holds what it names and nothing else', () => checkContents(path))
+    await part('package file: publint', () => npx(path, 'publint', 'run', packed, '--strict'))
+    await part('package file: @arethetypeswrong/cli', () => npx(path, 'attw', packed))
     await runExample('package file', path)
     await use('package file', path)
     await checkTypes('package file', path, 'oldest', ['nodenext', 'node16', 'bundler'])

@@ -3,7 +3,7 @@
  * judged. The trial and `trial check` both get their verdict from `checkAsTrial`, so they cannot differ.
  */
 import { TrialError } from '../../src/base/trial-error.ts'
-import { findWrongValue, isFlag, isListOf, isOneOf, isOptional, isShaped, isText } from '../../src/base/value-checks.ts'
+import { findWrongValue, isCount, isFlag, isListOf, isOneOf, isOptional, isShaped, isText } from '../../src/base/value-checks.ts'
 import type { History, Operation } from '../../src/history/operation.ts'
 import { requireGuarantees, runCheckersOnTrial } from '../compose.ts'
 import type { CheckResult } from '../contract.ts'
@@ -14,6 +14,8 @@ export const TRIAL = 'trial'
 
 export interface TrialHeader {
   readonly format: 1
+  /** The length of the whole history. */
+  readonly events: number
   readonly checkers: readonly string[]
   readonly config: GuaranteeConfig
   /** The guarantees on which the data type of the workload depends. */
@@ -28,6 +30,7 @@ export interface TrialHeader {
 
 const isHeader = isShaped({
   format: isOneOf(1),
+  events: isCount,
   checkers: isListOf(isText),
   config: isShaped({ acks: isOneOf(0, 1, -1), uncleanLeaderElection: isFlag, idempotence: isFlag }),
   requires: isListOf(isText),
@@ -43,24 +46,29 @@ export function checkAsTrial(history: History): CheckResult[] {
   const { value } = history[0]!
   if (findWrongValue(value, isHeader) !== undefined)
     throw new TrialError('input', `the operation '${TRIAL}' is damaged, or of a newer release`, 'name --checkers')
-  const { checkers, config, requires, drained, unknown, excuse } = value as unknown as TrialHeader
-  const guarantees = guaranteesFor({ ...config, heals: false })
-  // No topic is created or changed during such a trial.
-  const owed = [...guarantees.owed].filter(id => id !== 'metadata-durable')
-  const results = runCheckersOnTrial(checkers.map(findChecker), history, { guarantees, drained, logStart: {} }).map(
-    result => ({
-      ...(result.checker === 'kafka-log' ? result : requireGuarantees(result, requires, guarantees)),
-      owed,
-    }),
-  )
-  const undecided = (reason: string): CheckResult => ({
-    checker: TRIAL,
-    verdict: 'unknown',
-    findings: [],
-    counts: {},
-    reason,
-    owed,
-  })
-  if (excuse !== undefined && results.some(({ verdict }) => verdict === 'invalid')) return [undecided(excuse)]
-  return unknown === undefined ? results : [undecided(unknown), ...results]
+  const header = value as unknown as TrialHeader
+  const { config, excuse } = header
+  const isWhole = history.length === header.events
+  const checkWith = (given: GuaranteeConfig): CheckResult[] => {
+    const context = { guarantees: guaranteesFor(given), drained: header.drained && isWhole, logStart: {} }
+    return runCheckersOnTrial(header.checkers.map(findChecker), history, context).map(result =>
+      result.checker === 'kafka-log' ? result : requireGuarantees(result, header.requires, context.guarantees),
+    )
+  }
+  const results = checkWith(config)
+  // The history does not show whether an unclean election has happened.
+  const ifClean = config.uncleanLeaderElection && firstAnomaly(checkWith({ ...config, uncleanLeaderElection: false }))
+  const isInvalid = firstAnomaly(results) !== undefined
+  const reason =
+    (isInvalid && excuse) ||
+    (!isWhole && `the file has ${history.length} of the ${header.events} events of its trial`) ||
+    (!isInvalid && ifClean && `it shows ${ifClean}, which unclean.leader.election.enable=true may explain`) ||
+    header.unknown
+  const undecided: CheckResult[] = reason ? [{ checker: TRIAL, verdict: 'unknown', findings: [], counts: {}, reason }] : []
+  // Nothing but records is checked, and a stall is never a violation.
+  const owed = [...guaranteesFor(config).owed].filter(id => id !== 'metadata-durable' && id !== 'liveness')
+  return [...undecided, ...(isInvalid && excuse ? [] : results)].map(result => ({ ...result, owed }))
 }
+
+const firstAnomaly = (results: readonly CheckResult[]): string | undefined =>
+  results.flatMap(({ findings }) => findings).find(({ status }) => status === 'bad')?.anomaly

@@ -7,7 +7,7 @@ import { faultsOfRun } from './kafka-report.ts'
 
 /** @param address of the first bootstrap server */
 export function describeClusterRun(run: ClusterRun, workload: Workload, name: string, address: string): TracedRun {
-  const { plan, result, trace, epochMs } = run
+  const { plan, result, trace, epochMs, prefix } = run
   const traced = describeRun({ plan, token: undefined, finding: firstBad(result) }, workload, result, trace)
   const { verdict } = traced.model
   const startedAt = new Date(epochMs).toISOString()
@@ -17,7 +17,7 @@ export function describeClusterRun(run: ClusterRun, workload: Workload, name: st
     'The verdict follows from the history alone. What happened to the brokers meanwhile is not known.',
     'It assumes that no broker has lost unsynced data, as in a power failure.',
   ]
-  const howFound = `In a campaign on the running cluster at ${address}. Time 0 is ${startedAt}.`
+  const howFound = `In a campaign on the running cluster at ${address}. Time 0 is ${startedAt}. There, all names began with ${prefix}`
   return {
     ...traced,
     realKafka: { name, version: '', logs: {}, address },

@@ -64,7 +64,7 @@ describe('the header of a history', () => {
   }
 
   function verdictOf(read: readonly number[], changes: object): string {
-    const header = { format: 1, checkers: ['kafka-log'], config, requires: [], drained: true, ...changes }
+    const header = { format: 1, events: 7, checkers: ['kafka-log'], config, requires: [], drained: true, ...changes }
     const sends = [0, 1].flatMap(value => [
       { process: 0, type: 'invoke', f: 'send', value: [['send', 'a-0', value]] },
       { process: 0, type: 'ok', f: 'send', value: [['send', 'a-0', [value, value]]] },
@@ -81,7 +81,9 @@ describe('the header of a history', () => {
   it.each([
     [[0, 1], {}, 'valid'],
     [[1], {}, 'invalid'],
-    [[1], { config: { ...config, uncleanLeaderElection: true } }, 'valid'],
+    [[0, 1], { config: { ...config, uncleanLeaderElection: true } }, 'valid'],
+    [[1], { config: { ...config, uncleanLeaderElection: true } }, 'unknown'],
+    [[0, 1], { events: 8 }, 'unknown'],
     [[0, 1], { unknown: 'a stall' }, 'unknown'],
     [[1], { unknown: 'a stall' }, 'invalid'],
     [[1], { excuse: 'a short expiry' }, 'unknown'],

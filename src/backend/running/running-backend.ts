@@ -21,7 +21,6 @@ import { withProducerIds } from './producer-ids.ts'
 import { mapNames } from './request-guard.ts'
 import type { RunningCluster } from './running-cluster.ts'
 import { TRIAL } from '../../../checkers/recorded/trial-header.ts'
-import type { Observation } from '../../sim-api/observation.ts'
 
 const CLIENT_PORT = 9092
 const LOOK_EVERY_US = 500 * US_PER_MS
@@ -100,7 +99,7 @@ export class RunningBackend implements Backend {
     for (const { name, topicId, partitions } of topics)
       for (const { partitionIndex: partition, leaderId: leader, replicaNodes: replicas, isrNodes: isr } of partitions) {
         const state = { topic: name!.slice(this.prefix.length), topicId, partition, leader, replicas, isr }
-        view.observe({ kind: 'partition-registered', ...NOT_IN_METADATA, ...state } as Observation, '')
+        view.observe({ kind: 'partition-registered', ...NOT_IN_METADATA, ...state }, '')
       }
   }
 

@@ -34,6 +34,7 @@ export interface ClusterRun {
   readonly trace: ColumnarTrace
   /** The wall clock at time 0 of the history. */
   readonly epochMs: number
+  readonly prefix: string
 }
 
 /** @throws TrialError('input') if the cluster does not create the topics */
@@ -65,6 +66,7 @@ async function run(planFor: PlanFor, workload: Workload, options: ClusterRunOpti
     const unknown = backend.unreadable?.message ?? withoutWrites(found) ?? stallOf(found)
     const result = judged(found, {
       format: 1,
+      events: found.history.length,
       // These plans give `expiry` nothing to judge.
       checkers: workload.checkers.filter(name => name !== 'expiry'),
       config: guaranteeConfigOf(plan),
@@ -73,7 +75,7 @@ async function run(planFor: PlanFor, workload: Workload, options: ClusterRunOpti
       ...(unknown !== undefined && { unknown }),
       ...(isExpiring && { excuse: `${expiry.name} is shorter than the trial, and may explain its anomalies` }),
     })
-    return { plan, result, trace, epochMs: backend.clock.epochMs }
+    return { plan, result, trace, epochMs: backend.clock.epochMs, prefix }
   } finally {
     // The campaign tries again at its end, and says what is left.
     await removeTopics(cluster, prefix, topics).finally(() => cluster.close())
