@@ -315,13 +315,15 @@ export class CoordinatorRuntime<S extends CoordinatorState> implements ElectedCo
     return this.options.logs.awaitHighWatermark(this.topic, partition, offset, coordinatorEpoch, timeoutMs)
   }
 
-  private runTimer(shard: Shard<S>, { name, operation, take }: DueTimer): void {
+  private runTimer(shard: Shard<S>, { name, operation, retries, take }: DueTimer): void {
     const done = this.write(shard.partition, 'timer', current => ({
       // After a new election the partition has another shard, with its own timers.
       records: current === shard && take() ? operation() : [],
       response: undefined,
       // The log rejected the records for now, so the timer's operation is still due.
-      onRefused: () => shard.schedule(name, limit(this.env, TIMER_RETRY_BACKOFF_MS, 50), operation),
+      onRefused: () => {
+        if (retries) shard.schedule(name, limit(this.env, TIMER_RETRY_BACKOFF_MS, 50), operation)
+      },
     }))
     done.onSettled(() => {
       if (done.isFailed) this.env.observe({ kind: 'mark', name: 'coordinator-timer-failed' })

@@ -27,11 +27,13 @@ export interface CoordinatorState {
 export interface DueTimer {
   readonly name: string
   readonly operation: () => readonly CoordinatorRecord[]
+  readonly retries: boolean
   /** Call when the operation runs. Returns false when the timer was replaced or cancelled in the meantime. */
   take(): boolean
 }
 
 interface Scheduled {
+  readonly retries: boolean
   readonly timer: Timer
   readonly operation: DueTimer['operation']
 }
@@ -115,20 +117,28 @@ export class Shard<S extends CoordinatorState> {
     this.apply(offset, state => state.replayEndTransaction(producerId, producerEpoch, commit, offset))
   }
 
-  /** Queues the operation after `delayMs` and appends its records. Replaces a timer with the same name. */
-  schedule(name: string, delayMs: Millis, operation: () => readonly CoordinatorRecord[]): void {
+  /**
+   * Queues the operation after `delayMs` and appends its records. Replaces a timer with the same name. With `retries`
+   * the operation runs again if the log refuses its records (CoordinatorTimer#schedule).
+   */
+  schedule(
+    name: string,
+    delayMs: Millis,
+    operation: () => readonly CoordinatorRecord[],
+    { retries = true } = {},
+  ): void {
     this.cancel(name)
     const timer = this.env.timer(msToUs(delayMs), () => {
       const take = (): boolean => this.timers.get(name)?.timer === timer && this.timers.delete(name)
-      this.runTimer(this, { name, operation, take })
+      this.runTimer(this, { name, operation, retries, take })
     })
-    this.timers.set(name, { timer, operation })
+    this.timers.set(name, { timer, operation, retries })
   }
 
   /** Lets the timer with this name fire now, if there is one. */
   fireEarly(name: string): void {
     const scheduled = this.timers.get(name)
-    if (scheduled !== undefined) this.schedule(name, 0, scheduled.operation)
+    if (scheduled !== undefined) this.schedule(name, 0, scheduled.operation, { retries: scheduled.retries })
   }
 
   cancel(name: string): void {

@@ -208,19 +208,30 @@ function observeAssignment(
   })
 }
 
+/**
+ * As in Kafka, the timer is not retried: the group is in its next generation even if the log refuses the record. The
+ * other timers of a classic group find nothing left to do when they run again.
+ */
+function scheduleJoinTimer(
+  scope: GroupScope,
+  groupId: string,
+  delayMs: number,
+  expire: (group: ClassicGroup) => Records,
+): void {
+  const operation = (): Records => {
+    const group = scope.classic.find(groupId)
+    return group === undefined ? NOTHING : expire(group)
+  }
+  scope.shard.schedule(joinTimer(groupId), delayMs, operation, { retries: false })
+}
+
 function scheduleCompletion(scope: GroupScope, group: ClassicGroup): void {
-  const { groupId } = group
-  scope.shard.schedule(joinTimer(groupId), group.rebalanceTimeoutMs, () => {
-    const current = scope.classic.find(groupId)
-    return current === undefined ? NOTHING : completeJoin(scope, current)
-  })
+  scheduleJoinTimer(scope, group.groupId, group.rebalanceTimeoutMs, current => completeJoin(scope, current))
 }
 
 /** New members prolong the delay, up to the rebalance timeout (InitialDelayedJoin, KIP-134). */
 function scheduleInitial(scope: GroupScope, groupId: string, delayMs: number, remainingMs: number): void {
-  scope.shard.schedule(joinTimer(groupId), delayMs, () => {
-    const group = scope.classic.find(groupId)
-    if (group === undefined) return NOTHING
+  scheduleJoinTimer(scope, groupId, delayMs, group => {
     if (!group.newMemberAdded || remainingMs === 0) return completeJoin(scope, group)
     group.newMemberAdded = false
     scheduleInitial(
