@@ -46,6 +46,7 @@ export class SequenceRule {
             this.sends(exchange, wire.keyOf(topic, index), records)
     })
     wire.watch.responded('Produce', exchange => this.forgetRefused(exchange))
+    wire.watch.delivered('InitProducerId', exchange => this.forgetGivenAgain(exchange))
   }
 
   private sends(exchange: Asked<'Produce'>, key: string, bytes: Uint8Array): void {
@@ -76,6 +77,19 @@ export class SequenceRule {
       what: `sends record ${second[at]} to ${key} with ${sequence}, which it has used for record ${before(at)}`,
       before: [{ time: earlier.time, text }],
     })
+  }
+
+  /**
+   * A new producer begins at sequence number 0, and cannot know what an earlier producer has sent. If a coordinator
+   * that has lost records gives it an epoch that was used before, the cluster is at fault, not the client.
+   */
+  private forgetGivenAgain(exchange: Answered<'InitProducerId'>): void {
+    const { errorCode, producerId, producerEpoch } = exchange.response
+    const own = this.attempts.get(this.wire.clientOf(exchange))
+    if (own === undefined || errorCode !== ErrorCode.NONE || exchange.request.producerId >= 0) return
+    const isKept = ({ bytes }: Attempt): boolean =>
+      producerIdOf(bytes, 0) !== producerId || producerEpochOf(bytes, 0) < producerEpoch
+    for (const [key, attempts] of own) own.set(key, attempts.filter(isKept))
   }
 
   private forgetRefused(exchange: Answered<'Produce'>): void {

@@ -91,6 +91,14 @@ class Client {
     return this
   }
 
+  initialized(
+    response: { producerId: number; producerEpoch: number },
+    had = { producerId: -1, producerEpoch: -1 },
+  ): this {
+    this.wire.exchange('InitProducerId', { transactionalId: 't', ...had }, response)
+    return this
+  }
+
   transact({ memberId = '', committed = true, errorCode = 0 } = {}): this {
     const request = { transactionalId: 't', groupId: 'g', memberId }
     const topics = [{ ...TOPIC, partitions: [{ committedOffset: 8, errorCode }] }]
@@ -208,7 +216,18 @@ describe('a sequence number', () => {
     expect(timedOut().produce(['a'], NOT_ENOUGH_REPLICAS).produce(['b'], NONE).broken).toEqual(['sequence-reused'])
   })
 
+  const SAME = { producerId: 7, producerEpoch: 0 }
+
   it.each([
+    ['another producer id', timedOut().initialized({ ...SAME, producerId: 8 })],
+    ['a later epoch', timedOut().initialized({ ...SAME, producerEpoch: 1 })],
+    ['the epoch that it has named itself', timedOut().initialized(SAME, SAME)],
+  ])('stays taken when the client is given %s', (_, client) => {
+    expect(client.produce(['b'], NONE).broken).toEqual(['sequence-reused'])
+  })
+
+  it.each([
+    ['by a new producer that is given the same id and epoch', timedOut().initialized(SAME).produce(['b'], NONE)],
     ['for a retry with another timestamp', timedOut().produce(['a'], NONE, { timestamp: 2 })],
     ['in a new epoch', timedOut().produce(['b'], NONE, { producerEpoch: 1 })],
     ['with another producer id', timedOut().produce(['b'], NONE, { producerId: 8 })],
