@@ -235,7 +235,8 @@ async function installFromClone(origin) {
   const pack = async () => join(origin, await run(origin, 'npm', 'pack', '--silent'))
   const packed = await part('package file: npm pack', pack)
   const path =
-    packed && (await part('package file: npm install', () => project('from-file', packed, ...EXAMPLE_PACKAGES, ...LINTERS)))
+    packed &&
+    (await part('package file: npm install', () => project('from-file', packed, ...EXAMPLE_PACKAGES, ...LINTERS)))
   if (path !== undefined) {
     await part('package file: holds what it names and nothing else', () => checkContents(path))
     await part('package file: publint', () => npx(path, 'publint', 'run', packed, '--strict'))

@@ -3,7 +3,16 @@
  * judged. The trial and `trial check` both get their verdict from `checkAsTrial`, so they cannot differ.
  */
 import { TrialError } from '../../src/base/trial-error.ts'
-import { findWrongValue, isCount, isFlag, isListOf, isOneOf, isOptional, isShaped, isText } from '../../src/base/value-checks.ts'
+import {
+  findWrongValue,
+  isCount,
+  isFlag,
+  isListOf,
+  isOneOf,
+  isOptional,
+  isShaped,
+  isText,
+} from '../../src/base/value-checks.ts'
 import type { History, Operation } from '../../src/history/operation.ts'
 import { requireGuarantees, runCheckersOnTrial } from '../compose.ts'
 import type { CheckResult } from '../contract.ts'
@@ -64,7 +73,9 @@ export function checkAsTrial(history: History): CheckResult[] {
     (!isWhole && `the file has ${history.length} of the ${header.events} events of its trial`) ||
     (!isInvalid && ifClean && `it shows ${ifClean}, which unclean.leader.election.enable=true may explain`) ||
     header.unknown
-  const undecided: CheckResult[] = reason ? [{ checker: TRIAL, verdict: 'unknown', findings: [], counts: {}, reason }] : []
+  const undecided: CheckResult[] = reason
+    ? [{ checker: TRIAL, verdict: 'unknown', findings: [], counts: {}, reason }]
+    : []
   // Nothing but records is checked, and a stall is never a violation.
   const owed = [...guaranteesFor(config).owed].filter(id => id !== 'metadata-durable' && id !== 'liveness')
   return [...undecided, ...(isInvalid && excuse ? [] : results)].map(result => ({ ...result, owed }))

@@ -24,7 +24,16 @@ import { TRIAL } from '../../../checkers/recorded/trial-header.ts'
 
 const CLIENT_PORT = 9092
 const LOOK_EVERY_US = 500 * US_PER_MS
-const NOT_IN_METADATA = { elr: [] as readonly number[], inactive: [] as readonly number[] }
+/** A trial needs none of these to see that the cluster has recovered. */
+const NOT_IN_METADATA = {
+  leaderEpoch: 0,
+  partitionEpoch: 0,
+  metadataOffset: 0,
+  elr: [],
+  lastKnownElr: [],
+  inactive: [],
+  recovering: false,
+}
 const SETUP_LIMIT_US = 30_000 * US_PER_MS
 
 /** A copy of a message in which `change` has seen every value, the innermost first. */
