@@ -16,11 +16,13 @@ const REAL = [
   'campaign',
   'cli',
   'commonjs',
+  'doctor',
   'init',
   'subjects/client/live',
   'vitest',
   'backend/kafka',
   'backend/processes',
+  'backend/running',
   'subjects/process',
   'subjects/simulation',
 ].map(name => `src/${name}/`)

@@ -16,7 +16,7 @@ import type { ClusterAccess } from '../../backend/running/client-settings.ts'
 import type { ClusterSurvey } from '../../backend/running/survey.ts'
 
 /** The user's cluster of `--bootstrap-server`. */
-export interface RunningTarget {
+interface RunningTarget {
   readonly access: ClusterAccess
   readonly survey: ClusterSurvey
   /** Of the names of this campaign. */
