@@ -14,7 +14,7 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join, posix } from 'node:path'
+import { dirname, join, posix } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { publicExports } from '../scripts/docs/api-reference.ts'
 import { SCENES } from './real-kafka/index.ts'
@@ -125,14 +125,27 @@ describe('the README and the manual', () => {
     const files = [...PAGES].flatMap(([path, page]) =>
       codeBlocks(page)
         .filter(({ language, code }) => language === 'ts' && /^import .* from 'kafka-trial/m.test(code))
-        .map(({ code }, index) => {
-          const file = `${path.replace(/\W/g, '-')}-${index + 1}.mts`
-          writeFileSync(join(folder, file), code)
+        .map(({ code, attributes }, index) => {
+          const file = join(path.replace(/\W/g, '-'), `${index + 1}.mts`)
+          // Another example of the page may import it by its name.
+          for (const name of [file, join(dirname(file), attributes['file'] ?? 'unnamed')]) {
+            mkdirSync(dirname(join(folder, name)), { recursive: true })
+            writeFileSync(join(folder, name), code)
+          }
           return file
         }),
     )
     expect(files.length).toBeGreaterThan(12)
-    const flags = ['--noEmit', '--strict', '--skipLibCheck', '--module', 'nodenext', '--types', 'node']
+    const flags = [
+      '--noEmit',
+      '--allowImportingTsExtensions',
+      '--strict',
+      '--skipLibCheck',
+      '--module',
+      'nodenext',
+      '--types',
+      'node',
+    ]
     const compiler = join(ROOT, 'node_modules/typescript/bin/tsc')
     const run = spawnSync(process.execPath, [compiler, ...flags, ...files], { cwd: folder, encoding: 'utf8' })
     expect(run).toMatchObject({ stdout: '', status: 0 })
