@@ -2,15 +2,14 @@
  * `npm run check -- docs`: follows pages as they are written (steps.ts), and compares the output that they show
  * (shown-output.ts). Nothing is left from one page for the next.
  *
- * - The README and the quick starts begin in a clone of the working tree. A command of the README that a quick start
- *   has too runs only there, because it needs the project of that quick start.
+ * - The README and the quick starts begin in a clone of the working tree.
  * - The first section of each guide begins in a project that has only the packed package installed.
  */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { Command, Option } from 'commander'
 import { type Execute, followPage, type Outcome, runInShell } from './follow-page.ts'
-import { commandsOf, firstSection, followedPages, guides, quickStarts, README } from './followed-pages.ts'
+import { commandsOf, firstSection, followedPages, guides, README } from './followed-pages.ts'
 import { readPage, ROOT } from './markdown.ts'
 import { programsNeededBy } from './steps.ts'
 import { Workspace } from './workspace.ts'
@@ -28,7 +27,6 @@ const flags = new Command('check-docs')
 /** By page and command, in the order in which they ran. */
 type Outcomes = Record<string, Record<string, Outcome[]>>
 const record: Outcomes = existsSync(RECORD) ? JSON.parse(readFileSync(RECORD, 'utf8')) : {}
-const ran: Outcomes = {}
 const workspace = new Workspace()
 
 function run(command: string, folder: string): Outcome {
@@ -67,23 +65,19 @@ function runAndRecord(path: string): Execute {
   }
 }
 
-/** Leaves out the commands that are skipped, or that run elsewhere. */
-function exceptElsewhere(path: string, execute: Execute): Execute {
-  const others = path === README ? quickStarts() : []
-  return (command, folder) => {
-    if (path === README && (command === 'npm ci' || flags.skip.includes(command))) return undefined
-    const other = others.find(one => commandsOf(readPage(one)).includes(command))
-    return other === undefined ? execute(command, folder) : ran[other]?.[command]?.[0]
-  }
-}
+/** Leaves out the commands of the README that are skipped, and the installation of the clone. */
+const exceptSkipped =
+  (path: string, execute: Execute): Execute =>
+  (command, folder) =>
+    path === README && (command === 'npm ci' || flags.skip.includes(command)) ? undefined : execute(command, folder)
 
 function follow(path: string, text: string): ReturnType<typeof followPage> {
-  if (flags.recorded) return followPage(text, undefined, exceptElsewhere(path, recall(record[path])))
+  if (flags.recorded) return followPage(text, undefined, exceptSkipped(path, recall(record[path])))
   const missing = programsNeededBy(text).filter(name => runInShell(`command -v ${name}`, ROOT, workspace.env).exit)
   if (missing.length > 0) throw new Error(`install what this page needs: ${missing.join(', ')}`)
   workspace.reset()
   const start = guides().includes(path) ? workspace.newProject(runOrThrow) : workspace.clone
-  return followPage(text, start, exceptElsewhere(path, runAndRecord(path)))
+  return followPage(text, start, exceptSkipped(path, runAndRecord(path)))
 }
 
 function check(path: string): readonly string[] {
@@ -91,13 +85,12 @@ function check(path: string): readonly string[] {
   const page = readPage(path)
   const text = guides().includes(path) ? firstSection(page) : page
   const followed = follow(path, text)
-  ran[path] = record[path] ?? {}
   const changes = flags.recorded ? '' : workspace.changes()
   const changed = changes === '' ? [] : [`the commands have changed the clone:\n${changes}`]
   if (!flags.update) return [...followed.problems, ...changed]
   writeFileSync(join(ROOT, path), followed.page + page.slice(text.length))
   // What an update cannot put right, such as an exit code, is still a problem.
-  return [...followPage(followed.page, undefined, exceptElsewhere(path, recall(ran[path]))).problems, ...changed]
+  return [...followPage(followed.page, undefined, exceptSkipped(path, recall(record[path]))).problems, ...changed]
 }
 
 /** A page that cannot be followed must not keep the others from being checked. */

@@ -6,7 +6,6 @@ export const README = 'README.md'
 export const quickStarts = (): string[] => markdownFiles('docs/start')
 export const guides = (): string[] => markdownFiles('docs/guides')
 
-/** The README comes after the quick starts, because it may show the output of a command that runs there. */
 export const followedPages = (): string[] => [...quickStarts(), README, ...guides()]
 
 /** The text before the first `##` heading, which holds a guide's purpose and its first example. */
