@@ -3,7 +3,7 @@ import { codeBlocks, markdownFiles } from './markdown.ts'
 import { stepsOf } from './steps.ts'
 
 export const README = 'README.md'
-export const quickStarts = (): string[] => markdownFiles('docs/start')
+const quickStarts = (): string[] => markdownFiles('docs/start')
 export const guides = (): string[] => markdownFiles('docs/guides')
 
 export const followedPages = (): string[] => [...quickStarts(), README, ...guides()]
