@@ -231,16 +231,22 @@ function checkSameFiles(one, other) {
   expect(differing.length === 0, `${differing.length} files differ: ${differing.slice(0, 10).join(', ')}`)
 }
 
+/** The linters get a folder of their own, because the files of the projects are compared. */
+async function lintPackage(packed) {
+  const path = join(folder, 'linters')
+  await run(folder, 'npm', 'install', '--prefix', path, ...LINTERS)
+  await npx(path, 'publint', 'run', packed, '--strict')
+  await npx(path, 'attw', packed)
+}
+
 async function installFromClone(origin) {
   const pack = async () => join(origin, await run(origin, 'npm', 'pack', '--silent'))
   const packed = await part('package file: npm pack', pack)
   const path =
-    packed &&
-    (await part('package file: npm install', () => project('from-file', packed, ...EXAMPLE_PACKAGES, ...LINTERS)))
+    packed && (await part('package file: npm install', () => project('from-file', packed, ...EXAMPLE_PACKAGES)))
   if (path !== undefined) {
     await part('package file: holds what it names and nothing else', () => checkContents(path))
-    await part('package file: publint', () => npx(path, 'publint', 'run', packed, '--strict'))
-    await part('package file: @arethetypeswrong/cli', () => npx(path, 'attw', packed))
+    await part('package file: publint and @arethetypeswrong/cli', () => lintPackage(packed))
     await runExample('package file', path)
     await use('package file', path)
     await checkTypes('package file', path, 'oldest', ['nodenext', 'node16', 'bundler'])
