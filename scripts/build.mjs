@@ -147,6 +147,10 @@ function fixDeclarations(path) {
   const fixed = (lacksNoInfer ? text + NO_INFER : text)
     .replace(/(\bfrom |\bimport\()(["'])(\.\.?\/[^"']+)\.ts\2/g, '$1$2$3.js$2')
     .replace(TYPED_ARRAYS, '$1')
+    // No editor shows the comment of a module or of a private member, and tabs make the package smaller.
+    .replace(/^\/\*\*(?:(?!\*\/)[^])*\*\/\n(?=import )/, '')
+    .replace(/^ +\/\*\*(?:(?!\*\/)[^])*\*\/\n(?= +private )/gm, '')
+    .replace(/^(?: {4})+/gm, indent => '\t'.repeat(indent.length / 4))
   if (fixed !== text) writeFileSync(path, fixed)
 }
 

@@ -18,11 +18,16 @@ const NOTES = 'dist/.build'
 const folderOf = ({ moduleIds }) =>
   moduleIds.length > 0 && moduleIds.every(id => id.startsWith(join(ROOT, 'bench'))) ? 'bench/parts' : 'src/parts'
 
-/** Drops the positions within a source line. They are most of a map, and a stack trace needs only the line. */
-function withLinesOnly(map) {
+/** Drops names, and positions within a source line. They are most of a map, and a stack trace needs only the line. */
+function withLinesOnly(map, code) {
+  // No stack trace names a line that only closes a block.
+  const onlyCloses = code.split('\n').map(line => /^\s*}[,;]?$/.test(line))
   const beginsLine = ([, file, line], index, all) =>
     index === 0 || file !== all[index - 1][1] || line !== all[index - 1][2]
-  return { ...map, mappings: encode(decode(map.mappings).map(segments => segments.filter(beginsLine))) }
+  const lines = decode(map.mappings).map((segments, at) =>
+    onlyCloses[at] ? [] : segments.filter(beginsLine).map(one => one.slice(0, 4)),
+  )
+  return { ...map, names: [], mappings: encode(lines) }
 }
 
 const program = await rolldown({
@@ -49,7 +54,9 @@ const { output } = await program.write({
   sourcemapExcludeSources: true,
 })
 await program.close()
-for (const { fileName, source } of output.filter(file => file.fileName.endsWith('.map')))
-  writeFileSync(join(ROOT, 'dist', fileName), JSON.stringify(withLinesOnly(JSON.parse(source))))
+for (const { fileName, source } of output.filter(file => file.fileName.endsWith('.map'))) {
+  const { code } = output.find(file => `${file.fileName}.map` === fileName)
+  writeFileSync(join(ROOT, 'dist', fileName), JSON.stringify(withLinesOnly(JSON.parse(source), code)))
+}
 mkdirSync(join(ROOT, NOTES), { recursive: true })
 writeFileSync(join(ROOT, NOTES, 'program.json'), JSON.stringify({ files: output.map(({ fileName }) => fileName) }))

@@ -283,12 +283,16 @@ function input({ observed }: Symptoms): readonly Advice[] {
     topic === undefined
       ? {
           field: 'requests',
-          text: `${route} got ${response?.status ?? 'no response'}. Correct its \`path\`, \`headers\` or body in \`requests\`.`,
+          text:
+            `${route} got ${response?.status ?? 'no response'}. ` +
+            `Correct its \`path\`, \`headers\` or body in \`requests\`.`,
         }
       : loadedSamplesOf(feeds.find(({ name }) => name === topic)!) === undefined
         ? {
             field: 'samples',
-            text: `Give the feed ${topic} a record that it accepts, in place of \`value\`. \`kcat -C -J -e -c 20\` saves some:`,
+            text:
+              `Give the feed ${topic} a record that it accepts, in place of \`value\`. ` +
+              `\`kcat -C -J -e -c 20\` saves some:`,
             line: "samples: './SAMPLE.json',",
             flag: `--record ${topic}=FILE`,
           }

@@ -42,7 +42,9 @@ export async function examine(workload: Workload, options: SurveyOptions): Promi
   }
 }
 
-/** The check passes a service that swallows the error about a table, or whose only sink is an undeclared dead letter. */
+/**
+ * The check passes a service that swallows the error about a table, or whose only sink is an undeclared dead letter.
+ */
 function isHalfWorking(observed: Observed): boolean {
   const { records, failedStatements, service } = observed
   const isDeclared = ({ place }: { readonly place: string }): boolean => place in (service!.definition.sinks ?? {})

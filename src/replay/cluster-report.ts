@@ -17,7 +17,9 @@ export function describeClusterRun(run: ClusterRun, workload: Workload, name: st
     'The verdict follows from the history alone. What happened to the brokers meanwhile is not known.',
     'It assumes that no broker has lost unsynced data, as in a power failure.',
   ]
-  const howFound = `In a campaign on the running cluster at ${address}. Time 0 is ${startedAt}. There, all names began with ${prefix}`
+  const howFound =
+    `In a campaign on the running cluster at ${address}. Time 0 is ${startedAt}. ` +
+    `There, all names began with ${prefix}`
   return {
     ...traced,
     realKafka: { name, version: '', logs: {}, address },

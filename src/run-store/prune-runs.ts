@@ -48,7 +48,10 @@ function whyOld(newer: number, bytes: number, ageMs: number): string | undefined
   return ageMs > KEEP_DAYS * 24 * 3_600_000 ? `it is older than ${KEEP_DAYS} days` : undefined
 }
 
-/** Run folders with a mark (the file that lists what was written), in the order in which they are kept. Unreadable folders are skipped. */
+/**
+ * Run folders with a mark (the file that lists what was written), in the order in which they are kept. Unreadable
+ * folders are skipped.
+ */
 function storedRuns(out: string): StoredRun[] {
   const runs: StoredRun[] = []
   for (const name of namesIn(out)) {

@@ -87,7 +87,9 @@ it.each<[string, Parameters<typeof project>, string, string]>([
 })
 
 it('lists empty tables, unset variables and repeated errors of a service that works', LONG, async () => {
-  const handler = `await pool.query('SELECT count(*) FROM limits'); console.error('ERROR no limit for', record.parcelId); ${INSERT}`
+  const handler =
+    `await pool.query('SELECT count(*) FROM limits'); ` +
+    `console.error('ERROR no limit for', record.parcelId); ${INSERT}`
   const tables = WITH_TABLES('CREATE TABLE limits (n int); CREATE TABLE warnings (n int)')
   expect(await doctor(project({ before: POOL, handler }, tables, { '.env.example': 'SMTP_HOST=' }))).toMatchObject({
     code: 0,

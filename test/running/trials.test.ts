@@ -121,7 +121,8 @@ it('the relay keeps the order of responses, also if it answers a request itself'
 })
 
 it('a campaign is valid on a served cluster', LONG, async () => {
-  const run = `'${process.execPath}' '${MAIN}' run transactions offsets --seed 1 --seeds 2 --jobs 1 --sim-time 1s --ops 20`
+  const run =
+    `'${process.execPath}' '${MAIN}' run transactions offsets ` + `--seed 1 --seeds 2 --jobs 1 --sim-time 1s --ops 20`
   const script = `${run} --faults none --out own --reporter json --bootstrap-server "$KAFKA_BOOTSTRAP_SERVERS"`
   const { stdout } = await trialInNewProcess(
     emptyFolder(),

@@ -71,7 +71,8 @@ export function followOutput(name: string, output: CliOutput) {
   let latest: string | undefined
   const began = Date.now()
   const text = (): string =>
-    `${name}, ${Math.round((Date.now() - began) / 1_000)} s | ${shortened(plainText(messageOf(masked(latest!))), LONGEST_PROGRESS)}`
+    `${name}, ${Math.round((Date.now() - began) / 1_000)} s | ` +
+    `${shortened(plainText(messageOf(masked(latest!))), LONGEST_PROGRESS)}`
   const timer = setInterval(() => latest === undefined || output.progress(text), 500).unref()
   return {
     onOutput(line: string): void {

@@ -75,7 +75,8 @@ const onRunningCluster: Runner = async (job, workload, options, onTick) => {
   const { access, survey, prefix } = options.kafka!.running!
   const planFor = (found: ClusterSurvey): Plan => planForCluster(job.seed, options.generate, workload, found)
   const run = await runOnCluster(planFor, workload, { access, survey, prefix: `${prefix}${job.index}-`, onTick })
-  const name = `seed-${seedInName(run.plan)}-${workload.name}${run.result.verdict === 'valid' ? VALID_ON_CLUSTER : '-cluster'}`
+  const ending = run.result.verdict === 'valid' ? VALID_ON_CLUSTER : '-cluster'
+  const name = `seed-${seedInName(run.plan)}-${workload.name}${ending}`
   return reported(describeClusterRun(run, workload, name, addressText(access.bootstrap[0]!)), workload, options)
 }
 

@@ -1,4 +1,4 @@
-/** Adds what a running cluster has said about itself, in a snapshot or through Kafka's tools. What it lacks is doubted. */
+/** Adds what a running cluster has said about itself, in a snapshot or through Kafka's tools. */
 import { count } from '../../../base/words.ts'
 import { type FilePlace, placed, type PlacedValues } from '../../../formats/places.ts'
 import { replicaPlaces } from './brokers.ts'

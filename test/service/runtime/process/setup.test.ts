@@ -18,7 +18,8 @@ afterEach(forgetSecrets)
 
 const SECRET = 'zq8Kx2vLp9Rt4Wm7'
 const DECOYS = [3306, 5432, 6379, 7001, 7002, 7003, 27017]
-const VARIABLES = `SHOP_DB=postgres://shop:${SECRET}@localhost:7001/shop?sslmode=require\nPARTNER=${SECRET}\nKAFKA_BROKERS=\n`
+const VARIABLES =
+  `SHOP_DB=postgres://shop:${SECRET}@localhost:7001/shop?sslmode=require\n` + `PARTNER=${SECRET}\nKAFKA_BROKERS=\n`
 
 /** It needs a row of the setup for each record, and changes that row. */
 const MAIN = `const db = new (require('pg').Pool)({ connectionString: process.env.SHOP_DB })
@@ -78,7 +79,9 @@ async function expectValid(folder: string, ...args: readonly string[]): Promise<
 
 describe('envFile', () => {
   const files = {
-    first: `MODE=1\nLEVEL=info\nPARTNER=${SECRET}\nDB_NAME=shop\nDB_PORT=7001\nNO_PROXY=*\nDATABASE_URL=sqlite:///own.db\n`,
+    first:
+      `MODE=1\nLEVEL=info\nPARTNER=${SECRET}\nDB_NAME=shop\nDB_PORT=7001\n` +
+      `NO_PROXY=*\nDATABASE_URL=sqlite:///own.db\n`,
     'last.example':
       'MODE=0\nLEVEL=warn\nKAFKA_BROKERS=\nEVENTS=kafka://queue:7000\nURL=postgres://a:b@db:7001/${DB_NAME}',
   }
@@ -172,7 +175,9 @@ describe.skipIf(process.platform !== 'linux')('setup', LONG, () => {
   })
 
   it('ends a command that waits for Kafka', { ...NIGHTLY, timeout: 120_000 }, async () => {
-    const code = `setInterval(() => require('net').connect(process.env.KAFKA_BROKERS.split(':')[1]).on('error', () => {}), 500)`
+    const code =
+      `setInterval(() => require('net').connect(process.env.KAFKA_BROKERS.split(':')[1])` +
+      `.on('error', () => {}), 500)`
     const workload = serviceIn(project(), { ...SERVICE, setup: [[process.execPath, '-e', code]] })
     await expect(workload.prepare!()).rejects.toMatchObject({
       code: 'config',
@@ -218,7 +223,9 @@ with pymysql.connect(host='127.0.0.1', port=7003, user='shop', password='own', d
         mysql: true,
         setup: [...SERVICE.setup, 'PYTHONPATH=lib python3 seed.py'],
       }
-      const found = `[trial.redis('get', 'limit'), trial.mongodb('shop.limits')[0].n, trial.mysql('select n from limits')[0].n]`
+      const found =
+        `[trial.redis('get', 'limit'), trial.mongodb('shop.limits')[0].n, ` +
+        `trial.mysql('select n from limits')[0].n]`
       const folder = project(fields, { 'seed.py': seed }, checking(`${found}.join() === '7,7,7'`))
       install(folder, 'pymongo==4.10.1', 'pymysql==1.1.1', 'redis==5.2.1')
       await expectValid(folder, ...RUN, '--seeds', '2', '--jobs', '2')
@@ -266,7 +273,9 @@ def upgrade():
       {
         'pom.xml': `<project><modelVersion>4.0.0</modelVersion><groupId>shop</groupId><artifactId>shop</artifactId>
           <version>1</version><dependencies>${jars.join('')}</dependencies></project>`,
-        'flyway.conf': `flyway.url=jdbc:postgresql://localhost:7003/shop\nflyway.user=shop\nflyway.password=own\nflyway.locations=filesystem:db`,
+        'flyway.conf':
+          `flyway.url=jdbc:postgresql://localhost:7003/shop\n` +
+          `flyway.user=shop\nflyway.password=own\nflyway.locations=filesystem:db`,
         'db/V1__tables.sql': SCHEMA,
         'Migrate.java': `class Migrate { public static void main(String[] args) throws Exception {
           var settings = new java.util.Properties();
