@@ -54,14 +54,14 @@ describe('the entry of the command line', () => {
     expect(all.flatMap(name => [...compiledWith(join(parts, name))]).filter(path => path === MAIN)).toEqual([])
   })
 
-  it('loads the parsers of source code and builds only for init', LONG, () => {
+  it('loads the parsers of source code and builds only for init and doctor, which read a project', () => {
     const parsersOf = (...entries: string[]) =>
       loadedWith(...entries).filter(name => /^(?:@lezer|@rgrove|smol-toml)/.test(name))
     const commands = readdirSync(join(ROOT, 'src/cli/commands')).map(name => `src/cli/commands/${name}`)
     const entries = [...commands, 'src/index.ts', 'src/vitest/index.ts']
-    const init = 'src/cli/commands/init.ts'
-    expect(parsersOf(...entries.filter(entry => entry !== init))).toEqual([])
-    expect(parsersOf(init)).not.toEqual([])
+    const readers = ['src/cli/commands/init.ts', 'src/cli/commands/doctor.ts']
+    expect(parsersOf(...entries.filter(entry => !readers.includes(entry)))).toEqual([])
+    for (const reader of readers) expect(parsersOf(reader)).not.toEqual([])
   })
 
   it('loads the rest with a command', () => {
