@@ -91,3 +91,29 @@ it(
     expect([await stateOfOther(), await topicsOn(cluster.plaintextServer)]).toEqual([before, [TOPIC]])
   },
 )
+
+it.each([
+  ['4.3', undefined],
+  ['3.7', '3.7.0'],
+])('needs no rights on Kafka %s but those for its prefix', { ...NIGHTLY, timeout: 900_000 }, async (_, version) => {
+  const cluster = await startRealCluster({ nodes: 1, hasAuthorizer: true, ...(version && { version }) })
+  onTestFinished(() => cluster.close())
+  const flags = `--command-config ${cluster.configWith({}, { username: 'guest' })} --seed 1 --sim-time 5s --ops 100`
+  const denied = await campaignOn(cluster.bootstrapServer, `idempotent ${flags} --seeds 1`)
+  expect([denied.code, denied.stdout]).toEqual([2, expect.stringContaining('TOPIC_AUTHORIZATION_FAILED')])
+
+  const [PREFIXED, ALL_OPERATIONS, ALLOW] = [4, 2, 3]
+  const creations = Object.values({ topic: 2, group: 3, transactionalId: 5 }).map(resourceType => ({
+    resourceType,
+    resourceName: 'trial-',
+    resourcePatternType: PREFIXED,
+    principal: 'User:guest',
+    host: '*',
+    operation: ALL_OPERATIONS,
+    permissionType: ALLOW,
+  }))
+  await cluster.ask(ApiKey.CreateAcls, { creations })
+  const { code, trials, stdout } = await campaignOn(cluster.bootstrapServer, `${flags} --seeds 5`)
+  expect([code, trials], stdout).toMatchObject([0, WORKLOADS.map(workload => ({ workload, verdict: 'valid' }))])
+  expect(await topicsOn(cluster.plaintextServer)).toEqual([])
+})

@@ -45,9 +45,8 @@ export interface ProgramDefinition {
    */
   readonly cwd?: string
   /**
-   * Environment variables. `{kafka}` stands for the addresses of the brokers, `{postgres}` for the URL of the
-   * database, `{redis}`, `{mongodb}` and `{mysql}` for those of the stores, and `{registry}` for that of the schema
-   * registry.
+   * Environment variables. `{kafka}` stands for the addresses of the brokers, `{postgres}`, `{redis}`, `{mongodb}` and
+   * `{mysql}` for the URLs of the databases, and `{registry}` for that of the schema registry.
    * @default KAFKA_BROKERS, DATABASE_URL, REDIS_URL, MONGODB_URI, MYSQL_URL and SCHEMA_REGISTRY_URL with these
    */
   readonly env?: Readonly<Record<string, string>>
@@ -157,14 +156,14 @@ export interface PostgresDefinition {
   readonly extensions?: readonly string[]
 }
 
-/** A store whose real server the trial starts for itself, in a temporary folder. */
+/** A database whose real server the trial starts for itself, in a temporary folder. */
 export interface StoreDefinition {
   /**
    * The server's program: a name on the PATH, or a path relative to the file of the definition.
    * @default its usual names on the PATH
    */
   readonly server?: string
-  /** As those of `postgres`. Text is in the language of the store. */
+  /** As those of `postgres`. Text is in the language of the database. */
   readonly migrations?: PostgresDefinition['migrations']
 }
 
