@@ -104,10 +104,6 @@ export function traceOf(record: ConsumerRecord, decoded: readonly (string | unde
 export const withIdsUnescaped = (text: string): string =>
   text.replace(/%[\da-f]\d(?=1\d{6}(?!\d))/gi, code => unescape(code))
 
-/** Reports of Sentry and OpenTelemetry. They may name a record whose processing has failed. */
-export const isTelemetry = ({ url, headers }: HttpRequest): boolean =>
-  /[?&]sentry_key=/.test(url) || 'x-sentry-auth' in headers || String(headers['user-agent']).includes('OTel-OTLP')
-
 /** PUT and DELETE are idempotent by themselves (RFC 9110), so the same request again changes nothing. */
 function idempotencyOf({ method, url, headers, body }: HttpRequest): Pick<Trace, 'idempotencyKey' | 'replaces'> {
   const name = Object.keys(headers).find(one => IDEMPOTENCY_HEADER.test(one))

@@ -110,7 +110,6 @@ export class VariablesLearner implements Learner {
       if (isOwn && !TLS.test(name) && (given.length > 0 || !isWorking))
         set(name, this.server(name) ?? fileValue(name, given) ?? this.kafkaName(name))
     }
-    if (observed.calls.some(({ url }) => /\/v1\/(?:traces|logs|metrics)$/.test(url))) set('OTEL_SDK_DISABLED', 'true')
     const words = isWorking ? '' : wordsOf(observed)
     for (const [name, complaint] of this.complaints(words, draft, observed)) {
       const known = this.server(name) ?? fileValue(name, this.variables.values(name))

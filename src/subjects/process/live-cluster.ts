@@ -12,7 +12,7 @@ import { POSTGRES_RECORDER } from '../../service/databases/postgres/real/real-po
 import type { CallGate, Hold, LiveSession, Wire, WireGate } from '../../service/runtime/process/contract.ts'
 import type { Masks } from '../../service/runtime/process/secrets/masks.ts'
 import type { HttpRequest } from '../../service/runtime/runtime.ts'
-import { isTelemetry } from '../../service/traces.ts'
+import { isTelemetry } from '../../service/telemetry.ts'
 import { noRequestedTopics } from '../../service/traffic/requested-topics.ts'
 import { CLEAN_EXIT } from '../../base/exit-reason.ts'
 import { EXPERIMENT_STATE, type ExperimentEvent, RUNNER_HOST } from '../../service/workload/experiment-state.ts'

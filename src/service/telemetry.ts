@@ -1,0 +1,26 @@
+/** Recognizes reports of errors and exports of traces. They may name a record whose processing has failed. */
+import type { HttpRequest } from './runtime/runtime.ts'
+
+/** The span APIs of OTLP, Zipkin and Jaeger. A user's own API may have the same path, so the content must fit too. */
+const SPAN_APIS = [
+  { path: '/v1/traces', field: '"resourceSpans"' },
+  { path: '/api/v2/spans', field: '"traceId"' },
+  { path: '/api/traces' },
+]
+
+function exportsSpans({ url, headers, body }: HttpRequest): boolean {
+  const [address = ''] = url.split('?')
+  const api = SPAN_APIS.find(({ path }) => address.endsWith(path))
+  if (api === undefined) return false
+  return (
+    /protobuf|thrift/.test(String(headers['content-type'])) || (api.field !== undefined && body.includes(api.field))
+  )
+}
+
+export function isTelemetry(masked: HttpRequest): boolean {
+  // The path of a URL from a variable may be masked as a secret.
+  const request = masked.original ?? masked
+  const { url, headers } = request
+  const isForSentry = /[?&]sentry_key=/.test(url) || 'x-sentry-auth' in headers
+  return isForSentry || /OTel.OTLP/.test(String(headers['user-agent'])) || exportsSpans(request)
+}
