@@ -3,10 +3,11 @@
  * stack then has the functions that wait for them. Others use callbacks and queues: for these, each asynchronous
  * operation remembers the line that began it.
  */
-import { type AsyncHook, createHook, executionAsyncResource } from 'node:async_hooks'
+import { type AsyncHook, createHook, executionAsyncId, executionAsyncResource } from 'node:async_hooks'
 import { readFileSync } from 'node:fs'
 import { decodeLeniently } from '../../../base/file-text.ts'
 import { onReload } from '../../../base/reload.ts'
+import { type Micros, US_PER_SECOND } from '../../../base/time.ts'
 import { isUserPath } from '../../../../workloads/user/scripts/user-place.ts'
 import type { CodeLine } from '../runtime.ts'
 import { inSource } from './stacks.ts'
@@ -14,18 +15,33 @@ import { type Runner, runningProcess } from './thread.ts'
 
 /** Deep enough for a call through libraries. */
 const DEEPEST = 100
+/** The frames of the hook, and enough for a callback of the service to reach the first promise of a library. */
+const SHALLOW = 10
+const IDLE_US = US_PER_SECOND
 const SETS_TIMER = /\b(?:setTimeout|setInterval|sleep|delay|wait|debounce\w*)\(/
 
 const begun = new WeakMap<object, CodeLine>()
+/** When a line of the service was last on the stack of each process. */
+const activeAt = new WeakMap<Runner, Micros>()
 let hook: AsyncHook | undefined
 let latest: { readonly line: CodeLine; readonly process: Runner; readonly time: number } | undefined
+
+const isActive = (process: Runner | undefined): boolean =>
+  process !== undefined && process.env.now() - (activeAt.get(process) ?? Infinity) <= IDLE_US
 
 /** Remembers lines until `unwatchLines` is called. */
 export function watchLines(): void {
   hook ??= createHook({
-    init(_id, _type, _trigger, operation) {
-      const [own, process] = [lineOnStack(), runningProcess()]
-      if (own !== undefined && process !== undefined) latest = { line: own, process, time: process.env.now() }
+    init(_id, type, trigger, operation) {
+      const process = runningProcess()
+      // An idle client makes thousands of promises a second, and their stacks would take half of a replay's time.
+      // When it calls the service again, the first promise that follows no other one shows that.
+      const needsStack = type !== 'PROMISE' || isActive(process)
+      const own = needsStack ? lineOnStack() : trigger === executionAsyncId() ? lineOnStack(SHALLOW) : undefined
+      if (own !== undefined && process !== undefined) {
+        latest = { line: own, process, time: process.env.now() }
+        activeAt.set(process, latest.time)
+      }
       const line = own ?? begun.get(executionAsyncResource())
       if (line !== undefined) begun.set(operation, line)
     },
@@ -48,9 +64,9 @@ export function recentLine(): CodeLine | undefined {
 }
 
 /** The innermost line on the stack, or of a function that waits for what runs now. */
-export function lineOnStack(): CodeLine | undefined {
+export function lineOnStack(depth = DEEPEST): CodeLine | undefined {
   const { prepareStackTrace, stackTraceLimit } = Error
-  Error.stackTraceLimit = DEEPEST
+  Error.stackTraceLimit = depth
   Error.prepareStackTrace = (_, sites) => sites
   const sites = new Error('the current call').stack as unknown as readonly NodeJS.CallSite[]
   Error.prepareStackTrace = prepareStackTrace

@@ -9,6 +9,7 @@ import { afterAll, expect, it } from 'vitest'
 import { defineService } from '../../../../src/index.ts'
 import { runTrials } from '../../../../src/vitest/index.ts'
 import { lineOfOperation, unwatchLines, watchLines } from '../../../../src/service/runtime/node/user-lines.ts'
+import { noteDrained, noteRunning, type Runner } from '../../../../src/service/runtime/node/thread.ts'
 import { LONG } from '../../../long.ts'
 
 const out = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
@@ -28,6 +29,21 @@ it('names the line that began an operation, also of code without a file', async 
   expect(await lineLater(/commit/)).toBeUndefined()
   unwatchLines()
   expect(await lineLater()).toBeUndefined()
+})
+
+it('names the line of a callback that an idle library has called, also for promises far below it', async () => {
+  let time = 0
+  const deep = (depth: number): Promise<unknown> =>
+    depth > 0 ? deep(depth - 1) : Promise.resolve().then(() => lineOfOperation())
+  const callback = runInThisContext('\n(deep) => Promise.all([deep(0), deep(30)])', { filename: path })
+  noteRunning({ env: { now: () => time } } as Runner)
+  watchLines()
+  later(() => {})
+  time = 60_000_000
+  const lines: unknown = callback(deep)
+  noteDrained()
+  expect(await lines).toEqual(Array(2).fill({ path, line: 2 }))
+  unwatchLines()
 })
 
 it('watches nothing after a trial with a trace', LONG, async () => {
