@@ -24,9 +24,18 @@ interface StoredRun {
  * not be removed
  */
 export function pruneRuns(out: string, now: number): string[] {
+  const runs = storedRuns(out)
+  const kinds = [runs.filter(run => !isValidOnCluster(run)), runs.filter(isValidOnCluster)]
+  return kinds.flatMap(ofKind => removeOld(ofKind, now))
+}
+
+/** A repeated seed gets a number after its name. */
+const isValidOnCluster = ({ folder }: StoredRun): boolean => folder.replace(/-\d+$/, '').endsWith(VALID_ON_CLUSTER)
+
+function removeOld(runs: readonly StoredRun[], now: number): string[] {
   const sentences: string[] = []
   let bytes = 0
-  for (const [index, run] of storedRuns(out).entries()) {
+  for (const [index, run] of runs.entries()) {
     bytes += run.bytes
     const why = index === 0 ? undefined : whyOld(index, bytes, now - run.at)
     if (why === undefined) continue
@@ -48,10 +57,7 @@ function whyOld(newer: number, bytes: number, ageMs: number): string | undefined
   return ageMs > KEEP_DAYS * 24 * 3_600_000 ? `it is older than ${KEEP_DAYS} days` : undefined
 }
 
-/**
- * Run folders with a mark (the file that lists what was written), in the order in which they are kept. Unreadable
- * folders are skipped.
- */
+/** Run folders with a mark (the file that lists what was written), newest first. Unreadable folders are skipped. */
 function storedRuns(out: string): StoredRun[] {
   const runs: StoredRun[] = []
   for (const name of namesIn(out)) {
@@ -62,9 +68,7 @@ function storedRuns(out: string): StoredRun[] {
     const bytes = stats.reduce((sum, file) => sum + (file?.size ?? 0), 0)
     runs.push({ folder, mark, bytes, at: stats[0]?.mtimeMs ?? 0 })
   }
-  const isValid = ({ folder }: StoredRun): number => Number(folder.endsWith(VALID_ON_CLUSTER))
-  const [newest, ...others] = runs.sort((a, b) => b.at - a.at)
-  return newest === undefined ? [] : [newest, ...others.sort((a, b) => isValid(a) - isValid(b))]
+  return runs.sort((a, b) => b.at - a.at)
 }
 
 function namesIn(folder: string): string[] {

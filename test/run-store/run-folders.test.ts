@@ -125,11 +125,11 @@ describe('pruneRuns', () => {
     expect(readdirSync(out).filter(name => name !== 'latest')).toHaveLength(100)
   })
 
-  it('removes valid trials on a running cluster before an older failure', LONG, () => {
+  it('counts valid trials on a running cluster apart from failures, also those of a repeated seed', LONG, () => {
     age(write({ token: 't3-failure' }, false, false), 20)
-    for (let index = 0; index < 100; index++)
-      age(write({ token: `t3-${index}-cluster-valid` }, false, false), index / 10)
-    expect(pruneRuns(out, Date.now())).toEqual([expect.stringContaining('t3-99-cluster-valid')])
+    for (let index = 0; index <= 100; index++)
+      age(write({ token: `t3-a-cluster-valid${index === 0 ? '' : `-${index + 1}`}` }, false, false), index / 10)
+    expect(pruneRuns(out, Date.now())).toEqual([expect.stringContaining('t3-a-cluster-valid-101')])
   })
 
   it('leaves alone what it did not write, and runs that were renamed, or in which a file was added or changed', () => {
