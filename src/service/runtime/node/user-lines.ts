@@ -15,8 +15,6 @@ import { type Runner, runningProcess } from './thread.ts'
 
 /** Deep enough for a call through libraries. */
 const DEEPEST = 100
-/** The frames of the hook, and enough for a callback of the service to reach the first promise of a library. */
-const SHALLOW = 10
 const IDLE_US = US_PER_SECOND
 const SETS_TIMER = /\b(?:setTimeout|setInterval|sleep|delay|wait|debounce\w*)\(/
 
@@ -36,8 +34,8 @@ export function watchLines(): void {
       const process = runningProcess()
       // An idle client makes thousands of promises a second, and their stacks would take half of a replay's time.
       // When it calls the service again, the first promise that follows no other one shows that.
-      const needsStack = type !== 'PROMISE' || isActive(process)
-      const own = needsStack ? lineOnStack() : trigger === executionAsyncId() ? lineOnStack(SHALLOW) : undefined
+      const needsStack = type !== 'PROMISE' || trigger === executionAsyncId() || isActive(process)
+      const own = needsStack ? lineOnStack() : undefined
       if (own !== undefined && process !== undefined) {
         latest = { line: own, process, time: process.env.now() }
         activeAt.set(process, latest.time)
@@ -64,9 +62,9 @@ export function recentLine(): CodeLine | undefined {
 }
 
 /** The innermost line on the stack, or of a function that waits for what runs now. */
-export function lineOnStack(depth = DEEPEST): CodeLine | undefined {
+export function lineOnStack(): CodeLine | undefined {
   const { prepareStackTrace, stackTraceLimit } = Error
-  Error.stackTraceLimit = depth
+  Error.stackTraceLimit = DEEPEST
   Error.prepareStackTrace = (_, sites) => sites
   const sites = new Error('the current call').stack as unknown as readonly NodeJS.CallSite[]
   Error.prepareStackTrace = prepareStackTrace

@@ -35,14 +35,14 @@ it('names the line of a callback that an idle library has called, also for promi
   let time = 0
   const deep = (depth: number): Promise<unknown> =>
     depth > 0 ? deep(depth - 1) : Promise.resolve().then(() => lineOfOperation())
-  const callback = runInThisContext('\n(deep) => Promise.all([deep(0), deep(30)])', { filename: path })
+  const callback = runInThisContext('\n(deep) => deep(30)', { filename: path })
   noteRunning({ env: { now: () => time } } as Runner)
   watchLines()
   later(() => {})
   time = 60_000_000
-  const lines: unknown = callback(deep)
+  const line: unknown = callback(deep)
   noteDrained()
-  expect(await lines).toEqual(Array(2).fill({ path, line: 2 }))
+  expect(await line).toEqual({ path, line: 2 })
   unwatchLines()
 })
 
