@@ -1,7 +1,7 @@
 /** Recognizes reports of errors and exports of traces. They may name a record whose processing has failed. */
 import type { HttpRequest } from './runtime/runtime.ts'
 
-/** The span APIs of OTLP, Zipkin and Jaeger. A user's own API may have the same path, so the content must fit too. */
+/** The span APIs of OTLP, Zipkin and Jaeger. A user's own API may have the same path, so readable content must fit. */
 const SPAN_APIS = [
   { path: '/v1/traces', field: '"resourceSpans"' },
   { path: '/api/v2/spans', field: '"traceId"' },
@@ -12,6 +12,7 @@ function exportsSpans({ url, headers, body }: HttpRequest): boolean {
   const [address = ''] = url.split('?')
   const api = SPAN_APIS.find(({ path }) => address.endsWith(path))
   if (api === undefined) return false
+  if (api.field !== undefined && 'content-encoding' in headers) return true
   return (
     /protobuf|thrift/.test(String(headers['content-type'])) || (api.field !== undefined && body.includes(api.field))
   )
@@ -22,5 +23,5 @@ export function isTelemetry(masked: HttpRequest): boolean {
   const request = masked.original ?? masked
   const { url, headers } = request
   const isForSentry = /[?&]sentry_key=/.test(url) || 'x-sentry-auth' in headers
-  return isForSentry || /OTel.OTLP/.test(String(headers['user-agent'])) || exportsSpans(request)
+  return isForSentry || /\bOTel\b.*OTLP/.test(String(headers['user-agent'])) || exportsSpans(request)
 }

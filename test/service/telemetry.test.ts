@@ -6,7 +6,8 @@ const JSON_TYPE = { 'content-type': 'application/json' }
 it.each([
   [true, 'http://errors/api/1/envelope/?sentry_key=a', {}, ''],
   [true, 'http://collector:4318/v1/logs', { 'user-agent': 'OTel-OTLP-Exporter-Python/1.27.0' }, ''],
-  [true, 'http://collector:4318/v1/logs', { 'user-agent': 'OTel OTLP Exporter Go/1.38.0' }, ''],
+  [true, 'http://collector:4318/v1/logs', { 'user-agent': 'OTel Go OTLP over HTTP/protobuf logs exporter/0.14.0' }, ''],
+  [true, 'http://zipkin:9411/api/v2/spans', { ...JSON_TYPE, 'content-encoding': 'gzip' }, ''],
   [true, 'http://collector/otlp/v1/traces', { 'content-type': 'application/x-protobuf' }, ''],
   [true, 'http://collector:4318/v1/traces', JSON_TYPE, '{ "resourceSpans": [] }'],
   [true, 'http://zipkin:9411/api/v2/spans', JSON_TYPE, '[{"traceId":"a"}]'],

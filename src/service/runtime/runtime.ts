@@ -64,7 +64,7 @@ export interface HttpRequest {
   readonly body: string
   /** The body as it was sent. */
   readonly bytes?: Uint8Array
-  /** Only if secrets are masked in this request: the request with them, which only the user's `check` may get. */
+  /** Only if secrets are masked in this request: the request with them, which must reach no output. */
   readonly original?: HttpRequest
 }
 

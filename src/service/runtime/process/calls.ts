@@ -118,9 +118,8 @@ export class Calls {
     const { caller, hosts } = this
     const { socket, method, headers } = request
     const cut = (): void => reset(socket)
-    const gate = hosts.isPassedThrough(address)
-      ? undefined
-      : caller.session.callGate(caller.host, maskedCall(sent, caller.secrets.masks), cut, address.host)
+    const call = hosts.isPassedThrough(address) ? undefined : maskedCall(sent, caller.secrets.masks)
+    const gate = call && caller.session.callGate(caller.host, { ...call, original: sent }, cut, address.host)
     await gate?.request()
     if (socket.destroyed) return
     const server = await hosts.connectToServer(address)!.catch(cut)
@@ -149,7 +148,9 @@ export class Calls {
       return this.passOn(request, response, asSent, address)
     const { call, answer } = this.admit(asSent)
     const cut = (): void => reset(socket)
-    const gate = this.hosts.isRegistry(parsed) ? undefined : caller.session.callGate(caller.host, call, cut)
+    const gate = this.hosts.isRegistry(parsed)
+      ? undefined
+      : caller.session.callGate(caller.host, { ...call, original: asSent }, cut)
     await gate?.request()
     if (socket.destroyed) return
     const id = this.nextId()
