@@ -98,9 +98,7 @@ it.each([
 ])('needs no rights on Kafka %s but those for its prefix', { ...NIGHTLY, timeout: 900_000 }, async (_, version) => {
   const cluster = await startRealCluster({ nodes: 1, hasAuthorizer: true, ...(version && { version }) })
   onTestFinished(() => cluster.close())
-  const login = `--command-config ${cluster.configWith({}, { username: 'guest' })}`
-  // With faults, a trial may rightly fail: in Kafka 3.7 a delayed EndTxn commits a later transaction (KAFKA-17754).
-  const flags = `${login} --seed 1 --sim-time 5s --ops 100 --faults none`
+  const flags = `--command-config ${cluster.configWith({}, { username: 'guest' })} --seed 1 --sim-time 5s --ops 100`
   const denied = await campaignOn(cluster.bootstrapServer, `idempotent ${flags} --seeds 1`)
   expect([denied.code, denied.stdout]).toEqual([2, expect.stringContaining('TOPIC_AUTHORIZATION_FAILED')])
 
@@ -115,6 +113,7 @@ it.each([
     permissionType: ALLOW,
   }))
   await cluster.ask(ApiKey.CreateAcls, { creations })
+  // On 3.7, a delayed EndTxn may commit a later transaction (KAFKA-17754), which shows here as `aborted-read`.
   const { code, trials, stdout } = await campaignOn(cluster.bootstrapServer, `${flags} --seeds 5`)
   expect([code, trials], stdout).toMatchObject([0, WORKLOADS.map(workload => ({ workload, verdict: 'valid' }))])
   expect(await topicsOn(cluster.plaintextServer)).toEqual([])
