@@ -29,6 +29,11 @@ const RELEASES = [
     commit: 'ccbae3c280a3a140449615b49065581462b11194',
     folder: join(ROOT, '.released/.later/ccbae3c2'),
   },
+  {
+    name: 'efab4926',
+    commit: 'efab492656e62116a4892b4138d8597a9a58eb4d',
+    folder: join(ROOT, '.released/.later/efab4926'),
+  },
 ]
 
 const mainOf = ({ folder }) => join(folder, 'dist/src/cli/main.js')

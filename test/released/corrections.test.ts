@@ -62,6 +62,7 @@ it('the corrections named are those since the release that concern the plan and 
     ],
     f946f5e9: [],
     ccbae3c2: [],
+    efab4926: [],
   }
   const isDuplicate = (anomaly: string) => anomaly === 'duplicate'
   expect(correctedRules('06176e3', plan, isDuplicate, corrections)).toEqual(['any', 'duplicates'])

@@ -172,6 +172,7 @@ const CORRECTIONS: Corrections = {
       rule: 'the restart of a broker that has not registered again counts as a crash in the survivability budget',
     },
   ],
+  efab4926: [],
 }
 
 /**

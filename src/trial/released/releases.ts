@@ -6,6 +6,7 @@ export const RELEASES = [
   { commit: '06176e3', version: '0.1.0', build: '6730b32ef4b0ee32' },
   { commit: 'f946f5e9', version: '0.1.0', build: '070b916cb38e02bd' },
   { commit: 'ccbae3c2', version: '0.2.0', build: '786acf410573f2f8' },
+  { commit: 'efab4926', version: '0.3.0', build: '1c25a28145b29280' },
 ] as const
 
 export type Release = (typeof RELEASES)[number]['commit']
