@@ -96,6 +96,8 @@ export interface DescribedCluster {
   /** A producer has a `transactional.id`. */
   readonly hasTransactions: boolean
   readonly doubts: readonly ClusterDoubt[]
+  /** Sentences about limits of the files that leave the answers as they are. */
+  readonly warnings?: readonly string[]
   readonly guesses?: readonly ClusterGuess[]
   /** Undefined: no file has such settings. */
   readonly sources: { readonly [Of in 'brokers' | 'topics' | 'producer']: SettingsSource | undefined }

@@ -85,6 +85,11 @@ describe('three brokers of Kafka 4.3', NIGHTLY, () => {
   it('give the expected answers through a snapshot', async () => expectAnswers((await snapshot()).file))
 
   it("give the expected answers through Kafka's tools", async () => {
+    // The request creates the offsets topic, without which the tools' list counts as incomplete.
+    await cluster.until('the offsets topic exists', async () => {
+      const { coordinators } = await cluster.ask(ApiKey.FindCoordinator, { coordinatorKeys: ['group'] })
+      return coordinators[0]?.errorCode === 0
+    })
     const tools = 'org.apache.kafka.tools'
     const outputs = [
       await cluster.tool('kafka.admin.ConfigCommand', '--describe', '--all', '--entity-type', 'brokers'),

@@ -9,6 +9,7 @@ import { trialCommand } from '../../replay/shell-command.ts'
 import { checkWritable, isSameFile, writeWhole } from '../../run-store/write-file.ts'
 import { someNames } from '../../subjects/cluster-config/files/describe-output.ts'
 import { snapshotText } from '../../subjects/cluster-config/files/snapshot-file.ts'
+import { describeLaggingVoters } from '../../subjects/cluster-config/files/voter-lags.ts'
 import { takeSnapshot } from '../../subjects/cluster-config/snapshot/take-snapshot.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
 import { checkFlags, NO_CONFIG } from '../given-flags.ts'
@@ -51,6 +52,8 @@ async function snapshot({ bootstrapServer, commandConfig, out }: SnapshotFlags, 
   writeWhole(out, snapshotText(taken))
   output.note(`${count(taken.brokers.length, 'broker')} and ${count(taken.topics.length, 'topic')} written to ${out}`)
   for (const [why, what] of missing) output.warn(`warning: the snapshot lacks ${someNames(what)}: ${why}`)
+  const lagging = describeLaggingVoters(taken)
+  if (lagging !== undefined) output.warn(`warning: ${lagging}`)
   output.note(`next: ${trialCommand('guarantees', out)}`)
   return ExitCode.Valid
 }

@@ -24,6 +24,7 @@ export function summaryOf({ cluster, classes, impossible }: ClusterTrials, tried
     warnings: [
       ...[...impossible].map(([name, why]) => `${why}, so ${consequence(name)}.`),
       ...cluster.doubts.map(({ reason }) => reason),
+      ...(cluster.warnings ?? []),
     ],
     failureMs: timesOf(cluster).lastsUs / US_PER_MS,
     reduced: {

@@ -1,7 +1,8 @@
 /** Reads the output of `kafka-topics --describe`, of any release, also when it was pasted with its prompt. */
-import { count, listed } from '../../../base/words.ts'
+import { listed } from '../../../base/words.ts'
 import type { FoundParts } from './found.ts'
-import { errorAt, type FilePlace, placed, type PlacedValue, wholeNumberOf } from '../../../formats/places.ts'
+import { errorAt, type FilePlace, placed, wholeNumberOf } from '../../../formats/places.ts'
+import type { SnapshotPartition, SnapshotTopic, StoredSettings } from './snapshot-file.ts'
 import { skipText } from './unread-settings.ts'
 
 const COLUMN = /(?<=^|\s)((?:Adding |Removing )?[A-Z][A-Za-z]+):/g
@@ -18,7 +19,7 @@ interface Listed {
   readonly place: FilePlace
   readonly partitions: number
   readonly columns: Columns
-  readonly lists: Map<number, { readonly ids: readonly number[]; readonly place: FilePlace }>
+  readonly lists: Map<number, SnapshotPartition>
 }
 
 function columnsOf(line: string): Columns {
@@ -43,29 +44,19 @@ function idsIn(columns: Columns, name: string, place: FilePlace): number[] {
 }
 
 /** Values may have commas, as `compact,delete` and Confluent's JSON have. */
-function configsIn(text: string, place: FilePlace): Map<string, PlacedValue> {
+function configsIn(text: string): StoredSettings {
   const parts = text.split(/(?:^|,\s*)([a-z][\w.-]*)=/)
-  const configs = new Map<string, PlacedValue>()
-  for (let index = 1; index < parts.length; index += 2)
-    configs.set(parts[index]!, placed(place, parts[index]!, parts[index + 1]!))
+  const configs: Record<string, string> = {}
+  for (let index = 1; index < parts.length; index += 2) configs[parts[index]!] = parts[index + 1]!
   return configs
 }
 
 export const someNames = (names: readonly string[]): string =>
   names.length > 3 ? `${names.slice(0, 3).join(', ')} and ${names.length - 3} more` : listed(names)
 
-export function doubtLagging(file: string, topics: ReadonlySet<string>, found: FoundParts): void {
-  found.doubt(
-    'replicas-out-of-sync',
-    `${file} shows replicas of ${someNames([...topics])} out of sync, but every run starts with all in sync. ` +
-      'Describe the topics again when they have caught up.',
-    { topics: [...topics], canOnlyHarm: true },
-  )
-}
-
-export function readDescribeOutput(file: string, text: string, found: FoundParts): void {
+export function readDescribeOutput(file: string, text: string, found: FoundParts): SnapshotTopic[] {
   const topics: Listed[] = []
-  const [moving, lagging, observed] = [new Set<string>(), new Set<string>(), new Set<string>()]
+  const [moving, observed] = [new Set<string>(), new Set<string>()]
   for (const [index, whole] of text.split('\n').entries()) {
     const [line, place, topic] = [whole.trim(), { file, line: index + 1 }, topics.at(-1)]
     if (!line.startsWith('Topic:')) {
@@ -89,18 +80,13 @@ export function readDescribeOutput(file: string, text: string, found: FoundParts
       throw errorAt(place, 'the list of replicas is cut off, or names a broker twice', WHOLE_OUTPUT)
     if (partition >= topic.partitions || topic.lists.has(partition))
       throw errorAt(place, `partition ${partition} stands twice, or is beyond PartitionCount`, WHOLE_OUTPUT)
-    topic.lists.set(partition, { ids, place })
+    topic.lists.set(partition, { replicas: ids, isr: columns.get('Isr')!.match(/\d+/g)?.map(Number) ?? [], place })
     if (removed.length > 0 || columns.get('Adding Replicas')) moving.add(name)
-    const inSync = columns.get('Isr')!.match(/\d+/g)?.map(Number) ?? []
     if (columns.get('Observers')) observed.add(name)
-    else if (!ids.every(id => inSync.includes(id))) lagging.add(name)
   }
-  for (const topic of topics) addTopic(topic, found)
   if (moving.size > 0)
     found.assume('reassignment', `The reassignment of ${someNames([...moving])} is taken to be complete.`)
-  doubtLagging(file, lagging, found)
-  found.doubt('observers', `Confluent's observers (${file}) are not simulated.`, { topics: [...observed] })
-  found.contents.set(file, `output of kafka-topics --describe: ${count(topics.length, 'topic')}`)
+  return topics.map(topic => ({ ...topicOf(topic), hasObservers: observed.has(topic.name) }))
 }
 
 /** A terminal may have broken a long line, and its rest may hold min.insync.replicas. */
@@ -111,20 +97,16 @@ function checkOtherLine(line: string, place: FilePlace, topic: Listed | undefine
     throw errorAt(place, 'this line is neither that of a topic nor that of a partition', WHOLE_OUTPUT)
 }
 
-function addTopic({ name, place, partitions, columns, lists }: Listed, found: FoundParts): void {
+function topicOf({ name, place, partitions, columns, lists }: Listed): SnapshotTopic {
   if (lists.size > 0 && lists.size < partitions)
     throw errorAt(place, `${name} has ${partitions} partitions, but lines for ${lists.size}`, WHOLE_OUTPUT)
   const replicationFactor = numberIn(columns, 'ReplicationFactor', place, 1)
   if (!columns.has('Configs')) throw errorAt(place, 'the column Configs is missing', WHOLE_OUTPUT)
-  const replicas = Array.from(lists, (_, partition) => lists.get(partition)!)
-  found.topics.push({
+  return {
     name,
     place,
-    partitions,
-    // During a reassignment, old releases count the replicas that come and those that go.
-    replicationFactor: replicas[0]?.ids.length ?? replicationFactor,
-    configs: configsIn(columns.get('Configs')!, place),
-    ...(replicas.length > 0 && { replicas }),
-    source: { format: 'describe', files: [place.file] },
-  })
+    size: { partitions, replicationFactor },
+    settings: configsIn(columns.get('Configs')!),
+    partitions: Array.from(lists, (_, partition) => lists.get(partition)!),
+  }
 }

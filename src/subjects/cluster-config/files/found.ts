@@ -63,6 +63,7 @@ export class FoundParts {
   readonly topics: FoundTopic[] = []
   readonly producers: FoundProducer[] = []
   readonly doubts: ClusterDoubt[] = []
+  readonly warnings: string[] = []
   readonly assumed: { readonly code: string; readonly text: string }[] = []
   readonly ignored = new Set<string>()
   readonly skipped: SkippedSetting[] = []

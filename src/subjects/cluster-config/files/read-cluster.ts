@@ -96,6 +96,7 @@ function describeCluster(files: readonly string[], facts: ClusterFacts, found: F
     producer,
     hasTransactions,
     doubts: found.doubts,
+    warnings: found.warnings,
     guesses: [...guessesOfRunning(producer.acks !== undefined, facts, found), ...guessesOf(cluster, found)],
     sources: {
       brokers: joinedSource(serversOf(nodes.filter(isBroker)).map(one => one.source)),

@@ -3,13 +3,12 @@ import { basename, dirname, resolve } from 'node:path'
 import { isOfClient, mayHideAcks, readClient } from './client-settings.ts'
 import { readCompose } from './compose.ts'
 import { servicesIn } from '../../../formats/compose-services.ts'
-import { isDescribeOutput, readDescribeOutput } from './describe-output.ts'
 import type { FoundParts } from './found.ts'
 import { errorAt, textOf } from '../../../formats/places.ts'
 import { readProperties, unknownFormat } from './properties.ts'
 import { filesAt, isPlainFile, readConfigText } from '../../../formats/read-text.ts'
 import { propertiesDocuments, withoutMavenVariables, yamlDocuments } from '../../../formats/settings-documents.ts'
-import { addSnapshot, addToolsOutput } from './running-cluster.ts'
+import { addSnapshot } from './running-cluster.ts'
 import { isSnapshot, parseSnapshot } from './snapshot-file.ts'
 import { isToolsOutput, ToolsOutput } from './tools-output.ts'
 import { isResource, readStrimzi } from './strimzi.ts'
@@ -34,11 +33,7 @@ export function readFiles(files: readonly string[], found: FoundParts): void {
     if (text.trim() === '') throw errorAt({ file }, 'this is empty', 'check the command that wrote it')
     found.contents.set(file, '')
     if (isSnapshot(text)) snapshots.set(file, text)
-    else if (isToolsOutput(text)) {
-      const rest = tools.read(file, text)
-      if (isDescribeOutput(rest)) readDescribeOutput(file, rest, found)
-      found.contents.set(file, "output of Kafka's tools")
-    } else if (isDescribeOutput(text)) readDescribeOutput(file, text, found)
+    else if (isToolsOutput(text)) tools.read(file, text, found)
     else if (YAML_SIGNS.test(text)) {
       const documents = parseYamlNodes(file, /^spring[.:]/m.test(text) ? withoutMavenVariables(text) : text)
       const [ofCompose, ofKubernetes] = [documents.filter(servicesIn), documents.filter(isResource)]
@@ -48,11 +43,11 @@ export function readFiles(files: readonly string[], found: FoundParts): void {
       for (const document of ofKubernetes) resources.push(document)
     } else properties.set(file, text)
   }
-  const [, second] = [...snapshots.keys(), ...tools.files.slice(0, 1)]
+  const [, second] = [...snapshots.keys(), ...(tools.source?.kind === 'tools' ? [tools.source.file] : [])]
   if (second !== undefined)
     throw errorAt({ file: second }, 'a snapshot already describes the cluster', 'pass one file of `trial snapshot`')
-  for (const [file, text] of snapshots) addSnapshot(file, parseSnapshot(file, text), found)
-  if (tools.files.length > 0) addToolsOutput(tools, found)
+  if (tools.source !== undefined) addSnapshot(tools.snapshot(), tools.source, found)
+  for (const [file, text] of snapshots) addSnapshot(parseSnapshot(file, text), { file, kind: 'snapshot' }, found)
   const mounted = readCompose(compose, found).map(file => resolve(file))
   readStrimzi(resources, found)
   for (const [file, text] of properties)

@@ -1,25 +1,46 @@
 /**
- * Reads the output of kafka-configs, kafka-broker-api-versions, kafka-metadata-quorum and kafka-features. One file may
- * hold that of several tools.
+ * Turns the output of kafka-topics, kafka-configs, kafka-broker-api-versions, kafka-metadata-quorum and kafka-features
+ * into a snapshot. One file may hold that of several tools.
  */
+import { count } from '../../../base/words.ts'
 import { errorAt, type FilePlace } from '../../../formats/places.ts'
+import { isDescribeOutput, readDescribeOutput } from './describe-output.ts'
+import type { FoundParts } from './found.ts'
 import { releaseIn } from './releases.ts'
 import { MIN_ISR, UNCLEAN } from './setting-names.ts'
-import { type ServersSnapshot, STORED, type StoredSettings } from './snapshot-file.ts'
+import {
+  type ClusterSnapshot,
+  type SnapshotSource,
+  type SnapshotTopic,
+  STORED,
+  type VoterLag,
+} from './snapshot-file.ts'
+import { lagsOf, type VoterProgress } from './voter-lags.ts'
 
 const HEADING = /^(All|Dynamic|Default) configs for (\S+) (.+) are:/
 const SETTING = /^([\w.-]+)=(.*) sensitive=(?:true|false) synonyms=\{(.*)\}$/
 const BROKER = /^\S+ \(id: (\d+) rack: (.*?)(?: isFenced: \w+)?\) -> /
 const VOTERS = /^CurrentVoters:\s*(.*)/
+const MAX_LAG = /^MaxFollowerLagTimeMs:\s*(-?\d+)$/
 const REPLICA = /^(\d+)\s.*\s(Leader|Follower|Observer)$/
+const LAST_CAUGHT_UP = /\s(\d+)( ms ago)?\s+\w+$/
+/** A tool prints its own message, logs the error, or prints the exception. */
+const ERROR = /^(?:Error\b|\[[^\]]*\] ERROR |Exception in thread |(?:\w+\.)+\w*(?:Exception|Error)(?::|$))/
+const WARNING = /^\[[^\]]*\] WARN /
 const FEATURE = /^Feature: (\S+)\s.*SupportedMaxVersion: (\S+)\s+FinalizedVersionLevel: (\S+)/
 const ALL_CONFIGS = 'pass the whole output of `kafka-configs --describe --all`, without broken lines'
 
 const isOfTools = (line: string): boolean =>
   [HEADING, SETTING, BROKER, VOTERS, FEATURE].some(sign => sign.test(line.trim()))
 
-export const isToolsOutput = (text: string): boolean =>
+const describesServers = (text: string): boolean =>
   /^NodeId\s.*\sStatus\s*$/m.test(text) || text.split('\n').some(isOfTools)
+
+export const isToolsOutput = (text: string): boolean => isDescribeOutput(text) || describesServers(text)
+
+/** The client retries after a network error that it logs with a warning. If it gives up, the tool prints another line. */
+const isError = (line: string, previous = ''): boolean =>
+  ERROR.test(line.trim()) && !(WARNING.test(previous) && line.startsWith('java.net.'))
 
 interface Section {
   readonly place: FilePlace
@@ -31,16 +52,32 @@ interface Section {
 }
 
 export class ToolsOutput {
-  readonly files: string[] = []
+  /** It is undefined until a file has been read. */
+  source: SnapshotSource | undefined
+  private readonly listedTopics: SnapshotTopic[] = []
+  private readonly progress: VoterProgress[] = []
+  private readonly maxLags: VoterLag[] = []
   private readonly sections = new Map<string, Section>()
   private readonly racks = new Map<number, string | null>()
   private readonly voters = new Set<number>()
   private readonly features: Record<string, number> = {}
   private release: string | null = null
 
+  read(file: string, text: string, found: FoundParts): void {
+    const hasServers = describesServers(text)
+    const rest = hasServers ? this.readServers(file, text) : text
+    const topics = isDescribeOutput(rest) ? readDescribeOutput(file, rest, found) : []
+    for (const topic of topics) this.listedTopics.push(topic)
+    const line = text.split('\n').findIndex((one, index, all) => isError(one, all[index - 1])) + 1
+    const error = this.source?.error ?? (line > 0 ? { file, line } : undefined)
+    this.source =
+      this.source?.kind === 'tools' ? { ...this.source, error } : { file, kind: hasServers ? 'tools' : 'topics', error }
+    const content = hasServers ? "Kafka's tools" : `kafka-topics --describe: ${count(topics.length, 'topic')}`
+    found.contents.set(file, `output of ${content}`)
+  }
+
   /** @returns the text with empty lines in place of all but those of kafka-topics */
-  read(file: string, text: string): string {
-    this.files.push(file)
+  private readServers(file: string, text: string): string {
     let section: Section | undefined
     let isOfTopics = false
     const others = text.split('\n').map((whole, index) => {
@@ -55,7 +92,8 @@ export class ToolsOutput {
     return others.join('\n')
   }
 
-  servers(): ServersSnapshot {
+  /** A topic has one entry for each tool that describes it. */
+  snapshot(): ClusterSnapshot {
     const sections = [...this.sections.values()].filter(({ of }) => of === 'broker')
     const ids = new Set([...this.racks.keys(), ...sections.map(({ name }) => Number(name))])
     const brokers = [...ids].map(id => {
@@ -63,16 +101,24 @@ export class ToolsOutput {
       return { id, rack: this.racks.get(id) ?? settings?.['broker.rack'] ?? null, settings }
     })
     const { release, features, voters } = this
-    return { release, features, voters: voters.size === 0 ? null : [...voters], brokers }
+    const lags = [...(lagsOf(this.progress) ?? []), ...this.maxLags]
+    return {
+      release,
+      features,
+      voters: voters.size === 0 ? null : [...voters],
+      voterLags: lags.length === 0 ? null : lags,
+      brokers,
+      topics: [...this.listedTopics, ...this.configuredTopics()],
+    }
   }
 
   /** With the settings that differ from Kafka's defaults, as kafka-topics shows them. */
-  topics(): { readonly name: string; readonly place: FilePlace; readonly settings: StoredSettings }[] {
+  private configuredTopics(): SnapshotTopic[] {
     return [...this.sections.values()].flatMap(({ of, name, place, settings, defaults }) => {
       if (of !== 'topic') return []
       if (!(MIN_ISR in settings && UNCLEAN in settings)) throw errorAt(place, 'this list is cut off', ALL_CONFIGS)
       const changed = Object.entries(settings).filter(([setting]) => !defaults.includes(setting))
-      return { name, place, settings: Object.fromEntries(changed) }
+      return { name, place, settings: Object.fromEntries(changed), partitions: null }
     })
   }
 
@@ -95,7 +141,15 @@ export class ToolsOutput {
     const [, id, rack] = BROKER.exec(line) ?? []
     if (id !== undefined) this.racks.set(Number(id), rack === 'null' ? null : rack!)
     const [, replica, status] = REPLICA.exec(line) ?? []
-    if (replica !== undefined && status !== 'Observer') this.voters.add(Number(replica))
+    if (replica !== undefined && status !== 'Observer') {
+      this.voters.add(Number(replica))
+      // With --human-readable, the tool prints an age in place of a timestamp.
+      const [, time, ago] = LAST_CAUGHT_UP.exec(line) ?? []
+      const caughtUpMs = time === undefined ? null : Number(time) * (ago === undefined ? 1 : -1)
+      this.progress.push({ id: Number(replica), isLeader: status === 'Leader', caughtUpMs })
+    }
+    const [, lag] = MAX_LAG.exec(line) ?? []
+    if (lag !== undefined) this.maxLags.push({ id: null, ms: lag === '-1' ? null : Number(lag) })
     const [, list] = VOTERS.exec(line) ?? []
     if (list !== undefined && !list.endsWith(']'))
       throw errorAt(place, 'the list of voters is cut off', 'pass the whole output of kafka-metadata-quorum')

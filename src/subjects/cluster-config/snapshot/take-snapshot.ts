@@ -5,6 +5,7 @@ import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../../config/described-clu
 import { ApiKey, type ResponseOf } from '../../../kafka/protocol/api-keys.ts'
 import { ErrorCode, errorName } from '../../../kafka/protocol/errors.ts'
 import { type ClusterSnapshot, STORED, type StoredSettings } from '../files/snapshot-file.ts'
+import { lagsOf } from '../files/voter-lags.ts'
 
 const RESOURCE_TYPES = { topic: 2, broker: 4 }
 /** The values of ConfigSource for a setting of the brokers, and for Kafka's default. */
@@ -40,8 +41,8 @@ export async function takeSnapshot(cluster: RunningCluster, onMissing: OnMissing
   const listed = [...metadata.topics, ...(unlisted.length === 0 ? [] : (await cluster.metadata(unlisted)).topics)]
     .filter(({ errorCode }) => errorCode !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
     .sort((a, b) => (a.name! < b.name! ? -1 : 1))
-  const [voters, ...brokers] = await Promise.all([
-    votersOf(cluster, onMissing),
+  const [quorum, ...brokers] = await Promise.all([
+    quorumOf(cluster, onMissing),
     ...metadata.brokers
       .toSorted((a, b) => a.nodeId - b.nodeId)
       .map(async ({ nodeId: id, rack }) => {
@@ -64,7 +65,7 @@ export async function takeSnapshot(cluster: RunningCluster, onMissing: OnMissing
   }
   for (const id of new Set(listed.flatMap(({ partitions }) => partitions.flatMap(one => one.replicaNodes))))
     if (!brokers.some(broker => broker.id === id)) onMissing(`broker ${id}`, 'it has replicas, but is not running')
-  return { ...featuresOf(versions), voters, brokers, topics }
+  return { ...featuresOf(versions), ...quorum, brokers, topics }
 }
 
 function featuresOf(versions: ResponseOf<typeof ApiKey.ApiVersions>): Pick<ClusterSnapshot, 'release' | 'features'> {
@@ -80,19 +81,33 @@ function featuresOf(versions: ResponseOf<typeof ApiKey.ApiVersions>): Pick<Clust
   }
 }
 
-async function votersOf(cluster: RunningCluster, onMissing: OnMissing): Promise<number[] | null> {
+async function quorumOf(
+  cluster: RunningCluster,
+  onMissing: OnMissing,
+): Promise<Pick<ClusterSnapshot, 'voters' | 'voterLags'>> {
   try {
     const body = { topics: [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }] }
     const { errorCode, topics } = await cluster.ask(ApiKey.DescribeQuorum, body)
     const quorum = topics[0]?.partitions[0]
-    if (quorum?.currentVoters.length) return quorum.currentVoters.map(one => one.replicaId).sort((a, b) => a - b)
+    if (quorum?.currentVoters.length) {
+      const voters = quorum.currentVoters
+        .map(({ replicaId: id, lastCaughtUpTimestamp: time }) => ({
+          id,
+          isLeader: id === quorum.leaderId,
+          caughtUpMs: time < 0 ? null : time,
+        }))
+        .sort((a, b) => a.id - b.id)
+      const voterLags = lagsOf(voters)
+      if (voterLags === null) onMissing("the voters' health", 'the cluster does not report it')
+      return { voters: voters.map(({ id }) => id), voterLags }
+    }
     onMissing('the controllers', errorName(quorum?.errorCode || errorCode))
   } catch (error) {
     if (!(error instanceof BrokerError)) throw error
     // A cluster with ZooKeeper has no such request.
     if (error.problem !== 'unsupported') onMissing('the controllers', error.message)
   }
-  return null
+  return { voters: null, voterLags: null }
 }
 
 /** @param names several topics, or one broker, because each broker knows only its own settings */
