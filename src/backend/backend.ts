@@ -76,6 +76,8 @@ export interface Driver extends SurvivalBudget {
 export interface Setup {
   /** The time that the cluster may take to come up. */
   readonly limitUs: Micros
+  /** The topics already exist, so the client only waits for the brokers, and does not connect. */
+  readonly hasTopics?: boolean
   awaitBrokers(env: Env): Task<void>
   warmUp(env: Env): Task<void>
 }

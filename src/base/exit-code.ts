@@ -10,6 +10,7 @@ export const ExitCode = {
   Usage: 64,
   Internal: 70,
   Unwritten: 74,
+  HungUp: 129,
   Interrupted: 130,
   Terminated: 143,
 } as const
@@ -26,6 +27,7 @@ export const EXIT_CODE_MEANINGS: Readonly<Record<number, string>> = {
   64: 'bad arguments, configuration or input',
   70: 'internal error of the harness',
   74: 'a file or standard output could not be written, for example on a full disk; the findings are still printed',
+  129: 'the terminal was closed (SIGHUP); results so far are written',
   130: 'interrupted; results so far are written',
   143: 'terminated; results so far are written',
 }
@@ -33,6 +35,7 @@ export const EXIT_CODE_MEANINGS: Readonly<Record<number, string>> = {
 const PRECEDENCE: readonly ExitCode[] = [
   ExitCode.Terminated,
   ExitCode.Interrupted,
+  ExitCode.HungUp,
   ExitCode.Usage,
   ExitCode.Internal,
   ExitCode.Invalid,

@@ -1,6 +1,6 @@
 /**
- * Handles Ctrl-C and SIGTERM: after the first signal the running trials finish and results are written; the second
- * signal ends the process at once.
+ * Handles Ctrl-C, SIGTERM and SIGHUP: after the first signal the running trials finish and results are written; the
+ * second signal ends the process at once.
  */
 import { ExitCode } from '../base/exit-code.ts'
 import type { CliOutput } from './output.ts'
@@ -27,7 +27,8 @@ export function onInterrupt(
   let code: ExitCode | undefined
   let stoppedAt = 0
   const stop = (which: ExitCode) => (): void => {
-    if (code !== undefined && Date.now() - stoppedAt < SAME_KEY_MS) return
+    // When a terminal closes, both the shell and the system may send SIGHUP, and nobody has asked to skip the cleanup.
+    if (code !== undefined && (which === ExitCode.HungUp || Date.now() - stoppedAt < SAME_KEY_MS)) return
     if (code !== undefined) process.exit(which)
     code = which
     stoppedAt = Date.now()
@@ -36,6 +37,8 @@ export function onInterrupt(
   }
   const interrupt = stop(ExitCode.Interrupted)
   const terminate = stop(ExitCode.Terminated)
+  const hangUp = stop(ExitCode.HungUp)
+  process.on('SIGHUP', hangUp)
   process.on('SIGINT', interrupt)
   process.on('SIGTERM', terminate)
   return {
@@ -44,6 +47,7 @@ export function onInterrupt(
       return code
     },
     done() {
+      process.off('SIGHUP', hangUp)
       process.off('SIGINT', interrupt)
       process.off('SIGTERM', terminate)
     },

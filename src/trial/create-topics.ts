@@ -34,6 +34,11 @@ export function createTopics(
   const ready = new Future<void>()
   world.simulation.addMachine(SETUP_HOST)
   world.runClient(SETUP_HOST, function* (env) {
+    if (setup?.hasTopics === true) {
+      yield* setup.awaitBrokers(env)
+      ready.complete()
+      return
+    }
     const { server } = plan.cluster
     const admin = new Admin(env, {
       ...DEFAULT_ADMIN_CONFIG,

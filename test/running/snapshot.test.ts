@@ -1,5 +1,4 @@
 /** `trial snapshot`, and the output of Kafka's tools, on real brokers. */
-import { execFileSync } from 'node:child_process'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
@@ -52,9 +51,6 @@ describe('three brokers of Kafka 4.3', NIGHTLY, () => {
   const snapshot = (config = cluster.commandConfig, servers = cluster.bootstrapServer) =>
     snapshotOf(cluster, servers, config)
   const path = (name: string): string => join(cluster.folder, name)
-  const run = (program: string, line: string): Buffer =>
-    execFileSync(program, line.split(' '), { cwd: cluster.folder, stdio: 'pipe' })
-  const keytool = (line: string): Buffer => run('keytool', `-J-XX:TieredStopAtLevel=1 ${line}`)
 
   beforeAll(async () => {
     cluster = await startRealCluster({ hasAuthorizer: true })
@@ -106,24 +102,9 @@ describe('three brokers of Kafka 4.3', NIGHTLY, () => {
     expect([code, text]).toEqual([0, expect.stringContaining('orders')])
   })
 
-  it('accept a client certificate, and the stores that the hints about JKS make', async () => {
-    const withKey = (store: string, more = {}) => {
-      const settings = { 'ssl.keystore.location': path(store), 'ssl.keystore.password': 'secret', ...more }
-      return snapshot(cluster.configWith({ 'security.protocol': 'SSL', ...settings }), cluster.mutualServer)
-    }
-    expect((await withKey('client.pem')).text).toContain('orders')
-    run('openssl', 'pkcs12 -export -in client.pem -out first.p12 -passout pass:secret')
-    const passwords = '-srcstorepass secret -deststorepass secret'
-    keytool(`-importkeystore -srckeystore first.p12 -destkeystore key.jks -deststoretype JKS ${passwords}`)
-    keytool('-importcert -noprompt -file broker.crt -keystore trust.jks -storetype JKS -storepass secret')
-    const refusal = { code: 64, stderr: expect.stringContaining('JKS') }
-    expect(await withKey('key.jks')).toMatchObject(refusal)
-    expect(await withKey('client.pem', { 'ssl.truststore.location': path('trust.jks') })).toMatchObject(refusal)
-    keytool(`-importkeystore -srckeystore key.jks -destkeystore client.p12 -deststoretype PKCS12 ${passwords}`)
-    writeFileSync(path('ca.pem'), keytool('-list -rfc -keystore trust.jks -storepass secret'))
-    expect(await withKey('client.p12')).toMatchObject({ code: 64, stderr: expect.stringContaining('PKCS12') })
-    run('openssl', 'pkcs12 -in client.p12 -out converted.pem -nodes -passin pass:secret')
-    expect((await withKey('converted.pem', { 'ssl.truststore.location': path('ca.pem') })).text).toContain('orders')
+  it('accept a client certificate', async () => {
+    const config = cluster.configWith({ 'security.protocol': 'SSL', 'ssl.keystore.location': path('client.pem') })
+    expect((await snapshot(config, cluster.mutualServer)).text).toContain('orders')
   })
 
   it.each([

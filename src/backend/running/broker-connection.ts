@@ -5,7 +5,7 @@ import { TrialError } from '../../base/trial-error.ts'
 import { apiDescription, ApiKey, apiName, type RequestOf, type ResponseOf } from '../../kafka/protocol/api-keys.ts'
 import { int16, int32 } from '../../kafka/protocol/big-endian.ts'
 import type { Draft } from '../../kafka/protocol/codec.ts'
-import { ErrorCode } from '../../kafka/protocol/errors.ts'
+import { ErrorCode, errorName } from '../../kafka/protocol/errors.ts'
 import { decodeResponse, encodeFrame, type Primitives } from '../../kafka/protocol/frame-bytes.ts'
 import { FrameSplitter } from '../../kafka/wire/frame-splitter.ts'
 import type { Frame } from '../../sim-api/network.ts'
@@ -13,7 +13,8 @@ import { addressText, type BrokerAddress, type ClusterAccess, type SaslLogin } f
 import type { RequestGuard } from './request-guard.ts'
 import { authenticate } from './sasl-client.ts'
 
-const TIMEOUT_MS = 10_000
+/** Limits each request, and the whole login. It is the default of `socket.connection.setup.timeout.ms`. */
+export const TIMEOUT_MS = 10_000
 const CHECK_PROTOCOL = 'check that security.protocol in the file of --command-config is that of this listener'
 
 export type ConnectionProblem = 'unreachable' | 'tls' | 'login' | 'closed' | 'timeout' | 'unsupported' | 'unreadable'
@@ -30,6 +31,15 @@ export class BrokerError extends TrialError {
 export interface ConnectionOptions extends Omit<ClusterAccess, 'bootstrap'> {
   readonly guard: RequestGuard
   readonly primitives: Primitives
+}
+
+/** Kafka refuses a version of ApiVersions in the format of version 0. Of other formats, only the error is read. */
+function decodeRefusal(bytes: Uint8Array, request: Frame, primitives: Primitives): Frame {
+  try {
+    return decodeResponse(bytes, request.apiKey, 0, primitives)
+  } catch {
+    return { ...request, isResponse: true, body: { errorCode: ErrorCode.UNSUPPORTED_VERSION, apiKeys: [] } }
+  }
 }
 
 export class BrokerConnection {
@@ -114,10 +124,16 @@ export class BrokerConnection {
 
   private async open(): Promise<BrokerConnection> {
     const software = { clientSoftwareName: 'kafka-trial', clientSoftwareVersion: '1' }
-    this.versions = await this.ask(ApiKey.ApiVersions, software, apiDescription(ApiKey.ApiVersions).max)
-    // An older broker names the versions of ApiVersions that it knows (KIP-511), or at least knows the first.
-    if (this.versions.errorCode === ErrorCode.UNSUPPORTED_VERSION)
-      this.versions = await this.ask(ApiKey.ApiVersions, software, this.versionOf(ApiKey.ApiVersions) ?? 0)
+    for (let version = apiDescription(ApiKey.ApiVersions).max; ;) {
+      this.versions = await this.ask(ApiKey.ApiVersions, software, version)
+      if (this.versions.errorCode === ErrorCode.NONE) break
+      if (this.versions.errorCode !== ErrorCode.UNSUPPORTED_VERSION || version === 0) {
+        const sentence = `${this.name} has refused ApiVersions v${version} with ${errorName(this.versions.errorCode)}`
+        throw new BrokerError('unsupported', sentence, CHECK_PROTOCOL)
+      }
+      // An older broker names the versions of ApiVersions that it knows (KIP-511), or at least knows the first.
+      version = Math.min(version - 1, this.versionOf(ApiKey.ApiVersions) ?? 0)
+    }
     if (this.options.sasl !== undefined) await this.logIn(this.options.sasl)
     return this
   }
@@ -135,7 +151,7 @@ export class BrokerConnection {
         error instanceof BrokerError && error.problem === 'closed' ? undefined : Promise.reject(error),
       )
       if (answer?.errorCode === ErrorCode.NONE) return Buffer.from(answer.authBytes).toString()
-      throw refused('has refused the login', 'check the username and the password in sasl.jaas.config')
+      throw refused('has refused the login', 'check the username and the password')
     })
     if (!isMutual) throw refused('has not proved that it knows the password', 'check that the address is right')
   }
@@ -158,9 +174,12 @@ export class BrokerConnection {
     if (request === undefined) throw new RangeError('no request has this correlation id')
     this.waiting.delete(id)
     const { apiKey, apiVersion, correlationId } = request
-    const isOld = apiKey === ApiKey.ApiVersions && int16(bytes, 8) === ErrorCode.UNSUPPORTED_VERSION
+    const { primitives } = this.options
     try {
-      const response = decodeResponse(bytes, apiKey, isOld ? 0 : apiVersion, this.options.primitives)
+      const response =
+        apiKey === ApiKey.ApiVersions && int16(bytes, 8) === ErrorCode.UNSUPPORTED_VERSION
+          ? decodeRefusal(bytes, request, primitives)
+          : decodeResponse(bytes, apiKey, apiVersion, primitives)
       this.options.guard.learn(response)
       answer!({ ...response, correlationId })
     } catch (error) {
@@ -175,7 +194,7 @@ export class BrokerConnection {
     if (error instanceof BrokerError) return error
     if (socket instanceof TLSSocket && socket.authorizationError) {
       const isOfHost = code === 'ERR_TLS_CERT_ALTNAME_INVALID'
-      const hint = isOfHost ? 'connect by a name that it has' : 'name its authority in ssl.truststore.location, as PEM'
+      const hint = isOfHost ? 'connect by a name that it has' : 'name its authority in ssl.truststore.location'
       const what = isOfHost ? 'is for another host' : `is not trusted (${code})`
       return new BrokerError('tls', `the certificate of ${name} ${what}`, hint)
     }

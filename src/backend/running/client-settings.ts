@@ -1,10 +1,15 @@
-/** Reads `--bootstrap-server` and `--command-config` as Kafka's tools do. No message quotes a value of a secret. */
-import { createSecureContext, type SecureContextOptions } from 'node:tls'
-import { readWithin } from '../../base/read-file.ts'
+/**
+ * Reads `--bootstrap-server` and `--command-config` as Kafka's tools do, and also the names of librdkafka. No message
+ * quotes a value of a secret.
+ */
+import type { SecureContextOptions } from 'node:tls'
 import { TrialError } from '../../base/trial-error.ts'
+import { jaasOptions } from '../../formats/jaas.ts'
 import { propertyEntries } from '../../formats/java-properties.ts'
 import { errorAt, invalidValue, placed, type PlacedValue } from '../../formats/places.ts'
-import { readConfigText } from '../../formats/read-text.ts'
+import { filesAt, readConfigText } from '../../formats/read-text.ts'
+import { shellWords } from '../../formats/shell-words.ts'
+import { type Settings, tlsContextOf } from './tls-settings.ts'
 
 export interface BrokerAddress {
   readonly host: string
@@ -24,46 +29,49 @@ export interface ClusterAccess {
   readonly bootstrap: readonly BrokerAddress[]
   readonly tls?: { readonly context: SecureContextOptions; readonly verifiesHost: boolean } | undefined
   readonly sasl?: SaslLogin | undefined
-  /** The file of settings and the stores that it names. No output may replace them. */
+  /** The file of settings, the stores that it names, and the JAAS file. No output may replace them. */
   readonly files?: readonly string[]
 }
 
 const PROTOCOLS = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL']
 const JAVA_CLASS = /^(?:sasl|ssl)\..*\.class$/
-const PEM_BLOCK = /-----BEGIN ([A-Z\d ]+)-----([^]*?)-----END \1-----/g
-const JAAS_OPTION = /([\w.-]+)\s*=\s*(?:(["'])((?:\\.|(?!\2)[^\\])*)\2|([^\s;]+))/g
-const TO_PEM = '`openssl pkcs12 -in client.p12 -out client.pem -nodes`'
-const TO_PKCS12 = '`keytool -importkeystore -srckeystore FILE -destkeystore client.p12 -deststoretype PKCS12`'
-const JKS_MAGIC = 'feedfeed'
-
-type Settings = (name: string) => PlacedValue | undefined
+/** Only librdkafka has these settings, and its tools do not read a backslash as an escape. */
+const UNESCAPED = /^(?:sasl\.(?:username|password)|ssl\.(?:ca|key|certificate)\.location)$/
+const JAAS_FLAG = /^-Djava\.security\.auth\.login\.config==?(?:file:)?(.+)/
 
 export const addressText = ({ host, port }: BrokerAddress): string =>
   `${host.includes(':') ? `[${host}]` : host}:${port}`
 
 /** @throws TrialError */
-export function clusterAccess(bootstrapServer: string, file: string | undefined): ClusterAccess {
+export function clusterAccess(
+  bootstrapServer: string,
+  file: string | undefined,
+  kafkaOpts = process.env['KAFKA_OPTS'] ?? '',
+): ClusterAccess {
   const bootstrap = bootstrapServer.split(',').map(addressOf)
   if (file === undefined) return { bootstrap }
   const entries = new Map(propertyEntries(file, readConfigText(file)).map(entry => [entry.key, entry]))
-  const get: Settings = name => {
-    const entry = entries.get(name)
-    if (entry === undefined) return undefined
+  const valueOf = (name: string): string => entries.get(name)![UNESCAPED.test(name) ? 'escapedValue' : 'value'].trim()
+  const get: Settings = (...names) => {
+    const name = names.find(one => entries.has(one))
+    if (name === undefined) return undefined
+    const entry = entries.get(name)!
     const place = { file, line: entry.startingLineNumber }
     if (entries.has('config.providers') && /\$\{\w+:/.test(entry.value))
       throw errorAt(place, `${name} uses a config provider, which is not supported`, 'write the value into the file')
-    return placed(place, name, entry.value.trim())
+    return placed(place, name, valueOf(name))
   }
   const given = get('security.protocol')
   const protocol = given?.text().toUpperCase() ?? 'PLAINTEXT'
   if (!PROTOCOLS.includes(protocol)) throw invalidValue(given!, PROTOCOLS.join(', '))
-  const sasl = protocol.startsWith('SASL') ? loginOf(get, given!) : undefined
+  const jaasFiles = shellWords(kafkaOpts).flatMap(word => JAAS_FLAG.exec(word)?.[1] ?? [])
+  const sasl = protocol.startsWith('SASL') ? loginOf(get, given!, jaasFiles.at(-1)) : undefined
   const java = [...entries.keys()].find(name => JAVA_CLASS.test(name) && get(name)!.text() !== '')
   if (java !== undefined) throw errorAt(get(java)!.place, `${java} names a Java class, which cannot be used`, OTHER_WAY)
-  const verifiesHost = get('ssl.endpoint.identification.algorithm')?.text() !== ''
-  const tls = protocol.endsWith('SSL') ? { context: { ...trustOf(get), ...keyOf(get) }, verifiesHost } : undefined
-  const stores = ['ssl.truststore.location', 'ssl.keystore.location'].flatMap(name => entries.get(name)?.value ?? [])
-  return { bootstrap, tls, sasl, files: [file, ...stores.map(path => path.trim())] }
+  const verifiesHost = !['', 'none'].includes(get('ssl.endpoint.identification.algorithm')?.text() ?? 'https')
+  const tls = protocol.endsWith('SSL') ? { context: tlsContextOf(get), verifiesHost } : undefined
+  const stores = [...entries.keys()].filter(name => name.endsWith('.location')).flatMap(name => filesAt(valueOf(name)))
+  return { bootstrap, tls, sasl, files: [file, ...stores, ...jaasFiles] }
 }
 
 const OTHER_WAY =
@@ -77,93 +85,37 @@ function addressOf(text: string): BrokerAddress {
   return { host: inBrackets ?? name!, port: Number(port) }
 }
 
-function loginOf(get: Settings, protocol: PlacedValue): SaslLogin {
-  const given = get('sasl.mechanism')
+function loginOf(get: Settings, protocol: PlacedValue, jaasFile: string | undefined): SaslLogin {
+  const given = get('sasl.mechanism', 'sasl.mechanisms')
   const name = given?.text() ?? 'GSSAPI'
   const mechanism = MECHANISMS.find(one => one === name)
   if (mechanism === undefined) {
-    const what = given === undefined ? 'sasl.mechanism is not set, and its default GSSAPI' : `sasl.mechanism ${name}`
+    const what = given === undefined ? 'sasl.mechanism is not set, and its default GSSAPI' : `${given.label} ${name}`
     if (!/^[\w-]{1,20}$/.test(name)) throw invalidValue(given!, MECHANISMS.join(', '))
     throw errorAt((given ?? protocol).place, `${what} is not supported`, OTHER_WAY)
   }
-  const jaas = get('sasl.jaas.config')
-  const options = new Map(
-    [...(jaas?.text() ?? '').matchAll(JAAS_OPTION)].map(([, key, , quoted, word]) => [
-      key,
-      quoted?.replace(/\\(.)/g, '$1') ?? word,
-    ]),
-  )
-  const { place } = jaas ?? given!
+  const { place = given!.place, options, lack, hint } = credentialsOf(get, jaasFile)
   if (options.get('tokenauth') === 'true') throw errorAt(place, 'delegation tokens are not supported', OTHER_WAY)
   const [username, password] = [options.get('username'), options.get('password')]
-  if (!username || !password)
-    throw errorAt(place, 'sasl.jaas.config has no login', 'end it with: required username="NAME" password="PASSWORD";')
+  if (!username || !password) throw errorAt(place, lack, hint)
   return { mechanism, username, password }
 }
 
-/** A value of several lines has lost its line breaks in a file of properties. */
-const pemOf = (text: string): string =>
-  [...text.matchAll(PEM_BLOCK)]
-    .map(
-      ([, label, body]) => `-----BEGIN ${label}-----\n${body!.trim().replace(/\s+/g, '\n')}\n-----END ${label}-----\n`,
-    )
-    .join('')
-
-function storeAt({ place, label, text }: PlacedValue): Buffer {
-  try {
-    return readWithin('file-size', text())
-  } catch (error) {
-    const { code } = error as NodeJS.ErrnoException
-    if (error instanceof TrialError) throw error
-    throw errorAt(
-      place,
-      `the file of ${label} cannot be read (${code})`,
-      'a relative path begins in the current folder',
-    )
+/** As in Kafka's client, a login among the settings takes precedence over the JAAS file. */
+function credentialsOf(get: Settings, jaasFile: string | undefined) {
+  const hint = 'end it with: required username="NAME" password="PASSWORD";'
+  const inline = get('sasl.jaas.config')
+  if (inline !== undefined)
+    return { place: inline.place, options: jaasOptions(inline.text()), lack: 'sasl.jaas.config has no login', hint }
+  const direct = get('sasl.username', 'sasl.password')
+  if (direct === undefined && jaasFile !== undefined) {
+    const options = jaasOptions(readConfigText(jaasFile, { file: 'KAFKA_OPTS' }), 'KafkaClient')
+    return { place: { file: jaasFile }, options, lack: 'the section KafkaClient is missing or has no login', hint }
   }
-}
-
-const isJks = (store: Buffer): boolean => store.toString('hex', 0, 4) === JKS_MAGIC
-
-/** Every PKCS12 file begins as a sequence of ASN.1. */
-const kindOf = (store: Buffer): string =>
-  isJks(store) ? 'is a JKS file' : store[0] === 0x30 ? 'is a PKCS12 or DER file' : 'has no certificate'
-
-/** Without a truststore, Node's certificate authorities are trusted. */
-function trustOf(get: Settings): SecureContextOptions {
-  const inline = get('ssl.truststore.certificates')
-  const given = inline ?? get('ssl.truststore.location')
-  if (given === undefined) return {}
-  const store = inline === undefined ? storeAt(given) : Buffer.from(inline.text())
-  const ca = pemOf(store.toString('latin1'))
-  if (ca.includes('BEGIN CERTIFICATE')) return { ca }
-  throw errorAt(
-    given.place,
-    `${given.label} ${kindOf(store)}, and a truststore must be PEM`,
-    'convert it with `keytool -list -rfc -keystore FILE > ca.pem`, and set ssl.truststore.type=PEM',
-  )
-}
-
-function keyOf(get: Settings): SecureContextOptions {
-  const inline = get('ssl.keystore.key')
-  const given = inline ?? get('ssl.keystore.location')
-  if (given === undefined) return {}
-  const chain = get('ssl.keystore.certificate.chain')?.text() ?? ''
-  const store = inline === undefined ? storeAt(given) : Buffer.from(inline.text() + chain)
-  const pem = pemOf(store.toString('latin1'))
-  // Node could read PKCS12, but would then also trust the authorities in it for the certificates of brokers.
-  if (pem === '')
-    throw errorAt(
-      given.place,
-      `${given.label} ${kindOf(store)}, and a keystore must be PEM`,
-      `convert it with ${isJks(store) ? `${TO_PKCS12}, and then ` : ''}${TO_PEM}`,
-    )
-  const context = { key: pem, cert: pem, passphrase: get('ssl.key.password')?.text() ?? '' }
-  try {
-    createSecureContext(context)
-    return context
-  } catch {
-    const hint = 'it needs a private key and its certificate; check ssl.key.password'
-    throw errorAt(given.place, `the key of ${given.label} cannot be opened`, hint)
+  return {
+    place: direct?.place,
+    options: new Map(['username', 'password'].map(name => [name, get(`sasl.${name}`)?.text()])),
+    lack: 'SASL needs a username and a password',
+    hint: 'set sasl.jaas.config, or sasl.username and sasl.password, or name a JAAS file in KAFKA_OPTS',
   }
 }

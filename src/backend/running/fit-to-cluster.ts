@@ -10,6 +10,7 @@ import { generatePlan } from '../../plan/generate-plan.ts'
 import type { WorkloadGenerator } from '../../plan/plan-basis.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { stretched } from '../../plan/stretch.ts'
+import { TIMEOUT_MS } from './broker-connection.ts'
 import { type ClusterSurvey, lackedBy } from './survey.ts'
 
 /** The timeouts of generated plans suit a simulated network. */
@@ -65,7 +66,7 @@ export function planForCluster(
     rack: null,
   }))
   // A TLS handshake with a busy broker takes seconds, and a client that gives it up only makes the broker busier.
-  const connecting = { bootstrapServers: servers.map(({ host }) => host), socketConnectionSetupTimeoutMs: 10_000 }
+  const connecting = { bootstrapServers: servers.map(({ host }) => host), socketConnectionSetupTimeoutMs: TIMEOUT_MS }
   const hasNoApps = workload.name === 'offsets' && lackedBy(survey, 'offsets in transactions') !== undefined
   const kept = drawn.operations.filter(({ f }) => OPERATIONS.includes(f))
   const clients = drawn.clients

@@ -6,7 +6,6 @@ import { US_PER_MS } from '../../base/time.ts'
 import type { ClusterConfig, ServerSpec } from '../../config/cluster.ts'
 import type { ServerHandle } from '../../kafka/broker/start-server.ts'
 import { ApiKey, type ResponseOf } from '../../kafka/protocol/api-keys.ts'
-import { ErrorCode } from '../../kafka/protocol/errors.ts'
 import { isRequest } from '../../kafka/protocol/frame-bytes.ts'
 import type { Plan } from '../../plan/plan.ts'
 import type { Env } from '../../sim-api/env.ts'
@@ -43,13 +42,6 @@ function mapValues(value: unknown, change: (value: unknown) => unknown): unknown
   return change(Object.fromEntries(Object.entries(value).map(([name, one]) => [name, mapValues(one, change)])))
 }
 
-function ownAnswer(request: Frame, broker: BrokerConnection): object | undefined {
-  if (request.apiKey === ApiKey.ApiVersions) return broker.versions
-  // A creation that is still on its way at the end could bring a topic back that was just removed.
-  if (!isRequest(request, ApiKey.CreateTopics)) return undefined
-  return { topics: request.body.topics.map(({ name }) => ({ name, errorCode: ErrorCode.TOPIC_ALREADY_EXISTS })) }
-}
-
 export class RunningBackend implements Backend {
   readonly capabilities = ['network', 'process'] as const
   readonly isDeterministic = false
@@ -82,6 +74,7 @@ export class RunningBackend implements Backend {
       ...SIMULATED.driverFor(trial),
       setup: {
         limitUs: SETUP_LIMIT_US,
+        hasTopics: true,
         // Keeps the first place of the history for its header, which is known only at the end.
         *awaitBrokers() {
           trial.recorder.note(TRIAL, null)
@@ -128,7 +121,7 @@ export class RunningBackend implements Backend {
     let last: Promise<unknown> = Promise.resolve()
     client.onFrame = request =>
       whenReady(() => {
-        const own = ownAnswer(request, broker)
+        const own = request.apiKey === ApiKey.ApiVersions ? broker.versions : undefined
         const { apiKey, apiVersion, correlationId } = request
         // An answer that needs no broker must not overtake the responses to earlier requests.
         const answered = (own === undefined ? this.forward(request, broker) : last.then(() => own)).then(body =>

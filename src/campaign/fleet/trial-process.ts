@@ -60,7 +60,7 @@ process.on('message', (message: TrialBatch) => {
   wake()
 })
 // Terminals and systemd signal all processes. The worker first hands the jobs back, and then ends this one.
-for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => {})
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => {})
 // `exit` would wait for a thread that is in a system call.
 process.on('disconnect', () => process.kill(process.pid, 'SIGKILL'))
 

@@ -178,8 +178,8 @@ export const COMMANDS: readonly CommandEntry[] = [
 
 const exitCodes = (): string => `
 Exit codes: 0 valid, 1 violation, 2 unknown, 3 not deterministic, 4 incomplete,
-  64 bad input, 70 internal error, 74 write failed, 130 interrupted,
-  143 terminated. More about each: ${trialCommand('explain', 'CODE')}`
+  64 bad input, 70 internal error, 74 write failed, 129 hung up,
+  130 interrupted, 143 terminated. More about each: ${trialCommand('explain', 'CODE')}`
 
 /** Fits `trial --help` on one screen. Call this last, because a command that is added later inherits the layout. */
 export function layOutProgramHelp(program: Command): void {

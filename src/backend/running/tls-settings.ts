@@ -1,0 +1,100 @@
+/** Reads the certificates and keys that the settings of Kafka's Java client or of librdkafka name. */
+import { createSecureContext, type SecureContextOptions } from 'node:tls'
+import { readWithin } from '../../base/read-file.ts'
+import { shellWord } from '../../base/shell-word.ts'
+import { TrialError } from '../../base/trial-error.ts'
+import { pkcs12ToPem } from '../../formats/pkcs12.ts'
+import { errorAt, type PlacedValue } from '../../formats/places.ts'
+import { filesAt, isPlainFile } from '../../formats/read-text.ts'
+
+/** Returns the first of these settings that the file has. */
+export type Settings = (...names: readonly string[]) => PlacedValue | undefined
+
+type StoreUse = 'truststore' | 'keystore'
+
+const PEM_BLOCK = /-----BEGIN ([A-Z\d ]+)-----([^]*?)-----END \1-----/g
+const JAVA_STORES: Readonly<Record<string, string>> = { feedfeed: 'JKS', cececece: 'JCEKS' }
+const ASN1_SEQUENCE = 0x30
+
+/** @throws TrialError */
+export const tlsContextOf = (get: Settings): SecureContextOptions => ({ ...trustOf(get), ...keyOf(get) })
+
+/** Without a truststore, and with librdkafka's value `probe`, Node's certificate authorities are trusted. */
+function trustOf(get: Settings): SecureContextOptions {
+  const given = get('ssl.truststore.certificates', 'ssl.truststore.location', 'ssl.ca.pem', 'ssl.ca.location')
+  if (given === undefined || (given.label === 'ssl.ca.location' && given.text() === 'probe')) return {}
+  const ca = readPem(given, get, 'truststore')
+  if (!ca.includes('BEGIN CERTIFICATE'))
+    throw errorAt(given.place, `${given.label} has no certificate`, 'it takes PEM, or a PKCS12 file')
+  // Java trusts every certificate of a truststore, also if it is a broker's own or that of an intermediate authority.
+  return { ca, allowPartialTrustChain: true }
+}
+
+function keyOf(get: Settings): SecureContextOptions {
+  const given = get('ssl.keystore.key', 'ssl.keystore.location', 'ssl.key.pem', 'ssl.key.location')
+  if (given === undefined) return {}
+  const key = readPem(given, get, 'keystore')
+  const chain = get('ssl.keystore.certificate.chain', 'ssl.certificate.pem', 'ssl.certificate.location')
+  const cert = chain === undefined || given.label === 'ssl.keystore.location' ? key : readPem(chain, get, 'keystore')
+  const context = { key, cert, passphrase: get('ssl.key.password')?.text() ?? '' }
+  const hint = 'it needs a private key and its certificate; check ssl.key.password'
+  const refusal = errorAt(given.place, `the key of ${given.label} cannot be opened`, hint)
+  if (key === '' || cert === '') throw refusal
+  try {
+    createSecureContext(context)
+    return context
+  } catch {
+    throw refusal
+  }
+}
+
+/** The content decides the format. Java, too, reads a PKCS12 file whose type is given as JKS. */
+function readPem(setting: PlacedValue, get: Settings, use: StoreUse): string {
+  const { place, label, text } = setting
+  if (!label.endsWith('.location')) return pemBlocks(text())
+  const store = readStore(setting)
+  const pem = pemBlocks(store.toString('latin1'))
+  const javaType = JAVA_STORES[store.toString('hex', 0, 4)]
+  if (javaType !== undefined)
+    throw errorAt(place, `${label} is a ${javaType} file, which is not supported`, conversionOf(setting, use))
+  if (pem !== '' || store[0] !== ASN1_SEQUENCE) return pem
+  try {
+    return pkcs12ToPem(store, get(`ssl.${use}.password`)?.text() ?? '', use)
+  } catch {
+    const hint = `check ssl.${use}.password; if it is right, ${conversionOf(setting, use)}`
+    throw errorAt(place, `${label} cannot be opened as a PKCS12 file`, hint)
+  }
+}
+
+/** The commands ask for the password, which may not be printed. */
+function conversionOf({ label, text }: PlacedValue, use: StoreUse): string {
+  const quoted = (ending = ''): string => shellWord(text() + ending)
+  const command =
+    use === 'truststore'
+      ? `keytool -list -rfc -keystore ${quoted()} > ${quoted('.pem')}`
+      : `keytool -importkeystore -srckeystore ${quoted()} -deststoretype PKCS12 -destkeystore ${quoted('.p12')}`
+  return `convert it with \`${command}\`, and name the new file in ${label}`
+}
+
+/** A value of several lines has lost its line breaks in a file of properties. */
+const pemBlocks = (text: string): string =>
+  [...text.matchAll(PEM_BLOCK)]
+    .map(([block, label, body]) =>
+      // The headers of a key in OpenSSL's traditional encryption contain spaces.
+      body!.includes('DEK-Info:')
+        ? `${block}\n`
+        : `-----BEGIN ${label}-----\n${body!.trim().replace(/\s+/g, '\n')}\n-----END ${label}-----\n`,
+    )
+    .join('')
+
+function readStore({ place, label, text }: PlacedValue): Buffer {
+  const path = text()
+  const files = label === 'ssl.ca.location' ? filesAt(path).filter(one => one === path || isPlainFile(one)) : [path]
+  try {
+    return Buffer.concat(files.map(file => readWithin('file-size', file)))
+  } catch (error) {
+    if (error instanceof TrialError) throw error
+    const cause = `the file of ${label} cannot be read (${(error as NodeJS.ErrnoException).code})`
+    throw errorAt(place, cause, 'a relative path begins in the current folder')
+  }
+}

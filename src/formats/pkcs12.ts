@@ -1,0 +1,34 @@
+/**
+ * Converts a PKCS12 store to PEM. Node's own reader refuses a store without a key and the ciphers of Java 8, and it
+ * would trust the authorities in a keystore for the certificates of brokers.
+ */
+import { createPrivateKey, X509Certificate } from 'node:crypto'
+import { createRequire } from 'node:module'
+import type Forge from 'node-forge'
+
+/**
+ * @returns all certificates for a truststore, and the first key with its chain of certificates for a keystore
+ * @throws if the password is wrong, or the store is damaged or has an unknown cipher
+ */
+export function pkcs12ToPem(store: Buffer, password: string, use: 'truststore' | 'keystore'): string {
+  const { asn1, pkcs12, pki } = createRequire(import.meta.url)('node-forge') as typeof Forge
+  const derOf = (value: Forge.asn1.Asn1): Buffer => Buffer.from(asn1.toDer(value).getBytes(), 'latin1')
+  const { safeContents } = pkcs12.pkcs12FromAsn1(asn1.fromDer(store.toString('latin1')), password)
+  const bags = safeContents.flatMap(({ safeBags }) => safeBags)
+  // The library decodes only RSA, and leaves other keys and certificates as ASN.1.
+  const certificates = bags
+    .filter(({ type }) => type === pki.oids['certBag'])
+    .map(bag => new X509Certificate(derOf(bag.cert ? pki.certificateToAsn1(bag.cert) : bag.asn1)))
+  const keyBag = bags.find(({ type }) => type !== pki.oids['certBag'])
+  if (use === 'truststore' || keyBag === undefined) return certificates.join('')
+  const key = createPrivateKey(
+    keyBag.key ? pki.privateKeyToPem(keyBag.key) : { key: derOf(keyBag.asn1), format: 'der', type: 'pkcs8' },
+  )
+  const chain: X509Certificate[] = []
+  let next = certificates.find(one => one.checkPrivateKey(key))
+  while (next !== undefined && !chain.includes(next)) {
+    chain.push(next)
+    next = certificates.find(one => chain.at(-1)!.checkIssued(one))
+  }
+  return [key.export({ format: 'pem', type: 'pkcs8' }), ...chain].join('')
+}
