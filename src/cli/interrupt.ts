@@ -2,6 +2,8 @@
  * Handles Ctrl-C, SIGTERM and SIGHUP: after the first signal the running trials finish and results are written; the
  * second signal ends the process at once.
  */
+import { closeSync, openSync } from 'node:fs'
+import { devNull } from 'node:os'
 import { ExitCode } from '../base/exit-code.ts'
 import type { CliOutput } from './output.ts'
 
@@ -18,6 +20,14 @@ export interface Interrupt {
   done(): void
 }
 
+/** At its exit Node restores the modes of the terminal, and aborts with a core dump if the terminal is gone. */
+function leaveTerminal(): void {
+  for (const descriptor of [0, 1, 2]) {
+    closeSync(descriptor)
+    openSync(devNull, 'r+')
+  }
+}
+
 /** `note`: printed after the first signal; empty: nothing is printed. */
 export function onInterrupt(
   output: CliOutput,
@@ -27,6 +37,7 @@ export function onInterrupt(
   let code: ExitCode | undefined
   let stoppedAt = 0
   const stop = (which: ExitCode) => (): void => {
+    if (which === ExitCode.HungUp) process.off('exit', leaveTerminal).on('exit', leaveTerminal)
     // When a terminal closes, both the shell and the system may send SIGHUP, and nobody has asked to skip the cleanup.
     if (code !== undefined && (which === ExitCode.HungUp || Date.now() - stoppedAt < SAME_KEY_MS)) return
     if (code !== undefined) process.exit(which)
