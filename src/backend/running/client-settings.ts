@@ -9,7 +9,7 @@ import { propertyEntries } from '../../formats/java-properties.ts'
 import { errorAt, invalidValue, placed, type PlacedValue } from '../../formats/places.ts'
 import { filesAt, readConfigText } from '../../formats/read-text.ts'
 import { shellWords } from '../../formats/shell-words.ts'
-import { type Settings, tlsContextOf } from './tls-settings.ts'
+import { type FirstSetting, tlsContextOf } from './tls-settings.ts'
 
 export interface BrokerAddress {
   readonly host: string
@@ -52,7 +52,7 @@ export function clusterAccess(
   if (file === undefined) return { bootstrap }
   const entries = new Map(propertyEntries(file, readConfigText(file)).map(entry => [entry.key, entry]))
   const valueOf = (name: string): string => entries.get(name)![UNESCAPED.test(name) ? 'escapedValue' : 'value'].trim()
-  const get: Settings = (...names) => {
+  const get: FirstSetting = (...names) => {
     const name = names.find(one => entries.has(one))
     if (name === undefined) return undefined
     const entry = entries.get(name)!
@@ -85,7 +85,7 @@ function addressOf(text: string): BrokerAddress {
   return { host: inBrackets ?? name!, port: Number(port) }
 }
 
-function loginOf(get: Settings, protocol: PlacedValue, jaasFile: string | undefined): SaslLogin {
+function loginOf(get: FirstSetting, protocol: PlacedValue, jaasFile: string | undefined): SaslLogin {
   const given = get('sasl.mechanism', 'sasl.mechanisms')
   const name = given?.text() ?? 'GSSAPI'
   const mechanism = MECHANISMS.find(one => one === name)
@@ -102,7 +102,7 @@ function loginOf(get: Settings, protocol: PlacedValue, jaasFile: string | undefi
 }
 
 /** As in Kafka's client, a login among the settings takes precedence over the JAAS file. */
-function credentialsOf(get: Settings, jaasFile: string | undefined) {
+function credentialsOf(get: FirstSetting, jaasFile: string | undefined) {
   const hint = 'end it with: required username="NAME" password="PASSWORD";'
   const inline = get('sasl.jaas.config')
   if (inline !== undefined)

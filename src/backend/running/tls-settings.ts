@@ -3,12 +3,12 @@ import { createSecureContext, type SecureContextOptions } from 'node:tls'
 import { readWithin } from '../../base/read-file.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import { TrialError } from '../../base/trial-error.ts'
-import { pkcs12ToPem } from '../../formats/pkcs12.ts'
 import { errorAt, type PlacedValue } from '../../formats/places.ts'
 import { filesAt, isPlainFile } from '../../formats/read-text.ts'
+import { pkcs12ToPem } from './pkcs12.ts'
 
 /** Returns the first of these settings that the file has. */
-export type Settings = (...names: readonly string[]) => PlacedValue | undefined
+export type FirstSetting = (...names: readonly string[]) => PlacedValue | undefined
 
 type StoreUse = 'truststore' | 'keystore'
 
@@ -17,10 +17,10 @@ const JAVA_STORES: Readonly<Record<string, string>> = { feedfeed: 'JKS', cececec
 const ASN1_SEQUENCE = 0x30
 
 /** @throws TrialError */
-export const tlsContextOf = (get: Settings): SecureContextOptions => ({ ...trustOf(get), ...keyOf(get) })
+export const tlsContextOf = (get: FirstSetting): SecureContextOptions => ({ ...trustOf(get), ...keyOf(get) })
 
 /** Without a truststore, and with librdkafka's value `probe`, Node's certificate authorities are trusted. */
-function trustOf(get: Settings): SecureContextOptions {
+function trustOf(get: FirstSetting): SecureContextOptions {
   const given = get('ssl.truststore.certificates', 'ssl.truststore.location', 'ssl.ca.pem', 'ssl.ca.location')
   if (given === undefined || (given.label === 'ssl.ca.location' && given.text() === 'probe')) return {}
   const ca = readPem(given, get, 'truststore')
@@ -30,7 +30,7 @@ function trustOf(get: Settings): SecureContextOptions {
   return { ca, allowPartialTrustChain: true }
 }
 
-function keyOf(get: Settings): SecureContextOptions {
+function keyOf(get: FirstSetting): SecureContextOptions {
   const given = get('ssl.keystore.key', 'ssl.keystore.location', 'ssl.key.pem', 'ssl.key.location')
   if (given === undefined) return {}
   const key = readPem(given, get, 'keystore')
@@ -49,7 +49,7 @@ function keyOf(get: Settings): SecureContextOptions {
 }
 
 /** The content decides the format. Java, too, reads a PKCS12 file whose type is given as JKS. */
-function readPem(setting: PlacedValue, get: Settings, use: StoreUse): string {
+function readPem(setting: PlacedValue, get: FirstSetting, use: StoreUse): string {
   const { place, label, text } = setting
   if (!label.endsWith('.location')) return pemBlocks(text())
   const store = readStore(setting)
