@@ -23,15 +23,31 @@ export interface Diagnosis {
   readonly stages: readonly { readonly stage: Stage; readonly state: 'passed' | 'failed' | 'skipped' | 'not reached' }[]
   /** Why the verdict is not valid. */
   readonly reason?: string | undefined
+  /** The file and line at which a simulated service does not yield to the event loop. */
+  readonly loopsAt?: string
   /** What the service, its database or its setup has written about that. */
   readonly error: readonly string[]
   readonly advice: readonly Advice[]
   /** Variables that the service reads without a default, or that an example of `.env` documents. */
   readonly unset: readonly string[]
+  /** Variables for which the service fell back to a default, if it has not connected or subscribed. */
+  readonly defaulted: readonly string[]
   readonly readWhileEmpty: readonly string[]
   readonly neverWritten: readonly string[]
   readonly errorsOfEveryRecord: readonly string[]
 }
+
+export interface Diagnosed {
+  readonly diagnosis: Diagnosis
+  readonly log: string
+  readonly warnings?: readonly string[] | undefined
+}
+
+export const diagnosed = (name: string, examination: Examination): Diagnosed => ({
+  diagnosis: diagnose(name, examination),
+  log: logOf(examination.observed),
+  warnings: examination.observed.process?.warnings,
+})
 
 const MAX_DATABASE_ERRORS = 3
 
@@ -67,6 +83,9 @@ export function diagnose(name: string, { observed, verdict, reason }: Examinatio
         : readWhileEmpty.length > 0
           ? [setupAdvice(ofEmpty, 'fills', readWhileEmpty, symptoms)]
           : []
+  // A program whose consumer is switched off may also end at once, and so fail at its start.
+  const isIdle = stage === 'started' || stage === 'connected' || stage === 'subscribed'
+  const defaulted = isIdle ? variables.filter(one => one.value === undefined && one.fallback !== undefined) : []
   const stages = [...passedStages(observed)]
   const failed = verdict === 'invalid' ? 'wrote' : stage
   const failedAt = failed === undefined ? Infinity : stages.findIndex(([one]) => one === failed)
@@ -81,6 +100,7 @@ export function diagnose(name: string, { observed, verdict, reason }: Examinatio
     error,
     advice: advice.map(one => forDefinition(one, service!.definition)),
     unset: variables.filter(isUnset).map(one => one.name),
+    defaulted: defaulted.map(one => one.name),
     readWhileEmpty,
     neverWritten,
     errorsOfEveryRecord: masked(repeated),

@@ -2,10 +2,11 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
+import { diagnoseInThread } from '../../src/doctor/diagnose-in-thread.ts'
 import type { Diagnosis } from '../../src/doctor/diagnose.ts'
 import { removeFolders, trial } from '../cli/run-cli.ts'
 import { configIn, type Files, installed, program } from '../init/projects.ts'
-import { LONG, NIGHTLY } from '../long.ts'
+import { LONG, NIGHTLY, variants } from '../long.ts'
 import { givenEnv, givenSetup } from '../../src/init/given/given-input.ts'
 
 afterAll(removeFolders)
@@ -46,6 +47,24 @@ it('names the variable at which a service ends, and masks its log', LONG, async 
   expect(log).toContain('LICENCE_CODE is not set')
   expect(log + result.all).not.toContain('hunter2')
 })
+
+it('names the variables whose defaults an idle service has used', LONG, async () => {
+  const before = "if ((process.env.APP_ROLE ?? 'web') === 'web') return setInterval(() => {}, 1000)"
+  expect(await doctor(project({ before }))).toMatchObject({ code: 2, failed: 'connected', defaulted: ['APP_ROLE'] })
+})
+
+variants.each(['for (;;);', 'for (;;) await JSON.parse("1")'])(
+  'stops the loop %s, and names its line',
+  async handler => {
+    const cwd = project({ handler })
+    const request = { configFile: join(cwd, 'trial.config.ts'), name: 'parcels', allowRealServers: false }
+    const line = readFileSync(join(cwd, 'main.js'), 'utf8').split(handler)[0]!.split('\n').length
+    expect((await diagnoseInThread(request, 2)).diagnosis).toMatchObject({
+      verdict: 'unknown',
+      loopsAt: expect.stringMatching(`main.js:${line}$`),
+    })
+  },
+)
 
 const WITH_TABLES = (more: string) => `entry: './main.js', postgres: { migrations: '${PARCELS} ${more}' }`
 

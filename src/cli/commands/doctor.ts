@@ -2,7 +2,8 @@
 import type { Command } from 'commander'
 import { ExitCode, strongest } from '../../base/exit-code.ts'
 import { TrialError } from '../../base/trial-error.ts'
-import { diagnose } from '../../doctor/diagnose.ts'
+import { diagnoseInThread } from '../../doctor/diagnose-in-thread.ts'
+import { diagnosed } from '../../doctor/diagnose.ts'
 import { examine } from '../../doctor/examine.ts'
 import { trialCommand } from '../../replay/shell-command.ts'
 import { DEFAULT_OUT } from '../../run-store/write-artifacts.ts'
@@ -48,15 +49,18 @@ async function doctor(names: readonly string[], flags: DoctorFlags, output: CliO
     const { name } = workload
     const { onOutput, stop } = followOutput(name, output)
     const warn = (sentence: string): void => output.warn(`warning: ${name}: ${masked(sentence)}`)
-    // Simulated code that never yields could not be interrupted if the signal had a handler.
+    // Only real processes need to be stopped in order after an interrupt.
     const interrupt = supports(workload, 'deterministic') ? undefined : onInterrupt(output, '')
-    const options = { isolate, allowRealServers, warn, onOutput, signal: interrupt?.signal }
-    const examined = await examine(workload, options).finally(stop)
+    const examining =
+      interrupt === undefined
+        ? diagnoseInThread({ configFile: file!, name, allowRealServers })
+        : examine(workload, { isolate, allowRealServers, warn, onOutput, signal: interrupt.signal })
+    const examined = await examining.finally(stop)
     interrupt?.done()
     if (interrupt?.code !== undefined) return interrupt.code
-    const diagnosis = diagnose(name, examined)
-    const log = writeLog(name, examined.observed, flags.out, output)
-    examined.observed.process?.warnings?.forEach(warn)
+    const { diagnosis, log: text, warnings } = 'diagnosis' in examined ? examined : diagnosed(name, examined)
+    const log = writeLog(name, text, flags.out, output)
+    warnings?.forEach(warn)
     code = strongest(code, EXIT_CODES[diagnosis.verdict])
     if (flags.json === true) output.data(JSON.stringify({ ...diagnosis, log }))
     else {

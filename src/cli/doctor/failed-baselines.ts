@@ -1,7 +1,8 @@
 /** Prints the diagnosis of each service of a campaign that has not worked even without faults. */
 import type { Workload } from '../../../workloads/contract.ts'
 import { supports } from '../../config/service-runtimes.ts'
-import { diagnose } from '../../doctor/diagnose.ts'
+import { diagnoseInThread } from '../../doctor/diagnose-in-thread.ts'
+import { diagnosed } from '../../doctor/diagnose.ts'
 import { asExamination, examine } from '../../doctor/examine.ts'
 import { observedProcess } from '../../init/observe.ts'
 import type { CommandSurvey } from '../../subjects/process/command-survey.ts'
@@ -16,17 +17,20 @@ import type { SurveyOptions } from '../../subjects/process/survey-command.ts'
 export async function printFailedBaselines(
   workloads: readonly Workload[],
   surveys: ReadonlyMap<Workload, CommandSurvey>,
-  { out, ...options }: SurveyOptions & { readonly out: string | undefined },
+  { out, configFile, ...options }: SurveyOptions & Readonly<Record<'out' | 'configFile', string | undefined>>,
   output: CliOutput,
 ): Promise<void> {
   for (const workload of workloads) {
     const survey = surveys.get(workload)
     if (survey === undefined && !supports(workload, 'deterministic')) continue
-    const examined = survey ? asExamination(observedProcess(survey, workload)) : await examine(workload, options)
-    if (examined.verdict !== 'unknown') continue
-    const diagnosis = diagnose(workload.name, examined)
+    const { name } = workload
+    const { diagnosis, log } =
+      survey === undefined && configFile !== undefined
+        ? await diagnoseInThread({ configFile, name, allowRealServers: options.allowRealServers })
+        : diagnosed(name, survey ? asExamination(observedProcess(survey, workload)) : await examine(workload, options))
+    if (diagnosis.verdict !== 'unknown') continue
     printStages(diagnosis, output)
     printRemarks(diagnosis, output)
-    printError(diagnosis, out && writeLog(workload.name, examined.observed, out, output), output)
+    printError(diagnosis, out && writeLog(name, log, out, output), output)
   }
 }

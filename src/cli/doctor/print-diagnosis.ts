@@ -2,8 +2,7 @@
 import { join } from 'node:path'
 import { masked } from '../../secrets/secrets.ts'
 import { plainText } from '../../base/plain-text.ts'
-import { type Diagnosis, logOf } from '../../doctor/diagnose.ts'
-import type { Observed } from '../../init/draft.ts'
+import type { Diagnosis } from '../../doctor/diagnose.ts'
 import { prepareOut } from '../../run-store/write-artifacts.ts'
 import { writeWhole } from '../../run-store/write-file.ts'
 import { shortList } from '../../trial/users/sink-coverage.ts'
@@ -30,10 +29,12 @@ export function printStages({ service, verdict, reason, stages }: Diagnosis, out
 
 /** What may hide a part of the service's work. */
 export function printRemarks(diagnosis: Diagnosis, output: CliOutput): void {
-  const { unset, readWhileEmpty, neverWritten, errorsOfEveryRecord, verdict } = diagnosis
+  const { unset, defaulted, readWhileEmpty, neverWritten, errorsOfEveryRecord, verdict } = diagnosis
   const names = (all: readonly string[], what = ''): string =>
     all.length === 0 ? '' : shortList(all, output.verbose ? Infinity : MAX_NAMES) + what
-  printFact('unset', names(unset), output)
+  printFact('unset', names(unset.filter(name => !defaulted.includes(name))), output)
+  // Any of them may be the cause, so the list is not shortened.
+  printFact('defaults', defaulted.length === 0 ? '' : `used for ${defaulted.join(', ')}`, output)
   const tables = [names(readWhileEmpty, ' read while empty'), names(neverWritten, ' never written')]
   printFact('tables', tables.filter(Boolean).join('; '), output)
   // The error of a failure has them too.
@@ -54,8 +55,8 @@ export function printError(diagnosis: Diagnosis, log: string | undefined, output
 }
 
 /** @returns its path, or undefined if there is nothing to write or it cannot be written */
-export function writeLog(name: string, observed: Observed, out: string, output: CliOutput): string | undefined {
-  const [text, file] = [logOf(observed), join(out, `${name}.log`)]
+export function writeLog(name: string, text: string, out: string, output: CliOutput): string | undefined {
+  const file = join(out, `${name}.log`)
   if (text === '') return undefined
   try {
     prepareOut(out)

@@ -11,7 +11,7 @@ import { topicsWithoutRecords } from './ask-samples.ts'
 import { isUneditedDraft, removeDraft } from './draft-file.ts'
 import type { PlacedRequest } from './service-request.ts'
 import { factLine, tell, tellFacts, tellLacks } from './tell-service.ts'
-import { diagnose } from '../../doctor/diagnose.ts'
+import { diagnose, logOf } from '../../doctor/diagnose.ts'
 import { asExamination, type Examination } from '../../doctor/examine.ts'
 import { DEFAULT_OUT } from '../../run-store/write-artifacts.ts'
 import { printError, printRemarks, printStages, writeLog } from '../doctor/print-diagnosis.ts'
@@ -61,7 +61,7 @@ export function conclude(
   // Indented lines quote the config, and are not wrapped.
   for (const line of evidence) output[line.startsWith(' ') ? 'row' : 'line'](masked(line))
   for (const sentence of warnings) output.warn(`warning: ${sentence}`)
-  const log = observed && !conclusion.isReady ? writeLog(draft.name, observed, DEFAULT_OUT, output) : undefined
+  const log = observed && !conclusion.isReady ? writeLog(draft.name, logOf(observed), DEFAULT_OUT, output) : undefined
   if (diagnosis !== undefined) printError(diagnosis, log, output, isUneditedDraft(file))
   tellLacks(output, learned.lacks)
   const hasOthers = observed !== undefined && learned.hasSideEffects

@@ -15,6 +15,8 @@ const files = new Map<string, CodeMap | undefined>()
 /** Code in this file stands in stacks. */
 export const showInStacks = (file: string, map?: CodeMap): void => void files.set(file, map)
 
+export const loadedFileCount = (): number => files.size
+
 /** The calls that lead to `to`, the nearest first. */
 function callsOf(to: Function, limit = MAX_CALLS): readonly NodeJS.CallSite[] {
   const { prepareStackTrace, stackTraceLimit } = Error

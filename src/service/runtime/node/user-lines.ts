@@ -7,10 +7,11 @@ import { type AsyncHook, createHook, executionAsyncId, executionAsyncResource } 
 import { readFileSync } from 'node:fs'
 import { decodeLeniently } from '../../../base/file-text.ts'
 import { onReload } from '../../../base/reload.ts'
+import { RUNNING_CODE, type RunningCodeListener } from '../../../base/running-code.ts'
 import { type Micros, US_PER_SECOND } from '../../../base/time.ts'
 import { isUserPath } from '../../../../workloads/user/scripts/user-place.ts'
 import type { CodeLine } from '../runtime.ts'
-import { inSource } from './stacks.ts'
+import { inSource, loadedFileCount } from './stacks.ts'
 import { type Runner, runningProcess } from './thread.ts'
 
 /** Deep enough for a call through libraries. */
@@ -75,6 +76,11 @@ export function lineOnStack(): CodeLine | undefined {
   }
   return undefined
 }
+
+RUNNING_CODE.subscribe(message => {
+  const [process, listener] = [runningProcess(), message as RunningCodeListener]
+  if (process !== undefined) listener({ progress: `${process.env.now()} ${loadedFileCount()}`, line: lineOnStack() })
+})
 
 /**
  * The line that began the operation in which the current code runs. `call`: undefined unless the line matches this, for
