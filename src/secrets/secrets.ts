@@ -5,6 +5,7 @@
  */
 import { unescape } from 'node:querystring'
 import { isSecretName } from './env-file.ts'
+import { FieldSecret } from './field-secrets.ts'
 import { formsOf, isRandom, MIN_LENGTH, type SecretForm } from './secret-forms.ts'
 import { followsWord, isInWord, type Spelled, SpellingSearch } from './spellings.ts'
 
@@ -21,12 +22,19 @@ const DISCRIMINATOR = /^(?:kind|type|f|phase|role|state|status|verdict|anomaly|c
 const WORD = /^[a-z]+(?:-[a-z]+)*$/i
 
 const names = new Map<string, string>()
+const weakByField = new Map<string, Set<string>>()
 const visible = new Set<string>()
 let masker: Masker | undefined
 
 export function addSecret(name: string, value: string): void {
   if (names.has(value)) return
   names.set(value, name)
+  masker = undefined
+}
+
+/** A credential that is too short or too plain to be searched for by itself. */
+export function addFieldSecret(field: string, value: string): void {
+  weakByField.set(field, (weakByField.get(field) ?? new Set<string>()).add(value))
   masker = undefined
 }
 
@@ -39,35 +47,40 @@ export function keepVisible(texts: readonly string[]): void {
 }
 
 /** For tests, which share a process only while it knows no secret and no visible name. */
-export const isMaskingUsed = (): boolean => names.size + visible.size > 0
+export const isMaskingUsed = (): boolean => names.size + weakByField.size + visible.size > 0
 
 /** For tests, which share threads. */
 export function forgetSecrets(): void {
   names.clear()
+  weakByField.clear()
   masker = undefined
 }
 
 /** The value with `[NAME]` in place of each secret. What holds none is not copied. */
 export function masked<T>(value: T): T {
-  if (names.size === 0) return value
-  masker ??= new Masker()
+  if (names.size + weakByField.size === 0) return value
+  masker ??= new Masker([...weakByField].map(([field, values]) => new FieldSecret(field, [...values])))
   return masker.mask(value, '') as T
 }
 
 /** Unlike `masked`, it passes over plain words and paths, such as a database's name that a route has too. */
 export function hasCredential(value: unknown): boolean {
-  return masked(value) !== value && new Masker(mayBeCredential).mask(value, '') !== value
+  return masked(value) !== value && new Masker([], mayBeCredential).mask(value, '') !== value
 }
 
 const mayBeCredential = ({ name, text }: Secret): boolean =>
   isSecretName(name) || text.split(/[/._-]/).some(word => isRandom(word) || !/^[a-z]*\d{0,2}$/i.test(word))
 
+type MaskOf = (name: string, length: number) => string
+
 class Masker {
   private readonly search: SpellingSearch<Secret>
+  private readonly fields: readonly FieldSecret[]
   /** A message stands in several rows of a trace, and readers know it again by its identity. */
   private readonly copies = new WeakMap<object, unknown>()
 
-  constructor(isWanted: (secret: Secret) => boolean = () => true) {
+  constructor(fields: readonly FieldSecret[], isWanted: (secret: Secret) => boolean = () => true) {
+    this.fields = fields
     const shown = [...visible]
     const all = [...names]
       // The state comparison decodes queries and forms, into which a service may have put the value unescaped.
@@ -82,7 +95,11 @@ class Masker {
 
   mask(value: unknown, field: string): unknown {
     if (typeof value === 'string')
-      return DISCRIMINATOR.test(field) && WORD.test(value) ? value : this.replaced(value, ({ name }) => `[${name}]`)
+      return DISCRIMINATOR.test(field) && WORD.test(value) ? value : this.hide(value, field, name => `[${name}]`)
+    if (typeof value === 'number' && this.fields.some(one => one.isNamed(field))) {
+      const shown = this.mask(String(value), field)
+      return shown === String(value) ? value : shown
+    }
     // Record batches have checksums and may be compressed: their texts are masked when they are decoded.
     if (typeof value !== 'object' || value === null || (field === 'records' && value instanceof Uint8Array))
       return value
@@ -97,7 +114,7 @@ class Masker {
   private copyOf(value: object, field: string): unknown {
     if (value instanceof Uint8Array) {
       const text = Buffer.from(value.buffer, value.byteOffset, value.length).toString('latin1')
-      const shown = this.replaced(text, (_, length) => '*'.repeat(length))
+      const shown = this.hide(text, field, (_, length) => '*'.repeat(length))
       return shown === text ? value : Buffer.from(shown, 'latin1')
     }
     if (Array.isArray(value)) {
@@ -117,7 +134,12 @@ class Masker {
     return isSame ? value : Object.fromEntries(copy)
   }
 
-  private replaced(text: string, maskOf: (secret: Secret, length: number) => string): string {
+  private hide(text: string, field: string, maskOf: MaskOf): string {
+    const shown = this.replaced(text, maskOf)
+    return this.fields.reduce((rest, one) => one.hide(rest, field, length => maskOf(one.name, length)), shown)
+  }
+
+  private replaced(text: string, maskOf: MaskOf): string {
     let [shown, end] = ['', 0]
     // Secrets may overlap, so the search goes on within each one.
     for (let found = this.search.next(text, 0); found !== undefined; found = this.search.next(text, found.at + 1)) {
@@ -126,7 +148,8 @@ class Masker {
       const length = Math.max(...lengths)
       if (length === 0 || index + length <= end) continue
       shown +=
-        text.slice(end, index) + maskOf(secrets[lengths.lastIndexOf(length)]!, index + length - Math.max(end, index))
+        text.slice(end, index) +
+        maskOf(secrets[lengths.lastIndexOf(length)]!.name, index + length - Math.max(end, index))
       end = index + length
     }
     return shown + text.slice(end)

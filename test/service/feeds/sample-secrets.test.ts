@@ -72,7 +72,27 @@ it('hundreds of different tokens are all masked', LONG, () => {
 })
 
 it('ids and the key of a record are no credentials', () => {
-  const value = { tenant: '3f2a9c1e-77b0-4d2a-9e51-0c6b1a2d3e4f', partitionKey: 'Zx81kkQp02Lm', password: 'example' }
+  const value = {
+    tenant: '3f2a9c1e-77b0-4d2a-9e51-0c6b1a2d3e4f',
+    partitionKey: 'Zx81kkQp02Lm',
+    idempotencyKey: 'first',
+  }
   const { sent, shown, warnings } = load({ topic: 'orders', key: 'Zx81kkQp02Lm', value })
   expect({ shown, warnings }).toEqual({ shown: [sent, sent], warnings: [] })
+})
+
+it.each<[unknown, unknown]>([
+  ['{"cardPin":"482","cents":482}', '{"cardPin":"[cardPin]","cents":482}'],
+  ['{\\"cardPin\\":\\"482\\"}', '{\\"cardPin\\":\\"[cardPin]\\"}'],
+  ["{ password: 'admin', user: 'admin' }", "{ password: '[password]', user: 'admin' }"],
+  ['/pay?card_pin=482&cents=482', '/pay?card_pin=[cardPin]&cents=482'],
+  ["INSERT INTO t (card_pin, id) VALUES ('482', 1482)", "INSERT INTO t (card_pin, id) VALUES ('[cardPin]', 1482)"],
+  [
+    { cardPin: 482, offset: 482, cents: '482' },
+    { cardPin: '[cardPin]', offset: 482, cents: '482' },
+  ],
+  [Buffer.from('{"cardPin":482}'), Buffer.from('{"cardPin":***}')],
+])('a weak credential is masked only in its field: %j', (text, shown) => {
+  expect(load({ cardPin: '482', password: 'admin' }).sent).toContain('482')
+  expect([masked(text), masked(shown)]).toEqual([shown, shown])
 })

@@ -1,8 +1,8 @@
 /** Finds the credentials in samples. The service gets them as they are, and output masks them. */
 import { declaredCredentialsIn, looksGenerated } from '../../../secrets/credentials.ts'
-import { isSecretName } from '../../../secrets/env-file.ts'
+import { isHarmless, isSecretName } from '../../../secrets/env-file.ts'
 import { isRandom } from '../../../secrets/secret-forms.ts'
-import { addSecret } from '../../../secrets/secrets.ts'
+import { addFieldSecret, addSecret } from '../../../secrets/secrets.ts'
 import { FIRST_ID } from '../../traces.ts'
 import { printedHeaders } from './read-samples.ts'
 import { fieldsOfSample, mapFields, type SampleParts, withId } from './sample-fields.ts'
@@ -17,6 +17,8 @@ interface Credential {
   /** The whole text of the field, such as a URL. */
   readonly field: string
   readonly text: string
+  /** It is too short or too plain to be masked outside its field. */
+  readonly isWeak: boolean
 }
 
 /** A symbol stays in the copies of a feed or request, and is no field that a definition could set. */
@@ -32,13 +34,23 @@ function credentialsOf(samples: readonly SampleParts[]): readonly Credential[] {
     const fields = new Map([...fieldsOfSample(sample)].map(([path, field]) => [path.toLowerCase(), String(field)]))
     mapFields(sample, (value, names) => {
       const field = String(value)
-      for (const [name, text] of secretsInField(field, names, fields))
-        found.push({ path: names.join('.'), name, field, text })
+      const [path, secrets] = [names.join('.'), secretsInField(field, names, fields)]
+      for (const [name, text] of secrets) found.push({ path, name, field, text, isWeak: false })
+      const name = tellingNames(names).at(-1) ?? ''
+      if (secrets.length === 0 && isWeakCredential(name, field))
+        found.push({ path, name, field, text: field, isWeak: true })
       return value
     })
   }
   return found
 }
+
+/** The key of a record, a position in a list, and a wrapper, as of a union in Avro's JSON, say nothing of the value. */
+const tellingNames = (path: readonly string[]) => path.slice(1).filter(one => !/^(?:\d+|string|value)$/i.test(one))
+
+/** A plain value of a field such as `idempotencyKey` is an id. */
+const isWeakCredential = (name: string, text: string): boolean =>
+  isSecretName(name) && !/keys?$/i.test(name) && !isHarmless(name, text)
 
 /** @param fields all of the sample, by their paths in lower case */
 function secretsInField(
@@ -46,8 +58,7 @@ function secretsInField(
   path: readonly string[],
   fields: ReadonlyMap<string, string>,
 ): readonly Secret[] {
-  // The key of a record, a position in a list, and a wrapper, as of a union in Avro's JSON, say nothing of the value.
-  const names = path.slice(1).filter(one => !/^(?:\d+|string|value)$/i.test(one))
+  const names = tellingNames(path)
   const own = secretsNamed(names.at(-1) ?? 'sample', field)
   // Headers that the console consumer prints without a key cannot be told from a key.
   if (path.join() === 'key')
@@ -90,9 +101,14 @@ function piecesAroundId({ field, text }: Credential): readonly string[] {
  * @returns fields for the feed or request, in which `secretsOfSamples` finds them again
  */
 export function maskSamples(samples: readonly SampleParts[], varied: readonly string[]): object {
-  const secrets = credentialsOf(samples).flatMap(one =>
-    (varied.includes(one.path) ? piecesAroundId(one) : [one.text]).map((text): Secret => [one.name, text]),
-  )
+  const credentials = credentialsOf(samples)
+  for (const { isWeak, path, name, text } of credentials)
+    if (isWeak && !varied.includes(path)) addFieldSecret(name, text)
+  const secrets = credentials
+    .filter(({ isWeak }) => !isWeak)
+    .flatMap(one =>
+      (varied.includes(one.path) ? piecesAroundId(one) : [one.text]).map((text): Secret => [one.name, text]),
+    )
   for (const [name, value] of secrets) addSecret(name, value)
   return secrets.length === 0 ? {} : { [SECRETS]: secrets }
 }

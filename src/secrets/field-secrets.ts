@@ -1,0 +1,50 @@
+/**
+ * Masks weak credentials, such as a PIN, beside the name of their field. Elsewhere the same digits or the same word may
+ * be an amount or a user's name, which a report must show.
+ */
+import { literalPattern } from './spellings.ts'
+
+/** What may stand between a name and its value in JSON, a form, a header or an inspected object, also if escaped. */
+const QUOTES = String.raw`(?:[\s"'\\[]|%2[027])*`
+const ASSIGNS = String.raw`${QUOTES}(?:=>?|:|%3[AD])${QUOTES}(?:\{${QUOTES}\w+${QUOTES}:${QUOTES})?`
+const WORD_START = String.raw`(?<=^|[^a-z\d]|%[\da-f]{2})`
+const WORD_END = String.raw`(?![a-z\d])`
+
+/** `cardPin` and `card_pin` are the same field. */
+const namePattern = (name: string): string =>
+  name
+    .split(/[^A-Za-z\d]+|(?<=[a-z])(?=[A-Z])/)
+    .filter(Boolean)
+    .join('[_.-]?')
+
+export class FieldSecret {
+  readonly name: string
+  private readonly field: RegExp
+  private readonly values: RegExp
+  private readonly assigned: RegExp
+  private readonly mentioned: RegExp
+
+  constructor(name: string, values: readonly string[]) {
+    const forms = values.flatMap(value => [value, encodeURIComponent(value), JSON.stringify(value).slice(1, -1)])
+    const longestFirst = [...new Set(forms)].sort((a, b) => b.length - a.length)
+    const [field, value] = [namePattern(name), `(?:${longestFirst.map(literalPattern).join('|')})${WORD_END}`]
+    this.name = name
+    this.field = new RegExp(`${field}$`, 'i')
+    this.values = new RegExp(`(?<!\\[(?=${field}\\]))${WORD_START}${value}`, 'gi')
+    this.assigned = new RegExp(`(${field}${ASSIGNS})(?!${field}\\])(${value}(?:${QUOTES},${QUOTES}${value})*)`, 'gi')
+    this.mentioned = new RegExp(`(${WORD_START}${field}${WORD_END})(?!\\]|${ASSIGNS})([^]*)`, 'i')
+  }
+
+  isNamed(field: string): boolean {
+    return this.field.test(field)
+  }
+
+  /** @param field the name under which the whole text stands, if any */
+  hide(text: string, field: string, maskOf: (length: number) => string): string {
+    const hideAll = (part: string): string => part.replace(this.values, ({ length }) => maskOf(length))
+    if (this.isNamed(field)) return hideAll(text)
+    const hideAfter = (_: string, name: string, rest: string): string => name + hideAll(rest)
+    // A list of columns, a path or a sentence names the field somewhere before its value.
+    return text.replace(this.assigned, hideAfter).replace(this.mentioned, hideAfter)
+  }
+}
