@@ -36,6 +36,8 @@ export type StateEvidence = Partial<RowWriter> & {
   readonly drift?: 'surplus' | 'deficit'
   /** A lost write would explain the difference. */
   readonly mayBeStale?: true
+  /** A changed value comes from the input, so ignoring its column would hide a loss. */
+  readonly isFromInput?: true
   readonly writers: readonly RowWriter[]
   /** The row, with `- ` before each expected value and `+ ` before each actual one. */
   readonly diff: readonly string[]

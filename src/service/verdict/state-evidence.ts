@@ -1,8 +1,9 @@
 /** Describes a difference of the state: the row, its values, and the steps that wrote it in the reference run. */
-import type { RowWriter, StateEvidence } from '../../../checkers/sinks.ts'
+import type { ChangedValue, RowWriter, StateEvidence } from '../../../checkers/sinks.ts'
 import { isSameSink } from '../../base/sink-name.ts'
 import { ANY_VALUE, columnsOf } from '../baseline/sink-model.ts'
 import type { RunObservation } from '../observation/observation.ts'
+import { cellsOf } from '../observation/rows.ts'
 import type { Trace } from '../traces.ts'
 import { driftOf, type SinkBehaviour } from './allowed-differences.ts'
 import { changedValues, type RowDifference } from './row-differences.ts'
@@ -33,6 +34,25 @@ const countWrites = ({ writes }: RunObservation, place: string, steps: ReadonlyS
   writes
     .filter(({ sink, hasChanged }) => hasChanged && isSameSink(sink, place))
     .filter(({ ids }) => ids.size === 0 || steps.size === 0 || [...ids].some(id => steps.has(id))).length
+
+/** A shorter value of the input may be part of another text by coincidence. */
+const MIN_CONTAINED_LENGTH = 4
+
+/** Without faults, a column that only records faults is the same in all rows, and holds no field of a step. */
+function comesFromInput(
+  { column, expected }: ChangedValue,
+  place: string,
+  { changes, isSummed }: SinkBehaviour,
+  { state, steps }: RunObservation,
+): boolean {
+  const isTotal = changes?.updates.has(column) === true && (changes.hasSharedRows || changes.inserts.size === 0)
+  const values = new Set(state.flatMap(row => (row.place === place ? cellsOf(row).get(column) : [])))
+  if (isTotal || isSummed || values.size > 1) return true
+  const fields = steps.flatMap(({ record, request }) => [
+    ...cellsOf({ place, text: '', fields: { value: record?.value ?? request?.body } }).values(),
+  ])
+  return fields.some(field => field === expected || (field.length >= MIN_CONTAINED_LENGTH && expected?.includes(field)))
+}
 
 export function evidenceOf(
   place: string,
@@ -71,6 +91,7 @@ export function evidenceOf(
     values,
     ...(drift !== undefined && drift !== 'either' && { drift }),
     ...(mayBeStale && { mayBeStale }),
+    ...(values.some(one => comesFromInput(one, expected!.source.place, behaviour, reference)) && { isFromInput: true }),
     writers,
     diff: [
       ...equal.slice(0, MAX_COLUMNS).map(column => `${sign} ${column}: ${cells.get(column)}`),

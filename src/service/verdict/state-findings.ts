@@ -34,11 +34,14 @@ export function acceptingLine(sink: string, { differences, unused }: StateResult
   const own = differences.filter(({ place }) => place === sink)
   if (own.some(one => one.difference === 'missing' || one.drift === 'deficit' || one.mayBeStale || one.shortTopics))
     return ''
-  const allowed = own.flatMap(({ difference, drift }): NonNullable<SinkDefinition['allowed']> => {
+  if (own.some(({ isFromInput, drift }) => isFromInput && drift !== 'surplus')) return ''
+  const allowed = own.flatMap(({ difference, drift, isFromInput }): NonNullable<SinkDefinition['allowed']> => {
+    if (isFromInput) return ['handled-twice']
     if (difference === 'unexpected') return [drift === 'surplus' ? 'handled-twice' : WRONG_STATE]
     return difference === 'changed' ? [] : [ANOMALY_OF[difference]]
   })
-  return sinks.line(sink, { allowed, ignore: own.flatMap(({ values }) => values.map(({ column }) => column)) })
+  const ignore = own.flatMap(({ values, isFromInput }) => (isFromInput ? [] : values.map(({ column }) => column)))
+  return sinks.line(sink, { allowed, ignore })
 }
 
 export function stateFindings(

@@ -135,6 +135,8 @@ export interface Model extends Partial<ServiceDefinition> {
   readonly start?: (world: World) => void
   /** Runs after the wait for late work. */
   readonly end?: (world: World, hasWaitedLong: boolean) => void
+  /** The value of every record. */
+  readonly value?: string
   readonly hasRequests?: boolean
   /** The topics that the service reads. */
   readonly reads?: readonly string[]
@@ -209,7 +211,11 @@ export const requestOf = (n: number, status: number | undefined): Partial<Observ
   },
 })
 
-function stepOf({ feeds = [], hasRequests }: Model, n: number, intervals: readonly StepInterval[]): ObservedStep {
+function stepOf(
+  { feeds = [], hasRequests, value = '' }: Model,
+  n: number,
+  intervals: readonly StepInterval[],
+): ObservedStep {
   const { name: source = 'orders', checked = true, times = {} } = feeds[n % feeds.length] ?? {}
   return {
     id: idOf(n),
@@ -217,7 +223,7 @@ function stepOf({ feeds = [], hasRequests }: Model, n: number, intervals: readon
     times,
     isAcknowledged: true,
     checks: checked ? 'all' : 'repeats',
-    ...(hasRequests ? requestOf(n, 200) : { record: { topic: source, partition: n % 2, offset: n >> 1, value: '' } }),
+    ...(hasRequests ? requestOf(n, 200) : { record: { topic: source, partition: n % 2, offset: n >> 1, value } }),
     deliveries: intervals.flatMap(({ id, from }) => (id === idOf(n) ? from : [])),
   }
 }

@@ -33,7 +33,7 @@ describe('a wrong value', () => {
         drift: 'surplus',
         writers: [{ id: idOf(4), deliveries: 2 }, { id: idOf(1) }],
         diff: ['  key: 1', '- total: 24', '+ total: 36'],
-        accept: "'table balances': { ignore: ['total'] }",
+        accept: "'table balances': { allowed: ['handled-twice'] }",
       },
     })
   })
@@ -93,6 +93,7 @@ describe('a wrong value', () => {
       false,
       ({ n, fault }, world) => world.add('stock', n % 3, fault ? 0 : n % 2 ? 7 : -3),
     ],
+    ['a value of each record', false, ({ id, n, fault }, world) => world.put('jobs', { key: id, seat: fault ?? n })],
     ['a missing value', false, ({ id, fault }, world) => world.put('jobs', { key: id, city: fault ? null : 'Rome' })],
     [
       'a lost second write',
@@ -111,6 +112,12 @@ describe('a wrong value', () => {
       outcome: 'wrong-state',
       evidence: { accept: isOffered ? expect.stringContaining('ignore') : '' },
     })
+  })
+
+  it('comes with no entry if a field of the input was lost', async () => {
+    const handle: Handler = ({ id, fault }, world) => world.put('jobs', { key: id, note: fault ? 'none' : 'to Rome' })
+    const model = { handle, value: '{"city":"Rome"}' }
+    expect((await verdictOf(model, withFault(4, 'down'))).evidence).toMatchObject({ isFromInput: true, accept: '' })
   })
 
   it('is found in the second copy of a record that may repeat', async () => {
