@@ -1,7 +1,6 @@
 /** Finds the variables that a service reads or that its project documents, and the values that a try gave them. */
 import { posix, relative, resolve, sep } from 'node:path'
-import { assignmentsIn } from '../formats/interpolation.ts'
-import { withPlainLines } from '../formats/read-text.ts'
+import { readEnvFile } from '../formats/env-file.ts'
 import { commandOfService, findCommands } from '../init/command/find-commands.ts'
 import type { Checkout } from '../init/command/found-command.ts'
 import { propertiesOf, settingsOf } from '../init/command/settings.ts'
@@ -58,8 +57,8 @@ export function variablesOf(observed: Observed, checkout: Checkout): readonly Se
     all.set(name, { name, value, ...parts, ...all.get(name) })
   }
   for (const file of envFilesOf(checkout, cwd).filter(isExampleFile))
-    for (const { name, written, line } of assignmentsIn(withPlainLines(checkout.project.text(file) ?? '')))
-      add(name, { documentedIn: file, example: openValue(name, [{ value: written, isPrivate: false, file, line }]) })
+    for (const { name, value, line } of readEnvFile(file, checkout.project.text(file) ?? ''))
+      add(name, { documentedIn: file, example: openValue(name, [{ value, isPrivate: false, file, line }]) })
   if (definition.command === undefined)
     for (const [name, fallback] of ownReads(observed, checkout)) add(name, { fallback })
   else {

@@ -2,7 +2,8 @@
 import { dirname, isAbsolute, join, resolve } from 'node:path'
 import { checkLimit } from '../base/input-limits.ts'
 import { buildOf, type ComposeBuild, type ComposePort, portsOf } from './compose-fields.ts'
-import { interpolate, parseEnvFile, type VariableLookup } from './interpolation.ts'
+import { readComposeEnvFile } from './env-file.ts'
+import { type Expansion, interpolate, type VariableLookup } from './interpolation.ts'
 import { errorAt, type FilePlace, placed, type PlacedValue, textIfKnown, wholeNumberOf } from './places.ts'
 import { besideFile } from './read-text.ts'
 import { shellWords } from './shell-words.ts'
@@ -171,8 +172,12 @@ export class ComposeProject {
     return documents
   }
 
+  private get expansion(): Expansion {
+    return this.host.isLenient === true ? 'lenient-compose' : 'compose'
+  }
+
   private envFile(file: string, outer: VariableLookup, namedAt?: FilePlace): ReadonlyMap<string, PlacedValue> {
-    return parseEnvFile(file, this.host.read(file, namedAt), outer, this.host.isLenient)
+    return readComposeEnvFile(file, this.host.read(file, namedAt), outer, this.expansion)
   }
 
   private extended(service: YamlNode | undefined, document: YamlNode, through: readonly string[]): Layers {
@@ -209,7 +214,7 @@ export class ComposeProject {
       if (this.host.shell(name) !== undefined) this.host.onShellVariable?.(name)
       return this.lookupFor(node.place)(name)
     }
-    return { place: node.place, label, text: () => interpolate(written(), lookup, node.place, this.host.isLenient) }
+    return { place: node.place, label, text: () => interpolate(written(), lookup, node.place, this.expansion) }
   }
 
   private lenient(node: YamlNode | undefined): string {
@@ -217,7 +222,7 @@ export class ComposeProject {
     const lookup = this.lookupFor(node.place)
     const known: VariableLookup = name =>
       textIfKnown({ place: node.place, label: name, text: () => lookup(name) ?? '' })
-    return interpolate(node.text ?? '', known, node.place, true)
+    return interpolate(node.text ?? '', known, node.place, 'lenient-compose')
   }
 
   private pathOf(node: YamlNode, path = this.lenient(node)): string {

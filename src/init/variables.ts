@@ -3,8 +3,8 @@ import { posix } from 'node:path'
 import type { SettingValue } from '../secrets/credentials.ts'
 import { isEnvFile, isExampleFile } from '../secrets/env-file.ts'
 import type { ComposeService } from '../formats/compose-services.ts'
-import { assignmentsIn, interpolate, type VariableLookup } from '../formats/interpolation.ts'
-import { withPlainLines } from '../formats/read-text.ts'
+import { readEnvFile, readingsOfEnvFile } from '../formats/env-file.ts'
+import type { VariableLookup } from '../formats/interpolation.ts'
 import { composeServicesOf, isComposeFile } from './parsers/compose.ts'
 import { dockerVariablesIn, isDockerfile } from './parsers/dockerfile.ts'
 import { unlessRefused } from './parsers/refused.ts'
@@ -21,7 +21,7 @@ interface Found extends GivenValue {
 }
 
 /** What examples have where the reader is to put something. */
-const NO_VALUE = /^(?:<.*>|\{\{.*\}\}|\$[A-Z_]+|\.{3}|\*+|)$/
+const NO_VALUE = /^(?:<.*>|\{\{.*\}\}|\$[A-Z_]+|\$\{[^{}]*\}|\.{3}|\*+|)$/
 
 /** The nearest file wins, then a file in use before an example, then files of Docker; those for tests come last. */
 function rankOf(file: string): number {
@@ -45,6 +45,8 @@ const ownerOf = (file: string): string =>
 
 export class Variables {
   private readonly given = new Map<string, GivenValue[]>()
+  /** What other tools may read from the private env files. It is never used as a value, but it is masked. */
+  private readonly readings: SettingValue[][] = []
 
   /** @param folder of the program; files beside it and in the folders above count */
   constructor(project: Project, folder: string) {
@@ -64,7 +66,8 @@ export class Variables {
   }
 
   get all(): readonly SettingValue[] {
-    return this.names.flatMap(name => this.values(name).map(({ value, isPrivate }) => ({ name, value, isPrivate })))
+    const given = this.names.map(name => this.values(name).map(({ value, isPrivate }) => ({ name, value, isPrivate })))
+    return [...given, ...this.readings].flat()
   }
 
   /** The first one counts. */
@@ -73,24 +76,22 @@ export class Variables {
   }
 
   private readEnvFile(project: Project, file: string): void {
-    const assignments = assignmentsIn(withPlainLines(project.text(file) ?? ''))
-    const own = new Map<string, Found>()
-    const all: Found[] = []
-    for (const { name, line, isLiteral, written } of assignments) {
-      // As dotenv for Node and Python: backticks quote, and `$` without a brace is a character, as in a password.
-      const isQuoted = written.length > 1 && written.startsWith('`') && written.endsWith('`')
-      const text = (isQuoted ? written.slice(1, -1) : written).replace(/\$\$\{|\$(?!\{)/g, sign =>
-        sign === '$' ? '$$' : sign,
-      )
-      const found = this.filled(lookup =>
-        isLiteral ? written : interpolate(text, other => lookup(other, own), { file }, true),
-      )
-      const given = { name, file, line, value: found.value, isPrivate: found.isPrivate || !isExampleFile(file) }
-      own.set(name, given)
-      all.push(given)
-    }
+    const text = project.text(file) ?? ''
+    const known: VariableLookup = name => this.values(name)[0]?.value
+    const open: VariableLookup = name => (this.values(name)[0]?.isPrivate === true ? undefined : known(name))
+    // A value of an example is private if it depends on a private one.
+    const withoutPrivate = isExampleFile(file) ? readEnvFile(file, text, open) : []
+    const all = readEnvFile(file, text, known).map((one, at) => ({
+      ...one,
+      file,
+      isPrivate: one.value !== withoutPrivate[at]?.value,
+    }))
+    const readings = isExampleFile(file) ? [] : readingsOfEnvFile(file, text, known)
+    const used = new Set(all.map(({ value }) => value))
+    const others = readings.filter(({ value }) => !used.has(value) && !NO_VALUE.test(value))
+    this.readings.push(others.map(one => ({ ...one, isPrivate: true })))
     // The last assignment to a name counts, but an earlier one may hold a secret, too.
-    for (const given of [...own.values(), ...all]) this.add(given)
+    for (const given of [...new Map(all.map(one => [one.name, one])).values(), ...all]) this.add(given)
   }
 
   /** The container that is built from the folder, or has its name, comes first */
@@ -122,10 +123,10 @@ export class Variables {
   }
 
   /** A value is private if one that is filled into it is. */
-  private filled(fill: (lookup: (name: string, own?: ReadonlyMap<string, Found>) => string | undefined) => string) {
+  private filled(fill: (lookup: VariableLookup) => string) {
     let isPrivate = false
-    const value = fill((name, own) => {
-      const known = this.values(name)[0] ?? own?.get(name)
+    const value = fill(name => {
+      const known = this.values(name)[0]
       isPrivate ||= known?.isPrivate === true
       return known?.value
     })

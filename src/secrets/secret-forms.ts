@@ -38,8 +38,8 @@ function partsOf(value: string): readonly string[] {
     ...(/^[^\s:/]+:(?!\/\/)(\S*[^\s\d]\S*)$/.exec(login) ?? []),
     ...[...value.matchAll(/(?:password|pwd|secret|key|token)"?\s*[=:]\s*"?([^\s;,"&]+)/gi)].map(([, text]) => text!),
     ...urls.flatMap(partsOfUrl),
-    // Lists, JSON, connection strings, and the lines of a key.
-    ...(urls[0] === value ? [] : value.split(/\\n|[\s;,=:"'{}[\]]+/).filter(isRandom)),
+    // Lists, JSON, connection strings, and the lines of a key. The name in a reference is no secret.
+    ...(urls[0] === value ? [] : value.split(/\\n|\$\{\w+(?::?-|\})|[\s;,=:"'{}[\]]+/).filter(isRandom)),
   ]
 }
 

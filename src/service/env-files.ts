@@ -1,31 +1,38 @@
-/** Finds the confidential values that a service gets from `.env` files, so that output can mask them. */
+/** Finds the variables that a service gets from env files, and has output mask the confidential ones. */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import util from 'node:util'
 import { LimitError } from '../base/input-limits.ts'
 import { readWithin } from '../base/read-file.ts'
 import { isEnvFile, isExampleFile, isHarmless } from '../secrets/env-file.ts'
 import { decodeLeniently } from '../base/file-text.ts'
 import { TrialError } from '../base/trial-error.ts'
+import { assignmentsIn, readEnvFile, readingsOfEnvFile } from '../formats/env-file.ts'
+import type { VariableLookup } from '../formats/interpolation.ts'
+import { isRandom } from '../secrets/secret-forms.ts'
 import { addSecret } from '../secrets/secrets.ts'
 import { declaredCredentialsIn } from '../secrets/credentials.ts'
 import type { ProgramDefinition } from './definition/definition.ts'
 
 type Variables = Readonly<Record<string, string>>
+type Pair = readonly [name: string, value: string]
 
 /** The files that services have read, which may be `.env` files. Most are data, so they are parsed on demand. */
-const read = new Map<string, { readonly bytes: Buffer; variables?: Variables }>()
+const read = new Map<string, { readonly bytes: Buffer; names?: ReadonlySet<string>; isMasked?: true }>()
 
-export function variablesIn(bytes: Uint8Array): Variables {
-  const text = decodeLeniently(bytes).replace(/\r\n?/g, '\n')
-  // dotenv also takes `NAME: value`, and the parser of Node gives up at some lines.
-  const lines = [...text.matchAll(/^[ \t]*(?:export[ \t]+)?([A-Za-z_][\w.-]*)[ \t]*(?:=|: )(.*)$/gm)]
-  const single = lines.map(([, name, value]) => ({ [name!]: '', ...util.parseEnv(`${name}=${value}`) }))
-  return Object.fromEntries([...single, util.parseEnv(text)].flatMap(Object.entries)) as Variables
+/** A service or its scripts may load the file with any tool, so the reading of each tool must be masked. */
+function readingsIn(file: string, text: string, earlier?: VariableLookup): readonly Pair[] {
+  const readings = readingsOfEnvFile(file, text, earlier).flatMap(({ name, value }): Pair[] => {
+    // A shell puts values of its own between these parts, such as its process id for `$$`.
+    const parts = value.split(/\$(?:[$\d]|\{[^{}]{0,200}\})/).filter(isRandom)
+    return [value, ...(value.includes('://') ? [] : parts)].map(one => [name, one])
+  })
+  return [...new Map(readings.map(pair => [pair.join('='), pair])).values()]
 }
 
-function addSecrets(variables: Variables): void {
-  for (const [name, value] of Object.entries(variables)) if (!isHarmless(name, value)) addSecret(name, value)
+export const readingsAt = (path: string): readonly Pair[] => readingsIn(path, envTextAt(path) ?? '')
+
+function addSecrets(readings: readonly Pair[]): void {
+  for (const [name, value] of readings) if (!isHarmless(name, value)) addSecret(name, value)
 }
 
 /** Reads a real file for a service. @param setsVariables it is a `.env` file, whatever its name */
@@ -35,7 +42,7 @@ export function readForService(path: string, setsVariables = isEnvFile(path)): B
   if (!maySet || isExampleFile(path) || (read.has(path) && !setsVariables)) return bytes
   // The service may change its buffer.
   read.set(path, { bytes: Buffer.from(bytes) })
-  if (setsVariables) addSecrets(variablesIn(bytes))
+  if (setsVariables) addSecrets(readingsIn(path, decodeLeniently(bytes)))
   return bytes
 }
 
@@ -44,58 +51,60 @@ export function readForService(path: string, setsVariables = isEnvFile(path)): B
  * has expanded or decrypted.
  */
 export function noteVariable(name: string, value: string): void {
-  for (const file of read.values()) {
+  for (const [path, file] of read) {
     // The second form is UTF-16.
     if (!file.bytes.includes(name) && !file.bytes.includes(Buffer.from([...name].join('\0')))) continue
-    const variables = (file.variables ??= variablesIn(file.bytes))
-    if (Object.hasOwn(variables, name)) for (const secrets of [variables, { [name]: value }]) addSecrets(secrets)
+    file.names ??= new Set(assignmentsIn(decodeLeniently(file.bytes)).map(one => one.name))
+    if (!file.names.has(name)) continue
+    addSecrets([...(file.isMasked ? [] : readingsIn(path, decodeLeniently(file.bytes))), [name, value]])
+    file.isMasked = true
   }
 }
 
 /** A definition may pass on what the harness has read from such a file: `env: { KEY: process.env.KEY }`. */
 export function noteGiven(values: readonly string[], folder: string): void {
-  for (const variables of filesFor(folder).flatMap(variablesAt))
-    for (const [name, value] of Object.entries(variables))
-      if (values.some(given => given.includes(value))) addSecrets({ [name]: value })
+  const readings = filesFor(folder).flatMap(readingsAt)
+  addSecrets(readings.filter(([, value]) => values.some(given => given.includes(value))))
 }
 
 /** What the `.env` files of a folder set, for a process whose reads cannot be seen. Their secrets are masked. */
 export function variablesOfFolder(folder: string): Variables {
   const names = namesIn(folder).filter(name => isEnvFile(name) && !isExampleFile(name))
   // The plain `.env` comes last, and wins.
-  const files = names.sort((a, b) => b.length - a.length).flatMap(name => variablesAt(join(folder, name)))
-  files.forEach(addSecrets)
-  return Object.assign({}, ...files) as Variables
+  const paths = names.sort((a, b) => b.length - a.length).map(name => join(folder, name))
+  addSecrets(paths.flatMap(readingsAt))
+  return Object.assign({}, ...paths.map(variablesAt)) as Variables
 }
 
 /**
- * What the `envFile` of a program sets. Its secrets are masked, also those that a later file overrides.
+ * Reads the `envFile` of a program. Its secrets are masked, also those that a later line or file overrides.
  * @param folder that of the file with the definition
  */
-export function variablesOfProgram({ envFile = [] }: Pick<ProgramDefinition, 'envFile'>, folder: string): Variables {
-  const all: Record<string, string> = {}
-  for (const file of [envFile].flat()) {
-    const [variables] = variablesAt(resolve(folder, file))
-    if (variables === undefined)
-      throw new TrialError('config', `cannot read the envFile ${file}`, 'check its permissions')
-    // Libraries leave a variable alone that is set already, so they would not expand it.
-    for (const [name, value] of Object.entries(variables)) {
-      all[name] = value.replace(/\$\{(\w+)\}/g, (text, other: string) => all[other] ?? variables[other] ?? text)
-      addSecrets({ [name]: all[name] })
-    }
-  }
-  return all
+export function envFilesOfProgram({ envFile = [] }: Pick<ProgramDefinition, 'envFile'>, folder: string) {
+  const variables = new Map<string, string>()
+  const earlier: VariableLookup = name => variables.get(name)
+  const readings = [envFile].flat().flatMap(file => {
+    const text = envTextAt(resolve(folder, file))
+    if (text === undefined) throw new TrialError('config', `cannot read the envFile ${file}`, 'check its permissions')
+    const own = readingsIn(file, text, earlier)
+    for (const { name, value } of readEnvFile(file, text, earlier)) variables.set(name, value)
+    return own
+  })
+  addSecrets([...variables, ...readings])
+  return { variables: Object.fromEntries(variables) as Variables, readings }
 }
+
+export const variablesOfProgram = (program: Pick<ProgramDefinition, 'envFile'>, folder: string): Variables =>
+  envFilesOfProgram(program, folder).variables
 
 /** The files of `node --env-file`. */
 export const flaggedEnvFiles = (): string[] =>
   [...process.execArgv.join('\0').matchAll(/--env-file(?:-if-exists)?[=\0]([^\0]+)/g)].map(([, path]) => path!)
 
 /** The passwords, keys and tokens in the `.env` files of a project, each with the name of its variable. */
-export const credentialsOfFolder = (folder: string): readonly (readonly [name: string, value: string])[] =>
+export const credentialsOfFolder = (folder: string): readonly Pair[] =>
   filesFor(folder)
-    .flatMap(variablesAt)
-    .flatMap(variables => Object.entries(variables))
+    .flatMap(readingsAt)
     .flatMap(([name, value]) => declaredCredentialsIn(name, value).map(one => [name, one] as const))
 
 function filesFor(folder: string): readonly string[] {
@@ -111,13 +120,19 @@ function namesIn(folder: string): string[] {
   }
 }
 
-export function variablesAt(path: string): readonly Variables[] {
+/** @returns undefined if the file cannot be read */
+export function variablesAt(path: string): Variables | undefined {
+  const text = envTextAt(path)
+  return text === undefined ? text : Object.fromEntries(readEnvFile(path, text).map(one => [one.name, one.value]))
+}
+
+export function envTextAt(path: string): string | undefined {
   try {
-    return [variablesIn(readWithin('file-size', path))]
+    return decodeLeniently(readWithin('file-size', path))
   } catch (error) {
     // Skipping the file would leave its secrets unmasked.
     if (error instanceof LimitError) throw error
     // Python's environments are folders with such names.
-    return []
+    return undefined
   }
 }

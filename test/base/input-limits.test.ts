@@ -5,7 +5,7 @@ import { afterAll, afterEach, expect, it, vi } from 'vitest'
 import { INPUT_LIMITS, type LimitName, limitOf, limitText } from '../../src/base/input-limits.ts'
 import { readWithin } from '../../src/base/read-file.ts'
 import { masked } from '../../src/secrets/secrets.ts'
-import { parseEnvFile } from '../../src/formats/interpolation.ts'
+import { readComposeEnvFile } from '../../src/formats/env-file.ts'
 import { readConfigText } from '../../src/formats/read-text.ts'
 import { parseYamlNodes } from '../../src/formats/yaml-nodes.ts'
 import { openApiRoutes } from '../../src/init/given/openapi.ts'
@@ -34,7 +34,7 @@ const yaml = (text: string) => parseYamlNodes('a.yaml', text)
 const exceeds = (limit: LimitName) => expect.objectContaining({ code: 'input', limit })
 
 function doubled(times: number, start: string): string {
-  const variables = parseEnvFile('.env', `A=${start}\n${'A=$A${A}\n'.repeat(times)}`, () => undefined)
+  const variables = readComposeEnvFile('.env', `A=${start}\n${'A=$A${A}\n'.repeat(times)}`, () => undefined)
   return variables.get('A')!.text()
 }
 

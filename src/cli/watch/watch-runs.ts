@@ -3,6 +3,7 @@
  * process, which outlives edits of a service's source files, and is replaced after any other change. All runs have the
  * same base seed, so that their results can be compared.
  */
+import util from 'node:util'
 import { randomBytes } from 'node:crypto'
 import { dirname, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -10,7 +11,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { pathHere } from '../../replay/shell-command.ts'
 import type { ExitCode } from '../../base/exit-code.ts'
 import { stateOf } from '../../subjects/simulation/executors/file-uses.ts'
-import { flaggedEnvFiles, variablesAt } from '../../service/env-files.ts'
+import { envTextAt, flaggedEnvFiles } from '../../service/env-files.ts'
 import { repositoryOf } from '../../service/project-files.ts'
 import { CONFIG_FILES, findConfigFile } from '../../trial/input/load-config.ts'
 import { onInterrupt } from '../interrupt.ts'
@@ -83,7 +84,8 @@ function configFiles(config: string | undefined): WatchedFiles {
 
 /** The child process reads the files of `node --env-file` itself, but inherited variables would take precedence. */
 function withoutEnvFiles(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
-  const loaded = Object.assign({}, ...flaggedEnvFiles().flatMap(variablesAt)) as NodeJS.ProcessEnv
+  const files = flaggedEnvFiles().map(path => util.parseEnv(envTextAt(path) ?? ''))
+  const loaded = Object.assign({}, ...files) as NodeJS.ProcessEnv
   return Object.fromEntries(Object.entries(env).filter(([name, value]) => loaded[name] !== value))
 }
 

@@ -119,7 +119,7 @@ export function givenRoutes(word: string, inProject: InProject, note?: Note): re
 
 /** @throws TrialError('input') */
 export function givenEnvFile(file: string): Readonly<Record<string, string>> {
-  const [variables] = variablesAt(file)
+  const variables = variablesAt(file)
   if (variables === undefined)
     throw new TrialError('input', `cannot read '${file}'`, 'give --env-file a file like .env')
   return variables

@@ -49,7 +49,11 @@ export function dockerVariablesIn(file: string, text: string) {
     const pairs = first.includes('=') ? [first, ...others] : others.length > 0 ? [`${first}=${others.join(' ')}`] : []
     const variables = pairs.map(pair => {
       const [name = '', ...value] = pair.split('=')
-      return { name, line, value: interpolate(value.join('='), other => known.get(other), { file, line }, true) }
+      return {
+        name,
+        line,
+        value: interpolate(value.join('='), other => known.get(other), { file, line }, 'lenient-compose'),
+      }
     })
     for (const { name, value } of variables) known.set(name, value)
     return keyword === 'ENV' ? variables : []

@@ -126,7 +126,7 @@ services:
       A: '2',
       KEY: 'x\nB=y',
       PASS: 'a$b$$c',
-      RAW: '${A}',
+      RAW: '2',
       URL: 'h:2/d',
       TICK: 't',
     })

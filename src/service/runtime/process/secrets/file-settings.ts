@@ -8,11 +8,12 @@ import { isEnvFile, isExampleFile } from '../../../../secrets/env-file.ts'
 import { LimitError, warnOfSkipped } from '../../../../base/input-limits.ts'
 import { TrialError } from '../../../../base/trial-error.ts'
 import { ComposeProject, servicesIn } from '../../../../formats/compose-services.ts'
+import { assignmentsIn, unexpanded } from '../../../../formats/env-file.ts'
 import { propertiesParser } from '../../../../formats/parsers.ts'
 import { textIfKnown } from '../../../../formats/places.ts'
 import { isPlainFile, withPlainLines } from '../../../../formats/read-text.ts'
 import { parseYamlNodes, type YamlNode } from '../../../../formats/yaml-nodes.ts'
-import { variablesAt, variablesIn } from '../../../env-files.ts'
+import { envTextAt, readingsAt } from '../../../env-files.ts'
 import { entriesOf, readText } from '../../../project-files.ts'
 
 type Pair = readonly [name: string, value: string]
@@ -26,20 +27,30 @@ const IF_SKIPPED = 'its secrets are not masked'
 export const settingsOf = (pairs: readonly Pair[], isPrivate: boolean): readonly SettingValue[] =>
   pairs.map(([name, value]) => ({ name, value, isPrivate }))
 
-/** @returns in `resolved`, the variables that Compose would pass on, also from other files */
-export function settingsInFolder(folder: string): Record<'written' | 'resolved', readonly SettingValue[]> {
+const assignedIn = (text: string): readonly Pair[] => assignmentsIn(text).map(one => [one.name, unexpanded(one)])
+
+/**
+ * @returns in `resolved`, the variables that Compose would pass on, also from other files, and in `readings`, all that
+ * some tool may read from an env file
+ */
+export function settingsInFolder(folder: string): Record<'written' | 'resolved' | 'readings', readonly SettingValue[]> {
   const documents: YamlNode[] = []
+  const envFiles: string[] = []
   const names = entriesOf(folder).map(({ name }) => name)
   const written = names.sort().flatMap(name => {
     const path = join(folder, name)
     if (isExampleFile(name) || !isPlainFile(path)) return []
-    if (isEnvFile(name)) return settingsOf(variablesAt(path).flatMap(Object.entries), true)
+    if (isEnvFile(name)) {
+      envFiles.push(path)
+      return settingsOf([...new Map(assignedIn(envTextAt(path) ?? ''))], true)
+    }
     if (!CONFIG_FILE.test(name)) return []
     const pairs = unlessRefused(() => pairsIn(path, documents))
     return settingsOf(pairs.map(withDefaults), false)
   })
   return {
     written,
+    readings: settingsOf(envFiles.flatMap(readingsAt), true),
     resolved: documents.flatMap(one =>
       settingsOf(
         unlessRefused(() => composeVariables(one)),
@@ -66,9 +77,7 @@ function pairsIn(path: string, documents: YamlNode[]): readonly Pair[] {
       .getProperties()
       .map(({ key, value }) => [key, value.trim().replace(/^(["'])(.*)\1$/s, '$2')])
   }
-  // Lines are read one by one, because the sections of a file repeat names such as `password`.
-  if (/\.(?:toml|ini)$/.test(path))
-    return text.split('\n').flatMap(line => Object.entries(variablesIn(Buffer.from(line))))
+  if (/\.(?:toml|ini)$/.test(path)) return text.split('\n').flatMap(assignedIn)
   const own = parseYamlNodes(path, text, true)
   documents.push(...own)
   const pairs = own.flatMap(document => pairsBelow(document, 'value'))

@@ -4,7 +4,7 @@ import { credentialsIn, secretsIn, type SettingValue } from '../../../../secrets
 import { addSecret } from '../../../../secrets/secrets.ts'
 import { SCRAM_PASSWORD } from '../../../../kafka/wire/sasl/authentication.ts'
 import type { ServiceDefinition } from '../../../definition/definition.ts'
-import { variablesOfProgram } from '../../../env-files.ts'
+import { envFilesOfProgram } from '../../../env-files.ts'
 import { secretsOfSamples } from '../../../feeds/samples/sample-secrets.ts'
 import { repositoryOf } from '../../../project-files.ts'
 import { settingsInFolder, settingsOf } from './file-settings.ts'
@@ -42,12 +42,15 @@ export function findSecrets(
   const programs = [definition, ...Object.values(definition.services ?? {})]
   const folders = new Set([...programs.flatMap(({ cwd = '.' }) => upFrom(resolve(folder, cwd))), resolve(folder)])
   const found = [...folders].flatMap(one => CONFIG_FOLDERS.map(inner => settingsInFolder(join(one, inner))))
+  const envFiles = programs.map(program => envFilesOfProgram(program, folder))
   // The first setting with a secret names its mask, and released tokens contain those names. New sources go last.
   const settings = [
     ...found.flatMap(({ written }) => written),
     ...programs.flatMap(({ env = {} }) => settingsOf(Object.entries(env), false)),
     ...found.flatMap(({ resolved }) => resolved),
-    ...programs.flatMap(program => settingsOf(Object.entries(variablesOfProgram(program, folder)), true)),
+    ...envFiles.flatMap(({ variables }) => settingsOf(Object.entries(variables), true)),
+    ...found.flatMap(({ readings }) => readings),
+    ...envFiles.flatMap(({ readings }) => settingsOf(readings, true)),
   ]
   const ofSamples = [...definition.feeds, ...(definition.requests ?? [])].flatMap(secretsOfSamples)
   const secrets = settings.flatMap(setting => secretsIn(setting).map((value): Pair => [setting.name, value]))
