@@ -14,6 +14,7 @@ import { type CampaignShard, WHOLE } from './core/shards.ts'
 import type { Recipe } from '../subjects/simulation/search/knowledge.ts'
 import type { CampaignName } from './trial-record.ts'
 import type { CommandRun } from '../subjects/process/campaign/run-command.ts'
+import type { Switches } from '../config/switches.ts'
 
 export interface CampaignRequest {
   /** Folder of reports. */
@@ -48,12 +49,11 @@ export interface CampaignRequest {
   readonly shrinkBudget: number
   /** Every k-th trial runs twice, and its digests are compared; 0: no trial. */
   readonly verifyEvery: number
-  readonly failOnClusterBug: boolean
+  readonly switches: Switches
   /** The file for the corpus of the search that learns. */
   readonly saveCorpus: string | undefined
   /** For the services with a `command`. */
-  readonly commands: ChosenFaults &
-    Pick<CommandRun, 'rounds' | 'scenario' | 'shrinks' | 'isolate' | 'allowRealServers' | 'words'>
+  readonly commands: ChosenFaults & Pick<CommandRun, 'rounds' | 'scenario' | 'shrinks' | 'words'>
   /** Absent: the cluster is simulated. */
   readonly kafka?: NonNullable<WorkerOptions['kafka']>
   /** Stored in the file of the campaign, so that `--resume` can continue it; absent: no such file is kept. */

@@ -7,6 +7,7 @@ import type { TrialListener } from './campaign-record.ts'
 import type { CampaignRequest } from './campaign-request.ts'
 import type { TrialRecord } from './trial-record.ts'
 import { supports } from '../config/service-runtimes.ts'
+import type { Switches } from '../config/switches.ts'
 
 export function withOrigin(trial: TrialRecord, request: CampaignRequest): TrialRecord {
   const workload = request.workloads.find(({ name }) => name === trial.workload)
@@ -19,12 +20,12 @@ export function withOrigin(trial: TrialRecord, request: CampaignRequest): TrialR
 interface SeedLogOptions {
   readonly out: string
   readonly configFile: string | undefined
-  readonly commands?: CampaignRequest['commands']
+  readonly switches?: Switches
 }
 
 /** Logs only the seeds that `reporters` may print, so that a campaign without findings leaves no file. */
 export function seedLogger(
-  { out, configFile, commands }: SeedLogOptions,
+  { out, configFile, switches }: SeedLogOptions,
   reporters: readonly TrialListener[],
   warn: (sentence: string) => void,
 ): TrialListener {
@@ -42,7 +43,7 @@ export function seedLogger(
         build,
         hasPassed,
         origin,
-        isolate: commands?.isolate,
+        isolate: switches?.isolate || undefined,
         token: found?.token ?? undefined,
         run: found?.report ? basename(dirname(found.report)) : undefined,
         config: configFile && relative(out, configFile),

@@ -59,7 +59,7 @@ export async function runRequest(
   const planned = workloads.filter(hasPlans)
   const swept = workloads.filter(workload => !planned.includes(workload))
   for (const workload of planned.filter(({ setup }) => setup !== undefined)) {
-    workload.setup!.allow(request.commands.allowRealServers === true)
+    workload.setup!.allow(request.switches.allowRealServers === true)
     // Before any thread starts, so that the commands run only once.
     await workload.prepare!().finally(() => workload.ended?.())
   }
@@ -96,7 +96,7 @@ async function processSubjects(
   { signal, ownWorkloads, onFailedBaseline }: Execution,
   sharesTime: boolean,
 ): Promise<Subject[]> {
-  const { workloads, baseSeed: seed, commands, failOnClusterBug } = request
+  const { workloads, baseSeed: seed, commands } = request
   if (workloads.length === 0) return []
   if (commands.faultWarning !== undefined) output.warn(`warning: ${commands.faultWarning}`)
   const { processSubject } = await import('../subjects/process/campaign/run-command.ts')
@@ -105,7 +105,7 @@ async function processSubjects(
   const jobs = ownWorkloads !== undefined ? 1 : request.hasDefaultJobs === true ? undefined : request.jobs
   const onFailure = record.tellEarly.bind(record)
   const own = { jobs, seed, signal, metadata, conditions, sharesTime, onFailure, onFailedBaseline }
-  const run = { ...request, ...commands, ...own, failsOnClusterBug: failOnClusterBug }
+  const run = { ...request, ...commands, ...own }
   // In released JSON, a sweep is a trial with a negative index.
   return workloads.map((one, at) => processSubject(one, run, output, sweep => record.add({ ...sweep, index: -1 - at })))
 }
@@ -124,6 +124,8 @@ function simulatedSubject(
   }
   return new SimulatedSubject({
     ...request,
+    // Workers may run on other machines, so they get no switch that decides what a process can reach.
+    failOnClusterBug: request.switches.failOnClusterBug === true,
     mergesFailures: true,
     follows: true,
     earlier: (stored?.trials ?? []).map(({ failure, reason: _whyUndecided, ...trial }) => {

@@ -5,17 +5,14 @@ import { besideClusterBugs } from '../trial/attribution/cluster-bugs.ts'
 import type { Verdict } from '../../checkers/contract.ts'
 import { NOT_FAILING } from '../campaign/campaign-outcome.ts'
 import type { CliOutput } from './output.ts'
-
-export interface ClusterBugFlags {
-  readonly failOnClusterBug?: boolean
-}
+import type { Switches } from '../config/switches.ts'
 
 export const clusterBugOption = (): Option =>
   new Option('--fail-on-cluster-bug', 'fail when the simulated servers break a rule beside your own code, too')
 
 /** The verdict that decides the exit code of a single run. Says so if that is not the verdict of the run. */
-export function decidingVerdict(result: TrialResult, failsOnClusterBug: boolean, output: CliOutput): Verdict {
-  const beside = failsOnClusterBug ? undefined : besideClusterBugs(result)
+export function decidingVerdict(result: TrialResult, switches: Switches, output: CliOutput): Verdict {
+  const beside = switches.failOnClusterBug ? undefined : besideClusterBugs(result)
   if (beside === undefined) return result.verdict
   output.line(`${beside.verdict}: ${beside.reason ?? 'nothing else was found'}; ${NOT_FAILING}`)
   return beside.verdict

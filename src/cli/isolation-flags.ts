@@ -1,11 +1,6 @@
 /** The flags that decide what the real processes of a service can reach. */
 import { type Command, Option } from 'commander'
 
-export interface IsolationFlags {
-  readonly isolate?: boolean
-  readonly allowRealServers?: boolean
-}
-
 export const ISOLATION_FLAGS = ['--isolate', '--allow-real-servers']
 
 export const realServersOption = (): Option =>

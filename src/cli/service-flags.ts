@@ -3,10 +3,11 @@ import type { Command } from 'commander'
 import type { Workload } from '../../workloads/contract.ts'
 import { TrialError } from '../base/trial-error.ts'
 import type { ServiceOptions } from '../service/definition/definition.ts'
-import { ISOLATION_FLAGS, type IsolationFlags, withIsolationFlags } from './isolation-flags.ts'
+import { ISOLATION_FLAGS, withIsolationFlags } from './isolation-flags.ts'
 import { wholeNumber } from './suggest.ts'
+import type { Switches } from '../config/switches.ts'
 
-export interface ServiceFlags extends IsolationFlags {
+export interface ServiceFlags extends Switches {
   readonly feed?: string[]
   readonly writes?: string[]
   readonly value?: string

@@ -4,19 +4,20 @@ import { RUNNING_CODE, type RunningCode, type RunningCodeListener } from '../bas
 import { loadConfiguredWorkloads } from '../trial/input/load-config.ts'
 import { type Diagnosed, diagnosed } from './diagnose.ts'
 import { examine } from './examine.ts'
+import type { Switches } from '../config/switches.ts'
 
 export interface DoctorRequest {
   readonly configFile: string
   readonly name: string
-  readonly allowRealServers: boolean | undefined
+  readonly switches: Switches
 }
 
 export type FromDoctorWorker = Diagnosed | RunningCode
 
-const { configFile, name, allowRealServers } = workerData as DoctorRequest
+const { configFile, name, switches } = workerData as DoctorRequest
 const send = (message: FromDoctorWorker): void => parentPort!.postMessage(message)
 
 Object.assign(globalThis, { reportRunningCode: () => RUNNING_CODE.publish(send satisfies RunningCodeListener) })
 
 const workload = (await loadConfiguredWorkloads(configFile)).find(one => one.name === name)!
-send(diagnosed(name, await examine(workload, { allowRealServers })))
+send(diagnosed(name, await examine(workload, { switches })))

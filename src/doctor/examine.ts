@@ -30,7 +30,7 @@ export const asExamination = (observed: Observed): Examination => ({
 
 export async function examine(workload: Workload, options: SurveyOptions): Promise<Examination> {
   if (!supports(workload, 'deterministic')) return asExamination(await observeCommand(async () => workload, options))
-  workload.setup?.allow(options.allowRealServers === true)
+  workload.setup?.allow(options.switches.allowRealServers === true)
   const { feeds } = workload.serviceDefinition as ServiceDefinition
   const observed = await observeSimulated(workload, baselinePlan(workload, RECORDS_PER_FEED * (feeds.length || 1)))
   if (failedStage(observed) === 'set up') return asExamination(observed)

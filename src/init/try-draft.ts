@@ -10,6 +10,7 @@ import { CALLER_HOST } from '../service/requests/sent-requests.ts'
 import { configText } from './config-text.ts'
 import type { Draft, DraftFeed, Observed, RunOptions } from './draft.ts'
 import { observeSimulated, refused } from './observe.ts'
+import type { Switches } from '../config/switches.ts'
 
 /** A definition needs a feed, even if nobody reads it. */
 export const NO_TOPIC = 'trial-init'
@@ -28,14 +29,13 @@ export interface ConfigPlace {
   readonly root: string
   /** The folder of the config, if it is below the project. */
   readonly here?: string
-  /** Lets `setup` run where it cannot be isolated. */
-  readonly allowRealServers?: boolean | undefined
+  readonly switches?: Switches
 }
 
 /** @throws TrialError if the draft is refused */
-export async function workloadOf(draft: Draft, { file, root, here, allowRealServers }: ConfigPlace): Promise<Workload> {
+export async function workloadOf(draft: Draft, { file, root, here, switches }: ConfigPlace): Promise<Workload> {
   const workload = (await evaluateConfig(configText(draft, root, here), file)).workloads![0]!
-  workload.setup?.allow(allowRealServers === true)
+  workload.setup?.allow(switches?.allowRealServers === true)
   return workload
 }
 

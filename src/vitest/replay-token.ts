@@ -1,6 +1,7 @@
 /** Replays one run inside a test, and throws when it does not show what the test expects. */
 import type { Workload } from '../../workloads/contract.ts'
 import { BUILT_IN_WORKLOADS } from '../../workloads/index.ts'
+import { readSwitches } from '../campaign/request/switches.ts'
 import { findSource, findTarget } from '../replay/run/find-target.ts'
 import { replay } from '../replay/run/replay.ts'
 import { type Replayed, type ReplaySettings, shows } from '../replay/run/replayed.ts'
@@ -86,15 +87,16 @@ async function replayInTest(name: string, options: ReplayOptions): Promise<Trial
   const isExact = options.exact === true || expect !== 'valid'
   // A recording shows its anomaly whatever the code is now, so it cannot test a fix.
   const target = await findTarget({ source, workloads }, output.warn, isExact ? 'recording' : 'code')
+  const config = target.kind === 'service' ? await configForProcesses(options.config) : undefined
+  const failOnClusterBug = options.failOnClusterBug === true || expect !== 'valid'
   const settings: ReplaySettings = {
     ...options,
     workloads,
     out,
     isExact,
     detail: 'report and trace',
-    failsOnClusterBug: options.failOnClusterBug === true || expect !== 'valid',
+    switches: readSwitches({ ...options, failOnClusterBug }, config),
     configFile: options.config,
-    config: target.kind === 'service' ? await configForProcesses(options.config) : undefined,
     programs: options.client ?? {},
   }
   const replayed = await replay(target, settings, output)

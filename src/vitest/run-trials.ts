@@ -68,9 +68,8 @@ async function replayRegression(
   request: CampaignRequest,
   { signal, config }: RunTrialsOptions,
 ): Promise<void> {
-  const { workloads, out, failOnClusterBug, commands } = request
-  const { isolate = false, allowRealServers = false } = commands
-  const options = { workloads, out, failOnClusterBug, isolate, allowRealServers }
+  const { workloads, out, switches } = request
+  const options = { workloads, out, ...switches }
   await replayToken(token, { ...options, expect: 'valid', ...(signal && { signal }), ...(config && { config }) })
   signal?.throwIfAborted()
 }

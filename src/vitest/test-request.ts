@@ -11,7 +11,7 @@ import { campaignRequestOf } from '../campaign/request/campaign-settings.ts'
 import { unusedSettings } from '../campaign/request/unused-settings.ts'
 import { checkOptions } from '../base/unused-options.ts'
 import { flagOf, supports } from '../config/service-runtimes.ts'
-import { isSwitchedOn } from '../campaign/request/switches.ts'
+import { readSwitches } from '../campaign/request/switches.ts'
 import { type GenerateOptions, hasClusterFamilies } from '../plan/generate-options.ts'
 import { loadConfig, type TrialConfig } from '../trial/input/load-config.ts'
 import { inOptionNames, type OptionSettings, settingsOf, withOptionNames } from './option-settings.ts'
@@ -57,8 +57,7 @@ async function requestOf(options: RunTrialsOptions, { settings, givenAs }: Optio
       seed: process.env['TRIAL_SEED'] || workload.name,
       shrink: options.shrinkBudget !== 0,
       ...settings,
-      isolate: isSwitchedOn('isolate', settings.isolate, config),
-      allowRealServers: isSwitchedOn('allowRealServers', settings.allowRealServers, config),
+      ...readSwitches({ failOnClusterBug: false, ...settings }, config),
     },
     {
       workloads,

@@ -25,8 +25,8 @@ it('tells a cluster bug apart in a session', async () => {
   const print = (line: string): void => void lines.push(line)
   const output = Object.assign(new CliOutput({ color: 'never' }), { line: print, note: print, attempt: () => false })
   const session = { plan: result.plan, result, trace: new LimitedTrace({ events: 1, bytes: 1 }) }
-  const codes = [false, true].map(failsOnClusterBug => {
-    const request = { out: emptyFolder(), isStrict: false, failsOnClusterBug } as ServeRequest
+  const codes = [false, true].map(failOnClusterBug => {
+    const request = { out: emptyFolder(), isStrict: false, switches: { failOnClusterBug } } as ServeRequest
     return exitCodeOfOutcome(reportSession(session, request, output).outcome)
   })
   expect(codes).toEqual([ExitCode.Valid, ExitCode.Invalid])

@@ -57,7 +57,7 @@ variants.each(['for (;;);', 'for (;;) await JSON.parse("1")'])(
   'stops the loop %s, and names its line',
   async handler => {
     const cwd = project({ handler })
-    const request = { configFile: join(cwd, 'trial.config.ts'), name: 'parcels', allowRealServers: false }
+    const request = { configFile: join(cwd, 'trial.config.ts'), name: 'parcels', switches: {} }
     const line = readFileSync(join(cwd, 'main.js'), 'utf8').split(handler)[0]!.split('\n').length
     expect((await diagnoseInThread(request, 2)).diagnosis).toMatchObject({
       verdict: 'unknown',

@@ -82,7 +82,7 @@ describe.skipIf(process.platform === 'win32')('real processes', LONG, () => {
     }
     const output = new TestOutput()
     const warn = vi.spyOn(output, 'warn').mockImplementation(() => {})
-    const settings = { workloads: [workload], out: emptyFolder(), detail: 'story', failsOnClusterBug: false } as const
+    const settings = { workloads: [workload], out: emptyFolder(), detail: 'story', switches: {} } as const
     const result = await replay({ kind: 'service', token: experimentToken(pin) }, settings, output)
     expect(result.verdict, result.reason).toBe(verdict)
     expect(result.failures[0]?.text ?? result.reason).toContain('kill before Produce copies')

@@ -19,9 +19,10 @@ import { duration, oneOf, wholeNumber } from '../../base/setting-values.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { checkNamedConditions, checkScenario, hasOnlySweeps } from './command-settings.ts'
 import { type GenerateFlags, generateOptionsOf } from './generate-settings.ts'
+import { type Switches, switchesFrom } from '../../config/switches.ts'
 
 /** Names and values are written as on the command line. */
-export interface CampaignSettings extends GenerateFlags {
+export interface CampaignSettings extends GenerateFlags, Switches {
   readonly seeds: string
   readonly rounds?: string
   readonly seed?: string
@@ -42,9 +43,6 @@ export interface CampaignSettings extends GenerateFlags {
   readonly out: string
   readonly report: string
   readonly trace: string
-  readonly failOnClusterBug?: boolean
-  readonly isolate?: boolean
-  readonly allowRealServers?: boolean
 }
 
 interface Subject extends Pick<CampaignRequest, 'configFile'> {
@@ -97,15 +95,13 @@ export function campaignRequestOf(flags: CampaignSettings, subject: Subject): Ca
     keepsTraces: oneOf('kind of trace', flags.trace, ['full', 'off'] as const) === 'full',
     shrinkBudget: flags.shrink ? wholeNumber('--shrink-budget', flags.shrinkBudget, 0, 1_000_000) : 0,
     verifyEvery: verifyEveryOf(flags.verifyDeterminism),
-    failOnClusterBug: flags.failOnClusterBug === true,
+    switches: switchesFrom(name => flags[name] === true),
     saveCorpus: flags.saveCorpus,
     commands: {
       ...chosenFaults(hasOnlyCommands || hasTypedFaults || faults === 'none' ? faults : 'all', !hasOnlyCommands),
       rounds: flags.rounds === undefined ? undefined : wholeNumber('--rounds', flags.rounds, 0, 100_000),
       scenario: generate.scenario,
       shrinks: flags.shrink,
-      isolate: flags.isolate,
-      allowRealServers: flags.allowRealServers,
     },
     stored: undefined,
   }

@@ -1,11 +1,15 @@
-/** Reads a setting that is on or off from the environment or the config file. */
+/** Reads the settings that are on or off from flags, the environment or the config file. */
 import { TrialError } from '../../base/trial-error.ts'
 import type { TrialConfig } from '../../trial/input/load-config.ts'
+import { type Switches, switchesFrom } from '../../config/switches.ts'
 
-/** A switch of `trial run` that another command has too: from its flag, the environment or the config file. */
-export function isSwitchedOn(name: string, flag: boolean | undefined, config: TrialConfig = {}): boolean {
-  const variable = variableOf(name)
-  return flag ?? isTrue(variable, process.env[variable] ?? config.run?.[name] ?? false)
+/** A flag takes precedence over the environment, and the environment over the config file. */
+export function readSwitches(flags: Switches, config: TrialConfig = {}): Switches {
+  return switchesFrom(name => {
+    const variable = variableOf(name)
+    // A workflow sets a variable to an empty text when its expression has no value.
+    return flags[name] ?? isTrue(variable, process.env[variable] || (config.run?.[name] ?? false))
+  })
 }
 
 export const variableOf = (name: string): string =>

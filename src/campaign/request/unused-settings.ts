@@ -28,7 +28,7 @@ export function unusedSettings(request: CampaignRequest, settings: Partial<Campa
       flags: ['--isolate', ...(workloads.some(({ setup }) => setup) ? [] : ['--allow-real-servers'])],
       why: 'is for a service with a `command`',
     },
-    ...withoutIsolation(workloads, request.commands.isolate),
+    ...withoutIsolation(workloads, request.switches.isolate),
     !workloads.some(({ isService }) => isService === true) && {
       flags: ['--exotic', '--conditions', '--variant'],
       why: 'is for services',

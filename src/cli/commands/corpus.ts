@@ -13,6 +13,7 @@ import { count } from '../../base/words.ts'
 import type { Likeness } from '../../replay/compare-run.ts'
 import { findTarget } from '../../replay/run/find-target.ts'
 import { replay } from '../../replay/run/replay.ts'
+import { readSwitches } from '../../campaign/request/switches.ts'
 import { trialCommand } from '../../replay/shell-command.ts'
 import { DEFAULT_OUT, planFileOf, prepareOut, seedInName, toJson } from '../../run-store/write-artifacts.ts'
 import { reasonOf, writeWhole } from '../../run-store/write-file.ts'
@@ -92,7 +93,8 @@ async function runAll(names: readonly string[], flags: CorpusFlags, output: CliO
       : corpusFiles(flags.dir)
   const reporters = openReporters(flags, output, paths)
   if (paths.length === 0) output.line(`no plans in '${flags.dir}'`)
-  const settings = { workloads, out: DEFAULT_OUT, detail: 'verdict', failsOnClusterBug: true } as const
+  const switches = readSwitches({ failOnClusterBug: true })
+  const settings = { workloads, out: DEFAULT_OUT, detail: 'verdict', switches } as const
   const cases: OutcomeCase[] = []
   const json: object[] = []
   for (const path of paths) {

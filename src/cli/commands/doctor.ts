@@ -11,14 +11,15 @@ import { masked } from '../../secrets/secrets.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
 import { followOutput, printError, printRemarks, printStages, writeLog } from '../doctor/print-diagnosis.ts'
 import { onInterrupt } from '../interrupt.ts'
-import { type IsolationFlags, withIsolationFlags } from '../isolation-flags.ts'
+import { withIsolationFlags } from '../isolation-flags.ts'
 import { loadWorkloads } from '../load-workloads.ts'
 import type { CliOutput } from '../output.ts'
 import { oneOf } from '../suggest.ts'
-import { isSwitchedOn } from '../../campaign/request/switches.ts'
+import { readSwitches } from '../../campaign/request/switches.ts'
 import { supports } from '../../config/service-runtimes.ts'
+import type { Switches } from '../../config/switches.ts'
 
-interface DoctorFlags extends CommonFlags, IsolationFlags {
+interface DoctorFlags extends CommonFlags, Switches {
   readonly out: string
   readonly json?: boolean
 }
@@ -42,8 +43,7 @@ async function doctor(names: readonly string[], flags: DoctorFlags, output: CliO
   const known = services.map(({ name }) => name)
   const chosen = names.map(name => oneOf('service', name, known))
   if (flags.json === true) output.keepForData()
-  const isolate = isSwitchedOn('isolate', flags.isolate, config)
-  const allowRealServers = isSwitchedOn('allowRealServers', flags.allowRealServers, config)
+  const switches = readSwitches(flags, config)
   let code: ExitCode = ExitCode.Valid
   for (const workload of services.filter(({ name }) => chosen.length === 0 || chosen.includes(name))) {
     const { name } = workload
@@ -53,8 +53,8 @@ async function doctor(names: readonly string[], flags: DoctorFlags, output: CliO
     const interrupt = supports(workload, 'deterministic') ? undefined : onInterrupt(output, '')
     const examining =
       interrupt === undefined
-        ? diagnoseInThread({ configFile: file!, name, allowRealServers })
-        : examine(workload, { isolate, allowRealServers, warn, onOutput, signal: interrupt.signal })
+        ? diagnoseInThread({ configFile: file!, name, switches })
+        : examine(workload, { switches, warn, onOutput, signal: interrupt.signal })
     const examined = await examining.finally(stop)
     interrupt?.done()
     if (interrupt?.code !== undefined) return interrupt.code

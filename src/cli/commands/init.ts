@@ -22,9 +22,10 @@ import { realServersOption } from '../isolation-flags.ts'
 import type { CliOutput } from '../output.ts'
 import { wordsBehindDashes } from '../service-flags.ts'
 import { checkFlags } from '../given-flags.ts'
-import { isSwitchedOn } from '../../campaign/request/switches.ts'
+import { readSwitches } from '../../campaign/request/switches.ts'
+import type { Switches } from '../../config/switches.ts'
 
-interface InitFlags extends CommonFlags {
+interface InitFlags extends CommonFlags, Switches {
   readonly workflow?: boolean
   readonly service?: string
   readonly record?: readonly string[]
@@ -34,7 +35,6 @@ interface InitFlags extends CommonFlags {
   readonly env?: readonly string[]
   readonly setup?: readonly string[]
   readonly try: boolean
-  readonly allowRealServers?: boolean
 }
 
 export function defineInit(command: Command): void {
@@ -69,7 +69,7 @@ export function defineInit(command: Command): void {
 
 async function init(flags: InitFlags, words: readonly string[], output: CliOutput): Promise<ExitCode> {
   const { config, workflow, service, try: isTried } = flags
-  const allowRealServers = isSwitchedOn('allowRealServers', flags.allowRealServers)
+  const switches = readSwitches({ ...flags, isolate: true })
   const file = config ?? CONFIG_FILES.find(name => existsSync(name)) ?? CONFIG_FILES[0]!
   const isInstalled = hasOwnPackage(file)
   const { record: records = [], request: requests = [], program: programs = [] } = flags
@@ -97,7 +97,7 @@ async function init(flags: InitFlags, words: readonly string[], output: CliOutpu
   }
   let lacking: readonly string[] = []
   const lacksRecords = (topics: readonly string[]): void => void (lacking = topics)
-  const given = { file, wanted: service, records, requests, programs, command, isTried, allowRealServers }
+  const given = { file, wanted: service, records, requests, programs, command, isTried, switches }
   const request = { ...given, envFiles, env, setup, isInstalled, run, doctor, write: writeAll, lacksRecords }
   let code = isNew ? await initService(request, output) : undefined
   const answers = canAsk(output) ? await askForRecords(lacking, output) : []

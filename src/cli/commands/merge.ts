@@ -4,7 +4,7 @@ import { trialCommand } from '../../replay/shell-command.ts'
 import { DEFAULT_OUT } from '../../run-store/write-artifacts.ts'
 import { seedLogger } from '../../campaign/printed-seeds.ts'
 import { missedThresholds } from '../../trial/coverage/coverage.ts'
-import { type ClusterBugFlags, clusterBugOption } from '../cluster-bug-option.ts'
+import { clusterBugOption } from '../cluster-bug-option.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
 import type { ExitCode } from '../../base/exit-code.ts'
 import type { CliOutput } from '../output.ts'
@@ -17,10 +17,11 @@ import { MergedFiles } from '../../campaign/merge-files.ts'
 import { unknownPrinter } from '../../campaign/print-unknown.ts'
 import { outcomeOfCampaign, printOutcome } from '../run/print-outcome.ts'
 import { type CampaignName, failingOnClusterBug } from '../../campaign/trial-record.ts'
-import { isSwitchedOn } from '../../campaign/request/switches.ts'
+import { readSwitches } from '../../campaign/request/switches.ts'
 import { oneOf } from '../suggest.ts'
+import type { Switches } from '../../config/switches.ts'
 
-interface MergeFlags extends CommonFlags, ClusterBugFlags {
+interface MergeFlags extends CommonFlags, Switches {
   readonly reporter: string[]
   readonly unknown: string
   readonly out: string
@@ -56,13 +57,13 @@ async function merge(files: readonly string[], flags: MergeFlags, output: CliOut
   const thresholds = flags.requireMarks === undefined ? {} : readThresholds(flags.requireMarks)
   const reporters = openReporters(flags, output, [flags.requireMarks], { ...CAMPAIGN_REPORTERS, merged: files })
   const tally = new CampaignTally(unknown === 'fail')
-  const failsOnClusterBug = isSwitchedOn('failOnClusterBug', flags.failOnClusterBug)
+  const { failOnClusterBug } = readSwitches(flags)
   const merged = new MergedFiles()
   // Read everything before a reporter begins its file: one of the files may be no report at all.
   const records = files.flatMap(path => [...merged.trialsIn(path)])
   const seeds = seedLogger({ out: flags.out, configFile: flags.config }, reporters.listeners, text => output.warn(text))
   for (const { trial: read, campaign = UNNAMED } of records) {
-    const trial = failsOnClusterBug ? failingOnClusterBug(read) : read
+    const trial = failOnClusterBug ? failingOnClusterBug(read) : read
     tally.add(trial)
     // A line does not tell whether real processes were isolated, so only its printed command starts them again.
     if (trial.origin !== undefined) seeds.onResult?.(trial, campaign)

@@ -5,7 +5,7 @@ import { isExperimentToken, isLibraryToken, isToken } from '../../base/token-for
 import { TrialError } from '../../base/trial-error.ts'
 import type { UnusedOptions } from '../../base/unused-options.ts'
 import { generateOptionsOf } from '../../campaign/request/generate-settings.ts'
-import { isSwitchedOn } from '../../campaign/request/switches.ts'
+import { readSwitches } from '../../campaign/request/switches.ts'
 import { unusedByFaults, withoutIsolation } from '../../campaign/request/unused-settings.ts'
 import { isPin } from '../../replay/replay-pin.ts'
 import type { Reproduction } from '../../replay/reproduction.ts'
@@ -139,7 +139,7 @@ function unusedBy(target: ReplayTarget, { workloads, config }: NamedRun, flags: 
     },
     ...(kind === 'plan'
       ? unusedByPlan(target.reproduction, flags)
-      : withoutIsolation(services, target.isolate || isSwitchedOn('isolate', flags.isolate, config))),
+      : withoutIsolation(services, target.isolate || readSwitches(flags, config).isolate)),
     kind !== 'library' && { flags: PROGRAM_FLAGS, why: 'is for a token of `trial client`' },
   ]
 }

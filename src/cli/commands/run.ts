@@ -251,7 +251,7 @@ async function runAndReport(request: RunRequest, reporters: CampaignReporters, o
 
 /** The verdict and its files must not depend on the diagnosis, so its own errors are only printed. */
 async function diagnoseFailures(
-  { workloads, flags, writesReports, configFile }: RunRequest,
+  { workloads, flags, switches, writesReports, configFile }: RunRequest,
   outcome: CampaignOutcome,
   hopeless: ReadonlySet<string>,
   surveys: ReadonlyMap<Workload, CommandSurvey>,
@@ -261,7 +261,7 @@ async function diagnoseFailures(
   const failed = workloads.filter(one => surveys.has(one) || hopeless.has(one.name) || isIdle(one.name))
   if (failed.length === 0) return
   const { printFailedBaselines } = await import('../doctor/failed-baselines.ts')
-  const options = { out: writesReports ? flags.out : undefined, configFile, allowRealServers: flags.allowRealServers }
+  const options = { out: writesReports ? flags.out : undefined, configFile, switches }
   await printFailedBaselines(failed, surveys, options, output).catch((error: unknown) => output.error(error, false))
 }
 

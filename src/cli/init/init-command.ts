@@ -85,7 +85,7 @@ function lackOf({ build }: FoundCommand, words: string): string | undefined {
   return / needs the (?:program|package) /.test(words) ? `${words}, ${AGAIN}` : undefined
 }
 
-export function processTries(name: string, { place, allowRealServers }: PlacedRequest, output: CliOutput): Run {
+export function processTries(name: string, { place, switches }: PlacedRequest, output: CliOutput): Run {
   const told = new Set<string>()
   const warn = (sentence: string): void => {
     if (!told.has(sentence)) output.warn(`warning: ${name}: ${masked(sentence)}`)
@@ -96,7 +96,7 @@ export function processTries(name: string, { place, allowRealServers }: PlacedRe
   let count = 0
   return (draft, options) => {
     const { onOutput, stop } = followOutput(`${name}, try ${++count}`, output)
-    const tries = commandTries(place, { isolate: true, allowRealServers, warn, onOutput })
+    const tries = commandTries(place, { switches, warn, onOutput })
     return tries(draft, options).finally(stop)
   }
 }

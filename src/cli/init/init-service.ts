@@ -59,7 +59,7 @@ export async function initService(request: ServiceRequest, output: CliOutput): P
     programs.flatMap(one => (one.main === main ? [] : `${one.name} (${one.main})`))
   const here = way(repository, dirname(resolve(file)))
   const root = posix.join(way(dirname(file), repository) || '.', '/')
-  const place = { file, root, here: here.startsWith('..') ? '' : here, allowRealServers: request.allowRealServers }
+  const place = { file, root, here: here.startsWith('..') ? '' : here, switches: request.switches }
   const inProject = (sample: string): string => way(repository, sample)
   const note = (sentence: string): void => output.warn(sentence)
   const given = {

@@ -7,6 +7,7 @@ import type { Learning } from '../../init/learn.ts'
 import type { ConfigPlace } from '../../init/try-draft.ts'
 import type { CliOutput } from '../output.ts'
 import { writeConfig } from './draft-file.ts'
+import type { Switches } from '../../config/switches.ts'
 
 export interface ServiceRequest {
   readonly file: string
@@ -24,7 +25,7 @@ export interface ServiceRequest {
   /** What follows `--`. */
   readonly command: readonly string[]
   readonly isTried: boolean
-  readonly allowRealServers?: boolean | undefined
+  readonly switches: Switches
   /** The project has this package, as one for Node should. */
   readonly isInstalled: boolean
   /** The commands that run and examine the config. */

@@ -1,7 +1,7 @@
 /** Runs a replay for `trial replay` or `trial client TOKEN`, shows it, and writes the files that flags ask for. */
 import { ExitCode } from '../../base/exit-code.ts'
 import { knownIssueIds } from '../../campaign/request/generate-settings.ts'
-import { isSwitchedOn } from '../../campaign/request/switches.ts'
+import { readSwitches } from '../../campaign/request/switches.ts'
 import type { Reproduction } from '../../replay/reproduction.ts'
 import type { ReplayTarget } from '../../replay/run/find-target.ts'
 import { replay } from '../../replay/run/replay.ts'
@@ -10,11 +10,9 @@ import { serviceOutput } from '../../replay/service-output.ts'
 import { planFileOf, prepareOut, toJson } from '../../run-store/write-artifacts.ts'
 import { checkWritable, writeWhole } from '../../run-store/write-file.ts'
 import { lostTargets } from '../../trial/input/plan-problems.ts'
-import type { ClusterBugFlags } from '../cluster-bug-option.ts'
 import type { CommonFlags } from '../command-context.ts'
 import { type InspectFlags, inspecting } from '../inspect.ts'
 import { onInterrupt } from '../interrupt.ts'
-import type { IsolationFlags } from '../isolation-flags.ts'
 import type { LoadedConfig } from '../load-workloads.ts'
 import { noteSimulated } from '../named-run.ts'
 import type { CliOutput } from '../output.ts'
@@ -22,11 +20,11 @@ import { openReporters, type ReporterFlags } from '../reporters/reporter-option.
 import { showUntil, stepThrough } from '../step/look-at-run.ts'
 import { virtualTime, wholeNumber } from '../suggest.ts'
 import { outcomeOfReplay, printComparison, printReplay } from './print-replay.ts'
+import type { Switches } from '../../config/switches.ts'
 
 type Programs = NonNullable<ReplaySettings['programs']>
 
-export interface ReplayFlags
-  extends CommonFlags, ClusterBugFlags, IsolationFlags, InspectFlags, ReporterFlags, Programs {
+export interface ReplayFlags extends CommonFlags, Switches, InspectFlags, ReporterFlags, Programs {
   readonly out: string
   readonly report?: boolean
   readonly trace?: string
@@ -94,13 +92,12 @@ function settingsOf(flags: ReplayFlags, { workloads, config, file }: LoadedConfi
   return {
     ...flags,
     workloads,
-    config,
     configFile: file,
     programs: flags,
     detail: flags.report === false || isLook(flags) ? 'story' : flags.trace === 'off' ? 'report' : 'report and trace',
     whatIfRuns: flags.whatIf === undefined ? undefined : wholeNumber('--what-if', flags.whatIf, 0, 10_000),
     fixes: knownIssueIds(flags.mend ?? []),
     isExact: isLook(flags) || flags.exact === true || flags.inspectBrk !== undefined,
-    failsOnClusterBug: isSwitchedOn('failOnClusterBug', flags.failOnClusterBug, config),
+    switches: readSwitches(flags, config),
   }
 }

@@ -41,7 +41,7 @@ export function printConfig(request: RunRequest, output: CliOutput): ExitCode {
     verifyEvery,
     maxFailures: request.maxFailures,
     unknown: request.unknown,
-    failOnClusterBug: request.failOnClusterBug,
+    failOnClusterBug: request.switches.failOnClusterBug,
     requireMarks: request.thresholds,
     report: request.writesReports,
     trace: request.keepsTraces ? 'full' : 'off',

@@ -33,7 +33,7 @@ export interface Reported {
 
 export function reportSession(
   { plan, result, trace }: Session,
-  { out, isStrict, failsOnClusterBug }: ServeRequest,
+  { out, isStrict, switches }: ServeRequest,
   output: CliOutput,
 ): Reported {
   // What the configuration allows is a failure only if the user says so.
@@ -51,7 +51,7 @@ export function reportSession(
   if (run.finding !== undefined) printVerdict(prepared.model, prepared.report, output)
   else if (verdict === 'unknown') output.line(`unknown: ${message}`)
   else output.note(`${verdict}: ${message}`)
-  const deciding = decidingVerdict(result, failsOnClusterBug, output)
+  const deciding = decidingVerdict(result, switches, output)
   // Its cause says that the client is at fault.
   if (run.finding?.causes?.some(isOfClientRule) !== true) output.note(SCOPE)
   const attributed = findings.filter(({ status }) => status !== 'bad')

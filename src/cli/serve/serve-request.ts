@@ -7,12 +7,12 @@ import type { FaultFamily } from '../../nemesis/fault.ts'
 import { FAULT_RATES, type FaultRate } from '../../plan/generate-options.ts'
 import { DRAWN_FAMILIES, type DrawnFaults, USUAL_FAMILIES } from '../../backend/served/drawn-faults.ts'
 import type { ClusterRequest } from '../../backend/served/served-plan.ts'
-import type { ClusterBugFlags } from '../cluster-bug-option.ts'
 import type { CommonFlags } from '../command-context.ts'
-import { isSwitchedOn } from '../../campaign/request/switches.ts'
+import { readSwitches } from '../../campaign/request/switches.ts'
 import { oneOf, wholeNumber } from '../suggest.ts'
+import type { Switches } from '../../config/switches.ts'
 
-export interface ServeFlags extends CommonFlags, ClusterBugFlags {
+export interface ServeFlags extends CommonFlags, Switches {
   readonly port: string
   readonly metadata?: string
   readonly brokers: string
@@ -40,7 +40,7 @@ export interface ServeRequest {
   /** Names and passwords that SASL accepts; undefined: any. */
   readonly users: ReadonlyMap<string, string> | undefined
   readonly isStrict: boolean
-  readonly failsOnClusterBug: boolean
+  readonly switches: Switches
   readonly out: string
 }
 
@@ -70,7 +70,7 @@ export function serveRequestOf(words: readonly string[], flags: ServeFlags, meta
         : { families, rate: oneOf<FaultRate>('fault rate', flags.faultRate, FAULT_RATES), seed },
     users: flags.user.length === 0 ? undefined : new Map(flags.user.map(userOf)),
     isStrict: flags.strict === true,
-    failsOnClusterBug: isSwitchedOn('failOnClusterBug', flags.failOnClusterBug),
+    switches: readSwitches(flags),
     out: flags.out,
   }
 }

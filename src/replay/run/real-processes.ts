@@ -1,7 +1,6 @@
 /** Runs the experiments of a token on the current code of a service with a `command`, or of a client library. */
 import { TrialError } from '../../base/trial-error.ts'
 import type { CampaignOutput } from '../../campaign/core/output.ts'
-import { isSwitchedOn } from '../../campaign/request/switches.ts'
 import { experimentText } from '../../plan/sweep/experiment.ts'
 import { prepareOut } from '../../run-store/write-artifacts.ts'
 import { libraryRequestOf } from '../../subjects/client/library-request.ts'
@@ -22,7 +21,7 @@ export async function replayService(
   settings: ReplaySettings,
   output: CampaignOutput,
 ): Promise<Replayed> {
-  const { ownService, config, configFile, failsOnClusterBug } = settings
+  const { ownService, configFile, switches } = settings
   const only = readExperimentToken(token)
   const workload = ownService?.workload ?? settings.workloads.find(({ name }) => name === only.workload)
   if (workload?.command === undefined)
@@ -38,11 +37,9 @@ export async function replayService(
     seed: 'again',
     faults: [],
     only,
-    failsOnClusterBug,
+    switches,
     configFile: typeof home === 'string' ? undefined : home.config,
     words: ownService?.words,
-    isolate: isSwitchedOn('isolate', settings.isolate, config),
-    allowRealServers: isSwitchedOn('allowRealServers', settings.allowRealServers, config),
     onResult: (deciding: TrialResult) => (result = deciding),
   }
   const summary = await runCommand(workload, run, output)
@@ -70,7 +67,7 @@ export async function replayLibrary(
   settings: ReplaySettings,
   output: CampaignOutput,
 ): Promise<Replayed> {
-  const { programs = {}, out, failsOnClusterBug } = settings
+  const { programs = {}, out, switches } = settings
   const { anomaly } = readLibraryToken(token)
   if (programs.producer === undefined && programs.consumer === undefined)
     throw new TrialError(
@@ -85,7 +82,7 @@ export async function replayLibrary(
     output,
   )
   const { clusterBug } = tested
-  const verdict = clusterBug !== undefined && failsOnClusterBug ? 'invalid' : tested.verdict
+  const verdict = clusterBug !== undefined && switches.failOnClusterBug ? 'invalid' : tested.verdict
   return {
     workload: tested.name,
     verdict,

@@ -1,6 +1,5 @@
 /** The replay behind `trial replay`, `trial client TOKEN`, `trial corpus run` and `replayToken`. */
 import type { CampaignOutput } from '../../campaign/core/output.ts'
-import { isSwitchedOn } from '../../campaign/request/switches.ts'
 import type { ReplayTarget } from './find-target.ts'
 import type { Replayed, ReplaySettings } from './replayed.ts'
 import { simulate } from './simulate.ts'
@@ -13,12 +12,12 @@ export async function replay(
 ): Promise<Replayed> {
   settings.signal?.throwIfAborted()
   if (target.kind === 'plan') {
-    const { allowRealServers, config } = settings
-    target.reproduction.workload.setup?.allow(isSwitchedOn('allowRealServers', allowRealServers, config))
+    target.reproduction.workload.setup?.allow(settings.switches.allowRealServers === true)
     return simulate(target.reproduction, settings, output)
   }
   // The runtime for real processes takes a while to load.
   const { replayLibrary, replayService } = await import('./real-processes.ts')
   const start = target.kind === 'library' ? replayLibrary : replayService
-  return start(target.token, { ...settings, isolate: target.isolate || settings.isolate }, output)
+  const switches = { ...settings.switches, ...(target.isolate && { isolate: true }) }
+  return start(target.token, { ...settings, switches }, output)
 }

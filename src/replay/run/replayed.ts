@@ -2,9 +2,9 @@
 import type { PlaceCounts, Verdict } from '../../../checkers/contract.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import type { ReportedFailure } from '../../run-store/report-failure.ts'
-import type { TrialConfig } from '../../trial/input/load-config.ts'
 import type { TrialResult } from '../../trial/trial-result.ts'
 import type { ReplayedPin, ReplayRequest } from '../replay-pin.ts'
+import type { Switches } from '../../config/switches.ts'
 
 export interface ReplaySettings extends Pick<ReplayRequest, 'fixes' | 'isExact' | 'signal'> {
   readonly workloads: readonly Workload[]
@@ -16,11 +16,7 @@ export interface ReplaySettings extends Pick<ReplayRequest, 'fixes' | 'isExact' 
   readonly whatIfRuns?: number | undefined
   /** What a test expects: `valid` or an anomaly. A plan then gets a report only if it fails the test. */
   readonly expect?: string
-  readonly failsOnClusterBug: boolean
-  /** The config may switch on `isolate` and `allowRealServers`. */
-  readonly config?: TrialConfig | undefined
-  readonly isolate?: boolean | undefined
-  readonly allowRealServers?: boolean | undefined
+  readonly switches: Switches
   /** A service that the command line defines, and the words that define it. */
   readonly ownService?: { readonly workload: Workload; readonly words: readonly string[] } | undefined
   /** The flags of `trial client`. No command is ever taken from a token or a stored run. */
@@ -35,7 +31,7 @@ type ReplayedFailure = Pick<
 /** Only a plan has the fields of `ReplayedPin`. */
 export interface Replayed extends Partial<ReplayedPin> {
   readonly workload: string
-  /** A cluster bug makes the verdict invalid only with `failsOnClusterBug`. */
+  /** A cluster bug makes the verdict invalid only with `failOnClusterBug`. */
   readonly verdict: Verdict
   /** Why the verdict is unknown. Real processes may also explain their other verdicts. */
   readonly reason: string | undefined

@@ -48,7 +48,7 @@ async function runPlan(reproduction: Reproduction, settings: ReplaySettings): Pr
   const traced = settings.detail === 'verdict' ? undefined : await replayPin(reproduction, request)
   const result = traced?.run.result ?? (await runAttributed(plan, workload, {}))
   const likeness = traced?.likeness ?? (await compareRun(reproduction, result))
-  const beside = settings.failsOnClusterBug ? undefined : besideClusterBugs(result)
+  const beside = settings.switches.failOnClusterBug ? undefined : besideClusterBugs(result)
   return {
     ...traced,
     workload: workload.name,

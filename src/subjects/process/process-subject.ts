@@ -150,7 +150,7 @@ export class ProcessSubject implements Subject<Experiment> {
     const { service, options } = this
     this.began = performance.now()
     this.helpers.beginMeasuring()
-    this.network = await chooseNetwork(service, options, sentence => options.warn?.(sentence))
+    this.network = await chooseNetwork(service, options.switches, sentence => options.warn?.(sentence))
     const { requests = [], entities = [], api } = service.definition
     if (this.feeds.length + requests.length + entities.length === 0 && api === undefined) {
       await this.learnFeeds()
@@ -196,14 +196,14 @@ export class ProcessSubject implements Subject<Experiment> {
 
   /** What all runs of other threads have in common. Undefined: none may begin. */
   private get commonShare() {
-    const { seed, only, conditions, metadata, isolate, allowRealServers } = this.options
+    const { seed, only, conditions, metadata, switches } = this.options
     const { failures, unknownReason, deadline, limit } = this.scheduler
     if ((only ?? limit) !== undefined || this.instances < 2 || !canRunTwice(this.service, this.network))
       return undefined
     // Such a service would fail there as well, and all those experiments would run again here.
     if (failures > 0 || unknownReason !== undefined) return undefined
     const feeds = this.feeds.map(({ name }) => name)
-    return { seed, conditions, metadata, isolate, allowRealServers, deadline, feeds, baseline: this.baseline! }
+    return { seed, conditions, metadata, switches, deadline, feeds, baseline: this.baseline! }
   }
 
   private lendExperiments(leastMs = 0): void {

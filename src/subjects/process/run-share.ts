@@ -4,7 +4,7 @@ import type { MetadataMode } from '../../config/cluster.ts'
 import { type Experiment, experimentText } from '../../plan/sweep/experiment.ts'
 import { type TrialResult, whyUnknown } from '../../trial/trial-result.ts'
 import type { Connections } from '../../service/runtime/process/contract.ts'
-import { chooseNetwork, type IsolationOptions } from '../../service/runtime/process/network/choose-network.ts'
+import { chooseNetwork } from '../../service/runtime/process/network/choose-network.ts'
 import { commandOf } from '../../service/workload/command-workload.ts'
 import type { ProcessBaseline } from './process-baseline.ts'
 import { ProcessReferences } from './process-references.ts'
@@ -12,9 +12,11 @@ import { experimentOf, triedIn } from './run-findings.ts'
 import { runProcesses } from './run-processes.ts'
 import { type ExperimentResult, failuresOf, verdictOf } from './sweep-results.ts'
 import type { Conditions } from '../../config/conditions.ts'
+import type { Switches } from '../../config/switches.ts'
 
 /** Plain data, so that it can be sent to a thread. */
-export interface Share extends IsolationOptions {
+export interface Share {
+  readonly switches: Switches
   readonly seed: string
   readonly inputSeed: number
   readonly experiments: readonly Experiment[]
@@ -51,7 +53,7 @@ export function shareRunner(workload: Workload): ShareRunner {
       signal,
       // The first run of a thread gives its baseline, which must have no broken records.
       references: share.conditions?.brokenRecords === undefined ? references : new ProcessReferences(workload),
-      network: await chooseNetwork(service, share, () => {}),
+      network: await chooseNetwork(service, share.switches, () => {}),
       feeds: share.feeds.map(name => service.definition.feeds.find(feed => feed.name === name) ?? { name }),
       maxExperiments: experiments.length,
       next: (_, finished) =>

@@ -22,7 +22,7 @@ export const networkAbilities = async (): Promise<NetworkAbilities> => ({
   canSharePorts: knowsCallers(),
 })
 
-export type SurveyOptions = Pick<SweepOptions, 'allowRealServers' | 'isolate' | 'warn' | 'note' | 'onOutput' | 'signal'>
+export type SurveyOptions = Pick<SweepOptions, 'switches' | 'warn' | 'note' | 'onOutput' | 'signal'>
 
 /** @throws TrialError('config') for a program that does not exist, or a database that cannot be prepared */
 export async function surveyCommand(workload: Workload, options: SurveyOptions): Promise<CommandSurvey> {

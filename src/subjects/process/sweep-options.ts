@@ -3,14 +3,15 @@ import type { Finding } from '../../../checkers/contract.ts'
 import type { MetadataMode } from '../../config/cluster.ts'
 import type { Experiment } from '../../plan/sweep/experiment.ts'
 import type { ExperimentFault } from '../../plan/sweep/fault-catalogue.ts'
-import type { IsolationOptions } from '../../service/runtime/process/network/choose-network.ts'
 import type { Candidate } from './candidates.ts'
 import type { Confirmed } from './confirm.ts'
 import type { ProcessRun } from './run-processes.ts'
 import type { ShareRunner } from './run-share.ts'
 import type { Conditions } from '../../config/conditions.ts'
+import type { Switches } from '../../config/switches.ts'
 
-export interface SweepOptions extends IsolationOptions {
+export interface SweepOptions {
+  readonly switches: Switches
   readonly seed: string
   readonly faults: readonly ExperimentFault[]
   /** The number of experiments. Absent: each single fault at each of its injection points, and a few pairs. */

@@ -136,11 +136,11 @@ it('keeps the steps of a real process in the token of its failure', NIGHTLY, asy
     instances: 1,
     experiments: [[{ fault: 'kill', point: 'after Produce transfers for events' }] as const],
   }
-  const first = new ProcessSubject(service(50), { ...options, only })
+  const first = new ProcessSubject(service(50), { ...options, switches: {}, only })
   await runSubjects([first], {})
   const { run } = first.failures.confirmed[0]!
   const token = experimentToken({ workload: 'wallet', anomaly: 'check-failed', ...only, input: run.input })
   expect(token).toMatch(/^r2-/)
-  const again = new ProcessSubject(service(0), { ...options, only: readExperimentToken(token) })
+  const again = new ProcessSubject(service(0), { ...options, switches: {}, only: readExperimentToken(token) })
   expect(await runSubjects([again], {})).toMatchObject([{ verdict: 'invalid' }])
 })

@@ -154,7 +154,7 @@ describe.skipIf(process.platform === 'win32')('a sweep', NIGHTLY, () => {
   async function sweep(mistake: string, fields: Fields, options: Partial<SweepOptions>, limits: CampaignLimits = {}) {
     const output = { note() {}, warn() {}, progress() {}, attempt: (write: () => unknown) => (write(), true) }
     const reports = { out: emptyFolder(), writesReports: true, keepsTraces: false, configFile: undefined, words: [] }
-    const run = { ...reports, seed: 'a', faults: BASIC_FAULTS, failsOnClusterBug: false, ...options }
+    const run = { ...reports, seed: 'a', faults: BASIC_FAULTS, switches: {}, ...options }
     let summary!: Omit<TrialSummary, 'index'>
     await runSubjects([processSubject(batcher(mistake, fields), run, output as never, own => (summary = own))], limits)
     return summary

@@ -77,7 +77,7 @@ it.each([
 
 it('a shard that gets only points that need not come again has a verdict without them', () => {
   const points = [...write('c', true), ...POINTS]
-  const options = { faults: ['kill'], seed: 'a' } as const
+  const options = { faults: ['kill'], seed: 'a', switches: {} } as const
   const shard = { index: 0, of: 1_000 }
   const scheduler = new Scheduler<Experiment>({ name: 'a', capabilities: [], async run() {} }, { shard })
   const planned = new PlannedSweep(scheduler, points, planSweep(points, options))

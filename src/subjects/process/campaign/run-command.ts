@@ -27,7 +27,6 @@ import { surveyOf } from '../survey-command.ts'
 
 export interface CommandRun
   extends Omit<SweepOptions, 'note' | 'warn' | 'onExperiment' | 'onConfirmed' | 'helpers' | 'causeOf'>, SweepReports {
-  readonly failsOnClusterBug: boolean
   /** Gets a failure before its further repetitions. The summary has it again, with the final counts. */
   readonly onFailure?: (failure: ReportedFailure) => void
   /** Gets what a service has done that does not work without faults, in place of the last lines of its output. */
@@ -124,12 +123,12 @@ async function summarise(
     ...sumOf(swept),
     seed: run.seed,
     workload: name,
-    verdict: bug !== undefined && run.failsOnClusterBug ? 'invalid' : verdict,
+    verdict: bug !== undefined && run.switches.failOnClusterBug ? 'invalid' : verdict,
     wallMs: performance.now() - began,
     pass: { ...sweep, ...(stall && { stall: stall.fields }) },
     ...(tried && { conditions: { ...masked(tried), risks } }),
     ...(reason !== undefined && { reason: [reason, ...(stall?.lines ?? [])].join('\n') }),
-    ...(bug && (run.failsOnClusterBug ? { failure: bug } : { clusterBug: bug })),
+    ...(bug && (run.switches.failOnClusterBug ? { failure: bug } : { clusterBug: bug })),
     ...first,
     ...(furtherFailures.length > 0 && { furtherFailures }),
   }

@@ -21,13 +21,14 @@ import { type ShrunkFailure, unshrunk } from '../../../trial/shrink-failure.ts'
 import type { CampaignOutput } from '../../../campaign/core/output.ts'
 import type { Risk } from '../../../sweep/condition-results.ts'
 import { shortIdOf } from '../../../run-store/short-ids.ts'
+import type { Switches } from '../../../config/switches.ts'
 
 export interface SweepReports {
   readonly out: string
   readonly writesReports: boolean
   readonly keepsTraces: boolean
   readonly configFile: string | undefined
-  readonly isolate?: boolean | undefined
+  readonly switches: Switches
   /** Those that define the service on the command line. */
   readonly words?: readonly string[] | undefined
 }
@@ -130,7 +131,7 @@ function repetitionOf(
   anomaly: string,
   howOften: string,
   workload: Workload,
-  { configFile, words, isolate = false }: SweepReports,
+  { configFile, words, switches: { isolate = false } }: SweepReports,
 ): NonNullable<ReportRequest['repeated']> {
   const { experiments, instances, input, run } = candidate
   const { metadata } = run.plan.cluster

@@ -14,13 +14,7 @@ import { namedServers } from './named-servers.ts'
 import { projectTexts } from './project-texts.ts'
 import { localServers, localServerText, remoteServers, remoteServerText } from './real-servers.ts'
 import { databaseSockets, DEFAULT_PORTS } from './usual-addresses.ts'
-
-export interface IsolationOptions {
-  /** Isolates also a service whose definition has no `isolate`. */
-  readonly isolate?: boolean | undefined
-  /** Starts a service that cannot be isolated, although it could reach real servers. */
-  readonly allowRealServers?: boolean | undefined
-}
+import type { Switches } from '../../../../config/switches.ts'
 
 export interface NetworkChoice {
   readonly kind: NetworkKind
@@ -60,12 +54,12 @@ export const canIsolate = async (): Promise<boolean> => (await namespaces().supp
 /** @throws RealServersError */
 export async function chooseNetwork(
   service: Service,
-  flags: IsolationOptions,
+  switches: Switches,
   warn: (sentence: string) => void,
 ): Promise<NetworkChoice> {
   const { definition } = service
-  service.setup?.allow(flags.allowRealServers === true)
-  const support = flags.isolate === true || definition.isolate ? await namespaces().support() : undefined
+  service.setup?.allow(switches.allowRealServers === true)
+  const support = switches.isolate === true || definition.isolate ? await namespaces().support() : undefined
   if (support?.isAvailable === true) {
     if (!support.acceptsAnyPort)
       warn('without a working `nft` (package nftables), only the usual ports and the listed `ports` lead to the trial')
@@ -85,7 +79,7 @@ export async function chooseNetwork(
       ),
       ...sockets,
     ]
-    if (servers.length > 0 && flags.allowRealServers !== true) throw new RealServersError(definition.name, servers)
+    if (servers.length > 0 && switches.allowRealServers !== true) throw new RealServersError(definition.name, servers)
     if (servers.length > 0) warn(`with --allow-real-servers, its processes can reach ${listed(servers)}`)
   }
   for (const sentence of await accessWarnings(definition)) warn(sentence)
