@@ -9,6 +9,7 @@ import { addPlaceCounts } from '../trial/users/place-counts.ts'
 import type { TrialSummary } from './trial-summary.ts'
 import { addCodeCounts, type CodeCounts } from '../base/code-counts.ts'
 
+/** The sums over all trials of a campaign, which `runTrials` returns. */
 export interface CampaignTotals {
   trials: number
   valid: number
@@ -24,7 +25,7 @@ export interface CampaignTotals {
   nondeterminism: number
   readonly marks: MarkCounts
   readonly anomalies: MarkCounts
-  /** See `TrialSummary`; absent: none. */
+  /** The anomalies of your own workloads that their configuration allows; absent: none. */
   allowedOfUsers?: MarkCounts
   /** Only with trials of services. */
   sideEffects?: PlaceCounts

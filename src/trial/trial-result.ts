@@ -14,6 +14,7 @@ export interface Digests {
   readonly eventCount: number
 }
 
+/** The verdict, the findings and the history of one trial, which `replayToken` returns. */
 export interface TrialResult {
   readonly verdict: Verdict
   readonly results: readonly CheckResult[]
@@ -27,12 +28,12 @@ export interface TrialResult {
   readonly checkpoints: readonly string[]
   /** How often the trial reached rare events, by name. */
   readonly marks: MarkCounts
-  /** Only with `RunOptions.situations`. */
+  /** The situations that the trial reached. Only the learning search records them. */
   readonly reached?: Reached
   readonly faults: readonly FiredFault[]
   /** When the fault phase began, and each fault that fired with its time from then. Absent: it never began. */
   readonly faultPhase?: { readonly beganAt: Micros; readonly struck: readonly (readonly [id: number, atUs: Micros])[] }
-  /** Only with `RunOptions.guides`: findings of the monitors that were not selected. They are not in the verdict. */
+  /** Findings of the monitors that only guide a search. They are not in the verdict. */
   readonly guides?: readonly Finding[]
   /** Faults that could not fire, for instance because their target was down already. */
   readonly skippedFaults: readonly { readonly id: number; readonly why: string }[]

@@ -8,5 +8,7 @@ import '../base/require-node.ts'
 
 export type { RunTrialsOptions } from './trial-options.ts'
 export type { RequestName, ScenarioStep } from '../plan/sweep/scenario.ts'
+export type { CampaignTotals } from '../subjects/totals.ts'
+export type { TrialResult } from '../trial/trial-result.ts'
 export { runTrials } from './run-trials.ts'
 export { type ReplayOptions, replayToken } from './replay-token.ts'

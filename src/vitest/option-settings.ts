@@ -24,6 +24,7 @@ const isScalar = (value: unknown): boolean => isText(value) || typeof value === 
 const isAmount = (value: unknown): boolean => isScalar(value) && Number(value) >= 0
 const isTexts = (value: unknown): boolean => Array.isArray(value) && value.every(isText)
 const isNames = (value: unknown): boolean => isText(value) || isTexts(value)
+const isConditionValue = (value: unknown): boolean => isScalar(value) || typeof (value ?? false) === 'boolean'
 const hasMethod = (value: unknown, name: string): boolean => typeof Object(value)[name] === 'function'
 
 const TEXT = type('a string', isText, String)
@@ -34,6 +35,15 @@ const MILLISECONDS = type('a number of milliseconds', isAmount)
 const SWITCH = type('true or false', value => typeof value === 'boolean', Boolean)
 const NAMES = type('a list of names', isNames, value => [value].flat())
 const FAULTS = type('a list of names', isNames, value => [value].flat().join(',') || 'none')
+const CONDITIONS = type(
+  "a string, or an object such as { latency: '500ms', offsetGaps: true }",
+  value => isText(value) || (isPlainObject(value) && Object.values(value).every(isConditionValue)),
+  (value: string | object) => {
+    if (isText(value)) return value
+    const chosen = Object.entries(value).filter(([, amount]) => amount !== undefined && amount !== false)
+    return chosen.map(([name, amount]) => (amount === true ? name : `${name}=${amount}`)).join() || 'none'
+  },
+)
 /** `Infinity` and other large numbers mean "no limit". */
 const limit = (most: number): ValueType => type('a number', isScalar, value => String(value > most ? most : value))
 
@@ -63,7 +73,7 @@ const OPTIONS: Readonly<Record<keyof RunTrialsOptions, readonly [ValueType, (key
       value => value,
     ),
   ],
-  conditions: [TEXT],
+  conditions: [CONDITIONS],
   variant: [TEXT],
   faultRate: [TEXT],
   beyondBudget: [SWITCH],

@@ -1,5 +1,6 @@
 /** The options of `runTrials`. Most have the name and the meaning of a flag of `trial run`. */
 import type { Workload } from '../../workloads/contract.ts'
+import type { ConditionOptions } from '../config/conditions.ts'
 import type { GenerateOptions } from '../plan/generate-options.ts'
 import type { ExperimentFault } from '../plan/sweep/fault-catalogue.ts'
 import type { ScenarioStep } from '../plan/sweep/scenario.ts'
@@ -66,9 +67,10 @@ export interface RunTrialsOptions extends Partial<
   readonly scenario?: readonly ScenarioStep[] | string
   /**
    * The only conditions of each trial of a service, or `'none'`. A violation under them is a failure.
-   * @example 'latency=500ms,backlog=300,offsetGaps'
+   * A string is read as `--conditions` is. An object that switches no condition on means `'none'`.
+   * @example { latency: '500ms', backlog: 300, offsetGaps: true }
    */
-  readonly conditions?: string
+  readonly conditions?: ConditionOptions | string
   /**
    * Number of experiments for a `command`.
    * @default each fault at each injection point, and a few pairs

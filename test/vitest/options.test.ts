@@ -14,6 +14,7 @@ const requestOf = (options: object) => testRequestOf({ workload: service, ...opt
 
 afterEach(() => {
   vi.restoreAllMocks()
+  vi.unstubAllEnvs()
   delete process.env['TRIAL_SEED']
 })
 
@@ -34,6 +35,24 @@ it('mean the same as flags, under either name', async () => {
   expect((await requestOf({ workload: command, faults: ['kill'] })).commands.faults).toEqual(['kill'])
 })
 
+it.each<[NonNullable<RunTrialsOptions['conditions']>, object]>([
+  ['kafkaOutage=5s,backlog=300,offsetGaps', { kafkaOutage: 5_000, backlog: 300, offsetGaps: 1 }],
+  [
+    { kafkaOutage: '5s', backlog: 300, offsetGaps: true },
+    { kafkaOutage: 5_000, backlog: 300, offsetGaps: 1 },
+  ],
+  [{ kafkaOutage: 5_000, jitter: false }, { kafkaOutage: 5_000 }],
+  [{}, {}],
+])('name conditions as %j', async (conditions, expected) => {
+  expect((await requestOf({ conditions })).generate.conditions).toEqual(expected)
+})
+
+it('take only the switches of isolation from the environment, and override it', async () => {
+  for (const name of ['ISOLATE', 'ALLOW_REAL_SERVERS', 'FAIL_ON_CLUSTER_BUG']) vi.stubEnv(`TRIAL_${name}`, 'true')
+  const { switches } = await requestOf({ workload: command, allowRealServers: false })
+  expect(switches).toEqual({ isolate: true, allowRealServers: false, failOnClusterBug: false })
+})
+
 it.each([{}, { families: ['network', 'crash'], chaosMs: 50 }])('of a release give the same plans: %j', async more => {
   const released = { ...DEFAULT_GENERATE_OPTIONS, ...more }
   expect((await requestOf({ ...released, workload: service })).generate).toEqual({ ...released, workload: 'a' })
@@ -50,6 +69,9 @@ it.each<[object, string]>([
   [{ signal: new AbortController() }, '`signal`'],
   [{ workload: undefined }, '`workload`'],
   [{ rounds: 1 }, '`rounds`'],
+  [{ conditions: { latncy: '1s' } }, "'latency'"],
+  [{ conditions: { backlog: 0 } }, 'backlog'],
+  [{ conditions: { backlog: [3] } }, '`conditions`'],
   [{ workload: command, brokers: 3 }, '`brokers`'],
 ])('are refused with a bad value (%#)', async (options, named) => {
   await expect(requestOf(options)).rejects.toMatchObject({ code: 'usage', message: expect.stringContaining(named) })
