@@ -67,7 +67,7 @@ tests() {
   failures=$(count numFailedTests)
   passed=$((passed + $(count numPassedTests)))
   rm -f "$results"
-  # Types, lint and the build fail without any failed test.
+  # The build fails without any failed test.
   if [ "$status" -ne 0 ] && [ "$failures" -eq 0 ]; then failures=1; fi
   failed=$((failed + failures))
 }
