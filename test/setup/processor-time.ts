@@ -1,29 +1,24 @@
 /** Lists the processor time of tests in the file that `TEST_TIMES` names. It reads `/proc`, so it needs Linux. */
-import { appendFileSync, readdirSync, readFileSync } from 'node:fs'
+import { appendFileSync, readFileSync } from 'node:fs'
 
 export const TIMES_FILE = process.env['TEST_TIMES']
 
 const TICKS_PER_SECOND = 100
 
-function readProcess(pid: string): { pid: number; parent: number; ticks: number }[] {
+/** The seconds that a process and its descendants have used, whether they have ended or are still running. */
+function processorSeconds(pid = String(process.pid)): number {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, 'utf8')
     const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
     // User and system time of the process itself, and of its children that have ended.
     const ticks = fields.slice(11, 15).reduce((sum, field) => sum + Number(field), 0)
-    return [{ pid: Number(pid), parent: Number(fields[1]), ticks }]
+    // A child of another thread counts only when it has ended, because reading all threads would slow the tests down.
+    const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').match(/\d+/g) ?? []
+    return [...children].reduce((sum, child) => sum + processorSeconds(child), ticks / TICKS_PER_SECOND)
   } catch {
     // The process has ended since it was listed.
-    return []
+    return 0
   }
-}
-
-/** The seconds that this process and its descendants have used, whether they have ended or are still running. */
-function processorSeconds(): number {
-  const all = readdirSync('/proc').flatMap(name => (/^\d+$/.test(name) ? readProcess(name) : []))
-  const family = all.filter(({ pid }) => pid === process.pid)
-  for (const { pid } of family) family.push(...all.filter(({ parent }) => parent === pid))
-  return family.reduce((sum, { ticks }) => sum + ticks, 0) / TICKS_PER_SECOND
 }
 
 /** @returns a function that appends a line with the processor seconds and the wall seconds since this call */
