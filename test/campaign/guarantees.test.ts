@@ -74,7 +74,7 @@ describe.each(['kraft', 'zookeeper'] as const)('the stored plans of %s', mode =>
     for (const { faces } of safe) expect(unsafe.map(({ id }) => id)).toEqual(expect.arrayContaining([...faces!]))
   })
 
-  some.each(unsafe)('show the anomaly of $id without a search', async asked => {
+  oneIn(unsafe.length, NIGHTLY).each(unsafe)('show the anomaly of $id without a search', async asked => {
     const outcome = await outcomeOf({ ...asked, onlyByLossyCrash: false }, { maxSearchTrials: 0 })
     expect(outcome).toMatchObject({ verdict: 'witnessed', source: 'stored', totals: { trials: 1 } })
   })
@@ -100,7 +100,7 @@ describe.each(['kraft', 'zookeeper'] as const)('the stored plans of %s', mode =>
 describe('a row whose stored plan does not fail', LONG, () => {
   const withoutFaults = (id: string) => new Map([[id, { ...storedPlans('kraft').get(id)!, faults: [] }]])
 
-  it('searches for a counterexample', async () => {
+  it('searches for a counterexample', NIGHTLY, async () => {
     const outcome = await outcomeOf(row('retries-duplicates'), { plans: withoutFaults('retries-duplicates') })
     expect(outcome).toMatchObject({ verdict: 'witnessed', source: 'searched', witness: { after: { faults: 1 } } })
   })
@@ -151,7 +151,7 @@ describe('a row', () => {
     expect([verdict, totals.trials]).toEqual(['unproven', 1])
   })
 
-  it('that holds gets more trials while there is time', LONG, async () => {
+  it('that holds gets more trials while there is time', NIGHTLY, async () => {
     const interrupt = new AbortController()
     let first: RowOutcome | undefined
     const onRow = (outcome: RowOutcome): void => void (first = outcome)

@@ -4,7 +4,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { emptyFolder, ENTRY, MAIN, removeFolders, trial } from './run-cli.ts'
-import { LONG } from '../long.ts'
+import { LONG, NIGHTLY } from '../long.ts'
 import { count } from '../../src/base/words.ts'
 
 afterAll(removeFolders)
@@ -104,7 +104,7 @@ describe('a campaign that is interrupted', () => {
   })
 })
 
-it('reports only the first failure with -x 1, on one worker and on two workers', LONG, async () => {
+it('reports only the first failure with -x 1, on one worker and on two workers', NIGHTLY, async () => {
   const cwd = folder()
   const reported = async (jobs: string): Promise<object> => {
     const args = ['doomed', ...FLAGS, '-x', '1', '--jobs', jobs, '--no-report', '--reporter', 'json']

@@ -12,7 +12,7 @@ import { MatrixTable } from '../../src/cli/guarantees/print-matrix.ts'
 import { RowProgress } from '../../src/cli/guarantees/row-progress.ts'
 import { issuesNote } from '../../src/cli/guarantees/table-notes.ts'
 import { storedPlans } from '../../src/campaign/stored-plans.ts'
-import { LONG, NIGHTLY } from '../long.ts'
+import { NIGHTLY } from '../long.ts'
 import { emptyFolder, MAIN, paste, removeFolders, trial } from './run-cli.ts'
 
 afterAll(removeFolders)
@@ -140,7 +140,7 @@ it.each(['--seed=1', '--time=1s'])('searches and makes what-if runs with %s', NI
   expect(JSON.parse(readFileSync(join(cwd, dirname(witness.report), 'report.json'), 'utf8'))).toHaveProperty('whatIf')
 })
 
-it('writes a page that links to the witness, and prints a command that replays it', LONG, async () => {
+it('writes a page that links to the witness, and prints a command that replays it', NIGHTLY, async () => {
   const cwd = emptyFolder()
   const { code, stdout } = await paste(cwd, `CI= node '${MAIN}' guarantees --row acks-1 --json results.json`)
   const { page, met, rows } = JSON.parse(readFileSync(join(cwd, 'results.json'), 'utf8'))

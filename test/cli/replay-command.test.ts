@@ -5,7 +5,7 @@ import { afterAll, expect, it } from 'vitest'
 import { withReplayCommand } from '../../src/cli/replay-command.ts'
 import { findSource } from '../../src/replay/run/find-target.ts'
 import { trialCommand } from '../../src/replay/shell-command.ts'
-import { LONG, NIGHTLY } from '../long.ts'
+import { NIGHTLY } from '../long.ts'
 import tokens from '../released/ccbae3c2/tokens.json' with { type: 'json' }
 import { emptyFolder, MAIN, paste, removeFolders, trial } from './run-cli.ts'
 import { QUICK, speakerConfig } from './speaker.ts'
@@ -37,7 +37,7 @@ it.each(['copier', 'client'])('the name of the folder %s stands for its recordin
   expect(findSource(name, [OUT], expect.fail)).toBe(join(OUT, name))
 })
 
-it('the command at a terminal replays the failure and leads to the token that CI gets', LONG, async () => {
+it('the command at a terminal replays the failure and leads to the token that CI gets', NIGHTLY, async () => {
   const cwd = emptyFolder()
   writeFileSync(join(cwd, 'own.ts'), speakerConfig("'wrong'"))
   writeFileSync(join(cwd, 'terminal.cjs'), 'Object.assign(process.stdout, { isTTY: true, columns: 60 })')

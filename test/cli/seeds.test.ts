@@ -15,7 +15,7 @@ import { CLUSTER_FAMILIES } from '../../src/nemesis/fault.ts'
 import { DEFAULT_GENERATE_OPTIONS, type GenerateOptions } from '../../src/plan/generate-options.ts'
 import { serviceIn } from '../../src/service/workload/define-service.ts'
 import { findWorkload } from '../../workloads/index.ts'
-import { LONG, NIGHTLY } from '../long.ts'
+import { NIGHTLY } from '../long.ts'
 import { emptyFolder, ENTRY, filesIn, type Outcome, paste, removeFolders, trials } from './run-cli.ts'
 
 afterAll(removeFolders)
@@ -86,7 +86,7 @@ const endingOf = ({ seed, digest, verdict, failure }: TrialRecord) => ({
   digest: failure?.digest ?? digest,
 })
 
-describe('printed seeds and commands', LONG, () => {
+describe('printed seeds and commands', NIGHTLY, () => {
   it('of all reporters and reports replay, also those of a merged shard and of long plans', async () => {
     const [cwd, copy, merged] = [project(), project(), project()]
     const reporters = REPORTER_NAMES.map(name => `${name}=${name}.txt`).join()

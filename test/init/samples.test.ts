@@ -18,7 +18,7 @@ import { parseSamples } from '../../src/service/feeds/samples/read-samples.ts'
 import { withId } from '../../src/service/feeds/samples/sample-fields.ts'
 import { withSamples } from '../../src/service/feeds/samples/sampled-input.ts'
 import { emptyFolder, removeFolders, sharedProcess } from '../cli/run-cli.ts'
-import { LONG, NIGHTLY, variants } from '../long.ts'
+import { NIGHTLY, variants } from '../long.ts'
 import { configIn, CONSUMER, installed, program, serviceOf } from './projects.ts'
 
 afterAll(removeFolders)
@@ -171,7 +171,7 @@ it('writes no config for a file of samples that is missing', async () => {
   expect(existsSync(join(cwd, 'trial.config.ts'))).toBe(false)
 })
 
-it('refers to the samples that have side effects', LONG, async () => {
+it('refers to the samples that have side effects', NIGHTLY, async () => {
   const cwd = installed({
     'a.jsonl': ['sent', 'seen', 'lost'].map(type => kcat('P-1', { parcelId: 'P-1', depot: 3, type })).join(''),
     'main.js': program({

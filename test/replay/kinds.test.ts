@@ -11,7 +11,7 @@ import { libraryToken } from '../../src/subjects/client/live/library-token.ts'
 import { experimentToken } from '../../src/subjects/process/experiment-token.ts'
 import { replayToken } from '../../src/vitest/index.ts'
 import { emptyFolder, removeFolders, trial } from '../cli/run-cli.ts'
-import { LONG } from '../long.ts'
+import { LONG, variants } from '../long.ts'
 import tokens from '../released/ccbae3c2/tokens.json' with { type: 'json' }
 import olderTokens from '../released/f946f5e9/tokens.json' with { type: 'json' }
 import { releasedProject } from '../released/project.ts'
@@ -85,10 +85,10 @@ function reportClusterBug(): void {
   })
 }
 
-it.each([
+variants.each([
   ['service', experimentToken({ ...copier, experiments: [[]] })],
   ['library', libraryToken({ anomaly: 'lost-write', seed: 'a', metadata: 'kraft', experiments: [] })],
-] as const)('a cluster bug fails the token of a %s only on request', LONG, async (kind, token) => {
+] as const)('a cluster bug fails the token of a %s only on request', async (kind, token) => {
   reportClusterBug()
   const output = new CliOutput({ quiet: true })
   const line = vi.spyOn(output, 'line').mockImplementation(() => {})

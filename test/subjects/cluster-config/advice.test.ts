@@ -77,7 +77,7 @@ describe('advice', () => {
     expect(advice.find(({ id }) => id === 'min-isr')).toMatchObject({ isAdvised: false, fixes: [], costs })
   })
 
-  it('has a flush for each write only if a requirement needs it', LONG, async () => {
+  it('has a flush for each write only if a requirement needs it', NIGHTLY, async () => {
     const trials = trialsOf(THREE_ZONES)
     expect(await adviceFor(trials, ['broker'])).toEqual([])
     expect(await adviceFor(trials, ['power'])).toMatchObject([{ id: 'flush', isAdvised: true }])

@@ -125,13 +125,13 @@ describe('clusters of several servers', LONG, () => {
     expect(answers!.slice(0, 2)).toEqual([LOSES_AND_STOPS, LOSES_AND_STOPS])
   })
 
-  it('does not blame min ISR for a stop of writes with acks=1', async () => {
+  it('does not blame min ISR for a stop of writes with acks=1', NIGHTLY, async () => {
     const cluster = { ...ACKS_1, servers: serversIn(0, ['broker', 'controller'], ['a', 'a', 'b']) }
     const [tried] = await trialsOf(cluster).of(['rack-power'])
     expect(tried!.answers.get('new-topic')!.writes).toMatchObject({ reason: expect.stringContaining('quorum') })
   })
 
-  it('lets a send to a broker without power wait for the request timeout', async () => {
+  it('lets a send to a broker without power wait for the request timeout', NIGHTLY, async () => {
     const waitMs = async (requestTimeoutMs: number) => {
       const [tried] = await trialsOf({ ...THREE_ZONES, producer: { requestTimeoutMs } }).of(['broker-power'])
       return Math.round((tried!.answers.get('new-topic')!.writes as { waitMs: number }).waitMs / 1_000)
