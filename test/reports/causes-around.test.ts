@@ -48,7 +48,7 @@ describe('a kill between a row and its record', LONG, () => {
     ])
   })
 
-  it('is blamed on a dual write, if it was a request', async () => {
+  it('is blamed on a dual write, if it was a request', NIGHTLY, async () => {
     const requests = [{ method: 'POST', path: '/orders', body: (orderId: number) => ({ orderId }) }]
     expect((await run('', [afterSecondRow], stock('dual-write', { feeds: [], requests }))).causes).toMatchObject([
       { code: 'dual-write', source: inCode, evidence: { written: 'table seen', missed: ['topic bills'] } },
@@ -81,7 +81,7 @@ describe('a service without progress', LONG, () => {
     ])
   })
 
-  it('is told the error that ends each new process', async () => {
+  it('is told the error that ends each new process', NIGHTLY, async () => {
     expect((await stalled([afterSecondRow], stock('leaves-lock-file'))).causes).toMatchObject([
       { code: 'process-fails', source: inCode, evidence: { error: expect.stringContaining('EEXIST') } },
     ])

@@ -62,7 +62,7 @@ describe('a lost record', LONG, () => {
     ])
   })
 
-  it('is blamed on a status that the service has ignored', async () => {
+  it('is blamed on a status that the service has ignored', NIGHTLY, async () => {
     const { causes, model } = await run(['calls', 'right', 'right'], [firstCall('503')])
     expect(causes).toMatchObject([{ code: 'swallowed-error', evidence: { offset: 0, error: 'status 503' } }])
     // Until the commit, the record could have come again.
@@ -79,14 +79,14 @@ describe('a lost record', LONG, () => {
     ])
   })
 
-  it('is blamed on work that was pending at SIGTERM', async () => {
+  it('is blamed on work that was pending at SIGTERM', NIGHTLY, async () => {
     const deploy = { when: afterThirdCommit.when, action: { kind: 'deploy', target: SERVICE, gapUs: 1_000 } } as const
     expect((await run('defers', [deploy])).causes).toMatchObject([
       { code: 'dropped-at-sigterm', evidence: { hasListener: true, timers: [inCode] } },
     ])
   })
 
-  it('is blamed on a response before the send, if it was a request', async () => {
+  it('is blamed on a response before the send, if it was a request', NIGHTLY, async () => {
     const requests = [{ method: 'POST', path: '/orders', body: (id: number) => ({ id }) }]
     const api = service({ feeds: [], requests, env: { IS_API: '1' } })
     const when = { on: { kind: 'service-responded' }, nth: 3, after: 5_000 } as const
@@ -128,13 +128,13 @@ describe('a repeated record', LONG, () => {
     expect(faultsAtWorkIn(result.marks)).toMatchObject({ kill: 1 })
   })
 
-  it('is blamed on the retry of a call that had taken effect', async () => {
+  it('is blamed on the retry of a call that had taken effect', NIGHTLY, async () => {
     expect((await run(['retries-call', 'right', 'right'], [firstCall('reset-after')])).causes).toMatchObject([
       { code: 'retried-write', evidence: { offset: 0, error: 'ECONNRESET' } },
     ])
   })
 
-  it('is blamed on a service that never commits', async () => {
+  it('is blamed on a service that never commits', NIGHTLY, async () => {
     expect((await run('never-commits', [afterAll])).causes).toMatchObject([{ code: 'never-commits' }])
   })
 
@@ -166,7 +166,7 @@ describe('a repeated record', LONG, () => {
   })
 })
 
-it('names two records of one key that are in work at once', LONG, async () => {
+it('names two records of one key that are in work at once', NIGHTLY, async () => {
   const check = () => [{ anomaly: 'out-of-order', title: 'Record 1000002 came before record 1000001.' }]
   expect((await run(['takes-its-time', 'right', 'right'], [], service({ check }))).causes).toMatchObject([
     { code: 'key-in-parallel', evidence: { id: 1_000_001, laterId: 1_000_002 } },
@@ -193,7 +193,7 @@ describe('a service without progress', LONG, () => {
     ])
   })
 
-  it('does not blame the record if the error of a fault has stopped the consumer', async () => {
+  it('does not blame the record if the error of a fault has stopped the consumer', NIGHTLY, async () => {
     expect((await run('calls', [firstCall('reset-after')])).causes).toMatchObject([
       { code: 'consumer-stopped', source: inCode, evidence: { error: 'TypeError: fetch failed' } },
     ])

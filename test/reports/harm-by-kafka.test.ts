@@ -4,7 +4,7 @@ import { whatBroke } from '../../reports/story/what-broke.ts'
 import type { TracedRun } from '../../src/replay/failure-report.ts'
 import { ApiKey } from '../../src/kafka/protocol/api-keys.ts'
 import type { Plan } from '../../src/plan/plan.ts'
-import { LONG } from '../long.ts'
+import { LONG, NIGHTLY } from '../long.ts'
 import { billedOnce, billing, ledger, storedPlan, tracedRun } from './own-workloads.ts'
 import { KILL, reportOf, run, sent, SERVICE, service } from './planted-mistakes.ts'
 
@@ -106,7 +106,7 @@ describe('a service', LONG, () => {
     expect(model.verdict.whatHappened.at(-1)).toMatchObject({ isDecisive: true })
   })
 
-  it('is told that acks=0 has lost an awaited send on its way', async () => {
+  it('is told that acks=0 has lost an awaited send on its way', NIGHTLY, async () => {
     const writes = [{ name: 'shipments', partitions: 1 }]
     const workload = service({ entry: '../service/programs/relay.cjs', env: { ACKS: '0' }, writes })
     const target = { role: 'leader', pick: 0, topic: 'shipments', partition: 0 } as const
@@ -117,7 +117,7 @@ describe('a service', LONG, () => {
     expect(model.verdict.isLostByKafka).toBeUndefined()
   })
 
-  it('is told of a retry of kafkajs, which encodes its batch anew', async () => {
+  it('is told of a retry of kafkajs, which encodes its batch anew', NIGHTLY, async () => {
     const faults = [{ when: sent(ApiKey.Produce, 2, 700), action: { kind: 'break', target: SERVICE } } as const]
     expect((await run('right', faults)).causes).toMatchObject([
       { code: 'retry-without-idempotence', evidence: { offsets: [1, 2], client: 'kafkajs' } },

@@ -11,7 +11,7 @@ import { buildTimeline } from '../../src/trace/timeline/build-timeline.ts'
 import { runTrial } from '../../src/trial/run-plan.ts'
 import { baselinePlan } from '../../src/trial/users/control-runs.ts'
 import type { Workload } from '../../workloads/contract.ts'
-import { LONG } from '../long.ts'
+import { LONG, NIGHTLY } from '../long.ts'
 
 const [FIRST, SPARE] = ['client-3', 'client-4']
 const DEPLOY: FaultAction = { kind: 'deploy', target: { host: FIRST }, gapUs: 700_000 }
@@ -108,7 +108,7 @@ describe('a deploy', LONG, () => {
     ])
   })
 
-  it('brings back an instance that has left files, when the faults are over', async () => {
+  it('brings back an instance that has left files, when the faults are over', NIGHTLY, async () => {
     const { result, steps } = await tried(service('saves'), [SCALE_UP, SCALE_DOWN])
     expect(result.verdict).toBe('valid')
     expect(steps.filter(step => step === `${FIRST} started`)).toHaveLength(2)

@@ -16,7 +16,7 @@ import { chainTo } from '../../src/trace/timeline/chain.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import { findWorkload } from '../../workloads/index.ts'
 import { tracedPlan } from './traced-plan.ts'
-import { LONG, NIGHTLY } from '../long.ts'
+import { NIGHTLY, variants } from '../long.ts'
 
 /** The chain in lines, and the ids of its faults. */
 function chainOf({ timeline, trace, finding, result, story }: TracedRun): { lines: string[]; faults: number[] } {
@@ -41,7 +41,7 @@ async function occursWithout(
 }
 
 describe('the chain to what broke', () => {
-  it.each([
+  variants.each([
     {
       what: 'a record that a truncation lost',
       plan: 'kip-101-truncation-to-high-watermark',
@@ -122,7 +122,7 @@ describe('the chain to what broke', () => {
       // The crash of broker-1. Without it, broker-1 stops by itself when it must truncate committed metadata.
       unneeded: [9],
     },
-  ])('$what begins at a fault that the failure needs', LONG, async ({ plan, chain, unneeded = [] }) => {
+  ])('$what begins at a fault that the failure needs', async ({ plan, chain, unneeded = [] }) => {
     const run = await tracedPlan(plan)
     const { lines, faults } = chainOf(run)
     expect(lines).toEqual(chain.map(line => expect.stringMatching(new RegExp(line))))

@@ -209,7 +209,7 @@ it('a real process runs on a cluster with too few brokers for transactions', NIG
   await expect(runTrials({ workload, seed: 'a', faults: 'none' })).resolves.toBeDefined()
 })
 
-it('shrinking keeps all servers, and the partitions that the files declare', LONG, async () => {
+it('shrinking keeps all servers, and the partitions that the files declare', NIGHTLY, async () => {
   const files = { ...WITH_ZOOKEEPER, topics: described('events', ['0,1,2', '1,2,0']) }
   const workload = workloadWith({
     cluster: clusterOf(files),

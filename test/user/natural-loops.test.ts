@@ -118,7 +118,7 @@ describe('a right consumer', () => {
     expect(await runTrials({ workload, ...calm })).toMatchObject({ valid: 1, anomalies: { 'client-error:allowed': 1 } })
   })
 
-  it('is started again after the faults, also when they had ended it often', LONG, async () => {
+  it('is started again after the faults, also when they had ended it often', NIGHTLY, async () => {
     const billing: Client = async context => {
       if (context.incarnation < 5) throw new Error('no connection')
       while (context.incarnation === 5 && !context.isStopping) await context.sleep(100)

@@ -8,10 +8,10 @@ import { ColumnarTrace } from '../../../src/trace/columnar-trace.ts'
 import { buildTimeline } from '../../../src/trace/timeline/build-timeline.ts'
 import type { BatchCell, Timeline } from '../../../src/trace/timeline/timeline.ts'
 import { tracedPlan } from '../../trace/traced-plan.ts'
-import { LONG } from '../../long.ts'
+import { variants } from '../../long.ts'
 
 describe('the story of a plan', () => {
-  it.each([
+  variants.each([
     [
       'a metadata quorum that loses an ISR change',
       'kafka-12619-raft-early-commit',
@@ -40,7 +40,7 @@ describe('the story of a plan', () => {
       'known-given-up-yet-accepted',
       ['broker-3 gives up offset 0', 'The broker confirms this.', 'broker-1 becomes the leader', 'It gets offset 0'],
     ],
-  ])('%s', LONG, async (_, plan, parts) => {
+  ])('%s', async (_, plan, parts) => {
     const texts = (await tracedPlan(plan)).story.map(({ text }) => text)
     const places = parts.map(part => texts.findIndex(text => text.includes(part)))
     expect(places).not.toContain(-1)

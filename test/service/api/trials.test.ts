@@ -58,7 +58,7 @@ for (const [consistency, anomaly, scenario, keeps, breaks, tier] of [
     expect(firstBad(await runOf(breaks))).toMatchObject({ anomaly })
   })
 
-it('says how stale the reads of a convergent service were', LONG, async () => {
+it('says how stale the reads of a convergent service were', NIGHTLY, async () => {
   const { verdict, results } = await run(keyValue({ ...REGISTER, consistency: 'convergent' }), LAG)
   expect(verdict).toBe('valid')
   const { staleReads, maxStaleUs } = placeCountsOf(results)!.api!.staleness!
@@ -75,7 +75,7 @@ it('keeps a sticky caller with one instance', NIGHTLY, async () => {
   expect(verdict).toBe('valid')
 })
 
-it('shrinks a stale read to a write, a read and one fault, and draws them', LONG, async () => {
+it('shrinks a stale read to a write, a read and one fault, and draws them', NIGHTLY, async () => {
   const workload = keyValue(LINEARIZABLE)
   const plan = await planOf(workload, LAG)
   const result = await runTrial(plan, workload)

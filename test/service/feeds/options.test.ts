@@ -12,7 +12,7 @@ import type { TrialResult } from '../../../src/trial/trial-result.ts'
 import { baselinePlan } from '../../../src/trial/users/control-runs.ts'
 import { notesOf } from '../../../src/trial/users/notes.ts'
 import { placeCountsOf } from '../../../src/trial/users/place-counts.ts'
-import { LONG, variants } from '../../long.ts'
+import { LONG, NIGHTLY, variants } from '../../long.ts'
 
 const STEPS = { name: 'steps', partitions: 1 }
 
@@ -110,7 +110,7 @@ describe('without any fault', LONG, () => {
     expect(found(await run('fails-at-first', { limits: { crashes: 0 } }))).toEqual(['invalid', 'consumer-crashed'])
   })
 
-  it('after a fault neither counts, and the notes are those of the baseline', async () => {
+  it('after a fault neither counts, and the notes are those of the baseline', NIGHTLY, async () => {
     const { plan, workload } = trialOf('stalls fails-at-first', { limits: { waitMs: 24_000 } })
     const action = { kind: 'pause', target: { host: 'broker-3' }, durationUs: 1_000 } as const
     const result = await runTrial({ ...plan, faults: [{ id: 0, when: { at: 0 }, action }] }, workload)

@@ -129,7 +129,7 @@ describe('a service with a schema registry', LONG, () => {
   it.each([
     ['PROTOBUF', 'schemas/taxi/trip.proto', 'syntax = "proto3"; message Fare { int32 trip = 1; string city = 2; }'],
     ['JSON', { file: 'schemas/trip.json', references: ['schemas/place.json'] }, '{"type":"object"}'],
-  ])('reads and writes %s', async (type, schema, fare) => {
+  ])('reads and writes %s', NIGHTLY, async (type, schema, fare) => {
     const { run } = trialOf({ ...withRegistry(schema, type, fare), check }, {}, false)
     expect((await run()).verdict).toBe('valid')
   })
@@ -152,7 +152,7 @@ describe('a seeded row', LONG, () => {
     expect((await run()).verdict).toBe('unknown')
   })
 
-  it('is inserted into tables that the service creates, and counts when it is deleted', async () => {
+  it('is inserted into tables that the service creates, and counts when it is deleted', NIGHTLY, async () => {
     const service = seeded('DELETE FROM trips WHERE id = $1', { postgres: true, env: { CREATES: TABLES } })
     expect(await placesOf(service, {}, false)).toEqual({ verdict: 'valid', 'table trips (deleted)': 3 })
   })

@@ -90,7 +90,7 @@ it('has no verdict if the service refuses one kind of step', NIGHTLY, async () =
   expect(result.verdict).toBe('unknown')
 })
 
-it('shrinks to one record and one fault, which still fail after the arbitrary has changed', LONG, async () => {
+it('shrinks to one record and one fault, which still fail after the arbitrary has changed', NIGHTLY, async () => {
   const workload = wallet({ check: paysOnce, records: [8, 8] })
   const { plan, finding, result } = (await judgePlan(planOf(workload, 'c'), workload, { shrinkBudget: 200 })).failure!
   expect(plan.operations.filter(isInputOperation).map(one => storedParts(one).value)).toMatchObject([

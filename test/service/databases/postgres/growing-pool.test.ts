@@ -36,22 +36,26 @@ describe('the pool of processes', LONG, () => {
     expect([await run(source(3)), await run(source(10))]).toEqual(before)
   })
 
-  it('gives busy processes engines of their own, in which a trial has the same digest and values', async () => {
-    const engines = (): number => new Set(database.forClients.map(({ memory }) => memory)).size
-    const source = `await Promise.all((await open(7, 'listen news')).map(async one => {
+  it(
+    'gives busy processes engines of their own, in which a trial has the same digest and values',
+    NIGHTLY,
+    async () => {
+      const engines = (): number => new Set(database.forClients.map(({ memory }) => memory)).size
+      const source = `await Promise.all((await open(7, 'listen news')).map(async one => {
       await one('begin;' + add(1) + "; do $$ begin perform pg_notify('news', 'A'::citext); end $$")
       print(await one('select (random(), gen_random_bytes(4), clock_timestamp(), txid_current(), pg_backend_pid())'))
       await one('commit')
     }))`
-    const before = await run(source)
-    expect(new Set(before.lines).size).toBe(7)
-    await database.addEngines()
-    expect(engines()).toBe(3)
-    for (let turn = 0; turn < 500; turn++) database.processes.use(database.forClients[3 + (turn % 2)]!)
-    await database.addEngines()
-    expect(engines()).toBe(5)
-    expect(await run(source)).toEqual(before)
-  })
+      const before = await run(source)
+      expect(new Set(before.lines).size).toBe(7)
+      await database.addEngines()
+      expect(engines()).toBe(3)
+      for (let turn = 0; turn < 500; turn++) database.processes.use(database.forClients[3 + (turn % 2)]!)
+      await database.addEngines()
+      expect(engines()).toBe(5)
+      expect(await run(source)).toEqual(before)
+    },
+  )
 
   variants.each([
     [

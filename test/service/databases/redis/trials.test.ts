@@ -65,7 +65,7 @@ describe('a service with Redis', LONG, () => {
     expect(seen).toEqual(Array(2).fill(['open now', 2, ['4', '4', '4']]))
   })
 
-  it('has handled a record whose result a later one of its key has overwritten', async () => {
+  it('has handled a record whose result a later one of its key has overwritten', NIGHTLY, async () => {
     const more = { redis: { results: ['latest'] }, feeds: [{ ...FEED, key: () => 'one' }], ordered: true }
     const { workload, plan } = claimer('overwrites', more)
     expect((await runTrial(plan, workload)).verdict).toBe('valid')

@@ -7,7 +7,7 @@ import { symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { PACKAGE } from '../../../../../src/base/package-folder.ts'
-import { LONG } from '../../../../long.ts'
+import { LONG, NIGHTLY } from '../../../../long.ts'
 import { SHELL_ENV } from '../../../../setup/environment.ts'
 import { byNode, Host, project } from './project.ts'
 
@@ -163,7 +163,7 @@ describe('with TypeScript 5.9', LONG, () => {
     execFileSync('npm', args, { env: SHELL_ENV, shell: process.platform === 'win32' })
   })
 
-  it('the built programs print the expected lines', () => {
+  it('the built programs print the expected lines', NIGHTLY, () => {
     const programs = Object.entries(PROGRAMS)
     const folders = programs.map(([, program]) => written(program))
     spawnSync(process.execPath, [join(compiler, 'bin/tsc'), '--build', ...folders, '--noCheck'])
