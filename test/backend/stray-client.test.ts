@@ -6,7 +6,7 @@ import type { Plan } from '../../src/plan/plan.ts'
 import { ApiKey } from '../../src/kafka/protocol/api-keys.ts'
 import { runPlan } from '../../src/trial/run-plan.ts'
 import { findWorkload } from '../../workloads/index.ts'
-import { oneIn } from '../long.ts'
+import { NIGHTLY, oneIn } from '../long.ts'
 import { drawn } from '../plan/fixture.ts'
 
 const KNOWN = { topic: 'a', topicId: 'AAAAAAAAAAAAAAAAAAAAAw' }
@@ -48,7 +48,7 @@ it('an error counts at any level of a response', () => {
   expect([hasError(response(0)), hasError(response(3))]).toEqual([false, true])
 })
 
-oneIn(4).each([
+oneIn(4, NIGHTLY).each([
   ['produce-consume', true],
   ['copy-exactly-once', false],
   ['rebalance', true],

@@ -9,7 +9,7 @@ import { runPlan } from '../../src/trial/run-plan.ts'
 import { produceConsume } from '../../workloads/produce-consume.ts'
 import { fault, SmallWorld } from './small-world.ts'
 import { SKIPPED } from './skip-reasons.ts'
-import { LONG } from '../long.ts'
+import { NIGHTLY } from '../long.ts'
 
 function asked(o: { disks: number; pick?: number; role?: 'leader' | 'isr-follower'; at?: number }): SmallWorld {
   const action: FaultAction = {
@@ -60,7 +60,7 @@ describe('a plan', () => {
     expect(moving.every(plan => several.includes(plan))).toBe(true)
   })
 
-  it('in which replicas move ends well, and they get there', LONG, () => {
+  it('in which replicas move ends well, and they get there', NIGHTLY, () => {
     const marks = moving.slice(0, 6).map(plan => {
       const result = runPlan(
         {

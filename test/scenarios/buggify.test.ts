@@ -5,7 +5,7 @@ import type { Plan } from '../../src/plan/plan.ts'
 import { readPlanFile } from '../../src/trial/input/plan-file.ts'
 import { runPlan } from '../../src/trial/run-plan.ts'
 import { produceConsume } from '../../workloads/produce-consume.ts'
-import { oneIn } from '../long.ts'
+import { NIGHTLY, oneIn } from '../long.ts'
 
 const QUIET: Plan = {
   ...readPlanFile('test/corpus/corruption-outside-crc.trial.json').plan,
@@ -24,14 +24,17 @@ const ELSEWHERE: readonly BuggifySite[] = ['few-epochs', 'cached-controller']
 describe('a forced choice', () => {
   const plain = runPlan(QUIET, produceConsume, {})
 
-  oneIn(4).each(BUGGIFY_SITES.map(({ id }) => id as BuggifySite).filter(id => !ELSEWHERE.includes(id)))('%s', site => {
-    const isOfScheduler = site === 'stalled-threads'
-    const result = runPlan({ ...(isOfScheduler ? INTERLEAVED : QUIET), buggify: [site] }, produceConsume, {})
-    expect([result.verdict, result.drained]).toEqual(['valid', true])
-    expect(result.digests.events).not.toBe(
-      (isOfScheduler ? runPlan(INTERLEAVED, produceConsume, {}) : plain).digests.events,
-    )
-  })
+  oneIn(4, NIGHTLY).each(BUGGIFY_SITES.map(({ id }) => id as BuggifySite).filter(id => !ELSEWHERE.includes(id)))(
+    '%s',
+    site => {
+      const isOfScheduler = site === 'stalled-threads'
+      const result = runPlan({ ...(isOfScheduler ? INTERLEAVED : QUIET), buggify: [site] }, produceConsume, {})
+      expect([result.verdict, result.drained]).toEqual(['valid', true])
+      expect(result.digests.events).not.toBe(
+        (isOfScheduler ? runPlan(INTERLEAVED, produceConsume, {}) : plain).digests.events,
+      )
+    },
+  )
 
   it('that is not made costs nothing', () => {
     expect(runPlan({ ...QUIET, buggify: [] }, produceConsume, {}).digests).toEqual(plain.digests)

@@ -12,7 +12,7 @@ import { sizeOf } from '../../src/trial/plan-size.ts'
 import { readPlanFile } from '../../src/trial/input/plan-file.ts'
 import type { TrialResult } from '../../src/trial/trial-result.ts'
 import { produceConsume } from '../../workloads/produce-consume.ts'
-import { LONG, oneIn } from '../long.ts'
+import { LONG, NIGHTLY, oneIn } from '../long.ts'
 
 const SCENARIOS = [
   { defect: 'KAFKA-7128', file: 'kafka-7128-isr-below-epoch-start', sees: 'unseen' },
@@ -38,7 +38,7 @@ function seenByClients(plan: Plan): Promise<TrialResult> {
   return runAttributed(plan, produceConsume, { checkers: ['black-box'] })
 }
 
-oneIn(4).describe.each(SCENARIOS)('$defect', ({ defect, file, sees }) => {
+oneIn(4, NIGHTLY).describe.each(SCENARIOS)('$defect', ({ defect, file, sees }) => {
   const { plan } = fileOf(file)
 
   test('is what the plan is about, and nothing in it is random', () => {

@@ -3,12 +3,12 @@
  * records arrive. In the end the group must be stable, each partition must have exactly one owner, and all offsets must
  * be committed. White-box monitors check the whole run.
  */
-import { expect, test } from 'vitest'
+import { expect } from 'vitest'
 import type { Task } from '../../src/base/task.ts'
 import type { ConsumerConfig } from '../../src/config/client.ts'
 import { draw32, below } from '../../src/base/random.ts'
 import { Clients, SmallCluster } from './small-cluster.ts'
-import { LONG, NIGHTLY, oneIn } from '../long.ts'
+import { NIGHTLY, oneIn, variants } from '../long.ts'
 
 const SERVER = {
   offsetsTopicNumPartitions: 2,
@@ -155,7 +155,7 @@ oneIn(5, NIGHTLY).describe.each([
     isStatic: true,
   },
 ] as const)('$name', ({ config, isStatic }) => {
-  test.each(SEEDS)('seed %d', LONG, seed => {
+  variants.each(SEEDS)('seed %d', seed => {
     const storm = new Storm(seed, config, isStatic)
     for (const host of MEMBERS) storm.member(host)
     for (let round = 0; round < 6; round++) {

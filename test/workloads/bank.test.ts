@@ -12,7 +12,7 @@ import { trialSeed } from '../../src/plan/seed-random.ts'
 import { guaranteeConfigOf } from '../../src/backend/plan-guarantees.ts'
 import { runPlan } from '../../src/trial/run-plan.ts'
 import { bank } from '../../workloads/bank.ts'
-import { LONG } from '../long.ts'
+import { variants } from '../long.ts'
 
 const planOf = (index: number, families = DEFAULT_GENERATE_OPTIONS.families) =>
   generatePlan(trialSeed('bank', index), { ...DEFAULT_GENERATE_OPTIONS, workload: 'bank', families }, bank)
@@ -47,6 +47,6 @@ describe('a trial without faults', () => {
   })
 })
 
-it.each([2, 3, 4])('trial %s under faults is valid', LONG, index => {
+variants.each([2, 3, 4])('trial %s under faults is valid', index => {
   expect(runPlan(planOf(index), bank).findings.filter(({ status }) => status === 'bad')).toEqual([])
 })

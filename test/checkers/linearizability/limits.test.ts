@@ -15,7 +15,7 @@ import { TrialError } from '../../../src/base/trial-error.ts'
 import type { Json, Operation } from '../../../src/history/operation.ts'
 import { STRICT } from '../history-fixture.ts'
 import { alone, historyOf, type Step } from './steps.ts'
-import { LONG } from '../../long.ts'
+import { NIGHTLY } from '../../long.ts'
 
 const model = MODELS['cas-register']!
 const register = MODELS['register']!
@@ -161,7 +161,7 @@ describe('hostile input', () => {
     }
   })
 
-  it('a million processes, each with one operation and all at once', LONG, () => {
+  it('a million processes, each with one operation and all at once', NIGHTLY, () => {
     function* crowd(): Generator<Operation> {
       const count = 1_000_000
       let index = 0
