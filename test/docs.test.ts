@@ -22,6 +22,7 @@ import { brokenLinks, codeBlocks, exists, linksOf, markdownFiles, readPage, ROOT
 import { stalePages } from '../scripts/docs/reference.ts'
 import { REPORTER_NAMES } from '../src/cli/reporters/index.ts'
 import { KNOWN_ISSUES } from '../src/config/known-issues/known-issues.ts'
+import { trial } from './cli/run-cli.ts'
 import { LONG } from './long.ts'
 
 const PAGES: ReadonlyMap<string, string> = new Map(markdownFiles().map(path => [path, readPage(path)]))
@@ -162,15 +163,14 @@ describe('the README and the manual', () => {
       ).toBe(true)
   })
 
-  it('have workflows whose campaigns the command line accepts', LONG, () => {
+  it('have workflows whose campaigns the command line accepts', LONG, async () => {
     const campaigns = [...PAGES.get('docs/guides/ci.md')!.matchAll(/- run: npx trial run (.*)/g)].map(([, args]) =>
       args!.replaceAll('${{ matrix.shard }}', '1').replace('@git', 'x').split(' '),
     )
     expect(campaigns).toHaveLength(2)
     for (const args of campaigns) {
-      const main = join(ROOT, 'dist/src/cli/main.js')
-      const run = spawnSync(process.execPath, [main, 'run', ...args, '--print-config'], { cwd: ROOT, encoding: 'utf8' })
-      expect(run, args.join(' ')).toMatchObject({ status: 0, stderr: '' })
+      const run = await trial(ROOT, 'run', ...args, '--print-config')
+      expect(run, args.join(' ')).toMatchObject({ code: 0, stderr: '' })
     }
   })
 

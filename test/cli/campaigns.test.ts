@@ -3,11 +3,13 @@ import { spawn } from 'node:child_process'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { emptyFolder, ENTRY, MAIN, removeFolders, trial } from './run-cli.ts'
+import { emptyFolder, ENTRY, MAIN, removeFolders, sharedProcess } from './run-cli.ts'
 import { LONG, NIGHTLY } from '../long.ts'
+import { COMPILER_FLAGS } from '../setup/v8-flags.ts'
 import { count } from '../../src/base/words.ts'
 
 afterAll(removeFolders)
+const trial = sharedProcess()
 
 /** Two workloads that take half a second for a trial: `fine` succeeds, `doomed` fails. */
 const CONFIG = `import { defineWorkload } from '${ENTRY}'
@@ -31,7 +33,7 @@ const linesIn = (path: string): Record<string, unknown>[] =>
 
 /** Runs a campaign and sends the signal when `count` of its trials have finished. */
 async function cutShort(cwd: string, signal: NodeJS.Signals, count: number, args: readonly string[]): Promise<unknown> {
-  const child = spawn(process.execPath, [MAIN, 'run', ...args, ...FLAGS], { cwd, stdio: 'ignore' })
+  const child = spawn(process.execPath, [...COMPILER_FLAGS, MAIN, 'run', ...args, ...FLAGS], { cwd, stdio: 'ignore' })
   // The reporter gets a trial last, so the signal does not come between the writes of that trial.
   const report = args.find(word => word.startsWith('jsonl='))!.slice('jsonl='.length)
   const finished = (): number => readFileSync(join(cwd, report), 'utf8').split('\n').length - 1

@@ -48,11 +48,12 @@ const vitest = (cwd: string, ...args: readonly string[]): Promise<Outcome> =>
   paste(cwd, `node node_modules/vitest/vitest.mjs run ${args.join(' ')}`)
 
 describe('in a project', LONG, () => {
-  const cwd = project()
+  let cwd: string
   const config = 'my configs/speaker.ts'
   let found: Outcome
   let report: ReportModel
   beforeAll(async () => {
+    cwd = project()
     mkdirSync(join(cwd, 'my configs'))
     writeFileSync(join(cwd, config), speakerConfig("'wrong'", 'kafka-trial'))
     found = await paste(
@@ -120,7 +121,8 @@ describe('in a project', LONG, () => {
 })
 
 describe('in a test suite', LONG, () => {
-  const cwd = project()
+  let cwd: string
+  beforeAll(() => void (cwd = project()))
   const suite = (options: string): string => `
 import { test } from 'vitest'
 import { runTrials } from 'kafka-trial/vitest'

@@ -10,13 +10,14 @@ import { showReplay } from '../../src/cli/replay/show-replay.ts'
 import { libraryToken } from '../../src/subjects/client/live/library-token.ts'
 import { experimentToken } from '../../src/subjects/process/experiment-token.ts'
 import { replayToken } from '../../src/vitest/index.ts'
-import { emptyFolder, removeFolders, trial } from '../cli/run-cli.ts'
+import { emptyFolder, removeFolders, sharedProcess } from '../cli/run-cli.ts'
 import { LONG, variants } from '../long.ts'
 import tokens from '../released/ccbae3c2/tokens.json' with { type: 'json' }
 import olderTokens from '../released/f946f5e9/tokens.json' with { type: 'json' }
 import { releasedProject } from '../released/project.ts'
 
 afterAll(removeFolders)
+const trial = sharedProcess()
 beforeEach(() => void vi.spyOn(console, 'warn').mockImplementation(() => {}))
 afterEach(() => void vi.restoreAllMocks())
 
