@@ -24,6 +24,10 @@ for (const [index, { name, note, plan, expect: expected }] of plans.entries()) {
   let digests: object | undefined
 
   it(`${name}: ${note ?? 'no note'}`, options, async () => {
+    expect(expectationOf(await runAttributed(plan, workload, {}))).toEqual(expected)
+  })
+
+  it(`${name} is explained alike when its texts are reworded`, index % 32 === 0 ? options : NIGHTLY, async () => {
     const trace = new ColumnarTrace()
     const result = await runAttributed(plan, workload, { trace })
     digests = result.digests
