@@ -35,7 +35,7 @@ writeFileSync(
 
 const RUN = '--defect KAFKA-13790 --fault-rate high --seed a --jobs 1 --no-shrink'
 
-it('is told apart in every reporter, and stops neither the run nor --until-failure', LONG, async () => {
+it('is told apart in every reporter, and stops neither the run nor --until-failure', NIGHTLY, async () => {
   const names = ['json', 'jsonl', 'junit', 'markdown', 'github', 'agent', 'html', 'line']
   const reporters = ['pretty', ...names.map(name => `${name}=out.${name}`)].join(',')
   const run = await trial(folder, ...`run right ${RUN} --until-failure --seeds 2 --reporter ${reporters}`.split(' '))

@@ -14,7 +14,7 @@ import { type RunOptions, runPlan } from '../../src/trial/run-plan.ts'
 import type { TrialResult } from '../../src/trial/trial-result.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import { WORKLOADS } from '../../workloads/index.ts'
-import { LONG, NIGHTLY } from '../long.ts'
+import { LONG, NIGHTLY, variants } from '../long.ts'
 import { COMPILER_FLAGS } from '../setup/v8-flags.ts'
 
 interface Sample {
@@ -91,10 +91,10 @@ describe('the event digest', () => {
     .filter(one => planOf(one).cluster.server.quorumKraftVersion === 0)
     .reduce((a, b) => (planOf(b).timing.chaosUs > planOf(a).timing.chaosUs ? b : a))
   for (const kind of ['frame', 'disk', 'draw'] as const) {
-    it(`changes when one ${kind} is flipped, early or late`, LONG, () => {
+    variants.each([{ places: [60] }, { places: [1, 7, 60, 300] }])(`changes if ${kind} $places flips`, ({ places }) => {
       const { digests } = firstRun(sample)
       const seen = new Set([digests.events])
-      for (const nth of [1, 7, 60, 300]) {
+      for (const nth of places) {
         // Not judged: a flipped write may give a record an offset that no history can hold.
         const flipped = run(sample, { flip: { kind, nth }, checkers: [] })
         expect(seen.has(flipped.digests.events), `${kind} ${nth}`).toBe(false)

@@ -22,7 +22,7 @@ import { baselinePlan } from '../../src/trial/users/control-runs.ts'
 import { runTrials } from '../../src/vitest/index.ts'
 import { type Files, folderWith } from '../subjects/cluster-config/files/cluster-files.ts'
 import { broker, combined, described } from '../subjects/cluster-config/files/server-files.ts'
-import { itScaled, LONG, NIGHTLY } from '../long.ts'
+import { itScaled, NIGHTLY, variants } from '../long.ts'
 import { trialError } from '../trial-error.ts'
 
 const entry = '../released/f946f5e9/project/service.cjs'
@@ -169,7 +169,7 @@ it.each<[Files, object, string]>([
 
 const ONE_NODE = { c: 'services: { kafka: { image: apache/kafka } }' }
 
-it.for<[string, Files, object]>([
+variants.each<[string, Files, object]>([
   ['two brokers', SHOP, {}],
   ['too few brokers for transactions', { a: broker(1, 'offsets.topic.replication.factor=2') }, { brokers: 2 }],
   ['one node', ONE_NODE, {}],
@@ -179,7 +179,7 @@ it.for<[string, Files, object]>([
     { brokers: 4, zones: 2, release: '4.1' },
   ],
   ['ZooKeeper', WITH_ZOOKEEPER, { brokers: 3 }],
-])('trials with faults run on %s', LONG, async ([, files, facts]) => {
+])('trials with faults run on %s', async (_, files, facts) => {
   const cluster = clusterOf(files, facts)
   const workload = workloadWith({
     cluster,

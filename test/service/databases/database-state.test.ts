@@ -17,7 +17,7 @@ import { defineService } from '../../../src/service/workload/define-service.ts'
 import { runControl, runTrial } from '../../../src/trial/run-plan.ts'
 import { baselinePlan } from '../../../src/trial/users/control-runs.ts'
 import type { Workload } from '../../../workloads/contract.ts'
-import { LONG } from '../../long.ts'
+import { LONG, NIGHTLY } from '../../long.ts'
 import { createDatabase, Sessions } from './postgres/sessions.ts'
 
 const schemaWith = (key: string): string => `
@@ -92,7 +92,7 @@ describe.each(['sqlite', 'mysql', 'mongodb', 'redis'] as const)('the verdict on 
     expect(findings).toMatchObject([{ anomaly: 'wrong-state' }])
   })
 
-  it('is valid otherwise, although generated keys and times differ', async () => {
+  it('is valid otherwise, although generated keys and times differ', NIGHTLY, async () => {
     const workload = service(store, {})
     expect(await runTrial(crashPlan(workload), workload)).toMatchObject({ verdict: 'valid', findings: [] })
   })

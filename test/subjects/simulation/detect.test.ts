@@ -3,11 +3,11 @@ import { expect, it } from 'vitest'
 import type { Plan } from '../../../src/plan/plan.ts'
 import { detect, isFaultOfDefects } from '../../../src/subjects/simulation/detect.ts'
 import { readPlanFile } from '../../../src/trial/input/plan-file.ts'
-import { LONG, NIGHTLY } from '../../long.ts'
+import { NIGHTLY } from '../../long.ts'
 
 const CLIENTS = { checkers: ['black-box'], jobs: 1, timeMs: 0 } as const
 
-it('finds a shallow defect soon, and the same trial again', LONG, async () => {
+it('finds a shallow defect soon, and the same trial again', NIGHTLY, async () => {
   const search = (): ReturnType<typeof detect> => detect('KAFKA-5494', { ...CLIENTS, baseSeed: 'detect-1', trials: 20 })
   const [first, second] = [await search(), await search()]
   expect(first).toMatchObject({ trials: 2, tried: 2, anomaly: 'duplicate', unrelated: [] })

@@ -160,7 +160,8 @@ function expectRecovery(boundary: (typeof BOUNDARIES)[number], isKilled: (operat
 // A round has ten operations, so every third one covers all their kinds.
 describe.each(BOUNDARIES)('a coordinator that is killed %s', boundary => {
   const third = BOUNDARIES.indexOf(boundary)
-  test('recovers at every third operation', LONG, () => expectRecovery(boundary, i => i % 3 === third))
+  const options = third === 1 ? LONG : NIGHTLY
+  test('recovers at every third operation', options, () => expectRecovery(boundary, i => i % 3 === third))
   test('recovers at the other operations', NIGHTLY, () => expectRecovery(boundary, i => i % 3 !== third))
 })
 
