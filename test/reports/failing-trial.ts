@@ -1,5 +1,5 @@
 /**
- * A failing trial with its trace, run once for all tests of this folder. It is the first trial of a fixed campaign in
+ * A failing trial with its trace, run once for all tests of its report. It is the first trial of a fixed campaign in
  * which clients notice that reads pass the high watermark.
  */
 import type { Finding } from '../../checkers/contract.ts'

@@ -4,7 +4,7 @@ import { junitXml } from '../../reports/ci/junit.ts'
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { markdownCode, markdownText } from '../../reports/text/markdown.ts'
 import { summaryMarkdown, terminalDigest } from '../../reports/text/terminal-digest.ts'
-import { failingTrial } from './failing-trial.ts'
+import { tracedPlan } from '../trace/traced-plan.ts'
 import { commandName } from '../../src/replay/shell-command.ts'
 import { evilModel, model } from './model.ts'
 import { problemsOfMarkup, tagsOf } from './well-formed.ts'
@@ -85,9 +85,9 @@ describe('the terminal digest', () => {
   })
 
   it('of a real failure names its token and its anomaly', LONG, async () => {
-    const { failure, run } = await failingTrial()
+    const run = await tracedPlan('kip-101-truncation-to-high-watermark')
     const lines = terminalDigest(run.model, 'r').split('\n')
-    expect(lines[0]).toContain(`FAIL ${failure.finding.anomaly}  ${failure.finding.title}`)
+    expect(lines[0]).toContain(`FAIL ${run.finding!.anomaly}  ${run.finding!.title}`)
     expect(lines).toContain(`  replay  ${commandName()} replay ${run.token}`)
     expect(lines.length).toBeLessThanOrEqual(15)
   })

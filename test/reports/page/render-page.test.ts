@@ -13,7 +13,7 @@ import { renderPage } from '../../../reports/page/render-page.ts'
 import { unpackText } from '../../../reports/page/unpack.ts'
 import type { ReportModel } from '../../../reports/report-model.ts'
 import { failurePage } from '../../../src/run-store/failure-page.ts'
-import { failingTrial } from '../failing-trial.ts'
+import { tracedPlan } from '../../trace/traced-plan.ts'
 import { evilModel, model } from '../model.ts'
 import { expectSelfContained, withoutScripts } from '../self-contained.ts'
 import { tagsOf } from '../well-formed.ts'
@@ -23,7 +23,7 @@ const page = (report: ReportModel): string => renderPage({ model: report, run: n
 
 describe('the page of a real failure', () => {
   it('tells it without a script, and carries the run for the script', LONG, async () => {
-    const { run } = await failingTrial()
+    const run = await tracedPlan('kip-101-truncation-to-high-watermark')
     const html = failurePage(run)
     expectSelfContained(html)
     const text = withoutScripts(html)
@@ -41,7 +41,7 @@ describe('the page of a real failure', () => {
   })
 
   it('has the same bytes each time, and few of them', LONG, async () => {
-    const { run } = await failingTrial()
+    const run = await tracedPlan('kip-101-truncation-to-high-watermark')
     const html = failurePage(run)
     expect(failurePage(run)).toBe(html)
     expect(html.length).toBeLessThan(200_000)
