@@ -21,9 +21,11 @@ it('the corpus has its plans', () => expect(plans.length).toBeGreaterThan(100))
 for (const [index, { name, note, plan, expect: expected }] of plans.entries()) {
   const workload = findWorkload(plan.workload)!
   const options = index === 0 ? {} : LONG
+  // Attribution runs the plan of a known issue several times, so each commit gets only a sample of those that pass.
+  const isNightly = name.startsWith('known-') && expected?.verdict === 'valid' && index % 3 !== 0
   let digests: object | undefined
 
-  it(`${name}: ${note ?? 'no note'}`, options, async () => {
+  it(`${name}: ${note ?? 'no note'}`, isNightly ? NIGHTLY : options, async () => {
     expect(expectationOf(await runAttributed(plan, workload, {}))).toEqual(expected)
   })
 
