@@ -4,11 +4,11 @@ import { junitXml } from '../../reports/ci/junit.ts'
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { markdownCode, markdownText } from '../../reports/text/markdown.ts'
 import { summaryMarkdown, terminalDigest } from '../../reports/text/terminal-digest.ts'
-import { tracedPlan } from '../trace/traced-plan.ts'
+import { failingTrial } from './failing-trial.ts'
 import { commandName } from '../../src/replay/shell-command.ts'
 import { evilModel, model } from './model.ts'
 import { problemsOfMarkup, tagsOf } from './well-formed.ts'
-import { LONG } from '../long.ts'
+import { NIGHTLY } from '../long.ts'
 
 describe('the terminal digest', () => {
   it('is a few lines: what broke, the story, why, faults, how to see it again', () => {
@@ -84,10 +84,10 @@ describe('the terminal digest', () => {
     expect(lines.filter(line => /^ {2}\d+\. /.test(line))).toHaveLength(12)
   })
 
-  it('of a real failure names its token and its anomaly', LONG, async () => {
-    const run = await tracedPlan('kip-101-truncation-to-high-watermark')
+  it('of a real failure names its token and its anomaly', NIGHTLY, async () => {
+    const { failure, run } = await failingTrial()
     const lines = terminalDigest(run.model, 'r').split('\n')
-    expect(lines[0]).toContain(`FAIL ${run.finding!.anomaly}  ${run.finding!.title}`)
+    expect(lines[0]).toContain(`FAIL ${failure.finding.anomaly}  ${failure.finding.title}`)
     expect(lines).toContain(`  replay  ${commandName()} replay ${run.token}`)
     expect(lines.length).toBeLessThanOrEqual(15)
   })

@@ -29,7 +29,7 @@ for (const [index, { name, note, plan, expect: expected }] of plans.entries()) {
     expect(expectationOf(await runAttributed(plan, workload, {}))).toEqual(expected)
   })
 
-  it(`${name} is explained alike when its texts are reworded`, index % 32 === 0 ? options : NIGHTLY, async () => {
+  it(`${name} is explained alike when its texts are reworded`, name.startsWith('kip-') ? LONG : NIGHTLY, async () => {
     const trace = new ColumnarTrace()
     const result = await runAttributed(plan, workload, { trace })
     digests = result.digests
