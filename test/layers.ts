@@ -68,7 +68,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   workloads: [...GROUND, 'kafka/client', 'history', 'checkers', 'subjects/cluster-config/files'],
   'service/databases/sqlite': [...BASE, 'sim-api'],
   // Definition, traffic and verdict import neither a runtime nor PostgreSQL. Only `service/workload` chooses a runtime.
-  service: [...SERVICE_GROUND, 'formats', 'service/databases/sqlite'],
+  service: [...SERVICE_GROUND, 'formats', 'plan', 'service/databases/sqlite'],
   'service/traffic': [...SERVICE_GROUND, 'service'],
   'service/observation': [...SERVICE_GROUND, 'service', 'service/traffic'],
   'service/baseline': [...SERVICE_GROUND, 'service', 'service/observation'],
@@ -108,6 +108,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   'service/injection': [...SERVICE_GROUND, ...SERVICE_PARTS, 'service/baseline'],
   subjects: [...BASE, 'config', 'checkers', 'plan', 'trial', 'run-store'],
   'subjects/process': [
+    'subjects/simulation',
     'backend/processes',
     'campaign/core',
     'service/injection',

@@ -73,10 +73,25 @@ export type Conditions = { readonly [Name in ConditionName]?: number }
 /** `ConditionOptions` with each bound in the unit of its condition. */
 export type StatedConditions = { readonly [Name in ConditionName]?: number | boolean }
 
+/** What a definition requires of its service, however it is spelled. */
+export interface ResolvedConditions {
+  /** What the definition has in `conditions`. Only reports read it. */
+  readonly stated: StatedConditions | undefined
+  /** A violation is a failure up to these values, which may be infinite. Any other violation is a risk. */
+  readonly bounds: Conditions
+  /** No run gets these, unless the user names them. */
+  readonly off: readonly ConditionName[]
+  /** These are part of the service's own input, so a violation under them is always a failure. */
+  readonly ofInput: Conditions
+  /** Every run checks the order of each key: in all feeds, or in the named ones. */
+  readonly ordered: boolean | readonly string[]
+  /** The severity of a violation that needs an input variant. */
+  readonly variantSeverity: 'failure' | 'risk'
+}
+
 /** What conditions need to know about a service. */
 export interface ServiceFacts {
-  /** Undefined: the definition has no `conditions`, so no condition and no input variant can make it fail. */
-  readonly stated: StatedConditions | undefined
+  readonly conditions: ResolvedConditions
   readonly feeds: readonly string[]
   readonly feeding: Feeding
   readonly input: InputFacts
@@ -112,3 +127,8 @@ export interface InputFacts {
 
 export const conditionEntries = (conditions: Conditions = {}): readonly (readonly [ConditionName, number])[] =>
   Object.entries(conditions) as [ConditionName, number][]
+
+export const hasConditions = (conditions: Conditions | undefined): boolean => conditionEntries(conditions).length > 0
+
+export const onlyConditions = (all: Conditions, isKept: (name: ConditionName, value: number) => boolean): Conditions =>
+  Object.fromEntries(conditionEntries(all).filter(([name, value]) => isKept(name, value)))

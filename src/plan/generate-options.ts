@@ -213,7 +213,7 @@ export interface GenerateOptions {
 }
 
 /** What a campaign chooses for one trial of a service. */
-export type TrialChoice = Pick<GenerateOptions, 'scenario' | 'conditions' | 'variant'>
+export type TrialChoice = Pick<GenerateOptions, 'scenario' | 'conditions' | 'variant' | 'exotic'>
 
 export const ALL_FAMILIES = Object.keys(FAULT_FAMILIES) as readonly FaultFamily[]
 

@@ -69,10 +69,10 @@ export function originOf(
   workload: Workload,
 ): SeedOrigin {
   const defaults = defaultsOf(workload)
-  const { experiments: _, scenario = experiment?.faults, ...others } = { ...generate, ...choice }
+  const { experiments: _, exotic, scenario = experiment?.faults, ...others } = { ...generate, ...choice }
   // The families do not change the plan of a scenario.
   const deciding = { ...others, workload: workload.name, ...(scenario && { scenario, families: defaults.families }) }
-  const differing = Object.entries(deciding).filter(
+  const differing = Object.entries({ ...deciding, ...(exotic && { exotic }) }).filter(
     ([name, value]) => JSON.stringify(value) !== JSON.stringify(Reflect.get(defaults, name)),
   )
   return {

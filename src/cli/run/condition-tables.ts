@@ -5,7 +5,7 @@ import type { CampaignOutcome } from '../../campaign/campaign-outcome.ts'
 import { CATALOGUE } from '../../plan/conditions/catalogue.ts'
 import type { Condition } from '../../plan/conditions/condition.ts'
 import { describeConditions } from '../../plan/conditions/describe-conditions.ts'
-import { boundOf } from '../../plan/conditions/stated-conditions.ts'
+import { boundsOf } from '../../plan/conditions/stated-conditions.ts'
 import { amountText } from '../../plan/conditions/units.ts'
 import { type ConditionTotals, unreachedBounds } from '../../sweep/condition-totals.ts'
 import { shortList } from '../../trial/users/sink-coverage.ts'
@@ -45,7 +45,7 @@ function rowOf(condition: Condition, totals: ConditionTotals): readonly string[]
       ? `it fails if, in addition, ${also}`
       : onlySometimes
     : `not tried: ${whyLeftOut(condition, totals) ?? 'no trial with a verdict had it'}`
-  const values = [boundOf(name, totals.stated), totals.largestPassed[name], failed]
+  const values = [totals.stated && boundsOf(totals.stated)[name], totals.largestPassed[name], failed]
   return [name, ...values.map(text), (also === '' && totals.undecided?.[name]) || note]
 }
 

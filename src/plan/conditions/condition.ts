@@ -1,11 +1,16 @@
 /** A condition is one definition: its values, its words, the runtimes that can do it, and what it does to a plan. */
 import type { ConditionName, Conditions, ServiceFacts } from '../../config/conditions.ts'
-import type { SurveyedPoints } from '../../config/injection-point.ts'
+import type { InjectionPoint, SurveyedPoints } from '../../config/injection-point.ts'
 import type { Plan } from '../plan.ts'
 import type { Unit } from './units.ts'
 
 /** `client`: a library under `trial client`. */
 export type ConditionRuntime = 'entry' | 'command' | 'client'
+
+/** What a run without faults has shown. Only a simulated service has the counts and the load. */
+export interface ConditionBaseline extends Pick<SurveyedPoints, 'load'> {
+  readonly points: readonly (InjectionPoint & { readonly count?: number })[]
+}
 
 export interface Condition {
   readonly name: ConditionName
@@ -17,7 +22,7 @@ export interface Condition {
   readonly runtimes: readonly ConditionRuntime[]
   /** Absent: the condition is on or off. */
   readonly scale?: Scale
-  /** It would mask these conditions or multiply their cost, so no probe has it together with one of them. */
+  /** It would mask these conditions or multiply their cost, so no planned run has it together with one of them. */
   readonly hides?: readonly ConditionName[]
   /** A clause that follows "when", such as `calls take 120 ms`. */
   describe(amount: string): string
@@ -37,7 +42,9 @@ interface Scale {
   /** The largest value that trials choose by themselves. */
   readonly most: number
   /** Replaces `most` where the baseline shows which value exceeds a limit of the service. */
-  mostFor?(survey: SurveyedPoints, service: ServiceFacts, beside?: Conditions): number
+  mostFor?(baseline: ConditionBaseline, beside?: Conditions): number
+  /** Replaces both for a runtime that has no virtual time. */
+  readonly inRealTime?: { readonly command?: number; readonly client?: number }
   /** The largest bound that a definition may state. Absent: `most`. */
   readonly limit?: number
   /** The bound that `trial init` writes. */

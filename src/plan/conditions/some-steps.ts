@@ -50,5 +50,5 @@ export const whyNoTransactions = (service: ServiceFacts): string | undefined =>
   service.lacksTransactions === true ? 'the settings of its `cluster` allow no transactions' : whyNoFeeds(service)
 
 /** Such a service has no place to remember its input, so the readers of its topics must recognize a repeat. */
-export const whyRepeatsPass = ({ onlyForwards, stated }: ServiceFacts, name: ConditionName): string | undefined =>
-  onlyForwards === true && stated?.[name] !== true ? 'it has no database, and only writes to topics' : undefined
+export const whyRepeatsPass = ({ onlyForwards, conditions }: ServiceFacts, name: ConditionName): string | undefined =>
+  onlyForwards === true && !(name in conditions.bounds) ? 'it has no database, and only writes to topics' : undefined

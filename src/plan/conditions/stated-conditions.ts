@@ -1,7 +1,7 @@
 /** Reads `conditions` of a definition, and decides which values its service must survive. */
 import { shownValue } from '../../base/shown-value.ts'
-import type { ConditionName, ConditionOptions, StatedConditions } from '../../config/conditions.ts'
-import { conditionNamed } from './catalogue.ts'
+import type { ConditionName, ConditionOptions, Conditions, StatedConditions } from '../../config/conditions.ts'
+import { CATALOGUE, conditionNamed } from './catalogue.ts'
 import type { Condition } from './condition.ts'
 import { readAmount, writtenAmount } from './units.ts'
 
@@ -23,9 +23,10 @@ function readValue({ name, kind, scale }: Condition, given: unknown, refuse: Ref
   return refuse(what, `false, or a bound from ${writtenAmount(unit, 1)} to ${writtenAmount(unit, limit)}`)
 }
 
-/** A violation that needs a larger value is only a risk. It is 0 if the service need not survive the condition. */
-export function boundOf(name: ConditionName, stated: StatedConditions | undefined): number {
-  if (stated === undefined) return 0
-  const value = stated[name] ?? conditionNamed(name).kind === 'always'
-  return value === true ? Infinity : Number(value)
+/** A violation that needs a larger value is only a risk. A condition that the service need not survive is absent. */
+export function boundsOf(stated: StatedConditions): Conditions {
+  const values = CATALOGUE.map(({ name, kind }) => [name, stated[name] ?? kind === 'always'] as const)
+  return Object.fromEntries(
+    values.flatMap(([name, value]) => (value ? [[name, value === true ? Infinity : value]] : [])),
+  )
 }

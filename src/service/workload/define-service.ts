@@ -53,7 +53,8 @@ import { compareRun } from '../verdict/compare-run.ts'
 import { TRAFFIC } from '../traffic/service-traffic.ts'
 import { findSecrets } from '../runtime/process/secrets/project-secrets.ts'
 import { ProcessPoints } from '../injection/process-points.ts'
-import { factsOf, statedBy } from './service-facts.ts'
+import { resolveConditions } from '../definition/resolve-conditions.ts'
+import { factsOf } from './service-facts.ts'
 import { SimulatedReferences } from './simulated-references.ts'
 import { REJECTS_LARGE, rejectsLarge } from '../verdict/large-records.ts'
 import { expireInput } from './expire-input.ts'
@@ -312,7 +313,7 @@ function runProgram(
     feeders: [...feederHosts(FEEDERS), CALLER_HOST, SERVICE_OPERATOR_HOST],
     standIns: new Map(Object.entries(definition.standIns ?? {}).map(([id, path]) => [id, resolve(folder, path)])),
     sqlite,
-    latencyBoundMs: Number(statedBy(definition)?.latency ?? 0),
+    latencyBoundMs: resolveConditions(definition).bounds.latency ?? 0,
     points: ProcessPoints.of(context, definition),
     expected: {
       deployment: run.deployment,

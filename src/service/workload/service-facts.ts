@@ -1,12 +1,8 @@
 /** Collects what conditions need to know about a service. */
-import type { Refuse } from '../../../workloads/user/scripts/definition-problems.ts'
-import { TrialError } from '../../base/trial-error.ts'
-import type { ServiceFacts, StatedConditions } from '../../config/conditions.ts'
-import { CATALOGUE } from '../../plan/conditions/catalogue.ts'
-import { readStated } from '../../plan/conditions/stated-conditions.ts'
+import type { ServiceFacts } from '../../config/conditions.ts'
 import type { ServiceDefinition } from '../definition/definition.ts'
 import type { Program } from '../definition/programs.ts'
-import { checkFields } from '../definition/unknown-fields.ts'
+import { resolveConditions } from '../definition/resolve-conditions.ts'
 import { feedingOf } from '../feeds/options.ts'
 import type { InputDefinition } from '../input/generate-entity.ts'
 import { inputFacts } from '../input/input-facts.ts'
@@ -25,7 +21,7 @@ export function factsOf(
   const { definition } = service
   const { feeds, requests = [], records = [20, 60] } = definition
   return {
-    stated: statedBy(definition),
+    conditions: resolveConditions(definition),
     feeds: feeds.map(({ name }) => name),
     feeding: feedingOf(definition, records[1]),
     input: inputFacts(service),
@@ -51,14 +47,4 @@ function hasTransactions({ servers, server, producer }: GivenCluster): boolean {
     (server.transactionStateLogReplicationFactor ?? 1) <= length &&
     (producer.enableIdempotence ?? isIdempotent(producer))
   )
-}
-
-export function statedBy({ name, conditions }: ServiceDefinition): StatedConditions | undefined {
-  if (conditions === undefined) return undefined
-  const refuse: Refuse = (what, hint) => {
-    throw new TrialError('config', `service '${name}' ${what}`, hint)
-  }
-  const names = CATALOGUE.map(condition => condition.name)
-  checkFields(conditions, names, ' in `conditions`', refuse)
-  return readStated(conditions, refuse)
 }

@@ -13,7 +13,7 @@ import { planSweep } from '../../plan/sweep/plan-sweep.ts'
 import { isDuplicate } from '../../trial/duplicates.ts'
 import { whyUnknown } from '../../trial/trial-result.ts'
 import type { FedTopicDefinition } from '../../service/definition/definition.ts'
-import type { Conditions } from '../../config/conditions.ts'
+import { type Conditions, hasConditions } from '../../config/conditions.ts'
 import type { Connections } from '../../service/runtime/process/contract.ts'
 import { chooseNetwork, type NetworkChoice } from '../../service/runtime/process/network/choose-network.ts'
 import { singleInstanceWarnings } from './instances.ts'
@@ -21,7 +21,6 @@ import { networkReport, networkWarnings } from '../../service/runtime/process/ne
 import { projectSecrets } from '../../service/runtime/process/secrets/project-secrets.ts'
 import { type CommandService, commandOf } from '../../service/workload/command-workload.ts'
 import { generateBatches, sendsOf } from './batches.ts'
-import { hasAny } from './conditions/plan-runs.ts'
 import { SweepConditions } from './conditions/sweep-conditions.ts'
 import { whyIncomplete } from './incomplete-sweep.ts'
 import { guessedFeeds, inputTopics, learnedFeeds } from './learned-feeds.ts'
@@ -260,7 +259,8 @@ export class ProcessSubject implements Subject<Experiment> {
     const { runs, nextInstances: instances } = this
     const isFirstOfPin = only !== undefined && runs.length === 0
     // The baseline must be free of conditions, and a token whose feeds are all late topics has no records for one.
-    const onlyLearns = this.baseline === undefined && (hasAny(conditions) || only?.input?.[0]?.records.length === 0)
+    const onlyLearns =
+      this.baseline === undefined && (hasConditions(conditions) || only?.input?.[0]?.records.length === 0)
     const run = await this.start({
       instances,
       conditions,

@@ -6,21 +6,21 @@ import type { Workload } from '../../../workloads/contract.ts'
 import { inVariant } from '../../../workloads/in-variant.ts'
 import { inTurns } from '../../base/in-turns.ts'
 import { below, draw32 } from '../../base/random.ts'
-import type { Conditions } from '../../config/conditions.ts'
+import { without } from '../../base/without.ts'
+import { hasConditions } from '../../config/conditions.ts'
 import { sharesEntities } from '../../config/variants.ts'
 import { CATALOGUE } from '../../plan/conditions/catalogue.ts'
-import { BEYOND_BATCH_LIMITS } from '../../plan/conditions/catalogue/backlog.ts'
-import { ConditionChooser } from '../../plan/conditions/choose-conditions.ts'
-import { whyNotTried } from '../../plan/conditions/named-conditions.ts'
+import { chooseConditions } from '../../plan/conditions/choose-conditions.ts'
+import { CHEAP } from '../../plan/conditions/combinations.ts'
+import { type ConditionCase, type ConditionPlan, planConditions } from '../../plan/conditions/plan-conditions.ts'
 import { withConditions } from '../../plan/conditions/with-conditions.ts'
-import { ALL_FAMILIES, type TrialChoice } from '../../plan/generate-options.ts'
+import { ALL_FAMILIES, type GenerateOptions, type TrialChoice } from '../../plan/generate-options.ts'
 import { rootOf } from '../../plan/seed-random.ts'
 import { allowsTypical } from '../../plan/service/typical-cluster.ts'
 import type { Experiment } from '../../plan/sweep/experiment.ts'
 import type { ExperimentFault } from '../../plan/sweep/fault-catalogue.ts'
 import { planSweep } from '../../plan/sweep/plan-sweep.ts'
-import { RANDOM_EVERY } from '../../plan/sweep/sweep-turns.ts'
-import type { ConditionResults } from '../../sweep/condition-results.ts'
+import { hasRandomTrials, RANDOM_EVERY, sweptFaults } from '../../plan/sweep/sweep-turns.ts'
 import type { RunOptions } from '../../trial/run-plan.ts'
 import { variantsOf, whyDropped } from '../../trial/users/input-variants.ts'
 import { surveyPoints } from '../../trial/users/scenario-trial.ts'
@@ -40,17 +40,19 @@ const MAX_RACING_VARIANTS = 3
 /** They make a service handle a record again, or let two instances work on it. */
 const REDELIVERING: readonly ExperimentFault[] = ['kill', 'cut', 'pause', 'deploy']
 
-/** Whoever names faults, conditions, a variant or another cluster gets only that. */
+export const NOT_SCHEDULED = Object.fromEntries(CATALOGUE.map(one => [one.name, 'the options of the run leave it out']))
+
+/** Whoever names a scenario, conditions, a variant or an unsafe cluster gets only that. */
 export const hasConditionSchedule = ({ generate, search, sweepsEvery }: WorkerOptions, { facts }: Workload): boolean =>
   facts !== undefined &&
   sweepsEvery !== undefined &&
   search !== 'learning' &&
-  allowsTypical(generate) &&
-  generate.families.length === ALL_FAMILIES.length &&
+  allowsTypical({ ...generate, families: [], exotic: false }) &&
   (generate.scenario ?? generate.conditions ?? generate.variant) === undefined
 
 interface ScheduledTrial {
   readonly job: CampaignJob
+  readonly generate: GenerateOptions
   readonly workload: Workload
   /** The number of workloads that take turns. */
   readonly workloads: number
@@ -61,32 +63,37 @@ interface ScheduledTrial {
 export class ConditionSchedule {
   readonly droppedVariants: Record<string, string> = {}
   private readonly trial: ScheduledTrial
-  private readonly isStated: boolean
+  /** False: the user has chosen the faults, so only the trials of the bounds have conditions, and no probes run. */
+  private readonly hasUsualFaults: boolean
+  private readonly requiresVariants: boolean
 
   constructor(trial: ScheduledTrial) {
     this.trial = trial
-    this.isStated = trial.workload.facts!.stated !== undefined
+    this.hasUsualFaults = allowsTypical(trial.generate) && trial.generate.families.length === ALL_FAMILIES.length
+    this.requiresVariants = trial.workload.facts!.conditions.variantSeverity === 'failure'
   }
 
-  /** A definition without `conditions` gets none here, so it keeps the trials and the verdict of the releases. */
+  /** A choice with a scenario takes the place of the trial's own faults. */
   async withinBounds(): Promise<TrialChoice> {
-    if (!this.isStated) return {}
-    const { job, turn } = this.trial
+    const { job, turn, workload } = this.trial
+    if (!this.requiresVariants && !hasConditions(workload.facts!.conditions.bounds)) return {}
+    if (!this.hasUsualFaults) return (await this.afterSweep()) ?? {}
     const chosen = turn?.experiment
-      ? { conditions: (await this.chooser()).draw(job.seed, 'experiment') }
-      : ((turn && (await this.furtherExperiment(turn.othersBefore))) ?? (await this.randomTrial()))
+      ? { conditions: chooseConditions((await this.plan()).required, job.seed, 'experiment') }
+      : ((await (turn ? this.furtherExperiment(turn.othersBefore) : this.afterSweep())) ?? (await this.randomTrial()))
     return withConditions<TrialChoice>(chosen, chosen)
   }
 
-  get notTried(): NonNullable<ConditionResults['notTried']> {
-    const reasons = CATALOGUE.map(one => [one.name, whyNotTried(one, 'entry', this.trial.workload.facts)])
-    return Object.fromEntries(reasons.filter(([, why]) => why !== undefined))
+  get notTried(): ConditionPlan['notTried'] {
+    const { facts } = this.trial.workload
+    const { notTried, required } = planConditions(facts, { points: [] }, { runtime: 'entry', faults: [] })
+    return { ...(!this.hasUsualFaults && without(NOT_SCHEDULED, Object.keys(required))), ...notTried }
   }
 
   /** Only trials that are never in the sweep take part, because a probe may put a failure in their place. */
   get probeSlot(): { readonly at: number; readonly of: number } | undefined {
     const { job, turn, workloads } = this.trial
-    if (turn === undefined || turn.firstTierEnd === 0) return undefined
+    if (turn === undefined || turn.firstTierEnd === 0 || !this.hasUsualFaults) return undefined
     const first = Math.ceil(Math.min(turn.firstTierEnd, LATEST_PROBES_START) / workloads / RANDOM_EVERY)
     const of = Math.max(1, Math.ceil(Math.floor(PROBES_END / workloads) / RANDOM_EVERY) - first)
     const at = Math.floor(job.index / workloads) / RANDOM_EVERY - first
@@ -96,39 +103,38 @@ export class ConditionSchedule {
   /** A campaign has each probe once, so it never looks for the smallest value of a risk again. */
   async probes({ at, of }: NonNullable<this['probeSlot']>): Promise<readonly RiskProbe[]> {
     const all = [
-      ...(await this.chooser()).beyondBounds.map(conditions => () => this.probeOf(conditions)),
+      ...(await this.plan()).probes.map(probe => async () => probe),
       () => this.probeOfOrder(),
-      ...(this.isStated ? [] : await this.variants()).map(name => () => this.probeOfVariant(name)),
+      ...(this.requiresVariants ? [] : await this.variants()).map(name => () => this.probeOfVariant(name)),
     ]
     const probes: (RiskProbe | undefined)[] = []
     for (const probe of all.filter((_, index) => index % of === at)) probes.push(await probe())
     return probes.filter(probe => probe !== undefined)
   }
 
-  private async probeOf(conditions: Conditions, variant?: string): Promise<RiskProbe> {
-    // The smaller backlog that comes with slow calls meets a restart at a fraction of the cost.
-    if (conditions.backlog !== undefined && conditions.latency === undefined)
-      return { conditions, scenarios: [[]], ifBatching: { backlog: BEYOND_BATCH_LIMITS } }
-    // A shutdown that drops the rest of its batch needs a deploy.
-    const deploys = conditions.fullBatches === undefined ? [] : await this.firstTier(['deploy'], variant)
-    return { conditions, variant, scenarios: [[], ...(await this.restart(variant)), ...deploys.slice(0, 1)] }
-  }
-
   /** Where each record has a key of its own, only a variant has an order to keep. */
   private async probeOfOrder(): Promise<RiskProbe | undefined> {
     for (const variant of [undefined, ...(await this.variants())]) {
-      const chooser = await this.chooser(variant)
-      const conditions = chooser.forOrder
-      if (conditions && chooser.isBeyond(conditions) && (await this.unlessDropped(variant)) === variant)
-        return { conditions, variant, scenarios: [[], ...(await this.restart(variant))], control: chooser.crowding }
+      if ((await this.plan(variant)).forOrder && (await this.unlessDropped(variant)) === variant)
+        return { ...(await this.plan(variant, variant)).forOrder!, variant }
     }
     return undefined
   }
 
   private async probeOfVariant(variant: string): Promise<RiskProbe | undefined> {
     if ((await this.unlessDropped(variant)) === undefined) return undefined
-    const { crowding } = await this.chooser(variant)
-    return { ...(await this.probeOf(crowding, variant)), control: crowding }
+    return { ...(await this.plan(variant, variant)).forVariant!, variant }
+  }
+
+  /** The trials of the bounds follow the experiments of the chosen faults, or else the first trial. */
+  private async afterSweep(): Promise<TrialChoice | undefined> {
+    const { job, generate, turn, workloads } = this.trial
+    // If the chosen faults fit no injection point, a valid trial would hide that.
+    if (turn?.sweepTurns === 0 && !hasRandomTrials(generate)) return undefined
+    const at = Math.floor(job.index / workloads) - (turn?.sweepTurns || 1)
+    const choice = at < 0 ? undefined : trialsOf((await this.plan()).withinBounds)[at]
+    // An exotic cluster may itself lose records in an outage.
+    return choice && { ...choice, ...(generate.exotic === true && { exotic: false }) }
   }
 
   /**
@@ -137,10 +143,10 @@ export class ConditionSchedule {
    */
   private async furtherExperiment(earlier: number): Promise<TrialChoice | undefined> {
     if (earlier % STAYS_RANDOM_EVERY === 0) return undefined
-    const [{ atBounds }, variants] = [await this.chooser(), await this.variants()]
-    const ofBounds = [[], ...(await this.restart())].flatMap(scenario =>
-      atBounds.map(conditions => async (): Promise<TrialChoice | undefined> => ({ scenario, conditions })),
-    )
+    const [{ withinBounds }, variants] = [await this.plan(), await this.variants()]
+    // The experiments of the sweep have the cheap conditions.
+    const costly = withinBounds.filter(({ conditions }) => !CHEAP.some(name => name in conditions))
+    const ofBounds = trialsOf(costly).map(choice => async (): Promise<TrialChoice | undefined> => choice)
     const racing = variants.filter(sharesEntities).slice(0, MAX_RACING_VARIANTS)
     const early = inTurns([
       racing.map(name => () => this.ofVariant(name, async () => [])),
@@ -164,7 +170,11 @@ export class ConditionSchedule {
     const experiments = await experimentsOf()
     const scenario = experiments[this.below('experiment of variant', experiments.length)] ?? []
     // Instances race best while all of them are up, and get the records of one entity without a batch in front.
-    return { scenario, variant, conditions: scenario.length === 0 ? {} : (await this.chooser(variant)).crowding }
+    return {
+      scenario,
+      variant,
+      conditions: scenario.length === 0 ? {} : (await this.plan(variant)).forVariant!.conditions,
+    }
   }
 
   /** Half of the random trials have a variant. The very first has the input as the definition gives it. */
@@ -172,12 +182,8 @@ export class ConditionSchedule {
     const { job, workloads } = this.trial
     const variants = job.index < workloads ? [] : await this.variants()
     const variant = await this.unlessDropped(variants[this.below('variant', 2 * variants.length)])
-    return { conditions: (await this.chooser(variant)).draw(job.seed, 'random'), ...(variant && { variant }) }
-  }
-
-  /** The first kill of the sweep, which comes when most of the work on a record is done. */
-  private async restart(variant?: string): Promise<readonly Experiment[]> {
-    return this.trial.workload.facts!.restarts ? (await this.firstTier(['kill'], variant)).slice(0, 1) : []
+    const { required } = await this.plan(variant)
+    return { conditions: chooseConditions(required, job.seed, 'random'), ...(variant && { variant }) }
   }
 
   /** A kill before the commit brings back all steps of an entity, after the last of them has taken effect. */
@@ -185,7 +191,8 @@ export class ConditionSchedule {
     const { workload, progress } = this.trial
     const { points } = await surveyPoints(inVariant(workload, variant), progress)
     const commit = points.find(({ name }) => name.startsWith('before OffsetCommit'))
-    return commit && workload.facts!.restarts ? [[{ fault: 'kill', point: commit.name }]] : this.restart(variant)
+    if (!workload.facts!.restarts) return []
+    return commit ? [[{ fault: 'kill', point: commit.name }]] : (await this.firstTier(['kill'], variant)).slice(0, 1)
   }
 
   private async firstTier(faults: readonly ExperimentFault[], variant?: string): Promise<readonly Experiment[]> {
@@ -194,9 +201,12 @@ export class ConditionSchedule {
     return planSweep(points, { faults, seed: job.seed }).firstTier
   }
 
-  private async chooser(variant?: string): Promise<ConditionChooser> {
-    const { workload, progress } = this.trial
-    return new ConditionChooser(inVariant(workload, variant).facts!, await surveyPoints(workload, progress))
+  /** @param aimedAt the variant whose injection points the experiments have, which costs a baseline of its own */
+  private async plan(variant?: string, aimedAt?: string): Promise<ConditionPlan> {
+    const { generate, workload, progress } = this.trial
+    const baseline = await surveyPoints(inVariant(workload, aimedAt), progress)
+    const { facts } = inVariant(workload, variant)
+    return planConditions(facts, baseline, { runtime: 'entry', faults: sweptFaults(generate) })
   }
 
   private variants(): Promise<readonly string[]> {
@@ -214,3 +224,7 @@ export class ConditionSchedule {
     return below(draw32(rootOf(this.trial.job.seed).rootKey, purpose), bound)
   }
 }
+
+/** Each case runs without faults before any gets a restart. */
+const trialsOf = (cases: readonly ConditionCase[]): readonly TrialChoice[] =>
+  inTurns(cases.map(({ conditions, experiments }) => experiments.map(scenario => ({ scenario, conditions }))))

@@ -6,24 +6,18 @@ import {
   conditionEntries,
   type ConditionName,
   type Conditions,
-  type StatedConditions,
+  type ResolvedConditions,
 } from '../../config/conditions.ts'
 import { describeConditions } from '../../plan/conditions/describe-conditions.ts'
 import { joinParts, neededParts, partsOf, smallestValues } from '../../plan/conditions/needed-conditions.ts'
-import { boundOf } from '../../plan/conditions/stated-conditions.ts'
+import type { ConditionCase } from '../../plan/conditions/plan-conditions.ts'
 import { type ConditionsAndVariant, withConditions } from '../../plan/conditions/with-conditions.ts'
 import type { TrialChoice } from '../../plan/generate-options.ts'
 import type { Experiment } from '../../plan/sweep/experiment.ts'
 import type { ConditionRun } from '../../sweep/condition-results.ts'
 
-export interface RiskProbe extends ConditionsAndVariant {
-  /** Each of them runs with the conditions that have passed the earlier ones. */
-  readonly scenarios: readonly Experiment[]
-  /** Another probe has these conditions, and reports what they show by themselves. */
-  readonly control?: Conditions
-  /** A further probe has these conditions if the service passes this one, and writes its records in batches. */
-  readonly ifBatching?: Conditions
-}
+/** Each experiment runs with the conditions that have passed the earlier ones. */
+export type RiskProbe = ConditionCase & Pick<ConditionsAndVariant, 'variant'>
 
 export interface ProbeRun {
   readonly choice: TrialChoice
@@ -41,10 +35,20 @@ export interface ProbeVerdict {
   readonly writesBatches?: boolean
 }
 
+/** Runs of real processes are slow and cannot be replayed, so they need a budget and a confirmation. */
+interface RealTime {
+  /** Whether the budget allows a run with these conditions. */
+  mayRun(conditions: Conditions | undefined): boolean
+  /** Repeats and shrinks the last run. @returns what its violation needs; undefined if that does not come back */
+  confirm(): Promise<TrialChoice | undefined>
+}
+
 /** So many further runs look whether a fault shows the anomaly by itself at another moment. */
 const OTHER_DRAWS = 2
 
-const withoutParts = (parts: readonly ConditionsAndVariant[], others: ConditionsAndVariant) =>
+type Parts = readonly ConditionsAndVariant[]
+
+const withoutParts = (parts: Parts, others: ConditionsAndVariant) =>
   parts.filter(part => !partsOf(others).some(other => JSON.stringify(other) === JSON.stringify(part)))
 
 export class RiskSearch {
@@ -53,7 +57,8 @@ export class RiskSearch {
   readonly undecided: { [Name in ConditionName]?: string } = {}
   /** The first run that has failed within the bounds. */
   failure: ProbeRun | undefined = undefined
-  private readonly stated: StatedConditions | undefined
+  private readonly required: ResolvedConditions
+  private readonly realTime: RealTime | undefined
   private readonly execute: (run: ProbeRun) => Promise<ProbeVerdict>
   private readonly verdicts = new Map<string, ProbeVerdict>()
   private scenarios: readonly Experiment[] = []
@@ -62,17 +67,18 @@ export class RiskSearch {
   /** Anomalies that the scenarios show without the conditions of the probe. */
   private readonly unrelated = new Set<string>()
 
-  constructor(stated: StatedConditions | undefined, execute: (run: ProbeRun) => Promise<ProbeVerdict>) {
-    this.stated = stated
+  constructor(required: ResolvedConditions, execute: (run: ProbeRun) => Promise<ProbeVerdict>, realTime?: RealTime) {
+    this.required = required
+    this.realTime = realTime
     this.execute = execute
   }
 
   async probe(probe: RiskProbe): Promise<void> {
     let parts = partsOf(probe)
     this.control = { conditions: probe.control }
-    this.scenarios = probe.scenarios
+    this.scenarios = probe.experiments
     this.unrelated.clear()
-    for (const scenario of probe.scenarios) {
+    for (const scenario of probe.experiments) {
       this.scenario = scenario
       parts = await this.survivors(parts)
     }
@@ -81,25 +87,41 @@ export class RiskSearch {
   }
 
   /** Both halves of a group that does not pass run by themselves, so that one risk hides no other. */
-  private async survivors(parts: readonly ConditionsAndVariant[]): Promise<readonly ConditionsAndVariant[]> {
+  private async survivors(parts: Parts): Promise<Parts> {
     const all = joinParts(parts)
     if (!this.isBeyond(joinParts(withoutParts(parts, this.control)))) return parts
+    if (this.realTime?.mayRun(all.conditions) === false) return []
     const { reason } = await this.run(all)
     const [anomaly] = await this.ownAnomalies(all)
     if (anomaly === undefined && reason === undefined) return parts
-    if (parts.length > 1) {
+    if (anomaly !== undefined && this.realTime) return this.survivors(await this.afterConfirming(parts, anomaly))
+    if (parts.length > 1 && !this.realTime) {
       const half = Math.ceil(parts.length / 2)
       const rest = [...(await this.survivors(parts.slice(0, half))), ...(await this.survivors(parts.slice(half)))]
       if (rest.length < parts.length) return this.survivors(rest)
     }
     if (anomaly !== undefined) return withoutParts(parts, await this.explain(all, anomaly))
-    for (const [name] of conditionEntries(all.conditions))
-      this.undecided[name] = `there is no verdict when ${describeConditions(all.conditions)}: ${reason}`
+    this.leaveOpen(all, `there is no verdict when ${describeConditions(all.conditions)}: ${reason}`)
     return parts.length > 1 ? parts : []
+  }
+
+  /** @returns the parts that may have a further risk */
+  private async afterConfirming(parts: Parts, anomaly: string): Promise<Parts> {
+    const choice = await this.realTime!.confirm()
+    if (choice !== undefined && this.isBeyond(choice)) {
+      this.addRisk(choice, anomaly)
+      const { conditions: needed = {} } = joinParts(partsOf(choice).filter(part => this.isBeyond(part)))
+      return parts.filter(part => !conditionEntries(part.conditions).some(([name]) => name in needed))
+    }
+    if (choice === undefined) this.leaveOpen(joinParts(parts), `${anomaly} was seen once, but did not come back`)
+    else this.failure ??= { choice, draw: 0 }
+    return []
   }
 
   private async ownAnomalies(all: ConditionsAndVariant): Promise<readonly string[]> {
     const { anomalies } = await this.run(all)
+    // The confirmation makes its own run without conditions.
+    if (this.realTime) return anomalies
     const own = (): readonly string[] => anomalies.filter(anomaly => !this.unrelated.has(anomaly))
     const draws = this.scenario.length === 0 ? 1 : 1 + OTHER_DRAWS
     const controls = [
@@ -125,11 +147,17 @@ export class RiskSearch {
       this.undecided.clockSkew = `its deploys lead to ${anomaly} even if the clocks differ by only 1 ms`
       return needed
     }
-    const smallest = await smallestValues(needed, fails, name => boundOf(name, this.stated))
-    const choice = this.choiceOf(smallest)
+    this.addRisk(this.choiceOf(await smallestValues(needed, fails, name => this.required.bounds[name] ?? 0)), anomaly)
+    return needed
+  }
+
+  private addRisk(choice: TrialChoice, anomaly: string): void {
     this.risks.push({ choice, draw: 0, anomaly })
     this.runs.push(conditionRunOf(choice, false))
-    return needed
+  }
+
+  private leaveOpen({ conditions }: ConditionsAndVariant, reason: string): void {
+    for (const [name] of conditionEntries(conditions)) this.undecided[name] = reason
   }
 
   private async run(input: ConditionsAndVariant, draw = 0, scenario = this.scenario): Promise<ProbeVerdict> {
@@ -149,15 +177,16 @@ export class RiskSearch {
   }
 
   private isBeyond({ conditions, variant }: ConditionsAndVariant): boolean {
-    const { stated } = this
-    if (variant !== undefined && stated === undefined) return true
-    return conditionEntries(conditions).some(([name, value]) => value > boundOf(name, stated))
+    const { bounds, variantSeverity } = this.required
+    if (variant !== undefined && variantSeverity === 'risk') return true
+    return conditionEntries(conditions).some(([name, value]) => value > (bounds[name] ?? 0))
   }
 
   private atBounds({ conditions, variant }: ConditionsAndVariant): ConditionsAndVariant {
-    const { stated } = this
-    const lowered = conditionEntries(conditions).map(([name, value]) => [name, Math.min(value, boundOf(name, stated))])
-    return { conditions: Object.fromEntries(lowered.filter(([, value]) => value !== 0)), variant: stated && variant }
+    const { bounds, variantSeverity } = this.required
+    const lowered = conditionEntries(conditions).map(([name, value]) => [name, Math.min(value, bounds[name] ?? 0)])
+    const kept = Object.fromEntries(lowered.filter(([, value]) => value !== 0))
+    return { conditions: kept, variant: variantSeverity === 'failure' ? variant : undefined }
   }
 }
 

@@ -1,20 +1,17 @@
 /** One simulated trial with all that its campaign schedules for it: faults, conditions, a variant and probes. */
 import type { Workload } from '../../../workloads/contract.ts'
 import { isError } from '../../base/kinds.ts'
-import { conditionEntries } from '../../config/conditions.ts'
-import { CATALOGUE } from '../../plan/conditions/catalogue.ts'
+import { conditionEntries, type ResolvedConditions } from '../../config/conditions.ts'
 import { masked } from '../../secrets/secrets.ts'
 import type { ConditionResults, Risk } from '../../sweep/condition-results.ts'
 import { checkVariant } from '../../trial/users/input-variants.ts'
 import type { CampaignJob, TrialSummary } from '../trial-summary.ts'
-import { ConditionSchedule, hasConditionSchedule } from './condition-schedule.ts'
+import { ConditionSchedule, hasConditionSchedule, NOT_SCHEDULED } from './condition-schedule.ts'
 import type { WorkerOptions } from './options.ts'
 import { ProbeRuns } from './probe-runs.ts'
 import { type ProbeRun, RiskSearch } from './risk-search.ts'
 import { type Running, SimulatedTrial } from './simulated-trial.ts'
 import { sweepTurnOf } from './sweep-trials.ts'
-
-const NOT_SCHEDULED = Object.fromEntries(CATALOGUE.map(({ name }) => [name, 'the options of the run leave it out']))
 
 export async function runScheduled(
   job: CampaignJob,
@@ -26,17 +23,19 @@ export async function runScheduled(
   const { sweepsEvery: workloads = 1 } = options
   const progress = judge.progress === undefined ? {} : { progress: judge.progress }
   await checkVariant(workload, options.generate.variant, progress)
-  const turn = await sweepTurnOf(job, options, workload, progress)
+  const swept = await sweepTurnOf(job, options, workload, progress)
   const trial = () => new SimulatedTrial(job, options, workload, running)
   const schedule = hasConditionSchedule(options, workload)
-    ? new ConditionSchedule({ job, workload, workloads, turn, progress })
+    ? new ConditionSchedule({ job, generate: options.generate, workload, workloads, turn: swept, progress })
     : undefined
-  const first = await trial().run({ turn, seed: job.seed, choice: (await schedule?.withinBounds()) ?? {} })
+  const choice = (await schedule?.withinBounds()) ?? {}
+  const turn = swept && choice.scenario ? { ...swept, experiment: undefined } : swept
+  const first = await trial().run({ turn, seed: job.seed, choice })
   // Input that the harness has made up must not cost a service its verdict.
   const summary = schedule && first.isVariantRejected ? await trial().run({ turn, seed: job.seed, choice: {} }) : first
   if (schedule && summary !== first)
     schedule.droppedVariants[first.choice!.variant!] = `in some trials, ${first.reason}`
-  const stated = workload.facts?.stated
+  const stated = workload.facts?.conditions.stated
   const withResults = (one: TrialSummary, probed?: ConditionResults): TrialSummary => {
     const runs = [...(one.conditions?.runs ?? []), ...(probed?.runs ?? [])]
     if (stated === undefined && probed === undefined && runs.length === 0) return one
@@ -54,7 +53,7 @@ export async function runScheduled(
   }
   if (schedule?.probeSlot === undefined || endsCampaign(summary, options)) return withResults(summary)
   const runs = new ProbeRuns(job.seed, options, workload, judge)
-  const { failure, ...probed } = await probe(schedule, runs, stated, soFar =>
+  const { failure, ...probed } = await probe(schedule, runs, workload.facts!.conditions, soFar =>
     host.onProbe?.(withResults(summary, soFar)),
   )
   // The campaign has counted a failing trial already.
@@ -71,7 +70,7 @@ const endsCampaign = ({ isHopeless, failure }: TrialSummary, { hasOneFailure }: 
 async function probe(
   schedule: ConditionSchedule,
   runs: ProbeRuns,
-  stated: ConditionResults['stated'],
+  required: ResolvedConditions,
   beforeRun: (soFar: ConditionResults) => void,
 ): Promise<ConditionResults & { readonly failure: ProbeRun | undefined }> {
   const risks: Risk[] = []
@@ -80,7 +79,7 @@ async function probe(
     const stopped = why === undefined ? [] : conditionEntries(current?.choice.conditions).map(([name]) => [name, why])
     return { runs: search.runs, risks, undecided: masked({ ...search.undecided, ...Object.fromEntries(stopped) }) }
   }
-  const search: RiskSearch = new RiskSearch(stated, run => {
+  const search: RiskSearch = new RiskSearch(required, run => {
     current = run
     beforeRun(results('a run with it did not end, or exhausted its thread'))
     return runs.run(run)

@@ -135,7 +135,7 @@ export class SimulatedTrial {
     const isValid = result.verdict === 'valid' && result.findings.every(({ known }) => known === undefined)
     // A definition that states `ordered` has it checked in every run in which a key has two records.
     const hasOrder =
-      workload.facts.stated?.ordered === true && result.results.some(one => one.sideEffects?.orderedPairs)
+      'ordered' in workload.facts.conditions.bounds && result.results.some(one => one.sideEffects?.orderedPairs)
     const all = { ...plan.conditions, ...reducedConditionsOf(result), ...(hasOrder && { ordered: 1 }) }
     const needed = failure?.executions ? failure.plan : {}
     const shown = isValid ? { ...plan, conditions: without(all, unmetConditions(plan, workload, result)) } : needed
@@ -146,7 +146,7 @@ export class SimulatedTrial {
   private async whyUntested(plan: Plan, result: TrialResult): Promise<string | undefined> {
     const { generate } = this.options
     const { scenario } = generate
-    const hasNoFault = this.turn !== undefined && this.turn.experiment === undefined && !hasRandomTrials(generate)
+    const hasNoFault = this.turn?.sweepTurns === 0 && !hasRandomTrials(generate)
     if (!hasNoFault && (scenario === undefined || wasInjected(plan, result)))
       return generate.conditions && whyNotAsNamed(plan, this.workload, result)
     const names = recordPointNames(await surveyPoints(this.workload)).join(', ') || 'none'

@@ -14,6 +14,8 @@ export interface SweepTurn {
   readonly experiment: Omit<TrialExperiment, 'isInjected'> | undefined
   /** The index of the first trial of the campaign after the first tier. */
   readonly firstTierEnd: number
+  /** The number of this workload's trials after which each experiment has begun. */
+  readonly sweepTurns: number
   /** The number of this workload's earlier trials that were no experiment of the sweep. */
   readonly othersBefore: number
 }
@@ -45,6 +47,7 @@ export async function sweepTurnOf(
   return {
     experiment: chosen && { faults: chosen, points: recordPointNames(survey), sweep: singles.map(experimentText) },
     firstTierEnd: turnsFor(firstTier.length, generate) * sweepsEvery,
+    sweepTurns: turnsFor(singles.length, generate),
     othersBefore: Math.max(Math.ceil(turn / RANDOM_EVERY), turn - singles.length),
   }
 }

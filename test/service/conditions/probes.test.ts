@@ -8,6 +8,7 @@ import { defineService } from '../../../src/service/workload/define-service.ts'
 import { createTrialRunner } from '../../../src/subjects/simulation/campaign-trial.ts'
 import { ConditionSchedule } from '../../../src/subjects/simulation/condition-schedule.ts'
 import { sweepTurnOf } from '../../../src/subjects/simulation/sweep-trials.ts'
+import { runTrials } from '../../../src/vitest/index.ts'
 import { LONG } from '../../long.ts'
 import { stockroom } from '../variants/stockroom.ts'
 
@@ -36,21 +37,53 @@ it.each([{ latncy: 5 }, { latency: 'slow' }, { latency: true }, { backlog: 0 }, 
 it('gives no trial a condition, a variant or another scenario without `conditions`', async () => {
   const workload = stockroom()
   for (let index = 0; index < 20; index++) {
-    const turn = { experiment: undefined, firstTierEnd: 5, othersBefore: index }
-    const schedule = new ConditionSchedule({ job: jobAt(index), workload, workloads: 1, turn, progress: {} })
+    const turn = { experiment: undefined, firstTierEnd: 5, sweepTurns: 5, othersBefore: index }
+    const schedule = new ConditionSchedule({
+      ...OPTIONS,
+      job: jobAt(index),
+      workload,
+      workloads: 1,
+      turn,
+      progress: {},
+    })
     expect(await schedule.withinBounds()).toEqual({})
   }
 })
 
+const bounded = sessions({ conditions: { ...ALL_OFF, backlog: 40 }, variants: false })
+
+it.each([
+  [{ families: [], experiments: ['kill'] }, 2, [2, 3]],
+  [{ families: [], experiments: ['kill'] }, 0, []],
+  [{ families: ['network'] }, 4, [4]],
+  [{ families: [] }, undefined, [1]],
+  [{ exotic: true }, undefined, [1]],
+] as const)('with %j and a sweep of %s trials, trials %j have the bound', async (more, sweepTurns, expected) => {
+  const turn =
+    sweepTurns === undefined ? undefined : { experiment: undefined, firstTierEnd: 2, sweepTurns, othersBefore: 0 }
+  const common = { generate: { ...OPTIONS.generate, ...more }, workload: bounded, workloads: 1, turn, progress: {} }
+  const atBound: number[] = []
+  for (let index = 0; index < 10; index++) {
+    const schedule = new ConditionSchedule({ ...common, job: jobAt(index) })
+    if ((await schedule.withinBounds()).conditions?.backlog === 40) atBound.push(index)
+    expect(schedule.probeSlot).toBeUndefined()
+  }
+  expect(atBound).toEqual(expected)
+})
+
+it('fails at a stated bound although only kills are chosen', LONG, async () => {
+  const trials = runTrials({ workload: bounded, faults: 'kill', seed: 'a', seeds: 6, shrink: false, report: 'never' })
+  await expect(trials).rejects.toThrow(/never-handled[^]*40 records/)
+})
+
 it('fails a valid trial whose probe finds a violation within the bounds', LONG, async () => {
-  const workload = sessions({ conditions: { ...ALL_OFF, backlog: 40 }, variants: false })
   const verdicts: string[] = []
-  const run = await createTrialRunner(OPTIONS, [workload], {
+  const run = await createTrialRunner(OPTIONS, [bounded], {
     onFailure: async () => false,
     onExecution() {},
     onProbe: ({ verdict }) => verdicts.push(verdict),
   })
-  const { firstTierEnd } = (await sweepTurnOf(jobAt(0), OPTIONS, workload, {}))!
+  const { firstTierEnd } = (await sweepTurnOf(jobAt(0), OPTIONS, bounded, {}))!
   const { verdict, failure, conditions } = await run(jobAt(RANDOM_EVERY * Math.ceil(firstTierEnd / RANDOM_EVERY)))
   expect([verdicts[0], verdict]).toEqual(['valid', 'invalid'])
   expect([failure?.plan.conditions, conditions?.risks]).toEqual([{ backlog: 40 }, []])

@@ -3,11 +3,8 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, describe, expect, it } from 'vitest'
-import type { ConditionOptions } from '../../../src/config/conditions.ts'
 import { shellWords } from '../../../src/formats/shell-words.ts'
-import { CATALOGUE } from '../../../src/plan/conditions/catalogue.ts'
-import { ConditionChooser } from '../../../src/plan/conditions/choose-conditions.ts'
-import { conditionsOf, conditionsText, whyNotTried } from '../../../src/plan/conditions/named-conditions.ts'
+import { conditionsOf, conditionsText } from '../../../src/plan/conditions/named-conditions.ts'
 import { DEFAULT_GENERATE_OPTIONS, type GenerateOptions } from '../../../src/plan/generate-options.ts'
 import { generatePlan } from '../../../src/plan/generate-plan.ts'
 import { defineService } from '../../../src/service/workload/define-service.ts'
@@ -69,34 +66,12 @@ describe('named conditions', () => {
 })
 
 describe('the schedule', () => {
-  const chooserOf = (conditions?: ConditionOptions) =>
-    new ConditionChooser(defineService({ ...FIELDS, ...(conditions && { conditions }) }).facts!, {
-      points: [],
-      commitsByTimer: false,
-    })
-
-  it('probes each condition that the service can meet', () => {
-    const { beyondBounds, forOrder } = chooserOf()
-    const possible = CATALOGUE.filter(one => whyNotTried(one, 'entry', counter.facts) === undefined)
-    const probed = Object.keys(Object.assign({}, forOrder, ...beyondBounds))
-    expect(probed.sort()).toEqual(possible.map(({ name }) => name).sort())
-  })
-
-  it('keeps trials within the bounds, and leaves out what is switched off', () => {
-    const chooser = chooserOf({ latency: 70, backlog: 30, jitter: false, downtime: false })
-    const drawn = Array.from({ length: 100 }, (_, seed) => chooser.draw(String(seed), 'random'))
-    expect(drawn).toContainEqual({})
-    expect(drawn.some(({ latency }) => latency)).toBe(true)
-    expect(chooser.atBounds).toContainEqual({ latency: 70, backlog: 30 })
-    expect([...drawn, ...chooser.atBounds].filter(one => chooser.isBeyond(one))).toEqual([])
-    expect(chooser.beyondBounds.filter(({ jitter, downtime }) => jitter ?? downtime)).toEqual([])
-  })
-
   it.each([1, 2, 7])('has all probes within 100 trials of %i workloads, however long the sweep is', workloads => {
-    const turn = { experiment: undefined, firstTierEnd: 500, othersBefore: 0 }
+    const turn = { experiment: undefined, firstTierEnd: 500, sweepTurns: 500, othersBefore: 0 }
+    const common = { generate: optionsWith({}), workload: counter, workloads, turn, progress: {} }
     const slots = Array.from({ length: 100 }, (_, index) => ({ index, seed: 'a', workload: 'counter' }))
       .filter(({ index }) => index % workloads === workloads - 1)
-      .flatMap(job => new ConditionSchedule({ job, workload: counter, workloads, turn, progress: {} }).probeSlot ?? [])
+      .flatMap(job => new ConditionSchedule({ ...common, job }).probeSlot ?? [])
     expect(slots.map(({ at }) => at)).toEqual([...Array(slots[0]!.of).keys()])
   })
 
@@ -104,7 +79,8 @@ describe('the schedule', () => {
     [{}, true],
     [{ conditions: {} }, false],
     [{ scenario: [] }, false],
-    [{ families: ['crash'] }, false],
+    [{ families: ['crash'] }, true],
+    [{ beyondBudget: true }, false],
   ] as const)('with %j adds conditions: %s', (more, isScheduled) => {
     const options = { generate: optionsWith(more), shrinkBudget: 0, verifyEvery: 0, sweepsEvery: 1 }
     expect(hasConditionSchedule(options, counter)).toBe(isScheduled)

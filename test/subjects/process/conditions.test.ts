@@ -12,11 +12,6 @@ import { BASIC_FAULTS } from '../../../src/plan/sweep/fault-catalogue.ts'
 import { commandOf } from '../../../src/service/workload/command-workload.ts'
 import { generateBatches, sendsOf } from '../../../src/subjects/process/batches.ts'
 import { processSubject } from '../../../src/subjects/process/campaign/run-command.ts'
-import {
-  casesBeyondBounds,
-  casesOfFields,
-  casesWithinBounds,
-} from '../../../src/subjects/process/conditions/plan-runs.ts'
 import { experimentToken, readExperimentToken } from '../../../src/subjects/process/experiment-token.ts'
 import { chooseNetwork } from '../../../src/service/runtime/process/network/choose-network.ts'
 import { ProcessReferences } from '../../../src/subjects/process/process-references.ts'
@@ -46,29 +41,6 @@ const batcher = (mistake = '', fields: Fields = {}) =>
   })
 
 describe('the runs with conditions', () => {
-  function planned(fields: Fields) {
-    const workload = batcher('', fields)
-    const { definition } = commandOf(workload)!
-    const service = { definition, facts: workload.facts!, points: [], faults: [], instances: 1 }
-    const of = (plan: typeof casesOfFields) => plan(service).map(({ conditions }) => conditions)
-    return { fields: of(casesOfFields), within: of(casesWithinBounds), beyond: of(casesBeyondBounds) }
-  }
-
-  it('only look for risks without `conditions`, and have each condition of the runtime', () => {
-    const { fields, within, beyond } = planned({})
-    expect([...fields, ...within]).toEqual([])
-    expect(new Set(beyond.flatMap(Object.keys))).toEqual(new Set(OF_COMMAND))
-  })
-
-  it('have each stated bound and each released field, and no condition that is off', () => {
-    const conditions = { ...ALL_OFF, backlog: 2_000, latency: '500ms', kafkaOutage: '3m' }
-    expect(planned({ conditions, lateTopics: ['orders'] })).toEqual({
-      fields: [{ lateTopics: 1 }],
-      within: [{ kafkaOutage: 180_000 }, { backlog: 2_000 }, { latency: 500 }],
-      beyond: [],
-    })
-  })
-
   it('keep their conditions and records in a token', () => {
     const conditions = { backlog: 5, fullBatches: 4, brokenRecords: 1, abortedRecords: 1, repeatedEvents: 1 }
     const input = generateBatches(commandOf(batcher())!, 'a', 1, conditions)

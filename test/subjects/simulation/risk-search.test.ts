@@ -1,20 +1,22 @@
 /** How the search tells risks from failures, for services that are given as rules. */
 import { describe, expect, it } from 'vitest'
-import type { Conditions, StatedConditions } from '../../../src/config/conditions.ts'
+import type { ConditionOptions, Conditions } from '../../../src/config/conditions.ts'
 import { scenarioOf } from '../../../src/plan/sweep/scenario.ts'
+import { resolveConditions } from '../../../src/service/definition/resolve-conditions.ts'
 import { type ProbeRun, RiskSearch } from '../../../src/subjects/simulation/risk-search.ts'
 
 const KILL = scenarioOf('kill before OffsetCommit')
+const resolved = (conditions?: ConditionOptions) => resolveConditions({ name: 'a', ...(conditions && { conditions }) })
 type Rule = (conditions: Required<Conditions>, run: ProbeRun) => unknown
 
-async function searched(conditions: Conditions, fails: Rule, stated?: StatedConditions, variant?: string) {
+async function searched(conditions: Conditions, fails: Rule, stated?: ConditionOptions, variant?: string) {
   let executions = 0
-  const search = new RiskSearch(stated, async run => {
+  const search = new RiskSearch(resolved(stated), async run => {
     executions++
     const outcome = fails({ ...run.choice.conditions } as Required<Conditions>, run)
     return outcome === 'unknown' ? { anomalies: [], reason: 'a limit' } : { anomalies: outcome ? ['lost'] : [] }
   })
-  await search.probe({ conditions, variant, scenarios: [[], KILL] })
+  await search.probe({ conditions, variant, experiments: [[], KILL] })
   const { failure, undecided, risks } = search
   return { executions, failure, undecided: Object.keys(undecided), risks: risks.map(({ choice }) => choice) }
 }
@@ -42,11 +44,11 @@ describe('a probe', () => {
     [true, [{ backlog: 1_000 }]],
     [false, []],
   ])('goes on to a large backlog only if the service writes batches (%s)', async (writesBatches, expected) => {
-    const search = new RiskSearch({ backlog: 300 }, async ({ choice }) => ({
+    const search = new RiskSearch(resolved({ backlog: 300 }), async ({ choice }) => ({
       anomalies: (choice.conditions?.backlog ?? 0) > 500 ? ['lost'] : [],
       writesBatches,
     }))
-    await search.probe({ conditions: { backlog: 200 }, scenarios: [[]], ifBatching: { backlog: 1_200 } })
+    await search.probe({ conditions: { backlog: 200 }, experiments: [[]], ifBatching: { backlog: 1_200 } })
     expect(search.risks.map(({ choice }) => choice.conditions)).toEqual(expected)
   })
 
@@ -82,8 +84,24 @@ describe('a probe', () => {
   })
 
   it('fails for a variant only if the definition has conditions', async () => {
-    const under = (stated?: StatedConditions) => searched({ rewind: 1 }, (_, run) => run.choice.variant, stated, 'a')
+    const under = (stated?: ConditionOptions) => searched({ rewind: 1 }, (_, run) => run.choice.variant, stated, 'a')
     expect(await under()).toMatchObject({ risks: [{ variant: 'a' }], failure: undefined })
     expect(await under({})).toMatchObject({ risks: [], failure: { choice: { variant: 'a' } } })
   })
+})
+
+it.each([
+  ['goes on after a risk', [{ latency: 20 }, { backlog: 50 }], 9, { risks: 2, runs: 2 }],
+  ['ends with its budget', [{ latency: 20 }], 1, { risks: 1, runs: 1 }],
+  ['fails within the bounds', [{ latency: 10 }], 9, { risks: 0, runs: 1, failure: { latency: 10 } }],
+  ['reports nothing that does not come back', [], 9, { risks: 0, runs: 1, unknown: 'backlog,latency' }],
+])('a probe in real time %s', async (_, confirmed: Conditions[], budget, expected) => {
+  let runs = 0
+  const search = new RiskSearch(resolved({ latency: 10 }), async () => (runs++, { anomalies: ['lost'] }), {
+    mayRun: () => runs < budget,
+    confirm: async () => confirmed.map(conditions => ({ conditions }))[runs - 1],
+  })
+  await search.probe({ conditions: { backlog: 200, latency: 50 }, experiments: [[]] })
+  const unknown = Object.keys(search.undecided).join() || undefined
+  expect({ runs, risks: search.risks.length, failure: search.failure?.choice.conditions, unknown }).toEqual(expected)
 })

@@ -2,12 +2,11 @@
 import { draw32 } from '../../../base/random.ts'
 import { msToUs } from '../../../base/time.ts'
 import type { Conditions, ServiceFacts } from '../../../config/conditions.ts'
-import type { SurveyedPoints } from '../../../config/injection-point.ts'
 import { inputGroups, type InputOperation, isEntityStep } from '../../../config/input.ts'
 import type { Plan } from '../../plan.ts'
 import { BACKLOG_RECORD_US } from '../../service/feeding.ts'
 import { AddedRecords, allAt, isEarly, withChanged } from '../added-records.ts'
-import type { Condition } from '../condition.ts'
+import type { Condition, ConditionBaseline } from '../condition.ts'
 import { freshId } from '../fresh-ids.ts'
 
 /** One in so many added records goes to any partition of any feed. */
@@ -26,12 +25,14 @@ const SPREAD_RECORDS = 40
 const BEYOND_LIMIT = 1.3
 /** More than 1,000 of these records lie in one partition. Many APIs limit a batch to 500 or 1,000 items. */
 export const BEYOND_BATCH_LIMITS = 1_200
+/** A client library needs several fetches and polls of each partition for its backlog. */
+const inRealTime = { command: 200, client: 3_000 }
 
 export const backlog: Condition = {
   name: 'backlog',
   kind: 'bounded',
   runtimes: ['entry', 'command', 'client'],
-  scale: { unit: 'records', least: 2, most: 600, mostFor, limit: 10_000, suggested: 100 },
+  scale: { unit: 'records', least: 2, most: 600, mostFor, limit: 10_000, suggested: 100, inRealTime },
   describe: amount => `${amount} wait`,
   whyNot: ({ input }) => (input.samples().some(areRecords) ? undefined : 'it gets no records without HTTP requests'),
   apply(plan, count, service) {
@@ -43,10 +44,10 @@ export const backlog: Condition = {
 }
 
 /** Enough for one batch to outlast the session or to fill a fetch, as far as a campaign can afford that. */
-function mostFor({ points, load }: SurveyedPoints, _service: ServiceFacts, { latency = 0 }: Conditions = {}): number {
+function mostFor({ points, load }: ConditionBaseline, { latency = 0 }: Conditions = {}): number {
   if (load === undefined) return backlog.scale!.suggested!
   const requests = points.filter(({ name, kind }) => name.startsWith('before') && (kind === 'read' || kind === 'write'))
-  const perStep = (all: typeof points): number => all.reduce((sum, { count }) => sum + count, 0) / load.steps
+  const perStep = (all: typeof points): number => all.reduce((sum, { count = 1 }) => sum + count, 0) / load.steps
   const calls = requests.filter(({ protocol }) => protocol !== 'kafka' && protocol !== 'sqlite')
   const sessionMs = points.find(({ name }) => name === 'before JoinGroup')?.timeoutMs ?? Infinity
   const atLimit = Math.min(sessionMs / (load.stepMs + perStep(calls) * latency), load.recordsPerFetch)

@@ -18,7 +18,7 @@ export const fullBatches: Condition = {
   name: 'fullBatches',
   kind: 'always',
   runtimes: ['entry', 'command'],
-  scale: { unit: 'records', least: 2, most: 5, limit: 100 },
+  scale: { unit: 'records', least: 2, most: 5, limit: 100, inRealTime: { command: 8 } },
   describe: amount => `${amount} arrive together`,
   apply(plan, size, service) {
     const records = new AddedRecords(plan, service)

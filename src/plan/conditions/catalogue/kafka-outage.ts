@@ -12,12 +12,14 @@ import {
 } from '../gaps.ts'
 import { HOUR, MINUTE, SECOND } from '../units.ts'
 
+const inRealTime = { command: 15 * SECOND, client: 10 * SECOND }
+
 export const kafkaOutage: Condition = {
   name: 'kafkaOutage',
   kind: 'bounded',
   runtimes: ['entry', 'command', 'client'],
   // Three minutes exceed the default `delivery.timeout.ms` of the Java producer, and the retries of kafkajs.
-  scale: { unit: 'ms', least: SECOND, most: 3 * MINUTE, limit: HOUR, suggested: 5 * SECOND },
+  scale: { unit: 'ms', least: SECOND, most: 3 * MINUTE, limit: HOUR, suggested: 5 * SECOND, inRealTime },
   describe: amount => `all brokers are down for ${amount}`,
   apply(given, ms) {
     const [plan, action] = [withoutCleanup(given), outageOf(ms)]

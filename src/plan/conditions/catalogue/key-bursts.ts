@@ -12,7 +12,7 @@ export const keyBursts: Condition = {
   name: 'keyBursts',
   kind: 'always',
   runtimes: ['entry', 'command'],
-  scale: { unit: 'records', least: 2, most: 6, limit: 100 },
+  scale: { unit: 'records', least: 2, most: 6, limit: 100, inRealTime: { command: 4 } },
   describe: amount => `${amount} of one key arrive together`,
   whyNot: whyNoKeyRepeats,
   apply(plan, size, service) {

@@ -9,8 +9,7 @@ export const latency: Condition = {
   name: 'latency',
   kind: 'bounded',
   runtimes: ['entry', 'command'],
-  scale: { unit: 'ms', least: 10, most: SECOND, limit: 10 * SECOND, suggested: 50 },
-  hides: ['backlog'],
+  scale: { unit: 'ms', least: 10, most: SECOND, limit: 10 * SECOND, suggested: 50, inRealTime: { command: 50 } },
   describe: amount => `calls take ${amount}`,
   apply: (plan, ms) => ({
     ...plan,

@@ -8,7 +8,7 @@ export const startWithoutKafka: Condition = {
   name: 'startWithoutKafka',
   kind: 'always',
   runtimes: ['entry', 'command'],
-  scale: { unit: 'ms', least: SECOND, most: 15 * SECOND },
+  scale: { unit: 'ms', least: SECOND, most: 15 * SECOND, inRealTime: { command: 3 * SECOND } },
   describe: amount => `Kafka is down for ${amount} at the start`,
   whyNot: whyNotRestarted,
   apply: (plan, ms, { restarts }) =>

@@ -1,25 +1,21 @@
 /** The conditions that a client library gets, and their place in its sweep. */
 import { TrialError } from '../../../base/trial-error.ts'
 import { conditionEntries, type ConditionName, type Conditions } from '../../../config/conditions.ts'
-import { CATALOGUE } from '../../../plan/conditions/catalogue.ts'
 import { checkConditions } from '../../../plan/conditions/named-conditions.ts'
-import { SECOND } from '../../../plan/conditions/units.ts'
+import { planConditions } from '../../../plan/conditions/plan-conditions.ts'
 import { BASIC_FAULTS } from '../../../plan/sweep/fault-catalogue.ts'
 import type { ClientRole } from '../verifiable-protocol.ts'
 import { isAimed, type LibraryExperiment } from './library-experiment.ts'
-
-/** No definition states bounds for a library. This backlog needs several fetches and polls of each partition. */
-const VALUES: Conditions = { backlog: 3_000, kafkaOutage: 10 * SECOND }
 
 /** The other conditions concern what is read. */
 const appliesTo = (roles: readonly ClientRole[], name: ConditionName): boolean =>
   name === 'kafkaOutage' || roles.includes('consumer')
 
-/** Each condition is tried alone, so that a failure needs no shrinking in real time. */
-export const defaultConditions = (roles: readonly ClientRole[]): readonly Conditions[] =>
-  CATALOGUE.flatMap<Conditions>(({ name, runtimes, scale }) =>
-    runtimes.includes('client') && appliesTo(roles, name) ? { [name]: VALUES[name] ?? scale?.suggested ?? 1 } : [],
-  )
+export function defaultConditions(roles: readonly ClientRole[]): readonly Conditions[] {
+  const whyNot = (name: ConditionName) => (appliesTo(roles, name) ? undefined : 'it needs a consumer')
+  const { withinBounds } = planConditions(undefined, { points: [] }, { runtime: 'client', faults: [], whyNot })
+  return withinBounds.map(({ conditions }) => conditions)
+}
 
 /**
  * @returns undefined if there are none

@@ -6,12 +6,23 @@ import type { Millis } from '../../../base/time.ts'
 import { TrialError } from '../../../base/trial-error.ts'
 import type { Scheduler } from '../../../campaign/core/scheduler.ts'
 import { INTERRUPTED } from '../../../campaign/core/subject.ts'
-import { conditionEntries, type ConditionName, type Conditions } from '../../../config/conditions.ts'
+import {
+  conditionEntries,
+  type ConditionName,
+  type Conditions,
+  hasConditions,
+  type ServiceFacts,
+} from '../../../config/conditions.ts'
+import type { InjectionPoint } from '../../../config/injection-point.ts'
 import { CATALOGUE } from '../../../plan/conditions/catalogue.ts'
 import { describeConditions } from '../../../plan/conditions/describe-conditions.ts'
-import { boundOf } from '../../../plan/conditions/stated-conditions.ts'
-import { BASIC_FAULTS } from '../../../plan/sweep/fault-catalogue.ts'
+import { type ConditionCase, type ConditionPlan, planConditions } from '../../../plan/conditions/plan-conditions.ts'
+import { BASIC_FAULTS, type ExperimentFault } from '../../../plan/sweep/fault-catalogue.ts'
+import type { ServiceDefinition } from '../../../service/definition/definition.ts'
+import { hasSingleRecords } from '../../../service/input/generate-entity.ts'
 import type { ConditionResults, ConditionRun } from '../../../sweep/condition-results.ts'
+import { type ProbeRun, type ProbeVerdict, RiskSearch } from '../../simulation/risk-search.ts'
+import { ADD_RECORDS } from '../batches.ts'
 import type { Candidate } from '../candidates.ts'
 import { confirm, type Confirmed } from '../confirm.ts'
 import type { ProcessRun } from '../run-processes.ts'
@@ -19,21 +30,22 @@ import { hasStalled } from '../stalled-run.ts'
 import { requestFor, type RunRequest } from '../sweep-failures.ts'
 import type { SweepOptions } from '../sweep-options.ts'
 import { failuresOf, verdictOf } from '../sweep-results.ts'
-import {
-  casesBeyondBounds,
-  casesOfFields,
-  casesWithinBounds,
-  type ConditionCase,
-  hasAny,
-  only,
-  type SweptService,
-  whyUnmet,
-} from './plan-runs.ts'
 
 /** No search for a risk begins once conditions have taken this share of the time of the other experiments. */
 const SHARE_OF_TIME = 0.5
 /** The search gets this time also after a short sweep. */
 const MIN_RISK_MS = 30_000
+
+type PlannedRun = ConditionCase & { readonly instances: number }
+
+interface SweptService {
+  /** With the feeds that the sweep has learned. */
+  readonly definition: ServiceDefinition
+  readonly facts: ServiceFacts
+  readonly points: readonly InjectionPoint[]
+  readonly faults: readonly ExperimentFault[]
+  readonly instances: number
+}
 
 export interface ConditionHost {
   readonly scheduler: Scheduler<unknown>
@@ -43,12 +55,13 @@ export interface ConditionHost {
   /** Confirms a violation that has turned out to lie within the bounds. */
   confirm(found: Confirmed): Promise<void>
   /** @returns whether the run passes in another thread; undefined if none is free */
-  lend(one: ConditionCase, seeksRisks: boolean): Promise<boolean> | undefined
+  lend(one: PlannedRun, seeksRisks: boolean): Promise<boolean> | undefined
 }
 
 export class SweepConditions {
   readonly risks: Confirmed[] = []
   private readonly service: SweptService
+  private readonly plan: ConditionPlan
   private readonly options: SweepOptions
   private readonly host: ConditionHost
   private readonly passedElsewhere: Conditions[] = []
@@ -57,37 +70,44 @@ export class SweepConditions {
   private withinBoundsMs: Millis | undefined = undefined
 
   constructor(service: SweptService, options: SweepOptions, host: ConditionHost) {
+    const { definition, facts, points, faults } = service
+    const getsRecords = definition.feeds.some(feed => hasSingleRecords(definition, feed))
+    const whyNot = (name: ConditionName) =>
+      !getsRecords && ADD_RECORDS.some(one => one === name) ? 'it gets no single records' : undefined
+    this.plan = planConditions(facts, { points }, { runtime: 'command', faults, whyNot })
     this.service = service
     this.options = options
     this.host = host
   }
 
-  /** Makes the runs of the fields `brokenRecords`, `backlog` and `lateTopics`. */
+  /** Makes the runs for the input that the fields of the definition ask for. */
   async tryFields(): Promise<void> {
     const { service, options, host } = this
     const { scheduler } = host
     for (const [name] of conditionEntries(options.conditions)) {
-      const why = whyUnmet(name, service)
+      const why = this.plan.notTried[name]
       if (why !== undefined) scheduler.unknown(`\`${name}\` was not tried: ${why}`)
     }
-    if (options.scenario === undefined && scheduler.shard.index === 0) await this.require(casesOfFields(service))
+    if (options.scenario === undefined && scheduler.shard.index === 0)
+      await this.require(this.plan.ofInput.map(one => ({ ...one, instances: service.instances })))
   }
 
   /** Named conditions come with the experiments, so a sweep without any needs a run for them. */
   async tryNamed(): Promise<void> {
     const { conditions = {} } = this.options
-    if (hasAny(conditions)) await this.require([{ conditions, experiments: [[]], instances: this.service.instances }])
+    if (hasConditions(conditions))
+      await this.require([{ conditions, experiments: [[]], instances: this.service.instances }])
   }
 
   /** Only the first call makes runs. */
   async tryBounds(): Promise<void> {
     if (this.withinBoundsMs !== undefined) return
     const began = Date.now()
-    await this.share(this.ownOf(casesWithinBounds(this.service)), false, one => this.require([one]))
+    await this.share(this.ownOf(this.plan.withinBounds), false, one => this.require([one]))
     this.withinBoundsMs = Date.now() - began
   }
 
-  private async require(cases: readonly ConditionCase[]): Promise<void> {
+  private async require(cases: readonly PlannedRun[]): Promise<void> {
     const { options, host } = this
     const { scheduler } = host
     for (const one of cases) {
@@ -106,7 +126,7 @@ export class SweepConditions {
   /** @param isWhole the sweep has tried all experiments of its shard, and `--rounds` has left out none */
   async seekRisks(sweptMs: Millis, isWhole: boolean): Promise<void> {
     const { host, withinBoundsMs = 0 } = this
-    const cases = this.ownOf(casesBeyondBounds(this.service))
+    const cases = this.ownOf(this.plan.probes)
     const why = this.whyNoRisks(isWhole)
     if (why !== undefined) return cases.forEach(one => this.leaveOut(one, why))
     const leftMs = Math.max(MIN_RISK_MS, SHARE_OF_TIME * (sweptMs - withinBoundsMs) - withinBoundsMs)
@@ -124,11 +144,11 @@ export class SweepConditions {
 
   /** Free threads take all runs but the first. A run that does not pass there is repeated here. */
   private async share(
-    cases: readonly ConditionCase[],
+    cases: readonly PlannedRun[],
     seeksRisks: boolean,
-    runHere: (one: ConditionCase, isSuspect: boolean) => Promise<void>,
+    runHere: (one: PlannedRun, isSuspect: boolean) => Promise<void>,
   ): Promise<void> {
-    const lent = new Map<ConditionCase, Promise<boolean>>()
+    const lent = new Map<PlannedRun, Promise<boolean>>()
     for (const one of cases) {
       if (lent.has(one)) continue
       for (const later of cases.slice(cases.indexOf(one) + 1).filter(other => !lent.has(other))) {
@@ -145,25 +165,26 @@ export class SweepConditions {
 
   /** @param passed the conditions of the valid runs of this thread */
   results(passed: readonly Conditions[], failures: readonly Confirmed[]): Omit<ConditionResults, 'risks'> {
-    const { stated } = this.service.facts
+    const { stated } = this.service.facts.conditions
     const runs: readonly ConditionRun[] = [
       ...[...passed, ...this.passedElsewhere].map(conditions => ({ conditions, isValid: true })),
       ...[...failures, ...this.risks].map(({ conditions = {} }) => ({ conditions, isValid: false })),
-    ].filter(({ conditions }) => hasAny(conditions))
+    ].filter(({ conditions }) => hasConditions(conditions))
     const unnamed = this.options.conditions && 'the options of the run leave it out'
     const notTried = CATALOGUE.flatMap(({ name }) => {
       const why =
-        whyUnmet(name, this.service) ??
-        this.reasons.get(name) ??
-        (this.options.conditions?.[name] ? undefined : unnamed)
+        this.plan.notTried[name] ?? this.reasons.get(name) ?? (this.options.conditions?.[name] ? undefined : unnamed)
       return why === undefined || runs.some(({ conditions }) => name in conditions) ? [] : [[name, why] as const]
     })
     return { ...(stated && { stated }), runs, notTried: Object.fromEntries(notTried), undecided: this.undecided }
   }
 
-  private ownOf(cases: readonly ConditionCase[]): readonly ConditionCase[] {
+  private ownOf(cases: readonly ConditionCase[]): readonly PlannedRun[] {
     const { index, of } = this.host.scheduler.shard
-    return (this.options.conditions ?? this.options.scenario) ? [] : cases.filter((_, at) => at % of === index)
+    const own = (this.options.conditions ?? this.options.scenario) ? [] : cases.filter((_, at) => at % of === index)
+    // A single instance gets the whole load, starts sooner, and has no second one to hide that it does not recover.
+    // So only a run that begins with a fault has all instances.
+    return own.map(one => ({ ...one, instances: one.experiments[0]!.length > 0 ? this.service.instances : 1 }))
   }
 
   private whyNoRisks(isWhole: boolean): string | undefined {
@@ -175,25 +196,39 @@ export class SweepConditions {
   }
 
   /** @param isSuspect it has not passed in another thread, so it is worth a run after the deadline */
-  private async seekIn(one: ConditionCase, deadline: number, isSuspect = false): Promise<void> {
-    const { host } = this
-    const { stated } = this.service.facts
-    if (host.scheduler.failures > 0) return this.leaveOut(one, 'the sweep ended early')
-    if (host.scheduler.isTimeUp || (Date.now() >= deadline && !isSuspect))
-      return this.leaveOut(one, 'the time for risks was used up')
-    const run = await this.start(one, true)
-    if (verdictOf(run).verdict === 'valid') return
-    // A run that has stalled gets no reference runs, so its other findings are not certain.
-    const finding = failuresOf(run).find(({ anomaly }) => anomaly === 'no-progress' || !hasStalled(run))
-    if (finding === undefined) return this.leaveOpen(one, `its run had no verdict: ${verdictOf(run).reason}`)
-    const smallest = await this.reduce({ ...one, input: run.input, run, finding, failed: 0, runs: 0 }, deadline)
-    if (smallest === undefined) return this.leaveOpen(one, `${finding.anomaly} was seen once, but did not come back`)
-    const isBeyond = (name: ConditionName, value: number): boolean => value > boundOf(name, stated)
-    const needed = only(smallest.conditions ?? {}, isBeyond)
-    if (!hasAny(needed)) return host.confirm(smallest)
-    this.risks.push(smallest)
-    const rest = only(one.conditions, name => !(name in needed))
-    if (hasAny(only(rest, isBeyond))) await this.seekIn({ ...one, conditions: rest }, deadline)
+  private async seekIn(one: PlannedRun, deadline: number, isSuspect: boolean): Promise<void> {
+    const { scheduler } = this.host
+    const confirmed = new Map<ProbeRun['choice'], Confirmed>()
+    let last: Confirmed | undefined
+    const execute = async ({ choice: { conditions } }: ProbeRun): Promise<ProbeVerdict> => {
+      const run = await this.start({ ...one, conditions }, true)
+      const { verdict, reason } = verdictOf(run)
+      if (verdict === 'valid') return { anomalies: [] }
+      // A run that has stalled gets no reference runs, so its other findings are not certain.
+      const finding = failuresOf(run).find(({ anomaly }) => anomaly === 'no-progress' || !hasStalled(run))
+      last = finding && { ...one, conditions, input: run.input, run, finding, failed: 0, runs: 0 }
+      return finding ? { anomalies: [finding.anomaly] } : { anomalies: [], reason }
+    }
+    const search = new RiskSearch(this.service.facts.conditions, execute, {
+      mayRun: conditions => {
+        const isLate = scheduler.isTimeUp || (Date.now() >= deadline && !(isSuspect && last === undefined))
+        const why = scheduler.failures > 0 ? 'the sweep ended early' : isLate && 'the time for risks was used up'
+        if (why) this.leaveOut({ conditions }, why)
+        return !why
+      },
+      confirm: async () => {
+        const smallest = await this.reduce(last!, deadline)
+        const choice = { conditions: smallest?.conditions ?? {} }
+        if (smallest) confirmed.set(choice, smallest)
+        return smallest && choice
+      },
+    })
+    // One run has all experiments. An interrupt must not lose the risks that are confirmed already.
+    await search.probe({ ...one, experiments: [[]] }).finally(() => {
+      this.risks.push(...search.risks.map(({ choice }) => confirmed.get(choice)!))
+      Object.assign(this.undecided, search.undecided)
+    })
+    if (search.failure) await this.host.confirm(confirmed.get(search.failure.choice)!)
   }
 
   /** @returns undefined if the violation does not come back */
@@ -214,18 +249,14 @@ export class SweepConditions {
   }
 
   private start(candidate: Candidate, seeksRisks: boolean): Promise<ProcessRun> {
-    const when = hasAny(candidate.conditions)
+    const when = hasConditions(candidate.conditions)
       ? `when ${describeConditions(candidate.conditions)}`
       : 'without conditions'
     this.options.onExperiment?.(`${seeksRisks ? 'looking for risks' : 'trying the service'} ${when}`)
     return this.host.start({ ...requestFor(candidate), seeksRisks })
   }
 
-  private leaveOpen({ conditions }: ConditionCase, reason: string): void {
-    for (const [name] of conditionEntries(conditions)) this.undecided[name] = reason
-  }
-
-  private leaveOut({ conditions }: ConditionCase, reason: string): void {
+  private leaveOut({ conditions }: Pick<Candidate, 'conditions'>, reason: string): void {
     for (const [name] of conditionEntries(conditions)) this.reasons.set(name, reason)
   }
 }

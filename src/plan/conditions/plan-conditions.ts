@@ -1,0 +1,179 @@
+/** Plans the runs with conditions for a simulated service, for real processes and for a client library. */
+import { groupBy } from '../../base/group-by.ts'
+import { type ConditionName, type Conditions, onlyConditions, type ServiceFacts } from '../../config/conditions.ts'
+import type { Experiment } from '../sweep/experiment.ts'
+import type { ExperimentFault } from '../sweep/fault-catalogue.ts'
+import { planSweep, recordPointsFor } from '../sweep/plan-sweep.ts'
+import { CATALOGUE, conditionNamed } from './catalogue.ts'
+import { BEYOND_BATCH_LIMITS } from './catalogue/backlog.ts'
+import { CHEAP, CROWDING, FOR_ORDER, isTooSlow, OUTAGES, PROBED_ALONE, SHARED_RUNS, SLOW } from './combinations.ts'
+import type { ConditionBaseline, ConditionRuntime } from './condition.ts'
+import { limitOf, whyNotTried } from './named-conditions.ts'
+
+export interface Capabilities {
+  /** The catalogue has the conditions and the values of each runtime. */
+  readonly runtime: ConditionRuntime
+  /** A run with conditions gets no other faults than these. */
+  readonly faults: readonly ExperimentFault[]
+  /** Why the runtime cannot give a condition to this particular subject. */
+  whyNot?(name: ConditionName): string | undefined
+}
+
+export interface ConditionCase {
+  readonly conditions: Conditions
+  /** Each is a trial of a simulated service. Real processes get all of them in one run. */
+  readonly experiments: readonly Experiment[]
+  /** Another probe has these conditions, and reports what they show by themselves. */
+  readonly control?: Conditions
+  /** A further probe has these conditions if the service passes this one, and writes its records in batches. */
+  readonly ifBatching?: Conditions
+}
+
+export interface ConditionPlan {
+  readonly notTried: { readonly [Name in ConditionName]?: string }
+  /** Each condition that the subject must survive, at its bound. */
+  readonly required: Conditions
+  /** The runs for the input that the definition asks for. A simulated service has that input in every trial. */
+  readonly ofInput: readonly ConditionCase[]
+  /** The subject must pass these. */
+  readonly withinBounds: readonly ConditionCase[]
+  /** These look for risks. */
+  readonly probes: readonly ConditionCase[]
+  /** A probe that may need an input variant, since only records with the same key have an order to keep. */
+  readonly forOrder?: ConditionCase
+  /** With these conditions, an input variant shows its races and its redeliveries. */
+  readonly forVariant?: ConditionCase
+}
+
+type Names = readonly ConditionName[]
+type Cases = Omit<ConditionPlan, 'notTried' | 'required'>
+
+interface Planning extends Capabilities, ConditionBaseline {
+  /** The subject can meet them, and its definition does not switch them off. */
+  readonly possible: Names
+  /** It is 0 if the subject need not survive the condition. */
+  bound(name: ConditionName): number
+  most(name: ConditionName, beside?: Conditions): number
+}
+
+/** A violation in a larger group takes too many runs to separate. */
+const MAX_TOGETHER = 5
+/** After each of these faults, a service may lose or repeat the rest of its batch. */
+const IN_BATCH: readonly ExperimentFault[] = ['kill', 'deploy', 'cut', 'pause']
+
+/** @param service undefined for a client library, which has no definition and must survive all its conditions */
+export function planConditions(
+  service: ServiceFacts | undefined,
+  baseline: ConditionBaseline,
+  capabilities: Capabilities,
+): ConditionPlan {
+  const { runtime, whyNot } = capabilities
+  const reasons = CATALOGUE.map(one => [one.name, whyNotTried(one, runtime, service) ?? whyNot?.(one.name)] as const)
+  const possible = reasons.flatMap(([name, why]) => (why || service?.conditions.off.includes(name) ? [] : name))
+  const most = (name: ConditionName, beside?: Conditions): number => {
+    const { scale } = conditionNamed(name)
+    const own = runtime === 'entry' ? scale?.mostFor?.(baseline, beside) : scale?.inRealTime?.[runtime]
+    return Math.min(limitOf(conditionNamed(name)), own ?? scale?.most ?? 1)
+  }
+  const bound = (name: ConditionName): number => {
+    const value = service === undefined ? Infinity : (service.conditions.bounds[name] ?? 0)
+    return value === Infinity ? most(name) : value
+  }
+  const required = withValues(possible.filter(bound), bound)
+  const common = { notTried: Object.fromEntries(reasons.filter(([, why]) => why !== undefined)), required }
+  // A library gets each condition alone, so that a failure needs no shrinking in real time.
+  if (service === undefined) return { ...common, ofInput: [], withinBounds: eachAlone(required), probes: [] }
+  const casesOf = runtime === 'entry' ? inVirtualTime : inRealTime
+  return { ...common, ...casesOf(service, { ...baseline, ...capabilities, possible, bound, most }) }
+}
+
+function inVirtualTime({ restarts }: ServiceFacts, { points, faults, possible, bound, most }: Planning): Cases {
+  // The first experiment of a fault comes when most of the work on a record is done.
+  const first = (fault: ExperimentFault) =>
+    faults.includes(fault) ? planSweep(points, { faults: [fault], seed: '' }).firstTier.slice(0, 1) : []
+  const experiments = [[], ...(restarts ? first(faults.includes('kill') ? 'kill' : 'deploy') : [])]
+  const probeOf = (conditions: Conditions): ConditionCase => {
+    // The smaller backlog that comes with slow calls meets a restart at a fraction of the cost.
+    if ('backlog' in conditions && !('latency' in conditions))
+      return { conditions, experiments: [[]], ifBatching: { backlog: BEYOND_BATCH_LIMITS } }
+    // A shutdown that drops the rest of its batch needs a deploy.
+    return { conditions, experiments: [...experiments, ...('fullBatches' in conditions ? first('deploy') : [])] }
+  }
+  // `ordered` only switches a check on, so it needs no run at its bound.
+  const changing = except(possible, ['ordered'])
+  const required = changing.filter(bound)
+  const within = [among(required, SLOW), ...inGroups(except(required, [...SLOW, ...CHEAP])), among(required, CHEAP)]
+  // A backlog within the bound still shows whether the service writes batches, and so needs a larger one.
+  const open = changing.filter(name => (name === 'backlog' ? BEYOND_BATCH_LIMITS : most(name)) > bound(name))
+  const sorts = groupBy(except(open, ['latency']), name =>
+    PROBED_ALONE.includes(name) ? name : `${conditionNamed(name).kind} ${CHEAP.includes(name)}`,
+  )
+  const slow = possible.includes('latency') ? among(possible, SLOW) : []
+  const whenSlow = (name: ConditionName): number => most(name, { latency: most('latency') })
+  const control = withValues(among(possible, CROWDING), most)
+  const probesOrder = possible.includes('ordered') && bound('ordered') === 0
+  return {
+    ofInput: [],
+    withinBounds: within.flatMap(names =>
+      names.length > 0 ? { conditions: withValues(names, bound), experiments } : [],
+    ),
+    probes: [
+      ...(slow.some(name => whenSlow(name) > bound(name)) ? [withValues(slow, whenSlow)] : []),
+      ...[...sorts.values()].flatMap(names => inGroups(names)).map(names => withValues(names, most)),
+    ].map(probeOf),
+    ...(probesOrder && { forOrder: { conditions: { ...control, ordered: 1 }, experiments, control } }),
+    forVariant: { ...probeOf(control), control },
+  }
+}
+
+function inRealTime(service: ServiceFacts, { points, faults, whyNot, possible, bound, most }: Planning): Cases {
+  const atFirstWrite = (fault: ExperimentFault): readonly Experiment[] => {
+    const writes = faults.includes(fault) ? recordPointsFor(fault, points).filter(({ kind }) => kind === 'write') : []
+    const point = writes.find(({ isUncertain }) => isUncertain !== true) ?? writes[0]
+    return point === undefined ? [] : [[{ fault, point: point.name }]]
+  }
+  const caseOf = (own: Conditions, restart: readonly Experiment[]): ConditionCase => {
+    const conditions = { ...own, ...onlyConditions(FOR_ORDER, name => 'ordered' in own && possible.includes(name)) }
+    const inBatch = CHEAP.some(name => name in own) ? IN_BATCH.flatMap(atFirstWrite) : []
+    if (inBatch.length > 0) return { conditions, experiments: inBatch }
+    // Each experiment would repeat the outage, and `startWithoutKafka` is its restart.
+    return { conditions, experiments: [[], ...(OUTAGES.some(name => name in own) ? [] : restart)] }
+  }
+  const inRuns = (names: Names): readonly Names[] => [
+    ...SHARED_RUNS.flatMap(shared => inGroups(among(shared, names), Infinity)),
+    ...inGroups(except(names, SHARED_RUNS.flat())),
+  ]
+  const ofInput = onlyConditions(service.conditions.ofInput, name => whyNot?.(name) === undefined)
+  const met = (name: ConditionName): number => Math.max(bound(name), ofInput[name] ?? 0)
+  return {
+    ofInput: eachAlone(ofInput),
+    withinBounds: inRuns(possible.filter(bound))
+      .flatMap(names => (isTooSlow(withValues(names, bound)) ? inGroups(names, 1) : [names]))
+      .map(names => caseOf(withValues(names, bound), atFirstWrite('deploy'))),
+    // Conditions that the service has not met at all come first.
+    probes: inRuns(possible.filter(name => most(name) > met(name)))
+      .toSorted((a, b) => Number(a.every(met)) - Number(b.every(met)))
+      .map(names => caseOf(withValues(names, most), [])),
+  }
+}
+
+/** Puts each condition into the first group that has room for it, and nothing that conflicts with it. */
+function inGroups(names: Names, room = MAX_TOGETHER): readonly Names[] {
+  const hides = (a: ConditionName, b: ConditionName) => conditionNamed(a).hides?.includes(b)
+  const groups: ConditionName[][] = []
+  for (const name of names) {
+    const group = groups.find(all => all.length < room && !all.some(other => hides(name, other) || hides(other, name)))
+    if (group === undefined) groups.push([name])
+    else group.push(name)
+  }
+  return groups
+}
+
+const among = (names: Names, others: Names): Names => names.filter(name => others.includes(name))
+const except = (names: Names, others: Names): Names => names.filter(name => !others.includes(name))
+
+const withValues = (names: Names, valueOf: (name: ConditionName) => number): Conditions =>
+  Object.fromEntries(names.map(name => [name, valueOf(name)]))
+
+const eachAlone = (all: Conditions): readonly ConditionCase[] =>
+  Object.entries(all).map(([name, value]) => ({ conditions: { [name]: value }, experiments: [[]] }))

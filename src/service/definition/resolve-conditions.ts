@@ -1,0 +1,40 @@
+/** Reads `conditions` of a definition, and the four conditions that are also fields of their own. */
+import type { Refuse } from '../../../workloads/user/scripts/definition-problems.ts'
+import { TrialError } from '../../base/trial-error.ts'
+import { onlyConditions, type ResolvedConditions, type StatedConditions } from '../../config/conditions.ts'
+import { CATALOGUE } from '../../plan/conditions/catalogue.ts'
+import { boundsOf, readStated } from '../../plan/conditions/stated-conditions.ts'
+import type { ServiceDefinition } from './definition.ts'
+import { checkFields } from './unknown-fields.ts'
+
+type Given = Pick<ServiceDefinition, 'name' | 'conditions' | 'backlog' | 'ordered' | 'brokenRecords' | 'lateTopics'>
+
+const NAMES = CATALOGUE.map(({ name }) => name)
+
+/**
+ * Without `conditions`, only the fields can make a service fail, so a released definition keeps its verdict.
+ * @throws TrialError('config')
+ */
+export function resolveConditions(given: Given): ResolvedConditions {
+  const stated = statedBy(given)
+  const { backlog = 0, brokenRecords = false, lateTopics = [], ordered = stated?.ordered === true } = given
+  const isOn = (field: boolean | readonly unknown[]) => Number(typeof field === 'boolean' ? field : field.length > 0)
+  const ofInput = { brokenRecords: isOn(brokenRecords), backlog, lateTopics: isOn(lateTopics) }
+  return {
+    stated,
+    bounds: stated === undefined ? {} : boundsOf(stated),
+    off: NAMES.filter(name => stated?.[name] === false),
+    ofInput: onlyConditions(ofInput, (_, value) => value > 0),
+    ordered,
+    variantSeverity: stated === undefined ? 'risk' : 'failure',
+  }
+}
+
+function statedBy({ name, conditions }: Given): StatedConditions | undefined {
+  if (conditions === undefined) return undefined
+  const refuse: Refuse = (what, hint) => {
+    throw new TrialError('config', `service '${name}' ${what}`, hint)
+  }
+  checkFields(conditions, NAMES, ' in `conditions`', refuse)
+  return readStated(conditions, refuse)
+}
