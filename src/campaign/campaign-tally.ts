@@ -32,6 +32,8 @@ export class CampaignTally {
   private readonly passes: NonNullable<Tallied['passes']>[number][] = []
   /** Of simulated services, by workload. */
   private readonly sweeps = new Map<string, SweepTally>()
+  /** By workload: the trials at a bound that have not failed. They say nothing about the chosen faults. */
+  private readonly atBounds = new Map<string, number>()
   private readonly undecided: UnknownTrial[] = []
   private readonly known: KnownIssueFinding[] = []
   /** The trial of each failure and cluster bug. */
@@ -71,6 +73,8 @@ export class CampaignTally {
       if (!this.sweeps.has(workload)) this.sweeps.set(workload, new SweepTally(trial.experiment))
       this.sweeps.get(workload)!.add(trial, trial.experiment)
     }
+    if (trial.choice?.scenario !== undefined && failure === undefined)
+      this.atBounds.set(workload, (this.atBounds.get(workload) ?? 0) + 1)
     if (trial.pass !== undefined) this.passes.push({ workload, ...trial.pass })
     this.mistake ??= trial.mistake
     this.harnessError = strongest(
@@ -162,7 +166,8 @@ export class CampaignTally {
   /** Services that have had only experiments, none of which has fired or failed. */
   private get unharmedServices(): string[] {
     if (this.isShard) return []
-    return [...this.sweeps].flatMap(([name, { missed }]) => (missed === this.totalsOf(name).trials ? [name] : []))
+    const trialsOf = (name: string): number => this.totalsOf(name).trials - (this.atBounds.get(name) ?? 0)
+    return [...this.sweeps].flatMap(([name, { missed }]) => (missed === trialsOf(name) ? [name] : []))
   }
 
   /** Services whose trials prove nothing, whatever `allowed` and `--unknown` accept. */

@@ -50,6 +50,7 @@ it('gives no trial a condition, a variant or another scenario without `condition
   }
 })
 
+const passing = sessions({ conditions: { ...ALL_OFF, backlog: 5 }, variants: false })
 const bounded = sessions({ conditions: { ...ALL_OFF, backlog: 40 }, variants: false })
 
 it.each([
@@ -72,8 +73,13 @@ it.each([
 })
 
 it('fails at a stated bound although only kills are chosen', LONG, async () => {
-  const trials = runTrials({ workload: bounded, faults: 'kill', seed: 'a', seeds: 6, shrink: false, report: 'never' })
+  const trials = runTrials({ workload: bounded, faults: ['kill'], seed: 'a', seeds: 6, shrink: false, report: 'never' })
   await expect(trials).rejects.toThrow(/never-handled[^]*40 records/)
+})
+
+it('stays unknown if only the trial at the bound has tested anything', LONG, async () => {
+  const trials = runTrials({ workload: passing, faults: ['move-leader'], brokers: 1, seed: 'a', seeds: 4 })
+  await expect(trials).rejects.toThrow(/no fault fired/)
 })
 
 it('fails a valid trial whose probe finds a violation within the bounds', LONG, async () => {
