@@ -70,8 +70,15 @@ function asDotenv({ quote, written }: Assignment): string {
   return text.startsWith('"') ? unescaped(inner, /\\([nr])/g) : inner
 }
 
+/** Unlike dotenv, Compose and Node end a value at its closing quote, whatever follows it. */
+export function upToClosingQuote(assignment: Assignment): Assignment {
+  const [, quote, written] = (assignment.quote === '' && /^\s*(['"])(.*?)(?<!\\)\1/.exec(assignment.written)) || []
+  return written === undefined ? assignment : { ...assignment, quote: quote!, written }
+}
+
 /** Compose and python-dotenv start a comment only after a blank, and know more escapes. */
-function asCompose({ quote, written }: Assignment, dollar?: string): string {
+function asCompose(assignment: Assignment, dollar?: string): string {
+  const { quote, written } = upToClosingQuote(assignment)
   if (quote === '"') return unescaped(written, /\\(["\\$nrt])/g, dollar)
   if (quote === "'") return written.replaceAll("\\'", "'")
   return (quote + written + quote).replace(/\s#.*/, '').trim()
@@ -87,6 +94,10 @@ function asShell(assignment: Assignment): string {
 /** The value before its references are expanded. An escaped quote shows that its author relies on escapes. */
 export const unexpanded = (assignment: Assignment): string =>
   assignment.quote === '"' && assignment.written.includes('\\"') ? asCompose(assignment) : asDotenv(assignment)
+
+/** Single quotes protect a dollar sign in most tools. Only `${NAME}` is expanded there, as python-dotenv does. */
+const asGiven = (assignment: Assignment): string =>
+  assignment.quote === "'" ? assignment.written.replace(/\$(?!\{)/g, '\\$&') : unexpanded(assignment)
 
 function expanded(
   file: string,
@@ -127,13 +138,13 @@ const NO_VARIABLES: VariableLookup = () => undefined
  * @throws LimitError
  */
 export const readEnvFile = (file: string, text: string, earlier = NO_VARIABLES): readonly EnvVariable[] =>
-  expanded(file, assignmentsIn(text), unexpanded, 'env-file', earlier)
+  expanded(file, assignmentsIn(text), asGiven, 'env-file', earlier)
 
 /** Every value that dotenv, python-dotenv, Compose or a shell may read from an env file. @throws LimitError */
 export function readingsOfEnvFile(file: string, text: string, earlier = NO_VARIABLES): readonly EnvVariable[] {
   const assignments = assignmentsIn(text)
   const expansions: readonly Expansion[] = text.includes('$') ? ['env-file', 'dotenv', 'lenient-compose'] : []
-  return [unexpanded, asDotenv, asCompose, asShell].flatMap(textOf => [
+  return [asGiven, asDotenv, asCompose, asShell].flatMap(textOf => [
     ...assignments.map(one => ({ name: one.name, line: one.line, value: textOf(one) })),
     ...expansions.flatMap(expansion => expanded(file, assignments, textOf, expansion, earlier)),
   ])
@@ -150,7 +161,7 @@ export function readComposeEnvFile(
   expansion: Expansion = 'compose',
 ): Map<string, PlacedValue> {
   const variables = new Map<string, PlacedValue>()
-  for (const assignment of assignmentsIn(text)) {
+  for (const assignment of assignmentsIn(text).map(upToClosingQuote)) {
     const { name, line, quote } = assignment
     const [place, written] = [{ file, line }, asCompose(assignment, '$$')]
     if (quote === "'" || !written.includes('$')) {

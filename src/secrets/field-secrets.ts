@@ -7,8 +7,10 @@ import { literalPattern } from './spellings.ts'
 /** What may stand between a name and its value in JSON, a form, a header or an inspected object, also if escaped. */
 const QUOTES = String.raw`(?:[\s"'\\[]|%2[027])*`
 const ASSIGNS = String.raw`${QUOTES}(?:=>?|:|%3[AD])${QUOTES}(?:\{${QUOTES}\w+${QUOTES}:${QUOTES})?`
-const WORD_START = String.raw`(?<=^|[^a-z\d]|%[\da-f]{2})`
+const WORD_START = String.raw`(?<=^|[^a-z\d]|%[\da-f]{2}|\\[nrt])`
 const WORD_END = String.raw`(?![a-z\d])`
+/** The rest of a line, and of a statement whose further lines are indented or begin with its values. */
+const REST = String.raw`.*(?:\n(?:[ \t)]|values).*)*`
 
 /** `cardPin` and `card_pin` are the same field. */
 const namePattern = (name: string): string =>
@@ -32,7 +34,7 @@ export class FieldSecret {
     this.field = new RegExp(`${field}$`, 'i')
     this.values = new RegExp(`(?<!\\[(?=${field}\\]))${WORD_START}${value}`, 'gi')
     this.assigned = new RegExp(`(${field}${ASSIGNS})(?!${field}\\])(${value}(?:${QUOTES},${QUOTES}${value})*)`, 'gi')
-    this.mentioned = new RegExp(`(${WORD_START}${field}${WORD_END})(?!\\]|${ASSIGNS})([^]*)`, 'i')
+    this.mentioned = new RegExp(`(${WORD_START}${field}${WORD_END})(?!\\]|${ASSIGNS}[\\w*{])(${REST})`, 'gi')
   }
 
   isNamed(field: string): boolean {

@@ -1,4 +1,5 @@
 /** Reads the certificates and keys that the settings of Kafka's Java client or of librdkafka name. */
+import { X509Certificate } from 'node:crypto'
 import { createSecureContext, type SecureContextOptions } from 'node:tls'
 import { readWithin } from '../../base/read-file.ts'
 import { shellWord } from '../../base/shell-word.ts'
@@ -59,10 +60,18 @@ function readPem(setting: PlacedValue, get: FirstSetting, use: StoreUse): string
     throw errorAt(place, `${label} is a ${javaType} file, which is not supported`, conversionOf(setting, use))
   if (pem !== '' || store[0] !== ASN1_SEQUENCE) return pem
   try {
-    return pkcs12ToPem(store, get(`ssl.${use}.password`)?.text() ?? '', use)
+    return derCertificate(store) ?? pkcs12ToPem(store, get(`ssl.${use}.password`)?.text() ?? '', use)
   } catch {
     const hint = `check ssl.${use}.password; if it is right, ${conversionOf(setting, use)}`
     throw errorAt(place, `${label} cannot be opened as a PKCS12 file`, hint)
+  }
+}
+
+function derCertificate(bytes: Buffer): string | undefined {
+  try {
+    return new X509Certificate(bytes).toString()
+  } catch {
+    return undefined
   }
 }
 

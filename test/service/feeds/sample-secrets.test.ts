@@ -76,6 +76,7 @@ it('ids and the key of a record are no credentials', () => {
     tenant: '3f2a9c1e-77b0-4d2a-9e51-0c6b1a2d3e4f',
     partitionKey: 'Zx81kkQp02Lm',
     idempotencyKey: 'first',
+    tokens: 1200,
   }
   const { sent, shown, warnings } = load({ topic: 'orders', key: 'Zx81kkQp02Lm', value })
   expect({ shown, warnings }).toEqual({ shown: [sent, sent], warnings: [] })
@@ -91,6 +92,11 @@ it.each<[unknown, unknown]>([
     { cardPin: 482, offset: 482, cents: '482' },
     { cardPin: '[cardPin]', offset: 482, cents: '482' },
   ],
+  [
+    { column: 'card_pin', expected: '482' },
+    { column: 'card_pin', expected: '[cardPin]' },
+  ],
+  ['SET card_pin = $1 [482]\noffset 482', 'SET card_pin = $1 [[cardPin]]\noffset 482'],
   [Buffer.from('{"cardPin":482}'), Buffer.from('{"cardPin":***}')],
 ])('a weak credential is masked only in its field: %j', (text, shown) => {
   expect(load({ cardPin: '482', password: 'admin' }).sent).toContain('482')

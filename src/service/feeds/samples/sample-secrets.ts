@@ -23,6 +23,7 @@ interface Credential {
 
 /** A symbol stays in the copies of a feed or request, and is no field that a definition could set. */
 const SECRETS = Symbol('the secrets of samples')
+const MIN_WEAK_LENGTH = 3
 const MAX_NAMED_FIELDS = 5
 
 const OF_COOKIES = /cookies?$/i
@@ -48,9 +49,13 @@ function credentialsOf(samples: readonly SampleParts[]): readonly Credential[] {
 /** The key of a record, a position in a list, and a wrapper, as of a union in Avro's JSON, say nothing of the value. */
 const tellingNames = (path: readonly string[]) => path.slice(1).filter(one => !/^(?:\d+|string|value)$/i.test(one))
 
-/** A plain value of a field such as `idempotencyKey` is an id. */
+/** A plain value of a field such as `idempotencyKey` is an id, and a number in one such as `tokens` is a count. */
 const isWeakCredential = (name: string, text: string): boolean =>
-  isSecretName(name) && !/keys?$/i.test(name) && !isHarmless(name, text)
+  text.length >= MIN_WEAK_LENGTH &&
+  !(/[^s]s$/i.test(name) && /^\d+$/.test(text)) &&
+  isSecretName(name) &&
+  !/keys?$/i.test(name) &&
+  !isHarmless(name, text)
 
 /** @param fields all of the sample, by their paths in lower case */
 function secretsInField(

@@ -8,7 +8,7 @@ import { isEnvFile, isExampleFile } from '../../../../secrets/env-file.ts'
 import { LimitError, warnOfSkipped } from '../../../../base/input-limits.ts'
 import { TrialError } from '../../../../base/trial-error.ts'
 import { ComposeProject, servicesIn } from '../../../../formats/compose-services.ts'
-import { assignmentsIn, unexpanded } from '../../../../formats/env-file.ts'
+import { assignmentsIn, unexpanded, upToClosingQuote } from '../../../../formats/env-file.ts'
 import { propertiesParser } from '../../../../formats/parsers.ts'
 import { textIfKnown } from '../../../../formats/places.ts'
 import { isPlainFile, withPlainLines } from '../../../../formats/read-text.ts'
@@ -27,7 +27,8 @@ const IF_SKIPPED = 'its secrets are not masked'
 export const settingsOf = (pairs: readonly Pair[], isPrivate: boolean): readonly SettingValue[] =>
   pairs.map(([name, value]) => ({ name, value, isPrivate }))
 
-const assignedIn = (text: string): readonly Pair[] => assignmentsIn(text).map(one => [one.name, unexpanded(one)])
+const assignedIn = (text: string): readonly Pair[] =>
+  assignmentsIn(text).map(one => [one.name, unexpanded(upToClosingQuote(one))])
 
 /**
  * @returns in `resolved`, the variables that Compose would pass on, also from other files, and in `readings`, all that
