@@ -52,7 +52,7 @@ export function variablesOf(observed: Observed, checkout: Checkout): readonly Se
   const read = new Set<string>()
   const add = (name: string, parts: Partial<ServiceVariable>): void => {
     // A simulated service may have loaded a file itself.
-    const value = values[name] || (observed.variables.get(name) === true ? '' : undefined)
+    const value = values[name] || (values[name] !== '' && observed.variables.get(name) === true ? '' : undefined)
     if (parts.documentedIn === undefined) read.add(name)
     all.set(name, { name, value, ...parts, ...all.get(name) })
   }

@@ -71,6 +71,12 @@ export function hasCredential(value: unknown): boolean {
 const mayBeCredential = ({ name, text }: Secret): boolean =>
   isSecretName(name) || text.split(/[/._-]/).some(word => isRandom(word) || !/^[a-z]*\d{0,2}$/i.test(word))
 
+/** `console.log` shows a Buffer as pairs of hexadecimal digits. */
+const asInspectedBytes = (value: string): readonly SecretForm[] =>
+  value.length < MIN_LENGTH
+    ? []
+    : [{ text: Buffer.from(value).toString('hex').replace(/..\B/g, '$& '), isEmbedded: true }]
+
 type MaskOf = (name: string, length: number) => string
 
 class Masker {
@@ -87,7 +93,7 @@ class Masker {
       .flatMap(([value, name]) =>
         [...new Set([value, unescape(value.replaceAll('+', ' '))])].map(text => [text, name] as const),
       )
-      .flatMap(([value, name]) => formsOf(value).map(form => ({ ...form, name })))
+      .flatMap(([value, name]) => [...formsOf(value), ...asInspectedBytes(value)].map(form => ({ ...form, name })))
       .filter(({ text }) => text.length >= MIN_LENGTH && !shown.some(name => name.includes(text)))
       .filter(isWanted)
     this.search = new SpellingSearch(all.sort((a, b) => b.text.length - a.text.length))

@@ -1,6 +1,7 @@
 /** Compares the reader of env files with dotenv and dotenv-expand, and tests the differences that the manual lists. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { inspect } from 'node:util'
 import { parse } from 'dotenv'
 import { expand } from 'dotenv-expand'
 import fc from 'fast-check'
@@ -113,6 +114,11 @@ it.each([
 ])('of %j, the reading %j is masked', (text, reading) => {
   read(text)
   expect(masked(`it is ${reading}`)).not.toContain('hidden')
+})
+
+it('a PIN is masked under a name without separators, and in an inspected Buffer', () => {
+  read('PINCODE=582914')
+  expect(masked(`582914 ${inspect(Buffer.from('582914'))}`)).toBe('[PINCODE] <Buffer [PINCODE]>')
 })
 
 it('neither a harmless default nor the name in a reference is masked', () => {

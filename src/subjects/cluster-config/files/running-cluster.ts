@@ -142,6 +142,9 @@ function addServers(snapshot: ClusterSnapshot, source: SnapshotSource, found: Fo
   const listed = features['kraft.version'] ? undefined : usual[VOTERS]?.match(/\d+(?=@)/g)?.map(Number)
   const hasZooKeeper = 'zookeeper.connect' in usual && !('process.roles' in usual)
   const voters = hasZooKeeper ? undefined : (snapshot.voters ?? listed)
+  const omitted = (listed ?? []).filter(id => voters?.includes(id) === false)
+  if (omitted.length > 0)
+    found.doubt('voter-lag-not-described', `It is not known whether voter ${omitted[0]} runs. ${remedies.voters}`)
   const ids = [...new Set([...brokers.map(({ id }) => id), ...replicaPlaces(found).keys()])].sort((a, b) => a - b)
   for (const id of ids) {
     const own = known.find(one => one.id === id)?.settings

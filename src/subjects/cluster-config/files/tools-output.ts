@@ -24,8 +24,8 @@ const VOTERS = /^CurrentVoters:\s*(.*)/
 const MAX_LAG = /^MaxFollowerLagTimeMs:\s*(-?\d+)$/
 const REPLICA = /^(\d+)\s.*\s(Leader|Follower|Observer)$/
 const LAST_CAUGHT_UP = /\s(\d+)( ms ago)?\s+\w+$/
-/** A tool prints its own message, logs the error, or prints the exception. */
-const ERROR = /^(?:Error\b|\[[^\]]*\] ERROR |Exception in thread |(?:\w+\.)+\w*(?:Exception|Error)(?::|$))/
+/** A tool prints its own message, logs the error in any layout, or prints the exception. */
+const ERROR = /^(?:[Ee]rror[ :]|(?:[[\d].*\s\[?)?ERROR\b|Exception in thread |(?:\w+\.)+\w*(?:Exception|Error)(?::|$))/
 const WARNING = /^\[[^\]]*\] WARN /
 const FEATURE = /^Feature: (\S+)\s.*SupportedMaxVersion: (\S+)\s+FinalizedVersionLevel: (\S+)/
 const ALL_CONFIGS = 'pass the whole output of `kafka-configs --describe --all`, without broken lines'

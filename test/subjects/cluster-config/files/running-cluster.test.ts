@@ -80,6 +80,8 @@ it.each([
   'Error while executing topic command : hunter2',
   "Error while executing config command with args '--command-config hunter2'",
   '[2025-01-01 10:00:00,000] ERROR hunter2',
+  '2025-01-01T10:00:00Z ERROR hunter2',
+  'error: hunter2',
   'Exception in thread "main" java.lang.OutOfMemoryError: hunter2',
   `${RETRY}org.apache.kafka.common.errors.TimeoutException: hunter2`,
 ])('leaves the answers unknown after %j, and does not quote it', line => {
