@@ -201,6 +201,8 @@ export interface ApiCounts {
 
 export interface PlaceCounts {
   readonly api?: ApiCounts
+  /** The definition is not `strict`, so some violations cannot fail it. */
+  readonly isStrict?: false
   /** Feeds whose records were sent, but of which no side effect was demanded; absent: none. */
   readonly unchecked?: readonly string[]
   /** The anomalies that each entry of `sinks` accepts; absent: none. */

@@ -21,7 +21,7 @@ const python: ServiceOptions = {
   isolate: true,
   feeds: [{ name: 'orders', value: id => ({ order_id: id, customer: 'ada', cents: 12 }) }],
   postgres: { migrations: './python-invoices/schema.sql' },
-  sinks: {},
+  strict: true,
 }
 
 const go: ServiceOptions = {
@@ -31,7 +31,7 @@ const go: ServiceOptions = {
   isolate: true,
   env: { PARTNER_URL: 'http://partner.example' },
   feeds: [{ name: 'orders', value: order }],
-  sinks: {},
+  strict: true,
 }
 
 const spring: ServiceOptions = {
@@ -41,6 +41,7 @@ const spring: ServiceOptions = {
   isolate: true,
   feeds: [{ name: 'orders', headers: { __TypeId__: 'com.example.shipping.Order' }, value: order }],
   // It promises at least once.
+  strict: true,
   sinks: { 'topic shipments': { allowed: ['handled-twice'] } },
 }
 
@@ -51,6 +52,7 @@ const streams: ServiceOptions = {
   isolate: true,
   env: { STATE_DIR: '{disk}' },
   feeds: [{ name: 'orders', value: order }],
+  strict: true,
   sinks: { 'topic numbered-orders': {} },
   // This check states the whole promise: one number for each order, without gaps.
   defaultCheck: false,

@@ -10,7 +10,7 @@ export default defineConfig({
       env: { KAFKA_BROKERS: '{kafka}', DATABASE_URL: '{postgres}' },
       feeds: [{ name: 'orders', value: id => ({ orderId: id, customer: 'customer', cents: 12 - (id % 7) }) }],
       postgres: { migrations: './billing/migrations' },
-      sinks: { 'table bills': {} },
+      strict: true,
     }),
   ],
 })

@@ -40,7 +40,7 @@ function boundsFor({ conditions }: Risk): string {
     if (kind !== 'bounded') return `${name}: true`
     return scale!.unit === 'records' ? `${name}: ${value}` : `${name}: '${writtenAmount(scale!.unit, value)}'`
   })
-  return fields.length === 0 ? 'conditions: {}' : `conditions: { ${fields.join(', ')} }`
+  return fields.length === 0 ? 'strict: true' : `conditions: { ${fields.join(', ')} }`
 }
 
 export const riskLines = (outcome: CampaignOutcome): readonly string[] =>

@@ -39,7 +39,7 @@ export const withServiceFlags = (command: Command): Command =>
     .option('--instances <N>', 'how many of its processes run; default: 2')
     .option('--postgres [MIGRATIONS]', 'give it a PostgreSQL, with the tables of this file or folder')
     .option('--allow <ANOMALY...>', 'anomalies of it that are no failure, such as handled-twice')
-    .option('--check-state', 'fail on a wrong final state, and guess no dead-letter sinks: `sinks: {}`')
+    .option('--check-state', 'fail on a wrong final state, and guess no dead-letter sinks')
 
 /** What follows `--` on the command line. */
 export function wordsBehindDashes(): readonly string[] {

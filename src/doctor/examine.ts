@@ -5,7 +5,7 @@ import type { Observed, ObservedRecord } from '../init/draft.ts'
 import { observeCommand, observeSimulated } from '../init/observe.ts'
 import { failedStage } from '../init/stages.ts'
 import { tryService } from '../init/try-service.ts'
-import type { ServiceDefinition } from '../service/definition/definition.ts'
+import type { ResolvedService } from '../service/definition/resolved-service.ts'
 import type { SurveyOptions } from '../subjects/process/survey-command.ts'
 import { baselinePlan } from '../trial/users/control-runs.ts'
 import { missesTable } from '../init/command/failed-statements.ts'
@@ -31,7 +31,7 @@ export const asExamination = (observed: Observed): Examination => ({
 export async function examine(workload: Workload, options: SurveyOptions): Promise<Examination> {
   if (!supports(workload, 'deterministic')) return asExamination(await observeCommand(async () => workload, options))
   workload.setup?.allow(options.switches.allowRealServers === true)
-  const { feeds } = workload.serviceDefinition as ServiceDefinition
+  const { feeds } = workload.serviceDefinition as ResolvedService
   const observed = await observeSimulated(workload, baselinePlan(workload, RECORDS_PER_FEED * (feeds.length || 1)))
   if (failedStage(observed) === 'set up') return asExamination(observed)
   const { verdict, reason, finding } = await tryService(workload)
@@ -47,7 +47,7 @@ export async function examine(workload: Workload, options: SurveyOptions): Promi
  */
 function isHalfWorking(observed: Observed): boolean {
   const { records, failedStatements, service } = observed
-  const isDeclared = ({ place }: { readonly place: string }): boolean => place in (service!.definition.sinks ?? {})
+  const isDeclared = ({ place }: { readonly place: string }): boolean => place in service!.definition.sinks
   const isRejected = (record: ObservedRecord): boolean =>
     record.sideEffects.length > 0 && !hasSideEffects(record) && !record.sideEffects.some(isDeclared)
   return (

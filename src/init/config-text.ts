@@ -141,10 +141,10 @@ function fieldsText(draft: Draft, root: string, here: string): string {
           '// Each instance would have a file of its own, and would not see what the other has done.',
         ]),
     ...own({ ...(sqlite && { instances: '1' }), ...others }),
-    SINKS,
-    sinksText(draft),
-    CONDITIONS,
-    field('conditions', suggestedConditions(draft), '{}')[0] ?? 'conditions: {}',
+    STRICT,
+    'strict: true',
+    ...sinksText(draft),
+    ...field('conditions', suggestedConditions(draft), '{}').flatMap(text => [CONDITIONS, text]),
     ...offerComments(draft).map(line => withRoot(written.text(line), root, here)),
   ]
   return fields.map(text => (text.startsWith('//') ? text : `${text},`)).join('\n')
@@ -152,10 +152,10 @@ function fieldsText(draft: Draft, root: string, here: string): string {
 
 const FEEDS = '// The trial fills these topics. Each record must have its side effects exactly once.'
 const REQUESTS = '// The trial sends these requests. Each that gets a 2xx must leave its `id`.'
-const SINKS = '// Results must end as they do without faults. Each sink takes `role`, `ignore` and `allowed`.'
+const STRICT = '// Results must end as they do without faults. `sinks` says what may differ.'
 const CONDITIONS = '// What production can do. A violation beyond these bounds is only a risk: `trial list conditions`.'
 
-function sinksText({ sinks = {}, repeatingSinks = [] }: Draft): string {
+function sinksText({ sinks = {}, repeatingSinks = [] }: Draft): readonly string[] {
   const entries = [...new Set([...Object.keys(sinks), ...repeatingSinks])].map(sink => {
     const role = sinks[sink] ?? 'result'
     const settings = [
@@ -164,7 +164,7 @@ function sinksText({ sinks = {}, repeatingSinks = [] }: Draft): string {
     ]
     return `${quoted(sink)}: ${settings.length === 0 ? '{}' : `{ ${settings.join(', ')} }`}`
   })
-  return entries.length === 0 ? 'sinks: {}' : block('sinks: ', entries, '{}')
+  return entries.length === 0 ? [] : [block('sinks: ', entries, '{}')]
 }
 
 const inputs = (feeds: readonly string[], requests: readonly string[]): readonly string[] => [

@@ -1,7 +1,7 @@
 /** A config file that is not written yet, what a try of it has shown, and the learners that improve it. */
 import type { SinkRole } from '../../checkers/sinks.ts'
 import type { ReadonlyOutside } from '../../workloads/outside.ts'
-import type { MigrationCommand, PortProtocol, ServiceDefinition } from '../service/definition/definition.ts'
+import type { MigrationCommand, PortProtocol } from '../service/definition/definition.ts'
 import type { CommandSurvey } from '../subjects/process/command-survey.ts'
 import type { StoreName } from '../service/definition/stores.ts'
 import type { Trace } from '../service/traces.ts'
@@ -10,6 +10,7 @@ import type { RecordKind, RecordPlan } from './records/record-plan.ts'
 import type { WrittenValues } from './written-values.ts'
 import type { History } from '../history/operation.ts'
 import type { Workload } from '../../workloads/contract.ts'
+import type { ResolvedService } from '../service/definition/resolved-service.ts'
 
 /** Paths are relative to the project. */
 export interface Draft {
@@ -115,7 +116,7 @@ export interface ObservedRecord {
 export interface Observed extends ServiceWatch {
   /** Undefined: the definition itself was refused. `folder` is where its paths begin. */
   readonly service?:
-    | { readonly definition: ServiceDefinition; readonly folder: string; readonly setup?: Workload['setup'] }
+    | { readonly definition: ResolvedService; readonly folder: string; readonly setup?: Workload['setup'] }
     | undefined
   /** Why the service was not started, such as a migration that failed. `output` is that of a `setup` command. */
   readonly refusal:

@@ -6,7 +6,7 @@ import type { TrialError } from '../base/trial-error.ts'
 import type { Plan } from '../plan/plan.ts'
 import { POSTGRES_DATABASE } from '../service/databases/postgres-host.ts'
 import { STORE_TRIALS } from '../service/databases/store-host.ts'
-import type { ServiceDefinition } from '../service/definition/definition.ts'
+import type { ResolvedService } from '../service/definition/resolved-service.ts'
 import { Sinks } from '../service/definition/sinks.ts'
 import { locateSteps, withTopicsAsResults } from '../service/observation/locate-steps.ts'
 import type { RunObservation } from '../service/observation/observation.ts'
@@ -25,9 +25,10 @@ import type { Observed } from './draft.ts'
 import { Tables } from './records/tables.ts'
 import { hasLooped } from './repetitions.ts'
 import type { Address } from '../service/runtime/runtime.ts'
+import { resolveService } from '../service/definition/resolve-service.ts'
 
 const serviceOf = ({ serviceDefinition, userCode, setup }: Workload): NonNullable<Observed['service']> => ({
-  definition: serviceDefinition as ServiceDefinition,
+  definition: serviceDefinition as ResolvedService,
   folder: userCode!.folder!,
   setup,
 })
@@ -144,12 +145,17 @@ const NO_WORK: Work = {
 }
 
 /** What the input of a run has led to, whatever the definition says about its sinks and checks. */
-function workOf(ended: Pick<FinishedRun, 'history' | 'outside' | 'isDrained'>, given: ServiceDefinition): Work {
+function workOf(ended: Pick<FinishedRun, 'history' | 'outside' | 'isDrained'>, given: ResolvedService): Work {
   const { history, outside, isDrained } = ended
   const [traffic, sideEffects, tables] = [TRAFFIC.in(outside), TRACES.in(outside), tablesOf(outside)]
   if (!isDrained || traffic === undefined || traffic.reads === 0) return { ...NO_WORK, sideEffects, tables, history }
   const named = (topics: readonly { readonly name: string }[] = []) => topics.map(({ name }) => ({ name }))
-  const definition = { name: given.name, entry: '', feeds: named(given.feeds), writes: named(given.writes) }
+  const definition = resolveService({
+    name: given.name,
+    entry: '',
+    feeds: named(given.feeds),
+    writes: named(given.writes),
+  })
   // Records at which the service got stuck count, too: they are what a learner must correct.
   const run = observeRun(definition, { history, outside, isDrained })
   const steps = run.steps.map(step => ({ ...step, isWaiting: false }))

@@ -26,7 +26,7 @@ it('reads names as whole words', () => {
 })
 
 it('writes `sinks` without a try', () => {
-  expect(configText(finalDraft(surmiseService(serviceOf({ 'index.js': CONSUMER }))), './')).toContain(' sinks: {},')
+  expect(configText(finalDraft(surmiseService(serviceOf({ 'index.js': CONSUMER }))), './')).toContain(' strict: true,')
 })
 
 it('lists results by names that hold in every trial', () => {
@@ -119,7 +119,9 @@ it('allows duplicates by entries that match the sink in every trial, and that ho
   const { repeatingSinks = [] } = withRepeatsAllowed(draft, [...places, 'topic replies-1000004'])
   expect(repeatingSinks).toEqual(['table log', 'POST http://pay.example/orders/*/notes', 'POST http://chat.example/*'])
   const sinks = new Sinks({
-    sinks: Object.fromEntries(repeatingSinks.map(sink => [sink, { allowed: ['handled-twice'] }])),
+    sinks: Object.fromEntries(repeatingSinks.map(sink => [sink, { role: 'result', allowed: ['handled-twice'] }])),
+    writes: [],
+    roles: 'declared',
   })
   const others = ['table bills in a.db', 'POST http://pay.example/orders/{id}/charges']
   expect([...places, ...others].filter(place => sinks.of(place).allowed.length > 0)).toEqual(places)

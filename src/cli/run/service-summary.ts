@@ -16,6 +16,7 @@ import { describeWrite, writesThatNeverRan } from '../../base/code-counts.ts'
 
 const LABEL_WIDTH = 'not checked'.length
 const MAX_WRITES = 3
+const NOT_STRICT = 'some violations are only warnings or risks. Add `strict: true` to its definition to fail on them'
 const NO_RACE = 'lost updates (no two inputs wrote the same row or key)'
 
 /** Prints nothing if there are no parts. */
@@ -44,6 +45,7 @@ export function printServices(outcome: CampaignOutcome, output: CliOutput): bool
     const others = notes.filter(({ kind }) => kind !== 'race')
     printField('checked', checked, output)
     printField('not checked', others.length < notes.length ? [...notChecked, NO_RACE] : notChecked, output)
+    if (word === 'PASS' && sideEffects?.isStrict === false) printField('not strict', [NOT_STRICT], output)
     const neverRan = writesThatNeverRan(code).map(describeWrite)
     if (neverRan.length > 0) printField('never ran', [shortList(neverRan, MAX_WRITES)], output)
     const isReal = processSweeps(outcome).some(({ workload }) => workload === name)

@@ -20,7 +20,6 @@ import { CALLER_HOST } from '../requests/sent-requests.ts'
 import { FIRST_ID } from '../traces.ts'
 import { apiOf, asJson, type CallOperation, type StoredCall } from './service-api.ts'
 
-const COUNT = [60, 120] as const
 /** Calls come in bursts on one key, because a stale read needs a write shortly before it. */
 const BURST = { least: 3, most: 9 }
 /** The longest pauses between the calls of a burst. Without a pause, all callers are always at work. */
@@ -31,9 +30,12 @@ const INSTANCE_CHOICES = 420
 export const storedCall = (operation: CallOperation): StoredCall => storedParts(operation) as StoredCall
 
 export function withCalls(drafts: Arbitrary<WorkloadDraft>, service: InputDefinition, shape: WorkloadShape) {
-  const { name, api, records = COUNT } = service.definition
+  const { name, api, inputCounts } = service.definition
   if (api === undefined) return drafts
-  const { minLength: min, maxLength: max } = operationCount(shape, { closeUp: records, full: records })
+  const { minLength: min, maxLength: max } = operationCount(shape, {
+    closeUp: inputCounts.calls,
+    full: inputCounts.calls,
+  })
   return fc.tuple(drafts, fc.integer({ min, max }), fc.nat()).map(([draft, count, seed]): WorkloadDraft => {
     const { clients, operations, called = [] } = draft
     const firstId = Math.max(-1, ...operations.map(({ id }) => id)) + 1

@@ -12,7 +12,7 @@ import { checkFields } from '../definition/unknown-fields.ts'
 import { checkTarget } from '../requests/problems.ts'
 import type { ApiDefinition } from './definition.ts'
 import { apiOf, type ServiceApi } from './service-api.ts'
-import { hasOnlyCalls } from '../definition/checks.ts'
+import { hasOnlyCalls } from '../definition/resolve-service.ts'
 
 const LIMITS = { callers: 20, timeoutMs: 60_000, convergesWithinMs: 400_000 } as const
 const FIELDS = ['model', 'consistency', 'operations', 'keys', 'sticky', 'service', 'port', ...Object.keys(LIMITS)]

@@ -1,7 +1,7 @@
 /** What the baseline says about a service. It is JSON, because the recording of a real process stores it. */
 import type { Note } from '../../../checkers/contract.ts'
 import type { BaselineEvidence } from '../../../checkers/sinks.ts'
-import type { ServiceDefinition } from '../definition/definition.ts'
+import type { ResolvedService } from '../definition/resolved-service.ts'
 import { type KnownSinks, Sinks } from '../definition/sinks.ts'
 import { isTopic, type LocatedStep, locateSteps, withTopicsAsResults } from '../observation/locate-steps.ts'
 import type { RunObservation } from '../observation/observation.ts'
@@ -33,7 +33,7 @@ const NO_RACE =
 
 /** @param runs the baseline, and further runs without faults that may show other paths through the service */
 export function learnBaseline(
-  definition: ServiceDefinition,
+  definition: ResolvedService,
   runs: readonly [RunObservation, ...RunObservation[]],
   endpoints: readonly string[],
 ): ServiceBaseline {

@@ -1,7 +1,7 @@
 /** Finds signs in the baseline that the service does not work. Trials of such a service prove nothing. */
 import { groupBy } from '../../base/group-by.ts'
 import { parseSink, sinkName } from '../../base/sink-name.ts'
-import type { ServiceDefinition } from '../definition/definition.ts'
+import type { ResolvedService } from '../definition/resolved-service.ts'
 import { isNamedDeadLetterTopic, suggestsDeadLetters } from '../definition/released-roles.ts'
 import { resultTopicsOf, type Sinks } from '../definition/sinks.ts'
 import { storesOf } from '../definition/stores.ts'
@@ -31,22 +31,27 @@ const NOT_SUPPORTED = ['42601', '0A000']
 
 const errorText = ({ code, message }: SinkError): string => shortened(`${code} ${message}`.trim(), MAX_MESSAGE)
 
-export function findProblem(definition: ServiceDefinition, baseline: RunObservation, sinks: Sinks) {
+export function findProblem(definition: ResolvedService, baseline: RunObservation, sinks: Sinks) {
   if (!baseline.gotInput) return undefined
+  const isStrict = definition.severities.suspectBaseline === 'unknown'
   const all = [
-    failingWrite(baseline, sinks),
+    failingWrite(baseline, sinks, isStrict),
     deadLettered(definition, baseline, sinks),
     emptyTopics(definition, baseline),
     rejected(definition, baseline, sinks),
-    unreadPartition(baseline, sinks),
+    unreadPartition(baseline),
     unchangedTable(baseline, sinks),
-  ]
-  return all.find(problem => problem?.isCertain) ?? all.find(problem => problem !== undefined)
+  ].flatMap(problem => (problem === undefined ? [] : { ...problem, isCertain: isStrict || problem.isCertain }))
+  return all.find(({ isCertain }) => isCertain) ?? all[0]
 }
 
 /** A write fails for every step of a feed or route, or for every step that tries it, and no retry succeeds. */
-function failingWrite({ steps, intervals, writes, errors }: RunObservation, sinks: Sinks): BaselineProblem | undefined {
-  const checked = steps.filter(({ checks }) => checks === 'all' || (sinks.areDeclared && checks !== 'none'))
+function failingWrite(
+  { steps, intervals, writes, errors }: RunObservation,
+  sinks: Sinks,
+  isStrict: boolean,
+): BaselineProblem | undefined {
+  const checked = steps.filter(({ checks }) => checks === 'all' || (isStrict && checks !== 'none'))
   const refused = errors.filter(({ sink, isConflict }) => sink !== undefined && !isConflict)
   for (const [sink, own] of groupBy(refused, error => sinks.endpointOf(error.sink!))) {
     if (sinks.of(sink).role !== 'result') continue
@@ -69,7 +74,7 @@ function failingWrite({ steps, intervals, writes, errors }: RunObservation, sink
         ? `a routine of the database ${failure}`
         : `a write to ${sink} ${failure}. If that is intended, add to \`sinks\`: ${line}`
     // A host only refuses a call if `responses` says so, and a refusal of some records may be intended too.
-    const isCertain = sinks.areDeclared || (isAlways && kind !== 'call' && name !== '')
+    const isCertain = isAlways && kind !== 'call' && name !== ''
     return { code: 'failing-write', sink, text, isCertain }
   }
   return undefined
@@ -83,8 +88,8 @@ function isSameResource(one: string, other: string): boolean {
 }
 
 /** One record may get through: the first of equal records passes a unique key. */
-function deadLettered(definition: ServiceDefinition, run: RunObservation, sinks: Sinks): BaselineProblem | undefined {
-  const { writes = [], postgres, sqlite } = definition
+function deadLettered(definition: ResolvedService, run: RunObservation, sinks: Sinks): BaselineProblem | undefined {
+  const { writes, postgres, sqlite } = definition
   // A service may have the job of writing to a sink with such a name, if its definition names no other.
   const hasOneSink =
     writes.length === 1 &&
@@ -103,14 +108,14 @@ function deadLettered(definition: ServiceDefinition, run: RunObservation, sinks:
       code: 'dead-lettered',
       sink: ends[0]!,
       text,
-      isCertain: sinks.areDeclared || steps.length === checked.length || run.realTime !== undefined,
+      isCertain: steps.length === checked.length || run.realTime !== undefined,
     }
   }
   return undefined
 }
 
-function emptyTopics(definition: ServiceDefinition, run: RunObservation): BaselineProblem | undefined {
-  const isDeclared = definition.sinks !== undefined
+function emptyTopics(definition: ResolvedService, run: RunObservation): BaselineProblem | undefined {
+  const isDeclared = definition.roles === 'declared'
   const topics = resultTopicsOf(definition).map(topic => sinkName('topic', topic))
   const expected = topics.filter(sink => !run.intermediate.has(sink) && (isDeclared || !suggestsDeadLetters(sink)))
   if (expected.length === 0 || run.state.some(({ place }) => topics.includes(place))) return undefined
@@ -121,14 +126,14 @@ function emptyTopics(definition: ServiceDefinition, run: RunObservation): Baseli
     (error === undefined ? '' : `The last error was: ${errorText(error)}. `) +
     `If a topic is only for dead letters, add to \`sinks\`: '${expected[0]}': { role: 'dead-letter' }. ` +
     "A topic for retries or alerts takes the role 'bookkeeping'"
-  return { code: 'empty-topics', sink: expected[0]!, text, isCertain: isDeclared || run.isStuck || cause !== undefined }
+  return { code: 'empty-topics', sink: expected[0]!, text, isCertain: run.isStuck || cause !== undefined }
 }
 
 /**
  * A reply that reports an error has the id of its record, as a result has. A service that only reads its database logs
  * no error for each record, and one that logs such errors and works writes to its database.
  */
-function rejected(definition: ServiceDefinition, run: RunObservation, sinks: Sinks): BaselineProblem | undefined {
+function rejected(definition: ResolvedService, run: RunObservation, sinks: Sinks): BaselineProblem | undefined {
   const { steps, intervals, writes, rowHistory, loggedErrors } = run
   const hasDatabase = (definition.postgres ?? definition.sqlite ?? storesOf(definition)[0]) !== undefined
   const during = writes.filter(({ time }) => time >= (intervals[0]?.from ?? Infinity))
@@ -141,18 +146,18 @@ function rejected(definition: ServiceDefinition, run: RunObservation, sinks: Sin
   const text =
     'the service logs an error for every record and never writes to its database, so it seems to reject them: ' +
     `${errors.at(-1)!.text.replace(/\.$/, '')}. Give it input that it accepts, and a \`seed\` for the rows it reads`
-  return { code: 'rejected', sink: sinks.endpointOf(reply.sink), text, isCertain: sinks.areDeclared }
+  return { code: 'rejected', sink: sinks.endpointOf(reply.sink), text, isCertain: false }
 }
 
 /** Which records get their results then depends on the partitioner, so no result would be required or compared. */
-function unreadPartition({ unreadPartitions = [] }: RunObservation, sinks: Sinks): BaselineProblem | undefined {
+function unreadPartition({ unreadPartitions = [] }: RunObservation): BaselineProblem | undefined {
   const [first] = unreadPartitions
   if (first === undefined) return undefined
   const topic = first.slice(0, first.lastIndexOf('-'))
   const text =
     `the service writes to ${unreadPartitions.join(', ')}, but reads only other partitions of ${topic}. ` +
     `If that topic has one partition in production, add to \`writes\`: { name: '${topic}', partitions: 1 }`
-  return { code: 'unread-partition', sink: sinkName('topic', topic), text, isCertain: sinks.areDeclared }
+  return { code: 'unread-partition', sink: sinkName('topic', topic), text, isCertain: false }
 }
 
 /** Such a service takes only its path for a missing row, such as a refusal, so its real work would not be tested. */
@@ -174,7 +179,7 @@ function unchangedTable(run: RunObservation, sinks: Sinks): BaselineProblem | un
       `the service updates ${sink} for each input of ${group[0]!.source}, but never changes a row. ` +
       'Add a `seed` with rows that its update changes. If that is intended, add to `sinks`: ' +
       sinks.line(sink, { role: 'bookkeeping' })
-    return { code: 'unchanged-table', sink, text, isCertain: sinks.areDeclared }
+    return { code: 'unchanged-table', sink, text, isCertain: false }
   }
   return undefined
 }

@@ -1,6 +1,6 @@
 /** What the baseline says about the topics that the services both write and read. */
 import { sinkName } from '../../base/sink-name.ts'
-import type { ServiceDefinition } from '../definition/definition.ts'
+import type { ResolvedService } from '../definition/resolved-service.ts'
 import { resultTopicsOf, type Sinks } from '../definition/sinks.ts'
 import { storesOf } from '../definition/stores.ts'
 import type { LocatedStep } from '../observation/locate-steps.ts'
@@ -23,13 +23,13 @@ export const missedTopics = (required: readonly RequiredSink[] | undefined, step
  * result, the reader of the topic may be broken. Only a request has a response that shows that it was accepted: with
  * records as the input, the topic may hold the retries or dead letters of all of them.
  */
-export function mayBeResult(topic: string, definition: ServiceDefinition, baseline: RunObservation, sinks: Sinks) {
-  const { writes = [], postgres, sqlite } = definition
+export function mayBeResult(topic: string, definition: ResolvedService, baseline: RunObservation, sinks: Sinks) {
+  const { writes, postgres, sqlite } = definition
   if (!sinks.areDeclared && writes.some(({ name }) => sinkName('topic', name) === topic)) return true
   const hasRecords = baseline.steps.some(({ request, checks }) => checks === 'all' && request === undefined)
   if (hasRecords || baseline.uncheckable?.includes(topic)) return false
   const others = [
-    ...Object.keys(definition.sinks ?? {}),
+    ...Object.keys(definition.sinks),
     ...resultTopicsOf(definition).map(name => sinkName('topic', name)),
     ...[...baseline.writes, ...baseline.errors].flatMap(({ sink }) => sink ?? []),
   ].filter(sink => !baseline.intermediate.has(sink) && sinks.of(sink).role === 'result')

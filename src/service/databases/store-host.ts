@@ -24,7 +24,7 @@ import { findProgram, type FoundProgram } from './stores/find-program.ts'
 import { observeStore, type StatementObserver } from './stores/observed-store.ts'
 import { serversFolder } from './stores/real-server.ts'
 import { StoreMachine } from './stores/store-machine.ts'
-import { usesDefaultCheck } from '../definition/checks.ts'
+import { usesDefaultCheck } from '../definition/resolve-service.ts'
 import { isError } from '../../base/kinds.ts'
 
 /** The stores of the trial that have started, by their hosts. */

@@ -31,6 +31,7 @@ import { checkOwnDatabases, withOwnDatabase } from './own-databases.ts'
 import { checkSinks } from './sink-problems.ts'
 import { parseSink } from '../../base/sink-name.ts'
 import { checkApi } from '../api/problems.ts'
+import { resolveService } from './resolve-service.ts'
 
 const PROGRAM_FIELDS = [
   'entry',
@@ -63,6 +64,7 @@ const FIELDS = [
   'api',
   'writes',
   'sinks',
+  'strict',
   'records',
   'postgres',
   ...STORE_NAMES,
@@ -147,15 +149,15 @@ export function checkServiceDefinition(definition: ServiceDefinition, folder: st
   checkSinks(definition, refuse)
   checkSurroundings(definition, folder, refuse)
   const schemas = new TopicSchemas(definition, folder)
-  for (const topic of feeds) checkRecords(topic, { definition, schemas, folder }, refuse)
+  for (const topic of feeds) checkRecords(topic, definition, schemas, refuse)
   checkFeedOptions(definition, refuse)
   checkVariantOptions(definition, refuse)
-  checkEntities({ definition, schemas, folder }, refuse)
+  checkEntities({ definition: resolveService(definition), schemas, folder }, refuse)
   return schemas
 }
 
 function checkVerdictOptions(definition: ServiceDefinition, refuse: Refuse): void {
-  const { check, defaultCheck = true, requires = [], allowed = [] } = definition
+  const { check, strict = false, defaultCheck = true, requires = [], allowed = [] } = definition
   if (check !== undefined && typeof check !== 'function')
     refuse(`has a check that is ${shown(check)}`, '`check` is a function of the finished trial')
   const guarantees = GUARANTEES.map(({ id }) => id as string)
@@ -163,6 +165,9 @@ function checkVerdictOptions(definition: ServiceDefinition, refuse: Refuse): voi
   if (wrong !== undefined) refuse(`has requires with ${shown(wrong)}`, `a list of: ${guarantees.join(', ')}`)
   if (!Array.isArray(allowed) || !allowed.every(one => typeof one === 'string'))
     refuse(`has allowed: ${shown(allowed)}`, "a list of anomalies, such as ['handled-twice']")
+  if (typeof strict !== 'boolean') refuse(`has strict: ${shown(strict)}`, 'true or false')
+  if (definition.strict === false && (definition.sinks ?? definition.conditions) !== undefined)
+    refuse('has `strict: false`, but `sinks` and `conditions` each switch strict checks on', 'remove `strict: false`')
   if (typeof defaultCheck !== 'boolean') refuse(`has defaultCheck: ${shown(defaultCheck)}`, 'true or false')
   if (!defaultCheck && (check ?? definition.api) === undefined)
     refuse('has `defaultCheck: false` and no `check`', 'write a `check`, or nothing would be checked')

@@ -280,8 +280,14 @@ export interface ServiceDefinition extends ProgramDefinition, FeedOptions {
    */
   readonly writes?: readonly WrittenTopicDefinition[]
   /**
+   * Fails a trial for a wrong final state, and for a violation under the conditions and input variants that every
+   * service must survive. No role of a sink is guessed. Otherwise these are only warnings and risks.
+   * @default true if the definition has both `sinks` and `conditions`
+   */
+  readonly strict?: boolean
+  /**
    * Settings for tables, collections, Redis keys, topics and HTTP endpoints. A sink that is not listed is a result.
-   * With this field, even as `{}`, a wrong final state fails a trial. Without it, that is a warning.
+   * With this field, a wrong final state fails a trial even without `strict`.
    * @example { 'table outbox': { ignore: ['attempts'] }, 'topic orders-dlq': { role: 'dead-letter' } }
    */
   readonly sinks?: Readonly<Record<string, SinkDefinition>>
@@ -335,7 +341,7 @@ export interface ServiceDefinition extends ProgramDefinition, FeedOptions {
   readonly check?: UserCheck
   /**
    * True: the default check runs beside your `check`.
-   * @default false with a `check` and no `sinks`, otherwise true
+   * @default false with a `check` and neither `strict` nor `sinks`, otherwise true
    */
   readonly defaultCheck?: boolean
   /**

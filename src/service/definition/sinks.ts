@@ -2,8 +2,9 @@
 import type { SinkRole } from '../../../checkers/sinks.ts'
 import { isRandom } from '../../secrets/secret-forms.ts'
 import { parseSink, type SinkName, sinkName } from '../../base/sink-name.ts'
-import type { ServiceDefinition, SinkDefinition } from './definition.ts'
+import type { SinkDefinition } from './definition.ts'
 import { suggestsDeadLetters } from './released-roles.ts'
+import type { ResolvedService } from './resolved-service.ts'
 
 export interface Sink extends SinkName, Required<SinkDefinition> {
   /** The key in `sinks` that names it. */
@@ -22,17 +23,17 @@ export interface KnownSinks {
   readonly topicsWithoutRole?: readonly string[]
 }
 
-type WithSinks = Pick<ServiceDefinition, 'sinks' | 'writes'>
+type WithSinks = Pick<ResolvedService, 'sinks' | 'writes' | 'roles'>
 
 export class Sinks {
-  /** False: the definition has no `sinks`, so dead-letter sinks are guessed and a wrong state is only a warning. */
+  /** False: the roles of sinks are guessed, and no entry can correct a guess. */
   readonly areDeclared: boolean
   private readonly definition: WithSinks
   private readonly known: KnownSinks | undefined
   private readonly sinks = new Map<string, Sink>()
 
   constructor(definition: WithSinks, known?: KnownSinks) {
-    this.areDeclared = definition.sinks !== undefined
+    this.areDeclared = definition.roles === 'declared'
     this.definition = definition
     this.known = known
   }
@@ -41,7 +42,7 @@ export class Sinks {
     let found = this.sinks.get(sink)
     if (found === undefined) {
       const entry = this.entryOf(sink)
-      const given = entry === undefined ? {} : this.definition.sinks![entry]!
+      const given: SinkDefinition = entry === undefined ? {} : this.definition.sinks[entry]!
       const { role = this.defaultRole(sink), ignore = [], allowed = [] } = given
       this.sinks.set(sink, (found = { ...parseSink(sink), entry, role, ignore, allowed }))
     }
@@ -78,7 +79,7 @@ export class Sinks {
   }
 
   private entryOf(sink: string): string | undefined {
-    const entries = Object.keys(this.definition.sinks ?? {})
+    const entries = Object.keys(this.definition.sinks)
     const longestFirst = entries.filter(entry => matchesEntry(entry, sink)).sort((a, b) => b.length - a.length)
     return entries.includes(sink) ? sink : longestFirst[0]
   }
@@ -86,7 +87,7 @@ export class Sinks {
   private defaultRole(sink: string): SinkRole {
     if (this.known?.topicsWithoutRole?.includes(sink)) return 'dead-letter'
     if (this.areDeclared || this.known === undefined || this.known.used.includes(sink)) return 'result'
-    const isInWrites = this.definition.writes?.some(({ name }) => sinkName('topic', name) === sink) === true
+    const isInWrites = this.definition.writes.some(({ name }) => sinkName('topic', name) === sink)
     return isInWrites || suggestsDeadLetters(sink) ? 'dead-letter' : 'result'
   }
 }
@@ -121,26 +122,10 @@ function matchesEntry(entry: string, sink: string): boolean {
   return [whole, table, `public.${table}`, table.slice(table.indexOf('.') + 1)].includes(name)
 }
 
-/** A topic in `sinks` need not be in `writes`, nor a pattern of keys in `redis.results`. */
-export function withDeclaredSinks(definition: ServiceDefinition): ServiceDefinition {
-  const { sinks = {}, writes = [], redis } = definition
-  const declared = Object.keys(sinks).map(parseSink)
-  const topics = declared.filter(({ kind, name }) => kind === 'topic' && !writes.some(topic => topic.name === name))
-  const keys = declared.flatMap(({ kind, name }) => (kind === 'key' ? name : []))
-  const given = redis === true ? {} : redis
-  return {
-    ...definition,
-    ...(topics.length > 0 && { writes: [...writes, ...topics.map(({ name }) => ({ name }))] }),
-    ...(given && keys.length > 0 && { redis: { ...given, results: [...new Set(keys.concat(given.results ?? []))] } }),
-  }
-}
-
 /** The topics of `writes` that `sinks` gives no other role than `result`. */
 export function resultTopicsOf(definition: WithSinks): readonly string[] {
   const sinks = new Sinks(definition)
-  return (definition.writes ?? []).flatMap(({ name }) =>
-    sinks.of(sinkName('topic', name)).role === 'result' ? name : [],
-  )
+  return definition.writes.flatMap(({ name }) => (sinks.of(sinkName('topic', name)).role === 'result' ? name : []))
 }
 
 /** Kafka Streams keeps its state and its intermediate records there. */

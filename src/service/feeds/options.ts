@@ -23,8 +23,8 @@ export interface ServiceLimits {
 
 export interface FeedOptions {
   /**
-   * What production can do to the service. Without this field, a violation that needs a condition or an input variant
-   * is only a risk.
+   * What production can do to the service. Without this field or `strict`, a violation that needs a condition or an
+   * input variant is only a risk.
    * @example { latency: '500ms', backlog: 2000, repeatedEvents: true, brokenRecords: false }
    */
   readonly conditions?: ConditionOptions
@@ -71,11 +71,7 @@ const FAULT_FREE = { limits: 25, check: 10 }
 export const lateTopicsOf = ({ lateTopics = [] }: FeedOptions): readonly string[] =>
   lateTopics.map(one => (typeof one === 'string' ? one : one.name))
 
-export const orderedFeedsOf = ({
-  feeds,
-  conditions,
-  ordered = conditions?.ordered ?? false,
-}: WithFeeds): readonly FedTopicDefinition[] =>
+export const orderedFeedsOf = ({ feeds, ordered = false }: WithFeeds): readonly FedTopicDefinition[] =>
   feeds.filter(({ name }) => (typeof ordered === 'boolean' ? ordered : ordered.includes(name)))
 
 export const hasMagicByte = ({ schema }: FedTopicDefinition): boolean =>

@@ -26,7 +26,7 @@ import {
 } from '../../../workloads/user/input/record-parts.ts'
 import { toJson } from '../../../workloads/user/input/stored-data.ts'
 import { isArbitrary } from '../../base/shrinkable.ts'
-import { followsIds, usesDefaultCheck } from '../definition/checks.ts'
+import { followsIds, usesDefaultCheck } from '../definition/resolve-service.ts'
 import { hasSingleRecords, type InputDefinition } from '../input/generate-entity.ts'
 import { isError, isPromise } from '../../base/kinds.ts'
 
@@ -109,7 +109,12 @@ function checkSeeds(definition: ServiceDefinition, refuse: Refuse): void {
 }
 
 /** Without its id in the record, the default check would miss every record. */
-export function checkRecords(feed: FedTopicDefinition, { definition, schemas }: InputDefinition, refuse: Refuse): void {
+export function checkRecords(
+  feed: FedTopicDefinition,
+  definition: ServiceDefinition,
+  schemas: InputDefinition['schemas'],
+  refuse: Refuse,
+): void {
   const { name, headers, checked = true } = feed
   const call = (field: keyof typeof HINTS, id: number, key: string | null): unknown =>
     checkedCall(feed, field, refuse, make => samplePart(make, id, key))

@@ -6,7 +6,7 @@ import { routeNames } from '../requests/http-messages.ts'
 import { type StoreName, storesOf } from '../definition/stores.ts'
 import { FIRST_ID } from '../traces.ts'
 import type { Seed, SeedRow } from './definition.ts'
-import { usesDefaultCheck } from '../definition/checks.ts'
+import { usesDefaultCheck } from '../definition/resolve-service.ts'
 
 /** SQL, or one row. `source`: the field of the definition, for messages. */
 export type SeedStep = { readonly source: string } & (

@@ -6,7 +6,7 @@ import type { Env } from '../../sim-api/env.ts'
 import { type Decoded, fingerprintOf } from '../../kafka/protocol/records/record-text.ts'
 import { encodeRecord, type PayloadOf, type ReadRecord } from '../../../workloads/clients/records.ts'
 import { optionalKey, type Outside } from '../../../workloads/outside.ts'
-import type { ServiceDefinition } from '../definition/definition.ts'
+import type { ResolvedService } from '../definition/resolved-service.ts'
 import { portOf, registryAddresses } from '../registry/addresses.ts'
 import { registryResponse } from '../registry/rest-api.ts'
 import type { SchemaStore } from '../registry/schema-store.ts'
@@ -52,11 +52,11 @@ export class TrialFeeds {
   /** The first fault of the definition that showed while code of a service ran, which must not catch it. */
   private failure: TrialError | undefined = undefined
 
-  static of(definition: ServiceDefinition, schemas: TopicSchemas, plan: readonly PlanOperation[], outside: Outside) {
+  static of(definition: ResolvedService, schemas: TopicSchemas, plan: readonly PlanOperation[], outside: Outside) {
     return TRIAL_FEEDS.in(outside) ?? TRIAL_FEEDS.set(outside, new TrialFeeds(definition, schemas, plan))!
   }
 
-  private constructor(definition: ServiceDefinition, schemas: TopicSchemas, plan: readonly PlanOperation[]) {
+  private constructor(definition: ResolvedService, schemas: TopicSchemas, plan: readonly PlanOperation[]) {
     this.seeds = seedsOf(definition, plan)
     const sent = plan.flatMap(({ f, id }) => (f === 'send' || f === 'request' ? [FIRST_ID + id] : []))
     this.ids = new Set([...sent, ...(this.seeds?.decoys ?? [])])
@@ -72,7 +72,7 @@ export class TrialFeeds {
       if (entity && step?.name !== undefined) this.stepKinds.set(FIRST_ID + operation.id, `${entity.name} ${step.name}`)
     }
     this.schemas = schemas
-    this.isSystem = definition.services !== undefined && definition.sinks !== undefined
+    this.isSystem = definition.services !== undefined && definition.roles === 'declared'
     this.store = schemas.initial.copy()
     this.responses = new Responses(definition.responses)
     this.isRegistry = registryAddresses(definition)

@@ -5,13 +5,17 @@ import { shownValue } from '../../base/shown-value.ts'
 import { parseVariant, VARIANT_KINDS } from '../../config/variants.ts'
 import type { ServiceDefinition } from '../definition/definition.ts'
 import { loadedSamplesOf } from './samples/sampled-input.ts'
+import type { ResolvedService } from '../definition/resolved-service.ts'
 
 export const mayVary = (input: { readonly vary?: boolean }): boolean =>
   input.vary ?? loadedSamplesOf(input) !== undefined
 
 /** Only the state comparison can judge records that share rows, and a user's `check` may rely on the given input. */
-export const hasVariants = ({ command, sinks, check, feeds, requests = [] }: ServiceDefinition): boolean =>
-  command === undefined && sinks !== undefined && check === undefined && [...feeds, ...requests].some(mayVary)
+export const hasVariants = ({ command, severities, check, feeds, requests = [] }: ResolvedService): boolean =>
+  command === undefined &&
+  severities.wrongState === 'failure' &&
+  check === undefined &&
+  [...feeds, ...requests].some(mayVary)
 
 export const isSwitchedOff = ({ variants = {} }: ServiceDefinition, name: string): boolean =>
   variants === false || variants[name] === false || variants[name.split(':')[0]!] === false

@@ -1,10 +1,10 @@
 /** Merges the settings of a topic that a definition lists in both `feeds` and `writes`. */
 import { isTopicSetting } from '../../../workloads/user/scripts/definition-problems.ts'
-import type { ServiceDefinition } from '../definition/definition.ts'
+import type { ResolvedService } from '../definition/resolved-service.ts'
 
 /** `feeds` wins a conflict. A value in `writes` that is not used gets a warning. */
-export function mergeWrittenFeeds(given: ServiceDefinition): {
-  definition: ServiceDefinition
+export function mergeWrittenFeeds(given: ResolvedService): {
+  definition: ResolvedService
   warnings: readonly string[]
 } {
   const warnings: string[] = []
@@ -21,7 +21,7 @@ export function mergeWrittenFeeds(given: ServiceDefinition): {
     return Object.fromEntries(entries)
   }
   const feeds = given.feeds.map(fed => {
-    const { partitions, replicationFactor, configs } = given.writes?.find(({ name }) => name === fed.name) ?? {}
+    const { partitions, replicationFactor, configs } = given.writes.find(({ name }) => name === fed.name) ?? {}
     return {
       ...fed,
       ...usable(fed.name, { partitions, replicationFactor }, fed),

@@ -19,7 +19,8 @@ export function withEntities(
   service: InputDefinition,
   shape: WorkloadShape,
 ): Arbitrary<WorkloadDraft> {
-  const { name, entities = [], records = [20, 60] } = service.definition
+  const { name, entities = [] } = service.definition
+  const { records } = service.definition.inputCounts
   if (entities.length === 0) return drafts
   const { minLength: min, maxLength: max } = operationCount(shape, { closeUp: records, full: records })
   return fc.tuple(drafts, fc.integer({ min, max }), fc.nat()).map(([draft, count, seed]) => {

@@ -5,7 +5,7 @@ import type { InputOperation, StoredEntity } from '../../config/input.ts'
 import { checkParts, evaluate, generatePart } from '../../../workloads/user/input/record-parts.ts'
 import { generateUsable } from '../../../workloads/user/input/store-input.ts'
 import { loadData, storeData } from '../../../workloads/user/input/stored-data.ts'
-import type { FedTopicDefinition, ServiceDefinition } from '../definition/definition.ts'
+import type { FedTopicDefinition } from '../definition/definition.ts'
 import type { TopicSchemas } from '../registry/topic-schemas.ts'
 import { routeOf } from '../requests/http-messages.ts'
 import { CALLER_HOST } from '../requests/sent-requests.ts'
@@ -14,16 +14,17 @@ import type { EntityDefinition, EntityStep, RecordStep, RequestStep, StoredStep 
 import { numberSteps } from './step-lists.ts'
 import { checkReferences, checkStep, checkStepData } from './step-problems.ts'
 import { refuseCredentials } from './value-rules.ts'
+import type { ResolvedService } from '../definition/resolved-service.ts'
 
 export interface InputDefinition {
-  readonly definition: ServiceDefinition
+  readonly definition: ResolvedService
   readonly schemas: TopicSchemas
   /** The folder of the config file. */
   readonly folder: string
 }
 
 /** Beside entities, a feed without a `value` only describes the topic of their steps. */
-export const hasSingleRecords = ({ entities = [] }: Pick<ServiceDefinition, 'entities'>, feed: FedTopicDefinition) =>
+export const hasSingleRecords = ({ entities = [] }: Pick<ResolvedService, 'entities'>, feed: FedTopicDefinition) =>
   entities.length === 0 || feed.value !== undefined
 
 /** The steps of a new entity, with ids from `firstId` on. There may be none. @throws TrialError('config') */

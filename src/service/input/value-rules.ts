@@ -2,7 +2,7 @@
 import type { RecordParts } from '../../../workloads/user/input/record-parts.ts'
 import { UnusableValue } from '../../../workloads/user/input/store-input.ts'
 import { showData, toJson } from '../../../workloads/user/input/stored-data.ts'
-import { followsIds } from '../definition/checks.ts'
+import { followsIds } from '../definition/resolve-service.ts'
 import type { ServiceDefinition } from '../definition/definition.ts'
 import { isText, textOfBytes } from '../feeds/encoded-ids.ts'
 import { FIRST_ID, idsIn } from '../traces.ts'

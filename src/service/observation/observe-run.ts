@@ -2,7 +2,7 @@
 import { CONDITIONS, CLOCK_RANGES, type ReadonlyOutside } from '../../../workloads/outside.ts'
 import { isSameSink, sinkName } from '../../base/sink-name.ts'
 import type { History } from '../../history/operation.ts'
-import type { ServiceDefinition } from '../definition/definition.ts'
+import type { ResolvedService } from '../definition/resolved-service.ts'
 import { isNamedDeadLetterTopic } from '../definition/released-roles.ts'
 import { isOwnTopic } from '../definition/sinks.ts'
 import { OPERATIONS } from '../operation-log.ts'
@@ -23,7 +23,7 @@ interface EndedRun {
   readonly isDrained: boolean
 }
 
-export function observeRun(definition: ServiceDefinition, run: EndedRun): RunObservation {
+export function observeRun(definition: ResolvedService, run: EndedRun): RunObservation {
   const { history, outside, isDrained } = run
   const [traffic, activity] = [TRAFFIC.in(outside), SERVICE_ACTIVITY.in(outside)]
   const { neverRead = [], wasRebalancing = false, readTopics = new Set<string>(), reads = 0 } = traffic ?? {}
@@ -71,10 +71,7 @@ function positionsOf(traffic: ServiceTraffic, isStuck: boolean): ReadPositions {
   }
 }
 
-function operationsIn(
-  { sinks = {} }: ServiceDefinition,
-  outside: ReadonlyOutside,
-): Pick<RunObservation, 'writes' | 'errors'> {
+function operationsIn({ sinks }: ResolvedService, outside: ReadonlyOutside): Pick<RunObservation, 'writes' | 'errors'> {
   const [{ writes, errors }, { committed, failed }] = [OPERATIONS.in(outside), ROW_WRITES.in(outside)]
   // A statement names its table without schema and file.
   const known = [...new Set(FINAL_STATE.in(outside).state.map(({ place }) => place)), ...Object.keys(sinks)]
@@ -100,11 +97,11 @@ function operationsIn(
  * dead-letter topic whose reader needs no side effect.
  */
 export function intermediateTopics(
-  { feeds, sinks }: Pick<ServiceDefinition, 'feeds' | 'sinks'>,
+  { feeds, sinks, roles }: Pick<ResolvedService, 'feeds' | 'sinks' | 'roles'>,
   readTopics: ReadonlySet<string>,
 ): readonly string[] {
   const isEnd = (topic: string): boolean =>
-    sinks === undefined
+    roles === 'guessed'
       ? isNamedDeadLetterTopic(topic) && feeds.some(({ name, checked }) => name === topic && checked === false)
       : sinkName('topic', topic) in sinks
   return [...readTopics].filter(topic => !isEnd(topic))

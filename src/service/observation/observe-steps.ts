@@ -3,7 +3,7 @@ import { CONDITIONS, type ReadonlyOutside, USES_TRANSACTIONS } from '../../../wo
 import { DRAINED_LOG, type FinishedTrial } from '../../../workloads/user/scripts/finished-trial.ts'
 import { partitionName } from '../../base/partition-name.ts'
 import type { History } from '../../history/operation.ts'
-import type { ServiceDefinition } from '../definition/definition.ts'
+import type { ResolvedService } from '../definition/resolved-service.ts'
 import { BROKEN_IDS } from '../feeds/broken-records.ts'
 import { TRIAL_FEEDS } from '../feeds/trial-feeds.ts'
 import { OPERATIONS } from '../operation-log.ts'
@@ -32,7 +32,7 @@ export interface ReadPositions {
 }
 
 export function observeSteps(
-  definition: ServiceDefinition,
+  definition: ResolvedService,
   history: History,
   outside: ReadonlyOutside,
   positions: ReadPositions,
@@ -64,7 +64,7 @@ function repeaterOf({ id, record, deliveries }: ObservedStep, outside: ReadonlyO
 }
 
 function recordSteps(
-  { feeds }: ServiceDefinition,
+  { feeds }: ResolvedService,
   history: History,
   outside: ReadonlyOutside,
   log: Log,
@@ -114,7 +114,7 @@ function recordSteps(
 
 /** @param resets by the ids in records that the services wrote for each other */
 function requestSteps(
-  { requests = [], api }: ServiceDefinition,
+  { requests = [], api }: ResolvedService,
   history: History,
   outside: ReadonlyOutside,
   resets: ReadonlyMap<number, number>,

@@ -2,24 +2,20 @@
 import fc, { type Arbitrary } from 'fast-check'
 import type { OperationDraft, WorkloadDraft, WorkloadShape } from '../../config/workload.ts'
 import { consumerSpec, inTimeOrder, operationCount } from '../../../workloads/draft-parts.ts'
-import type { ServiceDefinition } from '../definition/definition.ts'
+import type { ResolvedService } from '../definition/resolved-service.ts'
 import { CALLER_HOST } from './sent-requests.ts'
 import { routeNames } from './http-messages.ts'
 
-const COUNT = [20, 60] as const
-/** Beside records, so that a trial does not take twice as long. */
-const COUNT_BESIDE_FEEDS = [10, 30] as const
-
 export function withRequests(
   drafts: Arbitrary<WorkloadDraft>,
-  { name, requests = [], feeds, records = feeds.length > 0 ? COUNT_BESIDE_FEEDS : COUNT }: ServiceDefinition,
+  { name, requests = [], inputCounts }: ResolvedService,
   shape: WorkloadShape,
 ): Arbitrary<WorkloadDraft> {
   if (requests.length === 0) return drafts
   const names = routeNames(requests)
   const times = fc.array(
     fc.integer({ min: 0, max: shape.chaosUs }),
-    operationCount(shape, { closeUp: records, full: records }),
+    operationCount(shape, { closeUp: inputCounts.requests, full: inputCounts.requests }),
   )
   return fc.tuple(drafts, times).map(([draft, drawn]) => {
     const sent = drawn.map((at, index): OperationDraft => {

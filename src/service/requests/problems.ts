@@ -19,7 +19,7 @@ import {
   samplePart,
 } from '../../../workloads/user/input/record-parts.ts'
 import { isArbitrary } from '../../base/shrinkable.ts'
-import { followsIds } from '../definition/checks.ts'
+import { followsIds } from '../definition/resolve-service.ts'
 import { isPromise } from '../../base/kinds.ts'
 
 const FIELDS = ['method', 'path', 'headers', 'body', 'samples', 'service', 'port', 'seed', 'vary', 'checked', 'times']

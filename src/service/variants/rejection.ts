@@ -3,7 +3,7 @@ import { groupBy } from '../../base/group-by.ts'
 import { shortened } from '../../base/shortened.ts'
 import { learnBaseline } from '../baseline/baseline.ts'
 import { learnEndpoints } from '../baseline/endpoints.ts'
-import type { ServiceDefinition } from '../definition/definition.ts'
+import type { ResolvedService } from '../definition/resolved-service.ts'
 import { Sinks } from '../definition/sinks.ts'
 import { encodePart, partOf } from '../feeds/fed-records.ts'
 import { mayVary } from '../feeds/variant-options.ts'
@@ -17,7 +17,7 @@ import { EXAMINED_IDS } from './template.ts'
 
 const MAX_MESSAGE = 120
 
-export function whyNotEncoded({ feeds }: ServiceDefinition, schemas: TopicSchemas): string | undefined {
+export function whyNotEncoded({ feeds }: ResolvedService, schemas: TopicSchemas): string | undefined {
   try {
     for (const feed of feeds.filter(mayVary))
       for (const id of EXAMINED_IDS) encodePart(schemas, feed.name, 'value', partOf(feed, 'value', id, null))
@@ -28,7 +28,7 @@ export function whyNotEncoded({ feeds }: ServiceDefinition, schemas: TopicSchema
 }
 
 /** @param run has sent one step at a time */
-export function whyRejected(definition: ServiceDefinition, run: RunObservation): string | undefined {
+export function whyRejected(definition: ResolvedService, run: RunObservation): string | undefined {
   if (run.isStuck) {
     const error = run.errors.at(-1)?.message ?? run.loggedErrors.at(-1)?.text
     return `the service does not finish it without faults${error ? `: ${shortened(error, MAX_MESSAGE)}` : ''}`
@@ -53,7 +53,7 @@ export function whyRejected(definition: ServiceDefinition, run: RunObservation):
 }
 
 /** What only the variant's baseline has, so that its trials would have no verdict. */
-export function newProblem(definition: ServiceDefinition, varied: RunObservation): string | undefined {
+export function newProblem(definition: ResolvedService, varied: RunObservation): string | undefined {
   const { problem } = learnBaseline(definition, [varied], learnEndpoints([varied]))
   return problem?.isCertain
     ? `without faults, its baseline has the problem ${problem.code} in ${problem.sink}`
@@ -66,7 +66,7 @@ export function newProblem(definition: ServiceDefinition, varied: RunObservation
  * @param isOrderedKey the field is the key of a feed whose order matters, so the last record may replace the others
  */
 export function whySameEvent(
-  definition: ServiceDefinition,
+  definition: ResolvedService,
   plain: RunObservation,
   varied: RunObservation,
   isOrderedKey: boolean,
@@ -87,7 +87,7 @@ export function whySameEvent(
 }
 
 /** By sink, the ids that the service has written and that are still there at the end. */
-function keptIds(definition: ServiceDefinition, run: RunObservation): ReadonlyMap<string, ReadonlySet<number>> {
+function keptIds(definition: ResolvedService, run: RunObservation): ReadonlyMap<string, ReadonlySet<number>> {
   const state = stateOf(run, new Sinks(definition, learnBaseline(definition, [run], learnEndpoints([run]))))
   const written = writesById(run.writes.filter(({ hasChanged }) => hasChanged))
   return new Map(

@@ -1,7 +1,7 @@
 /** A feed or a kind of request whose data variants may change. Samples and functions are read in the same way. */
 import { evaluate } from '../../../workloads/user/input/record-parts.ts'
 import { parseExactly, writtenJsonOf } from '../../base/exact-json.ts'
-import type { ServiceDefinition } from '../definition/definition.ts'
+import type { ResolvedService } from '../definition/resolved-service.ts'
 import type { FedTopicDefinition, Seed } from '../feeds/definition.ts'
 import type { Sample } from '../feeds/samples/read-samples.ts'
 import { fieldsOfSample, type FieldValue, type SampleParts } from '../feeds/samples/sample-fields.ts'
@@ -32,7 +32,7 @@ export class Template {
   readonly kinds: readonly number[]
   readonly amounts: readonly string[]
 
-  static allOf({ feeds, requests = [] }: ServiceDefinition): readonly Template[] {
+  static allOf({ feeds, requests = [] }: ResolvedService): readonly Template[] {
     const names = [...feeds.map(({ name }) => name), ...routeNames(requests)]
     return [...feeds, ...requests].flatMap((given, at) => (mayVary(given) ? new Template(names[at]!, given) : []))
   }

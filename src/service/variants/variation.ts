@@ -2,7 +2,7 @@
 import { evaluate } from '../../../workloads/user/input/record-parts.ts'
 import { groupBy } from '../../base/group-by.ts'
 import type { PlanOperation } from '../../config/workload.ts'
-import type { ServiceDefinition } from '../definition/definition.ts'
+import type { ResolvedService } from '../definition/resolved-service.ts'
 import type { FedTopicDefinition, RecordData, Seed } from '../feeds/definition.ts'
 import { mapFields, type SampleParts } from '../feeds/samples/sample-fields.ts'
 import { dataOf } from '../feeds/samples/sampled-input.ts'
@@ -36,13 +36,16 @@ export interface Variation {
 }
 
 export interface VariableInput {
-  readonly definition: ServiceDefinition
+  readonly definition: ResolvedService
   readonly templates: readonly Template[]
 }
 
 type Changes = (id: number) => RecordChange | undefined
 
-export function variedDefinition({ definition, templates }: VariableInput, variation: Variation): SeededDefinition {
+export function variedDefinition(
+  { definition, templates }: VariableInput,
+  variation: Variation,
+): SeededDefinition & ResolvedService {
   const changes = new Map(templates.map(one => [one.name, cached(id => variation.changeOf(one, id))]))
   const varied = <T extends Template['given']>(given: T, partsOf: (given: T, changeOf: Changes) => Partial<T>): T => {
     const template = templates.find(one => one.given === given)

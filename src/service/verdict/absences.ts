@@ -35,7 +35,7 @@ function whyAbsent(step: CheckedStep, sink: string, checked: CheckedRun, compari
   if (deadLetters.length > 0)
     return deadLetters.every(topic => baseline.topicsWithoutRole?.includes(topic)) ? 'unexplained' : 'dead-lettered'
   if (outcome === 'late' || outcome === 'pending' || comparison.exceptions.late?.[id]?.includes(sink)) return 'late'
-  const allowed = [...(definition.allowed ?? []), ...sinks.of(settingsName(sink, baseline)).allowed]
+  const allowed = [...definition.allowed, ...sinks.of(settingsName(sink, baseline)).allowed]
   return outcome === 'lost' || allowed.includes('never-handled') ? 'lost' : 'unexplained'
 }
 

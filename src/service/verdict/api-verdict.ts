@@ -12,7 +12,7 @@ import { describeCall } from '../../../checkers/linearizability/model.ts'
 import { optionalKey, OutsideKey, type ReadonlyOutside } from '../../../workloads/outside.ts'
 import { shortened } from '../../base/shortened.ts'
 import { apiOf, type ServiceApi } from '../api/service-api.ts'
-import type { ServiceDefinition } from '../definition/definition.ts'
+import type { ResolvedService } from '../definition/resolved-service.ts'
 import { sentRequests } from '../requests/sent-requests.ts'
 import type { DefaultVerdict } from './default-verdict.ts'
 import { shownBody } from '../shown-body.ts'
@@ -30,7 +30,7 @@ const FEW_CALLS = 8
 /** @param calls none if shrinking has removed them */
 export function withApiVerdict(
   verdict: DefaultVerdict,
-  definition: ServiceDefinition,
+  definition: ResolvedService,
   calls: readonly ApiCall[] | undefined,
   { context, outside }: { readonly context: CheckContext; readonly outside: ReadonlyOutside },
 ): DefaultVerdict {

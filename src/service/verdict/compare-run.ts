@@ -4,8 +4,7 @@ import { faultFreePart, learnBaseline, type ServiceBaseline } from '../baseline/
 import { commitOrder } from '../baseline/commit-order.ts'
 import { learnEndpoints } from '../baseline/endpoints.ts'
 import type { ReferenceRuns } from '../baseline/reference-runs.ts'
-import { usesDefaultCheck } from '../definition/checks.ts'
-import type { ServiceDefinition } from '../definition/definition.ts'
+import type { ResolvedService } from '../definition/resolved-service.ts'
 import { Sinks } from '../definition/sinks.ts'
 import type { ObservedStep, RunObservation } from '../observation/observation.ts'
 import { checkIds } from './check-ids.ts'
@@ -21,12 +20,12 @@ import { selectSteps, TrialReferences } from './trial-references.ts'
 
 /** @returns undefined if the verdict needs no comparison */
 export async function compareRun(
-  definition: ServiceDefinition,
+  definition: ResolvedService,
   trial: RunObservation,
   runs: ReferenceRuns,
   stateCheck: StateCheck = 'full',
 ): Promise<ServiceComparison | undefined> {
-  if (!usesDefaultCheck(definition) && trial.gotInput) return undefined
+  if (!definition.defaultCheck && trial.gotInput) return undefined
   const comparison = await compare(definition, trial, runs, stateCheck, {})
   const topics = topicsWithoutRole(definition, trial, comparison)
   if (topics.length === 0) return comparison
@@ -39,13 +38,13 @@ export async function compareRun(
 const isSent = ({ record, request }: ObservedStep): boolean => (record ?? request) !== undefined
 
 async function compare(
-  definition: ServiceDefinition,
+  definition: ResolvedService,
   trial: RunObservation,
   runs: ReferenceRuns,
   stateCheck: StateCheck,
   assumed: Pick<ServiceBaseline, 'topicsWithoutRole'>,
 ): Promise<ServiceComparison> {
-  const { allowed = [] } = definition
+  const { allowed } = definition
   const faultFree = [await runs.baseline(), ...(trial.realTime ? [faultFreePart(trial)] : [])] as const
   let baseline = { ...learnBaseline(definition, faultFree, learnEndpoints([faultFree[0], trial])), ...assumed }
   if (!trial.gotInput) return { baseline, exceptions: {} }
@@ -61,8 +60,9 @@ async function compare(
     baseline = { ...learnBaseline(definition, [...faultFree, unseen], endpoints), ...assumed }
     sinks = new Sinks(definition, baseline)
   }
-  // Without `sinks`, only runs in virtual time have failed for this. Elsewhere it is a warning about the state.
-  const hasUpdates = !sinks.areDeclared && trial.realTime === undefined && trial.increments.length > 0
+  const checksState = definition.severities.wrongState === 'failure'
+  // If a wrong state is a warning, only runs in virtual time have failed for this.
+  const hasUpdates = !checksState && trial.realTime === undefined && trial.increments.length > 0
   const byIds: ServiceComparison = {
     baseline,
     exceptions: stateCheck === 'unconfirmed-ids' ? {} : await findExceptions(references, baseline, sinks),
@@ -74,13 +74,13 @@ async function compare(
   const hasFailed = found.some(({ anomaly }) => anomaly !== NEW_GROUP && !allowed.includes(anomaly))
   if (hasFailed || trial.isStuck || trial.realTime?.unknownReason !== undefined) return byIds
   const state = await compareState(references, sinks, definition, stateCheck === 'full')
-  const isSettled = allowed.includes('never-handled') || (sinks.areDeclared && state.differences.length > 0)
+  const isSettled = allowed.includes('never-handled') || (checksState && state.differences.length > 0)
   const shortfalls = isSettled || stateCheck !== 'full' ? [] : await findShortfalls(checked, references, sinks)
   return { ...byIds, state, ...(shortfalls.length > 0 && { shortfalls }) }
 }
 
 /** For a run without reference runs, such as a released recording: its own steps before any fault are the baseline. */
-export function ownComparison(definition: ServiceDefinition, run: RunObservation): ServiceComparison {
+export function ownComparison(definition: ResolvedService, run: RunObservation): ServiceComparison {
   const baseline = learnBaseline(definition, [faultFreePart(run)], learnEndpoints([run]))
   const hasBaseline = run.realTime !== undefined
   return { baseline: hasBaseline ? baseline : { ...baseline, problem: undefined }, exceptions: {} }

@@ -18,7 +18,7 @@ import { SinkComparer } from './sink-comparer.ts'
 import { evidenceOf, writersOf } from './state-evidence.ts'
 import { unknownText, whyUncertain } from './state-uncertainty.ts'
 import { hasFailed, otherSelections, type TrialReferences } from './trial-references.ts'
-import type { ServiceDefinition } from '../definition/definition.ts'
+import type { ResolvedService } from '../definition/resolved-service.ts'
 import { learnPositions } from './stored-positions.ts'
 
 /** For each sink. */
@@ -28,7 +28,7 @@ const MAX_REPORTED = 20
 export async function compareState(
   references: TrialReferences,
   sinks: Sinks,
-  definition: ServiceDefinition,
+  definition: ResolvedService,
   confirms: boolean,
 ) {
   const runs = { baseline: await references.runs.baseline(), first: await references.cheapest() }
@@ -57,14 +57,14 @@ class StateComparison {
   constructor(
     references: TrialReferences,
     sinks: Sinks,
-    { allowed = [], conditions }: ServiceDefinition,
+    { allowed, severities }: ResolvedService,
     runs: { readonly baseline: RunObservation; readonly first: RunObservation },
   ) {
     const { trial, selection } = references
     this.references = references
     this.sinks = sinks
     this.allowed = allowed
-    this.warnsOfTimes = conditions === undefined && sinks.areDeclared
+    this.warnsOfTimes = severities.wrongTime !== severities.wrongState
     this.comparer = new SinkComparer(sinks, trial, runs.baseline)
     this.baseline = runs.baseline
     this.excused = new Set([

@@ -2,8 +2,7 @@
 import type { Note, PlaceCounts } from '../../../checkers/contract.ts'
 import { serviceEvidence } from '../../../checkers/evidence/evidence.ts'
 import type { UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
-import { usesDefaultCheck } from '../definition/checks.ts'
-import type { ServiceDefinition } from '../definition/definition.ts'
+import type { ResolvedService } from '../definition/resolved-service.ts'
 import { Sinks, withoutCredentials } from '../definition/sinks.ts'
 import type { RunObservation } from '../observation/observation.ts'
 import { findAbsences, whyUnaccounted } from './absences.ts'
@@ -33,7 +32,7 @@ export interface DefaultVerdict {
 
 /** `waitsForLateWork` is false in plans of the first releases. */
 export function defaultVerdict(
-  definition: ServiceDefinition,
+  definition: ResolvedService,
   run: RunObservation,
   comparison: ServiceComparison,
   { waitsForLateWork = true, isFaultFree = false } = {},
@@ -41,11 +40,10 @@ export function defaultVerdict(
   const { baseline, state, shortfalls = [] } = comparison
   const sinks = new Sinks(definition, baseline)
   const checked = { definition, run, steps: checkIds(run, comparison, sinks), baseline, sinks, isFaultFree }
-  const isDefault = usesDefaultCheck(definition)
+  const isDefault = definition.defaultCheck
+  const checksState = definition.severities.wrongState === 'failure'
   const skipped = allSkipped(checked)
-  const found = isDefault
-    ? [...idFindings(checked), ...(state && sinks.areDeclared ? stateFindings(state, sinks) : [])]
-    : []
+  const found = isDefault ? [...idFindings(checked), ...(state && checksState ? stateFindings(state, sinks) : [])] : []
   const withErrors = (finding: UserFinding): UserFinding =>
     baseline.errors.length === 0
       ? finding
@@ -62,7 +60,7 @@ export function defaultVerdict(
     (isDefault ? whyUnaccounted(absences, isFaultFree) : undefined)
   const uncheckedFeeds = definition.feeds.flatMap(feed => (feed.checked === false ? feed.name : []))
   const isStuck = state?.unknown?.code === 'reference-failed'
-  const hasValues = sinks.areDeclared && state?.hasComparedValues === true
+  const hasValues = checksState && state?.hasComparedValues === true
   return {
     findings: skipped.length > 0 ? skipped : found.map(withErrors),
     acceptedRepeats: isDefault ? repeatFindings(checked, true) : [],
@@ -73,6 +71,7 @@ export function defaultVerdict(
       (incomplete === undefined ? undefined : { reason: incomplete, ...(isStuck && { isReferenceStuck: true }) }),
     counts: {
       ...countSinks(checked, absences),
+      ...(!definition.strict && { isStrict: false }),
       ...(isDefault && uncheckedFeeds.length > 0 && { unchecked: uncheckedFeeds }),
       ...((isDefault ? hasValues : run.effects.length > 0) && { hasOthers: true }),
       ...(state && { state: state.coverage.map(one => ({ ...one, sink: withoutCredentials(one.sink) })) }),

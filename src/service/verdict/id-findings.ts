@@ -2,7 +2,7 @@
 import { serviceEvidence } from '../../../checkers/evidence/evidence.ts'
 import type { UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
 import { isRequiredTopic, type ServiceBaseline } from '../baseline/baseline.ts'
-import type { ServiceDefinition } from '../definition/definition.ts'
+import type { ResolvedService } from '../definition/resolved-service.ts'
 import type { Sinks } from '../definition/sinks.ts'
 import { isTopic } from '../observation/locate-steps.ts'
 import type { RunObservation } from '../observation/observation.ts'
@@ -13,7 +13,7 @@ import { asExpired } from './expired-results.ts'
 
 /** A run whose ids have been checked. */
 export interface CheckedRun {
-  readonly definition: ServiceDefinition
+  readonly definition: ResolvedService
   readonly run: RunObservation
   readonly steps: readonly CheckedStep[]
   readonly baseline: ServiceBaseline

@@ -2,7 +2,7 @@
 import type { CheckContext, CheckResult } from '../../../checkers/contract.ts'
 import type { History } from '../../history/operation.ts'
 import { judgeFindings, type Judging, type UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
-import type { ServiceDefinition } from '../definition/definition.ts'
+import type { ResolvedService } from '../definition/resolved-service.ts'
 import { findNeverCommits } from './never-commits.ts'
 import { findOffByOne } from './off-by-one.ts'
 import { SERVICE_ACTIVITY, type ServiceActivity } from '../service-activity.ts'
@@ -10,10 +10,8 @@ import { TRAFFIC } from '../traffic/service-traffic.ts'
 import type { ReadonlyOutside } from '../../../workloads/outside.ts'
 import { metConditions } from './met-conditions.ts'
 import { checkKeyOrder } from './key-order.ts'
-import { usesDefaultCheck } from '../definition/checks.ts'
 import { userJudgement } from '../../../workloads/user/scripts/user-check.ts'
 import { hasSingleRecords } from '../input/generate-entity.ts'
-import { NEW_GROUP } from './record-findings.ts'
 import { REAL_TIME_END, type RunObservation } from '../observation/observation.ts'
 import { observeRun } from '../observation/observe-run.ts'
 import { withoutFaults } from '../observation/notes.ts'
@@ -40,7 +38,7 @@ export function judgeService(...given: Parameters<typeof checkService>): CheckRe
   const { unsupported } = SERVICE_ACTIVITY.in(outside)
   const reason = unsupported ?? (REJECTS_LARGE.in(outside) ? REJECTED_LARGE : undefined)
   if (reason === undefined) return result
-  const allowed = allowedBy(definition)
+  const { allowed } = definition
   const fails = result.findings.some(({ status, anomaly }) => status === 'bad' && !allowed.includes(anomaly))
   if (fails || result.reason !== undefined || REJECTS_LARGE.in(outside))
     return { checker: result.checker, verdict: 'unknown', findings: [], counts: {}, reason }
@@ -49,13 +47,13 @@ export function judgeService(...given: Parameters<typeof checkService>): CheckRe
 
 /** @param entries the files that the programs start with, by their names */
 function checkService(
-  definition: ServiceDefinition,
+  definition: ResolvedService,
   history: History,
   context: CheckContext,
   outside: ReadonlyOutside,
   entries: ReadonlyMap<string, string>,
 ): CheckResult {
-  const { name, requires = ['read-stays'] } = definition
+  const { name, requires, defaultCheck: isDefault } = definition
   const [traffic, activity] = [TRAFFIC.in(outside), SERVICE_ACTIVITY.in(outside)]
   const unfinished = REAL_TIME_END.in(outside)?.unknownReason
   const unknown = (reason: string): CheckResult => ({
@@ -90,7 +88,7 @@ function checkService(
 
   const stalls = run.isStuck ? [noProgress(traffic, activity)] : []
   const tooEarly = run.isStuck ? traffic.settings.whyTooEarly : undefined
-  const allowed = verdict.findings.filter(one => definition.allowed?.includes(one.anomaly))
+  const allowed = verdict.findings.filter(one => definition.allowed.includes(one.anomaly))
   const builtIn = [
     ...(run.realTime?.stall?.evidence === undefined ? [] : [stallFinding(run.realTime.stall)]),
     ...(tooEarly === undefined ? stalls : []),
@@ -104,12 +102,11 @@ function checkService(
   // What is there twice stays so, however long one waits. What a user's check misses may still have come.
   const ofUser = verdict.isAllSkipped || unfinished !== undefined ? [] : userJudgement(outside).findings
   const findings = [...builtIn, ...ofUser]
-  const isDefault = usesDefaultCheck(definition)
   const judging: Judging = {
     name,
     findings,
     requires,
-    allowed: allowedBy(definition),
+    allowed: definition.allowed,
     written: traffic.writtenTopics,
     attribute: attribution(isDefault ? ofUser : findings, stalls, { traffic, activity, entries }),
     ...(isDefault && { breachesOf: breachesById(traffic, ofUser) }),
@@ -120,7 +117,7 @@ function checkService(
 }
 
 /** Only for a service without records: why none of its requests or calls was accepted. */
-function whyNoInput(definition: ServiceDefinition, refused: string | undefined, { incomplete }: DefaultVerdict) {
+function whyNoInput(definition: ResolvedService, refused: string | undefined, { incomplete }: DefaultVerdict) {
   if (definition.feeds.some(feed => hasSingleRecords(definition, feed))) return undefined
   return refused ?? (definition.api && incomplete?.reason)
 }
@@ -152,7 +149,3 @@ function markBuiltIn(result: CheckResult, builtIn: readonly Pick<UserFinding, 'e
     findings: result.findings.map(one => (evidence.has(one.evidence) ? { ...one, isBuiltIn: true } : one)),
   }
 }
-
-/** Whoever accepts lost records also accepts those that a new group skips. */
-export const allowedBy = ({ allowed = [] }: ServiceDefinition): readonly string[] =>
-  allowed.includes('never-handled') ? [...allowed, NEW_GROUP] : allowed

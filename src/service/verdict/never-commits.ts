@@ -4,7 +4,7 @@
  */
 import type { UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
 import { partitionName } from '../../base/partition-name.ts'
-import type { ServiceDefinition } from '../definition/definition.ts'
+import type { ResolvedService } from '../definition/resolved-service.ts'
 import { type StoreName, storesOf } from '../definition/stores.ts'
 import type { ServiceTraffic } from '../traffic/service-traffic.ts'
 import { renamed } from './id-findings.ts'
@@ -13,7 +13,7 @@ import { renamed } from './id-findings.ts'
 export function findNeverCommits(
   findings: readonly UserFinding[],
   { rereads: { keepsOffsets, rewinds }, shapes }: Pick<ServiceTraffic, 'rereads' | 'shapes'>,
-  { postgres, sqlite, ...stores }: Pick<ServiceDefinition, 'postgres' | 'sqlite' | StoreName>,
+  { postgres, sqlite, ...stores }: Pick<ResolvedService, 'postgres' | 'sqlite' | StoreName>,
 ): readonly UserFinding[] {
   if (keepsOffsets) return []
   for (const [partition, { passed, passedLongAgo }] of rewinds) {

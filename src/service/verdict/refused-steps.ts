@@ -3,7 +3,7 @@ import type { ReadonlyOutside } from '../../../workloads/outside.ts'
 import { isAccepted, routeNames } from '../requests/http-messages.ts'
 import { sentRequests, STEP_OUTCOMES, type StepOutcome } from '../requests/sent-requests.ts'
 import { LOAD_BALANCER } from '../requests/load-balancer.ts'
-import type { ServiceDefinition } from '../definition/definition.ts'
+import type { ResolvedService } from '../definition/resolved-service.ts'
 import { shortened } from '../../base/shortened.ts'
 
 const MAX_SHOWN = 300
@@ -33,7 +33,7 @@ export function whyStepsRefused(outside: ReadonlyOutside, hadFaults: boolean): s
 }
 
 /** Why the trial says nothing about the requests; undefined: it does, or the definition has none. */
-export function whyNoneAccepted({ name, requests = [] }: ServiceDefinition, outside: ReadonlyOutside) {
+export function whyNoneAccepted({ name, requests = [] }: ResolvedService, outside: ReadonlyOutside) {
   const [sent, names] = [sentRequests(outside), routeNames(requests)]
   const checked = requests.flatMap((request, at) =>
     request.checked === false ? [] : { ...request, route: names[at]! },

@@ -20,7 +20,7 @@ export function countSinks(
     [...baseline.required, ...(baseline.requiredTopics ?? []), ...expected].map(({ sink }) => hostOf(sink)),
   )
   const reached = new Map(required.map(step => [step, new Set(step.reached.map(hostOf))]))
-  const written = (definition.writes ?? []).map(({ name }) => sinkName('topic', name))
+  const written = definition.writes.map(({ name }) => sinkName('topic', name))
   const all = new Set([...written, ...demanded, ...[...reached.values()].flatMap(own => [...own])])
   const places = [...all].sort().map(place => {
     const others = required.filter(step => !reached.get(step)!.has(place))
@@ -37,7 +37,7 @@ export function countSinks(
   })
   const hasRequests = (definition.requests ?? []).length > 0 || steps.some(({ request }) => request)
   const requests = required.filter(({ request }) => request).length
-  const allowed = Object.entries(definition.sinks ?? {}).flatMap(([name, entry]) =>
+  const allowed = Object.entries(definition.sinks).flatMap(([name, entry]) =>
     entry.allowed?.length ? [[name, entry.allowed]] : [],
   )
   return {
@@ -58,7 +58,7 @@ function timeWarnings({ sinks }: CheckedRun, state: StateResult | undefined): re
   return [...groupBy(state?.times ?? [], ({ place }) => place)].map(([sink, differences]) => {
     const entry = sinks.line(sink, { ignore: differences.flatMap(({ values }) => values.map(({ column }) => column)) })
     const text =
-      `${differenceText(differences[0]!)}. Add \`conditions: {}\` to fail on this, ` +
+      `${differenceText(differences[0]!)}. Add \`strict: true\` to fail on this, ` +
       `or \`sinks: { ${entry} }\` if it is intended.`
     return { kind: 'state', sink, amount: differences.length, text }
   })
@@ -79,7 +79,7 @@ function uncheckedReaders({ run, baseline }: CheckedRun): readonly Note[] {
 function unmatchedEntries({ definition, run, baseline, sinks }: CheckedRun): readonly Note[] {
   const seen = [...baseline.used, ...run.state.map(({ place }) => place), ...run.writes.map(({ sink }) => sink)]
   const matched = new Set([...new Set(seen)].flatMap(sink => [sinks.of(sink).entry, hostOf(sink)]))
-  return Object.keys(definition.sinks!)
+  return Object.keys(definition.sinks)
     .filter(entry => !matched.has(entry) && sinks.of(entry).role === 'result')
     .map(sink => ({
       kind: 'sink',
@@ -96,13 +96,13 @@ function withoutSinks({ steps, baseline: { problem }, sinks }: CheckedRun, state
   const notes = [...groupBy(excused, ({ deadLetters }) => deadLetters[0]!)].map(([sink, { length }]): Note => {
     const text =
       `${sink} was taken for a dead-letter sink, so its records needed no result. If it is one, add ` +
-      `\`sinks: { ${sinks.line(sink, { role: 'dead-letter' })} }\`. If not, add \`sinks: {}\`.`
+      `\`sinks: { ${sinks.line(sink, { role: 'dead-letter' })} }\`. If not, add \`strict: true\`.`
     return { kind: 'dead-letter', sink, amount: length, text }
   })
   for (const [sink, differences] of groupBy(state?.differences ?? [], ({ place }) => place)) {
     const entry = acceptingLine(sink, state!, sinks)
     const text =
-      `${differenceText(differences[0]!)}. Add \`sinks: {}\` to fail on this` +
+      `${differenceText(differences[0]!)}. Add \`strict: true\` to fail on this` +
       (entry === '' ? '.' : `, or \`sinks: { ${entry} }\` if it is intended.`)
     notes.push({ kind: 'state', sink, amount: differences.length, text })
   }

@@ -6,7 +6,7 @@ import { serviceEvidence } from '../../../checkers/evidence/evidence.ts'
 import { sinkName } from '../../base/sink-name.ts'
 import { count } from '../../base/words.ts'
 import { isRequiredTopic } from '../baseline/baseline.ts'
-import type { ServiceDefinition } from '../definition/definition.ts'
+import type { ResolvedService } from '../definition/resolved-service.ts'
 import { Sinks } from '../definition/sinks.ts'
 import { isTopic } from '../observation/locate-steps.ts'
 import type { RunObservation } from '../observation/observation.ts'
@@ -14,9 +14,9 @@ import { type CheckedStep, checkIds } from './check-ids.ts'
 import type { ServiceComparison } from './comparison.ts'
 import { type CheckedRun, idFindings } from './id-findings.ts'
 
-export function topicsWithoutRole(definition: ServiceDefinition, run: RunObservation, comparison: ServiceComparison) {
+export function topicsWithoutRole(definition: ResolvedService, run: RunObservation, comparison: ServiceComparison) {
   const { baseline, state } = comparison
-  const { feeds, writes = [], allowed = [] } = definition
+  const { feeds, writes, allowed } = definition
   const sinks = new Sinks(definition, baseline)
   if (!sinks.areDeclared) return []
   const named = new Set([...feeds, ...writes].map(({ name }) => sinkName('topic', name)))

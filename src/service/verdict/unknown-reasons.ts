@@ -1,7 +1,6 @@
 /** Why a trial of services proves nothing, although it has run to its end. */
 import type { CheckResult } from '../../../checkers/contract.ts'
 import { count } from '../../base/words.ts'
-import { usesDefaultCheck } from '../definition/checks.ts'
 import { resultTopicsOf } from '../definition/sinks.ts'
 import { storesOf } from '../definition/stores.ts'
 import { sinkName } from '../../base/sink-name.ts'
@@ -56,16 +55,17 @@ export function whyNothingChecked(checked: CheckedRun, state: StateResult | unde
   const { definition, run, steps, baseline, sinks } = checked
   const end = `At the end, ${run.lastOutput}`
   // The calls of an API are checked by their responses. Shrinking may have removed all other input.
-  if (run.calls?.length && (!usesDefaultCheck(definition) || steps.every(({ checks }) => checks === 'none')))
+  if (run.calls?.length && (!definition.defaultCheck || steps.every(({ checks }) => checks === 'none')))
     return undefined
-  if (!usesDefaultCheck(definition)) {
+  if (!definition.defaultCheck) {
     const isEmpty = run.realTime !== undefined && run.effects.length === 0 && storesOf(definition).length === 0
     return isEmpty ? `the service had no side effect for \`check\` to look at. ${end}` : undefined
   }
   // Without ids, the state is not compared after a stall or after a record that was never fetched. Those still count.
   const hasValues =
     state === undefined ? baseline.hasUnnamedWrites : state.hasComparedValues || state.differences.length > 0
-  if (sinks.areDeclared && hasValues) return undefined
+  const checksState = definition.severities.wrongState === 'failure'
+  if (checksState && hasValues) return undefined
   const required = steps.filter(({ isRequired }) => isRequired)
   if (required.length === 0 && !run.isStuck)
     return 'the services did not have to process any record of a feed that is checked'
@@ -74,15 +74,15 @@ export function whyNothingChecked(checked: CheckedRun, state: StateResult | unde
     Object.keys(baseline.usedBy).length > 0 && waitsForLateWork && !steps.some(({ outcome }) => outcome === 'late')
   if (!hasLostAll && !steps.some(({ results, deadLetters }) => results.size + deadLetters.length > 0)) {
     const [topic] = steps.flatMap(({ intermediate }) => [...intermediate.keys()])
-    if (topic !== undefined && (sinks.areDeclared || !baseline.hasUnnamedWrites))
+    if (topic !== undefined && (checksState || !baseline.hasUnnamedWrites))
       return (
         `the records reach ${topic}, but the service that reads it writes no result with their ids. If that topic is ` +
         `the result, add to \`sinks\`: ${sinks.line(topic, {})}. ${undeclaredNote(run)}${end}`
       )
-    const hint = sinks.areDeclared
+    const hint = checksState
       ? 'No value that the input changes could be compared either. '
       : baseline.hasUnnamedWrites
-        ? 'Add `sinks: {}` to compare the final state. '
+        ? 'Add `strict: true` to compare the final state. '
         : ''
     return (
       'no row, output record or successful HTTP call contains the id of a record. ' +
@@ -109,12 +109,12 @@ export function whyBroken({ definition, run, baseline: { problem } }: CheckedRun
 }
 
 /** A part of the check could not be made, so the trial is not valid. Findings still count. */
-export function whyIncomplete({ definition, run, steps, sinks }: CheckedRun, state: StateResult | undefined) {
-  const pending = usesDefaultCheck(definition) ? steps.filter(({ outcome }) => outcome === 'pending') : []
+export function whyIncomplete({ definition, run, steps }: CheckedRun, state: StateResult | undefined) {
+  const pending = definition.defaultCheck ? steps.filter(({ outcome }) => outcome === 'pending') : []
   if (pending.length > 0)
     return (
       `${count(pending.length, 'record')}, such as ${pending[0]!.id}, had neither all side effects nor a committed ` +
       `offset when the service was stopped. At the end, ${run.lastOutput}`
     )
-  return sinks.areDeclared ? state?.unknown?.text : undefined
+  return definition.severities.wrongState === 'failure' ? state?.unknown?.text : undefined
 }

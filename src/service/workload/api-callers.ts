@@ -10,7 +10,7 @@ import type { Json, Operation, OperationType } from '../../history/operation.ts'
 import type { ApiInvocation } from '../api/definition.ts'
 import { storedCall } from '../api/draw-calls.ts'
 import { apiOf, type CallOperation, FIRST_FINAL_ID, isCall, type ServiceApi } from '../api/service-api.ts'
-import type { ServiceDefinition } from '../definition/definition.ts'
+import type { ResolvedService } from '../definition/resolved-service.ts'
 import { TRIAL_FEEDS } from '../feeds/trial-feeds.ts'
 import { apiRouteOf, type Listener, LOAD_BALANCER } from '../requests/load-balancer.ts'
 import { FIRST_ID } from '../traces.ts'
@@ -40,12 +40,12 @@ type PlannedCall = Omit<RecordedCall, 'host'> & { readonly id: number; readonly 
 
 export class ApiCallers {
   private readonly context: ClientContext
-  private readonly definition: ServiceDefinition
+  private readonly definition: ResolvedService
   private readonly api: ServiceApi
   private readonly caller: Caller
   private readonly state: ReturnType<typeof CALLERS.of>
 
-  constructor(context: ClientContext, definition: ServiceDefinition) {
+  constructor(context: ClientContext, definition: ResolvedService) {
     this.context = context
     this.definition = definition
     this.api = apiOf(definition)!

@@ -4,7 +4,7 @@ import { type Micros, msToUs } from '../../base/time.ts'
 import { decodeUtf8 } from '../../base/utf8.ts'
 import type { PlanOperation } from '../../config/workload.ts'
 import type { ClientContext } from '../../../workloads/contract.ts'
-import type { ServiceDefinition } from '../definition/definition.ts'
+import type { ResolvedService } from '../definition/resolved-service.ts'
 import type { RequestDefinition } from '../requests/definition.ts'
 import { exchange, NO_LISTENER, type Outcome } from '../requests/exchange.ts'
 import { isAccepted, type RequestMessage } from '../requests/http-messages.ts'
@@ -36,11 +36,11 @@ const completionOf = (outcome: Outcome): Completion => ({
 
 export class Caller {
   private readonly context: ClientContext
-  private readonly definition: ServiceDefinition
+  private readonly definition: ResolvedService
   /** Routes for which the caller has waited in vain. It does not wait for them again. */
   private readonly absent = new Set<string>()
 
-  constructor(context: ClientContext, definition: ServiceDefinition) {
+  constructor(context: ClientContext, definition: ResolvedService) {
     this.context = context
     this.definition = definition
   }

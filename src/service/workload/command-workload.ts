@@ -19,7 +19,7 @@ import type { Json } from '../../history/operation.ts'
 import type { CommandRuntime } from '../runtime/process/contract.ts'
 import { watchMissingValues, withMissingValues } from '../runtime/process/secrets/missing-values.ts'
 import { POSTGRES_HOST, receiveFromPostgres } from '../databases/postgres-host.ts'
-import type { ServiceDefinition } from '../definition/definition.ts'
+import type { ResolvedService } from '../definition/resolved-service.ts'
 import type { Program } from '../definition/programs.ts'
 import { SERVICE_ACTIVITY } from '../service-activity.ts'
 import { FIRST_ID } from '../traces.ts'
@@ -39,7 +39,7 @@ import { sinkName } from '../../base/sink-name.ts'
 export interface CommandService extends InputDefinition {
   readonly programs: readonly Program[]
   /** @param learned the definition with the feeds that a run has shown */
-  factsOf(learned: ServiceDefinition): ServiceFacts
+  factsOf(learned: ResolvedService): ServiceFacts
   readonly setup?: Setup | undefined
   readonly cluster?: GivenCluster | undefined
   databases(shape: WorkloadShape): readonly { readonly client: ClientSpec; readonly start: OperationDraft }[]
@@ -50,7 +50,7 @@ export const commandOf = (workload: Workload): CommandService | undefined =>
   workload.command as CommandService | undefined
 
 /** The definition with the topics that this trial has shown. */
-export const LEARNED = optionalKey<ServiceDefinition>('service-learned-definition')
+export const LEARNED = optionalKey<ResolvedService>('service-learned-definition')
 /** By host, its latest process. */
 const PROCESSES = new OutsideKey('service-command-processes', () => new Map<string, Env>())
 /** Behind the ids of the faults that the nemesis injects. */
@@ -60,11 +60,11 @@ const FIRST_CUT = 10_000
 export function commandWorkload(
   service: Omit<CommandService, 'factsOf'>,
   runtime: CommandRuntime,
-  workloadOf: (definition: ServiceDefinition) => Workload,
+  workloadOf: (definition: ResolvedService) => Workload,
 ): Workload {
   const { definition } = service
   const { compare: _compare, injectionPoints: _injectionPoints, ...usual } = workloadOf(definition)
-  const learned = (outside: ReadonlyOutside): ServiceDefinition => LEARNED.in(outside) ?? definition
+  const learned = (outside: ReadonlyOutside): ResolvedService => LEARNED.in(outside) ?? definition
   return {
     ...usual,
     command: { ...service, factsOf: withTopics => workloadOf(withTopics).facts! } satisfies CommandService,
@@ -151,7 +151,7 @@ export function observeCut(
 }
 
 /** Sends name their feed by its index. */
-function withFeeds(definition: ServiceDefinition, operations: readonly PlanOperation[]): ServiceDefinition {
+function withFeeds(definition: ResolvedService, operations: readonly PlanOperation[]): ResolvedService {
   if (definition.feeds.length > 0) return definition
   const feeds: { readonly name: string }[] = []
   for (const one of operations) if (one.f === 'send') feeds[one.size] = { name: one.topic }
@@ -159,10 +159,10 @@ function withFeeds(definition: ServiceDefinition, operations: readonly PlanOpera
 }
 
 /** A record in a dead-letter topic is not lost, whatever `writes` names. */
-function withWrites(definition: ServiceDefinition, outside: ReadonlyOutside): ServiceDefinition {
-  const { writes = [], feeds, sinks } = definition
-  // With `sinks`, the drain reads every topic that may be a result.
-  if (sinks !== undefined) return definition
+function withWrites(definition: ResolvedService, outside: ReadonlyOutside): ResolvedService {
+  const { writes, feeds, roles } = definition
+  // With declared roles, the drain reads every topic that may be a result.
+  if (roles === 'declared') return definition
   const { writtenTopics = [], readTopics = new Set<string>() } = TRAFFIC.in(outside) ?? {}
   const isResult = (name: string): boolean =>
     writes.length === 0 && !readTopics.has(name) && !feeds.some(feed => feed.name === name)

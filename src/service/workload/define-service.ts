@@ -14,7 +14,7 @@ import { givenClusterOf } from '../../../workloads/user/given-cluster.ts'
 import { callingFolder } from '../../../workloads/user/scripts/user-place.ts'
 import { readableCodecs } from '../traffic/client-libraries.ts'
 import { checkServiceDefinition } from '../definition/definition-problems.ts'
-import type { ServiceDefinition, ServiceOptions } from '../definition/definition.ts'
+import type { ServiceOptions } from '../definition/definition.ts'
 import { lateTopicsOf, withLateFeeds } from '../feeds/options.ts'
 import { withSamples } from '../feeds/samples/sampled-input.ts'
 import { TrialFeeds } from '../feeds/trial-feeds.ts'
@@ -28,7 +28,7 @@ import type { TopicSchemas } from '../registry/topic-schemas.ts'
 import { commandWorkload } from './command-workload.ts'
 import { runCaller } from './run-caller.ts'
 import { drainServices } from './drain-services.ts'
-import { allowedBy, judgeService } from '../verdict/judge-service.ts'
+import { judgeService } from '../verdict/judge-service.ts'
 import { POSTGRES_DATABASE, POSTGRES_HOST, POSTGRES_SEEDS, PostgresHost } from '../databases/postgres-host.ts'
 import { STORE_TRIALS, StoreHost } from '../databases/store-host.ts'
 import { STORES, storesOf } from '../definition/stores.ts'
@@ -46,14 +46,13 @@ import type { SqlRow } from '../../../workloads/clients/sql-database.ts'
 import { reloadable } from '../../base/reload.ts'
 import { serviceInput } from '../input/service-input.ts'
 import { runUserCheck } from '../../../workloads/user/scripts/user-check.ts'
-import { resultTopicsOf, withDeclaredSinks } from '../definition/sinks.ts'
+import { resultTopicsOf } from '../definition/sinks.ts'
 import { observeRun } from '../observation/observe-run.ts'
 import { COMPARISON } from '../verdict/comparison.ts'
 import { compareRun } from '../verdict/compare-run.ts'
 import { TRAFFIC } from '../traffic/service-traffic.ts'
 import { findSecrets } from '../runtime/process/secrets/project-secrets.ts'
 import { ProcessPoints } from '../injection/process-points.ts'
-import { resolveConditions } from '../definition/resolve-conditions.ts'
 import { factsOf } from './service-facts.ts'
 import { SimulatedReferences } from './simulated-references.ts'
 import { REJECTS_LARGE, rejectsLarge } from '../verdict/large-records.ts'
@@ -62,8 +61,9 @@ import { withVariants } from './variant-workloads.ts'
 import { runOperator } from './run-operator.ts'
 import { partitionName } from '../../base/partition-name.ts'
 import { BASELINE_CALLS } from '../verdict/api-verdict.ts'
-import { usesDefaultCheck } from '../definition/checks.ts'
 import { drawService, FEEDERS, writtenTopics } from './draw-service.ts'
+import type { ResolvedService } from '../definition/resolved-service.ts'
+import { resolveService } from '../definition/resolve-service.ts'
 
 const SEEDED_LATE = 'a service got records before the tables of the seeded rows existed: create them in `migrations`'
 const OTHER_VERSION = 'the plan was made with another version of the definition'
@@ -82,6 +82,7 @@ const OTHER_VERSION = 'the plan was made with another version of the definition'
  *       entry: './src/main.ts',
  *       feeds: [{ name: 'orders', value: id => JSON.stringify({ orderId: id }) }],
  *       postgres: { migrations: './migrations' },
+ *       strict: true,
  *     }),
  *   ],
  * })
@@ -95,9 +96,9 @@ export function defineService(options: ServiceOptions): Workload {
 /** @param folder the paths of the definition begin here */
 export function serviceIn(folder: string, options: ServiceOptions): Workload {
   const sampled = withSamples(options, folder)
-  const given: ServiceDefinition = withLateFeeds({ ...sampled, feeds: sampled.feeds ?? [] })
+  const given = withLateFeeds({ ...sampled, feeds: sampled.feeds ?? [] })
   const schemas = checkServiceDefinition(given, folder)
-  const { definition, warnings } = mergeWrittenFeeds(withDeclaredSinks(given))
+  const { definition, warnings } = mergeWrittenFeeds(resolveService(given))
   const simulated = withEnvFiles(definition, folder)
   const programs = programsOf(definition.command === undefined ? simulated : definition, FEEDERS)
   const postgres = definition.postgres && new PostgresHost(definition.postgres, simulated, folder)
@@ -125,7 +126,7 @@ export function serviceIn(folder: string, options: ServiceOptions): Workload {
   )
 }
 
-function givenOf(definition: ServiceDefinition, folder: string, warnings: readonly string[]): GivenSettings {
+function givenOf(definition: ResolvedService, folder: string, warnings: readonly string[]): GivenSettings {
   const topics = [...definition.feeds, ...writtenTopics(definition)]
   const beside = { topics, lateTopics: lateTopicsOf(definition) }
   const refuse = (what: string, hint: string): never => {
@@ -161,7 +162,7 @@ interface Parts {
 }
 
 function workloadOf(
-  definition: ServiceDefinition,
+  definition: ResolvedService,
   runtime: ServiceRuntime,
   parts: Parts,
   references = new SimulatedReferences(definition),
@@ -196,7 +197,7 @@ function workloadOf(
       return drainServices(context, definition, surroundings)
     },
     checkers: ['kafka-log'],
-    allowed: allowedBy(definition),
+    allowed: definition.allowed,
     isAsync: true,
     isService: true,
     serviceDefinition: definition,
@@ -234,7 +235,7 @@ async function migrate({ databases, sqlite }: Parts, migratedAtMs?: number, reco
   await sqlite?.prepare(inProcessNode)
 }
 
-function secretsHider(definition: ServiceDefinition, folder: string): (name: string) => string {
+function secretsHider(definition: ResolvedService, folder: string): (name: string) => string {
   const { masks } = findSecrets(definition, folder)
   return name => masks.hideInName(name)
 }
@@ -266,7 +267,7 @@ function databasesIn(outside: ReadonlyOutside): ServiceDatabases {
 }
 
 /** Sends find the `value` of their topic by its position in `feeds`. @throws TrialError('config') */
-function checkSends({ name, feeds }: ServiceDefinition, { operations }: ClientContext): void {
+function checkSends({ name, feeds }: ResolvedService, { operations }: ClientContext): void {
   for (const operation of operations)
     if (operation.f === 'send' && feeds[operation.size]?.name !== operation.topic)
       throw new TrialError(
@@ -276,7 +277,7 @@ function checkSends({ name, feeds }: ServiceDefinition, { operations }: ClientCo
       )
 }
 
-function* runHost(definition: ServiceDefinition, runtime: ServiceRuntime, parts: Parts, context: ClientContext) {
+function* runHost(definition: ResolvedService, runtime: ServiceRuntime, parts: Parts, context: ClientContext) {
   const surroundings = TrialFeeds.of(definition, parts.schemas, context.allOperations, context.outside)
   const database = parts.databases.find(({ name: host }) => host === context.env.node)
   checkSends(definition, context)
@@ -290,7 +291,7 @@ function* runHost(definition: ServiceDefinition, runtime: ServiceRuntime, parts:
 }
 
 function runProgram(
-  definition: ServiceDefinition,
+  definition: ResolvedService,
   runtime: ServiceRuntime,
   { programs, folder, sqlite }: Parts,
   context: ClientContext,
@@ -313,7 +314,7 @@ function runProgram(
     feeders: [...feederHosts(FEEDERS), CALLER_HOST, SERVICE_OPERATOR_HOST],
     standIns: new Map(Object.entries(definition.standIns ?? {}).map(([id, path]) => [id, resolve(folder, path)])),
     sqlite,
-    latencyBoundMs: resolveConditions(definition).bounds.latency ?? 0,
+    latencyBoundMs: definition.resolvedConditions.bounds.latency ?? 0,
     points: ProcessPoints.of(context, definition),
     expected: {
       deployment: run.deployment,
@@ -323,7 +324,7 @@ function runProgram(
       ),
       // What a user's check expects is not known.
       waitsLong: run.deployment !== undefined && (run.waitsLong === true || definition.check !== undefined),
-      checksOnlyCalls: !usesDefaultCheck(definition) && definition.check === undefined,
+      checksOnlyCalls: !definition.defaultCheck && definition.check === undefined,
       expectsRecords: writtenTopics(definition).some(({ name }) => resultTopicsOf(definition).includes(name)),
     },
     reads: new Set(definition.feeds.map(topic => topic.name)),

@@ -10,8 +10,7 @@ import { drainForUser } from '../../../workloads/user/fed-topics.ts'
 import { sinkName } from '../../base/sink-name.ts'
 import type { TopicSpec } from '../../config/workload.ts'
 import { databaseRows, undeclaredKeys } from '../databases/database-state.ts'
-import { usesDefaultCheck } from '../definition/checks.ts'
-import type { ServiceDefinition } from '../definition/definition.ts'
+import type { ResolvedService } from '../definition/resolved-service.ts'
 import { isOwnTopic } from '../definition/sinks.ts'
 import type { TrialFeeds } from '../feeds/trial-feeds.ts'
 import { FINAL_STATE, ROW_HISTORY } from '../observation/observation.ts'
@@ -24,21 +23,21 @@ import { doubtUnplannedAborts } from '../traffic/unplanned-aborts.ts'
 
 export function* drainServices(
   context: DrainContext,
-  definition: ServiceDefinition,
+  definition: ResolvedService,
   surroundings: TrialFeeds,
 ): Task<DrainResult> {
   const { outside, clients } = context
   const { payload } = surroundings
-  const { feeds, writes = [], sinks } = definition
+  const { feeds, writes, roles } = definition
   BROKEN_IDS.set(outside, new Set(brokenIn(context.operations).keys()))
   const traffic = TRAFFIC.in(outside)
   const fed = new Set(feeds.map(({ name }) => name))
   const outputs = traffic === undefined ? [] : outputTopics(traffic)
   const { readTopics = new Set<string>(), writtenTopics = [] } = traffic ?? {}
-  const unlisted = sinks === undefined ? [] : outputs.filter(({ name }) => !readTopics.has(name))
+  const unlisted = roles === 'guessed' ? [] : outputs.filter(({ name }) => !readTopics.has(name))
   const written = new Set([...writes, ...unlisted].map(({ name }) => name))
   const topics = [...context.topics, ...unlisted.filter(one => !context.topics.some(({ name }) => name === one.name))]
-  const intermediate = usesDefaultCheck(definition) ? outputs.filter(({ name }) => readTopics.has(name)) : []
+  const intermediate = definition.defaultCheck ? outputs.filter(({ name }) => readTopics.has(name)) : []
   const compacted = topics.filter(({ configs }) => configs['cleanup.policy']?.includes('compact'))
   traffic?.concludes(fed)
   doubtUnplannedAborts(outside)

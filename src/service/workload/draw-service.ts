@@ -13,13 +13,14 @@ import type { OperationDraft, WorkloadDraft, WorkloadShape } from '../../config/
 import { withCalls } from '../api/draw-calls.ts'
 import type { PostgresHost } from '../databases/postgres-host.ts'
 import type { StoreHost } from '../databases/store-host.ts'
-import type { FedTopicDefinition, ServiceDefinition } from '../definition/definition.ts'
+import type { FedTopicDefinition } from '../definition/definition.ts'
 import type { Program } from '../definition/programs.ts'
 import { feedingOf } from '../feeds/options.ts'
 import { withEntities } from '../input/draw-entities.ts'
 import { hasSingleRecords, type InputDefinition } from '../input/generate-entity.ts'
 import { withRequests } from '../requests/draw-requests.ts'
 import { LATE_WORK_MS } from '../traffic/late-work.ts'
+import type { ResolvedService } from '../definition/resolved-service.ts'
 
 export const FEEDERS = 2
 
@@ -35,7 +36,7 @@ export function drawService(
 }
 
 /** Topics that only the services write. */
-export function writtenTopics({ feeds, writes = [] }: ServiceDefinition): readonly UserTopic[] {
+export function writtenTopics({ feeds, writes }: ResolvedService): readonly UserTopic[] {
   return writes.filter(({ name }) => !feeds.some(fed => fed.name === name))
 }
 
@@ -57,12 +58,13 @@ function withCheckedFeed(
 }
 
 function draw(
-  definition: ServiceDefinition,
+  definition: ResolvedService,
   programs: readonly Program[],
   databases: readonly (PostgresHost | StoreHost)[],
   shape: WorkloadShape,
 ): Arbitrary<WorkloadDraft> {
-  const { feeds, records = [20, 60], redis } = definition
+  const { feeds, redis } = definition
+  const { records } = definition.inputCounts
   const fed = feeds.flatMap((feed, size) => (hasSingleRecords(definition, feed) ? [{ ...feed, size }] : []))
   const feeders = fed.length === 0 ? [] : feederHosts(FEEDERS)
   const starts = programs.flatMap(({ name, hosts }) =>
@@ -81,7 +83,7 @@ function draw(
     services: starts.map(({ client }) => client),
     programs: programs.map(({ hosts, spares }) => ({ hosts, spares })),
     feeding: feedingOf(definition, records[1]),
-    written: (definition.writes ?? []).map(({ name }) => name),
+    written: definition.writes.map(({ name }) => name),
     ...(databases.length === 0 ? {} : { database: databases[0]!.name }),
     ...(redis !== true && redis?.appendfsync === 'everysec' && { unsyncedStore: 'redis' }),
     ...(definition.sqlite === undefined ? {} : { hasSqlite: true }),

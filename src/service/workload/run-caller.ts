@@ -4,14 +4,14 @@ import { inputGroups, type InputOperation, isEntityStep } from '../../config/inp
 import { waitUntil } from '../../../workloads/clients/client-script.ts'
 import type { ClientContext } from '../../../workloads/contract.ts'
 import { SERIAL_INPUT } from '../baseline/reference-runs.ts'
-import type { ServiceDefinition } from '../definition/definition.ts'
+import type { ResolvedService } from '../definition/resolved-service.ts'
 import type { TrialFeeds } from '../feeds/trial-feeds.ts'
 import type { Outcome } from '../requests/exchange.ts'
 import { sendSerially } from './send-serially.ts'
 import { StepSender } from './step-sender.ts'
 import { isCall } from '../api/service-api.ts'
 
-export function* runCaller(context: ClientContext, definition: ServiceDefinition, feeds: TrialFeeds): Task<void> {
+export function* runCaller(context: ClientContext, definition: ResolvedService, feeds: TrialFeeds): Task<void> {
   const { env, operations, outside, isAsked } = context
   const serial = SERIAL_INPUT.in(outside)
   if (serial !== undefined) return yield* sendSerially(context, definition, feeds, serial)

@@ -10,13 +10,13 @@ import { isInputOperation } from '../../config/input.ts'
 import { Admin } from '../../kafka/client/admin.ts'
 import type { Env } from '../../sim-api/env.ts'
 import { type ServiceTraffic, TRAFFIC } from '../traffic/service-traffic.ts'
-import type { ServiceDefinition } from '../definition/definition.ts'
+import type { ResolvedService } from '../definition/resolved-service.ts'
 
 const RETRY_US = msToUs(500)
 /** Longer than a grace period, a session and a rebalance together. */
 const PATIENCE_US = msToUs(150_000)
 
-export function* runOperator(context: ClientContext, definition: ServiceDefinition): Task<void> {
+export function* runOperator(context: ClientContext, definition: ResolvedService): Task<void> {
   const feeds = definition.feeds.map(({ name }) => name)
   const { env, spec, operations, outside } = context
   const admin = new Admin(env, { ...DEFAULT_ADMIN_CONFIG, ...spec.config, clientId: 'operator' })

@@ -6,7 +6,7 @@ import { partitionName } from '../../base/partition-name.ts'
 import { type InputOperation, isInputOperation } from '../../config/input.ts'
 import type { SerialInput } from '../baseline/reference-runs.ts'
 import { databaseRows, skipGeneratedKeys } from '../databases/database-state.ts'
-import type { ServiceDefinition } from '../definition/definition.ts'
+import type { ResolvedService } from '../definition/resolved-service.ts'
 import type { TrialFeeds } from '../feeds/trial-feeds.ts'
 import { ROW_HISTORY, STEP_INTERVALS } from '../observation/observation.ts'
 import { RowHistory } from '../observation/row-history.ts'
@@ -33,7 +33,7 @@ const LOOK_US = { first: msToUs(2), last: msToUs(50) }
 
 export function sendSerially(
   context: ClientContext,
-  definition: ServiceDefinition,
+  definition: ResolvedService,
   feeds: TrialFeeds,
   input: SerialInput,
 ) {
@@ -50,7 +50,7 @@ class SerialSender {
   private followedWrites = 0
   private finishedSends = 0
 
-  constructor(context: ClientContext, definition: ServiceDefinition, feeds: TrialFeeds, input: SerialInput) {
+  constructor(context: ClientContext, definition: ResolvedService, feeds: TrialFeeds, input: SerialInput) {
     this.context = context
     this.input = input
     this.log = OPERATIONS.of(context.outside)

@@ -1,8 +1,7 @@
 /** Collects what conditions need to know about a service. */
 import type { ServiceFacts } from '../../config/conditions.ts'
-import type { ServiceDefinition } from '../definition/definition.ts'
+import type { ResolvedService } from '../definition/resolved-service.ts'
 import type { Program } from '../definition/programs.ts'
-import { resolveConditions } from '../definition/resolve-conditions.ts'
 import { feedingOf } from '../feeds/options.ts'
 import type { InputDefinition } from '../input/generate-entity.ts'
 import { inputFacts } from '../input/input-facts.ts'
@@ -19,11 +18,11 @@ export function factsOf(
   cluster?: GivenCluster,
 ): ServiceFacts {
   const { definition } = service
-  const { feeds, requests = [], records = [20, 60] } = definition
+  const { feeds, requests = [], inputCounts } = definition
   return {
-    conditions: resolveConditions(definition),
+    conditions: definition.resolvedConditions,
     feeds: feeds.map(({ name }) => name),
-    feeding: feedingOf(definition, records[1]),
+    feeding: feedingOf(definition, inputCounts.records[1]),
     input: inputFacts(service),
     hasRequests: requests.length > 0,
     keepsLogStarts:
@@ -35,8 +34,8 @@ export function factsOf(
   }
 }
 
-function hasOnlyTopics(definition: ServiceDefinition): boolean {
-  const { sqlite, sinks = {} } = definition
+function hasOnlyTopics(definition: ResolvedService): boolean {
+  const { sqlite, sinks } = definition
   const hasOthers = sqlite !== undefined || Object.keys(sinks).some(sink => parseSink(sink).kind !== 'topic')
   return !hasOthers && resultTopicsOf(definition).length > 0
 }

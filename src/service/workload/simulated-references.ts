@@ -9,7 +9,7 @@ import {
   type SerialInput,
   timingOf,
 } from '../baseline/reference-runs.ts'
-import type { ServiceDefinition } from '../definition/definition.ts'
+import type { ResolvedService } from '../definition/resolved-service.ts'
 import type { RunObservation } from '../observation/observation.ts'
 import { observeRun } from '../observation/observe-run.ts'
 import { CALLER_HOST } from '../requests/sent-requests.ts'
@@ -44,7 +44,7 @@ const PATIENT: SerialInput = {
 }
 
 export class SimulatedReferences {
-  private readonly definition: ServiceDefinition
+  private readonly definition: ResolvedService
   /** These runs depend on the definition alone, so every worker and every replay gets the same ones. */
   private readonly shared: Partial<Record<'baseline' | 'repeated' | 'idle' | 'concurrent', RunObservation>> = {}
   /** The report of a failure runs its trial again, also without each of its faults, and needs the same serial runs. */
@@ -52,7 +52,7 @@ export class SimulatedReferences {
   private coverage: RunCoverage | undefined = undefined
   private survey: PointSurvey | undefined = undefined
 
-  constructor(definition: ServiceDefinition) {
+  constructor(definition: ResolvedService) {
     this.definition = definition
   }
 

@@ -6,7 +6,7 @@ import { RecordedProducer } from '../../../workloads/clients/recorded-producer.t
 import { encodeRecord } from '../../../workloads/clients/records.ts'
 import type { ClientContext } from '../../../workloads/contract.ts'
 import { storedParts } from '../../../workloads/user/input/store-input.ts'
-import type { ServiceDefinition } from '../definition/definition.ts'
+import type { ResolvedService } from '../definition/resolved-service.ts'
 import type { TrialFeeds } from '../feeds/trial-feeds.ts'
 import type { StoredStep } from '../input/definition.ts'
 import { referencesIn, resolveReferences, type StepResponse } from '../input/response-references.ts'
@@ -16,7 +16,6 @@ import { findRequest, isAccepted, isCutOff, requestOf } from '../requests/http-m
 import { STEP_OUTCOMES } from '../requests/sent-requests.ts'
 import { Caller } from './caller.ts'
 import { FIRST_ID, idsIn } from '../traces.ts'
-import { usesDefaultCheck } from '../definition/checks.ts'
 import { textOfBytes } from '../feeds/encoded-ids.ts'
 import { toJson } from '../../../workloads/user/input/stored-data.ts'
 import type { Outcome } from '../requests/exchange.ts'
@@ -34,14 +33,14 @@ interface EntityProgress {
 export class StepSender {
   readonly api: ApiCallers | undefined
   private readonly context: ClientContext
-  private readonly definition: ServiceDefinition
+  private readonly definition: ResolvedService
   private readonly feeds: TrialFeeds
   /** Undefined if the plan has only requests. */
   private readonly producer: RecordedProducer | undefined
   private readonly caller: Caller
   private readonly entities = new Map<number, EntityProgress>()
 
-  constructor(context: ClientContext, definition: ServiceDefinition, feeds: TrialFeeds) {
+  constructor(context: ClientContext, definition: ResolvedService, feeds: TrialFeeds) {
     this.context = context
     this.definition = definition
     this.feeds = feeds
@@ -92,7 +91,7 @@ export class StepSender {
 
   /** The default check would count the side effects of this step for the earlier one, and so hide its loss. */
   private refuseEarlierIds(step: StoredStep, earlier: readonly InputOperation[]): void {
-    if (!usesDefaultCheck(this.definition)) return
+    if (!this.definition.defaultCheck) return
     const ids = idsIn(toJson(step, textOfBytes))
     if (earlier.some(({ id }) => ids.has(FIRST_ID + id) && !this.feeds.uncheckedSteps.has(FIRST_ID + id)))
       throw new TrialError(

@@ -4,7 +4,7 @@ import { optionalKey } from '../../../workloads/outside.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { parseVariant, REJECTED_VARIANT } from '../../config/variants.ts'
 import { commitOrder } from '../baseline/commit-order.ts'
-import type { ServiceDefinition } from '../definition/definition.ts'
+import type { ResolvedService } from '../definition/resolved-service.ts'
 import { orderedFeedsOf } from '../feeds/options.ts'
 import { hasVariants } from '../feeds/variant-options.ts'
 import { observeRun } from '../observation/observe-run.ts'
@@ -18,17 +18,17 @@ import { defaultVerdict } from '../verdict/default-verdict.ts'
 import { SimulatedReferences } from './simulated-references.ts'
 
 interface Service {
-  readonly definition: ServiceDefinition
+  readonly definition: ResolvedService
   readonly references: SimulatedReferences
   readonly workload: Workload
 }
 
-type WorkloadOf = (definition: ServiceDefinition, references: SimulatedReferences) => Workload
+type WorkloadOf = (definition: ResolvedService, references: SimulatedReferences) => Workload
 
 const REJECTION = optionalKey<string>('service-variant-rejection')
 
-export function withVariants(definition: ServiceDefinition, schemas: TopicSchemas, workloadOf: WorkloadOf): Workload {
-  const serviceOf = (own: ServiceDefinition): Service => {
+export function withVariants(definition: ResolvedService, schemas: TopicSchemas, workloadOf: WorkloadOf): Workload {
+  const serviceOf = (own: ResolvedService): Service => {
     const references = new SimulatedReferences(own)
     return { definition: own, references, workload: workloadOf(own, references) }
   }

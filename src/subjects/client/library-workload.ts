@@ -17,7 +17,6 @@ import { isFiller } from '../../kafka/protocol/records/filler.ts'
 import { ObservedService } from '../../kafka/wire/tap/service/observed-service.ts'
 import { ConnectionTap } from '../../kafka/wire/tap/tap.ts'
 import { unsupportedVersionText } from '../../kafka/wire/unsupported-version.ts'
-import type { ServiceDefinition } from '../../service/definition/definition.ts'
 import { DEPENDENCIES } from '../../service/dependencies/dependencies.ts'
 import { commandRuntime } from '../../service/runtime/process/command-runtime.ts'
 import { brokerErrors } from '../../service/traffic/broker-errors.ts'
@@ -31,11 +30,12 @@ import { ProcessHistory, valueOf } from './process-history.ts'
 import { REPORTED, type RunOutcome } from './reported.ts'
 import { sendUpstream, UPSTREAM_HOST } from './upstream.ts'
 import { KEYS, RECORDS_PER_SECOND, TOPIC } from './verifiable-protocol.ts'
+import { resolveService } from '../../service/definition/resolve-service.ts'
 
 export const GRACE_MS = 10_000
 
 /** The runtime for real processes takes a definition. A library has no feeds and no databases. */
-export const LIBRARY_DEFINITION: ServiceDefinition = { name: 'client-library', feeds: [] }
+export const LIBRARY_DEFINITION = resolveService({ name: 'client-library', feeds: [] })
 
 /** By host, its latest process. */
 const PROCESSES = new OutsideKey('library-processes', () => new Map<string, Env>())

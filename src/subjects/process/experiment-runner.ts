@@ -3,7 +3,7 @@ import { LATE_TOPICS_DUE } from '../../../workloads/outside.ts'
 import { type Millis, msToUs } from '../../base/time.ts'
 import { count } from '../../base/words.ts'
 import { inputGroups } from '../../config/input.ts'
-import type { ServiceDefinition } from '../../service/definition/definition.ts'
+import type { ResolvedService } from '../../service/definition/resolved-service.ts'
 import { hasPglite } from '../../service/definition/own-databases.ts'
 import { resultTopicsOf, Sinks } from '../../service/definition/sinks.ts'
 import type { Stall } from '../../../checkers/stall.ts'
@@ -42,7 +42,7 @@ export class ExperimentRunner {
   /** Why the service must run as a single instance. */
   whyAlone: string | undefined = undefined
   private readonly cluster: LiveCluster
-  private readonly definition: ServiceDefinition
+  private readonly definition: ResolvedService
   private readonly unchecked = new Set<number>()
   private readonly baselineIds: number[] = []
   private readonly expected: Expectations
@@ -51,7 +51,7 @@ export class ExperimentRunner {
   private isReference = false
   private backlogIds: readonly number[] = []
 
-  constructor(cluster: LiveCluster, definition: ServiceDefinition, note?: (sentence: string) => void) {
+  constructor(cluster: LiveCluster, definition: ResolvedService, note?: (sentence: string) => void) {
     this.cluster = cluster
     this.definition = definition
     this.expected = new Expectations(cluster.tracker, this.baselineIds)
@@ -129,8 +129,7 @@ export class ExperimentRunner {
     if (batch.records.length === 0) return known
     await this.feedBaseline(batch, known)
     const sharing = hasPglite(this.definition) ? cluster.databaseNames.problem : undefined
-    // Released definitions have no `sinks`. They keep their verdict, and get a warning.
-    if (sharing !== undefined && this.definition.sinks !== undefined) this.waits.giveUp(sharing)
+    if (sharing !== undefined && this.definition.severities.suspectBaseline === 'unknown') this.waits.giveUp(sharing)
     if (this.hasConditions) return known
     if (!this.canGoOn || !this.isAtWork) return undefined
     if (known !== undefined) return known

@@ -1,7 +1,7 @@
 /** Waits until the instances of a service read their feeds, and finds out whether they can run side by side. */
 import type { Millis } from '../../base/time.ts'
 import { isIdle } from '../../trial/cluster-health.ts'
-import type { ServiceDefinition } from '../../service/definition/definition.ts'
+import type { ResolvedService } from '../../service/definition/resolved-service.ts'
 import type { Instance, LiveCluster } from './live-cluster.ts'
 import {
   LATE_MS,
@@ -29,7 +29,7 @@ interface StartListener {
 const ofAll = (reason: string): InstanceProblem => ({ reason, isOfSecond: false })
 const ofSecond = (reason: string): InstanceProblem => ({ reason, isOfSecond: true })
 
-export function isReady(cluster: LiveCluster, definition: ServiceDefinition): boolean {
+export function isReady(cluster: LiveCluster, definition: ResolvedService): boolean {
   const { instances, tracker, trial } = cluster
   const all = [...instances.values()]
   if (all.some(one => one.isRunning && (one.awaitsReadyLine || one.closedPorts.size > 0))) return false
@@ -46,7 +46,7 @@ export function isReady(cluster: LiveCluster, definition: ServiceDefinition): bo
 /** @param feeds without any, the topics do not exist, so the service may get no further than to ask for them */
 export async function awaitStart(
   cluster: LiveCluster,
-  definition: ServiceDefinition,
+  definition: ResolvedService,
   feeds: readonly string[],
   { onSilence, wait }: StartListener,
 ): Promise<InstanceProblem | undefined> {
@@ -117,7 +117,7 @@ export const singleInstanceWarnings = (whyAlone: string | undefined): readonly s
     : [`the verdict holds only for a single instance: ${whyAlone}. Set \`instances\` to the number that you run`]
 
 /** Instances that assign their partitions themselves, or have a group each, would do all work twice. */
-export function sharingProblem(cluster: LiveCluster, definition: ServiceDefinition, ids: readonly number[]) {
+export function sharingProblem(cluster: LiveCluster, definition: ResolvedService, ids: readonly number[]) {
   const { tracker, instances } = cluster
   const records = ids.filter(id => !tracker.isRequest(id) || tracker.consumersOf(id).size > 0)
   const areReadByAll = records.length > 0 && records.every(id => tracker.consumersOf(id).size === instances.size)

@@ -1,5 +1,5 @@
 /** Chooses the topics to feed when the definition has no `feeds`. */
-import type { ServiceDefinition } from '../../service/definition/definition.ts'
+import type { ResolvedService } from '../../service/definition/resolved-service.ts'
 import { suggestsDeadLetters } from '../../service/definition/released-roles.ts'
 import type { RequestedTopics } from '../../service/traffic/requested-topics.ts'
 import { isOwnTopic } from '../../service/definition/sinks.ts'
@@ -15,6 +15,9 @@ export function guessedFeeds(topics: RequestedTopics): readonly string[] {
   return regular.length > 0 ? regular : all
 }
 
-/** With `sinks`, names mean nothing. Without, a service gets the same feeds as in earlier releases. */
-export const learnedFeeds = (topics: RequestedTopics, { sinks }: Pick<ServiceDefinition, 'sinks'>): readonly string[] =>
-  sinks === undefined ? guessedFeeds(topics) : inputTopics(topics).filter(name => !(`topic ${name}` in sinks))
+/** With declared roles, names mean nothing. Otherwise a service gets the same feeds as in earlier releases. */
+export const learnedFeeds = (
+  topics: RequestedTopics,
+  { sinks, roles }: Pick<ResolvedService, 'sinks' | 'roles'>,
+): readonly string[] =>
+  roles === 'guessed' ? guessedFeeds(topics) : inputTopics(topics).filter(name => !(`topic ${name}` in sinks))

@@ -5,7 +5,7 @@ import { msToUs } from '../../base/time.ts'
 import { count } from '../../base/words.ts'
 import { commitOrder, repeatedOrder } from '../../service/baseline/commit-order.ts'
 import type { ReferenceRuns, ReferenceStep } from '../../service/baseline/reference-runs.ts'
-import type { ServiceDefinition } from '../../service/definition/definition.ts'
+import type { ResolvedService } from '../../service/definition/resolved-service.ts'
 import type { RunObservation } from '../../service/observation/observation.ts'
 import { compareRun } from '../../service/verdict/compare-run.ts'
 import type { ServiceComparison } from '../../service/verdict/comparison.ts'
@@ -63,7 +63,7 @@ export class ProcessReferences {
   }
 
   /** @returns JSON without secrets. Undefined: the verdict needs only the trial itself */
-  async compare(definition: ServiceDefinition, trial: RunObservation, source: ReferenceSource) {
+  async compare(definition: ResolvedService, trial: RunObservation, source: ReferenceSource) {
     this.pairs.clear()
     if (this.hasWarned) return undefined
     const runs = this.runsFor(trial, source)
@@ -72,8 +72,8 @@ export class ProcessReferences {
       await this.crossMinute()
       comparison = await compareRun(definition, trial, runs)
     }
-    // Without `sinks`, further reference runs would only repeat the warning.
-    this.hasWarned = definition.sinks === undefined && (comparison?.state?.differences.length ?? 0) > 0
+    // Further reference runs would only repeat the warning.
+    this.hasWarned = definition.severities.wrongState === 'warning' && (comparison?.state?.differences.length ?? 0) > 0
     this.plain ??= comparison && storable({ baseline: comparison.baseline, exceptions: {} })
     return comparison && storable(comparison)
   }

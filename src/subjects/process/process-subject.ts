@@ -124,8 +124,9 @@ export class ProcessSubject implements Subject<Experiment> {
     const [reason] = [
       ...helpers.results.flatMap(({ unknownReason }) => unknownReason ?? []),
       ...whyIncomplete(options, { scheduler, planned, pinned, points, isTimeOver: ended === 'time' }),
-      // Released definitions have no `sinks`. They keep their verdict, and get a warning.
-      ...(service.definition.sinks === undefined || options.isSurvey ? [] : whyProgramUnchecked(baseline)),
+      ...(service.definition.severities.suspectBaseline === 'warning' || options.isSurvey
+        ? []
+        : whyProgramUnchecked(baseline)),
     ]
     if (reason !== undefined) scheduler.unknown(reason)
     const isWhole = isComplete && planned!.plan.singles.every(one => planned!.plan.experiments.includes(one))

@@ -1,7 +1,7 @@
 /** The waits for what real processes do with their records. A wait that fails leaves the run without a verdict. */
 import { type Millis, msToUs } from '../../base/time.ts'
 import { timeSpan } from '../../base/words.ts'
-import type { ServiceDefinition } from '../../service/definition/definition.ts'
+import type { ResolvedService } from '../../service/definition/resolved-service.ts'
 import { SERVICE_ACTIVITY } from '../../service/service-activity.ts'
 import { TRAFFIC } from '../../service/traffic/service-traffic.ts'
 import type { Expectations } from './expectations.ts'
@@ -32,11 +32,11 @@ export class RecordWaits {
   /** `lateMs` of the baseline of an earlier run. */
   knownLateMs: Millis = 0
   readonly cluster: LiveCluster
-  readonly definition: ServiceDefinition
+  readonly definition: ResolvedService
   readonly expected: Expectations
   private readonly note: ((sentence: string) => void) | undefined
 
-  constructor(cluster: LiveCluster, definition: ServiceDefinition, expected: Expectations, note?: RecordWaits['note']) {
+  constructor(cluster: LiveCluster, definition: ResolvedService, expected: Expectations, note?: RecordWaits['note']) {
     this.cluster = cluster
     this.definition = definition
     this.expected = expected

@@ -145,12 +145,12 @@ function needsReferences(
 ): boolean {
   const messages = runner.checkedIds.map(id => cluster.tracker.passed(id))
   if (runner.whyAlone !== undefined || messages.every(passed => passed.length === 0)) return false
-  const hasSinks = LEARNED.in(cluster.trial.outside)!.sinks !== undefined
+  const checksState = LEARNED.in(cluster.trial.outside)!.severities.wrongState === 'failure'
   // The wire has shown no write, but a function of the database may have made one.
-  if (baseline === undefined) return hasSinks && isSurvey !== true && runner.unknownReason === undefined
+  if (baseline === undefined) return checksState && isSurvey !== true && runner.unknownReason === undefined
   if (isSurvey !== true) return true
   const writes = messages.map(passed => passed.filter(({ kind }) => kind === 'write'))
-  return hasSinks && writes.some(own => own.length > 0 && own.every(({ isByTime }) => isByTime))
+  return checksState && writes.some(own => own.length > 0 && own.every(({ isByTime }) => isByTime))
 }
 
 interface Progress {

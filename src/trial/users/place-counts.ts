@@ -35,6 +35,7 @@ export function addPlaceCounts(sum: PlaceCounts | undefined, more: PlaceCounts):
   return {
     ...(unchecked.length === 0 ? {} : { unchecked }),
     ...((sum?.allowed ?? more.allowed) && { allowed: { ...sum?.allowed, ...more.allowed } }),
+    ...((sum?.isStrict ?? more.isStrict) === false && { isStrict: false }),
     ...((sum?.hasOthers ?? more.hasOthers) === true ? { hasOthers: true } : {}),
     ...((sum?.orderedPairs ?? more.orderedPairs) === undefined
       ? {}

@@ -2,7 +2,7 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { groupBy } from '../../../src/base/group-by.ts'
-import type { ServiceDefinition, ServiceOptions } from '../../../src/service/definition/definition.ts'
+import type { ServiceOptions } from '../../../src/service/definition/definition.ts'
 import { partOf } from '../../../src/service/feeds/fed-records.ts'
 import { seedsOf } from '../../../src/service/feeds/seeds.ts'
 import { FIRST_ID } from '../../../src/service/traces.ts'
@@ -10,10 +10,11 @@ import { baselinePlan } from '../../../src/trial/users/control-runs.ts'
 import { inVariant } from '../../../workloads/in-variant.ts'
 import { bytesOf } from '../../../workloads/user/input/stored-data.ts'
 import { ORDERS, PAYMENTS, stockroom, TRANSFERS } from './stockroom.ts'
+import type { ResolvedService } from '../../../src/service/definition/resolved-service.ts'
 
 function inputOf(variant: string, options?: Partial<ServiceOptions>) {
   const workload = inVariant(stockroom(options), variant)
-  const [definition, { operations }] = [workload.serviceDefinition as ServiceDefinition, baselinePlan(workload, 40)]
+  const [definition, { operations }] = [workload.serviceDefinition as ResolvedService, baselinePlan(workload, 40)]
   const records = operations.flatMap(send => {
     if (send.f !== 'send') return []
     const part = (name: 'key' | 'value') => partOf(definition.feeds[send.size]!, name, FIRST_ID + send.id, send.key)
@@ -83,7 +84,7 @@ const order = (id: number) => ({ orderId: `o-${id}`, sku: `s-${id}` })
 it('shares a field in the bodies of requests, unless their path has it', () => {
   const requests = [{ path: (id: number) => `/orders/o-${id}`, body: order, vary: true }]
   const { variants } = stockroom({ feeds: [], writes: [{ name: 'orders' }], requests })
-  const { body } = (variants!.workload('shared:value.sku')!.serviceDefinition as ServiceDefinition).requests![0]!
+  const { body } = (variants!.workload('shared:value.sku')!.serviceDefinition as ResolvedService).requests![0]!
   expect((body as typeof order)(FIRST_ID + 1)).toEqual({ orderId: 'o-1000001', sku: 's-8000000' })
   expect(variants!.workload('shared:value.orderId')).toBeUndefined()
 })

@@ -346,7 +346,9 @@ it.each([
   ['POST http://pay.test/*', 'POST http://pay.test/7/a', false],
   ['POST http://pay.test/a', 'POST http://pay.test/b', false],
 ])('the entry %s names %s: %s', (entry, sink, isMatch) => {
-  expect(new Sinks({ sinks: { [entry]: {} } }).of(sink).entry).toBe(isMatch ? entry : undefined)
+  expect(new Sinks({ sinks: { [entry]: { role: 'result' } }, writes: [], roles: 'declared' }).of(sink).entry).toBe(
+    isMatch ? entry : undefined,
+  )
 })
 
 it.each<unknown>(
@@ -371,8 +373,11 @@ it.each<unknown>(
 it('takes a topic that a service reads for a sink only if it is listed, or holds unchecked dead letters', () => {
   const feeds = [{ name: 'a.DLT', checked: false }, { name: 'b.DLT' }, { name: 'paid', checked: false }]
   const read = new Set(['a.DLT', 'b.DLT', 'paid'])
-  expect(intermediateTopics({ feeds }, read)).toEqual(['b.DLT', 'paid'])
-  expect(intermediateTopics({ feeds, sinks: { 'topic paid': {} } }, read)).toEqual(['a.DLT', 'b.DLT'])
+  expect(intermediateTopics({ feeds, sinks: {}, roles: 'guessed' }, read)).toEqual(['b.DLT', 'paid'])
+  expect(intermediateTopics({ feeds, sinks: { 'topic paid': { role: 'result' } }, roles: 'declared' }, read)).toEqual([
+    'a.DLT',
+    'b.DLT',
+  ])
 })
 
 it('takes only whole numbers for ids', () => {

@@ -7,7 +7,7 @@ import { draw32 } from '../../../src/base/random.ts'
 import { repeatedOrder } from '../../../src/service/baseline/commit-order.ts'
 import type { ReferenceRuns, ReferenceStep } from '../../../src/service/baseline/reference-runs.ts'
 import type { ServiceDefinition } from '../../../src/service/definition/definition.ts'
-import { withDeclaredSinks } from '../../../src/service/definition/sinks.ts'
+import { resolveService } from '../../../src/service/definition/resolve-service.ts'
 import type { ObservedStep, RunObservation, StepInterval } from '../../../src/service/observation/observation.ts'
 import { intermediateTopics } from '../../../src/service/observation/observe-run.ts'
 import { RowHistory } from '../../../src/service/observation/row-history.ts'
@@ -185,7 +185,9 @@ function observe(model: Model, all: readonly Timed[], variant: number, hasWaited
     clocks: [{ from: EPOCH_MS, until: EPOCH_MS + usToMs(endedAt) }],
     increments: [],
     intermediate: new Set(
-      intermediateTopics({ feeds: [], ...model }, new Set(model.reads)).map(name => `topic ${name}`),
+      intermediateTopics(resolveService({ name: 'model', feeds: [], ...model }), new Set(model.reads)).map(
+        name => `topic ${name}`,
+      ),
     ),
     undeclared: [],
     gotInput: true,
@@ -230,7 +232,7 @@ function stepOf(
 
 /** Runs the deliveries, one each second, and checks them. The definition has `sinks` unless the model unsets it. */
 export async function verdictOf(model: Model, deliveries: readonly Delivery[], hasSinks = true) {
-  const definition = withDeclaredSinks({
+  const definition = resolveService({
     name: 'model',
     feeds: [{ name: 'orders' }],
     ...(hasSinks && { sinks: {} }),

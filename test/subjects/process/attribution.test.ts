@@ -102,7 +102,12 @@ it.each([
 it('chooses feeds by their names only without `sinks`, and only if others remain', () => {
   const reading = (...names: string[]) => ({ ...noRequestedTopics(), reads: new Set(names) })
   const sinks = { 'topic later': { role: 'dead-letter' } } as const
-  expect(learnedFeeds(reading('orders', 'parking', 'later'), { sinks })).toEqual(['orders', 'parking'])
-  expect(learnedFeeds(reading('orders', 'orders-dlt', 'orders-retry-0'), {})).toEqual(['orders'])
-  expect(learnedFeeds(reading('parking'), {})).toEqual(['parking'])
+  expect(learnedFeeds(reading('orders', 'parking', 'later'), { sinks, roles: 'declared' })).toEqual([
+    'orders',
+    'parking',
+  ])
+  expect(learnedFeeds(reading('orders', 'orders-dlt', 'orders-retry-0'), { sinks: {}, roles: 'guessed' })).toEqual([
+    'orders',
+  ])
+  expect(learnedFeeds(reading('parking'), { sinks: {}, roles: 'guessed' })).toEqual(['parking'])
 })

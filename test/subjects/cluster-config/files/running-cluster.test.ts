@@ -62,6 +62,11 @@ it.each<[string, (ms: number | null) => Files]>([
   ])
 })
 
+it('notices a static voter that the table of the quorum omits', () => {
+  const cut = replication.replace(/^.*Follower.*\n/m, '')
+  expect(doubtsIn(read({ ...NEEDED, quorum: cut }))).toContain('voter-lag-not-described')
+})
+
 it('takes the fetch timeout from the brokers, or from --set', () => {
   const name = 'controller.quorum.fetch.timeout.ms'
   const s = withLags([{ id: 3, ms: 3_000 }]).replaceAll(`${name}":"2000`, `${name}":"4000`)

@@ -9,6 +9,7 @@ import { secretsInData } from '../../../../../src/subjects/process/recording-war
 import { stepOfCall } from '../../../../../src/service/injection/statement-steps.ts'
 import { withCurrentNames } from '../../../../../src/subjects/process/stored-names.ts'
 import { idsIn, traceOfCall } from '../../../../../src/service/traces.ts'
+import { resolveService } from '../../../../../src/service/definition/resolve-service.ts'
 
 const SECRETS = [
   ['HOOK', 'https://chat.test/hooks/DUMMY1'],
@@ -83,7 +84,7 @@ it('the path of a name that does not resolve is not shown', () => {
 
 it('a credential in a statement is reported by its name', ({ onTestFinished }) => {
   onTestFinished(forgetSecrets)
-  const definition = { name: 'a', feeds: [], env: Object.fromEntries(SECRETS) }
+  const definition = resolveService({ name: 'a', feeds: [], env: Object.fromEntries(SECRETS) })
   const warningsFor = (sql: string) => {
     const inputs = [[0, 'service', 'a', { kind: 'data', id: 1, bytes: Buffer.from(sql).toString('base64') }]]
     return secretsInData({ served: { inputs } } as unknown as Plan, { definition, folder: import.meta.dirname })
