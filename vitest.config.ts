@@ -24,7 +24,7 @@ function filesOfCheck(name = '*'): string[] {
 
 const ALL = ['test/**/*.test.ts']
 const CHECKERS = testsIn('checkers', 'history')
-const SERVICE = testsIn('service', 'init', 'doctor', 'user')
+const SERVICE = testsIn('service', 'init', 'user')
 const CLI = [
   ...testsIn('cli', 'campaign', 'artifacts', 'reports', 'trace', 'released', 'vitest', 'scripts', 'bench'),
   ...testsIn('subjects/simulation'),

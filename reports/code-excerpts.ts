@@ -1,6 +1,6 @@
 /** Takes from the user's files the lines around those that a run names, for code frames. */
 import { showInvisible } from '../src/base/plain-text.ts'
-import { masked } from '../src/secrets/secrets.ts'
+import { masked } from '../src/base/secrets/secrets.ts'
 import { type CodeExcerpts, placeOf } from './page/code-frame.ts'
 
 const CONTEXT = 5

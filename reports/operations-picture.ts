@@ -3,7 +3,7 @@ import { type ApiCall, callsIn, historyOf } from '../checkers/consistency/calls.
 import type { Finding } from '../checkers/contract.ts'
 import { callEvidenceOf, evidenceFor, evidenceOf } from '../checkers/evidence/evidence.ts'
 import type { Operation } from '../src/history/operation.ts'
-import { masked } from '../src/secrets/secrets.ts'
+import { masked } from '../src/base/secrets/secrets.ts'
 import { drawnOperations } from './history/drawn-operations.ts'
 import type { OperationBar } from './history/operations-svg.ts'
 import { OperationList, partsIn } from './page/page-operations.ts'

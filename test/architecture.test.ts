@@ -16,7 +16,7 @@ function filesBelow(folder: string): string[] {
   return readdirSync(join(ROOT, folder), { withFileTypes: true, recursive: true })
     .filter(entry => entry.isFile() && /\.tsx?$/.test(entry.name))
     .map(entry => relative(ROOT, join(entry.parentPath, entry.name)))
-    .filter(path => !path.startsWith('reports/runs') && !path.startsWith('src/types/'))
+    .filter(path => !path.startsWith('reports/runs') && !path.startsWith('src/commonjs/types/'))
     .sort()
 }
 

@@ -11,18 +11,16 @@ afterAll(removeFolders)
 /** These run around a simulation, or in real time. */
 const REAL = [
   'replay',
-  'run-store',
-  'types',
   'campaign',
   'cli',
   'commonjs',
-  'doctor',
   'init',
   'subjects/client/live',
   'vitest',
   'backend/kafka',
   'backend/processes',
   'backend/running',
+  'subjects/core',
   'subjects/process',
   'subjects/simulation',
 ].map(name => `src/${name}/`)

@@ -1,7 +1,7 @@
 /** Measures the trials until a defect is found, with one search for each base seed. Saved searches do not run again. */
 import { dirname, join } from 'node:path'
-import { toJson } from '../../src/run-store/write-artifacts.ts'
-import { writeWhole } from '../../src/run-store/write-file.ts'
+import { toJson } from '../../src/replay/run-store/write-artifacts.ts'
+import { writeWhole } from '../../src/replay/run-store/write-file.ts'
 import type { Defect, DefectId } from '../../src/config/defects.ts'
 import type { FaultRate } from '../../src/plan/generate-options.ts'
 import type { Means } from '../../src/plan/leave-out.ts'

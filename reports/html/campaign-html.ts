@@ -9,7 +9,7 @@ import { sentence } from '../page/page-text.ts'
 import { clusterNoteHtml } from '../page/verdict-html.ts'
 import { escapeHtml, link } from './escape.ts'
 import { sweepHtml } from './sweep-html.ts'
-import type { SweepTable } from '../../src/sweep/sweep-table.ts'
+import type { SweepTable } from '../../src/plan/sweep/sweep-table.ts'
 import { count, timeSpan } from '../../src/base/words.ts'
 
 export interface CampaignPage {

@@ -1,5 +1,5 @@
 /** The table of a sweep on the page of a campaign. */
-import type { SweepCell, SweepTable } from '../../src/sweep/sweep-table.ts'
+import type { SweepCell, SweepTable } from '../../src/plan/sweep/sweep-table.ts'
 import { escapeHtml } from './escape.ts'
 
 const CLASSES: Partial<Record<SweepCell['outcome'], string>> = { passed: 'pill ok', failed: 'pill bad' }

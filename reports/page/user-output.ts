@@ -1,6 +1,6 @@
 /** The input of a run, and what the user's code logged, asked of its database and sent by HTTP, as lists by time. */
 import { showInvisible } from '../../src/base/plain-text.ts'
-import { accessOf } from '../../src/sql/classify.ts'
+import { accessOf } from '../../src/base/sql/classify.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import { hasName } from '../../src/trace/timeline/causes.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'

@@ -3,7 +3,7 @@
  * failed to change it. Reads are steps if they explain the failure: a client decided by a row that another write had
  * changed since (a lost update), or found the row already written when it got a record again.
  */
-import { accessOf } from '../../src/sql/classify.ts'
+import { accessOf } from '../../src/base/sql/classify.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import { hasName } from '../../src/trace/timeline/causes.ts'
 import type { StorySubject } from './find-subject.ts'

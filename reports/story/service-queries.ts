@@ -1,7 +1,7 @@
 /** What an unmodified service asked of its database for a record: the statements that carry the record's id. */
 import { isSameSink, parseSink, sinkName } from '../../src/base/sink-name.ts'
-import { accessOf, classifyStatement, dialectOf, type SqlAccess } from '../../src/sql/classify.ts'
-import { normalizeSql } from '../../src/sql/tokens.ts'
+import { accessOf, classifyStatement, dialectOf, type SqlAccess } from '../../src/base/sql/classify.ts'
+import { normalizeSql } from '../../src/base/sql/tokens.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import { hasName } from '../../src/trace/timeline/causes.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'

@@ -1,6 +1,6 @@
 /** The result of a finished campaign, as the summary on the terminal and the reporters receive it. */
-import type { ReportedFailure } from '../run-store/report-failure.ts'
-import type { Sweep } from '../sweep/sweep.ts'
+import type { ReportedFailure } from '../replay/run-store/report-failure.ts'
+import type { Sweep } from '../plan/sweep/sweep.ts'
 import type { CampaignTotals } from '../subjects/totals.ts'
 import type { CampaignName, Ending } from './trial-record.ts'
 import { count } from '../base/words.ts'

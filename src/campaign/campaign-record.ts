@@ -3,11 +3,16 @@
  * failure, and passes each finished trial to the reporters and to the file with which `--resume` continues.
  */
 import { UNSTEADY_HINT } from '../replay/compare-run.ts'
-import { type FailureReport, reportFailure, type ReportedFailure, withoutReport } from '../run-store/report-failure.ts'
+import {
+  type FailureReport,
+  reportFailure,
+  type ReportedFailure,
+  withoutReport,
+} from '../replay/run-store/report-failure.ts'
 import { homeOf } from '../replay/reproduce-lines.ts'
-import { trialSeedHint } from '../run-store/find-seed.ts'
+import { trialSeedHint } from '../replay/run-store/find-seed.ts'
 import { findWorkload } from '../../workloads/index.ts'
-import type { Sweep } from '../sweep/sweep.ts'
+import type { Sweep } from '../plan/sweep/sweep.ts'
 import { TrialError } from '../base/trial-error.ts'
 import type { CampaignJob, TrialSummary } from '../subjects/trial-summary.ts'
 import { missedThresholds } from '../trial/coverage/coverage.ts'
@@ -23,11 +28,11 @@ import { CampaignProgress } from './campaign-progress.ts'
 import type { CampaignName, Ending, FoundFailure, TrialRecord } from './trial-record.ts'
 import { without } from '../base/without.ts'
 import { count } from '../base/words.ts'
-import { type CampaignOutput, printStep } from './core/output.ts'
+import { type CampaignOutput, printStep } from '../subjects/core/output.ts'
 import { unknownPrinter } from './print-unknown.ts'
 import { hasSweep } from '../subjects/simulation/sweep-trials.ts'
 import { supports } from '../config/service-runtimes.ts'
-import type { SubjectResult } from './core/subject.ts'
+import type { SubjectResult } from '../subjects/core/subject.ts'
 
 export interface TrialListener {
   /** True if it also prints the seeds of trials without findings. */

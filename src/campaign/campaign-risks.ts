@@ -4,8 +4,8 @@ import { conditionEntries } from '../config/conditions.ts'
 import { conditionNamed } from '../plan/conditions/catalogue.ts'
 import { describeConditions } from '../plan/conditions/describe-conditions.ts'
 import { writtenAmount } from '../plan/conditions/units.ts'
-import type { Risk } from '../sweep/condition-results.ts'
-import { unreachedBounds } from '../sweep/condition-totals.ts'
+import type { Risk } from '../plan/conditions/condition-results.ts'
+import { unreachedBounds } from '../plan/conditions/condition-totals.ts'
 import type { CampaignOutcome } from './campaign-outcome.ts'
 
 export interface CampaignRisk extends Risk {

@@ -9,7 +9,7 @@ import type { FoundFailure, TrialRecord } from './trial-record.ts'
 import { SweepTally } from '../subjects/simulation/sweep-trials.ts'
 import { includesReason } from '../trial/same-failure.ts'
 import { groupBy } from '../base/group-by.ts'
-import { joinShards } from '../sweep/join-shards.ts'
+import { joinShards } from '../plan/sweep/join-shards.ts'
 import { count } from '../base/words.ts'
 
 type Tallied = Pick<

@@ -1,5 +1,5 @@
 /** Trials of a long campaign of which only the sums are kept, so that its state does not grow with its length. */
-import { addConditionTotals } from '../sweep/condition-totals.ts'
+import { addConditionTotals } from '../plan/conditions/condition-totals.ts'
 import { addCounts, type MarkCounts } from '../trial/coverage/coverage.ts'
 import { mergeNotes } from '../trial/users/notes.ts'
 import { addPlaceCounts } from '../trial/users/place-counts.ts'

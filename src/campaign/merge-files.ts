@@ -2,15 +2,15 @@
  * Reads the JSON Lines of several shards as one campaign, and reports which of its trials are missing: a shard that was
  * killed must not look as if all of its trials had passed.
  */
-import { partsOf } from '../run-store/descriptors.ts'
-import { isSystemError, reasonOf } from '../run-store/write-file.ts'
+import { partsOf } from '../replay/run-store/descriptors.ts'
+import { isSystemError, reasonOf } from '../replay/run-store/write-file.ts'
 import { decodeParts } from '../base/file-text.ts'
 import { TrialError } from '../base/trial-error.ts'
 import { trialsOfShard } from '../subjects/simulation/search/blocks.ts'
 import { type CampaignName, type EndRecord, HINT, isEnd, readRecord, type ParsedTrialRecord } from './trial-record.ts'
 import { groupBy } from '../base/group-by.ts'
-import { uncoveredBy } from '../sweep/join-shards.ts'
-import type { Sweep } from '../sweep/sweep.ts'
+import { uncoveredBy } from '../plan/sweep/join-shards.ts'
+import type { Sweep } from '../plan/sweep/sweep.ts'
 import { count } from '../base/words.ts'
 
 /** One shard, or a whole campaign. */

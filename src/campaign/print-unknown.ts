@@ -1,7 +1,7 @@
 /** Prints why trials have no verdict. */
 import { shapeOf } from '../trial/same-failure.ts'
 import type { UnknownTrial } from './campaign-outcome.ts'
-import type { CampaignOutput } from './core/output.ts'
+import type { CampaignOutput } from '../subjects/core/output.ts'
 
 /** Only `--verbose` repeats a reason for further trials of a workload. The summary counts them all. */
 export function unknownPrinter(output: CampaignOutput) {

@@ -1,7 +1,7 @@
 /** Makes the seeds that a campaign prints replayable: gives each trial its whole command, and logs its seed. */
 import { basename, dirname, relative } from 'node:path'
 import { homeOf, seedCommand } from '../replay/reproduce-lines.ts'
-import { SeedLog } from '../run-store/seed-log.ts'
+import { SeedLog } from '../replay/run-store/seed-log.ts'
 import { originOf } from '../replay/seed-origin.ts'
 import type { TrialListener } from './campaign-record.ts'
 import type { CampaignRequest } from './campaign-request.ts'

@@ -2,7 +2,7 @@
  * The record of a finished trial, as a line of JSON. `--reporter jsonl` writes these lines; `trial merge` and
  * `--resume` read them. Each line names its campaign, so that a part of a file is enough to know what is missing.
  */
-import type { ReportedFailure } from '../run-store/report-failure.ts'
+import type { ReportedFailure } from '../replay/run-store/report-failure.ts'
 import type { SeedOrigin } from '../replay/seed-origin.ts'
 import { trialCommand } from '../replay/shell-command.ts'
 import { TrialError } from '../base/trial-error.ts'

@@ -1,8 +1,8 @@
 /** Finds the run that a command names, in the folders in which runs of this project are kept. */
 import { resolve } from 'node:path'
 import type { Reproduction } from '../replay/reproduction.ts'
-import { findSource, reproductionOf, type RunSource } from '../replay/run/find-target.ts'
-import { DEFAULT_OUT } from '../run-store/write-artifacts.ts'
+import { findSource, reproductionOf, type RunSource } from '../campaign/replay/find-target.ts'
+import { DEFAULT_OUT } from '../replay/run-store/write-artifacts.ts'
 import type { TrialConfig } from '../trial/input/load-config.ts'
 import type { CommonFlags } from './command-context.ts'
 import { type LoadedConfig, loadWorkloads } from './load-workloads.ts'

@@ -1,7 +1,7 @@
 /** Prints the story of a failure, with the replay command that suits its reader. */
 import type { ReportModel } from '../../reports/report-model.ts'
 import { digestTexts } from '../../reports/text/terminal-digest.ts'
-import type { ReportedFailure } from '../run-store/report-failure.ts'
+import type { ReportedFailure } from '../replay/run-store/report-failure.ts'
 import type { CliOutput, Style } from './output.ts'
 import { withReplayCommand } from './replay-command.ts'
 import { labelOf } from './wrap.ts'

@@ -5,8 +5,8 @@
 import { basename, dirname, resolve } from 'node:path'
 import { isToken } from '../base/token-form.ts'
 import { commandName, pathHere, trialCommand } from '../replay/shell-command.ts'
-import { shortIdOf } from '../run-store/short-ids.ts'
-import { DEFAULT_OUT } from '../run-store/write-artifacts.ts'
+import { shortIdOf } from '../replay/run-store/short-ids.ts'
+import { DEFAULT_OUT } from '../replay/run-store/write-artifacts.ts'
 import type { CliOutput } from './output.ts'
 
 interface Replayable {

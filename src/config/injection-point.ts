@@ -1,5 +1,5 @@
 /** A place at which a fault can be injected: before a request of a service arrives, or before its response does. */
-import { looksGenerated } from '../secrets/credentials.ts'
+import { looksGenerated } from '../base/secrets/credentials.ts'
 import type { Millis } from '../base/time.ts'
 
 export interface InjectionPoint {

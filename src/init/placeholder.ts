@@ -1,5 +1,5 @@
 /** Makes up values of the same shape as confidential ones, so that the code that parses or validates them works. */
-import { isSecretName } from '../secrets/env-file.ts'
+import { isSecretName } from '../base/secrets/env-file.ts'
 
 const URL_PARTS = /^([a-z][a-z\d+.-]*:\/\/)(?:[^/]*@)?([^/?#:]*)(:\d+)?([^?#]*)(\?)?/i
 const UUID = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i

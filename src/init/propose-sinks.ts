@@ -1,6 +1,6 @@
 /** Proposes the `sinks` of a definition, from what the service wrote without faults and from names. */
 import type { SinkRole } from '../../checkers/sinks.ts'
-import { masked } from '../secrets/secrets.ts'
+import { masked } from '../base/secrets/secrets.ts'
 import { isSameSink, parseSink, sinkName } from '../base/sink-name.ts'
 import { hostOf, withoutCredentials } from '../service/definition/sinks.ts'
 import { idsIn, withoutIds } from '../service/traces.ts'

@@ -1,7 +1,7 @@
 /** Values of environment variables, as the files of a project give them: `.env`, examples of it, and Docker's files. */
 import { posix } from 'node:path'
-import type { SettingValue } from '../secrets/credentials.ts'
-import { isEnvFile, isExampleFile } from '../secrets/env-file.ts'
+import type { SettingValue } from '../base/secrets/credentials.ts'
+import { isEnvFile, isExampleFile } from '../base/secrets/env-file.ts'
 import type { ComposeService } from '../formats/compose-services.ts'
 import { readEnvFile, readingsOfEnvFile } from '../formats/env-file.ts'
 import type { VariableLookup } from '../formats/interpolation.ts'

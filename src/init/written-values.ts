@@ -1,10 +1,10 @@
 /** The check that values pass before `trial init` writes them. People commit the config, so it must hold no secret. */
-import { credentialsIn, distinctiveCredentialsIn, secretsIn, type SettingValue } from '../secrets/credentials.ts'
-import { isHarmless, isSecretName } from '../secrets/env-file.ts'
-import { generatedPartsOf } from '../secrets/generated-parts.ts'
-import { formsOf, isRandom } from '../secrets/secret-forms.ts'
-import { addSecret } from '../secrets/secrets.ts'
-import { literalPattern } from '../secrets/spellings.ts'
+import { credentialsIn, distinctiveCredentialsIn, secretsIn, type SettingValue } from '../base/secrets/credentials.ts'
+import { isHarmless, isSecretName } from '../base/secrets/env-file.ts'
+import { generatedPartsOf } from '../base/secrets/generated-parts.ts'
+import { formsOf, isRandom } from '../base/secrets/secret-forms.ts'
+import { addSecret } from '../base/secrets/secrets.ts'
+import { literalPattern } from '../base/secrets/spellings.ts'
 import { placeholderOf } from './placeholder.ts'
 
 const confidentialParts = (name: string, value: string): readonly string[] =>

@@ -4,7 +4,7 @@ import { homedir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { LimitError, warnOfSkipped } from '../base/input-limits.ts'
 import { readWithin } from '../base/read-file.ts'
-import { isEnvFile } from '../secrets/env-file.ts'
+import { isEnvFile } from '../base/secrets/env-file.ts'
 import { decodeLeniently } from '../base/file-text.ts'
 
 /** Folders that hold what others wrote, or what was built. */

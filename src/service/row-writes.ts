@@ -2,7 +2,7 @@
  * What the databases have committed and refused, in order. The final rows show neither that order nor the values that
  * were overwritten.
  */
-import type { SqlStatement } from '../sql/classify.ts'
+import type { SqlStatement } from '../base/sql/classify.ts'
 import type { Micros } from '../base/time.ts'
 import { OutsideKey } from '../../workloads/outside.ts'
 

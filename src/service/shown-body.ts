@@ -1,6 +1,6 @@
 /** What a trace keeps of the body of an HTTP response. */
-import { declaredCredentialsIn } from '../secrets/credentials.ts'
-import { masked } from '../secrets/secrets.ts'
+import { declaredCredentialsIn } from '../base/secrets/credentials.ts'
+import { masked } from '../base/secrets/secrets.ts'
 import { isText } from './feeds/encoded-ids.ts'
 
 /** Characters of a body that traces keep. */

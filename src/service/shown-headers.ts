@@ -1,6 +1,6 @@
 /** Which headers of an HTTP call may stand in a recording or a report. */
-import { isHarmless } from '../secrets/env-file.ts'
-import { masked } from '../secrets/secrets.ts'
+import { isHarmless } from '../base/secrets/env-file.ts'
+import { masked } from '../base/secrets/secrets.ts'
 import { IDEMPOTENCY_HEADER } from '../base/idempotency-header.ts'
 
 /** These describe the message. Any other header may be a credential, since every API has its own name for one. */

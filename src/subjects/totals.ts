@@ -1,7 +1,7 @@
 /** The sums over the trials of a campaign. */
 import type { PlaceCounts } from '../../checkers/contract.ts'
 import { sharesEntities } from '../config/variants.ts'
-import { addConditionTotals, type ConditionTotals, conditionTotalsOf } from '../sweep/condition-totals.ts'
+import { addConditionTotals, type ConditionTotals, conditionTotalsOf } from '../plan/conditions/condition-totals.ts'
 import { addCounts, type MarkCounts } from '../trial/coverage/coverage.ts'
 import { faultsAtWorkIn } from '../trial/coverage/faults-at-work.ts'
 import { addNotes, type CampaignNote } from '../trial/users/notes.ts'

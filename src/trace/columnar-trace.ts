@@ -2,7 +2,7 @@
  * An in-memory trace with one row per event, in typed columns that double when full. Strings are stored as numbers of a
  * dictionary, message bodies and observations by reference. Iterate over it to get plain events, in order.
  */
-import { masked } from '../secrets/secrets.ts'
+import { masked } from '../base/secrets/secrets.ts'
 import type { Micros } from '../base/time.ts'
 import type { Frame } from '../sim-api/network.ts'
 import type { Observation } from '../sim-api/observation.ts'

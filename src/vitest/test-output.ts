@@ -1,7 +1,7 @@
 /** The output of a campaign inside a test: warnings go to the console, and other text is kept for the test's error. */
 import { plainText } from '../base/plain-text.ts'
 import { TrialError } from '../base/trial-error.ts'
-import type { CampaignOutput } from '../campaign/core/output.ts'
+import type { CampaignOutput } from '../subjects/core/output.ts'
 
 /** Enough for the last output of a process that did not start. */
 const MAX_LINES = 40

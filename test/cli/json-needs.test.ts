@@ -1,6 +1,6 @@
 /** Tests that the JSON reporters give the settings that a failure needs. */
 import { expect, it } from 'vitest'
-import { withoutReport } from '../../src/run-store/report-failure.ts'
+import { withoutReport } from '../../src/replay/run-store/report-failure.ts'
 import type { CampaignOutcome } from '../../src/campaign/campaign-outcome.ts'
 import { emptyTotals } from '../../src/subjects/totals.ts'
 import { readRecord } from '../../src/campaign/trial-record.ts'

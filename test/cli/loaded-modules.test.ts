@@ -36,7 +36,7 @@ describe('the entry of the command line', () => {
     expect(loaded.filter(path => !path.endsWith('.ts'))).toEqual(['commander'])
     expect(loaded).toContain('src/cli/output.ts')
     const allowed = [
-      ...['cli', 'replay', 'run-store', 'base', 'secrets'].map(folder => `src/${folder}/`),
+      ...['cli', 'replay', 'base'].map(folder => `src/${folder}/`),
       ...['thrown-at', 'user-place'].map(name => `workloads/user/scripts/${name}.ts`),
       'commander',
     ]

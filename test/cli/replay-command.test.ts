@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
 import { withReplayCommand } from '../../src/cli/replay-command.ts'
-import { findSource } from '../../src/replay/run/find-target.ts'
+import { findSource } from '../../src/campaign/replay/find-target.ts'
 import { trialCommand } from '../../src/replay/shell-command.ts'
 import { NIGHTLY } from '../long.ts'
 import tokens from '../released/ccbae3c2/tokens.json' with { type: 'json' }

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
 import type { Conditions } from '../../src/config/conditions.ts'
-import type { ConditionResults } from '../../src/sweep/condition-results.ts'
+import type { ConditionResults } from '../../src/plan/conditions/condition-results.ts'
 import { emptyFolder, removeFolders, trial } from './run-cli.ts'
 
 afterAll(removeFolders)

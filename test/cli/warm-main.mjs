@@ -11,7 +11,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { setFlagsFromString } from 'node:v8'
 
 const main = pathToFileURL(process.argv[2])
-const { isMaskingUsed } = await import(new URL('../secrets/secrets.js', main))
+const { isMaskingUsed } = await import(new URL('../base/secrets/secrets.js', main))
 const { cache } = createRequire(main)
 const streams = [process.stdout, process.stderr]
 const writeToAll = text => Promise.all(streams.map(stream => new Promise(resolve => stream.write(text, resolve))))

@@ -6,7 +6,7 @@ import { parse } from 'dotenv'
 import { expand } from 'dotenv-expand'
 import fc from 'fast-check'
 import { afterAll, afterEach, expect, it } from 'vitest'
-import { forgetSecrets, masked } from '../../src/secrets/secrets.ts'
+import { forgetSecrets, masked } from '../../src/base/secrets/secrets.ts'
 import { variablesOfProgram } from '../../src/service/env-files.ts'
 import { emptyFolder, removeFolders } from '../cli/run-cli.ts'
 

@@ -4,7 +4,7 @@ import type { CliOutput } from '../../src/cli/output.ts'
 import { assumptionsOf, tellLacks } from '../../src/cli/init/tell-service.ts'
 import { configText } from '../../src/init/config-text.ts'
 import { surmiseService } from '../../src/init/learn-service.ts'
-import { forgetSecrets } from '../../src/secrets/secrets.ts'
+import { forgetSecrets } from '../../src/base/secrets/secrets.ts'
 import { projectOf } from '../../src/init/project.ts'
 import { findServices } from '../../src/init/survey.ts'
 

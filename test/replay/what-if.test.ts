@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { alignEvents } from '../../reports/page/align-events.ts'
 import { isInBoth, nearestPassing } from '../../reports/page/variants.ts'
-import { failurePage } from '../../src/run-store/failure-page.ts'
+import { failurePage } from '../../src/replay/run-store/failure-page.ts'
 import { traceRun } from '../../src/replay/failure-report.ts'
 import { runWhatIf } from '../../src/replay/what-if.ts'
 import { defineWorkload } from '../../src/index.ts'

@@ -2,7 +2,7 @@
 import { afterEach, expect, it } from 'vitest'
 import { codeExcerpts } from '../../reports/code-excerpts.ts'
 import { frameOf } from '../../reports/page/code-frame.ts'
-import { addSecret, forgetSecrets } from '../../src/secrets/secrets.ts'
+import { addSecret, forgetSecrets } from '../../src/base/secrets/secrets.ts'
 import { pathBelow, pathNamed } from '../../workloads/user/scripts/user-place.ts'
 
 afterEach(forgetSecrets)

@@ -4,11 +4,11 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import type { ClusterReport, ClusterRow } from '../../reports/cluster/cluster-report.ts'
 import { ApiKey } from '../../src/kafka/protocol/api-keys.ts'
-import { readCluster } from '../../src/subjects/cluster-config/files/read-cluster.ts'
+import { readCluster } from '../../src/formats/cluster/read-cluster.ts'
 import { emptyFolder, removeFolders, trial } from '../cli/run-cli.ts'
 import { NIGHTLY } from '../long.ts'
 import { inShort } from '../subjects/cluster-config/described.ts'
-import { doubtsIn, layoutOf } from '../subjects/cluster-config/files/cluster-files.ts'
+import { doubtsIn, layoutOf } from '../formats/cluster/cluster-files.ts'
 import { type RealCluster, startRealCluster } from './real-cluster.ts'
 
 afterAll(removeFolders)

@@ -1,7 +1,7 @@
 /** Reads the output of a process as lines that are safe to show, in bounded memory even if a line never ends. */
 import type { Readable } from 'node:stream'
 import { stripVTControlCharacters } from 'node:util'
-import { masked } from '../../secrets/secrets.ts'
+import { masked } from '../../base/secrets/secrets.ts'
 
 export const MAX_LINE_LENGTH = 2_000
 /** More is read than is shown, so that a secret which begins in the shown part is masked as a whole. */

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import type { Command } from 'commander'
 import { trialCommand } from '../../replay/shell-command.ts'
-import { DEFAULT_OUT } from '../../run-store/write-artifacts.ts'
+import { DEFAULT_OUT } from '../../replay/run-store/write-artifacts.ts'
 import { FAULT_NAMES } from '../../plan/sweep/fault-catalogue.ts'
 import { type LibraryFlags, libraryRequestOf } from '../../subjects/client/library-request.ts'
 import { CALLS } from '../../subjects/client/verifiable-protocol.ts'

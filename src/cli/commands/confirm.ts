@@ -8,7 +8,13 @@ import { PLAN_FILE } from '../../replay/failure-report.ts'
 import { describeKafkaRun } from '../../replay/kafka-report.ts'
 import { type Home, homeOf } from '../../replay/reproduce-lines.ts'
 import type { Reproduction } from '../../replay/reproduction.ts'
-import { DEFAULT_OUT, folderOfToken, prepareOut, prepareReport, seedInName } from '../../run-store/write-artifacts.ts'
+import {
+  DEFAULT_OUT,
+  folderOfToken,
+  prepareOut,
+  prepareReport,
+  seedInName,
+} from '../../replay/run-store/write-artifacts.ts'
 import { findKafka, type InstallOptions } from '../../backend/kafka/jvm/kafka-install.ts'
 import { openKafka } from '../../backend/kafka/jvm/open-kafka.ts'
 import type { Outcome } from '../../base/outcome.ts'

@@ -3,7 +3,7 @@
  * that do.
  */
 import type { Command } from 'commander'
-import { DEFAULT_OUT } from '../../run-store/write-artifacts.ts'
+import { DEFAULT_OUT } from '../../replay/run-store/write-artifacts.ts'
 import type { ColumnarTrace } from '../../trace/columnar-trace.ts'
 import { differenceOf, firstDifferentEvent } from '../../trace/compare-traces.ts'
 import { namesOf } from '../../trace/words/known-names.ts'

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import type { Command } from 'commander'
 import { ANOMALIES } from '../../../checkers/anomalies.ts'
 import { CHECKER_GROUPS, CHECKERS } from '../../../checkers/index.ts'
-import { DEFAULT_OUT } from '../../run-store/write-artifacts.ts'
+import { DEFAULT_OUT } from '../../replay/run-store/write-artifacts.ts'
 import { BUGGIFY_SITES } from '../../config/buggify.ts'
 import { DEFECTS } from '../../config/defects.ts'
 import { KNOWN_ISSUES } from '../../config/known-issues/known-issues.ts'
@@ -27,7 +27,7 @@ import { addAlias } from '../aliases.ts'
 import { reporterOption } from '../reporters/reporter-option.ts'
 import { reporterSpecs } from '../reporters/reporter-spec.ts'
 import { checkFlags } from '../given-flags.ts'
-import { writeWhole } from '../../run-store/write-file.ts'
+import { writeWhole } from '../../replay/run-store/write-file.ts'
 
 interface ListFlags extends CommonFlags {
   readonly reporter: readonly string[]

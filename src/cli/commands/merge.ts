@@ -1,7 +1,7 @@
 /** `trial merge FILE...`: one summary, one set of reports and one exit code for the shards of a campaign. */
 import type { Command } from 'commander'
 import { trialCommand } from '../../replay/shell-command.ts'
-import { DEFAULT_OUT } from '../../run-store/write-artifacts.ts'
+import { DEFAULT_OUT } from '../../replay/run-store/write-artifacts.ts'
 import { seedLogger } from '../../campaign/printed-seeds.ts'
 import { missedThresholds } from '../../trial/coverage/coverage.ts'
 import { clusterBugOption } from '../cluster-bug-option.ts'

@@ -1,7 +1,7 @@
 /** `trial serve [-- command]`: a simulated cluster for real clients, on ports of this machine. */
 import type { Command } from 'commander'
 import { trialCommand } from '../../replay/shell-command.ts'
-import { DEFAULT_OUT, prepareOut } from '../../run-store/write-artifacts.ts'
+import { DEFAULT_OUT, prepareOut } from '../../replay/run-store/write-artifacts.ts'
 import { FAULT_RATES } from '../../plan/generate-options.ts'
 import { DRAWN_FAMILIES } from '../../backend/served/drawn-faults.ts'
 import { portsFrom } from '../../backend/served/free-ports.ts'

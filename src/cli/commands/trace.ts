@@ -2,7 +2,7 @@
 import { setImmediate } from 'node:timers/promises'
 import type { Command } from 'commander'
 import { trialCommand } from '../../replay/shell-command.ts'
-import { DEFAULT_OUT } from '../../run-store/write-artifacts.ts'
+import { DEFAULT_OUT } from '../../replay/run-store/write-artifacts.ts'
 import { formatTime } from '../../base/time.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import type { ColumnarTrace, TraceEvent } from '../../trace/columnar-trace.ts'
@@ -21,7 +21,7 @@ import { count } from '../../base/words.ts'
 import { addAlias } from '../aliases.ts'
 import { reporterOption } from '../reporters/reporter-option.ts'
 import { protectFiles, reporterSpecs } from '../reporters/reporter-spec.ts'
-import { writeWhole } from '../../run-store/write-file.ts'
+import { writeWhole } from '../../replay/run-store/write-file.ts'
 
 interface TraceFlags extends CommonFlags {
   readonly host?: string

@@ -1,9 +1,9 @@
 /** Prints the diagnosis of each service of a campaign that has not worked even without faults. */
 import type { Workload } from '../../../workloads/contract.ts'
 import { supports } from '../../config/service-runtimes.ts'
-import { diagnoseInThread } from '../../doctor/diagnose-in-thread.ts'
-import { diagnosed } from '../../doctor/diagnose.ts'
-import { asExamination, examine } from '../../doctor/examine.ts'
+import { diagnoseInThread } from '../../init/doctor/diagnose-in-thread.ts'
+import { diagnosed } from '../../init/doctor/diagnose.ts'
+import { asExamination, examine } from '../../init/doctor/examine.ts'
 import { observedProcess } from '../../init/observe.ts'
 import type { CommandSurvey } from '../../subjects/process/command-survey.ts'
 import type { CliOutput } from '../output.ts'

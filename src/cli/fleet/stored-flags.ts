@@ -4,7 +4,7 @@
  */
 import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { writeWhole } from '../../run-store/write-file.ts'
+import { writeWhole } from '../../replay/run-store/write-file.ts'
 import { type ValueCheck, check, isFlag, isListOf, isOptional, isShaped, isString } from '../../base/value-checks.ts'
 import { checked, parsed } from '../../campaign/fleet/packing.ts'
 

@@ -1,5 +1,5 @@
 /** The folder for the pages of `trial guarantees`. */
-import { DEFAULT_OUT, prepareOut } from '../../run-store/write-artifacts.ts'
+import { DEFAULT_OUT, prepareOut } from '../../replay/run-store/write-artifacts.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import type { CliOutput } from '../output.ts'
 

@@ -1,7 +1,7 @@
 /** Asks in a terminal for the sample that `trial init` lacks. */
 import { existsSync } from 'node:fs'
 import { createInterface } from 'node:readline'
-import { writeWhole } from '../../run-store/write-file.ts'
+import { writeWhole } from '../../replay/run-store/write-file.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { firstSamples } from '../../init/given/given-input.ts'
 import type { Learned } from '../../init/learn.ts'

@@ -5,8 +5,8 @@
 import { createHash } from 'node:crypto'
 import { existsSync, rmSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { prepareOut } from '../../run-store/write-artifacts.ts'
-import { writeWhole } from '../../run-store/write-file.ts'
+import { prepareOut } from '../../replay/run-store/write-artifacts.ts'
+import { writeWhole } from '../../replay/run-store/write-file.ts'
 import { readText } from '../../service/project-files.ts'
 
 function marked(text: string): string {

@@ -1,8 +1,8 @@
 /** The part of `trial init` for a service that runs as a real process: learns its definition, and says how it went. */
 import { dirname } from 'node:path'
-import { prepareOut } from '../../run-store/write-artifacts.ts'
+import { prepareOut } from '../../replay/run-store/write-artifacts.ts'
 import type { ExitCode } from '../../base/exit-code.ts'
-import { masked } from '../../secrets/secrets.ts'
+import { masked } from '../../base/secrets/secrets.ts'
 import { CommandStart } from '../../init/command/command-start.ts'
 import type { FoundCommand } from '../../init/command/found-command.ts'
 import { learnCommand, surmiseCommand } from '../../init/command/learn-command.ts'

@@ -1,5 +1,5 @@
 /** What `trial init` is asked for, when the project has a service, and how it tells its progress. */
-import { masked } from '../../secrets/secrets.ts'
+import { masked } from '../../base/secrets/secrets.ts'
 import { configText } from '../../init/config-text.ts'
 import type { Draft, Run } from '../../init/draft.ts'
 import type { GivenInput } from '../../init/given/given-input.ts'

@@ -4,7 +4,7 @@ import { markdownCode, markdownText } from '../../../reports/text/markdown.ts'
 import { EXIT_CODE_MEANINGS, ExitCode } from '../../base/exit-code.ts'
 import { exitCodeOfOutcome, isFailing, type Outcome, type OutcomeCase } from '../../base/outcome.ts'
 import { plainText, showInvisible } from '../../base/plain-text.ts'
-import { masked } from '../../secrets/secrets.ts'
+import { masked } from '../../base/secrets/secrets.ts'
 import { fileReporter, type ReporterDefinition, textReporter } from './reporter.ts'
 
 /** GitHub shows only a few annotations of a step. */

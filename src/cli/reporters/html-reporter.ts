@@ -4,7 +4,7 @@ import { type CampaignFailure, campaignHtml } from '../../../reports/html/campai
 import { conditionsHtml, risksHtml } from '../../../reports/html/conditions-html.ts'
 import { sweepHtml } from '../../../reports/html/sweep-html.ts'
 import { FAULT_KINDS } from '../../nemesis/fault.ts'
-import { linkFrom } from '../../run-store/campaign-page.ts'
+import { linkFrom } from '../../replay/run-store/campaign-page.ts'
 import { firedMark } from '../../trial/coverage/fault-coverage.ts'
 import {
   allProblems,

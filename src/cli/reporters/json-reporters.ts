@@ -1,7 +1,7 @@
 /** Reporters for programs: one JSON object for the campaign, or one line of JSON for each trial. */
 import { existsSync, lstatSync, renameSync } from 'node:fs'
 import { isClientBug } from '../../../checkers/known-source.ts'
-import { LineFile, writeWhole } from '../../run-store/write-file.ts'
+import { LineFile, writeWhole } from '../../replay/run-store/write-file.ts'
 import { allProblems, type CampaignOutcome, type DistinctFailure } from '../../campaign/campaign-outcome.ts'
 import { risksOf } from '../../campaign/campaign-risks.ts'
 import { warningLines } from '../../campaign/campaign-warnings.ts'

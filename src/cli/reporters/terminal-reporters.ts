@@ -1,6 +1,6 @@
 /** Reporters for terminals: the whole text of each failure, a line for each failure, or a character for each trial. */
 import { existsSync } from 'node:fs'
-import { type ReportedFailure, wordFor } from '../../run-store/report-failure.ts'
+import { type ReportedFailure, wordFor } from '../../replay/run-store/report-failure.ts'
 import { plainText } from '../../base/plain-text.ts'
 import type { CliOutput } from '../output.ts'
 import {

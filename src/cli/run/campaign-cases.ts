@@ -5,7 +5,7 @@ import type { OutcomeCase } from '../../base/outcome.ts'
 import { count } from '../../base/words.ts'
 import { allProblems, type CampaignOutcome, failureText } from '../../campaign/campaign-outcome.ts'
 import { risksOf } from '../../campaign/campaign-risks.ts'
-import type { ReportedFailure } from '../../run-store/report-failure.ts'
+import type { ReportedFailure } from '../../replay/run-store/report-failure.ts'
 import { noteLines, sideEffectLines } from './campaign-summary.ts'
 
 export const anomalyOf = ({ anomaly, isClusterBug }: ReportedFailure): string =>

@@ -15,7 +15,7 @@ import { lossLines, noteLines, sideEffectLines } from './campaign-summary.ts'
 import { anomalyOf } from './campaign-cases.ts'
 import { count, timeSpan } from '../../base/words.ts'
 import { ExitCode } from '../../base/exit-code.ts'
-import type { SweepTable } from '../../sweep/sweep-table.ts'
+import type { SweepTable } from '../../plan/sweep/sweep-table.ts'
 import { sweepTablesOf, sweepTexts } from './sweep-lines.ts'
 
 function markdownTable(failures: readonly DistinctFailure[]): string[] {

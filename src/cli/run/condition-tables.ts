@@ -7,7 +7,7 @@ import type { Condition } from '../../plan/conditions/condition.ts'
 import { describeConditions } from '../../plan/conditions/describe-conditions.ts'
 import { boundsOf } from '../../plan/conditions/stated-conditions.ts'
 import { amountText } from '../../plan/conditions/units.ts'
-import { type ConditionTotals, unreachedBounds } from '../../sweep/condition-totals.ts'
+import { type ConditionTotals, unreachedBounds } from '../../plan/conditions/condition-totals.ts'
 import { shortList } from '../../trial/users/sink-coverage.ts'
 
 export const conditionTablesOf = ({ workloads }: CampaignOutcome): readonly ConditionTable[] =>

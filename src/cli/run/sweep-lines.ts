@@ -1,5 +1,5 @@
 /** The tables of a campaign's sweeps, and their form in the terminal. */
-import { type SweepCell, type SweepTable, sweepTable } from '../../sweep/sweep-table.ts'
+import { type SweepCell, type SweepTable, sweepTable } from '../../plan/sweep/sweep-table.ts'
 import type { CampaignOutcome } from '../../campaign/campaign-outcome.ts'
 import { table } from '../table.ts'
 

@@ -1,7 +1,7 @@
 /** The last line of a campaign: how many trials and experiments had each verdict, and which sweeps are incomplete. */
 import { count, timeSpan } from '../../base/words.ts'
 import type { CampaignOutcome } from '../../campaign/campaign-outcome.ts'
-import type { Sweep, TriedExperiment } from '../../sweep/sweep.ts'
+import type { Sweep, TriedExperiment } from '../../plan/sweep/sweep.ts'
 
 const LIMITS: Readonly<Record<NonNullable<Sweep['cutShort']>, string>> = {
   time: 'raise --time',

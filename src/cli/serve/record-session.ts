@@ -1,8 +1,8 @@
 /** Starts the record of a session, in a folder that no other session has. */
 import { join } from 'node:path'
 import { PLAN_FILE } from '../../replay/failure-report.ts'
-import { seedInName, toJson } from '../../run-store/write-artifacts.ts'
-import { isSystemError, reasonOf } from '../../run-store/write-file.ts'
+import { seedInName, toJson } from '../../replay/run-store/write-artifacts.ts'
+import { isSystemError, reasonOf } from '../../replay/run-store/write-file.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { SessionRecorder } from '../../backend/served/session-recorder.ts'

@@ -1,7 +1,7 @@
 /** The files that a real process may depend on. Its reads cannot be observed, so they are chosen by name. */
 import { existsSync, statSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
-import { isEnvFile } from '../../secrets/env-file.ts'
+import { isEnvFile } from '../../base/secrets/env-file.ts'
 import { listFiles, SOURCE } from '../../service/project-files.ts'
 import type { CommandService } from '../../service/workload/command-workload.ts'
 

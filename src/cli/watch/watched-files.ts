@@ -1,7 +1,7 @@
 /** The inputs of a watched campaign: finds their changes, and decides whether a warm process can take them in. */
 import { tmpdir } from 'node:os'
 import { dirname, join, sep } from 'node:path'
-import { isEnvFile } from '../../secrets/env-file.ts'
+import { isEnvFile } from '../../base/secrets/env-file.ts'
 import { isInPackages } from '../../base/native-path.ts'
 import { type FileRead, type FileUse, stateOf } from '../../subjects/simulation/executors/file-uses.ts'
 

@@ -14,7 +14,7 @@ import type { RecordPlan } from '../records/record-plan.ts'
 import { mayBeOpenApi, openApiRoutes } from './openapi.ts'
 import { samplePlans } from './sample-plans.ts'
 import { variablesAt } from '../../service/env-files.ts'
-import { credentialsIn, distinctiveCredentialsIn } from '../../secrets/credentials.ts'
+import { credentialsIn, distinctiveCredentialsIn } from '../../base/secrets/credentials.ts'
 import { valuesOfCommand } from '../written-values.ts'
 
 export interface GivenRecords {

@@ -1,5 +1,5 @@
 /** Chooses values of environment variables: by what a name stands for, from the project's files, or made up. */
-import { isSecretName } from '../../secrets/env-file.ts'
+import { isSecretName } from '../../base/secrets/env-file.ts'
 import type { StoreName } from '../../service/definition/stores.ts'
 import { storeValue } from '../find-stores.ts'
 import { placeholderOf } from '../placeholder.ts'

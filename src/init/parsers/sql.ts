@@ -1,7 +1,7 @@
-/** Reads SQL with its values, and the definitions of tables, with the lexer of `src/sql`. */
-import { dialectOf } from '../../sql/classify.ts'
-import { type Dialect, isName, normalizeSql, splitStatements, type Token, unquoted } from '../../sql/tokens.ts'
-import { splitScript } from '../../sql/psql-script.ts'
+/** Reads SQL with its values, and the definitions of tables, with the lexer of `src/base/sql`. */
+import { dialectOf } from '../../base/sql/classify.ts'
+import { type Dialect, isName, normalizeSql, splitStatements, type Token, unquoted } from '../../base/sql/tokens.ts'
+import { splitScript } from '../../base/sql/psql-script.ts'
 
 export interface ValuedToken extends Token {
   /** Of a string, a number or a boolean, without quotes. */

@@ -1,5 +1,5 @@
 /** Tells from the arithmetic in a project's code and SQL what a number in a seeded row should start with. */
-import { isName, unquoted } from '../../sql/tokens.ts'
+import { isName, unquoted } from '../../base/sql/tokens.ts'
 import { isSameName, wordsIn } from '../command/names.ts'
 import { isSourceFile, ProgramCode } from '../parsers/code/program-code.ts'
 import { calleeOf, type Expression } from '../parsers/code/syntax.ts'

@@ -3,7 +3,7 @@
  * at once; what it only suggests, such as another case of a `switch`, is kept if the record then gets further. The best
  * shape is then made short, and must work several times in a row.
  */
-import { masked } from '../../secrets/secrets.ts'
+import { masked } from '../../base/secrets/secrets.ts'
 import { type Demand, guess, isIdentity, meeting, otherForms } from './demands.ts'
 import type { Hints } from './hints.ts'
 import {

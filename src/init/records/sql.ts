@@ -1,6 +1,6 @@
 /** Finds tables, columns and values in a statement. It follows no more than comparisons and lists of values. */
-import { classifySql, dialectOf } from '../../sql/classify.ts'
-import { isName } from '../../sql/tokens.ts'
+import { classifySql, dialectOf } from '../../base/sql/classify.ts'
+import { isName } from '../../base/sql/tokens.ts'
 import type { EndedStatement } from '../../service/probe.ts'
 import { itemsIn, plainName, statementsOf, type ValuedToken } from '../parsers/sql.ts'
 

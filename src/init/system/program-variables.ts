@@ -1,6 +1,6 @@
 /** The variables that a compose file gives a program, with the addresses of the trial in place of its containers. */
 import { posix } from 'node:path'
-import { isEnvFile, isExampleFile } from '../../secrets/env-file.ts'
+import { isEnvFile, isExampleFile } from '../../base/secrets/env-file.ts'
 import { type Database, serverValue, type System, withServedPort } from '../command/setting-values.ts'
 import type { Surroundings } from '../command/surroundings.ts'
 import { Variables } from '../variables.ts'

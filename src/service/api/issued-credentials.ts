@@ -1,6 +1,6 @@
 /** Keeps the credentials that a service hands out, such as the token of a login, out of the history. */
 import type { Json } from '../../history/operation.ts'
-import { declaredCredentialsIn } from '../../secrets/credentials.ts'
+import { declaredCredentialsIn } from '../../base/secrets/credentials.ts'
 
 export class IssuedCredentials {
   /** Each credential has its own mask, so that a model can still tell two results apart. */

@@ -2,7 +2,7 @@
 import { pathBelow } from '../../../workloads/user/scripts/user-place.ts'
 import { isInSpan, type Span } from '../../base/insertions.ts'
 import type { Guard, Operand, OperandValue } from '../../config/injection-point.ts'
-import { credentialsIn, looksGenerated } from '../../secrets/credentials.ts'
+import { credentialsIn, looksGenerated } from '../../base/secrets/credentials.ts'
 import type { CallInCode, GuardInCode, OperandInCode } from './code-outline.ts'
 import { KnownWrites } from './known-writes.ts'
 import type { FileCoverage, RunCoverage } from './run-coverage.ts'

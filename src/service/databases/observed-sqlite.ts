@@ -1,5 +1,5 @@
 /** Observes the statements of one connection of a service to SQLite, and their results. */
-import { accessOf } from '../../sql/classify.ts'
+import { accessOf } from '../../base/sql/classify.ts'
 import { isUtf8 } from 'node:buffer'
 import type { Env } from '../../sim-api/env.ts'
 import type { Connection, StatementEnd } from './sqlite/connection.ts'

@@ -1,5 +1,5 @@
 /** Observes the statements that a service sends over one connection to PostgreSQL, and their results. */
-import { accessOf } from '../../sql/classify.ts'
+import { accessOf } from '../../base/sql/classify.ts'
 import type { Env } from '../../sim-api/env.ts'
 import { boundValues, guessedText, sizedValues, textOfValue } from './postgres/binary-values.ts'
 import { errorFields, message, type Message, splitMessages, textsOf } from './postgres/protocol.ts'

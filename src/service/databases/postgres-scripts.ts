@@ -6,7 +6,7 @@ import { TrialError } from '../../base/trial-error.ts'
 import { EXTENSIONS } from '../definition/definition.ts'
 import { withoutServerStatements } from './migrations.ts'
 import type { PostgresDatabase } from './postgres/database.ts'
-import { isBlank, type MetaCommand, outlineOf, splitScript, type Statement } from '../../sql/psql-script.ts'
+import { isBlank, type MetaCommand, outlineOf, splitScript, type Statement } from '../../base/sql/psql-script.ts'
 import { PostgresError } from './postgres/rows.ts'
 import { quotedName } from './sqlite/connection.ts'
 

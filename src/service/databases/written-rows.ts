@@ -1,5 +1,5 @@
 /** Tells `RowWrites` what PostgreSQL and SQLite have run. */
-import { classifySql, classifyStatement, type SqlStatement } from '../../sql/classify.ts'
+import { classifySql, classifyStatement, type SqlStatement } from '../../base/sql/classify.ts'
 import type { Env } from '../../sim-api/env.ts'
 import type { Outside } from '../../../workloads/outside.ts'
 import { type DatabaseError, ROW_WRITES } from '../row-writes.ts'

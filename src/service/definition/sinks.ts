@@ -1,6 +1,6 @@
 /** The sinks of a service, each with the role and the settings that the definition gives it. */
 import type { SinkRole } from '../../../checkers/sinks.ts'
-import { isRandom } from '../../secrets/secret-forms.ts'
+import { isRandom } from '../../base/secrets/secret-forms.ts'
 import { parseSink, type SinkName, sinkName } from '../../base/sink-name.ts'
 import type { SinkDefinition } from './definition.ts'
 import { suggestsDeadLetters } from './released-roles.ts'

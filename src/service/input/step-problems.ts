@@ -1,5 +1,5 @@
 /** Rejects steps that cannot be sent. An arbitrary may generate any step, so each one is checked when it is made. */
-import { declaredCredentialsIn } from '../../secrets/credentials.ts'
+import { declaredCredentialsIn } from '../../base/secrets/credentials.ts'
 import { isArbitrary } from '../../base/shrinkable.ts'
 import { shownValue as shown } from '../../base/shown-value.ts'
 import type { InputOperation } from '../../config/input.ts'

@@ -20,7 +20,7 @@ import { topicLookup } from '../traffic/topic-lookup.ts'
 import { shortened } from '../../base/shortened.ts'
 import { RUN_COVERAGE } from '../coverage/run-coverage.ts'
 import { isInspected } from '../../base/debugging.ts'
-import { accessOf } from '../../sql/classify.ts'
+import { accessOf } from '../../base/sql/classify.ts'
 
 /** Characters of a text that traces keep. */
 const LONGEST = 1_000

@@ -1,5 +1,5 @@
 /** Observations of a user's service that runs unmodified. All but the first are made only for a trace. */
-import type { SqlAccess } from '../../sql/classify.ts'
+import type { SqlAccess } from '../../base/sql/classify.ts'
 
 interface OfLine {
   /**

@@ -5,8 +5,8 @@ import { groupBy } from '../../base/group-by.ts'
 import { count, listed } from '../../base/words.ts'
 import type { DescribedCluster, DescribedServer, DescribedTopic } from '../../config/described-cluster.ts'
 import { withSetting } from '../../config/server-settings.ts'
-import { ELR, MIN_ISR, UNCLEAN } from './files/setting-names.ts'
-import { clusterDefaultLine, settingLines } from './files/setting-syntax.ts'
+import { ELR, MIN_ISR, UNCLEAN } from '../../formats/cluster/setting-names.ts'
+import { clusterDefaultLine, settingLines } from '../../formats/cluster/setting-syntax.ts'
 import { serverConfigOf, topicsOf } from './topic-classes.ts'
 
 const DYNAMIC = [MIN_ISR, UNCLEAN, 'log.flush.interval.messages']

@@ -1,9 +1,9 @@
 /** A described cluster as the subject of campaigns. Each failure is a case, with an answer for each class of topics. */
 import type { TopicAnswer } from '../../../reports/cluster/cluster-report.ts'
 import { count } from '../../base/words.ts'
-import { runAllCases } from '../../campaign/core/parallel-cases.ts'
-import type { CampaignLimits } from '../../campaign/core/scheduler.ts'
-import type { CaseProgress } from '../../campaign/core/subject.ts'
+import { runAllCases } from '../core/parallel-cases.ts'
+import type { CampaignLimits } from '../core/scheduler.ts'
+import type { CaseProgress } from '../core/subject.ts'
 import { type ClusterDoubt, type DescribedCluster } from '../../config/described-cluster.ts'
 import type { Plan } from '../../plan/plan.ts'
 import type { Digests } from '../../trial/trial-result.ts'

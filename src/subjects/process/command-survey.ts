@@ -1,7 +1,7 @@
 /** What `trial init` and `trial doctor` learn about this machine, and about a service with a `command`. */
 import type { FinishedRun } from '../../../workloads/contract.ts'
 import type { RequestedTopics } from '../../service/traffic/requested-topics.ts'
-import type { RefusedConnection } from '../../sweep/sweep.ts'
+import type { RefusedConnection } from '../../plan/sweep/sweep.ts'
 
 /** What this machine can do for real processes. */
 export interface NetworkAbilities {

@@ -1,7 +1,7 @@
 /** Why a sweep of real processes that has found no failure is not valid either. */
 import { groupBy } from '../../base/group-by.ts'
 import { count } from '../../base/words.ts'
-import type { Scheduler } from '../../campaign/core/scheduler.ts'
+import type { Scheduler } from '../core/scheduler.ts'
 import { type InjectionPoint, isOfStart } from '../../config/injection-point.ts'
 import { aimsAt, type Experiment, experimentText } from '../../plan/sweep/experiment.ts'
 import { PinnedExperiments } from './pinned-experiments.ts'

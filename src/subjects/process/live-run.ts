@@ -1,6 +1,6 @@
 /** Runs a plan with new real processes, a new cluster and empty databases, from their start to their orderly stop. */
-import { INTERRUPTED } from '../../campaign/core/subject.ts'
-import { masked } from '../../secrets/secrets.ts'
+import { INTERRUPTED } from '../core/subject.ts'
+import { masked } from '../../base/secrets/secrets.ts'
 import { brokersOf, type MetadataMode } from '../../config/cluster.ts'
 import type { Observer } from '../../sim-api/observation.ts'
 import type { RunningTrial } from '../../trial/running-trial.ts'

@@ -1,6 +1,6 @@
 /** What real processes do apart from their records. It tells a consumer that has stopped from one that backs off. */
 import { messageOf } from '../../base/log-message.ts'
-import { masked } from '../../secrets/secrets.ts'
+import { masked } from '../../base/secrets/secrets.ts'
 import type { Micros } from '../../base/time.ts'
 
 /** An error that comes so often is no longer the echo of a fault. */

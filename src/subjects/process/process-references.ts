@@ -1,6 +1,6 @@
 /** Compares the runs of a sweep with reference runs. Each of those starts a process, so they are shared. */
 import type { Workload } from '../../../workloads/contract.ts'
-import { masked } from '../../secrets/secrets.ts'
+import { masked } from '../../base/secrets/secrets.ts'
 import { msToUs } from '../../base/time.ts'
 import { count } from '../../base/words.ts'
 import { commitOrder, repeatedOrder } from '../../service/baseline/commit-order.ts'

@@ -3,10 +3,10 @@
  * checked, so it ends early when the wire suggests a failure.
  */
 import type { Workload } from '../../../workloads/contract.ts'
-import type { Sweep } from '../../sweep/sweep.ts'
+import type { Sweep } from '../../plan/sweep/sweep.ts'
 import { count } from '../../base/words.ts'
-import type { Scheduler } from '../../campaign/core/scheduler.ts'
-import { type CaseProgress, INTERRUPTED, type Subject, type SubjectEnding } from '../../campaign/core/subject.ts'
+import type { Scheduler } from '../core/scheduler.ts'
+import { type CaseProgress, INTERRUPTED, type Subject, type SubjectEnding } from '../core/subject.ts'
 import { hasStoredInput } from '../../config/input.ts'
 import type { Experiment } from '../../plan/sweep/experiment.ts'
 import { planSweep } from '../../plan/sweep/plan-sweep.ts'

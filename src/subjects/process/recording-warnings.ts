@@ -1,5 +1,5 @@
 /** What the user must know of a recording, whatever its verdict is. */
-import { distinctiveCredentialsIn } from '../../secrets/credentials.ts'
+import { distinctiveCredentialsIn } from '../../base/secrets/credentials.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { NO_HTTP2 } from '../../service/runtime/process/calls.ts'
 import type { ProcessEvent } from '../../service/runtime/process/events.ts'

@@ -1,5 +1,5 @@
 /** Finds the injection points that a token names. Released tokens have names from before secrets were masked. */
-import { isSecretName } from '../../secrets/env-file.ts'
+import { isSecretName } from '../../base/secrets/env-file.ts'
 import { type InjectionPoint, inProgram, isOfStart, pointName } from '../../config/injection-point.ts'
 import type { ProjectSecrets } from '../../service/runtime/process/secrets/project-secrets.ts'
 import { withEndpoint } from '../../service/injection/call-names.ts'

@@ -1,10 +1,10 @@
 /** Interprets the runs and experiments of real processes, for the sweeps of both services and client libraries. */
 import type { Finding, Verdict } from '../../../checkers/contract.ts'
-import type { Scheduler } from '../../campaign/core/scheduler.ts'
-import type { SubjectEnding } from '../../campaign/core/subject.ts'
+import type { Scheduler } from '../core/scheduler.ts'
+import type { SubjectEnding } from '../core/subject.ts'
 import { type Experiment, experimentText } from '../../plan/sweep/experiment.ts'
 import { BASIC_FAULTS } from '../../plan/sweep/fault-catalogue.ts'
-import type { Sweep, TriedExperiment } from '../../sweep/sweep.ts'
+import type { Sweep, TriedExperiment } from '../../plan/sweep/sweep.ts'
 import { besideClusterBugs } from '../../trial/attribution/cluster-bugs.ts'
 import { type TrialResult, whyUnknown } from '../../trial/trial-result.ts'
 

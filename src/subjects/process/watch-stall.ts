@@ -1,5 +1,5 @@
 /** Waits for a service that leaves records unprocessed after its faults have ended, and collects the evidence. */
-import { masked } from '../../secrets/secrets.ts'
+import { masked } from '../../base/secrets/secrets.ts'
 import { type Millis, US_PER_MS } from '../../base/time.ts'
 import { isIdle } from '../../trial/cluster-health.ts'
 import type { Stall } from '../../../checkers/stall.ts'

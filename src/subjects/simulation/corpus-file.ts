@@ -5,7 +5,7 @@
 import { existsSync } from 'node:fs'
 import { LimitError, withinDepth } from '../../base/input-limits.ts'
 import { readWithin } from '../../base/read-file.ts'
-import { reasonOf, writeWhole } from '../../run-store/write-file.ts'
+import { reasonOf, writeWhole } from '../../replay/run-store/write-file.ts'
 import { decodeFile } from '../../base/file-text.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { isListOf, isOneOf, isShaped, isText } from '../../base/value-checks.ts'

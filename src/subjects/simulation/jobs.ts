@@ -7,7 +7,7 @@ import { trialSeed } from '../../plan/seed-random.ts'
 import { variedPlan } from '../../plan/vary-plan.ts'
 import type { SearchOptions } from './search/block-search.ts'
 import { type Search, blockOf } from './search/blocks.ts'
-import { indexInCampaign, type CampaignShard, WHOLE } from '../../campaign/core/shards.ts'
+import { indexInCampaign, type CampaignShard, WHOLE } from '../core/shards.ts'
 import { LearningSearch } from './search/learning-search.ts'
 import type { CampaignJob } from '../trial-summary.ts'
 

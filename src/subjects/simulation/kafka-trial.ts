@@ -1,9 +1,9 @@
 /** One trial of a campaign on real brokers. It is neither shrunk nor attributed, and writes its own report. */
 import type { Workload } from '../../../workloads/contract.ts'
 import { describeKafkaRun } from '../../replay/kafka-report.ts'
-import { textsOf, withoutReport } from '../../run-store/report-failure.ts'
+import { textsOf, withoutReport } from '../../replay/run-store/report-failure.ts'
 import { homeOf } from '../../replay/reproduce-lines.ts'
-import { prepareReport, seedInName } from '../../run-store/write-artifacts.ts'
+import { prepareReport, seedInName } from '../../replay/run-store/write-artifacts.ts'
 import { openKafka } from '../../backend/kafka/jvm/open-kafka.ts'
 import { runDrawnPlan, secondOpinion } from '../../trial/confirm/drawn-trial.ts'
 import { type ShrunkFailure, unshrunk } from '../../trial/shrink-failure.ts'
@@ -18,7 +18,7 @@ import type { TracedRun } from '../../replay/failure-report.ts'
 import { runOnCluster } from '../../trial/confirm/run-on-cluster.ts'
 import { planOfJob } from './jobs.ts'
 import type { ClusterSurvey } from '../../backend/running/survey.ts'
-import { VALID_ON_CLUSTER } from '../../run-store/prune-runs.ts'
+import { VALID_ON_CLUSTER } from '../../replay/run-store/prune-runs.ts'
 import type { Plan } from '../../plan/plan.ts'
 
 const INTERRUPTED = Symbol('interrupted')

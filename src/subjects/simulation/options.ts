@@ -1,7 +1,7 @@
 /** The options of simulated trials: what their subject needs, and the part that its workers get. */
 import { availableParallelism } from 'node:os'
 import type { Workload } from '../../../workloads/contract.ts'
-import type { ReportOptions } from '../../run-store/report-failure.ts'
+import type { ReportOptions } from '../../replay/run-store/report-failure.ts'
 import type { GenerateOptions } from '../../plan/generate-options.ts'
 import type { Means } from '../../plan/leave-out.ts'
 import type { Pace } from '../../trial/follow/follow-pace.ts'
@@ -11,7 +11,7 @@ import type { Executor } from './executors/executor.ts'
 import type { CampaignJob, TrialSummary } from '../trial-summary.ts'
 import type { WorkerPool } from './executors/worker-pool.ts'
 import type { CampaignTotals } from '../totals.ts'
-import type { CampaignLimits } from '../../campaign/core/scheduler.ts'
+import type { CampaignLimits } from '../core/scheduler.ts'
 import type { ClusterAccess } from '../../backend/running/client-settings.ts'
 import type { ClusterSurvey } from '../../backend/running/survey.ts'
 

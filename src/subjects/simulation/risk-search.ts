@@ -14,7 +14,7 @@ import type { ConditionCase } from '../../plan/conditions/plan-conditions.ts'
 import { type ConditionsAndVariant, withConditions } from '../../plan/conditions/with-conditions.ts'
 import type { TrialChoice } from '../../plan/generate-options.ts'
 import type { Experiment } from '../../plan/sweep/experiment.ts'
-import type { ConditionRun } from '../../sweep/condition-results.ts'
+import type { ConditionRun } from '../../plan/conditions/condition-results.ts'
 
 /** Each experiment runs with the conditions that have passed the earlier ones. */
 export type RiskProbe = ConditionCase & Pick<ConditionsAndVariant, 'variant'>

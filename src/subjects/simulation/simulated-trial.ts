@@ -1,7 +1,7 @@
 /** Plans, runs, shrinks and reports one trial of a campaign on the simulated cluster. */
 import type { Finding } from '../../../checkers/contract.ts'
 import type { Workload } from '../../../workloads/contract.ts'
-import { causeCodeOf, type SeededFailure } from '../../run-store/report-failure.ts'
+import { causeCodeOf, type SeededFailure } from '../../replay/run-store/report-failure.ts'
 import { originOf } from '../../replay/seed-origin.ts'
 import { without } from '../../base/without.ts'
 import { partsOf } from '../../plan/conditions/needed-conditions.ts'

@@ -1,6 +1,6 @@
 /** Decides which trials of a simulated service are the experiments of its sweep, and sums up their results. */
 import type { Workload } from '../../../workloads/contract.ts'
-import type { Sweep, TriedExperiment } from '../../sweep/sweep.ts'
+import type { Sweep, TriedExperiment } from '../../plan/sweep/sweep.ts'
 import { experimentText } from '../../plan/sweep/experiment.ts'
 import { planSweep } from '../../plan/sweep/plan-sweep.ts'
 import { hasRandomTrials, positionAt, RANDOM_EVERY, sweptFaults, turnsFor } from '../../plan/sweep/sweep-turns.ts'

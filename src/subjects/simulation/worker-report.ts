@@ -3,7 +3,7 @@
  * would first have to load the service and start a database of its own.
  */
 import type { Workload } from '../../../workloads/contract.ts'
-import { reportFailure, type ReportedFailure } from '../../run-store/report-failure.ts'
+import { reportFailure, type ReportedFailure } from '../../replay/run-store/report-failure.ts'
 import { homeOf } from '../../replay/reproduce-lines.ts'
 import type { ShrunkFailure } from '../../trial/shrink-failure.ts'
 import type { WorkerOptions } from './options.ts'

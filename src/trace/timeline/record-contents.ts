@@ -3,7 +3,7 @@
  * in the messages of the trace: Produce requests hold what producers wrote, and Fetch responses also hold the batches
  * that a broker wrote itself or compressed anew. Records are decoded only when `ofBatch` asks for them.
  */
-import { masked } from '../../secrets/secrets.ts'
+import { masked } from '../../base/secrets/secrets.ts'
 import type { Frame } from '../../sim-api/network.ts'
 import { ApiKey } from '../../kafka/protocol/api-keys.ts'
 import {

@@ -1,5 +1,5 @@
 /** What the PostgreSQL of a service does for its clients. */
-import { accessOf } from '../../sql/classify.ts'
+import { accessOf } from '../../base/sql/classify.ts'
 import type { PostgresObservation } from '../../sim-api/observations/postgres.ts'
 import { shown, shownWithin, type WordsFor } from './phrases.ts'
 import { sqlLabel } from './services.ts'

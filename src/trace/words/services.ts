@@ -1,5 +1,5 @@
 /** What users' services do that run unmodified. */
-import { accessOf, type SqlAccess } from '../../sql/classify.ts'
+import { accessOf, type SqlAccess } from '../../base/sql/classify.ts'
 import { messageOf } from '../../base/log-message.ts'
 import type { ServiceObservation } from '../../sim-api/observations/service.ts'
 import { commitLabel } from './groups.ts'

@@ -2,7 +2,7 @@
 import type { Workload } from '../../../workloads/contract.ts'
 import { inVariant } from '../../../workloads/in-variant.ts'
 import { TrialError } from '../../base/trial-error.ts'
-import { masked } from '../../secrets/secrets.ts'
+import { masked } from '../../base/secrets/secrets.ts'
 import { ExceededLimit, limitedControlRuns, type RunOptions } from '../run-plan.ts'
 import { baselinePlan } from './control-runs.ts'
 import { withMaskedErrors } from './masked-run.ts'

@@ -2,7 +2,7 @@
 import { PassThrough } from 'node:stream'
 import { setImmediate as turn } from 'node:timers/promises'
 import { afterEach, expect, it } from 'vitest'
-import { addSecret, forgetSecrets } from '../../../src/secrets/secrets.ts'
+import { addSecret, forgetSecrets } from '../../../src/base/secrets/secrets.ts'
 import { MAX_LINE_LENGTH, MAX_READ_LENGTH, readLines } from '../../../src/backend/processes/output-lines.ts'
 
 /** Null ends the output. */

@@ -11,7 +11,7 @@ import { Command } from 'commander'
 import type { ClusterReport } from '../../../reports/cluster/cluster-report.ts'
 import { check, counts } from '../../../scripts/check-report.ts'
 import type { ComparedAnswers } from '../../../src/subjects/cluster-config/real-answers.ts'
-import { broker, combined, described } from '../../subjects/cluster-config/files/server-files.ts'
+import { broker, combined, described } from '../../formats/cluster/server-files.ts'
 
 const { parts } = new Command('check-cluster')
   .option('--parts <LIST>', 'real, large', 'real,large')

@@ -7,7 +7,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { Command, InvalidArgumentError, Option } from 'commander'
-import type { Repetition, Sweep } from '../../../src/sweep/sweep.ts'
+import type { Repetition, Sweep } from '../../../src/plan/sweep/sweep.ts'
 import { check, counts } from '../../../scripts/check-report.ts'
 import { campaign, expectValid, type Outcome, trial } from '../stores/projects.ts'
 import { build, type Example, EXAMPLES, MAX_REPORT_SECONDS, missingTools, type Mistake } from './examples.ts'

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict'
 import { readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
-import type { ReportedFailure } from '../../../src/run-store/report-failure.ts'
+import type { ReportedFailure } from '../../../src/replay/run-store/report-failure.ts'
 import { emptyFolder, ENTRY, type Outcome, paste, removeFolders, trial } from '../../cli/run-cli.ts'
 
 const COMMIT = 'await consumer.commitOffsets([{ topic, partition, offset: String(Number(message.offset) + 1) }])'

@@ -1,7 +1,7 @@
 /** Tests how records are learned, with instrumented handlers that run here and not in a simulation. */
 import { Ajv } from 'ajv'
 import { describe, expect, it } from 'vitest'
-import { addSecret } from '../../../src/secrets/secrets.ts'
+import { addSecret } from '../../../src/base/secrets/secrets.ts'
 import { projectOf } from '../../../src/init/project.ts'
 import { FeedCode } from '../../../src/init/records/feed-code.ts'
 import { hintsOf } from '../../../src/init/records/hints.ts'

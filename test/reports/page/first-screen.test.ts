@@ -9,7 +9,7 @@ import type { ReportModel, VerdictSection } from '../../../reports/report-model.
 import { shownHeaders } from '../../../src/service/shown-headers.ts'
 import type { Timeline } from '../../../src/trace/timeline/timeline.ts'
 import { sqlLabel } from '../../../src/trace/words/services.ts'
-import { accessOf } from '../../../src/sql/classify.ts'
+import { accessOf } from '../../../src/base/sql/classify.ts'
 import { model } from '../model.ts'
 
 const page = (verdict: Partial<VerdictSection>, more: Partial<ReportModel> = {}): string =>

@@ -1,7 +1,7 @@
 /** Tests what the tab of HTTP calls shows of requests and responses, and what it hides. */
 import { afterEach, expect, it } from 'vitest'
 import { userOutput } from '../../../reports/page/user-output.ts'
-import { addSecret, forgetSecrets } from '../../../src/secrets/secrets.ts'
+import { addSecret, forgetSecrets } from '../../../src/base/secrets/secrets.ts'
 import type { ServiceOptions } from '../../../src/service/definition/definition.ts'
 import { MAX_BODY, shownBody } from '../../../src/service/shown-body.ts'
 import { defineService } from '../../../src/service/workload/define-service.ts'

@@ -1,5 +1,5 @@
 /** Tests that traces tell what a service asked of PostgreSQL, and what it got. */
-import { accessOf } from '../../../src/sql/classify.ts'
+import { accessOf } from '../../../src/base/sql/classify.ts'
 import { expect, it } from 'vitest'
 import type { Env } from '../../../src/sim-api/env.ts'
 import type { Observation } from '../../../src/sim-api/observation.ts'

@@ -1,7 +1,7 @@
 /** Which experiments a sweep has, in which order, and what its result says about those that did not run. */
 import { describe, expect, it } from 'vitest'
-import { Scheduler } from '../../../src/campaign/core/scheduler.ts'
-import { sweepTable } from '../../../src/sweep/sweep-table.ts'
+import { Scheduler } from '../../../src/subjects/core/scheduler.ts'
+import { sweepTable } from '../../../src/plan/sweep/sweep-table.ts'
 import { chosenFaults } from '../../../src/plan/sweep/chosen-faults.ts'
 import { INJECTED_ERRORS } from '../../../src/sim-api/injected-errors.ts'
 import { type Experiment, experimentText } from '../../../src/plan/sweep/experiment.ts'

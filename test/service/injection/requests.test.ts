@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { gunzipSync } from 'node:zlib'
 import { afterAll, describe, expect, it } from 'vitest'
-import type { Sweep } from '../../../src/sweep/sweep.ts'
+import type { Sweep } from '../../../src/plan/sweep/sweep.ts'
 import { emptyFolder, ENTRY, removeFolders, trial } from '../../cli/run-cli.ts'
 import { LONG, NIGHTLY } from '../../long.ts'
 

@@ -12,7 +12,7 @@ import {
   type ServiceOptions,
 } from '../../../src/index.ts'
 import { readExperimentToken, experimentToken } from '../../../src/subjects/process/experiment-token.ts'
-import { runSubjects } from '../../../src/campaign/core/run-subjects.ts'
+import { runSubjects } from '../../../src/subjects/core/run-subjects.ts'
 import { ProcessSubject } from '../../../src/subjects/process/process-subject.ts'
 import { judgePlan } from '../../../src/trial/judge-trial.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'

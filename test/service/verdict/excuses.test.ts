@@ -1,6 +1,6 @@
 /** Tests that each harmless explanation of a difference excuses only what it explains. */
 import { afterEach, describe, expect, it } from 'vitest'
-import { addSecret, forgetSecrets, masked } from '../../../src/secrets/secrets.ts'
+import { addSecret, forgetSecrets, masked } from '../../../src/base/secrets/secrets.ts'
 import { learnEndpoints } from '../../../src/service/baseline/endpoints.ts'
 import { withoutFaults } from '../../../src/service/observation/notes.ts'
 import { SERVICE_ACTIVITY } from '../../../src/service/service-activity.ts'

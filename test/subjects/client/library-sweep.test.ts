@@ -4,8 +4,8 @@ import type { LibraryPoint } from '../../../src/subjects/client/live/library-clu
 import { isAimed, LEADER_MOVES } from '../../../src/subjects/client/live/library-experiment.ts'
 import { LibrarySubject, type LibraryOptions } from '../../../src/subjects/client/live/library-subject.ts'
 import type { LibraryRun, LibraryRunOptions } from '../../../src/subjects/client/live/run-library.ts'
-import { runSubjects } from '../../../src/campaign/core/run-subjects.ts'
-import { INTERRUPTED } from '../../../src/campaign/core/subject.ts'
+import { runSubjects } from '../../../src/subjects/core/run-subjects.ts'
+import { INTERRUPTED } from '../../../src/subjects/core/subject.ts'
 
 const POINTS: readonly LibraryPoint[] = [{ name: 'before Produce', kind: 'write', protocol: 'kafka', role: 'producer' }]
 

@@ -5,7 +5,7 @@
 import { inspect, types } from 'node:util'
 import { writtenJsonOf } from '../../../src/base/exact-json.ts'
 import { encodeUtf8 } from '../../../src/base/utf8.ts'
-import { masked } from '../../../src/secrets/secrets.ts'
+import { masked } from '../../../src/base/secrets/secrets.ts'
 
 const TAGS: Readonly<Record<string, (text: string) => unknown>> = {
   $bytes: text => Buffer.from(text, 'base64'),

@@ -1,5 +1,5 @@
 /** Collects the packets of one response of MySQL. */
-import { classifyStatement } from '../../../sql/classify.ts'
+import { classifyStatement } from '../../../base/sql/classify.ts'
 import { COMMAND, Reader } from './packets.ts'
 import { binaryValue, type Column, isNullAt, NULL_VALUE, readColumn, type Row, textValue } from './values.ts'
 

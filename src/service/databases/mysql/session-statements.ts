@@ -1,5 +1,5 @@
 /** Runs the statements of one session in the real server: in the trial's time, with its faults, and with waits. */
-import { classifyStatement } from '../../../sql/classify.ts'
+import { classifyStatement } from '../../../base/sql/classify.ts'
 import { msToUs } from '../../../base/time.ts'
 import type { Timer } from '../../../sim-api/env.ts'
 import type { DependencyOperation } from '../../../sim-api/injected-errors.ts'

@@ -1,5 +1,5 @@
 /** Reads MySQL's SQL as far as a trial must, and replaces what would differ from run to run. */
-import type { SqlStatement } from '../../../sql/classify.ts'
+import type { SqlStatement } from '../../../base/sql/classify.ts'
 import { literalOf } from './values.ts'
 
 /** Comments with `!` hold code. */

@@ -1,5 +1,5 @@
 /** Finds the writes among what a client sends to PostgreSQL, before the server has run them. */
-import { classifySql } from '../../../sql/classify.ts'
+import { classifySql } from '../../../base/sql/classify.ts'
 import { splitMessages, textsOf } from './protocol.ts'
 
 const isWrite = (sql: string): boolean => classifySql(sql, 'postgres').some(({ writes }) => writes.length > 0)

@@ -2,7 +2,7 @@
  * Injects errors into the statements of PostgreSQL. The statement is replaced by one that PostgreSQL itself refuses, so
  * that transaction, locks and protocol are as after any error. Only the error's message is exchanged afterwards.
  */
-import { classifySql, type SqlStatement } from '../../../sql/classify.ts'
+import { classifySql, type SqlStatement } from '../../../base/sql/classify.ts'
 import { type Micros, msToUs } from '../../../base/time.ts'
 import type { Env } from '../../../sim-api/env.ts'
 import type { InjectedErrorName, DependencyOperation } from '../../../sim-api/injected-errors.ts'

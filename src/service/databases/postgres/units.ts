@@ -2,7 +2,7 @@
  * Cuts what a client sends into units of work: a query, or all messages up to a Sync. The rows of a COPY come after its
  * statement, and belong to its unit.
  */
-import { classifyStatement } from '../../../sql/classify.ts'
+import { classifyStatement } from '../../../base/sql/classify.ts'
 import type { Env } from '../../../sim-api/env.ts'
 import type { Connection } from '../../../sim-api/network.ts'
 import { boundValues } from './binary-values.ts'

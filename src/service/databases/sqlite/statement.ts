@@ -1,5 +1,5 @@
 /** A prepared statement of SQLite, as its C interface has it. */
-import { classifyStatement, type SqlStatement } from '../../../sql/classify.ts'
+import { classifyStatement, type SqlStatement } from '../../../base/sql/classify.ts'
 import type { Connection, StatementEnd } from './connection.ts'
 import { DONE, OK, ROW, SqliteFailure } from './result-codes.ts'
 import { withParameters } from './sql-tokens.ts'

@@ -1,5 +1,5 @@
 /** Observes the statements that a service sends over one connection to a store, with their results. */
-import { accessOf } from '../../../sql/classify.ts'
+import { accessOf } from '../../../base/sql/classify.ts'
 import type { Env } from '../../../sim-api/env.ts'
 import type { EndedStatement } from '../../probe.ts'
 import type { ByteTap } from '../../runtime/runtime.ts'

@@ -1,8 +1,8 @@
 /** Finds the credentials in samples. The service gets them as they are, and output masks them. */
-import { declaredCredentialsIn, looksGenerated } from '../../../secrets/credentials.ts'
-import { isHarmless, isSecretName } from '../../../secrets/env-file.ts'
-import { isRandom } from '../../../secrets/secret-forms.ts'
-import { addFieldSecret, addSecret } from '../../../secrets/secrets.ts'
+import { declaredCredentialsIn, looksGenerated } from '../../../base/secrets/credentials.ts'
+import { isHarmless, isSecretName } from '../../../base/secrets/env-file.ts'
+import { isRandom } from '../../../base/secrets/secret-forms.ts'
+import { addFieldSecret, addSecret } from '../../../base/secrets/secrets.ts'
 import { FIRST_ID } from '../../traces.ts'
 import { printedHeaders } from './read-samples.ts'
 import { fieldsOfSample, mapFields, type SampleParts, withId } from './sample-fields.ts'

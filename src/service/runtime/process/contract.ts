@@ -5,7 +5,7 @@
  * real process does enters the simulation as a recorded input, so a replay gives the same events without it.
  */
 import type { Outside } from '../../../../workloads/outside.ts'
-import type { RefusedConnection, RefusedUser } from '../../../sweep/sweep.ts'
+import type { RefusedConnection, RefusedUser } from '../../../plan/sweep/sweep.ts'
 import type { Observer } from '../../../sim-api/observation.ts'
 import type { Json } from '../../../history/operation.ts'
 import type { PortProtocol } from '../../definition/definition.ts'

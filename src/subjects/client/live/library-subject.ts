@@ -1,13 +1,13 @@
 /** A client library as the subject of a campaign: each fault at each API, each condition, and then random faults. */
 import type { Finding } from '../../../../checkers/contract.ts'
-import type { Sweep } from '../../../sweep/sweep.ts'
+import type { Sweep } from '../../../plan/sweep/sweep.ts'
 import { count } from '../../../base/words.ts'
 import type { Conditions } from '../../../config/conditions.ts'
 import { experimentText } from '../../../plan/sweep/experiment.ts'
 import type { ExperimentFault } from '../../../plan/sweep/fault-catalogue.ts'
 import { planSweep } from '../../../plan/sweep/plan-sweep.ts'
-import type { Scheduler } from '../../../campaign/core/scheduler.ts'
-import { type CaseProgress, INTERRUPTED, type Subject, type SubjectEnding } from '../../../campaign/core/subject.ts'
+import type { Scheduler } from '../../core/scheduler.ts'
+import { type CaseProgress, INTERRUPTED, type Subject, type SubjectEnding } from '../../core/subject.ts'
 import {
   asReported,
   clusterBugOf,

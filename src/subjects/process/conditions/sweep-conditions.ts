@@ -4,8 +4,8 @@
  */
 import type { Millis } from '../../../base/time.ts'
 import { TrialError } from '../../../base/trial-error.ts'
-import type { Scheduler } from '../../../campaign/core/scheduler.ts'
-import { INTERRUPTED } from '../../../campaign/core/subject.ts'
+import type { Scheduler } from '../../core/scheduler.ts'
+import { INTERRUPTED } from '../../core/subject.ts'
 import {
   conditionEntries,
   type ConditionName,
@@ -20,7 +20,7 @@ import { type ConditionCase, type ConditionPlan, planConditions } from '../../..
 import { BASIC_FAULTS, type ExperimentFault } from '../../../plan/sweep/fault-catalogue.ts'
 import type { ServiceDefinition } from '../../../service/definition/definition.ts'
 import { hasSingleRecords } from '../../../service/input/generate-entity.ts'
-import type { ConditionResults, ConditionRun } from '../../../sweep/condition-results.ts'
+import type { ConditionResults, ConditionRun } from '../../../plan/conditions/condition-results.ts'
 import { type ProbeRun, type ProbeVerdict, RiskSearch } from '../../simulation/risk-search.ts'
 import { ADD_RECORDS } from '../batches.ts'
 import type { Candidate } from '../candidates.ts'

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, expect, it } from 'vitest'
-import { addSecret, forgetSecrets, keepVisible, masked } from '../../../../src/secrets/secrets.ts'
+import { addSecret, forgetSecrets, keepVisible, masked } from '../../../../src/base/secrets/secrets.ts'
 import { folder, output } from './programs.ts'
 import { shortened } from '../../../../src/base/shortened.ts'
 

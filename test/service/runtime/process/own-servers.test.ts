@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { PACKAGE } from '../../../../src/base/package-folder.ts'
-import type { Sweep } from '../../../../src/sweep/sweep.ts'
+import type { Sweep } from '../../../../src/plan/sweep/sweep.ts'
 import { emptyFolder, ENTRY, removeFolders } from '../../../cli/run-cli.ts'
 import { LONG, variants } from '../../../long.ts'
 import { requireNamespaces, type Machine, trialOn } from './decoys.ts'

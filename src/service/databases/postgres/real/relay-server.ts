@@ -2,7 +2,7 @@
  * The machine `postgres` in front of a real server. It injects errors and notes writes as the machine with PGlite does.
  * It knows the server only as something to write to and as a source of inputs, so a replay gives the same events.
  */
-import { classifySql } from '../../../../sql/classify.ts'
+import { classifySql } from '../../../../base/sql/classify.ts'
 import type { Env, Timer } from '../../../../sim-api/env.ts'
 import { Dependencies } from '../../../dependencies/dependencies.ts'
 import { POSTGRES } from '../../../runtime/routes.ts'

@@ -3,7 +3,7 @@ import { TrialError } from '../../../../base/trial-error.ts'
 import { IGNORED_COMMANDS, ON_SUPERUSER, readableParts, SETS_ENCODING, unknownCommand } from '../../postgres-scripts.ts'
 import { quotedName } from '../../sqlite/connection.ts'
 import type { RealServer } from '../../stores/real-server.ts'
-import { type MetaCommand, outlineOf } from '../../../../sql/psql-script.ts'
+import { type MetaCommand, outlineOf } from '../../../../base/sql/psql-script.ts'
 import { PostgresError } from '../rows.ts'
 import { ControlConnection } from './connection.ts'
 

@@ -1,6 +1,6 @@
 /** Decides, before any process starts, whether a service is isolated, and what protects the user's servers if not. */
-import type { NetworkKind } from '../../../../sweep/sweep.ts'
-import { masked } from '../../../../secrets/secrets.ts'
+import type { NetworkKind } from '../../../../plan/sweep/sweep.ts'
+import { masked } from '../../../../base/secrets/secrets.ts'
 import { TrialError } from '../../../../base/trial-error.ts'
 import { boundSocketPaths } from '../../../../backend/processes/listening-sockets.ts'
 import type { ServiceDefinition } from '../../../definition/definition.ts'

@@ -5,7 +5,7 @@
 import type { Socket } from 'node:net'
 import { usersOf } from '../../../../backend/processes/process-table.ts'
 import { knowsPeers, peerOf } from '../../../../backend/processes/socket-peers.ts'
-import type { RefusedUser } from '../../../../sweep/sweep.ts'
+import type { RefusedUser } from '../../../../plan/sweep/sweep.ts'
 import type { ServiceDefinition } from '../../../definition/definition.ts'
 import { DATABASE_NAMES, DATABASES } from '../databases.ts'
 import { reset } from '../relay.ts'

@@ -3,7 +3,7 @@
  * programs, or to a real server that the definition lets through. All other connections are refused.
  */
 import type { Socket } from 'node:net'
-import type { RefusedConnection } from '../../../../sweep/sweep.ts'
+import type { RefusedConnection } from '../../../../plan/sweep/sweep.ts'
 import { TrialError } from '../../../../base/trial-error.ts'
 import { boundSocketPaths } from '../../../../backend/processes/listening-sockets.ts'
 import type { Namespace } from '../../../../backend/processes/namespace/namespace.ts'

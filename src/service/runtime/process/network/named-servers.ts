@@ -3,7 +3,7 @@
  * because nobody knows which of them a process will use. A needless find only makes the trial ask before it starts.
  */
 import { isIP } from 'node:net'
-import { isSecretName } from '../../../../secrets/env-file.ts'
+import { isSecretName } from '../../../../base/secrets/env-file.ts'
 import { canonicalHost, MAX_PORT } from '../../../definition/isolation.ts'
 import { OTHER_PROTOCOLS } from '../../routes.ts'
 import type { ProjectText } from './project-texts.ts'

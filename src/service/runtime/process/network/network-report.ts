@@ -1,6 +1,6 @@
 /** Tells the user which connections were refused and which databases were not used, with the lines that change that. */
-import type { NetworkKind, NetworkReport, RefusedConnection, RefusedUser } from '../../../../sweep/sweep.ts'
-import { masked } from '../../../../secrets/secrets.ts'
+import type { NetworkKind, NetworkReport, RefusedConnection, RefusedUser } from '../../../../plan/sweep/sweep.ts'
+import { masked } from '../../../../base/secrets/secrets.ts'
 import type { ServiceDefinition } from '../../../definition/definition.ts'
 import { addressText, passThroughOf } from '../../../definition/isolation.ts'
 import { OTHER_PROTOCOLS } from '../../routes.ts'

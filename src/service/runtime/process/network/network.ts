@@ -2,7 +2,7 @@
 import { mkdirSync } from 'node:fs'
 import type { Socket } from 'node:net'
 import { join } from 'node:path'
-import type { RefusedConnection, RefusedUser } from '../../../../sweep/sweep.ts'
+import type { RefusedConnection, RefusedUser } from '../../../../plan/sweep/sweep.ts'
 import type { PortProtocol, ServiceDefinition } from '../../../definition/definition.ts'
 import type { Program } from '../../../definition/programs.ts'
 import { REGISTRY_URL } from '../../../registry/addresses.ts'

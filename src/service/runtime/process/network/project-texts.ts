@@ -1,6 +1,6 @@
 /** The settings and sources of a project, for the checks that precede a run without isolation. */
 import { basename, dirname, relative, resolve } from 'node:path'
-import { isEnvFile, isExampleFile } from '../../../../secrets/env-file.ts'
+import { isEnvFile, isExampleFile } from '../../../../base/secrets/env-file.ts'
 import type { ProgramDefinition } from '../../../definition/definition.ts'
 import { entriesOf, listFiles, readText, repositoryOf, SOURCE } from '../../../project-files.ts'
 

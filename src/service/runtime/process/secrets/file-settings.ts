@@ -3,8 +3,8 @@
  * it into one that the service reads.
  */
 import { join } from 'node:path'
-import { declaredCredentialsIn, type SettingValue } from '../../../../secrets/credentials.ts'
-import { isEnvFile, isExampleFile } from '../../../../secrets/env-file.ts'
+import { declaredCredentialsIn, type SettingValue } from '../../../../base/secrets/credentials.ts'
+import { isEnvFile, isExampleFile } from '../../../../base/secrets/env-file.ts'
 import { LimitError, warnOfSkipped } from '../../../../base/input-limits.ts'
 import { TrialError } from '../../../../base/trial-error.ts'
 import { ComposeProject, servicesIn } from '../../../../formats/compose-services.ts'

@@ -1,7 +1,7 @@
 /** Makes of an HTTP call what may be recorded. Sinks and injection points are named after the result. */
 import { createHmac, randomBytes } from 'node:crypto'
 import zlib from 'node:zlib'
-import { declaredCredentialsIn } from '../../../../secrets/credentials.ts'
+import { declaredCredentialsIn } from '../../../../base/secrets/credentials.ts'
 import { isOpenHeader, schemeOf } from '../../../shown-headers.ts'
 import { idsIn, withIdsUnescaped } from '../../../traces.ts'
 import type { Masks } from './masks.ts'

@@ -4,8 +4,14 @@
  * is named after its setting, so a token also works for a colleague who has other secrets.
  */
 import { FAILURE_WORD } from '../../../definition/released-roles.ts'
-import { formsOf, MIN_LENGTH, type SecretForm } from '../../../../secrets/secret-forms.ts'
-import { followsWord, isInWord, type Spelled, SpellingSearch, withSpelling } from '../../../../secrets/spellings.ts'
+import { formsOf, MIN_LENGTH, type SecretForm } from '../../../../base/secrets/secret-forms.ts'
+import {
+  followsWord,
+  isInWord,
+  type Spelled,
+  SpellingSearch,
+  withSpelling,
+} from '../../../../base/secrets/spellings.ts'
 import { idsIn, withoutIds } from '../../../traces.ts'
 
 interface Form extends SecretForm {

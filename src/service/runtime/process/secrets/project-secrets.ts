@@ -1,7 +1,7 @@
 /** Collects the secrets that the processes of a service may know. The harness cannot see which files they read. */
 import { dirname, join, relative, resolve, sep } from 'node:path'
-import { credentialsIn, secretsIn, type SettingValue } from '../../../../secrets/credentials.ts'
-import { addSecret } from '../../../../secrets/secrets.ts'
+import { credentialsIn, secretsIn, type SettingValue } from '../../../../base/secrets/credentials.ts'
+import { addSecret } from '../../../../base/secrets/secrets.ts'
 import { SCRAM_PASSWORD } from '../../../../kafka/wire/sasl/authentication.ts'
 import type { ServiceDefinition } from '../../../definition/definition.ts'
 import { envFilesOfProgram } from '../../../env-files.ts'

@@ -1,7 +1,7 @@
 /** Masked calls hold no secret, and keep all that the check and the tokens depend on. */
 import { gunzipSync, gzipSync } from 'node:zlib'
 import { expect, it } from 'vitest'
-import { forgetSecrets } from '../../../../../src/secrets/secrets.ts'
+import { forgetSecrets } from '../../../../../src/base/secrets/secrets.ts'
 import type { Plan } from '../../../../../src/plan/plan.ts'
 import { type Call, maskedCall, originalCall } from '../../../../../src/service/runtime/process/secrets/masked-call.ts'
 import { Masks } from '../../../../../src/service/runtime/process/secrets/masks.ts'

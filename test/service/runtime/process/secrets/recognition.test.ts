@@ -1,7 +1,7 @@
 /** Credentials are recognised by their values, and known secrets in the spellings of any encoder. */
 import { afterEach, describe, expect, it } from 'vitest'
-import { secretsIn } from '../../../../../src/secrets/credentials.ts'
-import { addSecret, forgetSecrets, masked } from '../../../../../src/secrets/secrets.ts'
+import { secretsIn } from '../../../../../src/base/secrets/credentials.ts'
+import { addSecret, forgetSecrets, masked } from '../../../../../src/base/secrets/secrets.ts'
 import { maskedCall } from '../../../../../src/service/runtime/process/secrets/masked-call.ts'
 import { Masks } from '../../../../../src/service/runtime/process/secrets/masks.ts'
 import { valuesOfCommand, WrittenValues } from '../../../../../src/init/written-values.ts'

@@ -1,5 +1,5 @@
 /** Reads what a call is named, and whether its arguments show a write. A chain of methods counts as one call. */
-import { writeInText } from '../../../../../sql/sql-in-text.ts'
+import { writeInText } from '../../../../../base/sql/sql-in-text.ts'
 import type { CallInCode } from '../../../../coverage/code-outline.ts'
 import { isFunction, type Node } from '../module-syntax.ts'
 import { bare, type Constants, fieldOf, lastName } from './expressions.ts'

@@ -1,0 +1,73 @@
+/** Finds what a token, a seed, a plan file, a run folder or the id of a stored run stands for. */
+import { existsSync } from 'node:fs'
+import type { Workload } from '../../../workloads/contract.ts'
+import { isExperimentToken, isLibraryToken, isToken } from '../../base/token-form.ts'
+import { TrialError } from '../../base/trial-error.ts'
+import { findSeed, type FoundSeed, reproductionOfSeed } from '../../replay/run-store/find-seed.ts'
+import { findShortId } from '../../replay/run-store/short-ids.ts'
+import { storedRun, tokenIn } from '../../replay/run-store/stored-runs.ts'
+import { findReproduction, type Reproduction } from '../../replay/reproduction.ts'
+import { supports } from '../../config/service-runtimes.ts'
+
+export interface RunSource {
+  /** A token or a path, or the trial of a seed. */
+  readonly source: string | FoundSeed
+  readonly workloads: readonly Workload[]
+}
+
+/** A plan runs in the simulation, even if it is a recording. The other kinds start real processes. */
+export type ReplayTarget =
+  | { readonly kind: 'plan'; readonly reproduction: Reproduction }
+  | { readonly kind: 'service' | 'library'; readonly token: string; readonly isolate?: boolean | undefined }
+
+type Warn = (sentence: string) => void
+
+/**
+ * A stored run becomes its token, or its folder if it has no token.
+ * @param outs the folders in which runs are kept
+ * @throws TrialError('input') if there is no latest run
+ */
+export function findSource(name: string, outs: readonly string[], warn: Warn): RunSource['source'] {
+  if (isToken(name) || isExperimentToken(name) || isLibraryToken(name)) return name
+  const folder = storedRun(name, outs)
+  if (folder !== undefined) return tokenIn(folder) ?? folder
+  return existsSync(name) ? name : (findShortId(name, outs)?.token ?? findSeed(name, outs, warn) ?? name)
+}
+
+/** @throws TrialError if the source has no plan that can be read */
+export async function reproductionOf({ source, workloads }: RunSource, warn: Warn): Promise<Reproduction> {
+  // Only a recording can come from `trial client`, and its workload takes a while to load.
+  const all = existsSync(typeof source === 'string' ? source : (source.run ?? ''))
+    ? [...workloads, (await import('../../subjects/client/library-workload.ts')).libraryWorkload]
+    : workloads
+  return typeof source === 'string' ? findReproduction(source, all) : reproductionOfSeed(source, all, warn)
+}
+
+/**
+ * A stored failure of real processes has both a recording and a token that starts the current code.
+ * @param prefers absent: a path stands for the recording, and a seed for the token
+ */
+export async function findTarget(run: RunSource, warn: Warn, prefers?: 'code' | 'recording'): Promise<ReplayTarget> {
+  const { source, workloads } = run
+  const processes = typeof source === 'string' ? processesOf(source) : processesOf(source.token, source.isolate)
+  if (processes !== undefined) {
+    if (typeof source === 'string') return processes
+    if (!workloads.some(({ name }) => name === source.workload))
+      throw new TrialError('config', `no config file here defines the service '${source.workload}'`, source.command)
+    if (prefers !== 'recording' || source.run === undefined) return processes
+  }
+  const reproduction = await reproductionOf(run, warn)
+  const { workload, experiment, name } = reproduction
+  if (prefers === 'code' && (supports(workload, 'real-processes') || workload.testsLibrary === true)) {
+    const pinned = processesOf(experiment)
+    if (pinned !== undefined) return pinned
+    warn(`'${name}' is only a recording, and does not run your code: pin the token of the failure`)
+  }
+  return { kind: 'plan', reproduction }
+}
+
+function processesOf(token = '', isolate?: boolean): ReplayTarget | undefined {
+  if (existsSync(token)) return undefined
+  if (isLibraryToken(token)) return { kind: 'library', token }
+  return isExperimentToken(token) ? { kind: 'service', token, isolate } : undefined
+}

@@ -1,0 +1,81 @@
+/** Replays a plan or a recording in the simulation, compares it with the recorded run, and prepares its report. */
+import { digestTexts } from '../../../reports/text/terminal-digest.ts'
+import type { CampaignOutput } from '../../subjects/core/output.ts'
+import { prepareOut, prepareReport } from '../../replay/run-store/write-artifacts.ts'
+import { runAttributed } from '../../trial/attribution/attribute-findings.ts'
+import { besideClusterBugs } from '../../trial/attribution/cluster-bugs.ts'
+import { type TrialResult, whyUnknown } from '../../trial/trial-result.ts'
+import { notesOf, warningsOn } from '../../trial/users/notes.ts'
+import { compareRun, type Likeness, whereToLook } from '../../replay/compare-run.ts'
+import { correctedRule } from '../../replay/corrected-rule.ts'
+import type { TracedRun } from '../../replay/failure-report.ts'
+import { replayPin } from '../../replay/replay-pin.ts'
+import { homeOf, homeOutsideTests } from '../../replay/reproduce-lines.ts'
+import type { Reproduction } from '../../replay/reproduction.ts'
+import { runWhatIf } from '../../replay/what-if.ts'
+import { type Replayed, type ReplaySettings, shows, writesReport } from './replayed.ts'
+
+export async function simulate(
+  reproduction: Reproduction,
+  settings: ReplaySettings,
+  output: CampaignOutput,
+): Promise<Replayed> {
+  const { workload } = reproduction
+  const { expect, out, whatIfRuns: runs } = settings
+  const replayed = await runPlan(reproduction, settings)
+  const { run, failures, excusesClusterBug } = replayed
+  if (run === undefined || !writesReport(settings)) return replayed
+  const isTest = expect !== undefined
+  if (isTest && (failures.length === 0 || shows(replayed, expect) || excusesClusterBug)) return replayed
+  prepareOut(out)
+  const home = isTest && run.home === 'test' ? await homeOutsideTests(workload) : run.home
+  const options = { trace: settings.detail === 'report and trace', isReplay: true, isRenewed: runs !== undefined }
+  const prepared = prepareReport({ ...run, home }, out, options)
+  const write = async (): Promise<void> => {
+    // A number that the user gives is not cut short for long runs.
+    const budget = runs === undefined ? undefined : { runs, events: Number.POSITIVE_INFINITY }
+    const whatIf = prepared.isKept ? undefined : await runWhatIf(run, workload, budget)
+    output.attempt(() => prepared.write(whatIf))
+  }
+  const [shown, path] = [{ ...run, model: prepared.model }, prepared.report]
+  return { ...replayed, run: shown, failures: failuresOf(shown, path), pendingReport: { path, write } }
+}
+
+async function runPlan(reproduction: Reproduction, settings: ReplaySettings): Promise<Replayed> {
+  const { plan, workload, isWitness } = reproduction
+  const { expect, fixes = [] } = settings
+  const request = { ...settings, home: homeOf(workload, settings.configFile), ...(expect && { anomaly: expect }) }
+  const traced = settings.detail === 'verdict' ? undefined : await replayPin(reproduction, request)
+  const result = traced?.run.result ?? (await runAttributed(plan, workload, {}))
+  const likeness = traced?.likeness ?? (await compareRun(reproduction, result))
+  const beside = settings.switches.failOnClusterBug ? undefined : besideClusterBugs(result)
+  return {
+    ...traced,
+    workload: workload.name,
+    verdict: beside?.verdict ?? result.verdict,
+    reason: result.verdict === 'unknown' ? whyUnknown(result) : beside?.reason,
+    result,
+    failures: traced === undefined ? [] : failuresOf(traced.run, null),
+    excusesClusterBug: beside !== undefined,
+    isWitnessed: traced?.run.finding && isWitness?.(traced.run.finding.anomaly),
+    warnings: warningsOn(workload.name, notesOf(result.results)),
+    likeness,
+    divergence: await divergenceOf(likeness, reproduction, result),
+    async corrections() {
+      const sentence = fixes.length > 0 ? undefined : await correctedRule(reproduction, result)
+      return sentence === undefined ? [] : [sentence]
+    },
+  }
+}
+
+async function divergenceOf(likeness: Likeness, expected: Reproduction, { digests }: TrialResult) {
+  const { plan, workload, expectedEvents = 'another' } = expected
+  if (likeness === 'unsteady') return whereToLook(plan, workload)
+  return likeness === 'diverged' ? `event digest ${digests.events}, expected ${expectedEvents}` : undefined
+}
+
+function failuresOf({ finding, model }: TracedRun, report: string | null): Replayed['failures'] {
+  if (finding === undefined) return []
+  const { token, command } = model.reproduce
+  return [{ anomaly: finding.anomaly, title: finding.title, ...digestTexts(model, report), token, command, report }]
+}

@@ -1,0 +1,306 @@
+/** Names the config lines and flags that are likely to get a service through the stage at which it has failed. */
+import { posix, relative, resolve, sep } from 'node:path'
+import { shellWord } from '../../base/shell-word.ts'
+import { shortened } from '../../base/shortened.ts'
+import { listed } from '../../base/words.ts'
+import { missesTable } from '../command/failed-statements.ts'
+import type { Checkout } from '../command/found-command.ts'
+import { missingDatabases } from '../command/missing-databases.ts'
+import { keyText, quoted } from '../config-text.ts'
+import type { Observed } from '../draft.ts'
+import { isServed, protocolOf } from '../learners/connections-learner.ts'
+import { missingName, missingNameIn } from '../learners/database-errors.ts'
+import { seededTablesOf } from '../learners/seeds-learner.ts'
+import { absentSystems } from '../obstacles.ts'
+import { hasSideEffects, workingTopics } from '../progress.ts'
+import { readJson } from '../project.ts'
+import { FeedCode, seedCode } from '../records/feed-code.ts'
+import { NO_HINTS } from '../records/hints.ts'
+import { seededRows, StatementReader } from '../records/rows.ts'
+import { changed } from '../records/shape.ts'
+import { inputsOf, type Stage } from '../stages.ts'
+import { isExampleFile } from '../../base/secrets/env-file.ts'
+import { isOwnTopic } from '../../service/definition/sinks.ts'
+import { SOURCE } from '../../service/project-files.ts'
+import { SENT_REQUESTS } from '../../service/requests/sent-requests.ts'
+import { ROW_WRITES } from '../../service/row-writes.ts'
+import { idsIn } from '../../service/traces.ts'
+import { shortList } from '../../trial/users/sink-coverage.ts'
+import { envFilesOf, type ServiceVariable, startFolder } from './variables.ts'
+import { isMissingIndex } from '../learners/error-codes.ts'
+import { loadedSamplesOf } from '../../service/feeds/samples/sampled-input.ts'
+import { CLEAN_EXIT } from '../../base/exit-reason.ts'
+
+export interface Advice {
+  /** The field of the definition that it is about. */
+  readonly field: string
+  readonly text: string
+  /** To add to the definition. Capitals stand for what only the user knows. */
+  readonly line?: string | undefined
+  /** The definition has this field already, and `line` is an entry for it. */
+  readonly into?: string
+  /** Of `trial init`, with the same effect. */
+  readonly flag?: string | undefined
+}
+
+export interface Symptoms {
+  readonly observed: Observed & { readonly service: NonNullable<Observed['service']> }
+  readonly checkout: Checkout
+  /** Undefined: all were passed, but the verdict is not valid. */
+  readonly stage: Stage | undefined
+  /** What the service or its setup has written about its failure. */
+  readonly error: string
+  readonly variables: readonly ServiceVariable[]
+  readonly readWhileEmpty: readonly string[]
+}
+
+const MAX_VARIABLES = 3
+const MAX_STATEMENT = 200
+
+/** The likeliest first: what an error has named, and then what the stage usually lacks. */
+export function adviceFor(symptoms: Symptoms): readonly Advice[] {
+  const { stage } = symptoms
+  const named = [...servers(symptoms), ...tables(symptoms), ...namedVariables(symptoms)]
+  if (named.length > 0 || stage === undefined || stage === 'committed') return named
+  if (stage === 'wrote') {
+    const seeds = rows(symptoms)
+    return [...seeds, ...unsetVariables(symptoms), ...responses(symptoms), ...(seeds.length > 0 ? [] : input(symptoms))]
+  }
+  if (stage === 'set up') return unsetVariables(symptoms)
+  // A switch that is off does not make a program crash.
+  const hasCrashed = symptoms.observed.ends.some(end => end !== CLEAN_EXIT)
+  const likely = [...topics(symptoms), ...(hasCrashed ? [] : switches(symptoms))]
+  return likely.length > 0 ? likely : [...environment(symptoms), ...(hasCrashed ? [] : start(symptoms))]
+}
+
+/** A path of the project, as the definition names it. */
+const pathIn = ({ observed, checkout }: Symptoms, file: string): string =>
+  relative(observed.service.folder, resolve(checkout.root, file))
+    .replaceAll(sep, '/')
+    .replace(/^(?!\.\.\/)/, './')
+
+function servers({ observed }: Symptoms): readonly Advice[] {
+  const { definition } = observed.service
+  const { process, connections } = observed
+  const unusual = process === undefined ? connections.filter(one => isServed(protocolOf(one) ?? '')) : []
+  const databases = [...missingDatabases({ stores: {} }, observed), ...unusual.flatMap(one => protocolOf(one)!)]
+  const missing = [...new Set(databases)].filter(name => !['kafka', 'http'].includes(name) && !(name in definition))
+  const absent = process === undefined ? absentSystems(observed) : []
+  return [
+    ...missing.map(name => ({
+      field: name,
+      text: `It connects to ${name}, which the definition lacks.`,
+      line: `${name}: true,`,
+    })),
+    ...absent.map(name => ({
+      field: 'standIns',
+      text: `It connects to ${name}, which a trial does not have. Switch that off, or replace its client:`,
+      line: "standIns: { 'PACKAGE': './STUB.js' },",
+    })),
+  ]
+}
+
+function tables(symptoms: Symptoms): readonly Advice[] {
+  const { observed, error, stage } = symptoms
+  const failed = missesTable(observed) ? ROW_WRITES.in(observed.outside).failed : []
+  const ofSetup = stage === 'set up' ? missingNameIn(error) : undefined
+  const names = [...new Set([...failed.map(({ code, message }) => missingName(code, message)), ofSetup])].filter(
+    name => name !== undefined,
+  )
+  if (ROW_WRITES.in(observed.outside).failed.some(({ code }) => isMissingIndex(code)))
+    return [setupAdvice('The database lacks the unique index that ON CONFLICT needs.', 'creates', [], symptoms)]
+  return names.length === 0 ? [] : [setupAdvice(`The database lacks ${shortList(names)}.`, 'creates', names, symptoms)]
+}
+
+/** The files that name a table show the user which command is meant. */
+export function setupAdvice(what: string, does: string, names: readonly string[], symptoms: Symptoms): Advice {
+  const { project } = symptoms.checkout
+  const { service } = symptoms.observed
+  const cwd = startFolder(service, symptoms.checkout)
+  const pattern = new RegExp(`\\b(?:${names.map(name => name.replace(/\W/g, '\\$&')).join('|')})\\b`, 'i')
+  const files = (names.length === 0 ? [] : project.files).filter(
+    file =>
+      (SOURCE.test(file) || file.endsWith('.sql')) &&
+      !/trial\.config/.test(file) &&
+      pattern.test(project.text(file) ?? ''),
+  )
+  const scripts = Object.entries(readJson(project, posix.join(cwd, 'package.json'))?.['scripts'] ?? {})
+  const [script] = scripts.flatMap(([name, text]) => {
+    const named = String(text)
+      .split(' ')
+      .map(word => posix.join(cwd, word))
+    const isOther = (file: string) => named.includes(file) && pathIn(symptoms, file) !== service.definition.entry
+    return files.some(isOther) && name !== 'start' ? `npm run ${name}` : []
+  })
+  const where = files.length === 0 ? '' : ` See ${shortList(files)}.`
+  return {
+    field: 'setup',
+    text: `${what}${where} Name the command that ${does} the tables, or their SQL in \`migrations\`:`,
+    line: `setup: [${quoted(script ?? 'COMMAND')}],`,
+    flag: `--setup ${shellWord(script ?? 'COMMAND')}`,
+  }
+}
+
+function envAdvice(text: string, values: readonly (readonly [name: string, value: string])[]): readonly Advice[] {
+  const line = `env: { ${values.map(([name, value]) => `${keyText(name)}: ${quoted(value)}`).join(', ')} },`
+  const flag = `--env ${values.map(pair => shellWord(pair.join('='))).join(' ')}`
+  return values.length === 0 ? [] : [{ field: 'env', text, line, flag }]
+}
+
+const namesOf = (variables: readonly ServiceVariable[]): string => listed(variables.map(({ name }) => name))
+const withExamples = (variables: readonly ServiceVariable[]) =>
+  variables.map(({ name, example }) => [name, example || 'VALUE'] as const)
+
+/** A variable with a default of its own may be unset on purpose. */
+export const isUnset = ({ value, fallback, documentedIn }: ServiceVariable): boolean =>
+  value === undefined && (fallback === undefined || documentedIn !== undefined)
+
+function namedVariables({ variables, error, stage }: Symptoms): readonly Advice[] {
+  // The mask of a secret is the name of its variable in brackets.
+  const text = variables.reduce((rest, { name, value }) => (value ? rest.replaceAll(`[${name}]`, '') : rest), error)
+  const words = new Set(text.match(/[\w.-]+/g)?.map(word => word.replace(/\.$/, '').replace(/\W/g, '_').toUpperCase()))
+  // A name of one word, such as HOST, stands in many errors that are not about it.
+  const named = variables.filter(({ name }) => (name.includes('_') ? words.has(name) : text.includes(name)))
+  // A service that has started has accepted the values that it got.
+  const chosen = named.some(isUnset) || stage !== 'started' ? named.filter(isUnset) : named.slice(0, MAX_VARIABLES)
+  return envAdvice(`Its error names ${namesOf(chosen)}.`, withExamples(chosen))
+}
+
+function unsetVariables({ variables }: Symptoms): readonly Advice[] {
+  const unset = variables.filter(one => isUnset(one) && one.fallback === undefined)
+  return unset.length > MAX_VARIABLES ? [] : envAdvice(`It may need ${namesOf(unset)}.`, withExamples(unset))
+}
+
+/** A consumer may be optional. Of several switches, those are shown that are named after Kafka or a consumer. */
+function switches({ variables }: Symptoms): readonly Advice[] {
+  const off = variables.filter(({ value, fallback, example }) => /^false$/i.test(value || fallback || example || ''))
+  const likely = off.filter(({ name }) => /KAFKA|CONSUMER|WORKER/.test(name) && !/SSL|TLS|SASL|AUTO/.test(name))
+  const chosen = (likely.length > 0 ? likely : off).slice(0, MAX_VARIABLES)
+  return envAdvice(
+    `${namesOf(chosen)} ${chosen.length === 1 ? 'is' : 'are'} off.`,
+    chosen.map(({ name }) => [name, 'true']),
+  )
+}
+
+function environment(symptoms: Symptoms): readonly Advice[] {
+  const { observed, checkout, variables } = symptoms
+  const files = envFilesOf(checkout, startFolder(observed.service, checkout))
+  // Another file, such as .env.production, may lead to real servers.
+  const file = files.find(isExampleFile) ?? files.find(one => /(?:^|\/)\.env(?:\.local)?$/.test(one))
+  if (file === undefined || observed.service.definition.envFile !== undefined || !variables.some(isUnset))
+    return envAdvice('If it lacks a variable, set it:', [['NAME', 'VALUE']])
+  return [
+    {
+      field: 'envFile',
+      text: `It may need the variables of ${file}.`,
+      line: `envFile: ${quoted(pathIn(symptoms, file))},`,
+      flag: `--env-file ${shellWord(relative('.', resolve(checkout.root, file)))}`,
+    },
+  ]
+}
+
+function start({ observed, stage }: Symptoms): readonly Advice[] {
+  const { command, entry } = observed.service.definition
+  const [field, line] = command === undefined ? ['entry', "entry: './FILE',"] : ['command', "command: ['PROGRAM'],"]
+  const text = `If \`${command?.join(' ') ?? entry}\` is not its consumer, name the one that is:`
+  const ofProgram = { field, text, line, flag: command === undefined ? '--service FILE' : '-- COMMAND' }
+  if (stage !== 'started' || observed.ends.length > 0) return [ofProgram]
+  return envAdvice('It must take its port from PORT, or from a variable of yours:', [['NAME', '{port}']])
+}
+
+function topics({ observed }: Symptoms): readonly Advice[] {
+  const { reads, lookedUp } = observed.topics
+  const { feeds, writes = [] } = observed.service.definition
+  const unread = inputsOf(observed).topics.filter(topic => !reads.has(topic))
+  const others = [...(reads.size > 0 ? reads : lookedUp)].filter(
+    topic => !isOwnTopic(topic) && ![...feeds, ...writes].some(({ name }) => name === topic),
+  )
+  if (others.length === 0) return []
+  const [topic = ''] = others
+  if (reads.size === 0 && unread.some(one => lookedUp.has(one))) return missingTopics(others)
+  const instead = unread.length === 0 ? '' : `, and not ${listed(unread)}`
+  return [
+    {
+      field: 'feeds',
+      text: `It ${reads.size > 0 ? 'reads' : 'asks for'} ${shortList(others)}${instead}.`,
+      line: `feeds: [{ name: ${quoted(topic)}, samples: './SAMPLE.json' }],`,
+      flag: `--record ${topic}=FILE`,
+    },
+  ]
+}
+
+const missingTopics = (names: readonly string[]): readonly Advice[] => [
+  {
+    field: 'writes',
+    text: `It asks for ${shortList(names)}, which the definition lacks.`,
+    line: `writes: [${names.map(name => `{ name: ${quoted(name)} }`).join(', ')}],`,
+  },
+]
+
+/** The last lookup counts: an earlier one may only have checked that the record is no duplicate. */
+function rows(symptoms: Symptoms): readonly Advice[] {
+  const { observed, readWhileEmpty } = symptoms
+  const { id } = observed.records.find(record => !hasSideEffects(record)) ?? {}
+  const database = seededTablesOf(observed)
+  if (id === undefined || database === undefined) return []
+  const ofSetup =
+    readWhileEmpty.length === 0
+      ? []
+      : [setupAdvice(`It read ${shortList(readWhileEmpty)} while empty.`, 'fills', readWhileEmpty, symptoms)]
+  for (const statement of observed.emptyStatements.filter(({ sql }) => idsIn(sql).has(id)).toReversed()) {
+    const reader = new StatementReader(new Map(), id, database, NO_HINTS)
+    reader.read([statement], [])
+    const shape = changed(new Map(), [...reader.needed, ...reader.missed.flat()])
+    const seeded = seededRows(shape, database)
+    if (seeded.length === 0) continue
+    const code = seedCode([...new Set(seeded.map(({ table }) => table))], new FeedCode(shape).rowCodes(seeded))
+    const sql = shortened(statement.sql.replace(/\s+/g, ' '), MAX_STATEMENT)
+    const text = `This statement missed a row: ${sql}. Complete the row, and add it to the feed:`
+    return [{ field: 'seed', text, line: `seed: id => (${code.replace(/\n\s*/g, ' ')}),` }]
+  }
+  return ofSetup
+}
+
+/** A handler may need a field of a response, and hosts outside respond with `{}`. */
+function responses({ observed }: Symptoms): readonly Advice[] {
+  const given = Object.keys(observed.service.definition.responses ?? {}).join()
+  const hosts = [...new Set(observed.calls.map(({ url }) => new URL(url).host))].filter(host => !given.includes(host))
+  const line = `responses: { ${hosts.map(host => `${quoted(host)}: { FIELD: 'VALUE' }`).join(', ')} },`
+  return hosts.length === 0 ? [] : [{ field: 'responses', text: `It called ${listed(hosts)}, and got \`{}\`.`, line }]
+}
+
+function input({ observed }: Symptoms): readonly Advice[] {
+  const { feeds, writes = [] } = observed.service.definition
+  const { lookedUp, reads, writes: written } = observed.topics
+  const isKnown = (topic: string) => reads.has(topic) || written.has(topic) || writes.some(({ name }) => name === topic)
+  const missing = [...lookedUp].filter(topic => !isKnown(topic) && !isOwnTopic(topic))
+  const working = workingTopics(observed)
+  const topic = inputsOf(observed).topics.find(one => !working.includes(one))
+  const { route, response } =
+    [...SENT_REQUESTS.in(observed.outside).values()].find(one => !working.includes(one.route)) ?? {}
+  if (topic === undefined && route === undefined) return []
+  const ofInput: Advice =
+    topic === undefined
+      ? {
+          field: 'requests',
+          text:
+            `${route} got ${response?.status ?? 'no response'}. ` +
+            `Correct its \`path\`, \`headers\` or body in \`requests\`.`,
+        }
+      : loadedSamplesOf(feeds.find(({ name }) => name === topic)!) === undefined
+        ? {
+            field: 'samples',
+            text:
+              `Give the feed ${topic} a record that it accepts, in place of \`value\`. ` +
+              `\`kcat -C -J -e -c 20\` saves some:`,
+            line: "samples: './SAMPLE.json',",
+            flag: `--record ${topic}=FILE`,
+          }
+        : {
+            field: 'ids',
+            text:
+              `The fields in \`ids\` of the samples of ${topic} get a new value in each record. ` +
+              'Remove those that must stay as they are, and list one that the service keeps or passes on.',
+          }
+  return [...(missing.length > 0 ? missingTopics(missing) : []), ofInput]
+}

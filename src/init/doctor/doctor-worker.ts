@@ -1,0 +1,23 @@
+/** The thread in which `diagnoseInThread` examines a simulated service. */
+import { parentPort, workerData } from 'node:worker_threads'
+import { RUNNING_CODE, type RunningCode, type RunningCodeListener } from '../../base/running-code.ts'
+import { loadConfiguredWorkloads } from '../../trial/input/load-config.ts'
+import { type Diagnosed, diagnosed } from './diagnose.ts'
+import { examine } from './examine.ts'
+import type { Switches } from '../../config/switches.ts'
+
+export interface DoctorRequest {
+  readonly configFile: string
+  readonly name: string
+  readonly switches: Switches
+}
+
+export type FromDoctorWorker = Diagnosed | RunningCode
+
+const { configFile, name, switches } = workerData as DoctorRequest
+const send = (message: FromDoctorWorker): void => parentPort!.postMessage(message)
+
+Object.assign(globalThis, { reportRunningCode: () => RUNNING_CODE.publish(send satisfies RunningCodeListener) })
+
+const workload = (await loadConfiguredWorkloads(configFile)).find(one => one.name === name)!
+send(diagnosed(name, await examine(workload, { switches })))

@@ -1,0 +1,57 @@
+/** Runs the service of a config once without faults, for `trial doctor`. */
+import type { Workload } from '../../../workloads/contract.ts'
+import { supports } from '../../config/service-runtimes.ts'
+import type { Observed, ObservedRecord } from '../draft.ts'
+import { observeCommand, observeSimulated } from '../observe.ts'
+import { failedStage } from '../stages.ts'
+import { tryService } from '../try-service.ts'
+import type { ResolvedService } from '../../service/definition/resolved-service.ts'
+import type { SurveyOptions } from '../../subjects/process/survey-command.ts'
+import { baselinePlan } from '../../trial/users/control-runs.ts'
+import { missesTable } from '../command/failed-statements.ts'
+import { hasSideEffects } from '../progress.ts'
+
+/** A plan chooses the feed of each record at random, and each feed should get one. */
+const RECORDS_PER_FEED = 8
+
+export interface Examination {
+  readonly observed: Observed
+  readonly verdict: 'valid' | 'invalid' | 'unknown'
+  /** Why the verdict is not valid, in the words of the check. */
+  readonly reason?: string | undefined
+}
+
+/** A real process gets its verdict in the same run. A simulated service needs a whole trial for it. */
+export const asExamination = (observed: Observed): Examination => ({
+  observed,
+  verdict: observed.process?.verdict ?? 'unknown',
+  reason: observed.process?.reason,
+})
+
+export async function examine(workload: Workload, options: SurveyOptions): Promise<Examination> {
+  if (!supports(workload, 'deterministic')) return asExamination(await observeCommand(async () => workload, options))
+  workload.setup?.allow(options.switches.allowRealServers === true)
+  const { feeds } = workload.serviceDefinition as ResolvedService
+  const observed = await observeSimulated(workload, baselinePlan(workload, RECORDS_PER_FEED * (feeds.length || 1)))
+  if (failedStage(observed) === 'set up') return asExamination(observed)
+  const { verdict, reason, finding } = await tryService(workload)
+  return {
+    observed,
+    verdict: verdict === 'valid' && isHalfWorking(observed) ? 'unknown' : verdict,
+    reason: reason ?? finding?.title,
+  }
+}
+
+/**
+ * The check passes a service that swallows the error about a table, or whose only sink is an undeclared dead letter.
+ */
+function isHalfWorking(observed: Observed): boolean {
+  const { records, failedStatements, service } = observed
+  const isDeclared = ({ place }: { readonly place: string }): boolean => place in service!.definition.sinks
+  const isRejected = (record: ObservedRecord): boolean =>
+    record.sideEffects.length > 0 && !hasSideEffects(record) && !record.sideEffects.some(isDeclared)
+  return (
+    records.length > 0 &&
+    (records.every(isRejected) || (missesTable(observed) && failedStatements.length >= records.length))
+  )
+}

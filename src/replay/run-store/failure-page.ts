@@ -1,0 +1,66 @@
+/** The HTML page of a traced run. */
+import type { Finding } from '../../../checkers/contract.ts'
+import { involvedParts } from '../../../reports/page/involved-parts.ts'
+import { packPage } from '../../../reports/page/pack-page.ts'
+import { withCalls } from '../../../reports/page/page-calls.ts'
+import type { PageData, WhatIf } from '../../../reports/page/page-data.ts'
+import { pageLabels } from '../../../reports/page/page-labels.ts'
+import { pageOperations } from '../../../reports/page/page-operations.ts'
+import { clientScript } from '../../../reports/page/client-script.ts'
+import { idsByOffset, withRecordIds } from '../../../reports/page/record-ids.ts'
+import { renderPage } from '../../../reports/page/render-page.ts'
+import { stepMessages } from '../../../reports/page/step-messages.ts'
+import { inputLines, userOutput } from '../../../reports/page/user-output.ts'
+import { findSubject } from '../../../reports/story/find-subject.ts'
+import { placeOfSent } from '../../../reports/story/sent-record.ts'
+import { userFacts } from '../../../reports/story/user-facts.ts'
+import type { Timeline } from '../../trace/timeline/timeline.ts'
+import { bodyText } from '../../trace/trace-lines.ts'
+import type { TracedRun } from '../failure-report.ts'
+
+/**
+ * @param run with the `model` that `reportIn` gives; its commands find the plan even if it has no token
+ * @param whatIf runs of the plan with one element switched off; absent when none were made
+ */
+export function failurePage(run: TracedRun, whatIf?: WhatIf): string {
+  const { model, timeline, trace, story, result, plan, userCode, inputs = [] } = run
+  const finding = run.subject ?? run.finding
+  const isOfUser = userCode !== undefined && finding?.checker === plan.workload
+  const subject = isOfUser ? findSubject(finding, userFacts(timeline, trace).writes, timeline) : undefined
+  // Findings about Kafka name records as the history does.
+  const firstId = isOfUser || finding === undefined ? (userCode?.firstId ?? 0) : 0
+  const history = firstId === 0 ? result.history : result.history.map(one => withRecordIds(one, firstId))
+  const operations = withCalls(pageOperations(history, finding === undefined ? [] : [finding]), trace)
+  const near = {
+    time: story.find(({ isDecisive }) => isDecisive)?.time ?? timeline.end,
+    id: subject?.id ?? '',
+  }
+  const page: PageData = {
+    title: model.verdict.whatBroke,
+    focus: subject?.record ?? (finding && placeOf(finding, timeline)) ?? null,
+    timeline,
+    omittedMessages: 0,
+    story,
+    operations,
+    input: inputLines(inputs, operations, near),
+    whatIf: whatIf ?? null,
+    involved: involvedParts(timeline, story, isOfUser),
+    ...(userCode && {
+      user: { code: model.code ?? {}, ids: idsByOffset(history), ...userOutput(timeline, trace, near) },
+    }),
+  }
+  const bodyOf = (row: number): string => {
+    const event = trace.at(row)
+    return event.type === 'frame' ? bodyText(event.frame.body) : ''
+  }
+  const ofSteps = stepMessages(story, { timeline, trace, history: result.history })
+  return renderPage({ model, run: packPage(page, bodyOf, pageLabels(model.hostLabels), ofSteps), ...clientScript() })
+}
+
+function placeOf(finding: Finding, timeline: Timeline): PageData['focus'] {
+  const { key, offset } = finding
+  if (key === undefined) return null
+  return (
+    (offset === undefined ? placeOfSent(finding, timeline) : undefined) ?? { partition: key, offset: offset ?? null }
+  )
+}

@@ -1,0 +1,125 @@
+/** Finds the trial of a printed seed: in the seed logs of campaigns, and among the stored runs. */
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
+import { join } from 'node:path'
+import type { ReportModel } from '../../../reports/report-model.ts'
+import type { Workload } from '../../../workloads/contract.ts'
+import { isExperimentToken } from '../../base/token-form.ts'
+import { TrialError } from '../../base/trial-error.ts'
+import { buildId } from '../../trial/build-id.ts'
+import { PLAN_FILE } from '../failure-report.ts'
+import { findReproduction, type Reproduction, workloadNamed } from '../reproduction.ts'
+import { trialCommand } from '../shell-command.ts'
+import { seedArguments } from '../seed-arguments.ts'
+import { type LoggedSeed, loggedSeeds, orNone } from './seed-log.ts'
+import { planOfOrigin, type SeedOrigin } from '../seed-origin.ts'
+
+/** Its `run` and `config` are paths from the current folder, and they exist. */
+export type FoundSeed = LoggedSeed
+
+type Warn = (sentence: string) => void
+
+const MAX_OTHERS = 3
+
+/**
+ * Campaigns with one base seed give their trials the same seeds, also with other workloads and options. This takes the
+ * latest trial that did not pass, and names the others.
+ */
+export function findSeed(seed: string, outs: readonly string[], warn: Warn): FoundSeed | undefined {
+  const logged = loggedIn(seed, outs)
+  // Replays and shrinking add further runs of a logged trial.
+  const stored = outs
+    .flatMap(out => storedRuns(seed, out))
+    .filter(run => !logged.some(({ workload, hasPassed }) => workload === run.workload && !hasPassed))
+  const [found, ...rest] = failingFirst([...logged, ...stored])
+  if (found === undefined) return undefined
+  const others = rest.filter(other => !other.hasPassed && keyOf(other) !== keyOf(found))
+  for (const command of [...new Set(others.flatMap(other => other.command ?? []))].slice(0, MAX_OTHERS))
+    warn(`seed ${seed} also names another trial: ${command}`)
+  return found
+}
+
+/** The trial of a whole command. Where it has failed and was shrunk, the result has the shrunk plan. */
+export function findOrigin(origin: SeedOrigin, outs: readonly string[], warn: Warn): FoundSeed {
+  const { seed, workload } = origin
+  const wanted = { seed, workload, origin, build: buildId(), hasPassed: false }
+  const logged = failingFirst(loggedIn(seed, outs)).filter(one => one.workload === workload)
+  const found = logged.find(one => keyOf(one) === keyOf(wanted))
+  if (found === undefined && logged[0]?.command !== undefined)
+    warn(`seed ${seed} ran here with other options, and so as another trial: ${logged[0].command}`)
+  return found ?? wanted
+}
+
+/** @throws TrialError */
+export async function reproductionOfSeed(
+  { seed, workload: name, build, origin, token, run }: FoundSeed,
+  workloads: readonly Workload[],
+  warn: Warn,
+): Promise<Reproduction> {
+  const known = { origin, checkers: origin?.checkers }
+  const stored = token === undefined || isExperimentToken(token) ? (run ?? token) : token
+  if (stored !== undefined) return { ...(await findReproduction(stored, workloads)), ...known }
+  if (origin === undefined)
+    throw new TrialError(
+      'input',
+      `seed ${seed} of ${name} ran on real processes, and no recording of it is kept`,
+      'repeat its `trial run` with the same --seed',
+    )
+  if (build !== buildId()) warn(`another version printed seed ${seed}, which may generate another trial now`)
+  const workload = workloadNamed(name, workloads)
+  return {
+    ...known,
+    name: seed,
+    plan: await planOfOrigin(origin, workload),
+    workload,
+    isGenerated: true,
+    release: undefined,
+    matchesEvents: () => true,
+    matchesHistory: () => true,
+  }
+}
+
+/** A sentence if the base seed of a campaign is the seed of an earlier trial. */
+export function trialSeedHint(seed: string, out: string): string | undefined {
+  const trial = failingFirst(loggedSeeds(seed, out)).find(({ origin }) => origin !== undefined)
+  if (trial === undefined) return undefined
+  const command = trial.command ?? trialCommand('replay', seed)
+  return `hint: ${seed} is the seed of one trial, and as a base seed it gives other trials; to repeat it: ${command}`
+}
+
+const keyOf = ({ origin, token, run }: FoundSeed): string | undefined =>
+  origin === undefined ? (token ?? run) : seedArguments(origin).join(' ')
+
+const failingFirst = (seeds: readonly FoundSeed[]): FoundSeed[] =>
+  seeds.toSorted((a, b) => Number(a.hasPassed) - Number(b.hasPassed))
+
+function existing(folder: string, path: string | undefined, file = ''): string | undefined {
+  return path !== undefined && existsSync(join(folder, path, file)) ? join(folder, path) : undefined
+}
+
+const loggedIn = (seed: string, outs: readonly string[]): FoundSeed[] =>
+  outs.flatMap(out =>
+    loggedSeeds(seed, out).map(one => ({
+      ...one,
+      run: existing(out, one.run, PLAN_FILE),
+      config: existing(out, one.config),
+    })),
+  )
+
+/** Reports also come from `trial guarantees`, from `trial serve`, from releases and from other machines. */
+function storedRuns(seed: string, out: string): FoundSeed[] {
+  return orNone(() => readdirSync(out))
+    .flatMap(name => orNone(() => storedRun(seed, join(out, name))))
+    .sort((a, b) => b.writtenAt - a.writtenAt)
+}
+
+function storedRun(seed: string, run: string): (FoundSeed & { readonly writtenAt: number })[] {
+  const read = (file: string): ReportModel => JSON.parse(readFileSync(join(run, file), 'utf8')) as ReportModel
+  // The plan is much smaller than the report.
+  if (read('plan.json').seed !== seed) return []
+  const { workload, verdict, reproduce } = read('report.json')
+  const { build, token, command, config } = reproduce
+  const writtenAt = statSync(join(run, PLAN_FILE)).mtimeMs
+  const hasPassed = verdict.anomaly === 'valid'
+  const paths = { run, config: existing(run, config) }
+  return [{ seed, workload, build, hasPassed, token: token ?? undefined, command, writtenAt, ...paths }]
+}
