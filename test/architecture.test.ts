@@ -7,7 +7,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { dirname, join, relative, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
-import { MAY_IMPORT } from './layers.ts'
+import { LAYERS, RULES } from './layers.ts'
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url))
 const ROOMS = ['src', 'checkers', 'workloads', 'reports', 'bench', 'examples']
@@ -22,54 +22,47 @@ function filesBelow(folder: string): string[] {
 
 const files = ROOMS.flatMap(filesBelow)
 
-/** `src/sim/kernel.ts` -> `sim`; `checkers/x/y.ts` -> `checkers`; `src/index.ts` -> `index`. */
-function folderOf(path: string): string {
-  // Like the other real servers, it is built on the hosts of databases, which PGlite's code must not know.
-  if (path.startsWith('src/service/databases/postgres/real/')) return 'service/databases'
-  const parts = path.replace(/^src\/|\.ts$/g, '').split('/')
-  const folders = parts.map((_, depth) => parts.slice(0, depth + 1).join('/'))
-  return folders.findLast(folder => folder in MAY_IMPORT) ?? parts[0]!
+const withoutSrc = (path: string): string => path.replace(/^src\//, '')
+const topFolderOf = (path: string): string => path.split('/')[0]!
+const layerOf = (path: string): number => LAYERS.findIndex(layer => layer.includes(topFolderOf(path)))
+
+function isIn(path: string, folders: readonly string[]): boolean {
+  const hasMatch = (prefix: string): boolean => folders.some(folder => `${prefix}${path}/`.startsWith(`${folder}/`))
+  return hasMatch('') && !hasMatch('!')
 }
 
 function importsOf(path: string): string[] {
   const text = readFileSync(join(ROOT, path), 'utf8')
-  return [...text.matchAll(/(?:^|\n)\s*(?:import|export)\b[^'"]*?from '(\.[^']+)'|import\('(\.[^']+)'\)/g)].map(match =>
-    relative(ROOT, resolve(ROOT, dirname(path), match[1] ?? match[2]!)),
+  return [...text.matchAll(/(?:^\s*(?:import|export)\b[^'"]*?from |^import |import\(\s*)'(\.[^']+)'/gm)].map(match =>
+    relative(ROOT, resolve(ROOT, dirname(path), match[1]!)),
   )
 }
 
 describe('the folders', () => {
-  it('are all in the table', () => {
-    expect(
-      [...new Set(files.map(folderOf))].filter(
-        folder => folder !== 'bench' && folder !== 'examples' && MAY_IMPORT[folder] === undefined,
-      ),
-    ).toEqual([])
-    expect(files.length).toBeGreaterThan(200)
+  const sources = files.filter(path => !isIn(path, ['bench', 'examples']))
+  const paths = sources.map(withoutSrc)
+  const imports = sources.flatMap(path => importsOf(path).map(to => ({ from: withoutSrc(path), to: withoutSrc(to) })))
+
+  it('are each in one layer', () => {
+    expect(LAYERS.flat().sort()).toEqual([...new Set(paths.map(topFolderOf))].sort())
   })
 
-  for (const [folder, allowed] of Object.entries(MAY_IMPORT)) {
-    it(`${folder} imports only ${allowed.join(', ') || 'itself'}`, () => {
-      const own = files.filter(path => folderOf(path) === folder)
-      expect(own.length).toBeGreaterThan(0)
-      const wrong = own.flatMap(path =>
-        importsOf(path)
-          .filter(target => folderOf(target) !== folder && !allowed.includes(folderOf(target)))
-          .map(target => `${path} imports ${target}`),
-      )
-      expect(wrong).toEqual([])
-    })
-  }
+  it('import only from lower layers, and so have no cycle', () => {
+    const between = imports.filter(({ from, to }) => topFolderOf(from) !== topFolderOf(to))
+    expect(between.length).toBeGreaterThan(1_000)
+    expect(between.filter(({ from, to }) => layerOf(to) <= layerOf(from))).toEqual([])
+  })
 
-  it('have no cycle', () => {
-    const done = new Set<string>()
-    const visit = (folder: string, path: readonly string[]): void => {
-      expect(path, `${[...path, folder].join(' > ')}`).not.toContain(folder)
-      if (done.has(folder)) return
-      for (const next of MAY_IMPORT[folder] ?? []) visit(next, [...path, folder])
-      done.add(folder)
-    }
-    for (const folder of Object.keys(MAY_IMPORT)) visit(folder, [])
+  for (const { name, folders, mustNotImport } of RULES)
+    it(name, () => {
+      const named = [...folders, ...mustNotImport].map(folder => folder.replace('!', ''))
+      expect(named.filter(folder => !paths.some(path => isIn(path, [folder])))).toEqual([])
+      expect(imports.filter(({ from, to }) => isIn(from, folders) && isIn(to, mustNotImport))).toEqual([])
+    })
+
+  it('are drawn in the same layers on the architecture page', () => {
+    const page = readFileSync(join(ROOT, 'docs/internals/architecture.md'), 'utf8')
+    expect([...page.matchAll(/^│ (.+?) +│/gm)].map(([, layer]) => layer!.split(', '))).toEqual(LAYERS)
   })
 })
 
