@@ -26,7 +26,7 @@ import { variantsOf, whyDropped } from '../../trial/users/input-variants.ts'
 import { surveyPoints } from '../../trial/users/scenario-trial.ts'
 import type { CampaignJob } from '../trial-summary.ts'
 import type { WorkerOptions } from './options.ts'
-import type { RiskProbe } from './risk-search.ts'
+import type { RiskProbe } from '../../plan/conditions/risk-search.ts'
 import type { SweepTurn } from './sweep-trials.ts'
 
 /** All probes run within so many trials, which is the default of `--seeds`. */

@@ -19,7 +19,7 @@ import { firstBad, type TrialResult, whyUnknown } from '../../trial/trial-result
 import { planOfSeed } from '../../trial/users/scenario-trial.ts'
 import { reducedConditionsOf, unmetConditions } from '../../trial/users/unmet-conditions.ts'
 import type { WorkerOptions } from './options.ts'
-import type { ProbeRun, ProbeVerdict } from './risk-search.ts'
+import type { ProbeRun, ProbeVerdict } from '../../plan/conditions/risk-search.ts'
 
 const violationsIn = ({ findings }: TrialResult): readonly Finding[] =>
   findings

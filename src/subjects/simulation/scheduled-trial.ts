@@ -9,7 +9,7 @@ import type { CampaignJob, TrialSummary } from '../trial-summary.ts'
 import { ConditionSchedule, hasConditionSchedule, NOT_SCHEDULED } from './condition-schedule.ts'
 import type { WorkerOptions } from './options.ts'
 import { ProbeRuns } from './probe-runs.ts'
-import { type ProbeRun, RiskSearch } from './risk-search.ts'
+import { type ProbeRun, RiskSearch } from '../../plan/conditions/risk-search.ts'
 import { type Running, SimulatedTrial } from './simulated-trial.ts'
 import { sweepTurnOf } from './sweep-trials.ts'
 

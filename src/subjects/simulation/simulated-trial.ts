@@ -25,7 +25,7 @@ import { reducedConditionsOf, unmetConditions, whyNotAsNamed } from '../../trial
 import type { WorkerOptions } from './options.ts'
 import { type CampaignJob, type TrialSummary, summaryOf } from '../trial-summary.ts'
 import { planOfJob } from './jobs.ts'
-import { conditionRunOf } from './risk-search.ts'
+import { conditionRunOf } from '../../plan/conditions/risk-search.ts'
 import type { SweepTurn } from './sweep-trials.ts'
 import { reportInWorker } from './worker-report.ts'
 

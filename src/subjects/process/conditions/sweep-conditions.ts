@@ -21,7 +21,7 @@ import { BASIC_FAULTS, type ExperimentFault } from '../../../plan/sweep/fault-ca
 import type { ServiceDefinition } from '../../../service/definition/definition.ts'
 import { hasSingleRecords } from '../../../service/input/generate-entity.ts'
 import type { ConditionResults, ConditionRun } from '../../../plan/conditions/condition-results.ts'
-import { type ProbeRun, type ProbeVerdict, RiskSearch } from '../../simulation/risk-search.ts'
+import { type ProbeRun, type ProbeVerdict, RiskSearch } from '../../../plan/conditions/risk-search.ts'
 import { ADD_RECORDS } from '../batches.ts'
 import type { Candidate } from '../candidates.ts'
 import { confirm, type Confirmed } from '../confirm.ts'

@@ -1,9 +1,9 @@
 /** How the search tells risks from failures, for services that are given as rules. */
 import { describe, expect, it } from 'vitest'
-import type { ConditionOptions, Conditions } from '../../../src/config/conditions.ts'
-import { scenarioOf } from '../../../src/plan/sweep/scenario.ts'
-import { resolveConditions } from '../../../src/service/definition/resolve-conditions.ts'
-import { type ProbeRun, RiskSearch } from '../../../src/subjects/simulation/risk-search.ts'
+import type { ConditionOptions, Conditions } from '../../src/config/conditions.ts'
+import { scenarioOf } from '../../src/plan/sweep/scenario.ts'
+import { resolveConditions } from '../../src/service/definition/resolve-conditions.ts'
+import { type ProbeRun, RiskSearch } from '../../src/plan/conditions/risk-search.ts'
 
 const KILL = scenarioOf('kill before OffsetCommit')
 const resolved = (conditions?: ConditionOptions) => resolveConditions({ name: 'a', ...(conditions && { conditions }) })
