@@ -5,7 +5,7 @@ import type { ServiceDefinition, SinkDefinition } from './definition.ts'
 import type { ResolvedConditions } from '../../config/conditions.ts'
 
 /** What a finding does to the verdict of a trial. */
-export interface Severities {
+interface Severities {
   /** The final state differs from that of the reference run. */
   readonly wrongState: 'failure' | 'warning'
   /** A time from the clock is beyond its tolerance. */
