@@ -143,7 +143,8 @@ function addServers(snapshot: ClusterSnapshot, source: SnapshotSource, found: Fo
   const hasZooKeeper = 'zookeeper.connect' in usual && !('process.roles' in usual)
   const voters = hasZooKeeper ? undefined : (snapshot.voters ?? listed)
   const omitted = (listed ?? []).filter(id => voters?.includes(id) === false)
-  if (omitted.length > 0)
+  // The output of a tool may be cut off, unlike the response that a snapshot has stored.
+  if (omitted.length > 0 && source.kind === 'tools')
     found.doubt('voter-lag-not-described', `It is not known whether voter ${omitted[0]} runs. ${remedies.voters}`)
   const ids = [...new Set([...brokers.map(({ id }) => id), ...replicaPlaces(found).keys()])].sort((a, b) => a - b)
   for (const id of ids) {
