@@ -75,7 +75,7 @@ export type StatedConditions = { readonly [Name in ConditionName]?: number | boo
 
 /** What a definition requires of its service, however it is spelled. */
 export interface ResolvedConditions {
-  /** What the definition has in `conditions`. Only reports read it. */
+  /** What the definition has in `conditions`. */
   readonly stated: StatedConditions | undefined
   /** A violation is a failure up to these values, which may be infinite. Any other violation is a risk. */
   readonly bounds: Conditions

@@ -101,23 +101,19 @@ describe('in a project', LONG, () => {
     })
   })
 
-  it(
-    'the test that pins it compiles, fails while the client is wrong, and passes when it is fixed',
-    NIGHTLY,
-    async () => {
-      writeFileSync(join(cwd, 'pinned.test.ts'), report.reproduce.vitest)
-      const compiled = await paste(
-        cwd,
-        'node node_modules/typescript/bin/tsc --noEmit --strict --target es2022 --module nodenext --skipLibCheck ' +
-          'pinned.test.ts',
-      )
-      expect(compiled).toMatchObject({ code: 0, stdout: '' })
-      expect(await vitest(cwd, 'pinned')).toMatchObject({ code: 1, stderr: expect.stringContaining('FAIL wrong-word') })
-      writeFileSync(join(cwd, config), speakerConfig("'right'", 'kafka-trial'))
-      expect(await vitest(cwd, 'pinned')).toMatchObject({ code: 0 })
-      writeFileSync(join(cwd, config), speakerConfig("'wrong'", 'kafka-trial'))
-    },
-  )
+  it('the test that pins it compiles, fails while the client is wrong, and passes when it is fixed', async () => {
+    writeFileSync(join(cwd, 'pinned.test.ts'), report.reproduce.vitest)
+    const compiled = await paste(
+      cwd,
+      'node node_modules/typescript/bin/tsc --noEmit --strict --target es2022 --module nodenext --skipLibCheck ' +
+        'pinned.test.ts',
+    )
+    expect(compiled).toMatchObject({ code: 0, stdout: '' })
+    expect(await vitest(cwd, 'pinned')).toMatchObject({ code: 1, stderr: expect.stringContaining('FAIL wrong-word') })
+    writeFileSync(join(cwd, config), speakerConfig("'right'", 'kafka-trial'))
+    expect(await vitest(cwd, 'pinned')).toMatchObject({ code: 0 })
+    writeFileSync(join(cwd, config), speakerConfig("'wrong'", 'kafka-trial'))
+  })
 })
 
 describe('in a test suite', LONG, () => {

@@ -9,8 +9,8 @@ const QUOTES = String.raw`(?:[\s"'\\[]|%2[027])*`
 const ASSIGNS = String.raw`${QUOTES}(?:=>?|:|%3[AD])${QUOTES}(?:\{${QUOTES}\w+${QUOTES}:${QUOTES})?`
 const WORD_START = String.raw`(?<=^|[^a-z\d]|%[\da-f]{2}|\\[nrt])`
 const WORD_END = String.raw`(?![a-z\d])`
-/** The rest of a line, and of a statement whose further lines are indented or begin with its values. */
-const REST = String.raw`.*(?:\n(?:[ \t)]|values).*)*`
+/** The parameters of a statement may follow on later lines. The rest of a long log has nothing to do with it. */
+const REST = '[^]{0,2000}\\S*'
 
 /** `cardPin` and `card_pin` are the same field. */
 const namePattern = (name: string): string =>

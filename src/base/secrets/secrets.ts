@@ -129,14 +129,13 @@ class Masker {
     }
     if (ArrayBuffer.isView(value)) return value
     const entries = Object.entries(value)
-    const isWeak = (name: unknown): name is string =>
-      typeof name === 'string' && this.fields.some(one => one.isNamed(name))
+    const isWeak = (name: unknown): boolean => typeof name === 'string' && this.fields.some(one => one.isNamed(name))
     // A union of Avro wraps its value in an object, and the evidence of a wrong value names its column beside it.
     const owner = [field, Reflect.get(value, 'column')].find(isWeak)
     // Keys are masked only where they are data, such as addresses with their counts.
     const copy = entries.map(([key, inner]) => [
       /^[a-z-]+$/i.test(key) ? key : this.mask(key, ''),
-      this.mask(inner, owner ?? key),
+      this.mask(inner, isWeak(key) ? key : (owner ?? key)),
     ])
     const isSame = copy.every(
       ([key, inner], index) => key === entries[index]![0] && Object.is(inner, entries[index]![1]),

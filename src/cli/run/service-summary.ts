@@ -16,7 +16,7 @@ import { describeWrite, writesThatNeverRan } from '../../base/code-counts.ts'
 
 const LABEL_WIDTH = 'not checked'.length
 const MAX_WRITES = 3
-const NOT_STRICT = 'some violations are only warnings or risks. Add `strict: true` to its definition to fail on them'
+const NOT_STRICT = 'some violations are only warnings or risks. A config with `strict: true` fails on them'
 const NO_RACE = 'lost updates (no two inputs wrote the same row or key)'
 
 /** Prints nothing if there are no parts. */

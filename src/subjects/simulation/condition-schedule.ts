@@ -7,7 +7,7 @@ import { inVariant } from '../../../workloads/in-variant.ts'
 import { inTurns } from '../../base/in-turns.ts'
 import { below, draw32 } from '../../base/random.ts'
 import { without } from '../../base/without.ts'
-import { hasConditions } from '../../config/conditions.ts'
+import { hasConditions, onlyConditions } from '../../config/conditions.ts'
 import { sharesEntities } from '../../config/variants.ts'
 import { CATALOGUE } from '../../plan/conditions/catalogue.ts'
 import { chooseConditions } from '../../plan/conditions/choose-conditions.ts'
@@ -87,7 +87,7 @@ export class ConditionSchedule {
   get notTried(): ConditionPlan['notTried'] {
     const { facts } = this.trial.workload
     const { notTried, required } = planConditions(facts, { points: [] }, { runtime: 'entry', faults: [] })
-    return { ...(!this.hasUsualFaults && without(NOT_SCHEDULED, Object.keys(required))), ...notTried }
+    return { ...(!this.hasUsualFaults && without(NOT_SCHEDULED, Object.keys(this.stated(required)))), ...notTried }
   }
 
   /** Only trials that are never in the sweep take part, because a probe may put a failure in their place. */
@@ -132,9 +132,23 @@ export class ConditionSchedule {
     // If the chosen faults fit no injection point, a valid trial would hide that.
     if (turn?.sweepTurns === 0 && !hasRandomTrials(generate)) return undefined
     const at = Math.floor(job.index / workloads) - (turn?.sweepTurns || 1)
-    const choice = at < 0 ? undefined : trialsOf((await this.plan()).withinBounds)[at]
+    const choice = at < 0 ? undefined : trialsOf(await this.casesAfterSweep())[at]
     // An exotic cluster may itself lose records in an outage.
     return choice && { ...choice, ...(generate.exotic === true && { exotic: false }) }
+  }
+
+  /** A user who has chosen the faults gets no outage or other condition that the definition does not name. */
+  private async casesAfterSweep(): Promise<ConditionPlan['withinBounds']> {
+    const { withinBounds } = await this.plan()
+    if (this.hasUsualFaults) return withinBounds
+    return withinBounds
+      .map(one => ({ ...one, conditions: this.stated(one.conditions) }))
+      .filter(({ conditions }) => hasConditions(conditions))
+  }
+
+  private stated(conditions: ConditionPlan['required']): ConditionPlan['required'] {
+    const { stated = {} } = this.trial.workload.facts!.conditions
+    return onlyConditions(conditions, name => name in stated)
   }
 
   /**

@@ -72,6 +72,12 @@ it.each([
   expect(atBound).toEqual(expected)
 })
 
+it('adds no condition to chosen faults unless the definition names it', async () => {
+  const common = { generate: { ...OPTIONS.generate, families: [] }, workloads: 1, turn: undefined, progress: {} }
+  const workload = sessions({ conditions: {}, variants: false })
+  expect(await new ConditionSchedule({ ...common, workload, job: jobAt(1) }).withinBounds()).toEqual({})
+})
+
 it('fails at a stated bound although only kills are chosen', LONG, async () => {
   const trials = runTrials({ workload: bounded, faults: ['kill'], seed: 'a', seeds: 6, shrink: false, report: 'never' })
   await expect(trials).rejects.toThrow(/never-handled[^]*40 records/)

@@ -96,7 +96,7 @@ it.each<[unknown, unknown]>([
     { column: 'card_pin', expected: '482' },
     { column: 'card_pin', expected: '[cardPin]' },
   ],
-  ['SET card_pin = $1 [482]\noffset 482', 'SET card_pin = $1 [[cardPin]]\noffset 482'],
+  ['SET card_pin = $1\nparams: 482', 'SET card_pin = $1\nparams: [cardPin]'],
   [Buffer.from('{"cardPin":482}'), Buffer.from('{"cardPin":***}')],
 ])('a weak credential is masked only in its field: %j', (text, shown) => {
   expect(load({ cardPin: '482', password: 'admin' }).sent).toContain('482')
