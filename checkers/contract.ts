@@ -11,6 +11,7 @@ import type { VersionOrder } from './isolation/register-versions.ts'
 import type { AbsenceReason, SinkCoverage, SinkRole } from './sinks.ts'
 import type { Conditions } from '../src/config/conditions.ts'
 import type { CodeCounts } from '../src/base/code-counts.ts'
+import type { AllowedDamage, StepException } from './exceptions.ts'
 
 export type Verdict = 'valid' | 'invalid' | 'unknown'
 
@@ -165,6 +166,8 @@ export interface CheckResult {
   readonly isReferenceStuck?: true
   /** Only of services; absent: none. */
   readonly notes?: readonly Note[]
+  /** Only of services: damage that an exception has allowed, and for which the definition states no limit. */
+  readonly risks?: readonly AllowedDamage[]
 }
 
 /** What a service has done badly without any fault, or (`call`) when a call got no response. It fails no trial. */
@@ -205,6 +208,12 @@ export interface PlaceCounts {
   readonly isStrict?: false
   /** Feeds whose records were sent, but of which no side effect was demanded; absent: none. */
   readonly unchecked?: readonly string[]
+  /** Topics that a service has subscribed to, and that got no record; absent: none. */
+  readonly unfed?: readonly string[]
+  /** All steps that were sent, by the exception that they needed. The calls of an API are not among them. */
+  readonly steps?: { readonly [Account in StepException | 'checked' | 'unexcused']?: number }
+  /** The equal copies that topics with at-least-once delivery have accepted; absent: none. */
+  readonly copies?: number
   /** The anomalies that each entry of `sinks` accepts; absent: none. */
   readonly allowed?: Readonly<Record<string, readonly string[]>>
   /** A `check` of the user has judged side effects, which need not carry ids. */

@@ -1,4 +1,5 @@
 /** What the verdict on a service says about its sinks: the evidence of a wrong state, and what was checked. */
+import type { VALUE_EXCEPTIONS } from './exceptions.ts'
 
 /** The anomaly of a changed value, and of a row that no serial run writes. */
 export const WRONG_STATE = 'wrong-state'
@@ -68,23 +69,7 @@ export type AbsenceReason =
   | 'unexplained'
 
 /** Why values were not compared. */
-export type UncomparedReason =
-  /** Two runs without faults disagree, as on times and random keys. */
-  | 'varies'
-  /** `ignore` names the column. */
-  | 'ignored'
-  /** The database generates the value. */
-  | 'generated'
-  /** The rows depend on how records are batched. */
-  | 'batched'
-  /** The service writes the same without any input. */
-  | 'idle'
-  /** A service reads this topic, or gets these calls, so the sinks of that service are compared. */
-  | 'intermediate'
-  /** Each instance has its own SQLite file. */
-  | 'per-instance'
-  /** A topic or a pattern of Redis keys that the definition does not name. */
-  | 'undeclared'
+export type UncomparedReason = keyof typeof VALUE_EXCEPTIONS
 
 /** What the state comparison did with one sink. */
 export interface SinkCoverage {

@@ -40,4 +40,17 @@ export const SERVICE_OPTION_ANOMALIES = [
     example: ['poll    ok, order 1000007', '[Consumer] Crash: KafkaJSNumberOfRetriesExceeded'],
     falseAlarm: 'A service that ends with an error in order to be started again, for example for a new topic.',
   },
+  {
+    id: 'limit-exceeded',
+    title: 'Allowed damage exceeded its limit',
+    checker: 'defineService',
+    definition:
+      'With an entry such as `limits.deadLetters` or `limits.rewoundOffsets`: one trial had more of that damage. ' +
+      'Without the entry, the same damage is only a risk.',
+    forbiddenBy: [],
+    promise: 'Faults cause no more dead letters, repeats or accepted losses than the definition states.',
+    link: 'https://kafka.apache.org/documentation/#semantics',
+    example: ['poll    ok, order 1000007', 'insert  fails, the database is down', 'send    ok, 1000007 to orders-dlq'],
+    falseAlarm: 'A service that replays its dead letters or rewinds its group on purpose: raise the limit.',
+  },
 ] as const satisfies readonly Anomaly[]

@@ -65,6 +65,7 @@ export type ServiceEvidence = Record<'handled-twice' | 'commit-off-by-one' | 'ne
     'out-of-order': Position & ReorderedWrites & { id: number; key: string; later: { id: number; offset: number } }
     'waited-too-long': { id: number; waitedMs: number } & ((Position & { fromUs: number }) | { call: string })
     'consumer-crashed': { crashes: readonly { program: string; what: string; reason: string }[] }
+    'limit-exceeded': Partial<Position> & { limit: string; amount: number; id?: number }
     /** Here `place` is the source line of the assertion. */
     'check-failed': { place: string | null; diff: readonly string[] }
   }

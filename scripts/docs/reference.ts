@@ -6,6 +6,7 @@ import { clientReference } from './client-reference.ts'
 import { conditionsReference } from './conditions-reference.ts'
 import { SCENE_TEXTS_FILE, sceneTextsSource } from './known-issues-reference.ts'
 import { markdownFiles, readPage } from './markdown.ts'
+import { exceptionsReference } from './exceptions-reference.ts'
 
 const PARTS: Readonly<Record<string, () => string | Promise<string>>> = {
   ...CATALOGUES,
@@ -13,6 +14,7 @@ const PARTS: Readonly<Record<string, () => string | Promise<string>>> = {
   cli: cliReference,
   'client-settings': clientReference,
   conditions: conditionsReference,
+  exceptions: exceptionsReference,
 }
 const PART = /^<!-- generated: ([\w-]+) -->\n[^]*?^<!-- end -->$/gm
 

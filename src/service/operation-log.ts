@@ -1,6 +1,7 @@
 /** When the services got their input, and what they wrote to topics and HTTP hosts. `RowWrites` has the databases. */
 import { OutsideKey } from '../../workloads/outside.ts'
 import type { Micros } from '../base/time.ts'
+import type { Trace } from './traces.ts'
 
 export const OPERATIONS = new OutsideKey('service-operations', () => new OperationLog())
 
@@ -19,6 +20,8 @@ export interface SinkWrite {
   readonly time: Micros
   /** Only for records: where the broker put the first one. A transaction may still be aborted. */
   readonly stored?: { readonly partition: string; readonly offset: number; readonly isTransactional: boolean }
+  /** Only for a topic that is named like one for dead letters, which the drain may not read. */
+  readonly records?: readonly Trace[]
 }
 
 /** An operation that a database, a broker or a host has refused. */
@@ -33,14 +36,25 @@ export interface SinkError {
   readonly time: Micros
 }
 
+/** A group has committed an offset below one that had been acknowledged before it sent that request. */
+export interface BackwardCommit {
+  readonly group: string
+  readonly partition: string
+  readonly from: number
+  readonly to: number
+}
+
 export class OperationLog {
   readonly writes: SinkWrite[] = []
   readonly errors: SinkError[] = []
+  readonly backwardCommits: BackwardCommit[] = []
   /** By `topic-partition`, when an operator reset its committed offsets. */
   readonly rewoundAt = new Map<string, Micros>()
   /** By `topic-partition` and offset, when a service fetched the record. */
   private readonly fetches = new Map<string, Micros[][]>()
   private readonly commits = new Map<string, number>()
+  /** By group and `topic-partition`. */
+  private readonly highestCommits = new Map<string, ReadonlyMap<string, number>>()
 
   asksFor(partition: string): void {
     if (!this.fetches.has(partition)) this.fetches.set(partition, [])
@@ -54,6 +68,26 @@ export class OperationLog {
 
   committed(partition: string, offset: number): void {
     this.commits.set(partition, offset)
+  }
+
+  /**
+   * Call it when a group sends a commit. Responses may overtake each other, so only what is acknowledged by now counts.
+   * @returns a function for each offset that the broker then stores
+   */
+  beginCommit(group: string): (partition: string, to: number) => void {
+    const before = this.highestCommits.get(group)
+    return (partition, to) => {
+      const [from, highest] = [before?.get(partition) ?? 0, this.highestCommits.get(group)]
+      // kafkajs commits a negative offset in order to reset its position.
+      if (to >= 0 && to < from && !this.rewoundAt.has(partition))
+        this.backwardCommits.push({ group, partition, from, to })
+      if (to > (highest?.get(partition) ?? 0)) this.highestCommits.set(group, new Map(highest).set(partition, to))
+    }
+  }
+
+  /** The topics that services have asked for, even if they had no record. */
+  get subscribedTopics(): readonly string[] {
+    return [...new Set([...this.fetches.keys()].map(partition => partition.slice(0, partition.lastIndexOf('-'))))]
   }
 
   isRead(partition: string): boolean {

@@ -86,16 +86,20 @@ function binary(parts: readonly Uint8Array[]): Pick<Trace, 'bytes'> {
 
 /** @param decoded key and value as their schemas read them */
 export function traceOf(record: ConsumerRecord, decoded: readonly (string | undefined)[] = []): Trace {
-  const { topic, partition, offset } = record
+  const [partition, { offset }] = [partitionName(record.topic, record.partition), record]
+  const name = `${partition} at offset ${offset}`
+  return { ...traceOfSent(`topic ${record.topic}`, record, decoded), name, position: { partition, offset } }
+}
+
+/** Of a record whose offset is not known. */
+export function traceOfSent(place: string, record: RecordParts, decoded: readonly (string | undefined)[] = []): Trace {
   const parts = partsOf(record)
   const [key, value] = [record.key, record.value].map((bytes, at) => decoded[at] ?? contentOf(bytes))
   const headers = Object.fromEntries(record.headers.map(header => [header.key, contentOf(header.value)]))
   return {
-    place: `topic ${topic}`,
+    place,
     text: parts.map((bytes, at) => decoded[at] ?? textOfBytes(bytes)).join(' '),
-    name: `${partitionName(topic, partition)} at offset ${offset}`,
     fields: { key, value, headers: record.headers.length === 0 ? null : headers },
-    position: { partition: partitionName(topic, partition), offset },
     ...binary(parts),
   }
 }

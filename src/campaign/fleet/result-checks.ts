@@ -18,19 +18,20 @@ import { CATALOGUE } from '../../plan/conditions/catalogue.ts'
 import { isScenario } from '../../plan/sweep/scenario.ts'
 import { planProblem } from '../../trial/input/plan-problems.ts'
 import { NOTE_LEVELS } from '../../trial/users/notes.ts'
-import { COMPARISON_METHODS, UNCOMPARED_REASONS } from '../../trial/users/sink-coverage.ts'
+import { COMPARISON_METHODS } from '../../trial/users/sink-coverage.ts'
 import { emptyTotals } from '../../subjects/totals.ts'
 import type { CampaignJob, TrialSummary } from '../../subjects/trial-summary.ts'
 import { JOB } from './messages.ts'
 import { unpack } from './packing.ts'
 import { isCodeCounts } from '../../base/code-counts.ts'
+import { VALUE_EXCEPTIONS } from '../../../checkers/exceptions.ts'
 
 export const isCounts = check('an object of numbers', value => isFields(value) && Object.values(value).every(isNumber))
 const isTexts = isListOf(isString)
 const isAbsent = check('absent', value => value === undefined)
 
 const isRole = isOneOf('result', 'dead-letter', 'bookkeeping')
-const isUncomparedReason = isOneOf(...Object.keys(UNCOMPARED_REASONS))
+const isUncomparedReason = isOneOf(...Object.keys(VALUE_EXCEPTIONS))
 
 const isSinkCoverage = isShaped({
   sink: isString,
@@ -48,6 +49,9 @@ const isPlaceCounts = isShaped({
     isShaped({ consistency: isTexts, calls: isCount, succeeded: isCounts, staleness: isOptional(isStaleness) }),
   ),
   unchecked: isOptional(isTexts),
+  unfed: isOptional(isTexts),
+  steps: isOptional(isCounts),
+  copies: isOptional(isCount),
   records: isCount,
   requests: isOptional(isCount),
   orderedPairs: isOptional(isCount),

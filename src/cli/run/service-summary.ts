@@ -6,13 +6,14 @@ import { notesIn, shownFaults } from '../../subjects/totals.ts'
 import type { SweepCell, SweepTable } from '../../plan/sweep/sweep-table.ts'
 import type { MarkCounts } from '../../trial/coverage/coverage.ts'
 import { noteTexts } from '../../trial/users/notes.ts'
-import { checkedParts } from '../../trial/users/place-counts.ts'
+import { checkedParts, sentParts } from '../../trial/users/place-counts.ts'
 import { shortList } from '../../trial/users/sink-coverage.ts'
 import type { CliOutput } from '../output.ts'
 import { conditionParts } from './condition-tables.ts'
 import { sweepTablesOf } from './sweep-lines.ts'
 import { processSweeps } from './totals-line.ts'
 import { describeWrite, writesThatNeverRan } from '../../base/code-counts.ts'
+import { unreachedBounds } from '../../sweep/condition-totals.ts'
 
 const LABEL_WIDTH = 'not checked'.length
 const MAX_WRITES = 3
@@ -40,10 +41,13 @@ export function printServices(outcome: CampaignOutcome, output: CliOutput): bool
     const { sideEffects, code, faultsAtWork, conditions } = totals
     const notes = notesIn(totals)
     const word = verdictWord(name, outcome)
-    output.line(output.style(word === 'PASS' ? 'green' : 'yellow', `${word} ${name}`))
+    const unreached = word === 'PASS' && conditions !== undefined ? unreachedBounds(conditions) : []
+    const caveat = unreached.length === 0 ? '' : ` (no trial reached the stated ${unreached.join(', ')})`
+    output.line(output.style(word === 'PASS' ? 'green' : 'yellow', `${word} ${name}`) + caveat)
     const { checked = [], notChecked = [] } = sideEffects === undefined ? {} : checkedParts(sideEffects)
     const others = notes.filter(({ kind }) => kind !== 'race')
     printField('checked', checked, output)
+    if (sideEffects !== undefined) printField('sent', sentParts(sideEffects), output)
     printField('not checked', others.length < notes.length ? [...notChecked, NO_RACE] : notChecked, output)
     if (word === 'PASS' && sideEffects?.isStrict === false) printField('not strict', [NOT_STRICT], output)
     const neverRan = writesThatNeverRan(code).map(describeWrite)

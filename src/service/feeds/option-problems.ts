@@ -8,6 +8,7 @@ import type { FedTopicDefinition } from './definition.ts'
 import { bytesOf } from '../../../workloads/user/input/stored-data.ts'
 import { hasMagicByte, orderedFeedsOf, type WithFeeds } from './options.ts'
 import { samplePart } from '../../../workloads/user/input/record-parts.ts'
+import { USUAL_DAMAGE } from '../../../checkers/exceptions.ts'
 
 export const OPTION_FIELDS = ['ordered', 'brokenRecords', 'lateTopics', 'backlog', 'limits', 'conditions']
 const MAX_BACKLOG = 10_000
@@ -39,9 +40,12 @@ export function checkFeedOptions(definition: WithFeeds, refuse: Refuse): void {
   }
   if (!isCount(backlog, 0, MAX_BACKLOG))
     refuse(`has backlog: ${shown(backlog)}`, `a number of records, up to ${MAX_BACKLOG}`)
-  checkFields(limits, ['waitMs', 'crashes'], ' in `limits`', refuse)
-  const { waitMs = 1, crashes = 0 } = limits
-  if (!isCount(waitMs, 1, MAX_WAIT_MS) || !isCount(crashes, 0, Number.MAX_SAFE_INTEGER))
+  checkFields(limits, ['waitMs', 'crashes', ...Object.keys(USUAL_DAMAGE)], ' in `limits`', refuse)
+  const { waitMs = 1, ...amounts } = limits
+  if (
+    !isCount(waitMs, 1, MAX_WAIT_MS) ||
+    Object.values(amounts).some((one = 0) => !isCount(one, 0, Number.MAX_SAFE_INTEGER))
+  )
     refuse(`has limits: ${shown(limits)}`, 'whole numbers, such as { waitMs: 10_000, crashes: 0 }')
 }
 

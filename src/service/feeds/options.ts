@@ -3,6 +3,7 @@ import type { ConditionOptions } from '../../config/conditions.ts'
 import { BROKEN_KINDS, type BrokenKind, type Feeding } from '../../config/feeding.ts'
 import { optionsOf } from '../registry/topic-schemas.ts'
 import type { FedTopicDefinition } from './definition.ts'
+import { type DamageLimits, USUAL_DAMAGE } from '../../../checkers/exceptions.ts'
 
 export type { BrokenKind }
 
@@ -13,8 +14,8 @@ export interface LateTopic {
   readonly like: string
 }
 
-/** What a service may do while no fault has been injected. Without a limit, the same is only a note. */
-export interface ServiceLimits {
+/** `waitMs` and `crashes` hold while no fault has been injected. Without them, the same is only a note. */
+export interface ServiceLimits extends DamageLimits {
   /** How long a record that is the next in its partition may wait for its side effects. */
   readonly waitMs?: number
   /** How often consumers or processes may crash in one trial. */
@@ -50,8 +51,9 @@ export interface FeedOptions {
    */
   readonly backlog?: number
   /**
-   * Fails a trial in which, without any fault, a record waits longer or consumers crash more often.
-   * @example { waitMs: 10_000, crashes: 0 }
+   * Fails a trial in which, without any fault, a record waits longer or consumers crash more often, or in which faults
+   * cause more damage of a kind that is otherwise only a risk.
+   * @example { waitMs: 10_000, crashes: 0, deadLetters: 0 }
    */
   readonly limits?: ServiceLimits
 }
@@ -95,12 +97,19 @@ export function withLateFeeds<T extends WithFeeds>(definition: T): T {
 export function feedingOf(definition: WithFeeds, maxRecords: number): Feeding {
   const { feeds, brokenRecords = false, backlog = 0, limits, check, entities } = definition
   const kinds = brokenRecords === true ? BROKEN_KINDS : brokenRecords || []
+  // Only faults cause damage, so a limit on it must not replace trials with faults by trials without.
+  const names = Object.keys(limits ?? {})
+  const limitsOnlyDamage = names.length > 0 && names.every(name => name in USUAL_DAMAGE)
   return {
     broken: Object.fromEntries(feeds.map(feed => [feed.name, brokenKindsOf(feed, kinds)])),
     lateTopics: lateTopicsOf(definition),
     backlog,
     maxRecords,
     faultFreePercent:
-      limits !== undefined ? FAULT_FREE.limits : (check ?? entities) !== undefined ? FAULT_FREE.check : 0,
+      limits !== undefined && !limitsOnlyDamage
+        ? FAULT_FREE.limits
+        : (check ?? entities) !== undefined
+          ? FAULT_FREE.check
+          : 0,
   }
 }

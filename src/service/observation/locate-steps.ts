@@ -68,11 +68,13 @@ function isRequired(step: ObservedStep, reached: readonly string[], sinks: Sinks
 
 /** No run without faults shows a dead-letter topic, so `writes` often lacks it and the drain has not read it. */
 function unreadDeadLetters({ writes, undeclared }: RunObservation, sinks: Sinks): readonly Trace[] {
-  return writes.flatMap(({ sink, ids, stored }) =>
-    stored?.isTransactional === false && undeclared.includes(sink) && sinks.of(sink).role === 'dead-letter'
-      ? { place: sink, text: [...ids].join(' ') }
-      : [],
-  )
+  return writes.flatMap(({ sink, ids, stored, records = [] }) => {
+    if (stored?.isTransactional !== false || !undeclared.includes(sink) || sinks.of(sink).role !== 'dead-letter')
+      return []
+    // An id that is encoded in bytes stands in no text.
+    const encoded = [...ids].filter(id => !records.some(({ text }) => idsIn(text).has(id)))
+    return [...records, { place: sink, text: encoded.join(' ') }]
+  })
 }
 
 function byId(effects: readonly Trace[]): ReadonlyMap<number, ReadonlyMap<string, readonly Trace[]>> {

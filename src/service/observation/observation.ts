@@ -4,7 +4,7 @@ import type { SentRequest } from '../../../workloads/user/scripts/sent-request.t
 import type { Note } from '../../../checkers/contract.ts'
 import { groupBy } from '../../base/group-by.ts'
 import type { ClockRange, Micros } from '../../base/time.ts'
-import type { SinkError, SinkWrite } from '../operation-log.ts'
+import type { BackwardCommit, SinkError, SinkWrite } from '../operation-log.ts'
 import type { LoggedError } from '../service-activity.ts'
 import type { Trace } from '../traces.ts'
 import type { Stall } from '../../../checkers/stall.ts'
@@ -97,6 +97,8 @@ export interface RunObservation {
   readonly unreadPartitions?: readonly string[]
   /** Sinks that were written, but are no part of `state`, because the definition does not name them. */
   readonly undeclared: readonly string[]
+  readonly backwardCommits?: readonly BackwardCommit[]
+  readonly subscribedTopics?: readonly string[]
   readonly expiredSegments?: readonly ExpiredSegment[]
   readonly gotInput: boolean
   /** The most bytes that a fetch has asked for from one partition. */

@@ -40,6 +40,8 @@ export function observeRun(definition: ResolvedService, run: EndedRun): RunObser
     ...operationsIn(definition, outside),
     intermediate: new Set(intermediate.map(topic => sinkName('topic', topic))),
     unreadPartitions: intermediate.flatMap(topic => (isOwnTopic(topic) ? [] : OPERATIONS.in(outside).unreadIn(topic))),
+    backwardCommits: OPERATIONS.in(outside).backwardCommits,
+    subscribedTopics: OPERATIONS.in(outside).subscribedTopics,
     expiredSegments: EXPIRED_SEGMENTS.in(outside),
     gotInput: reads > 0,
     fetchBytes: traffic?.settings.fetchBytes,

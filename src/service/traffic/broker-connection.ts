@@ -19,8 +19,9 @@ import type { TappedExchange, Subscriber } from '../../kafka/wire/tap/tap.ts'
 import { abortedIds, type AbortedTransaction, haveOverlap, lacksAbortMarker } from './aborted-records.ts'
 import type { ServiceTraffic } from './service-traffic.ts'
 import { sinkName } from '../../base/sink-name.ts'
-import { possibleIdsOf } from '../traces.ts'
+import { possibleIdsOf, traceOfSent } from '../traces.ts'
 import { dataIn } from './seen-records.ts'
+import { suggestsDeadLetters } from '../definition/released-roles.ts'
 
 const REBALANCES: ReadonlySet<number> = new Set([ApiKey.JoinGroup, ApiKey.SyncGroup])
 
@@ -154,6 +155,7 @@ export class BrokerConnection implements Subscriber {
       const log = this.traffic.names.partition(asked)
       if (log !== undefined) this.traffic.ownOffsets.commits(groupId, keyOf(log), asked.offset)
     }
+    const noteStored = this.traffic.operations.beginCommit(groupId)
     onResponse(({ stored }) => {
       for (const committed of stored) {
         const log = this.traffic.names.partition(committed)
@@ -161,7 +163,9 @@ export class BrokerConnection implements Subscriber {
         this.traffic.commits(groupId, log, committed.offset)
         this.traffic.operations.committed(keyOf(log), committed.offset)
         // A transaction may still be aborted.
-        if (producer === undefined) this.traffic.rereads.committed(this.env, keyOf(log), committed.offset)
+        if (producer !== undefined) continue
+        this.traffic.rereads.committed(this.env, keyOf(log), committed.offset)
+        noteStored(keyOf(log), committed.offset)
       }
     })
   }
@@ -182,7 +186,8 @@ export class BrokerConnection implements Subscriber {
     }
     const ids = traffic.records.stored(partition, offset, records)
     const stored = { partition, offset, isTransactional: isTransactionalOf(records, 0) }
-    traffic.operations.writes.push({ sink, ids: new Set(ids), hasChanged: true, time, stored })
+    const kept = suggestsDeadLetters(sink) && { records: dataIn(records).map(one => traceOfSent(sink, one)) }
+    traffic.operations.writes.push({ sink, ids: new Set(ids), hasChanged: true, time, stored, ...kept })
     traffic.lateWork?.left(sink, ids)
   }
 

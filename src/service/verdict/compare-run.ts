@@ -17,6 +17,7 @@ import { repeatedUpdates } from './repeated-updates.ts'
 import { findShortfalls } from './topic-shortfalls.ts'
 import { topicsWithoutRole } from './topics-without-role.ts'
 import { selectSteps, TrialReferences } from './trial-references.ts'
+import { goodDeadLetters } from './allowed-damage.ts'
 
 /** @returns undefined if the verdict needs no comparison */
 export async function compareRun(
@@ -63,9 +64,13 @@ async function compare(
   const checksState = definition.severities.wrongState === 'failure'
   // If a wrong state is a warning, only runs in virtual time have failed for this.
   const hasUpdates = !checksState && trial.realTime === undefined && trial.increments.length > 0
+  // The shrinker needs no risks.
+  const countsDeadLetters = stateCheck === 'full' || definition.limits?.deadLetters !== undefined
+  const good = countsDeadLetters ? await goodDeadLetters(references, baseline, sinks) : []
   const byIds: ServiceComparison = {
     baseline,
     exceptions: stateCheck === 'unconfirmed-ids' ? {} : await findExceptions(references, baseline, sinks),
+    ...(good.length > 0 && { goodDeadLetters: good }),
     ...(hasUpdates && { repeatedUpdates: repeatedUpdates(trial, await references.quick()) }),
   }
   if (stateCheck === 'none' || stateCheck === 'unconfirmed-ids') return byIds

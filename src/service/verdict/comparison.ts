@@ -51,6 +51,8 @@ export interface ServiceComparison {
   readonly exceptions: IdExceptions
   /** By a column of seeded rows, how often the update of a step was applied. Only without `sinks`. */
   readonly repeatedUpdates?: ByStep<Readonly<Record<string, number>>>
+  /** The steps that are dead letters in this trial, but not without faults. */
+  readonly goodDeadLetters?: readonly number[]
   /** Absent if the ids already show a failure, or the services did not finish. */
   readonly state?: StateResult
   readonly shortfalls?: readonly TopicShortfall[]

@@ -10,11 +10,15 @@ import { checkIds } from './check-ids.ts'
 import type { ServiceComparison } from './comparison.ts'
 import { type CheckedRun, idFindings, repeatFindings } from './id-findings.ts'
 import { NEW_GROUP, skippedRecord } from './record-findings.ts'
-import { countSinks, sinkWarnings } from './sink-counts.ts'
+import { countSinks, ownCheckWarnings, sinkWarnings } from './sink-counts.ts'
 import { stateFindings } from './state-findings.ts'
 import { shortfallWarnings, whyTopicIsShort } from './topic-shortfalls.ts'
 import { whyRoleIsNeeded } from './topics-without-role.ts'
 import { type UnknownVerdict, whyBroken, whyIncomplete, whyNothingChecked } from './unknown-reasons.ts'
+import { accountForSteps, countSteps, whyUnexcused } from './account-for-steps.ts'
+import { findDamage } from './allowed-damage.ts'
+import { whyGuessIsWeak } from './guessed-dead-letters.ts'
+import type { AllowedDamage } from '../../../checkers/exceptions.ts'
 
 export interface DefaultVerdict {
   readonly findings: readonly UserFinding[]
@@ -28,6 +32,7 @@ export interface DefaultVerdict {
   readonly incomplete: UnknownVerdict | undefined
   readonly counts: PlaceCounts
   readonly warnings: readonly Note[]
+  readonly risks: readonly AllowedDamage[]
 }
 
 /** `waitsForLateWork` is false in plans of the first releases. */
@@ -53,16 +58,20 @@ export function defaultVerdict(
   const broken = whyBroken(checked)
   const absences = findAbsences(checked, comparison)
   const unchecked = whyNothingChecked(checked, state, waitsForLateWork)
+  const accounted = accountForSteps(checked, absences)
+  const damage = findDamage(accounted, checked, comparison)
   const incomplete =
     whyRoleIsNeeded(checked) ??
     whyIncomplete(checked, state) ??
     whyTopicIsShort(shortfalls, sinks) ??
-    (isDefault ? whyUnaccounted(absences, isFaultFree) : undefined)
+    (isDefault ? (whyGuessIsWeak(checked) ?? whyUnaccounted(absences, isFaultFree)) : undefined) ??
+    (found.length === 0 ? whyUnexcused(accounted) : undefined)
   const uncheckedFeeds = definition.feeds.flatMap(feed => (feed.checked === false ? feed.name : []))
   const isStuck = state?.unknown?.code === 'reference-failed'
   const hasValues = checksState && state?.hasComparedValues === true
   return {
-    findings: skipped.length > 0 ? skipped : found.map(withErrors),
+    findings: skipped.length > 0 ? skipped : [...found.map(withErrors), ...damage.findings],
+    risks: damage.risks,
     acceptedRepeats: isDefault ? repeatFindings(checked, true) : [],
     isAllSkipped: skipped.length > 0,
     unchecked: unchecked === undefined ? undefined : (broken ?? { reason: unchecked }),
@@ -71,12 +80,15 @@ export function defaultVerdict(
       (incomplete === undefined ? undefined : { reason: incomplete, ...(isStuck && { isReferenceStuck: true }) }),
     counts: {
       ...countSinks(checked, absences),
+      ...countSteps(accounted),
       ...(!definition.strict && { isStrict: false }),
       ...(isDefault && uncheckedFeeds.length > 0 && { unchecked: uncheckedFeeds }),
       ...((isDefault ? hasValues : run.effects.length > 0) && { hasOthers: true }),
       ...(state && { state: state.coverage.map(one => ({ ...one, sink: withoutCredentials(one.sink) })) }),
     },
-    warnings: isDefault ? [...sinkWarnings(checked, state), ...shortfallWarnings(shortfalls, sinks)] : [],
+    warnings: isDefault
+      ? [...sinkWarnings(checked, state), ...shortfallWarnings(shortfalls, sinks)]
+      : ownCheckWarnings(checked),
   }
 }
 

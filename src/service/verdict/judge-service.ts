@@ -80,6 +80,7 @@ function checkService(
   const observed = {
     sideEffects: { ...verdict.counts, ...(orderedFeedsOf(definition).length > 0 && { orderedPairs: order.pairs }) },
     ...(notes.length > 0 && { notes }),
+    ...(verdict.risks.length > 0 && { risks: verdict.risks }),
   }
   const refused = whyNoneAccepted(definition, outside) ?? whyStepsRefused(outside, !isFaultFree)
   const notRun = whyNotRun(run, baseline, { traffic, activity }, whyNoInput(definition, refused, verdict))

@@ -2,15 +2,16 @@
 import type { Note, PlaceCounts } from '../../../checkers/contract.ts'
 import { groupBy } from '../../base/group-by.ts'
 import { sinkName } from '../../base/sink-name.ts'
-import { hostOf } from '../definition/sinks.ts'
+import { hostOf, isOwnTopic } from '../definition/sinks.ts'
 import type { Absence } from './absences.ts'
 import type { StateResult } from './comparison.ts'
 import type { CheckedRun } from './id-findings.ts'
 import { acceptingLine, differenceText } from './state-findings.ts'
+import { count } from '../../base/words.ts'
 
 /** Calls count by their host, because paths may differ for each record. */
 export function countSinks(
-  { definition, steps, baseline, sinks }: CheckedRun,
+  { definition, run, steps, baseline, sinks }: CheckedRun,
   absences: readonly Absence[],
 ): PlaceCounts {
   const required = steps.filter(({ isRequired }) => isRequired)
@@ -40,12 +41,33 @@ export function countSinks(
   const allowed = Object.entries(definition.sinks).flatMap(([name, entry]) =>
     entry.allowed?.length ? [[name, entry.allowed]] : [],
   )
+  const filled = new Set([...written, ...run.writes.map(({ sink }) => sink)])
+  const unfed = (run.subscribedTopics ?? []).filter(
+    topic =>
+      !isOwnTopic(topic) &&
+      !filled.has(sinkName('topic', topic)) &&
+      !definition.feeds.some(({ name }) => name === topic),
+  )
   return {
+    ...(unfed.length > 0 && { unfed }),
     records: required.length,
     places,
     ...(hasRequests && { requests }),
     ...(allowed.length > 0 && { allowed: Object.fromEntries(allowed) }),
   }
+}
+
+const MAX_NAMED_RECORDS = 5
+
+/** A check that forgets to return or to assert passes everything. If no result has an id, nothing can be said. */
+export function ownCheckWarnings({ definition, run, steps }: CheckedRun): readonly Note[] {
+  const lost = steps.filter(({ outcome, hasResult }) => outcome === 'lost' && !hasResult).map(({ id }) => id)
+  const keepsIds = steps.some(({ results }) => results.size > 0) || run.writes.length === 0
+  if (definition.check === undefined || lost.length === 0 || !keepsIds) return []
+  const text =
+    `No result has the id of ${count(lost.length, 'record')}, such as ${lost.slice(0, MAX_NAMED_RECORDS).join(', ')}. ` +
+    'Your `check` replaces the default check. Set `defaultCheck: true` to fail on this.'
+  return [{ kind: 'sink', amount: lost.length, text }]
 }
 
 export function sinkWarnings(checked: CheckedRun, state: StateResult | undefined): readonly Note[] {

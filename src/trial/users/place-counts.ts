@@ -5,6 +5,7 @@ import { groupBy } from '../../base/group-by.ts'
 import { count } from '../../base/words.ts'
 import { coverageLines, mergeCoverage, shortList, uncomparedParts } from './sink-coverage.ts'
 import { addApiCounts, apiParts } from './api-counts.ts'
+import { GENERAL_EXCEPTIONS, STEP_EXCEPTIONS } from '../../../checkers/exceptions.ts'
 
 type Place = PlaceCounts['places'][number]
 
@@ -18,6 +19,12 @@ const ABSENCES: Readonly<Record<AbsenceReason, string>> = {
 }
 const ABSENCE_REASONS = Object.keys(ABSENCES) as AbsenceReason[]
 
+const ACCOUNTS = Object.entries({
+  checked: { label: 'checked' },
+  ...STEP_EXCEPTIONS,
+  unexcused: { label: 'in findings or unknown' },
+}) as [keyof NonNullable<PlaceCounts['steps']>, { readonly label: string }][]
+
 /** Of sinks without ids, such as the endpoints of a host, only so many get lines of their own. */
 const MAX_FURTHER_SINKS = 6
 
@@ -29,11 +36,17 @@ export const placeCountsOf = (results: readonly CheckResult[]): PlaceCounts | un
 export function addPlaceCounts(sum: PlaceCounts | undefined, more: PlaceCounts): PlaceCounts {
   const all = [...(sum?.places ?? []), ...more.places]
   const unchecked = [...new Set([...(sum?.unchecked ?? []), ...(more.unchecked ?? [])])].sort()
+  const unfed = [...new Set([...(sum?.unfed ?? []), ...(more.unfed ?? [])])].sort()
+  const steps = ACCOUNTS.map(([code]) => [code, (sum?.steps?.[code] ?? 0) + (more.steps?.[code] ?? 0)] as const)
+  const copies = (sum?.copies ?? 0) + (more.copies ?? 0)
   const apis = [sum?.api ?? [], more.api ?? []].flat()
   const hasState = (sum?.state ?? more.state) !== undefined
   const uncomparedRecords = (sum === undefined ? 0 : uncomparedIn(sum)) + uncomparedIn(more)
   return {
     ...(unchecked.length === 0 ? {} : { unchecked }),
+    ...(unfed.length > 0 && { unfed }),
+    ...((sum?.steps ?? more.steps) && { steps: Object.fromEntries(steps.filter(([, amount]) => amount > 0)) }),
+    ...(copies > 0 && { copies }),
     ...((sum?.allowed ?? more.allowed) && { allowed: { ...sum?.allowed, ...more.allowed } }),
     ...((sum?.isStrict ?? more.isStrict) === false && { isStrict: false }),
     ...((sum?.hasOthers ?? more.hasOthers) === true ? { hasOthers: true } : {}),
@@ -112,6 +125,21 @@ function furtherLines(state: readonly SinkCoverage[]): string[] {
   return [...lines, `and ${count(rest.length, 'more sink')}, ${covered} compared; --reporter json lists all`]
 }
 
+/** Accounts for all steps that were sent. Empty if none of them needed an exception. */
+export function sentParts({ steps = {}, copies }: PlaceCounts): string[] {
+  const sent = Object.values(steps).reduce((sum, amount) => sum + amount, 0)
+  if (sent === (steps.checked ?? 0)) return []
+  const parts = ACCOUNTS.flatMap(([code, { label }]) => (steps[code] ? `${steps[code]} ${label}` : []))
+  const ofCopies = copies === undefined ? [] : [`${count(copies, 'copy', 'copies')} accepted`]
+  return [`${count(sent, 'step')}: ${parts.join(', ')}`, ...ofCopies]
+}
+
+/** A retry topic gets records only in some trials. */
+const unfedTopics = ({ unfed = [], places }: PlaceCounts): string[] =>
+  unfed.map(topic => `topic ${topic}`).filter(sink => !places.some(({ place }) => place === sink))
+
+const UNFED = GENERAL_EXCEPTIONS['unfed-topic'].label
+
 /** With more sinks than this, a summary only names them. */
 const MAX_COUNTED_SINKS = 3
 
@@ -123,6 +151,7 @@ export function checkedParts(counts: PlaceCounts): { checked: string[]; notCheck
   const counted = results.filter(({ isRequired, reached }) => isRequired || reached > 0)
   const sinks = [...new Set([...counted.map(({ place }) => place), ...compared.map(({ sink }) => sink)])]
   const columns = sinks.length === 1 ? shortList(compared.flatMap(one => one.compared)) : ''
+  const areAll = records >= Object.values(counts.steps ?? {}).reduce((sum, amount) => sum + amount, 0)
   const isFull = ({ isRequired, reached }: Place): boolean => isRequired && reached === records
   const full = counted.filter(isFull).map(({ place }) => place)
   const partial = counted.filter(place => !isFull(place))
@@ -138,7 +167,7 @@ export function checkedParts(counts: PlaceCounts): { checked: string[]; notCheck
   return {
     checked: [
       ...apiParts(counts.api),
-      ...part('', full, `: ${records === 1 ? '' : 'all '}${inputsOf(counts)}`),
+      ...part('', full, `: ${records === 1 || !areAll ? '' : 'all '}${inputsOf(counts)}`),
       ...partial.map(place => {
         const why = place.isRequired ? absenceText(place, records).slice('; '.length) : 'not required'
         return `${place.place}: ${place.reached} of ${inputsOf(counts)} (${why})`
@@ -151,6 +180,7 @@ export function checkedParts(counts: PlaceCounts): { checked: string[]; notCheck
       ...part('', empty, ' (reached by no record)'),
       ...part('', allowed, ' (allowed)'),
       ...part('feed ', unchecked),
+      ...part('', unfedTopics(counts), ` (${UNFED})`),
       ...uncomparedParts(state),
       ...(uncomparedRecords === undefined ? [] : [`values for ${uncomparedRecords} of ${inputsOf(counts)}`]),
       ...part('', bookkeeping, ' (bookkeeping)'),
@@ -176,5 +206,6 @@ export function placeLines(counts: PlaceCounts): readonly string[] {
     lines.push(
       `order of keys: ${count(orderedPairs, 'pair')} compared${orderedPairs === 0 ? ', so it was not checked' : ''}`,
     )
+  lines.push(...sentParts(counts), ...unfedTopics(counts).map(sink => `${sink}: ${UNFED}`))
   return [...apiParts(counts.api), ...lines, ...unchecked.map(feed => `feed ${feed}: sent, but not checked`)]
 }

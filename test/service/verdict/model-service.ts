@@ -14,7 +14,7 @@ import { RowHistory } from '../../../src/service/observation/row-history.ts'
 import type { SinkError, SinkWrite } from '../../../src/service/operation-log.ts'
 import type { LoggedError } from '../../../src/service/service-activity.ts'
 import { FIRST_ID, idsIn, type Trace, traceOfCall, traceOfRow } from '../../../src/service/traces.ts'
-import { compareRun } from '../../../src/service/verdict/compare-run.ts'
+import { compareRun, ownComparison } from '../../../src/service/verdict/compare-run.ts'
 import type { ServiceComparison } from '../../../src/service/verdict/comparison.ts'
 import { defaultVerdict } from '../../../src/service/verdict/default-verdict.ts'
 import { EPOCH_MS, usToMs } from '../../../src/base/time.ts'
@@ -271,7 +271,7 @@ export async function verdictOf(model: Model, deliveries: readonly Delivery[], h
   const trial = trialOf(false)
   // A recording stores the comparison.
   const comparison = JSON.parse(
-    JSON.stringify(await compareRun(definition, trial, runs, model.stateCheck)),
+    JSON.stringify((await compareRun(definition, trial, runs, model.stateCheck)) ?? ownComparison(definition, trial)),
   ) as ServiceComparison
   const verdict = defaultVerdict(definition, trial, comparison, model)
   const findings = verdict.findings.filter(({ anomaly }) => !definition.allowed?.includes(anomaly))

@@ -1,0 +1,253 @@
+/**
+ * The exceptions of the verdict on a service: every way in which a step or a value may differ from the reference run,
+ * or not be compared, while the trial is valid. The verdict, the summary and the manual all take them from here.
+ */
+
+export interface VerdictException {
+  /** How the summary names it. */
+  readonly label: string
+  readonly evidence: string
+  readonly limit: string
+  /** What happens beyond the limit. */
+  readonly beyond: string
+}
+
+/** If several entries apply to a step, the summary counts it for the first one. */
+export const STEP_EXCEPTIONS = {
+  unchecked: {
+    label: 'not checked',
+    evidence: 'The step has `checked: false`, or is a broken record that the trial has added.',
+    limit: 'Some other step must be checked, and a record of an unchecked feed must not take effect twice.',
+    beyond: 'unknown; `handled-twice`',
+  },
+  'not-stored': {
+    label: 'not acknowledged or kept by Kafka',
+    evidence: 'The producer got no acknowledgement, or the final log lacks the record.',
+    limit: 'A record that is in the log must take effect, and one that never was there must not.',
+    beyond: '`never-handled`; `handled-uncommitted`',
+  },
+  refused: {
+    label: 'refused',
+    evidence: 'The request got a status other than 2xx.',
+    limit: 'The service must accept requests again after the faults. The request has all of its results or none.',
+    beyond: '`no-progress`; the risk `partialRequests`',
+  },
+  'no-response': {
+    label: 'without a response',
+    evidence: 'The request timed out, or its connection was closed.',
+    limit: 'As for a refused request, but a row without its record, or the reverse, is a failure.',
+    beyond: '`no-progress`; the risk `partialRequests`; `never-handled`',
+  },
+  'before-first-fetch': {
+    label: 'sent before the service began to read',
+    evidence: 'The first fetch of the partition asked for a later offset.',
+    limit: 'The group had no committed offset, and skips no record after that fetch.',
+    beyond: 'the risk `skippedRecords`; `skipped-by-new-group`',
+  },
+  'consumer-lag': {
+    label: 'not read yet',
+    evidence: 'The service is stuck, which is `no-progress` unless the definition allows it.',
+    limit: 'The group has not committed the record.',
+    beyond: '`never-handled`',
+  },
+  'dead-letter': {
+    label: 'dead-lettered',
+    evidence: 'A sink with the role `dead-letter` has the id.',
+    limit: 'The step is a dead letter in the reference run, too. The service must recover after the faults.',
+    beyond: 'the risk `deadLetters`; `no-progress`',
+  },
+  'guessed-dead-letter': {
+    label: 'in a sink whose role was guessed',
+    evidence: 'The definition is not strict, and a sink that the baseline does not write has the id.',
+    limit:
+      "As for a dead letter. The sink must hold the record's value, its position, or its id in a field of its own.",
+    beyond: 'unknown, with the entry to add',
+  },
+  'own-check': {
+    label: 'left to your check',
+    evidence: 'A `check` replaces the default check.',
+    limit: 'If any record has a result with its id, all records have one.',
+    beyond: 'a warning that names the records',
+  },
+  'allowed-loss': {
+    label: 'lost as allowed',
+    evidence: 'The service or the sink allows `never-handled`.',
+    limit: 'It is always reported as the risk `lostRecords`. The entry of a sink covers only that sink.',
+    beyond: '`never-handled`',
+  },
+  late: {
+    label: 'late',
+    evidence: 'The result arrives when the same trial waits longer.',
+    limit: 'It arrives within the wait for late work.',
+    beyond: '`never-handled`',
+  },
+  'without-id': {
+    label: 'checked only by the final state',
+    evidence: 'The reference run writes for the step, but keeps its id nowhere.',
+    limit: 'The service got the step, and a value that the input changes is equal in both runs.',
+    beyond: '`wrong-state`, or unknown if no value can be compared',
+  },
+  'not-expected': {
+    label: 'filtered, merged or overwritten',
+    evidence: 'The sink also lacks the step in a run without faults.',
+    limit: 'The step has some other result. If a batch has merged it, a later record has its key.',
+    beyond: '`never-handled`; unknown',
+  },
+  'allowed-repeat': {
+    label: 'repeated as allowed',
+    evidence: 'The service or the sink allows `handled-twice`.',
+    limit: 'No committed offset moves back, no step has over ten copies, and the service commits the right offsets.',
+    beyond: 'the risks `rewoundOffsets` and `copies`; `never-commits`; `commit-off-by-one`',
+  },
+  'equal-copy': {
+    label: 'with equal copies',
+    evidence: "The topic has `delivery: 'at-least-once'`.",
+    limit:
+      'As for an allowed repeat. Key, value and headers are equal, and no stale copy is last in a compacted topic.',
+    beyond: '`handled-twice`; `wrong-state`',
+  },
+  'intermediate-repeat': {
+    label: 'repeated between your programs',
+    evidence: 'One of your programs reads the topic or gets the call, and `sinks` does not list the topic.',
+    limit: 'That program has its results once.',
+    beyond: '`handled-twice`',
+  },
+  'idempotent-repeat': {
+    label: 'repeated idempotently',
+    evidence: 'The call is a `PUT` or `DELETE`, or has an idempotency key.',
+    limit: 'The URL and body, or the key, are the same in each attempt.',
+    beyond: '`handled-twice`',
+  },
+} as const satisfies Record<string, VerdictException>
+
+export type StepException = keyof typeof STEP_EXCEPTIONS
+
+const IDS_ARE_CHECKED = '`never-handled`; `handled-twice`'
+
+/** The reasons for which the state comparison leaves out a column or a sink. A pass lists each use as not checked. */
+export const VALUE_EXCEPTIONS = {
+  varies: {
+    label: 'different in runs without faults',
+    evidence: 'Two runs without faults disagree, as on random keys.',
+    limit: 'The value is null only where it is null without faults.',
+    beyond: '`wrong-state`',
+  },
+  ignored: {
+    label: 'listed in `ignore`',
+    evidence: '`ignore` names the column.',
+    limit: 'The row and its other columns are compared.',
+    beyond: '`wrong-state`',
+  },
+  generated: {
+    label: 'generated by the database',
+    evidence: 'The database may number the column.',
+    limit: 'The values count up in the baseline. Otherwise the service chooses them, and they are compared.',
+    beyond: 'a missing or an unexpected row',
+  },
+  batched: {
+    label: 'depends on batching',
+    evidence: 'The sink differs without faults when all steps are sent at once.',
+    limit: 'The items of its lists, its sums, or its latest record of each key are equal.',
+    beyond: '`wrong-state`, or unknown if none of these can be compared',
+  },
+  idle: {
+    label: 'also written without input',
+    evidence: 'A run without input writes the same.',
+    limit: 'Such a write does not show that a step was handled.',
+    beyond: '`never-handled`',
+  },
+  intermediate: {
+    label: 'input of a service',
+    evidence: 'One of your programs reads the topic or gets the call.',
+    limit: 'It has each step that it has without faults, and the results of its reader are compared.',
+    beyond: '`never-handled`; behind a filter, a warning or unknown',
+  },
+  'per-instance': {
+    label: 'one file for each instance',
+    evidence: 'Several instances have rows in their own SQLite files.',
+    limit: 'The ids are checked across all files.',
+    beyond: IDS_ARE_CHECKED,
+  },
+  undeclared: {
+    label: 'not named in the definition',
+    evidence: 'The definition names neither the topic nor a pattern of the Redis key.',
+    limit: 'It does not show that a step was handled.',
+    beyond: '`never-handled`',
+  },
+} as const satisfies Record<string, VerdictException>
+
+/** These apply to a whole sink or trial. */
+export const GENERAL_EXCEPTIONS = {
+  bookkeeping: {
+    label: 'bookkeeping',
+    evidence: 'The sink has the role `bookkeeping`.',
+    limit: 'It does not show that a step was handled.',
+    beyond: '`never-handled`',
+  },
+  'allowed-state': {
+    label: 'allowed',
+    evidence: 'The service or the sink allows `wrong-state`.',
+    limit: 'No row is missing or repeated.',
+    beyond: IDS_ARE_CHECKED,
+  },
+  'other-order': {
+    label: 'another order',
+    evidence: 'A reference run with the steps in another order has the same state.',
+    limit: 'One order explains the whole sink.',
+    beyond: '`wrong-state`, or unknown if the writes do not show the order',
+  },
+  'clock-time': {
+    label: 'a time from the clock',
+    evidence: 'The column follows the clock in two runs without faults.',
+    limit: 'It is within the tolerance for times.',
+    beyond: '`wrong-state`',
+  },
+  'not-strict': {
+    label: 'not strict',
+    evidence: 'The definition has neither `strict` nor `sinks`.',
+    limit: 'A wrong state gets a warning, and the ids are checked.',
+    beyond: IDS_ARE_CHECKED,
+  },
+  'unfed-topic': {
+    label: 'subscribed, but without a feed',
+    evidence: 'The service fetches from a topic that is not in `feeds`.',
+    limit: 'One of your programs writes that topic.',
+    beyond: 'the topic is listed as not checked',
+  },
+} as const satisfies Record<string, VerdictException>
+
+/**
+ * Limits on damage that an exception allows. Without its limit, the damage is a risk. With it, a larger amount in one
+ * trial is a failure.
+ */
+export interface DamageLimits {
+  /** How many steps may become dead letters although they get their results without faults. */
+  readonly deadLetters?: number
+  /** By how many offsets a group may move its committed offset back. */
+  readonly rewoundOffsets?: number
+  /** How many further copies one step may have in a sink that allows repeats. */
+  readonly copies?: number
+  /** How many steps may lack a result that `allowed` does not require. */
+  readonly lostRecords?: number
+  /** How many records a service may skip at its start although its group has a committed offset. */
+  readonly skippedRecords?: number
+  /** How many requests without a 2xx may have only some of their results. */
+  readonly partialRequests?: number
+}
+
+/** A larger amount is a risk. The retries during an outage may repeat a step a few times. */
+export const USUAL_DAMAGE: Required<DamageLimits> = {
+  deadLetters: 0,
+  rewoundOffsets: 0,
+  copies: 10,
+  lostRecords: 0,
+  skippedRecords: 0,
+  partialRequests: 0,
+}
+
+export interface AllowedDamage {
+  readonly limit: keyof DamageLimits
+  readonly amount: number
+  /** A sentence without its full stop. */
+  readonly text: string
+}

@@ -1,0 +1,93 @@
+/**
+ * Accounts for every step that a trial has sent: it has each of its results once, or an entry of the table of
+ * exceptions covers it. Any other step is a finding, or else leaves the trial unknown.
+ */
+import type { PlaceCounts } from '../../../checkers/contract.ts'
+import { STEP_EXCEPTIONS, type StepException } from '../../../checkers/exceptions.ts'
+import { groupBy } from '../../base/group-by.ts'
+import { withoutHarmlessRepeats } from '../observation/call-effects.ts'
+import type { Absence } from './absences.ts'
+import type { CheckedStep, RepeatedEffect } from './check-ids.ts'
+import type { CheckedRun } from './id-findings.ts'
+import { NEW_GROUP } from './record-findings.ts'
+
+export interface AccountedStep extends CheckedStep {
+  /** `checked`: it needs no exception. `unexcused`: it needs one, and none applies. */
+  readonly account: StepException | 'checked' | 'unexcused'
+}
+
+type Applies = (step: CheckedStep, checked: CheckedRun) => boolean
+
+/** The exceptions for a step that lacks a result. */
+const FOR_LACK = {
+  unchecked: ({ checks }) => checks !== 'all',
+  'not-stored': ({ request, record, isAcknowledged }) => !request && (record === undefined || !isAcknowledged),
+  refused: ({ request, isAcknowledged }) => request?.response !== undefined && !isAcknowledged,
+  'no-response': ({ request }) => request !== undefined && request.response === undefined,
+  'before-first-fetch': ({ missedBy, hasResult }) => missedBy === 'all' || (missedBy === 'some' && hasResult),
+  'consumer-lag': ({ isWaiting, request }, { run }) => isWaiting === true || (run.isStuck && request !== undefined),
+  'dead-letter': ({ deadLetters }, { sinks }) => deadLetters.some(sink => sinks.of(sink).entry !== undefined),
+  'guessed-dead-letter': ({ deadLetters }, { sinks }) => deadLetters.length > 0 && !sinks.areDeclared,
+  'own-check': (_, { definition }) => !definition.defaultCheck,
+  'allowed-loss': ({ outcome, resetTo }, { definition: { allowed } }) =>
+    outcome === 'accepted' ||
+    (outcome === 'lost' && allowed.includes(resetTo === undefined ? 'never-handled' : NEW_GROUP)),
+  late: ({ outcome }) => outcome === 'late',
+  'without-id': ({ outcome, hasResult, results }) => outcome === 'handled' && hasResult && results.size === 0,
+  'not-expected': ({ outcome, isRequired }) => outcome === 'handled' && isRequired,
+} satisfies Partial<Record<StepException, Applies>>
+
+type Account = AccountedStep['account']
+
+const ORDER = ['unexcused', ...Object.keys(STEP_EXCEPTIONS)] as readonly Account[]
+
+function accountOfLack(step: CheckedStep, checked: CheckedRun): Account {
+  const entries = Object.entries<Applies>(FOR_LACK) as [StepException, Applies][]
+  return entries.find(([, applies]) => applies(step, checked))?.[0] ?? 'unexcused'
+}
+
+export function accountOfRepeat({ sink, isAllowed, isCopy }: RepeatedEffect, { definition, run }: CheckedRun): Account {
+  if (run.intermediate.has(sink)) return 'intermediate-repeat'
+  if (isCopy === true) return 'equal-copy'
+  if (!definition.defaultCheck) return 'own-check'
+  return isAllowed || definition.allowed.includes('handled-twice') ? 'allowed-repeat' : 'unexcused'
+}
+
+function accountsOfHarmlessRepeats({ results, intermediate }: CheckedStep): readonly Account[] {
+  const calls = [...results.values()].filter(all => withoutHarmlessRepeats(all, results.values()).length < all.length)
+  const topics = [...intermediate.values()].filter(all => new Set(all.map(({ text }) => text)).size < all.length)
+  return [
+    ...calls.map(([first]): Account => (first!.isInternal === true ? 'intermediate-repeat' : 'idempotent-repeat')),
+    ...topics.map((): Account => 'intermediate-repeat'),
+  ]
+}
+
+export function accountForSteps(checked: CheckedRun, absences: readonly Absence[]): readonly AccountedStep[] {
+  const absent = new Set(absences.map(({ id }) => id))
+  // The calls of an API are checked and counted by their responses.
+  const steps = checked.steps.filter(({ source, request }) => !request || !checked.definition.api?.operations[source])
+  return steps.map(step => {
+    const { id, isRequired, outcome, results, repeats } = step
+    const isComplete = isRequired && outcome === 'handled' && results.size > 0 && !absent.has(id)
+    const accounts = [
+      ...(isComplete ? [] : [accountOfLack(step, checked)]),
+      ...repeats.map(repeat => accountOfRepeat(repeat, checked)),
+      ...accountsOfHarmlessRepeats(step),
+    ]
+    return { ...step, account: ORDER.find(one => accounts.includes(one)) ?? 'checked' }
+  })
+}
+
+export function countSteps(steps: readonly AccountedStep[]): Pick<PlaceCounts, 'steps' | 'copies'> {
+  const counts = [...groupBy(steps, ({ account }) => account)].map(([account, { length }]) => [account, length])
+  const copies = steps
+    .flatMap(({ repeats }) => repeats.filter(({ isCopy }) => isCopy))
+    .reduce((sum, { effects, expected }) => sum + effects.length - expected, 0)
+  return { steps: Object.fromEntries(counts), ...(copies > 0 && { copies }) }
+}
+
+/** For a trial without a finding. */
+export function whyUnexcused(steps: readonly AccountedStep[]): string | undefined {
+  const step = steps.find(({ account }) => account === 'unexcused')
+  return step && `step ${step.id} of ${step.source} lacks a result or has one twice, and no exception covers that`
+}

@@ -1,0 +1,112 @@
+/** Measures the damage that exceptions have allowed. It is a risk, and a failure beyond the `limits` of a definition. */
+import { type AllowedDamage, type DamageLimits, USUAL_DAMAGE } from '../../../checkers/exceptions.ts'
+import type { UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
+import { count } from '../../base/words.ts'
+import type { ServiceBaseline } from '../baseline/baseline.ts'
+import { commitOrder } from '../baseline/commit-order.ts'
+import { missedSinks } from '../baseline/required-sinks.ts'
+import { baselineFor } from '../baseline/shared-steps.ts'
+import { type Sinks, withoutCredentials } from '../definition/sinks.ts'
+import type { ObservedStep, RunObservation } from '../observation/observation.ts'
+import { type AccountedStep, accountOfRepeat } from './account-for-steps.ts'
+import { checkIds } from './check-ids.ts'
+import type { ServiceComparison } from './comparison.ts'
+import type { CheckedRun } from './id-findings.ts'
+import type { TrialReferences } from './trial-references.ts'
+
+interface Damage extends AllowedDamage {
+  /** The step that a report follows. */
+  readonly step: ObservedStep | undefined
+}
+
+/** The dead letters of a trial that are none without faults. */
+export async function goodDeadLetters(references: TrialReferences, baseline: ServiceBaseline, sinks: Sinks) {
+  const { trial, selection, runs } = references
+  const deadIn = (run: RunObservation) =>
+    checkIds(run, { baseline, exceptions: {} }, sinks).filter(({ outcome }) => outcome === 'dead-lettered')
+  const dead = deadIn(trial)
+  if (dead.length === 0) return []
+  const reference =
+    baselineFor(dead, await runs.baseline()) ?? (await references.quick(commitOrder(selection.possible, trial.writes)))
+  const rejected = new Set(deadIn(reference).map(({ id }) => id))
+  return dead.flatMap(({ id }) => (rejected.has(id) ? [] : id))
+}
+
+function ofSteps(
+  limit: keyof DamageLimits,
+  steps: readonly AccountedStep[],
+  happened: (first: AccountedStep) => string,
+): readonly Damage[] {
+  const [step] = steps
+  if (step === undefined) return []
+  const subject = count(steps.length, step.request === undefined ? 'record' : 'request')
+  return [{ limit, amount: steps.length, step, text: `${subject}, such as ${step.id}, ${happened(step)}` }]
+}
+
+function mostCopies(checked: CheckedRun): readonly Damage[] {
+  const all = checked.steps.flatMap(step =>
+    step.repeats
+      .filter(repeat => ['allowed-repeat', 'equal-copy'].includes(accountOfRepeat(repeat, checked)))
+      .map(({ sink, effects: { length }, expected }): Damage => {
+        const text = `the id ${step.id} is ${length} times in ${withoutCredentials(sink)}`
+        return { limit: 'copies', amount: length - expected, step, text }
+      }),
+  )
+  return all.sort((a, b) => b.amount - a.amount).slice(0, 1)
+}
+
+function largestRewind({ backwardCommits = [], steps }: RunObservation): readonly Damage[] {
+  const all = backwardCommits.map(({ group, partition, from, to }): Damage => ({
+    limit: 'rewoundOffsets',
+    amount: from - to,
+    step: steps.find(({ record }) => record?.offset === to && `${record.topic}-${record.partition}` === partition),
+    text: `the committed offset of group ${group} in ${partition} moved from ${from} back to ${to}`,
+  }))
+  return all.sort((a, b) => b.amount - a.amount).slice(0, 1)
+}
+
+function damageOfSteps(steps: readonly AccountedStep[], checked: CheckedRun, comparison: ServiceComparison) {
+  const lacks = (step: AccountedStep) => missedSinks(checked.baseline.required, step).map(withoutCredentials)
+  const having = (...accounts: AccountedStep['account'][]) => steps.filter(({ account }) => accounts.includes(account))
+  const hasBegun = ({ results, source }: AccountedStep): boolean =>
+    checked.baseline.required.some(({ group, sink }) => group === source && results.has(sink))
+  return [
+    ...ofSteps(
+      'deadLetters',
+      steps.filter(({ id, deadLetters }) => deadLetters.length > 0 && comparison.goodDeadLetters?.includes(id)),
+      ({ deadLetters }) => `ended in ${withoutCredentials(deadLetters[0]!)} only because of faults or conditions`,
+    ),
+    ...ofSteps('lostRecords', having('allowed-loss'), () => 'lacked a result, which `allowed` accepts'),
+    ...ofSteps(
+      'skippedRecords',
+      having('before-first-fetch').filter(one => one.resetTo === undefined && one.deliveries.length === 0),
+      ({ source }) => `stayed unread, because the service began to read ${source} at a later offset`,
+    ),
+    ...ofSteps(
+      'partialRequests',
+      having('refused', 'no-response').filter(one => hasBegun(one) && lacks(one).length > 0),
+      one => `got no 2xx, and reached ${withoutCredentials([...one.results.keys()][0]!)} but not ${lacks(one)[0]}`,
+    ),
+    ...mostCopies(checked),
+  ]
+}
+
+export function findDamage(steps: readonly AccountedStep[], checked: CheckedRun, comparison: ServiceComparison) {
+  const { limits = {}, defaultCheck } = checked.definition
+  const all = [...(defaultCheck ? damageOfSteps(steps, checked, comparison) : []), ...largestRewind(checked.run)]
+  const risks = all.filter(({ limit, amount }) => limits[limit] === undefined && amount > USUAL_DAMAGE[limit])
+  const findings = all
+    .filter(({ limit, amount }) => amount > (limits[limit] ?? Infinity))
+    .map(({ limit, amount, text, step }): UserFinding => {
+      const { record } = step ?? {}
+      const position = record && { topic: record.topic, partition: record.partition, offset: record.offset }
+      return {
+        anomaly: 'limit-exceeded',
+        title: `${text[0]!.toUpperCase()}${text.slice(1)}.`,
+        because: `\`limits.${limit}\` allows ${limits[limit]} in a trial.`,
+        evidence: { limit, amount, ...(step && { id: step.id }), ...position },
+        records: position ? [position] : [],
+      }
+    })
+  return { findings, risks: risks.map(({ step: _, ...risk }): AllowedDamage => risk) }
+}

@@ -1,0 +1,39 @@
+/** A sink whose role was only guessed excuses a record if the record can be recovered from it. An alert does not. */
+import { count } from '../../base/words.ts'
+import { withoutCredentials } from '../definition/sinks.ts'
+import type { ObservedStep } from '../observation/observation.ts'
+import { cellsOf, ITEM_SEPARATOR } from '../observation/rows.ts'
+import { idsIn, type Trace } from '../traces.ts'
+import type { CheckedRun } from './id-findings.ts'
+
+function holdsStep(effect: Trace, { id, record, request }: ObservedStep): boolean {
+  const fields = [...cellsOf(effect)].flatMap(([name, text]) =>
+    name.includes('[]') ? text.split(ITEM_SEPARATOR) : text,
+  )
+  const withId = fields.filter(text => idsIn(text).has(id))
+  // If no field shows the id, it was found in encoded bytes, a header, or a key that stands for it.
+  if (withId.length === 0 || withId.some(text => !/\s/.test(text))) return true
+  const value = record?.value ?? request?.body ?? ''
+  const ofInput = [...cellsOf({ place: '', text: '', fields: { value } }).values()]
+  const hasValue = withId.some(text => ofInput.includes(text) || (value !== '' && text.includes(value)))
+  const position = record && [record.topic, String(record.partition), String(record.offset)]
+  return hasValue || position?.every(part => fields.includes(part)) === true
+}
+
+export function whyGuessIsWeak({ definition, steps, sinks }: CheckedRun): string | undefined {
+  if (sinks.areDeclared || definition.allowed.includes('never-handled')) return undefined
+  const mentioned = steps.filter(step => {
+    const { outcome, deadLetters, deadLetterEffects, results, intermediate } = step
+    if (outcome !== 'dead-lettered') return false
+    const substitutes = [...results, ...intermediate].filter(([sink]) => deadLetters.includes(sinks.endpointOf(sink)))
+    return ![...deadLetterEffects, ...substitutes].some(([, all]) => all.some(effect => holdsStep(effect, step)))
+  })
+  const [first] = mentioned
+  if (first === undefined) return undefined
+  const sink = withoutCredentials(first.deadLetters[0]!)
+  return (
+    `${count(mentioned.length, 'record')}, such as ${first.id}, got no result, and ${sink} only mentions the id in a ` +
+    `sentence. If it holds alerts, add \`sinks: { ${sinks.line(sink, { role: 'bookkeeping' })} }\`. ` +
+    `If you can recover a record from it, add \`sinks: { ${sinks.line(sink, { role: 'dead-letter' })} }\``
+  )
+}

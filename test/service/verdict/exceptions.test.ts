@@ -1,0 +1,284 @@
+/** For each exception of the verdict, one model service needs it and passes, and another exceeds its limit. */
+import { describe, expect, it } from 'vitest'
+import type { GENERAL_EXCEPTIONS, StepException } from '../../../checkers/exceptions.ts'
+import type { UncomparedReason } from '../../../checkers/sinks.ts'
+import { EPOCH_MS } from '../../../src/base/time.ts'
+import type { ObservedStep } from '../../../src/service/observation/observation.ts'
+import { OperationLog } from '../../../src/service/operation-log.ts'
+import { traceOfRow } from '../../../src/service/traces.ts'
+import { addPlaceCounts, sentParts } from '../../../src/trial/users/place-counts.ts'
+import { type Delivery, type Handler, idOf, type Model, requestOf, upTo, verdictOf } from './model-service.ts'
+
+type Trial = Parameters<typeof verdictOf>
+type Pair = readonly [within: Trial, beyond: Trial, told: string]
+
+const SIX = upTo(6)
+const at2 = (fault: string): readonly Delivery[] => SIX.map(n => (n === 2 ? [n, fault] : n))
+const [DROP, DOWN, TWICE] = [at2('drop'), at2('down'), [...SIX, 2]]
+const CHANGED: readonly Delivery[] = [...SIX, [2, 'down']]
+
+const bills: Handler = ({ id }, world) => world.put('bills', { id })
+const billing = (step: Partial<ObservedStep>): Model => ({ handle: bills, step: n => n === 2 && step })
+/** Marks each record as seen and bills it. After a fault, it does this instead of the bill. */
+const orElse =
+  (instead: Handler = () => {}): Handler =>
+  (record, world) => (world.claim('seen', record.id), (record.fault === undefined ? bills : instead)(record, world))
+const toDeadLetters: Handler = ({ id }, world) => world.send('dlq', { id })
+const rejects20: Handler = (one, world) => (one.n === 20 || one.fault ? toDeadLetters : bills)(one, world)
+const DEAD = { handle: rejects20, sinks: { 'topic dlq': { role: 'dead-letter' } } } as const
+const requests = (status?: number): Model => ({ ...billing(requestOf(2, status)), handle: orElse(), hasRequests: true })
+const logging = (entry: (id: number) => unknown): Trial => [
+  {
+    handle: orElse(({ id }, world) => world.send('error-log', entry(id))),
+    value: 'an order',
+    limits: { deadLetters: 1 },
+  },
+  DOWN,
+  false,
+]
+const both = (model: Model, within: readonly Delivery[], beyond: readonly Delivery[], told: string): Pair => [
+  [model, within],
+  [model, beyond],
+  told,
+]
+const forwarding = (handle: Handler): Model => ({
+  reads: ['work'],
+  handle: (one, world) => (one.fault === 'down' || world.send('work', one.id), handle(one, world)),
+})
+const claims: Handler = ({ id }, world) => world.claim('bills', id)
+
+/** The most severe thing that the user is told. */
+async function told(trial: Trial): Promise<string> {
+  const { outcome, risks, warnings, counts } = await verdictOf(...trial)
+  if (outcome !== 'valid') return outcome
+  return risks[0]?.limit ?? (warnings.length > 0 ? 'warning' : counts.unfed ? 'not checked' : 'nothing')
+}
+
+const STEPS: Record<StepException, Pair> = {
+  unchecked: [
+    [{ handle: (one, world) => one.n !== 2 && bills(one, world), step: n => n === 2 && { checks: 'repeats' } }, SIX],
+    [billing({ checks: 'repeats' }), TWICE],
+    'handled-twice',
+  ],
+  'not-stored': both(billing({ record: undefined, isAcknowledged: false }), DROP, SIX, 'handled-uncommitted'),
+  refused: both(requests(503), DROP, DOWN, 'partialRequests'),
+  'no-response': both(requests(), DROP, DOWN, 'partialRequests'),
+  'before-first-fetch': [
+    [billing({ missedBy: 'all', deliveries: [], resetTo: 2 }), DROP],
+    [billing({ missedBy: 'all', deliveries: [] }), DROP],
+    'skippedRecords',
+  ],
+  'consumer-lag': [
+    [{ ...billing({ isWaiting: true }), trial: { isStuck: true } }, DROP],
+    [{ handle: bills, trial: { isStuck: true } }, DROP],
+    'never-handled',
+  ],
+  'dead-letter': both(DEAD, [...upTo(5), 20], DOWN, 'deadLetters'),
+  'guessed-dead-letter': [logging(id => ({ id })), logging(id => `order ${id} was skipped`), 'unknown'],
+  'own-check': both({ handle: bills, check: () => {}, defaultCheck: false }, TWICE, DROP, 'warning'),
+  'allowed-loss': [
+    [{ handle: orElse(), sinks: { 'table bills': { allowed: ['never-handled'] } }, limits: { lostRecords: 1 } }, DOWN],
+    [{ handle: bills, allowed: ['never-handled'] }, DROP],
+    'lostRecords',
+  ],
+  late: both(
+    {
+      handle: orElse(({ id, fault }, world) => fault === 'down' && world.memory.push(id)),
+      end: (world, isLate) => isLate && world.memory.forEach(id => world.put('bills', { id })),
+    },
+    DOWN,
+    at2('forgets'),
+    'never-handled',
+  ),
+  'without-id': both({ handle: (_, world) => world.add('totals', 'all', 5) }, SIX, DROP, 'wrong-state'),
+  'not-expected': both(
+    { handle: (one, world) => orElse()(one.n === 20 ? { ...one, fault: 'filter' } : one, world) },
+    [...upTo(5), 20],
+    [...DOWN, 20],
+    'never-handled',
+  ),
+  'allowed-repeat': both(
+    { handle: bills, allowed: ['handled-twice'] },
+    [...SIX, ...Array(10).fill(2)],
+    [...SIX, ...Array(11).fill(2)],
+    'copies',
+  ),
+  'equal-copy': both(
+    {
+      handle: ({ id, fault }, world) => world.send('bills', { id, event: fault ?? 'first' }),
+      sinks: { 'topic bills': { delivery: 'at-least-once' } },
+    },
+    TWICE,
+    CHANGED,
+    'handled-twice',
+  ),
+  'intermediate-repeat': [[forwarding(claims), TWICE], [forwarding(bills), TWICE], 'handled-twice'],
+  'idempotent-repeat': both(
+    { handle: ({ id, fault }, world) => world.call('http://pay.test/', id, { 'idempotency-key': `${id}${fault}` }) },
+    TWICE,
+    CHANGED,
+    'handled-twice',
+  ),
+}
+
+it.each(Object.entries(STEPS))('the exception %s counts its steps, and has a limit', async (code, pair) => {
+  const { outcome, risks, counts } = await verdictOf(...pair[0])
+  const steps = code === 'without-id' ? { [code]: 6 } : { checked: 5, [code]: 1 }
+  expect([outcome, risks, counts.steps]).toEqual(['valid', [], steps])
+  expect(await told(pair[1])).toBe(pair[2])
+})
+
+const jobs = (row: (...given: Parameters<Handler>) => Record<string, string | number | null>): Model => ({
+  handle: (one, world) => world.put('jobs', { key: one.id, ...row(one, world) }),
+})
+const numbered = (keyOf: (...given: Parameters<Handler>) => number): Trial => [
+  { numbered: ['table prices'], handle: (one, world) => world.put('prices', { key: keyOf(one, world), id: one.id }) },
+  DOWN,
+]
+const flush: NonNullable<Model['end']> = world => {
+  const { length } = world.memory.splice(0)
+  if (length > 0) world.send('counts', { count: length, version: 1 })
+}
+const inOwnFiles = SIX.map(n => ({ ...traceOfRow('table bills', { id: idOf(n) }), host: `client-${n % 2}` }))
+
+const VALUES: Record<UncomparedReason, Pair> = {
+  varies: both(
+    jobs(({ fault }, world) => ({ uuid: fault ? null : world.random() })),
+    SIX,
+    DOWN,
+    'wrong-state',
+  ),
+  ignored: both(
+    {
+      ...jobs(({ fault }) => ({ error: fault ?? '', tax: fault === 'down' ? 0 : 19 })),
+      sinks: { 'table jobs': { ignore: ['error'] } },
+    },
+    at2('retry'),
+    DOWN,
+    'wrong-state',
+  ),
+  generated: [
+    numbered(({ fault }, world) => (fault && world.memory.push(0), world.memory.push(0))),
+    numbered(({ n, fault }) => (fault === undefined ? 5_000 + n : n)),
+    'wrong-state',
+  ],
+  batched: both(
+    { handle: ({ n, fault }, world) => (world.memory.push(n), fault ?? flush(world, true)), end: flush },
+    at2('batch'),
+    [0, [1, 'batch'], 2, [3, 'drop'], 4],
+    'wrong-state',
+  ),
+  idle: both({ handle: bills, start: world => world.send('starts', 'up') }, at2('restart'), DROP, 'never-handled'),
+  intermediate: both(forwarding(claims), TWICE, DOWN, 'never-handled'),
+  'per-instance': both({ handle: bills, trial: { state: inOwnFiles } }, SIX, TWICE, 'handled-twice'),
+  undeclared: both({ handle: bills, trial: { undeclared: ['key lock:*'] } }, SIX, DROP, 'never-handled'),
+}
+
+it.each(Object.entries(VALUES))('the exception %s is listed, and has a limit', async (code, pair) => {
+  const { outcome, counts } = await verdictOf(...pair[0])
+  const reasons = counts.state!.flatMap(sink => [sink, ...sink.uncompared]).map(({ reason }) => reason)
+  expect([outcome, reasons]).toEqual(['valid', expect.arrayContaining([code])])
+  expect(await told(pair[1])).toBe(pair[2])
+})
+
+const taxed = jobs(({ fault }) => ({ tax: fault ? 0 : 19 }))
+const HOUR_MS = 3_600_000
+const subscribed = { trial: { subscribedTopics: ['orders', 'work'] } }
+
+const GENERAL: Record<keyof typeof GENERAL_EXCEPTIONS, Pair> = {
+  bookkeeping: both(
+    {
+      handle: (one, world) => (world.put('log', { id: one.id }), one.fault ?? claims(one, world)),
+      sinks: { 'table log': { role: 'bookkeeping' } },
+    },
+    TWICE,
+    DOWN,
+    'never-handled',
+  ),
+  'allowed-state': both(
+    { ...taxed, sinks: { 'table jobs': { allowed: ['wrong-state'] } } },
+    DOWN,
+    DROP,
+    'never-handled',
+  ),
+  'other-order': both(
+    { handle: ({ id }, world) => world.put('latest', { key: 1, id }) },
+    [...SIX, 4],
+    TWICE,
+    'wrong-state',
+  ),
+  'clock-time': both(
+    {
+      ...jobs(({ fault = 0 }, { now }) => ({ at: EPOCH_MS + Math.floor(now / 1000) + Number(fault) * HOUR_MS })),
+      strict: true,
+    },
+    at2('1'),
+    at2('720'),
+    'wrong-state',
+  ),
+  'not-strict': [[taxed, DOWN, false], [taxed, DROP, false], 'never-handled'],
+  'unfed-topic': [
+    [{ ...forwarding(bills), ...subscribed }, SIX],
+    [{ handle: bills, ...subscribed }, SIX],
+    'not checked',
+  ],
+}
+
+it.each(Object.entries(GENERAL))('the exception %s has a limit', async (code, [within, beyond, expected]) => {
+  expect([await told(within), await told(beyond)]).toEqual([code === 'not-strict' ? 'warning' : 'nothing', expected])
+})
+
+it.each<[string, (id: number) => unknown, string]>([
+  ['a key with the id', id => ({ order: `order-${id}`, text: 'was skipped' }), 'valid'],
+  ['the value', id => `skipped ${id}: an order`, 'valid'],
+  ['the position', id => ({ text: `skipped ${id}`, topic: 'orders', partition: 0, offset: 1 }), 'valid'],
+  ['another position', id => ({ text: `skipped ${id}`, topic: 'orders', partition: 0, offset: 2 }), 'unknown'],
+  ['a list of ids', id => ({ ids: [7, id] }), 'valid'],
+  ['a sentence in a field', id => ({ level: 'error', text: `skipped ${id}` }), 'unknown'],
+])('a guessed sink that holds %s: %s', async (_, entry, outcome) => {
+  expect((await verdictOf(...logging(entry))).outcome).toBe(outcome)
+})
+
+it('a record without an acknowledgement must take effect if it is in the log', async () => {
+  expect(await told([billing({ isAcknowledged: false }), DROP])).toBe('never-handled')
+})
+
+it('a limit accepts its amount of damage, and fails for more', async () => {
+  const model = { ...DEAD, limits: { deadLetters: 1 } }
+  expect(await told([model, DOWN])).toBe('nothing')
+  expect(await verdictOf(model, [...DOWN, [6, 'down'], 20])).toMatchObject({
+    outcome: 'limit-exceeded',
+    evidence: { limit: 'deadLetters', amount: 2, id: idOf(2) },
+    risks: [],
+  })
+})
+
+it('a campaign accounts for the steps of all its trials', async () => {
+  const [refused, plain] = [await verdictOf(requests(503), DROP), await verdictOf({ handle: bills }, SIX)]
+  const sum = addPlaceCounts(refused.counts, plain.counts)
+  expect(sum.steps).toEqual({ checked: 11, refused: 1 })
+  expect([sentParts(plain.counts), sentParts(sum).join().match(/\d+/g)]).toEqual([[], ['12', '11', '1']])
+})
+
+describe('a committed offset', () => {
+  it('that moves back is a risk, although repeats are allowed', async () => {
+    const log = new OperationLog()
+    for (const offset of [11, 2, 3]) log.beginCommit('shop')('orders-0', offset)
+    const model = { handle: bills, allowed: ['handled-twice'], trial: { backwardCommits: log.backwardCommits } }
+    expect(await verdictOf(model, TWICE)).toMatchObject({
+      outcome: 'valid',
+      risks: [{ limit: 'rewoundOffsets', amount: 9 }],
+    })
+  })
+
+  it('has not moved back if its response was only late, the group is another, or an operator has reset it', () => {
+    const log = new OperationLog()
+    const late = log.beginCommit('shop')
+    log.beginCommit('shop')('orders-0', 11)
+    late('orders-0', 2)
+    log.beginCommit('mail')('orders-0', 2)
+    log.rewoundAt.set('orders-0', 0)
+    log.beginCommit('shop')('orders-0', 2)
+    expect(log.backwardCommits).toEqual([])
+  })
+})
