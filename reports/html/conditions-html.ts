@@ -31,7 +31,7 @@ export function risksHtml(risks: readonly ShownRisk[], linkTo: (report: string) 
 <p>${sentence(title)} It is a failure with <code>${escapeHtml(require)}</code>.</p><pre>${escapeHtml(command)}</pre>`
   })
   return `<section class="block"><h2>Risks</h2>
-<p>These violations need more than the definition says that production can do, so they do not change the verdict.
+<p>The definition neither rules these out nor limits them, so they do not change the verdict.
 Setting a condition to <code>false</code> leaves it out.</p>
 ${items.join('\n')}</section>`
 }

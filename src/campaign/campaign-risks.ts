@@ -7,8 +7,9 @@ import { writtenAmount } from '../plan/conditions/units.ts'
 import type { Risk } from '../plan/conditions/condition-results.ts'
 import { unreachedBounds } from '../plan/conditions/condition-totals.ts'
 import type { CampaignOutcome } from './campaign-outcome.ts'
+import { type DamageRisk, limitFor } from '../trial/users/damage-risks.ts'
 
-export interface CampaignRisk extends Risk {
+export interface CampaignRisk extends Risk, Partial<Pick<DamageRisk, 'limit' | 'amount'>> {
   readonly workload: string
   /** Such as `never-handled when calls take 120 ms and 300 records wait`. */
   readonly text: string
@@ -16,10 +17,19 @@ export interface CampaignRisk extends Risk {
   readonly require: string
 }
 
+const OF_DAMAGE = { anomaly: 'limit-exceeded', conditions: {}, report: null }
+
 export const risksOf = ({ workloads }: CampaignOutcome): readonly CampaignRisk[] =>
-  Object.entries(workloads).flatMap(([workload, { conditions }]) =>
-    (conditions?.risks ?? []).map(risk => ({ workload, ...risk, text: textOf(risk), require: boundsFor(risk) })),
-  )
+  Object.entries(workloads).flatMap(([workload, { conditions, damage = [] }]) => [
+    ...(conditions?.risks ?? []).map(risk => ({ workload, ...risk, text: textOf(risk), require: boundsFor(risk) })),
+    ...damage.map(risk => ({
+      workload,
+      ...risk,
+      ...OF_DAMAGE,
+      title: `In a valid trial, ${risk.text}.`,
+      require: limitFor(risk),
+    })),
+  ])
 
 function textOf({ anomaly, cause, conditions, variant, faults, wrongClocks }: Risk): string {
   const when = describeConditions(conditions)

@@ -7,6 +7,7 @@ import { addToTotals, type CampaignTotals, emptyTotals } from '../subjects/total
 import type { Recipe } from '../subjects/simulation/search/knowledge.ts'
 import type { TrialRecord } from './trial-record.ts'
 import { addCodeCounts } from '../base/code-counts.ts'
+import { worstDamage } from '../trial/users/damage-risks.ts'
 
 export interface Sums {
   /** By workload. */
@@ -70,6 +71,7 @@ export function addTotalsWithoutMarks(into: CampaignTotals, more: CampaignTotals
   if (more.allowedOfUsers !== undefined) addCounts((into.allowedOfUsers ??= {}), more.allowedOfUsers)
   if (more.sideEffects !== undefined) into.sideEffects = addPlaceCounts(into.sideEffects, more.sideEffects)
   if (more.conditions !== undefined) into.conditions = addConditionTotals(into.conditions, more.conditions)
+  if (more.damage !== undefined) into.damage = worstDamage(into.damage, more.damage)
   if (more.code !== undefined) into.code = addCodeCounts(into.code, more.code)
   if (more.notes !== undefined) into.notes = mergeNotes([...(into.notes ?? []), ...more.notes])
 }

@@ -8,6 +8,7 @@ import { addNotes, type CampaignNote } from '../trial/users/notes.ts'
 import { addPlaceCounts } from '../trial/users/place-counts.ts'
 import type { TrialSummary } from './trial-summary.ts'
 import { addCodeCounts, type CodeCounts } from '../base/code-counts.ts'
+import { type DamageRisk, worstDamage } from '../trial/users/damage-risks.ts'
 
 /** The sums over all trials of a campaign, which `runTrials` returns. */
 export interface CampaignTotals {
@@ -38,6 +39,8 @@ export interface CampaignTotals {
   faultsAtWork?: MarkCounts
   /** Only with trials of services: their risks, and the values of conditions that have passed and failed. */
   conditions?: ConditionTotals
+  /** Damage that the definition of a service allows and does not limit: the worst trial of each kind. */
+  damage?: readonly DamageRisk[]
   /** The worst note of each kind; absent: none. */
   notes?: readonly CampaignNote[]
 }
@@ -80,6 +83,7 @@ export function addWithoutMarks(totals: CampaignTotals, summary: CountedTrial): 
   if (summary.sideEffects !== undefined) totals.sideEffects = addPlaceCounts(totals.sideEffects, summary.sideEffects)
   if (summary.conditions !== undefined)
     totals.conditions = addConditionTotals(totals.conditions, conditionTotalsOf(summary.conditions))
+  if (summary.damage !== undefined) totals.damage = worstDamage(totals.damage, summary.damage)
   if (summary.code !== undefined) totals.code = addCodeCounts(totals.code, summary.code)
   if (summary.notes !== undefined) totals.notes = addNotes(totals.notes, summary.notes, summary.seed)
 }

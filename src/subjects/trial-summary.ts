@@ -15,6 +15,7 @@ import type { Reached } from '../trial/coverage/situations.ts'
 import type { ShrunkFailure } from '../trial/shrink-failure.ts'
 import type { Experiment } from '../plan/sweep/experiment.ts'
 import type { CodeCounts } from '../base/code-counts.ts'
+import type { DamageRisk } from '../trial/users/damage-risks.ts'
 
 export interface CampaignJob {
   readonly index: number
@@ -61,6 +62,8 @@ export interface TrialSummary extends CampaignJob {
   readonly code?: CodeCounts
   /** Only of services: what they did badly without any fault. */
   readonly notes?: readonly Note[]
+  /** Only of valid trials of services; absent: none. */
+  readonly damage?: readonly DamageRisk[]
   /** Only of a service with a `command`: its experiments, which all together are one trial. */
   readonly pass?: Sweep
   /** Only of a simulated service: this trial is one experiment of its sweep. */

@@ -74,6 +74,13 @@ const isNote = isShaped({
   amount: isNumber,
   text: isString,
 })
+const isDamage = isShaped({
+  limit: isText,
+  amount: isCount,
+  text: isString,
+  token: isNullOr(isText),
+  command: isString,
+})
 const isCause = isShaped({ code: isText, text: isString, source: isOptional(isString), fix: isOptional(isString) })
 const isNeededSetting = isShaped({ name: isText, value: isString, standard: isString })
 
@@ -115,6 +122,7 @@ const COUNTS = {
   code: isOptional(isCodeCounts),
   sideEffects: isOptional(isPlaceCounts),
   notes: isOptional(isListOf(isNote)),
+  damage: isOptional(isListOf(isDamage)),
 }
 
 export const isTotals = isShaped({

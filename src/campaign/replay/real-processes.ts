@@ -14,6 +14,7 @@ import type { TrialResult } from '../../trial/trial-result.ts'
 import { warningsOn } from '../../trial/users/notes.ts'
 import { homeOf, homeOutsideTests } from '../../replay/reproduce-lines.ts'
 import { type Replayed, type ReplaySettings, writesReport } from './replayed.ts'
+import { damageLines } from '../../trial/users/damage-risks.ts'
 
 /** The verdict is valid only if each fault was injected, at its own injection point or at the current ones. */
 export async function replayService(
@@ -57,7 +58,7 @@ export async function replayService(
     sideEffects,
     failures,
     excusesClusterBug: clusterBug !== undefined,
-    warnings: warningsOn(only.workload, summary.notes),
+    warnings: [...warningsOn(only.workload, summary.notes), ...damageLines(only.workload, summary.damage)],
     corrections: async () => (verdict === 'valid' ? correctionNotes(only.anomaly) : []),
   }
 }

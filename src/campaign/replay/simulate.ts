@@ -14,6 +14,7 @@ import { homeOf, homeOutsideTests } from '../../replay/reproduce-lines.ts'
 import type { Reproduction } from '../../replay/reproduction.ts'
 import { runWhatIf } from '../../replay/what-if.ts'
 import { type Replayed, type ReplaySettings, shows, writesReport } from './replayed.ts'
+import { damageIn, damageLines } from '../../trial/users/damage-risks.ts'
 
 export async function simulate(
   reproduction: Reproduction,
@@ -58,7 +59,10 @@ async function runPlan(reproduction: Reproduction, settings: ReplaySettings): Pr
     failures: traced === undefined ? [] : failuresOf(traced.run, null),
     excusesClusterBug: beside !== undefined,
     isWitnessed: traced?.run.finding && isWitness?.(traced.run.finding.anomaly),
-    warnings: warningsOn(workload.name, notesOf(result.results)),
+    warnings: [
+      ...warningsOn(workload.name, notesOf(result.results)),
+      ...(result.verdict === 'valid' ? damageLines(workload.name, damageIn(result.results)) : []),
+    ],
     likeness,
     divergence: await divergenceOf(likeness, reproduction, result),
     async corrections() {

@@ -59,9 +59,10 @@ export function printServices(outcome: CampaignOutcome, output: CliOutput): bool
     if (!output.verbose) for (const text of noteTexts(others)) printField('note', [text], output)
     printRisks(name, outcome, output)
   }
-  for (const [name, { invalid, conditions }] of Object.entries(outcome.workloads)) {
-    if (invalid === 0 || !conditions?.risks.length) continue
-    output.line(`${name} also has ${count(conditions.risks.length, 'risk')}`)
+  for (const [name, { invalid }] of Object.entries(outcome.workloads)) {
+    const { length } = risksOf(outcome).filter(({ workload }) => workload === name)
+    if (invalid === 0 || length === 0) continue
+    output.line(`${name} also has ${count(length, 'risk')}`)
     printRisks(name, outcome, output)
   }
   return services.length > 0
@@ -70,7 +71,8 @@ export function printServices(outcome: CampaignOutcome, output: CliOutput): bool
 function printRisks(name: string, outcome: CampaignOutcome, output: CliOutput): void {
   const risks = risksOf(outcome).filter(({ workload }) => workload === name)
   for (const { text, command } of risks) printField('risk', [`${text}: ${command}`], output)
-  if (risks.length > 0) printField('', [`to make a risk a failure, state it, as in ${risks[0]!.require}`], output)
+  const entries = risks.filter(({ limit }, at) => at === 0 || limit !== undefined).map(({ require }) => require)
+  if (risks.length > 0) printField('', [`to make a risk a failure, state it, as in ${entries.join(' or ')}`], output)
 }
 
 function verdictWord(name: string, outcome: CampaignOutcome): string {

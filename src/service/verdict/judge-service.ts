@@ -24,7 +24,7 @@ import { noProgress, stallFinding } from './no-progress.ts'
 import { attribution, breachesById } from './attribution.ts'
 import { Sinks } from '../definition/sinks.ts'
 import { orderedFeedsOf } from '../feeds/options.ts'
-import { REJECTED_LARGE, REJECTS_LARGE } from './large-records.ts'
+import { hasNoVerdictOnLarge, REJECTED_LARGE } from './large-records.ts'
 import { neverStarted } from './never-started.ts'
 import { withApiVerdict } from './api-verdict.ts'
 
@@ -36,11 +36,12 @@ export function judgeService(...given: Parameters<typeof checkService>): CheckRe
   const [definition, , , outside] = given
   const result = { ...checkService(...given), ...metConditions(outside) }
   const { unsupported } = SERVICE_ACTIVITY.in(outside)
-  const reason = unsupported ?? (REJECTS_LARGE.in(outside) ? REJECTED_LARGE : undefined)
+  const isRejected = hasNoVerdictOnLarge(definition, result, outside)
+  const reason = unsupported ?? (isRejected ? REJECTED_LARGE : undefined)
   if (reason === undefined) return result
   const { allowed } = definition
   const fails = result.findings.some(({ status, anomaly }) => status === 'bad' && !allowed.includes(anomaly))
-  if (fails || result.reason !== undefined || REJECTS_LARGE.in(outside))
+  if (fails || result.reason !== undefined || isRejected)
     return { checker: result.checker, verdict: 'unknown', findings: [], counts: {}, reason }
   return { ...result, notes: [...(result.notes ?? []), { kind: 'version', amount: 1, text: `${unsupported}.` }] }
 }

@@ -2,17 +2,26 @@
  * Reference runs get the large records of `recordSize` too, so they repeat what a size limit does to them. A refusal
  * because of the size tells such a loss from a filter, and from a record that the service does not take for valid.
  */
-import { OutsideKey } from '../../../workloads/outside.ts'
+import { CONDITIONS, OutsideKey, type ReadonlyOutside } from '../../../workloads/outside.ts'
 import { isSameSink } from '../../base/sink-name.ts'
 import { commitOrder } from '../baseline/commit-order.ts'
 import type { ReferenceRuns } from '../baseline/reference-runs.ts'
 import { type RunObservation, writesById } from '../observation/observation.ts'
 import type { SinkError } from '../operation-log.ts'
 import type { IdExceptions } from './comparison.ts'
+import type { CheckResult } from '../../../checkers/contract.ts'
+import type { ResolvedService } from '../definition/resolved-service.ts'
 
 /** The service does not process a large record in a reference run either, and no limit of a sink explains that. */
 export const REJECTS_LARGE = new OutsideKey('service-rejects-large-records', () => false)
 export const REJECTED_LARGE = 'the service does not accept the text that makes a record large'
+
+/** A record within the stated `recordSize` may be refused as a dead letter, but it may not be dropped. */
+export function hasNoVerdictOnLarge(service: ResolvedService, { findings }: CheckResult, outside: ReadonlyOutside) {
+  const isStated = (CONDITIONS.in(outside).recordSize ?? 0) <= (service.resolvedConditions.bounds.recordSize ?? 0)
+  const isDropped = findings[0]?.anomaly === 'never-handled' && !service.allowed.includes('never-handled')
+  return REJECTS_LARGE.in(outside) && !(isStated && isDropped)
+}
 
 /** Of Kafka, HTTP, PostgreSQL (`program_limit_exceeded`) and MySQL (`max_allowed_packet`). */
 const TOO_LARGE: ReadonlySet<string> = new Set(['MESSAGE_TOO_LARGE', 'RECORD_LIST_TOO_LARGE', '413', '54000', '1153'])

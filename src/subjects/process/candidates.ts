@@ -45,6 +45,15 @@ export function halvesOf({ experiments, instances, conditions, input }: Candidat
     : []
 }
 
+/** All experiments of a run, with their input. */
+export const wholeRun = ({ finished, input, instances, plan }: ProcessRun): Candidate => ({
+  experiments: finished.map(({ experiment }) => experiment),
+  instances,
+  conditions: plan.conditions,
+  input: input?.slice(0, BASELINE_BATCHES + finished.length),
+  metadata: plan.cluster.metadata,
+})
+
 /** The smallest first. The last one is taken if none fails at its first try. */
 export function candidatesOf(found: ProcessRun, finding: Finding, shrinks: boolean): readonly Candidate[] {
   const { finished, input, instances } = found

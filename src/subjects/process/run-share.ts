@@ -13,6 +13,7 @@ import { runProcesses } from './run-processes.ts'
 import { type ExperimentResult, failuresOf, verdictOf } from './sweep-results.ts'
 import type { Conditions } from '../../config/conditions.ts'
 import type { Switches } from '../../config/switches.ts'
+import { type Candidate, wholeRun } from './candidates.ts'
 
 /** Plain data, so that it can be sent to a thread. */
 export interface Share {
@@ -34,6 +35,8 @@ export interface ShareResult {
   /** The first experiments of the share, if their run was valid. */
   readonly tried: readonly ExperimentResult[]
   readonly result?: TrialResult
+  /** What repeats the run of `result`. */
+  readonly candidate?: Candidate
   readonly connections?: Connections
   /** What was wrong with its run. It keeps the sweep from being valid, even if it does not come again. */
   readonly unknownReason?: string
@@ -61,7 +64,8 @@ export function shareRunner(workload: Workload): ShareRunner {
     })
     const { result, connections, finished } = run
     const [failure] = failuresOf(run)
-    if (result.verdict === 'valid') return { tried: triedIn(run, 'valid'), result, connections }
+    if (result.verdict === 'valid')
+      return { tried: triedIn(run, 'valid'), result, candidate: wholeRun(run), connections }
     // Processes that cannot start beside those of the sweep say nothing about the service.
     if (finished.length === 0 || verdictOf(run).verdict === 'valid') return { tried: [], connections }
     const what = failure

@@ -28,6 +28,9 @@ import { planOfJob } from './jobs.ts'
 import { conditionRunOf } from '../../plan/conditions/risk-search.ts'
 import type { SweepTurn } from './sweep-trials.ts'
 import { reportInWorker } from './worker-report.ts'
+import { damageIn } from '../../trial/users/damage-risks.ts'
+import { homeOf, reproduceLines, seedCommand } from '../../replay/reproduce-lines.ts'
+import { tokenOf } from '../../trial/input/resolve-token.ts'
 
 /** Callbacks from a running trial to its campaign. */
 export interface TrialHost {
@@ -100,6 +103,7 @@ export class SimulatedTrial {
       ...summary,
       ...(Object.keys(scheduled.choice).length > 0 && { choice: scheduled.choice }),
       ...(reason === undefined && this.shownConditions(plan, result, failed.failure)),
+      ...this.allowedDamage(plan, result),
       ...followingOf(judged),
       ...failed,
       ...(turn?.experiment && { experiment: { ...turn.experiment, isInjected: wasInjected(plan, result) } }),
@@ -140,6 +144,19 @@ export class SimulatedTrial {
     const needed = failure?.executions ? failure.plan : {}
     const shown = isValid ? { ...plan, conditions: without(all, unmetConditions(plan, workload, result)) } : needed
     return partsOf(shown).length === 0 ? {} : { conditions: { runs: [conditionRunOf(shown, isValid)], risks: [] } }
+  }
+
+  private allowedDamage(plan: Plan, result: TrialResult): Pick<TrialSummary, 'damage'> {
+    const { job, options, workload, turn } = this
+    const damage = result.verdict === 'valid' ? damageIn(result.results) : []
+    if (damage.length === 0) return {}
+    // Commands begin as the user's did.
+    if (options.reports !== undefined) process.argv[1] = options.reports.startedAs
+    const [token, home] = [tokenOf(plan, result.digests, undefined), homeOf(workload, options.configFile)]
+    const command =
+      seedCommand(originOf({ ...job, ...turn, ...this.scheduled }, options, workload), home) ??
+      reproduceLines({ home, target: token, anomaly: 'limit-exceeded', expect: 'valid' }).command
+    return { damage: damage.map(one => ({ ...one, token: token ?? null, command })) }
   }
 
   /** A user who names a fault or a condition must not get a valid trial in which it did not happen. */

@@ -117,6 +117,11 @@ it('has no verdict on a service that refuses the field which makes a record larg
   expect((await runUnder(sessions('skips-large', TOPIC), { recordSize: 600_000 })).verdict).toBe('unknown')
 })
 
+it('fails a service that drops a record within its stated `recordSize`', LONG, async () => {
+  const stated = sessions('skips-large', { ...TOPIC, conditions: { recordSize: 600_000 } })
+  expect((await runUnder(stated, { recordSize: 600_000 })).findings[0]).toMatchObject({ anomaly: 'never-handled' })
+})
+
 it('lengthens a free text, and adds a field only without a schema', () => {
   const [order, mail] = [{ at: '2026-01-01 10:00' }, { to: 'Ada Lovelace', text: 'see you soon' }]
   expect(largeValue(order, 999, undefined)).toEqual({ ...order, padding: expect.any(String) })

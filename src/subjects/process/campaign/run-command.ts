@@ -20,10 +20,12 @@ import { addPlaceCounts } from '../../../trial/users/place-counts.ts'
 import { type TrialSummary, summaryOf } from '../../trial-summary.ts'
 import { type CampaignOutput, printStep } from '../../core/output.ts'
 import { unshrunk } from '../../../trial/shrink-failure.ts'
-import { reportConfirmed, reportRisk, reportStall, type SweepReports } from './sweep-reports.ts'
+import { replayOf, reportConfirmed, reportRisk, reportStall, type SweepReports } from './sweep-reports.ts'
 import { SweepThreads } from './sweep-threads.ts'
 import type { CommandSurvey } from '../command-survey.ts'
 import { surveyOf } from '../survey-command.ts'
+import { damageIn, worstDamage } from '../../../trial/users/damage-risks.ts'
+import { wholeRun } from '../candidates.ts'
 
 export interface CommandRun
   extends Omit<SweepOptions, 'note' | 'warn' | 'onExperiment' | 'onConfirmed' | 'helpers' | 'causeOf'>, SweepReports {
@@ -121,6 +123,7 @@ async function summarise(
   }))
   return {
     ...sumOf(swept),
+    ...allowedDamage(swept, run),
     seed: run.seed,
     workload: name,
     verdict: bug !== undefined && run.switches.failOnClusterBug ? 'invalid' : verdict,
@@ -132,6 +135,17 @@ async function summarise(
     ...first,
     ...(furtherFailures.length > 0 && { furtherFailures }),
   }
+}
+
+function allowedDamage({ runs, helpers, workload }: ProcessSubject, options: CommandRun): Pick<SweepSummary, 'damage'> {
+  const all = [...helpers.results, ...runs.map(run => ({ result: run.result, candidate: wholeRun(run) }))]
+  const damage = all.flatMap(({ result, candidate }) =>
+    (result?.verdict === 'valid' ? masked(damageIn(result.results)) : []).map(one => ({
+      ...one,
+      ...replayOf(candidate!, 'limit-exceeded', workload, options),
+    })),
+  )
+  return damage.length === 0 ? {} : { damage: worstDamage(damage) }
 }
 
 function explainUnknown(swept: ProcessSubject, result: SubjectResult, run: CommandRun, output: CampaignOutput): void {

@@ -126,16 +126,13 @@ export async function reportStall(
   }
 }
 
-function repetitionOf(
-  candidate: Candidate & Pick<Confirmed, 'run'>,
+/** The token that repeats these experiments, and the command that replays it. */
+export function replayOf(
+  { experiments, instances, input, metadata, conditions }: Candidate,
   anomaly: string,
-  howOften: string,
   workload: Workload,
   { configFile, words, switches: { isolate = false } }: SweepReports,
-): NonNullable<ReportRequest['repeated']> {
-  const { experiments, instances, input, run } = candidate
-  const { metadata } = run.plan.cluster
-  const { conditions } = run.plan
+): { readonly token: string; readonly command: string } {
   const token = experimentToken({
     workload: workload.name,
     anomaly,
@@ -148,16 +145,28 @@ function repetitionOf(
   const isFound = configFile === undefined || resolve(configFile) === findConfigFile(process.cwd())
   const home = homeOf(workload, configFile)
   const definedBy = masked(words) ?? (isFound ? [] : ['--config', pathHere(configFile)])
+  const command =
+    home === 'test' && words === undefined
+      ? reproduceLines({ home, target: token, anomaly, expect: 'valid' }).command
+      : trialCommand('replay', token, ...(isolate ? ['--isolate'] : []), ...definedBy)
+  return { token, command }
+}
+
+function repetitionOf(
+  candidate: Candidate & Pick<Confirmed, 'run'>,
+  anomaly: string,
+  howOften: string,
+  workload: Workload,
+  options: SweepReports,
+): NonNullable<ReportRequest['repeated']> {
+  const { experiments, run } = candidate
+  const { conditions, cluster } = run.plan
   const faults = experiments.flat().length
   const startPoints = (run.baseline?.points ?? []).filter(isOfStart).map(({ name }) => name)
   const restart = experiments.flat().some(({ point }) => startPoints.includes(point)) ? ', after a kill' : ''
   return {
-    token,
-    isolate,
-    command:
-      home === 'test' && words === undefined
-        ? reproduceLines({ home, target: token, anomaly, expect: 'valid' }).command
-        : trialCommand('replay', token, ...(isolate ? ['--isolate'] : []), ...definedBy),
+    ...replayOf({ ...candidate, conditions, metadata: cluster.metadata }, anomaly, workload, options),
+    isolate: options.switches.isolate ?? false,
     faults:
       faults === 0
         ? 'None: it happens without any fault.'

@@ -1,0 +1,28 @@
+/** Collects the damage that valid trials of a service have allowed. A campaign keeps the worst trial of each kind. */
+import type { CheckResult } from '../../../checkers/contract.ts'
+import type { AllowedDamage } from '../../../checkers/exceptions.ts'
+import { groupBy } from '../../base/group-by.ts'
+
+export interface DamageRisk extends AllowedDamage {
+  readonly token: string | null
+  /** The shell command that replays the trial. */
+  readonly command: string
+}
+
+export const damageIn = (results: readonly CheckResult[]): readonly AllowedDamage[] =>
+  results.flatMap(({ risks = [] }) => risks)
+
+const byText = (a: string, b: string): number => Number(a > b) - Number(a < b)
+
+/** The result does not depend on the order in which trials end. */
+export function worstDamage(...lists: readonly (readonly DamageRisk[] | undefined)[]): DamageRisk[] {
+  const all = lists.flatMap((list = []) => list)
+  all.sort((a, b) => byText(a.limit, b.limit) || b.amount - a.amount || byText(a.command, b.command))
+  return [...groupBy(all, ({ limit }) => limit).values()].map(([worst]) => worst!)
+}
+
+export const limitFor = ({ limit }: AllowedDamage): string => `limits: { ${limit}: 0 }`
+
+/** For the replay of a single trial. */
+export const damageLines = (service: string, damage: readonly AllowedDamage[] = []): string[] =>
+  damage.map(one => `risk of ${service}: ${one.text}. It is a failure with ${limitFor(one)}`)

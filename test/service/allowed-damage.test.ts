@@ -1,0 +1,39 @@
+/** Tests with a simulated service that allowed damage reaches the user, and that a guessed role hides no loss. */
+import { afterAll, expect, it } from 'vitest'
+import { defineService, type ServiceOptions } from '../../src/index.ts'
+import { replayToken, runTrials } from '../../src/vitest/index.ts'
+import { emptyFolder, removeFolders } from '../cli/run-cli.ts'
+import { LONG } from '../long.ts'
+import { runUnder } from './conditions/run-under.ts'
+
+afterAll(removeFolders)
+
+const notices = (MISTAKE: string, more: Partial<ServiceOptions> = {}) =>
+  defineService({
+    name: 'notices',
+    entry: './programs/notices.mjs',
+    env: { MISTAKE },
+    feeds: [{ name: 'notices', partitions: 1 }],
+    instances: 1,
+    records: [8, 8],
+    ...more,
+  })
+const REFUSED = [{ fault: 'refuse', point: 'before http POST /push' }] as const
+
+it('good records among the dead letters are a risk, whose token fails with the limit', LONG, async () => {
+  const [out, scenario] = [emptyFolder(), `refuse ${REFUSED[0].point}`]
+  const { valid, damage, sideEffects } = await runTrials({ workload: notices(''), scenario, seed: '1', seeds: 1, out })
+  const amount = sideEffects!.steps!['guessed-dead-letter']!
+  expect([valid, damage, sideEffects!.unfed]).toMatchObject([1, [{ limit: 'deadLetters', amount }], ['recalls']])
+  const workloads = [notices('', { limits: { deadLetters: amount - 1 } })]
+  await expect(replayToken(damage![0]!.token!, { expect: 'valid', workloads, out })).rejects.toThrow('limit-exceeded')
+})
+
+it('an alert in a topic that the drain does not read excuses no loss', LONG, async () => {
+  expect((await runUnder(notices('alerts'), {}, REFUSED)).verdict).toBe('unknown')
+})
+
+it('a committed offset that moves back is seen on the wire', LONG, async () => {
+  const { findings } = await runUnder(notices('rewinds', { limits: { rewoundOffsets: 3 } }), {})
+  expect(findings).toMatchObject([{ anomaly: 'limit-exceeded', evidence: { limit: 'rewoundOffsets', amount: 4 } }])
+})
