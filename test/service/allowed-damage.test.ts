@@ -18,7 +18,7 @@ const notices = (MISTAKE: string, more: Partial<ServiceOptions> = {}) =>
     records: [8, 8],
     ...more,
   })
-const REFUSED = [{ fault: 'refuse', point: 'before http POST /push' }] as const
+const REFUSED = [{ fault: 'refuse', point: 'before POST /push' }] as const
 
 it('good records among the dead letters are a risk, whose token fails with the limit', LONG, async () => {
   const [out, scenario] = [emptyFolder(), `refuse ${REFUSED[0].point}`]
