@@ -13,7 +13,7 @@ import { conditionParts } from './condition-tables.ts'
 import { sweepTablesOf } from './sweep-lines.ts'
 import { processSweeps } from './totals-line.ts'
 import { describeWrite, writesThatNeverRan } from '../../base/code-counts.ts'
-import { unreachedBounds } from '../../sweep/condition-totals.ts'
+import { unreachedBounds } from '../../plan/conditions/condition-totals.ts'
 
 const LABEL_WIDTH = 'not checked'.length
 const MAX_WRITES = 3
